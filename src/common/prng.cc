@@ -1,5 +1,8 @@
 #include "common/prng.h"
 
+#include <bit>
+#include <cstring>
+
 #include "common/check.h"
 
 namespace metasrv {
@@ -42,9 +45,8 @@ std::uint64_t Hash64(std::string_view bytes, std::uint64_t seed) {
   std::size_t i = 0;
   for (; i + 8 <= bytes.size(); i += 8) {
     std::uint64_t word = 0;
-    for (std::size_t b = 0; b < 8; ++b) {
-      word |= std::uint64_t{static_cast<unsigned char>(bytes[i + b])} << (8 * b);
-    }
+    std::memcpy(&word, bytes.data() + i, sizeof word);
+    if constexpr (std::endian::native == std::endian::big) word = std::byteswap(word);
     hash = MixHash(hash, word);
   }
   std::uint64_t tail = 0;
