@@ -258,6 +258,8 @@ void Startup::Register() {
 
 void Startup::OnRegistered(const Outcome& outcome) {
   if (!outcome.ok()) return RetryRegistering(outcome.reply.detail());
+  // The start may have gone on upon a late message of a leader that still counted this disk.
+  if (pump_.raft().disk_refused()) return After(kFirstPause, &Startup::AwaitLeader);
   progress_("    Register-node: Ok");
   context_.Info("Register-node Ok");
   Finish({});
