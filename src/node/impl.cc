@@ -101,6 +101,7 @@ Node::Impl::Impl(NodeOptions options, const Environment& environment, Findings f
       startup_(
           context_, pump_, machine_, addresses_, forwarder_, reads_, relocation_,
           [this](NodeId node) { return last_heard_[node]; }, [this] { return identity_.Rival(); }),
+      vote_claim_(context_, pump_, forwarder_),
       hand_over_(context_, pump_, [this] { return forwarder_.pending(); }),
       disk_watch_(context_,
                   {[this](DiskLevel level) { pump_.Feed(DiskHealth{level}); }, [this] { hand_over_.AvoidLeading(); },
@@ -188,6 +189,7 @@ void Node::Impl::JoinAndRegister(std::function<void(const std::string&)> progres
   if (shortage) progress("Warning: " + *shortage);
   startup_.Run(std::move(progress), [this, done = std::move(done)](std::expected<void, std::string> result) {
     if (!result && space_.critical()) result = std::unexpected(result.error() + "; " + *space_.Shortage());
+    if (result) vote_claim_.Start();
     done(std::move(result));
   });
   CheckOwnAddress(context_, pump_, [this](const std::string& reason) { EndAsCopy(reason); });

@@ -29,6 +29,7 @@
 #include "node/space.h"
 #include "node/startup.h"
 #include "node/state_audit.h"
+#include "node/vote_claim.h"
 #include "node/watchers.h"
 #include "node/wire.h"
 
@@ -147,6 +148,7 @@ class Node::Impl final : public PumpListener {
   Scrubber scrubber_;
   Relocation relocation_;
   Startup startup_;
+  VoteClaim vote_claim_;
   node::HandOver hand_over_;
   std::map<NodeId, std::uint64_t> received_bytes_;  // of admitted messages, by sender
   std::map<NodeId, Instant> last_heard_;            // as above

@@ -13,7 +13,7 @@ constexpr std::size_t kRequestsMax = 64;
 bool IsSameChange(const pb::ForwardRequest& a, const pb::ForwardRequest& b) {
   if (a.has_join() && b.has_join()) {
     return a.join().node_id() == b.join().node_id() && a.join().learner() == b.join().learner() &&
-           a.join().incarnation() == b.join().incarnation();
+           a.join().incarnation() == b.join().incarnation() && a.registers() == b.registers();
   }
   return a.has_leave() && b.has_leave() && a.leave().node_id() == b.leave().node_id();
 }
@@ -156,6 +156,10 @@ void Members::StartJoin(const RequestPtr& request) {
   if (!pump_.leads()) return Finish(request, Failed(pb::FORWARD_NO_LEADER, "this node does not lead any more"));
   if (auto reason = ReasonNotToAdmit(*request)) return Finish(request, Failed(pb::FORWARD_REFUSED, *reason));
   const NodeId node = NodeOf(request->body);
+  if (request->body.registers() && !Effective().Contains(node)) {
+    return Finish(request,
+                  Failed(pb::FORWARD_NOT_A_MEMBER, "node " + std::to_string(node.value()) + " has left the cluster"));
+  }
   if (IsCopy(*request)) {
     return Finish(request, Failed(pb::FORWARD_COPY, "the process at its old address still runs"));
   }

@@ -1,6 +1,7 @@
 // Starts as operators make them: `single` and `join` stay in the configuration for ever, and any member may be missing.
 #include <gtest/gtest.h>
 
+#include "node/own_requests.h"
 #include "tests/support/node_world.h"
 
 namespace metasrv::node {
@@ -81,6 +82,7 @@ TEST(Restart, OfALearnerThatIsToVoteServesWhenNobodyCanBeAsked) {
   world.Start(2);
   EXPECT_TRUE(Started(world, 2));
   EXPECT_TRUE(learner.trace.Has("it starts as a learner"));
+  EXPECT_TRUE(world.RunUntil([&] { return world.node(1).raft().membership().IsVoter(NodeId(2)); }));
 }
 
 TEST(Join, ThatFailsBlamesALeaderThatAdvertisesLocalhost) {
@@ -102,6 +104,21 @@ pb::ForwardRequest Leave(std::uint64_t id) {
   request.set_hops(1);
   request.mutable_leave()->set_node_id(id);
   return request;
+}
+
+TEST(Learner, WhoseRequestForAVoteArrivesAfterItsRemovalStaysOutside) {
+  NodeWorld world;
+  world.GrowTo(1);
+  world.Add(2).options.join = {world[1].endpoint};
+  world[2].options.learner = true;
+  world.Start(2);
+  ASSERT_TRUE(Started(world, 2));
+  pb::ForwardRequest claim = JoinSelf(world[2].options, world.node(2).raft());
+  claim.mutable_join()->set_learner(false);
+  claim.set_registers(true);
+  ASSERT_EQ(world.Ask(1, Leave(2)).error(), pb::FORWARD_OK);
+  EXPECT_EQ(world.Ask(1, claim).error(), pb::FORWARD_NOT_A_MEMBER);
+  EXPECT_FALSE(world.node(1).raft().membership().Contains(NodeId(2)));
 }
 
 // The error that node 3 ends with after it left a cluster of three, was down for `downtime` and starts without `join`.
