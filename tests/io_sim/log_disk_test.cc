@@ -243,6 +243,19 @@ TEST_F(LogDisk, CorruptionIsToldToWhoReadsEntriesBack) {
   EXPECT_EQ(told, ErrorKind::kCorrupt);
 }
 
+TEST_F(LogDisk, AReadThatFailsLeavesTheLogWhole) {
+  Write(Append(0, 2));
+  Settle();
+  machine_.disk().FailNextLogRead();
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    machine_.log_store().Read(LogIndex(0), LogIndex(2), SIZE_MAX, [this](const auto& read) {
+      answers_.push_back(read ? std::to_string(read->size()) : ToString(read.error().kind));
+    });
+    Settle();
+  }
+  EXPECT_EQ(answers_, (Answers{"+", ToString(ErrorKind::kIo), "2"}));
+}
+
 TEST_F(LogDisk, TellsItsObserverOfFirstWritesAndPurges) {
   std::vector<DiskStep> steps;
   machine_.disk().SetObserver([&](NodeId, DiskStep step) { steps.push_back(step); });

@@ -130,6 +130,8 @@ class SimDisk {
   // The next log sync, or state flush or install, fails and poisons its store (K6).
   void FailNextLogSync() { fail_log_ = true; }
   void FailNextStateSync() { fail_state_ = true; }
+  // The next read of entries fails with kIo; the log itself stays whole.
+  void FailNextLogRead() { fail_read_ = true; }
   // Takes all of this back, and failures that were asked for and have not struck yet; what was asked of the disk now
   // takes its usual time.
   void Mend();
@@ -159,6 +161,8 @@ class SimDisk {
   [[nodiscard]] std::size_t PendingLogWrites() const { return log_.pending.size() + log_.undecided.size(); }
   [[nodiscard]] std::size_t PendingStateWrites() const { return state_.pending.size(); }
 
+  // The log refuses every write until it is opened again (K6).
+  [[nodiscard]] bool log_has_failed() const { return log_.poisoned; }
   // The last crash left a damaged record that nobody has opened the log to find.
   [[nodiscard]] bool HasTornRecord() const { return log_.torn.has_value(); }
 
@@ -245,6 +249,7 @@ class SimDisk {
   bool corrupt_ = false;
   bool fail_log_ = false;
   bool fail_state_ = false;
+  bool fail_read_ = false;
 };
 
 }  // namespace metasrv::io

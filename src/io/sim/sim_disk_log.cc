@@ -90,10 +90,10 @@ void SimDisk::ReadLog(const void* handle, LogRange range, LogStore::ReadDone don
   if (draws.ChanceAt(kEarlyRead, ActorOf(node_), number, 500'000) || reads_held_) early = Slice(range);
   Task answer = [this, opened = log_opens_, range, early = std::move(early), done = std::move(done)]() mutable {
     if (log_process_.handle == nullptr || log_opens_ != opened) return;
-    if (corrupt_) return log_process_.loop->Post([this, done = std::move(done)]() mutable { done(Corrupt()); });
-    log_process_.loop->Post([entries = early ? std::move(*early) : Slice(range), done = std::move(done)]() mutable {
-      done(std::move(entries));
-    });
+    std::expected<std::vector<Entry>, Error> read = early ? std::move(*early) : Slice(range);
+    if (std::exchange(fail_read_, false)) read = std::unexpected(Error{ErrorKind::kIo, "log: a read failed"});
+    if (corrupt_) read = Corrupt();
+    log_process_.loop->Post([read = std::move(read), done = std::move(done)]() mutable { done(std::move(read)); });
   };
   Schedule(latency, range.begin.value(), [this, answer = std::move(answer)]() mutable {
     reads_held_ ? held_reads_.push_back(std::move(answer)) : answer();
