@@ -29,4 +29,5 @@ file(READ cli/page.html METASIM_PAGE)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cli/page.html)
 configure_file(cli/page.cc.in page.cc @ONLY)
 add_executable(metasim main.cc ${cli_sources} "${CMAKE_CURRENT_BINARY_DIR}/page.cc")
-target_link_libraries(metasim PRIVATE metasrv_warnings metasrv_simulation nlohmann_json::nlohmann_json httplib::httplib Threads::Threads)
+target_link_libraries(metasim PRIVATE metasrv_warnings metasrv_malloc metasrv_simulation nlohmann_json::nlohmann_json httplib::httplib
+                                      Threads::Threads)

@@ -106,7 +106,7 @@ class SweepRun {
     if (environment_ != 0) {
       setenv("TZ", "Pacific/Kiritimati", 1);
       setenv("LC_ALL", "C.UTF-8", 1);
-      setenv("MALLOC_PERTURB_", "165", 1);
+      setenv("MALLOC_CONF", "junk:true", 1);
       setenv("METASIM_PADDING", std::string(4000, 'x').c_str(), 1);
       if (chdir("/") != 0) std::abort();
     }
