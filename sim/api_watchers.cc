@@ -140,7 +140,7 @@ void ApiWatchers::GiveUp(std::size_t index, std::uint64_t turn) {
 
 void ApiWatchers::OpenAnew() {
   if (stopped_) return;
-  for (std::size_t index = 0; index < clients_.size(); ++index) {
+  for (std::size_t index = 1; index < clients_.size(); index += 2) {
     if (const auto watch = std::exchange(clients_[index].watch, nullptr)) watch->Drop();
     Open(index);
   }

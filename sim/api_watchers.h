@@ -26,7 +26,8 @@ class ApiWatchers {
   ApiWatchers& operator=(const ApiWatchers&) = delete;
 
   void Start();
-  // Every client gives its watch up and asks for another one at once.
+  // Every second client gives its watch up and asks for another one at once. The others keep what has lived through the
+  // faults.
   void OpenAnew();
   // No watch is opened or given up from now on.
   void Stop() { stopped_ = true; }

@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "consensus/core.h"
 #include "sim/restore.h"
+#include "sim/status_check.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 
@@ -122,7 +123,7 @@ void Cluster::OpenDisk(Member& member) {
   member.log_store = std::make_unique<ObservedLogStore>(
       member.machine->log_store(),
       ObservedLogStore::Listener{[this, id](const io::LogBatch& batch) { judges_.OnLogIssued(id, batch); },
-                                 [this, id] { judges_.OnLogDurable(id); }});
+                                 [this, id] { judges_.OnLogDurable(id); }, [this, id] { judges_.OnLogFailed(id); }});
   member.state_store = std::make_unique<ObservedStateStore>(
       member.machine->state_store(),
       [this, id](LogId last, std::uint64_t sum, bool installed) { judges_.OnState(id, last, sum, installed); });
@@ -186,7 +187,9 @@ void Cluster::CreateNode(Member& member) {
   }
   member.node = std::move(*created);
   member.node->SetChangeHook([this, id](const sm::Applied& applied) { judges_.OnApplied(id, applied); });
-  judges_.OnRunning(id, member.node->raft(), member.machine->clock());
+  member.node->SetInstallHook(
+      [this, &member](const LogId&) { CheckStatus(member.id, member.node->status(), *member.state_store, verdict_); });
+  judges_.OnRunning(id, member.node->raft(), member.machine->clock(), member.machine->disk());
   member.node->Start();
   if (options_.api == 0) return;
   member.api =

@@ -97,6 +97,11 @@ void FaultTools::Crash(NodeId node, Duration down) {
   context_.world.After(down, [&cluster, node] { cluster.Start(node); });
 }
 
+void FaultTools::StopGracefully(NodeId node) {
+  context_.cluster.StopGracefully(
+      node, [this, node] { context_.world.After(DrawDown(), [this, node] { context_.cluster.Start(node); }); });
+}
+
 void FaultTools::Pause(NodeId node, Duration span) {
   if (!context_.cluster.Running(node) || context_.world.Paused(node)) return;
   context_.world.Pause(node);

@@ -66,6 +66,8 @@ class FaultTools {
   // By a crash, a kill or a stop; it starts again after a while, also when the faults have ended meanwhile.
   void TakeDown(NodeId node);
   void Crash(NodeId node, Duration down);
+  // As SIGTERM does; it starts again after a while.
+  void StopGracefully(NodeId node);
   void Pause(NodeId node, Duration span);
   // Cuts every pair for which `apart` holds.
   void CutPairs(const std::function<bool(NodeId from, NodeId to)>& apart, Duration span);

@@ -6,8 +6,10 @@
 #include "common/check.h"
 #include "consensus/core.h"
 #include "sim/export_check.h"
-#include "sim/leadership_probes.h"
+#include "sim/invariants/leader_steps.h"
+#include "sim/invariants/retirement.h"
 #include "sim/restore.h"
+#include "sim/trace_probes.h"
 
 namespace metasrv::sim {
 namespace {
@@ -18,16 +20,22 @@ RoleName RoleOf(const RaftCore& core) {
   return core.membership().current().IsVoter(core.options().id) ? RoleName::kFollower : RoleName::kLearner;
 }
 
+// An election timeout, by a clock that runs up to a tenth too fast.
+Duration LoyaltySpan(const RaftOptions& options) { return options.election_timeout_min * 9 / 10; }
+
 }  // namespace
 
-Judges::Judges(History::TokenOf token_of, Verdict& verdict, Probes& probes)
-    : verdict_(verdict),
+Judges::Judges(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes)
+    : world_(world),
+      verdict_(verdict),
       probes_(probes),
       election_safety_(verdict),
       log_matching_(verdict),
       leader_completeness_(verdict),
       commit_rule_(verdict, [this](NodeId node, Incarnation recorded) { return DiskOf(node, recorded); }),
       committed_immutable_(verdict),
+      disk_truth_(verdict),
+      loyalty_(verdict),
       match_truth_(verdict),
       membership_rule_(verdict),
       monotonic_(verdict),
@@ -85,11 +93,13 @@ void Judges::OnDiskReplaced(NodeId id) {
   node.disk = DiskLedger();
   node.membership = BelievedMembership();
   match_truth_.ForgetEverywhere(id);
+  loyalty_.Forget(id);
 }
 
 void Judges::OnDiskWentBack(NodeId id) {
   nodes_[id].disk = DiskLedger();
   match_truth_.Forgive(id);
+  loyalty_.Forget(id);
 }
 
 void Judges::NameDisk(Watched& node, Incarnation name) {
@@ -155,10 +165,14 @@ void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContent
   state_machine_safety_.OnState(id, state->last, state->row_sum);
 }
 
-void Judges::OnRunning(NodeId id, const Raft& raft, const io::Clock& clock) {
+void Judges::OnRunning(NodeId id, const Raft& raft, const io::Clock& clock, const io::SimDisk& device) {
   Watched& node = nodes_[id];
   node.raft = &raft;
   node.clock = &clock;
+  node.device = &device;
+  node.membership_written = true;
+  node.must_stop = false;
+  node.open_calls = 0;
   node.membership = BelievedMembership(raft.core().membership());
   Hear(node);
 }
@@ -183,6 +197,10 @@ void Judges::OnLogIssued(NodeId id, const io::LogBatch& batch) {
   if (batch.incarnation) NameDisk(node, *batch.incarnation);
   if (batch.hard_state) monotonic_.OnHardState(id, *batch.hard_state);
   const bool cuts = batch.truncate_from || batch.reset_to;
+  node.membership_written |= cuts;
+  if (const auto last = batch.purge_to ? batch.purge_to : batch.reset_to) {
+    disk_truth_.OnPurge(id, *last, node.device->DurableState());
+  }
   const LogOutline before = cuts ? node.disk.issued() : LogOutline();
   node.disk.Issue(batch);
   const LogOutline& after = node.disk.issued();
@@ -190,6 +208,7 @@ void Judges::OnLogIssued(NodeId id, const io::LogBatch& batch) {
     const auto previous = entry.id.index == LogIndex(0) ? std::nullopt : after.LeaderAt(entry.id.index.Prev());
     log_matching_.OnStored(id, previous, entry);
     membership_rule_.OnStored(entry);
+    node.membership_written |= entry.kind == EntryKind::kMembership;
   }
   if (!cuts) return;
   committed_immutable_.OnWrite(id, before, after, committed_);
@@ -202,12 +221,18 @@ void Judges::OnLogDurable(NodeId id) {
   Hear(node);
 }
 
+void Judges::OnLogFailed(NodeId id) {
+  nodes_[id].must_stop = true;
+  Hear(nodes_[id]);
+}
+
 void Judges::OnState(NodeId id, LogId last, std::uint64_t row_sum, bool installed) {
   Watched& node = nodes_[id];
   Hear(node);
   node.applied_end = last.index.Next();
   if (installed) node.disk.InstallState(last);
   if (installed) node.rotten = false;
+  node.membership_written |= installed;
   if (node.rotten) return history_.AdvanceTo(last);
   state_machine_safety_.OnState(id, last, row_sum);
 }
@@ -271,39 +296,20 @@ void Judges::OnResynced(NodeId id) {
   nodes_[id].quarantined_in.reset();
 }
 
-void Judges::HitSpace(SpaceLevel level) {
-  switch (level) {
-    case SpaceLevel::kEnough: return probes_.Hit(Probe::k_space_again);
-    case SpaceLevel::kLow: return probes_.Hit(Probe::k_space_low);
-    case SpaceLevel::kCritical: return probes_.Hit(Probe::k_space_critical);
-  }
-}
-
 void Judges::OnTrace(NodeId id, const TraceEvent& event) {
   const auto found = nodes_.find(id);
   if (found != nodes_.end()) Hear(found->second);
+  CountTraceEvent(event, probes_);
   switch (event.kind) {
-    case TraceKind::kVoteGranted: probes_.Hit(Probe::k_votes_granted); break;
-    case TraceKind::kLogTruncated: probes_.Hit(Probe::k_log_truncated); break;
-    case TraceKind::kLogPurged: probes_.Hit(Probe::k_log_purged); break;
-    case TraceKind::kProposalRefused: probes_.Hit(Probe::k_proposal_refused); break;
-    case TraceKind::kGrowthRefused: probes_.Hit(Probe::k_growth_refused); break;
-    case TraceKind::kReliefPassed: probes_.Hit(Probe::k_relief_passed); break;
-    case TraceKind::kDiskSpace: HitSpace(static_cast<SpaceLevel>(event.a)); break;
-    case TraceKind::kLoadedForPeer: probes_.Hit(Probe::k_loaded_for_peer); break;
-    case TraceKind::kLoadedToApply: probes_.Hit(Probe::k_loaded_to_apply); break;
-    case TraceKind::kLoadOvertaken: probes_.Hit(event.b == 1 ? Probe::k_load_purged : Probe::k_load_replaced); break;
-    case TraceKind::kSnapshotSendEnded: probes_.Hit(Probe::k_snapshot_sent, event.b); break;
-    case TraceKind::kSnapshotInstalled: probes_.Hit(Probe::k_snapshot_installed); break;
-    case TraceKind::kSnapshotSendQueued: probes_.Hit(Probe::k_snapshot_queued); break;
-    case TraceKind::kSnapshotResumed: probes_.Hit(Probe::k_snapshot_resumed); break;
-    case TraceKind::kSnapshotRestarted: probes_.Hit(Probe::k_snapshot_restarted); break;
-    case TraceKind::kSnapshotChunkDamaged: probes_.Hit(Probe::k_snapshot_chunk_damaged); break;
+    case TraceKind::kVoteGranted:
+      loyalty_.OnVote(id, Term(event.a), world_.now(), LoyaltySpan(found->second.raft->core().options()));
+      break;
+    case TraceKind::kLeaderRemoved:
+      JudgeRetirement(ViewOf(found->second), found->second.raft->core().membership().current_id(), verdict_);
+      break;
     case TraceKind::kSnapshotReceiveResumed: OnReceiveResumed(id, NodeId(event.a)); break;
     case TraceKind::kQuarantined: OnQuarantined(id, event.b != 0); break;
     case TraceKind::kResynced: OnResynced(id); break;
-    case TraceKind::kDivergenceSeen: probes_.Hit(Probe::k_divergence_seen); break;
-    case TraceKind::kStateScrubbed: probes_.Hit(Probe::k_state_scrubbed); break;
     case TraceKind::kSnapshotDamaged:
       if (nodes_[NodeId(event.a)].ever_rotten) {
         probes_.Hit(Probe::k_snapshot_doubted);
@@ -316,27 +322,7 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
       probes_.Hit(Probe::k_lease_read);
       election_safety_.OnLeaseRead(id, found->second.raft->core().hard_state().term);
       break;
-    case TraceKind::kLeaseMissed: probes_.Hit(Probe::k_lease_missed); break;
-    case TraceKind::kLeaseDropped:
-      if (static_cast<LeaseEnd>(event.a) == LeaseEnd::kClockJump) probes_.Hit(Probe::k_lease_dropped_by_clock);
-      if (static_cast<LeaseEnd>(event.a) == LeaseEnd::kTransfer) probes_.Hit(Probe::k_lease_dropped_by_transfer);
-      break;
-    case TraceKind::kVoteRefusedAfterStart: probes_.Hit(Probe::k_vote_refused_after_start); break;
-    case TraceKind::kMembershipDone: probes_.Hit(Probe::k_membership_done); break;
-    case TraceKind::kWipedVoterRefused: probes_.Hit(Probe::k_vote_refused_by_disk); break;
-    case TraceKind::kDiskLied: probes_.Hit(Probe::k_disk_lied); break;
-    case TraceKind::kForeignDisk: probes_.Hit(Probe::k_answer_of_other_disk); break;
-    case TraceKind::kDisksRecorded: probes_.Hit(Probe::k_disks_recorded); break;
-    case TraceKind::kDiskReplaced: probes_.Hit(Probe::k_disk_replaced_in_pair); break;
-    case TraceKind::kForeignCluster: probes_.Hit(Probe::k_foreign_cluster); break;
-    case TraceKind::kChangeQueued: probes_.Hit(Probe::k_change_queued); break;
-    case TraceKind::kPromoted: probes_.Hit(Probe::k_promoted_lagging, event.b > 0 ? 1 : 0); break;
-    case TraceKind::kJointLeft: probes_.Hit(Probe::k_joint_left_by_other, event.b); break;
-    case TraceKind::kLeaderRemoved: probes_.Hit(Probe::k_leader_removed_itself); break;
-    case TraceKind::kFarewellEnded:
-      probes_.Hit(event.b > 0 ? Probe::k_removed_was_told : Probe::k_removed_was_not_told);
-      break;
-    default: CountLeadershipEvent(event, probes_); break;
+    default: break;
   }
 }
 
@@ -353,58 +339,8 @@ bool Judges::AnyFollowerIsSlow(NodeId elected) const {
   });
 }
 
-const Log* Judges::LeaderLog(NodeId id, Term term) const {
-  const auto found = nodes_.find(id);
-  if (found == nodes_.end() || found->second.raft == nullptr) return nullptr;
-  const RaftCore& core = found->second.raft->core();
-  const bool leads = core.hard_state().term == term && std::holds_alternative<Leader>(core.role());
-  return leads ? &core.log() : nullptr;
-}
-
-void Judges::OnLeave(const io::Packet& packet) {
-  if (packet.kind != io::PacketKind::kMessage) return;
-  CHECK(message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
-  const auto found = nodes_.find(packet.from);
-  const bool is_forged = message_.cluster_id() == kForeignClusterId;  // what becomes of it is what is judged
-  if (!is_forged) read_rounds_.OnSend(message_);
-  if (found == nodes_.end()) {  // a copy, which may count
-    if (message_.has_vote_response()) recorded_disks_.OnVote(message_);
-    return;
-  }
-  if (is_forged) return;
-  switch (message_.body_case()) {
-    case pb::PeerMessage::kAppendRequest:
-      election_safety_.OnActsAsLeader(packet.from, Term(message_.append_request().term()));
-      break;
-    case pb::PeerMessage::kVoteResponse:
-      probes_.Hit(Probe::k_vote_checked);
-      recorded_disks_.OnVote(message_);
-      break;
-    case pb::PeerMessage::kAppendResponse: probes_.Hit(Probe::k_ack_checked); break;
-    case pb::PeerMessage::kSnapshotAck: {
-      probes_.Hit(Probe::k_snapshot_ack_checked);
-      Watched& node = found->second;
-      if (message_.snapshot_ack().next() == 0) break;
-      node.staged_in = node.incarnation;
-      node.staged_from = packet.to;
-      break;
-    }
-    default: return;
-  }
-  const Log* leader_log = LeaderLog(packet.to, Term(message_.append_response().term()));
-  promises_.OnSend(packet.from, message_, found->second.disk, leader_log);
-}
-
 void Judges::OnExport(NodeId id, const node::ExportSource& source) {
   CheckExport(Name(id), source, history_, log_matching_, verdict_);
-}
-
-// An answer may change what a leader believes of a member without any other sign: that its disk is another one now.
-void Judges::OnArrive(const io::Packet& packet) {
-  const auto found = nodes_.find(packet.to);
-  if (found == nodes_.end() || !found->second.leads) return;
-  Hear(found->second);
-  removal_quorum_.OnHeard(packet.to, packet.from, found->second.clock->Now());
 }
 
 void Judges::AfterEvent() {
@@ -433,8 +369,11 @@ NodeView Judges::ViewOf(const Watched& node) const {
 void Judges::Judge(Watched& node) {
   const NodeView view = ViewOf(node);
   monotonic_.OnView(view);
-  const Membership before = node.membership.now();
-  const bool changed = node.membership.Follow(node.raft->core().membership(), node.disk);
+  JudgeDisk(node, view);
+  const MembershipHistory& known = node.raft->core().membership();
+  const auto replaced = node.membership.IsLatest(known) ? std::nullopt : std::optional(node.membership.now());
+  const bool changed = node.membership.Follow(known, node.disk);
+  const Membership& before = replaced ? *replaced : node.membership.now();
   if (changed) {
     node.settled_since = Moment();
     if (view.membership->IsJoint()) probes_.Hit(Probe::k_membership_joint);
@@ -452,12 +391,25 @@ void Judges::Judge(Watched& node) {
   }
   if (led && node.leads != led) probes_.Hit(Probe::k_leader_stepped_down);
   if (node.leads) membership_rule_.OnLeader(view);
+  if (node.leads) JudgeRetirement(view, known.current_id(), verdict_);
   if (node.leads && changed) {
+    JudgeChange(view, before, verdict_);
     removal_quorum_.OnChanged(view, before, node.clock->Now(), node.raft->core().options().election_timeout_max * 2);
   }
   JudgeBeliefs(node, view);
   if (view.commit_end != node.believed_end) JudgeCommit(node, view, before);
   node.believed_end = view.commit_end;
+}
+
+void Judges::JudgeDisk(Watched& node, const NodeView& view) {
+  if (node.must_stop) return verdict_.Broken(kErrorsStop, Name(node.id) + " goes on");
+  // A log that has failed takes no writes, and its node is about to hear of that.
+  if (node.device->log_has_failed()) return;
+  disk_truth_.OnView(view, node.device->IssuedLog());
+  if (std::exchange(node.membership_written, false) || !node.membership.IsLatest(node.raft->core().membership())) {
+    disk_truth_.OnMemberships(view, node.raft->core().membership(), node.device->IssuedLog(),
+                              node.device->IssuedState());
+  }
 }
 
 void Judges::JudgeBeliefs(const Watched& node, const NodeView& view) {

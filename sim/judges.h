@@ -9,6 +9,7 @@
 #include "consensus/raft.h"
 #include "io/clock.h"
 #include "io/log_store.h"
+#include "io/sim/sim_disk.h"
 #include "io/sim/sim_network.h"
 #include "node/client_api.h"
 #include "sim/believed_membership.h"
@@ -17,10 +18,12 @@
 #include "sim/invariants/commit_history.h"
 #include "sim/invariants/commit_rule.h"
 #include "sim/invariants/committed_immutable.h"
+#include "sim/invariants/disk_truth.h"
 #include "sim/invariants/election_safety.h"
 #include "sim/invariants/leader_completeness.h"
 #include "sim/invariants/log_matching.h"
 #include "sim/invariants/log_time.h"
+#include "sim/invariants/loyalty.h"
 #include "sim/invariants/match_truth.h"
 #include "sim/invariants/membership_rule.h"
 #include "sim/invariants/monotonic.h"
@@ -47,11 +50,15 @@ inline constexpr Property kSnapshotsArriveWhole = {
     "snapshots arrive whole", "What was collected of a snapshot, in however many attempts, is what its sender pinned.",
     "docs/decisions/0017"};
 
+inline constexpr Property kErrorsStop = {
+    "a disk error stops the node",
+    "A node does nothing more once it has heard that a read or a write of its log has failed.", "docs/STORAGE.md, K6"};
+
 // All judges of a cluster, and what they share. Hears of every write, message, applied entry and trace event at the
 // moment it happens, and looks at the nodes it heard of after each event of the world.
 class Judges : public io::NetworkObserver {
  public:
-  Judges(History::TokenOf token_of, Verdict& verdict, Probes& probes);
+  Judges(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes);
 
   // --- Lives ---
   // What a state store stands for.
@@ -68,8 +75,8 @@ class Judges : public io::NetworkObserver {
   // A node opens its disk, which holds this.
   void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
                 const std::optional<StateSeen>& state);
-  // `raft` lives until OnDied, and `clock`, the machine's, as long as the world.
-  void OnRunning(NodeId node, const Raft& raft, const io::Clock& clock);
+  // `raft` lives until OnDied, and the machine's `clock` and `device` as long as the world.
+  void OnRunning(NodeId node, const Raft& raft, const io::Clock& clock, const io::SimDisk& device);
   // Another disk, or an empty one, is put into a machine that is off. What the old one held counts under its name
   // still.
   void OnDiskReplaced(NodeId node);
@@ -88,6 +95,8 @@ class Judges : public io::NetworkObserver {
   // --- What a node does ---
   void OnLogIssued(NodeId node, const io::LogBatch& batch);
   void OnLogDurable(NodeId node);
+  // The node is about to hear that a read or a write of its log has failed.
+  void OnLogFailed(NodeId node);
   void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed);
   void OnApplied(NodeId node, const sm::Applied& applied);
   void OnTrace(NodeId node, const TraceEvent& event);
@@ -111,6 +120,8 @@ class Judges : public io::NetworkObserver {
 
   // The number of entries whose effects the node has told so far; in the middle of a batch fewer than it has applied.
   [[nodiscard]] LogIndex ToldEnd(NodeId node) const { return nodes_.at(node).told_end; }
+  // The running node owes another node the answer to a call.
+  [[nodiscard]] bool OwesAnswer(NodeId node) const { return nodes_.at(node).open_calls > 0; }
   // An export was taken of `node`, whose state is not rotten.
   void OnExport(NodeId node, const node::ExportSource& source);
 
@@ -139,15 +150,19 @@ class Judges : public io::NetworkObserver {
     std::uint32_t incarnation = 0;
     const Raft* raft = nullptr;
     const io::Clock* clock = nullptr;
+    const io::SimDisk* device = nullptr;
     DiskLedger disk;
     Incarnation disk_name;                       // of `disk`; 0 while it is empty
     std::map<Incarnation, DiskLedger> drawer{};  // disks that were taken out
     LogIndex applied_end;
     LogIndex told_end;
     BelievedMembership membership{};
+    bool membership_written = false;  // since the last look, perhaps
     std::optional<Term> leads;        // as of the last look
     std::uint64_t settled_since = 0;  // leading or not, and under its membership; see Moment
     LogIndex believed_end;
+    std::int64_t open_calls = 0;  // of other nodes, in this life
+    bool must_stop = false;       // its log has failed
     bool heard_of = false;
     bool rotten = false;  // its rows were changed behind its back and have not been replaced yet
     bool ever_rotten = false;
@@ -156,20 +171,22 @@ class Judges : public io::NetworkObserver {
     std::optional<NodeId> staged_from;            // ... and to whom
   };
 
-  void HitSpace(SpaceLevel level);
   void Hear(Watched& node);
   // The disk in the machine goes by another name from now on. What it promised under the old one it still holds.
   static void NameDisk(Watched& node, Incarnation name);
   void OnQuarantined(NodeId id, bool after_restart);
+  void OnHandOver(const Watched& node, NodeId successor);
   void OnResynced(NodeId id);
   void OnReceiveResumed(NodeId id, NodeId from);
   [[nodiscard]] NodeView ViewOf(const Watched& node) const;
   void Judge(Watched& node);
+  void JudgeDisk(Watched& node, const NodeView& view);
   void JudgeBeliefs(const Watched& node, const NodeView& view);
   void JudgeCommit(const Watched& node, const NodeView& view, const Membership& before);
   [[nodiscard]] bool AnyFollowerIsSlow(NodeId elected) const;
   [[nodiscard]] const Log* LeaderLog(NodeId node, Term term) const;
 
+  const io::World& world_;
   Verdict& verdict_;
   Probes& probes_;
   std::map<NodeId, Watched> nodes_;
@@ -180,6 +197,8 @@ class Judges : public io::NetworkObserver {
   LeaderCompleteness leader_completeness_;
   CommitRule commit_rule_;
   CommittedImmutable committed_immutable_;
+  DiskTruth disk_truth_;
+  Loyalty loyalty_;
   MatchTruth match_truth_;
   MembershipRule membership_rule_;
   Monotonic monotonic_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "consensus/core.h"
+#include "sim/status_check.h"
 
 namespace metasrv::sim {
 namespace {
@@ -164,6 +165,9 @@ Duration Liveness::Patience() const {
 
 void Liveness::AskForService(std::function<void()> on_asking) {
   on_asking_ = std::move(on_asking);
+  served_writes_.clear();
+  served_reads_.clear();
+  world_.Cancel(next_ask_);
   Ask();
 }
 
@@ -175,7 +179,7 @@ void Liveness::Ask() {
   for (const NodeId id : alive_) {
     if (cluster_.Running(id)) cluster_.RemovePhantom(id);
   }
-  world_.After(kAskAgain, [this] { Ask(); });
+  next_ask_ = world_.After(kAskAgain, [this] { Ask(); });
 }
 
 void Liveness::AskNode(NodeId id) {
@@ -203,6 +207,9 @@ std::string Liveness::Missing() const {
   }
   for (const NodeId id : core_) {
     if (judges_.Rotten(id)) return Name(id) + " still holds a damaged state";
+    // A node that need not serve may ask to join for as long as it likes.
+    const bool may_be_asked = core_ != cluster_.ids();
+    if (!may_be_asked && judges_.OwesAnswer(id)) return Name(id) + " does not answer the call of another node";
   }
   const RaftCore& lead = cluster_.Find(*leader)->raft().core();
   if (lead.membership().current().IsJoint()) return "still joint";
@@ -215,9 +222,14 @@ std::string Liveness::Missing() const {
   }
   for (const NodeId id : core_) {
     const RaftCore& core = cluster_.Find(id)->raft().core();
-    if (!lead.membership().current().Contains(id)) continue;
+    const Membership& members = lead.membership().current();
+    const bool votes = members.IsVoter(id) && judges_.CountsNow(members, id);
+    // A copy that asks for the node's place and then ends leaves it a learner until its next start.
+    const bool must_vote = cluster_.Ready(id) && !cluster_.LearnsOnly(id) && !cluster_.WasCopied(id);
+    if (must_vote && !votes) return Name(id) + " has no vote";
+    if (!members.Contains(id)) continue;
     const bool agrees = core.log().last() == lead.log().last() && core.commit_end() == lead.log().end() &&
-                        core.emitted_end() == core.commit_end();
+                        cluster_.ReadableEnd(id) == core.commit_end();
     if (!agrees) return Name(id) + " does not agree with the leader";
   }
   return "";
@@ -244,6 +256,9 @@ void Liveness::BeginQuiet() {
     if (!leader || !cluster_.Running(id)) continue;
     missing_entries_ += end_of(*leader) - std::min(end_of(*leader), end_of(id));
   }
+  for (const NodeId id : core_) {
+    if (const node::Node* node = cluster_.Find(id)) CheckStatus(id, node->status(), *node->LocalState(), verdict_);
+  }
   PerhapsCutFromLeader();
 }
 
@@ -257,10 +272,12 @@ void Liveness::PerhapsCutFromLeader() {
   const auto running = std::ranges::count_if(voters, [&](NodeId id) { return cluster_.Running(id); });
   if (2 * (static_cast<std::size_t>(running) - 1) <= voters.size()) return;
   probes_.Hit(Probe::k_cut_from_leader);
+  cut_ = {*leader, *other};
   cluster_.network().CutBothWays(*leader, *other);
 }
 
 void Liveness::EndQuiet() {
+  if (cut_) cluster_.network().CutBothWays(cut_->first, cut_->second, false);
   if (const std::string now = Leadership(); now != leadership_) {
     verdict_.NotLive(kSettled,
                      "first: " + leadership_ + "; then: " + now + "; healing: " + ToString(options_.healing_mode()));

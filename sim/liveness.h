@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -40,7 +41,7 @@ class Liveness {
   void Heal();
   // How long recovery may take. Requires: Heal() was called.
   [[nodiscard]] Duration Patience() const;
-  // Asks for service; then Done tells whether all of it came. `on_asking` runs before each attempt.
+  // Asks for service anew; then Done tells whether all of it came. `on_asking` runs before each attempt.
   void AskForService(std::function<void()> on_asking);
   [[nodiscard]] bool Done() const;
   // Fails the run for what is missing.
@@ -78,6 +79,8 @@ class Liveness {
   std::vector<NodeId> alive_;  // run and are connected
   std::vector<NodeId> core_;   // of these, the ones that have to serve
   std::function<void()> on_asking_;
+  io::EventId next_ask_ = 0;
+  std::optional<std::pair<NodeId, NodeId>> cut_;              // during the quiet time
   std::string leadership_;                                    // when the quiet time began
   std::uint64_t missing_entries_ = 0;                         // as above: of the leader's, at nodes that still catch up
   std::set<std::pair<NodeId, std::uint32_t>> served_writes_;  // by life: who starts again has to prove it again

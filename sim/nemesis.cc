@@ -18,10 +18,8 @@ Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, 
       continue;
     }
     faults_.push_back({kind, kind->make(*kind, context)});
-    if (kind->group == FaultGroup::kOnState) on_state_.push_back(faults_.back().fault.get());
   }
   if (!options.orders.empty()) faults_.push_back({&kOrderedFaults, Make<OrderedFaults>(kOrderedFaults, context)});
-  if (on_state_.empty()) return;
   cluster_.SetTraceListener([this](NodeId node, const TraceEvent& event) { OnTrace(node, event); });
   for (const NodeId id : cluster_.ids()) {
     cluster_.machine(id).disk().SetObserver([this](NodeId node, io::DiskStep step) { OnDiskStep(node, step); });
@@ -63,12 +61,12 @@ void Nemesis::EndAll() {
 
 void Nemesis::OnTrace(NodeId node, const TraceEvent& event) {
   if (!active_) return;
-  for (Fault* fault : on_state_) fault->OnTrace(node, event);
+  for (const Running& running : faults_) running.fault->OnTrace(node, event);
 }
 
 void Nemesis::OnDiskStep(NodeId node, io::DiskStep step) {
   if (!active_) return;
-  for (Fault* fault : on_state_) fault->OnDiskStep(node, step);
+  for (const Running& running : faults_) running.fault->OnDiskStep(node, step);
 }
 
 void Nemesis::OnPacket(const io::Packet& packet, std::string& bytes) {

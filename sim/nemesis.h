@@ -39,7 +39,6 @@ class Nemesis {
   bool active_ = false;
   bool follows_pieces_ = false;
   std::vector<Running> faults_;
-  std::vector<Fault*> on_state_;  // of these, the ones that follow what nodes do
 };
 
 }  // namespace metasrv::sim

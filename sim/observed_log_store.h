@@ -12,7 +12,8 @@ class ObservedLogStore : public io::LogStore {
  public:
   struct Listener {
     std::function<void(const io::LogBatch& batch)> issued;
-    std::function<void()> durable;  // the oldest issued batch that is not yet
+    std::function<void()> durable;         // the oldest issued batch that is not yet
+    std::function<void()> failed = [] {};  // a read or a write, whose caller is told next
   };
 
   // `inner` must outlive this.
@@ -22,7 +23,10 @@ class ObservedLogStore : public io::LogStore {
     return inner_.Visit(visit);
   }
   void Read(LogIndex begin, LogIndex end, std::size_t bytes_max, ReadDone done) const override {
-    inner_.Read(begin, end, bytes_max, std::move(done));
+    inner_.Read(begin, end, bytes_max, [this, done = std::move(done)](auto read) mutable {
+      if (!read) listener_.failed();
+      done(std::move(read));
+    });
   }
   [[nodiscard]] std::unique_ptr<io::EntryCursor> Scan(LogIndex begin, LogIndex end) const override {
     return inner_.Scan(begin, end);
@@ -30,7 +34,7 @@ class ObservedLogStore : public io::LogStore {
   void Write(io::LogBatch batch, Done done) override {
     listener_.issued(batch);
     inner_.Write(std::move(batch), [this, done = std::move(done)](std::expected<void, io::Error> result) mutable {
-      if (result) listener_.durable();
+      result ? listener_.durable() : listener_.failed();
       done(std::move(result));
     });
   }

@@ -56,6 +56,7 @@ constexpr std::array kFields = {
     FIELD(fault_ms),
     FIELD(heal_ms),
     FIELD(healing),
+    FIELD(drill_orders),
     FIELD(power_cut),
     FIELD(delay_min_us),
     FIELD(delay_max_us),

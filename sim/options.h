@@ -75,7 +75,8 @@ struct RunOptions {
   std::uint64_t fault_ms = 8000;
   std::uint64_t heal_ms = 8000;
   std::uint64_t healing = 0;
-  std::uint64_t power_cut = 0;  // 1: the faults end with a power cut of all; survivors return in any order
+  std::uint64_t drill_orders = 0;  // that an operator gives to the healed cluster
+  std::uint64_t power_cut = 0;     // 1: the faults end with a power cut of all; survivors return in any order
 
   // The network.
   std::uint64_t delay_min_us = 200;

@@ -98,6 +98,10 @@ void DeriveTheme(OptionDraws& draw, RunOptions& o) {
     case Theme::kCount: return;
   }
   o.nodes = std::max<std::uint64_t>(o.nodes, 3);
+  // Two voters have rules of their own for removals and for lost disks.
+  const bool has_pairs =
+      static_cast<Theme>(o.theme) == Theme::kMemberships || static_cast<Theme>(o.theme) == Theme::kDisks;
+  if (has_pairs && o.nodes == 3 && draw.Chance("theme.pair", 350'000)) o.nodes = 2;
 }
 
 constexpr std::uint32_t kThemePpm = 600'000;  // how likely a fault is at least in runs of its theme
@@ -144,6 +148,8 @@ void DeriveApi(OptionDraws& draw, RunOptions& o) {
   o.api = draw.Maybe("api", 200'000, 1, 1);
   if (o.api == 0) return;
   o.api_piece_bytes = draw.Pick("api_piece_bytes", std::array<std::uint64_t, 4>{1, 30, 1000, 65536});
+  // A run with single bytes takes as long as ten others.
+  if (o.api_piece_bytes == 1 && draw.Chance("api_piece_bytes.more", 800'000)) o.api_piece_bytes = 12;
   o.api_buffer_bytes = draw.Pick("api_buffer_bytes", std::array<std::uint64_t, 3>{100, 5000, 262'144});
   o.api_answers_bytes = draw.Pick("api_answers_bytes", std::array<std::uint64_t, 3>{2000, 5000, 64 << 20});
   o.api_room_bytes = draw.Pick("api_room_bytes", std::array<std::uint64_t, 3>{50, 1000, 65536});
@@ -182,6 +188,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   DeriveCluster(draw, options);
   options.fault_ms = draw.Between("fault_ms", 3000, 9000);
   options.healing = draw.Between("healing", 0, static_cast<std::uint64_t>(Healing::kCount) - 1);
+  options.drill_orders = draw.Between("drill_orders", 0, 3);
   DeriveNetwork(draw, options);
   DeriveDiskAndClock(draw, options);
   DeriveTheme(draw, options);

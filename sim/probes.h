@@ -38,7 +38,8 @@ namespace metasrv::sim {
   X(watch_out_of_touch) X(watch_untrusted) X(backup_taken) X(backup_of_leader) X(backup_with_uncommitted) X(restored_same_ids) \
   X(restored_other_ids) X(restored_tail_applied) X(leaders_shared_term) X(power_cut) X(first_missing) \
   X(log_time_checked) X(node_moved) X(moved_node_counted) X(copy_started) X(copy_refused) X(copy_taken_in) \
-  X(answer_of_other_disk) X(disks_recorded) X(disk_replaced_in_pair) X(foreign_cluster)
+  X(answer_of_other_disk) X(disks_recorded) X(disk_replaced_in_pair) X(foreign_cluster) \
+  X(drill_transfer) X(drill_stop) X(drill_snapshot) X(drill_room) X(drill_remove_dead) X(drill_rejoin)
 // clang-format on
 
 enum class Probe : std::uint8_t {

@@ -1,6 +1,7 @@
 #include "sim/run.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "consensus/core.h"
 #include "sim/api_watchers.h"
 #include "sim/cluster.h"
+#include "sim/drill.h"
 #include "sim/judges.h"
 #include "sim/liveness.h"
 #include "sim/nemesis.h"
@@ -60,7 +62,7 @@ class Experiment {
       : options_(options),
         extras_(extras),
         world_(options.seed),
-        judges_(TokenOf, verdict_, probes_),
+        judges_(world_, TokenOf, verdict_, probes_),
         oracle_(judges_.history(), verdict_),
         restored_(FirstDisks(options_, backup)),
         cluster_(Prepared(), options_, judges_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
@@ -92,6 +94,7 @@ class Experiment {
     Hurt();
     Recover();
     BeQuiet();
+    Obey();
     CountRestored();
     return Result();
   }
@@ -263,19 +266,21 @@ class Experiment {
     nemesis_.EndAll();
     liveness_.Heal();
     const Instant began = world_.now();
-    liveness_.AskForService([this] { api_watchers_.OpenAnew(); });
-    AwaitRecovery(liveness_.Patience());
+    DemandService();
     recovery_ = world_.now() - began;
-    if (!Over()) liveness_.ReportMissing();
   }
 
-  void AwaitRecovery(Duration patience) {
+  // Looks every 10 ms.
+  void Await(const std::function<bool()>& is_done, Duration patience) {
     Instant looked_at = world_.now();
     RunUntil(looked_at + patience, [&] {
       if (world_.now() - looked_at < Duration::Millis(10)) return false;
       looked_at = world_.now();
-      return liveness_.Done();
+      return is_done();
     });
+  }
+  void AwaitRecovery(Duration patience) {
+    Await([this] { return liveness_.Done(); }, patience);
   }
 
   // Nobody asks anything; the cluster may not go wild, and every old question must have been answered.
@@ -302,6 +307,28 @@ class Experiment {
     workload_.JudgeOverdue(patience);
     watchers_.JudgeAtRest();
     api_watchers_.JudgeAtRest();
+  }
+
+  // Each order must succeed, and leave a cluster that serves.
+  void Obey() {
+    Drill drill(world_, options_, cluster_, liveness_.core(), probes_,
+                [this](const std::function<bool()>& is_done, Duration patience, const std::string& complaint) {
+                  Await(is_done, patience);
+                  if (!Over() && !is_done()) verdict_.NotLive(kOrdersSucceed, complaint);
+                  return !Over();
+                });
+    if (options_.drill_orders > 0) DemandService();
+    for (std::uint64_t order = 0; order < options_.drill_orders && !Over(); ++order) {
+      drill.GiveOrder(liveness_.Patience());
+      DemandService();
+    }
+  }
+
+  void DemandService() {
+    if (Over()) return;
+    liveness_.AskForService([this] { api_watchers_.OpenAnew(); });
+    AwaitRecovery(liveness_.Patience());
+    if (!Over()) liveness_.ReportMissing();
   }
 
   const RunOptions options_;

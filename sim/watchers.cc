@@ -230,6 +230,7 @@ void WatchClients::Begin(std::size_t index, std::uint64_t turn, const Plan& plan
   const auto session = std::make_shared<Session>(*this, index, plan);
   auto started = cluster_.Find(plan.node)->Watch(plan.spec, session);
   if (!started) return probes_.Hit(Probe::k_watch_refused);
+  static_cast<void>(judges_.MayTrustRead(plan.node));  // a watch is served from the state as well
   NoteBegin(plan, started->applied_end);
   client.session = session;
   const std::string who = "watch " + std::to_string(turn) + " of client " + std::to_string(index) + " on n" +

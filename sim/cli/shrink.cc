@@ -125,8 +125,8 @@ class Shrinker {
       const bool fault = name.ends_with("_every_ms") || name.ends_with("_ppm") || name.starts_with("weight_");
       if (fault && name != "weight_put") Try(name, 0);
     }
-    for (const char* name :
-         {"learners", "join_under_faults", "healing", "torn_writes", "quiet_tail_ms", "wall_skew_max_ms"}) {
+    for (const char* name : {"learners", "join_under_faults", "healing", "drill_orders", "torn_writes", "quiet_tail_ms",
+                             "wall_skew_max_ms"}) {
       Try(name, 0);
     }
     for (const std::uint64_t nodes : {1, 2, 3, 4}) {

@@ -10,7 +10,7 @@ class Churn final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
-    if (cluster_.ids().size() < 3) return;  // nothing to shrink and grow
+    if (cluster_.ids().size() < 2) return;  // nothing to shrink and grow
     for (std::uint64_t left = tools_.Draw("count", 1, 2); left > 0; --left) {
       const std::vector<NodeId> members = Members();
       if (members.size() == 1 && !std::exchange(grows_, true)) tools_.Hit("churn_to_one");

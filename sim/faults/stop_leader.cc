@@ -10,8 +10,7 @@ class StopLeader final : public Fault {
     const auto leader = cluster_.Leader();
     if (!leader || world_.Paused(*leader)) return;
     tools_.Hit();
-    cluster_.StopGracefully(
-        *leader, [this, node = *leader] { world_.After(tools_.DrawDown(), [this, node] { cluster_.Start(node); }); });
+    tools_.StopGracefully(*leader);
   }
 };
 

@@ -14,16 +14,18 @@ void MatchTruth::OnBelief(const NodeView& leader, NodeId peer, LogIndex match_en
   if (is_same_life && before.match_end == match_end) return;
   belief = {term, match_end, disk_name, before.is_forgiven && is_same_life && match_end > before.match_end};
   if (before.is_forgiven && is_same_life) return;
-  const std::string what = Name(leader.id) + " counts " + std::to_string(match_end.value()) + " entries at " +
-                           Name(peer) + " in term " + std::to_string(term.value());
+  const auto what = [&] {
+    return Name(leader.id) + " counts " + std::to_string(match_end.value()) + " entries at " + Name(peer) +
+           " in term " + std::to_string(term.value());
+  };
   if (before.term == term && match_end < before.match_end && same_disk) {
-    verdict_.Broken(kMatchMonotonic, what + ", after " + std::to_string(before.match_end.value()));
+    verdict_.Broken(kMatchMonotonic, what() + ", after " + std::to_string(before.match_end.value()));
     return;
   }
   if (match_end == LogIndex(0) || disk.issued().hard_state().term > term) return;
   const auto id = leader.log->IdAt(match_end.Prev());
   if (!id || disk.SurvivesCrash(*id)) return;
-  verdict_.Broken(kMatchTrue, what + "; a crash could leave that member without " + ToString(*id));
+  verdict_.Broken(kMatchTrue, what() + "; a crash could leave that member without " + ToString(*id));
 }
 
 }  // namespace metasrv::sim

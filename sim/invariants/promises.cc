@@ -49,17 +49,19 @@ void Promises::OnAck(NodeId from, const pb::RaftAppendResponse& ack, const DiskL
   // A late answer to a leader of the past binds nothing that a newer leader has replaced since.
   if (!ack.success() || ack.end() == 0 || term < disk.issued().hard_state().term) return;
   const LogIndex last(ack.end() - 1);
-  const std::string what =
-      Name(from) + " acknowledges " + std::to_string(ack.end()) + " entries in term " + std::to_string(term.value());
+  const auto what = [&] {
+    return Name(from) + " acknowledges " + std::to_string(ack.end()) + " entries in term " +
+           std::to_string(term.value());
+  };
   const auto held = disk.issued().LeaderAt(last);
   const bool purged = disk.issued().purged() && last < disk.issued().purged()->index;
   if (purged || disk.StateCovers(last)) return;
   if (!held || !disk.SurvivesCrash(LogId{held->term, held->node_id, last})) {
-    verdict_.Broken(kAckDurable, what + DiskText(disk));
+    verdict_.Broken(kAckDurable, what() + DiskText(disk));
     return;
   }
   if (leader_log != nullptr && !Holds(*leader_log, last, *held)) {
-    verdict_.Broken(kAckProven, what + ", the last of term " + std::to_string(held->term.value()) +
+    verdict_.Broken(kAckProven, what() + ", the last of term " + std::to_string(held->term.value()) +
                                     "; its leader's log does not hold that entry");
     return;
   }

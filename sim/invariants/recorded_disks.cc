@@ -3,6 +3,20 @@
 #include <algorithm>
 
 namespace metasrv::sim {
+namespace {
+
+bool IsInEveryQuorum(NodeId node, const Membership& membership) {
+  return std::ranges::all_of(membership.configs,
+                             [&](const NodeSet& voters) { return voters.size() <= 2 && Contains(voters, node); });
+}
+
+}  // namespace
+
+void RecordedDisks::OnRequest(const pb::PeerMessage& message, const Membership& membership) {
+  const NodeId candidate(message.from());
+  if (!message.vote_request().indispensable() || IsInEveryQuorum(candidate, membership)) return;
+  verdict_.Broken(kRecordedDisks, Name(candidate) + " asks any disk for its vote under " + ToString(membership));
+}
 
 void RecordedDisks::OnVote(const pb::PeerMessage& message) {
   const pb::RaftVoteResponse& vote = message.vote_response();
@@ -14,9 +28,7 @@ void RecordedDisks::OnVote(const pb::PeerMessage& message) {
 void RecordedDisks::OnElected(const NodeView& leader) {
   const Membership& membership = *leader.membership;
   const auto& configs = membership.configs;
-  const bool pair = std::ranges::all_of(
-      configs, [&](const NodeSet& voters) { return voters.size() <= 2 && Contains(voters, leader.id); });
-  if (pair) return;
+  if (IsInEveryQuorum(leader.id, membership)) return;
   const std::set<Grant>& grants = grants_[{leader.hard_state.term, leader.id}];
   for (const NodeSet& voters : configs) {
     const auto count = std::ranges::count_if(voters, [&](NodeId voter) {

@@ -23,6 +23,8 @@ class RecordedDisks {
  public:
   explicit RecordedDisks(Verdict& verdict) : verdict_(verdict) {}
 
+  // A candidate with `membership` asks for a vote, and says which disks may give it.
+  void OnRequest(const pb::PeerMessage& message, const Membership& membership);
   // A vote leaves a node.
   void OnVote(const pb::PeerMessage& message);
   // `leader` has just begun to lead.

@@ -11,7 +11,9 @@ TEST(Judges, AnEmptyDiskDoesNotStandInForTheOneThatWasTakenOut) {
   constexpr Incarnation kImported(2);
   Verdict verdict;
   Probes probes;
-  Judges judges([](const pb::Command&) { return std::uint64_t{0}; }, verdict, probes);
+  const io::World world(1);
+  Judges judges(
+      world, [](const pb::Command&) { return std::uint64_t{0}; }, verdict, probes);
   io::LogContents contents;
   contents.incarnation = kImported;
   contents.entries = Blanks({1, 1});

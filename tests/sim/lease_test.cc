@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sim/invariants/election_safety.h"
+#include "sim/invariants/loyalty.h"
 #include "sim/oracle.h"
 #include "sim/run.h"
 
@@ -51,6 +52,7 @@ TEST(Leases, ClocksThatDriftFarBeyondTheBoundAreCaughtServingAStaleRead) {
     const RunResult result = sim::Run(Options(seed, 400'000), {});
     if (!IsWrong(result)) continue;
     const std::string property = result.failure->property.name;
+    if (property == kLoyalty.name) continue;  // the run ended before a read could go wrong
     const std::set<std::string_view> expected = {kRealTimeOrder.name, kReadFresh.name, kLeasesEndFirst.name};
     EXPECT_TRUE(expected.contains(property)) << property;
     return;

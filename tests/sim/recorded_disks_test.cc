@@ -45,6 +45,16 @@ TEST_F(RecordedDisksTest, VotesOfRecordedDisksElect) {
   EXPECT_EQ(Elect(1, 5, trio_), "");
 }
 
+TEST_F(RecordedDisksTest, OnlyOneOfAPairAsksAnyDiskForItsVote) {
+  pb::PeerMessage message;
+  message.set_from(1);
+  message.mutable_vote_request()->set_indispensable(true);
+  judge_.OnRequest(message, UniformMembership({NodeId(1), NodeId(2)}));
+  EXPECT_EQ(Broken(verdict_), "");
+  judge_.OnRequest(message, trio_);
+  EXPECT_EQ(Broken(verdict_), kRecordedDisks.name);
+}
+
 TEST_F(RecordedDisksTest, AVoteOfAnEmptiedDiskDoesNot) {
   Vote(2, kEmptied, 1, 5);
   EXPECT_EQ(Elect(1, 5, trio_), kRecordedDisks.name);

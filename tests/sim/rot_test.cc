@@ -19,7 +19,8 @@ class RotTest : public testing::Test {
 
   Verdict verdict_;
   Probes probes_;
-  Judges judges_{TokenOf, verdict_, probes_};
+  io::World world_{1};
+  Judges judges_{world_, TokenOf, verdict_, probes_};
 };
 
 TEST_F(RotTest, AQuarantineWithoutRotIsAFalseAlarm) {

@@ -65,6 +65,19 @@ TEST(Run, DoesSomethingWorthJudging) {
   EXPECT_GT(probes[Probe::k_ack_checked], 1000U);
 }
 
+TEST(Run, DrillsAHealedClusterInEveryOrder) {
+  Probes probes;
+  for (const Healing healing : {Healing::kAll, Healing::kCoreDead}) {
+    RunOptions options;
+    options.healing = static_cast<std::uint64_t>(healing);
+    options.drill_orders = 40;
+    const RunResult result = sim::Run(options);
+    ASSERT_FALSE(result.failure) << result.failure->detail;
+    probes.Add(result.probes.counts());
+  }
+  for (const std::string_view name : ProbeNames()) EXPECT_TRUE(!name.starts_with("drill_") || probes[name] > 0) << name;
+}
+
 TEST(Options, AreDerivedBySeedAndOverriddenByName) {
   EXPECT_EQ(Describe(DeriveOptions(7)), Describe(DeriveOptions(7)));
   EXPECT_NE(Describe(DeriveOptions(7)), Describe(DeriveOptions(8)));

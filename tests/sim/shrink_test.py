@@ -20,7 +20,7 @@ def metasim(*arguments):
 
 class ShrinkTest(unittest.TestCase):
     def failing_seed(self):
-        """Of a stale read."""
+        """Of a stale read, or of the early vote that leads to one."""
         sweep = metasim("--seeds", "300", "--ctest-summary", *SETS).stdout
         for seed in re.findall(r"^replay: metasim --seed (\d+)", sweep, re.MULTILINE):
             if "FAILED seed " + seed + ": correctness" in metasim("--seed", seed, *SETS).stdout:

@@ -1,0 +1,68 @@
+#include <map>
+#include <optional>
+#include <string>
+#include <tuple>
+
+#include "peer.pb.h"
+#include "sim/fault.h"
+
+namespace metasrv::sim {
+namespace {
+
+using Kind = pb::PeerMessage::BodyCase;
+
+// Only a yes does harm when a node takes it for the answer to another question.
+bool SaysYes(const pb::PeerMessage& message) {
+  return message.vote_response().granted() || message.snapshot_ack().installed() ||
+         message.read_index_response().has_end() || message.append_response().success();
+}
+
+std::optional<Kind> AnswerTo(const pb::PeerMessage& question) {
+  if (question.has_vote_request()) return Kind::kVoteResponse;
+  if (question.has_snapshot_offer()) return Kind::kSnapshotAck;
+  if (question.has_read_index_request()) return Kind::kReadIndexResponse;
+  // The first round of a leader meets the answers to its earlier terms.
+  if (question.has_append_request() && question.append_request().round() == 0) return Kind::kAppendResponse;
+  return std::nullopt;
+}
+
+class StaleAnswer final : public Fault {
+ public:
+  using Fault::Fault;
+  void OnMessage(const io::Packet& packet) override {
+    if (!message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size()))) return;
+    if (SaysYes(message_)) kept_[{packet.from, packet.to, message_.body_case()}] = {packet, std::string(packet.bytes)};
+    const std::optional<Kind> answer = AnswerTo(message_);
+    if (!answer || !tools_.Chance("chance", packet.from, tools_.Rate())) return;
+    auto kept = kept_.extract({packet.to, packet.from, *answer});
+    if (kept.empty()) return;
+    tools_.Hit();
+    kept.mapped().packet.bytes = kept.mapped().bytes;
+    cluster_.network().Repeat(kept.mapped().packet);
+  }
+
+ private:
+  struct Kept {
+    io::Packet packet;
+    std::string bytes;
+  };
+
+  std::map<std::tuple<NodeId, NodeId, Kind>, Kept> kept_;  // the last yes, by sender and receiver
+  pb::PeerMessage message_;                                // reused
+};
+
+}  // namespace
+
+extern const FaultKind k_stale_answer = {
+    .name = "stale_answer",
+    .group = FaultGroup::kOnState,
+    .line =
+        "a node asks for a vote or a read, or offers a snapshot or its first entries, and the yes to its last such "
+        "question arrives again before the true answer",
+    .options = {AtEach("stale_answer_ppm", 150'000, 100'000, 900'000)},
+    .themes = {Theme::kSnapshots, Theme::kLeaderships},
+    .sees_messages = true,
+    .make = Make<StaleAnswer>,
+};
+
+}  // namespace metasrv::sim

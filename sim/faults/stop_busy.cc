@@ -1,0 +1,31 @@
+#include "sim/fault.h"
+
+namespace metasrv::sim {
+namespace {
+
+class StopBusy final : public Fault {
+ public:
+  using Fault::Fault;
+  // The leader commits the write, and the follower does not hear of it: its client must not be told that it failed.
+  void Strike() override {
+    const auto leader = cluster_.Leader();
+    const NodeId node = tools_.DrawNode();
+    if (!leader || leader == node || !cluster_.Running(node)) return;
+    tools_.Hit();
+    tools_.CutPairs([&](NodeId from, NodeId to) { return from == leader && to == node; }, tools_.LongCut());
+    tools_.Write(node);
+    tools_.Later(tools_.DrawSpan("write", 20), [this, node] { tools_.StopGracefully(node); });
+  }
+};
+
+}  // namespace
+
+extern const FaultKind k_stop_busy = {
+    .name = "stop_busy",
+    .group = FaultGroup::kOverTime,
+    .line = "a follower is stopped in good order while a write waits for its leader, and starts again after a while",
+    .options = {EveryMs("stop_busy_every_ms", 150'000, 500, 3000)},
+    .make = Make<StopBusy>,
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,43 @@
+#pragma once
+
+#include "consensus/membership_history.h"
+#include "io/sim/log_image.h"
+#include "sim/invariants/node_view.h"
+#include "sim/verdict.h"
+#include "sm/persistent_map.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kActsOnItsDisk = {
+    "a node acts on what it has stored",
+    "The term, the vote and the last entry that a node acts on are those that it has given to its disk.",
+    "Ongaro's thesis, §3.8"};
+
+inline constexpr Property kMembershipOfLog = {
+    "a node counts on the membership of its log",
+    "A node counts on the members and disks that the last membership in its log names, or else the one in its state.",
+    "Ongaro's thesis, §4.1"};
+
+inline constexpr Property kPurgeFollowsState = {"a purge follows the durable state",
+                                                "A node purges only entries that its state keeps through any crash.",
+                                                "Ongaro's thesis, §5.1"};
+
+// Compares what a node believes with what its disk holds. `log` and `state` include the writes that are under way.
+class DiskTruth {
+ public:
+  explicit DiskTruth(Verdict& verdict) : verdict_(verdict) {}
+
+  // Judges term, vote and last entry, in constant time.
+  void OnView(const NodeView& view, const io::LogImage& log);
+  // Judges the membership in effect, and those that a truncation can bring back. Reads all entries that are not
+  // applied.
+  void OnMemberships(const NodeView& view, const MembershipHistory& known, const io::LogImage& log,
+                     const sm::PersistentMap& state);
+  // `node` drops the entries up to and including `last`.
+  void OnPurge(NodeId node, const LogId& last, const sm::PersistentMap& durable_state);
+
+ private:
+  Verdict& verdict_;
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,24 @@
+#pragma once
+
+#include "sim/invariants/node_view.h"
+#include "sim/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kCommitsBeforeChange = {
+    "a leader commits before it changes the members",
+    "A leader appends other members only once it has committed an entry of its own term.",
+    "Ongaro's thesis, §4.1, and its erratum"};
+
+inline constexpr Property kSuccessorHasLog = {
+    "a successor has the whole log",
+    "A leader tells a node to campaign only once that node has acknowledged all of its entries.",
+    "Ongaro's thesis, §3.10"};
+
+// `leader` has appended a membership, where `before` was in effect.
+void JudgeChange(const NodeView& leader, const Membership& before, Verdict& verdict);
+
+// `leader` tells `successor` to campaign, which has acknowledged the entries before `match_end`.
+void JudgeHandOver(const NodeView& leader, NodeId successor, LogIndex match_end, Verdict& verdict);
+
+}  // namespace metasrv::sim

@@ -1,0 +1,33 @@
+#include "sim/invariants/loyalty.h"
+
+#include <algorithm>
+#include <string>
+#include <tuple>
+
+#include "sim/invariants/node_view.h"
+
+namespace metasrv::sim {
+
+void Loyalty::OnSend(const pb::PeerMessage& message, Instant now) {
+  if (message.has_append_request()) {
+    const Round round{Term(message.append_request().term()), message.append_request().round(), now};
+    Round& asked = voters_[NodeId(message.to())].asked;
+    if (std::tie(round.term, round.number) > std::tie(asked.term, asked.number)) asked = round;
+  } else if (message.append_response().round() != 0) {  // round 0 only tells a deposed leader of the new term
+    const pb::RaftAppendResponse& answer = message.append_response();
+    Voter& voter = voters_[NodeId(message.from())];
+    if (voter.asked.term == Term(answer.term()) && voter.asked.number == answer.round()) voter.answered = voter.asked;
+  } else if (message.vote_request().transfer()) {
+    handed_over_ = std::max(handed_over_, Term(message.vote_request().term()));
+  }
+}
+
+void Loyalty::OnVote(NodeId voter, Term term, Instant now, Duration span) {
+  const std::optional<Round>& answered = voters_[voter].answered;
+  if (!answered || answered->term < handed_over_ || now - answered->sent >= span) return;
+  verdict_.Broken(kLoyalty, Name(voter) + " votes in term " + std::to_string(term.value()) +
+                                ", but has answered what the leader of term " + std::to_string(answered->term.value()) +
+                                " sent " + std::to_string((now - answered->sent).millis()) + " ms ago");
+}
+
+}  // namespace metasrv::sim

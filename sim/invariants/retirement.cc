@@ -1,0 +1,16 @@
+#include "sim/invariants/retirement.h"
+
+#include <string>
+
+namespace metasrv::sim {
+
+void JudgeRetirement(const NodeView& view, const std::optional<LogId>& membership_id, Verdict& verdict) {
+  const bool is_committed = !membership_id || membership_id->index < view.commit_end;
+  const bool is_removed = is_committed && !view.membership->IsVoter(view.id);
+  const bool leads = view.role == RoleName::kLeader;
+  if (leads != is_removed) return;
+  verdict.Broken(kRetirement, Name(view.id) + (leads ? " leads on" : " retires") + " under " +
+                                  ToString(*view.membership) + (is_committed ? "" : ", which is not committed"));
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,101 @@
+#include "sim/invariants/disk_truth.h"
+
+#include <gtest/gtest.h>
+
+#include "node/wire.h"
+#include "sim/status_check.h"
+#include "sm/layout.h"
+#include "sm/mem_store.h"
+#include "sm/row_codec.h"
+#include "tests/sim/judge_support.h"
+
+namespace metasrv::sim {
+namespace {
+
+const Membership kOne = UniformMembership({NodeId(1)});
+const Membership kWithLearner = UniformMembership({NodeId(1)}, {NodeId(2)});
+const Membership kWithLearners = UniformMembership({NodeId(1)}, {NodeId(2), NodeId(3)});
+
+io::LogImage ImageOf(const std::vector<io::LogBatch>& batches) {
+  io::LogImage image;
+  for (const io::LogBatch& batch : batches) image.Apply(batch);
+  return image;
+}
+
+sm::PersistentMap StateAt(const LogId& last) {
+  sm::PersistentMap state;
+  state.Put(std::string(sm::kLastAppliedRow), sm::ToProto(last).SerializeAsString());
+  state.Put(std::string(sm::kLastMembershipRow), node::ToStored({last, last, kOne}).SerializeAsString());
+  return state;
+}
+
+// The node has voted for nobody in `term`.
+std::string JudgeView(std::uint64_t term, const Log& log, const std::vector<io::LogBatch>& stored) {
+  Verdict verdict;
+  DiskTruth(verdict).OnView(ViewOf(1, RoleName::kFollower, term, 0, log), ImageOf(stored));
+  return Broken(verdict);
+}
+
+TEST(DiskTruth, WantsTheTermTheVoteAndTheLastEntryOfTheDisk) {
+  EXPECT_EQ(JudgeView(2, LogOf({1, 2}), {VoteOf(2, {}), AppendOf({1, 2})}), "");
+  EXPECT_EQ(JudgeView(2, LogOf({1, 2}), {VoteOf(3, {}), AppendOf({1, 2})}), kActsOnItsDisk.name);
+  EXPECT_EQ(JudgeView(2, LogOf({1, 2}), {VoteOf(2, 3), AppendOf({1, 2})}), kActsOnItsDisk.name);
+  EXPECT_EQ(JudgeView(2, LogOf({1, 2}), {VoteOf(2, {}), AppendOf({1, 1})}), kActsOnItsDisk.name);
+}
+
+TEST(DiskTruth, AcceptsAStateThatIsAheadOfAnEmptyLogAndItsTerm) {
+  EXPECT_EQ(JudgeView(4, Log(Id(4, 9), {}), {VoteOf(2, 3)}), "");
+}
+
+// The state ends at index 0 with one voter, and nothing more is committed.
+std::string JudgeMemberships(const std::vector<Entry>& believed, const std::vector<Entry>& stored) {
+  MembershipHistory known(Id(1, 0), kOne);
+  for (const Entry& entry : believed) known.Append(entry);
+  io::LogImage image;
+  image.entries.assign(stored.begin(), stored.end());
+  const Log log = LogOf({1, 1, 1});
+  Verdict verdict;
+  DiskTruth(verdict).OnMemberships(ViewOf(1, RoleName::kFollower, 1, 1, log), known, image, StateAt(Id(1, 0)));
+  return Broken(verdict);
+}
+
+TEST(DiskTruth, WantsEveryMembershipThatATruncationCanBringBack) {
+  const Entry first = Entry::OfMembership(Id(1, 1), kWithLearner);
+  const Entry second = Entry::OfMembership(Id(1, 2), kWithLearners);
+  EXPECT_EQ(JudgeMemberships({}, {}), "");
+  EXPECT_EQ(JudgeMemberships({first, second}, {first, second}), "");
+  EXPECT_EQ(JudgeMemberships({first}, {}), kMembershipOfLog.name);
+  EXPECT_EQ(JudgeMemberships({first}, {first, second}), kMembershipOfLog.name);
+  EXPECT_EQ(JudgeMemberships({second}, {first, second}), kMembershipOfLog.name);
+}
+
+TEST(DiskTruth, ComparesTheDisksOfTheMembersToo) {
+  Membership with_disk = kOne;
+  with_disk.identity.Record(NodeId(1), Incarnation(8));
+  EXPECT_EQ(JudgeMemberships({Entry::OfMembership(Id(1, 1), kOne)}, {Entry::OfMembership(Id(1, 1), with_disk)}),
+            kMembershipOfLog.name);
+}
+
+TEST(DiskTruth, LetsANodePurgeOnlyWhatItsDurableStateHolds) {
+  Verdict verdict;
+  DiskTruth judge(verdict);
+  judge.OnPurge(NodeId(1), Id(1, 5), StateAt(Id(1, 5)));
+  EXPECT_EQ(Broken(verdict), "");
+  judge.OnPurge(NodeId(1), Id(1, 6), StateAt(Id(1, 5)));
+  EXPECT_EQ(Broken(verdict), kPurgeFollowsState.name);
+}
+
+TEST(StatusCheck, FindsANodeTableThatTheRowsDoNotHold) {
+  const sm::MapReader state(StateAt(Id(1, 5)));
+  node::NodeStatus status;
+  status.last_applied = Id(1, 5);
+  Verdict verdict;
+  CheckStatus(NodeId(1), status, state, verdict);
+  EXPECT_EQ(Broken(verdict), "");
+  status.nodes[NodeId(2)].set_name("2");
+  CheckStatus(NodeId(1), status, state, verdict);
+  EXPECT_EQ(Broken(verdict), kStatusOfState.name);
+}
+
+}  // namespace
+}  // namespace metasrv::sim

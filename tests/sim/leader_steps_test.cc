@@ -1,0 +1,39 @@
+#include "sim/invariants/leader_steps.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/sim/judge_support.h"
+
+namespace metasrv::sim {
+namespace {
+
+const Membership kAlone = UniformMembership({NodeId(1)});
+const Membership kWithLearner = UniformMembership({NodeId(1)}, {NodeId(2)});
+
+// The leader's term begins with entry 1.
+std::string Change(std::uint64_t commit_end, const Membership& next) {
+  const Log log = LogOf({1, 2, 2});
+  NodeView leader = ViewOf(1, RoleName::kLeader, 2, commit_end, log);
+  leader.membership = &next;
+  Verdict verdict;
+  JudgeChange(leader, kAlone, verdict);
+  return Broken(verdict);
+}
+
+TEST(ALeader, ChangesTheMembersOnlyAfterACommitOfItsOwn) {
+  EXPECT_EQ(Change(2, kWithLearner), "");
+  EXPECT_EQ(Change(1, kAlone), "");
+  EXPECT_EQ(Change(1, kWithLearner), kCommitsBeforeChange.name);
+}
+
+TEST(ALeader, HandsOverOnlyToANodeWithAllEntries) {
+  const Log log = LogOf({1, 1});
+  Verdict verdict;
+  JudgeHandOver(ViewOf(1, RoleName::kLeader, 1, 1, log), NodeId(2), LogIndex(2), verdict);
+  EXPECT_EQ(Broken(verdict), "");
+  JudgeHandOver(ViewOf(1, RoleName::kLeader, 1, 1, log), NodeId(2), LogIndex(1), verdict);
+  EXPECT_EQ(Broken(verdict), kSuccessorHasLog.name);
+}
+
+}  // namespace
+}  // namespace metasrv::sim

@@ -1,0 +1,37 @@
+#include "sim/invariants/retirement.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/sim/judge_support.h"
+
+namespace metasrv::sim {
+namespace {
+
+// Entry 1 makes node 2 the only voter.
+std::string Judge(std::uint64_t node, RoleName role, std::uint64_t commit_end) {
+  const Log log = LogOf({1, 1});
+  const Membership membership = UniformMembership({NodeId(2)});
+  NodeView view = ViewOf(node, role, 1, commit_end, log);
+  view.membership = &membership;
+  Verdict verdict;
+  JudgeRetirement(view, Id(1, 1), verdict);
+  return Broken(verdict);
+}
+
+TEST(Retirement, WaitsUntilTheRemovalIsCommitted) {
+  EXPECT_EQ(Judge(1, RoleName::kLeader, 1), "");
+  EXPECT_EQ(Judge(1, RoleName::kLearner, 1), kRetirement.name);
+}
+
+TEST(Retirement, IsDueOnceTheRemovalIsCommitted) {
+  EXPECT_EQ(Judge(1, RoleName::kLearner, 2), "");
+  EXPECT_EQ(Judge(1, RoleName::kLeader, 2), kRetirement.name);
+}
+
+TEST(Retirement, IsNotForALeaderThatStaysAVoter) {
+  EXPECT_EQ(Judge(2, RoleName::kLeader, 2), "");
+  EXPECT_EQ(Judge(2, RoleName::kFollower, 2), kRetirement.name);
+}
+
+}  // namespace
+}  // namespace metasrv::sim
