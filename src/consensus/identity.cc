@@ -99,6 +99,12 @@ bool RaftCore::AdmitAnswer(const Received& received) {
     Trace(TraceKind::kForeignDisk, received.from.value(), received.incarnation.value());
     return false;
   }
+  if (const auto* request = std::get_if<VoteRequest>(&received.message)) {
+    // An old disk of a pair still takes itself for indispensable. A newer log that has replaced it knows better.
+    const bool overrules_log = IsUpToDate(*request) && !IsUpToDate(request->last);
+    if (!overrules_log) return true;
+    return membership_.current().IsVoter(received.from) && CountsDisk(received.from, received.incarnation);
+  }
   if (const auto* request = std::get_if<AppendRequest>(&received.message)) NoteRecordedDisk(*request);
   const auto* response = std::get_if<AppendResponse>(&received.message);
   return response == nullptr || AdmitProgress(received.from, received.incarnation, response);

@@ -305,6 +305,26 @@ TEST(OldDisk, ThatCameBackIsRefusedAndToldSo) {
   EXPECT_EQ(CommitOf(cluster, kOne), before);
 }
 
+TEST(OldDisk, OfAPairIsNotElectedAfterBothDisksWereReplaced) {
+  RaftCluster cluster = Pair();
+  Disk old = cluster.Wipe(kTwo);
+  LetTimePass(cluster);
+  cluster.Join(kOne, kTwo, RequestId(1));
+  LetTimePass(cluster, 5);
+  cluster.Wipe(kOne);
+  LetTimePass(cluster);
+  cluster.Join(kTwo, kOne, RequestId(2));
+  LetTimePass(cluster, 5);
+  ASSERT_EQ(cluster.TakeAnswers().back(), "2: change 2 done");
+  cluster.Step(kOne, DiskHealth{DiskLevel::kStalled});  // so that only the old disk campaigns
+  cluster.PutDisk(kTwo, std::move(old));
+  LetTimePass(cluster);
+  EXPECT_EQ(cluster.leader(), std::nullopt);
+  cluster.Step(kOne, DiskHealth{DiskLevel::kOk});
+  LetTimePass(cluster);
+  EXPECT_EQ(cluster.leader(), kOne);
+}
+
 // NuRaft 185, braft 292: a disk that lost what it had reported as stored.
 TEST(LyingDisk, ThatLostItsTailIsFoundOutAndFilledAgainBySameLeader) {
   RaftCluster cluster = Trio();
