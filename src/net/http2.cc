@@ -59,6 +59,7 @@ struct Http2::Impl {
   std::size_t out_max = 0;
   bool broken = false;
   bool heard = false;  // a frame that made sense
+  bool said_last_goodbye = false;
   bool got_goodbye = false;
   // What was last called back for: most calls are for the same stream as the one before.
   std::int32_t last_id = 0;
@@ -97,7 +98,8 @@ struct Http2::Impl {
 
 int Http2::Impl::OnBeginHeaders(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
   if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
-  Http2Stream* const stream = Of(user).server->OnOpened(frame->hd.stream_id);
+  // nghttp2 takes calls until the last goodbye has left, which then tells the client that they were not taken.
+  Http2Stream* const stream = Of(user).said_last_goodbye ? nullptr : Of(user).server->OnOpened(frame->hd.stream_id);
   if (stream == nullptr) {
     return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_REFUSED_STREAM);
   }
@@ -320,6 +322,7 @@ void Http2::SayGoodbye(bool is_final) {
     nghttp2_submit_shutdown_notice(impl_->session);
     return;
   }
+  impl_->said_last_goodbye = true;
   std::int32_t last = nghttp2_session_get_last_proc_stream_id(impl_->session);
   if (MutantOn(Mutant::kA08)) last = std::max(last - 2, 0);
   nghttp2_submit_goaway(impl_->session, NGHTTP2_FLAG_NONE, last, NGHTTP2_NO_ERROR, nullptr, 0);

@@ -214,6 +214,16 @@ TEST_P(CallTest, AServerThatSaysGoodbyeEndsWhatItHasTakenAndNothingElse) {
   EXPECT_TRUE(connection_.client.over());
 }
 
+TEST_P(CallTest, AServerTakesNoCallWhileItsLastGoodbyeWaitsToBeSent) {
+  const MadeCall taken = connection_.Call("/t.T/Keep", "");
+  Settle();
+  connection_.server.SayGoodbye(true);
+  const MadeCall refused = connection_.Call("/t.T/Keep", "");
+  Settle();
+  EXPECT_FALSE(refused.answer->end.value().was_taken);
+  EXPECT_EQ(kept_.size(), 1U);
+}
+
 TEST_P(CallTest, WhoeverIsCutOffHearsWhetherTheServerMayHaveBegun) {
   const MadeCall made = connection_.Call("/t.T/Keep", "");
   Settle();
