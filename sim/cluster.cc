@@ -36,6 +36,18 @@ pb::Command AddressOf(NodeId id) {
   return command;
 }
 
+constexpr Property kStopsHaveCause = {"a healthy log ends no node",
+                                      "A node blames its log only when the disk has reported an error.",
+                                      "docs/STORAGE.md, K7"};
+
+void JudgeStop(const io::SimDisk& disk, const std::string& reason, Verdict& verdict) {
+  const auto names = [&](io::ErrorKind kind) { return reason.contains(std::string(": ") + io::ToString(kind)); };
+  const std::string detail = Name(disk.node()) + ": " + reason;
+  if (names(io::ErrorKind::kNoSpace)) verdict.Broken(kFullDiskEndsNobody, detail);
+  const bool has_cause = disk.log_has_failed() || disk.is_corrupt() || names(io::ErrorKind::kIo);
+  if (reason.starts_with("log store: ") && !has_cause) verdict.Broken(kStopsHaveCause, detail);
+}
+
 }  // namespace
 
 Endpoint FirstEndpointOf(NodeId id) { return {"n" + std::to_string(id.value()), 28004}; }
@@ -168,9 +180,7 @@ void Cluster::CreateNode(Member& member) {
                                       world_.draws().RawAt(io::DrawKind("node.seed"), io::ActorOf(id), incarnation),
                                       [this, id, incarnation](const std::string& reason) {
                                         probes_.Hit(Probe::k_node_fatal);
-                                        if (reason.contains(io::ToString(io::ErrorKind::kNoSpace))) {
-                                          verdict_.Broken(kFullDiskEndsNobody, Name(id) + ": " + reason);
-                                        }
+                                        JudgeStop(At(id).machine->disk(), reason, verdict_);
                                         judges_.OnFailed(id);
                                         RestartSoon(id, incarnation);
                                       },

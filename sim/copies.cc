@@ -31,6 +31,9 @@ void Copies::Start(const std::vector<NodeId>& ids) {
   // One copy of an original that is down may take its place; two would keep each other from it for ever.
   const bool some_run = std::ranges::any_of(copies_, [](const Copy& copy) { return copy.node != nullptr; });
   if (some_run || copies_.size() + ids.size() > kCopiesMax) return;
+  // The copy of an import that has not started yet is a second import, which nobody notices (docs/decisions/0013).
+  const auto is_named = [this](NodeId id) { return cluster_.machine(id).disk().DurableLog().incarnation.has_value(); };
+  if (!std::ranges::all_of(ids, is_named)) return;
   if (copies_.empty()) world_.After(kOperatorPause, [this] { Look(); });
   std::vector<Copy*> added;
   for (const NodeId id : ids) added.push_back(&Add(id));

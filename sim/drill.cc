@@ -103,7 +103,8 @@ void Drill::MakeRoom() {
 }
 
 void Drill::RemoveDead(NodeId leader) {
-  NodeSet dead = MembershipAt(leader).nodes;
+  // The removal of a dead learner may have to wait until its join has timed out.
+  NodeSet dead = MembershipAt(leader).Voters();
   std::erase_if(dead, [this](NodeId id) { return cluster_.Running(id); });
   const auto node = DrawFrom(dead);
   if (node && Remove(leader, *node)) probes_.Hit(Probe::k_drill_remove_dead);

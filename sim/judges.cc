@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "consensus/core.h"
 #include "sim/export_check.h"
+#include "sim/invariants/durable_end.h"
 #include "sim/invariants/leader_steps.h"
 #include "sim/invariants/retirement.h"
 #include "sim/restore.h"
@@ -320,6 +321,10 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
       break;
     case TraceKind::kLeaseRead:
       probes_.Hit(Probe::k_lease_read);
+      if (found->second.raft->core().LeaseIsForfeit()) {
+        verdict_.Broken(kLeasesEndFirst,
+                        Name(id) + " serves a read under its lease after it let another node campaign");
+      }
       election_safety_.OnLeaseRead(id, found->second.raft->core().hard_state().term);
       break;
     default: break;
@@ -405,6 +410,7 @@ void Judges::JudgeDisk(Watched& node, const NodeView& view) {
   if (node.must_stop) return verdict_.Broken(kErrorsStop, Name(node.id) + " goes on");
   // A log that has failed takes no writes, and its node is about to hear of that.
   if (node.device->log_has_failed()) return;
+  JudgeDurableEnd(view, node.raft->core().durable_end(), node.device->DurableLog(), verdict_);
   disk_truth_.OnView(view, node.device->IssuedLog());
   if (std::exchange(node.membership_written, false) || !node.membership.IsLatest(node.raft->core().membership())) {
     disk_truth_.OnMemberships(view, node.raft->core().membership(), node.device->IssuedLog(),

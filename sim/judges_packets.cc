@@ -5,6 +5,15 @@
 #include "sim/judges.h"
 
 namespace metasrv::sim {
+namespace {
+
+// The answer that confirms a read may also commit what ends the leadership, before the confirmation leaves.
+bool MayConfirmReads(const RaftCore& core) {
+  return std::holds_alternative<Leader>(core.role()) || !core.membership().current().IsVoter(core.options().id) ||
+         core.quarantined() || core.space() == SpaceLevel::kCritical;
+}
+
+}  // namespace
 
 const Log* Judges::LeaderLog(NodeId id, Term term) const {
   const auto found = nodes_.find(id);
@@ -32,6 +41,9 @@ void Judges::OnLeave(const io::Packet& packet) {
     case pb::PeerMessage::kAppendRequest:
       election_safety_.OnActsAsLeader(packet.from, Term(message_.append_request().term()));
       break;
+    case pb::PeerMessage::kReadIndexResponse:
+      if (!message_.read_index_response().has_end() || MayConfirmReads(found->second.raft->core())) return;
+      return verdict_.Broken(kReadsWaitForTheirRound, Name(packet.from) + " confirms a read, and does not lead");
     case pb::PeerMessage::kTimeoutNow: return OnHandOver(found->second, NodeId(message_.to()));
     case pb::PeerMessage::kVoteRequest:
       // A request for a true vote has waited for the disk, and the membership may have changed since.

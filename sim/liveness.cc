@@ -21,6 +21,13 @@ bool IsIn(const std::vector<NodeId>& nodes, NodeId id) {
   return std::find(nodes.begin(), nodes.end(), id) != nodes.end();
 }
 
+// A window that leaks shuts sooner or later.
+bool LeaksWindow(const RaftCore& leader, NodeId peer) {
+  const Progress* progress = std::get<Leader>(leader.role()).tracker.Find(peer);
+  return progress != nullptr && progress->mode() == Progress::Mode::kReplicate &&
+         progress->match_end() == leader.log().end() && !progress->CanSend(1, 1);
+}
+
 }  // namespace
 
 Liveness::Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Workload& workload,
@@ -231,6 +238,7 @@ std::string Liveness::Missing() const {
     const bool agrees = core.log().last() == lead.log().last() && core.commit_end() == lead.log().end() &&
                         cluster_.ReadableEnd(id) == core.commit_end();
     if (!agrees) return Name(id) + " does not agree with the leader";
+    if (LeaksWindow(lead, id)) return "the leader counts entries as on their way that " + Name(id) + " has";
   }
   return "";
 }

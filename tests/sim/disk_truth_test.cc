@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "node/wire.h"
+#include "sim/invariants/durable_end.h"
 #include "sim/status_check.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"
@@ -83,6 +84,16 @@ TEST(DiskTruth, LetsANodePurgeOnlyWhatItsDurableStateHolds) {
   EXPECT_EQ(Broken(verdict), "");
   judge.OnPurge(NodeId(1), Id(1, 6), StateAt(Id(1, 5)));
   EXPECT_EQ(Broken(verdict), kPurgeFollowsState.name);
+}
+
+TEST(DurableEnd, DoesNotCoverAnEntryThatReplacesASyncedOne) {
+  const Log log = LogOf({1, 2});
+  const NodeView view = ViewOf(1, RoleName::kFollower, 2, 0, log);
+  Verdict verdict;
+  JudgeDurableEnd(view, LogIndex(1), ImageOf({AppendOf({1, 1})}), verdict);
+  EXPECT_EQ(Broken(verdict), "");
+  JudgeDurableEnd(view, LogIndex(2), ImageOf({AppendOf({1, 1})}), verdict);
+  EXPECT_EQ(Broken(verdict), kDurableIsSynced.name);
 }
 
 TEST(StatusCheck, FindsANodeTableThatTheRowsDoNotHold) {
