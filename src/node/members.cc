@@ -55,7 +55,7 @@ void Members::Serve(pb::ForwardRequest request, OutcomeDone done) {
                                  [&](const RequestPtr& known) { return NodeOf(known->body) == NodeOf(request); });
   if (last != requests_.rend() && IsSameChange((*last)->body, request)) {
     (*last)->waiting.push_back(std::move(done));
-    return;
+    return StartReady();
   }
   if (requests_.size() >= kRequestsMax) {
     return done(Failed(pb::FORWARD_BUSY, "too many nodes are joining and leaving at once"));
@@ -70,7 +70,9 @@ Members::RequestPtr Members::NextToStart() const {
   for (auto at = requests_.begin(); at != requests_.end(); ++at) {
     const NodeId node = NodeOf((*at)->body);
     const bool must_wait = std::any_of(requests_.begin(), at, [&](const auto& r) { return NodeOf(r->body) == node; });
-    if (!(*at)->started && !must_wait) return *at;
+    // A pair commits nothing until it counts the new disk, so an earlier request would never end.
+    const bool mends_pair = (*at)->body.has_join() && ReplacesDisk(**at) && Effective().Voters().size() == 2;
+    if (!(*at)->started && (!must_wait || mends_pair)) return *at;
   }
   return nullptr;
 }
