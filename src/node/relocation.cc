@@ -249,7 +249,9 @@ void Relocation::OnTold(io::CallEnd end, const std::string& bytes) {
   // A leader had begun to exchange the disk ids, and could not end it.
   was_taken_out_ = was_taken_out_ || reply.error() == pb::FORWARD_NOT_A_MEMBER;
   if (--untold_ > 0) return;
-  if (std::exchange(was_taken_out_, false)) return AskToBeCounted();
+  // The leader may have recorded a former name that never reached this node's log.
+  const bool is_refused = pump_.raft().disk_refused() && !move_->is_recorded && !renaming_;
+  if (std::exchange(was_taken_out_, false) || is_refused) return AskToBeCounted();
   timer_.Set(context_.Now() + kPause, [this] { Announce(); });
 }
 
