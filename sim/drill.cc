@@ -15,6 +15,8 @@ namespace {
 constexpr io::DrawKind kOrder("drill.order");
 constexpr io::DrawKind kNode("drill.node");
 constexpr Duration kPatience = Duration::Seconds(5);
+// `join` may name removed nodes first, and each is asked three times.
+constexpr Duration kSearchMax = Duration::Seconds(30);
 
 LogIndex EndOf(const std::optional<LogId>& last) { return last ? last->index.Next() : LogIndex(0); }
 
@@ -119,7 +121,7 @@ void Drill::RemoveAndJoin(NodeId leader, Duration join_patience) {
   world_.Note("the operator lets " + Name(*node) + " join again");
   probes_.Hit(Probe::k_drill_rejoin);
   cluster_.Rejoin(*node);
-  await_([&] { return cluster_.Ready(*node); }, join_patience, Name(*node) + " does not join again");
+  await_([&] { return cluster_.Ready(*node); }, kSearchMax + join_patience, Name(*node) + " does not join again");
 }
 
 bool Drill::Remove(NodeId leader, NodeId node) {

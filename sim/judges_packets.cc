@@ -81,7 +81,10 @@ void Judges::OnArrive(const io::Packet& packet) {
   if (packet.kind == io::PacketKind::kRequest) ++found->second.open_calls;
   if (!found->second.leads) return;
   Hear(found->second);
-  removal_quorum_.OnHeard(packet.to, packet.from, found->second.clock->Now());
+  // A copy runs on a machine of its own, and speaks under the name of its original.
+  const bool is_of_copy = packet.kind == io::PacketKind::kMessage && !nodes_.contains(packet.from) &&
+                          message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size()));
+  removal_quorum_.OnHeard(packet.to, is_of_copy ? NodeId(message_.from()) : packet.from, found->second.clock->Now());
 }
 
 }  // namespace metasrv::sim

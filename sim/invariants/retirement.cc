@@ -9,6 +9,9 @@ void JudgeRetirement(const NodeView& view, const std::optional<LogId>& membershi
   const bool is_removed = is_committed && !view.membership->IsVoter(view.id);
   const bool leads = view.role == RoleName::kLeader;
   if (leads != is_removed) return;
+  // A removed node that was needed once more first commits an entry of its own, and ends the change that it found.
+  const auto last = view.log->IdBefore(view.commit_end);
+  if (leads && (view.membership->IsJoint() || !last || last->term != view.hard_state.term)) return;
   verdict.Broken(kRetirement, Name(view.id) + (leads ? " leads on" : " retires") + " under " +
                                   ToString(*view.membership) + (is_committed ? "" : ", which is not committed"));
 }

@@ -7,10 +7,11 @@
 namespace metasrv::sim {
 namespace {
 
-// Entry 1 makes node 2 the only voter.
-std::string Judge(std::uint64_t node, RoleName role, std::uint64_t commit_end) {
+// Entry 1 makes node 2 the only voter, unless `configs` names others.
+std::string Judge(std::uint64_t node, RoleName role, std::uint64_t commit_end,
+                  const std::vector<NodeSet>& configs = {{NodeId(2)}}) {
   const Log log = LogOf({1, 1});
-  const Membership membership = UniformMembership({NodeId(2)});
+  const Membership membership = {.configs = configs, .nodes = configs.front()};
   NodeView view = ViewOf(node, role, 1, commit_end, log);
   view.membership = &membership;
   Verdict verdict;
@@ -26,6 +27,10 @@ TEST(Retirement, WaitsUntilTheRemovalIsCommitted) {
 TEST(Retirement, IsDueOnceTheRemovalIsCommitted) {
   EXPECT_EQ(Judge(1, RoleName::kLearner, 2), "");
   EXPECT_EQ(Judge(1, RoleName::kLeader, 2), kRetirement.name);
+}
+
+TEST(Retirement, WaitsForTheEndOfAJointMembership) {
+  EXPECT_EQ(Judge(1, RoleName::kLeader, 2, {{NodeId(2), NodeId(3)}, {NodeId(2)}}), "");
 }
 
 TEST(Retirement, IsNotForALeaderThatStaysAVoter) {
