@@ -229,6 +229,9 @@ void WatchClients::Begin(std::size_t index, std::uint64_t turn, const Plan& plan
   if (over || !cluster_.Running(plan.node) || cluster_.Incarnation(plan.node) != plan.incarnation) return;
   const auto session = std::make_shared<Session>(*this, index, plan);
   auto started = cluster_.Find(plan.node)->Watch(plan.spec, session);
+  if (!started && started.error() == node::WatchRefusal::kStateWrong && !judges_.Rotten(plan.node)) {
+    verdict_.Broken(kNoFalseQuarantine, Name(plan.node) + " refuses a watch");
+  }
   if (!started) return probes_.Hit(Probe::k_watch_refused);
   static_cast<void>(judges_.MayTrustRead(plan.node));  // a watch is served from the state as well
   NoteBegin(plan, started->applied_end);
