@@ -21,6 +21,18 @@ bool IsIn(const std::vector<NodeId>& nodes, NodeId id) {
   return std::find(nodes.begin(), nodes.end(), id) != nodes.end();
 }
 
+// `voters`, and every set that is left of them when some of those that are leaving have gone.
+std::vector<NodeSet> AfterRemovals(const NodeSet& voters, const Cluster& cluster) {
+  std::vector<NodeSet> sets = {voters};
+  for (const NodeId leaving : voters) {
+    if (!cluster.Leaving(leaving)) continue;
+    for (const NodeSet& set : std::vector(sets)) {
+      if (set.size() > 1) sets.push_back(Without(set, leaving));
+    }
+  }
+  return sets;
+}
+
 // A window that leaks shuts sooner or later.
 bool LeaksWindow(const RaftCore& leader, NodeId peer) {
   const Progress* progress = std::get<Leader>(leader.role()).tracker.Find(peer);
@@ -50,15 +62,8 @@ bool Liveness::IsQuorum(const std::vector<NodeId>& nodes) const {
       return 2 * static_cast<std::size_t>(count) > voters.size();
     };
     for (const NodeSet& voters : membership.configs) {
-      if (!is_majority(voters)) return false;
-      // Removals that were asked for may still be decided, one or all of them.
-      NodeSet staying = voters;
-      for (const NodeId leaving : voters) {
-        if (!cluster_.Leaving(leaving)) continue;
-        std::erase(staying, leaving);
-        if (voters.size() > 1 && !is_majority(Without(voters, leaving))) return false;
-      }
-      if (!staying.empty() && !is_majority(staying)) return false;
+      // Removals that were asked for may still be decided, any of them: a new leader takes everybody for alive.
+      if (!std::ranges::all_of(AfterRemovals(voters, cluster_), is_majority)) return false;
       // Who has just caught up may be promoted before its silence is noticed, and so may all who have.
       NodeSet promoted = voters;
       for (const NodeId id : membership.nodes) {
