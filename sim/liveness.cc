@@ -230,6 +230,7 @@ std::string Liveness::Missing() const {
     if (!Contains(cluster_.ids(), id)) return Name(id) + ", which does not exist, is still a member";
   }
   for (const NodeId id : cluster_.ids()) {
+    if (cluster_.WasCopied(id)) continue;  // its copy may have joined after the removal
     if (cluster_.Left(id) && lead.membership().current().Contains(id)) return Name(id) + " is still a member";
   }
   for (const NodeId id : core_) {
