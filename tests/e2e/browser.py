@@ -47,12 +47,12 @@ class Browser:
         """What the JavaScript returns."""
         return self.request("POST", self.session + "/execute/sync", {"script": script, "args": arguments})
 
-    def click(self, text):
-        """Clicks the button with this text that can be seen, as a person would: again when the page replaced it meanwhile."""
-        wait_for(f"a button `{text}` that can be clicked", lambda: self.click_once(text))
+    def click(self, text, within=""):
+        """Clicks the first button with this text that can be seen, below the XPath `within`: again when the page replaced it meanwhile."""
+        wait_for(f"a button `{text}` that can be clicked", lambda: self.click_once(text, within))
 
-    def click_once(self, text):
-        buttons = self.request("POST", self.session + "/elements", {"using": "xpath", "value": f"//button[text()='{text}']"})
+    def click_once(self, text, within):
+        buttons = self.request("POST", self.session + "/elements", {"using": "xpath", "value": f"{within}//button[text()='{text}']"})
         for button in buttons:
             element = f"{self.session}/element/{next(iter(button.values()))}"
             try:
@@ -62,6 +62,7 @@ class Browser:
             except AssertionError as refusal:
                 if "stale element reference" not in str(refusal):
                     raise
+                return False  # the next button is another one
         return False
 
     def close(self):

@@ -29,6 +29,14 @@ class PageTest(ClusterTest):
     def health(self, browser):
         return browser.run("return document.getElementById('health').textContent")
 
+    def order(self, browser, node, text):
+        """Clicks until the page asks: a finding that comes or goes can move the button from under the pointer."""
+        def is_asked():
+            browser.click(text, within=f"//article[@data-node='{node.id}']")
+            return browser.run("return document.getElementById('ask').open")
+
+        wait_for(f"the question about `{text}`", is_asked)
+
     def test_it_shows_a_killed_leader_within_two_seconds(self):
         leader, watched, _ = self.start_cluster()
         browser = self.open_page(watched)
@@ -47,17 +55,17 @@ class PageTest(ClusterTest):
         leader, watched, third = self.start_cluster()
         browser = self.open_page(watched)
         wait_for("the cluster on the page", lambda: "Leader" in self.states(browser))
-        browser.click("Make it the leader")
+        self.order(browser, watched, "Make it the leader")
         browser.click("Leave it")
         self.assertEqual(leader.id, watched.leader_id())
-        browser.click("Make it the leader")
+        self.order(browser, watched, "Make it the leader")
         browser.click("Do it")
         wait_for("node 2 to lead", lambda: third.leader_id() == watched.id)
-        browser.click("Take a snapshot")
+        self.order(browser, leader, "Take a snapshot")
         browser.click("Do it")
         wait_for("a snapshot of node 1", lambda: re.search("^SnapshotLastLogID", leader.ctl("status").stdout, re.MULTILINE))
 
-    def test_a_button_that_somebody_is_about_to_press_stays_while_the_numbers_go_on(self):
+    def test_a_button_that_somebody_is_about_to_press_stays_while_numbers_and_roles_change(self):
         leader, watched, _ = self.start_cluster()
         browser = self.open_page(watched)
         wait_for("the cluster on the page", lambda: "Leader" in self.states(browser))
@@ -66,6 +74,8 @@ class PageTest(ClusterTest):
         before = browser.run(shown)
         leader.put("key", "value")
         wait_for("other numbers", lambda: browser.run(shown) != before)
+        leader.http(f"/v1/ctrl/trigger_transfer_leader?to={watched.id}")
+        wait_for("another role", lambda: self.states(browser)[0] == "Follower")
         self.assertTrue(browser.run("return window.button.isConnected && document.activeElement === window.button"))
 
     def test_the_first_id_of_all_is_a_member_like_others(self):
