@@ -7,7 +7,6 @@
 #include "consensus/core.h"
 #include "sim/restore.h"
 #include "sim/status_check.h"
-#include "sm/layout.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
@@ -224,7 +223,9 @@ void Cluster::OnJoined(Member& member) {
                                  : (member.wiped ? Probe::k_voter_refilled : Probe::k_node_joined));
   }
   member.ready = member.ever_joined = member.keeps_file = true;
-  if (member.rejoins && member.open_leaves == 0 && LeaderCounts(member.id)) {
+  // The first node goes back to `single`, with which it would never ask for its vote.
+  const bool needs_join = member.id == NodeId(1) && !member.node->raft().membership().IsVoter(member.id);
+  if (member.rejoins && !needs_join && member.open_leaves == 0 && LeaderCounts(member.id)) {
     probes_.Hit(Probe::k_node_rejoined);
     member.leaving = member.rejoins = false;
   }
@@ -406,26 +407,6 @@ void Cluster::Rejoin(NodeId id) {
   ++member.rejoin_count;
   Stop(id);
   Start(id);
-}
-
-bool Cluster::Rot(NodeId id, std::uint64_t which) {
-  // What is being applied beside the loop would write the record as it was before.
-  if (At(id).aside && At(id).aside->is_busy()) return false;
-  io::SimDisk& disk = At(id).machine->disk();
-  std::vector<std::string> rows;
-  for (auto row = disk.IssuedState().LowerBound(sm::RecordRow("")); row.Valid(); row.Next()) {
-    if (row.row().first[0] != sm::kRecordTable) break;
-    rows.push_back(row.row().first);
-  }
-  if (rows.empty()) return false;
-  disk.RotState(rows[which % rows.size()], [](const std::string& value) {
-    meta::SeqV record;
-    CHECK(record.ParseFromString(value));
-    record.set_data(record.data() + "?");
-    return record.SerializeAsString();
-  });
-  judges_.OnRotted(id);
-  return true;
 }
 
 std::optional<NodeId> Cluster::Leader() const {

@@ -6,6 +6,7 @@
 #include "consensus/core.h"
 #include "node/addresses.h"
 #include "sim/cluster.h"
+#include "sm/layout.h"
 
 namespace metasrv::sim {
 namespace {
@@ -101,6 +102,30 @@ void Cluster::WatchDisk(NodeId id) {
     WipeDisk(id);
     Start(id);
   });
+}
+
+bool Cluster::Rot(NodeId id, std::uint64_t which) {
+  // What is being applied beside the loop would write the record as it was before.
+  if (At(id).aside && At(id).aside->is_busy()) return false;
+  // A copy may take a vote away at any moment, and two voters can not mend each other.
+  const auto is_in_doubt = [](const auto& member) { return member.second.spares_disks || member.second.copied; };
+  if (std::ranges::any_of(members_, is_in_doubt)) return false;
+  io::SimDisk& disk = At(id).machine->disk();
+  std::vector<std::string> rows;
+  for (auto row = disk.IssuedState().LowerBound(sm::RecordRow("")); row.Valid(); row.Next()) {
+    if (row.row().first[0] != sm::kRecordTable) break;
+    rows.push_back(row.row().first);
+  }
+  if (rows.empty()) return false;
+  disk.RotState(rows[which % rows.size()], [id](const std::string& value) {
+    meta::SeqV record;
+    CHECK(record.ParseFromString(value));
+    // Two nodes with the same damage would outvote a healthy one.
+    record.set_data(record.data() + static_cast<char>('A' + (id.value() % 26)));
+    return record.SerializeAsString();
+  });
+  judges_.OnRotted(id);
+  return true;
 }
 
 bool Cluster::AwaitsRefill() const {
