@@ -8,6 +8,7 @@
 #include "sim/export_check.h"
 #include "sim/invariants/durable_end.h"
 #include "sim/invariants/leader_steps.h"
+#include "sim/invariants/rehearsal.h"
 #include "sim/invariants/retirement.h"
 #include "sim/restore.h"
 #include "sim/trace_probes.h"
@@ -389,7 +390,7 @@ void Judges::Judge(Watched& node) {
   if (node.leads && node.leads != led) {
     probes_.Hit(Probe::k_elections);
     election_safety_.OnActsAsLeader(node.id, *node.leads);
-    removal_quorum_.OnElected(node.id, node.clock->Now());
+    removal_quorum_.OnElected(node.id);
     leader_completeness_.OnElected(view, committed_);
     if (AnyFollowerIsSlow(node.id)) probes_.Hit(Probe::k_slow_node_waited);
     recorded_disks_.OnElected(view);
@@ -401,9 +402,20 @@ void Judges::Judge(Watched& node) {
     JudgeChange(view, before, verdict_);
     removal_quorum_.OnChanged(view, before, node.clock->Now(), node.raft->core().options().election_timeout_max * 2);
   }
+  if (changed || node.leads != led) node.rehearsed.reset();
+  JudgeFollower(node);
   JudgeBeliefs(node, view);
   if (view.commit_end != node.believed_end) JudgeCommit(node, view, before);
   node.believed_end = view.commit_end;
+}
+
+// A copy takes time, so a follower is rehearsed once in each situation.
+void Judges::JudgeFollower(Watched& node) {
+  const RaftCore& core = node.raft->core();
+  if (!std::holds_alternative<Follower>(core.role())) return;
+  const Situation situation = {node.incarnation, core.installing(), core.quarantined(), core.disk(), core.space()};
+  if (std::exchange(node.rehearsed, situation) == situation) return;
+  JudgeRehearsal(core, Rehearse(core, node.clock->Now()), verdict_);
 }
 
 void Judges::JudgeDisk(Watched& node, const NodeView& view) {

@@ -145,6 +145,15 @@ class Judges : public io::NetworkObserver {
   [[nodiscard]] std::vector<Membership> Memberships() const;
 
  private:
+  // What decides whether a follower campaigns, beside its membership.
+  struct Situation {
+    std::uint32_t incarnation = 0;
+    bool installs = false;
+    bool is_quarantined = false;
+    DiskLevel disk{};
+    SpaceLevel space{};
+    friend bool operator==(const Situation&, const Situation&) = default;
+  };
   struct Watched {
     NodeId id;
     std::uint32_t incarnation = 0;
@@ -161,8 +170,9 @@ class Judges : public io::NetworkObserver {
     std::optional<Term> leads;        // as of the last look
     std::uint64_t settled_since = 0;  // leading or not, and under its membership; see Moment
     LogIndex believed_end;
-    std::int64_t open_calls = 0;  // of other nodes, in this life
-    bool must_stop = false;       // its log has failed
+    std::optional<Situation> rehearsed;  // under its present membership
+    std::int64_t open_calls = 0;         // of other nodes, in this life
+    bool must_stop = false;              // its log has failed
     bool heard_of = false;
     bool rotten = false;  // its rows were changed behind its back and have not been replaced yet
     bool ever_rotten = false;
@@ -180,6 +190,7 @@ class Judges : public io::NetworkObserver {
   void OnReceiveResumed(NodeId id, NodeId from);
   [[nodiscard]] NodeView ViewOf(const Watched& node) const;
   void Judge(Watched& node);
+  void JudgeFollower(Watched& node);
   void JudgeDisk(Watched& node, const NodeView& view);
   void JudgeBeliefs(const Watched& node, const NodeView& view);
   void JudgeCommit(const Watched& node, const NodeView& view, const Membership& before);

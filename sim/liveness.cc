@@ -62,7 +62,7 @@ bool Liveness::IsQuorum(const std::vector<NodeId>& nodes) const {
       return 2 * static_cast<std::size_t>(count) > voters.size();
     };
     for (const NodeSet& voters : membership.configs) {
-      // Removals that were asked for may still be decided, any of them: a new leader takes everybody for alive.
+      // Removals that were asked for may still be decided, any of them, before the leader misses the dead.
       if (!std::ranges::all_of(AfterRemovals(voters, cluster_), is_majority)) return false;
       // Who has just caught up may be promoted before its silence is noticed, and so may all who have.
       NodeSet promoted = voters;

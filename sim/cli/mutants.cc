@@ -99,6 +99,11 @@ constexpr NamedMutant kKnown[] = {
     {"Q10", Mutant::kQ10, "a voter whose clock ran ahead does not renew its promise to the leader"},
     {"M14", Mutant::kM14, "a removal needs a quorum of the present voters, not of those that remain"},
     {"W05", Mutant::kW05, "a watch that ends during its first state stays open without changes"},
+    {"M15", Mutant::kM15, "a new leader begins a removal before the remaining voters have answered it"},
+    {"M16", Mutant::kM16, "a voter stops campaigning before its removal is committed"},
+    {"E16", Mutant::kE16, "a node gives no vote to a candidate that its membership lacks"},
+    {"E17", Mutant::kE17, "a node gives no vote while it takes itself for a learner"},
+    {"D07", Mutant::kD07, "a node goes on when its state has refused a write"},
 };
 #endif
 

@@ -4,16 +4,10 @@
 
 namespace metasrv::sim {
 
-void RemovalQuorum::OnElected(NodeId leader, Instant now) {
-  elected_[leader] = now;
-  heard_[leader].clear();
-}
-
 void RemovalQuorum::OnChanged(const NodeView& leader, const Membership& before, Instant now, Duration silence_max) {
   const Membership& next = *leader.membership;
   const bool removes = !before.IsJoint() && next.IsJoint() && next.configs.back().size() < next.configs.front().size();
-  // A new leader takes everybody for alive at first.
-  if (!removes || now < elected_[leader.id] + silence_max) return;
+  if (!removes) return;
   const std::map<NodeId, Instant>& heard = heard_[leader.id];
   const auto is_heard = [&](NodeId id) {
     const auto found = heard.find(id);

@@ -18,7 +18,7 @@ class RemovalQuorum {
  public:
   explicit RemovalQuorum(Verdict& verdict) : verdict_(verdict) {}
 
-  void OnElected(NodeId leader, Instant now);
+  void OnElected(NodeId leader) { heard_[leader].clear(); }
   // `leader` handles a message of `member`.
   void OnHeard(NodeId leader, NodeId member, Instant now) { heard_[leader][member] = now; }
   // `leader` has appended a membership to its log, where `before` was in effect. `silence_max`: for which a member
@@ -27,7 +27,6 @@ class RemovalQuorum {
 
  private:
   Verdict& verdict_;
-  std::map<NodeId, Instant> elected_;
   std::map<NodeId, std::map<NodeId, Instant>> heard_;  // by the leader
 };
 

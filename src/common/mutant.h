@@ -98,6 +98,11 @@ enum class Mutant {
   kQ10,  // a voter whose clock ran ahead does not renew its promise to the leader
   kM14,  // a removal needs a quorum of the present voters, not of those that remain
   kW05,  // a watch that ends during its first state stays open without changes
+  kM15,  // a new leader begins a removal before the remaining voters have answered it
+  kM16,  // a voter stops campaigning before its removal is committed
+  kE16,  // a node gives no vote to a candidate that its membership lacks
+  kE17,  // a node gives no vote while it takes itself for a learner
+  kD07,  // a node goes on when its state has refused a write
 };
 
 #ifdef METASRV_MUTANTS

@@ -182,7 +182,7 @@ bool RaftCore::MayBeElected() const {
     return membership.IsVoter(options_.id) && Counts(membership.identity.Recorded(options_.id), disk_.name());
   };
   if (membership_.current().IsVoter(options_.id)) return votes_in(membership_.current());
-  return membership_.AnyInEffectFrom(commit_.end(), votes_in);
+  return !MutantOn(Mutant::kM16) && membership_.AnyInEffectFrom(commit_.end(), votes_in);
 }
 
 bool RaftCore::IsOnlyVoter() const { return membership_.current().Voters() == NodeSet{options_.id}; }

@@ -40,6 +40,7 @@ class RaftCore {
   [[nodiscard]] SpaceLevel space() const { return disk_.space(); }
   [[nodiscard]] LogIndex emitted_end() const { return commit_.emitted_end(); }
   [[nodiscard]] bool quarantined() const { return commit_.is_quarantined(); }
+  [[nodiscard]] bool installing() const { return commit_.is_installing(); }
   [[nodiscard]] LogIndex durable_end() const { return durability_.durable_end(); }
   [[nodiscard]] const MembershipHistory& membership() const { return membership_; }
   [[nodiscard]] DiskLevel disk() const { return disk_.health(); }

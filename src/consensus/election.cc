@@ -72,6 +72,8 @@ bool RaftCore::IsUpToDate(const VoteRequest& request) const {
 }
 
 void RaftCore::OnMessage(NodeId from, const VoteRequest& request) {
+  if (MutantOn(Mutant::kE16) && !membership_.current().Contains(from)) return;
+  if (MutantOn(Mutant::kE17) && !membership_.current().IsVoter(options_.id)) return;
   if (request.pre_vote) {
     const bool granted = request.term > hard_state_.term && (!LeaderIsFresh() || MutantOn(Mutant::kE15)) &&
                          IsUpToDate(request) && MayVote(request);

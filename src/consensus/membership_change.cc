@@ -139,8 +139,14 @@ std::optional<MembershipResult> RaftCore::StartRemoval(Change& change) {
   if (now.Voters().size() == 1) return MembershipResult::kRefused;
   NodeSet rest = Without(now.configs.front(), change.request.node);
   const auto reachable = [this](NodeId id) { return IsReachable(id); };
-  if (!HasQuorum(MutantOn(Mutant::kM14) ? now : UniformMembership(rest), reachable)) return MembershipResult::kNoQuorum;
-  ProposeJoint(change, std::move(rest));
+  const Membership remaining = MutantOn(Mutant::kM14) ? now : UniformMembership(rest);
+  if (!HasQuorum(remaining, reachable)) return MembershipResult::kNoQuorum;
+  // A new leader misses nobody yet. The removal waits until enough voters have answered it, or are missed.
+  const Tracker& tracker = std::get<Leader>(role_).tracker;
+  const auto answers = [&](NodeId id) {
+    return id == options_.id || (IsReachable(id) && tracker.Find(id)->has_answered());
+  };
+  if (HasQuorum(remaining, answers) || MutantOn(Mutant::kM15)) ProposeJoint(change, std::move(rest));
   return std::nullopt;
 }
 

@@ -98,7 +98,7 @@ void Machine::Draft::Apply(std::span<const LogEntry> entries) {
 
 std::optional<std::vector<Applied>> Machine::Adopt(Draft draft) {
   facts_ = std::move(draft.facts_);
-  if (!store_.Write(std::move(draft.outcome_.changes))) return std::nullopt;
+  if (!store_.Write(std::move(draft.outcome_.changes)) && !MutantOn(Mutant::kD07)) return std::nullopt;
   return std::move(draft.outcome_.applied);
 }
 

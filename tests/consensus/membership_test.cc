@@ -327,6 +327,22 @@ TEST(Leave, ARemovalThatWouldLeaveTooFewReachableVotersIsRefusedAndNamesThem) {
   EXPECT_EQ(cluster.raft(kOne).status().last, last);
 }
 
+TEST(Leave, ANewLeaderDoesNotCountOnAVoterThatHasNeverAnsweredIt) {
+  for (const bool comes_back : {false, true}) {
+    RaftCluster cluster;
+    cluster.Create({kOne, kTwo, kThree});
+    cluster.Crash(kThree);
+    cluster.Step(kOne, Campaign{});
+    cluster.Stabilize();
+    cluster.Step(kOne, Change(1, kTwo, MembershipGoal::kAbsent));
+    EXPECT_FALSE(cluster.raft(kOne).status().membership.IsJoint());
+    if (comes_back) cluster.Restart(kThree);
+    Settle(cluster);
+    const std::string answer = comes_back ? "1: change 1 done" : "1: change 1 no quorum, not reached: 3";
+    EXPECT_EQ(cluster.TakeAnswers(), std::vector{answer});
+  }
+}
+
 TEST(Leave, TheLastVoterCannotBeRemoved) {
   RaftCluster cluster = SingleLeader();
   cluster.Step(kOne, Change(1, kOne, MembershipGoal::kAbsent));

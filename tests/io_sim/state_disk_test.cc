@@ -121,6 +121,13 @@ TEST_F(StateDisk, FailsEverythingAfterADiskError) {
   EXPECT_TRUE(store().Write(Put("k", "3")));
 }
 
+TEST_F(StateDisk, AWriteThatFailsChangesNothing) {
+  machine_.disk().FailNextStateWrite();
+  EXPECT_FALSE(store().Write(Put("k", "1")));
+  EXPECT_EQ(store().Get("k"), std::nullopt);
+  EXPECT_TRUE(store().Write(Put("k", "2")));
+}
+
 TEST_F(StateDisk, AShutdownKeepsWhatWasWritten) {
   EXPECT_TRUE(store().Write(Put("k", "1")));
   machine_.Shutdown();

@@ -12,14 +12,14 @@ constexpr Duration kSilenceMax = Duration::Seconds(1);
 
 Instant At(std::int64_t millis) { return Instant::FromMicros(millis * 1000); }
 
-// Node 1 leads three voters since the beginning, has last heard node 2 and node 3 at these moments, and begins to
+// Node 1 leads three voters, has last heard node 2 and node 3 at these moments, and begins to
 // remove node 3 at 5000 ms.
-std::string Judge(std::int64_t two_ms, std::int64_t three_ms, std::int64_t elected_ms = 0) {
+std::string Judge(std::int64_t two_ms, std::int64_t three_ms, bool is_elected_since = false) {
   Verdict verdict;
   RemovalQuorum judge(verdict);
-  judge.OnElected(kOne, At(elected_ms));
   judge.OnHeard(kOne, kTwo, At(two_ms));
   judge.OnHeard(kOne, kThree, At(three_ms));
+  if (is_elected_since) judge.OnElected(kOne);
   const Membership before = UniformMembership({kOne, kTwo, kThree});
   const Membership joint = {.configs = {{kOne, kTwo, kThree}, {kOne, kTwo}}, .nodes = before.nodes};
   const Log log = LogOf({1});
@@ -35,7 +35,9 @@ TEST(RemovalQuorum, WantsAMajorityOfThoseThatRemainNotOfThoseThatAreThere) {
   EXPECT_EQ(Judge(1000, 4500), "removals leave a quorum");
 }
 
-TEST(RemovalQuorum, GivesANewLeaderTimeToHearTheOthers) { EXPECT_EQ(Judge(1000, 4500, 4500), ""); }
+TEST(RemovalQuorum, WantsANewLeaderToHearTheOthersFirst) {
+  EXPECT_EQ(Judge(4500, 4500, true), "removals leave a quorum");
+}
 
 }  // namespace
 }  // namespace metasrv::sim

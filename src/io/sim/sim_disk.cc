@@ -69,7 +69,7 @@ void SimDisk::Mend() {
   SetStalled(false);
   SetReadsHeld(false);
   SetFreeBytes(UINT64_MAX);
-  fail_log_ = fail_state_ = fail_read_ = false;
+  fail_log_ = fail_state_ = fail_read_ = fail_write_ = false;
   faults_.slow_ppm = faults_.read_slow_ppm = 0;
 }
 

@@ -132,6 +132,8 @@ class SimDisk {
   void FailNextStateSync() { fail_state_ = true; }
   // The next read of entries fails with kIo; the log itself stays whole.
   void FailNextLogRead() { fail_read_ = true; }
+  // The next write of the state fails. Later ones succeed, so a node that overlooks the error gets a wrong state.
+  void FailNextStateWrite() { fail_write_ = true; }
   // Takes all of this back, and failures that were asked for and have not struck yet; what was asked of the disk now
   // takes its usual time.
   void Mend();
@@ -250,6 +252,7 @@ class SimDisk {
   bool fail_log_ = false;
   bool fail_state_ = false;
   bool fail_read_ = false;
+  bool fail_write_ = false;
 };
 
 }  // namespace metasrv::io

@@ -46,7 +46,7 @@ void SimDisk::SettleState() {
 }
 
 bool SimDisk::WriteState(const void* handle, sm::WriteBatch batch) {
-  if (state_process_.handle != handle || state_.poisoned) return false;
+  if (state_process_.handle != handle || state_.poisoned || std::exchange(fail_write_, false)) return false;
   CHECK(!Installing());
   world_.Mix(MixHash(node_.value(), batch.changes.size()));
   sm::ApplyTo(state_.issued.rows, std::move(batch));

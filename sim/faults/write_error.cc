@@ -1,0 +1,31 @@
+#include "sim/fault.h"
+
+namespace metasrv::sim {
+namespace {
+
+class WriteError final : public Fault {
+ public:
+  using Fault::Fault;
+  void OnTrace(NodeId node, const TraceEvent& event) override {
+    if (event.kind != TraceKind::kCommitted || !tools_.Chance("chance", node, tools_.Rate())) return;
+    tools_.Hit();
+    cluster_.machine(node).disk().FailNextStateWrite();
+  }
+};
+
+}  // namespace
+
+extern const FaultKind k_write_error = {
+    .name = "write_error",
+    .group = FaultGroup::kOnState,
+    .line = "the state refuses the rows of committed entries; the node stops and is started again",
+    .options = {AtEach("write_error_ppm", 60'000, 2'000, 30'000)},
+    .prepare =
+        [](OptionDraws& draw, RunOptions& o) {
+          // Entries that are applied beside the loop reach the state on another way.
+          if (draw.Chance("write_error.aside", 500'000)) o.apply_aside_bytes = 0;
+        },
+    .make = Make<WriteError>,
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "common/time.h"
+#include "consensus/raft.h"
+#include "sim/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kReadyForElections = {
+    "followers are ready for an election",
+    "Without a leader, a node votes for a candidate with a newer log, whatever its own membership says. It campaigns "
+    "if it is a voter, or was one before a change that is not committed.",
+    "Ongaro's thesis, §4.1, §4.2.2"};
+
+// What a follower would do if it never heard its leader again. Few runs come to depend on that in the middle of a
+// change of members. Consensus is a value, so every run can ask a copy.
+struct Rehearsal {
+  bool campaigns = false;
+  bool votes = false;  // for a candidate that it does not know, whose log is newer
+};
+
+// `now`: by the clock of the follower.
+[[nodiscard]] Rehearsal Rehearse(const RaftCore& follower, Instant now);
+void JudgeRehearsal(const RaftCore& follower, Rehearsal rehearsal, Verdict& verdict);
+
+}  // namespace metasrv::sim
