@@ -1,4 +1,4 @@
-// What RocksStateStore reads from the disk to answer a scan.
+// What RocksStateStore reads from the disk to answer a scan or a get.
 
 #include <gtest/gtest.h>
 #include <rocksdb/perf_context.h>
@@ -78,6 +78,24 @@ TEST_F(ScanOfFiles, DoesNotReadALargeRowBeforeItsBeginning) {
 TEST_F(ScanOfFiles, DoesNotReadALargeNeighbourWhenThereIsNothingToFind) {
   EXPECT_LT(BytesReadBy("k0", "k1", ""), kLargeBytes);
   EXPECT_LT(BytesReadBy("k2", "k3", ""), kLargeBytes);
+}
+
+// The index of its one file has megabytes, as that of 200,000 ordinary records.
+TEST(GetFromFiles, ReadsALargeIndexOnce) {
+  const TempDir dir;
+  PumpLoop loop;
+  const io::RocksStateOptions options{.directory = dir / "state"};
+  const auto key = [](int number) { return std::to_string(number) + std::string(2000, 'k'); };
+  sm::WriteBatch batch;
+  for (int i = 0; i < 2000; ++i) batch.Put(key(i), kSmallValue);
+  ASSERT_TRUE(io::RocksStateStore::Open(options, loop).value()->Write(std::move(batch)));
+  loop.Clear();
+  const auto store = io::RocksStateStore::Open(options, loop).value();
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+  rocksdb::get_perf_context()->Reset();
+  for (int i = 0; i < 100; ++i) EXPECT_EQ(store->Get(key(i)), kSmallValue);
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
+  EXPECT_LE(rocksdb::get_perf_context()->index_block_read_count, 1U);
 }
 
 }  // namespace

@@ -33,6 +33,9 @@ constexpr Generation kNoGeneration = 0;
 constexpr std::string_view kCurrentName = "current";
 // More of them than this make the writer wait for the disk.
 constexpr std::size_t kWaitingFilesMax = 8;
+// A block stays in the cache only if it fits into its shard, and the index of a file is one block of megabytes. Few
+// threads read, so one shard serves them all.
+constexpr int kCacheShardBits = 0;
 
 constexpr std::string_view kStagedName = "staged";
 
@@ -47,7 +50,7 @@ std::string CurrentRow() { return GenerationPrefix(kNoGeneration) + std::string(
 
 rocksdb::Options StateDbOptions(const RocksStateOptions& options) {
   rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(options.block_cache_bytes);
+  table.block_cache = rocksdb::NewLRUCache(options.block_cache_bytes, kCacheShardBits);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   // A record may be as large as thousands of blocks. It shares none with its neighbours, and the index has the first
   // and the last key of each block: who looks beside the record never reads it.

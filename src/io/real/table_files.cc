@@ -32,7 +32,8 @@ rocksdb::Status TableFiles::AddFile(const NewChanges& changes, RowTable::Version
   if (after == upto) return {};
   // What a crash left here may be a second name of a file that the database has taken in.
   options_.env->DeleteFile(path_).PermitUncheckedError();
-  rocksdb::SstFileWriter file(rocksdb::EnvOptions(options_), options_);
+  // The file stays in the system's cache: the loop soon reads its rows, and would wait for the disk.
+  rocksdb::SstFileWriter file(rocksdb::EnvOptions(options_), options_, nullptr, /*invalidate_page_cache=*/false);
   rocksdb::Status status = file.Open(path_);
   std::string key = GenerationPrefix(changes.generation);
   bool is_empty = true;
