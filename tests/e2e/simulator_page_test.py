@@ -42,6 +42,15 @@ class SimulatorPageTest(unittest.TestCase):
         self.assertIn(self.browser.run("return story.marks[picked][KIND]"), ("sent", "lost"))
         self.assertTrue(self.browser.run("return document.querySelector('#events .picked').textContent"))
 
+    def test_a_vote_is_told_in_words(self):
+        subprocess.run([METASIM, "--seed", "3", "--html", self.path("run.html")], check=True, stdout=subprocess.DEVNULL)
+        self.browser.open("file://" + self.path("run.html"))
+        line = "return document.querySelector('#events .picked').textContent"
+        self.browser.run("pick(story.marks.findIndex(mark => mark[TEXT].includes('vote-granted')))")
+        self.assertRegex(self.browser.run(line), r"votes for node \d+ in term \d+$")
+        self.browser.click("What led to this")
+        self.assertRegex(self.browser.run(line), "<- .* vote: asks for one")
+
     def test_a_node_that_is_killed_on_the_live_page_is_down_in_the_next_run(self):
         kept = self.path("kept.txt")
         server = subprocess.Popen([METASIM, "--serve", "0", "--seed", "42", "--keep", kept], stdout=subprocess.PIPE, text=True)
