@@ -203,15 +203,18 @@ void RaftCore::Replicate(NodeId to, Progress& progress) {
   CHECK_LE(progress.next(), log_.end());
   CHECK_LE(progress.match_end(), progress.next());
   if (progress.mode() == Progress::Mode::kSnapshot) return;
-  // A removed voter gets the entry that removes it when that is committed. With it, it would not campaign any more, and
-  // would vote for nobody who lacks it; if this leader dies before, its vote may be needed in the joint configuration.
-  if (std::get<Leader>(role_).tracker.IsHeldBack(to, commit_.end())) return;
+  // A node that does not campaign must not get the newest log. It would vote for nobody, and if this leader dies, its
+  // vote may be needed in a joint configuration. So a removed voter waits for the commit of its removal. A learner
+  // waits for the first commit of the term: an earlier leader may have begun to promote it.
+  const auto& leader = std::get<Leader>(role_);
+  if (leader.tracker.IsHeldBack(to, commit_.end())) return;
+  if (commit_.end() <= leader.term_start && membership_.current().IsLearner(to)) return;
   const bool reachable_by_log =
       progress.next() >= log_.begin() && (progress.next() == LogIndex(0) || log_.IdBefore(progress.next()).has_value());
   if (!reachable_by_log) {
     // Only a probe has to wait for its turn: no answer to what is in flight can lead back into the log.
     if (progress.mode() == Progress::Mode::kProbe && !MaySend(progress)) return;
-    if (std::get<Leader>(role_).tracker.IsGone(to)) return;  // a removed member is told, not repaired
+    if (leader.tracker.IsGone(to)) return;  // a removed member is told, not repaired
     progress.StartSnapshot();
     step_.out.send_snapshots.push_back({to, hard_state_.term});
     return;

@@ -242,6 +242,32 @@ RaftCluster ThreeWithLeaderOne() {
   return cluster;
 }
 
+// Node 1 alone holds the promotion of node 4, and so needs its vote. Node 3 leads for a moment, and dies for good.
+TEST(Join, ALearnerThatAloneHearsANewLeaderDoesNotBlockTheNextElection) {
+  RaftCluster cluster = ThreeWithLeaderOne();
+  cluster.CreateEmpty(kFour);
+  cluster.Step(kOne, Change(1, kFour, MembershipGoal::kLearner));
+  Settle(cluster);
+  cluster.Isolate(kOne);
+  cluster.Step(kOne, Change(2, kFour, MembershipGoal::kVoter));
+  cluster.Advance(Duration::Seconds(10));
+  cluster.Persist(kOne);
+  ASSERT_TRUE(cluster.raft(kOne).status().membership.IsJoint());
+  cluster.Drop([](NodeId, NodeId) { return true; });
+  cluster.Step(kThree, Campaign{});
+  for (int trip = 0; trip < 10 && cluster.leader() != kThree; ++trip) {
+    for (const NodeId id : {kTwo, kThree}) cluster.Persist(id);
+    cluster.Deliver([](NodeId, NodeId) { return true; });
+  }
+  ASSERT_EQ(cluster.leader(), kThree);
+  cluster.Drop([](NodeId, NodeId to) { return to != kFour; });
+  cluster.Stabilize();
+  cluster.Crash(kThree);
+  cluster.Heal();
+  for (int i = 0; i < 3; ++i) Settle(cluster);
+  EXPECT_EQ(cluster.leader(), kOne);
+}
+
 TEST(Leave, ALeaderRemovesItselfAndTheOthersGoOn) {
   RaftCluster cluster = ThreeWithLeaderOne();
   cluster.Step(kOne, Propose{{{RequestId(9), "a"}}});
