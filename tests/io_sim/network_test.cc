@@ -72,6 +72,14 @@ TEST_F(Net, KeepsTheOrderOfALinkWithoutFaults) {
   EXPECT_EQ(network_.counts().arrived, 100U);
 }
 
+TEST_F(Net, AMachineThatMovesAwayLeavesItsAddressToTheOneThatTookIt) {
+  network_.Register(B(), c_.endpoint());
+  network_.Register(c_.machine().node(), {"elsewhere", 1});
+  a_.Send(c_, "hello");
+  Settle();
+  EXPECT_EQ(b_.heard, Texts{"hello"});
+}
+
 TEST_F(Net, ReordersLosesAndRepeatsAsAskedFor) {
   NetworkFaults faults;
   faults.loss_ppm = 300'000;

@@ -33,7 +33,8 @@ void SimNetwork::Register(NodeId node, const Endpoint& endpoint) {
     links_.emplace_back();
     for (std::vector<Link>& row : links_) row.resize(stations_.size());
   } else {
-    by_endpoint_.erase(stations_[position].endpoint);
+    // Another machine may have taken the old address meanwhile.
+    if (Find(stations_[position].endpoint) == position) by_endpoint_.erase(stations_[position].endpoint);
     stations_[position].endpoint = endpoint;
   }
   by_endpoint_[endpoint] = position;
