@@ -25,10 +25,9 @@ enum : std::uint8_t { kNextFile = 0x40, kDamaged = 0x80 };
 // The sector of write `kind & 15`, of opening `kind & 16`; of none when the write is 0.
 std::string SectorOf(std::uint8_t kind, std::string_view content, std::uint64_t place) {
   if ((kind & 15U) == 0) return std::string(kSectorBytes, '\0');
-  SectorBuffer buffer;
-  buffer.Append(content);
-  buffer.Append(std::string(kSectorRoom - content.size(), '\0'));
-  std::string sector(buffer.Seal({kind & 15U, kind & 16U}, place).substr(0, kSectorBytes));
+  std::string record(content);
+  record.resize(kSectorRoom);
+  std::string sector(reinterpret_cast<const char*>(Seal(record, kind & 15U, kind & 16U, place).data()), kSectorBytes);
   if ((kind & kDamaged) != 0) ++sector[100];
   return sector;
 }
@@ -49,9 +48,9 @@ void Fill(std::string_view input, test::TornDisk& disk) {
   }
 }
 
-std::string EntriesOf(const RecoveredLog& log) {
+std::string EntriesOf(const StoredLog& log) {
   std::string text;
-  for (PlacedEntries entries(log.places, log.places.first(), log.places.end()); !entries.AtEnd();) {
+  for (StoredEntries entries(log, log.facts.extent.first, log.facts.extent.end); !entries.AtEnd();) {
     const auto entry = entries.Next();
     CHECK(entry.has_value());
     text += ToString(entry->id) + " " + std::to_string(entry->ByteSize()) + " ";
@@ -69,12 +68,14 @@ void Check(std::string_view input) {
     return;
   }
   const std::string before = EntriesOf(*found);
-  for (const std::string& name : found->unfinished) CHECK(disk.Remove(name).has_value());
+  for (const std::string& name : found->TakeWaste(kBlockBytes)) CHECK(disk.Remove(name).has_value());
   std::vector<LogChange> changes(1);
   changes.front().batch.hard_state = HardState{.term = Term(77), .voted_for = NodeId(1)};
   changes.front().after = found->facts.extent;
-  LogTail tail(*std::move(found), 4 * kBlockBytes, 99);
-  CHECK(tail.Write(changes, disk).has_value());
+  LogTail tail(*std::move(found), disk, kBlockBytes, 99, [](Task task) { task(); });
+  tail.Lay(changes);
+  CHECK(tail.Write().has_value());
+  tail.Follow(changes);
   const auto again = RecoverLog(disk);
   CHECK_EQ(again ? std::string() : again.error().detail, "");
   CHECK_EQ(EntriesOf(*again), before);

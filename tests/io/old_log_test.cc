@@ -251,7 +251,7 @@ TEST_F(Conversion, ItCanBeCutShortAnywhereAndIsThenBegunAgainOrFinished) {
   for (std::uint64_t changes = 0; !finished; ++changes) {
     SCOPED_TRACE("killed after " + std::to_string(changes) + " changes");
     {
-      auto disk = io::LogDirectory::Open(directory_, io::LogDirectory::Use::kWrite, nullptr);
+      auto disk = io::OpenLogDirectory(directory_, io::LogUse::kWrite, nullptr);
       ASSERT_TRUE(disk.has_value()) << disk.error().detail;
       DyingDisk dying(*std::move(disk), changes);
       static_cast<void>(io::ConvertOldLog(directory_, dying, nullptr));

@@ -43,11 +43,7 @@ class SegmentLogTest : public testing::Test {
     log_.reset();
     loop_.Clear();
   }
-  Files Image() {
-    Files files;
-    for (const auto& [name, bytes] : disk_->files()) files[name] = *bytes;
-    return files;
-  }
+  Files Image() { return disk_->Image(); }
   void Restore(const Files& files) {
     disk_->files().clear();
     for (const auto& [name, bytes] : files) disk_->files()[name] = std::make_shared<std::string>(bytes);
@@ -182,7 +178,7 @@ TEST_F(SegmentLogTest, PurgedFilesAreUsedAgainSoThatTheLogTakesNoMoreRoom) {
     io::LogBatch batch = Appending({TextEntry(1, i, std::string(1000, 'x'))});
     if (i >= 10) batch.purge_to = IdAt(1, i - 10);
     Write(std::move(batch));
-    most = std::max(most, disk_->files().size());
+    most = std::max(most, Image().size());
   }
   EXPECT_LE(most, 6U);
   Close();
@@ -191,6 +187,68 @@ TEST_F(SegmentLogTest, PurgedFilesAreUsedAgainSoThatTheLogTakesNoMoreRoom) {
   ASSERT_TRUE(log.has_value()) << log.error().detail;
   EXPECT_EQ(log->entries.size(), 10U);
   EXPECT_EQ(log->entries.front().id.index, LogIndex(290));
+}
+
+// Files are used again here, so that old records lie behind new ones, and free files beside those that are needed.
+TEST_F(SegmentLogTest, AFlawBeforeTheLastWriteIsRefusedOrChangesNothing) {
+  Open();
+  std::vector<Files> images = {Image()};
+  for (std::uint64_t i = 0; i < 52; ++i) {
+    io::LogBatch batch = Appending({TextEntry(1, i, std::string(700, 'x'))});
+    if (i % 20 == 19) batch.purge_to = IdAt(1, i - 2);
+    Write(std::move(batch));
+    images.push_back(Image());
+  }
+  Close();
+  const Files whole = Image();
+  const std::string log = Found(whole);
+  ASSERT_NE(log, "corrupt");
+  std::map<std::string, int> verdicts;
+  for (const auto& [name, bytes] : whole) {
+    for (std::size_t at = 0; at < bytes.size(); at += kSector) {
+      const std::string sector = bytes.substr(at, kSector);
+      if (images[51].contains(name) && images[51].at(name).substr(at, kSector) != sector) continue;
+      const std::string stale = images[20].contains(name) ? images[20].at(name).substr(at, kSector) : sector;
+      for (const std::string& flawed : {stale, std::string(kSector, '\0'), std::string(kSector, '?')}) {
+        Files wrong = whole;
+        wrong[name].replace(at, kSector, flawed);
+        ++verdicts[Found(wrong)];
+      }
+    }
+  }
+  EXPECT_EQ(verdicts.size(), 2U);
+  EXPECT_GT(verdicts["corrupt"], 0);
+  EXPECT_GT(verdicts[log], 0);
+}
+
+TEST_F(SegmentLogTest, ALogThatLacksAFileOrHasOneTwiceIsRefused) {
+  Open();
+  for (std::uint64_t i = 0; i < 28; ++i) Write(Appending(TextEntries(1, i, 1)));
+  Close();
+  const Files whole = Image();
+  for (const std::string name : {"0000000001.wal", "0000000002.wal", "0000000003.wal"}) {
+    Files wrong = whole;
+    wrong["0000000099.wal"] = whole.at(name);
+    EXPECT_EQ(Found(wrong), "corrupt") << "twice: " << name;
+    wrong = whole;
+    wrong.erase(name);
+    EXPECT_EQ(Found(wrong), "corrupt") << "without " << name;
+  }
+}
+
+TEST_F(SegmentLogTest, AFileWithDamageWhereNothingLiesIsNotUsedAgain) {
+  Open();
+  for (std::uint64_t i = 0; i < 10; ++i) Write(Appending(TextEntries(1, i, 1)));
+  Close();
+  Files files = Image();
+  files.at("0000000001.wal").back() = '?';
+  Restore(files);
+  Open();
+  io::LogBatch purge;
+  purge.purge_to = IdAt(1, 9);
+  Write(std::move(purge));
+  Close();
+  EXPECT_FALSE(Image().contains("0000000001.wal"));
 }
 
 TEST_F(SegmentLogTest, WhatIsIssuedWhileAWriteIsUnderWaySharesTheNextOne) {

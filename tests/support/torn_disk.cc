@@ -62,6 +62,13 @@ TornDisk::Result TornDisk::Write(File& file, std::uint64_t at, std::string_view 
   return {};
 }
 
+std::map<std::string, std::string> TornDisk::Image() const {
+  const std::lock_guard lock(mutex_);
+  std::map<std::string, std::string> image;
+  for (const auto& [name, bytes] : files_) image[name] = *bytes;
+  return image;
+}
+
 std::expected<std::vector<std::string>, io::Error> TornDisk::List() const {
   if (!has_power()) return Failed("no power");
   std::vector<std::string> names;
@@ -78,11 +85,9 @@ std::expected<std::shared_ptr<io::LogFile>, io::Error> TornDisk::Open(const std:
 std::expected<std::shared_ptr<io::LogFile>, io::Error> TornDisk::Create(const std::string& name, std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
   if (auto called = Call(); !called) return std::unexpected(called.error());
-  if (!has_power()) {
-    files_[name + std::string(io::kUnfinishedSuffix)] = std::make_shared<std::string>(prng_.Below(bytes), '\0');
-    return Failed("no power");
-  }
+  if (!has_power() && prng_.Chance(500'000)) return Failed("no power");
   const auto& file = files_[name] = std::make_shared<std::string>(bytes, '\0');
+  if (!has_power()) return Failed("no power");
   return std::make_shared<File>(*this, file);
 }
 

@@ -33,6 +33,8 @@ class TornDisk final : public io::LogDisk {
 
   // What is on it, by name. Requires: nobody uses it.
   [[nodiscard]] std::map<std::string, std::shared_ptr<std::string>>& files() { return files_; }
+  // A copy of that, also while a log makes or removes a file.
+  [[nodiscard]] std::map<std::string, std::string> Image() const;
 
   [[nodiscard]] std::expected<std::vector<std::string>, io::Error> List() const override;
   [[nodiscard]] std::expected<std::shared_ptr<io::LogFile>, io::Error> Open(const std::string& name) override;

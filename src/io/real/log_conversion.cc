@@ -36,7 +36,7 @@ Result RemoveAll(LogDisk& disk, auto which) {
   return result;
 }
 
-bool IsNew(std::string_view name) { return name.ends_with(kSegmentSuffix) || name.ends_with(kUnfinishedSuffix); }
+bool IsNew(std::string_view name) { return name.ends_with(kSegmentSuffix); }
 
 // Whether RocksDB gives such a name to a file, other than CURRENT and the lock.
 bool IsOld(std::string_view name) {
@@ -51,7 +51,8 @@ bool IsOld(std::string_view name) {
 class Copy {
  public:
   Copy(LogDisk& disk, const std::function<void(std::uint64_t)>& on_progress)
-      : disk_(disk), on_progress_(on_progress), tail_({}, SegmentLogOptions().segment_bytes, std::random_device()()) {}
+      : on_progress_(on_progress),
+        tail_({}, disk, SegmentLogOptions().segment_bytes, std::random_device()(), [](Task task) { task(); }) {}
 
   void Add(Entry entry) {
     bytes_ += entry.ByteSize();
@@ -75,11 +76,12 @@ class Copy {
     bytes_ = 0;
     CHECK(facts_.Apply(changes.front().batch));
     changes.front().after = facts_.extent;
-    if (result_) result_ = tail_.Write(changes, disk_);
-    if (result_) static_cast<void>(tail_.Follow(changes));  // nothing is purged here
+    if (!result_) return;
+    tail_.Lay(changes);
+    result_ = tail_.Write();
+    if (result_) tail_.Follow(changes);
   }
 
-  LogDisk& disk_;
   const std::function<void(std::uint64_t)>& on_progress_;
   LogTail tail_;
   LogBatch batch_;

@@ -4,234 +4,190 @@
 #include <linux/aio_abi.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <filesystem>
 #include <utility>
 
 #include "common/check.h"
-#include "io/real/disk_space.h"
+#include "io/real/data_dir.h"
 #include "io/real/file_calls.h"
-#include "io/real/log_sectors.h"
 #include "io/real/stored_folder.h"
 
 namespace metasrv::io {
-namespace fs = std::filesystem;
 namespace {
 
-constexpr std::int64_t kFreeAskMillis = 100;
-// The processor's time for a submission grows with the pages of the write; a thread takes the larger ones.
-constexpr std::size_t kBegunBytesMax = std::size_t{1} << 20U;
+using Result = LogDisk::Result;
 
-// Written, not only reserved: a write to a block that was never written has to change more than that block.
-bool WriteZeros(int file, std::uint64_t bytes) {
-  const std::string zeros(std::size_t{1} << 20U, '\0');
-  for (std::uint64_t at = 0; at < bytes;) {
-    const std::size_t wanted = std::min<std::uint64_t>(zeros.size(), bytes - at);
-    const ssize_t count = pwrite(file, zeros.data(), wanted, static_cast<off_t>(at));
-    if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) return false;
-    at += static_cast<std::uint64_t>(count);
+// Ends the name of a file while it is being made.
+constexpr const char* kDraftSuffix = ".new";
+
+// False: errno tells why.
+bool WriteAll(int file, std::uint64_t at, std::string_view bytes) {
+  for (std::size_t done = 0; done < bytes.size();) {
+    const ssize_t count = pwrite(file, bytes.data() + done, bytes.size() - done, static_cast<off_t>(at + done));
+    if (count > 0) done += static_cast<std::size_t>(count);
+    if (count == 0 || (count < 0 && errno != EINTR)) return false;
   }
-  return fsync(file) == 0;
+  return true;
 }
 
-}  // namespace
+// Written, not only reserved: a write to a block that was never written has to change more than that block.
+Result MakeZeros(const std::string& path, std::uint64_t bytes) {
+  const int file = open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  if (file < 0) return FailedCall(errno, "create", path);
+  const std::string zeros(std::size_t{1} << 20U, '\0');
+  std::uint64_t at = 0;
+  while (at < bytes && WriteAll(file, at, std::string_view(zeros).substr(0, bytes - at))) at += zeros.size();
+  const Result result = at >= bytes && fsync(file) == 0 ? Result() : FailedCall(errno, "write", path, bytes);
+  close(file);
+  if (!result) unlink(path.c_str());
+  return result;
+}
 
-class LogDirectory::File final : public LogFile {
- public:
-  // `direct`: the same file for direct access, or -1. Owns both.
-  File(std::string path, int file, int direct, std::uint64_t size)
-      : path_(std::move(path)), file_(file), direct_(direct), size_(size) {}
+struct File final : LogFile {
+  std::string path;
+  std::shared_ptr<const StoredFile> stored;
+  int writer = -1;  // syncs each write
+  bool is_direct = false;
+
   ~File() override {
-    if (direct_ >= 0) close(direct_);
-    close(file_);
+    if (writer >= 0) close(writer);
   }
-  File(const File&) = delete;
-  File& operator=(const File&) = delete;
-
-  [[nodiscard]] std::uint64_t size() const override { return size_; }
-  [[nodiscard]] int direct() const { return direct_; }
-
+  [[nodiscard]] std::uint64_t size() const override { return stored->size() / kBlockBytes * kBlockBytes; }
   [[nodiscard]] std::expected<std::string, Error> Read(std::uint64_t at, std::size_t bytes) const override {
-    return ReadPart(file_, path_, at, bytes);
+    return stored->Read(at, bytes);
   }
-
-  [[nodiscard]] std::expected<void, Error> Write(std::uint64_t at, std::string_view bytes) override {
-    while (!bytes.empty()) {
-      const iovec part{const_cast<char*>(bytes.data()), bytes.size()};
-      const ssize_t count = direct_ >= 0 ? pwritev2(direct_, &part, 1, static_cast<off_t>(at), RWF_DSYNC)
-                                         : pwrite(file_, bytes.data(), bytes.size(), static_cast<off_t>(at));
-      if (count < 0 && errno == EINTR) continue;
-      if (count <= 0) return FailedCall(errno, "write", path_);
-      bytes.remove_prefix(static_cast<std::size_t>(count));
-      at += static_cast<std::uint64_t>(count);
-    }
-    if (direct_ < 0 && fdatasync(file_) != 0) return FailedCall(errno, "sync", path_);
-    return {};
+  [[nodiscard]] Result Write(std::uint64_t at, std::string_view bytes) override {
+    return WriteAll(writer, at, bytes) ? Result() : FailedCall(errno, "write", path);
   }
-
-  [[nodiscard]] const std::string& path() const { return path_; }
-
- private:
-  const std::string path_;
-  const int file_;
-  const int direct_;
-  const std::uint64_t size_;
 };
 
-// One asynchronous write at a time. Not io_uring, which container runtimes forbid.
-class LogDirectory::Direct final : public FileHandler {
+// Begins writes with the kernel's AIO. Not io_uring, which container runtimes forbid.
+class LogDirectory final : public LogDisk, FileHandler {
  public:
-  explicit Direct(EpollLoop& loop) : loop_(loop) {
-    if (syscall(SYS_io_setup, 1, &context_) != 0) return;
+  LogDirectory(std::string path, EpollLoop* loop) : path_(std::move(path)), loop_(loop) {
+    if (loop == nullptr || syscall(SYS_io_setup, 1, &context_) != 0) return;
     event_ = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    if (event_ >= 0) watched_ = loop.Watch(event_, EPOLLIN | EPOLLET, *this);
+    if (event_ >= 0) watched_ = loop->Watch(event_, EPOLLIN | EPOLLET, *this);
   }
-  ~Direct() {
-    if (event_ >= 0) {
-      loop_.Forget(watched_);
-      close(event_);
-    }
+  ~LogDirectory() override {
+    if (watched_ != 0) loop_->Forget(watched_);
+    if (event_ >= 0) close(event_);
     if (context_ != 0) syscall(SYS_io_destroy, context_);
   }
-  Direct(const Direct&) = delete;
-  Direct& operator=(const Direct&) = delete;
 
-  bool Begin(const File& file, std::uint64_t at, std::string_view bytes, Written& done) {
-    if (event_ < 0 || file.direct() < 0 || bytes.size() > kBegunBytesMax) return false;
-    iocb control{};
-    control.aio_fildes = static_cast<std::uint32_t>(file.direct());
-    control.aio_lio_opcode = IOCB_CMD_PWRITE;
-    control.aio_buf = reinterpret_cast<std::uint64_t>(bytes.data());
-    control.aio_nbytes = bytes.size();
-    control.aio_offset = static_cast<std::int64_t>(at);
-    control.aio_rw_flags = RWF_DSYNC;
-    control.aio_flags = IOCB_FLAG_RESFD;
-    control.aio_resfd = static_cast<std::uint32_t>(event_);
-    iocb* list = &control;
-    if (syscall(SYS_io_submit, context_, 1, &list) != 1) return false;
-    file_ = &file;
-    bytes_ = bytes.size();
+  [[nodiscard]] Result TakeForWriting() {
+    std::error_code error;
+    std::filesystem::create_directories(path_, error);
+    if (error) return FailedCall(error.value(), "create", path_);
+    Result result = lock_.Take(path_, LogLock::Missing::kCreate);
+    for (const std::string& name : List().value_or(std::vector<std::string>())) {
+      if (result && name.ends_with(kDraftSuffix)) result = Remove(name);
+    }
+    return result;
+  }
+
+  [[nodiscard]] std::expected<std::vector<std::string>, Error> List() const override {
+    return RealFolder(path_).List();
+  }
+
+  [[nodiscard]] std::expected<std::shared_ptr<LogFile>, Error> Open(const std::string& name) override {
+    auto stored = RealFolder(path_).Open(name);
+    if (!stored) return std::unexpected(stored.error());
+    const auto file = std::make_shared<File>();
+    file->path = path_ + "/" + name;
+    file->stored = *std::move(stored);
+    if (!lock_.held()) return file;
+    file->writer = open(file->path.c_str(), O_WRONLY | O_DSYNC | O_CLOEXEC);
+    if (file->writer < 0) return FailedCall(errno, "open", file->path);
+    file->is_direct = fcntl(file->writer, F_SETFL, O_DIRECT) == 0;
+    return file;
+  }
+
+  [[nodiscard]] std::expected<std::shared_ptr<LogFile>, Error> Create(const std::string& name,
+                                                                      std::uint64_t bytes) override {
+    const std::string path = path_ + "/" + name;
+    const std::string draft = path + kDraftSuffix;
+    if (auto made = MakeZeros(draft, bytes); !made) return std::unexpected(made.error());
+    if (rename(draft.c_str(), path.c_str()) != 0) return FailedCall(errno, "rename", draft);
+    if (auto synced = SyncPath(path_); !synced) return std::unexpected(synced.error());
+    return Open(name);
+  }
+
+  [[nodiscard]] Result Remove(const std::string& name) override {
+    const std::string path = path_ + "/" + name;
+    if (unlink(path.c_str()) != 0 && errno != ENOENT) return FailedCall(errno, "remove", path);
+    return SyncPath(path_);
+  }
+
+  // Asking the file system for each write would cost as much as the rest of it.
+  [[nodiscard]] std::optional<std::uint64_t> FreeBytes() const override {
+    if (const auto now = std::chrono::steady_clock::now(); now >= ask_again_) {
+      ask_again_ = now + std::chrono::milliseconds(100);
+      free_bytes_ = FreeDiskBytes(path_);
+    }
+    return free_bytes_;
+  }
+
+  [[nodiscard]] Error Explain(Error error, std::uint64_t needed) const override {
+    return ExplainSpace(std::move(error), path_, needed);
+  }
+
+  [[nodiscard]] bool BeginWrite(LogFile& file, std::uint64_t at, std::string_view bytes, Written& done) override {
+    written_ = &static_cast<const File&>(file);
+    if (watched_ == 0 || !written_->is_direct) return false;
+    control_.aio_fildes = static_cast<std::uint32_t>(written_->writer);
+    control_.aio_lio_opcode = IOCB_CMD_PWRITE;
+    control_.aio_buf = reinterpret_cast<std::uint64_t>(bytes.data());
+    control_.aio_nbytes = bytes.size();
+    control_.aio_offset = static_cast<std::int64_t>(at);
+    control_.aio_flags = IOCB_FLAG_RESFD;
+    control_.aio_resfd = static_cast<std::uint32_t>(event_);
+    if (iocb* list = &control_; syscall(SYS_io_submit, context_, 1, &list) != 1) return false;
     done_ = std::move(done);
     return true;
   }
 
-  // Requires: a write is under way.
-  Result Finish() {
+  [[nodiscard]] Result FinishWrite() override {
+    done_ = nullptr;
     io_event ended{};
-    long count = 0;
-    do {
-      count = syscall(SYS_io_getevents, context_, 1, 1, &ended, nullptr);
-    } while (count < 0 && errno == EINTR);
-    CHECK_EQ(count, 1);
-    const std::string& path = std::exchange(file_, nullptr)->path();
-    if (ended.res < 0) return FailedCall(static_cast<int>(-ended.res), "write", path);
-    if (static_cast<std::uint64_t>(ended.res) != bytes_) return FailedCall(ENOSPC, "write", path);
-    return {};
-  }
-
-  void OnReady(std::uint32_t /*events*/) override {
-    if (file_ == nullptr) return;
-    Result result = Finish();
-    std::exchange(done_, nullptr)(std::move(result));
+    while (syscall(SYS_io_getevents, context_, 1, 1, &ended, nullptr) != 1) CHECK_EQ(errno, EINTR);
+    if (std::cmp_equal(ended.res, control_.aio_nbytes)) return {};
+    return FailedCall(ended.res < 0 ? static_cast<int>(-ended.res) : ENOSPC, "write", written_->path);
   }
 
  private:
-  EpollLoop& loop_;
+  void OnReady(std::uint32_t /*events*/) override {
+    if (Written done = std::exchange(done_, nullptr)) done(FinishWrite());
+  }
+
+  const std::string path_;
+  EpollLoop* const loop_;
+  LogLock lock_;  // held: the files may be written to
+  mutable std::chrono::steady_clock::time_point ask_again_;
+  mutable std::optional<std::uint64_t> free_bytes_;
+
   aio_context_t context_ = 0;
-  int event_ = -1;
+  int event_ = -1;  // tells the loop that a write has ended
   WatchedFile watched_ = 0;
-  const File* file_ = nullptr;  // that is being written
-  std::size_t bytes_ = 0;
+  // The write that was begun.
+  const File* written_ = nullptr;
+  iocb control_{};
   Written done_;
 };
 
-std::expected<std::shared_ptr<LogDirectory>, Error> LogDirectory::Open(const std::string& path, Use use,
-                                                                       EpollLoop* loop) {
-  std::shared_ptr<LogDirectory> directory(new LogDirectory(path, use, loop));
-  if (use == Use::kRead) return directory;
-  std::error_code error;
-  fs::create_directories(path, error);
-  if (error) return FailedCall(error.value(), "create", path);
-  if (auto locked = directory->lock_.Take(path, LogLock::Missing::kCreate); !locked) {
-    return std::unexpected(locked.error());
-  }
+}  // namespace
+
+std::expected<std::shared_ptr<LogDisk>, Error> OpenLogDirectory(const std::string& path, LogUse use, EpollLoop* loop) {
+  const auto directory = std::make_shared<LogDirectory>(path, loop);
+  if (use == LogUse::kRead) return directory;
+  if (auto taken = directory->TakeForWriting(); !taken) return std::unexpected(taken.error());
   return directory;
 }
-
-LogDirectory::LogDirectory(std::string path, Use use, EpollLoop* loop)
-    : path_(std::move(path)), use_(use), direct_(loop != nullptr ? std::make_unique<Direct>(*loop) : nullptr) {}
-LogDirectory::~LogDirectory() = default;
-
-std::expected<std::vector<std::string>, Error> LogDirectory::List() const { return RealFolder(path_).List(); }
-
-std::expected<std::shared_ptr<LogFile>, Error> LogDirectory::Open(const std::string& name) {
-  const std::string path = path_ + "/" + name;
-  const int access = use_ == Use::kWrite ? O_RDWR : O_RDONLY;
-  const int file = open(path.c_str(), access | O_CLOEXEC);
-  if (file < 0) return FailedCall(errno, "open", path);
-  struct stat found {};
-  if (fstat(file, &found) != 0) {
-    close(file);
-    return FailedCall(errno, "read", path);
-  }
-  const int direct = use_ == Use::kWrite ? open(path.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC) : -1;
-  const auto size = static_cast<std::uint64_t>(found.st_size) / kBlockBytes * kBlockBytes;
-  return std::make_shared<File>(path, file, direct, size);
-}
-
-std::expected<std::shared_ptr<LogFile>, Error> LogDirectory::Create(const std::string& name, std::uint64_t bytes) {
-  const std::string path = path_ + "/" + name;
-  const std::string draft = path + std::string(kUnfinishedSuffix);
-  const int file = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-  if (file < 0) return FailedCall(errno, "create", draft);
-  const bool written = WriteZeros(file, bytes);
-  const int code = errno;
-  close(file);
-  if (!written) {
-    const auto failed = FailedCall(code, "write", draft, bytes);
-    unlink(draft.c_str());
-    return failed;
-  }
-  if (rename(draft.c_str(), path.c_str()) != 0) return FailedCall(errno, "rename", draft);
-  if (auto synced = SyncPath(path_); !synced) return std::unexpected(synced.error());
-  return Open(name);
-}
-
-LogDisk::Result LogDirectory::Remove(const std::string& name) {
-  const std::string path = path_ + "/" + name;
-  if (unlink(path.c_str()) != 0 && errno != ENOENT) return FailedCall(errno, "remove", path);
-  return SyncPath(path_);
-}
-
-std::optional<std::uint64_t> LogDirectory::FreeBytes() const {
-  const auto now =
-      std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch())
-          .count();
-  if (free_asked_millis_ < 0 || now - free_asked_millis_ >= kFreeAskMillis) {
-    free_asked_millis_ = now;
-    free_bytes_ = FreeDiskBytes(path_);
-  }
-  return free_bytes_;
-}
-
-Error LogDirectory::Explain(Error error, std::uint64_t needed) const {
-  return ExplainSpace(std::move(error), path_, needed);
-}
-
-bool LogDirectory::BeginWrite(LogFile& file, std::uint64_t at, std::string_view bytes, Written& done) {
-  return direct_ != nullptr && direct_->Begin(static_cast<const File&>(file), at, bytes, done);
-}
-
-LogDisk::Result LogDirectory::FinishWrite() { return direct_->Finish(); }
 
 }  // namespace metasrv::io

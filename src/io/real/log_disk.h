@@ -7,16 +7,16 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "io/stored_files.h"
 
 namespace metasrv::io {
 
-// How files of the log are named, and while they are being made.
+// Ends the names of a log's files.
 inline constexpr std::string_view kSegmentSuffix = ".wal";
-inline constexpr std::string_view kUnfinishedSuffix = ".new";
+// Writes begin and end at multiples of this, as direct access to a disk wants it.
+inline constexpr std::size_t kBlockBytes = 4096;
 
 // A file of the log. Its size never changes. Thread-safe, but for one write at a time.
 class LogFile : public StoredFile {
@@ -35,7 +35,7 @@ class LogDisk {
   // Errors, of all: kIo, kNoSpace.
   [[nodiscard]] virtual std::expected<std::vector<std::string>, Error> List() const = 0;
   [[nodiscard]] virtual std::expected<std::shared_ptr<LogFile>, Error> Open(const std::string& name) = 0;
-  // Makes a file of zeros, durable with its name. Until then its name ends with kUnfinishedSuffix.
+  // Makes a file of zeros, durable with its name. A crash leaves it whole, or none of that name.
   [[nodiscard]] virtual std::expected<std::shared_ptr<LogFile>, Error> Create(const std::string& name,
                                                                               std::uint64_t bytes) = 0;
   [[nodiscard]] virtual Result Remove(const std::string& name) = 0;

@@ -1,211 +1,113 @@
 #include "io/real/log_recovery.h"
 
 #include <algorithm>
-#include <optional>
-#include <string_view>
+#include <map>
+#include <string>
 #include <utility>
-
-#include "io/real/log_sectors.h"
+#include <vector>
 
 namespace metasrv::io {
 namespace {
 
 using Result = std::expected<void, Error>;
 
-// Reads the records of one file in their order.
-class FileScan {
+// Follows all files, the oldest first. Only the last record tells which of them are needed, so a flaw is judged at the
+// end.
+class Recovery {
  public:
-  explicit FileScan(const SharedSegment& segment)
-      : reader_(segment), name_(segment->name), sectors_(segment->file->size() / kSectorBytes) {}
-
-  // The record of write `number`, if it comes next. None when it is not there, or was not finished. Errors: kIo;
-  // kCorrupt when a part of it is damaged.
-  [[nodiscard]] std::expected<std::optional<std::string>, Error> Next(std::uint64_t number) {
-    if (next_ >= sectors_) return std::nullopt;
-    const auto first = reader_.At(next_);
-    if (!first) return std::unexpected(first.error());
-    if (first->kind == SectorKind::kDamaged) return CorruptSector(name_, next_, "is damaged");
-    if (first->kind == SectorKind::kEmpty || first->write.number != number) return std::nullopt;
-    auto record = reader_.Record(next_);
-    if (!record || !*record) return record;
-    const std::uint64_t end = next_ + SectorsFor((*record)->size());
-    const std::uint64_t next = next_ + BlocksFor((*record)->size()) * kBlockSectors;
-    if (const auto padding = IsUsable(number, end, next); !padding) return std::unexpected(padding.error());
-    next_ = next;
-    return record;
+  [[nodiscard]] Result Read(const SharedSegment& file) {
+    SegmentReader reader(file);
+    std::uint64_t place = 0;
+    for (std::uint64_t write = file->first_write; write != 0 && place < file->sectors(); ++write) {
+      const auto record = reader.Record(place, write, Payloads::kSkip);
+      if (!record && record.error().kind != ErrorKind::kCorrupt) return std::unexpected(record.error());
+      if (!record) flaws_.emplace(write, record.error());
+      if (!record || !*record) break;
+      if (auto followed = Follow(file, place, **record); !followed) return followed;
+      if (auto padding = Survey(reader, place + SectorsFor((*record)->head.bytes), log_.next_sector); !padding) {
+        return padding;
+      }
+      place = log_.next_sector;
+    }
+    if (place == 0) log_.free.push_back(file);
+    if (place == 0 && file->first_write != 0) file->is_sound = false;  // its first write was never finished
+    return Survey(reader, place, file->sectors());
   }
-  // Behind the last record.
-  [[nodiscard]] std::uint64_t next_sector() const { return next_; }
-  // Looks at what is behind the last record. See IsUsable.
-  [[nodiscard]] std::expected<bool, Error> IsRestUsable(std::uint64_t number) {
-    return IsUsable(number, next_, sectors_);
+
+  [[nodiscard]] std::expected<StoredLog, Error> Finish() && {
+    const std::uint64_t oldest = log_.segments.empty() ? 0 : log_.segments.front()->first_write;
+    const auto flaw = oldest == needed_from_ ? flaws_.upper_bound(log_.last_write) : flaws_.lower_bound(needed_from_);
+    if (flaw != flaws_.end()) return std::unexpected(flaw->second);
+    if (oldest != needed_from_) return Missing("write", needed_from_);
+    const LogExtent& extent = log_.facts.extent;
+    const LogPlace* first = log_.places.empty() ? nullptr : &log_.places.front();
+    const bool is_whole = first != nullptr && first->first <= extent.first && first->write >= oldest;
+    if (extent.Count() > 0 && !is_whole) return Missing("entry", extent.first.value());
+    if (oldest != 0 && !log_.segments.back()->is_sound) log_.next_sector = log_.segments.back()->sectors();
+    return std::move(log_);
   }
 
  private:
-  // False: some of sectors [first, end) is damaged. Nobody needs it, but it would be taken for a damaged record once
-  // the log ends there. One write is under way at a time. So what a write after `number` has left shows that write
-  // `number` was complete, and should be there. Errors: kIo; kCorrupt when there is such a thing.
-  [[nodiscard]] std::expected<bool, Error> IsUsable(std::uint64_t number, std::uint64_t first, std::uint64_t end) {
-    bool is_usable = true;
-    for (std::uint64_t sector = first; sector < end; ++sector) {
-      const auto found = reader_.At(sector);
-      if (!found) return std::unexpected(found.error());
-      is_usable &= found->kind != SectorKind::kDamaged;
-      if (found->write.number <= number) continue;
-      return CorruptSector(name_, sector, "is newer than write " + std::to_string(number) + ", which is not there");
+  [[nodiscard]] Result Follow(const SharedSegment& file, std::uint64_t place, const LogRecord& record) {
+    if (place == 0 && file->first_write <= log_.last_write) return std::unexpected(file->Corrupt(0, "repeats a write"));
+    if (place == 0 && file->first_write != log_.last_write + 1) {
+      // Each file begins with all but the entries, so the log can begin anew behind a gap.
+      log_.free.insert(log_.free.end(), log_.segments.begin(), log_.segments.end());
+      log_ = {{record.changes.front().after, {}}, {}, {}, std::move(log_.free), file->first_write - 1};
     }
-    return is_usable;
+    needed_from_ = record.head.needed_from;
+    if (log_.Apply(file, record.head, record.changes)) return {};
+    return std::unexpected(file->Corrupt(place, "leaves a gap, or holds other entries than it says"));
   }
 
-  SegmentReader reader_;
-  const std::string& name_;
-  const std::uint64_t sectors_;
-  std::uint64_t next_ = 0;
+  // Looks at sectors that belong to no whole record. A damaged one would be taken for a damaged record once the log
+  // ends there. An intact one shows that the write before its own was finished: one write is under way at a time.
+  [[nodiscard]] Result Survey(SegmentReader& reader, std::uint64_t begin, std::uint64_t end) {
+    LogSegment& file = *reader.segment();
+    for (std::uint64_t place = begin; place < end; ++place) {
+      const auto sector = reader.At(place);
+      if (!sector && sector.error().kind != ErrorKind::kCorrupt) return std::unexpected(sector.error());
+      if (!sector) file.is_sound = false;
+      if (!sector || sector->write <= log_.last_write + 1) continue;
+      const std::uint64_t before = sector->write - 1;
+      flaws_.emplace(before,
+                     file.Corrupt(place, "is newer than write " + std::to_string(before) + ", which is not there"));
+    }
+    return {};
+  }
+
+  [[nodiscard]] static std::unexpected<Error> Missing(const std::string& what, std::uint64_t number) {
+    return std::unexpected(Error{ErrorKind::kCorrupt, "raft log: the files from " + what + " " +
+                                                          std::to_string(number) + " on are not all there"});
+  }
+
+  StoredLog log_;
+  std::uint64_t needed_from_ = 0;         // as the last record says
+  std::map<std::uint64_t, Error> flaws_;  // by write: what is wrong if the log needs it and does not have it
 };
 
-// All files by their first write, those that were never written first.
-std::expected<std::vector<SharedSegment>, Error> FindFiles(LogDisk& disk, std::vector<std::string>& unfinished) {
+}  // namespace
+
+std::expected<StoredLog, Error> RecoverLog(LogDisk& disk) {
   const auto names = disk.List();
   if (!names) return std::unexpected(names.error());
   std::vector<SharedSegment> files;
   for (const std::string& name : *names) {
-    if (name.ends_with(kUnfinishedSuffix)) unfinished.push_back(name);
     if (!name.ends_with(kSegmentSuffix)) continue;
     auto file = disk.Open(name);
     if (!file) return std::unexpected(file.error());
-    const auto first = (*file)->Read(0, kSectorBytes);
+    files.push_back(std::make_shared<LogSegment>(LogSegment{name, *std::move(file)}));
+    // Nothing tells whether a damaged one is the first one of the newest file.
+    const auto first = SegmentReader(files.back()).At(0);
     if (!first) return std::unexpected(first.error());
-    const Sector sector = ReadSector(*first, 0);
-    // It may be the first one of the newest file.
-    if (sector.kind == SectorKind::kDamaged) return CorruptSector(name, 0, "is damaged");
-    files.push_back(std::make_shared<const LogSegment>(LogSegment{name, *std::move(file), sector.write.number}));
+    files.back()->first_write = first->write;
   }
-  std::ranges::stable_sort(files, {}, [](const SharedSegment& file) { return file->first_write; });
-  return files;
-}
-
-struct Needed {
-  std::size_t end = 0;            // behind the newest file that is needed
-  std::uint64_t first_write = 0;  // files before this one are not
-};
-
-// The newest file with a whole record; its last one says what is needed. The first write to a file may be unfinished.
-std::expected<Needed, Error> FindNeeded(const std::vector<SharedSegment>& files) {
-  for (std::size_t end = files.size(); end > 0 && files[end - 1]->first_write != 0; --end) {
-    const LogSegment& file = *files[end - 1];
-    FileScan scan(files[end - 1]);
-    std::optional<std::uint64_t> needed_from;
-    for (std::uint64_t number = file.first_write;; ++number) {
-      const auto record = scan.Next(number);
-      if (!record) return std::unexpected(record.error());
-      if (!*record) break;
-      needed_from = ReadRecordHead(**record).first_write;
-    }
-    if (!needed_from) continue;
-    if (*needed_from > file.first_write) return CorruptSector(file.name, 0, "belongs to a write that needs later ones");
-    return Needed{end, *needed_from};
+  std::ranges::stable_sort(files, {}, &LogSegment::first_write);
+  Recovery recovery;
+  for (const SharedSegment& file : files) {
+    if (auto read = recovery.Read(file); !read) return std::unexpected(read.error());
   }
-  return Needed{};
-}
-
-Result Follow(std::string_view record, const std::string& name, RecoveredLog& log) {
-  const auto changes = ReadRecord(record, Payloads::kSkip);
-  if (!changes) return std::unexpected(changes.error());
-  // What was before the first record is not needed any more, and may be gone.
-  if (log.places.segments().size() == 1 && log.next_sector == 0) log.facts.extent = changes->front().after;
-  if (log.Apply(*changes)) return {};
-  return CorruptSector(name, log.next_sector, "leaves a gap, or holds other entries than it says");
-}
-
-Result Replay(const SharedSegment& file, std::uint64_t first_write, bool is_last, RecoveredLog& log) {
-  if (file->first_write != first_write) {
-    return CorruptSector(
-        file->name, 0,
-        "begins with write " + std::to_string(file->first_write) + " instead of " + std::to_string(first_write));
-  }
-  FileScan scan(file);
-  log.places.AddSegment(file);
-  log.last_write = first_write - 1;
-  while (true) {
-    log.next_sector = static_cast<std::uint32_t>(scan.next_sector());
-    const auto record = scan.Next(log.last_write + 1);
-    // Behind the last record of a file that is full lies what nobody needs.
-    if (!record && !is_last) break;
-    if (!record) return std::unexpected(record.error());
-    if (!*record) break;
-    if (auto followed = Follow(**record, file->name, log); !followed) return followed;
-  }
-  const auto is_usable = scan.IsRestUsable(log.last_write + 1);
-  if (!is_usable) return std::unexpected(is_usable.error());
-  if (is_last && !*is_usable) log.next_sector = static_cast<std::uint32_t>(file->file->size() / kSectorBytes);
-  return {};
-}
-
-// False: the file's only write was never finished. The next one had its number, and went elsewhere; the removal of the
-// file may have got lost.
-std::expected<bool, Error> HoldsRecord(const SharedSegment& file) {
-  const auto record = FileScan(file).Next(file->first_write);
-  if (!record) return std::unexpected(record.error());
-  return record->has_value();
-}
-
-// A file that holds nothing which is needed, and must hold nothing newer.
-Result Keep(const SharedSegment& file, RecoveredLog& log) {
-  const auto is_usable = FileScan(file).IsRestUsable(log.last_write + 1);
-  if (!is_usable) return std::unexpected(is_usable.error());
-  const bool was_just_begun = file->first_write > log.last_write;
-  if (*is_usable && !was_just_begun) {
-    log.free.push_back(file);
-  } else {
-    log.unfinished.push_back(file->name);
-  }
-  return {};
-}
-
-// The last record has said what the log holds.
-Result CheckComplete(const LogExtent& extent, const LogPlaces& places) {
-  if (extent.Count() == 0 && places.first() == places.end()) return {};
-  if (places.first() == extent.first && places.end() == extent.end) return {};
-  return std::unexpected(Error{ErrorKind::kCorrupt, "raft log: entries " + std::to_string(extent.first.value()) +
-                                                        " to " + std::to_string(extent.end.value()) +
-                                                        " should be there, and are not"});
-}
-
-}  // namespace
-
-bool RecoveredLog::Apply(const std::vector<LogChange>& changes) {
-  for (const LogChange& change : changes) {
-    if (!facts.Apply(change.batch) || facts.extent != change.after) return false;
-    places.Apply(change, next_sector);
-  }
-  ++last_write;
-  return true;
-}
-
-std::expected<RecoveredLog, Error> RecoverLog(LogDisk& disk) {
-  RecoveredLog log;
-  const auto files = FindFiles(disk, log.unfinished);
-  if (!files) return std::unexpected(files.error());
-  const auto needed = FindNeeded(*files);
-  if (!needed) return std::unexpected(needed.error());
-  Result result;
-  std::vector<SharedSegment> others;
-  for (std::size_t i = 0; i < files->size() && result; ++i) {
-    const SharedSegment& file = (*files)[i];
-    std::expected<bool, Error> is_needed = i < needed->end && file->first_write >= needed->first_write;
-    if (*is_needed) is_needed = HoldsRecord(file);
-    if (!is_needed) return std::unexpected(is_needed.error());
-    const std::uint64_t next = log.last_write != 0 ? log.last_write + 1 : needed->first_write;
-    if (*is_needed) {
-      result = Replay(file, next, i + 1 == needed->end, log);
-    } else {
-      others.push_back(file);
-    }
-  }
-  for (std::size_t i = 0; i < others.size() && result; ++i) result = Keep(others[i], log);
-  if (result) result = CheckComplete(log.facts.extent, log.places);
-  if (!result) return std::unexpected(result.error());
-  return log;
+  return std::move(recovery).Finish();
 }
 
 }  // namespace metasrv::io

@@ -1,75 +1,75 @@
 #pragma once
 
-#include <cstddef>
+#include <array>
 #include <cstdint>
+#include <expected>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
+
+#include "io/real/log_disk.h"
+#include "io/real/log_record.h"
 
 namespace metasrv::io {
 
-// How writes of the log lie in a file (docs/STORAGE.md, "The log's files"). A file is a row of sectors, the unit that a
-// disk writes whole or not at all. Each says to which write it belongs, and has a checksum over that, its content and
-// its place:
-//
-//   content (496)   write (8)   opening (4)   CRC-32C of all before it, and of the sector's number in the file (4)
-//
-// So a sector is of this write, intact but of an earlier one, empty, or damaged; a disk that lost power leaves the
-// first three.
-inline constexpr std::size_t kSectorBytes = 512;
+// How records lie in a file (docs/STORAGE.md, "The log's files"). A sector is the unit that a disk writes whole or not
+// at all. So it is of this write, of an earlier one, empty, or damaged; a disk that lost power leaves the first three.
 inline constexpr std::size_t kSectorRoom = 496;
-// Writes begin and end at multiples of this, as direct access to a disk wants it.
-inline constexpr std::size_t kBlockSectors = 8;
-inline constexpr std::size_t kBlockBytes = kBlockSectors * kSectorBytes;
-
-// Names one write of a log. Numbers are consecutive; one that never finished gives its number to the next one, which is
-// of another opening of the log.
-struct WriteId {
-  std::uint64_t number = 0;
-  std::uint32_t opening = 0;
-
-  friend bool operator==(const WriteId&, const WriteId&) = default;
-};
-
-enum class SectorKind { kEmpty, kIntact, kDamaged };
-
 struct Sector {
-  SectorKind kind = SectorKind::kEmpty;
-  WriteId write;
-  std::string_view content;
+  std::array<char, kSectorRoom> content;
+  std::uint64_t write;    // from 1 on; 0: the sector is empty
+  std::uint32_t opening;  // of the log: a write that was never finished leaves its number to the next opening
+  std::uint32_t sum;      // CRC-32C of the sector's place in the file and of all that stands before it
 };
+inline constexpr std::size_t kSectorBytes = sizeof(Sector);
+static_assert(kSectorBytes == 512);
 
-// Requires: `bytes` is one sector, the `place`-th of its file.
-[[nodiscard]] Sector ReadSector(std::string_view bytes, std::uint64_t place);
+inline constexpr std::size_t kBlockSectors = kBlockBytes / kSectorBytes;
+struct alignas(kBlockBytes) Block : std::array<Sector, kBlockSectors> {};
 
-[[nodiscard]] constexpr std::uint64_t SectorsFor(std::uint64_t content_bytes) {
-  return (content_bytes + kSectorRoom - 1) / kSectorRoom;
+[[nodiscard]] constexpr std::uint64_t SectorsFor(std::uint64_t record_bytes) {
+  return (record_bytes + kSectorRoom - 1) / kSectorRoom;
 }
-[[nodiscard]] constexpr std::uint64_t BlocksFor(std::uint64_t content_bytes) {
-  return (SectorsFor(content_bytes) + kBlockSectors - 1) / kBlockSectors;
+[[nodiscard]] constexpr std::uint64_t BlocksFor(std::uint64_t record_bytes) {
+  return (SectorsFor(record_bytes) + kBlockSectors - 1) / kBlockSectors;
 }
 
-// The content of one write, put in sectors as it comes. Keeps its memory, which direct access can use.
-class SectorBuffer {
+// Puts a record into sectors, of which the first is the `place`-th of its file. The rest of the last block is empty.
+[[nodiscard]] std::vector<Block> Seal(std::string_view record, std::uint64_t write, std::uint32_t opening,
+                                      std::uint64_t place);
+
+// A file of the log. Who shares it keeps the file from being used again.
+struct LogSegment {
+  std::string name;
+  std::shared_ptr<LogFile> file;
+  std::uint64_t first_write = 0;  // 0: it was never written to
+  bool is_sound = true;           // false: nothing may be written to it any more
+
+  [[nodiscard]] std::uint64_t sectors() const { return file->size() / kSectorBytes; }
+  // The error for a sector that makes the log unreadable, and `why` it does.
+  [[nodiscard]] Error Corrupt(std::uint64_t place, const std::string& why) const;
+};
+using SharedSegment = std::shared_ptr<LogSegment>;
+
+// Reads sectors of one file, mostly in their order.
+class SegmentReader {
  public:
-  void Clear() { size_ = 0; }
-  void Append(std::string_view bytes);
-  // Replaces bytes of the first sector. Requires: they were appended.
-  void Overwrite(std::size_t at, std::string_view bytes);
-  [[nodiscard]] std::size_t size() const { return size_; }
+  explicit SegmentReader(SharedSegment segment) : segment_(std::move(segment)) {}
 
-  // Completes the sectors, of which the first is the `place`-th of its file. Valid until the next change.
-  [[nodiscard]] std::string_view Seal(const WriteId& write, std::uint64_t place);
+  // Errors: kIo; kCorrupt when it is damaged.
+  [[nodiscard]] std::expected<Sector, Error> At(std::uint64_t place);
+  // The record of `write`, if it begins at `place` and was finished. Errors: kIo; kCorrupt when it is damaged.
+  [[nodiscard]] std::expected<std::optional<LogRecord>, Error> Record(std::uint64_t place, std::uint64_t write,
+                                                                      Payloads payloads);
+  [[nodiscard]] const SharedSegment& segment() const { return segment_; }
 
  private:
-  struct Free {
-    void operator()(char* memory) const;
-  };
-  void Reserve(std::size_t bytes);
-
-  std::unique_ptr<char[], Free> memory_;
-  std::size_t room_ = 0;  // of memory_
-  std::size_t size_ = 0;  // of the content
+  SharedSegment segment_;
+  std::string window_;  // what was read ahead, from window_at_ on
+  std::uint64_t window_at_ = 0;
 };
 
 }  // namespace metasrv::io

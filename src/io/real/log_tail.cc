@@ -1,110 +1,98 @@
 #include "io/real/log_tail.h"
 
 #include <algorithm>
-#include <charconv>
+#include <chrono>
+#include <cstdlib>
 #include <utility>
 
 #include "common/check.h"
-#include "io/real/log_record.h"
 
 namespace metasrv::io {
-namespace {
 
-// Files that wait to be used again.
-constexpr std::size_t kFreeFilesMax = 2;
-// Gives names ten digits behind its own first one.
-constexpr std::uint64_t kNameBase = 10'000'000'000;
-
-std::uint64_t NumberOf(const std::string& name) {
-  std::uint64_t number = 0;
-  std::from_chars(name.data(), name.data() + name.size(), number);
-  return number;
-}
-
-}  // namespace
-
-LogTail::LogTail(RecoveredLog found, std::uint64_t segment_bytes, std::uint32_t opening)
-    : segment_bytes_(segment_bytes), opening_(opening), log_(std::move(found)), file_bytes_(segment_bytes) {
-  for (const SharedSegment& file : log_.free) last_name_ = std::max(last_name_, NumberOf(file->name));
-  for (const SharedSegment& file : log_.places.segments()) last_name_ = std::max(last_name_, NumberOf(file->name));
-}
-
-SharedSegment LogTail::TakeFile() {
-  const auto found = std::ranges::find_if(log_.free, [this](const SharedSegment& file) {
-    return file->file->size() >= record_bytes() && file.use_count() == 1;
-  });
-  if (found == log_.free.end()) return nullptr;
-  auto taken = std::make_shared<const LogSegment>(LogSegment{(*found)->name, (*found)->file, log_.last_write + 1});
-  log_.free.erase(found);
-  return taken;
-}
-
-std::optional<LaidWrite> LogTail::Lay(const std::vector<LogChange>& changes) {
-  const auto encode = [&] {
-    for (const LogChange& change : changes) AppendChange(change, record_);
+LogTail::LogTail(StoredLog log, LogDisk& disk, std::uint64_t segment_bytes, std::uint32_t opening,
+                 std::function<void(Task)> run_aside)
+    : log_(std::move(log)),
+      disk_(disk),
+      segment_bytes_(segment_bytes),
+      opening_(opening),
+      run_aside_(std::move(run_aside)) {
+  const auto note = [this](const SharedSegment& file) {
+    last_name_ = std::max<std::uint64_t>(last_name_, std::strtoull(file->name.c_str(), nullptr, 10));
   };
-  new_file_ = nullptr;
-  BeginRecord(record_);
-  encode();
-  const auto& files = log_.places.segments();
-  if (files.empty() || used_bytes() + record_bytes() > files.back()->file->size()) {
+  std::ranges::for_each(log_.free, note);
+  std::ranges::for_each(log_.segments, note);
+}
+
+std::string LogTail::Encode(const std::vector<LogChange>& changes, std::uint64_t own_first) {
+  const LogIndex first = changes.back().after.first;
+  const bool is_stored = log_.facts.extent.first <= first && first < log_.facts.extent.end;
+  head_.needed_from = is_stored ? log_.Find(first)->segment->first_write : own_first;
+  std::string record = EncodeRecord(head_.needed_from, changes);
+  head_.bytes = static_cast<std::uint32_t>(record.size());
+  return record;
+}
+
+void LogTail::Lay(const std::vector<LogChange>& changes) {
+  file_ = log_.segments.empty() ? nullptr : log_.segments.back();
+  sector_ = log_.next_sector;
+  std::string record = file_ != nullptr ? Encode(changes, file_->first_write) : "";
+  if (file_ == nullptr || sector_ + SectorsFor(record.size()) > file_->sectors()) {
     // Files before the new one may be gone when the log is read again.
-    BeginRecord(record_);
-    AppendChange({BatchOf(log_.facts.rest), log_.facts.extent}, record_);
-    encode();
-    new_file_ = TakeFile();
-    if (new_file_ == nullptr) {
-      file_bytes_ = std::max(segment_bytes_, record_bytes());
-      return std::nullopt;
-    }
+    std::vector<LogChange> all = {{BatchOf(log_.facts.rest), log_.facts.extent}};
+    all.insert(all.end(), changes.begin(), changes.end());
+    record = Encode(all, log_.last_write + 1);
+    file_ = nullptr;
+    sector_ = 0;
   }
-  const LogSegment& file = new_file_ != nullptr ? *new_file_ : *files.back();
-  const std::uint32_t sector = new_file_ != nullptr ? 0 : log_.next_sector;
-  needed_from_ = log_.places.FirstWriteFor(changes.back().after.first, file.first_write);
-  EndRecord(needed_from_, record_);
-  return LaidWrite{file.file, std::uint64_t{sector} * kSectorBytes,
-                   record_.Seal({log_.last_write + 1, opening_}, sector)};
+  blocks_ = Seal(record, log_.last_write + 1, opening_, sector_);
 }
 
-std::string LogTail::NewName() {
-  return std::to_string(kNameBase + ++last_name_).substr(1) + std::string(kSegmentSuffix);
-}
-
-void LogTail::AddFile(std::string name, std::shared_ptr<LogFile> file) {
-  log_.free.push_back(std::make_shared<const LogSegment>(LogSegment{std::move(name), std::move(file), 0}));
-  file_bytes_ = segment_bytes_;
-}
-
-bool LogTail::wants_file() const { return log_.free.empty() && used_bytes() > segment_bytes_ / 2; }
-
-std::vector<std::string> LogTail::Follow(const std::vector<LogChange>& changes) {
-  if (new_file_ != nullptr) {
-    log_.places.AddSegment(std::exchange(new_file_, nullptr));
-    log_.next_sector = 0;
+bool LogTail::FindFile() {
+  if (file_ != nullptr) return true;
+  if (spare_.valid() && spare_.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
+    if (Made made = spare_.get()) log_.free.push_back(*std::move(made));
   }
-  CHECK(log_.Apply(changes));
-  log_.next_sector += static_cast<std::uint32_t>(record_bytes() / kSectorBytes);
-  std::vector<std::string> gone;
-  for (SharedSegment& file : log_.places.DropSegmentsBefore(needed_from_)) {
-    if (log_.free.size() < kFreeFilesMax && file->file->size() == segment_bytes_) {
-      log_.free.push_back(std::move(file));
-    } else {
-      gone.push_back(file->name);
-    }
-  }
-  return gone;
+  const auto found = std::ranges::find_if(log_.free, [this](const SharedSegment& file) {
+    return file->file->size() >= bytes().size() && file.use_count() == 1;
+  });
+  if (found == log_.free.end()) return false;
+  file_ = std::move(*found);
+  log_.free.erase(found);
+  return true;
 }
 
-LogDisk::Result LogTail::Write(const std::vector<LogChange>& changes, LogDisk& disk) {
-  std::optional<LaidWrite> write = Lay(changes);
-  if (!write) {
-    const std::string name = NewName();
-    auto made = disk.Create(name, file_bytes_);
+bool LogTail::Begin(LogDisk::Written& done) {
+  return FindFile() && disk_.BeginWrite(*file_->file, sector_ * kSectorBytes, bytes(), done);
+}
+
+LogDisk::Result LogTail::Write() {
+  if (!FindFile()) {
+    Made made = Make(++last_name_, std::max<std::uint64_t>(segment_bytes_, bytes().size()));
     if (!made) return std::unexpected(made.error());
-    AddFile(name, *std::move(made));
-    write = Lay(changes);
+    file_ = *std::move(made);
   }
-  return write->file->Write(write->at, write->bytes);
+  return file_->file->Write(sector_ * kSectorBytes, bytes());
+}
+
+LogTail::Made LogTail::Make(std::uint64_t number, std::uint64_t bytes) const {
+  constexpr std::uint64_t kTenDigits = 10'000'000'000;
+  const std::string name = std::to_string(kTenDigits + number).substr(1) + std::string(kSegmentSuffix);
+  auto file = disk_.Create(name, bytes);
+  if (!file) return std::unexpected(file.error());
+  return std::make_shared<LogSegment>(LogSegment{name, *std::move(file)});
+}
+
+void LogTail::Follow(const std::vector<LogChange>& changes) {
+  if (sector_ == 0) file_->first_write = log_.last_write + 1;
+  CHECK(log_.Apply(std::exchange(file_, nullptr), head_, changes));
+  blocks_ = std::vector<Block>();
+  for (const std::string& name : log_.TakeWaste(segment_bytes_)) {
+    run_aside_([this, name] { static_cast<void>(disk_.Remove(name)); });  // what stays is found at the next start
+  }
+  if (!log_.free.empty() || spare_.valid() || log_.next_sector * kSectorBytes <= segment_bytes_ / 2) return;
+  std::packaged_task make([this, number = ++last_name_] { return Make(number, segment_bytes_); });
+  spare_ = make.get_future();
+  run_aside_(std::move(make));
 }
 
 }  // namespace metasrv::io

@@ -2,66 +2,60 @@
 
 #include <cstdint>
 #include <expected>
-#include <memory>
-#include <optional>
+#include <functional>
+#include <future>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "io/real/log_disk.h"
-#include "io/real/log_recovery.h"
-#include "io/real/log_sectors.h"
+#include "io/event_loop.h"
+#include "io/real/stored_log.h"
 
 namespace metasrv::io {
 
-// One write of the log, laid out.
-struct LaidWrite {
-  std::shared_ptr<LogFile> file;
-  std::uint64_t at = 0;
-  std::string_view bytes;
-};
-
-// Where a log ends on its disk: lays out each write there, and follows it when it is durable.
+// Where a log ends on its disk, and the files that it goes on in. A write is Lay, then Begin or Write, and Follow when
+// it is durable. Any thread may make one of these calls at a time; all but Follow leave the entries of log() readable.
 class LogTail {
  public:
-  // `opening`: not that of an earlier opening of this log, or hardly ever. Files get `segment_bytes`, or what a larger
-  // write needs.
-  LogTail(RecoveredLog found, std::uint64_t segment_bytes, std::uint32_t opening);
+  // `disk` outlives this. New files get `segment_bytes`, or what a larger write needs. `opening`: not that of an
+  // earlier opening of this log, or hardly ever. `run_aside` makes and removes files, in order, while this lives.
+  LogTail(StoredLog log, LogDisk& disk, std::uint64_t segment_bytes, std::uint32_t opening,
+          std::function<void(Task)> run_aside);
 
-  // Lays out `changes`. None when no file has room: add one with file_bytes() and lay them out again. Valid until the
-  // next call.
-  [[nodiscard]] std::optional<LaidWrite> Lay(const std::vector<LogChange>& changes);
-  [[nodiscard]] std::uint64_t file_bytes() const { return file_bytes_; }
-  [[nodiscard]] std::string NewName();
-  void AddFile(std::string name, std::shared_ptr<LogFile> file);
-  // Soon a file will be needed, and there is none.
-  [[nodiscard]] bool wants_file() const;
+  void Lay(const std::vector<LogChange>& changes);
+  // As LogDisk::BeginWrite.
+  [[nodiscard]] bool Begin(LogDisk::Written& done);
+  // Makes a file if none has room, and returns when the write is durable. Errors: kIo, kNoSpace.
+  [[nodiscard]] LogDisk::Result Write();
+  void Follow(const std::vector<LogChange>& changes);
 
-  // What was laid out is durable. Returns the names of files that can go.
-  [[nodiscard]] std::vector<std::string> Follow(const std::vector<LogChange>& changes);
-
-  // Lays out `changes`, in a new file when there is no room, and returns when they are durable; Follow comes next.
-  // places() may be read meanwhile. Errors: kIo, kNoSpace.
-  [[nodiscard]] LogDisk::Result Write(const std::vector<LogChange>& changes, LogDisk& disk);
-
-  [[nodiscard]] const LogPlaces& places() const { return log_.places; }
-  // Of the file that is written to.
-  [[nodiscard]] std::uint64_t used_bytes() const { return std::uint64_t{log_.next_sector} * kSectorBytes; }
+  [[nodiscard]] const StoredLog& log() const { return log_; }
 
  private:
-  [[nodiscard]] std::uint64_t record_bytes() const { return BlocksFor(record_.size()) * kBlockBytes; }
-  // A free file with room for the record that nobody reads any more; null when there is none.
-  [[nodiscard]] SharedSegment TakeFile();
+  using Made = std::expected<SharedSegment, Error>;
 
+  // `own_first`: the first write of the file that the record will be in.
+  [[nodiscard]] std::string Encode(const std::vector<LogChange>& changes, std::uint64_t own_first);
+  [[nodiscard]] std::string_view bytes() const {
+    return {reinterpret_cast<const char*>(blocks_.data()), blocks_.size() * kBlockBytes};
+  }
+  // Whether the write has a file now: else it takes a free one with room that nobody reads any more.
+  [[nodiscard]] bool FindFile();
+  [[nodiscard]] Made Make(std::uint64_t number, std::uint64_t bytes) const;
+
+  StoredLog log_;
+  LogDisk& disk_;
   const std::uint64_t segment_bytes_;
   const std::uint32_t opening_;
-  RecoveredLog log_;
-  std::uint64_t file_bytes_;
+  const std::function<void(Task)> run_aside_;
   std::uint64_t last_name_ = 0;
+  std::future<Made> spare_;  // a file that is made ahead, so that no write waits for it
 
-  SectorBuffer record_;
-  SharedSegment new_file_;         // that the record begins; null: it goes on in the last one
-  std::uint64_t needed_from_ = 0;  // the oldest write that is needed once the record is durable
+  // The write that was laid out.
+  RecordHead head_;
+  std::vector<Block> blocks_;
+  SharedSegment file_;  // null: it begins a file that is yet to be found
+  std::uint64_t sector_ = 0;
 };
 
 }  // namespace metasrv::io

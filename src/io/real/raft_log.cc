@@ -10,7 +10,7 @@
 namespace metasrv::io {
 
 std::expected<std::unique_ptr<LogStore>, Error> OpenRaftLog(const RaftLogOptions& options, EventLoop& loop) {
-  auto disk = LogDirectory::Open(options.directory, LogDirectory::Use::kWrite, options.epoll);
+  auto disk = OpenLogDirectory(options.directory, LogUse::kWrite, options.epoll);
   if (!disk) return std::unexpected(disk.error());
   if (auto converted = ConvertOldLog(options.directory, **disk, options.on_progress); !converted) {
     return std::unexpected(converted.error());
@@ -20,7 +20,7 @@ std::expected<std::unique_ptr<LogStore>, Error> OpenRaftLog(const RaftLogOptions
 
 std::expected<std::unique_ptr<LogStore>, Error> OpenRaftLogToRead(const std::string& directory, EventLoop& loop) {
   if (IsOldLog(directory)) return OpenOldLog(directory);
-  auto disk = LogDirectory::Open(directory, LogDirectory::Use::kRead, nullptr);
+  auto disk = OpenLogDirectory(directory, LogUse::kRead, nullptr);
   if (!disk) return std::unexpected(disk.error());
   SegmentLogOptions options;
   options.read_only = true;

@@ -39,7 +39,14 @@ class RealFile final : public StoredFile {
 
   [[nodiscard]] std::uint64_t size() const override { return size_; }
   [[nodiscard]] std::expected<std::string, Error> Read(std::uint64_t at, std::size_t bytes) const override {
-    return ReadPart(file_, path_, at, bytes);
+    std::string read;
+    bool ok = true;
+    read.resize_and_overwrite(bytes, [&](char* to, std::size_t /*room*/) {
+      ok = ReadInto(file_, to, at, bytes);
+      return bytes;
+    });
+    if (!ok) return Failed("read", path_, errno);
+    return read;
   }
 
  private:
@@ -49,17 +56,6 @@ class RealFile final : public StoredFile {
 };
 
 }  // namespace
-
-std::expected<std::string, Error> ReadPart(int file, const std::string& path, std::uint64_t at, std::size_t bytes) {
-  std::string read;
-  bool ok = true;
-  read.resize_and_overwrite(bytes, [&](char* to, std::size_t /*room*/) {
-    ok = ReadInto(file, to, at, bytes);
-    return bytes;
-  });
-  if (!ok) return Failed("read", path, errno);
-  return read;
-}
 
 std::expected<std::vector<std::string>, Error> RealFolder::List() const {
   std::vector<std::string> names;

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <expected>
 #include <memory>
 #include <string>
@@ -21,9 +19,5 @@ class RealFolder final : public StoredFolder {
  private:
   std::string path_;
 };
-
-// Reads a part of an open file, whose name is for errors. Requires: all of it is there. Errors: kIo.
-[[nodiscard]] std::expected<std::string, Error> ReadPart(int file, const std::string& path, std::uint64_t at,
-                                                         std::size_t bytes);
 
 }  // namespace metasrv::io
