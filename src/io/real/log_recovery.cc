@@ -53,7 +53,9 @@ class Recovery {
     if (place == 0 && file->first_write != log_.last_write + 1) {
       // Each file begins with all but the entries, so the log can begin anew behind a gap.
       log_.free.insert(log_.free.end(), log_.segments.begin(), log_.segments.end());
-      log_ = {{record.changes.front().after, {}}, {}, {}, std::move(log_.free), file->first_write - 1};
+      log_ = {.facts = {.extent = record.changes.front().after},
+              .free = std::move(log_.free),
+              .last_write = file->first_write - 1};
     }
     needed_from_ = record.head.needed_from;
     if (log_.Apply(file, record.head, record.changes)) return {};

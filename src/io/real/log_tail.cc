@@ -47,11 +47,15 @@ void LogTail::Lay(const std::vector<LogChange>& changes) {
   blocks_ = Seal(record, log_.last_write + 1, opening_, sector_);
 }
 
+// A spare file that could not be made is no error: the write that needs one tries again.
+void LogTail::TakeSpare() {
+  if (!spare_.valid() || spare_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return;
+  if (Made made = spare_.get()) log_.free.push_back(*std::move(made));
+}
+
 bool LogTail::FindFile() {
   if (file_ != nullptr) return true;
-  if (spare_.valid() && spare_.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
-    if (Made made = spare_.get()) log_.free.push_back(*std::move(made));
-  }
+  TakeSpare();
   const auto found = std::ranges::find_if(log_.free, [this](const SharedSegment& file) {
     return file->file->size() >= bytes().size() && file.use_count() == 1;
   });
@@ -86,6 +90,7 @@ void LogTail::Follow(const std::vector<LogChange>& changes) {
   if (sector_ == 0) file_->first_write = log_.last_write + 1;
   CHECK(log_.Apply(std::exchange(file_, nullptr), head_, changes));
   blocks_ = std::vector<Block>();
+  TakeSpare();
   for (const std::string& name : log_.TakeWaste(segment_bytes_)) {
     run_aside_([this, name] { static_cast<void>(disk_.Remove(name)); });  // what stays is found at the next start
   }

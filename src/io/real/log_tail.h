@@ -39,7 +39,8 @@ class LogTail {
   [[nodiscard]] std::string_view bytes() const {
     return {reinterpret_cast<const char*>(blocks_.data()), blocks_.size() * kBlockBytes};
   }
-  // Whether the write has a file now: else it takes a free one with room that nobody reads any more.
+  void TakeSpare();
+  // Gives the write a free file with room that nobody reads any more, unless it has one. False: there is none.
   [[nodiscard]] bool FindFile();
   [[nodiscard]] Made Make(std::uint64_t number, std::uint64_t bytes) const;
 
