@@ -38,9 +38,14 @@ void Judges::OnLeave(const io::Packet& packet) {
   if (is_forged) return;
   loyalty_.OnSend(message_, world_.now());
   switch (message_.body_case()) {
-    case pb::PeerMessage::kAppendRequest:
-      election_safety_.OnActsAsLeader(packet.from, Term(message_.append_request().term()));
+    case pb::PeerMessage::kAppendRequest: {
+      const Term term(message_.append_request().term());
+      election_safety_.OnActsAsLeader(packet.from, term);
+      if (message_.append_request().entries_size() > 0 && LeaderLog(packet.from, term) != nullptr) {
+        JudgeEntriesSent(ViewOf(found->second), NodeId(message_.to()), verdict_);
+      }
       break;
+    }
     case pb::PeerMessage::kReadIndexResponse:
       if (!message_.read_index_response().has_end() || MayConfirmReads(found->second.raft->core())) return;
       return verdict_.Broken(kReadsWaitForTheirRound, Name(packet.from) + " confirms a read, and does not lead");

@@ -104,6 +104,7 @@ constexpr NamedMutant kKnown[] = {
     {"E16", Mutant::kE16, "a node gives no vote to a candidate that its membership lacks"},
     {"E17", Mutant::kE17, "a node gives no vote while it takes itself for a learner"},
     {"D07", Mutant::kD07, "a node goes on when its state has refused a write"},
+    {"M17", Mutant::kM17, "a leader sends entries to a learner before the first commit of its term"},
 };
 #endif
 

@@ -103,6 +103,7 @@ enum class Mutant {
   kE16,  // a node gives no vote to a candidate that its membership lacks
   kE17,  // a node gives no vote while it takes itself for a learner
   kD07,  // a node goes on when its state has refused a write
+  kM17,  // a leader sends entries to a learner before the first commit of its term
 };
 
 #ifdef METASRV_MUTANTS

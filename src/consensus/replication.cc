@@ -208,7 +208,7 @@ void RaftCore::Replicate(NodeId to, Progress& progress) {
   // waits for the first commit of the term: an earlier leader may have begun to promote it.
   const auto& leader = std::get<Leader>(role_);
   if (leader.tracker.IsHeldBack(to, commit_.end())) return;
-  if (commit_.end() <= leader.term_start && membership_.current().IsLearner(to)) return;
+  if (commit_.end() <= leader.term_start && membership_.current().IsLearner(to) && !MutantOn(Mutant::kM17)) return;
   const bool reachable_by_log =
       progress.next() >= log_.begin() && (progress.next() == LogIndex(0) || log_.IdBefore(progress.next()).has_value());
   if (!reachable_by_log) {

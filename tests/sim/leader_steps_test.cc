@@ -26,6 +26,22 @@ TEST(ALeader, ChangesTheMembersOnlyAfterACommitOfItsOwn) {
   EXPECT_EQ(Change(1, kWithLearner), kCommitsBeforeChange.name);
 }
 
+std::string Send(std::uint64_t commit_end, std::uint64_t peer) {
+  const Log log = LogOf({1, 2, 2});
+  const Membership members = UniformMembership({NodeId(1), NodeId(3)}, {NodeId(2)});
+  NodeView leader = ViewOf(1, RoleName::kLeader, 2, commit_end, log);
+  leader.membership = &members;
+  Verdict verdict;
+  JudgeEntriesSent(leader, NodeId(peer), verdict);
+  return Broken(verdict);
+}
+
+TEST(ALeader, SendsALearnerEntriesOnlyAfterACommitOfItsOwn) {
+  EXPECT_EQ(Send(1, 3), "");
+  EXPECT_EQ(Send(2, 2), "");
+  EXPECT_EQ(Send(1, 2), kCommitsBeforeLearners.name);
+}
+
 TEST(ALeader, HandsOverOnlyToANodeWithAllEntries) {
   const Log log = LogOf({1, 1});
   Verdict verdict;
