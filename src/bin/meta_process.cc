@@ -187,6 +187,7 @@ Status MetaProcess::Impl::OpenStores() {
   const auto on_progress = [](std::uint64_t entries) {
     server::LogInfo("Converting the raft log of an earlier version: " + std::to_string(entries) + " entries");
   };
+  if (config.raft.busy_poll) loop.AllowBusyPoll();
   auto log = io::OpenRaftLog({.directory = dir->paths().log, .epoll = &loop, .on_progress = on_progress}, loop);
   if (!log) return Unusable(log.error());
   log_store = std::move(*log);

@@ -90,6 +90,10 @@ class LogStore {
   // later write fails with kPoisoned (K6).
   virtual void Write(LogBatch batch, Done done) = 0;
 
+  // A store may gather the writes of one turn of the loop. This begins them now, so that the disk works while the
+  // caller does something else. No completion runs inside the call.
+  virtual void BeginNow() {}
+
   [[nodiscard]] virtual LogStats Stats() const = 0;
 
   // Bytes that may still be written to the disk of this store and of everything beside it; none when that is unknown.

@@ -123,6 +123,8 @@ void Pump::RunOutput(Output out) {
   if (!out.committed.empty()) NoteCommitted(out.committed.back().id);
   if (!stopped_ && out.persist) Store(std::move(*out.persist));
   if (!stopped_) SendOrHold(std::move(out.messages));
+  // An append brings a follower new entries and the commit of earlier ones. The leader waits only for the new ones.
+  if (!stopped_ && out.persist && !out.committed.empty()) context_.env.log_store.BeginNow();
   if (!stopped_ && !out.committed.empty()) Apply(std::move(out.committed));
   if (stopped_) return;
   for (const ReadReady& read : out.reads) listener_.OnReadReady(read);

@@ -83,6 +83,7 @@ struct RaftConfig {
   // This server's own keys, in the file only, so that flags, help and show-config stay as published.
   bool read_lease = false;                       // docs/decisions/0015
   std::uint64_t clock_drift_bound_ppm = 10'000;  // that no node's clock exceeds
+  bool busy_poll = true;                         // docs/decisions/0040
 };
 
 // Limits of watches; this server's own keys, in the file only.

@@ -128,7 +128,8 @@ void AddTunables(RaftConfig& r, std::vector<Setting>& out) {
               {"raft_config.raft_grpc_max_message_size", nullptr, kValue, &r.raft_grpc_max_message_size,
                "Bytes, both directions", kMessageBytes},
               {"raft_config.read_lease", nullptr, kNone, &r.read_lease, ""},
-              {"raft_config.clock_drift_bound_ppm", nullptr, kNone, &r.clock_drift_bound_ppm, ""}});
+              {"raft_config.clock_drift_bound_ppm", nullptr, kNone, &r.clock_drift_bound_ppm, ""},
+              {"raft_config.busy_poll", nullptr, kNone, &r.busy_poll, ""}});
 }
 
 void AddWatch(WatchConfig& w, std::vector<Setting>& out) {

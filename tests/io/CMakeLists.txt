@@ -15,7 +15,7 @@ metasrv_test(NAME io_log_store_test SOURCES log_store_test.cc segment_log_world.
              DEPS metasrv_io_real metasrv_io_sim metasrv_torn_disk)
 metasrv_test(NAME io_state_store_test SOURCES state_store_test.cc rocks_state_world.cc sim_state_world.cc
              DEPS metasrv_io_real metasrv_io_sim metasrv_lying_fs)
-metasrv_test(NAME io_event_loop_test SOURCES event_loop_test.cc epoll_loop_world.cc sim_loop_world.cc
+metasrv_test(NAME io_event_loop_test SOURCES event_loop_test.cc busy_poll_test.cc epoll_loop_world.cc sim_loop_world.cc
              DEPS metasrv_io_posix metasrv_io_sim)
 metasrv_test(NAME io_transport_test SOURCES transport_test.cc peer_transport_world.cc sim_transport_world.cc
              DEPS metasrv_rpc metasrv_io_posix metasrv_io_sim metasrv_server)

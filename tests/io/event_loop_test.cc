@@ -163,6 +163,39 @@ TEST_F(EpollLoopTest, ATurnEndsWithWhatHasGatheredAndGoesOnAtOnceWhenThereIsMore
   EXPECT_EQ(ran, (Names{"a", "b", "end", "end", "end"}));
 }
 
+TEST_F(EpollLoopTest, WhatAHandlerPostsRunsBeforeItsTurnEnds) {
+  std::vector<std::string> ran;
+  const Event event(loop_, 1, [&] { loop_.Post([&] { ran.emplace_back("task"); }); });
+  loop_.AtTurnEnd([&] {
+    ran.emplace_back("end");
+    loop_.Stop();
+    return false;
+  });
+  loop_.Run();
+  EXPECT_EQ(ran, (Names{"task", "end"}));
+}
+
+// Moves only when it is read.
+struct TickingClock final : io::Clock {
+  [[nodiscard]] Instant Now() const override { return Instant::FromMicros(++readings); }
+  [[nodiscard]] Instant AwakeNow() const override { return Now(); }
+  [[nodiscard]] WallMillis WallNow() const override { return {}; }
+  mutable std::int64_t readings = 0;
+};
+
+TEST(APollingLoop, RunsItsTimersOnTimeWithoutATurnForEachLook) {
+  const TickingClock clock;
+  io::EpollLoop loop(clock);
+  loop.AllowBusyPoll();
+  for (int write = 0; write < 100; ++write) loop.NoteDiskWrite();
+  const Instant due = clock.Now() + Duration::Micros(100);
+  loop.RunAt(due, [&] { loop.Stop(); });
+  loop.Run();
+  EXPECT_LT(clock.Now(), due + Duration::Micros(10));
+  const auto turns = loop.turns().counts();
+  EXPECT_EQ(std::accumulate(turns.begin(), turns.end(), 0U), 1U);
+}
+
 // Refuses a system call to this thread for good, as container runtimes do with those that they do not know.
 void Forbid(std::uint32_t call) {
   std::array<sock_filter, 4> program = {{

@@ -266,6 +266,22 @@ TEST_F(SegmentLogTest, WhatIsIssuedWhileAWriteIsUnderWaySharesTheNextOne) {
   EXPECT_LE(disk_->calls() - before, 4U);
 }
 
+TEST_F(SegmentLogTest, AWriteThatIsBegunNowDoesNotWaitForTheRestOfTheTurn) {
+  Open();
+  std::vector<std::uint64_t> answered;
+  for (std::uint64_t i = 0; i < 4; ++i) {
+    log_->Write(Appending(TextEntries(1, i, 1)), [&, i](const Outcome&) {
+      answered.push_back(i);
+      log_->BeginNow();
+    });
+    if (i > 0) log_->BeginNow();
+    EXPECT_EQ(log_->Stats().wal_offset > 0, i > 0);
+  }
+  EXPECT_TRUE(answered.empty());
+  loop_.RunUntil([&] { return answered.size() == 4; });
+  EXPECT_EQ(answered, (std::vector<std::uint64_t>{0, 1, 2, 3}));
+}
+
 TEST_F(SegmentLogTest, AnAppendThatDoesNotFollowIsABugOfTheCaller) {
   Open();
   EXPECT_DEATH(log_->Write(Appending(TextEntries(1, 0, 2)), nullptr);
@@ -340,6 +356,7 @@ TEST_F(SegmentLogTest, APowerCutAtAnyCallLeavesAPrefixWithEverythingThatWasAckno
               failed |= !outcome.has_value();
               answered = true;
             });
+            if (prng.Chance(300'000)) log_->BeginNow();
           }
           loop_.RunUntil([&] { return answered; });
         }

@@ -75,6 +75,14 @@ TEST(Precedence, LeasesAreSetInTheFileOnlyAndShownNowhere) {
   EXPECT_EQ(ShowConfig(on).find("drift"), std::string::npos);
 }
 
+TEST(Precedence, PollingIsSwitchedOffInTheFileOnlyAndShownNowhere) {
+  EXPECT_TRUE(Load("[raft_config]\nid = 1").raft.busy_poll);
+  const Config off = Load("[raft_config]\nbusy_poll = false");
+  EXPECT_FALSE(off.raft.busy_poll);
+  EXPECT_TRUE(off.warnings.empty());
+  EXPECT_EQ(ShowConfig(off).find("poll"), std::string::npos);
+}
+
 TEST(Precedence, LimitsOfWatchesAreSetInTheFileOnlyAndShownNowhere) {
   const Config config = Load("[watch]\non = false\nstreams_max = 7\nbuffer_bytes = 1000");
   EXPECT_FALSE(config.watch.on);

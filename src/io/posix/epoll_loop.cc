@@ -1,5 +1,6 @@
 #include "io/posix/epoll_loop.h"
 
+#include <sched.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -22,15 +23,16 @@ constexpr std::size_t kEventsPerTurn = 256;
 
 // With the precision of the clock where the kernel has that (Linux 5.11), else in whole milliseconds. Older container
 // runtimes do not know the call, and answer EPERM.
-int Wait(int epoll, epoll_event* events, int count, Duration patience) {
+int Wait(int epoll, std::span<epoll_event> events, Duration patience) {
+  const auto count = static_cast<int>(events.size());
   static std::atomic<bool> has_precision = true;
   if (has_precision) {
     const timespec time{patience.micros() / kMicrosPerSecond, patience.micros() % kMicrosPerSecond * kNanosPerMicro};
-    const int ready = epoll_pwait2(epoll, events, count, &time, nullptr);
+    const int ready = epoll_pwait2(epoll, events.data(), count, &time, nullptr);
     if (ready >= 0 || (errno != ENOSYS && errno != EPERM)) return ready;
     has_precision = false;
   }
-  return epoll_wait(epoll, events, count, static_cast<int>((patience.micros() + 999) / 1000));
+  return epoll_wait(epoll, events.data(), count, static_cast<int>((patience.micros() + 999) / 1000));
 }
 
 }  // namespace
@@ -141,6 +143,24 @@ Duration EpollLoop::Patience() {
   return next <= now ? Duration() : std::min(next - now, kLongestWait);
 }
 
+void EpollLoop::NoteDiskWrite() {
+  if (poll_) poll_->NoteWrite(clock_.Now());
+}
+
+// Whoever else wants the processor gets it between two looks.
+int EpollLoop::WaitForFiles(std::span<epoll_event> ready, Duration patience) {
+  if (!poll_ || patience == Duration()) return Wait(epoll_, ready, patience);
+  Instant now = clock_.Now();
+  const Instant end = now + patience;
+  while (now < end && poll_->IsOn(now)) {
+    if (const int count = Wait(epoll_, ready, Duration()); count != 0) return count;
+    sched_yield();
+    const Instant began = std::exchange(now, clock_.Now());
+    poll_->NoteYield(began, now);
+  }
+  return Wait(epoll_, ready, std::max(end - now, Duration()));
+}
+
 void EpollLoop::WaitForWork() {
   std::array<epoll_event, kEventsPerTurn> ready;
   Duration patience;
@@ -149,12 +169,11 @@ void EpollLoop::WaitForWork() {
     patience = Patience();
     sleeping_ = patience > Duration();
   }
-  const int count = Wait(epoll_, ready.data(), static_cast<int>(ready.size()), patience);
+  const int count = WaitForFiles(ready, patience);
   turns_.Begin(clock_.Now());
   {
     const std::lock_guard lock(mutex_);
     sleeping_ = false;
-    batch_.swap(mailbox_);
   }
   for (int i = 0; i < count && !stopped_; ++i) {
     const epoll_event& event = ready[static_cast<std::size_t>(i)];
@@ -165,7 +184,12 @@ void EpollLoop::WaitForWork() {
   }
 }
 
+// Those that the handlers of this turn have posted are among them.
 void EpollLoop::RunTasks() {
+  {
+    const std::lock_guard lock(mutex_);
+    batch_.swap(mailbox_);
+  }
   for (Task& task : batch_) {
     if (stopped_) break;
     // The task dies before the next one runs, as its captures may be what the next one waits for.

@@ -6,13 +6,18 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
+#include <span>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "io/clock.h"
 #include "io/event_loop.h"
+#include "io/posix/busy_poll.h"
 #include "io/posix/turn_times.h"
+
+struct epoll_event;
 
 namespace metasrv::io {
 
@@ -59,6 +64,11 @@ class EpollLoop final : public EventLoop {
   // `task` runs at the end of every turn. True: there is more to do, so that the next turn does not wait. Not removed.
   void AtTurnEnd(std::function<bool()> task) { turn_ends_.push_back(std::move(task)); }
 
+  // Lets the loop poll instead of sleeping while writes to the disk follow each other closely.
+  void AllowBusyPoll() { poll_.emplace(); }
+  // Such a write begins.
+  void NoteDiskWrite();
+
   // How long the turns took, without their waiting. Thread-safe.
   [[nodiscard]] const TurnTimes& turns() const { return turns_; }
 
@@ -70,9 +80,11 @@ class EpollLoop final : public EventLoop {
     std::uint32_t uses = 0;  // tells the files apart that had this place
   };
 
-  // Fills `batch_` and calls the handlers of files that are ready.
+  // Calls the handlers of files that are ready.
   void WaitForWork();
   [[nodiscard]] Duration Patience();
+  // Returns how many of `ready` it has filled.
+  [[nodiscard]] int WaitForFiles(std::span<epoll_event> ready, Duration patience);
   void RunTasks();
   void RunDueTimers();
   void EndTurn();
@@ -97,6 +109,7 @@ class EpollLoop final : public EventLoop {
   std::vector<std::function<bool()>> turn_ends_;
   bool has_more_ = false;  // left over from the last turn
   TurnTimes turns_;
+  std::optional<BusyPoll> poll_;  // none: never
 };
 
 }  // namespace metasrv::io

@@ -7,7 +7,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <filesystem>
@@ -150,6 +149,7 @@ class LogDirectory final : public LogDisk, FileHandler {
     control_.aio_resfd = static_cast<std::uint32_t>(event_);
     if (iocb* list = &control_; syscall(SYS_io_submit, context_, 1, &list) != 1) return false;
     done_ = std::move(done);
+    loop_->NoteDiskWrite();
     return true;
   }
 

@@ -82,7 +82,15 @@ class SegmentLog final : public LogStore {
     }
     dones_.push_back(std::move(done));
     // What is issued in one turn of the loop becomes one write.
-    if (!std::exchange(is_busy_, true)) loop_.Post(While(alive_, [this] { WriteNext(); }));
+    if (!group_.empty() || std::exchange(is_posted_, true)) return;
+    loop_.Post(While(alive_, [this] {
+      is_posted_ = false;
+      WriteNext();
+    }));
+  }
+
+  void BeginNow() override {
+    if (group_.empty() && TakeGroup()) Begin();
   }
 
   void Read(LogIndex begin, LogIndex end, std::size_t bytes_max, ReadDone done) const override {
@@ -158,12 +166,11 @@ class SegmentLog final : public LogStore {
   }
 
   void WriteNext() {
-    if (TakeGroup()) return Begin();
-    while (!dones_.empty()) {
+    BeginNow();
+    while (group_.empty() && !dones_.empty()) {
       const Error error = failure_ ? Poisoned() : failure_.emplace(*refusal_);
       Answer(std::unexpected(error));
     }
-    is_busy_ = false;
   }
 
   void Begin() {
@@ -215,7 +222,7 @@ class SegmentLog final : public LogStore {
   LogTail tail_;
   std::vector<LogChange> group_;    // the write that is under way
   std::size_t group_bytes_ = 0;     // of its entries
-  bool is_busy_ = false;            // a write is under way, or will be in the next turn
+  bool is_posted_ = false;          // a task that begins the next write
   bool is_begun_ = false;           // by the disk itself
   std::optional<Outcome> written_;  // by the writer; not reported yet
 
