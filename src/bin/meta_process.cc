@@ -27,6 +27,7 @@
 #include "server/api/reflection.h"
 #include "server/call_recorder.h"
 #include "server/log.h"
+#include "server/paced_aside.h"
 #include "server/raft_secret.h"
 #include "server/raft_tls.h"
 #include "server/self_report.h"
@@ -155,6 +156,7 @@ struct MetaProcess::Impl {
   std::unique_ptr<server::ThreadAside> applying;
   std::unique_ptr<server::ThreadAside> lists;
   std::unique_ptr<server::ThreadAside> exports;
+  std::unique_ptr<server::PacedAside> paced_exports;
   std::unique_ptr<server::ThreadAside> pages;
   std::unique_ptr<server::ApiContext> api;
   std::unique_ptr<server::RaftApi> raft_api;
@@ -247,7 +249,10 @@ Status MetaProcess::Impl::StartNode() {
   handle = std::make_unique<server::NodeHandle>(loop, *node);
   lists = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "lists"});
   exports = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "exports", .in_background = true});
-  api = std::make_unique<server::ApiContext>(server::ApiContext{*node, sessions, recorder, clock, *lists, *exports});
+  const auto writes = [this] { return node->status().last_applied.value_or(LogId()).index.value(); };
+  paced_exports = std::make_unique<server::PacedAside>(*exports, loop, clock, writes);
+  api = std::make_unique<server::ApiContext>(
+      server::ApiContext{*node, sessions, recorder, clock, *lists, *paced_exports});
   WarnOfOtherId();
   return {};
 }
