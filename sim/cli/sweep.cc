@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,7 +18,8 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr unsigned kSeedWallSecondsMax = 120;
+// Of processor time, so that a sweep can be suspended, or wait on a busy machine.
+constexpr itimerval kSeedTimeMax = {.it_interval = {}, .it_value = {.tv_sec = 120, .tv_usec = 0}};
 constexpr std::uint64_t kTwiceShare = 10;
 constexpr std::size_t kRareMax = 3;  // seeds that make a situation a rare one
 
@@ -256,7 +258,7 @@ int SweepWorker(std::uint64_t first, std::uint64_t stride, std::uint64_t end, co
   for (std::uint64_t seed = first; seed < end; seed += stride) {
     std::printf("S %llu\n", static_cast<unsigned long long>(seed));
     std::fflush(stdout);
-    alarm(kSeedWallSecondsMax);
+    setitimer(ITIMER_PROF, &kSeedTimeMax, nullptr);
     RunOptions options = DeriveOptions(seed);
     for (const std::string& assignment : overrides) {
       if (!Override(options, assignment)) return 64;
