@@ -127,7 +127,10 @@ TEST(LogWriter, ATargetThatHangsHoldsUpNobodyAndIsToldHowManyLinesItLost) {
   const std::size_t written = std::ranges::count(lines, line);
   EXPECT_GE(written, 4U);
   EXPECT_LE(written, 8U);
-  EXPECT_EQ(std::ranges::count(lines, "lost " + std::to_string(kLines - written)), 1) << written;
+  // In two parts if the thread first ran when some were lost already.
+  std::size_t told = 0;
+  for (const std::string& each : lines) told += each.starts_with("lost ") ? std::stoul(each.substr(5)) : 0;
+  EXPECT_EQ(told, kLines - written);
 }
 
 TEST(LogWriter, WhatWasLoggedJustBeforeTheProcessDiesIsWritten) {
