@@ -12,10 +12,11 @@
 #pragma weak mallctl  // builds with sanitizers have another allocator
 
 // Read by jemalloc before anything else. Blocks from 8 MiB on get an arena of their own; arenas for more threads than
-// this program keeps busy would only take more memory.
+// this program keeps busy would only take more memory. Without a thread of its own jemalloc gives memory back only when
+// it is asked for more, and a node that has become idle would keep what it has freed.
 extern "C" {
 extern const char* malloc_conf;
-const char* malloc_conf = "oversize_threshold:8388608,narenas:4";
+const char* malloc_conf = "oversize_threshold:8388608,narenas:4,background_thread:true,max_background_threads:1";
 }
 
 namespace metasrv {
