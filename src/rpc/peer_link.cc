@@ -16,6 +16,8 @@ constexpr const char* kCall = "/metasrv.pb.PeerService/Call";
 constexpr std::size_t kFrameOverhead = 64;
 // Who took the stream for so long is tried again at once, and told of again when it is lost.
 constexpr Duration kStable = Duration::Seconds(1);
+// A peer that was only restarted is back by then, and serves nothing until its leader has reached it.
+constexpr Duration kRestart = Duration::Seconds(1);
 
 constexpr const char* kUpstream = "it still runs databend-meta; the two work together once it runs this program";
 
@@ -193,6 +195,7 @@ void PeerLink::OnStreamLost(const std::string& reason) {
     back_off_ = options_.reconnect_max;  // it is not to be disturbed
   } else if (was_stable) {
     back_off_ = options_.reconnect_min;
+    restarts_until_ = clock_.Now() + kRestart;
     told_unreachable_ = false;
   } else if (connection_ == nullptr) {
     way_ = (way_ + 1) % ways_.size();
@@ -207,7 +210,7 @@ void PeerLink::BackOff(const std::string& reason) {
       if (!queue_.empty()) Connect();
     });
   }
-  back_off_ = std::min(back_off_ * 3 / 2, options_.reconnect_max);
+  if (clock_.Now() >= restarts_until_) back_off_ = std::min(back_off_ * 3 / 2, options_.reconnect_max);
   if (std::exchange(told_unreachable_, true) || !options_.on_unreachable) return;
   options_.on_unreachable(to_, options_.explain ? options_.explain(reason) : reason);
 }

@@ -76,6 +76,7 @@ class PeerLink {
   std::size_t queue_bytes_ = 0;
   io::TimerId retry_ = 0;  // set: it backs off
   Duration back_off_;
+  Instant restarts_until_;  // the pauses do not grow before
   Instant dialled_at_;
   Instant stream_since_ = Instant::Never();         // a peer that refuses the stream does so soon after this
   io::StreamEnd end_ = io::StreamEnd::kNotReached;  // of the last connection ...

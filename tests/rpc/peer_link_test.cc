@@ -57,6 +57,9 @@ class PeerLinkTest : public testing::Test {
                   if (request != "slow") return respond("re " + request);
                   slow_.push_back(std::move(respond));
                 });
+    OpenPort();
+  }
+  void OpenPort() {
     port_ = std::make_unique<rpc::Port>(
         rpc::PortOptions(), streams_.Listen(kPort, there_.actor), there_.loop, there_.clock, connections_,
         [this](net::SessionOwner& owner, const std::string& from) {
@@ -161,6 +164,21 @@ TEST_F(PeerLinkTest, APeerThatRefusesTheStreamIsReportedOnceUntilItHasTakenOne) 
   port_.reset();
   talk(60);
   EXPECT_EQ(reports.size(), 2U);
+}
+
+TEST_F(PeerLinkTest, APeerThatIsBackWithinASecondIsReachedAtOnce) {
+  const auto node = MakeNode({});
+  for (const int away_millis : {130, 250, 420, 680}) {
+    node->Send(kPort, "before");
+    world_.RunFor(Duration::Seconds(5));
+    port_.reset();
+    for (int millis = 0; millis < away_millis + 80; millis += 10) {
+      if (millis == away_millis) OpenPort();
+      node->Send(kPort, "again");
+      world_.RunFor(Duration::Millis(10));
+    }
+    EXPECT_EQ(heard_.back(), "again") << away_millis;
+  }
 }
 
 }  // namespace
