@@ -42,7 +42,7 @@ Result MakeZeros(const std::string& path, std::uint64_t bytes) {
   const std::string zeros(std::size_t{1} << 20U, '\0');
   std::uint64_t at = 0;
   while (at < bytes && WriteAll(file, at, std::string_view(zeros).substr(0, bytes - at))) at += zeros.size();
-  const Result result = at >= bytes && fsync(file) == 0 ? Result() : FailedCall(errno, "write", path, bytes);
+  Result result = at >= bytes && fsync(file) == 0 ? Result() : FailedCall(errno, "write", path, bytes);
   close(file);
   if (!result) unlink(path.c_str());
   return result;
@@ -98,7 +98,7 @@ class LogDirectory final : public LogDisk, FileHandler {
   [[nodiscard]] std::expected<std::shared_ptr<LogFile>, Error> Open(const std::string& name) override {
     auto stored = RealFolder(path_).Open(name);
     if (!stored) return std::unexpected(stored.error());
-    const auto file = std::make_shared<File>();
+    auto file = std::make_shared<File>();
     file->path = path_ + "/" + name;
     file->stored = *std::move(stored);
     if (!lock_.held()) return file;
@@ -184,7 +184,7 @@ class LogDirectory final : public LogDisk, FileHandler {
 }  // namespace
 
 std::expected<std::shared_ptr<LogDisk>, Error> OpenLogDirectory(const std::string& path, LogUse use, EpollLoop* loop) {
-  const auto directory = std::make_shared<LogDirectory>(path, loop);
+  auto directory = std::make_shared<LogDirectory>(path, loop);
   if (use == LogUse::kRead) return directory;
   if (auto taken = directory->TakeForWriting(); !taken) return std::unexpected(taken.error());
   return directory;
