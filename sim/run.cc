@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <utility>
 
 #include "common/prng.h"
@@ -33,6 +32,7 @@ constexpr std::uint64_t kEventsMax = 1'500'000;
 constexpr std::size_t kMarksMax = std::size_t{1} << 20U;
 
 io::World* world_under_way = nullptr;
+const NodeStates* states_under_way = nullptr;  // valid while there is such a world
 
 Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); }
 
@@ -84,6 +84,7 @@ class Experiment {
     });
     if (backup != nullptr) oracle_.StartAfter(backup->operations);
     world_under_way = &world_;
+    states_under_way = &states_;
   }
   ~Experiment() { world_under_way = nullptr; }
   Experiment(const Experiment&) = delete;
@@ -145,7 +146,7 @@ class Experiment {
     result.probes = probes_;
     result.story = world_.trace().Tail(extras_.trace_lines_max);
     result.decisions = world_.draws().Recorded();
-    if (extras_.marks) result.marks = world_.trace().All();
+    if (extras_.picture) result.picture = {world_.trace().All(), states_.changes()};
     return result;
   }
 
@@ -187,7 +188,7 @@ class Experiment {
     if (extras_.schedule.only) world_.draws().LeaveNothingToChance();
     world_.draws().Record(extras_.record);
     if (extras_.trace_lines_max > io::TraceRing::kDefaultCapacity) world_.trace().SetCapacity(extras_.trace_lines_max);
-    if (extras_.marks) {
+    if (extras_.picture) {
       world_.trace().SetCapacity(kMarksMax);
       world_.trace().SetDetailed();
     }
@@ -199,10 +200,11 @@ class Experiment {
   // Runs events until `end`, or until `enough` says so after one.
   template <class Enough>
   void RunUntil(Instant end, Enough enough) {
+    if (extras_.picture) states_.Look(world_, cluster_);  // a phase starts and stops nodes outside of events
     while (!Over() && world_.NextEventTime() <= end) {
       world_.StepOne();
       judges_.AfterEvent();
-      if (extras_.marks) TellMemberships();
+      if (extras_.picture) states_.Look(world_, cluster_);
       if (enough()) return;
       if (world_.event_count() > kEventsMax) verdict_.NotLive(kBounded, "more than " + std::to_string(kEventsMax));
       if (extras_.until_event != 0 && world_.event_count() >= extras_.until_event) stopped_ = true;
@@ -211,21 +213,6 @@ class Experiment {
   }
   void RunFor(Duration span) {
     RunUntil(world_.now() + span, [] { return false; });
-  }
-
-  // On whom each node counts, for the page.
-  void TellMemberships() {
-    for (const NodeId id : cluster_.ids()) {
-      if (!cluster_.Running(id)) continue;
-      const MembershipHistory& memberships = cluster_.Find(id)->raft().core().membership();
-      if (std::exchange(told_[id], memberships.current_id()) == memberships.current_id()) continue;
-      std::string voters;
-      for (const NodeSet& config : memberships.current().configs) {
-        if (!voters.empty()) voters += " and";
-        for (const NodeId voter : config) voters += " " + std::to_string(voter.value());
-      }
-      world_.Remark(io::MarkKind::kNote, id, {}, 0, Name(id) + " counts on" + voters);
-    }
   }
 
   [[nodiscard]] bool AllReady() const {
@@ -346,7 +333,7 @@ class Experiment {
   Nemesis nemesis_;
   Liveness liveness_;
   Duration recovery_;
-  std::map<NodeId, std::optional<LogId>> told_;  // the membership that the page knows of
+  NodeStates states_;
   bool stopped_ = false;
 };
 
@@ -415,8 +402,8 @@ std::vector<io::Decision> DecisionsOfRunUnderWay() {
   return world_under_way == nullptr ? std::vector<io::Decision>() : world_under_way->draws().Recorded();
 }
 
-std::vector<io::Mark> MarksOfRunUnderWay() {
-  return world_under_way == nullptr ? std::vector<io::Mark>() : world_under_way->trace().All();
+Picture PictureOfRunUnderWay() {
+  return world_under_way == nullptr ? Picture() : Picture{world_under_way->trace().All(), states_under_way->changes()};
 }
 
 }  // namespace metasrv::sim

@@ -8,6 +8,7 @@
 
 #include "io/sim/draws.h"
 #include "io/sim/trace_ring.h"
+#include "sim/node_states.h"
 #include "sim/options.h"
 #include "sim/oracle.h"
 #include "sim/probes.h"
@@ -27,7 +28,13 @@ struct RunExtras {
   io::Recording record = io::Recording::kNone;
   std::uint64_t until_event = 0;     // stop, without a verdict, after this many events; 0: run to the end
   std::size_t trace_lines_max = 60;  // of the story kept for the report
-  bool marks = false;                // keep the whole story as values, with everything that people may ask for
+  bool picture = false;              // keep the whole story as values, with everything that people may ask for
+};
+
+// What a page shows of a run; of a restored cluster, not of the one before it.
+struct Picture {
+  std::vector<io::Mark> marks;
+  std::vector<StateChange> states;
 };
 
 struct RunResult {
@@ -42,7 +49,7 @@ struct RunResult {
   Probes probes;
   std::vector<std::string> story;       // the last trace lines
   std::vector<io::Decision> decisions;  // when recorded
-  std::vector<io::Mark> marks;          // when asked for; of a restored cluster, not of the one before it
+  Picture picture;                      // when asked for
 };
 
 // Runs one seed: form a cluster, hurt it, heal it; with RunOptions::restore, hurt it, take a backup of a node, give the
@@ -52,7 +59,7 @@ struct RunResult {
 
 // The story of the run under way, for the report of a failed CHECK; empty when there is none.
 [[nodiscard]] std::vector<std::string> StoryOfRunUnderWay(std::size_t lines_max);
-[[nodiscard]] std::vector<io::Mark> MarksOfRunUnderWay();
+[[nodiscard]] Picture PictureOfRunUnderWay();
 // As RunResult::decisions.
 [[nodiscard]] std::vector<io::Decision> DecisionsOfRunUnderWay();
 

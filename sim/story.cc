@@ -1,7 +1,9 @@
 #include "sim/story.h"
 
+#include <algorithm>
 #include <string_view>
 
+#include "node/wire.h"
 #include "peer.pb.h"
 #include "sm/row_codec.h"
 
@@ -17,16 +19,21 @@ std::string Short(std::string text) {
 
 std::string Number(std::uint64_t number) { return std::to_string(number); }
 
+std::string EntryText(const meta::LogId& id) { return ToString(node::FromProto(id)); }
+
 std::string EntriesText(const pb::RaftAppendRequest& append) {
-  const int count = append.entries_size();
+  const auto& entries = append.entries();
   const std::string term = "term " + Number(append.term()) + ", committed " + Number(append.commit_end());
-  if (count == 0) return "heartbeat: " + term;
-  return "append: entries " + Number(append.entries(0).id().index()) + " to " +
-         Number(append.entries(count - 1).id().index()) + ", " + term;
+  if (entries.empty()) return "heartbeat: " + term;
+  std::string text = "append: " + EntryText(entries.begin()->id());
+  if (entries.size() > 1) text += " to " + EntryText(entries.rbegin()->id());
+  if (std::ranges::any_of(entries, &pb::RaftEntry::has_membership)) text += " with a membership";
+  return text + (append.has_prev() ? " after " + EntryText(append.prev()) : "") + ", " + term;
 }
 
 std::string VoteText(const pb::RaftVoteRequest& vote) {
-  return std::string("vote: asks for one") + (vote.pre_vote() ? " on trial" : "") + ", term " + Number(vote.term());
+  return std::string("vote: asks for one") + (vote.pre_vote() ? " on trial" : "") + ", term " + Number(vote.term()) +
+         (vote.has_last() ? ", its log ends with " + EntryText(vote.last()) : ", its log is empty");
 }
 
 std::string VoteText(const pb::RaftVoteResponse& vote) {
@@ -35,8 +42,27 @@ std::string VoteText(const pb::RaftVoteResponse& vote) {
 }
 
 std::string AnswerText(const pb::RaftAppendResponse& answer) {
-  return (answer.success() ? "answer: has entries up to " : "answer: does not fit, has up to ") + Number(answer.end()) +
-         ", term " + Number(answer.term());
+  return (answer.success() ? "answer: confirms " : "answer: does not fit, has at most ") + Number(answer.end()) +
+         " of the leader's entries, term " + Number(answer.term());
+}
+
+std::string ReadText(const pb::RaftReadIndexResponse& read) {
+  return read.has_end() ? "read: needs " + Number(read.end()) + " entries applied" : "read: refused";
+}
+
+std::string PieceText(const pb::SnapshotChunk& piece) {
+  return "snapshot: piece " + Number(piece.number()) + (piece.has_done() ? ", the last one" : "");
+}
+
+std::string SnapshotAnswerText(const pb::SnapshotAck& answer) {
+  if (answer.installed()) return "snapshot: installed, up to " + EntryText(answer.last());
+  if (answer.refused()) return "snapshot: refused";
+  if (answer.unknown()) return "snapshot: knows no such transfer";
+  return "snapshot: wants piece " + Number(answer.next());
+}
+
+std::string RecordText(const std::string& key, const meta::SeqV& record) {
+  return key + " has seq " + Number(record.seq());
 }
 
 std::string MessageText(const pb::PeerMessage& message) {
@@ -46,13 +72,12 @@ std::string MessageText(const pb::PeerMessage& message) {
     case pb::PeerMessage::kAppendRequest: return EntriesText(message.append_request());
     case pb::PeerMessage::kAppendResponse: return AnswerText(message.append_response());
     case pb::PeerMessage::kReadIndexRequest: return "read: asks for the index to read at";
-    case pb::PeerMessage::kReadIndexResponse:
-      return "read: up to " +
-             (message.read_index_response().has_end() ? Number(message.read_index_response().end()) : "?");
+    case pb::PeerMessage::kReadIndexResponse: return ReadText(message.read_index_response());
     case pb::PeerMessage::kTimeoutNow: return "vote: lead now";
-    case pb::PeerMessage::kSnapshotOffer: return "snapshot: offered";
-    case pb::PeerMessage::kSnapshotChunk: return "snapshot: a piece";
-    case pb::PeerMessage::kSnapshotAck: return "snapshot: has pieces up to " + Number(message.snapshot_ack().next());
+    case pb::PeerMessage::kSnapshotOffer:
+      return "snapshot: offered, up to " + EntryText(message.snapshot_offer().snapshot().last());
+    case pb::PeerMessage::kSnapshotChunk: return PieceText(message.snapshot_chunk());
+    case pb::PeerMessage::kSnapshotAck: return SnapshotAnswerText(message.snapshot_ack());
     case pb::PeerMessage::kSnapshotRequest: return "snapshot: asked for";
     case pb::PeerMessage::kCheckpointReport: return "other: the hash of its state";
     default: return "other: " + Short(message.ShortDebugString());
@@ -86,6 +111,16 @@ std::string QuestionStory(const ReadPlan& plan) {
 
 std::string AnswerStory(const node::Outcome& result) {
   return Short(result.ok() ? result.reply.applied().ShortDebugString() : result.reply.detail());
+}
+
+std::string AnswerStory(const ReadSeen& seen) {
+  std::string text = "from a state of " + Number(seen.applied_end.value()) + " entries";
+  for (const auto& [key, record] : seen.gets) text += ", " + (record ? RecordText(key, *record) : key + " is absent");
+  for (const ReadSeen::List& list : seen.lists) {
+    if (list.items.empty()) text += ", " + list.prefix + "* is empty";
+    for (const auto& [key, record] : list.items) text += ", " + RecordText(key, record);
+  }
+  return Short(std::move(text));
 }
 
 }  // namespace metasrv::sim

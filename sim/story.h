@@ -6,6 +6,7 @@
 #include "log.pb.h"
 #include "node/client_api.h"
 #include "sim/command_maker.h"
+#include "sim/oracle.h"
 
 namespace metasrv::sim {
 
@@ -16,5 +17,6 @@ namespace metasrv::sim {
 [[nodiscard]] std::string QuestionStory(const pb::Command& command);
 [[nodiscard]] std::string QuestionStory(const ReadPlan& plan);
 [[nodiscard]] std::string AnswerStory(const node::Outcome& result);
+[[nodiscard]] std::string AnswerStory(const ReadSeen& seen);
 
 }  // namespace metasrv::sim

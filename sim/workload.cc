@@ -210,6 +210,7 @@ void Workload::FinishRead(Oracle::Token token, const ReadPlan& plan, const ReadS
     if (list.limit > 0 && list.items.size() == list.limit) probes_.Hit(Probe::k_list_cut_short);
   }
   oracle_.OnReadDone(token, seen);
+  if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(seen));
 }
 
 // The copy is read a little later than it was taken.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sim/api_requests.h"
+#include "sim/story.h"
 #include "sim/workload.h"
 
 namespace metasrv::sim {
@@ -20,6 +21,7 @@ bool Workload::WriteOverApi(NodeId node, const pb::Command& command, Oracle::Tok
               const bool trusted = !judges_.EverRotten();
               const bool is_applied = result.ok();
               oracle_.OnWriteDone(token, result, trusted && !command.has_upsert_kv());
+              if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(result));
               if (is_applied && trusted && command.has_upsert_kv()) oracle_.OnUpsertText(token, UpsertText(messages));
               probes_.Hit(Probe::k_api_write, is_applied ? 1 : 0);
               probes_.Hit(Probe::k_api_unknown, result.reply.error() == pb::FORWARD_UNKNOWN ? 1 : 0);

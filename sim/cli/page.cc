@@ -8,6 +8,7 @@
 
 #include "common/check.h"
 #include "sim/cli/report.h"
+#include "sim/cli/sentences.h"
 
 namespace metasrv::sim {
 namespace {
@@ -45,9 +46,22 @@ Json NumberJson(std::uint64_t number) {
 }
 
 Json MarkJson(const io::Mark& mark) {
-  const std::string line = ToString(mark);  // "#event time what"
   return Json::array({mark.when.micros(), mark.event, NameOf(mark.kind), mark.node.value(), mark.other.value(),
-                      NumberJson(mark.a), NumberJson(mark.b), line.substr(line.find("us ") + 3)});
+                      NumberJson(mark.a), mark.since_cause, SentenceOf(mark)});
+}
+
+Json NodeJson(const std::optional<NodeId>& node) { return node ? Json(node->value()) : Json("–"); }
+
+// Time, event and node; then, unless the node is down, the page's COLUMNS.
+Json StateJson(const StateChange& change) {
+  Json json = Json::array({change.when.micros(), change.event, change.node.value()});
+  if (!change.state) return json;
+  const NodeState& state = *change.state;
+  json.push_back(
+      Json::array({ToString(state.role), state.term.value(), NodeJson(state.voted_for), NodeJson(state.leader),
+                   state.purged_end.value(), state.log_end.value(), state.synced_end.value(), state.commit_end.value(),
+                   state.applied_end.value(), state.flushed_end.value(), state.members}));
+  return json;
 }
 
 struct Page {
@@ -57,7 +71,8 @@ struct Page {
   bool is_live;
 };
 
-std::string RunJson(const Page& page, const std::vector<io::Mark>& marks, const Json& failure) {
+std::string RunJson(const Page& page, const Picture& picture, const Json& failure) {
+  const auto& [marks, states] = picture;
   const auto& [seed, overrides, schedule] = page.situation;
   Json json = {{"seed", std::to_string(seed)}, {"clients", page.options.clients}, {"sets", overrides}};
   json["line"] = RegressionLine(seed, overrides);
@@ -67,6 +82,8 @@ std::string RunJson(const Page& page, const std::vector<io::Mark>& marks, const 
   json["end"] = marks.empty() ? 0 : marks.back().when.micros();
   json["marks"] = Json::array();
   for (const io::Mark& mark : marks) json["marks"].push_back(MarkJson(mark));
+  json["states"] = Json::array();
+  for (const StateChange& change : states) json["states"].push_back(StateJson(change));
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
@@ -84,7 +101,7 @@ int output = -1;
 
 void OnCheckFailed(std::string_view message) {
   const Json failure = {{"property", "no crash"}, {"sentence", "No check inside a node fails."}, {"detail", message}};
-  WriteAll(output, RunJson(*page_under_way, MarksOfRunUnderWay(), failure));
+  WriteAll(output, RunJson(*page_under_way, PictureOfRunUnderWay(), failure));
   std::_Exit(0);
 }
 
@@ -94,7 +111,7 @@ void OnCheckFailed(std::string_view message) {
   SetCheckFailureHook(OnCheckFailed);
   RunExtras extras;
   extras.schedule = page.situation.schedule;
-  extras.marks = true;
+  extras.picture = true;
   const RunResult result = Run(page.options, extras);
   Json failure;
   if (result.failure) {
@@ -102,7 +119,7 @@ void OnCheckFailed(std::string_view message) {
                {"sentence", result.failure->property.sentence},
                {"detail", result.failure->detail}};
   }
-  WriteAll(file, RunJson(page, result.marks, failure));
+  WriteAll(file, RunJson(page, result.picture, failure));
   std::_Exit(0);
 }
 

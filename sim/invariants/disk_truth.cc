@@ -19,7 +19,7 @@ std::string Text(const HardState& state) {
          (state.voted_for ? Name(*state.voted_for) : "nobody");
 }
 
-std::string Text(const Membership& membership) {
+std::string WithDisks(const Membership& membership) {
   std::string text = ToString(membership) + " of cluster " + std::to_string(membership.identity.cluster.value());
   for (const RecordedDisk& recorded : membership.identity.disks) {
     text += ", " + Name(recorded.node) + " on disk " + std::to_string(recorded.disk.value());
@@ -27,9 +27,11 @@ std::string Text(const Membership& membership) {
   return text;
 }
 
-std::string Text(const std::vector<Membership>& memberships) {
+std::string Text(const std::vector<Membership>& memberships, bool with_disks) {
   std::string text;
-  for (const Membership& membership : memberships) text += (text.empty() ? "" : ", after ") + Text(membership);
+  for (const Membership& membership : memberships) {
+    text += (text.empty() ? "" : ", after ") + (with_disks ? WithDisks(membership) : ToString(membership));
+  }
   return text;
 }
 
@@ -72,10 +74,10 @@ void DiskTruth::OnMemberships(const NodeView& view, const MembershipHistory& kno
     return false;
   }));
   const std::vector<Membership> stored = StoredMemberships(log, sm::MapReader(state), view.commit_end);
-  if (believed == stored && std::ranges::equal(believed, stored, {}, &Membership::identity, &Membership::identity))
-    return;
-  verdict_.Broken(kMembershipOfLog,
-                  Name(view.id) + " counts on " + Text(believed) + "; its disk holds " + Text(stored));
+  const bool same_members = believed == stored;
+  if (same_members && std::ranges::equal(believed, stored, {}, &Membership::identity, &Membership::identity)) return;
+  verdict_.Broken(kMembershipOfLog, Name(view.id) + " counts on " + Text(believed, same_members) + "; its disk holds " +
+                                        Text(stored, same_members));
 }
 
 void DiskTruth::OnPurge(NodeId node, const LogId& last, const sm::PersistentMap& durable_state) {

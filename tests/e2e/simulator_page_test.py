@@ -25,10 +25,16 @@ class SimulatorPageTest(unittest.TestCase):
     def picked(self):
         return self.browser.run("return picked")
 
-    def test_a_run_is_stepped_through_and_filtered(self):
-        subprocess.run([METASIM, "--seed", "42", "--html", self.path("run.html")], check=True, stdout=subprocess.DEVNULL)
+    def text(self, selector):
+        return self.browser.run("return document.querySelector(arguments[0]).textContent", selector)
+
+    def open_seed(self, seed):
+        subprocess.run([METASIM, "--seed", str(seed), "--html", self.path("run.html")], check=True, stdout=subprocess.DEVNULL)
         self.browser.open("file://" + self.path("run.html"))
-        self.assertEqual("All promises were kept", self.browser.run("return document.getElementById('verdict').textContent"))
+
+    def test_a_run_is_stepped_through_and_filtered(self):
+        self.open_seed(42)
+        self.assertEqual("All promises were kept", self.text("#verdict"))
         self.browser.click("Event →")
         self.assertEqual(1, self.picked())
         self.browser.click("Message →")
@@ -36,20 +42,30 @@ class SimulatorPageTest(unittest.TestCase):
         self.browser.run("document.querySelector('[name=append]').click(); document.querySelector('[name=vote]').click()")
         self.browser.click("Message →")
         self.assertNotIn(self.browser.run("return story.byPacket.get(story.marks[picked][A]).kind"), ("append", "vote"))
+        self.assertNotIn("append:", self.text("#events"))
         arrival = self.browser.run("pick(story.marks.findIndex((mark, i) => i > arguments[0] && mark[KIND] === 'arrived')); return picked", message)
         self.browser.click("What led to this")
         self.assertLess(self.picked(), arrival)
         self.assertIn(self.browser.run("return story.marks[picked][KIND]"), ("sent", "lost"))
-        self.assertTrue(self.browser.run("return document.querySelector('#events .picked').textContent"))
+        self.assertTrue(self.text("#events .picked"))
 
-    def test_a_vote_is_told_in_words(self):
-        subprocess.run([METASIM, "--seed", "3", "--html", self.path("run.html")], check=True, stdout=subprocess.DEVNULL)
-        self.browser.open("file://" + self.path("run.html"))
-        line = "return document.querySelector('#events .picked').textContent"
-        self.browser.run("pick(story.marks.findIndex(mark => mark[TEXT].includes('vote-granted')))")
-        self.assertRegex(self.browser.run(line), r"votes for node \d+ in term \d+$")
-        self.browser.click("What led to this")
-        self.assertRegex(self.browser.run(line), "<- .* vote: asks for one")
+    def test_a_granted_vote_leads_back_over_its_sync_to_the_request(self):
+        self.open_seed(3)
+        self.browser.run("pick(story.marks.findIndex(mark => mark[KIND] === 'arrived' && sentence(mark).includes('vote: granted, term')))")
+        for cause in (r"n\d+ sends n\d+ vote: granted", r"n\d+ has synced its log", r"n\d+ gets from n\d+ vote: asks for one, term \d+, its log ends with T"):
+            self.browser.click("What led to this")
+            self.assertRegex(self.text("#events .picked"), cause)
+        self.assertRegex(self.text("#events"), r"n\d+ votes for n\d+ in term \d+")
+
+    def test_a_read_is_shown_with_its_question_and_its_answer(self):
+        self.open_seed(42)
+        self.browser.run("pick(story.marks.findIndex(mark => mark[TEXT].startsWith('served')))")
+        self.assertRegex(self.text("#events .picked"), r"ends: served, from a state of \d+ entries, .*\. It asked n\d+ to read: ")
+
+    def test_the_table_marks_what_an_event_has_changed(self):
+        self.open_seed(42)
+        self.browser.run("pick(story.marks.findIndex(mark => mark[TEXT].includes('is leader in term')))")
+        self.assertEqual("leader", self.text("#states .changed"))
 
     def test_a_node_that_is_killed_on_the_live_page_is_down_in_the_next_run(self):
         kept = self.path("kept.txt")

@@ -184,6 +184,23 @@ TEST(TraceRing, KeepsTheLastMarksAndPrintsThemOldestFirst) {
   EXPECT_EQ(ring.Tail(10, NodeId(3)), (std::vector<std::string>{"#3 0us n3 started, life 3"}));
 }
 
+TEST(World, LeadsAMarkBackToWhatMadeItsEventAndNotToWhatHappenedMeanwhile) {
+  World world(1);
+  world.At(At(10), [&] {
+    world.Note(MarkKind::kArrived, kNode);
+    world.At(At(30), [&] {
+      world.Note(MarkKind::kDurable, kNode);
+      world.Note(MarkKind::kSent, kNode);
+      world.Note(MarkKind::kSent, kNode);
+    });
+  });
+  world.At(At(20), [&] { world.Note(MarkKind::kArrived, kNode); });
+  world.RunUntil(At(100));
+  std::vector<std::uint64_t> distances;
+  for (const Mark& mark : world.trace().All()) distances.push_back(mark.since_cause);
+  EXPECT_EQ(distances, (std::vector<std::uint64_t>{0, 0, 2, 1, 2}));
+}
+
 TEST(SimTrace, DigestsWhatANodeReportsButNotItsText) {
   World a(1);
   World b(1);

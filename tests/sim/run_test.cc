@@ -51,6 +51,26 @@ TEST(Run, OfARecordedScheduleIsTheSameRun) {
   EXPECT_EQ(sim::Run(Small(5), replaying).digest, original.digest);
 }
 
+TEST(Run, IsTheSameWhenAPictureIsMadeOfIt) {
+  for (const std::uint64_t seed : {1, 2, 3}) {
+    EXPECT_EQ(sim::Run(Small(seed), {.picture = true}).digest, sim::Run(Small(seed)).digest) << seed;
+  }
+}
+
+TEST(Run, ShowsARestartedNodeWithWhatItsDiskHasKept) {
+  int restarts = 0;
+  for (const std::uint64_t seed : {1, 2, 3, 4, 5}) {
+    std::set<NodeId> down;
+    for (const StateChange& change : sim::Run(Small(seed), {.picture = true}).picture.states) {
+      if (!change.state) down.insert(change.node);
+      if (!change.state || down.erase(change.node) == 0) continue;
+      EXPECT_GE(change.state->applied_end, change.state->flushed_end) << seed;
+      restarts += change.state->flushed_end > LogIndex(0) ? 1 : 0;
+    }
+  }
+  EXPECT_GT(restarts, 0);
+}
+
 TEST(Run, DoesSomethingWorthJudging) {
   Probes probes;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {

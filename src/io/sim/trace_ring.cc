@@ -52,6 +52,11 @@ std::string Body(const Mark& mark) {
   return "?";
 }
 
+bool IsCause(MarkKind kind) {
+  return kind == MarkKind::kArrived || kind == MarkKind::kDurable || kind == MarkKind::kFlushed ||
+         kind == MarkKind::kStarted || kind == MarkKind::kNote || kind == MarkKind::kAsked;
+}
+
 bool About(const Mark& mark, NodeId node) {
   const bool has_other =
       mark.kind == MarkKind::kSent || mark.kind == MarkKind::kLost || mark.kind == MarkKind::kArrived;
@@ -70,10 +75,12 @@ void TraceRing::SetCapacity(std::size_t capacity) {
   CHECK_GT(capacity, 0U);
   capacity_ = capacity;
   marks_.clear();
-  total_ = 0;
+  total_ = cause_ = 0;
 }
 
 void TraceRing::Add(Mark mark) {
+  if (cause_ != 0) mark.since_cause = total_ + 1 - cause_;
+  if (IsCause(mark.kind)) cause_ = total_ + 1;
   if (marks_.size() < capacity_) {
     marks_.push_back(std::move(mark));
   } else {

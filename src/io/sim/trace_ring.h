@@ -46,6 +46,7 @@ struct Mark {
   std::uint64_t a = 0;
   std::uint64_t b = 0;
   std::string text;
+  std::uint64_t since_cause = 0;  // how many marks earlier is the one that led to it; 0: none did
 };
 
 [[nodiscard]] std::string ToString(const Mark& mark);
@@ -57,7 +58,11 @@ class TraceRing {
 
   explicit TraceRing(std::size_t capacity = kDefaultCapacity);
 
+  // Sets `since_cause`. What happens to a node, such as an arrival or a sync, is the cause of the marks that follow.
   void Add(Mark mark);
+  // The number of the mark that is the cause now, counted from 1; 0: none. An event that is made now inherits it.
+  [[nodiscard]] std::uint64_t cause() const { return cause_; }
+  void SetCause(std::uint64_t cause) { cause_ = cause; }
   // Forgets everything kept so far. Requires: capacity > 0.
   void SetCapacity(std::size_t capacity);
   // Somebody will look at every mark: texts that take time are made, too.
@@ -80,6 +85,7 @@ class TraceRing {
   std::size_t capacity_ = 0;
   std::vector<Mark> marks_;  // a ring once it is full
   std::uint64_t total_ = 0;
+  std::uint64_t cause_ = 0;
   bool detailed_ = false;
 };
 

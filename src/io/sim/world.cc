@@ -51,6 +51,7 @@ EventId World::At(Instant when, Actor actor, EventKind kind, std::uint64_t paylo
   Slot slot;
   slot.run = std::move(run);
   slot.payload = payload;
+  slot.cause = trace_.cause();
   slot.actor = actor;
   slot.kind = kind;
   return Add(when, std::move(slot));
@@ -138,6 +139,7 @@ void World::Fire(const Item& item) {
   Mix(HashOf(slot.actor));
   Mix(slot.payload);
   if (++event_count_ % kCheckpointEvents == 0) checkpoints_.push_back(digest_);
+  trace_.SetCause(slot.cause);
   Task run = std::move(slot.run);
   Release(item.slot);
   run();

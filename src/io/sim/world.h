@@ -119,6 +119,7 @@ class World {
   struct Slot {
     Task run;
     std::uint64_t payload = 0;
+    std::uint64_t cause = 0;          // see TraceRing::cause; a node's timer has none
     const SimClock* clock = nullptr;  // timers: the clock and what it must show
     Instant local;
     Actor actor;
