@@ -180,6 +180,7 @@ void Cluster::CreateNode(Member& member) {
                                       [this, id, incarnation](const std::string& reason) {
                                         probes_.Hit(Probe::k_node_fatal);
                                         JudgeStop(At(id).machine->disk(), reason, verdict_);
+                                        JudgeEndAsCopy(At(id), reason);
                                         judges_.OnFailed(id);
                                         RestartSoon(id, incarnation);
                                       },
@@ -213,6 +214,7 @@ void Cluster::Join(Member& member) {
                                [this, id, incarnation](const auto& result) {
                                  Member& asked = At(id);
                                  if (asked.incarnation != incarnation || !asked.node) return;
+                                 if (!result) JudgeEndAsCopy(asked, result.error());
                                  result ? OnJoined(asked) : OnNotJoined(asked);
                                });
 }
@@ -224,7 +226,9 @@ void Cluster::OnJoined(Member& member) {
   }
   member.ready = member.ever_joined = member.keeps_file = true;
   // The first node goes back to `single`, with which it would never ask for its vote.
-  const bool needs_join = member.id == NodeId(1) && !member.node->raft().membership().IsVoter(member.id);
+  const Raft& raft = member.node->raft();
+  const bool is_committed = !raft.membership_id() || raft.membership_id()->index < raft.commit_end();
+  const bool needs_join = member.id == NodeId(1) && !(is_committed && raft.membership().IsVoter(member.id));
   if (member.rejoins && !needs_join && member.open_leaves == 0 && LeaderCounts(member.id)) {
     probes_.Hit(Probe::k_node_rejoined);
     member.leaving = member.rejoins = false;

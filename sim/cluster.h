@@ -183,6 +183,8 @@ class Cluster {
   void PlaceWhereKnown(Member& member);
   void OnJoined(Member& member);
   void OnNotJoined(Member& member);
+  // The node ends, or gives up its start, for `reason`.
+  void JudgeEndAsCopy(const Member& member, const std::string& reason);
   // Every node starts with the same entry, as after an import: all are members and no disk is recorded.
   void Import(Member& member);
   // The running leader has `id` in its membership.

@@ -13,6 +13,11 @@ namespace {
 
 constexpr Duration kOperatorPause = Duration::Seconds(1);
 
+constexpr Property kMemberIsNoCopy = {
+    "a member does not end as a copy",
+    "A node that knows all that is committed, and whose disk counts there, does not take itself for a copy.",
+    "docs/decisions/0035"};
+
 }  // namespace
 
 void Cluster::PlaceWhereKnown(Member& member) {
@@ -81,6 +86,13 @@ void Cluster::KeepCopy(NodeId id, io::DiskImage disk, const Endpoint& place) {
   At(id).old_disk_in = At(id).disk_refused = At(id).ever_joined = false;
   judges_.OnDiskReplaced(id);
   Start(id);
+}
+
+void Cluster::JudgeEndAsCopy(const Member& member, const std::string& reason) {
+  if (!member.node || !reason.contains("has a copy of its data directory")) return;
+  const RaftCore& core = member.node->raft().core();
+  const bool counts = core.membership().current().identity.Recorded(member.id) == core.incarnation();
+  if (counts && core.commit_end() == judges_.committed_end()) verdict_.Broken(kMemberIsNoCopy, reason);
 }
 
 void Cluster::EndCopy(NodeId id, Term term) {

@@ -129,6 +129,8 @@ class Fault {
   virtual void OnPiece(const io::Packet& /*packet*/, std::string& /*bytes*/) {}
   // A message arrives, with the bytes that it was sent with.
   virtual void OnMessage(const io::Packet& /*packet*/) {}
+  // The request of a call arrives.
+  virtual void OnRequest(const io::Packet& /*packet*/) {}
   // The faults end. Links, disks and paused nodes are mended for everybody.
   virtual void End() {}
 

@@ -106,7 +106,7 @@ struct FaultKind {
   bool exchanges_disks = false;  // a member may come back without what it knew
   bool shrinks_cluster = false;  // so far that nobody may lose a disk
   bool sees_pieces = false;      // of snapshots, on their way
-  bool sees_messages = false;    // all that arrive at nodes
+  bool sees_messages = false;    // all that arrive at nodes, and the requests of calls
 
   // All may be null. `prepare` settles what the other options must be with this fault; `shape` sets rates that the
   // simulated world keeps by itself; `configure` tells the nodes; `make` makes what acts.

@@ -76,7 +76,8 @@ bool Judges::CanLoseDisk(NodeId lost) const {
     if (!Contains(voters, lost)) return true;
     const auto gone =
         std::ranges::count_if(voters, [&](NodeId id) { return id == lost || !CountsNow(membership, id); });
-    const bool pair = nodes_.size() == 2 && membership.configs.size() == 1 && voters.size() == 2;
+    const bool other_stays = membership.configs.size() == 1 || !Contains(membership.configs.front(), lost);
+    const bool pair = nodes_.size() == 2 && voters.size() == 2 && other_stays;
     return 2 * static_cast<std::size_t>(gone) < voters.size() || (pair && gone == 1);
   };
   const auto stands = [&](const Membership& membership) {
@@ -197,6 +198,7 @@ void Judges::OnLogIssued(NodeId id, const io::LogBatch& batch) {
   Watched& node = nodes_[id];
   Hear(node);
   if (batch.incarnation) NameDisk(node, *batch.incarnation);
+  if (batch.incarnation && !batch.append.empty()) log_matching_.OnFounding();
   if (batch.hard_state) monotonic_.OnHardState(id, *batch.hard_state);
   const bool cuts = batch.truncate_from || batch.reset_to;
   node.membership_written |= cuts;
@@ -420,6 +422,7 @@ void Judges::JudgeFollower(Watched& node) {
 
 void Judges::JudgeDisk(Watched& node, const NodeView& view) {
   if (node.must_stop) return verdict_.Broken(kErrorsStop, Name(node.id) + " goes on");
+  disk_truth_.OnSpace(view, node.raft->core().space() == SpaceLevel::kCritical, node.device->StagedRows());
   // A log that has failed takes no writes, and its node is about to hear of that.
   if (node.device->log_has_failed()) return;
   JudgeDurableEnd(view, node.raft->core().durable_end(), node.device->DurableLog(), verdict_);

@@ -72,11 +72,12 @@ void Nemesis::OnDiskStep(NodeId node, io::DiskStep step) {
 void Nemesis::OnPacket(const io::Packet& packet, std::string& bytes) {
   const std::vector<NodeId>& ids = cluster_.ids();
   if (!Contains(ids, packet.from) || !Contains(ids, packet.to)) return;  // a copy
+  const bool is_request = packet.kind == io::PacketKind::kRequest;
   for (const Running& running : faults_) {
-    if (running.kind->sees_messages) running.fault->OnMessage(packet);
+    if (running.kind->sees_messages) is_request ? running.fault->OnRequest(packet) : running.fault->OnMessage(packet);
   }
   pb::PeerMessage message;
-  if (!follows_pieces_ || !message.ParseFromString(bytes) || !message.has_snapshot_chunk()) return;
+  if (is_request || !follows_pieces_ || !message.ParseFromString(bytes) || !message.has_snapshot_chunk()) return;
   for (const Running& running : faults_) {
     if (running.kind->sees_pieces) running.fault->OnPiece(packet, bytes);
   }

@@ -33,7 +33,7 @@ struct RunOptions {
   // The cluster.
   std::uint64_t nodes = 3;
   std::uint64_t learners = 0;           // of the nodes, the last ones join as learners for good
-  std::uint64_t join_under_faults = 0;  // 1: faults begin while nodes still join
+  std::uint64_t join_under_faults = 0;  // 1: faults begin while nodes still join; 2: while the first one starts
   std::uint64_t import_like = 0;        // 1: all nodes start as members, with disks that nobody has recorded
   std::uint64_t shared_terms = 0;       // 1: ... and with logs of databend-meta, whose leaders may share a term
   std::uint64_t join_first = 0;         // 1: `join` names the first node for ever, whatever became of that

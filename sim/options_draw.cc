@@ -162,6 +162,13 @@ void DeriveWatchers(OptionDraws& draw, RunOptions& o) {
   o.watch_slow_ppm = draw.Take("watch_slow_ppm", SometimesWide(500'000, 50'000, 1'000'000));
   o.watch_buffer_bytes = draw.Pick("watch_buffer_bytes", std::array<std::uint64_t, 3>{400, 4000, 8 << 20});
   o.watch_memory_bytes = draw.Pick("watch_memory_bytes", std::array<std::uint64_t, 4>{800, 6000, 8 << 20, 8 << 20});
+  if (o.api == 0 || !draw.Chance("narrow_watches", 250'000)) return;
+  // A first state leaves slowly, the node has no memory for what changes meanwhile, and the client waits to the end.
+  o.api_buffer_bytes = 100;
+  o.api_room_bytes = 50;
+  o.watch_memory_bytes = 200;
+  o.watch_life_max_ms = 0;
+  o.watchers = 6;
 }
 
 // Some runs are dull, because some bugs hide behind chaos.

@@ -223,7 +223,7 @@ class Experiment {
   void Form() {
     cluster_.Start(cluster_.ids().front());
     // After an import nobody can lead alone.
-    if (options_.import_like == 0 && !restored_) {
+    if (options_.import_like == 0 && !restored_ && options_.join_under_faults < 2) {
       RunUntil(world_.now() + kFormingMax, [this] { return cluster_.Ready(NodeId(1)); });
     }
     for (const NodeId id : cluster_.ids()) {

@@ -87,4 +87,13 @@ void DiskTruth::OnPurge(NodeId node, const LogId& last, const sm::PersistentMap&
                   Name(node) + " purges up to " + ToString(last) + "; its durable state ends with " + Text(applied));
 }
 
+void DiskTruth::OnSpace(const NodeView& view, bool is_full, std::size_t staged_rows) {
+  const auto before = full_.extract(view.id);
+  if (!is_full) return;
+  full_[view.id] = {view.incarnation, staged_rows};
+  if (!before || before.mapped().incarnation != view.incarnation || staged_rows <= before.mapped().staged_rows) return;
+  verdict_.Broken(kFullDiskTakesNoState, Name(view.id) + " has " + std::to_string(staged_rows) +
+                                             " rows of one, and had " + std::to_string(before.mapped().staged_rows));
+}
+
 }  // namespace metasrv::sim

@@ -1,5 +1,9 @@
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
 #include "consensus/membership_history.h"
 #include "io/sim/log_image.h"
 #include "sim/invariants/node_view.h"
@@ -22,6 +26,10 @@ inline constexpr Property kPurgeFollowsState = {"a purge follows the durable sta
                                                 "A node purges only entries that its state keeps through any crash.",
                                                 "Ongaro's thesis, §5.1"};
 
+inline constexpr Property kFullDiskTakesNoState = {
+    "a full disk takes no snapshot", "A node that knows its disk to be full stores no piece of a snapshot.",
+    "docs/STORAGE.md, K12"};
+
 // Compares what a node believes with what its disk holds. `log` and `state` include the writes that are under way.
 class DiskTruth {
  public:
@@ -35,9 +43,17 @@ class DiskTruth {
                      const sm::PersistentMap& state);
   // `node` drops the entries up to and including `last`.
   void OnPurge(NodeId node, const LogId& last, const sm::PersistentMap& durable_state);
+  // The node has `staged_rows` of a snapshot. Requires: a call whenever `is_full` changes.
+  void OnSpace(const NodeView& view, bool is_full, std::size_t staged_rows);
 
  private:
+  struct Full {
+    std::uint32_t incarnation = 0;
+    std::size_t staged_rows = 0;
+  };
+
   Verdict& verdict_;
+  std::map<NodeId, Full> full_;  // as of the last look
 };
 
 }  // namespace metasrv::sim

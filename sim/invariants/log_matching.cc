@@ -14,6 +14,10 @@ const LogMatching::Known* LogMatching::Find(const LeaderId& leader, LogIndex ind
   return nullptr;
 }
 
+void LogMatching::OnFounding() {
+  if (by_index_.size() == 1) by_index_.clear();
+}
+
 void LogMatching::OnStored(NodeId node, std::optional<LeaderId> before, const Entry& entry) {
   if (entry.id.index.value() >= by_index_.size()) by_index_.resize(entry.id.index.value() + 1);
   std::vector<Known>& candidates = by_index_[entry.id.index.value()];

@@ -24,6 +24,9 @@ class LogMatching {
   // what was known about the one before.
   void OnStored(NodeId node, std::optional<LeaderId> before, const Entry& entry);
 
+  // A node that has an empty disk founds a cluster. If nothing came of an earlier founding, a crash has taken it back.
+  void OnFounding();
+
   struct Known {
     Entry entry;
     std::optional<LeaderId> before;

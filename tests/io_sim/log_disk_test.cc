@@ -175,6 +175,20 @@ TEST_F(LogDisk, RefusesGrowthOnAFullDiskAndLeavesTheLogAsItWas) {
   EXPECT_EQ(LoadedEntries(), 2U) << "starting works on a full disk";
 }
 
+TEST_F(LogDisk, GoesOnWhileOnlyTheStateHangsAndTheOtherWayRound) {
+  for (const DiskPart part : {DiskPart::kState, DiskPart::kLog}) {
+    answers_.clear();
+    machine_.disk().SetStalled(true, part);
+    Write(Vote(1));
+    machine_.state_store().Flush([this](bool) { answers_.emplace_back("flushed"); });
+    Settle();
+    EXPECT_EQ(answers_, (Answers{part == DiskPart::kState ? "+" : "flushed"}));
+    machine_.disk().SetStalled(false, part);
+    Settle();
+    EXPECT_EQ(answers_.size(), 2U);
+  }
+}
+
 TEST_F(LogDisk, AStallDelaysCompletionsUntilItEnds) {
   machine_.disk().SetStalled(true);
   Write(Append(0));

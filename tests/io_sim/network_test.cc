@@ -166,6 +166,16 @@ TEST_F(Net, RepeatsAMessageWhenAskedTo) {
   EXPECT_EQ(network_.counts().sent, 0U);
 }
 
+TEST_F(Net, RepeatsARequestWhoseReplyEndsNoCall) {
+  const std::string bytes = "again";
+  a_.Call(b_.endpoint(), "first");
+  network_.Repeat(
+      {.id = 7, .kind = PacketKind::kRequest, .from = A(), .to = B(), .from_incarnation = 1, .bytes = bytes});
+  Settle();
+  EXPECT_EQ(b_.calls, 2);
+  EXPECT_EQ(a_.replies, Texts{"re:first"});
+}
+
 TEST_F(Net, APacketInFlightReachesTheNextIncarnationOfItsReceiver) {
   a_.Send(b_, "ghost");
   b_.machine().Crash();

@@ -60,6 +60,19 @@ std::string JudgeMemberships(const std::vector<Entry>& believed, const std::vect
   return Broken(verdict);
 }
 
+TEST(DiskTruth, LetsASnapshotGrowOnlyWhileThereIsRoom) {
+  Verdict verdict;
+  DiskTruth judge(verdict);
+  const Log log;
+  const NodeView view = ViewOf(1, RoleName::kFollower, 1, 0, log);
+  judge.OnSpace(view, false, 2);
+  judge.OnSpace(view, true, 4);  // they came before the disk was full
+  judge.OnSpace(view, true, 0);
+  EXPECT_EQ(Broken(verdict), "");
+  judge.OnSpace(view, true, 1);
+  EXPECT_EQ(Broken(verdict), kFullDiskTakesNoState.name);
+}
+
 TEST(DiskTruth, WantsEveryMembershipThatATruncationCanBringBack) {
   const Entry first = Entry::OfMembership(Id(1, 1), kWithLearner);
   const Entry second = Entry::OfMembership(Id(1, 2), kWithLearners);

@@ -59,6 +59,19 @@ TEST(LogMatching, NoticesOtherContent) {
   EXPECT_EQ(Broken(verdict), "log matching");
 }
 
+TEST(LogMatching, LetsAClusterBeFoundedAgainOnlyBeforeItsSecondEntry) {
+  Verdict verdict;
+  LogMatching judge(verdict);
+  judge.OnStored(NodeId(1), std::nullopt, Entry::Normal(Id(0, 0), "lost in a crash"));
+  judge.OnFounding();
+  judge.OnStored(NodeId(1), std::nullopt, Entry::Normal(Id(0, 0), "kept"));
+  judge.OnStored(NodeId(1), Led(0), Entry::Blank(Id(1, 1)));
+  EXPECT_EQ(Broken(verdict), "");
+  judge.OnFounding();
+  judge.OnStored(NodeId(1), std::nullopt, Entry::Normal(Id(0, 0), "too late"));
+  EXPECT_EQ(Broken(verdict), "log matching");
+}
+
 TEST(LogMatching, NoticesAnotherPrefix) {
   Verdict verdict;
   LogMatching judge(verdict);

@@ -49,13 +49,16 @@ void SimDisk::SetSlowdown(std::uint32_t factor) {
   if (std::exchange(slowdown_, factor) != factor) world_.Remark(MarkKind::kDisk, node_, {}, factor);
 }
 
-void SimDisk::SetStalled(bool stalled) {
-  if (std::exchange(stalled_, stalled) != stalled) {
-    world_.Remark(MarkKind::kDisk, node_, {}, stalled ? 0 : slowdown_);
+void SimDisk::SetStalled(bool stalled, DiskPart part) {
+  const bool hung = log_stalled_ || state_stalled_;
+  if (part != DiskPart::kState) log_stalled_ = stalled;
+  if (part != DiskPart::kLog) state_stalled_ = stalled;
+  const bool hangs = log_stalled_ || state_stalled_;
+  if (hangs != hung) world_.Remark(MarkKind::kDisk, node_, {}, hangs ? 0 : slowdown_);
+  if (!log_stalled_ && std::exchange(log_due_, false)) log_event_ = Schedule(Duration(), 0, [this] { LogSyncDue(); });
+  if (!state_stalled_ && std::exchange(state_due_, false)) {
+    state_event_ = Schedule(Duration(), 0, [this] { StateOpDue(); });
   }
-  if (stalled) return;
-  if (std::exchange(log_due_, false)) log_event_ = Schedule(Duration(), 0, [this] { LogSyncDue(); });
-  if (std::exchange(state_due_, false)) state_event_ = Schedule(Duration(), 0, [this] { StateOpDue(); });
 }
 
 void SimDisk::SetReadsHeld(bool held) {

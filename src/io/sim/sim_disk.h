@@ -35,6 +35,9 @@ enum class DiskStep : std::uint8_t {
   kInstalled,
 };
 
+// Log and state are files of their own, and either can hang while the other goes on.
+enum class DiskPart : std::uint8_t { kAll, kLog, kState };
+
 // One operation of a log: what was asked, and what became of it.
 struct LogOp {
   LogBatch batch;
@@ -120,8 +123,8 @@ class SimDisk {
   [[nodiscard]] const DiskFaults& faults() const { return faults_; }
   // Operations take `factor` times as long from the next one on. Requires: factor > 0.
   void SetSlowdown(std::uint32_t factor);
-  // While stalled no operation completes; those that are due complete when the stall ends.
-  void SetStalled(bool stalled);
+  // While stalled no operation of that part completes; those that are due complete when the stall ends.
+  void SetStalled(bool stalled, DiskPart part = DiskPart::kAll);
   // While held, entries of the log that are read back do not arrive; when they are let go, they do as they were.
   void SetReadsHeld(bool held);
   // The space that is left. With little of it the log takes no more entries (K12); everything else still has room.
@@ -159,6 +162,8 @@ class SimDisk {
   // What the living process sees; at least as much as is durable.
   [[nodiscard]] const LogImage& IssuedLog() const { return log_.issued; }
   [[nodiscard]] const StateMap& IssuedState() const { return state_.issued.rows; }
+  // Rows of a state that is being collected.
+  [[nodiscard]] std::size_t StagedRows() const { return state_.issued.staged ? state_.issued.staged->rows.size() : 0; }
   // Operations that a crash could take away.
   [[nodiscard]] std::size_t PendingLogWrites() const { return log_.pending.size() + log_.undecided.size(); }
   [[nodiscard]] std::size_t PendingStateWrites() const { return state_.pending.size(); }
@@ -243,7 +248,8 @@ class SimDisk {
   std::uint64_t log_opens_ = 0;  // tells processes apart
   std::uint64_t state_syncs_ = 0;
   std::uint32_t slowdown_ = 1;
-  bool stalled_ = false;
+  bool log_stalled_ = false;
+  bool state_stalled_ = false;
   bool reads_held_ = false;
   std::vector<Task> held_reads_;
   std::uint64_t free_bytes_ = UINT64_MAX;

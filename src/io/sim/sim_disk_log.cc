@@ -149,7 +149,7 @@ void SimDisk::StartLogSync() {
 
 void SimDisk::LogSyncDue() {
   log_event_ = 0;
-  if (stalled_) {
+  if (log_stalled_) {
     log_due_ = true;
   } else if (Fails(kSyncError, log_syncs_ - 1, fail_log_)) {
     LogSyncFailed();

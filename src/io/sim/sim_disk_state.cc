@@ -116,7 +116,7 @@ void SimDisk::StartStateOp() {
 
 void SimDisk::StateOpDue() {
   state_event_ = 0;
-  if (stalled_) {
+  if (state_stalled_) {
     state_due_ = true;
   } else if (Fails(kFlushError, state_syncs_ - 1, fail_state_)) {
     StateOpFailed();

@@ -73,13 +73,15 @@ class SimNetwork {
   void ClogOneWay(NodeId from, NodeId to, bool clogged = true);
   // Ends all cuts, clogs and link faults.
   void Heal();
-  // Lets a message that has arrived arrive once more, now, whatever has become of both ends since.
+  // Lets a message or a request that has arrived arrive once more, now, whatever has become of both ends since. Nobody
+  // waits for the reply to such a request.
   void Repeat(const Packet& packet);
   [[nodiscard]] bool IsCut(NodeId from, NodeId to) const;
   // When the last packet arrives that is on its way. Held and lost ones do not count.
   [[nodiscard]] Instant LastArrival() const { return last_arrival_; }
 
-  // May change what is about to arrive: a fault that checksums of the transport would not have caught.
+  // May change a message or a request that is about to arrive: a fault that checksums of the transport would not have
+  // caught.
   using Mangler = std::function<void(const Packet& packet, std::string& bytes)>;
   void SetMangler(Mangler mangler) { mangler_ = std::move(mangler); }
 

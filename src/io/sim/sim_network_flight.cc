@@ -102,7 +102,7 @@ void SimNetwork::MaybeDuplicate(const Flight& flight, const NetworkFaults& fault
 }
 
 void SimNetwork::Repeat(const Packet& packet) {
-  CHECK(packet.kind == PacketKind::kMessage);
+  CHECK(packet.kind == PacketKind::kMessage || packet.kind == PacketKind::kRequest);
   Flight flight;
   flight.id = packet.id;
   flight.kind = packet.kind;
@@ -159,7 +159,7 @@ void SimNetwork::Deliver(Flight flight) {
   if (IsGhost(flight)) ++counts_.ghosts;
   Record(MarkKind::kArrived, flight);
   if (observer_ != nullptr) observer_->OnArrive(PacketOf(flight));
-  if (mangler_ && flight.kind == PacketKind::kMessage) mangler_(PacketOf(flight), flight.bytes);
+  if (mangler_ && !is_answer) mangler_(PacketOf(flight), flight.bytes);
   listener->Handle(std::move(flight));
 }
 

@@ -1,0 +1,44 @@
+#include <algorithm>
+
+#include "sim/fault.h"
+
+namespace metasrv::sim {
+namespace {
+
+class WipeInPromotion final : public Fault {
+ public:
+  using Fault::Fault;
+  void OnTrace(NodeId /*leader*/, const TraceEvent& event) override {
+    const NodeId node(event.a);
+    if (event.kind != TraceKind::kPromoted || !Contains(cluster_.ids(), node)) return;
+    if (tools_.Chance("chance", node, tools_.Rate())) tools_.Later(Duration(), [this, node] { Wipe(node); });
+  }
+
+ private:
+  void Wipe(NodeId node) {
+    if (!tools_.MayLoseDisk(node)) return;
+    tools_.Hit();
+    cluster_.Crash(node);
+    cluster_.WipeDisk(node);
+    world_.After(tools_.DrawDown(), [this, node] { cluster_.Start(node); });
+  }
+};
+
+}  // namespace
+
+extern const FaultKind k_wipe_in_promotion = {
+    .name = "wipe_in_promotion",
+    .group = FaultGroup::kOnState,
+    .line = "a learner gets an empty disk just when its leader promotes it, and joins again",
+    .options = {AtEach("wipe_in_promotion_ppm", 50'000, 300'000, 800'000)},
+    .themes = {Theme::kDisks},
+    .exchanges_disks = true,
+    .prepare =
+        [](OptionDraws& draw, RunOptions& o) {
+          const std::uint64_t from_join = draw.Between("wipe_in_promotion.join", 0, 1);
+          o.join_under_faults = std::max(o.join_under_faults, from_join);
+        },
+    .make = Make<WipeInPromotion>,
+};
+
+}  // namespace metasrv::sim
