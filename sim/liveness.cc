@@ -237,7 +237,7 @@ std::string Liveness::Missing() const {
     const RaftCore& core = cluster_.Find(id)->raft().core();
     const Membership& members = lead.membership().current();
     const bool votes = members.IsVoter(id) && judges_.CountsNow(members, id);
-    // A copy that asks for the node's place and then ends leaves it a learner until its next start.
+    // A copy that asks for the node's place and then ends leaves it a learner, for good if it has no `join`.
     const bool must_vote = cluster_.Ready(id) && !cluster_.LearnsOnly(id) && !cluster_.WasCopied(id);
     if (must_vote && !votes) return Name(id) + " has no vote";
     if (!members.Contains(id)) continue;

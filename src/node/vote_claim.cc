@@ -24,8 +24,6 @@ void VoteClaim::LookLater() {
 
 void VoteClaim::Look() {
   const Raft& raft = pump_.raft();
-  const bool is_committed = !raft.membership_id() || raft.membership_id()->index < raft.commit_end();
-  if (is_committed && raft.membership().IsVoter(context_.id())) return;
   if (!raft.membership().IsLearner(context_.id()) || !raft.LeaderIsFresh()) return LookLater();
   context_.Info("this node is still a learner: it asks the leader for its vote");
   pb::ForwardRequest request = JoinSelf(context_.options, raft);

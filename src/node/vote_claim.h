@@ -6,8 +6,9 @@
 
 namespace metasrv::node {
 
-// Asks the leader for this node's vote until a committed membership grants it. A start can end without one: the next
-// leader may replace the entry that promoted the node, or no address in `join` may answer.
+// Asks the leader for this node's vote whenever the node finds that it is a learner. A start can end without a vote:
+// the next leader may replace the entry that promoted the node, no address in `join` may answer, or an old log may
+// grant a vote that the cluster has taken away.
 class VoteClaim {
  public:
   // Everything borrowed outlives it.
