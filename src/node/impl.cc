@@ -464,11 +464,14 @@ NodeSet Node::Impl::UpstreamMembers() const {
 
 ExportSource Node::Impl::Export() const {
   const StoredFacts& stored = pump_.stored();
+  // Consensus takes the first entry for stored, and may have dropped it from memory.
+  const bool is_founding = founds_cluster_ && pump_.awaits_first_writes();
+  const Log none;
   return {context_.id(),
           stored.hard_state,
           stored.committed,
           stored.purged,
-          FreezeLog(pump_.raft().log(), context_.env.log_store),
+          FreezeLog(is_founding ? none : pump_.raft().log(), context_.env.log_store),
           LocalState()};
 }
 

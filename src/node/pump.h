@@ -108,6 +108,8 @@ class Pump {
   [[nodiscard]] const RaftView& view() const { return view_; }
   [[nodiscard]] bool leads() const { return view_.leads; }
   [[nodiscard]] const StoredFacts& stored() const { return stored_; }
+  // What Start or RenameDisk has written is not durable yet.
+  [[nodiscard]] bool awaits_first_writes() const { return first_writes_ > 0; }
   // Number of applied entries; the first entry has index 0.
   [[nodiscard]] LogIndex applied_end() const;
   [[nodiscard]] const LogClock& log_clock() const { return log_clock_; }

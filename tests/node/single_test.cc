@@ -280,6 +280,12 @@ TEST_F(SingleNode, AFlushPurgesTheLogBehindTheEntriesToKeep) {
   EXPECT_EQ(world.node(1).Export().purged->index, LogIndex(6));
 }
 
+TEST_F(SingleNode, ExportsNoEntryBeforeItsFoundingIsDurable) {
+  world[1].options.raft.log_cache.items_max = 0;
+  world.Start(1);
+  EXPECT_TRUE(LogOf(world.node(1).Export()).empty());
+}
+
 TEST_F(SingleNode, ExportsTheWholeLogAlsoWhenOnlyItsNewestEntriesAreInMemory) {
   Start();
   for (int i = 0; i < 5; ++i) world.Put(1, "k" + std::to_string(i), "v");
