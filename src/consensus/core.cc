@@ -81,6 +81,7 @@ void RaftCore::Handle(Received received) {
   }
   if (!AdmitAnswer(received)) return;
   std::visit([&](auto& message) { OnMessage(received.from, message); }, received.message);
+  if (std::holds_alternative<VoteRequest>(received.message)) StampCandidate(received.incarnation);
 }
 
 // A term has one leader (thesis §3.4), unless copies of data directories run beside the originals: then nothing that a

@@ -174,6 +174,8 @@ class RaftCore {
   void Handle(const RenameDisk& rename);
   [[nodiscard]] bool IsIndispensable() const;
   [[nodiscard]] bool MayVote(const VoteRequest& request);
+  [[nodiscard]] bool AdmitVote(const Received& received, const VoteResponse& vote);
+  void StampCandidate(Incarnation disk);
   void StampRecordedDisks();
   void NoteRecordedDisk(const AppendRequest& request);
   [[nodiscard]] bool AdmitAnswer(const Received& received);

@@ -55,6 +55,20 @@ bool RaftCore::MayVote(const VoteRequest& request) {
   return false;
 }
 
+// A vote goes from one disk to one disk. A late one for another disk of this node was given for that disk's log.
+bool RaftCore::AdmitVote(const Received& received, const VoteResponse& vote) {
+  if (vote.candidate != Incarnation() && vote.candidate != disk_.name()) return false;
+  if (MutantOn(Mutant::kI01) || IsIndispensable() || CountsDisk(received.from, received.incarnation)) return true;
+  Trace(TraceKind::kForeignDisk, received.from.value(), received.incarnation.value());
+  return false;
+}
+
+void RaftCore::StampCandidate(Incarnation disk) {
+  for (Outgoing& outgoing : step_.out.messages) {
+    if (auto* vote = std::get_if<VoteResponse>(&outgoing.message)) vote->candidate = disk;
+  }
+}
+
 void RaftCore::StampRecordedDisks() {
   const MembershipIdentity& identity = membership_.current().identity;
   for (Outgoing& outgoing : step_.out.messages) {
@@ -94,11 +108,7 @@ void RaftCore::NoteRecordedDisk(const AppendRequest& request) {
 
 // Whether what `from` answered may be looked at: an answer from a disk that does not count is as good as none.
 bool RaftCore::AdmitAnswer(const Received& received) {
-  if (std::holds_alternative<VoteResponse>(received.message)) {
-    if (MutantOn(Mutant::kI01) || IsIndispensable() || CountsDisk(received.from, received.incarnation)) return true;
-    Trace(TraceKind::kForeignDisk, received.from.value(), received.incarnation.value());
-    return false;
-  }
+  if (const auto* vote = std::get_if<VoteResponse>(&received.message)) return AdmitVote(received, *vote);
   if (const auto* request = std::get_if<VoteRequest>(&received.message)) {
     // An old disk of a pair still takes itself for indispensable. A newer log that has replaced it knows better.
     const bool overrules_log = IsUpToDate(*request) && !IsUpToDate(request->last);

@@ -30,6 +30,7 @@ struct VoteResponse {
   Term term;
   bool pre_vote = false;
   bool granted = false;
+  Incarnation candidate{};  // the disk that asked, and alone may count this answer; 0: not told
 
   friend bool operator==(const VoteResponse&, const VoteResponse&) = default;
 };

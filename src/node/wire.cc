@@ -97,7 +97,7 @@ std::optional<Message> ToMessage(const pb::RaftVoteRequest& m) {
 }
 
 std::optional<Message> ToMessage(const pb::RaftVoteResponse& m) {
-  return VoteResponse{Term(m.term()), m.pre_vote(), m.granted()};
+  return VoteResponse{Term(m.term()), m.pre_vote(), m.granted(), Incarnation(m.candidate())};
 }
 
 std::optional<Message> ToMessage(pb::RaftAppendRequest& m) {
@@ -155,6 +155,7 @@ void Fill(pb::PeerMessage& out, const VoteResponse& m) {
   body->set_term(m.term.value());
   body->set_pre_vote(m.pre_vote);
   body->set_granted(m.granted);
+  body->set_candidate(m.candidate.value());
 }
 
 void Fill(pb::PeerMessage& out, const AppendResponse& m) {

@@ -305,6 +305,42 @@ TEST(OldDisk, ThatCameBackIsRefusedAndToldSo) {
   EXPECT_EQ(CommitOf(cluster, kOne), before);
 }
 
+TEST(OldDisk, IsNotElectedByLateVotesForTheDiskThatReplacedIt) {
+  RaftCluster cluster = Trio();
+  Disk old = cluster.Wipe(kThree);
+  cluster.Step(kOne, ChangeMembership{.id = RequestId(1), .node = kThree, .goal = MembershipGoal::kAbsent});
+  cluster.Stabilize();
+  cluster.Join(kOne, kThree, RequestId(2));
+  LetTimePass(cluster, 5);
+  const auto to_three = [](NodeId, NodeId to) { return to == kThree; };
+  cluster.Step(kOne, Write(3, "a"));
+  cluster.Step(kOne, TransferLeadership{.id = RequestId(4), .to = kThree});
+  while (cluster.leader() != kThree) {
+    cluster.Copy(to_three);
+    ASSERT_FALSE(cluster.Deliver([](NodeId, NodeId) { return true; }).empty());
+  }
+  cluster.Stabilize();
+  cluster.PutDisk(kThree, std::move(old));
+  cluster.Replay();  // the hand-over, and then the votes
+  cluster.Deliver(to_three);
+  EXPECT_EQ(cluster.raft(kThree).status().role, RoleName::kCandidate);
+  LetTimePass(cluster);
+  EXPECT_NE(cluster.leader().value_or(kThree), kThree);
+  EXPECT_EQ(cluster.applied(kTwo), (std::vector<std::string>{"a"}));
+}
+
+// Voters of version bacb2e8 do not say which disk asked.
+TEST(Votes, ThatNameNoDiskElectAnyDiskOfTheCandidate) {
+  RaftCluster cluster;
+  cluster.CreateRecorded({kOne, kTwo, kThree});
+  cluster.Step(kOne, Campaign{});
+  for (const bool pre_vote : {true, false}) {
+    const VoteResponse vote{.term = Term(1), .pre_vote = pre_vote, .granted = true};
+    cluster.Step(kOne, Received{kTwo, vote, cluster.disk(kTwo).incarnation});
+  }
+  EXPECT_EQ(cluster.leader(), kOne);
+}
+
 TEST(OldDisk, OfAPairIsNotElectedAfterBothDisksWereReplaced) {
   RaftCluster cluster = Pair();
   Disk old = cluster.Wipe(kTwo);

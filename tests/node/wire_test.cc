@@ -64,7 +64,9 @@ Message AnyMessage() {
   switch (*rc::gen::inRange(0, 7)) {
     case 0:
       return VoteRequest{Term(AnyNumber()), *rc::gen::arbitrary<bool>(), MaybeLogId(), *rc::gen::arbitrary<bool>()};
-    case 1: return VoteResponse{Term(AnyNumber()), *rc::gen::arbitrary<bool>(), *rc::gen::arbitrary<bool>()};
+    case 1:
+      return VoteResponse{Term(AnyNumber()), *rc::gen::arbitrary<bool>(), *rc::gen::arbitrary<bool>(),
+                          Incarnation(AnyNumber())};
     case 2: return AnyAppend();
     case 3: return AnyResponse();
     case 4: return ReadIndexRequest{Term(AnyNumber()), RequestId(AnyNumber())};

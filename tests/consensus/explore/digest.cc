@@ -68,8 +68,8 @@ void StateDigest::Add(const VoteRequest& m) {
 }
 
 void StateDigest::Add(const VoteResponse& m) {
-  const auto& [term, pre_vote, granted] = m;
-  Each(term, pre_vote, granted);
+  const auto& [term, pre_vote, granted, candidate] = m;
+  Each(term, pre_vote, granted, candidate);
 }
 
 void StateDigest::Add(const AppendRequest& m) {
