@@ -18,8 +18,6 @@ constexpr Duration kPatience = Duration::Seconds(5);
 // `join` may name removed nodes first, and each is asked three times.
 constexpr Duration kSearchMax = Duration::Seconds(30);
 
-LogIndex EndOf(const std::optional<LogId>& last) { return last ? last->index.Next() : LogIndex(0); }
-
 }  // namespace
 
 Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, const std::vector<NodeId>& survivors,

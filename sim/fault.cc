@@ -97,6 +97,15 @@ void FaultTools::Crash(NodeId node, Duration down) {
   context_.world.After(down, [&cluster, node] { cluster.Start(node); });
 }
 
+void FaultTools::Wipe(NodeId node) {
+  if (!MayLoseDisk(node)) return;
+  Hit();
+  Cluster& cluster = context_.cluster;
+  cluster.Crash(node);
+  cluster.WipeDisk(node);
+  context_.world.After(DrawDown(), [&cluster, node] { cluster.Start(node); });
+}
+
 void FaultTools::StopGracefully(NodeId node) {
   context_.cluster.StopGracefully(
       node, [this, node] { context_.world.After(DrawDown(), [this, node] { context_.cluster.Start(node); }); });

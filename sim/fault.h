@@ -66,6 +66,8 @@ class FaultTools {
   // By a crash, a kill or a stop; it starts again after a while, also when the faults have ended meanwhile.
   void TakeDown(NodeId node);
   void Crash(NodeId node, Duration down);
+  // The node crashes and starts again with an empty disk, unless the cluster may not lose its present one.
+  void Wipe(NodeId node);
   // As SIGTERM does; it starts again after a while.
   void StopGracefully(NodeId node);
   void Pause(NodeId node, Duration span);

@@ -9,8 +9,6 @@
 namespace metasrv::sim {
 namespace {
 
-LogIndex EndAfter(const std::optional<LogId>& last) { return last ? last->index.Next() : LogIndex(0); }
-
 std::string Text(const NodeSet& nodes) {
   std::string text;
   for (const NodeId id : nodes) text += (text.empty() ? "" : " ") + std::to_string(id.value());
@@ -33,12 +31,12 @@ std::optional<NodeState> StateOf(Cluster& cluster, NodeId id) {
                    .term = status.hard_state.term,
                    .voted_for = status.hard_state.voted_for,
                    .leader = status.leader,
-                   .purged_end = EndAfter(status.purged),
-                   .log_end = EndAfter(status.last),
+                   .purged_end = EndOf(status.purged),
+                   .log_end = EndOf(status.last),
                    .synced_end = disk.DurableLogEnd(),
                    .commit_end = status.commit_end,
                    .applied_end = cluster.ReadableEnd(id),
-                   .flushed_end = EndAfter(sm::ReadLastApplied(sm::MapReader(disk.DurableState()))),
+                   .flushed_end = EndOf(sm::ReadLastApplied(sm::MapReader(disk.DurableState()))),
                    .members = Text(status.membership)};
 }
 

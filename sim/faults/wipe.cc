@@ -6,14 +6,7 @@ namespace {
 class Wipe final : public Fault {
  public:
   using Fault::Fault;
-  void Strike() override {
-    const NodeId node = tools_.DrawNode();
-    if (!tools_.MayLoseDisk(node)) return;
-    tools_.Hit();
-    cluster_.Crash(node);
-    cluster_.WipeDisk(node);
-    world_.After(tools_.DrawDown(), [this, node] { cluster_.Start(node); });
-  }
+  void Strike() override { tools_.Wipe(tools_.DrawNode()); }
 };
 
 }  // namespace

@@ -11,16 +11,7 @@ class WipeInPromotion final : public Fault {
   void OnTrace(NodeId /*leader*/, const TraceEvent& event) override {
     const NodeId node(event.a);
     if (event.kind != TraceKind::kPromoted || !Contains(cluster_.ids(), node)) return;
-    if (tools_.Chance("chance", node, tools_.Rate())) tools_.Later(Duration(), [this, node] { Wipe(node); });
-  }
-
- private:
-  void Wipe(NodeId node) {
-    if (!tools_.MayLoseDisk(node)) return;
-    tools_.Hit();
-    cluster_.Crash(node);
-    cluster_.WipeDisk(node);
-    world_.After(tools_.DrawDown(), [this, node] { cluster_.Start(node); });
+    if (tools_.Chance("chance", node, tools_.Rate())) tools_.Later(Duration(), [this, node] { tools_.Wipe(node); });
   }
 };
 

@@ -14,8 +14,6 @@ namespace {
 // Marks a message that must wait for whatever this step writes; replaced by the real number in Finish().
 constexpr PersistSeq kThisStep{UINT64_MAX};
 
-LogIndex EndOf(const SnapshotMeta& state) { return state.last ? state.last->index.Next() : LogIndex(0); }
-
 }  // namespace
 
 RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now, Prng prng)
@@ -27,7 +25,7 @@ RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now,
       membership_(recovered.state.membership_id, std::move(recovered.state.membership)),
       role_(Follower{}),
       disk_(recovered.incarnation),
-      commit_(EndOf(recovered.state)),
+      commit_(EndOf(recovered.state.last)),
       election_(now) {
   step_.now = now;
   CHECK(options_.Validate());

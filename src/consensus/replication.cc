@@ -7,12 +7,6 @@
 #include "consensus/core.h"
 
 namespace metasrv {
-namespace {
-
-// Number of leading entries that a request speaks about before its own.
-LogIndex EndOf(const std::optional<LogId>& prev) { return prev ? prev->index.Next() : LogIndex(0); }
-
-}  // namespace
 
 // --- follower side
 

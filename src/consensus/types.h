@@ -19,6 +19,11 @@ using PersistSeq = Strong<struct PersistSeqTag>;
 // caller, unique within one incarnation of the node.
 using RequestId = Strong<struct RequestIdTag>;
 
+// The index behind `last`, which is the number of entries up to it.
+[[nodiscard]] inline LogIndex EndOf(const std::optional<LogId>& last) {
+  return last ? last->index.Next() : LogIndex(0);
+}
+
 // How a node's disk keeps up, as its driver measures it. Ordered: a higher level is worse.
 enum class DiskLevel : std::uint8_t {
   kOk,

@@ -17,8 +17,6 @@ std::unexpected<io::Error> Corrupt(std::string detail) {
 std::string Describe(const std::optional<LogId>& id) { return id ? ToString(*id) : "nothing"; }
 
 // Index of the first entry that must be found in the log.
-std::uint64_t EndOf(const std::optional<LogId>& id) { return id ? id->index.value() + 1 : 0; }
-
 // Whether the log knows entry `id`, as an entry or as the last purged one.
 bool Knows(const io::LogContents& contents, const Log& log, const LogId& id) {
   return contents.purged == id || log.IdAt(id.index) == id;
@@ -94,7 +92,7 @@ std::expected<RecoveredDisk, io::Error> Recover(const io::LogContents& contents,
   if (!Contiguous(contents, log)) return Corrupt("log: entries are missing in the middle");
   const HardState hard_state = HardStateOf(contents, log.log(), state);
 
-  if (state.last && !Knows(contents, log.log(), *state.last) && EndOf(contents.purged) <= state.last->index.value()) {
+  if (state.last && !Knows(contents, log.log(), *state.last) && EndOf(contents.purged) <= state.last->index) {
     const bool covered_gap = !log.empty() && state.last->index < log.log().begin();
     if (!covered_gap && !MutantOn(Mutant::kD06)) {
       return Reset(hard_state, std::move(state), log.empty() && !contents.purged);

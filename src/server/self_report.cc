@@ -23,13 +23,10 @@ Json Ids(const NodeSet& ids) {
 
 Json IdOrNull(const std::optional<NodeId>& id) { return id ? Json(id->value()) : Json(nullptr); }
 
-// How many entries there are up to `last`.
-std::uint64_t EndOf(const std::optional<LogId>& last) { return last ? last->index.value() + 1 : 0; }
-
 Json LagJson(const node::NodeStatus& status) {
   Json lag = Json::object();
   for (const auto& [id, matched] : status.raft.replication) {
-    lag[std::to_string(id.value())] = EndOf(status.raft.last) - EndOf(matched);
+    lag[std::to_string(id.value())] = EndOf(status.raft.last).value() - EndOf(matched).value();
   }
   return lag;
 }
@@ -80,8 +77,8 @@ std::string SelfReport::Json(const node::NodeStatus& status) const {
                                        {"voters", Ids(status.raft.membership.Voters())},
                                        {"cluster", ClusterText(status.cluster)},
                                        {"rival", status.rival},
-                                       {"entries", EndOf(status.raft.last)},
-                                       {"applied", EndOf(status.last_applied)},
+                                       {"entries", EndOf(status.raft.last).value()},
+                                       {"applied", EndOf(status.last_applied).value()},
                                        {"lag", LagJson(status)},
                                        {"keys", status.snapshot_rows.records},
                                        {"watchers", status.watches.open},
