@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "consensus/core.h"
+#include "sim/disk_loss.h"
 #include "sim/export_check.h"
 #include "sim/invariants/durable_end.h"
 #include "sim/invariants/leader_steps.h"
@@ -72,16 +73,12 @@ bool Judges::CountsNow(const Membership& membership, NodeId id) const {
 }
 
 bool Judges::CanLoseDisk(NodeId lost) const {
-  const auto can_lose = [&](const Membership& membership, const NodeSet& voters) {
-    if (!Contains(voters, lost)) return true;
-    const auto gone =
-        std::ranges::count_if(voters, [&](NodeId id) { return id == lost || !CountsNow(membership, id); });
-    const bool other_stays = membership.configs.size() == 1 || !Contains(membership.configs.front(), lost);
-    const bool pair = nodes_.size() == 2 && voters.size() == 2 && other_stays;
-    return 2 * static_cast<std::size_t>(gone) < voters.size() || (pair && gone == 1);
-  };
   const auto stands = [&](const Membership& membership) {
-    return std::ranges::all_of(membership.configs, [&](const NodeSet& voters) { return can_lose(membership, voters); });
+    NodeSet missing;
+    for (const NodeId id : membership.Voters()) {
+      if (!CountsNow(membership, id)) missing = With(std::move(missing), id);
+    }
+    return StandsDiskLoss(membership, {.lost = lost, .missing = missing, .is_pair = nodes_.size() == 2});
   };
   return std::ranges::all_of(nodes_, [&](const auto& entry) {
     return std::ranges::all_of(entry.second.membership.AfterCrash(entry.second.disk), stands);

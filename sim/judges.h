@@ -137,9 +137,7 @@ class Judges : public io::NetworkObserver {
   [[nodiscard]] const DiskLedger* DiskOf(NodeId node, Incarnation recorded) const;
   // Promises of the disk in `node`'s machine count under `membership`.
   [[nodiscard]] bool CountsNow(const Membership& membership, NodeId node) const;
-  // The cluster can stand the loss of this voter's disk: in every membership that any node believes in, or may after
-  // a crash, the disks that count and are there stay a majority; or there are two voters in all and the other one's
-  // disk is there, also while this one is being promoted.
+  // Every membership that any node believes in, or may after a crash, stands the loss of this node's disk.
   [[nodiscard]] bool CanLoseDisk(NodeId node) const;
   // The memberships that any node last had in effect, dead nodes included.
   [[nodiscard]] std::vector<Membership> Memberships() const;
