@@ -112,7 +112,7 @@ bool RaftCore::AdmitAnswer(const Received& received) {
   if (const auto* request = std::get_if<VoteRequest>(&received.message)) {
     // An old disk of a pair still takes itself for indispensable. A newer log that has replaced it knows better.
     const bool overrules_log = IsUpToDate(*request) && !IsUpToDate(request->last);
-    if (!overrules_log) return true;
+    if (!overrules_log || MutantOn(Mutant::kI03)) return true;
     return membership_.current().IsVoter(received.from) && CountsDisk(received.from, received.incarnation);
   }
   if (const auto* request = std::get_if<AppendRequest>(&received.message)) NoteRecordedDisk(*request);
@@ -220,7 +220,7 @@ std::optional<MembershipResult> RaftCore::AnswerDisk(const ChangeMembership& cha
   if (!asks || leader == nullptr || !membership_.current().IsVoter(change.node)) return std::nullopt;
   if (CountsDisk(change.node, change.disk)) return std::nullopt;
   const Progress* progress = leader->tracker.Find(change.node);
-  const bool answers = progress != nullptr && progress->stranger() == change.disk;
+  const bool answers = (progress != nullptr && progress->stranger() == change.disk) || MutantOn(Mutant::kI04);
   return answers ? MembershipResult::kOtherDisk : MembershipResult::kSilentDisk;
 }
 

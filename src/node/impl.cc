@@ -328,7 +328,7 @@ void Node::Impl::OnMessage(std::string_view bytes) {
 void Node::Impl::OnSnapshotBody(const Decoded& message) {
   if (const auto* chunk = std::get_if<pb::SnapshotChunk>(&message.body)) {
     // The sender gives up after a while and tries again later.
-    if (!space_.critical()) receiver_.OnChunk(message.from, *chunk);
+    if (!space_.critical() || MutantOn(Mutant::kS16)) receiver_.OnChunk(message.from, *chunk);
   } else if (const auto* offer = std::get_if<pb::SnapshotOffer>(&message.body)) {
     receiver_.OnOffer(message.from, *offer);
   } else if (const auto* ack = std::get_if<pb::SnapshotAck>(&message.body)) {

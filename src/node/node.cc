@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/mutant.h"
 #include "node/bootstrap.h"
 #include "node/disk_name.h"
 #include "node/impl.h"
@@ -73,6 +74,9 @@ std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Env
   const bool started_empty = log.log().begin() == log.log().end() && !contents->purged && !meta->last;
   if (auto write = FoundingWrite(*contents, log, findings.id, random, options.raft_advertise, started_empty,
                                  findings.founds_cluster)) {
+    if (MutantOn(Mutant::kD08) && !write->append.empty()) {
+      findings.first_writes.emplace_back().append.swap(write->append);
+    }
     findings.first_writes.push_back(*write);
   }
   findings.cluster = names.Committed(contents->committed, *meta);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/mutant.h"
 #include "common/space_text.h"
 #include "sm/growth.h"
 
@@ -28,8 +29,11 @@ void Space::Look() {
   level_ = level;
   Announce();
   // There may be more room again by the time that nobody was found.
-  if (critical()) return make_way_([this] { Tell(); });
-  Tell();
+  if (!critical()) return Tell();
+  make_way_([this] {
+    Tell();
+    if (MutantOn(Mutant::kD09)) told_ = SpaceLevel::kCritical;
+  });
 }
 
 void Space::Tell() {
