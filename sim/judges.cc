@@ -25,6 +25,8 @@ RoleName RoleOf(const RaftCore& core) {
 
 // An election timeout, by a clock that runs up to a tenth too fast.
 Duration LoyaltySpan(const RaftOptions& options) { return options.election_timeout_min * 9 / 10; }
+// ... and by one that runs as much too slow.
+Duration LeaseSpanMax(const RaftOptions& options) { return options.election_timeout_min * 10 / 9; }
 
 }  // namespace
 
@@ -39,6 +41,7 @@ Judges::Judges(const io::World& world, History::TokenOf token_of, Verdict& verdi
       committed_immutable_(verdict),
       disk_truth_(verdict),
       loyalty_(verdict),
+      making_way_(verdict),
       match_truth_(verdict),
       membership_rule_(verdict),
       monotonic_(verdict),
@@ -319,16 +322,20 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
       verdict_.Broken(kSnapshotsArriveWhole, Name(id) + " got " + std::to_string(event.b) + " pieces from " +
                                                  Name(NodeId(event.a)) + " that are not what was announced");
       break;
-    case TraceKind::kLeaseRead:
-      probes_.Hit(Probe::k_lease_read);
-      if (found->second.raft->core().LeaseIsForfeit()) {
-        verdict_.Broken(kLeasesEndFirst,
-                        Name(id) + " serves a read under its lease after it let another node campaign");
-      }
-      election_safety_.OnLeaseRead(id, found->second.raft->core().hard_state().term);
-      break;
+    case TraceKind::kLeaseRead: OnLeaseRead(found->second); break;
     default: break;
   }
+}
+
+void Judges::OnLeaseRead(const Watched& node) {
+  const RaftCore& core = node.raft->core();
+  probes_.Hit(Probe::k_lease_read);
+  if (core.LeaseIsForfeit()) {
+    verdict_.Broken(kLeasesEndFirst,
+                    Name(node.id) + " serves a read under its lease after it let another node campaign");
+  }
+  election_safety_.OnLeaseRead(node.id, core.hard_state().term);
+  OnReadServed(node.id, read_rounds_.MomentBefore(node.id, world_.now() - LeaseSpanMax(core.options())));
 }
 
 void Judges::OnReceiveResumed(NodeId id, NodeId from) {
@@ -401,7 +408,10 @@ void Judges::Judge(Watched& node) {
     JudgeChange(view, before, verdict_);
     removal_quorum_.OnChanged(view, before, node.clock->Now(), node.raft->core().options().election_timeout_max * 2);
   }
-  if (changed || node.leads != led) node.rehearsed.reset();
+  if (changed || node.leads != led) {
+    node.rehearsed.reset();
+    making_way_.Forget(node.id);
+  }
   JudgeFollower(node);
   JudgeBeliefs(node, view);
   if (view.commit_end != node.believed_end) JudgeCommit(node, view, before);

@@ -24,6 +24,7 @@
 #include "sim/invariants/log_matching.h"
 #include "sim/invariants/log_time.h"
 #include "sim/invariants/loyalty.h"
+#include "sim/invariants/making_way.h"
 #include "sim/invariants/match_truth.h"
 #include "sim/invariants/membership_rule.h"
 #include "sim/invariants/monotonic.h"
@@ -115,7 +116,7 @@ class Judges : public io::NetworkObserver {
 
   // Names the present moment for OnReadServed.
   [[nodiscard]] std::uint64_t Moment() const { return read_rounds_.now(); }
-  // A node that leads without a lease has served a read that was asked for at `asked`.
+  // A node that leads has served a read, which a round that began after the moment `asked` must have confirmed.
   void OnReadServed(NodeId node, std::uint64_t asked);
 
   // The number of entries whose effects the node has told so far; in the middle of a batch fewer than it has applied.
@@ -183,7 +184,9 @@ class Judges : public io::NetworkObserver {
   // The disk in the machine goes by another name from now on. What it promised under the old one it still holds.
   static void NameDisk(Watched& node, Incarnation name);
   void OnQuarantined(NodeId id, bool after_restart);
+  void OnAppendSent(const Watched& leader, const pb::PeerMessage& message);
   void OnHandOver(const Watched& node, NodeId successor);
+  void OnLeaseRead(const Watched& node);
   void OnResynced(NodeId id);
   void OnReceiveResumed(NodeId id, NodeId from);
   [[nodiscard]] NodeView ViewOf(const Watched& node) const;
@@ -208,6 +211,7 @@ class Judges : public io::NetworkObserver {
   CommittedImmutable committed_immutable_;
   DiskTruth disk_truth_;
   Loyalty loyalty_;
+  MakingWay making_way_;
   MatchTruth match_truth_;
   MembershipRule membership_rule_;
   Monotonic monotonic_;

@@ -29,10 +29,10 @@ void Judges::OnLeave(const io::Packet& packet) {
   if (packet.kind != io::PacketKind::kMessage) return;
   CHECK(message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
   const bool is_forged = message_.cluster_id() == kForeignClusterId;  // what becomes of it is what is judged
-  if (!is_forged) read_rounds_.OnSend(message_);
+  if (!is_forged) read_rounds_.OnSend(message_, world_.now());
   if (found == nodes_.end()) {  // a copy, which may count
     if (message_.has_vote_response()) recorded_disks_.OnVote(message_);
-    if (message_.has_vote_request()) loyalty_.OnSend(message_, world_.now());
+    if (message_.has_vote_request() || message_.has_timeout_now()) loyalty_.OnSend(message_, world_.now());
     return;
   }
   if (is_forged) return;
@@ -41,9 +41,7 @@ void Judges::OnLeave(const io::Packet& packet) {
     case pb::PeerMessage::kAppendRequest: {
       const Term term(message_.append_request().term());
       election_safety_.OnActsAsLeader(packet.from, term);
-      if (message_.append_request().entries_size() > 0 && LeaderLog(packet.from, term) != nullptr) {
-        JudgeEntriesSent(ViewOf(found->second), NodeId(message_.to()), verdict_);
-      }
+      if (LeaderLog(packet.from, term) != nullptr) OnAppendSent(found->second, message_);
       break;
     }
     case pb::PeerMessage::kReadIndexResponse:
@@ -71,6 +69,18 @@ void Judges::OnLeave(const io::Packet& packet) {
   }
   const Log* leader_log = LeaderLog(packet.to, Term(message_.append_response().term()));
   promises_.OnSend(packet.from, message_, found->second.disk, leader_log);
+}
+
+void Judges::OnAppendSent(const Watched& leader, const pb::PeerMessage& message) {
+  if (message.append_request().entries_size() > 0) JudgeEntriesSent(ViewOf(leader), NodeId(message.to()), verdict_);
+  const Instant now = leader.clock->Now();
+  const RaftOptions& options = leader.raft->core().options();
+  if (!making_way_.IsDue(leader.id, now, options)) return;
+  const Instant lately = now - options.election_timeout_min;
+  making_way_.OnLeads(leader.id, now, options,
+                      {.hears_quorum = removal_quorum_.HasHeard(leader.id, leader.membership.now(), lately),
+                       .free_bytes = leader.device->free_bytes(),
+                       .space_change_count = leader.device->space_change_count()});
 }
 
 void Judges::OnHandOver(const Watched& node, NodeId successor) {

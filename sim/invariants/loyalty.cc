@@ -17,9 +17,19 @@ void Loyalty::OnSend(const pb::PeerMessage& message, Instant now) {
     const pb::RaftAppendResponse& answer = message.append_response();
     Voter& voter = voters_[NodeId(message.from())];
     if (voter.asked.term == Term(answer.term()) && voter.asked.number == answer.round()) voter.answered = voter.asked;
+  } else if (message.has_timeout_now()) {
+    successors_.emplace(Term(message.timeout_now().term() + 1), NodeId(message.to()));
   } else if (message.vote_request().transfer()) {
-    handed_over_ = std::max(handed_over_, Term(message.vote_request().term()));
+    OnClaim(NodeId(message.from()), Term(message.vote_request().term()));
   }
+}
+
+// A candidate frees the voters of their promise by saying that the leader has handed over.
+void Loyalty::OnClaim(NodeId candidate, Term term) {
+  handed_over_ = std::max(handed_over_, term);
+  if (successors_.contains({term, candidate})) return;
+  verdict_.Broken(kLoyalty, Name(candidate) + " campaigns for term " + std::to_string(term.value()) +
+                                " as a successor, but no leader has handed over to it");
 }
 
 void Loyalty::OnVote(NodeId voter, Term term, Instant now, Duration span) {

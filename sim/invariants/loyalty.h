@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <utility>
 
 #include "common/ids.h"
 #include "common/time.h"
@@ -40,9 +42,12 @@ class Loyalty {
     std::optional<Round> answered;
   };
 
+  void OnClaim(NodeId candidate, Term term);
+
   Verdict& verdict_;
   std::map<NodeId, Voter> voters_;
-  Term handed_over_;  // the newest term that began with a transfer
+  std::set<std::pair<Term, NodeId>> successors_;  // who was told to campaign, and for which term
+  Term handed_over_;                              // the newest term that began with a transfer
 };
 
 }  // namespace metasrv::sim

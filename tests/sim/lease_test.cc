@@ -5,6 +5,7 @@
 
 #include "sim/invariants/election_safety.h"
 #include "sim/invariants/loyalty.h"
+#include "sim/invariants/read_rounds.h"
 #include "sim/oracle.h"
 #include "sim/run.h"
 
@@ -47,13 +48,14 @@ TEST(Leases, ClocksThatDriftWithinTheBoundServeNoStaleRead) {
   EXPECT_GT(lease_reads, 100U);
 }
 
-TEST(Leases, ClocksThatDriftFarBeyondTheBoundAreCaughtServingAStaleRead) {
+TEST(Leases, ClocksThatDriftFarBeyondTheBoundAreCaughtServingAReadAfterTheLease) {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     const RunResult result = sim::Run(Options(seed, 400'000), {});
     if (!IsWrong(result)) continue;
     const std::string property = result.failure->property.name;
     if (property == kLoyalty.name) continue;  // the run ended before a read could go wrong
-    const std::set<std::string_view> expected = {kRealTimeOrder.name, kReadFresh.name, kLeasesEndFirst.name};
+    const std::set<std::string_view> expected = {kRealTimeOrder.name, kReadFresh.name, kLeasesEndFirst.name,
+                                                 kReadsWaitForTheirRound.name};
     EXPECT_TRUE(expected.contains(property)) << property;
     return;
   }

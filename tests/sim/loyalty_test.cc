@@ -26,6 +26,19 @@ class AVoter : public testing::Test {
     message.mutable_append_response()->set_round(round);
     judge_.OnSend(message, At(1050));
   }
+  void HandOver(std::uint64_t to) {
+    pb::PeerMessage message;
+    message.set_to(to);
+    message.mutable_timeout_now()->set_term(3);
+    judge_.OnSend(message, At(1055));
+  }
+  void CampaignAsSuccessor(std::uint64_t from) {
+    pb::PeerMessage message;
+    message.set_from(from);
+    message.mutable_vote_request()->set_term(4);
+    message.mutable_vote_request()->set_transfer(true);
+    judge_.OnSend(message, At(1060));
+  }
   std::string VoteAt(std::int64_t millis) {
     judge_.OnVote(NodeId(2), Term(4), At(millis), Duration::Millis(200));
     return Broken(verdict_);
@@ -48,11 +61,15 @@ TEST_F(AVoter, IsNotBoundByARoundThatItHasNotAnswered) {
 
 TEST_F(AVoter, IsFreeWhenTheLeaderHandsOver) {
   Answer(7);
-  pb::PeerMessage message;
-  message.mutable_vote_request()->set_term(4);
-  message.mutable_vote_request()->set_transfer(true);
-  judge_.OnSend(message, At(1060));
+  HandOver(3);
+  CampaignAsSuccessor(3);
   EXPECT_EQ(VoteAt(1100), "");
+}
+
+TEST_F(AVoter, IsNotFreedByACandidateThatNobodyHasHandedOverTo) {
+  HandOver(3);
+  CampaignAsSuccessor(4);
+  EXPECT_EQ(Broken(verdict_), kLoyalty.name);
 }
 
 TEST_F(AVoter, IsFreeWithAnotherDisk) {

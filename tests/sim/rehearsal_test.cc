@@ -34,6 +34,7 @@ TEST(Rehearsal, TellsWhatAFollowerWouldDo) {
   EXPECT_TRUE(Rehearse(FollowerOf(kLeaves, 1), Instant()).campaigns);
   EXPECT_FALSE(Rehearse(FollowerOf(kLeaves, 2), Instant()).campaigns);
   EXPECT_TRUE(Rehearse(FollowerOf(kLeaves, 2), Instant()).votes);
+  EXPECT_EQ(Rehearse(FollowerOf(kLeaves, 1), Instant()).wrong_vote, "");
 }
 
 TEST(Rehearsal, WantsARemovedVoterToCampaignUntilItsRemovalIsCommitted) {
@@ -41,6 +42,11 @@ TEST(Rehearsal, WantsARemovedVoterToCampaignUntilItsRemovalIsCommitted) {
   EXPECT_EQ(Judge(FollowerOf(kLeaves, 1), {.campaigns = false, .votes = true}), kReadyForElections.name);
   EXPECT_EQ(Judge(FollowerOf(kLeaves, 2), {.campaigns = false, .votes = true}), "");
   EXPECT_EQ(Judge(FollowerOf(kLeaves, 2), {.campaigns = true, .votes = true}), kReadyForElections.name);
+}
+
+TEST(Rehearsal, WantsNoVoteThatMustNotBeGiven) {
+  EXPECT_EQ(Judge(FollowerOf(kStays, 2), {.campaigns = true, .votes = true, .wrong_vote = "twice"}),
+            kGuardsItsVote.name);
 }
 
 TEST(Rehearsal, WantsAVoteOfEveryNode) {

@@ -128,8 +128,13 @@ class SimDisk {
   // While held, entries of the log that are read back do not arrive; when they are let go, they do as they were.
   void SetReadsHeld(bool held);
   // The space that is left. With little of it the log takes no more entries (K12); everything else still has room.
-  void SetFreeBytes(std::uint64_t bytes) { free_bytes_ = bytes; }
+  void SetFreeBytes(std::uint64_t bytes) {
+    free_bytes_ = bytes;
+    ++space_change_count_;
+  }
   [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }
+  // While this stays the same, a disk that is full has been so all the time.
+  [[nodiscard]] std::uint64_t space_change_count() const { return space_change_count_; }
   // The next log sync, or state flush or install, fails and poisons its store (K6).
   void FailNextLogSync() { fail_log_ = true; }
   void FailNextStateSync() { fail_state_ = true; }
@@ -253,6 +258,7 @@ class SimDisk {
   bool reads_held_ = false;
   std::vector<Task> held_reads_;
   std::uint64_t free_bytes_ = UINT64_MAX;
+  std::uint64_t space_change_count_ = 0;
   std::optional<bool> told_room_;  // what the log's process was last told
   bool corrupt_ = false;
   bool fail_log_ = false;

@@ -1,0 +1,67 @@
+#include <algorithm>
+#include <map>
+#include <optional>
+
+#include "sim/fault.h"
+
+namespace metasrv::sim {
+namespace {
+
+class OvertakeApply final : public Fault {
+ public:
+  using Fault::Fault;
+  void Strike() override {
+    const NodeId node = tools_.DrawNode();
+    const std::optional<NodeId> leader = cluster_.Leader();
+    if (!leader || leader == node || world_.Paused(*leader) || held_until_.contains(node)) return;
+    tools_.Hit();
+    held_until_[node] = tools_.Draw("until", 0, 2) == 0 ? io::DiskStep::kInstalled : io::DiskStep::kInstallBegun;
+    cluster_.machine(node).disk().SetReadsHeld(true);
+    tools_.Write(*leader);
+    // By then the node has asked for that entry.
+    tools_.Later(tools_.DrawSpan("asked", options_.election_max_ms), [this, node] { LeaveBehind(node); });
+    tools_.Later(tools_.LongCut() * 3, [this, node] { Release(node); });
+  }
+  void OnDiskStep(NodeId node, io::DiskStep step) override {
+    const auto held = held_until_.find(node);
+    if (held == held_until_.end() || held->second != step) return;
+    tools_.Hit("apply_overtaken");
+    tools_.Later(Duration(), [this, node] { Release(node); });
+  }
+
+ private:
+  // The leader purges entries that `node` lacks.
+  void LeaveBehind(NodeId node) {
+    const Duration cut = tools_.LongCut() / 2;
+    tools_.Isolate(node, cut);
+    tools_.Later(cut / 2, [this] {
+      const std::optional<NodeId> leader = cluster_.Leader();
+      if (leader && !world_.Paused(*leader)) cluster_.Find(*leader)->TriggerSnapshot();
+    });
+  }
+  void Release(NodeId node) {
+    if (held_until_.erase(node) > 0) cluster_.machine(node).disk().SetReadsHeld(false);
+  }
+
+  std::map<NodeId, io::DiskStep> held_until_;
+};
+
+}  // namespace
+
+extern const FaultKind k_overtake_apply = {
+    .name = "overtake_apply",
+    .group = FaultGroup::kOverTime,
+    .line =
+        "what a follower reads back from its log is held, and the follower is cut off, until it installs a snapshot",
+    .options = {EveryMs("overtake_apply_every_ms", 40'000, 200, 1000)},
+    .more_probes = {"apply_overtaken"},
+    .prepare =
+        [](OptionDraws& /*draw*/, RunOptions& o) {
+          o.log_cache_items = 0;
+          o.snapshot_logs = std::min<std::uint64_t>(o.snapshot_logs, 8);
+          o.keep_logs = o.keep_for_peers_bytes = 0;
+        },
+    .make = Make<OvertakeApply>,
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,66 @@
+#include "sim/invariants/read_rounds.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/sim/judge_support.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr Incarnation kRecorded(101), kEmptied(103);
+
+// Node 1 leads three voters, and talks to node 2.
+class ARead : public testing::Test {
+ protected:
+  void Send(std::uint64_t round, std::int64_t micros = 0) {
+    pb::PeerMessage message;
+    message.set_from(1);
+    message.mutable_append_request()->set_round(round);
+    judge_.OnSend(message, Instant::FromMicros(micros));
+  }
+  void Answer(std::uint64_t round, Incarnation disk) {
+    pb::PeerMessage message;
+    message.set_from(2);
+    message.set_to(1);
+    message.set_incarnation(disk.value());
+    message.mutable_append_response()->set_round(round);
+    judge_.OnSend(message, Instant());
+  }
+  std::string Serve(std::uint64_t asked) {
+    Membership trio = UniformMembership({NodeId(1), NodeId(2), NodeId(3)});
+    trio.identity.Record(NodeId(2), kRecorded);
+    judge_.OnServed(NodeId(1), asked, trio);
+    return Broken(verdict_);
+  }
+
+  Verdict verdict_;
+  ReadRounds judge_{verdict_};
+};
+
+TEST_F(ARead, IsConfirmedByARoundThatLeftAfterItCame) {
+  const std::uint64_t before = judge_.now();
+  Send(1);
+  const std::uint64_t after = judge_.now();
+  Answer(1, kRecorded);
+  EXPECT_EQ(Serve(before), "");
+  EXPECT_EQ(Serve(after), kReadsWaitForTheirRound.name);
+}
+
+TEST_F(ARead, UnderALeaseIsConfirmedByARoundThatLeftLately) {
+  Send(1, 100);
+  Send(2, 200);
+  Answer(2, kRecorded);
+  Send(3, 300);
+  EXPECT_EQ(Serve(judge_.MomentBefore(NodeId(1), Instant::FromMicros(200))), "");
+  EXPECT_EQ(Serve(judge_.MomentBefore(NodeId(1), Instant::FromMicros(201))), kReadsWaitForTheirRound.name);
+}
+
+TEST_F(ARead, IsNotConfirmedByADiskThatDoesNotCount) {
+  const std::uint64_t asked = judge_.now();
+  Send(1);
+  Answer(1, kEmptied);
+  EXPECT_EQ(Serve(asked), kReadsWaitForTheirRound.name);
+}
+
+}  // namespace
+}  // namespace metasrv::sim
