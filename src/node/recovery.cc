@@ -16,7 +16,6 @@ std::unexpected<io::Error> Corrupt(std::string detail) {
 
 std::string Describe(const std::optional<LogId>& id) { return id ? ToString(*id) : "nothing"; }
 
-// Index of the first entry that must be found in the log.
 // Whether the log knows entry `id`, as an entry or as the last purged one.
 bool Knows(const io::LogContents& contents, const Log& log, const LogId& id) {
   return contents.purged == id || log.IdAt(id.index) == id;

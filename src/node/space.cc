@@ -28,8 +28,8 @@ void Space::Look() {
   if (level == level_) return;
   level_ = level;
   Announce();
-  // There may be more room again by the time that nobody was found.
   if (!critical()) return Tell();
+  // There may be more room again by the time that nobody was found.
   make_way_([this] {
     Tell();
     if (MutantOn(Mutant::kD09)) told_ = SpaceLevel::kCritical;

@@ -286,14 +286,20 @@ TEST(WipedLearner, IsNotForgottenForALateAnswerOfTheDiskBefore) {
   EXPECT_EQ(matched(), before);
 }
 
-TEST(OldDisk, ThatCameBackIsRefusedAndToldSo) {
-  RaftCluster cluster = Trio();
+// Node 3 joins again with an empty disk. Returns the one that was taken out.
+Disk ReplaceThirdDisk(RaftCluster& cluster) {
   Disk old = cluster.Wipe(kThree);
   cluster.Step(kOne, ChangeMembership{.id = RequestId(1), .node = kThree, .goal = MembershipGoal::kAbsent});
   cluster.Stabilize();
   cluster.Join(kOne, kThree, RequestId(2));
   LetTimePass(cluster, 5);
-  ASSERT_EQ(cluster.TakeAnswers().back(), "1: change 2 done");
+  EXPECT_EQ(cluster.TakeAnswers().back(), "1: change 2 done");
+  return old;
+}
+
+TEST(OldDisk, ThatCameBackIsRefusedAndToldSo) {
+  RaftCluster cluster = Trio();
+  Disk old = ReplaceThirdDisk(cluster);
   cluster.PutDisk(kThree, std::move(old));
   LetTimePass(cluster);
   EXPECT_TRUE(cluster.raft(kThree).core().disk_refused());
@@ -307,11 +313,7 @@ TEST(OldDisk, ThatCameBackIsRefusedAndToldSo) {
 
 TEST(OldDisk, IsNotElectedByLateVotesForTheDiskThatReplacedIt) {
   RaftCluster cluster = Trio();
-  Disk old = cluster.Wipe(kThree);
-  cluster.Step(kOne, ChangeMembership{.id = RequestId(1), .node = kThree, .goal = MembershipGoal::kAbsent});
-  cluster.Stabilize();
-  cluster.Join(kOne, kThree, RequestId(2));
-  LetTimePass(cluster, 5);
+  Disk old = ReplaceThirdDisk(cluster);
   const auto to_three = [](NodeId, NodeId to) { return to == kThree; };
   cluster.Step(kOne, Write(3, "a"));
   cluster.Step(kOne, TransferLeadership{.id = RequestId(4), .to = kThree});
