@@ -47,6 +47,19 @@ class Transport {
   // Sends a request and reports exactly once: the reply, or that there is none after `timeout` at the latest.
   virtual void Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) = 0;
 
+  // `on_disconnect` runs when the other side closes or resets an established connection to `peer`, as the kernel does
+  // for a process that has exited. A hint: the peer may be alive, and a dead host gives none. Set before Start.
+  using DisconnectHandler = std::function<void(const Endpoint& peer)>;
+  virtual void SetDisconnectHandler(DisconnectHandler /*on_disconnect*/) {}
+
+  // Called from the MessageHandler: this message was meant for another node. The sender closes the connection and
+  // resolves the name again.
+  virtual void RejectSender() {}
+
+  // The connection to `to` has reached the wrong process. Closes it; the next one resolves the name again and prefers
+  // another of its addresses.
+  virtual void Reconnect(const Endpoint& /*to*/) {}
+
   // Who answers at `to` has not heard of this program's messages: a databend-meta that was not replaced yet.
   [[nodiscard]] virtual bool IsUpstream(const Endpoint& /*to*/) const { return false; }
 };
