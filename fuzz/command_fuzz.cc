@@ -14,7 +14,7 @@
 #include "backup/parse.h"
 #include "backup/reply_json.h"
 #include "common/check.h"
-#include "sim/model.h"
+#include "sim/model/model.h"
 #include "sm/growth.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"

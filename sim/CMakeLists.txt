@@ -1,8 +1,11 @@
-file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cc" "${CMAKE_CURRENT_SOURCE_DIR}/invariants/*.cc")
-list(FILTER sources EXCLUDE REGEX "/(main|model)\\.cc$")
+set(directories world cluster workload faults faults/framework checkers checkers/invariants model)
+list(TRANSFORM directories PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
+list(TRANSFORM directories APPEND "/*.cc" OUTPUT_VARIABLE patterns)
+file(GLOB sources CONFIGURE_DEPENDS ${patterns})
+list(FILTER sources EXCLUDE REGEX "/model\\.cc$")
 
 # The reference model of the state machine, which the tests of src/sm use, too.
-add_library(metasrv_model STATIC model.cc)
+add_library(metasrv_model STATIC model/model.cc)
 target_include_directories(metasrv_model PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(metasrv_model PUBLIC metasrv_common metasrv_proto PRIVATE metasrv_warnings)
 
@@ -14,20 +17,19 @@ foreach(source ${fault_sources})
   string(APPEND FAULT_DECLARATIONS "extern const FaultKind k_${fault};\n")
   string(APPEND FAULT_ADDRESSES "&k_${fault}, ")
 endforeach()
-configure_file(all_faults.cc.in all_faults.cc @ONLY)
+configure_file(faults/framework/all_faults.cc.in all_faults.cc @ONLY)
 
-add_library(metasrv_simulation STATIC ${sources} ${fault_sources} "${CMAKE_CURRENT_BINARY_DIR}/all_faults.cc")
+add_library(metasrv_simulation STATIC ${sources} "${CMAKE_CURRENT_BINARY_DIR}/all_faults.cc")
 target_include_directories(metasrv_simulation PUBLIC "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/src")
 target_link_libraries(metasrv_simulation PRIVATE metasrv_warnings PUBLIC metasrv_model metasrv_node metasrv_backup metasrv_io_sim
                                                                        metasrv_server_api metasrv_rpc)
-metasrv_record_layer(simulation "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/invariants"
-                       "${CMAKE_CURRENT_SOURCE_DIR}/faults")
+metasrv_record_layer(simulation ${directories})
 
 # The program around it: flags, processes, reports. Only this part sees the real world.
 file(GLOB cli_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/cli/*.cc")
 file(READ cli/page.html METASIM_PAGE)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cli/page.html)
 configure_file(cli/page.cc.in page.cc @ONLY)
-add_executable(metasim main.cc ${cli_sources} "${CMAKE_CURRENT_BINARY_DIR}/page.cc")
+add_executable(metasim ${cli_sources} "${CMAKE_CURRENT_BINARY_DIR}/page.cc")
 target_link_libraries(metasim PRIVATE metasrv_warnings metasrv_malloc metasrv_simulation nlohmann_json::nlohmann_json httplib::httplib
                                       Threads::Threads)

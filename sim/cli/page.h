@@ -6,7 +6,7 @@
 
 #include "sim/cli/situation.h"
 
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 namespace metasrv::sim {
 

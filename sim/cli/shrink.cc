@@ -10,7 +10,7 @@
 
 #include "common/check.h"
 #include "sim/cli/sweep.h"
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 namespace metasrv::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 namespace metasrv::sim {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "sim/probes.h"
-#include "sim/run.h"
-#include "sim/verdict.h"
+#include "sim/checkers/verdict.h"
+#include "sim/world/probes.h"
+#include "sim/world/run.h"
 
 namespace metasrv::sim {
 

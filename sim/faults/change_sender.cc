@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "sim/fault.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

@@ -1,7 +1,7 @@
 #include <algorithm>
 
-#include "sim/copies.h"
-#include "sim/fault.h"
+#include "sim/cluster/copies.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

@@ -1,7 +1,7 @@
 #include <algorithm>
 
-#include "sim/fault_kind.h"
-#include "sim/options.h"
+#include "sim/faults/framework/fault_kind.h"
+#include "sim/world/options.h"
 
 namespace metasrv::sim {
 namespace {

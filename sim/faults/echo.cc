@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "sim/fault.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "sim/api_port.h"
-#include "sim/fault.h"
+#include "sim/cluster/api_port.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

@@ -1,7 +1,7 @@
 #include "consensus/core.h"
 #include "peer.pb.h"
-#include "sim/fault.h"
-#include "sim/invariants/recorded_disks.h"
+#include "sim/checkers/invariants/recorded_disks.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

@@ -2,7 +2,7 @@
 #include <vector>
 
 #include "peer.pb.h"
-#include "sim/fault.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

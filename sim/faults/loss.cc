@@ -1,4 +1,4 @@
-#include "sim/fault_kind.h"
+#include "sim/faults/framework/fault_kind.h"
 
 namespace metasrv::sim {
 namespace {

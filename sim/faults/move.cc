@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "sim/fault.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

@@ -2,7 +2,7 @@
 #include <map>
 #include <optional>
 
-#include "sim/fault.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

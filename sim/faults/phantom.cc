@@ -1,4 +1,4 @@
-#include "sim/fault.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

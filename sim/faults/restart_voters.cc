@@ -1,6 +1,6 @@
 #include <utility>
 
-#include "sim/fault.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

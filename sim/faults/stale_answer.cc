@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "peer.pb.h"
-#include "sim/fault.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

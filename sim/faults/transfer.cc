@@ -1,6 +1,6 @@
 #include <optional>
 
-#include "sim/fault.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

@@ -2,7 +2,7 @@
 #include <string>
 
 #include "peer.pb.h"
-#include "sim/fault.h"
+#include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {

@@ -8,7 +8,7 @@ bug is told in at most twelve words; each row names at least one of the followin
   exhaustive X    a search of tests/consensus/explore/bounds.cc
   mutant X        a planted bug of src/common/mutant.h
   seed N          in sim/seeds/regressions.txt
-  judge X         sim/invariants/X.h
+  judge X         sim/checkers/invariants/X.h
   path/file       of the source tree
 The feature table is held to the same rule for what it names.
 """
@@ -53,7 +53,7 @@ class Tree:
         elif kind == "seed":
             ok = rest in self.seeds
         elif kind == "judge":
-            ok = (self.source / f"sim/invariants/{rest}.h").exists()
+            ok = (self.source / f"sim/checkers/invariants/{rest}.h").exists()
         elif name.endswith(".txt") and "/" not in name:
             ok = (self.source / "tests/consensus/scripts" / name).exists()
         elif "/" in name:

@@ -1,4 +1,4 @@
-#include "sim/believed_membership.h"
+#include "sim/checkers/believed_membership.h"
 
 #include <gtest/gtest.h>
 

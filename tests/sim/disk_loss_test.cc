@@ -1,4 +1,4 @@
-#include "sim/disk_loss.h"
+#include "sim/model/disk_loss.h"
 
 #include <gtest/gtest.h>
 

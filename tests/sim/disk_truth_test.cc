@@ -1,10 +1,10 @@
-#include "sim/invariants/disk_truth.h"
+#include "sim/checkers/invariants/disk_truth.h"
 
 #include <gtest/gtest.h>
 
 #include "node/wire.h"
-#include "sim/invariants/durable_end.h"
-#include "sim/status_check.h"
+#include "sim/checkers/invariants/durable_end.h"
+#include "sim/checkers/status_check.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"
 #include "sm/row_codec.h"

@@ -1,10 +1,10 @@
-#include "sim/export_check.h"
+#include "sim/checkers/export_check.h"
 
 #include <gtest/gtest.h>
 
 #include <utility>
 
-#include "sim/command_maker.h"
+#include "sim/workload/command_maker.h"
 #include "sm/mem_store.h"
 #include "tests/sim/judge_support.h"
 

@@ -3,8 +3,8 @@
 
 #include <set>
 
-#include "sim/fault_kind.h"
-#include "sim/run.h"
+#include "sim/faults/framework/fault_kind.h"
+#include "sim/world/run.h"
 
 namespace metasrv::sim {
 namespace {

@@ -1,7 +1,7 @@
 // A client that floods a node is bounded, and nobody else notices.
 #include <gtest/gtest.h>
 
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 namespace metasrv::sim {
 namespace {

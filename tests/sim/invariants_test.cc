@@ -6,14 +6,14 @@
 #include <map>
 #include <set>
 
-#include "sim/invariants/commit_history.h"
-#include "sim/invariants/commit_rule.h"
-#include "sim/invariants/committed_immutable.h"
-#include "sim/invariants/election_safety.h"
-#include "sim/invariants/leader_completeness.h"
-#include "sim/invariants/log_matching.h"
-#include "sim/invariants/match_truth.h"
-#include "sim/invariants/monotonic.h"
+#include "sim/checkers/invariants/commit_history.h"
+#include "sim/checkers/invariants/commit_rule.h"
+#include "sim/checkers/invariants/committed_immutable.h"
+#include "sim/checkers/invariants/election_safety.h"
+#include "sim/checkers/invariants/leader_completeness.h"
+#include "sim/checkers/invariants/log_matching.h"
+#include "sim/checkers/invariants/match_truth.h"
+#include "sim/checkers/invariants/monotonic.h"
 #include "tests/sim/judge_support.h"
 
 namespace metasrv::sim {

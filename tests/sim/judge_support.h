@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "consensus/log.h"
-#include "sim/disk_ledger.h"
-#include "sim/invariants/node_view.h"
-#include "sim/verdict.h"
+#include "sim/checkers/disk_ledger.h"
+#include "sim/checkers/invariants/node_view.h"
+#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 

@@ -1,4 +1,4 @@
-#include "sim/judges.h"
+#include "sim/checkers/judges.h"
 
 #include <gtest/gtest.h>
 

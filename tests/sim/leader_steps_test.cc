@@ -1,4 +1,4 @@
-#include "sim/invariants/leader_steps.h"
+#include "sim/checkers/invariants/leader_steps.h"
 
 #include <gtest/gtest.h>
 

@@ -3,11 +3,11 @@
 
 #include <set>
 
-#include "sim/invariants/election_safety.h"
-#include "sim/invariants/loyalty.h"
-#include "sim/invariants/read_rounds.h"
-#include "sim/oracle.h"
-#include "sim/run.h"
+#include "sim/checkers/invariants/election_safety.h"
+#include "sim/checkers/invariants/loyalty.h"
+#include "sim/checkers/invariants/read_rounds.h"
+#include "sim/checkers/oracle.h"
+#include "sim/world/run.h"
 
 namespace metasrv::sim {
 namespace {

@@ -1,4 +1,4 @@
-#include "sim/invariants/loyalty.h"
+#include "sim/checkers/invariants/loyalty.h"
 
 #include <gtest/gtest.h>
 

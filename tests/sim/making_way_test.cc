@@ -1,4 +1,4 @@
-#include "sim/invariants/making_way.h"
+#include "sim/checkers/invariants/making_way.h"
 
 #include <gtest/gtest.h>
 

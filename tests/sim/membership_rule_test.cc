@@ -1,4 +1,4 @@
-#include "sim/invariants/membership_rule.h"
+#include "sim/checkers/invariants/membership_rule.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sim/invariants/promises.h"
+#include "sim/checkers/invariants/promises.h"
 
 #include <gtest/gtest.h>
 

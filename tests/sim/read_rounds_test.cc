@@ -1,4 +1,4 @@
-#include "sim/invariants/read_rounds.h"
+#include "sim/checkers/invariants/read_rounds.h"
 
 #include <gtest/gtest.h>
 

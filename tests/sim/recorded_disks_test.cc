@@ -1,8 +1,8 @@
-#include "sim/invariants/recorded_disks.h"
+#include "sim/checkers/invariants/recorded_disks.h"
 
 #include <gtest/gtest.h>
 
-#include "sim/invariants/match_truth.h"
+#include "sim/checkers/invariants/match_truth.h"
 #include "tests/sim/judge_support.h"
 
 namespace metasrv::sim {

@@ -1,4 +1,4 @@
-#include "sim/invariants/rehearsal.h"
+#include "sim/checkers/invariants/rehearsal.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sim/invariants/removal_quorum.h"
+#include "sim/checkers/invariants/removal_quorum.h"
 
 #include <gtest/gtest.h>
 

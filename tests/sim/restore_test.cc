@@ -1,11 +1,11 @@
-#include "sim/restore.h"
+#include "sim/cluster/restore.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
-#include "sim/history.h"
-#include "sim/run.h"
+#include "sim/checkers/history.h"
+#include "sim/world/run.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {

@@ -1,4 +1,4 @@
-#include "sim/invariants/retirement.h"
+#include "sim/checkers/invariants/retirement.h"
 
 #include <gtest/gtest.h>
 

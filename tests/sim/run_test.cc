@@ -1,10 +1,10 @@
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 #include <gtest/gtest.h>
 
 #include <set>
 
-#include "sim/command_maker.h"
+#include "sim/workload/command_maker.h"
 
 namespace metasrv::sim {
 namespace {

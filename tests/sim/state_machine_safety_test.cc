@@ -1,8 +1,8 @@
-#include "sim/invariants/state_machine_safety.h"
+#include "sim/checkers/invariants/state_machine_safety.h"
 
 #include <gtest/gtest.h>
 
-#include "sim/command_maker.h"
+#include "sim/workload/command_maker.h"
 #include "tests/sim/judge_support.h"
 
 namespace metasrv::sim {

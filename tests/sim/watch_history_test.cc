@@ -1,4 +1,4 @@
-#include "sim/invariants/watch_history.h"
+#include "sim/checkers/invariants/watch_history.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "log.pb.h"
-#include "sim/model.h"
+#include "sim/model/model.h"
 #include "sm/machine.h"
 #include "sm/store.h"
 

@@ -1,0 +1,23 @@
+#include "sim/checkers/invariants/committed_immutable.h"
+
+#include <algorithm>
+
+#include "sim/checkers/invariants/node_view.h"
+
+namespace metasrv::sim {
+
+void CommittedImmutable::OnWrite(NodeId node, const LogOutline& before, const LogOutline& after,
+                                 const CommitHistory& committed) {
+  // Who has not heard of the term in which an entry was committed may still follow a leader that came before: it had no
+  // part in that. Of the others, the newest entry that the log held: the ones below it follow by log matching.
+  const Term next(after.hard_state().term.value() + 1);
+  LogIndex end = std::min(before.end(), committed.EndBefore(next));
+  while (end > before.begin() && before.LeaderAt(end.Prev()) != committed.LeaderAt(end.Prev())) end = end.Prev();
+  if (end == before.begin()) return;
+  const LeaderId& by = committed.LeaderAt(end.Prev());
+  const LogId id{by.term, by.node_id, end.Prev()};
+  if (after.Covers(id)) return;
+  verdict_.Broken(kCommittedImmutable, Name(node) + " removes committed entry " + ToString(id) + " from its log");
+}
+
+}  // namespace metasrv::sim

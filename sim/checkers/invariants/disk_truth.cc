@@ -1,0 +1,99 @@
+#include "sim/checkers/invariants/disk_truth.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/wire.h"
+#include "sm/mem_store.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+namespace {
+
+std::string Text(const std::optional<LogId>& id) { return id ? ToString(*id) : "no entry"; }
+
+std::string Text(const HardState& state) {
+  return "term " + std::to_string(state.term.value()) + " with a vote for " +
+         (state.voted_for ? Name(*state.voted_for) : "nobody");
+}
+
+std::string WithDisks(const Membership& membership) {
+  std::string text = ToString(membership) + " of cluster " + std::to_string(membership.identity.cluster.value());
+  for (const RecordedDisk& recorded : membership.identity.disks) {
+    text += ", " + Name(recorded.node) + " on disk " + std::to_string(recorded.disk.value());
+  }
+  return text;
+}
+
+std::string Text(const std::vector<Membership>& memberships, bool with_disks) {
+  std::string text;
+  for (const Membership& membership : memberships) {
+    text += (text.empty() ? "" : ", after ") + (with_disks ? WithDisks(membership) : ToString(membership));
+  }
+  return text;
+}
+
+// From the newest one back to the one that is committed.
+std::vector<Membership> StoredMemberships(const io::LogImage& log, const sm::Reader& state, LogIndex commit_end) {
+  std::vector<Membership> stored;
+  const std::optional<LogId> applied = sm::ReadLastApplied(state);
+  for (auto entry = log.entries.rbegin(); entry != log.entries.rend(); ++entry) {
+    if (applied && entry->id.index <= applied->index) break;
+    if (entry->kind != EntryKind::kMembership) continue;
+    stored.push_back(*entry->membership);
+    if (entry->id.index < commit_end) return stored;
+  }
+  stored.push_back(node::FromStored(applied, sm::ReadLastMembership(state)).value_or(SnapshotMeta()).membership);
+  return stored;
+}
+
+}  // namespace
+
+void DiskTruth::OnView(const NodeView& view, const io::LogImage& log) {
+  // An imported log stays empty, behind its state, until it gets its first entry.
+  const bool is_untouched = !log.last() && view.log->begin() == view.log->end();
+  if (!is_untouched && view.log->last() != log.last()) {
+    verdict_.Broken(kActsOnItsDisk, "the log of " + Name(view.id) + " ends with " + Text(view.log->last()) +
+                                        ", and on its disk with " + Text(log.last()));
+  }
+  HardState stored = log.hard_state.value_or(HardState());
+  // A crash can keep an installed state and lose the term that came with it.
+  if (view.log->last_term() > stored.term) stored = {*view.log->last_term(), std::nullopt, false};
+  if (view.hard_state.term == stored.term && view.hard_state.voted_for == stored.voted_for) return;
+  verdict_.Broken(kActsOnItsDisk,
+                  Name(view.id) + " is in " + Text(view.hard_state) + "; its disk holds " + Text(stored));
+}
+
+void DiskTruth::OnMemberships(const NodeView& view, const MembershipHistory& known, const io::LogImage& log,
+                              const sm::PersistentMap& state) {
+  std::vector<Membership> believed;
+  static_cast<void>(known.AnyInEffectFrom(view.commit_end, [&](const Membership& membership) {
+    believed.push_back(membership);
+    return false;
+  }));
+  const std::vector<Membership> stored = StoredMemberships(log, sm::MapReader(state), view.commit_end);
+  const bool same_members = believed == stored;
+  if (same_members && std::ranges::equal(believed, stored, {}, &Membership::identity, &Membership::identity)) return;
+  verdict_.Broken(kMembershipOfLog, Name(view.id) + " counts on " + Text(believed, same_members) + "; its disk holds " +
+                                        Text(stored, same_members));
+}
+
+void DiskTruth::OnPurge(NodeId node, const LogId& last, const sm::PersistentMap& durable_state) {
+  const std::optional<LogId> applied = sm::ReadLastApplied(sm::MapReader(durable_state));
+  if (applied && applied->index >= last.index) return;
+  verdict_.Broken(kPurgeFollowsState,
+                  Name(node) + " purges up to " + ToString(last) + "; its durable state ends with " + Text(applied));
+}
+
+void DiskTruth::OnSpace(const NodeView& view, bool is_full, std::size_t staged_rows) {
+  const auto before = full_.extract(view.id);
+  if (!is_full) return;
+  full_[view.id] = {view.incarnation, staged_rows};
+  if (!before || before.mapped().incarnation != view.incarnation || staged_rows <= before.mapped().staged_rows) return;
+  verdict_.Broken(kFullDiskTakesNoState, Name(view.id) + " has " + std::to_string(staged_rows) +
+                                             " rows of one, and had " + std::to_string(before.mapped().staged_rows));
+}
+
+}  // namespace metasrv::sim

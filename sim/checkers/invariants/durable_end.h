@@ -1,0 +1,16 @@
+#pragma once
+
+#include "io/sim/log_image.h"
+#include "sim/checkers/invariants/node_view.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kDurableIsSynced = {"durable means synced",
+                                              "An entry that a node takes for durable is one that its disk has synced.",
+                                              "docs/STORAGE.md, K2"};
+
+// The node takes the entries before `durable_end` for durable, and its disk has synced `synced`.
+void JudgeDurableEnd(const NodeView& view, LogIndex durable_end, const io::LogImage& synced, Verdict& verdict);
+
+}  // namespace metasrv::sim

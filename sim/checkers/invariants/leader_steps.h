@@ -1,0 +1,31 @@
+#pragma once
+
+#include "sim/checkers/invariants/node_view.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kCommitsBeforeChange = {
+    "a leader commits before it changes the members",
+    "A leader appends other members only once it has committed an entry of its own term.",
+    "Ongaro's thesis, §4.1, and its erratum"};
+
+inline constexpr Property kCommitsBeforeLearners = {
+    "a leader commits before it fills a learner",
+    "A learner gets entries only once its leader has committed one of its own term.", "docs/CONSENSUS.md"};
+
+inline constexpr Property kSuccessorHasLog = {
+    "a successor has the whole log",
+    "A leader tells a node to campaign only once that node has acknowledged all of its entries.",
+    "Ongaro's thesis, §3.10"};
+
+// `leader` has appended a membership, where `before` was in effect.
+void JudgeChange(const NodeView& leader, const Membership& before, Verdict& verdict);
+
+// `leader` sends entries to `peer`.
+void JudgeEntriesSent(const NodeView& leader, NodeId peer, Verdict& verdict);
+
+// `leader` tells `successor` to campaign, which has acknowledged the entries before `match_end`.
+void JudgeHandOver(const NodeView& leader, NodeId successor, LogIndex match_end, Verdict& verdict);
+
+}  // namespace metasrv::sim

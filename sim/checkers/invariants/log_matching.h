@@ -1,0 +1,42 @@
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "consensus/types.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kLogMatching = {
+    "log matching",
+    "Two entries with the same index and leader hold the same command, and so do all entries before them.",
+    "Ongaro's thesis, figure 3.2"};
+
+// Every entry that any node was ever asked to store, with the leader of the entry before it. If an id always has
+// the same content and the same predecessor, then by induction whole prefixes agree; so one look per stored entry is
+// enough.
+class LogMatching {
+ public:
+  explicit LogMatching(Verdict& verdict) : verdict_(verdict) {}
+
+  // `node` stores `entry` right after an entry of the leader `before`; none: the entry starts the log, or a crash took
+  // what was known about the one before.
+  void OnStored(NodeId node, std::optional<LeaderId> before, const Entry& entry);
+
+  // A node that has an empty disk founds a cluster. If nothing came of an earlier founding, a crash has taken it back.
+  void OnFounding();
+
+  struct Known {
+    Entry entry;
+    std::optional<LeaderId> before;
+    NodeId first_seen_at;
+  };
+  [[nodiscard]] const Known* Find(const LeaderId& leader, LogIndex index) const;
+
+ private:
+  Verdict& verdict_;
+  std::vector<std::vector<Known>> by_index_;  // few leaders ever write one index
+};
+
+}  // namespace metasrv::sim

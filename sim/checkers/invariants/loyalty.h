@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "common/ids.h"
+#include "common/time.h"
+#include "peer.pb.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kLoyalty = {
+    "voters are loyal",
+    "A node that has answered a leader votes for no successor within an election timeout, not even after a restart, "
+    "unless the leader hands over.",
+    "Ongaro's thesis, §4.2.3; docs/decisions/0015"};
+
+// Judges the promise that leases rest on, whether or not a read relies on it. All moments are by the world's clock.
+class Loyalty {
+ public:
+  explicit Loyalty(Verdict& verdict) : verdict_(verdict) {}
+
+  // `message` leaves its sender.
+  void OnSend(const pb::PeerMessage& message, Instant now);
+  // `voter` grants its vote of `term`. `span`: how long an answer binds it.
+  void OnVote(NodeId voter, Term term, Instant now, Duration span);
+  // `voter` has another disk, which has promised nothing.
+  void Forget(NodeId voter) { voters_.erase(voter); }
+
+ private:
+  struct Round {
+    Term term;
+    std::uint64_t number = 0;
+    Instant sent;
+  };
+  struct Voter {
+    Round asked;  // the newest round that a leader has sent to it
+    std::optional<Round> answered;
+  };
+
+  void OnClaim(NodeId candidate, Term term);
+
+  Verdict& verdict_;
+  std::map<NodeId, Voter> voters_;
+  std::set<std::pair<Term, NodeId>> successors_;  // who was told to campaign, and for which term
+  Term handed_over_;                              // the newest term that began with a transfer
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,23 @@
+#include "sim/checkers/invariants/removal_quorum.h"
+
+#include "consensus/quorum.h"
+
+namespace metasrv::sim {
+
+bool RemovalQuorum::HasHeard(NodeId leader, const Membership& membership, Instant since) {
+  const std::map<NodeId, Instant>& heard = heard_[leader];
+  return HasQuorum(membership, [&](NodeId id) {
+    const auto found = heard.find(id);
+    return id == leader || (found != heard.end() && found->second >= since);
+  });
+}
+
+void RemovalQuorum::OnChanged(const NodeView& leader, const Membership& before, Instant now, Duration silence_max) {
+  const Membership& next = *leader.membership;
+  const bool removes = !before.IsJoint() && next.IsJoint() && next.configs.back().size() < next.configs.front().size();
+  if (!removes) return;
+  if (HasHeard(leader.id, UniformMembership(next.configs.back()), now - silence_max)) return;
+  verdict_.Broken(kRemovalsLeaveAQuorum, Name(leader.id) + " begins " + metasrv::ToString(next));
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,476 @@
+#include "sim/checkers/judges.h"
+
+#include <algorithm>
+#include <array>
+
+#include "common/check.h"
+#include "consensus/core.h"
+#include "sim/checkers/export_check.h"
+#include "sim/checkers/invariants/durable_end.h"
+#include "sim/checkers/invariants/leader_steps.h"
+#include "sim/checkers/invariants/rehearsal.h"
+#include "sim/checkers/invariants/retirement.h"
+#include "sim/cluster/restore.h"
+#include "sim/model/disk_loss.h"
+#include "sim/world/trace_probes.h"
+
+namespace metasrv::sim {
+namespace {
+
+RoleName RoleOf(const RaftCore& core) {
+  if (std::holds_alternative<Leader>(core.role())) return RoleName::kLeader;
+  if (!std::holds_alternative<Follower>(core.role())) return RoleName::kCandidate;
+  return core.membership().current().IsVoter(core.options().id) ? RoleName::kFollower : RoleName::kLearner;
+}
+
+// An election timeout, by a clock that runs up to a tenth too fast.
+Duration LoyaltySpan(const RaftOptions& options) { return options.election_timeout_min * 9 / 10; }
+// ... and by one that runs as much too slow.
+Duration LeaseSpanMax(const RaftOptions& options) { return options.election_timeout_min * 10 / 9; }
+
+}  // namespace
+
+Judges::Judges(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes)
+    : world_(world),
+      verdict_(verdict),
+      probes_(probes),
+      election_safety_(verdict),
+      log_matching_(verdict),
+      leader_completeness_(verdict),
+      commit_rule_(verdict, [this](NodeId node, Incarnation recorded) { return DiskOf(node, recorded); }),
+      committed_immutable_(verdict),
+      disk_truth_(verdict),
+      loyalty_(verdict),
+      making_way_(verdict),
+      match_truth_(verdict),
+      membership_rule_(verdict),
+      monotonic_(verdict),
+      log_time_(verdict),
+      promises_(verdict),
+      read_rounds_(verdict),
+      recorded_disks_(verdict),
+      removal_quorum_(verdict),
+      history_(log_matching_, std::move(token_of), verdict),
+      state_machine_safety_(history_, verdict) {}
+
+const DiskLedger* Judges::DiskOf(NodeId node) const {
+  const auto found = nodes_.find(node);
+  return found == nodes_.end() ? nullptr : &found->second.disk;
+}
+
+const DiskLedger* Judges::DiskOf(NodeId id, Incarnation recorded) const {
+  const auto found = nodes_.find(id);
+  if (found == nodes_.end()) return nullptr;
+  const Watched& node = found->second;
+  if (node.disk_name != Incarnation() && Counts(recorded, node.disk_name)) return &node.disk;
+  for (const auto& [name, disk] : node.drawer) {
+    if (Counts(recorded, name)) return &disk;
+  }
+  return nullptr;
+}
+
+bool Judges::CountsNow(const Membership& membership, NodeId id) const {
+  const auto found = nodes_.find(id);
+  if (found == nodes_.end() || found->second.disk_name == Incarnation()) return false;
+  return Counts(membership.identity.Recorded(id), found->second.disk_name);
+}
+
+bool Judges::CanLoseDisk(NodeId lost) const {
+  const auto stands = [&](const Membership& membership) {
+    NodeSet missing;
+    for (const NodeId id : membership.Voters()) {
+      if (!CountsNow(membership, id)) missing = With(std::move(missing), id);
+    }
+    return StandsDiskLoss(membership, {.lost = lost, .missing = missing, .is_pair = nodes_.size() == 2});
+  };
+  return std::ranges::all_of(nodes_, [&](const auto& entry) {
+    return std::ranges::all_of(entry.second.membership.AfterCrash(entry.second.disk), stands);
+  });
+}
+
+void Judges::OnDiskReplaced(NodeId id) {
+  Watched& node = nodes_[id];
+  CHECK(node.raft == nullptr);
+  if (node.disk_name != Incarnation()) node.drawer[node.disk_name] = node.disk;
+  node.disk_name = Incarnation();
+  node.disk = DiskLedger();
+  node.membership = BelievedMembership();
+  match_truth_.ForgetEverywhere(id);
+  loyalty_.Forget(id);
+}
+
+void Judges::OnDiskWentBack(NodeId id) {
+  nodes_[id].disk = DiskLedger();
+  match_truth_.Forgive(id);
+  loyalty_.Forget(id);
+}
+
+void Judges::NameDisk(Watched& node, Incarnation name) {
+  if (node.disk_name != Incarnation() && node.disk_name != name) node.drawer[node.disk_name] = node.disk;
+  node.drawer.erase(name);
+  node.disk_name = name;
+}
+
+void Judges::OnCopyOpened(NodeId id, Incarnation name, const io::LogContents& log) {
+  nodes_[id].drawer[name].Recover(log);
+}
+void Judges::OnCopyIssued(NodeId id, Incarnation name, const io::LogBatch& batch) {
+  nodes_[id].drawer[name].Issue(batch);
+}
+void Judges::OnCopyDurable(NodeId id, Incarnation name) { nodes_[id].drawer[name].Complete(); }
+void Judges::OnCopyInstalled(NodeId id, Incarnation name, LogId last) { nodes_[id].drawer[name].InstallState(last); }
+
+std::vector<Membership> Judges::Memberships() const {
+  std::vector<Membership> memberships;
+  for (const auto& [id, node] : nodes_) memberships.push_back(node.membership.now());
+  return memberships;
+}
+
+void Judges::OnImported(NodeId id, const std::vector<Entry>& entries) {
+  std::optional<LeaderId> previous;
+  for (const Entry& entry : entries) {
+    log_matching_.OnStored(id, previous, entry);
+    previous = entry.id.leader_id();
+  }
+}
+
+void Judges::OnRestored(const Restored& restored) {
+  for (const auto& [id, disk] : restored.disks) OnImported(id, {disk.log.entries.begin(), disk.log.entries.end()});
+  history_.StartFrom(restored.disks.begin()->second.state.rows, restored.applied);
+  LogIndex end;
+  for (const auto& [id, disk] : restored.disks) end = std::max(end, disk.log.end());
+  membership_rule_.StartWith(end, restored.membership);
+  committed_.StartWith(restored.committed);
+}
+
+void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContents& log,
+                      const std::optional<StateSeen>& state) {
+  Watched& node = nodes_[id];
+  node.id = id;
+  node.incarnation = incarnation;
+  node.disk.Recover(log);
+  NameDisk(node, log.incarnation.value_or(Incarnation()));
+  node.applied_end = state ? state->last.index.Next() : LogIndex(0);
+  node.leads.reset();
+  node.believed_end = LogIndex(0);
+  monotonic_.OnRecovered(id, log.hard_state);
+  log_time_.OnRestarted(id);
+  if (!state) node.rotten = false;
+  if (!state) return;
+  if (state->durable) node.disk.InstallState(state->last);
+  if (node.rotten) {
+    // A crash takes the rot away if the row had not reached the disk; the rows were just counted, so this can be told.
+    history_.AdvanceTo(state->last);
+    node.rotten = verdict_.failed() || history_.At(state->last.index).row_sum != state->row_sum;
+    if (state->is_marked) node.quarantined_in = incarnation;
+    return;
+  }
+  state_machine_safety_.OnState(id, state->last, state->row_sum);
+}
+
+void Judges::OnRunning(NodeId id, const Raft& raft, const io::Clock& clock, const io::SimDisk& device) {
+  Watched& node = nodes_[id];
+  node.raft = &raft;
+  node.clock = &clock;
+  node.device = &device;
+  node.membership_written = true;
+  node.must_stop = false;
+  node.open_calls = 0;
+  node.membership = BelievedMembership(raft.core().membership());
+  Hear(node);
+}
+
+void Judges::OnFailed(NodeId id) { nodes_[id].raft = nullptr; }
+
+void Judges::OnDied(NodeId id, const io::LogContents& log) {
+  Watched& node = nodes_[id];
+  node.raft = nullptr;
+  node.disk.Recover(log);
+  promises_.OnCrashed(id);
+}
+
+void Judges::Hear(Watched& node) {
+  if (std::exchange(node.heard_of, true)) return;
+  heard_.push_back(node.id);
+}
+
+void Judges::OnLogIssued(NodeId id, const io::LogBatch& batch) {
+  Watched& node = nodes_[id];
+  Hear(node);
+  if (batch.incarnation) NameDisk(node, *batch.incarnation);
+  if (batch.incarnation && !batch.append.empty()) log_matching_.OnFounding();
+  if (batch.hard_state) monotonic_.OnHardState(id, *batch.hard_state);
+  const bool cuts = batch.truncate_from || batch.reset_to;
+  node.membership_written |= cuts;
+  if (const auto last = batch.purge_to ? batch.purge_to : batch.reset_to) {
+    disk_truth_.OnPurge(id, *last, node.device->DurableState());
+  }
+  const LogOutline before = cuts ? node.disk.issued() : LogOutline();
+  node.disk.Issue(batch);
+  const LogOutline& after = node.disk.issued();
+  for (const Entry& entry : batch.append) {
+    const auto previous = entry.id.index == LogIndex(0) ? std::nullopt : after.LeaderAt(entry.id.index.Prev());
+    log_matching_.OnStored(id, previous, entry);
+    membership_rule_.OnStored(entry);
+    node.membership_written |= entry.kind == EntryKind::kMembership;
+  }
+  if (!cuts) return;
+  committed_immutable_.OnWrite(id, before, after, committed_);
+  promises_.OnWrite(id, after);
+}
+
+void Judges::OnLogDurable(NodeId id) {
+  Watched& node = nodes_[id];
+  node.disk.Complete();
+  Hear(node);
+}
+
+void Judges::OnLogFailed(NodeId id) {
+  nodes_[id].must_stop = true;
+  Hear(nodes_[id]);
+}
+
+void Judges::OnState(NodeId id, LogId last, std::uint64_t row_sum, bool installed) {
+  Watched& node = nodes_[id];
+  Hear(node);
+  node.applied_end = last.index.Next();
+  if (installed) node.disk.InstallState(last);
+  if (installed) node.rotten = false;
+  node.membership_written |= installed;
+  if (node.rotten) return history_.AdvanceTo(last);
+  state_machine_safety_.OnState(id, last, row_sum);
+}
+
+void Judges::OnApplied(NodeId id, const sm::Applied& applied) {
+  nodes_[id].told_end = applied.id.index.Next();
+  if (!Rotten(id)) state_machine_safety_.OnApplied(id, applied);
+}
+
+void Judges::OnWritten(NodeId id, Instant begun, Instant ended, LogIndex index) {
+  if (index < history_.begin() || index >= history_.end()) return;
+  probes_.Hit(Probe::k_log_time_checked);
+  log_time_.OnWritten(id, begun, ended, history_.At(index).log_time);
+}
+
+void Judges::OnRotted(NodeId id) {
+  Watched& node = nodes_[id];
+  node.rotten = node.ever_rotten = true;
+  node.quarantined_in.reset();
+}
+
+bool Judges::Rotten(NodeId id) const {
+  const auto found = nodes_.find(id);
+  return found != nodes_.end() && found->second.rotten;
+}
+
+bool Judges::AnyRotten() const {
+  return std::ranges::any_of(nodes_, [](const auto& node) { return node.second.rotten; });
+}
+
+bool Judges::EverRotten() const {
+  return std::ranges::any_of(nodes_, [](const auto& node) { return node.second.ever_rotten; });
+}
+
+bool Judges::MayTrustRead(NodeId id) {
+  const Watched& node = nodes_[id];
+  if (node.rotten && node.quarantined_in == node.incarnation) {
+    verdict_.Broken(kQuarantinedServesNothing, Name(id) + " serves a read");
+  }
+  return !node.rotten;
+}
+
+void Judges::OnReadServed(NodeId id, std::uint64_t asked) {
+  const Watched& node = nodes_.at(id);
+  const bool is_settled = node.raft != nullptr && node.leads && node.settled_since < asked;
+  if (!is_settled || !node.membership.IsLatest(node.raft->core().membership())) return;
+  read_rounds_.OnServed(id, asked, node.membership.now());
+}
+
+void Judges::OnQuarantined(NodeId id, bool after_restart) {
+  Watched& node = nodes_[id];
+  probes_.Hit(Probe::k_quarantined);
+  if (after_restart) probes_.Hit(Probe::k_quarantine_survived_restart);
+  if (node.leads) probes_.Hit(Probe::k_quarantined_leader);
+  node.quarantined_in = node.incarnation;
+  if (!node.rotten) verdict_.Broken(kNoFalseQuarantine, Name(id));
+}
+
+void Judges::OnResynced(NodeId id) {
+  probes_.Hit(Probe::k_resynced);
+  nodes_[id].quarantined_in.reset();
+}
+
+void Judges::OnTrace(NodeId id, const TraceEvent& event) {
+  const auto found = nodes_.find(id);
+  if (found != nodes_.end()) Hear(found->second);
+  CountTraceEvent(event, probes_);
+  switch (event.kind) {
+    case TraceKind::kVoteGranted:
+      loyalty_.OnVote(id, Term(event.a), world_.now(), LoyaltySpan(found->second.raft->core().options()));
+      break;
+    case TraceKind::kLeaderRemoved:
+      JudgeRetirement(ViewOf(found->second), found->second.raft->core().membership().current_id(), verdict_);
+      break;
+    case TraceKind::kSnapshotReceiveResumed: OnReceiveResumed(id, NodeId(event.a)); break;
+    case TraceKind::kQuarantined: OnQuarantined(id, event.b != 0); break;
+    case TraceKind::kResynced: OnResynced(id); break;
+    case TraceKind::kSnapshotDamaged:
+      if (nodes_[NodeId(event.a)].ever_rotten) {
+        probes_.Hit(Probe::k_snapshot_doubted);
+        break;
+      }
+      verdict_.Broken(kSnapshotsArriveWhole, Name(id) + " got " + std::to_string(event.b) + " pieces from " +
+                                                 Name(NodeId(event.a)) + " that are not what was announced");
+      break;
+    case TraceKind::kLeaseRead: OnLeaseRead(found->second); break;
+    default: break;
+  }
+}
+
+void Judges::OnLeaseRead(const Watched& node) {
+  const RaftCore& core = node.raft->core();
+  probes_.Hit(Probe::k_lease_read);
+  if (core.LeaseIsForfeit()) {
+    verdict_.Broken(kLeasesEndFirst,
+                    Name(node.id) + " serves a read under its lease after it let another node campaign");
+  }
+  election_safety_.OnLeaseRead(node.id, core.hard_state().term);
+  OnReadServed(node.id, read_rounds_.MomentBefore(node.id, world_.now() - LeaseSpanMax(core.options())));
+}
+
+void Judges::OnReceiveResumed(NodeId id, NodeId from) {
+  Watched& node = nodes_[id];
+  if (node.staged_in != 0 && node.staged_in != node.incarnation) probes_.Hit(Probe::k_snapshot_resumed_after_restart);
+  if (node.staged_from && node.staged_from != from) probes_.Hit(Probe::k_snapshot_resumed_from_other);
+}
+
+bool Judges::AnyFollowerIsSlow(NodeId elected) const {
+  return std::any_of(nodes_.begin(), nodes_.end(), [&](const auto& item) {
+    const Raft* raft = item.second.raft;
+    return item.first != elected && raft != nullptr && raft->core().disk() == DiskLevel::kSlow;
+  });
+}
+
+void Judges::OnExport(NodeId id, const node::ExportSource& source) {
+  CheckExport(Name(id), source, history_, log_matching_, verdict_);
+}
+
+void Judges::AfterEvent() {
+  for (std::size_t i = 0; i < heard_.size(); ++i) {
+    Watched& node = nodes_[heard_[i]];
+    node.heard_of = false;
+    if (node.raft != nullptr && !verdict_.failed()) Judge(node);
+  }
+  heard_.clear();
+}
+
+NodeView Judges::ViewOf(const Watched& node) const {
+  const RaftCore& core = node.raft->core();
+  NodeView view;
+  view.id = node.id;
+  view.incarnation = node.incarnation;
+  view.role = RoleOf(core);
+  view.hard_state = core.hard_state();
+  view.commit_end = core.commit_end();
+  view.applied_end = node.applied_end;
+  view.log = &core.log();
+  view.membership = &core.membership().current();
+  return view;
+}
+
+void Judges::Judge(Watched& node) {
+  const NodeView view = ViewOf(node);
+  monotonic_.OnView(view);
+  JudgeDisk(node, view);
+  const MembershipHistory& known = node.raft->core().membership();
+  const auto replaced = node.membership.IsLatest(known) ? std::nullopt : std::optional(node.membership.now());
+  const bool changed = node.membership.Follow(known, node.disk);
+  const Membership& before = replaced ? *replaced : node.membership.now();
+  if (changed) {
+    node.settled_since = Moment();
+    if (view.membership->IsJoint()) probes_.Hit(Probe::k_membership_joint);
+  }
+  const std::optional<Term> led = node.leads;
+  node.leads = view.role == RoleName::kLeader ? std::optional(view.hard_state.term) : std::nullopt;
+  if (node.leads != led) node.settled_since = Moment();
+  if (node.leads && node.leads != led) {
+    probes_.Hit(Probe::k_elections);
+    election_safety_.OnActsAsLeader(node.id, *node.leads);
+    removal_quorum_.OnElected(node.id);
+    leader_completeness_.OnElected(view, committed_);
+    if (AnyFollowerIsSlow(node.id)) probes_.Hit(Probe::k_slow_node_waited);
+    recorded_disks_.OnElected(view);
+  }
+  if (led && node.leads != led) probes_.Hit(Probe::k_leader_stepped_down);
+  if (node.leads) membership_rule_.OnLeader(view);
+  if (node.leads) JudgeRetirement(view, known.current_id(), verdict_);
+  if (node.leads && changed) {
+    JudgeChange(view, before, verdict_);
+    removal_quorum_.OnChanged(view, before, node.clock->Now(), node.raft->core().options().election_timeout_max * 2);
+  }
+  if (changed || node.leads != led) {
+    node.rehearsed.reset();
+    making_way_.Forget(node.id);
+  }
+  JudgeFollower(node);
+  JudgeBeliefs(node, view);
+  if (view.commit_end != node.believed_end) JudgeCommit(node, view, before);
+  node.believed_end = view.commit_end;
+}
+
+// A copy takes time, so a follower is rehearsed once in each situation.
+void Judges::JudgeFollower(Watched& node) {
+  const RaftCore& core = node.raft->core();
+  if (!std::holds_alternative<Follower>(core.role())) return;
+  const Situation situation = {node.incarnation, core.installing(), core.quarantined(), core.disk(), core.space()};
+  if (std::exchange(node.rehearsed, situation) == situation) return;
+  JudgeRehearsal(core, Rehearse(core, node.clock->Now()), verdict_);
+}
+
+void Judges::JudgeDisk(Watched& node, const NodeView& view) {
+  if (node.must_stop) return verdict_.Broken(kErrorsStop, Name(node.id) + " goes on");
+  disk_truth_.OnSpace(view, node.raft->core().space() == SpaceLevel::kCritical, node.device->StagedRows());
+  // A log that has failed takes no writes, and its node is about to hear of that.
+  if (node.device->log_has_failed()) return;
+  JudgeDurableEnd(view, node.raft->core().durable_end(), node.device->DurableLog(), verdict_);
+  disk_truth_.OnView(view, node.device->IssuedLog());
+  if (std::exchange(node.membership_written, false) || !node.membership.IsLatest(node.raft->core().membership())) {
+    disk_truth_.OnMemberships(view, node.raft->core().membership(), node.device->IssuedLog(),
+                              node.device->IssuedState());
+  }
+}
+
+void Judges::JudgeBeliefs(const Watched& node, const NodeView& view) {
+  const auto* leader = std::get_if<Leader>(&node.raft->core().role());
+  if (leader == nullptr) return match_truth_.Forget(node.id);
+  match_truth_.KeepOnly(node.id, leader->tracker.peers());
+  for (const auto& [id, progress] : leader->tracker.peers()) {
+    if (leader->tracker.IsGone(id)) {
+      match_truth_.Forget(node.id, id);
+      continue;
+    }
+    const DiskLedger* disk = DiskOf(id, progress.incarnation());
+    if (disk != nullptr) match_truth_.OnBelief(view, id, progress.match_end(), *disk, progress.incarnation());
+  }
+}
+
+void Judges::JudgeCommit(const Watched& node, const NodeView& view, const Membership& before) {
+  if (view.commit_end > committed_.end()) {
+    const auto last = view.log->IdAt(view.commit_end.Prev());
+    const bool led = last && election_safety_.LeaderOf(last->term) == node.id;
+    const std::array memberships = {before, *view.membership};
+    commit_rule_.OnRaised(view, led, memberships);
+    if (verdict_.failed()) return;
+    const LogIndex known = std::max(committed_.end(), view.log->begin());
+    for (LogIndex i = known; i < view.commit_end; i = i.Next()) membership_rule_.OnCommitted(*view.log->IdAt(i));
+    committed_.Extend(view.commit_end, last->term, *view.log);
+    std::vector<NodeView> running;
+    for (const auto& [id, other] : nodes_) {
+      if (other.raft != nullptr) running.push_back(ViewOf(other));
+    }
+    leader_completeness_.OnCommitted(last->term, committed_, running);
+  }
+  commit_rule_.OnBelieved(view, committed_.LeaderAt(view.commit_end.Prev()));
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,228 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "common/trace.h"
+#include "consensus/raft.h"
+#include "io/clock.h"
+#include "io/log_store.h"
+#include "io/sim/sim_disk.h"
+#include "io/sim/sim_network.h"
+#include "node/client_api.h"
+#include "sim/checkers/believed_membership.h"
+#include "sim/checkers/disk_ledger.h"
+#include "sim/checkers/history.h"
+#include "sim/checkers/invariants/commit_history.h"
+#include "sim/checkers/invariants/commit_rule.h"
+#include "sim/checkers/invariants/committed_immutable.h"
+#include "sim/checkers/invariants/disk_truth.h"
+#include "sim/checkers/invariants/election_safety.h"
+#include "sim/checkers/invariants/leader_completeness.h"
+#include "sim/checkers/invariants/log_matching.h"
+#include "sim/checkers/invariants/log_time.h"
+#include "sim/checkers/invariants/loyalty.h"
+#include "sim/checkers/invariants/making_way.h"
+#include "sim/checkers/invariants/match_truth.h"
+#include "sim/checkers/invariants/membership_rule.h"
+#include "sim/checkers/invariants/monotonic.h"
+#include "sim/checkers/invariants/promises.h"
+#include "sim/checkers/invariants/read_rounds.h"
+#include "sim/checkers/invariants/recorded_disks.h"
+#include "sim/checkers/invariants/removal_quorum.h"
+#include "sim/checkers/invariants/state_machine_safety.h"
+#include "sim/checkers/verdict.h"
+#include "sim/world/probes.h"
+
+namespace metasrv::sim {
+
+struct Restored;
+
+inline constexpr Property kNoFalseQuarantine = {
+    "only a wrong state is quarantined", "A node whose rows nobody has touched is never told that its state is wrong.",
+    "docs/decisions/0022"};
+inline constexpr Property kQuarantinedServesNothing = {
+    "a quarantined state is not served", "No read is answered from a state that its node knows to be wrong.",
+    "docs/decisions/0022"};
+
+inline constexpr Property kSnapshotsArriveWhole = {
+    "snapshots arrive whole", "What was collected of a snapshot, in however many attempts, is what its sender pinned.",
+    "docs/decisions/0017"};
+
+inline constexpr Property kErrorsStop = {
+    "a disk error stops the node",
+    "A node does nothing more once it has heard that a read or a write of its log has failed.", "docs/STORAGE.md, K6"};
+
+// All judges of a cluster, and what they share. Hears of every write, message, applied entry and trace event at the
+// moment it happens, and looks at the nodes it heard of after each event of the world.
+class Judges : public io::NetworkObserver {
+ public:
+  Judges(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes);
+
+  // --- Lives ---
+  // What a state store stands for.
+  struct StateSeen {
+    LogId last;
+    std::uint64_t row_sum = 0;
+    bool durable = false;
+    bool is_marked = false;  // as wrong
+  };
+  // Before its first life a node's log was given these entries, from index 0 on.
+  void OnImported(NodeId node, const std::vector<Entry>& entries);
+  // All nodes begin with the disks of a restored cluster. Once, before anything else.
+  void OnRestored(const Restored& restored);
+  // A node opens its disk, which holds this.
+  void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
+                const std::optional<StateSeen>& state);
+  // `raft` lives until OnDied, and the machine's `clock` and `device` as long as the world.
+  void OnRunning(NodeId node, const Raft& raft, const io::Clock& clock, const io::SimDisk& device);
+  // Another disk, or an empty one, is put into a machine that is off. What the old one held counts under its name
+  // still.
+  void OnDiskReplaced(NodeId node);
+  // The disk has forgotten something that it held, and goes on under its name.
+  void OnDiskWentBack(NodeId node);
+  // A process runs with a copy of the node's disk, which it calls `name`. What it stores counts where that is recorded.
+  void OnCopyOpened(NodeId node, Incarnation name, const io::LogContents& log);
+  void OnCopyIssued(NodeId node, Incarnation name, const io::LogBatch& batch);
+  void OnCopyDurable(NodeId node, Incarnation name);
+  void OnCopyInstalled(NodeId node, Incarnation name, LogId last);
+  // The node will do nothing more. Its disk may still end what it had begun, beyond what the node believes.
+  void OnFailed(NodeId node);
+  // The node is about to be destroyed; `log` is what its disk keeps.
+  void OnDied(NodeId node, const io::LogContents& log);
+
+  // --- What a node does ---
+  void OnLogIssued(NodeId node, const io::LogBatch& batch);
+  void OnLogDurable(NodeId node);
+  // The node is about to hear that a read or a write of its log has failed.
+  void OnLogFailed(NodeId node);
+  void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed);
+  void OnApplied(NodeId node, const sm::Applied& applied);
+  void OnTrace(NodeId node, const TraceEvent& event);
+  // The node led, and wrote the entry at `index` itself. The moments are by its own clock.
+  void OnWritten(NodeId node, Instant begun, Instant ended, LogIndex index);
+  void OnLeave(const io::Packet& packet) override;
+  void OnArrive(const io::Packet& packet) override;
+
+  // --- Bit rot: until the state has been replaced, it is compared with nothing ---
+  void OnRotted(NodeId node);
+  [[nodiscard]] bool Rotten(NodeId node) const;
+  [[nodiscard]] bool AnyRotten() const;
+  [[nodiscard]] bool EverRotten() const;
+  // A read was served from `node`'s state. False: nothing follows from what it says.
+  [[nodiscard]] bool MayTrustRead(NodeId node);
+
+  // Names the present moment for OnReadServed.
+  [[nodiscard]] std::uint64_t Moment() const { return read_rounds_.now(); }
+  // A node that leads has served a read, which a round that began after the moment `asked` must have confirmed.
+  void OnReadServed(NodeId node, std::uint64_t asked);
+
+  // The number of entries whose effects the node has told so far; in the middle of a batch fewer than it has applied.
+  [[nodiscard]] LogIndex ToldEnd(NodeId node) const { return nodes_.at(node).told_end; }
+  // The running node owes another node the answer to a call.
+  [[nodiscard]] bool OwesAnswer(NodeId node) const { return nodes_.at(node).open_calls > 0; }
+  // An export was taken of `node`, whose state is not rotten.
+  void OnExport(NodeId node, const node::ExportSource& source);
+
+  // Judges every node that was heard of since the last call.
+  void AfterEvent();
+
+  [[nodiscard]] const History& history() const { return history_; }
+  [[nodiscard]] History& history() { return history_; }
+  // The number of entries that some leader has committed.
+  [[nodiscard]] LogIndex committed_end() const { return committed_.end(); }
+  [[nodiscard]] const DiskLedger* DiskOf(NodeId node) const;
+  // The disk that `node` was recorded with, in its machine or out of it; where none is recorded, the one that counts.
+  [[nodiscard]] const DiskLedger* DiskOf(NodeId node, Incarnation recorded) const;
+  // Promises of the disk in `node`'s machine count under `membership`.
+  [[nodiscard]] bool CountsNow(const Membership& membership, NodeId node) const;
+  // Every membership that any node believes in, or may after a crash, stands the loss of this node's disk.
+  [[nodiscard]] bool CanLoseDisk(NodeId node) const;
+  // The memberships that any node last had in effect, dead nodes included.
+  [[nodiscard]] std::vector<Membership> Memberships() const;
+
+ private:
+  // What decides whether a follower campaigns, beside its membership.
+  struct Situation {
+    std::uint32_t incarnation = 0;
+    bool installs = false;
+    bool is_quarantined = false;
+    DiskLevel disk{};
+    SpaceLevel space{};
+    friend bool operator==(const Situation&, const Situation&) = default;
+  };
+  struct Watched {
+    NodeId id;
+    std::uint32_t incarnation = 0;
+    const Raft* raft = nullptr;
+    const io::Clock* clock = nullptr;
+    const io::SimDisk* device = nullptr;
+    DiskLedger disk;
+    Incarnation disk_name;                       // of `disk`; 0 while it is empty
+    std::map<Incarnation, DiskLedger> drawer{};  // disks that were taken out
+    LogIndex applied_end;
+    LogIndex told_end;
+    BelievedMembership membership{};
+    bool membership_written = false;  // since the last look, perhaps
+    std::optional<Term> leads;        // as of the last look
+    std::uint64_t settled_since = 0;  // leading or not, and under its membership; see Moment
+    LogIndex believed_end;
+    std::optional<Situation> rehearsed;  // under its present membership
+    std::int64_t open_calls = 0;         // of other nodes, in this life
+    bool must_stop = false;              // its log has failed
+    bool heard_of = false;
+    bool rotten = false;  // its rows were changed behind its back and have not been replaced yet
+    bool ever_rotten = false;
+    std::optional<std::uint32_t> quarantined_in;  // the life that noticed
+    std::uint32_t staged_in = 0;                  // the life that last acknowledged a piece of a snapshot
+    std::optional<NodeId> staged_from;            // ... and to whom
+  };
+
+  void Hear(Watched& node);
+  // The disk in the machine goes by another name from now on. What it promised under the old one it still holds.
+  static void NameDisk(Watched& node, Incarnation name);
+  void OnQuarantined(NodeId id, bool after_restart);
+  void OnAppendSent(const Watched& leader, const pb::PeerMessage& message);
+  void OnHandOver(const Watched& node, NodeId successor);
+  void OnLeaseRead(const Watched& node);
+  void OnResynced(NodeId id);
+  void OnReceiveResumed(NodeId id, NodeId from);
+  [[nodiscard]] NodeView ViewOf(const Watched& node) const;
+  void Judge(Watched& node);
+  void JudgeFollower(Watched& node);
+  void JudgeDisk(Watched& node, const NodeView& view);
+  void JudgeBeliefs(const Watched& node, const NodeView& view);
+  void JudgeCommit(const Watched& node, const NodeView& view, const Membership& before);
+  [[nodiscard]] bool AnyFollowerIsSlow(NodeId elected) const;
+  [[nodiscard]] const Log* LeaderLog(NodeId node, Term term) const;
+
+  const io::World& world_;
+  Verdict& verdict_;
+  Probes& probes_;
+  std::map<NodeId, Watched> nodes_;
+  std::vector<NodeId> heard_;
+  CommitHistory committed_;
+  ElectionSafety election_safety_;
+  LogMatching log_matching_;
+  LeaderCompleteness leader_completeness_;
+  CommitRule commit_rule_;
+  CommittedImmutable committed_immutable_;
+  DiskTruth disk_truth_;
+  Loyalty loyalty_;
+  MakingWay making_way_;
+  MatchTruth match_truth_;
+  MembershipRule membership_rule_;
+  Monotonic monotonic_;
+  LogTime log_time_;
+  Promises promises_;
+  ReadRounds read_rounds_;
+  RecordedDisks recorded_disks_;
+  RemovalQuorum removal_quorum_;
+  History history_;
+  StateMachineSafety state_machine_safety_;
+  pb::PeerMessage message_;  // reused
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,105 @@
+// What the judges learn from the packets that leave nodes and reach them.
+#include "common/check.h"
+#include "consensus/core.h"
+#include "sim/checkers/invariants/leader_steps.h"
+#include "sim/checkers/judges.h"
+
+namespace metasrv::sim {
+namespace {
+
+// The answer that confirms a read may also commit what ends the leadership, before the confirmation leaves.
+bool MayConfirmReads(const RaftCore& core) {
+  return std::holds_alternative<Leader>(core.role()) || !core.membership().current().IsVoter(core.options().id) ||
+         core.quarantined() || core.space() == SpaceLevel::kCritical;
+}
+
+}  // namespace
+
+const Log* Judges::LeaderLog(NodeId id, Term term) const {
+  const auto found = nodes_.find(id);
+  if (found == nodes_.end() || found->second.raft == nullptr) return nullptr;
+  const RaftCore& core = found->second.raft->core();
+  const bool leads = core.hard_state().term == term && std::holds_alternative<Leader>(core.role());
+  return leads ? &core.log() : nullptr;
+}
+
+void Judges::OnLeave(const io::Packet& packet) {
+  const auto found = nodes_.find(packet.from);
+  if (packet.kind == io::PacketKind::kReply && found != nodes_.end()) --found->second.open_calls;
+  if (packet.kind != io::PacketKind::kMessage) return;
+  CHECK(message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
+  const bool is_forged = message_.cluster_id() == kForeignClusterId;  // what becomes of it is what is judged
+  if (!is_forged) read_rounds_.OnSend(message_, world_.now());
+  if (found == nodes_.end()) {  // a copy, which may count
+    if (message_.has_vote_response()) recorded_disks_.OnVote(message_);
+    if (message_.has_vote_request() || message_.has_timeout_now()) loyalty_.OnSend(message_, world_.now());
+    return;
+  }
+  if (is_forged) return;
+  loyalty_.OnSend(message_, world_.now());
+  switch (message_.body_case()) {
+    case pb::PeerMessage::kAppendRequest: {
+      const Term term(message_.append_request().term());
+      election_safety_.OnActsAsLeader(packet.from, term);
+      if (LeaderLog(packet.from, term) != nullptr) OnAppendSent(found->second, message_);
+      break;
+    }
+    case pb::PeerMessage::kReadIndexResponse:
+      if (!message_.read_index_response().has_end() || MayConfirmReads(found->second.raft->core())) return;
+      return verdict_.Broken(kReadsWaitForTheirRound, Name(packet.from) + " confirms a read, and does not lead");
+    case pb::PeerMessage::kTimeoutNow: return OnHandOver(found->second, NodeId(message_.to()));
+    case pb::PeerMessage::kVoteRequest:
+      // A request for a true vote has waited for the disk, and the membership may have changed since.
+      if (message_.vote_request().pre_vote()) recorded_disks_.OnRequest(message_, found->second.raft->membership());
+      return;
+    case pb::PeerMessage::kVoteResponse:
+      probes_.Hit(Probe::k_vote_checked);
+      recorded_disks_.OnVote(message_);
+      break;
+    case pb::PeerMessage::kAppendResponse: probes_.Hit(Probe::k_ack_checked); break;
+    case pb::PeerMessage::kSnapshotAck: {
+      probes_.Hit(Probe::k_snapshot_ack_checked);
+      Watched& node = found->second;
+      if (message_.snapshot_ack().next() == 0) break;
+      node.staged_in = node.incarnation;
+      node.staged_from = packet.to;
+      break;
+    }
+    default: return;
+  }
+  const Log* leader_log = LeaderLog(packet.to, Term(message_.append_response().term()));
+  promises_.OnSend(packet.from, message_, found->second.disk, leader_log);
+}
+
+void Judges::OnAppendSent(const Watched& leader, const pb::PeerMessage& message) {
+  if (message.append_request().entries_size() > 0) JudgeEntriesSent(ViewOf(leader), NodeId(message.to()), verdict_);
+  const Instant now = leader.clock->Now();
+  const RaftOptions& options = leader.raft->core().options();
+  if (!making_way_.IsDue(leader.id, now, options)) return;
+  const Instant lately = now - options.election_timeout_min;
+  making_way_.OnLeads(leader.id, now, options,
+                      {.hears_quorum = removal_quorum_.HasHeard(leader.id, leader.membership.now(), lately),
+                       .free_bytes = leader.device->free_bytes(),
+                       .space_change_count = leader.device->space_change_count()});
+}
+
+void Judges::OnHandOver(const Watched& node, NodeId successor) {
+  const auto* leader = std::get_if<Leader>(&node.raft->core().role());
+  const Progress* progress = leader != nullptr ? leader->tracker.Find(successor) : nullptr;
+  if (progress != nullptr) JudgeHandOver(ViewOf(node), successor, progress->match_end(), verdict_);
+}
+
+// An answer may change what a leader believes of a member without any other sign: that its disk is another one now.
+void Judges::OnArrive(const io::Packet& packet) {
+  const auto found = nodes_.find(packet.to);
+  if (found == nodes_.end()) return;
+  if (packet.kind == io::PacketKind::kRequest) ++found->second.open_calls;
+  if (!found->second.leads) return;
+  Hear(found->second);
+  // A copy runs on a machine of its own, and speaks under the name of its original.
+  const bool is_of_copy = packet.kind == io::PacketKind::kMessage && !nodes_.contains(packet.from) &&
+                          message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size()));
+  removal_quorum_.OnHeard(packet.to, is_of_copy ? NodeId(message_.from()) : packet.from, found->second.clock->Now());
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,159 @@
+#include "sim/cluster/drill.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "consensus/core.h"
+#include "sm/mem_store.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kOrder("drill.order");
+constexpr io::DrawKind kNode("drill.node");
+constexpr Duration kPatience = Duration::Seconds(5);
+// `join` may name removed nodes first, and each is asked three times.
+constexpr Duration kSearchMax = Duration::Seconds(30);
+
+}  // namespace
+
+Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, const std::vector<NodeId>& survivors,
+             Probes& probes, Await await)
+    : world_(world),
+      options_(options),
+      cluster_(cluster),
+      survivors_(survivors),
+      probes_(probes),
+      await_(std::move(await)) {}
+
+void Drill::GiveOrder(Duration join_patience) {
+  if (!std::ranges::all_of(survivors_, [this](NodeId id) { return cluster_.Ready(id); })) return;
+  const NodeId leader = *cluster_.Leader();
+  switch (world_.draws().Between(kOrder, 0, 0, 5)) {
+    case 0: return Transfer(leader);
+    case 1: return StopLeader(leader);
+    case 2: return TakeSnapshot();
+    case 3: return MakeRoom();
+    default:
+      // A deaf or mute node may ask to join at any time, and so undo a removal.
+      if (options_.healing_mode() == Healing::kAll) RemoveAndJoin(leader, join_patience);
+      if (options_.healing_mode() == Healing::kCoreDead) RemoveDead(leader);
+  }
+}
+
+void Drill::Transfer(NodeId leader) {
+  const auto target = DrawFrom(VotersBeside(leader, leader));
+  if (!target) return;
+  world_.Note("the operator asks " + Name(leader) + " to let " + Name(*target) + " lead");
+  probes_.Hit(Probe::k_drill_transfer);
+  static_cast<void>(cluster_.Find(leader)->TransferLeadership(target));
+  await_([&] { return cluster_.Leader() == target; }, kPatience, Name(*target) + " does not become the leader");
+}
+
+void Drill::StopLeader(NodeId leader) {
+  // The leader may take a deaf node, whose requests it hears, for a good successor.
+  if (options_.healing_mode() != Healing::kAll || VotersBeside(leader, leader).empty()) return;
+  world_.Note("the operator restarts " + Name(leader));
+  probes_.Hit(Probe::k_drill_stop);
+  const auto had_successor = std::make_shared<bool>(false);
+  cluster_.StopGracefully(leader, [&cluster = cluster_, leader, had_successor] {
+    *had_successor = cluster.Leader().has_value();
+    cluster.Start(leader);
+  });
+  await_([&] { return *had_successor; }, kPatience, Name(leader) + " does not hand over before it stops");
+}
+
+void Drill::TakeSnapshot() {
+  const auto node = DrawFrom(survivors_);
+  if (!node) return;
+  world_.Note("the operator asks " + Name(*node) + " for a snapshot");
+  probes_.Hit(Probe::k_drill_snapshot);
+  const LogIndex applied = cluster_.ReadableEnd(*node);
+  const io::SimDisk& disk = cluster_.machine(*node).disk();
+  cluster_.Find(*node)->TriggerSnapshot();
+  const auto is_durable = [&] { return EndOf(sm::ReadLastApplied(sm::MapReader(disk.DurableState()))) >= applied; };
+  if (!await_(is_durable, kPatience, Name(*node) + " does not make its state durable")) return;
+  if (options_.keep_for_peers_bytes != 0) return;
+  const auto is_purged = [&] {
+    const auto& entries = disk.DurableLog().entries;
+    return entries.empty() || entries.front().id.index.value() + options_.keep_logs >= applied.value();
+  };
+  await_(is_purged, kPatience, Name(*node) + " does not purge its log behind the snapshot");
+}
+
+void Drill::MakeRoom() {
+  const auto node = DrawFrom(survivors_);
+  if (!node || options_.healing_mode() != Healing::kAll) return;
+  world_.Note("the disk of " + Name(*node) + " is full, and the operator makes room in two steps");
+  probes_.Hit(Probe::k_drill_room);
+  const std::array<std::pair<std::uint64_t, SpaceLevel>, 3> steps = {
+      {{0, SpaceLevel::kCritical},
+       {node::NodeOptions().disk_free_low - 1, SpaceLevel::kLow},
+       {UINT64_MAX, SpaceLevel::kEnough}}};
+  for (const auto& step : steps) {
+    cluster_.machine(*node).disk().SetFreeBytes(step.first);
+    const auto knows = [&] {
+      return cluster_.Running(*node) && cluster_.Find(*node)->raft().core().space() == step.second;
+    };
+    if (!await_(knows, kPatience, Name(*node) + " does not act on the room that its disk has")) return;
+  }
+}
+
+void Drill::RemoveDead(NodeId leader) {
+  // The removal of a dead learner may have to wait until its join has timed out.
+  NodeSet dead = MembershipAt(leader).Voters();
+  std::erase_if(dead, [this](NodeId id) { return cluster_.Running(id); });
+  const auto node = DrawFrom(dead);
+  if (node && Remove(leader, *node)) probes_.Hit(Probe::k_drill_remove_dead);
+}
+
+void Drill::RemoveAndJoin(NodeId leader, Duration join_patience) {
+  const auto node = DrawFrom(Without(survivors_, leader));
+  if (!node) return;
+  // Nodes whose removal ended without an answer may be down, and voters all the same.
+  if (2 * VotersBeside(leader, *node).size() <= Without(MembershipAt(leader).Voters(), *node).size()) return;
+  if (!Remove(leader, *node) || !AwaitFarewell(leader, *node)) return;
+  world_.Note("the operator lets " + Name(*node) + " join again");
+  probes_.Hit(Probe::k_drill_rejoin);
+  cluster_.Rejoin(*node);
+  await_([&] { return cluster_.Ready(*node); }, kSearchMax + join_patience, Name(*node) + " does not join again");
+}
+
+bool Drill::Remove(NodeId leader, NodeId node) {
+  const NodeId via = DrawFrom(VotersBeside(leader, node)).value_or(leader);
+  world_.Note("the operator asks " + Name(via) + " to remove " + Name(node));
+  cluster_.Leave(node, via);
+  const auto is_gone = [&] {
+    return cluster_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&
+           !sm::ReadNodes(*cluster_.Find(leader)->LocalState()).contains(node);
+  };
+  return await_(is_gone, kPatience, Name(node) + " is not removed");
+}
+
+bool Drill::AwaitFarewell(NodeId leader, NodeId node) {
+  const auto is_over = [&] {
+    if (!cluster_.Running(leader) || !cluster_.Running(node)) return false;
+    // A removed node gets no snapshot in place of the entries that the leader has purged.
+    if (cluster_.Find(node)->raft().log().end() < cluster_.Find(leader)->raft().log().begin()) return true;
+    return !MembershipAt(node).Contains(node) && cluster_.Find(node)->status().watches.open == 0;
+  };
+  return await_(is_over, kPatience, Name(node) + " does not learn of its removal and end its watches");
+}
+
+const Membership& Drill::MembershipAt(NodeId node) const { return cluster_.Find(node)->raft().membership(); }
+
+NodeSet Drill::VotersBeside(NodeId leader, NodeId other) const {
+  NodeSet voters = Without(survivors_, other);
+  std::erase_if(voters, [&](NodeId id) { return !MembershipAt(leader).IsVoter(id); });
+  return voters;
+}
+
+std::optional<NodeId> Drill::DrawFrom(const std::vector<NodeId>& nodes) {
+  if (nodes.empty()) return std::nullopt;
+  return nodes[world_.draws().Between(kNode, 0, 0, nodes.size() - 1)];
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/checkers/verdict.h"
+#include "sim/cluster/cluster.h"
+#include "sim/world/options.h"
+#include "sim/world/probes.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kOrdersSucceed = {
+    "a healed cluster obeys its operator",
+    "Once a cluster has recovered, a transfer, a stop, a snapshot, a removal and a join each succeed at the first try, "
+    "and a node uses room that was made on its disk.",
+    "operations.md §2.2, §2.4, §2.5"};
+
+// An operator who gives orders to a healed cluster, and waits for their effect.
+class Drill {
+ public:
+  // Runs the world until `is_done` holds. When `patience` ends first, fails the run with `complaint`. False: the run is
+  // over.
+  using Await =
+      std::function<bool(const std::function<bool()>& is_done, Duration patience, const std::string& complaint)>;
+
+  // Everything borrowed outlives it. `survivors`: the nodes that have to serve.
+  Drill(io::World& world, const RunOptions& options, Cluster& cluster, const std::vector<NodeId>& survivors,
+        Probes& probes, Await await);
+
+  // Draws one order and sees it through. Does nothing while a survivor still starts, or when the order fits no node.
+  // `join_patience`: how long a node may take to catch up. Requires: the survivors have a leader and agree.
+  void GiveOrder(Duration join_patience);
+
+ private:
+  void Transfer(NodeId leader);
+  void StopLeader(NodeId leader);
+  void TakeSnapshot();
+  void MakeRoom();
+  void RemoveDead(NodeId leader);
+  void RemoveAndJoin(NodeId leader, Duration join_patience);
+  // False, of both: the run is over.
+  bool Remove(NodeId leader, NodeId node);
+  bool AwaitFarewell(NodeId leader, NodeId node);
+
+  [[nodiscard]] const Membership& MembershipAt(NodeId node) const;
+  // The survivors that vote, without `other`.
+  [[nodiscard]] NodeSet VotersBeside(NodeId leader, NodeId other) const;
+  [[nodiscard]] std::optional<NodeId> DrawFrom(const std::vector<NodeId>& nodes);
+
+  io::World& world_;
+  const RunOptions& options_;
+  Cluster& cluster_;
+  const std::vector<NodeId>& survivors_;
+  Probes& probes_;
+  const Await await_;
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,137 @@
+#include "sim/cluster/shared_terms.h"
+
+#include <iterator>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "backup/recluster.h"
+#include "backup/record.h"
+#include "common/prng.h"
+#include "sim/cluster/cluster.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr std::uint64_t kCampaigns = 10;
+constexpr int kAttempts = 200;           // most clusters end in one log
+constexpr std::uint64_t kWritesMax = 4;  // of one leader
+
+// The members of a databend-meta cluster, as far as their logs go: who campaigns asks and reaches some of the others.
+class OldCluster {
+ public:
+  OldCluster(Prng& draws, const std::vector<Entry>& first_entries, const NodeSet& ids)
+      : draws_(draws), committed_(LeadersOf(first_entries)) {
+    for (const NodeId id : ids) members_[id] = {{Term(0), ids.front(), true}, first_entries};
+  }
+
+  void Campaign() {
+    const NodeId self = Someone();
+    const backup::Vote vote{Term(members_[self].vote.term.value() + 1), self, false};
+    const LogId last = members_[self].log.back().id;
+    NodeSet voters = {self};
+    members_[self].vote = vote;
+    for (auto& [id, member] : members_) {
+      const bool grants = Rank(member.vote) < Rank(vote) && member.log.back().id <= last;
+      if (id == self || !grants || !Reached()) continue;
+      member.vote = vote;
+      voters.push_back(id);
+    }
+    if (2 * voters.size() > members_.size()) Lead(self);
+  }
+
+  [[nodiscard]] io::DiskImage DiskOf(NodeId id) const {
+    const Member& member = members_.at(id);
+    io::DiskImage disk;
+    io::LogBatch batch;
+    batch.node_id = id;
+    batch.hard_state = backup::HardStateOf(member.vote);
+    batch.append = member.log;
+    disk.log.Apply(batch);
+    return disk;
+  }
+  // Of the entries that clients were told of.
+  [[nodiscard]] const std::vector<LeaderId>& committed() const { return committed_; }
+
+ private:
+  struct Member {
+    backup::Vote vote;
+    std::vector<Entry> log;
+  };
+
+  static LeaderId Rank(const backup::Vote& vote) { return {vote.term, vote.node_id}; }
+  static std::vector<LeaderId> LeadersOf(const std::vector<Entry>& log) {
+    std::vector<LeaderId> leaders;
+    for (const Entry& entry : log) leaders.push_back(entry.id.leader_id());
+    return leaders;
+  }
+  NodeId Someone() {
+    return std::next(members_.begin(), static_cast<std::ptrdiff_t>(draws_.Below(members_.size())))->first;
+  }
+  bool Reached() { return draws_.Chance(600'000); }
+
+  void Lead(NodeId self) {
+    Member& leader = members_[self];
+    leader.vote.committed = true;
+    const std::uint64_t writes = draws_.Between(1, kWritesMax);
+    for (std::uint64_t i = 0; i < writes; ++i) leader.log.push_back(NextEntry(leader, i == 0));
+    std::size_t holders = 1;
+    for (auto& [id, member] : members_) {
+      if (id == self || Rank(member.vote) > Rank(leader.vote) || !Reached()) continue;
+      member.vote = leader.vote;
+      member.log = leader.log;
+      ++holders;
+    }
+    if (2 * holders > members_.size()) committed_ = LeadersOf(leader.log);
+  }
+
+  static Entry NextEntry(const Member& leader, bool is_first) {
+    const LogId id{leader.vote.term, leader.vote.node_id, leader.log.back().id.index.Next()};
+    if (is_first) return Entry::Blank(id);
+    pb::Command command;
+    command.set_time_ms(id.index.value());
+    pb::UpsertKv& put = *command.mutable_upsert_kv();
+    put.set_key("old/" + std::to_string(id.index.value() % 3));
+    put.mutable_seq()->mutable_any();
+    put.mutable_value()->set_update(ToString(id));
+    return Entry::Normal(id, command.SerializeAsString());
+  }
+
+  Prng& draws_;
+  std::map<NodeId, Member> members_;
+  std::vector<LeaderId> committed_;
+};
+
+}  // namespace
+
+Restored DisksWithSharedTerms(const RunOptions& options) {
+  backup::NewCluster members{NodeId(options.first_id), {}};
+  for (std::uint64_t i = 0; i < options.nodes; ++i) {
+    const NodeId id(options.first_id + i);
+    members.members[id] = FirstEndpointOf(id);
+  }
+  Restored restored;
+  restored.membership = members.MembershipOf();
+  Prng draws = Prng(options.seed).Fork("shared_terms");
+  for (int attempt = 0; attempt < kAttempts && !SharesTerm(restored); ++attempt) {
+    OldCluster old(draws, members.EntriesAfter(std::nullopt), restored.membership.nodes);
+    for (std::uint64_t i = 0; i < kCampaigns; ++i) old.Campaign();
+    for (const NodeId id : restored.membership.nodes) restored.disks[id] = old.DiskOf(id);
+    restored.committed = old.committed();
+  }
+  return restored;
+}
+
+bool SharesTerm(const Restored& restored) {
+  for (const auto& [one, disk] : restored.disks) {
+    for (const auto& [other, second] : restored.disks) {
+      for (const Entry& entry : disk.log.entries) {
+        const Entry* const there = second.log.Find(entry.id.index);
+        if (there != nullptr && there->id.term == entry.id.term && there->id != entry.id) return true;
+      }
+    }
+  }
+  return false;
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,179 @@
+#include "sim/faults/framework/fault.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "consensus/core.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawActor kNobody = 0;  // decisions that are about no node
+
+}  // namespace
+
+FaultTools::FaultTools(const FaultKind& kind, const FaultContext& context)
+    : kind_(kind), context_(context), rate_(context.options.faults.RateOf(kind)) {}
+
+// --- Decisions
+
+const io::DrawKind& FaultTools::KindOf(std::string_view what) {
+  std::unique_ptr<Named>& named = draws_[what];
+  if (!named) {
+    named = std::make_unique<Named>(Named{std::string(kind_.name) + "." + std::string(what), io::DrawKind("")});
+    named->kind = io::DrawKind(named->name);
+  }
+  return named->kind;
+}
+
+std::uint64_t FaultTools::Draw(std::string_view what, std::uint64_t low, std::uint64_t high) {
+  return context_.world.draws().Between(KindOf(what), kNobody, low, high);
+}
+
+bool FaultTools::Chance(std::string_view what, NodeId node, std::uint64_t ppm) {
+  return context_.world.draws().Chance(KindOf(what), io::ActorOf(node), static_cast<std::uint32_t>(ppm));
+}
+
+NodeId FaultTools::DrawNode(std::string_view what) {
+  const std::vector<NodeId>& ids = context_.cluster.ids();
+  return ids[Draw(what, 0, ids.size() - 1)];
+}
+
+Duration FaultTools::DrawSpan(std::string_view what, std::uint64_t max_ms) {
+  return Duration::Millis(static_cast<std::int64_t>(Draw(what, 10, 10 + max_ms)));
+}
+
+Duration FaultTools::LongCut() const {
+  return Duration::Millis(static_cast<std::int64_t>(2 * context_.options.election_max_ms));
+}
+
+// --- Time
+
+void FaultTools::Later(Duration delay, std::function<void()> task) {
+  context_.world.After(delay, [this, task = std::move(task)] {
+    if (context_.is_active) task();
+  });
+}
+
+void FaultTools::Every(std::uint64_t every_ms, const std::function<void()>& task) {
+  const std::uint64_t wait = Draw("every", 1, 2 * every_ms);
+  Later(Duration::Millis(static_cast<std::int64_t>(wait)), [this, every_ms, task] {
+    // Certain; but a schedule can take a single one away.
+    if (Chance("strikes", NodeId(kNobody), 1'000'000)) task();
+    Every(every_ms, task);
+  });
+}
+
+void FaultTools::Perhaps(NodeId node, std::function<void(NodeId)> hit) {
+  if (!Chance("chance", node, rate_)) return;
+  const std::uint64_t delay_max = context_.options.trigger_delay_max_us;
+  const std::uint64_t micros = context_.world.draws().Between(KindOf("delay"), io::ActorOf(node), 0, delay_max);
+  const std::uint32_t incarnation = context_.cluster.Incarnation(node);
+  Later(Duration::Micros(static_cast<std::int64_t>(micros)), [this, node, hit = std::move(hit), incarnation] {
+    if (!context_.cluster.Running(node) || context_.cluster.Incarnation(node) != incarnation) return;
+    Hit();
+    hit(node);
+  });
+}
+
+// --- What befalls nodes
+
+void FaultTools::TakeDown(NodeId node) {
+  Cluster& cluster = context_.cluster;
+  const std::uint64_t how = Draw("how_down", 0, 9);
+  if (how == 0) {
+    cluster.Stop(node);
+  } else if (how == 1) {
+    cluster.Kill(node);
+  } else {
+    cluster.Crash(node);
+  }
+  context_.world.After(DrawDown(), [&cluster, node] { cluster.Start(node); });
+}
+
+void FaultTools::Crash(NodeId node, Duration down) {
+  Cluster& cluster = context_.cluster;
+  cluster.Crash(node);
+  context_.world.After(down, [&cluster, node] { cluster.Start(node); });
+}
+
+void FaultTools::Wipe(NodeId node) {
+  if (!MayLoseDisk(node)) return;
+  Hit();
+  Cluster& cluster = context_.cluster;
+  cluster.Crash(node);
+  cluster.WipeDisk(node);
+  context_.world.After(DrawDown(), [&cluster, node] { cluster.Start(node); });
+}
+
+void FaultTools::StopGracefully(NodeId node) {
+  context_.cluster.StopGracefully(
+      node, [this, node] { context_.world.After(DrawDown(), [this, node] { context_.cluster.Start(node); }); });
+}
+
+void FaultTools::Pause(NodeId node, Duration span) {
+  if (!context_.cluster.Running(node) || context_.world.Paused(node)) return;
+  context_.world.Pause(node);
+  Later(span, [this, node, incarnation = context_.cluster.Incarnation(node)] {
+    const bool lives_on = context_.cluster.Running(node) && context_.cluster.Incarnation(node) == incarnation;
+    if (lives_on) context_.world.Resume(node);
+  });
+}
+
+void FaultTools::CutPairs(const std::function<bool(NodeId, NodeId)>& apart, Duration span) {
+  io::SimNetwork& network = context_.cluster.network();
+  std::vector<std::pair<NodeId, NodeId>> cut;
+  for (const NodeId a : context_.cluster.ids()) {
+    for (const NodeId b : context_.cluster.ids()) {
+      if (a == b || !apart(a, b)) continue;
+      network.CutOneWay(a, b);
+      cut.emplace_back(a, b);
+    }
+  }
+  Later(span, [&network, cut = std::move(cut)] {
+    for (const auto& [a, b] : cut) network.CutOneWay(a, b, false);
+  });
+}
+
+void FaultTools::Isolate(NodeId node, Duration span) {
+  CutPairs([node](NodeId a, NodeId b) { return a == node || b == node; }, span);
+}
+
+void FaultTools::CutLink(NodeId one, NodeId other, Duration span) {
+  CutPairs([one, other](NodeId a, NodeId b) { return (a == one && b == other) || (a == other && b == one); }, span);
+}
+
+std::function<bool(NodeId)> FaultTools::DrawSides() {
+  const std::vector<NodeId>& ids = context_.cluster.ids();
+  const std::uint64_t side = Draw("side", 0, (1U << ids.size()) - 1);
+  return [side, first = ids.front()](NodeId id) { return ((side >> (id.value() - first.value())) & 1U) != 0; };
+}
+
+bool FaultTools::MayLoseDisk(NodeId node) const {
+  return !context_.options.faults.AnyOn(&FaultKind::shrinks_cluster) && context_.cluster.MayLoseDisk(node);
+}
+
+bool FaultTools::MayLeave(NodeId node) const {
+  const Cluster& cluster = context_.cluster;
+  const auto stays = [&](NodeId id) {
+    return id != node && !cluster.Leaving(id) && !cluster.LearnsOnly(id) && cluster.EverJoined(id);
+  };
+  // Who removes a node while a disk is missing takes the quorum away himself.
+  return cluster.Ready(node) && !cluster.AwaitsRefill() && std::ranges::count_if(cluster.ids(), stays) >= 2;
+}
+
+void FaultTools::Hit(std::string_view probe) {
+  context_.probes.Hit(probe);
+  context_.world.Note("fault: " + std::string(probe));
+}
+
+void Fault::Start() {
+  if (tools_.kind().rate().name.ends_with("_every_ms")) tools_.Every(tools_.Rate(), [this] { Strike(); });
+}
+
+bool FaultTools::Leads(NodeId node) const {
+  const node::Node* running = context_.cluster.Find(node);
+  return running != nullptr && std::holds_alternative<Leader>(running->raft().core().role());
+}
+
+}  // namespace metasrv::sim

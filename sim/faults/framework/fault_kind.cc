@@ -1,0 +1,65 @@
+#include "sim/faults/framework/fault_kind.h"
+
+#include <algorithm>
+
+namespace metasrv::sim {
+
+FaultValues::FaultValues() {
+  for (const FaultKind* kind : AllFaults()) {
+    for (const FaultOption& option : kind->options) {
+      if (!option.name.empty()) values_[option.name] = option.unless_drawn;
+    }
+  }
+}
+
+std::uint64_t FaultValues::RateOf(const FaultKind& kind) const {
+  const auto found = values_.find(kind.rate().name);
+  return found == values_.end() ? 0 : found->second;
+}
+
+bool FaultValues::AnyOn(bool FaultKind::*property) const {
+  return std::ranges::any_of(AllFaults(), [&](const FaultKind* kind) { return kind->*property && IsOn(*kind); });
+}
+
+void FaultValues::SwitchOff(FaultGroup group) {
+  for (const FaultKind* kind : AllFaults()) {
+    if (kind->group == group) values_[kind->rate().name] = 0;
+  }
+}
+
+void FaultValues::SwitchOff(bool FaultKind::*property) {
+  for (const FaultKind* kind : AllFaults()) {
+    if (kind->*property) values_[kind->rate().name] = 0;
+  }
+}
+
+bool FaultKind::BelongsTo(Theme theme) const {
+  return theme != Theme::kNone && std::ranges::find(themes, theme) != themes.end();
+}
+
+std::string_view ToString(Theme theme) {
+  switch (theme) {
+    case Theme::kNone: return "none";
+    case Theme::kSnapshots: return "snapshots";
+    case Theme::kMemberships: return "memberships";
+    case Theme::kLeaderships: return "leaderships";
+    case Theme::kLeases: return "leases";
+    case Theme::kDisks: return "disks";
+    case Theme::kCount: break;
+  }
+  return "?";
+}
+
+std::string_view ToString(FaultGroup group) {
+  switch (group) {
+    case FaultGroup::kOverTime: return "again and again";
+    case FaultGroup::kOnState: return "right after something that a node did";
+    case FaultGroup::kOnWay: return "to whatever is on its way";
+    case FaultGroup::kMachines: return "all the time, on every machine";
+    case FaultGroup::kOperators: return "asked for by operators";
+    case FaultGroup::kCount: break;
+  }
+  return "?";
+}
+
+}  // namespace metasrv::sim

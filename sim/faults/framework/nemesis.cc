@@ -1,0 +1,86 @@
+#include "sim/faults/framework/nemesis.h"
+
+#include <algorithm>
+
+#include "peer.pb.h"
+#include "sim/faults/framework/ordered_faults.h"
+
+namespace metasrv::sim {
+
+Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Workload& workload,
+                 Verdict& verdict, Probes& probes)
+    : world_(world), options_(options), cluster_(cluster) {
+  const FaultContext context{world, options, cluster, judges, workload, verdict, probes, active_};
+  for (const FaultKind* kind : AllFaults()) {
+    if (!options.faults.IsOn(*kind)) continue;
+    if (kind->make == nullptr) {
+      probes.Hit(kind->name);
+      continue;
+    }
+    faults_.push_back({kind, kind->make(*kind, context)});
+  }
+  if (!options.orders.empty()) faults_.push_back({&kOrderedFaults, Make<OrderedFaults>(kOrderedFaults, context)});
+  cluster_.SetTraceListener([this](NodeId node, const TraceEvent& event) { OnTrace(node, event); });
+  for (const NodeId id : cluster_.ids()) {
+    cluster_.machine(id).disk().SetObserver([this](NodeId node, io::DiskStep step) { OnDiskStep(node, step); });
+  }
+}
+
+// Nodes and disks outlive the faults, and have something to tell when they end.
+Nemesis::~Nemesis() {
+  cluster_.SetTraceListener(nullptr);
+  for (const NodeId id : cluster_.ids()) cluster_.machine(id).disk().SetObserver(nullptr);
+}
+
+void Nemesis::Start() {
+  active_ = true;
+  cluster_.network().SetFaults(options_.ToWorldFaults().network);
+  for (const Running& running : faults_) running.fault->Start();
+  const auto any = [this](bool FaultKind::*property) {
+    return std::ranges::any_of(faults_, [property](const Running& running) { return running.kind->*property; });
+  };
+  follows_pieces_ = any(&FaultKind::sees_pieces);
+  if (!follows_pieces_ && !any(&FaultKind::sees_messages)) return;
+  cluster_.network().SetMangler([this](const io::Packet& packet, std::string& bytes) { OnPacket(packet, bytes); });
+}
+
+void Nemesis::EndAll() {
+  active_ = false;
+  for (const Running& running : faults_) running.fault->End();
+  cluster_.network().SetMangler(nullptr);
+  cluster_.network().Heal();
+  io::NetworkFaults calm;
+  calm.delay_max = Duration::Millis(2);
+  cluster_.network().SetFaults(calm);
+  cluster_.streams().SetFaults({});
+  for (const NodeId id : cluster_.ids()) {
+    cluster_.machine(id).disk().Mend();
+    if (world_.Paused(id)) world_.Resume(id);
+  }
+}
+
+void Nemesis::OnTrace(NodeId node, const TraceEvent& event) {
+  if (!active_) return;
+  for (const Running& running : faults_) running.fault->OnTrace(node, event);
+}
+
+void Nemesis::OnDiskStep(NodeId node, io::DiskStep step) {
+  if (!active_) return;
+  for (const Running& running : faults_) running.fault->OnDiskStep(node, step);
+}
+
+void Nemesis::OnPacket(const io::Packet& packet, std::string& bytes) {
+  const std::vector<NodeId>& ids = cluster_.ids();
+  if (!Contains(ids, packet.from) || !Contains(ids, packet.to)) return;  // a copy
+  const bool is_request = packet.kind == io::PacketKind::kRequest;
+  for (const Running& running : faults_) {
+    if (running.kind->sees_messages) is_request ? running.fault->OnRequest(packet) : running.fault->OnMessage(packet);
+  }
+  pb::PeerMessage message;
+  if (is_request || !follows_pieces_ || !message.ParseFromString(bytes) || !message.has_snapshot_chunk()) return;
+  for (const Running& running : faults_) {
+    if (running.kind->sees_pieces) running.fault->OnPiece(packet, bytes);
+  }
+}
+
+}  // namespace metasrv::sim

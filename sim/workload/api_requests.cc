@@ -1,0 +1,150 @@
+#include "sim/workload/api_requests.h"
+
+#include <utility>
+
+#include "backup/request_json.h"
+#include "common/check.h"
+#include "meta.pb.h"
+
+namespace metasrv::sim {
+namespace {
+
+std::string RaftRequest(const std::string& json) {
+  meta::RaftRequest request;
+  request.set_data(json);
+  return request.SerializeAsString();
+}
+
+template <class Message>
+Message Parsed(const std::string& bytes) {
+  Message message;
+  CHECK(message.ParseFromString(bytes));
+  return message;
+}
+
+pb::ForwardError ErrorOf(const net::CallEnd& end) {
+  if (!end.was_taken) return pb::FORWARD_UNREACHABLE;
+  const bool gave_up = end.status.code == net::Code::kDeadlineExceeded || end.status.code == net::Code::kCancelled;
+  const bool is_unknown = !end.was_told || gave_up || end.status.text.starts_with("unknown outcome");
+  return is_unknown ? pb::FORWARD_UNKNOWN : pb::FORWARD_REFUSED;
+}
+
+ApiCall GetManyCall(std::uint64_t operation, const ReadPlan& plan) {
+  ApiCall call{.operation = operation, .method = "KvGetMany"};
+  // The client writes nothing meanwhile, so that all keys together take no longer than one pause.
+  call.pause = Duration::Millis(static_cast<std::int64_t>(plan.pause_max_ms / plan.keys.size()));
+  for (const std::string& key : plan.keys) {
+    meta::KvGetManyRequest request;
+    request.set_key(key);
+    call.messages.push_back(request.SerializeAsString());
+  }
+  return call;
+}
+
+meta::BooleanExpression ToExpression(const pb::Predicate& predicate) {
+  meta::BooleanExpression expression;
+  if (predicate.has_leaf()) {
+    *expression.add_conditions() = predicate.leaf();
+    return expression;
+  }
+  if (predicate.has_any()) expression.set_operator_(meta::BooleanExpression::OR);
+  for (const pb::Predicate& child : (predicate.has_any() ? predicate.any() : predicate.all()).children()) {
+    if (child.has_leaf()) {
+      *expression.add_conditions() = child.leaf();
+    } else {
+      *expression.add_sub_expressions() = ToExpression(child);
+    }
+  }
+  return expression;
+}
+
+meta::KvTransactionRequest ToRequest(const pb::KvTxn& transaction) {
+  meta::KvTransactionRequest request;
+  for (const pb::KvTxnBranch& branch : transaction.branches()) {
+    auto* operation = request.add_branches();
+    *operation->mutable_predicate() = ToExpression(branch.predicate());
+    *operation->mutable_operations() = branch.operations();
+  }
+  return request;
+}
+
+}  // namespace
+
+std::optional<ApiCall> ToCall(std::uint64_t operation, const pb::Command& command) {
+  ApiCall call{.operation = operation};
+  if (!command.request_id().empty()) call.headers = {{"x-databend-meta-request-id", command.request_id()}};
+  if (command.has_upsert_kv()) {
+    call.method = "KvApi";
+    call.messages = {RaftRequest(backup::KvApiRequestJson(command.upsert_kv()))};
+    return call;
+  }
+  if (command.has_kv_transaction()) {
+    call.method = "KvTransaction";
+    call.messages = {ToRequest(command.kv_transaction()).SerializeAsString()};
+    return call;
+  }
+  if (!command.has_transaction()) return std::nullopt;
+  call.method = "Transaction";
+  call.messages = {command.transaction().SerializeAsString()};
+  return call;
+}
+
+node::Outcome ToResult(const pb::Command& command, const net::CallEnd& end, const std::vector<std::string>& messages) {
+  node::Outcome result;
+  if (!end.status.ok() || messages.empty()) {
+    result.reply.set_error(ErrorOf(end));
+    result.reply.set_detail(end.status.text);
+    return result;
+  }
+  if (command.has_transaction()) {
+    *result.reply.mutable_applied()->mutable_transaction() = Parsed<meta::TxnReply>(messages.front());
+  }
+  if (command.has_kv_transaction()) {
+    *result.reply.mutable_applied()->mutable_kv_transaction() = Parsed<meta::KvTransactionReply>(messages.front());
+  }
+  return result;
+}
+
+std::string UpsertText(const std::vector<std::string>& messages) {
+  return Parsed<meta::RaftReply>(messages.front()).data();
+}
+
+ReadPlan FirstOf(const ReadPlan& plan) {
+  if (!plan.keys.empty()) return {.keys = plan.keys, .pause_max_ms = plan.pause_max_ms};
+  return {.lists = {plan.lists.front()}};
+}
+
+ApiCall ToCall(std::uint64_t operation, const ReadPlan& plan) {
+  const auto read = [&](const backup::ReadRequest& request) {
+    return ApiCall{.operation = operation, .method = "KvReadV1", .messages = {RaftRequest(ReadRequestJson(request))}};
+  };
+  if (!plan.lists.empty()) {
+    const ReadPlan::List& list = plan.lists.front();
+    if (list.limit == 0) return read(backup::ListKv{list.prefix});
+    meta::KvListRequest request;
+    request.set_prefix(list.prefix);
+    request.set_limit(list.limit);
+    return {.operation = operation, .method = "KvList", .messages = {request.SerializeAsString()}};
+  }
+  if (plan.pause_max_ms > 0 || operation % 2 == 0) return GetManyCall(operation, plan);
+  return plan.keys.size() == 1 ? read(backup::GetKv{plan.keys.front()}) : read(backup::MGetKv{plan.keys});
+}
+
+ReadSeen ToSeen(const ReadPlan& plan, const ApiLedger::View& view, const std::vector<std::string>& messages) {
+  ReadSeen seen;
+  seen.applied_end = view.applied_end;
+  seen.now = view.now;
+  seen.last_applied = view.last_applied;
+  for (const ReadPlan::List& list : plan.lists) seen.lists.push_back({list.prefix, list.limit, {}});
+  for (const std::string& message : messages) {
+    const auto item = Parsed<meta::StreamItem>(message);
+    if (!plan.lists.empty()) {
+      seen.lists.front().items.emplace_back(item.key(), item.value());
+    } else {
+      seen.gets.emplace_back(item.key(), item.has_value() ? std::optional(item.value()) : std::nullopt);
+    }
+  }
+  return seen;
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "io/sim/world.h"
+#include "sim/checkers/judges.h"
+#include "sim/checkers/verdict.h"
+#include "sim/cluster/cluster.h"
+#include "sim/workload/api_clients.h"
+#include "sim/world/options.h"
+#include "sim/world/probes.h"
+
+namespace metasrv::sim {
+
+// The clients that watch over connections: what arrives went through production's streams, limits and back-pressure. A
+// judge follows every message.
+class ApiWatchers {
+ public:
+  // Everything borrowed outlives this.
+  ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Verdict& verdict,
+              Probes& probes);
+  ~ApiWatchers();
+  ApiWatchers(const ApiWatchers&) = delete;
+  ApiWatchers& operator=(const ApiWatchers&) = delete;
+
+  void Start();
+  // Every second client gives its watch up and asks for another one at once. The others keep what has lived through the
+  // faults.
+  void OpenAnew();
+  // No watch is opened or given up from now on.
+  void Stop() { stopped_ = true; }
+  // Nobody writes any more.
+  void BeginRest();
+  // Nothing is on its way of what was there when the rest began: whoever still watches has been told all of that.
+  void JudgeAtRest();
+
+ private:
+  class Watch;
+  struct Client {
+    std::uint64_t turns = 0;
+    std::shared_ptr<Watch> watch;
+  };
+
+  void Pause(std::size_t client);
+  void Open(std::size_t client);
+  void GiveUp(std::size_t client, std::uint64_t turn);
+
+  io::World& world_;
+  const RunOptions& options_;
+  Cluster& cluster_;
+  Judges& judges_;
+  Verdict& verdict_;
+  Probes& probes_;
+  std::vector<Client> clients_;
+  bool stopped_ = false;
+  ApiClients api_;  // last: whoever waits is told nothing when this goes
+};
+
+}  // namespace metasrv::sim

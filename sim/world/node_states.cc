@@ -1,0 +1,54 @@
+#include "sim/world/node_states.h"
+
+#include <utility>
+
+#include "sim/cluster/cluster.h"
+#include "sm/mem_store.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+namespace {
+
+std::string Text(const NodeSet& nodes) {
+  std::string text;
+  for (const NodeId id : nodes) text += (text.empty() ? "" : " ") + std::to_string(id.value());
+  return text;
+}
+
+// "1 2 3 and 1 3, learning: 4"
+std::string Text(const Membership& membership) {
+  std::string text;
+  for (const NodeSet& voters : membership.configs) text += (text.empty() ? "" : " and ") + Text(voters);
+  const NodeSet learners = membership.Learners();
+  return learners.empty() ? text : text + ", learning: " + Text(learners);
+}
+
+std::optional<NodeState> StateOf(Cluster& cluster, NodeId id) {
+  if (!cluster.Running(id)) return std::nullopt;
+  const RaftStatus status = cluster.Find(id)->raft().status();
+  const io::SimDisk& disk = cluster.machine(id).disk();
+  return NodeState{.role = status.role,
+                   .term = status.hard_state.term,
+                   .voted_for = status.hard_state.voted_for,
+                   .leader = status.leader,
+                   .purged_end = EndOf(status.purged),
+                   .log_end = EndOf(status.last),
+                   .synced_end = disk.DurableLogEnd(),
+                   .commit_end = status.commit_end,
+                   .applied_end = cluster.ReadableEnd(id),
+                   .flushed_end = EndOf(sm::ReadLastApplied(sm::MapReader(disk.DurableState()))),
+                   .members = Text(status.membership)};
+}
+
+}  // namespace
+
+void NodeStates::Look(const io::World& world, Cluster& cluster) {
+  for (const NodeId id : cluster.ids()) {
+    std::optional<NodeState> state = StateOf(cluster, id);
+    if (present_[id] == state) continue;
+    present_[id] = state;
+    changes_.push_back({world.now(), world.event_count(), id, std::move(state)});
+  }
+}
+
+}  // namespace metasrv::sim

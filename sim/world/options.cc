@@ -1,0 +1,216 @@
+#include "sim/world/options.h"
+
+#include <array>
+#include <charconv>
+
+namespace metasrv::sim {
+namespace {
+
+struct Field {
+  std::string_view name;
+  std::uint64_t RunOptions::*member;
+};
+
+#define FIELD(name) \
+  Field { #name, &RunOptions::name }
+constexpr std::array kFields = {
+    FIELD(seed),
+    FIELD(nodes),
+    FIELD(learners),
+    FIELD(join_under_faults),
+    FIELD(import_like),
+    FIELD(shared_terms),
+    FIELD(join_first),
+    FIELD(first_id),
+    FIELD(restore),
+    FIELD(restore_after_ms),
+    FIELD(restore_lag_ms),
+    FIELD(restore_nodes),
+    FIELD(heartbeat_ms),
+    FIELD(election_min_ms),
+    FIELD(election_max_ms),
+    FIELD(append_entries_max),
+    FIELD(append_bytes_max),
+    FIELD(inflight_max),
+    FIELD(inflight_bytes_max),
+    FIELD(log_cache_items),
+    FIELD(apply_bytes_max),
+    FIELD(apply_aside_bytes),
+    FIELD(uncommitted_bytes_max),
+    FIELD(pending_writes_max),
+    FIELD(pending_bytes_max),
+    FIELD(snapshot_logs),
+    FIELD(keep_logs),
+    FIELD(keep_for_peers_bytes),
+    FIELD(snapshot_chunk_bytes),
+    FIELD(mixed_chunks),
+    FIELD(snapshot_rate_bytes),
+    FIELD(snapshot_stall_ms),
+    FIELD(snapshot_pin_ms),
+    FIELD(checkpoint_interval),
+    FIELD(scrub_ms),
+    FIELD(leader_wait_ms),
+    FIELD(write_timeout_ms),
+    FIELD(lease),
+    FIELD(lease_drift_ppm),
+    FIELD(fault_ms),
+    FIELD(heal_ms),
+    FIELD(healing),
+    FIELD(drill_orders),
+    FIELD(power_cut),
+    FIELD(delay_min_us),
+    FIELD(delay_max_us),
+    FIELD(sync_min_us),
+    FIELD(sync_max_us),
+    FIELD(flush_max_us),
+    FIELD(theme),
+    FIELD(down_max_ms),
+    FIELD(cut_max_ms),
+    FIELD(trigger_delay_max_us),
+    FIELD(clients),
+    FIELD(think_max_ms),
+    FIELD(client_timeout_ms),
+    FIELD(keys),
+    FIELD(named_ppm),
+    FIELD(repeats_max),
+    FIELD(weight_put),
+    FIELD(weight_delete),
+    FIELD(weight_cas),
+    FIELD(weight_ttl),
+    FIELD(weight_txn),
+    FIELD(weight_kv_txn),
+    FIELD(weight_counter),
+    FIELD(weight_sequential),
+    FIELD(weight_delete_prefix),
+    FIELD(weight_get),
+    FIELD(weight_list),
+    FIELD(watchers),
+    FIELD(watch_pause_max_ms),
+    FIELD(watch_life_max_ms),
+    FIELD(watch_slow_ppm),
+    FIELD(watch_buffer_bytes),
+    FIELD(watch_memory_bytes),
+    FIELD(weight_export),
+    FIELD(api),
+    FIELD(api_piece_bytes),
+    FIELD(api_buffer_bytes),
+    FIELD(api_answers_bytes),
+    FIELD(api_room_bytes),
+    FIELD(quiet_tail_ms),
+};
+#undef FIELD
+static_assert(sizeof(RunOptions) ==
+                  kFields.size() * sizeof(std::uint64_t) + sizeof(RunOptions::faults) + sizeof(RunOptions::orders),
+              "every option is in the table");
+constexpr std::string_view kOrder = "do";
+
+}  // namespace
+
+const char* ToString(Healing healing) {
+  switch (healing) {
+    case Healing::kAll: return "all";
+    case Healing::kCoreDead: return "core, the others dead";
+    case Healing::kCoreDeaf: return "core, the others deaf";
+    case Healing::kCoreMute: return "core, the others mute";
+    case Healing::kCount: break;
+  }
+  return "?";
+}
+
+std::vector<std::string> Describe(const RunOptions& options) {
+  std::vector<std::string> lines;
+  for (const Field& field : kFields) {
+    lines.push_back(std::string(field.name) + "=" + std::to_string(options.*field.member));
+  }
+  for (const auto& [name, value] : options.faults.all()) {
+    lines.push_back(std::string(name) + "=" + std::to_string(value));
+  }
+  for (const Order& order : options.orders) lines.push_back(std::string(kOrder) + "=" + ToString(order));
+  return lines;
+}
+
+std::expected<void, std::string> Override(RunOptions& options, std::string_view assignment) {
+  const auto equals = assignment.find('=');
+  if (equals == std::string_view::npos)
+    return std::unexpected("not of the form name=value: " + std::string(assignment));
+  const std::string_view name = assignment.substr(0, equals);
+  const std::string_view text = assignment.substr(equals + 1);
+  if (name == kOrder) {
+    const auto order = ParseOrder(text);
+    if (!order) return std::unexpected(order.error());
+    options.orders.push_back(*order);
+    return {};
+  }
+  std::uint64_t value = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size()) {
+    return std::unexpected("not a number: " + std::string(text));
+  }
+  for (const Field& field : kFields) {
+    if (field.name != name) continue;
+    options.*field.member = value;
+    return {};
+  }
+  if (!options.faults.Has(name)) return std::unexpected("no such option: " + std::string(name));
+  options.faults.Set(name, value);
+  return {};
+}
+
+node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
+  node::NodeOptions result;
+  result.raft.id = id;
+  result.raft.heartbeat_interval = Duration::Millis(static_cast<std::int64_t>(heartbeat_ms));
+  result.raft.election_timeout_min = Duration::Millis(static_cast<std::int64_t>(election_min_ms));
+  result.raft.election_timeout_max = Duration::Millis(static_cast<std::int64_t>(election_max_ms));
+  result.raft.append_entries_max = append_entries_max;
+  result.raft.append_bytes_max = append_bytes_max;
+  result.raft.inflight_max = inflight_max;
+  result.raft.inflight_bytes_max = inflight_bytes_max;
+  result.raft.log_cache.items_max = log_cache_items;
+  result.raft.apply_bytes_max = apply_bytes_max;
+  result.raft.uncommitted_bytes_max = uncommitted_bytes_max;
+  result.raft.lease = lease != 0;
+  result.raft.clock_drift_bound_ppm = static_cast<std::uint32_t>(lease_drift_ppm);
+  result.raft.promote_timeout = Duration::Seconds(2);
+  result.raft.farewell_timeout = Duration::Seconds(2);
+  result.apply_aside_bytes = apply_aside_bytes;
+  result.pending_writes_max = pending_writes_max;
+  result.pending_bytes_max = pending_bytes_max;
+  result.leader_wait = Duration::Millis(static_cast<std::int64_t>(leader_wait_ms));
+  result.write_timeout = Duration::Millis(static_cast<std::int64_t>(write_timeout_ms));
+  result.watch.buffer_bytes = watch_buffer_bytes;
+  result.watch.memory_bytes = watch_memory_bytes;
+  result.snapshot_logs_since_last = snapshot_logs;
+  result.max_applied_log_to_keep = keep_logs;
+  result.keep_for_peers_bytes = keep_for_peers_bytes;
+  result.snapshot_chunk_bytes = snapshot_chunk_bytes * (mixed_chunks != 0 && id.value() % 2 == 0 ? 2 : 1);
+  result.checkpoint_interval = checkpoint_interval;
+  result.state_scrub_interval = Duration::Millis(static_cast<std::int64_t>(scrub_ms));
+  result.snapshot_rate_bytes = snapshot_rate_bytes;
+  result.snapshot_stall = Duration::Millis(static_cast<std::int64_t>(snapshot_stall_ms));
+  result.snapshot_pin_keep = Duration::Millis(static_cast<std::int64_t>(snapshot_pin_ms));
+  result.disk_hand_over_pause = result.raft.election_timeout_min * 4;
+  result.moved_after = result.raft.election_timeout_max;
+  result.moved_alone_after = result.raft.election_timeout_max * 10;
+  for (const FaultKind* kind : AllFaults()) {
+    if (kind->configure != nullptr && faults.IsOn(*kind)) kind->configure(faults, result);
+  }
+  return result;
+}
+
+io::Faults RunOptions::ToWorldFaults() const {
+  io::Faults world;
+  world.network.delay_min = Duration::Micros(static_cast<std::int64_t>(delay_min_us));
+  world.network.delay_max = Duration::Micros(static_cast<std::int64_t>(delay_max_us));
+  world.streams.piece_bytes_max = api_piece_bytes;
+  world.streams.buffer_bytes = api_buffer_bytes;
+  world.disk.sync_min = Duration::Micros(static_cast<std::int64_t>(sync_min_us));
+  world.disk.sync_max = Duration::Micros(static_cast<std::int64_t>(sync_max_us));
+  world.disk.flush_max = Duration::Micros(static_cast<std::int64_t>(flush_max_us));
+  for (const FaultKind* kind : AllFaults()) {
+    if (kind->shape != nullptr && faults.IsOn(*kind)) kind->shape(faults, world);
+  }
+  return world;
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,148 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "consensus/options.h"
+#include "io/sim/faults.h"
+#include "node/options.h"
+#include "sim/faults/framework/fault_kind.h"
+#include "sim/world/orders.h"
+
+namespace metasrv::sim {
+
+// How the cluster must live on when the faults end (docs/SIMULATION.md, One run).
+enum class Healing : std::uint64_t {
+  kAll,       // everybody returns, the network is whole
+  kCoreDead,  // a random majority lives on, the others stay dead
+  kCoreDeaf,  // ... the others run but hear nothing
+  kCoreMute,  // ... the others run but are not heard
+  kCount,
+};
+[[nodiscard]] const char* ToString(Healing healing);
+
+// Every option of one run. All are plain numbers with the unit in the name, so that tables print, parse and override
+// them. Derived from the seed by name: overriding one changes no other.
+struct RunOptions {
+  std::uint64_t seed = 1;
+
+  // The cluster.
+  std::uint64_t nodes = 3;
+  std::uint64_t learners = 0;           // of the nodes, the last ones join as learners for good
+  std::uint64_t join_under_faults = 0;  // 1: faults begin while nodes still join; 2: while the first one starts
+  std::uint64_t import_like = 0;        // 1: all nodes start as members, with disks that nobody has recorded
+  std::uint64_t shared_terms = 0;       // 1: ... and with logs of databend-meta, whose leaders may share a term
+  std::uint64_t join_first = 0;         // 1: `join` names the first node for ever, whatever became of that
+  std::uint64_t first_id = 1;           // of the nodes; the others follow
+  std::uint64_t restore = 0;  // 1: an operator restores the cluster from a backup and it goes through all again
+  std::uint64_t restore_after_ms = 1000;  // of faults, then somebody takes a backup
+  std::uint64_t restore_lag_ms = 500;     // what the cluster does afterwards is lost
+  std::uint64_t restore_nodes = 0;        // of the restored cluster, with other ids; 0: as before
+  std::uint64_t heartbeat_ms = 50;
+  std::uint64_t election_min_ms = 200;
+  std::uint64_t election_max_ms = 400;
+  std::uint64_t append_entries_max = 64;
+  std::uint64_t append_bytes_max = 65536;
+  std::uint64_t inflight_max = 8;
+  std::uint64_t inflight_bytes_max = 8 << 20;
+  std::uint64_t log_cache_items = 1'000'000;  // entries in memory; what is older is read back
+  std::uint64_t apply_bytes_max = 4 << 20;
+  std::uint64_t apply_aside_bytes = 1 << 20;
+  std::uint64_t uncommitted_bytes_max = 64 << 20;
+  std::uint64_t pending_writes_max = 65536;  // that a node has not answered
+  std::uint64_t pending_bytes_max = 128 << 20;
+  std::uint64_t snapshot_logs = 64;
+  std::uint64_t keep_logs = 16;
+  std::uint64_t keep_for_peers_bytes = 0;
+  std::uint64_t snapshot_chunk_bytes = 2048;
+  std::uint64_t mixed_chunks = 0;         // 1: every second node cuts snapshots into larger pieces
+  std::uint64_t snapshot_rate_bytes = 0;  // per second; 0: no limit
+  std::uint64_t snapshot_stall_ms = 2000;
+  std::uint64_t snapshot_pin_ms = 5000;
+  std::uint64_t checkpoint_interval = 100;  // entries between comparisons of states
+  std::uint64_t scrub_ms = 0;               // between passes over the rows; 0: none
+  std::uint64_t leader_wait_ms = 300;
+  std::uint64_t write_timeout_ms = 1500;
+
+  std::uint64_t lease = 0;                // 1: leaders answer reads under a lease
+  std::uint64_t lease_drift_ppm = 10000;  // the drift bound that nodes believe in; at least drift_max_ppm when drawn
+
+  // Phases.
+  std::uint64_t fault_ms = 8000;
+  std::uint64_t heal_ms = 8000;
+  std::uint64_t healing = 0;
+  std::uint64_t drill_orders = 0;  // that an operator gives to the healed cluster
+  std::uint64_t power_cut = 0;     // 1: the faults end with a power cut of all; survivors return in any order
+
+  // The network.
+  std::uint64_t delay_min_us = 200;
+  std::uint64_t delay_max_us = 2000;
+
+  // Disks.
+  std::uint64_t sync_min_us = 100;
+  std::uint64_t sync_max_us = 2000;
+  std::uint64_t flush_max_us = 5000;
+
+  // Faults. How rare and how strong each of them is, its own file in sim/faults says.
+  std::uint64_t theme = 0;                    // the Theme whose faults are likely
+  std::uint64_t down_max_ms = 1500;           // how long a crashed node stays down
+  std::uint64_t cut_max_ms = 2000;            // how long a partition, a pause or a slow disk lasts
+  std::uint64_t trigger_delay_max_us = 4000;  // how long after its occasion a fault strikes
+  FaultValues faults;
+
+  // Clients.
+  std::uint64_t clients = 3;
+  std::uint64_t think_max_ms = 60;
+  std::uint64_t client_timeout_ms = 800;
+  std::uint64_t keys = 6;
+  std::uint64_t named_ppm = 0;    // writes that carry a request id and are tried again under it
+  std::uint64_t repeats_max = 3;  // ... up to so often
+  std::uint64_t weight_put = 4;
+  std::uint64_t weight_delete = 1;
+  std::uint64_t weight_cas = 3;
+  std::uint64_t weight_ttl = 1;
+  std::uint64_t weight_txn = 3;
+  std::uint64_t weight_kv_txn = 1;
+  std::uint64_t weight_counter = 2;
+  std::uint64_t weight_sequential = 1;
+  std::uint64_t weight_delete_prefix = 1;
+  std::uint64_t weight_get = 5;
+  std::uint64_t weight_list = 2;
+  std::uint64_t watchers = 2;              // clients that watch
+  std::uint64_t watch_pause_max_ms = 300;  // between two watches of one client
+  std::uint64_t watch_life_max_ms = 3000;  // after this long a watch is given up; 0: never
+  std::uint64_t watch_slow_ppm = 0;        // watches whose client takes long for each message
+  std::uint64_t watch_buffer_bytes = 8 << 20;
+  std::uint64_t watch_memory_bytes = 256 << 20;
+  std::uint64_t weight_export = 0;  // of 40 requests
+  std::uint64_t api = 0;            // 1: clients speak gRPC over connections, and the nodes serve them as in production
+  std::uint64_t api_piece_bytes = 65536;       // that arrive at once, at most
+  std::uint64_t api_buffer_bytes = 262'144;    // of a connection, on the way in one direction
+  std::uint64_t api_answers_bytes = 64 << 20;  // that a client may leave unread before its next requests wait
+  std::uint64_t api_room_bytes = 65536;        // of an answer that is not read, beyond which no more of it is made
+  std::uint64_t quiet_tail_ms = 0;             // clients rest for this long before the faults end
+
+  // What a person does to the cluster besides; never drawn. Each is an assignment of its own: "do=crash:1:2000000:500".
+  std::vector<Order> orders = {};
+
+  [[nodiscard]] Healing healing_mode() const { return static_cast<Healing>(healing); }
+  [[nodiscard]] node::NodeOptions ToNodeOptions(NodeId id) const;
+  // What the simulated world does to messages, connections, disks and clocks by itself. Clocks: the limits.
+  [[nodiscard]] io::Faults ToWorldFaults() const;
+};
+
+// All options of a seed: a swarm, in which every fault kind is off in some runs and mild or wild in others.
+[[nodiscard]] RunOptions DeriveOptions(std::uint64_t seed);
+
+// "name=value" of every option, in order.
+[[nodiscard]] std::vector<std::string> Describe(const RunOptions& options);
+
+// Sets one option from "name=value".
+// Errors: what is wrong with it.
+[[nodiscard]] std::expected<void, std::string> Override(RunOptions& options, std::string_view assignment);
+
+}  // namespace metasrv::sim

@@ -1,0 +1,211 @@
+// How a seed decides the options of its run.
+#include <algorithm>
+#include <array>
+
+#include "sim/world/option_draws.h"
+#include "sim/world/options.h"
+
+namespace metasrv::sim {
+namespace {
+
+void DeriveCluster(OptionDraws& draw, RunOptions& o) {
+  o.nodes = draw.Pick("nodes", std::array<std::uint64_t, 16>{1, 2, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 5, 5});
+  o.learners = o.nodes >= 4 ? draw.Maybe("learners", 150'000, 1, 1) : 0;
+  o.join_under_faults = draw.Maybe("join_under_faults", 250'000, 1, 1);
+  o.import_like = draw.Maybe("import_like", 80'000, 1, 1);
+  o.shared_terms = o.import_like != 0 ? draw.Maybe("shared_terms", 500'000, 1, 1) : 0;
+  o.join_first = draw.Maybe("join_first", 500'000, 1, 1);
+  o.power_cut = draw.Maybe("power_cut", 150'000, 1, 1);
+  o.restore = draw.Maybe("restore", 60'000, 1, 1);
+  o.restore_after_ms = draw.Pick("restore_after_ms", std::array<std::uint64_t, 5>{0, 100, 500, 1500, 4000});
+  o.restore_lag_ms = draw.Pick("restore_lag_ms", std::array<std::uint64_t, 3>{0, 200, 1000});
+  o.restore_nodes = draw.Pick("restore_nodes", std::array<std::uint64_t, 7>{0, 0, 0, 1, 2, 3, 5});
+  o.heartbeat_ms = draw.Between("heartbeat_ms", 40, 80);
+  o.election_min_ms = o.heartbeat_ms * draw.Between("election_min_ms", 3, 5);
+  o.election_max_ms = o.election_min_ms * 3 / 2 + draw.Between("election_max_ms", 0, o.election_min_ms);
+  o.append_entries_max = draw.Pick("append_entries_max", std::array<std::uint64_t, 5>{1, 2, 4, 32, 300});
+  o.append_bytes_max = draw.Pick("append_bytes_max", std::array<std::uint64_t, 4>{64, 512, 65536, 1 << 20});
+  o.inflight_max = draw.Pick("inflight_max", std::array<std::uint64_t, 5>{1, 2, 4, 16, 64});
+  if (draw.Chance("inflight_bytes_max", 250'000)) o.inflight_bytes_max = draw.Between("inflight_bytes_max", 1, 2000);
+  if (draw.Chance("log_cache_items", 350'000)) {
+    o.log_cache_items = draw.Pick("log_cache_items", std::array<std::uint64_t, 4>{0, 1, 4, 32});
+    o.apply_bytes_max = draw.Between("apply_bytes_max", 1, 2000);
+  }
+  if (draw.Chance("apply_aside_bytes", 300'000)) o.apply_aside_bytes = draw.Between("apply_aside_bytes", 0, 300);
+  if (draw.Chance("uncommitted_bytes_max", 250'000)) {
+    o.uncommitted_bytes_max = draw.Between("uncommitted_bytes_max", 1, 1000);
+  }
+  if (draw.Chance("pending_max", 200'000)) {
+    o.pending_writes_max = draw.Between("pending_writes_max", 10, 30);  // every node asks for something as well
+    o.pending_bytes_max = draw.Between("pending_bytes_max", 500, 5000);
+  }
+  o.snapshot_logs = draw.Pick("snapshot_logs", std::array<std::uint64_t, 6>{8, 16, 32, 64, 128, 1024});
+  o.keep_logs = draw.Pick("keep_logs", std::array<std::uint64_t, 5>{0, 2, 8, 32, 1000});
+  o.keep_for_peers_bytes = draw.Maybe("keep_for_peers_bytes", 250'000, 1000, 100'000);
+  o.snapshot_chunk_bytes = draw.Pick("snapshot_chunk_bytes", std::array<std::uint64_t, 5>{32, 64, 256, 4096, 1 << 20});
+  o.mixed_chunks = draw.Maybe("mixed_chunks", 200'000, 1, 1);
+  o.snapshot_rate_bytes = draw.Take("snapshot_rate_bytes", SometimesWide(300'000, 20'000, 500'000));
+  o.snapshot_stall_ms = o.heartbeat_ms * draw.Between("snapshot_stall_ms", 10, 40);
+  o.snapshot_pin_ms = draw.Pick("snapshot_pin_ms", std::array<std::uint64_t, 4>{100, 1000, 5000, 60000});
+  // What was collected is kept for longer than the largest pieces are apart.
+  constexpr std::uint64_t kMixedChunks = 2;
+  const std::uint64_t piece_ms =
+      kMixedChunks * o.snapshot_chunk_bytes * 1000 / std::max<std::uint64_t>(o.snapshot_rate_bytes, 1);
+  if (o.snapshot_rate_bytes > 0) o.snapshot_pin_ms = std::max(o.snapshot_pin_ms, 2 * piece_ms);
+  o.checkpoint_interval = draw.Pick("checkpoint_interval", std::array<std::uint64_t, 5>{1, 3, 10, 50, 1000});
+  o.scrub_ms = draw.Maybe("scrub_ms", 300'000, 100, 1500);
+  o.leader_wait_ms = draw.Between("leader_wait_ms", 50, 600);
+  o.write_timeout_ms = draw.Between("write_timeout_ms", 500, 3000);
+}
+
+void DeriveNetwork(OptionDraws& draw, RunOptions& o) {
+  o.delay_min_us = draw.Between("delay_min_us", 50, 500);
+  o.delay_max_us =
+      o.delay_min_us + draw.Pick("delay_max_us", std::array<std::uint64_t, 5>{200, 1000, 3000, 8000, 20000});
+}
+
+void DeriveDiskAndClock(OptionDraws& draw, RunOptions& o) {
+  o.sync_min_us = draw.Between("sync_min_us", 20, 500);
+  o.sync_max_us = o.sync_min_us + draw.Pick("sync_max_us", std::array<std::uint64_t, 4>{100, 1000, 5000, 20000});
+  o.flush_max_us = draw.Between("flush_max_us", 1000, 30000);
+  o.lease = draw.Maybe("lease", 400'000, 1, 1);
+}
+
+// In some runs related options rise together: bugs that survive independent draws sit where several of them meet.
+void DeriveTheme(OptionDraws& draw, RunOptions& o) {
+  constexpr std::uint64_t kThemes = static_cast<std::uint64_t>(Theme::kCount);
+  const std::uint64_t theme = draw.Between("theme", 0, 2 * kThemes);
+  o.theme = theme < kThemes ? theme : 0;
+  const auto small_logs = [&] {
+    o.snapshot_logs = draw.Pick("theme.snapshot_logs", std::array<std::uint64_t, 3>{4, 8, 16});
+    o.keep_logs = draw.Pick("theme.keep_logs", std::array<std::uint64_t, 3>{0, 0, 2});
+    o.keep_for_peers_bytes = 0;
+  };
+  switch (static_cast<Theme>(o.theme)) {
+    case Theme::kSnapshots:
+      small_logs();
+      o.snapshot_chunk_bytes = draw.Pick("theme.snapshot_chunk_bytes", std::array<std::uint64_t, 3>{64, 256, 1 << 20});
+      break;
+    case Theme::kDisks: small_logs(); break;
+    case Theme::kLeases: o.lease = 1; break;
+    case Theme::kMemberships:
+      o.join_under_faults = draw.Between("theme.join_under_faults", 0, 1);
+      // Then they mostly come with a state.
+      if (draw.Chance("theme.small_logs", 500'000)) small_logs();
+      break;
+    case Theme::kLeaderships:
+    case Theme::kNone:
+    case Theme::kCount: return;
+  }
+  o.nodes = std::max<std::uint64_t>(o.nodes, 3);
+  // Two voters have rules of their own for removals and for lost disks.
+  const bool has_pairs =
+      static_cast<Theme>(o.theme) == Theme::kMemberships || static_cast<Theme>(o.theme) == Theme::kDisks;
+  if (has_pairs && o.nodes == 3 && draw.Chance("theme.pair", 350'000)) o.nodes = 2;
+}
+
+constexpr std::uint32_t kThemePpm = 600'000;  // how likely a fault is at least in runs of its theme
+
+void DeriveFaults(OptionDraws& draw, RunOptions& o) {
+  o.down_max_ms = draw.Pick("down_max_ms", std::array<std::uint64_t, 4>{50, 300, 1000, 3000});
+  o.cut_max_ms = draw.Pick("cut_max_ms", std::array<std::uint64_t, 4>{200, 600, 1500, 4000});
+  o.trigger_delay_max_us = draw.Pick("trigger_delay_max_us", std::array<std::uint64_t, 4>{10, 500, 4000, 20000});
+  for (const FaultKind* kind : AllFaults()) {
+    Drawn rate = kind->rate().drawn;
+    if (kind->BelongsTo(static_cast<Theme>(o.theme))) rate.on_ppm = std::max(rate.on_ppm, kThemePpm);
+    o.faults.Set(kind->rate().name, draw.Take(kind->rate().name, rate));
+    if (!o.faults.IsOn(*kind)) continue;
+    for (const FaultOption& option : std::span(kind->options).subspan(1)) {
+      if (!option.name.empty()) o.faults.Set(option.name, draw.Take(option.name, option.drawn));
+    }
+  }
+}
+
+void DeriveClients(OptionDraws& draw, RunOptions& o) {
+  o.clients = draw.Between("clients", 1, 5);
+  o.think_max_ms = draw.Pick("think_max_ms", std::array<std::uint64_t, 4>{15, 50, 120, 400});
+  o.client_timeout_ms = draw.Between("client_timeout_ms", 100, 2000);
+  o.keys = draw.Between("keys", 1, 12);
+  o.named_ppm = draw.Take("named_ppm", SometimesWide(600'000, 50'000, 1'000'000));
+  o.repeats_max = draw.Between("repeats_max", 1, 5);
+  o.weight_put = draw.Between("weight_put", 0, 6);
+  o.weight_cas = draw.Between("weight_cas", 0, 6);
+  o.weight_txn = draw.Between("weight_txn", 0, 6);
+  o.weight_get = draw.Between("weight_get", 0, 6);
+  o.weight_list = draw.Between("weight_list", 0, 6);
+  o.weight_counter = draw.Between("weight_counter", 0, 6);
+  o.weight_put += 1;  // there is always something to write
+  o.weight_delete = draw.Between("weight_delete", 0, 3);
+  o.weight_ttl = draw.Between("weight_ttl", 0, 3);
+  o.weight_kv_txn = draw.Between("weight_kv_txn", 0, 3);
+  o.weight_sequential = draw.Between("weight_sequential", 0, 2);
+  o.weight_delete_prefix = draw.Between("weight_delete_prefix", 0, 1);
+  o.weight_export = draw.Maybe("weight_export", 300'000, 1, 3);
+  o.quiet_tail_ms = draw.Maybe("quiet_tail_ms", 200'000, 500, 3000);
+}
+
+void DeriveApi(OptionDraws& draw, RunOptions& o) {
+  o.api = draw.Maybe("api", 200'000, 1, 1);
+  if (o.api == 0) return;
+  o.api_piece_bytes = draw.Pick("api_piece_bytes", std::array<std::uint64_t, 4>{1, 30, 1000, 65536});
+  // A run with single bytes takes as long as ten others.
+  if (o.api_piece_bytes == 1 && draw.Chance("api_piece_bytes.more", 800'000)) o.api_piece_bytes = 12;
+  o.api_buffer_bytes = draw.Pick("api_buffer_bytes", std::array<std::uint64_t, 3>{100, 5000, 262'144});
+  o.api_answers_bytes = draw.Pick("api_answers_bytes", std::array<std::uint64_t, 3>{2000, 5000, 64 << 20});
+  o.api_room_bytes = draw.Pick("api_room_bytes", std::array<std::uint64_t, 3>{50, 1000, 65536});
+}
+
+void DeriveWatchers(OptionDraws& draw, RunOptions& o) {
+  o.watchers = draw.Between("watchers", 0, 6);
+  o.watch_pause_max_ms = draw.Pick("watch_pause_max_ms", std::array<std::uint64_t, 3>{5, 100, 1000});
+  o.watch_life_max_ms = draw.Pick("watch_life_max_ms", std::array<std::uint64_t, 4>{0, 50, 500, 5000});
+  o.watch_slow_ppm = draw.Take("watch_slow_ppm", SometimesWide(500'000, 50'000, 1'000'000));
+  o.watch_buffer_bytes = draw.Pick("watch_buffer_bytes", std::array<std::uint64_t, 3>{400, 4000, 8 << 20});
+  o.watch_memory_bytes = draw.Pick("watch_memory_bytes", std::array<std::uint64_t, 4>{800, 6000, 8 << 20, 8 << 20});
+  if (o.api == 0 || !draw.Chance("narrow_watches", 250'000)) return;
+  // A first state leaves slowly, the node has no memory for what changes meanwhile, and the client waits to the end.
+  o.api_buffer_bytes = 100;
+  o.api_room_bytes = 50;
+  o.watch_memory_bytes = 200;
+  o.watch_life_max_ms = 0;
+  o.watchers = 6;
+}
+
+// Some runs are dull, because some bugs hide behind chaos.
+void Calm(OptionDraws& draw, RunOptions& o) {
+  constexpr std::uint64_t kAll = static_cast<std::uint64_t>(FaultGroup::kCount);
+  const std::uint64_t calm = draw.Between("calm", 0, 3 * kAll);
+  for (std::uint64_t group = 0; group < kAll; ++group) {
+    if (calm == group || calm == kAll) o.faults.SwitchOff(static_cast<FaultGroup>(group));
+  }
+}
+
+void Prepare(OptionDraws& draw, RunOptions& o) {
+  for (const FaultKind* kind : AllFaults()) {
+    if (kind->prepare != nullptr && o.faults.IsOn(*kind)) kind->prepare(draw, o);
+  }
+}
+
+}  // namespace
+
+RunOptions DeriveOptions(std::uint64_t seed) {
+  OptionDraws draw(seed);
+  RunOptions options;
+  options.seed = seed;
+  DeriveCluster(draw, options);
+  options.fault_ms = draw.Between("fault_ms", 3000, 9000);
+  options.healing = draw.Between("healing", 0, static_cast<std::uint64_t>(Healing::kCount) - 1);
+  options.drill_orders = draw.Between("drill_orders", 0, 3);
+  DeriveNetwork(draw, options);
+  DeriveDiskAndClock(draw, options);
+  DeriveTheme(draw, options);
+  DeriveFaults(draw, options);
+  DeriveClients(draw, options);
+  DeriveApi(draw, options);
+  DeriveWatchers(draw, options);
+  Calm(draw, options);
+  Prepare(draw, options);
+  return options;
+}
+
+}  // namespace metasrv::sim

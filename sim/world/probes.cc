@@ -1,0 +1,39 @@
+#include "sim/world/probes.h"
+
+#include <map>
+
+#include "common/check.h"
+#include "sim/faults/framework/fault_kind.h"
+
+namespace metasrv::sim {
+
+const std::vector<std::string_view>& ProbeNames() {
+  static const std::vector<std::string_view> kNames = [] {
+    std::vector<std::string_view> names = {
+#define X(name) #name,
+        METASIM_PROBES(X)
+#undef X
+    };
+    for (const FaultKind* kind : AllFaults()) {
+      names.push_back(kind->name);
+      for (const std::string_view more : kind->more_probes) {
+        if (!more.empty()) names.push_back(more);
+      }
+    }
+    return names;
+  }();
+  return kNames;
+}
+
+std::size_t Probes::PlaceOf(std::string_view name) {
+  static const std::map<std::string_view, std::size_t> kPlaces = [] {
+    std::map<std::string_view, std::size_t> places;
+    for (std::size_t i = 0; i < ProbeNames().size(); ++i) CHECK(places.emplace(ProbeNames()[i], i).second);
+    return places;
+  }();
+  const auto found = kPlaces.find(name);
+  CHECK(found != kPlaces.end());
+  return found->second;
+}
+
+}  // namespace metasrv::sim

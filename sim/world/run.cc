@@ -1,0 +1,409 @@
+#include "sim/world/run.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "common/prng.h"
+#include "consensus/core.h"
+#include "sim/checkers/judges.h"
+#include "sim/checkers/liveness.h"
+#include "sim/cluster/cluster.h"
+#include "sim/cluster/drill.h"
+#include "sim/cluster/restore.h"
+#include "sim/cluster/shared_terms.h"
+#include "sim/faults/framework/nemesis.h"
+#include "sim/workload/api_watchers.h"
+#include "sim/workload/watchers.h"
+#include "sim/workload/workload.h"
+#include "sim/world/story.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr Property kForms = {"a cluster forms", "Without faults every node joins within a bounded time.",
+                             "operations.md §2.2"};
+constexpr Property kBounded = {"bounded work", "A run does not take more events than a storm would.",
+                               "docs/SIMULATION.md, One run"};
+
+constexpr Duration kFormingMax = Duration::Seconds(40);
+constexpr Duration kQuietCheck = Duration::Seconds(1);
+constexpr std::uint64_t kEventsMax = 1'500'000;
+constexpr std::size_t kMarksMax = std::size_t{1} << 20U;
+
+io::World* world_under_way = nullptr;
+const NodeStates* states_under_way = nullptr;  // valid while there is such a world
+
+Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); }
+
+constexpr std::uint64_t kOtherIds = 11;  // where the ids of a restored cluster start that are not those of the old one
+constexpr Duration kBackupRetry = Duration::Millis(20);
+constexpr int kBackupAttempts = 200;
+constexpr io::DrawKind kBackupFrom("restore.from");
+
+// What outlives the cluster that a backup was taken of.
+struct Backup {
+  std::vector<std::string> lines;
+  bool log_is_whole = false;     // nothing was purged
+  std::uint64_t operations = 0;  // begun by the clients of that cluster
+};
+
+// What the machines start with, if not with empty disks.
+std::optional<Restored> FirstDisks(const RunOptions& options, const Backup* backup) {
+  if (backup != nullptr) return Restore(backup->lines, NodeId(options.first_id), options.nodes);
+  return options.shared_terms != 0 ? std::optional(DisksWithSharedTerms(options)) : std::nullopt;
+}
+
+// One cluster, phase by phase.
+class Experiment {
+ public:
+  // `backup`: what it is made of, if not null.
+  Experiment(const RunOptions& options, const RunExtras& extras, const Backup* backup = nullptr)
+      : options_(options),
+        extras_(extras),
+        world_(options.seed),
+        judges_(world_, TokenOf, verdict_, probes_),
+        oracle_(judges_.history(), verdict_),
+        restored_(FirstDisks(options_, backup)),
+        cluster_(Prepared(), options_, judges_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
+        workload_(world_, options_, cluster_, judges_, oracle_, probes_),
+        watchers_(world_, options_, cluster_, judges_, workload_, verdict_, probes_),
+        api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
+        nemesis_(world_, options_, cluster_, judges_, workload_, verdict_, probes_),
+        liveness_(world_, options_, cluster_, judges_, workload_, verdict_, probes_) {
+    judges_.history().SetListener([this](const History::Step& step) {
+      if (step.token != 0) oracle_.OnEntry(step.token, step.id.index);
+    });
+    cluster_.SetDownListener([this](NodeId node, std::uint32_t incarnation) {
+      workload_.OnNodeDown(node, incarnation);
+      watchers_.OnNodeDown(node, incarnation);
+    });
+    cluster_.network().SetDescriber(PacketStory);
+    oracle_.SetEndListener([this](Oracle::Token token, const char* outcome) {
+      if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAnswered, {}, {}, token, outcome);
+    });
+    if (backup != nullptr) oracle_.StartAfter(backup->operations);
+    world_under_way = &world_;
+    states_under_way = &states_;
+  }
+  ~Experiment() { world_under_way = nullptr; }
+  Experiment(const Experiment&) = delete;
+  Experiment& operator=(const Experiment&) = delete;
+
+  RunResult Go() {
+    Form();
+    Hurt();
+    Recover();
+    BeQuiet();
+    Obey();
+    CountRestored();
+    return Result();
+  }
+
+  // Goes on for so long that the cluster can be given up; none when there was nobody to take a backup of, or something
+  // else went wrong.
+  std::optional<Backup> GoUntilBackup() {
+    Form();
+    if (Over()) return std::nullopt;
+    workload_.Start();
+    watchers_.Start();
+    api_watchers_.Start();
+    nemesis_.Start();
+    RunFor(Millis(options_.restore_after_ms));
+    std::optional<NodeId> from;
+    for (int attempt = 0; attempt < kBackupAttempts && !from && !Over(); ++attempt) {
+      RunFor(kBackupRetry);
+      from = WhoCanBeExported();
+    }
+    if (!from || Over()) return std::nullopt;
+    Backup backup = TakeBackup(*from);
+    RunFor(Millis(options_.restore_lag_ms));
+    if (Over()) return std::nullopt;
+    backup.operations = oracle_.begun();
+    return backup;
+  }
+
+  // Without a verdict on what was not reached.
+  RunResult Result() {
+    RunResult result;
+    result.failure = verdict_.failure();
+    world_.Mix(judges_.history().end().value());
+    if (judges_.history().end() > LogIndex(0)) world_.Mix(judges_.history().At(judges_.history().end().Prev()).row_sum);
+    result.digest = world_.digest();
+    result.checkpoints = world_.checkpoints();
+    result.events = world_.event_count();
+    result.simulated = world_.now() - Instant();
+    result.recovery = recovery_;
+    result.history_end = judges_.history().end();
+    result.operations = oracle_.counts();
+    const auto& network = cluster_.network().counts();
+    probes_.Hit(Probe::k_unknown_was_applied, result.operations.unknown_applied);
+    probes_.Hit(Probe::k_repeat_recognized, result.operations.repeats_applied);
+    probes_.Hit(Probe::k_record_expired, judges_.history().expired_count());
+    probes_.Hit(Probe::k_messages_lost, network.lost);
+    probes_.Hit(Probe::k_messages_duplicated, network.duplicated);
+    probes_.Hit(Probe::k_ghosts, network.ghosts);
+    result.probes = probes_;
+    result.story = world_.trace().Tail(extras_.trace_lines_max);
+    result.decisions = world_.draws().Recorded();
+    if (extras_.picture) result.picture = {world_.trace().All(), states_.changes()};
+    return result;
+  }
+
+ private:
+  // Somebody who runs and whose state is right.
+  std::optional<NodeId> WhoCanBeExported() {
+    std::vector<NodeId> able;
+    for (const NodeId id : cluster_.ids()) {
+      if (cluster_.Running(id) && !judges_.Rotten(id)) able.push_back(id);
+    }
+    if (able.empty()) return std::nullopt;
+    return able[world_.draws().RawAt(kBackupFrom, 0, 0) % able.size()];
+  }
+
+  Backup TakeBackup(NodeId from) {
+    probes_.Hit(Probe::k_backup_taken);
+    if (cluster_.Leader() == from) probes_.Hit(Probe::k_backup_of_leader);
+    const RaftCore& core = cluster_.Find(from)->raft().core();
+    if (core.commit_end() < core.log().end()) probes_.Hit(Probe::k_backup_with_uncommitted);
+    Backup backup;
+    backup.lines = ExportLines(*cluster_.Find(from));
+    backup.log_is_whole = !cluster_.Find(from)->Export().purged;
+    JudgeBackup(backup.lines, judges_.history(), verdict_);
+    return backup;
+  }
+
+  void CountRestored() {
+    if (!restored_ || Over()) return;
+    if (options_.shared_terms != 0) return probes_.Hit(Probe::k_leaders_shared_term, SharesTerm(*restored_) ? 1 : 0);
+    probes_.Hit(options_.first_id == kOtherIds ? Probe::k_restored_other_ids : Probe::k_restored_same_ids);
+    const LogIndex imported_end = restored_->disks.begin()->second.log.end();
+    const LogIndex state_end = restored_->applied ? restored_->applied->index.Next() : LogIndex(0);
+    const std::uint64_t added = 1 + restored_->disks.size();  // the membership, and the members' addresses
+    if (state_end.value() + added < imported_end.value()) probes_.Hit(Probe::k_restored_tail_applied);
+  }
+
+  io::World& Prepared() {
+    world_.draws().Override(extras_.schedule.decisions);
+    if (extras_.schedule.only) world_.draws().LeaveNothingToChance();
+    world_.draws().Record(extras_.record);
+    if (extras_.trace_lines_max > io::TraceRing::kDefaultCapacity) world_.trace().SetCapacity(extras_.trace_lines_max);
+    if (extras_.picture) {
+      world_.trace().SetCapacity(kMarksMax);
+      world_.trace().SetDetailed();
+    }
+    return world_;
+  }
+
+  [[nodiscard]] bool Over() const { return verdict_.failed() || stopped_; }
+
+  // Runs events until `end`, or until `enough` says so after one.
+  template <class Enough>
+  void RunUntil(Instant end, Enough enough) {
+    if (extras_.picture) states_.Look(world_, cluster_);  // a phase starts and stops nodes outside of events
+    while (!Over() && world_.NextEventTime() <= end) {
+      world_.StepOne();
+      judges_.AfterEvent();
+      if (extras_.picture) states_.Look(world_, cluster_);
+      if (enough()) return;
+      if (world_.event_count() > kEventsMax) verdict_.NotLive(kBounded, "more than " + std::to_string(kEventsMax));
+      if (extras_.until_event != 0 && world_.event_count() >= extras_.until_event) stopped_ = true;
+    }
+    if (!Over()) world_.RunUntil(end);
+  }
+  void RunFor(Duration span) {
+    RunUntil(world_.now() + span, [] { return false; });
+  }
+
+  [[nodiscard]] bool AllReady() const {
+    const auto& ids = cluster_.ids();
+    return std::all_of(ids.begin(), ids.end(), [&](NodeId id) { return cluster_.Ready(id); });
+  }
+
+  void Form() {
+    cluster_.Start(cluster_.ids().front());
+    // After an import nobody can lead alone.
+    if (options_.import_like == 0 && !restored_ && options_.join_under_faults < 2) {
+      RunUntil(world_.now() + kFormingMax, [this] { return cluster_.Ready(NodeId(1)); });
+    }
+    for (const NodeId id : cluster_.ids()) {
+      if (!Over()) cluster_.Start(id);
+    }
+    if (options_.join_under_faults != 0) return;
+    RunUntil(world_.now() + kFormingMax, [this] { return AllReady(); });
+    if (!Over() && !AllReady()) verdict_.NotLive(kForms, "after " + std::to_string(kFormingMax.millis()) + " ms");
+  }
+
+  void Hurt() {
+    if (Over()) return;
+    world_.Note("the faults begin");
+    workload_.Start();
+    watchers_.Start();
+    api_watchers_.Start();
+    nemesis_.Start();
+    const std::uint64_t tail = std::min(options_.quiet_tail_ms, options_.fault_ms);
+    RunFor(Millis(options_.fault_ms - tail));
+    workload_.Stop();
+    RunFor(Millis(tail));
+  }
+
+  void Recover() {
+    if (Over()) return;
+    world_.Note("the faults end");
+    nemesis_.EndAll();
+    liveness_.Heal();
+    const Instant began = world_.now();
+    DemandService();
+    recovery_ = world_.now() - began;
+  }
+
+  // Looks every 10 ms.
+  void Await(const std::function<bool()>& is_done, Duration patience) {
+    Instant looked_at = world_.now();
+    RunUntil(looked_at + patience, [&] {
+      if (world_.now() - looked_at < Duration::Millis(10)) return false;
+      looked_at = world_.now();
+      return is_done();
+    });
+  }
+  void AwaitRecovery(Duration patience) {
+    Await([this] { return liveness_.Done(); }, patience);
+  }
+
+  // Nobody asks anything; the cluster may not go wild, and every old question must have been answered.
+  void BeQuiet() {
+    watchers_.Stop();
+    api_watchers_.Stop();
+    const Duration patience = Millis(2 * (options_.write_timeout_ms + options_.leader_wait_ms) + 2000);
+    if (workload_.pending_count() > 0) RunFor(patience);
+    // What the last faults have set going ends by itself. A message of theirs may come seconds late.
+    const Duration late = cluster_.network().LastArrival() - world_.now();
+    RunFor(std::max(Millis(2 * options_.election_max_ms), late));
+    AwaitRecovery(liveness_.Patience());
+    api_watchers_.BeginRest();
+    const std::uint64_t sent = cluster_.network().counts().sent;
+    if (!Over()) liveness_.BeginQuiet();
+    RunFor(kQuietCheck);
+    if (Over()) return;
+    liveness_.EndQuiet();
+    const std::uint64_t quiet = cluster_.network().counts().sent - sent;
+    if (quiet > liveness_.QuietMessagesMax()) {
+      verdict_.NotLive(kQuiet, std::to_string(quiet) + " messages in a quiet second; at most " +
+                                   std::to_string(liveness_.QuietMessagesMax()) + " are expected");
+    }
+    workload_.JudgeOverdue(patience);
+    watchers_.JudgeAtRest();
+    api_watchers_.JudgeAtRest();
+  }
+
+  // Each order must succeed, and leave a cluster that serves.
+  void Obey() {
+    Drill drill(world_, options_, cluster_, liveness_.core(), probes_,
+                [this](const std::function<bool()>& is_done, Duration patience, const std::string& complaint) {
+                  Await(is_done, patience);
+                  if (!Over() && !is_done()) verdict_.NotLive(kOrdersSucceed, complaint);
+                  return !Over();
+                });
+    if (options_.drill_orders > 0) DemandService();
+    for (std::uint64_t order = 0; order < options_.drill_orders && !Over(); ++order) {
+      drill.GiveOrder(liveness_.Patience());
+      DemandService();
+    }
+  }
+
+  void DemandService() {
+    if (Over()) return;
+    liveness_.AskForService([this] { api_watchers_.OpenAnew(); });
+    AwaitRecovery(liveness_.Patience());
+    if (!Over()) liveness_.ReportMissing();
+  }
+
+  const RunOptions options_;
+  const RunExtras extras_;
+  Verdict verdict_;
+  Probes probes_;
+  io::World world_;
+  Judges judges_;
+  Oracle oracle_;
+  const std::optional<Restored> restored_;
+  Cluster cluster_;
+  Workload workload_;
+  WatchClients watchers_;
+  ApiWatchers api_watchers_;
+  Nemesis nemesis_;
+  Liveness liveness_;
+  Duration recovery_;
+  NodeStates states_;
+  bool stopped_ = false;
+};
+
+}  // namespace
+
+namespace {
+
+// The options of the cluster that is restored from a backup.
+RunOptions AfterRestore(const RunOptions& options, const Backup& backup) {
+  RunOptions after = options;
+  after.seed = MixHash(options.seed, options.restore);
+  after.learners = after.shared_terms = 0;
+  if (options.restore_nodes != 0) {
+    after.nodes = options.restore_nodes;
+    after.first_id = kOtherIds;
+  }
+  // Who starts empty would apply the old log from its beginning, in which the members that the restore took out still
+  // are (docs/SIMULATION.md, what it does not cover).
+  if (backup.log_is_whole) after.faults.SwitchOff(&FaultKind::exchanges_disks);
+  return after;
+}
+
+// Two clusters, one after the other, as one run.
+RunResult Joined(const RunResult& before, RunResult after) {
+  after.digest = MixHash(before.digest, after.digest);
+  after.checkpoints.insert(after.checkpoints.begin(), before.checkpoints.begin(), before.checkpoints.end());
+  after.events += before.events;
+  after.simulated = after.simulated + before.simulated;
+  after.probes.Add(before.probes.counts());
+  return after;
+}
+
+RunResult RunWithRestore(const RunOptions& options, const RunExtras& extras) {
+  // What a schedule fixes or a recording keeps is the restored cluster's.
+  RunExtras of_first = extras;
+  of_first.schedule = {};
+  of_first.record = io::Recording::kNone;
+  RunResult before;
+  std::optional<Backup> backup;
+  {
+    RunOptions without_orders = options;  // they are for the cluster that people see
+    without_orders.orders.clear();
+    Experiment first(without_orders, of_first);
+    backup = first.GoUntilBackup();
+    before = first.Result();
+  }
+  if (!backup || before.failure) return before;
+  RunExtras of_second = extras;
+  if (extras.until_event != 0) of_second.until_event = extras.until_event - before.events;
+  Experiment second(AfterRestore(options, *backup), of_second, &*backup);
+  return Joined(before, second.Go());
+}
+
+}  // namespace
+
+RunResult Run(const RunOptions& options, const RunExtras& extras) {
+  return options.restore != 0 ? RunWithRestore(options, extras) : Experiment(options, extras).Go();
+}
+
+std::vector<std::string> StoryOfRunUnderWay(std::size_t lines_max) {
+  if (world_under_way == nullptr) return {};
+  return world_under_way->trace().Tail(lines_max);
+}
+
+std::vector<io::Decision> DecisionsOfRunUnderWay() {
+  return world_under_way == nullptr ? std::vector<io::Decision>() : world_under_way->draws().Recorded();
+}
+
+Picture PictureOfRunUnderWay() {
+  return world_under_way == nullptr ? Picture() : Picture{world_under_way->trace().All(), states_under_way->changes()};
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "io/sim/draws.h"
+#include "io/sim/trace_ring.h"
+#include "sim/checkers/oracle.h"
+#include "sim/checkers/verdict.h"
+#include "sim/world/node_states.h"
+#include "sim/world/options.h"
+#include "sim/world/probes.h"
+
+namespace metasrv::sim {
+
+// Decisions that are fixed instead of drawn.
+struct Schedule {
+  std::vector<io::Decision> decisions = {};
+  bool only = false;  // no other chance comes true
+};
+
+// What a run is asked to do beyond its options.
+struct RunExtras {
+  Schedule schedule = {};
+  io::Recording record = io::Recording::kNone;
+  std::uint64_t until_event = 0;     // stop, without a verdict, after this many events; 0: run to the end
+  std::size_t trace_lines_max = 60;  // of the story kept for the report
+  bool picture = false;              // keep the whole story as values, with everything that people may ask for
+};
+
+// What a page shows of a run; of a restored cluster, not of the one before it.
+struct Picture {
+  std::vector<io::Mark> marks;
+  std::vector<StateChange> states;
+};
+
+struct RunResult {
+  std::optional<Failure> failure;
+  std::uint64_t digest = 0;  // equal for every run of the same options, on every machine
+  std::vector<std::uint64_t> checkpoints;
+  std::uint64_t events = 0;
+  Duration simulated;
+  Duration recovery;  // from the end of the faults until everything worked
+  LogIndex history_end;
+  Oracle::Counts operations;
+  Probes probes;
+  std::vector<std::string> story;       // the last trace lines
+  std::vector<io::Decision> decisions;  // when recorded
+  Picture picture;                      // when asked for
+};
+
+// Runs one seed: form a cluster, hurt it, heal it; with RunOptions::restore, hurt it, take a backup of a node, give the
+// cluster up and go through all of it with one that is restored from the backup. A pure function of its arguments. A
+// failed CHECK aborts the process.
+[[nodiscard]] RunResult Run(const RunOptions& options, const RunExtras& extras = {});
+
+// The story of the run under way, for the report of a failed CHECK; empty when there is none.
+[[nodiscard]] std::vector<std::string> StoryOfRunUnderWay(std::size_t lines_max);
+[[nodiscard]] Picture PictureOfRunUnderWay();
+// As RunResult::decisions.
+[[nodiscard]] std::vector<io::Decision> DecisionsOfRunUnderWay();
+
+}  // namespace metasrv::sim
