@@ -15,6 +15,7 @@ enum class StreamEnd : std::uint8_t {
   kClosed,      // it stood
   kNotReached,  // it never stood
   kNobody,      // ... because nothing listens there, or there is no such address
+  kSilent,      // it stood, and this side gave it up because the other side stopped responding
 };
 
 // Who uses a connection. Called on the node's event loop, never from inside a call to the stream. Any call may destroy
@@ -72,6 +73,9 @@ class Dialer {
   virtual ~Dialer() = default;
   // Never fails at once: what came of it is told to the stream's handler.
   [[nodiscard]] virtual std::unique_ptr<Stream> Dial(const Endpoint& to) = 0;
+  // A connection to `to` reached `address` (Stream::peer) and was useless. Later dials try the other addresses of the
+  // name first.
+  virtual void Demote(const Endpoint& /*to*/, const std::string& /*address*/) {}
 };
 
 }  // namespace metasrv::io

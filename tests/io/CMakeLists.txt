@@ -19,7 +19,7 @@ metasrv_test(NAME io_event_loop_test SOURCES event_loop_test.cc busy_poll_test.c
              DEPS metasrv_io_posix metasrv_io_sim)
 metasrv_test(NAME io_transport_test SOURCES transport_test.cc peer_transport_world.cc sim_transport_world.cc
              DEPS metasrv_rpc metasrv_io_posix metasrv_io_sim metasrv_server)
-metasrv_test(NAME io_stream_test SOURCES stream_test.cc socket_stream_world.cc sim_stream_world.cc
+metasrv_test(NAME io_stream_test SOURCES stream_test.cc socket_dialer_test.cc socket_stream_world.cc sim_stream_world.cc
              DEPS metasrv_io_posix metasrv_io_sim metasrv_server)
 
 # What is particular to the real implementations.

@@ -93,6 +93,17 @@ void Socket::Open(int file, Speech speech, std::shared_ptr<Complaints> complaint
   if (handler_ != nullptr) handler_->OnConnected();
 }
 
+void Socket::OpenDialled(int file, Speech speech, std::string address, Duration handshake_timeout) {
+  peer_ = std::move(address);
+  if (!speech.ready()) {
+    handshake_timer_ = shared_.loop_.RunAt(shared_.clock_.Now() + handshake_timeout, [self = shared_from_this()] {
+      self->handshake_timer_ = 0;
+      if (!self->stood_) self->Close(StreamEnd::kNotReached, "the TLS handshake timed out");
+    });
+  }
+  Open(file, std::move(speech));
+}
+
 void Socket::OnReady(std::uint32_t events) {
   const auto self = shared_from_this();
   if ((events & EPOLLOUT) != 0) SendSoon();
@@ -101,7 +112,7 @@ void Socket::OnReady(std::uint32_t events) {
   const ssize_t got = recv(file_, shared_.received_.data(), shared_.received_.size(), 0);
   if (got > 0) return Take({shared_.received_.data(), static_cast<std::size_t>(got)});
   if (got == 0) return TakeEnd();
-  if (errno != EAGAIN && errno != EINTR) Close(StreamEnd::kClosed, std::strerror(errno));
+  if (errno != EAGAIN && errno != EINTR) CloseAfterError(errno);
 }
 
 void Socket::Take(std::string_view bytes) {
@@ -149,13 +160,20 @@ void Socket::Drop() {
 void Socket::Close(StreamEnd end, const std::string& reason) {
   if (state_ == State::kClosed) return;
   CloseFile();
-  if (end == StreamEnd::kClosed && !stood_) end = StreamEnd::kNotReached;
+  if (end != StreamEnd::kNobody && !stood_) end = StreamEnd::kNotReached;
   if (handler_ != nullptr) std::exchange(handler_, nullptr)->OnClosed(end, reason);
+}
+
+// Every error but a reset means that the local kernel gave the connection up.
+void Socket::CloseAfterError(int error) {
+  const bool was_reset = error == ECONNRESET || error == EPIPE;
+  Close(was_reset ? StreamEnd::kClosed : StreamEnd::kSilent, std::strerror(error));
 }
 
 void Socket::CloseFile() {
   state_ = State::kClosed;
   if (patience_ != 0) shared_.loop_.Cancel(std::exchange(patience_, 0));
+  if (handshake_timer_ != 0) shared_.loop_.Cancel(std::exchange(handshake_timer_, 0));
   if (file_ < 0) return;
   shared_.loop_.Forget(watched_);
   close(std::exchange(file_, -1));
@@ -200,7 +218,7 @@ void Socket::Gather(std::string& out) {
 void Socket::Write(std::string_view bytes) {
   if (bytes.empty()) return;
   const ssize_t sent = send(file_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-  if (sent < 0 && errno != EAGAIN && errno != EINTR) return Close(StreamEnd::kClosed, std::strerror(errno));
+  if (sent < 0 && errno != EAGAIN && errno != EINTR) return CloseAfterError(errno);
   bytes.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(sent, 0)));
   unsent_.assign(bytes);
 }

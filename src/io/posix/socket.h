@@ -54,6 +54,9 @@ class Socket final : public FileHandler, public std::enable_shared_from_this<Soc
 
   // Takes over a connection that stands. `complaints` hears when the other side makes no sense, unless it is null.
   void Open(int file, Speech speech, std::shared_ptr<Complaints> complaints = nullptr);
+  // As Open, for a connection that was dialled and has reached `address`. Closes it unless the TLS handshake completes
+  // within `handshake_timeout`.
+  void OpenDialled(int file, Speech speech, std::string address, Duration handshake_timeout);
   // There is no connection, or none any more. Told from inside.
   void Close(StreamEnd end, const std::string& reason);
 
@@ -81,10 +84,11 @@ class Socket final : public FileHandler, public std::enable_shared_from_this<Soc
   void SayLast();
   void SendSoon();
   void WatchFor(std::uint32_t events);
+  void CloseAfterError(int error);
   void CloseFile();
 
   Sockets& shared_;
-  const std::string peer_;
+  std::string peer_;
   StreamHandler* handler_ = nullptr;
   State state_ = State::kOpening;
   int file_ = -1;
@@ -97,6 +101,7 @@ class Socket final : public FileHandler, public std::enable_shared_from_this<Soc
   bool sends_soon_ = false;  // at the end of this turn
   bool wants_room_ = false;
   TimerId patience_ = 0;  // with the end of the other side
+  TimerId handshake_timer_ = 0;
 };
 
 // The stream of a socket.

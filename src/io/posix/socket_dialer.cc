@@ -13,14 +13,10 @@
 #include <thread>
 #include <utility>
 
-#include "io/posix/socket_address.h"
 #include "io/posix/thread_name.h"
 
 namespace metasrv::io {
 namespace {
-
-// Of one address.
-constexpr Duration kConnectTimeout = Duration::Seconds(2);
 
 // The system gives up a connection over which nothing is heard for so long.
 void NoticeDeadLink(int file) {
@@ -36,10 +32,12 @@ void NoticeDeadLink(int file) {
 // Tries addresses until one answers; owns itself meanwhile.
 class Attempt final : public FileHandler, public std::enable_shared_from_this<Attempt> {
  public:
-  Attempt(Sockets& shared, const SocketSecurity& security, std::string host, std::shared_ptr<Socket> socket,
-          Addresses addresses)
+  Attempt(Sockets& shared, const SocketSecurity& security, DialerOptions options, std::shared_ptr<AddressOrder> order,
+          std::string host, std::shared_ptr<Socket> socket, Addresses addresses)
       : shared_(shared),
         security_(security),
+        options_(std::move(options)),
+        order_(std::move(order)),
         host_(std::move(host)),
         socket_(std::move(socket)),
         addresses_(std::move(addresses)) {}
@@ -64,7 +62,7 @@ class Attempt final : public FileHandler, public std::enable_shared_from_this<At
     }
     watched_ = shared_.loop().Watch(file_, EPOLLOUT, *this);
     self_ = shared_from_this();
-    timeout_ = shared_.loop().RunAt(shared_.clock().Now() + kConnectTimeout, [this] { End(ETIMEDOUT); });
+    timeout_ = shared_.loop().RunAt(shared_.clock().Now() + options_.connect_timeout, [this] { End(ETIMEDOUT); });
     return true;
   }
 
@@ -79,8 +77,13 @@ class Attempt final : public FileHandler, public std::enable_shared_from_this<At
   void End(int error) {
     const auto self = std::exchange(self_, nullptr);
     shared_.loop().Forget(watched_);
-    if (error == 0 && !socket_->dropped()) return socket_->Open(file_, Speech(security_, host_));
+    const std::string address = AddressText(addresses_[next_ - 1]);
+    if (error == 0 && !socket_->dropped()) {
+      return socket_->OpenDialled(file_, Speech(security_, host_), address, options_.handshake_timeout);
+    }
     close(file_);
+    // An address that refuses keeps its place: trying it costs no time, and its process may be restarting.
+    if (error != 0 && error != ECONNREFUSED) order_->Demote(host_, address);
     Note(error);
     TryNext();
   }
@@ -93,6 +96,8 @@ class Attempt final : public FileHandler, public std::enable_shared_from_this<At
 
   Sockets& shared_;
   const SocketSecurity security_;
+  const DialerOptions options_;
+  const std::shared_ptr<AddressOrder> order_;
   const std::string host_;
   const std::shared_ptr<Socket> socket_;
   const Addresses addresses_;
@@ -133,8 +138,11 @@ class SocketDialer::Mailbox : public std::enable_shared_from_this<Mailbox> {
   EpollLoop* loop_;
 };
 
-SocketDialer::SocketDialer(Sockets& shared, SocketSecurity security)
-    : shared_(shared), security_(std::move(security)), mailbox_(std::make_shared<Mailbox>(shared.loop())) {}
+SocketDialer::SocketDialer(Sockets& shared, SocketSecurity security, DialerOptions options)
+    : shared_(shared),
+      security_(std::move(security)),
+      options_(std::move(options)),
+      mailbox_(std::make_shared<Mailbox>(shared.loop())) {}
 
 SocketDialer::~SocketDialer() { mailbox_->Close(); }
 
@@ -142,7 +150,7 @@ std::unique_ptr<Stream> SocketDialer::Dial(const Endpoint& to) {
   const auto socket = std::make_shared<Socket>(shared_, ToString(to));
   if (Addresses addresses = ParseAddress(to.host, to.port); !addresses.empty()) {
     mailbox_->Post([this, socket, to, addresses = std::move(addresses)]() mutable {
-      std::make_shared<Attempt>(shared_, security_, to.host, socket, std::move(addresses))->TryNext();
+      Connect(socket, to.host, std::move(addresses));
     });
     return MakeStream(socket);
   }
@@ -156,14 +164,22 @@ std::unique_ptr<Stream> SocketDialer::Dial(const Endpoint& to) {
   return MakeStream(socket);
 }
 
+void SocketDialer::Demote(const Endpoint& to, const std::string& address) { order_->Demote(to.host, address); }
+
+void SocketDialer::Connect(std::shared_ptr<Socket> socket, const std::string& host, Addresses addresses) {
+  order_->Sort(host, addresses);
+  std::make_shared<Attempt>(shared_, security_, options_, order_, host, std::move(socket), std::move(addresses))
+      ->TryNext();
+}
+
 // A resolver may take half a minute, which nobody waits for when the process ends.
 void SocketDialer::LookUpAside(std::shared_ptr<Socket> socket, const Endpoint& to) {
-  std::thread([this, mailbox = mailbox_, socket = std::move(socket), to]() mutable {
+  std::thread([this, mailbox = mailbox_, look_up = options_.look_up, socket = std::move(socket), to]() mutable {
     NameThisThread("look-up");
-    auto found = LookUp(to.host, to.port);
+    auto found = look_up(to.host, to.port);
     // The dialer lives as long as its mailbox takes tasks.
     mailbox->Post([this, socket = std::move(socket), found = std::move(found), to]() mutable {
-      if (found) return std::make_shared<Attempt>(shared_, security_, to.host, socket, *std::move(found))->TryNext();
+      if (found) return Connect(socket, to.host, *std::move(found));
       const StreamEnd end = found.error().is_unknown ? StreamEnd::kNobody : StreamEnd::kNotReached;
       socket->Close(end, found.error().reason);
     });

@@ -1,31 +1,49 @@
 #pragma once
 
+#include <cstdint>
+#include <expected>
+#include <functional>
 #include <memory>
+#include <string>
 
+#include "common/time.h"
+#include "io/posix/address_order.h"
 #include "io/posix/socket.h"
+#include "io/posix/socket_address.h"
 #include "io/stream.h"
 
 namespace metasrv::io {
 
-// Makes connections: looks the name up on a thread of its own, then tries its addresses one after the other. A link
-// that is dead is noticed within five seconds, also when nothing is sent.
+struct DialerOptions {
+  Duration connect_timeout = Duration::Seconds(2);    // of one address
+  Duration handshake_timeout = Duration::Seconds(5);  // of TLS
+  // Called on a background thread, which may outlive the dialer.
+  std::function<std::expected<Addresses, LookupError>(const std::string& host, std::uint16_t port)> look_up = LookUp;
+};
+
+// Makes connections: looks the name up afresh on a thread of its own, then tries its addresses one after the other
+// (address_order.h). A link that is dead is noticed within five seconds, also when nothing is sent.
 class SocketDialer final : public Dialer {
  public:
   // `shared` outlives the dialer and its streams.
-  SocketDialer(Sockets& shared, SocketSecurity security);
+  SocketDialer(Sockets& shared, SocketSecurity security, DialerOptions options = {});
   // What is still being looked up is forgotten.
   ~SocketDialer() override;
   SocketDialer(const SocketDialer&) = delete;
   SocketDialer& operator=(const SocketDialer&) = delete;
 
   [[nodiscard]] std::unique_ptr<Stream> Dial(const Endpoint& to) override;
+  void Demote(const Endpoint& to, const std::string& address) override;
 
  private:
   class Mailbox;
   void LookUpAside(std::shared_ptr<Socket> socket, const Endpoint& to);
+  void Connect(std::shared_ptr<Socket> socket, const std::string& host, Addresses addresses);
 
   Sockets& shared_;
   const SocketSecurity security_;
+  const DialerOptions options_;
+  const std::shared_ptr<AddressOrder> order_ = std::make_shared<AddressOrder>();  // attempts may outlive the dialer
   const std::shared_ptr<Mailbox> mailbox_;
 };
 
