@@ -171,6 +171,12 @@ void ClientSession::EndRefused() {
   for (const auto& call : std::exchange(refused_, {})) call->End({status, false});
 }
 
+bool ClientSession::TickKeepalive() {
+  if (!keepalive_.Tick(http2_)) return false;
+  owner_.WantSend();
+  return true;
+}
+
 void ClientSession::Receive(std::string_view bytes, Instant /*now*/) {
   http2_.Receive(bytes);
   if (http2_.wants_to_send()) owner_.WantSend();

@@ -12,6 +12,7 @@
 
 #include "common/time.h"
 #include "net/http2.h"
+#include "net/keepalive.h"
 #include "net/messages.h"
 #include "net/session.h"
 #include "net/status.h"
@@ -120,6 +121,9 @@ class ClientSession final : public Session {
   // The connection is gone: ends every call as `end` says. Requires: nothing is sent or received from now on.
   void Disconnect(const CallEnd& end);
 
+  // See Keepalive::Tick.
+  [[nodiscard]] bool TickKeepalive();
+
   // The other side does not speak HTTP/2.
   [[nodiscard]] bool is_broken() const { return http2_.is_broken(); }
 
@@ -141,6 +145,7 @@ class ClientSession final : public Session {
   const ClientOptions options_;
   SessionOwner& owner_;
   Http2 http2_;
+  Keepalive keepalive_;
   std::vector<std::shared_ptr<ClientCall>> calls_;    // that HTTP/2 knows
   std::vector<std::shared_ptr<ClientCall>> refused_;  // that it did not take
 };

@@ -16,6 +16,13 @@ namespace {
 
 // What a frame may always have, and gets at least when there is so much to send.
 constexpr std::size_t kFrameMin = std::size_t{16} << 10U;
+// The opaque data of a keepalive ping. Part of the protocol between peers.
+constexpr std::array<std::uint8_t, 8> kKeepaliveData = {'m', 'e', 't', 'a', 's', 'r', 'v', '1'};
+
+bool IsKeepalivePing(const nghttp2_frame& frame) {
+  return frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) == 0 &&
+         std::ranges::equal(frame.ping.opaque_data, kKeepaliveData);
+}
 
 std::string_view ViewOf(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
@@ -61,6 +68,8 @@ struct Http2::Impl {
   bool heard = false;  // a frame that made sense
   bool said_last_goodbye = false;
   bool got_goodbye = false;
+  bool got_keepalive_ping = false;
+  std::uint64_t received_bytes = 0;
   // What was last called back for: most calls are for the same stream as the one before.
   std::int32_t last_id = 0;
   Http2Stream* last_stream = nullptr;
@@ -127,6 +136,7 @@ int Http2::Impl::OnData(nghttp2_session* session, std::uint8_t /*flags*/, std::i
 int Http2::Impl::OnFrame(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* user) {
   Of(user).heard = true;
   if (frame->hd.type == NGHTTP2_GOAWAY) Of(user).got_goodbye = true;
+  if (IsKeepalivePing(*frame)) Of(user).got_keepalive_ping = true;
   if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
   Http2Stream* const stream = Of(user).StreamOf(frame->hd.stream_id);
   if (stream == nullptr) return 0;
@@ -260,6 +270,7 @@ Http2::~Http2() { nghttp2_session_del(impl_->session); }
 
 bool Http2::Receive(std::string_view bytes) {
   if (impl_->broken) return false;
+  impl_->received_bytes += bytes.size();
   impl_->broken = nghttp2_session_mem_recv(impl_->session, BytesOf(bytes), bytes.size()) < 0;
   return !impl_->broken;
 }
@@ -283,6 +294,12 @@ bool Http2::over() const {
 bool Http2::is_broken() const {
   return impl_->broken || (!impl_->heard && nghttp2_session_want_read(impl_->session) == 0);
 }
+
+void Http2::SendKeepalivePing() { nghttp2_submit_ping(impl_->session, NGHTTP2_FLAG_NONE, kKeepaliveData.data()); }
+
+bool Http2::got_keepalive_ping() const { return impl_->got_keepalive_ping; }
+
+std::uint64_t Http2::received_bytes() const { return impl_->received_bytes; }
 
 // --- Streams
 

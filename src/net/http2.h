@@ -103,6 +103,11 @@ class Http2 {
   // So many bytes of the other side's body were worked off: it may send as many again.
   void Consume(std::int32_t stream, std::size_t bytes);
 
+  void SendKeepalivePing();
+  // The other side has used SendKeepalivePing. Other pings, such as gRPC's bandwidth probes, do not count.
+  [[nodiscard]] bool got_keepalive_ping() const;
+  [[nodiscard]] std::uint64_t received_bytes() const;
+
   // Asks the other side to open no more streams. Those that are on their way are still served, until `is_final`.
   void SayGoodbye(bool is_final);
   // Ends everything; `error` is the last thing that is said.

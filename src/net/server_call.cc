@@ -113,6 +113,16 @@ void ServerCall::DropRequest() {
   session_->Release(std::exchange(held_bytes_, 0));
 }
 
+// --- The connection
+
+void ServerCall::StartKeepalive() {
+  if (session_ != nullptr) session_->StartKeepalive();
+}
+
+void ServerCall::DrainConnection() {
+  if (session_ != nullptr) session_->SayGoodbye(true);
+}
+
 // --- The answer
 
 void ServerCall::SetHandler(std::shared_ptr<CallHandler> handler) {

@@ -86,6 +86,12 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   // So little waits to be sent that more may follow.
   [[nodiscard]] bool has_room() const;
 
+  // --- The connection that carries the call
+  // From now on the server pings the client, and closes the connection when the client stays silent (keepalive.h).
+  void StartKeepalive();
+  // Sends GOAWAY: open calls finish, further ones need a new connection.
+  void DrainConnection();
+
  private:
   friend class ServerSession;
 

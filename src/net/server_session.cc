@@ -53,14 +53,31 @@ void ServerSession::Produce(std::size_t bytes_max, std::string& out) {
   BeginWaiting();
 }
 
-bool ServerSession::wants_to_send() const { return http2_ && !goes_on_ && http2_->wants_to_send(); }
+bool ServerSession::wants_to_send() const { return http2_ && !goes_on_ && !is_silent_ && http2_->wants_to_send(); }
 
 // Who was cut off and sends on may never read the reason.
-bool ServerSession::over() const { return http2_ ? http2_->over() || goes_on_ : said_goodbye_; }
+bool ServerSession::over() const { return http2_ ? http2_->over() || goes_on_ || is_silent_ : said_goodbye_; }
 
 void ServerSession::SayGoodbye(bool is_final) {
   said_goodbye_ = true;
   if (http2_) http2_->SayGoodbye(is_final);
+  owner_.WantSend();
+}
+
+void ServerSession::OnTime(Instant now) {
+  if (now >= next_deadline_) EndOverdueCalls(now);
+  if (now >= next_ping_) TickKeepalive(now);
+}
+
+// --- Keepalive
+
+void ServerSession::StartKeepalive() {
+  if (next_ping_ == Instant::Never()) TickKeepalive(now_);
+}
+
+void ServerSession::TickKeepalive(Instant now) {
+  is_silent_ = !keepalive_.Tick(*http2_);
+  next_ping_ = is_silent_ ? Instant::Never() : now + Keepalive::kInterval;
   owner_.WantSend();
 }
 
@@ -91,7 +108,7 @@ void ServerSession::Forget(ServerCall& call, bool was_reset) {
 void ServerSession::NoteDeadline(Instant deadline) { next_deadline_ = std::min(next_deadline_, deadline); }
 
 // Most calls end long before their deadline, so that it costs them nothing but this look now and then.
-void ServerSession::OnTime(Instant now) {
+void ServerSession::EndOverdueCalls(Instant now) {
   next_deadline_ = Instant::Never();
   const auto calls = calls_;
   for (const auto& call : calls) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -14,6 +15,7 @@
 #include "common/time.h"
 #include "net/http2.h"
 #include "net/intake.h"
+#include "net/keepalive.h"
 #include "net/methods.h"
 #include "net/server_call.h"
 #include "net/session.h"
@@ -51,7 +53,7 @@ class ServerSession final : public Session, private Http2Server, private Request
   [[nodiscard]] bool wants_to_send() const override;
   [[nodiscard]] bool over() const override;
   [[nodiscard]] bool idle() const override { return calls_.empty(); }
-  [[nodiscard]] Instant next_timeout() const override { return next_deadline_; }
+  [[nodiscard]] Instant next_timeout() const override { return std::min(next_deadline_, next_ping_); }
   void OnTime(Instant now) override;
   void SayGoodbye(bool is_final) override;
 
@@ -59,6 +61,8 @@ class ServerSession final : public Session, private Http2Server, private Request
   friend class ServerCall;
 
   [[nodiscard]] bool Floods() const;
+  void EndOverdueCalls(Instant now);
+  void TickKeepalive(Instant now);
 
   // Http2Server
   Http2Stream* OnOpened(std::int32_t stream) override;
@@ -69,6 +73,7 @@ class ServerSession final : public Session, private Http2Server, private Request
   // --- For its calls
   void Forget(ServerCall& call, bool was_reset);
   void NoteDeadline(Instant deadline);
+  void StartKeepalive();
   void Hold(std::size_t bytes);
   void Release(std::size_t bytes);
   // The request is complete: it is answered at once, or when the client has read enough.
@@ -91,6 +96,9 @@ class ServerSession final : public Session, private Http2Server, private Request
   bool is_cut_off_ = false;
   bool goes_on_ = false;  // after that
   Instant now_;
+  Keepalive keepalive_;
+  Instant next_ping_ = Instant::Never();  // Never: keepalive is off
+  bool is_silent_ = false;                // keepalive has given the client up
 
   std::vector<std::shared_ptr<ServerCall>> calls_;         // that are open
   std::deque<std::shared_ptr<ServerCall>> waiting_;        // complete requests that have not begun

@@ -23,6 +23,20 @@ ClientConnection::ClientConnection(const std::string& authority, std::unique_ptr
   stream_->Start(*this);
 }
 
+ClientConnection::~ClientConnection() {
+  if (keepalive_timer_ != 0) keepalive_loop_->Cancel(keepalive_timer_);
+}
+
+// The dialer limits the steps before this one. A limit on the whole would starve a node whose resolver is slow.
+void ClientConnection::OnConnected() {
+  if (keepalive_loop_ != nullptr) TickKeepalive();
+}
+
+void ClientConnection::TickKeepalive() {
+  if (!session_.TickKeepalive()) return OnClosed(io::StreamEnd::kSilent, "the peer does not answer HTTP/2 pings");
+  keepalive_timer_ = keepalive_loop_->RunAt(clock_.Now() + net::Keepalive::kInterval, [this] { TickKeepalive(); });
+}
+
 void ClientConnection::OnReceived(std::string_view bytes) {
   const bool is_first = !std::exchange(was_heard_, true);
   if (is_first) first_byte_ = bytes.front();
@@ -39,7 +53,7 @@ void ClientConnection::OnRoom(std::string& out) {
 
 void ClientConnection::OnClosed(io::StreamEnd end, const std::string& reason) {
   const std::string why = session_.is_broken() ? WhatElse(first_byte_) : reason;
-  if (end == io::StreamEnd::kClosed && !has_stood()) end = io::StreamEnd::kNotReached;
+  if (end != io::StreamEnd::kNobody && !has_stood()) end = io::StreamEnd::kNotReached;
   events_.on_end(end, why);
   session_.Disconnect({{net::Code::kUnavailable, why}, has_stood()});
   const auto on_closed = events_.on_closed;  // outlives this

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "io/clock.h"
+#include "io/event_loop.h"
 #include "io/stream.h"
 #include "net/client_session.h"
 
@@ -25,9 +26,16 @@ class ClientConnection final : private io::StreamHandler, private net::SessionOw
   // `clock` outlives this.
   ClientConnection(const std::string& authority, std::unique_ptr<io::Stream> stream, const io::Clock& clock,
                    Events events);
+  ~ClientConnection();
   ClientConnection(const ClientConnection&) = delete;
   ClientConnection& operator=(const ClientConnection&) = delete;
 
+  // Pings the server once the stream is established, and ends the connection as kSilent when the server stays silent
+  // (net/keepalive.h). `loop` outlives this. Called right after construction. Requires: `on_closed` destroys this.
+  void EnableKeepalive(io::EventLoop& loop) { keepalive_loop_ = &loop; }
+
+  // See io::Stream::peer.
+  [[nodiscard]] const std::string& address() const { return stream_->peer(); }
   [[nodiscard]] net::ClientSession& session() { return session_; }
   // The server has answered; requests may have been sent to it.
   [[nodiscard]] bool has_stood() const { return was_heard_ && !session_.is_broken(); }
@@ -36,14 +44,19 @@ class ClientConnection final : private io::StreamHandler, private net::SessionOw
   // net::SessionOwner
   void WantSend() override { stream_->WantSend(); }
   // io::StreamHandler
+  void OnConnected() override;
   void OnReceived(std::string_view bytes) override;
   void OnRoom(std::string& out) override;
   void OnClosed(io::StreamEnd end, const std::string& reason) override;
+
+  void TickKeepalive();
 
   const io::Clock& clock_;
   const Events events_;
   const std::unique_ptr<io::Stream> stream_;
   net::ClientSession session_;
+  io::EventLoop* keepalive_loop_ = nullptr;  // null: keepalive is off
+  io::TimerId keepalive_timer_ = 0;
   bool was_heard_ = false;
   char first_byte_ = 0;
 };

@@ -18,6 +18,10 @@ constexpr std::size_t kFrameOverhead = 64;
 constexpr Duration kStable = Duration::Seconds(1);
 // A peer that was only restarted is back by then, and serves nothing until its leader has reached it.
 constexpr Duration kRestart = Duration::Seconds(1);
+// A connection on which the peer refuses the stream is replaced after this time.
+constexpr Duration kRefusedMax = Duration::Seconds(5);
+// A link without a connection may be dropped this long after its last dial.
+constexpr Duration kUnusedAfter = Duration::Seconds(600);
 
 constexpr const char* kUpstream = "it still runs databend-meta; the two work together once it runs this program";
 
@@ -38,9 +42,7 @@ class PeerLink::Messages final : public net::AnswerHandler {
  private:
   void OnMessage(std::string_view /*message*/) override {}
   void OnEnd(const net::CallEnd& end) override {
-    if (alive_.expired() || link_.messages_ != this) return;
-    link_.is_upstream_ = end.was_told && end.status.code == net::Code::kUnimplemented;
-    link_.OnStreamLost(link_.is_upstream_ ? kUpstream : end.status.text);
+    if (!alive_.expired() && link_.messages_ == this) link_.OnStreamEnd(end);
   }
 
   PeerLink& link_;
@@ -87,8 +89,14 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
 };
 
 PeerLink::PeerLink(const Endpoint& to, const PeerTransportOptions& options, const std::vector<io::Dialer*>& ways,
-                   io::EventLoop& loop, const io::Clock& clock)
-    : to_(to), options_(options), ways_(ways), loop_(loop), clock_(clock), back_off_(options.reconnect_min) {}
+                   io::EventLoop& loop, const io::Clock& clock, const io::Transport::DisconnectHandler& on_disconnect)
+    : to_(to),
+      options_(options),
+      ways_(ways),
+      loop_(loop),
+      clock_(clock),
+      on_disconnect_(on_disconnect),
+      back_off_(options.reconnect_min) {}
 
 PeerLink::~PeerLink() {
   life_.reset();
@@ -132,6 +140,7 @@ void PeerLink::SendShared(std::string head, std::shared_ptr<const std::string> r
 
 void PeerLink::Connect() {
   if (retry_ != 0) loop_.Cancel(std::exchange(retry_, 0));
+  if (IsRefusedForLong()) Reconnect();
   if (IsUsedUp()) Retire();
   if (connection_ == nullptr) Dial();
   if (stream_ != nullptr) return;
@@ -146,20 +155,42 @@ void PeerLink::Connect() {
 void PeerLink::Dial() {
   dialled_at_ = clock_.Now();
   calls_ = 0;
+  refused_since_ = Instant::Never();
   const std::uint64_t number = ++connection_number_;
   connection_ = std::make_unique<ClientConnection>(
       ToString(to_), ways_[way_]->Dial(to_), clock_,
       ClientConnection::Events{[this] { OnConnected(); },
                                [this, number](io::StreamEnd end, const std::string& reason) {
-                                 if (number == connection_number_) OnEnd(end, reason);
+                                 if (!ending_.contains(number)) OnEnd(end, reason);
                                },
                                [this, number] { ending_.erase(number); }});
+  connection_->EnableKeepalive(loop_);
 }
 
 bool PeerLink::IsUsedUp() const { return traffic_.connected && calls_ >= options_.calls_max; }
 
+bool PeerLink::IsRefusedForLong() const {
+  return traffic_.connected && stream_ == nullptr && refused_since_ <= clock_.Now() - kRefusedMax;
+}
+
+bool PeerLink::IsStreamStable() const { return stream_since_ <= clock_.Now() - kStable; }
+
+bool PeerLink::IsUnused() const {
+  return connection_ == nullptr && ending_.empty() && retry_ == 0 && clock_.Now() - dialled_at_ >= kUnusedAfter;
+}
+
+// A connection that is still being made has reached no process yet, so the request is about an earlier one.
+void PeerLink::Reconnect() {
+  if (!traffic_.connected) return;
+  ways_[way_]->Demote(to_, connection_->address());
+  end_ = io::StreamEnd::kClosed;
+  reason_ = "the address led to another process";
+  Retire();
+}
+
 void PeerLink::Retire() {
   traffic_.connected = false;
+  stream_since_ = Instant::Never();
   messages_ = nullptr;
   if (stream_ != nullptr) std::exchange(stream_, nullptr)->EndRequest();
   connection_->session().SayGoodbye(true);
@@ -173,21 +204,34 @@ std::shared_ptr<net::ClientCall> PeerLink::Open(std::string_view path, std::shar
 
 void PeerLink::OnConnected() {
   traffic_.connected = true;
-  stream_since_ = clock_.Now();
+  connected_at_ = clock_.Now();
+  stream_since_ = connected_at_;
 }
 
 // Whoever is told next may ask again at once, and then needs another connection.
 void PeerLink::OnEnd(io::StreamEnd end, const std::string& reason) {
+  // A peer that closes a long-lived connection is probably restarting at the same address.
+  const bool may_restart = end == io::StreamEnd::kClosed && clock_.Now() - connected_at_ >= kStable;
+  if (!may_restart && end != io::StreamEnd::kNobody) ways_[way_]->Demote(to_, connection_->address());
   ending_.emplace(connection_number_, std::move(connection_));
   end_ = end;
   reason_ = reason;
   if (!std::exchange(traffic_.connected, false)) ++traffic_.connect_failures;
   is_upstream_ = false;
   OnStreamLost(reason);
+  if (end == io::StreamEnd::kClosed && on_disconnect_) on_disconnect_(to_);
+}
+
+void PeerLink::OnStreamEnd(const net::CallEnd& end) {
+  is_upstream_ = end.was_told && end.status.code == net::Code::kUnimplemented;
+  if (IsStreamStable() || refused_since_ == Instant::Never()) refused_since_ = clock_.Now();
+  if (end.was_told && end.status.code == kMisrouted) Reconnect();
+  OnStreamLost(is_upstream_ ? kUpstream : end.status.text);
 }
 
 void PeerLink::OnStreamLost(const std::string& reason) {
-  const bool was_stable = std::exchange(stream_since_, Instant::Never()) <= clock_.Now() - kStable;
+  const bool was_stable = IsStreamStable();
+  stream_since_ = Instant::Never();
   stream_ = nullptr;
   messages_ = nullptr;
   ++traffic_.failures;
@@ -223,7 +267,7 @@ void PeerLink::Call(std::string request, Duration timeout, io::Transport::CallDo
       if (!alive.expired()) done(how, std::move(reason));
     });
   }
-  if (connection_ == nullptr || IsUsedUp()) Connect();
+  if (connection_ == nullptr || IsUsedUp() || IsRefusedForLong()) Connect();
   const auto pending = std::make_shared<PendingCall>(*this, std::move(done));
   const auto call = Open(kCall, pending);
   pending->EndAfter(timeout, call);

@@ -19,6 +19,7 @@ void SendFrame(net::ServerCall& call, std::string bytes) {
 
 const net::Status kNoFrame{net::Code::kInternal, "the request is no valid PeerFrame"};
 const net::Status kNotRunning{net::Code::kUnavailable, "this node does not run"};
+const net::Status kWrongNode{kMisrouted, "the address leads to another node or another cluster"};
 
 }  // namespace
 
@@ -36,7 +37,12 @@ class PeerTransport::Receiver final : public net::CallHandler {
 
  private:
   void OnMessage(std::string_view frame) override {
-    if (!ReadFrame(frame, [this](std::string_view message) { transport_.Take(message); })) call_->End(kNoFrame);
+    if (!ReadFrame(frame, [this](std::string_view message) { Take(message); })) call_->End(kNoFrame);
+  }
+  void Take(std::string_view message) {
+    if (!call_->listening() || transport_.Take(message)) return;
+    call_->End(kWrongNode);
+    call_->DrainConnection();  // earlier releases do not know the status, but dial again after GOAWAY
   }
   void OnRequestEnd() override {
     SendFrame(*call_, {});
@@ -74,14 +80,20 @@ bool PeerTransport::Admit(net::ServerCall& call) const {
 }
 
 void PeerTransport::Deliver(const CallRef& call) {
-  if (Admit(*call)) call->SetHandler(std::make_shared<Receiver>(*this, call));
+  if (!Admit(*call)) return;
+  call->StartKeepalive();
+  call->SetHandler(std::make_shared<Receiver>(*this, call));
 }
 
-void PeerTransport::Take(std::string_view message) {
+bool PeerTransport::Take(std::string_view message) {
   ++received_messages_;
   received_bytes_ += message.size();
+  is_rejected_ = false;
   on_message_(message);
+  return !is_rejected_;
 }
+
+void PeerTransport::RejectSender() { is_rejected_ = true; }
 
 void PeerTransport::Answer(const CallRef& call, std::string_view bytes) {
   pb::PeerFrame frame;
@@ -100,10 +112,13 @@ void PeerTransport::Start(MessageHandler on_message, CallHandler on_call) {
   on_call_ = std::move(on_call);
 }
 
+void PeerTransport::SetDisconnectHandler(DisconnectHandler on_disconnect) { on_disconnect_ = std::move(on_disconnect); }
+
 PeerLink& PeerTransport::LinkTo(const Endpoint& to) {
-  auto& link = links_[to];
-  if (link == nullptr) link = std::make_unique<PeerLink>(to, options_, ways_, loop_, clock_);
-  return *link;
+  if (const auto link = links_.find(to); link != links_.end()) return *link->second;
+  std::erase_if(links_, [](const auto& link) { return link.second->IsUnused(); });
+  auto link = std::make_unique<PeerLink>(to, options_, ways_, loop_, clock_, on_disconnect_);
+  return *links_.emplace(to, std::move(link)).first->second;
 }
 
 void PeerTransport::Send(const Endpoint& to, std::string bytes) { LinkTo(to).Send(std::move(bytes)); }
@@ -114,6 +129,10 @@ void PeerTransport::SendShared(const Endpoint& to, std::string head, std::shared
 
 void PeerTransport::Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) {
   LinkTo(to).Call(std::move(request), timeout, std::move(done));
+}
+
+void PeerTransport::Reconnect(const Endpoint& to) {
+  if (const auto link = links_.find(to); link != links_.end()) link->second->Reconnect();
 }
 
 bool PeerTransport::IsUpstream(const Endpoint& to) const {

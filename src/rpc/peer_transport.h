@@ -80,6 +80,9 @@ class PeerTransport final : public io::Transport {
   void Send(const Endpoint& to, std::string bytes) override;
   void SendShared(const Endpoint& to, std::string head, std::shared_ptr<const std::string> rest) override;
   void Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) override;
+  void SetDisconnectHandler(DisconnectHandler on_disconnect) override;
+  void RejectSender() override;
+  void Reconnect(const Endpoint& to) override;
   [[nodiscard]] bool IsUpstream(const Endpoint& to) const override;
 
   [[nodiscard]] TransportStats Stats() const;
@@ -95,7 +98,8 @@ class PeerTransport final : public io::Transport {
   [[nodiscard]] bool Admit(net::ServerCall& call) const;
   void Deliver(const CallRef& call);
   void Answer(const CallRef& call, std::string_view bytes);
-  void Take(std::string_view message);
+  // False: the handler has rejected the sender.
+  [[nodiscard]] bool Take(std::string_view message);
   PeerLink& LinkTo(const Endpoint& to);
 
   const PeerTransportOptions options_;
@@ -104,6 +108,8 @@ class PeerTransport final : public io::Transport {
   const io::Clock& clock_;
   MessageHandler on_message_;  // both empty: not started
   CallHandler on_call_;
+  DisconnectHandler on_disconnect_;
+  bool is_rejected_ = false;  // the message that is being delivered
   std::set<Receiver*> receivers_;
   std::map<Endpoint, std::unique_ptr<PeerLink>> links_;
   std::uint64_t received_messages_ = 0;

@@ -71,6 +71,7 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
       timer_ = 0;
       timer_at_ = Instant::Never();
       session_->OnTime(port_.clock_.Now());
+      SetTimer();  // also while sending is blocked
       Settle();
     });
   }

@@ -28,6 +28,7 @@ class Peer {
         plain_dialer_(loop.sockets(), {}),
         transport(std::move(options), Ways(plain_text_too), loop.loop(), loop.clock()) {
     transport.AddTo(methods_);
+    transport.SetDisconnectHandler([this](const Endpoint& peer) { disconnects.push_back(peer); });
     transport.Start([this](std::string_view bytes) { heard.emplace_back(bytes); },
                     [](const std::string& request, io::Transport::Responder respond) { respond("re " + request); });
     port_ = std::make_unique<LoopbackPort>(loop.sockets(), methods_, 0, security.server);
@@ -49,6 +50,7 @@ class Peer {
  public:
   rpc::PeerTransport transport;
   std::vector<std::string> heard;
+  std::vector<Endpoint> disconnects;
 
  private:
   net::Methods methods_;
@@ -99,6 +101,21 @@ TEST_F(PeerTransportTest, ANodeThatStopsEndsTheStreamsOfItsPeers) {
   b.transport.Stop();
   loop_.RunUntil([&] { return a.transport.Stats().peers.at(b.endpoint()).failures > 0; });
   EXPECT_TRUE(a.transport.Stats().peers.at(b.endpoint()).connected) << "the port is still there, for calls to end";
+}
+
+TEST_F(PeerTransportTest, APeerThatClosesOrResetsItsSocketIsReportedAsDisconnected) {
+  for (const PeerSecurity& security : {PeerSecurity(), MutualTls()}) {
+    for (const std::size_t unread_bytes : {0U, 1U << 20U}) {
+      Peer a(loop_, {}, security);
+      auto b = std::make_unique<Peer>(loop_, PeerTransportOptions(), security);
+      const Endpoint gone = b->endpoint();
+      ASSERT_EQ(Ask(a, *b), "re hello");
+      b.reset();
+      if (unread_bytes > 0) a.transport.Send(gone, std::string(unread_bytes, 'x'));
+      loop_.RunUntil([&] { return a.transport.Stats().peers.at(gone).failures > 0; });
+      EXPECT_EQ(a.disconnects, std::vector{gone});
+    }
+  }
 }
 
 TEST_F(PeerTransportTest, AFullQueueDropsTheNewMessages) {

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+
+#include "common/time.h"
+#include "net/http2.h"
+
+namespace metasrv::net {
+
+// Detects a silent connection with HTTP/2 pings. Any received byte counts as a sign of life.
+//
+// Both sides ping at a fixed rate. On a slow link a ping waits behind the data that was sent before it, so its
+// acknowledgement can be arbitrarily late; the pings of the other side still arrive. Silence is counted in ticks, not
+// in elapsed time, so a stall of the local event loop is not blamed on the peer.
+class Keepalive {
+ public:
+  static constexpr Duration kInterval = Duration::Seconds(1);
+  static constexpr int kSilentTicksMax = 5;
+  // For a peer that speaks HTTP/2 but sends no keepalive pings of its own, as earlier releases do. Such a peer is
+  // silent while it receives a large message.
+  static constexpr int kSilentTicksMaxWithoutPings = 60;
+
+  // Sends a ping; called every kInterval. False: the peer has been silent for too long.
+  [[nodiscard]] bool Tick(Http2& connection);
+
+ private:
+  std::uint64_t received_bytes_ = 0;  // at the previous tick
+  int silent_ticks_ = 0;
+};
+
+}  // namespace metasrv::net
