@@ -306,8 +306,8 @@ TEST_F(PeerReconnectTest, AStallOfBothSidesClosesNothing) {
 
 TEST_F(PeerReconnectTest, ASlowLinkDeliversALargeMessage) {
   node_.sends_slowly = true;
-  node_.transport.Send(kName, std::string(10'000'000, 'x'));
-  world_.RunFor(Duration::Seconds(110));
+  node_.transport.Send(kName, std::string(8'000'000, 'x'));
+  world_.RunFor(Duration::Seconds(90));
   EXPECT_EQ(peer_.heard.size(), 1U);
   EXPECT_EQ(node_.transport.Stats().peers.at(kName).failures, 0U);
 }
@@ -315,8 +315,8 @@ TEST_F(PeerReconnectTest, ASlowLinkDeliversALargeMessage) {
 TEST_F(PeerReconnectTest, ASlowLinkDeliversALargeMessageToAReleasedPeer) {
   const auto receiver = MakePeerAReleasedOne();
   node_.sends_slowly = true;
-  node_.transport.Send(kName, std::string(10'000'000, 'x'));
-  world_.RunFor(Duration::Seconds(110));
+  node_.transport.Send(kName, std::string(8'000'000, 'x'));
+  world_.RunFor(Duration::Seconds(90));
   EXPECT_EQ(receiver->frames, 1);
   EXPECT_EQ(node_.transport.Stats().peers.at(kName).failures, 0U);
 }
