@@ -3,20 +3,19 @@
 #include <unistd.h>
 
 #include <chrono>
-#include <condition_variable>
 #include <csignal>
 #include <cstdlib>
 #include <exception>
 #include <iostream>
-#include <mutex>
 #include <new>
-#include <optional>
 #include <system_error>
 #include <thread>
 
 #include "bin/large_pages.h"
 #include "bin/meta_process.h"
+#include "bin/node_ports.h"
 #include "bin/standard_files.h"
+#include "bin/waiter.h"
 #include "server/api/version.h"
 #include "server/commands.h"
 #include "server/config.h"
@@ -27,12 +26,16 @@
 
 namespace {
 
+using metasrv::AdminPort;
 using metasrv::MetaProcess;
+using metasrv::Waiter;
 namespace server = metasrv::server;
 
 constexpr int kFailure = 1;
 constexpr int kUsageError = 2;
 constexpr std::chrono::seconds kClosingMax{10};
+// No node starts with fewer file descriptors, and an event loop that gets none aborts.
+constexpr std::size_t kFilesMin = 16;
 
 void PrintLine(const std::string& line) { std::cout << line << '\n' << std::flush; }
 
@@ -76,54 +79,32 @@ void DieWithLog(int signal) {
   std::raise(signal);
 }
 
-// What the main thread waits for.
-class Waiter {
- public:
-  void Registered(std::expected<void, std::string> result) {
-    Set([&] { registered_ = std::move(result); });
-  }
-  void Fatal(const std::string& reason) {
-    Set([&] { fatal_ = reason; });
-  }
-  void Terminate() {
-    Set([&] { terminate_ = true; });
-  }
+// A process that ends must not wait for a disk that hangs, nor for who no longer reads its output.
+void ExitAtLatestAfter(std::chrono::seconds patience, int exit_code) {
+  std::thread([patience, exit_code] {
+    std::this_thread::sleep_for(patience);
+    _exit(exit_code);
+  }).detach();
+}
 
-  // Errors: why the process must exit.
-  std::expected<void, std::string> WaitRegistered() {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return registered_ || fatal_ || terminate_; });
-    if (fatal_) return std::unexpected(*fatal_);
-    if (!registered_) return std::unexpected("terminated by a signal before the node was ready");
-    return *registered_;
-  }
-  std::expected<void, std::string> WaitEnd() {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return fatal_ || terminate_; });
-    if (fatal_) return std::unexpected(*fatal_);
-    return {};
-  }
-
- private:
-  template <class F>
-  void Set(F change) {
-    const std::lock_guard lock(mutex_);
-    change();
-    changed_.notify_all();
-  }
-
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::optional<std::expected<void, std::string>> registered_;
-  std::optional<std::string> fatal_;
-  bool terminate_ = false;
-};
+void ReportShutdown() {
+  server::LogInfo("Databend-meta is done shutting down");
+  server::CloseLog();
+  ExitAtLatestAfter(kClosingMax, 0);
+  PrintLine("Databend Metasrv shutdown");
+}
 
 sigset_t HandledSignals() {
   sigset_t set;
   sigemptyset(&set);
   for (const int signal : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&set, signal);
   return set;
+}
+
+// A conversion or a recovery cannot be interrupted, but both survive a crash at any moment, and nothing was served yet.
+[[noreturn]] void ExitDuringRecovery() {
+  ReportShutdown();
+  _exit(0);
 }
 
 // Receives the blocked signals on a thread of its own, for the rest of the process's life (§6.11).
@@ -141,7 +122,7 @@ void StartSignalThread(Waiter& waiter) {
         terminating = true;
         server::LogInfo("Received termination signal.");
         server::LogInfo("Press Ctrl + C again to force shutdown.");
-        waiter.Terminate();
+        if (!waiter.RequestStop()) ExitDuringRecovery();
       }
     }
   }).detach();
@@ -151,6 +132,7 @@ void LogStart(const server::Config& config) {
   server::LogInfo(std::string("Databend Meta version: v") + server::kProductVersion + "-" + server::kGitSha);
   server::LogInfo("Databend Meta start with config: " + ShowConfig(config));
   for (const std::string& warning : config.warnings) server::LogWarn(warning);
+  for (const std::string& warning : config.value_warnings) server::LogWarn(warning);
   if (config.log_storage.on) server::LogWarn("`log.storage` is not supported and was ignored");
 }
 
@@ -158,14 +140,6 @@ void PrintUpgrade() {
   std::cerr << "Upgrade ondisk data if out of date: " << server::kDataVersion << "\n"
             << "    Find and clean previous unfinished upgrading\n"
             << "Upgrade ondisk data finished: " << server::kDataVersion << "\n";
-}
-
-// A process that ends must not wait for a disk that hangs, nor for who no longer reads its output.
-void ExitAtLatestAfter(std::chrono::seconds patience, int exit_code) {
-  std::thread([patience, exit_code] {
-    std::this_thread::sleep_for(patience);
-    _exit(exit_code);
-  }).detach();
 }
 
 // Ends the process's work in order; idle connections may make the final cleaning impossible.
@@ -176,41 +150,52 @@ void CloseAndExitIfNeeded(MetaProcess& process, int exit_code) {
   _exit(exit_code);
 }
 
-int RunUntilEnd(MetaProcess& process, Waiter& waiter) {
-  auto started = process.Start({PrintLine, [&](auto result) { waiter.Registered(std::move(result)); },
-                                [&](const std::string& reason) { waiter.Fatal(reason); }});
-  if (!started) server::LogError("Failed to start MetaNode: " + started.error());
-  if (started) {
-    process.JoinAndRegister();
-    started = waiter.WaitRegistered();
-  }
-  if (started) {
-    metasrv::EndLargePages();
-    PrintLine("");
-    PrintLine("Databend Metasrv started");
-    started = waiter.WaitEnd();
-  }
-  if (!started) {
-    ExitAtLatestAfter(kClosingMax, kFailure);
-    Fail(started.error());
-    CloseAndExitIfNeeded(process, kFailure);
-    return kFailure;
-  }
+int FailAndClose(MetaProcess& process, AdminPort& admin_port, const std::string& reason) {
+  admin_port.SetPhase(server::Phase::kStopping);
+  ExitAtLatestAfter(kClosingMax, kFailure);
+  Fail(reason);
+  CloseAndExitIfNeeded(process, kFailure);
+  return kFailure;
+}
+
+int StopInOrder(MetaProcess& process, AdminPort& admin_port) {
+  admin_port.SetPhase(server::Phase::kStopping);
   process.HandOver();
-  bool closed = process.Close();
-  server::LogInfo("Databend-meta is done shutting down");
-  server::CloseLog();
-  ExitAtLatestAfter(kClosingMax, 0);
-  PrintLine("Databend Metasrv shutdown");
+  const bool closed = process.Close();
+  ReportShutdown();
   if (!closed) _exit(0);
   return 0;
 }
 
+int RunUntilEnd(MetaProcess& process, AdminPort& admin_port, Waiter& waiter) {
+  const auto started =
+      process.Start({PrintLine, [&] { waiter.Started(); }, [&](const std::string& reason) { waiter.Failed(reason); }});
+  waiter.BeginWaiting();
+  if (!started) {
+    server::LogError("Failed to start MetaNode: " + started.error());
+    return FailAndClose(process, admin_port, started.error());
+  }
+  process.JoinAndRegister();
+  if (waiter.WaitStarted()) {
+    metasrv::EndLargePages();
+    admin_port.SetPhase(server::Phase::kServing);
+    PrintLine("");
+    PrintLine("Databend Metasrv started");
+  }
+  const auto failure = waiter.WaitEnd();
+  return failure ? FailAndClose(process, admin_port, *failure) : StopInOrder(process, admin_port);
+}
+
 int Serve(const server::Config& config) {
+  if (const std::size_t files = metasrv::RaiseFileLimit(); files < kFilesMin) {
+    return Fail("Too many open files: this process may have " + std::to_string(files) +
+                "; raise the limit (`LimitNOFILE` of the unit, `ulimit -n`)");
+  }
   static Waiter waiter;  // the signal thread outlives this function
   StartSignalThread(waiter);
+  AdminPort admin_port(config);
   PrintLine(server::BannerStart());
-  auto process = MetaProcess::Open(config);
+  auto process = MetaProcess::Open(config, admin_port);
   if (!process) {
     return Fail(
         server::ExplainDirectory(NameOf(config, "raft_config.raft_dir"), config.raft.raft_dir, process.error()));
@@ -218,7 +203,7 @@ int Serve(const server::Config& config) {
   if (auto valid = ValidateRaft(config, (*process)->initialised()); !valid) return Fail(valid.error());
   PrintLine(server::BannerConfig(config));
   PrintUpgrade();
-  return RunUntilEnd(**process, waiter);
+  return RunUntilEnd(**process, admin_port, waiter);
 }
 
 // The log of a command that ends by itself is what its user sees: the service's files are for the service's user.
@@ -229,6 +214,7 @@ int LeaveCluster(server::Config config) {
   if (auto opened = server::OpenLog(config); !opened) return Fail(opened.error());
   server::RouteLibraryLogs();
   for (const std::string& warning : config.warnings) server::LogWarn(warning);
+  server::PrintValueWarnings(config);
   const auto left = server::Leave(config.raft);
   server::CloseLog();
   return left ? 0 : Fail(left.error());
@@ -247,6 +233,7 @@ int Run(const server::Config& config) {
   LogStart(config);
   const bool has_data = server::MayHoldNode(config.raft.raft_dir);
   if (auto valid = server::CheckStart(config, has_data); !valid) return Fail(valid.error());
+  server::PrintValueWarnings(config);
   return Serve(config);
 }
 

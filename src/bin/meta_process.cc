@@ -15,6 +15,7 @@
 #include "io/posix/os_clock.h"
 #include "io/posix/socket_dialer.h"
 #include "io/real/data_dir.h"
+#include "io/real/old_log.h"
 #include "io/real/raft_log.h"
 #include "io/real/rocks_state_store.h"
 #include "io/real/snapshot_mark.h"
@@ -46,7 +47,6 @@ constexpr std::size_t kLargestRequestsHeld = 16;
 // Files that are left for the databases when clients take all others; peers and operators may take a part of them.
 constexpr std::size_t kFilesForClients = 512;
 constexpr std::size_t kFilesForPeers = 384;
-constexpr std::size_t kFilesForOperators = 256;
 
 std::uint64_t RandomSeed() {
   std::random_device random;
@@ -109,6 +109,10 @@ bool HoldsNode(const io::LogContents& log, bool has_entries, const sm::Reader& s
   return log.hard_state || log.purged || has_entries || state.Scan("", "")->Valid();
 }
 
+bool HasPeers(const node::NodeStatus& status) {
+  return status.raft.membership.Voters().size() + status.raft.membership.Learners().size() != 1;
+}
+
 // A certificate without its key protects nothing, nor does a key alone.
 void WarnOfHalfPair(const std::string& port, const server::TlsFiles& tls) {
   if (tls.enabled() || (tls.cert.empty() && tls.key.empty())) return;
@@ -119,7 +123,7 @@ void WarnOfHalfPair(const std::string& port, const server::TlsFiles& tls) {
 
 // Members are listed in the order in which they are built; Close takes them down in reverse.
 struct MetaProcess::Impl {
-  explicit Impl(const server::Config& given) : config(given) {}
+  Impl(const server::Config& given, AdminPort& port) : config(given), admin_port(port) {}
 
   Status OpenStores();
   Status StartNode();
@@ -135,6 +139,7 @@ struct MetaProcess::Impl {
   std::string WithCause(const std::string& reason) const;
 
   const server::Config config;
+  AdminPort& admin_port;
   Events events;
   io::OsClock clock;
   const server::Sessions sessions{LoginOf(config)};
@@ -166,7 +171,7 @@ struct MetaProcess::Impl {
   std::unique_ptr<server::AdminContext> admin;
   std::unique_ptr<GrpcPort> raft_port;
   std::thread loop_thread;
-  HttpPort admin_port;
+  HttpPort admin_pages;
   HttpPort metric_port;
   std::unique_ptr<GrpcPort> client_port;
   bool initialised = false;
@@ -178,6 +183,7 @@ Status MetaProcess::Impl::OpenStores() {
   if (!opened) return Unusable(opened.error());
   dir = std::move(*opened);
   if (dir->is_upstream()) {
+    admin_port.SetPhase(server::Phase::kConvertingUpstreamData);
     const auto info = [](const std::string& line) { server::LogInfo(line); };
     const auto warn = [](const std::string& line) { server::LogWarn(line); };
     const auto converted = ConvertUpstreamData(*dir, NodeId(config.raft.id), {info, warn});
@@ -190,9 +196,11 @@ Status MetaProcess::Impl::OpenStores() {
     server::LogInfo("Converting the raft log of an earlier version: " + std::to_string(entries) + " entries");
   };
   if (config.raft.busy_poll) loop.AllowBusyPoll();
+  admin_port.SetPhase(io::IsOldLog(dir->paths().log) ? server::Phase::kConvertingLog : server::Phase::kRecovering);
   auto log = io::OpenRaftLog({.directory = dir->paths().log, .epoll = &loop, .on_progress = on_progress}, loop);
   if (!log) return Unusable(log.error());
   log_store = std::move(*log);
+  admin_port.SetPhase(server::Phase::kRecovering);
   const std::size_t cache_bytes = config.raft.snapshot_db_block_cache_size;
   auto state = io::RocksStateStore::Open(
       {.directory = dir->paths().state, .block_cache_bytes = cache_bytes, .on_durable = [this] { MarkDurableState(); }},
@@ -225,8 +233,7 @@ Status MetaProcess::Impl::MakeDialers() {
 }
 
 Status MetaProcess::Impl::StartNode() {
-  auto options = ToNodeOptions(config);
-  if (!options) return std::unexpected(options.error());
+  const node::NodeOptions options = ToNodeOptions(config);
   if (auto made = MakeDialers(); !made) return made;
   rpc::PeerTransportOptions network;
   network.message_bytes_max = config.raft.raft_grpc_max_message_size.value_or(network.message_bytes_max);
@@ -241,11 +248,12 @@ Status MetaProcess::Impl::StartNode() {
   transport = std::make_unique<rpc::PeerTransport>(std::move(network), std::move(ways), loop, clock);
   server::LogInfo("Starting MetaNode, is-single: " + std::string(config.raft.single ? "true" : "false"));
   applying = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "apply"});
-  auto created = node::Node::Create(*options, {clock, loop, *transport, *log_store, *state_store, trace, RandomSeed(),
-                                               [this](const std::string& reason) { events.fatal(WithCause(reason)); },
-                                               [this] { return self_report.Json(node->status()); }, applying.get()});
+  auto created = node::Node::Create(options, {clock, loop, *transport, *log_store, *state_store, trace, RandomSeed(),
+                                              [this](const std::string& reason) { events.fatal(WithCause(reason)); },
+                                              [this] { return self_report.Json(node->status()); }, applying.get()});
   if (!created) return std::unexpected(created.error().detail);
   node = std::move(*created);
+  if (auto valid = ValidateForPeers(config); !valid && HasPeers(node->status())) return valid;
   handle = std::make_unique<server::NodeHandle>(loop, *node);
   lists = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "lists"});
   exports = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "exports", .in_background = true});
@@ -306,27 +314,21 @@ Status MetaProcess::Impl::StartAdminPort() {
   admin = std::make_unique<server::AdminContext>(server::AdminContext{
       *handle, metrics, trace, [this] { return AskForPeers(); }, [this] { return ToFigures(state_store->FileStats()); },
       [this] { return ToFigures(loop.turns()); }, ShowConfig(config), [this] { return node->UpstreamMembers(); },
-      WhyNoOrders(config)});
-  const auto plan_for = [&](const std::string& address, const char* key) -> std::expected<PortPlan, std::string> {
-    const auto normal = server::NormalListenAddress(address);
-    if (!normal) return std::unexpected(normal.error());
-    const Endpoint listen = server::SplitHostPort(*normal).value();
-    return PortPlan{
-        .host = listen.host, .port = listen.port, .setting = NameOf(config, key), .files_to_spare = kFilesForOperators};
-  };
-  auto plan = plan_for(config.admin_api_address, "admin_api_address");
-  if (!plan) return std::unexpected("Failed to start http server: " + plan.error());
-  plan->tls = server::AdminTlsFiles(config);
-  admin_port.handler = ServeRoutes(AdminRoutes(*admin), *pages);
-  if (auto opened = ports.Open(*plan, admin_port); !opened) {
+      WhyNoOrders(config), [this] { return admin_port.phase(); }});
+  admin_pages.handler = ServeRoutes(AdminRoutes(*admin), *pages);
+  const auto bound = admin_port.Bind();
+  if (const Status opened = bound ? ports.Open(**bound, admin_pages) : std::unexpected(bound.error()); !opened) {
     return std::unexpected("Failed to start http server: " + opened.error());
   }
-  plan->tls.enabled() ? server::LogInfo("Http API TLS enabled") : server::LogWarn("Http API TLS not set");
-  WarnOfHalfPair("Http API", plan->tls);
+  admin_port.PauseStandby();
+  admin_port.SetPhase(server::Phase::kJoining);
+  const server::TlsFiles& tls = (*bound)->plan().tls;
+  tls.enabled() ? server::LogInfo("Http API TLS enabled") : server::LogWarn("Http API TLS not set");
+  WarnOfHalfPair("Http API", tls);
   server::LogInfo("HTTP API server listening on " + config.admin_api_address);
   if (!config.metric_api_address) return {};
   metric_port.handler = ServeRoutes(MetricRoutes(*admin), *pages);
-  const auto metric_plan = plan_for(*config.metric_api_address, "metric_api_address");
+  const auto metric_plan = PlanHttpPort(config, *config.metric_api_address, "metric_api_address");
   const Status opened = metric_plan ? ports.Open(*metric_plan, metric_port) : std::unexpected(metric_plan.error());
   if (!opened) server::LogWarn("`metric_api_address` is not served: " + opened.error());
   return {};
@@ -383,8 +385,9 @@ server::PeerFigures MetaProcess::Impl::AskForPeers() {
 MetaProcess::MetaProcess(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 MetaProcess::~MetaProcess() { Close(); }
 
-std::expected<std::unique_ptr<MetaProcess>, std::string> MetaProcess::Open(const server::Config& config) {
-  auto impl = std::make_unique<Impl>(config);
+std::expected<std::unique_ptr<MetaProcess>, std::string> MetaProcess::Open(const server::Config& config,
+                                                                           AdminPort& admin_port) {
+  auto impl = std::make_unique<Impl>(config, admin_port);
   if (auto opened = impl->OpenStores(); !opened) return std::unexpected(opened.error());
   return std::unique_ptr<MetaProcess>(new MetaProcess(std::move(impl)));
 }
@@ -405,7 +408,11 @@ std::expected<void, std::string> MetaProcess::Start(Events events) {
 }
 
 void MetaProcess::JoinAndRegister() {
-  impl_->loop.Post([this] { impl_->node->JoinAndRegister(impl_->events.progress, impl_->events.registered); });
+  impl_->loop.Post([&p = *impl_] {
+    p.node->JoinAndRegister(p.events.progress, [&p](const auto& result) {
+      result ? p.events.registered() : p.events.fatal(result.error());
+    });
+  });
 }
 
 void MetaProcess::HandOver() {
@@ -426,7 +433,8 @@ bool MetaProcess::Close() {
     p.RunOnLoop([&p] { p.node->Stop(); });
     p.RunOnLoop([&p] { p.transport->Stop(); });
     p.ports.Close(p.raft_port->port, kCallGrace);
-    for (auto* port : {&p.admin_port, &p.metric_port}) p.ports.Close(port->port, Duration());
+    p.admin_port.ResumeStandby();
+    for (auto* port : {&p.admin_pages, &p.metric_port}) p.ports.Close(port->port, Duration());
     p.loop.Stop();
     p.loop_thread.join();
   }

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "bin/admin_port.h"
 #include "server/config.h"
 
 namespace metasrv {
@@ -15,13 +16,15 @@ class MetaProcess {
  public:
   // What happens while it runs, reported from other threads.
   struct Events {
-    std::function<void(const std::string& line)> progress;             // for the operator's terminal
-    std::function<void(std::expected<void, std::string>)> registered;  // at most once
-    std::function<void(const std::string& reason)> fatal;              // the process should exit
+    std::function<void(const std::string& line)> progress;  // for the operator's terminal
+    std::function<void()> registered;                       // at most once
+    std::function<void(const std::string& reason)> fatal;   // the process should exit
   };
 
-  // Opens the data directory alone, so that its state can be shown and judged. Errors: text for the operator.
-  [[nodiscard]] static std::expected<std::unique_ptr<MetaProcess>, std::string> Open(const server::Config& config);
+  // Opens the data directory alone, so that its state can be shown and judged. `admin_port` outlives the result.
+  // Errors: text for the operator.
+  [[nodiscard]] static std::expected<std::unique_ptr<MetaProcess>, std::string> Open(const server::Config& config,
+                                                                                     AdminPort& admin_port);
   ~MetaProcess();
   MetaProcess(const MetaProcess&) = delete;
   MetaProcess& operator=(const MetaProcess&) = delete;

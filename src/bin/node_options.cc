@@ -16,22 +16,17 @@ Duration Millis(std::uint64_t ms) {
   return Duration::Millis(static_cast<std::int64_t>(std::min(ms, kYearMs)));
 }
 
-std::expected<std::vector<Endpoint>, std::string> ToEndpoints(const std::vector<std::string>& addresses) {
+// Requires: each address has a port.
+std::vector<Endpoint> ToEndpoints(const std::vector<std::string>& addresses) {
   std::vector<Endpoint> endpoints;
-  for (const std::string& address : addresses) {
-    const auto parts = server::SplitHostPort(address);
-    if (!parts) return std::unexpected("invalid address in `join`: " + address);
-    endpoints.push_back({parts->host, parts->port});
-  }
+  for (const std::string& address : addresses) endpoints.push_back(server::SplitHostPort(address).value());
   return endpoints;
 }
 
 }  // namespace
 
-std::expected<node::NodeOptions, std::string> ToNodeOptions(const server::Config& config) {
+node::NodeOptions ToNodeOptions(const server::Config& config) {
   const server::RaftConfig& raft = config.raft;
-  auto join = ToEndpoints(server::JoinOthers(config));
-  if (!join) return std::unexpected(join.error());
   node::NodeOptions options;
   options.raft.id = NodeId(raft.id);
   options.raft.heartbeat_interval = Millis(raft.heartbeat_interval);
@@ -43,7 +38,7 @@ std::expected<node::NodeOptions, std::string> ToNodeOptions(const server::Config
   options.raft_advertise = {raft.raft_advertise_host, raft.raft_api_port};
   options.grpc_advertise = server::GrpcAdvertiseAddress(config);
   options.single = raft.single;
-  options.join = std::move(*join);
+  options.join = ToEndpoints(server::JoinOthers(config));
   options.learner = raft.learner;
   options.wait_leader_timeout = Millis(raft.wait_leader_timeout);
   options.snapshot_logs_since_last = std::max<std::uint64_t>(raft.snapshot_logs_since_last, 1);

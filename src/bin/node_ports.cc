@@ -6,16 +6,13 @@
 #include <future>
 #include <utility>
 
-#include "common/ids.h"
-#include "io/posix/socket_listener.h"
-#include "server/bind_port.h"
-#include "server/log.h"
-
 namespace metasrv {
 namespace {
 
 // More files than this are not of use to anybody.
 constexpr rlim_t kFilesMax = 1'000'000;
+
+}  // namespace
 
 std::size_t RaiseFileLimit() {
   rlimit files{};
@@ -25,13 +22,13 @@ std::size_t RaiseFileLimit() {
   return setrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur : before;
 }
 
-}  // namespace
-
 NodePorts::NodePorts(io::Sockets& sockets, RunOnLoop run_on_loop)
     : sockets_(sockets), run_on_loop_(std::move(run_on_loop)), files_max_(RaiseFileLimit()) {}
 
 std::expected<void, std::string> NodePorts::Open(const PortPlan& plan, GrpcPort& port) {
-  auto opened = Open(plan, "h2", [&port](net::SessionOwner& owner, const std::string& peer) {
+  const auto bound = BoundPort::Bind(plan, "h2");
+  if (!bound) return std::unexpected(bound.error());
+  auto opened = Open(**bound, [&port](net::SessionOwner& owner, const std::string& peer) {
     return std::make_unique<net::ServerSession>(port.options, port.methods, port.intake, owner, peer);
   });
   if (!opened) return std::unexpected(opened.error());
@@ -40,7 +37,13 @@ std::expected<void, std::string> NodePorts::Open(const PortPlan& plan, GrpcPort&
 }
 
 std::expected<void, std::string> NodePorts::Open(const PortPlan& plan, HttpPort& port) {
-  auto opened = Open(plan, "http/1.1", [this, &port](net::SessionOwner& owner, const std::string& /*peer*/) {
+  const auto bound = BoundPort::Bind(plan, "http/1.1");
+  if (!bound) return std::unexpected(bound.error());
+  return Open(**bound, port);
+}
+
+std::expected<void, std::string> NodePorts::Open(const BoundPort& bound, HttpPort& port) {
+  auto opened = Open(bound, [this, &port](net::SessionOwner& owner, const std::string& /*peer*/) {
     return std::make_unique<net::Http1Session>(port.handler, owner, sockets_.clock().Now());
   });
   if (!opened) return std::unexpected(opened.error());
@@ -48,29 +51,14 @@ std::expected<void, std::string> NodePorts::Open(const PortPlan& plan, HttpPort&
   return {};
 }
 
-std::expected<std::unique_ptr<rpc::Port>, std::string> NodePorts::Open(const PortPlan& plan,
-                                                                       const std::string& protocol,
+std::expected<std::unique_ptr<rpc::Port>, std::string> NodePorts::Open(const BoundPort& bound,
                                                                        rpc::Port::MakeSession make_session) {
-  io::SocketSecurity security;
-  if (plan.tls.enabled()) {
-    auto watch = TlsWatch::Start(plan.tls, TlsWatch::Side::kServer, protocol);
-    if (!watch) return std::unexpected(watch.error());
-    security.credentials = [raw = watch->get()] { return raw->Now(); };
-    security.plain_text_too = plan.plain_text_too;
-    certificates_.push_back(std::move(*watch));
-  }
-  const std::string address = ToString(Endpoint{plan.host, plan.port});
-  auto bound = server::BindPort(plan.host, plan.port);
-  if (!bound) {
-    return std::unexpected("cannot listen on " + address + (plan.setting.empty() ? "" : ", " + plan.setting) + ": " +
-                           bound.error());
-  }
-  const auto log = [address](const std::string& line) { server::LogWarn("port " + address + " " + line); };
-  const std::size_t spare = std::min(plan.files_to_spare, files_max_ / 2);
+  auto listener = bound.MakeListener(sockets_);
+  if (!listener) return std::unexpected(listener.error());
+  const std::size_t spare = std::min(bound.plan().files_to_spare, files_max_ / 2);
   std::unique_ptr<rpc::Port> port;
   run_on_loop_([&] {
-    auto listener = std::make_unique<io::SocketListener>(sockets_, *std::move(bound), std::move(security), log);
-    port = std::make_unique<rpc::Port>(rpc::PortOptions{files_max_ - spare}, std::move(listener), sockets_.loop(),
+    port = std::make_unique<rpc::Port>(rpc::PortOptions{files_max_ - spare}, std::move(*listener), sockets_.loop(),
                                        sockets_.clock(), connections_, std::move(make_session));
   });
   return port;

@@ -1,33 +1,20 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <expected>
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
-#include "bin/tls_watch.h"
+#include "bin/bound_port.h"
 #include "io/posix/socket.h"
 #include "net/http1_session.h"
 #include "net/intake.h"
 #include "net/methods.h"
 #include "net/server_session.h"
 #include "rpc/port.h"
-#include "server/tls_files.h"
 
 namespace metasrv {
-
-// Where to listen, and how.
-struct PortPlan {
-  std::string host = {};
-  std::uint16_t port = 0;
-  std::string setting = {};  // what the configuration calls the address, for errors
-  server::TlsFiles tls = {};
-  bool plain_text_too = false;     // with TLS
-  std::size_t files_to_spare = 0;  // that must be left for others when this port takes a connection
-};
 
 // A gRPC port: its methods, and what its clients may take.
 struct GrpcPort {
@@ -46,31 +33,33 @@ struct HttpPort {
   std::unique_ptr<rpc::Port> port;
 };
 
+// Raises the limit of open files as far as the system allows, and returns it. Idempotent.
+std::size_t RaiseFileLimit();
+
 // Opens the ports of a process on its event loop, and closes them.
 class NodePorts {
  public:
   // Runs a task on the event loop and waits for it.
   using RunOnLoop = std::function<void(std::function<void()>)>;
 
-  // Everything borrowed outlives the ports. Raises the limit of open files as far as the system allows.
+  // Everything borrowed outlives the ports.
   NodePorts(io::Sockets& sockets, RunOnLoop run_on_loop);
 
   // Errors: the reason, naming the address or the file.
   [[nodiscard]] std::expected<void, std::string> Open(const PortPlan& plan, GrpcPort& port);
   [[nodiscard]] std::expected<void, std::string> Open(const PortPlan& plan, HttpPort& port);
+  [[nodiscard]] std::expected<void, std::string> Open(const BoundPort& bound, HttpPort& port);
   // Lets running calls end within `grace`, then closes what is left. Does nothing for a port that is not open.
   void Close(std::unique_ptr<rpc::Port>& port, Duration grace);
 
  private:
-  [[nodiscard]] std::expected<std::unique_ptr<rpc::Port>, std::string> Open(const PortPlan& plan,
-                                                                            const std::string& protocol,
+  [[nodiscard]] std::expected<std::unique_ptr<rpc::Port>, std::string> Open(const BoundPort& bound,
                                                                             rpc::Port::MakeSession make_session);
 
   io::Sockets& sockets_;
   const RunOnLoop run_on_loop_;
   const std::size_t files_max_;
   rpc::Connections connections_;
-  std::vector<std::unique_ptr<TlsWatch>> certificates_;
 };
 
 }  // namespace metasrv

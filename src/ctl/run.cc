@@ -23,9 +23,10 @@ CommandResult AnswersCalls(const std::string& address) {
   return client ? CommandResult() : std::unexpected(client.error());
 }
 
+// Not /v1/health, which also passes before the node runs.
 CommandResult AnswersPages(const std::string& address) {
-  const auto health = AdminGet(address, "/v1/health", kPatience);
-  return health ? CommandResult() : std::unexpected(health.error());
+  const auto page = AdminGet(address, "/v1/config", kPatience);
+  return page ? CommandResult() : std::unexpected(page.error());
 }
 
 // Leaves one address where several were given.

@@ -291,6 +291,7 @@ HttpRoutes AdminRoutes(const AdminContext& context) {
                    }},
                   {"/debug/home", [](const HttpQuery&) { return DebugHome(); }}};
   routes.blocking = {
+      {"/v1/ready", [admin](const HttpQuery&) { return CheckReadiness(admin->phase(), admin->node); }},
       {"/v1/cluster/nodes", [admin](const HttpQuery&) { return FromStatus(*admin, "nodes", NodesJson); }},
       {"/v1/cluster/status", [admin](const HttpQuery&) { return FromStatus(*admin, "status", StatusJson); }},
       {"/v1/cluster/state", [admin](const HttpQuery&) { return FromStatus(*admin, "state", StateJson); }},

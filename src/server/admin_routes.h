@@ -6,6 +6,7 @@
 #include "server/http_routes.h"
 #include "server/metrics.h"
 #include "server/node_handle.h"
+#include "server/probes.h"
 
 namespace metasrv::server {
 
@@ -22,6 +23,8 @@ struct AdminContext {
   std::function<NodeSet()> upstream_members = {};
   // Why no orders for other members are taken here; empty: they are.
   std::string orders_refused = {};
+  // Thread-safe.
+  std::function<Phase()> phase = [] { return Phase::kServing; };
 };
 
 // The admin API (operations.md §3.2). `context` must outlive the server.

@@ -26,6 +26,10 @@ std::string VersionLines() {
          "min-compatible-client-version: " + kMinClientVersion + "\n" + "data-version: " + kDataVersionLong + "\n";
 }
 
+void PrintValueWarnings(const Config& config) {
+  for (const std::string& warning : config.value_warnings) std::cerr << "Warning: " << warning << "\n";
+}
+
 std::expected<void, std::string> RunCommand(const Config& config) {
   if (config.cmd == "ver") {
     std::cout << "version: " << kProductVersion << "\n"
@@ -33,7 +37,11 @@ std::expected<void, std::string> RunCommand(const Config& config) {
               << "data-version: " << kDataVersionLong << "\n";
   } else if (config.cmd == "show-config") {
     std::cout << "config:\n" << ShowConfig(config) << "\n";
-    return CheckStart(config, true);  // programs ask for the defaults, too
+    PrintValueWarnings(config);
+    // Programs ask for the defaults, too: an empty directory needs neither `single` nor `join` here.
+    if (auto valid = CheckStart(config, true); !valid) return valid;
+    const bool is_new_node = config.raft.leave_via.empty() && !MayHoldNode(config.raft.raft_dir);
+    if (is_new_node && (config.raft.single || !config.raft.join.empty())) return ValidateRaft(config, false);
   } else if (config.cmd.starts_with(kKvApiPrefix)) {
     const auto output = RunKvApi(config, config.cmd.substr(kKvApiPrefix.size()));
     (output ? std::cout : std::cerr) << (output ? *output : output.error()) << "\n";

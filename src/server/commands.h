@@ -24,4 +24,7 @@ namespace metasrv::server {
 // Requires: both are set.
 [[nodiscard]] std::expected<void, std::string> Leave(const RaftConfig& config);
 
+// Writes Config::value_warnings to standard error.
+void PrintValueWarnings(const Config& config);
+
 }  // namespace metasrv::server

@@ -137,6 +137,7 @@ struct Config {
   bool id_was_given = false;                   // `id` came from somewhere else than the default
   std::map<std::string, std::string> sources;  // by Setting::key, of what is not the default: "flag --id"
   std::vector<std::string> warnings;           // to be logged once a log exists
+  std::vector<std::string> value_warnings;     // about repaired or ignored values; also for standard error
 };
 
 // A defaulted configuration; raft_advertise_host is the machine's host name.
@@ -159,6 +160,26 @@ using TextRule = std::expected<std::string, std::string> (*)(const std::string& 
 struct SecretRule {
   TextRule rule;
 };
+// What becomes of a text that breaks its rule even after its repair.
+enum class Unusable : std::uint8_t {
+  kRefused,  // every node needs the value
+  kIgnored,  // the default applies
+  kKept,     // the check of the code that needs the value refuses it
+};
+// A rule for a key that earlier releases accepted in more forms. A text that breaks `rule` is repaired, with a warning.
+struct LenientRule {
+  TextRule rule;
+  std::string (*repair)(const std::string& text);
+  Unusable otherwise;
+  bool is_secret = false;  // never shown
+};
+// A number outside the bounds means the nearer bound, and 0 means the default; both with a warning.
+struct Bounds {
+  std::uint64_t min;
+  std::uint64_t max;
+  const char* unit;
+};
+// A number outside the range is refused.
 struct Range {
   std::uint64_t min;
   std::uint64_t max;
@@ -169,7 +190,7 @@ struct Ceiling {
   std::uint64_t max;
 };
 // What a value must be like to be of use where it goes; without a rule every value of the field's type is.
-using Rule = std::variant<std::monostate, TextRule, SecretRule, Range, Ceiling>;
+using Rule = std::variant<std::monostate, TextRule, SecretRule, LenientRule, Bounds, Range, Ceiling>;
 
 // One key of the configuration, with its names in every source.
 struct Setting {
@@ -201,6 +222,9 @@ struct Setting {
 
 // Reads TOML text into `config`; unknown keys become warnings. Errors: the parser's or the type checker's message.
 [[nodiscard]] std::expected<void, std::string> ApplyToml(std::string_view text, Config& config);
+
+// The items between commas, without blanks around them and without empty ones.
+[[nodiscard]] std::vector<std::string> SplitList(const std::string& text);
 
 using EnvironmentReader = std::function<std::optional<std::string>(const char* name)>;
 
@@ -238,7 +262,10 @@ struct CommandLine {
 // `initialised`: raft_dir holds a node already, which lifts some demands (§6.5, §9).
 [[nodiscard]] std::expected<void, std::string> ValidateRaft(const Config& config, bool initialised);
 
-// The members to ask for admission: `join` without this node's own addresses.
+// Refuses the values that only a node with peers needs: a single node that has data starts without them.
+[[nodiscard]] std::expected<void, std::string> ValidateForPeers(const Config& config);
+
+// The members to ask for admission: `join` without this node's own addresses and without unusable ones.
 [[nodiscard]] std::vector<std::string> JoinOthers(const Config& config);
 
 // "host:port" of the client port as others should dial it, if a host to advertise is configured.

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <type_traits>
+#include <filesystem>
+#include <utility>
 
 #include "common/utf8.h"
 
@@ -15,46 +16,108 @@ using Result = std::expected<void, std::string>;
 constexpr std::size_t kHeaderBytesMax = 4096;
 constexpr std::string_view kNotInLines("\r\n\0", 3);
 
-// Judges one field by one rule. Errors: " is <value>: <reason>", to follow the name.
-struct Judge {
-  const Rule& rule;
+// Applies the rule of one setting to its field, and brings the value into its normal form.
+class ValueCheck {
+ public:
+  ValueCheck(Config& config, const Setting& setting) : config_(config), setting_(setting) {}
 
   Result operator()(std::string* text) const { return Text(*text); }
   Result operator()(std::optional<std::string>* text) const { return *text ? Text(**text) : Result{}; }
   Result operator()(std::vector<std::string>* list) const {
     for (std::string& text : *list) {
-      if (auto judged = Text(text); !judged) return judged;
+      if (auto checked = Text(text); !checked) return checked;
     }
     return {};
   }
   Result operator()(std::uint64_t* number) const { return Number(*number); }
-  Result operator()(std::uint16_t* number) const { return Number(*number); }
   Result operator()(std::optional<std::uint64_t>* number) const { return *number ? Number(**number) : Result{}; }
   Result operator()(auto*) const { return {}; }
 
+ private:
+  [[nodiscard]] std::string Name() const { return NameOf(config_, setting_.key); }
+  [[nodiscard]] std::string NameAndValue(const std::string& text, bool is_secret) const {
+    return Name() + (is_secret ? "" : " is " + Shown(text));
+  }
+  void Warn(std::string text) const { config_.value_warnings.push_back(std::move(text)); }
+
+  void RestoreDefault() const {
+    Config defaults = DefaultConfig();
+    const auto settings = SettingsOf(defaults);
+    const Field source = std::ranges::find(settings, std::string_view(setting_.key), &Setting::key)->field;
+    std::visit([&source](auto* field) { *field = *std::get<decltype(field)>(source); }, setting_.field);
+  }
+
   Result Text(std::string& text) const {
-    const auto* secret = std::get_if<SecretRule>(&rule);
-    const auto* open = std::get_if<TextRule>(&rule);
+    if (const auto* lenient = std::get_if<LenientRule>(&setting_.rule)) return LenientText(*lenient, text);
+    const auto* secret = std::get_if<SecretRule>(&setting_.rule);
+    const auto* open = std::get_if<TextRule>(&setting_.rule);
     if (secret == nullptr && open == nullptr) return {};
     auto normal = secret != nullptr ? secret->rule(text) : (*open)(text);
-    if (!normal) return std::unexpected((secret != nullptr ? "" : " is " + Shown(text)) + ": " + normal.error());
+    if (!normal) return std::unexpected(NameAndValue(text, secret != nullptr) + ": " + normal.error());
     text = std::move(*normal);
     return {};
   }
 
-  template <class T>
-  Result Number(T& number) const {
-    if (const auto* ceiling = std::get_if<Ceiling>(&rule)) {
-      number = static_cast<T>(std::min<std::uint64_t>(number, ceiling->max));
+  Result LenientText(const LenientRule& lenient, std::string& text) const {
+    const auto normal = lenient.rule(text);
+    if (normal) return text = *normal, Result{};
+    const std::string given = NameAndValue(text, lenient.is_secret);
+    if (auto repaired = lenient.rule(lenient.repair(text))) {
+      text = std::move(*repaired);
+      Warn(given + (lenient.is_secret ? " is used without its line end" : " and is taken as " + Shown(text)));
+      return {};
     }
-    const auto* range = std::get_if<Range>(&rule);
-    if (range == nullptr || (number >= range->min && number <= range->max)) return {};
-    const std::string least = std::to_string(range->min);
-    const std::string bounds =
-        range->max == UINT64_MAX ? least + " or more " : "from " + least + " to " + std::to_string(range->max) + " ";
-    return std::unexpected(" is " + std::to_string(number) + ": write a number " + bounds + "(" + range->unit + ")");
+    if (lenient.otherwise == Unusable::kRefused) return std::unexpected(given + ": " + normal.error());
+    if (lenient.otherwise == Unusable::kIgnored) RestoreDefault();
+    Warn(given + (lenient.is_secret ? "" : " and") +
+         (lenient.otherwise == Unusable::kIgnored ? " is ignored: " : " cannot be used: ") + normal.error());
+    return {};
   }
+
+  Result Number(std::uint64_t& number) const {
+    if (const auto* ceiling = std::get_if<Ceiling>(&setting_.rule)) number = std::min(number, ceiling->max);
+    if (const auto* bounds = std::get_if<Bounds>(&setting_.rule)) Clamp(*bounds, number);
+    const auto* range = std::get_if<Range>(&setting_.rule);
+    if (range == nullptr || (number >= range->min && number <= range->max)) return {};
+    return std::unexpected(Name() + " is " + std::to_string(number) + ": " + Advice(*range));
+  }
+
+  void Clamp(const Bounds& bounds, std::uint64_t& number) const {
+    const std::uint64_t nearest = std::clamp(number, bounds.min, bounds.max);
+    if (nearest == number) return;
+    const std::string meaning = number == 0 ? "the default" : std::to_string(nearest);
+    Warn(Name() + " is " + std::to_string(number) + " and is taken as " + meaning + ": " + Advice(bounds));
+    if (number == 0) return RestoreDefault();
+    number = nearest;
+  }
+
+  static std::string Advice(const auto& range) {
+    const std::string least = std::to_string(range.min);
+    const std::string bounds =
+        range.max == UINT64_MAX ? least + " or more " : "from " + least + " to " + std::to_string(range.max) + " ";
+    return "write a number " + bounds + "(" + range.unit + ")";
+  }
+
+  Config& config_;
+  const Setting& setting_;
 };
+
+// One item may hold several addresses: "a:1,b:2", or "[a:1,b:2]".
+void SplitAddresses(Config& config, const char* key, std::vector<std::string>& list) {
+  std::vector<std::string> addresses;
+  for (const std::string& item : list) {
+    std::vector<std::string> parts = SplitList(std::string(WithoutBrackets(item)));
+    const bool is_list = item.contains(',') || WithoutBrackets(item) != item;
+    if (is_list && std::ranges::any_of(parts, [](const auto& part) { return NormalTarget(part).has_value(); })) {
+      config.value_warnings.push_back(NameOf(config, key) + " has the item " + Shown(item) +
+                                      ", which is taken as a list: write each address as an item of its own");
+    } else {
+      parts = {item};
+    }
+    addresses.insert(addresses.end(), parts.begin(), parts.end());
+  }
+  list = std::move(addresses);
+}
 
 // An address that means "every address of this machine" leads others to their own.
 void WarnOfWildcard(Config& config, const char* key, const std::string& host) {
@@ -122,6 +185,12 @@ JudgedText LineText(const std::string& text) {
   return text;
 }
 
+JudgedText DataDirectoryText(const std::string& text) {
+  std::error_code error;
+  if (!text.contains('\0') && std::filesystem::is_directory(text, error)) return text;
+  return LineText(text);
+}
+
 std::string NameOf(const Config& config, std::string_view key) {
   Config scratch;
   const auto settings = SettingsOf(scratch);
@@ -132,11 +201,11 @@ std::string NameOf(const Config& config, std::string_view key) {
 }
 
 std::expected<void, std::string> NormaliseValues(Config& config) {
+  SplitAddresses(config, "raft_config.join", config.raft.join);
+  SplitAddresses(config, "raft_config.leave_via", config.raft.leave_via);
   for (const Setting& setting : SettingsOf(config)) {
     if (!config.sources.contains(setting.key)) continue;
-    if (auto judged = std::visit(Judge{setting.rule}, setting.field); !judged) {
-      return std::unexpected(NameOf(config, setting.key) + judged.error());
-    }
+    if (auto checked = std::visit(ValueCheck(config, setting), setting.field); !checked) return checked;
   }
   WarnOfWildcard(config, "raft_config.raft_advertise_host", config.raft.raft_advertise_host);
   WarnOfWildcard(config, "grpc_api_advertise_host", config.grpc_api_advertise_host.value_or(""));

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "server/config.h"
+#include "server/config_repair.h"
 
 namespace metasrv::server {
 
@@ -29,12 +30,23 @@ using JudgedText = std::expected<std::string, std::string>;
 // What stands on one line: files that were saved on Windows leave a carriage return behind a value.
 [[nodiscard]] JudgedText LineText(const std::string& text);
 
+// A line, or the name of a directory that exists: a release may have created it with the line end in its name.
+[[nodiscard]] JudgedText DataDirectoryText(const std::string& text);
+
+inline constexpr LenientRule kLine{LineText, FirstLine, Unusable::kRefused};
+inline constexpr LenientRule kAdminAddress{NormalListenAddress, RepairAddress, Unusable::kRefused};
+inline constexpr LenientRule kMetricAddress{NormalListenAddress, RepairAddress, Unusable::kKept};
+inline constexpr LenientRule kPeerAddress{NormalTarget, RepairAddress, Unusable::kKept};
+inline constexpr LenientRule kHostForClients{NormalHost, Trimmed, Unusable::kIgnored};
+inline constexpr LenientRule kHostForPeers{NormalHost, RepairAdvertisedHost, Unusable::kKept};
+inline constexpr LenientRule kRaftSecret{HeaderText, FirstLine, Unusable::kKept, true};
+
 // Protobuf's and gRPC's sizes are `int`; below the minimum not even the messages of an idle cluster fit.
-inline constexpr Range kMessageBytes{4096, 2'147'483'647, "bytes"};
+inline constexpr Bounds kMessageBytes{4096, 2'147'483'647, "bytes"};
 // HTTP/2 counts streams in 31 bits.
-inline constexpr Range kStreams{0, 2'147'483'647, "streams, 0 for no limit"};
-inline constexpr Range kHeartbeatMillis{0, 3'600'000, "ms"};
-inline constexpr Range kFileBytes{1, UINT64_MAX, "bytes"};
+inline constexpr Bounds kStreams{0, 2'147'483'647, "streams, 0 for no limit"};
+inline constexpr Bounds kHeartbeatMillis{0, 3'600'000, "ms"};
+inline constexpr Bounds kFileBytes{1, UINT64_MAX, "bytes"};
 // Beyond it a time in seconds would be read as one in milliseconds (kv-semantics.md §4.1).
 inline constexpr Range kExpirySeconds{0, 90'000'000'000, "seconds"};
 inline constexpr Ceiling kSignedMax{INT64_MAX};

@@ -2,6 +2,7 @@
 #include <array>
 #include <utility>
 
+#include "common/utf8.h"
 #include "server/config_rules.h"
 
 namespace metasrv::server {
@@ -71,6 +72,17 @@ Result ValidateRaftTls(const RaftConfig& raft) {
                          "` is not: TLS between nodes needs `raft_tls_cert`, `raft_tls_key` and `raft_tls_ca`");
 }
 
+// Refuses the first unusable address of a list.
+Result ValidateTargets(const Config& config, const char* key, const std::vector<std::string>& addresses) {
+  for (const std::string& address : addresses) {
+    const auto target = NormalTarget(address);
+    if (!target) return std::unexpected(NameOf(config, key) + " is " + Shown(address) + ": " + target.error());
+  }
+  return {};
+}
+
+bool IsTarget(const std::string& address) { return NormalTarget(address).has_value(); }
+
 // A node that already has its identity and data may start with neither option; an empty directory with neither would
 // become a second cluster by mistake (config-and-cli.md §6.5).
 Result ValidateTopology(const Config& config, bool initialised) {
@@ -88,6 +100,7 @@ Result ValidateTopology(const Config& config, bool initialised) {
                               "for the first node of a new cluster, `join` for every other one");
   }
   if (joining && JoinOthers(config).empty() && !initialised) {
+    if (auto done = ValidateTargets(config, "raft_config.join", raft.join); !done) return done;
     return Refuse("--join must not be set to itself", NameOf(config, "raft_config.join") +
                                                           ": name other nodes of the cluster, or set `single` instead "
                                                           "if this is its first one");
@@ -95,12 +108,20 @@ Result ValidateTopology(const Config& config, bool initialised) {
   return {};
 }
 
-// The machine's own name is used unasked, so that it is judged only where somebody would dial it.
 Result ValidateHostName(const Config& config) {
   const auto host = NormalHost(config.raft.raft_advertise_host);
   if (host) return {};
-  return std::unexpected("this machine's host name is " + Shown(config.raft.raft_advertise_host) +
+  const char* const key = "raft_config.raft_advertise_host";
+  const std::string shown = Shown(config.raft.raft_advertise_host);
+  if (config.sources.contains(key)) return std::unexpected(NameOf(config, key) + " is " + shown + ": " + host.error());
+  return std::unexpected("this machine's host name is " + shown +
                          " and can not be advertised to other nodes: " + host.error() + ". Set `raft_advertise_host`");
+}
+
+Result ValidateSentSecret(const Config& config) {
+  const auto secret = HeaderText(config.raft.raft_secret.value_or(""));
+  if (secret) return {};
+  return std::unexpected(NameOf(config, "raft_config.raft_secret") + ": " + secret.error());
 }
 
 }  // namespace
@@ -137,6 +158,10 @@ std::expected<void, std::string> ValidateRaft(const Config& config, bool initial
       return std::unexpected(
           "`leave_via` is set but `leave_id` is not: the node to remove from the cluster is unknown");
     }
+    if (std::ranges::none_of(raft.leave_via, IsTarget)) {
+      return ValidateTargets(config, "raft_config.leave_via", raft.leave_via);
+    }
+    if (auto done = ValidateSentSecret(config); !done) return done;
     return ValidateAcceptedSecrets(raft);
   }
   if (auto done = ValidateAcceptedSecrets(raft); !done) return done;
@@ -147,7 +172,13 @@ std::expected<void, std::string> ValidateRaft(const Config& config, bool initial
                            " ppm can not keep a lease; set `read_lease` to false instead");
   }
   if (auto done = ValidateTopology(config, initialised); !done) return done;
-  return ValidateHostName(config);
+  // The host goes into the log even of a single node, and a log entry holds UTF-8 only.
+  return initialised && IsUtf8(raft.raft_advertise_host) ? Result() : ValidateForPeers(config);
+}
+
+std::expected<void, std::string> ValidateForPeers(const Config& config) {
+  if (auto done = ValidateHostName(config); !done) return done;
+  return ValidateSentSecret(config);
 }
 
 std::vector<std::string> JoinOthers(const Config& config) {
@@ -155,7 +186,7 @@ std::vector<std::string> JoinOthers(const Config& config) {
   std::vector<std::string> others = raft.join;
   std::erase_if(others, [&raft](const std::string& address) {
     const auto other = SplitHostPort(address);
-    return other == Endpoint{raft.raft_listen_host, raft.raft_api_port} ||
+    return !IsTarget(address) || other == Endpoint{raft.raft_listen_host, raft.raft_api_port} ||
            other == Endpoint{raft.raft_advertise_host, raft.raft_api_port};
   });
   return others;

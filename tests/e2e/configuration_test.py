@@ -29,10 +29,7 @@ raft_listen_host = "127.0.0.1"
 VALUES = (
     ({"KVSRV_ADVERTISE_HOST": b"m\xfcller"}, ("environment variable KVSRV_ADVERTISE_HOST", "`raft_advertise_host`", "`m\\xfcller`", "xn--")),
     ({"KVSRV_ADVERTISE_HOST": "müller"}, ("KVSRV_ADVERTISE_HOST", "`müller`", "xn--")),
-    ({"KVSRV_ADVERTISE_HOST": "meta-1\r"}, ("KVSRV_ADVERTISE_HOST", "`meta-1\\x0d`", "line ends")),
-    ({"KVSRV_ADVERTISE_HOST": ""}, ("KVSRV_ADVERTISE_HOST", "``", "a host is missing", "remove the setting")),
     ({"KVSRV_ADVERTISE_HOST": "meta-1:28004"}, ("KVSRV_ADVERTISE_HOST", "a port does not belong here")),
-    ({"METASRV_GRPC_API_ADVERTISE_HOST": ""}, ("METASRV_GRPC_API_ADVERTISE_HOST", "`grpc_api_advertise_host`", "a host is missing")),
     ({"METASRV_GRPC_API_ADDRESS": ""}, ("METASRV_GRPC_API_ADDRESS", "`grpc_api_address`", "an address is missing")),
     ({"ADMIN_API_ADDRESS": "localhost:0"}, ("ADMIN_API_ADDRESS", "`admin_api_address`", "`localhost:0`", "0.0.0.0:28002")),
     ({"METASRV_GRPC_API_ADDRESS": "127.0.0.1:0\r"}, ("METASRV_GRPC_API_ADDRESS", "`grpc_api_address`", "`127.0.0.1:0\\x0d`")),
@@ -41,24 +38,13 @@ VALUES = (
     ({"KVSRV_API_PORT": ""}, ("KVSRV_API_PORT", "`raft_api_port`", "a number is missing")),
     ({"KVSRV_API_PORT": "28004\r"}, ("KVSRV_API_PORT", "`raft_api_port`", "`28004\\x0d`", "digits only")),
     ({"KVSRV_RAFT_DIR": "meta\r"}, ("KVSRV_RAFT_DIR", "`raft_dir`", "`meta\\x0d`", "line ends of Unix")),
-    ({"METASRV_LOG_DIR": "logs\r"}, ("METASRV_LOG_DIR", "`log_dir`", "`logs\\x0d`", "line ends of Unix")),
-    ({"CLUSTER_NAME": "prod\r"}, ("CLUSTER_NAME", "`cluster_name`", "`prod\\x0d`")),
     ({"RAFT_TLS_DOMAIN": "metä"}, ("RAFT_TLS_DOMAIN", "`raft_tls_domain`", "header")),
-    ({"METASRV_JOIN": "127.0.0.1:0"}, ("METASRV_JOIN", "`join`", "`127.0.0.1:0`", "<host>:<port>")),
     (("--raft-advertise-host", b"m\xfcller"), ("flag --raft-advertise-host", "`m\\xfcller`", "xn--")),
-    (("--grpc-api-advertise-host", "ü"), ("flag --grpc-api-advertise-host", "`ü`")),
     (("--raft-secret", "schlüssel"), ("flag --raft-secret", "`raft_secret`", "header")),
-    (("--raft-secret", "key\r"), ("flag --raft-secret", "line end")),
-    (("--raft-accepted-secrets", "good", "schlüssel"), ("`raft_accepted_secrets`", "header")),
-    (("--grpc-api-max-message-size", "2147483648"), ("`grpc_api_max_message_size`", "2147483648", "from 4096 to 2147483647")),
-    (("--grpc-api-max-message-size", "0"), ("`grpc_api_max_message_size`", "is 0", "from 4096")),
-    (("--raft-grpc-max-message-size", "4294967296"), ("`raft_grpc_max_message_size`", "4294967296", "to 2147483647")),
-    (("--heartbeat-interval", "18446744073709551615"), ("`heartbeat_interval`", "18446744073709551615", "to 3600000")),
     (("--leave-via", "127.0.0.1:0", "--leave-id", "1"), ("`leave_via`", "`127.0.0.1:0`", "<host>:<port>")),
     (("--cluster-name", "a/b"), ("`cluster_name`", "log files' names")),
     ('raft_advertise_host = "müller"', ("base.toml", "`raft_advertise_host`", "`müller`")),
     ('raft_secret = "schlüssel"', ("base.toml", "`raft_secret`", "header")),
-    ("raft_grpc_max_message_size = 3000000000", ("base.toml", "`raft_grpc_max_message_size`", "3000000000")),
     ('raft_tls_ca = "a\\u0000b"', ("base.toml", "`raft_tls_ca`", "`a\\x00b`", "zero byte")),
 )
 
@@ -197,6 +183,40 @@ class Mistakes(ClusterTest):
         node.stop()
         os.chown(node.raft_dir, NOBODY, NOBODY)
         self.expect(self.refused(("--raft-dir", node.raft_dir), user=NOBODY), "`raft_dir`", "df_meta", "belongs to root", "chown -R nobody")
+
+
+class OddValues(ClusterTest):
+    """Values that the first release started with: each has a harmless meaning and leaves a warning."""
+
+    def test_a_member_starts_with_each_and_show_config_accepts_it(self):
+        node = self.node(1, single=True).start().wait_started()
+        self.assertTrue(node.put("k", "v"))
+        write(node.config, read(node.config).replace("single = true", ""))
+        for key, value in (("join", "127.0.0.1:1,127.0.0.1:2"), ("join", "127.0.0.1:0"), ("grpc_api_advertise_host", ""),
+                           ("admin_api_address", f"::1:{node.admin}"), ("log.file.max_size", "0"), ("grpc_api_max_message_size", "2147483648"),
+                           ("raft_grpc_max_message_size", "4294967296"), ("cluster_name", "prod\r"), ("raft_secret", "schlüssel"),
+                           ("raft_advertise_host", "localhost\r")):
+            with self.subTest(key=key, value=value):
+                node.stop()
+                flags = ("--" + key.replace("_", "-").replace(".", "-"), value)
+                shown = databend_meta("-c", node.config, "--raft-dir", node.raft_dir, *flags, "--cmd", "show-config")
+                self.assertEqual(0, shown.returncode, shown.stderr)
+                self.assertIn(f"Warning: `{key}`", shown.stderr)
+                self.assertIn(f"Warning: `{key}`", node.start(*flags).wait_started().output())
+                self.assertEqual(b"v", node.get("k"))
+                wait_for("the warning in the log", lambda key=key: f"`{key}` (flag" in node.logged())
+
+    def test_a_new_node_joins_through_two_addresses_in_one_item(self):
+        first = self.node(1, single=True).start().wait_started()
+        self.node(2, join=[f"localhost:{first.raft},localhost:{free_port()}"]).start().wait_started()
+
+    def test_a_member_with_peers_refuses_a_host_that_they_cannot_dial(self):
+        first = self.node(1, single=True).start().wait_started()
+        second = self.node(2, join=[f"localhost:{first.raft}"]).start().wait_started()
+        second.stop()
+        self.assertEqual(1, second.start("--raft-advertise-host", "localhost:28004").wait_exit())
+        self.assertIn("a port does not belong here", second.error())
+        self.assertTrue(second.start().wait_started().put("k", "v"))
 
 
 class Joining(ClusterTest):

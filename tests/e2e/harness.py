@@ -2,6 +2,7 @@
 
 import contextlib
 import fcntl
+import glob
 import http.client
 import itertools
 import json
@@ -182,6 +183,20 @@ class Node:
             log.seek(self.log_offset)
             return log.read().decode(errors="replace")
 
+    def logged(self):
+        """The content of the node's log files."""
+        return "".join(read(path) for path in sorted(glob.glob(os.path.join(self.directory, f"_logs{self.id}", "*"))))
+
+    def wait_exit(self):
+        """The exit status of a process that exits by itself."""
+        return self.process.wait(timeout=PATIENCE_SECONDS)
+
+    def error(self):
+        """Why the process exited, as the operator reads it."""
+        error = re.search(r"^Error: .*", self.output(), re.MULTILINE | re.DOTALL)
+        assert error, self.output()
+        return error[0]
+
     def must_live(self):
         if self.process.poll() is not None:
             raise AssertionError(f"node {self.id} ended with {self.process.returncode}:\n{self.output()[-4000:]}")
@@ -220,6 +235,19 @@ class Node:
             return 0, ""
         finally:
             connection.close()
+
+    def failed_checks(self):
+        """name -> reason of every check of /v1/ready that fails; None when the port does not answer."""
+        status, body = self.http("/v1/ready")
+        if status == 0:
+            return None
+        failed = json.loads(body).get("failed", {})
+        assert status == (503 if failed else 200), (status, body)
+        return failed
+
+    def wait_ready(self):
+        wait_for(f"node {self.id} to be ready", lambda: self.must_live() and self.failed_checks() == {})
+        return self
 
     def members(self):
         status, body = self.http("/v1/cluster/nodes")

@@ -101,6 +101,28 @@ TEST(ClusterState, OfOldListsMembersByRoleAndTheLeader) {
             R"({"voters":[)" + record + R"(],"non_voters":[],"leader":)" + record + "}");
 }
 
+TEST(Readiness, PassesOnANodeThatServesReads) {
+  TestNode node(TestNode::Kind::kSingle);
+  const HttpReply reply = Get(node, "/v1/ready");
+  EXPECT_EQ(reply.status, 200);
+  EXPECT_EQ(reply.body, R"({"status":"pass"})");
+}
+
+TEST(Readiness, NamesEveryCheckThatFails) {
+  TestNode node(TestNode::Kind::kAlone);
+  const HttpReply reply = CheckReadiness(Phase::kJoining, node.handle());
+  EXPECT_EQ(reply.status, 503);
+  EXPECT_EQ(reply.body,
+            R"({"status":"fail","failed":{"started":"the process is waiting for a leader, to join or to register",)"
+            R"("read":"this node knows no leader"}})");
+}
+
+TEST(Readiness, FailsAsSoonAsTheProcessStopsAlthoughItStillServes) {
+  TestNode node(TestNode::Kind::kSingle);
+  EXPECT_EQ(CheckReadiness(Phase::kStopping, node.handle()).body,
+            R"({"status":"fail","failed":{"running":"the process is stopping"}})");
+}
+
 TEST(Debugging, TheHomePageLinksToAProfile) {
   TestNode node(TestNode::Kind::kAlone);
   const HttpReply reply = Get(node, "/debug/home");

@@ -1,6 +1,9 @@
 // What the values of the configuration must be like, and how addresses are written.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include <filesystem>
 #include <map>
 
 #include "server/config.h"
@@ -21,7 +24,16 @@ std::expected<Config, std::string> Load(Flags flags, const std::map<std::string,
 
 std::string Refusal(Flags flags, const std::map<std::string, std::string>& variables = {}) {
   const auto config = Load(std::move(flags), variables);
-  return config ? "accepted" : config.error();
+  if (!config) return config.error();
+  const auto valid = ValidateForPeers(*config);
+  return valid ? "accepted" : valid.error();
+}
+
+// The configuration, which must have one warning about a value, and that must name `key`.
+Config Repaired(const std::string& key, Flags flags, const std::map<std::string, std::string>& variables = {}) {
+  const Config config = Load(std::move(flags), variables).value();
+  EXPECT_THAT(config.value_warnings, testing::ElementsAre(testing::StartsWith("`" + key + "` (")));
+  return config;
 }
 
 TEST(Host, HasOneFormHoweverItIsWritten) {
@@ -91,24 +103,81 @@ TEST(Values, AreJudgedWhereverTheyComeFrom) {
       "ASCII characters, without blanks and line ends; write an international name in its xn-- form, or the IP "
       "address");
   EXPECT_EQ(
-      Refusal({{"--raft-grpc-max-message-size", {"2147483648"}}}),
-      "`raft_grpc_max_message_size` (flag --raft-grpc-max-message-size) is 2147483648: write a number from 4096 to "
-      "2147483647 (bytes)");
-  EXPECT_EQ(
       Refusal({}, {{"KVSRV_API_PORT", ""}}),
       "`raft_api_port` (environment variable KVSRV_API_PORT): a number is missing; write one, or remove the setting");
 }
 
-TEST(Values, ThatAFileOfWindowsLeavesInTheEnvironmentAreRefused) {
+TEST(Values, ThatAFileOfWindowsLeavesInTheEnvironmentAreRefusedWhereNoReleaseTookThem) {
   for (const char* name :
-       {"KVSRV_ID", "KVSRV_API_PORT", "KVSRV_SINGLE", "KVSRV_RAFT_DIR", "METASRV_LOG_DIR", "METASRV_LOG_LEVEL",
-        "METASRV_LOG_FILE_FORMAT", "CLUSTER_NAME", "GRPC_TLS_SERVER_CERT", "RAFT_TLS_CA", "KVSRV_LISTEN_HOST",
-        "METASRV_GRPC_API_ADVERTISE_HOST", "ADMIN_API_ADDRESS"}) {
+       {"KVSRV_ID", "KVSRV_API_PORT", "KVSRV_SINGLE", "KVSRV_RAFT_DIR", "KVSRV_LISTEN_HOST", "ADMIN_API_ADDRESS"}) {
     const std::string refusal = Refusal({}, {{name, "1\r"}});
     EXPECT_NE(refusal.find(std::string("(environment variable ") + name + ")"), std::string::npos) << refusal;
     EXPECT_NE(refusal.find("`1\\x0d`"), std::string::npos) << refusal;
   }
   EXPECT_EQ(Load({}, {{"METASRV_JOIN", "a:1\r"}})->raft.join, std::vector<std::string>{"a:1"});
+}
+
+TEST(OddValues, LoseTheirLineEnd) {
+  EXPECT_EQ(Repaired("log_dir", {}, {{"METASRV_LOG_DIR", "logs\r"}}).log_file.dir, "logs");
+  EXPECT_EQ(Repaired("log_level", {}, {{"METASRV_LOG_LEVEL", "info\r"}}).log_file.level, "info");
+  EXPECT_EQ(Repaired("cluster_name", {}, {{"CLUSTER_NAME", "prod\r"}}).raft.cluster_name, "prod");
+  EXPECT_EQ(Repaired("grpc_tls_server_cert", {}, {{"GRPC_TLS_SERVER_CERT", "\r"}}).grpc_tls_server_cert, "");
+  EXPECT_EQ(Repaired("raft_advertise_host", {}, {{"KVSRV_ADVERTISE_HOST", "a\r"}}).raft.raft_advertise_host, "a");
+  const Config config = Repaired("raft_secret", {{"--raft-secret", {"geheim\r"}}});
+  EXPECT_EQ(config.raft.raft_secret, "geheim");
+  EXPECT_FALSE(config.value_warnings.front().contains("geheim"));
+}
+
+TEST(OddValues, ADataDirectoryThatExistsKeepsTheLineEndInItsName) {
+  const std::string directory = testing::TempDir() + "meta-" + std::to_string(getpid()) + "\r";
+  std::filesystem::create_directory(directory);
+  EXPECT_EQ(Load({}, {{"KVSRV_RAFT_DIR", directory}}).value().raft.raft_dir, directory);
+  std::filesystem::remove(directory);
+}
+
+TEST(OddValues, SeveralAddressesInOneItemAreAList) {
+  for (const char* item : {"a:1,b:2", "a:1, b:2,", "[a:1,b:2]"}) {
+    EXPECT_THAT(JoinOthers(Repaired("join", {{"--join", {item}}})), testing::ElementsAre("a:1", "b:2"));
+  }
+  EXPECT_THAT(JoinOthers(Repaired("join", {{"--join", {"[a:1]"}}})), testing::ElementsAre("a:1"));
+}
+
+TEST(OddValues, AnUnusableJoinAddressIsRefusedOnlyByANewNodeThatHasNoOther) {
+  for (const char* address : {"a:0", "http://a:1", "a", ""}) {
+    const Config alone = Repaired("join", {{"--join", {address}}, {"--raft-advertise-host", {"me"}}});
+    EXPECT_TRUE(ValidateRaft(alone, true));
+    EXPECT_TRUE(ValidateRaft(alone, false).error().starts_with("`join` (flag --join) is `"));
+    const Config beside = Repaired("join", {{"--join", {address, "b:2"}}, {"--raft-advertise-host", {"me"}}});
+    EXPECT_TRUE(ValidateRaft(beside, false));
+    EXPECT_THAT(JoinOthers(beside), testing::ElementsAre("b:2"));
+  }
+}
+
+TEST(OddValues, AnIpv6AddressGetsItsBracketsAndAnIpv4AddressLosesThem) {
+  EXPECT_EQ(Repaired("admin_api_address", {{"--admin-api-address", {"::1:28002"}}}).admin_api_address, "[::1]:28002");
+  EXPECT_EQ(Repaired("admin_api_address", {{"--admin-api-address", {"[10.0.0.1]:5"}}}).admin_api_address, "10.0.0.1:5");
+  EXPECT_THAT(JoinOthers(Repaired("join", {{"--join", {"fd00::1:5"}}})), testing::ElementsAre("[fd00::1]:5"));
+}
+
+TEST(OddValues, AHostThatClientsCannotDialIsNotAdvertised) {
+  for (const char* host : {"", "meta-1:9191", "m\xfcller"}) {
+    EXPECT_FALSE(GrpcAdvertiseAddress(Repaired("grpc_api_advertise_host", {{"--grpc-api-advertise-host", {host}}})));
+  }
+}
+
+TEST(OddValues, AnEmptyRaftHostIsTheHostNameOfTheMachine) {
+  EXPECT_EQ(Repaired("raft_advertise_host", {{"--raft-advertise-host", {""}}}).raft.raft_advertise_host,
+            DefaultConfig().raft.raft_advertise_host);
+}
+
+TEST(OddValues, ThatOnlyPeersNeedDoNotStopANodeThatHasData) {
+  for (const Config& config :
+       {Repaired("raft_advertise_host", {{"--single", {"true"}}, {"--raft-advertise-host", {"a:1"}}}),
+        Repaired("raft_secret", {{"--single", {"true"}}, {"--raft-secret", {"\xc3\xbc"}}})}) {
+    EXPECT_TRUE(ValidateRaft(config, true));
+    EXPECT_FALSE(ValidateRaft(config, false));
+    EXPECT_FALSE(ValidateForPeers(config));
+  }
 }
 
 TEST(Values, ThatMeanNothingLeaveAWarning) {
@@ -119,28 +188,36 @@ TEST(Values, ThatMeanNothingLeaveAWarning) {
 }
 
 TEST(Values, OfSecretsAreNotShown) {
-  for (const char* flag : {"--raft-secret", "--raft-accepted-secrets"}) {
-    const std::string refusal = Refusal({{flag, {"geheimn\xc3\xbcs"}}});
-    EXPECT_NE(refusal.find(flag), std::string::npos) << refusal;
-    EXPECT_EQ(refusal.find("geheim"), std::string::npos) << refusal;
-  }
+  const std::string refusal = Refusal({{"--raft-secret", {"geheimn\xc3\xbcs"}}});
+  EXPECT_TRUE(refusal.contains("--raft-secret") && !refusal.contains("geheim")) << refusal;
+  const Config config = Repaired("raft_accepted_secrets", {{"--raft-accepted-secrets", {"geheimn\xc3\xbcs"}}});
+  EXPECT_FALSE(config.value_warnings.front().contains("geheim"));
 }
 
-TEST(Values, HaveBoundsWhereTheyWouldOverflow) {
-  struct Row {
-    const char* flag;
-    const char* least;
-    const char* most;
-    const char* too_many;
-  };
-  for (const Row& row : {Row{"--grpc-api-max-message-size", "4096", "2147483647", "2147483648"},
-                         Row{"--raft-grpc-max-message-size", "4096", "2147483647", "4294967295"},
-                         Row{"--heartbeat-interval", "1", "3600000", "3600001"},
-                         Row{"--expire-after", "0", "90000000000", "18446744073709551615"}}) {
-    EXPECT_EQ(Refusal({{row.flag, {row.least}}}), "accepted");
-    EXPECT_EQ(Refusal({{row.flag, {row.most}}}), "accepted");
-    EXPECT_NE(Refusal({{row.flag, {row.too_many}}}).find(row.most), std::string::npos) << row.flag;
+TEST(Values, WithinTheirBoundsLeaveNoWarning) {
+  for (const char* size : {"4096", "2147483647"}) {
+    EXPECT_TRUE(Load({{"--grpc-api-max-message-size", {size}}}).value().value_warnings.empty());
   }
+  EXPECT_EQ(Refusal({{"--expire-after", {"90000000000"}}}), "accepted");
+  EXPECT_TRUE(Refusal({{"--expire-after", {"18446744073709551615"}}}).contains("to 90000000000"));
+}
+
+TEST(OddValues, ANumberOutOfBoundsMeansTheNearerBound) {
+  const auto message_size = [](const char* size) {
+    return Repaired("raft_grpc_max_message_size", {{"--raft-grpc-max-message-size", {size}}})
+        .raft.raft_grpc_max_message_size;
+  };
+  EXPECT_EQ(message_size("2147483648"), 2147483647U);
+  EXPECT_EQ(message_size("18446744073709551615"), 2147483647U);
+  EXPECT_EQ(message_size("1000"), 4096U);
+  EXPECT_EQ(Repaired("heartbeat_interval", {{"--heartbeat-interval", {"3600001"}}}).raft.heartbeat_interval, 3600000U);
+}
+
+TEST(OddValues, ASizeOfZeroMeansTheDefault) {
+  EXPECT_EQ(Repaired("log.file.max_size", {{"--log-file-max-size", {"0"}}}).log_file.max_size,
+            LogFileConfig().max_size);
+  EXPECT_FALSE(
+      Repaired("grpc_api_max_message_size", {{"--grpc-api-max-message-size", {"0"}}}).grpc_api_max_message_size);
 }
 
 TEST(Values, ThatMeanNoLimitAreKeptBelowWhatOverflows) {

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <condition_variable>
+#include <mutex>
+#include <optional>
+#include <string>
+
+namespace metasrv {
+
+// What the main thread of the server waits for: the node's events and the signal to stop. Thread-safe. The first of a
+// failure and a stop request decides how the process exits.
+class Waiter {
+ public:
+  void Started() {
+    const std::lock_guard lock(mutex_);
+    started_ = true;
+    changed_.notify_all();
+  }
+
+  void Failed(const std::string& reason) {
+    const std::lock_guard lock(mutex_);
+    if (!has_ended()) failure_ = reason;
+    changed_.notify_all();
+  }
+
+  // False: the main thread is still opening or recovering the stores, and will not see the request soon.
+  [[nodiscard]] bool RequestStop() {
+    const std::lock_guard lock(mutex_);
+    if (!is_waiting_) return false;
+    stop_requested_ = true;
+    changed_.notify_all();
+    return true;
+  }
+
+  // The main thread handles stop requests from now on.
+  void BeginWaiting() {
+    const std::lock_guard lock(mutex_);
+    is_waiting_ = true;
+  }
+
+  // False: the node failed or was asked to stop first.
+  [[nodiscard]] bool WaitStarted() {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return started_ || has_ended(); });
+    return !has_ended();
+  }
+
+  // The failure; none after a stop request.
+  [[nodiscard]] std::optional<std::string> WaitEnd() {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return has_ended(); });
+    return failure_;
+  }
+
+ private:
+  [[nodiscard]] bool has_ended() const { return failure_ || stop_requested_; }
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  bool is_waiting_ = false;
+  bool started_ = false;
+  bool stop_requested_ = false;
+  std::optional<std::string> failure_;
+};
+
+}  // namespace metasrv
