@@ -1,13 +1,17 @@
-# metasrv_layer(NAME <name> [DIR <dir>] [DEPS <targets>...] [NO_EXCEPTIONS])
-# One static library from every .cc of one directory (not its subdirectories). DEPS is all it may use: tests/arch links,
+# metasrv_layer(NAME <name> [DIR <dir>] [FOLDERS <subdirectories>...] [DEPS <targets>...] [NO_EXCEPTIONS])
+# One static library from every .cc of one directory and of its FOLDERS. DEPS is all it may use: tests/arch links,
 # looks into and re-reads every layer to see that nothing else got in.
 function(metasrv_layer)
-  cmake_parse_arguments(ARG "NO_EXCEPTIONS" "NAME;DIR" "DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "NO_EXCEPTIONS" "NAME;DIR" "DEPS;FOLDERS" ${ARGN})
   if(NOT ARG_DIR)
     set(ARG_DIR "${CMAKE_CURRENT_SOURCE_DIR}/${ARG_NAME}")
   endif()
-  file(GLOB sources CONFIGURE_DEPENDS "${ARG_DIR}/*.cc")
-  file(GLOB headers CONFIGURE_DEPENDS "${ARG_DIR}/*.h")
+  list(TRANSFORM ARG_FOLDERS PREPEND "${ARG_DIR}/")
+  set(directories "${ARG_DIR}" ${ARG_FOLDERS})
+  list(TRANSFORM directories APPEND "/*.cc" OUTPUT_VARIABLE source_patterns)
+  list(TRANSFORM directories APPEND "/*.h" OUTPUT_VARIABLE header_patterns)
+  file(GLOB sources CONFIGURE_DEPENDS ${source_patterns})
+  file(GLOB headers CONFIGURE_DEPENDS ${header_patterns})
   if(sources)
     add_library(metasrv_${ARG_NAME} STATIC ${sources} ${headers})
     set(scope PUBLIC)
@@ -24,7 +28,7 @@ function(metasrv_layer)
   if(METASRV_MUTANTS)
     target_compile_definitions(metasrv_${ARG_NAME} ${scope} METASRV_MUTANTS)
   endif()
-  metasrv_record_layer(${ARG_NAME} "${ARG_DIR}")
+  metasrv_record_layer(${ARG_NAME} ${directories})
 endfunction()
 
 # Tells tests/arch about a layer library that was made by hand: metasrv_record_layer(<name> <directories>...).

@@ -107,7 +107,7 @@ constexpr NamedMutant kKnown[] = {
     {"M17", Mutant::kM17, "a leader sends entries to a learner before the first commit of its term"},
     {"I03", Mutant::kI03, "a candidate of a pair overrules the newer log that has replaced its disk"},
     {"I04", Mutant::kI04, "a late request of a disk that is gone displaces the one that counts"},
-    {"D08", Mutant::kD08, "a founder writes its first entry before the name of its disk"},
+    {"I05", Mutant::kI05, "a moved directory that finds no leader takes its former id back after a timeout"},
     {"D09", Mutant::kD09, "a leader that made way for a full disk misses that it has room again"},
     {"S16", Mutant::kS16, "a full disk takes pieces of a snapshot"},
 };

@@ -177,7 +177,8 @@ void Cluster::CreateNode(Member& member) {
                                       *member.state_store,
                                       trace_,
                                       world_.draws().RawAt(io::DrawKind("node.seed"), io::ActorOf(id), incarnation),
-                                      [this, id, incarnation](const std::string& reason) {
+                                      [this, id, incarnation](const node::Exit& exit) {
+                                        const std::string& reason = exit.text;
                                         probes_.Hit(Probe::k_node_fatal);
                                         JudgeStop(At(id).machine->disk(), reason, verdict_);
                                         JudgeEndAsCopy(At(id), reason);
@@ -214,7 +215,7 @@ void Cluster::Join(Member& member) {
                                [this, id, incarnation](const auto& result) {
                                  Member& asked = At(id);
                                  if (asked.incarnation != incarnation || !asked.node) return;
-                                 if (!result) JudgeEndAsCopy(asked, result.error());
+                                 if (!result) JudgeEndAsCopy(asked, result.error().text);
                                  result ? OnJoined(asked) : OnNotJoined(asked);
                                });
 }

@@ -97,7 +97,7 @@ void Copies::Run(Copy& copy, std::vector<Endpoint> join) {
                                       *copy.state_store,
                                       copy.trace,
                                       world_.draws().RawAt(kSeed, io::ActorOf(copy.machine->node()), 0),
-                                      [end_soon](const std::string&) { end_soon(); }};
+                                      [end_soon](const node::Exit&) { end_soon(); }};
   auto created = node::Node::Create(options, environment);
   CHECK(created.has_value());
   copy.node = std::move(*created);

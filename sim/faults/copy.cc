@@ -40,11 +40,6 @@ extern const FaultKind k_copy = {
     .more_probes = {"all_copied"},
     .exchanges_disks = true,
     .prepare = [](OptionDraws&, RunOptions& o) { o.faults.Set("move_every_ms", 0); },
-    .configure =
-        [](const FaultValues&, node::NodeOptions& node) {
-          // Nobody but a leader can tell a copy from a node that moved while the original is down.
-          node.moved_alone_after.reset();
-        },
     .make = Make<Copy>,
 };
 

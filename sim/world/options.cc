@@ -190,8 +190,6 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.snapshot_stall = Duration::Millis(static_cast<std::int64_t>(snapshot_stall_ms));
   result.snapshot_pin_keep = Duration::Millis(static_cast<std::int64_t>(snapshot_pin_ms));
   result.disk_hand_over_pause = result.raft.election_timeout_min * 4;
-  result.moved_after = result.raft.election_timeout_max;
-  result.moved_alone_after = result.raft.election_timeout_max * 10;
   for (const FaultKind* kind : AllFaults()) {
     if (kind->configure != nullptr && faults.IsOn(*kind)) kind->configure(faults, result);
   }

@@ -249,7 +249,7 @@ Status MetaProcess::Impl::StartNode() {
   server::LogInfo("Starting MetaNode, is-single: " + std::string(config.raft.single ? "true" : "false"));
   applying = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "apply"});
   auto created = node::Node::Create(options, {clock, loop, *transport, *log_store, *state_store, trace, RandomSeed(),
-                                              [this](const std::string& reason) { events.fatal(WithCause(reason)); },
+                                              [this](const node::Exit& exit) { events.fatal(WithCause(exit.text)); },
                                               [this] { return self_report.Json(node->status()); }, applying.get()});
   if (!created) return std::unexpected(created.error().detail);
   node = std::move(*created);
@@ -410,7 +410,7 @@ std::expected<void, std::string> MetaProcess::Start(Events events) {
 void MetaProcess::JoinAndRegister() {
   impl_->loop.Post([&p = *impl_] {
     p.node->JoinAndRegister(p.events.progress, [&p](const auto& result) {
-      result ? p.events.registered() : p.events.fatal(result.error());
+      result ? p.events.registered() : p.events.fatal(result.error().text);
     });
   });
 }

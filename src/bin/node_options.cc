@@ -39,6 +39,7 @@ node::NodeOptions ToNodeOptions(const server::Config& config) {
   options.grpc_advertise = server::GrpcAdvertiseAddress(config);
   options.single = raft.single;
   options.join = ToEndpoints(server::JoinOthers(config));
+  options.bootstrap_delay = node::kBootstrapDelay;
   options.learner = raft.learner;
   options.wait_leader_timeout = Millis(raft.wait_leader_timeout);
   options.snapshot_logs_since_last = std::max<std::uint64_t>(raft.snapshot_logs_since_last, 1);

@@ -12,7 +12,7 @@ namespace metasrv {
 using NodeId = Strong<struct NodeIdTag>;
 using Term = Strong<struct TermTag>;
 
-// Names one data directory of a node: drawn at random when the directory is first used, stored in it, never changed.
+// The directory id: drawn at random when a data directory is first used or has moved, and stored in it.
 // 0: not known. See consensus/identity.h.
 using Incarnation = Strong<struct IncarnationTag>;
 // Names a cluster: drawn at random by the leader that first writes it down. 0: not known.

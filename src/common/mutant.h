@@ -106,7 +106,7 @@ enum class Mutant {
   kM17,  // a leader sends entries to a learner before the first commit of its term
   kI03,  // a candidate of a pair overrules the newer log that has replaced its disk
   kI04,  // a late request of a disk that is gone displaces the one that counts
-  kD08,  // a founder writes its first entry before the name of its disk
+  kI05,  // a moved directory that finds no leader takes its former id back after a timeout
   kD09,  // a leader that made way for a full disk misses that it has room again
   kS16,  // a full disk takes pieces of a snapshot
 };

@@ -171,7 +171,7 @@ void RaftCore::Handle(const Compact& compact) {
   Trace(TraceKind::kLogPurged, begin.value());
 }
 
-bool RaftCore::MayCampaign() const { return commit_.MayEmit() && disk_.CanCarryLeader() && MayBeElected(); }
+bool RaftCore::MayCampaign() const { return CanLead() && MayBeElected(); }
 
 // A voter; or one of the configuration before, while the one that leaves this node out is not known to be committed: it
 // may be the only node whose log is long enough, and then only it can bring that configuration to an end (thesis
@@ -265,7 +265,7 @@ Output RaftCore::Finish() {
     ReplicateAll();
     StepDownWhenRemoved();
   }
-  StampRecordedDisks();
+  StampRequests();
   if (std::exchange(step_.has_write, false)) {
     Persist write = std::exchange(step_.write, Persist());
     const std::optional<LogIndex> cut = write.reset_to ? write.reset_to->index.Next() : write.truncate_from;

@@ -61,6 +61,10 @@ class RaftCore {
   [[nodiscard]] bool CountsDisk(NodeId voter, Incarnation disk) const;
   // Whether a process with another disk than `disk` answers this leader for `node`, and did lately.
   [[nodiscard]] bool HearsOtherDisk(NodeId node, Incarnation disk) const;
+  // Every quorum contains this node (docs/decisions/0013).
+  [[nodiscard]] bool IsIndispensable() const;
+  // Its state and its storage allow this node to lead.
+  [[nodiscard]] bool CanLead() const { return commit_.MayEmit() && disk_.CanCarryLeader(); }
 
  private:
   friend class StateDigest;  // names every member, for the exhaustive test
@@ -158,6 +162,14 @@ class RaftCore {
   void Handle(const ForceSingleVoter& force);
   [[nodiscard]] bool QuorumSeemsLost() const;
 
+  // bootstrap.cc
+  void Handle(const Bootstrap& bootstrap);
+  void Handle(ForkCluster fork);
+
+  // failover.cc
+  void Handle(const Disconnected& disconnected);
+  void RetryPreVoteSoon();
+
   // transfer.cc
   void Handle(const TransferLeadership& transfer);
   void Handle(const DiskHealth& health);
@@ -172,11 +184,10 @@ class RaftCore {
 
   // identity.cc
   void Handle(const RenameDisk& rename);
-  [[nodiscard]] bool IsIndispensable() const;
   [[nodiscard]] bool MayVote(const VoteRequest& request);
   [[nodiscard]] bool AdmitVote(const Received& received, const VoteResponse& vote);
   void StampCandidate(Incarnation disk);
-  void StampRecordedDisks();
+  void StampRequests();
   void NoteRecordedDisk(const AppendRequest& request);
   [[nodiscard]] bool AdmitAnswer(const Received& received);
   [[nodiscard]] bool AdmitProgress(NodeId from, Incarnation disk, const AppendResponse* response);

@@ -12,6 +12,7 @@ void RaftCore::StartPreVote() {
   LeaveRole();
   role_ = PreCandidate{};
   ResetElectionTimer();
+  RetryPreVoteSoon();
   auto& votes = std::get<PreCandidate>(role_).votes;
   votes.Record(options_.id, true);
   if (votes.Won(membership_.current())) {

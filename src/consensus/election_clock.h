@@ -17,10 +17,25 @@ class ElectionClock {
   [[nodiscard]] Instant campaign_at() const { return campaign_at_; }
 
   // A leader was heard, or may have been heard in a former life.
-  void BeLoyalUntil(Instant until) { loyal_until_ = until; }
-  void BeLoyalAfterStartUntil(Instant until) { loyal_until_ = started_until_ = until; }
+  void BeLoyalUntil(Instant until) {
+    loyal_until_ = until;
+    hurried_until_ = Instant();
+  }
+  void BeLoyalAfterStartUntil(Instant until) { loyal_until_ = started_until_ = leased_until_ = until; }
+  // The leader may serve reads on the strength of the present stickiness, so no hint shortens it.
+  void GrantLease() { leased_until_ = loyal_until_; }
   [[nodiscard]] bool IsLoyal(Instant now) const { return now < loyal_until_; }
   [[nodiscard]] bool HasJustStarted(Instant now) const { return now < started_until_; }
+
+  // The leader is probably dead: stickiness ends as soon as no lease depends on it, and the campaign begins `delay`
+  // later. Pre-votes are repeated quickly until the regular election timeout.
+  void SuspectLeader(Instant now, Duration delay) {
+    const Instant free_at = std::max(now, leased_until_);
+    loyal_until_ = std::min(loyal_until_, free_at);
+    hurried_until_ = std::max(hurried_until_, campaign_at_);
+    campaign_at_ = std::min(campaign_at_, free_at + delay);
+  }
+  [[nodiscard]] bool IsHurried(Instant now) const { return now < hurried_until_; }
 
   void EndedLeading(Instant now) { led_until_ = now; }
   // The last time that somebody may have led, as far as this node can tell.
@@ -31,6 +46,8 @@ class ElectionClock {
   Instant loyal_until_;
   Instant started_until_;
   Instant led_until_;
+  Instant leased_until_;
+  Instant hurried_until_;
 };
 
 }  // namespace metasrv

@@ -69,7 +69,7 @@ void RaftCore::StampCandidate(Incarnation disk) {
   }
 }
 
-void RaftCore::StampRecordedDisks() {
+void RaftCore::StampRequests() {
   const MembershipIdentity& identity = membership_.current().identity;
   for (Outgoing& outgoing : step_.out.messages) {
     if (auto* vote = std::get_if<VoteRequest>(&outgoing.message)) {
@@ -77,6 +77,7 @@ void RaftCore::StampRecordedDisks() {
       vote->indispensable = IsIndispensable();
     } else if (auto* append = std::get_if<AppendRequest>(&outgoing.message)) {
       append->recorded = identity.Recorded(outgoing.to);
+      append->without_lease = !options_.lease;
     }
   }
 }
@@ -179,12 +180,16 @@ Incarnation RaftCore::DiskOf(NodeId id) const {
 // up, and what was not known becomes so.
 Membership RaftCore::WithIdentity(Membership next) {
   const Membership& now = membership_.current();
-  MembershipIdentity identity{.cluster = now.identity.cluster, .disks = {}};
+  MembershipIdentity identity{.cluster = now.identity.cluster, .disks = {}, .fork = now.identity.fork};
   if (identity.cluster == ClusterId() && disk_.name() != Incarnation()) identity.cluster = ClusterId(prng_.Next() | 1);
   for (const NodeId id : next.Voters()) {
     Incarnation disk = now.IsVoter(id) ? now.identity.Recorded(id) : DiskOf(id);
     if (disk == Incarnation() && Counts(disk, DiskOf(id))) disk = DiskOf(id);
     if (disk != Incarnation()) identity.Record(id, disk);
+  }
+  if (identity.fork) {
+    const auto is_promoted = [&](const FormerAddress& at) { return next.IsVoter(at.node) && !now.IsVoter(at.node); };
+    std::erase_if(identity.fork->former, is_promoted);
   }
   CHECK(now.identity.cluster == ClusterId() || identity.cluster == now.identity.cluster);
   CHECK_LE(identity.disks.size(), next.Voters().size());

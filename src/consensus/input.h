@@ -144,12 +144,35 @@ struct RenameDisk {
   Incarnation name;
 };
 
+// Makes this node the only voter of a new cluster. Ignored unless its log is empty and it is able to lead.
+struct Bootstrap {
+  ClusterId cluster;
+};
+
+// Continues this node's log as a new cluster, which it leads without an election (docs/decisions/0035). Ignored unless
+// the node is able to lead. Requires: `voters` have pledged to this node, and its log is at least as up to date as
+// theirs.
+struct ForkCluster {
+  ClusterId cluster;
+  ClusterId parent;
+  Term highest_term;                 // among the voters
+  std::vector<RecordedDisk> voters;  // this node included
+  std::vector<FormerAddress> former;
+  std::vector<std::string> commands;  // appended in the same write
+};
+
+// The connection to `node` was closed from the other side, as happens when a process exits. Only a hint.
+struct Disconnected {
+  NodeId node;
+};
+
 // Campaign now, without waiting for the election timeout (tests, first start of a single voter). Ignores what this node
 // owes to its leader: not to be fed while that may hold a lease.
 struct Campaign {};
 
 using Input = std::variant<Tick, Received, Propose, Read, ChangeMembership, ForceSingleVoter, Persisted, SnapshotSent,
                            SnapshotReceived, SnapshotInstalled, StateBusy, Compact, EntriesLoaded, TransferLeadership,
-                           DiskHealth, DiskSpace, ClockJumped, RenameDisk, Campaign, Quarantine, SnapshotWanted>;
+                           DiskHealth, DiskSpace, ClockJumped, RenameDisk, Campaign, Quarantine, SnapshotWanted,
+                           Bootstrap, ForkCluster, Disconnected>;
 
 }  // namespace metasrv

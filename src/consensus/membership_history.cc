@@ -36,6 +36,7 @@ bool MembershipHistory::AnyInEffectFrom(LogIndex end, const std::function<bool(c
 }
 
 ClusterId MembershipHistory::ClusterAt(LogIndex end) const {
+  if (current().identity.fork) return current().identity.cluster;
   for (auto item = items_.rbegin(); item != items_.rend(); ++item) {
     if (item->id.index < end) return item->membership->identity.cluster;
   }

@@ -43,7 +43,8 @@ struct AppendRequest {
   std::vector<Entry> entries;
   LogIndex commit_end;  // number of entries the leader knows to be committed
   std::uint64_t round = 0;
-  Incarnation recorded{};  // the disk of the receiver that the leader's configuration records; 0: none
+  Incarnation recorded{};      // the disk of the receiver that the leader's configuration records; 0: none
+  bool without_lease = false;  // the leader serves no lease reads, so an answer promises it nothing about votes
 
   friend bool operator==(const AppendRequest&, const AppendRequest&) = default;
 };

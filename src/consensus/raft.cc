@@ -69,6 +69,7 @@ std::optional<NodeId> Raft::successor() const {
 bool Raft::LeaderIsFresh() const { return core_->LeaderIsFresh(); }
 const Log& Raft::log() const { return core_->log(); }
 LogIndex Raft::commit_end() const { return core_->commit_end(); }
+LogIndex Raft::durable_end() const { return core_->durable_end(); }
 LogIndex Raft::emitted_end() const { return core_->emitted_end(); }
 const Membership& Raft::membership() const { return core_->membership().current(); }
 std::optional<LogId> Raft::membership_id() const { return core_->membership().current_id(); }
@@ -77,6 +78,8 @@ Incarnation Raft::incarnation() const { return core_->incarnation(); }
 bool Raft::disk_refused() const { return core_->disk_refused(); }
 bool Raft::CountsDisk(NodeId voter, Incarnation disk) const { return core_->CountsDisk(voter, disk); }
 bool Raft::HearsOtherDisk(NodeId node, Incarnation disk) const { return core_->HearsOtherDisk(node, disk); }
+bool Raft::IsIndispensable() const { return core_->IsIndispensable(); }
+bool Raft::CanLead() const { return core_->CanLead(); }
 bool Raft::quarantined() const { return core_->quarantined(); }
 
 bool Raft::HasRoomFor(std::size_t bytes) const {

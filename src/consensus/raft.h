@@ -94,6 +94,7 @@ class Raft {
   [[nodiscard]] bool LeaderIsFresh() const;
   [[nodiscard]] const Log& log() const;
   [[nodiscard]] LogIndex commit_end() const;
+  [[nodiscard]] LogIndex durable_end() const;
   [[nodiscard]] LogIndex emitted_end() const;  // entries that were handed out to be applied
   // The newest membership in the log, committed or not.
   [[nodiscard]] const Membership& membership() const;
@@ -108,6 +109,10 @@ class Raft {
   [[nodiscard]] bool CountsDisk(NodeId voter, Incarnation disk) const;
   // Whether a process with another disk than `disk` answers this leader for `node`, and did lately.
   [[nodiscard]] bool HearsOtherDisk(NodeId node, Incarnation disk) const;
+  // Every quorum contains this node (docs/decisions/0013).
+  [[nodiscard]] bool IsIndispensable() const;
+  // Its state and its storage allow this node to lead.
+  [[nodiscard]] bool CanLead() const;
   // The state machine is known to be wrong and waits for another one.
   [[nodiscard]] bool quarantined() const;
   // Whether this leader would take a proposal of so many bytes now. Requires: leads().

@@ -27,6 +27,7 @@ void RaftCore::FollowLeader(NodeId leader) {
 
 void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
   FollowLeader(from);
+  if (!request.without_lease) election_.GrantLease();
   AppendResponse response{.term = hard_state_.term,
                           .success = true,
                           .end = LogIndex(0),

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "consensus/types.h"
+#include "io/directory_record.h"
 #include "io/error.h"
 
 namespace metasrv::io {
@@ -26,6 +27,7 @@ struct LogBatch {
   std::vector<Entry> append;              // contiguous; the first follows the last entry that is left
   std::optional<LogId> purge_to;          // drop entries up to and including this one; `purged` becomes this
   std::optional<Incarnation> incarnation = std::nullopt;
+  std::optional<DirectoryRecord> record = std::nullopt;
 };
 
 // Everything in the store.
@@ -36,6 +38,7 @@ struct LogContents {
   std::optional<LogId> purged;
   std::vector<Entry> entries;                             // contiguous, ascending
   std::optional<Incarnation> incarnation = std::nullopt;  // none: the store was never used by a node
+  std::optional<DirectoryRecord> record = std::nullopt;   // none: it has not moved since a release wrote it
 };
 
 // Figures for status and metrics; zeros where an engine has no counterpart.

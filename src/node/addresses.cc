@@ -69,10 +69,6 @@ std::optional<Endpoint> Addresses::Find(NodeId id) const {
   return found == endpoints_.end() ? std::nullopt : std::optional(found->second);
 }
 
-bool Addresses::IsInUse(const Endpoint& endpoint) const {
-  return std::ranges::any_of(endpoints_, [&](const auto& known) { return known.second == endpoint; });
-}
-
 NodeSet Addresses::UpstreamMembers(const Membership& membership, const io::Transport& transport) const {
   NodeSet members;
   for (const NodeId id : membership.nodes) {

@@ -33,8 +33,6 @@ class Addresses {
   void Learn(NodeId id, const Endpoint& endpoint);
 
   [[nodiscard]] std::optional<Endpoint> Find(NodeId id) const;
-  // Somebody is reached at `endpoint`.
-  [[nodiscard]] bool IsInUse(const Endpoint& endpoint) const;
 
   // The replicated node table.
   [[nodiscard]] const std::map<NodeId, meta::Node>& table() const { return table_; }

@@ -120,6 +120,8 @@ struct NodeStatus {
   std::string shortage;              // what this node does not do for want of room, with the remedy
   ClusterId cluster;                 // 0: not known
   std::string rival;                 // leads another cluster that has this node as a member; empty: nobody
+  std::string waiting;               // why this node has no place in a cluster yet, with the remedy; empty: it has
+  bool awaits_confirmation = false;  // Node::ConfirmMove would end that wait
   std::optional<NodeId> sending_to;  // gets the whole state from this node
   bool installing = false;           // takes over a whole state
   bool stopped = false;

@@ -52,7 +52,7 @@ void Compaction::Trigger() {
 
 void Compaction::OnFlushed(bool ok, std::optional<LogId> covers, const RowCounts& rows, std::uint64_t changes) {
   flushing_ = false;
-  if (!ok) return pump_.Fail("state store: a flush failed");
+  if (!ok) return pump_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
   flushed_rows_ += changes;
   if (MutantOn(Mutant::kS10)) covers = machine_.last_applied();
   if (covers && (!durable_ || durable_->index < covers->index)) {

@@ -21,18 +21,13 @@ std::string DescribeRefusedDisk(NodeId node) {
          "replaced or is an old copy, stop the node, empty its raft_dir and start it with --join";
 }
 
-IdentityGuard::IdentityGuard(const Context& context, const Pump& pump, MessageEncoder& encoder, ClusterId cluster)
-    : context_(context), pump_(pump), encoder_(encoder), cluster_(cluster) {
-  encoder_.SetCluster(cluster_);
-}
-
-bool IdentityGuard::Admits(const Decoded& message) {
+IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecycle::Lifecycle& lifecycle) {
   // Two nodes may have been given one address by mistake: nobody answers for somebody else.
   if (message.to != context_.id()) {
     WarnOnce(message.from, "a message for node " + std::to_string(message.to.value()) +
                                " arrived here and was dropped: two nodes seem to have the raft address " +
                                ToString(context_.options.raft_advertise));
-    return false;
+    return Verdict::kMisrouted;
   }
   if (message.from == context_.id()) {
     const bool own = message.incarnation == pump_.raft().incarnation();
@@ -41,19 +36,18 @@ bool IdentityGuard::Admits(const Decoded& message) {
                                  std::to_string(message.from.value()) + ", at " + ToString(message.sender) +
                                  "; every node needs an id of its own");
     }
-    return false;
+    return Verdict::kMisrouted;
   }
-  const bool foreign = cluster_ != ClusterId() && message.cluster != ClusterId() && message.cluster != cluster_;
-  if (!foreign) return true;
+  if (lifecycle.Admits(message.cluster, message.forked, pump_.raft())) return Verdict::kAdmitted;
   context_.Emit({TraceKind::kForeignCluster, message.from.value(), message.cluster.value(), {}});
-  if (IsFromLeader(message)) {
+  if (IsFromLeader(message) && !message.forked) {
     rival_ = "node " + std::to_string(message.from.value()) + " at " + ToString(message.sender);
     rival_until_ = context_.Now() + kRivalLasts;
   }
   WarnOnce(message.from, "messages of node " + std::to_string(message.from.value()) + " at " +
                              ToString(message.sender) +
                              " are dropped: it belongs to another cluster. Check its raft_dir and its address");
-  return false;
+  return Verdict::kForeign;
 }
 
 std::string IdentityGuard::Rival() const { return context_.Now() < rival_until_ ? rival_ : std::string(); }
@@ -98,12 +92,6 @@ void IdentityGuard::OnTrace(const TraceEvent& event) {
     context_.Warn(name + " has lost entries that its disk had reported as stored (" + std::to_string(event.b) +
                   " were acknowledged). They are sent again; replace the disk: it does not keep what it promises");
   }
-}
-
-void IdentityGuard::OnQuiet() {
-  if (cluster_ != ClusterId()) return;
-  cluster_ = pump_.raft().cluster();
-  if (cluster_ != ClusterId()) encoder_.SetCluster(cluster_);
 }
 
 void IdentityGuard::WarnOnce(NodeId from, const std::string& cause) {

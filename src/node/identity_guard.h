@@ -1,12 +1,14 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "node/context.h"
+#include "node/lifecycle/lifecycle.h"
 #include "node/pump.h"
 #include "node/wire.h"
 
@@ -16,11 +18,14 @@ namespace metasrv::node {
 // The operator hears of each sender and cause once.
 class IdentityGuard {
  public:
-  // `cluster`: what the disk knew; 0 for nothing. `encoder` is told the cluster's name when it is known.
-  IdentityGuard(const Context& context, const Pump& pump, MessageEncoder& encoder, ClusterId cluster);
+  IdentityGuard(const Context& context, const Pump& pump) : context_(context), pump_(pump) {}
 
-  // Whether the message may be looked at.
-  [[nodiscard]] bool Admits(const Decoded& message);
+  enum class Verdict : std::uint8_t {
+    kAdmitted,
+    kMisrouted,  // it is for another node, or from this one
+    kForeign,    // it is from another cluster
+  };
+  [[nodiscard]] Verdict Check(const Decoded& message, const lifecycle::Lifecycle& lifecycle);
 
   // What to tell the sender of `message`, whose data directory has been replaced in the cluster by that of another
   // process under the same id; nothing when that is not known for sure. `known`: where the member is reached.
@@ -35,9 +40,6 @@ class IdentityGuard {
   // Tells the operator of disks that do not count.
   void OnTrace(const TraceEvent& event);
 
-  // Consensus may have learned which cluster this is.
-  void OnQuiet();
-
  private:
   static constexpr std::size_t kWarningsMax = 64;  // strangers must not fill the memory
 
@@ -45,8 +47,6 @@ class IdentityGuard {
 
   const Context& context_;
   const Pump& pump_;
-  MessageEncoder& encoder_;
-  ClusterId cluster_;
   std::set<std::pair<NodeId, std::string>> warned_;
   std::string rival_;
   Instant rival_until_;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/mutant.h"
-#include "node/bootstrap.h"
 #include "node/describe.h"
 #include "sm/row_codec.h"
 
@@ -50,9 +49,7 @@ Node::Impl::Impl(NodeOptions options, const Environment& environment, Findings f
               [this](NodeId to, const Message& message) {
                 replication_times_.OnSend(to, message);
                 MessageEncoder::Parts parts = encoder_.EncodeInParts(to, message);
-                const bool is_heard = IsHeard(to);
-                if (!is_heard || std::holds_alternative<VoteRequest>(message)) SendWhereRecorded(to, parts);
-                if (!is_heard) search_.Look();
+                if (!IsHeard(to) || std::holds_alternative<VoteRequest>(message)) SendWhereRecorded(to, parts);
                 Send(to, std::move(parts));
               }),
       pump_(context_,
@@ -61,7 +58,6 @@ Node::Impl::Impl(NodeOptions options, const Environment& environment, Findings f
             machine_, *this, findings.stored, findings.disk.log_time),
       space_(context_, pump_, [this](std::function<void()> then) { hand_over_.MakeWay(std::move(then)); }),
       proposals_(context_, pump_),
-      search_(context_, pump_, addresses_, [this](NodeId id) { return IsHeard(id); }),
       members_(context_, pump_, addresses_,
                [this](pb::Command command, OutcomeDone done) {
                  pb::ForwardRequest request;
@@ -93,24 +89,18 @@ Node::Impl::Impl(NodeOptions options, const Environment& environment, Findings f
           [this](NodeId to, const pb::CheckpointReport& report) { SendBytes(to, encoder_.Encode(to, report)); },
           [this](const std::string& reason) { OnWrongState(reason); }),
       scrubber_(context_, [this](const std::string& reason) { OnWrongState(reason); }),
-      relocation_(context_, pump_, addresses_, findings.move,
-                  [this](Incarnation name, std::function<void()> then) {
-                    encoder_.SetIncarnation(name);
-                    pump_.RenameDisk(name, std::move(then));
-                  }),
-      startup_(
-          context_, pump_, machine_, addresses_, forwarder_, reads_, relocation_,
-          [this](NodeId node) { return last_heard_[node]; }, [this] { return identity_.Rival(); }),
-      vote_claim_(context_, pump_, forwarder_),
       hand_over_(context_, pump_, [this] { return forwarder_.pending(); }),
       disk_watch_(context_,
                   {[this](DiskLevel level) { pump_.Feed(DiskHealth{level}); }, [this] { hand_over_.AvoidLeading(); },
-                   [this](const std::string& reason) { pump_.Fail(reason); }}),
-      identity_(context_, pump_, encoder_, findings.cluster),
+                   [this](const std::string& reason) {
+                     pump_.Fail({ExitReason::kDiskStalled, reason});
+                   }}),
+      identity_(context_, pump_),
+      startup_({context_, pump_, machine_, addresses_, forwarder_, reads_, members_, identity_, last_heard_, receiver_,
+                encoder_},
+               std::move(findings.directory)),
       operator_calls_(context_, pump_, addresses_, [this](const pb::OrderRequest& order) { return CarryOut(order); }),
-      first_writes_(std::move(findings.first_writes)),
-      founds_cluster_(findings.founds_cluster) {
-  identity_.OnQuiet();
+      first_writes_(std::move(findings.first_writes)) {
   if (!findings.disk.note.empty()) context_.Warn(findings.disk.note);
 }
 
@@ -119,32 +109,29 @@ void Node::Impl::Start() {
   const std::uint64_t begin = raft.purged ? raft.purged->index.value() + 1 : 0;
   const std::uint64_t end = raft.last ? raft.last->index.value() + 1 : 0;
   context_.Emit({TraceKind::kStarted, begin, end, {}});
-  if (context_.options.single && !founds_cluster_) {
+  if (context_.options.single && raft.last) {
     context_.Info("Already initialized: " + DescribeMetrics(raft, machine_.last_applied()));
   }
   ListenToPeers();
-  startup_.Hold();
-  pump_.Start(std::move(first_writes_), [this] {
-    if (!founds_cluster_) startup_.Release();
-  });
+  pump_.Start(std::move(first_writes_), [this] { startup_.Start(); });
+  if (stopped_) return;
   Bar(quarantine_.active());
   quarantine_.Start();
   audit_.Start();
   scrubber_.Start();
   space_.Start();
   pump_.Feed(Tick{});  // applies what the disk knows to be committed
-  if (!founds_cluster_) return;
-  startup_.MustRegister();
-  Found(context_, forwarder_, members_, [this] { startup_.Release(); });
 }
 
 // Everything that waits is answered while the parts still exist; what others report later finds nobody.
-void Node::Impl::Stop(const std::string& reason, bool forced) {
+void Node::Impl::Stop(const Exit& exit) {
   if (stopped_) return;
   stopped_ = true;
+  const bool forced = exit.reason != ExitReason::kStopped;
+  exit_ = forced ? exit : Exit{ExitReason::kStopped, "this node is stopping"};
   pump_.Stop();
   space_.Stop();
-  context_.Emit({TraceKind::kStopped, forced ? 1U : 0U, 0, reason});
+  context_.Emit({TraceKind::kStopped, forced ? 1U : 0U, 0, exit.text});
   outbox_.Stop();
   sender_.Stop();
   receiver_.Stop();
@@ -156,15 +143,16 @@ void Node::Impl::Stop(const std::string& reason, bool forced) {
   proposals_.Stop();
   reads_.Stop();
   watchers_.Stop();
-  startup_.Stop();
+  startup_.Stop(exit_);
+  disconnect_.Cancel();
   disk_watch_.Stop();
   hand_over_.Stop();
   context_.lifetime.End();
 }
 
-void Node::Impl::OnFatal(const std::string& reason) {
-  Stop(reason, true);
-  if (context_.env.on_fatal) context_.env.on_fatal(reason);
+void Node::Impl::OnFatal(const Exit& exit) {
+  Stop(exit);
+  if (context_.env.on_fatal) context_.env.on_fatal(exit);
 }
 
 // --- clients
@@ -182,17 +170,15 @@ void Node::Impl::Forward(pb::ForwardRequest request, std::function<void(pb::Forw
 }
 
 void Node::Impl::JoinAndRegister(std::function<void(const std::string&)> progress,
-                                 std::function<void(std::expected<void, std::string>)> done) {
-  if (stopped_) return done(std::unexpected("this node is stopping"));
+                                 std::function<void(std::expected<void, Exit>)> done) {
+  if (stopped_) return done(std::unexpected(exit_));
   const std::optional<std::string> shortage = space_.Shortage();
-  if (space_.BlocksService()) return done(std::unexpected(*shortage));
+  if (space_.BlocksService()) return done(std::unexpected(Exit{ExitReason::kNoSpace, *shortage}));
   if (shortage) progress("Warning: " + *shortage);
-  startup_.Run(std::move(progress), [this, done = std::move(done)](std::expected<void, std::string> result) {
-    if (!result && space_.critical()) result = std::unexpected(result.error() + "; " + *space_.Shortage());
-    if (result) vote_claim_.Start();
+  startup_.Run(std::move(progress), [this, done = std::move(done)](std::expected<void, Exit> result) {
+    if (!result && space_.critical()) result.error().text += "; " + *space_.Shortage();
     done(std::move(result));
   });
-  CheckOwnAddress(context_, pump_, [this](const std::string& reason) { EndAsCopy(reason); });
 }
 
 void Node::Impl::PrepareStop(std::function<void()> done) {
@@ -222,9 +208,9 @@ std::expected<void, std::string> Node::Impl::CarryOut(const pb::OrderRequest& or
 // --- the pump
 
 void Node::Impl::OnTrace(const TraceEvent& event) {
-  if (event.kind == TraceKind::kDiskRefused) relocation_.OnRefused(Incarnation(event.b));
-  // A node that has moved is not counted at first, and finds out by itself what to do about it.
-  if (event.kind != TraceKind::kDiskRefused || !relocation_.pending()) identity_.OnTrace(event);
+  // A directory that asks for its place is expected not to count.
+  const bool is_expected = startup_.lifecycle().wait().reason != lifecycle::Wait::Reason::kNone;
+  if (event.kind != TraceKind::kDiskRefused || !is_expected) identity_.OnTrace(event);
 }
 
 void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
@@ -279,14 +265,14 @@ void Node::Impl::Bar(bool barred) {
 }
 
 void Node::Impl::OnQuiet() {
-  identity_.OnQuiet();
+  startup_.OnQuiet();
   if (const RaftView& view = pump_.view(); std::exchange(view_, view) != view) {
     proposals_.OnView(view);
     forwarder_.OnView(view);
     reads_.OnView(view);
+    startup_.Post(lifecycle::Tick{});
   }
   forwarder_.OnQuiet();
-  startup_.OnView(pump_.view());
   reads_.OnQuiet();
   watchers_.OnQuiet();
   hand_over_.OnQuiet();
@@ -298,6 +284,8 @@ void Node::Impl::OnQuiet() {
 // --- the transport
 
 void Node::Impl::ListenToPeers() {
+  context_.env.transport.SetDisconnectHandler(
+      context_.lifetime.Guard([this](const Endpoint& peer) { OnDisconnect(peer); }));
   context_.env.transport.Start(
       context_.lifetime.Guard([this](std::string_view bytes) { OnMessage(bytes); }),
       [this, alive = context_.lifetime.Watch()](const std::string& bytes, io::Transport::Responder respond) {
@@ -309,7 +297,7 @@ void Node::Impl::ListenToPeers() {
 void Node::Impl::OnMessage(std::string_view bytes) {
   std::optional<Decoded> message = Decode(bytes);
   if (!message) return context_.Warn("a malformed message was dropped");
-  if (!identity_.Admits(*message)) return;
+  if (!Admit(*message)) return;
   if (auto displaced = identity_.WhyDisplaced(*message, addresses_.Find(message->from))) {
     context_.env.transport.Send(message->sender, encoder_.Encode(message->from, std::move(*displaced)));
     // The leader knows best; anybody else may lag behind, and then the sender's address is the newer one.
@@ -320,9 +308,25 @@ void Node::Impl::OnMessage(std::string_view bytes) {
   last_heard_[message->from] = context_.Now();
   auto* raft = std::get_if<Message>(&message->body);
   if (raft == nullptr) return OnSnapshotBody(*message);
-  if (std::holds_alternative<VoteRequest>(*raft) && !relocation_.MayVote()) return;
   replication_times_.OnReceive(message->from, *raft);
   pump_.Feed(Received{message->from, std::move(*raft), message->incarnation});
+}
+
+bool Node::Impl::Admit(const Decoded& message) {
+  using Verdict = IdentityGuard::Verdict;
+  const Verdict verdict = identity_.Check(message, startup_.lifecycle());
+  if (verdict == Verdict::kAdmitted && !startup_.lifecycle().IsDeaf()) return true;
+  if (verdict != Verdict::kAdmitted) context_.env.transport.RejectSender();
+  if (verdict != Verdict::kMisrouted && !message.forked) startup_.Post(lifecycle::Contacted{message.sender});
+  return false;
+}
+
+// The leader's last messages may still wait on its own connection, and would pass for a sign of life after the hint.
+void Node::Impl::OnDisconnect(const Endpoint& peer) {
+  const std::optional<NodeId> leader = pump_.view().leader;
+  if (!leader || addresses_.Find(*leader) != peer) return;
+  disconnect_.Set(context_.Now() + context_.options.raft.heartbeat_interval / 100,
+                  [this, node = *leader] { pump_.Feed(Disconnected{node}); });
 }
 
 void Node::Impl::OnSnapshotBody(const Decoded& message) {
@@ -336,20 +340,11 @@ void Node::Impl::OnSnapshotBody(const Decoded& message) {
   } else if (const auto* report = std::get_if<pb::CheckpointReport>(&message.body)) {
     if (!stopped_ && !quarantine_.active()) audit_.OnReport(message.from, *report);
   } else if (const auto* displaced = std::get_if<pb::Displaced>(&message.body)) {
-    // Who has moved asks by itself who it is.
-    if (identity_.IsDisplaced(*displaced) && !relocation_.pending()) OnDisplaced(*displaced);
+    const Endpoint there{displaced->host(), static_cast<std::uint16_t>(displaced->port())};
+    if (identity_.IsDisplaced(*displaced)) startup_.Post(lifecycle::Displaced{there});
   } else {
     pump_.Feed(SnapshotWanted{message.from});
   }
-}
-
-void Node::Impl::OnDisplaced(const pb::Displaced& displaced) {
-  const Endpoint there{displaced.host(), static_cast<std::uint16_t>(displaced.port())};
-  EndAsCopy(DescribeCopy(context_.id(), context_.options.raft_advertise, there));
-}
-
-void Node::Impl::EndAsCopy(const std::string& reason) {
-  if (!startup_.Refuse(reason)) pump_.Fail(reason);
 }
 
 void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respond) {
@@ -358,38 +353,11 @@ void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respo
     context_.Warn("a malformed request was refused");
     return respond(Failed(pb::FORWARD_REFUSED, "malformed request").reply.SerializeAsString());
   }
-  if (request.has_identify()) {
-    pb::ForwardReply reply;
-    *reply.mutable_process() = IdentityOf(context_, pump_);
-    return respond(reply.SerializeAsString());
-  }
+  if (request.has_identify()) return respond(startup_.Answer(request.identify()).SerializeAsString());
   if (const auto reply = operator_calls_.Answer(request)) return respond(reply->SerializeAsString());
-  // Without a leader this node may need the vote of one that moved, and must know where to ask for it.
-  if (!pump_.raft().LeaderIsFresh()) LearnFrom(request);
   forwarder_.Route(
       std::move(request), Forwarder::Reach::kAnywhere,
       [respond = std::move(respond)](const Outcome& outcome) mutable { respond(outcome.reply.SerializeAsString()); });
-}
-
-void Node::Impl::LearnFrom(const pb::ForwardRequest& request) {
-  const pb::JoinRequest& join = request.join();
-  const auto& add = request.write().add_node();
-  const NodeId node(request.has_join() ? join.node_id() : add.node_id());
-  const bool is_stranger = request.has_join() && join.former_incarnation() == 0 &&
-                           !pump_.raft().CountsDisk(node, Incarnation(join.incarnation()));
-  if (node == context_.id() || is_stranger) return;
-  addresses_.Learn(node, request.has_join() ? EndpointOf(join) : EndpointOf(add.node()));
-  if (request.write().has_add_node() && request.hops() > 0) PassOn(request, node);
-}
-
-void Node::Impl::PassOn(pb::ForwardRequest news, NodeId about) {
-  news.set_hops(0);
-  for (const NodeId id : pump_.raft().membership().nodes) {
-    const auto there = addresses_.Find(id);
-    if (id == context_.id() || id == about || !there) continue;
-    context_.env.transport.Call(*there, news.SerializeAsString(), Duration::Seconds(1),
-                                [](io::CallEnd, const std::string&) {});
-  }
 }
 
 bool Node::Impl::IsHeard(NodeId node) const {
@@ -450,7 +418,9 @@ NodeStatus Node::Impl::status() const {
   status.disk = disk_watch_.level();
   status.free_bytes = space_.free_bytes();
   status.shortage = space_.Shortage().value_or("");
-  status.cluster = pump_.raft().cluster();
+  status.cluster = cluster();
+  status.waiting = Describe(startup_.lifecycle().wait(), context_.options);
+  status.awaits_confirmation = startup_.lifecycle().wait().is_confirmable();
   status.rival = identity_.Rival();
   status.sending_to = sender_.peer();
   status.installing = receiver_.installing();
@@ -464,14 +434,11 @@ NodeSet Node::Impl::UpstreamMembers() const {
 
 ExportSource Node::Impl::Export() const {
   const StoredFacts& stored = pump_.stored();
-  // Consensus takes the first entry for stored, and may have dropped it from memory.
-  const bool is_founding = founds_cluster_ && pump_.awaits_first_writes();
-  const Log none;
   return {context_.id(),
           stored.hard_state,
           stored.committed,
           stored.purged,
-          FreezeLog(is_founding ? none : pump_.raft().log(), context_.env.log_store),
+          FreezeLog(pump_.raft().log(), context_.env.log_store),
           LocalState()};
 }
 

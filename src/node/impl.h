@@ -12,7 +12,6 @@
 #include "node/forward.h"
 #include "node/hand_over.h"
 #include "node/identity_guard.h"
-#include "node/member_search.h"
 #include "node/members.h"
 #include "node/operator_calls.h"
 #include "node/outbox.h"
@@ -21,15 +20,13 @@
 #include "node/quarantine.h"
 #include "node/reads.h"
 #include "node/recovery.h"
-#include "node/relocation.h"
 #include "node/replication_times.h"
 #include "node/scrubber.h"
 #include "node/snapshot_receiver.h"
 #include "node/snapshot_sender.h"
 #include "node/space.h"
-#include "node/startup.h"
+#include "node/startup/startup.h"
 #include "node/state_audit.h"
-#include "node/vote_claim.h"
 #include "node/watchers.h"
 #include "node/wire.h"
 
@@ -42,9 +39,7 @@ struct Findings {
   RecoveredDisk disk;
   StoredFacts stored;
   std::vector<io::LogBatch> first_writes;
-  ClusterId cluster;  // that the disk belongs to for sure
-  std::optional<Move> move;
-  bool founds_cluster = false;
+  lifecycle::Directory directory;
 };
 
 // The parts of a node, wired: events of the pump and of the transport go to the part that is responsible.
@@ -53,13 +48,14 @@ class Node::Impl final : public PumpListener {
   Impl(NodeOptions options, const Environment& environment, Findings findings);
 
   void Start();
-  void Stop(const std::string& reason, bool forced);
+  void Stop(const Exit& exit);
 
   void Write(pb::Command command, Forwarder::Reach reach, std::function<void(Outcome)> done);
   void Read(std::move_only_function<void(ReadResult)> done) { reads_.Add(std::move(done)); }
   void Forward(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done);
   void JoinAndRegister(std::function<void(const std::string&)> progress,
-                       std::function<void(std::expected<void, std::string>)> done);
+                       std::function<void(std::expected<void, Exit>)> done);
+  [[nodiscard]] std::expected<void, std::string> ConfirmMove() { return startup_.ConfirmMove(); }
   void TriggerSnapshot();
   [[nodiscard]] TransferReply TransferLeadership(std::optional<NodeId> to) { return hand_over_.Trigger(to); }
   void PrepareStop(std::function<void()> done);
@@ -79,6 +75,7 @@ class Node::Impl final : public PumpListener {
   }
   [[nodiscard]] const Pump& pump() const { return pump_; }
   [[nodiscard]] NodeId id() const { return context_.id(); }
+  [[nodiscard]] ClusterId cluster() const { return startup_.lifecycle().cluster(pump_.raft()); }
 
  private:
   // PumpListener
@@ -98,11 +95,14 @@ class Node::Impl final : public PumpListener {
   void OnInstallSnapshot(const SnapshotMeta& meta) override { receiver_.Install(meta); }
   [[nodiscard]] SpaceLevel CheckSpace() override { return space_.Check(); }
   void OnQuiet() override;
-  void OnFatal(const std::string& reason) override;
+  void OnFatal(const Exit& exit) override;
 
   // The transport
   void ListenToPeers();
   void OnMessage(std::string_view bytes);
+  // Whether consensus and the other parts may see the message.
+  [[nodiscard]] bool Admit(const Decoded& message);
+  void OnDisconnect(const Endpoint& peer);
   void OnCall(const std::string& bytes, io::Transport::Responder respond);
   void SendBytes(NodeId to, std::string bytes) { Send(to, {std::move(bytes), nullptr}); }
   void Send(NodeId to, MessageEncoder::Parts message);
@@ -110,10 +110,6 @@ class Node::Impl final : public PumpListener {
   // As Send, to the address in the node table when the node was heard elsewhere since.
   void SendWhereRecorded(NodeId to, MessageEncoder::Parts message);
   void SendTo(const Endpoint& there, MessageEncoder::Parts message);
-  // Takes over where a member says that it is from now on.
-  void LearnFrom(const pb::ForwardRequest& request);
-  // Others may have moved at the same time, and know only this node.
-  void PassOn(pb::ForwardRequest news, NodeId about);
 
   std::expected<void, std::string> CarryOut(const pb::OrderRequest& order);
   void OnNodeCommand(const Entry& entry);
@@ -122,9 +118,6 @@ class Node::Impl final : public PumpListener {
   // Nothing is read from this state, nor watched.
   void Bar(bool barred);
   void OnSnapshotBody(const Decoded& message);
-  // Another process has taken this node's place in the cluster.
-  void OnDisplaced(const pb::Displaced& displaced);
-  void EndAsCopy(const std::string& reason);
 
   Context context_;
   sm::Machine machine_;
@@ -135,7 +128,6 @@ class Node::Impl final : public PumpListener {
   Pump pump_;
   Space space_;
   Proposals proposals_;
-  MemberSearch search_;
   Members members_;
   Forwarder forwarder_;
   Reads reads_;
@@ -146,21 +138,20 @@ class Node::Impl final : public PumpListener {
   Quarantine quarantine_;
   StateAudit audit_;
   Scrubber scrubber_;
-  Relocation relocation_;
-  Startup startup_;
-  VoteClaim vote_claim_;
   node::HandOver hand_over_;
   std::map<NodeId, std::uint64_t> received_bytes_;  // of admitted messages, by sender
   std::map<NodeId, Instant> last_heard_;            // as above
   RaftView view_;                                   // that the parts were last told
   DiskWatch disk_watch_;
   IdentityGuard identity_;
+  Startup startup_;
+  Timer disconnect_{context_.env.loop};
   OperatorCalls operator_calls_;
   ChangeHook change_hook_;
   InstallHook install_hook_;
   std::vector<io::LogBatch> first_writes_;
-  bool founds_cluster_ = false;
   bool stopped_ = false;
+  Exit exit_;  // once stopped
 };
 
 }  // namespace metasrv::node

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/own_requests.h"
+#include "node/startup/wire.h"
 
 namespace metasrv::node {
 namespace {
@@ -22,17 +22,29 @@ NodeId NodeOf(const pb::ForwardRequest& request) {
   return NodeId(request.has_join() ? request.join().node_id() : request.leave().node_id());
 }
 
-pb::Command AddNode(const pb::JoinRequest& join, bool overriding) {
-  pb::Command command;
-  auto* add = command.mutable_add_node();
-  add->set_node_id(join.node_id());
-  add->set_overriding(overriding);
-  auto* node = add->mutable_node();
-  node->set_name(std::to_string(join.node_id()));
-  node->set_addr(join.host());
-  node->set_port(join.port());
-  if (join.has_grpc_api_advertise_address()) node->set_grpc_api_advertise_address(join.grpc_api_advertise_address());
-  return command;
+Outcome Refusal(lifecycle::JoinRefusal refusal, const lifecycle::JoinRequest& join, const lifecycle::JoinFacts& facts) {
+  using lifecycle::JoinRefusal;
+  const std::string id = std::to_string(join.node.value());
+  switch (refusal) {
+    case JoinRefusal::kOtherCluster:
+      return Failed(pb::FORWARD_REFUSED, "node " + id +
+                                             " can not join: its data directory belongs to another cluster. "
+                                             "Empty its raft_dir and start it again");
+    case JoinRefusal::kAddressInUse:
+      return Failed(pb::FORWARD_REFUSED, "address " + ToString(join.address) + " is already used by node " +
+                                             std::to_string(facts.other_user->value()));
+    case JoinRefusal::kIdRecordedElsewhere:
+      return Failed(pb::FORWARD_REFUSED, "node id " + id + " is already a voter at " + ToString(*facts.recorded) +
+                                             "; choose another id, or let that node leave first");
+    case JoinRefusal::kIdAnswersElsewhere:
+      return Failed(pb::FORWARD_REFUSED, "node id " + id + " is already a voter at " + ToString(*facts.known) +
+                                             "; give the new node another id, or remove the old one first");
+    case JoinRefusal::kCopy: return Failed(pb::FORWARD_COPY, "the process at its old address still runs");
+    case JoinRefusal::kNeededForQuorum:
+      return Failed(pb::FORWARD_IN_PROGRESS, "the cluster has no quorum without node " + id);
+    case JoinRefusal::kRemoved: break;
+  }
+  return Failed(pb::FORWARD_NOT_A_MEMBER, "node " + id + " has left the cluster");
 }
 
 // The leader hears no answer of another machine, however well it reaches that machine itself.
@@ -71,8 +83,9 @@ Members::RequestPtr Members::NextToStart() const {
     const NodeId node = NodeOf((*at)->body);
     const bool must_wait = std::any_of(requests_.begin(), at, [&](const auto& r) { return NodeOf(r->body) == node; });
     // A pair commits nothing until it counts the new disk, so an earlier request would never end.
-    const bool mends_pair = (*at)->body.has_join() && ReplacesDisk(**at) && Effective().Voters().size() == 2;
-    if (!(*at)->started && (!must_wait || mends_pair)) return *at;
+    const bool repairs_pair = (*at)->body.has_join() && ReplacesVoter(DecodeJoin((*at)->body), pump_.raft()) &&
+                              Effective().Voters().size() == 2;
+    if (!(*at)->started && (!must_wait || repairs_pair)) return *at;
   }
   return nullptr;
 }
@@ -81,151 +94,68 @@ Members::RequestPtr Members::NextToStart() const {
 void Members::StartReady() {
   while (const RequestPtr request = stopped_ ? nullptr : NextToStart()) {
     request->started = true;
-    request->body.has_join() ? StartJoin(request) : StartLeave(request);
+    request->body.has_join() ? StartJoin(request, false) : StartLeave(request);
   }
 }
 
 // --- joining
 
-std::optional<NodeId> Members::OtherUserOf(const Endpoint& endpoint, NodeId node) const {
-  for (const RequestPtr& request : requests_) {
-    const bool joins = request->started && request->body.has_join() && NodeOf(request->body) != node;
-    if (joins && EndpointOf(request->body.join()) == endpoint) return NodeOf(request->body);
+lifecycle::JoinFacts Members::FactsFor(const lifecycle::JoinRequest& join, bool table_is_current) const {
+  lifecycle::JoinFacts facts{.recorded = {},
+                             .known = addresses_.Find(join.node),
+                             .other_user = addresses_.OtherUserOf(join.address, join.node),
+                             .table_is_current = table_is_current};
+  if (addresses_.table().contains(join.node)) facts.recorded = EndpointOf(addresses_.table().at(join.node));
+  for (const RequestPtr& other : requests_) {
+    const bool joins = other->started && other->body.has_join() && NodeOf(other->body) != join.node;
+    if (joins && EndpointOf(other->body.join()) == join.address) facts.other_user = NodeOf(other->body);
   }
-  return addresses_.OtherUserOf(endpoint, node);
+  return facts;
 }
 
-std::optional<std::string> Members::ReasonNotToAdmit(const Request& request) const {
-  const pb::JoinRequest& join = request.body.join();
-  const NodeId node(join.node_id());
-  if (join.port() == 0 || join.port() > UINT16_MAX || join.host().empty()) {
-    return "the address to join with is not usable";
-  }
-  const Endpoint endpoint = EndpointOf(join);
-  const RaftStatus raft = pump_.raft().status();
-  const ClusterId cluster = raft.membership.identity.cluster;
-  if (join.cluster_id() != 0 && cluster != ClusterId() && ClusterId(join.cluster_id()) != cluster) {
-    return "node " + std::to_string(node.value()) +
-           " can not join: its data directory belongs to another cluster. Empty its raft_dir and start it again";
-  }
-  if (HasMoved(request)) {
-    const auto user = OtherUserOf(endpoint, node);
-    if (!user) return std::nullopt;
-    return "address " + ToString(endpoint) + " is already used by node " + std::to_string(user->value());
-  }
-  const auto record = addresses_.table().find(node);
-  const bool moved = record != addresses_.table().end() && EndpointOf(record->second) != endpoint;
-  if (ReplacesDisk(request) && moved) {
-    return "node id " + std::to_string(node.value()) + " is already a voter at " +
-           ToString(EndpointOf(record->second)) + "; choose another id, or let that node leave first";
-  }
-  if (raft.membership.IsVoter(node)) {
-    const auto known = addresses_.Find(node);
-    if (!known || *known == endpoint || !Contains(raft.reachable, node)) return std::nullopt;
-    return "node id " + std::to_string(node.value()) + " is already a voter at " + ToString(*known) +
-           "; give the new node another id, or remove the old one first";
-  }
-  if (auto user = OtherUserOf(endpoint, node)) {
-    return "address " + ToString(endpoint) + " is already used by node " + std::to_string(user->value());
-  }
-  return std::nullopt;
-}
-
-bool Members::HasMoved(const Request& request) const {
-  const pb::JoinRequest& join = request.body.join();
-  const Incarnation recorded = Effective().identity.Recorded(NodeId(join.node_id()));
-  const Incarnation former(join.former_incarnation());
-  const bool fits = recorded == Incarnation() || recorded == former || former == kUnknownDisk;
-  return former != Incarnation() && fits;
-}
-
-bool Members::IsCopy(const Request& request) const {
-  const pb::JoinRequest& join = request.body.join();
-  const NodeId node(join.node_id());
-  return HasMoved(request) &&
-         (node == context_.id() || pump_.raft().HearsOtherDisk(node, Incarnation(join.incarnation())));
-}
-
-bool Members::ReplacesDisk(const Request& request) const {
-  const pb::JoinRequest& join = request.body.join();
-  const Membership now = Effective();
-  const Incarnation disk(join.incarnation());
-  return now.IsVoter(NodeId(join.node_id())) && disk != Incarnation() &&
-         !Counts(now.identity.Recorded(NodeId(join.node_id())), disk);
-}
-
-void Members::StartJoin(const RequestPtr& request) {
+void Members::StartJoin(const RequestPtr& request, bool table_is_current) {
   if (!pump_.leads()) return Finish(request, Failed(pb::FORWARD_NO_LEADER, "this node does not lead any more"));
-  if (auto reason = ReasonNotToAdmit(*request)) return Finish(request, Failed(pb::FORWARD_REFUSED, *reason));
-  const NodeId node = NodeOf(request->body);
-  if (request->body.registers() && !Effective().Contains(node)) {
-    return Finish(request,
-                  Failed(pb::FORWARD_NOT_A_MEMBER, "node " + std::to_string(node.value()) + " has left the cluster"));
+  const pb::JoinRequest& body = request->body.join();
+  if (body.port() == 0 || body.port() > UINT16_MAX || body.host().empty()) {
+    return Finish(request, Failed(pb::FORWARD_REFUSED, "the address to join with is not usable"));
   }
-  if (IsCopy(*request)) {
-    return Finish(request, Failed(pb::FORWARD_COPY, "the process at its old address still runs"));
+  const lifecycle::JoinRequest join = DecodeJoin(request->body);
+  const lifecycle::JoinFacts facts = FactsFor(join, table_is_current);
+  const auto plan = PlanJoin(join, pump_.raft(), facts);
+  if (!plan) return Finish(request, Refusal(plan.error(), join, facts));
+  if (ReplacesVoter(join, pump_.raft())) {
+    context_.Info("node " + std::to_string(join.node.value()) +
+                  " asks with a new data directory: it counts again once it has caught up");
   }
-  if (HasMoved(*request) && !Effective().Contains(node)) return TakeInAgain(request);
-  addresses_.Learn(node, EndpointOf(request->body.join()));
-  if (ReplacesDisk(*request)) return ReplaceDisk(request);
-  // A voter keeps its record: only its own registration changes that (operations.md §2.2). That of a node that has
-  // moved follows its place: the old address in its log tells the node that it is not done, whoever leads by then.
-  if (Effective().IsVoter(node) || HasMoved(*request)) return ChangeForJoin(request);
-  request->added_record = !addresses_.table().contains(node);
-  // The record of an earlier attempt may name an address that was wrong.
-  write_here_(AddNode(request->body.join(), !request->added_record), [this, request](const Outcome& written) {
-    written.ok() ? ChangeForJoin(request) : Finish(request, written);
-  });
+  if (plan->uses_address) addresses_.Learn(join.node, join.address);
+  request->steps.assign(plan->steps.begin(), plan->steps.end());
+  NextJoinStep(request);
 }
 
-// A voter's directory was emptied or replaced. What the old one promised is lost, so it is removed like a dead node and
-// the new one joins like a new node; consensus knows the one case in which that is neither possible nor needed.
-void Members::ReplaceDisk(const RequestPtr& request) {
-  const NodeId node = NodeOf(request->body);
-  context_.Info("node " + std::to_string(node.value()) +
-                " asks with a new data directory: it counts again once it has caught up");
-  const Incarnation disk(request->body.join().incarnation());
-  Change(ChangeMembership{{}, node, MembershipGoal::kVoter, disk}, [this, request, node](const MembershipDone& ended) {
-    // The new disk let a removal of this node come to its end.
-    const bool was_leaving = ended.result == MembershipResult::kDone && !Effective().IsVoter(node);
-    if (was_leaving) return ChangeForJoin(request);
-    if (ended.result != MembershipResult::kOtherDisk) return OnJoined(request, ended);
-    Change(node, MembershipGoal::kAbsent, [this, request](const MembershipDone& removed) {
-      removed.result == MembershipResult::kDone ? ChangeForJoin(request) : OnJoined(request, removed);
+void Members::NextJoinStep(const RequestPtr& request) {
+  if (request->steps.empty()) return Finish(request, Outcome{});
+  const lifecycle::JoinStep step = request->steps.front();
+  request->steps.pop_front();
+  const lifecycle::JoinRequest join = DecodeJoin(request->body);
+  if (step != lifecycle::JoinStep::kRecord) {
+    return Change(ChangeFor(step, join), [this, request, step](const MembershipDone& ended) {
+      if (!Succeeded(step, ended.result)) return OnJoinFailed(request, ended);
+      step == lifecycle::JoinStep::kSettle ? StartJoin(request, true) : NextJoinStep(request);
     });
-  });
+  }
+  const pb::JoinRequest& body = request->body.join();
+  const auto client_address =
+      body.has_grpc_api_advertise_address() ? std::optional(body.grpc_api_advertise_address()) : std::nullopt;
+  request->added_record = !addresses_.table().contains(join.node);
+  // The record of an earlier attempt may name an address that was wrong.
+  write_here_(
+      AddNode(join.node, join.address, client_address, !request->added_record),
+      [this, request](const Outcome& written) { written.ok() ? NextJoinStep(request) : Finish(request, written); });
 }
 
-// An earlier leader took the node out for its new disk, and lost leadership. Or an operator let it leave, which takes
-// its record away as well: then there is no place to take again, and the node's file says whether it joins as a new
-// one.
-void Members::TakeInAgain(const RequestPtr& request) {
-  const NodeId node = NodeOf(request->body);
-  // Changes nothing, and is done when the node table is as new as the membership.
-  Change(node, MembershipGoal::kAbsent, [this, request, node](const MembershipDone& settled) {
-    if (settled.result != MembershipResult::kDone) return OnJoined(request, settled);
-    if (!addresses_.table().contains(node)) return Finish(request, Outcome{});
-    addresses_.Learn(node, EndpointOf(request->body.join()));
-    ChangeForJoin(request);
-  });
-}
-
-void Members::RecordMove(const RequestPtr& request) {
-  write_here_(AddNode(request->body.join(), true),
-              [this, request](const Outcome& written) { Finish(request, written); });
-}
-
-void Members::ChangeForJoin(const RequestPtr& request) {
-  const pb::JoinRequest& join = request->body.join();
-  const auto goal = join.learner() ? MembershipGoal::kLearner : MembershipGoal::kVoter;
-  Change(ChangeMembership{{}, NodeOf(request->body), goal, Incarnation(join.incarnation())},
-         [this, request](const MembershipDone& ended) { OnJoined(request, ended); });
-}
-
-void Members::OnJoined(const RequestPtr& request, const MembershipDone& ended) {
+void Members::OnJoinFailed(const RequestPtr& request, const MembershipDone& ended) {
   const NodeId node = NodeOf(request->body);
   const Outcome outcome = ToOutcome(ended, "node " + std::to_string(node.value()) + " can not join");
-  if (outcome.ok() && request->body.join().former_incarnation() != 0) return RecordMove(request);
   const bool leaves_record = request->added_record && outcome.reply.error() == pb::FORWARD_REFUSED;
   if (!leaves_record || Effective().Contains(node)) return Finish(request, outcome);
   RemoveRecord(node, [this, request, outcome](const Outcome&) { Finish(request, outcome); });
@@ -255,11 +185,7 @@ void Members::OnLeft(const RequestPtr& request, const MembershipDone& ended) {
   RemoveRecord(node, [this, request](const Outcome& removed) { Finish(request, removed); });
 }
 
-void Members::RemoveRecord(NodeId node, OutcomeDone done) {
-  pb::Command command;
-  command.mutable_remove_node()->set_node_id(node.value());
-  write_here_(std::move(command), std::move(done));
-}
+void Members::RemoveRecord(NodeId node, OutcomeDone done) { write_here_(RemoveNode(node), std::move(done)); }
 
 // --- the last resort
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <expected>
 #include <functional>
 #include <list>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "node/addresses.h"
+#include "node/lifecycle/join_plan.h"
 #include "node/outcome.h"
 #include "node/pump.h"
 #include "node/waiting.h"
@@ -45,28 +47,18 @@ class Members {
     pb::ForwardRequest body;
     std::vector<OutcomeDone> waiting;
     bool started = false;
-    bool added_record = false;  // join: the node table had none before
+    std::deque<lifecycle::JoinStep> steps;  // join: that are still to do
+    bool added_record = false;              // join: the node table had none before
   };
   using RequestPtr = std::shared_ptr<Request>;
 
   void StartReady();
   // The first request that has not started and has none for the same node before it.
   [[nodiscard]] RequestPtr NextToStart() const;
-  void StartJoin(const RequestPtr& request);
-  // Why the node may not join as it asks to (operations.md §2.7).
-  [[nodiscard]] std::optional<std::string> ReasonNotToAdmit(const Request& request) const;
-  [[nodiscard]] std::optional<NodeId> OtherUserOf(const Endpoint& endpoint, NodeId node) const;
-  // A member asks from a new address, with the disk that the cluster knows it with (node/relocation.h).
-  [[nodiscard]] bool HasMoved(const Request& request) const;
-  // The process at its old address still runs.
-  [[nodiscard]] bool IsCopy(const Request& request) const;
-  // The node votes, with another disk than the one that asks.
-  [[nodiscard]] bool ReplacesDisk(const Request& request) const;
-  void ReplaceDisk(const RequestPtr& request);
-  void TakeInAgain(const RequestPtr& request);
-  void RecordMove(const RequestPtr& request);
-  void ChangeForJoin(const RequestPtr& request);
-  void OnJoined(const RequestPtr& request, const MembershipDone& ended);
+  void StartJoin(const RequestPtr& request, bool table_is_current);
+  [[nodiscard]] lifecycle::JoinFacts FactsFor(const lifecycle::JoinRequest& join, bool table_is_current) const;
+  void NextJoinStep(const RequestPtr& request);
+  void OnJoinFailed(const RequestPtr& request, const MembershipDone& ended);
   void StartLeave(const RequestPtr& request);
   void OnForced(const MembershipDone& ended, const std::function<void(std::expected<void, std::string>)>& done);
   void OnLeft(const RequestPtr& request, const MembershipDone& ended);

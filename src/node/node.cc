@@ -4,53 +4,28 @@
 #include <utility>
 #include <vector>
 
-#include "common/mutant.h"
-#include "node/bootstrap.h"
-#include "node/disk_name.h"
 #include "node/impl.h"
 
 namespace metasrv::node {
 namespace {
 
-// What must be written before anything else, on a disk that knows no identity or no cluster yet.
-std::optional<io::LogBatch> FoundingWrite(io::LogContents& contents, StoredLog& log, NodeId id, Prng random,
-                                          const Endpoint& here, bool started_empty, bool founds_cluster) {
-  // A copy of a directory whose node has not joined yet.
-  if (contents.incarnation && started_empty && !IsNamedAt(*contents.incarnation, here)) contents.incarnation.reset();
-  if (contents.node_id == id && contents.incarnation && !founds_cluster) return std::nullopt;
-  if (!contents.incarnation) {
-    contents.incarnation = NameDisk(random.Next(), here, started_empty && !founds_cluster);
-  }
-  io::LogBatch batch;
-  batch.node_id = id;
-  batch.incarnation = contents.incarnation;
-  if (founds_cluster) {
-    batch.append = {FirstEntry(id, *contents.incarnation, ClusterId(random.Next() | 1))};
-    log.Add(batch.append.front());
-  }
-  return batch;
+// The identity under which the directory runs here. Adds it to `findings.first_writes` unless it is stored already.
+void OpenDirectory(const io::LogContents& contents, bool is_empty, const Endpoint& here, Prng random,
+                   Findings& findings) {
+  Recovered& recovered = findings.disk.recovered;
+  const Membership& membership =
+      recovered.memberships.empty() ? recovered.state.membership : *recovered.memberships.back().membership;
+  const auto [directory, must_store] = lifecycle::OpenDirectory(
+      {findings.id, contents.incarnation, contents.record, is_empty, membership, findings.addresses.Find(findings.id)},
+      here, random);
+  findings.directory = directory;
+  recovered.incarnation = directory.id;
+  if (!must_store) return;
+  io::LogBatch& batch = findings.first_writes.emplace_back();
+  batch.node_id = findings.id;
+  batch.incarnation = directory.id;
+  batch.record = directory.record;
 }
-
-// Which cluster the entries of a log belong to.
-class ClusterNames {
- public:
-  void Add(const Entry& entry) {
-    // Entries that came with a backup name no cluster.
-    const ClusterId name = entry.membership ? entry.membership->identity.cluster : ClusterId();
-    if (name != ClusterId()) names_.emplace_back(entry.id.index, name);
-  }
-  // The cluster that the disk is committed to belong to, as far as it knows what was committed.
-  [[nodiscard]] ClusterId Committed(const std::optional<LogId>& committed, const SnapshotMeta& state) const {
-    ClusterId cluster = state.membership.identity.cluster;
-    for (const auto& [index, name] : names_) {
-      if (committed && index <= committed->index) cluster = name;
-    }
-    return cluster;
-  }
-
- private:
-  std::vector<std::pair<LogIndex, ClusterId>> names_;
-};
 
 std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Environment& environment) {
   auto meta = ReadStateMeta(environment.state_store);
@@ -58,45 +33,16 @@ std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Env
   Findings findings;
   findings.addresses.Reload(environment.state_store);
   StoredLog log(*meta, options.raft.log_cache, [&findings](const Entry& entry) { findings.addresses.Foresee(entry); });
-  ClusterNames names;
-  auto contents = environment.log_store.Visit([&log, &names](Entry entry) {
-    names.Add(entry);
-    log.Add(std::move(entry));
-  });
+  auto contents = environment.log_store.Visit([&log](Entry entry) { log.Add(std::move(entry)); });
   if (!contents) return std::unexpected(contents.error());
   findings.stored = {contents->hard_state, contents->committed, contents->purged, std::nullopt};
-  const bool was_used = contents->incarnation.has_value();
-  const bool empty = IsUninitialised(*contents, log.log(), *meta);
+  const bool empty = !contents->hard_state && !contents->purged && log.empty() && !meta->last;
   // A start that failed may have left an id. Nothing was promised under it, so it does not bind.
   findings.id = empty ? options.raft.id : contents->node_id.value_or(options.raft.id);
-  findings.founds_cluster = options.single && empty;
-  const Prng random = Prng(environment.random_seed).Fork("disk");
-  const bool started_empty = log.log().begin() == log.log().end() && !contents->purged && !meta->last;
-  if (auto write = FoundingWrite(*contents, log, findings.id, random, options.raft_advertise, started_empty,
-                                 findings.founds_cluster)) {
-    if (MutantOn(Mutant::kD08) && !write->append.empty()) {
-      findings.first_writes.emplace_back().append.swap(write->append);
-    }
-    findings.first_writes.push_back(*write);
-  }
-  findings.cluster = names.Committed(contents->committed, *meta);
   auto disk = Recover(*contents, std::move(log), std::move(*meta));
   if (!disk) return std::unexpected(std::move(disk.error()));
   findings.disk = std::move(*disk);
-  const RecoveredDisk& found = findings.disk;
-  const Membership& membership = found.recovered.memberships.empty() ? found.recovered.state.membership
-                                                                     : *found.recovered.memberships.back().membership;
-  if (was_used) {
-    findings.move = FindMove({findings.id, *contents->incarnation, membership, found.recovered.log.last(),
-                              findings.addresses.Find(findings.id)},
-                             options.raft_advertise);
-  }
-  findings.disk.recovered.incarnation = findings.move ? findings.move->name : *contents->incarnation;
-  if (findings.disk.recovered.incarnation != *contents->incarnation) {
-    io::LogBatch rename;
-    rename.incarnation = findings.move->name;
-    findings.first_writes.push_back(std::move(rename));
-  }
+  OpenDirectory(*contents, empty, options.raft_advertise, Prng(environment.random_seed).Fork("disk"), findings);
   findings.stored.reset_later = findings.disk.reset_later;
   if (findings.disk.repair) {
     findings.stored.purged = findings.disk.repair->reset_to;
@@ -127,7 +73,7 @@ Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Node::~Node() { Stop(); }
 
 void Node::Start() { impl_->Start(); }
-void Node::Stop() { impl_->Stop("stopped", false); }
+void Node::Stop() { impl_->Stop({ExitReason::kStopped, "stopped"}); }
 
 void Node::Write(pb::Command command, std::function<void(Outcome)> done) {
   impl_->Write(std::move(command), Forwarder::Reach::kAnywhere, std::move(done));
@@ -169,15 +115,21 @@ void Node::TriggerSnapshot() { impl_->TriggerSnapshot(); }
 void Node::ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done) {
   impl_->ForceSingleVoter(std::move(done));
 }
+
+void Node::ConfirmMove(const std::function<void(std::expected<void, std::string>)>& done) {
+  done(impl_->ConfirmMove());
+}
+
 void Node::SetChangeHook(ChangeHook hook) { impl_->SetChangeHook(std::move(hook)); }
 void Node::SetInstallHook(InstallHook hook) { impl_->SetInstallHook(std::move(hook)); }
 
 void Node::JoinAndRegister(std::function<void(const std::string& line)> progress,
-                           std::function<void(std::expected<void, std::string>)> done) {
+                           std::function<void(std::expected<void, Exit>)> done) {
   impl_->JoinAndRegister(std::move(progress), std::move(done));
 }
 
 const Raft& Node::raft() const { return impl_->pump().raft(); }
 NodeId Node::id() const { return impl_->id(); }
+ClusterId Node::cluster() const { return impl_->cluster(); }
 
 }  // namespace metasrv::node

@@ -13,6 +13,7 @@
 #include "io/log_store.h"
 #include "io/transport.h"
 #include "node/client_api.h"
+#include "node/exit.h"
 #include "node/options.h"
 #include "node/watch.h"
 #include "sm/machine.h"
@@ -29,7 +30,7 @@ struct Environment {
   TraceSink& trace;
   std::uint64_t random_seed = 0;  // for election timeouts and names; different at every start
   // Called once when the node can not go on (disk error): nothing is acknowledged any more. The process should exit.
-  std::function<void(const std::string& reason)> on_fatal;
+  std::function<void(const Exit& exit)> on_fatal;
   // What this node tells others about itself, for people (Node::AskMembers). On the loop. Empty: nothing.
   std::function<std::string()> report = {};
   // Where this node applies entries that would hold up its loop. Null: on the loop.
@@ -48,7 +49,7 @@ using InstallHook = std::function<void(const LogId& last)>;
 // every callback runs on it. Each accepted request is answered exactly once, also when the node stops.
 class Node {
  public:
-  // Reads the disk and recovers; `single` on an empty disk bootstraps (export-format.md §10.7).
+  // Reads the disk and recovers; `single` on an empty disk bootstraps after Start (export-format.md §10.7).
   // Errors: what the log store or the state made impossible, for the operator.
   [[nodiscard]] static std::expected<std::unique_ptr<Node>, io::Error> Create(const NodeOptions& options,
                                                                               const Environment& environment);
@@ -113,18 +114,24 @@ class Node {
   // (docs/OPERATIONS.md, "When the quorum is lost"). `done` gets the reason why not, or nothing.
   void ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done);
 
+  // The operator states that the old processes are gone for good, which ends a wait that the status names
+  // (docs/OPERATIONS.md, "Moved and copied directories"). `done` gets the reason why not, or nothing.
+  void ConfirmMove(const std::function<void(std::expected<void, std::string>)>& done);
+
   void SetChangeHook(ChangeHook hook);
   void SetInstallHook(InstallHook hook);
 
   // Join (if asked for and not yet a voter) and registration of this node's addresses, with the retries of
-  // config-and-cli.md §5.3 and §6.2. `progress` gets the lines for the operator's terminal; `done` an error text or
-  // nothing.
+  // config-and-cli.md §5.3 and §6.2. `progress` gets the lines for the operator's terminal; `done` why the node must
+  // exit, or nothing.
   void JoinAndRegister(std::function<void(const std::string& line)> progress,
-                       std::function<void(std::expected<void, std::string>)> done);
+                       std::function<void(std::expected<void, Exit>)> done);
 
   // Consensus internals, for the simulator's invariants.
   [[nodiscard]] const Raft& raft() const;
   [[nodiscard]] NodeId id() const;
+  // The cluster that the data directory is bound to; 0: none yet.
+  [[nodiscard]] ClusterId cluster() const;
 
  private:
   class Impl;

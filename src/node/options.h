@@ -23,6 +23,9 @@ struct WatchLimits {
       std::size_t{256} * 1024 * 1024;  // that may wait for all of them; shared messages count once
 };
 
+// Three surveys of a leader, and still a first start within one second.
+inline constexpr Duration kBootstrapDelay = Duration::Millis(600);
+
 struct NodeOptions {
   RaftOptions raft;  // raft.id is the configured id; the id stored on disk wins
   Endpoint raft_advertise;
@@ -31,12 +34,9 @@ struct NodeOptions {
   std::vector<Endpoint> join;                 // members to ask for admission, in order
   bool learner = false;                       // join as a non-voting member
   Duration wait_leader_timeout = Duration::Seconds(180);
-  // A node that was started at another address takes the place of the one at the old address when that has been silent
-  // for so long: it may just be starting again.
-  Duration moved_after = Duration::Seconds(3);
-  // ... and goes on without a leader's consent when nothing listens there for so long and no leader is found. Never:
-  // only a leader can take it in.
-  std::optional<Duration> moved_alone_after = Duration::Seconds(4);
+  // An empty node with `single` waits this long for a cluster that has it as a member, before it bootstraps its own.
+  Duration bootstrap_delay;
+  std::string admin_address = "127.0.0.1:28002";  // as texts for the operator name it
 
   // A write or read that finds no leader waits this long for one.
   Duration leader_wait = Duration::Seconds(2);

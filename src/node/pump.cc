@@ -42,15 +42,16 @@ void Pump::Start(std::vector<io::LogBatch> first_writes, std::function<void()> s
   if (first_writes_ == 0) std::exchange(settled_, nullptr)();
 }
 
-void Pump::RenameDisk(Incarnation name, std::function<void()> then) {
+void Pump::StoreDirectory(Incarnation id, const io::DirectoryRecord& record, std::function<void()> then) {
   CHECK_EQ(first_writes_, 0U);
   first_writes_ = 1;
-  settled_ = [this, name, then = std::move(then)] {
-    Feed(metasrv::RenameDisk{name});
+  settled_ = [this, id, then = std::move(then)] {
+    if (id != raft_.incarnation()) Feed(RenameDisk{id});
     then();
   };
   io::LogBatch batch;
-  batch.incarnation = name;
+  batch.incarnation = id;
+  batch.record = record;
   Write(std::move(batch), PersistSeq(0));
 }
 
@@ -68,10 +69,10 @@ void Pump::Stop() {
   unapplied_.clear();
 }
 
-void Pump::Fail(const std::string& reason) {
+void Pump::Fail(const Exit& exit) {
   if (stopped_) return;
   Stop();
-  listener_.OnFatal(reason);
+  listener_.OnFatal(exit);
 }
 
 bool Pump::HasRoomFor(std::size_t bytes) const { return raft_.HasRoomFor(bytes); }
@@ -221,7 +222,8 @@ void Pump::OnStored(PersistSeq seq, Instant issued, const std::expected<void, io
 }
 
 void Pump::FailLog(const io::Error& error) {
-  Fail("log store: " + std::string(io::ToString(error.kind)) + ": " + error.detail);
+  Fail({ExitReason::kLogFailed, "log store: " + std::string(io::ToString(error.kind)) + ": " + error.detail,
+        error.kind});
 }
 
 void Pump::Load(const LoadEntries& load) {
@@ -235,7 +237,10 @@ void Pump::OnLoaded(const LoadEntries& load, std::expected<std::vector<Entry>, i
   if (!result) return FailLog(result.error());
   // What waits to be applied is durable and is not purged before it was.
   const bool missing = !load.peer && result->empty() && raft_.emitted_end() == load.begin;
-  if (missing) return Fail("log store: entry " + std::to_string(load.begin.value()) + " is missing");
+  if (missing) {
+    const std::string text = "log store: entry " + std::to_string(load.begin.value()) + " is missing";
+    return Fail({ExitReason::kLogFailed, text, io::ErrorKind::kCorrupt});
+  }
   Feed(EntriesLoaded{load.peer, load.begin, std::move(*result)});
 }
 

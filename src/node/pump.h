@@ -44,7 +44,7 @@ class PumpListener {
   virtual void OnLogWrite() = 0;
   virtual void OnLogWritten() = 0;
   // The disk failed; the pump has stopped.
-  virtual void OnFatal(const std::string& reason) = 0;
+  virtual void OnFatal(const Exit& exit) = 0;
 };
 
 // The part of consensus' status that is asked for on every request.
@@ -81,15 +81,15 @@ class Pump {
   // Nothing is sent before those writes are durable; then `settled` is called.
   void Start(std::vector<io::LogBatch> first_writes, std::function<void()> settled);
 
-  // Makes `name` the name of this node's disk, on the disk and for consensus; nothing is sent meanwhile. `then` runs
-  // when that is durable. Requires: Start's writes are durable, and those of an earlier call.
-  void RenameDisk(Incarnation name, std::function<void()> then);
+  // Stores the directory's identity, and gives consensus its id; nothing is sent meanwhile. `then` runs when that is
+  // durable. Requires: Start's writes are durable, and those of an earlier call.
+  void StoreDirectory(Incarnation id, const io::DirectoryRecord& record, std::function<void()> then);
 
   // Nothing is fed, stored, sent or applied any more. Idempotent.
   void Stop();
 
-  // Stops because of a disk error, and reports it once.
-  void Fail(const std::string& reason);
+  // Stops for good, and reports it once.
+  void Fail(const Exit& exit);
 
   // The state was replaced by one that ends with `last`.
   void NoteInstalled(const LogId& last);
@@ -108,8 +108,7 @@ class Pump {
   [[nodiscard]] const RaftView& view() const { return view_; }
   [[nodiscard]] bool leads() const { return view_.leads; }
   [[nodiscard]] const StoredFacts& stored() const { return stored_; }
-  // What Start or RenameDisk has written is not durable yet.
-  [[nodiscard]] bool awaits_first_writes() const { return first_writes_ > 0; }
+  [[nodiscard]] bool stopped() const { return stopped_; }
   // Number of applied entries; the first entry has index 0.
   [[nodiscard]] LogIndex applied_end() const;
   [[nodiscard]] const LogClock& log_clock() const { return log_clock_; }

@@ -97,7 +97,7 @@ void Pump::DropUnapplied() {
 }
 
 void Pump::Report(std::span<const Entry> entries, std::optional<std::vector<sm::Applied>> applied, Instant start) {
-  if (!applied) return Fail("state store: a write failed");
+  if (!applied) return Fail({ExitReason::kStateFailed, "state store: a write failed"});
   context_.Measure(Stage::kApply, start);
   context_.Emit({TraceKind::kApplied, applied_end().value(), 0, {}});
   for (std::size_t i = 0; i < entries.size() && !stopped_; ++i) listener_.OnApplied(entries[i], (*applied)[i]);

@@ -28,9 +28,9 @@ void Quarantine::Start() {
 void Quarantine::Enter(const std::string& reason) {
   if (active_) return;
   active_ = true;
-  if (!machine_.MarkQuarantined(reason)) return pump_.Fail("state store: a write failed");
+  if (!machine_.MarkQuarantined(reason)) return pump_.Fail({ExitReason::kStateFailed, "state store: a write failed"});
   context_.env.state_store.Flush(context_.lifetime.Guard([this](bool ok) {
-    if (!ok) pump_.Fail("state store: a flush failed");
+    if (!ok) pump_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
   }));
   Apply(reason, false);
 }

@@ -156,7 +156,7 @@ void SnapshotReceiver::FlushNowAndThen(std::uint64_t bytes) {
   transfer_->unflushed_bytes = 0;
   context_.env.state_store.Flush(context_.lifetime.Guard([this](bool ok) {
     flushing_ = false;
-    if (!ok) pump_.Fail("state store: a flush failed");
+    if (!ok) pump_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
   }));
 }
 
@@ -208,7 +208,7 @@ void SnapshotReceiver::Install(const SnapshotMeta& meta) {
 }
 
 void SnapshotReceiver::OnCommitted(bool ok) {
-  if (!ok) return pump_.Fail("state store: installing a snapshot failed");
+  if (!ok) return pump_.Fail({ExitReason::kStateFailed, "state store: installing a snapshot failed"});
   if (stopped_) return;
   if (!MutantOn(Mutant::kS08)) machine_.Reload();
   // The installer is kept: this may run inside its Commit.

@@ -101,8 +101,13 @@ std::optional<Message> ToMessage(const pb::RaftVoteResponse& m) {
 }
 
 std::optional<Message> ToMessage(pb::RaftAppendRequest& m) {
-  AppendRequest request{Term(m.term()), MaybeId(m.has_prev(), m.prev()), {}, LogIndex(m.commit_end()),
-                        m.round(),      Incarnation(m.recorded())};
+  AppendRequest request{Term(m.term()),
+                        MaybeId(m.has_prev(), m.prev()),
+                        {},
+                        LogIndex(m.commit_end()),
+                        m.round(),
+                        Incarnation(m.recorded()),
+                        m.without_lease()};
   request.entries.reserve(static_cast<std::size_t>(m.entries_size()));
   for (pb::RaftEntry& bytes : *m.mutable_entries()) {
     auto entry = ToEntry(bytes);
@@ -228,6 +233,36 @@ std::optional<Membership> FromProto(const meta::Membership& membership) {
   return sorted ? std::optional(std::move(out)) : std::nullopt;
 }
 
+pb::RaftAddress ToProto(const Endpoint& address) {
+  pb::RaftAddress out;
+  out.set_host(address.host);
+  out.set_port(address.port);
+  return out;
+}
+
+Endpoint FromProto(const pb::RaftAddress& address) {
+  return {address.host(), static_cast<std::uint16_t>(address.port())};
+}
+
+pb::Fork ToProto(const Fork& fork) {
+  pb::Fork out;
+  out.set_parent(fork.parent.value());
+  *out.mutable_entry() = ToProto(fork.entry);
+  for (const FormerAddress& former : fork.former) {
+    auto* added = out.add_former();
+    added->set_node_id(former.node.value());
+    *added->mutable_address() = ToProto(former.address);
+  }
+  return out;
+}
+
+Fork FromProto(const pb::Fork& fork) {
+  Fork out{ClusterId(fork.parent()), FromProto(fork.entry())};
+  for (const auto& former : fork.former())
+    out.former.push_back({NodeId(former.node_id()), FromProto(former.address())});
+  return out;
+}
+
 pb::MembershipIdentity ToProto(const MembershipIdentity& identity) {
   pb::MembershipIdentity out;
   out.set_cluster_id(identity.cluster.value());
@@ -236,6 +271,7 @@ pb::MembershipIdentity ToProto(const MembershipIdentity& identity) {
     recorded->set_node_id(disk.node.value());
     recorded->set_incarnation(disk.disk.value());
   }
+  if (identity.fork) *out.mutable_fork() = ToProto(*identity.fork);
   return out;
 }
 
@@ -245,6 +281,7 @@ MembershipIdentity FromProto(const pb::MembershipIdentity& identity) {
   for (const pb::RecordedDisk& disk : identity.disks()) {
     out.disks.push_back({NodeId(disk.node_id()), Incarnation(disk.incarnation())});
   }
+  if (identity.has_fork()) out.fork = FromProto(identity.fork());
   return out;
 }
 
@@ -271,6 +308,7 @@ pb::PeerMessage MessageEncoder::Header(NodeId to) const {
   out.set_from_port(sender_.endpoint.port);
   out.set_incarnation(sender_.incarnation.value());
   out.set_cluster_id(sender_.cluster.value());
+  out.set_forked(sender_.forked);
   return out;
 }
 
@@ -354,6 +392,7 @@ MessageEncoder::Parts MessageEncoder::EncodeAppend(NodeId to, const AppendReques
   head.set_commit_end(request.commit_end.value());
   head.set_round(request.round);
   head.set_recorded(request.recorded.value());
+  head.set_without_lease(request.without_lease);
   static const Parts kNoEntries;
   const Parts& entries = request.entries.empty() ? kNoEntries : EncodedEntries(request.entries);
   const std::size_t own_size = head.ByteSizeLong() + entries.head.size();
@@ -378,7 +417,8 @@ std::optional<Decoded> Decode(std::string_view bytes) {
               {message.from_host(), static_cast<std::uint16_t>(message.from_port())},
               Incarnation(message.incarnation()),
               ClusterId(message.cluster_id()),
-              {}};
+              {},
+              message.forked()};
   if (message.has_checkpoint_report()) {
     out.body = std::move(*message.mutable_checkpoint_report());
   } else if (message.has_snapshot_request()) {

@@ -25,6 +25,12 @@ namespace metasrv::node {
 // replicate, a membership that breaks its other rules (export-format.md §11.4).
 [[nodiscard]] std::optional<Membership> FromProto(const meta::Membership& membership);
 
+[[nodiscard]] pb::RaftAddress ToProto(const Endpoint& address);
+[[nodiscard]] Endpoint FromProto(const pb::RaftAddress& address);
+
+[[nodiscard]] pb::Fork ToProto(const Fork& fork);
+[[nodiscard]] Fork FromProto(const pb::Fork& fork);
+
 [[nodiscard]] pb::MembershipIdentity ToProto(const MembershipIdentity& identity);
 [[nodiscard]] MembershipIdentity FromProto(const pb::MembershipIdentity& identity);
 
@@ -38,6 +44,7 @@ struct Sender {
   Endpoint endpoint;
   Incarnation incarnation{};
   ClusterId cluster{};
+  bool forked = false;
 };
 
 // Turns messages into the bytes of a PeerMessage. Entries that go to several peers are encoded once.
@@ -45,10 +52,12 @@ class MessageEncoder {
  public:
   explicit MessageEncoder(Sender sender) : sender_(std::move(sender)) {}
 
-  // From now on messages say which cluster this node belongs to.
-  void SetCluster(ClusterId cluster) { sender_.cluster = cluster; }
-  // From now on this node's disk has another name.
-  void SetIncarnation(Incarnation name) { sender_.incarnation = name; }
+  // What messages say about their sender from now on.
+  void SetIdentity(Incarnation directory, ClusterId cluster, bool forked) {
+    sender_.incarnation = directory;
+    sender_.cluster = cluster;
+    sender_.forked = forked;
+  }
 
   [[nodiscard]] std::string Encode(NodeId to, const Message& message);
   // As Encode, but a large payload at the end is left out and returned as `rest`; else that is null.
@@ -92,6 +101,7 @@ struct Decoded {
   std::variant<Message, pb::SnapshotOffer, pb::SnapshotChunk, pb::SnapshotAck, pb::CheckpointReport,
                pb::SnapshotRequest, pb::Displaced>
       body;
+  bool forked = false;  // `cluster` is a fork
 };
 
 // Errors: none when the bytes are not a message that a node of this cluster can have sent.

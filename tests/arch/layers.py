@@ -40,6 +40,7 @@ LAYERS = {
     "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], set()),
     "sm": ([r"src/common/", r"src/sm/", MESSAGES], {"protobuf"}),
     "rpc": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
+    "lifecycle": ([r"src/common/", r"src/consensus/", r"src/io/directory_record\.h", r"src/node/lifecycle/"], set()),
     "node": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", MESSAGES], {"protobuf"}),
     "backup": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", MESSAGES],
                {"protobuf", "simdjson", "nlohmann", "msgpack", "zlib"}),
@@ -64,7 +65,7 @@ LAYERS = {
 }
 
 # Layers that run the same in both worlds, or are the virtual one: time, randomness, threads and the outside are arguments.
-PURE = ["common", "consensus", "net", "sm", "rpc", "node", "io_sim", "server_api", "simulation"]
+PURE = ["common", "consensus", "net", "sm", "rpc", "lifecycle", "node", "io_sim", "server_api", "simulation"]
 
 # Standard and system headers that a pure layer's own files must not name.
 IMPURE_HEADERS = re.compile(

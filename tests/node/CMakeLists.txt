@@ -16,6 +16,8 @@ metasrv_test(NAME node_read_test SOURCES read_test.cc DEPS node_test_world metas
 metasrv_test(NAME node_identity_test SOURCES identity_test.cc DEPS node_test_world)
 metasrv_test(NAME node_moved_test SOURCES moved_test.cc DEPS node_test_world)
 metasrv_test(NAME node_start_test SOURCES start_test.cc DEPS node_test_world)
+metasrv_test(NAME node_bootstrap_test SOURCES bootstrap_test.cc DEPS node_test_world)
+metasrv_test(NAME node_failover_test SOURCES failover_test.cc DEPS node_test_world)
 metasrv_test(NAME node_log_clock_test SOURCES log_clock_test.cc DEPS node_test_world)
 metasrv_test(NAME node_snapshot_test SOURCES snapshot_test.cc DEPS node_test_world)
 metasrv_test(NAME node_divergence_test SOURCES divergence_test.cc DEPS node_test_world)

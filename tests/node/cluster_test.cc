@@ -217,13 +217,14 @@ TEST(Cluster, ANodeThatNeverAnswersIsTakenOutAgainAndServiceGoesOn) {
 TEST(Cluster, JoiningSkipsTheOwnAddressAndReportsEveryError) {
   NodeWorld world;
   Machine& machine = world.Add(2);
-  machine.options.join = {machine.endpoint, {"nowhere", 1}};
+  machine.options.join = {machine.endpoint, {"127.0.0.1", 1}, {"localhost", 2}};
   world.Start(2);
   ASSERT_TRUE(world.RunUntil([&] { return machine.started.has_value(); }));
   ASSERT_FALSE(machine.started->has_value());
   EXPECT_EQ(machine.started->error(),
-            "fail to join node-2 to cluster via [host-2:28003, nowhere:1], errors: no answer from nowhere:1: "
-            "nobody listens; no answer from nowhere:1: nobody listens; no answer from nowhere:1: nobody listens");
+            "fail to join node-2 to cluster via [host-2:28003, 127.0.0.1:1, localhost:2], errors: no answer from "
+            "127.0.0.1:1: "
+            "nobody listens; no answer from localhost:2: nobody listens");
 }
 
 TEST(Cluster, ARestartedMemberDoesNotJoinAgain) {

@@ -13,14 +13,12 @@ using test::NodeWorld;
 const Membership kTrio = UniformMembership({NodeId(1), NodeId(2), NodeId(3)});
 
 // Node `id` gets an empty disk and starts with --join.
-Machine& StartEmptied(NodeWorld& world, std::uint64_t id, bool join = true) {
+Machine& StartEmptied(NodeWorld& world, std::uint64_t id) {
   world.Crash(id);
   Machine& machine = world.Add(id);
   machine.seed = 1000 + id;
-  if (join) {
-    for (std::uint64_t other = 1; other <= 3; ++other) {
-      if (other != id) machine.options.join.push_back({"host-" + std::to_string(other), 28003});
-    }
+  for (std::uint64_t other = 1; other <= 3; ++other) {
+    if (other != id) machine.options.join.push_back({"host-" + std::to_string(other), 28003});
   }
   world.Start(id);
   return machine;
@@ -48,7 +46,6 @@ TEST(Disk, KeepsItsNameThroughRestartsAndNamesItBeforeAnythingElse) {
   EXPECT_TRUE(world[2].log.written.front().incarnation.has_value());
   const Incarnation before = DiskOf(world, 2);
   EXPECT_TRUE(StartedEmpty(before));
-  EXPECT_FALSE(StartedEmpty(DiskOf(world, 1)));
   world.Crash(2);
   world[2].seed = 99;
   world.StartBare(2);
@@ -83,16 +80,6 @@ TEST(EmptiedVoter, IsFilledAndCountsAgainWhenItStartsWithJoin) {
   EXPECT_EQ(world.Get(3, "k"), "v");
   world.Crash(2);  // 1 and 3 are a quorum again
   EXPECT_TRUE(world.Put(1, "k", "w").ok());
-}
-
-TEST(EmptiedVoter, ThatStartsWithoutJoinIsToldWhatToDo) {
-  NodeWorld world;
-  world.GrowTo(3);
-  Machine& machine = StartEmptied(world, 3, false);
-  ASSERT_FALSE(Started(world, machine));
-  EXPECT_NE(machine.started->error().find("empty its raft_dir and start it with --join"), std::string::npos)
-      << machine.started->error();
-  EXPECT_EQ(world.node(1).status().raft.membership.identity.Recorded(NodeId(3)) == DiskOf(world, 3), false);
 }
 
 TEST(EmptiedVoter, OfAPairCountsAgainInOneStep) {

@@ -34,6 +34,35 @@ std::string StartCopy(NodeWorld& world, std::uint64_t id) {
   return copy.started->has_value() ? "" : copy.started->error();
 }
 
+bool Started(NodeWorld& world, std::uint64_t id) {
+  return world.RunUntil([&] { return world[id].started.has_value(); }) && world[id].started->has_value();
+}
+
+bool Confirm(NodeWorld& world, std::uint64_t id) {
+  bool is_accepted = false;
+  world.node(id).ConfirmMove([&](const auto& result) { is_accepted = result.has_value(); });
+  return is_accepted;
+}
+
+bool AwaitsConfirmation(NodeWorld& world, std::uint64_t id) {
+  return world.RunUntil([&] { return world.node(id).status().awaits_confirmation; });
+}
+
+// Stops nodes 1 to `size`, and copies their directories to machines whose `join` names the first of them.
+void StopAndCopy(NodeWorld& world, std::uint64_t size) {
+  for (std::uint64_t id = 1; id <= size; ++id) {
+    world.Crash(id);
+    Machine& copy = CopyOf(world, id);
+    copy.options.single = id == 1;
+    if (id > 1) copy.options.join = {world[1 + kElsewhere].endpoint};
+  }
+}
+
+void StartAll(NodeWorld& world, std::initializer_list<std::uint64_t> ids) {
+  for (const std::uint64_t id : ids) world.Start(id);
+  for (const std::uint64_t id : ids) ASSERT_TRUE(Started(world, id)) << id;
+}
+
 void GrowWithData(NodeWorld& world, std::uint64_t size) {
   world.GrowTo(size);
   ASSERT_TRUE(world.Put(1, "k", "v").ok());
@@ -47,12 +76,21 @@ class ClusterOf : public ::testing::TestWithParam<std::uint64_t> {
 };
 INSTANTIATE_TEST_SUITE_P(Voters, ClusterOf, ::testing::Values(1, 2, 3));
 
-TEST_P(ClusterOf, WelcomesAVoterThatMovedWithoutQuestions) {
+TEST_P(ClusterOf, CountsAVoterThatMovedAndAsksTheOperatorOnlyInAPair) {
   GrowWithData(world, size);
   CopyOf(world, size);
   world.Crash(size);
-  EXPECT_EQ(StartCopy(world, size), "");
   const std::uint64_t moved = size + kElsewhere;
+  world.Start(moved);
+  if (size == 2) {
+    world.loop.RunFor(Duration::Seconds(400));
+    EXPECT_FALSE(world[moved].started);
+    EXPECT_TRUE(world.node(moved).status().waiting.contains("databend-metactl confirm-move"));
+    ASSERT_TRUE(Confirm(world, moved));
+    EXPECT_TRUE(world[moved].trace.Has("AUDIT: confirm-move"));
+  }
+  ASSERT_TRUE(Started(world, moved));
+  EXPECT_FALSE(Confirm(world, moved));
   EXPECT_EQ(world.Get(moved, "k"), "v");
   EXPECT_TRUE(world.Put(moved, "k", "w").ok());
   const NodeStatus status = world.node(moved).status();
@@ -146,7 +184,7 @@ TEST(MovedVoter, WithoutJoinInItsFileVotesAgainWheneverThePowerFails) {
 }
 
 // It asked to be counted, heard no answer, and then nobody led for a while.
-TEST(MovedVoter, ThatWasTakenOutAndGivenUpOnALeaderIsTakenInAgain) {
+TEST(MovedVoter, WhoseExchangeWasInterruptedIsTakenInAgain) {
   NodeWorld world;
   GrowWithData(world, 3);
   CopyOf(world, 3);
@@ -155,7 +193,7 @@ TEST(MovedVoter, ThatWasTakenOutAndGivenUpOnALeaderIsTakenInAgain) {
   const auto is_out = [&](std::uint64_t id) { return !world.node(id).status().raft.membership.Contains(NodeId(3)); };
   ASSERT_TRUE(world.RunUntil([&] { return is_out(1) && is_out(2); }));
   for (const std::uint64_t id : {1, 2}) world.Crash(id);
-  ASSERT_TRUE(world.RunUntil([&] { return world[13].trace.Has("goes on as the member that it was"); }));
+  world.loop.RunFor(Duration::Seconds(5));
   for (const std::uint64_t id : {1, 2}) world.Start(id);
   ASSERT_TRUE(world.RunUntil([&] { return world[13].started.has_value(); }));
   EXPECT_TRUE(world[13].started->has_value()) << world[13].started->error();
@@ -189,6 +227,151 @@ TEST(MovedMajority, ServesAgainWhenItsMembersNameEachOther) {
     EXPECT_TRUE(moved.started->has_value()) << moved.started->error();
   }
   EXPECT_EQ(world.Get(13, "k"), "v");
+}
+
+TEST(MovedMajority, ContinuesUnderANewIdAndTakesInALateMovedVoter) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  const ClusterId parent = world.node(1).cluster();
+  StopAndCopy(world, 3);
+  StartAll(world, {11, 12});
+  EXPECT_NE(world.node(11).cluster(), parent);
+  EXPECT_EQ(world.node(11).status().nodes.size(), 2U) << "clients are not sent to the parent";
+  EXPECT_TRUE(world[11].trace.Has("continue as a new cluster"));
+  ASSERT_TRUE(world.Put(12, "after", "1").ok());
+  StartAll(world, {13});
+  world.Crash(11);
+  world.loop.RunFor(Duration::Seconds(5));
+  EXPECT_EQ(world.Get(13, "k"), "v");
+  EXPECT_EQ(world.Get(13, "after"), "1");
+}
+
+TEST(MovedMajority, KeepsAWriteThatOnlyOneOfItsDirectoriesHas) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  world.network.cut_off = {world[2].endpoint};
+  ASSERT_TRUE(world.Put(1, "last", "1").ok());
+  StopAndCopy(world, 3);
+  world[13].options.join = {world[12].endpoint};
+  StartAll(world, {12, 13});
+  EXPECT_EQ(world.Get(12, "last"), "1");
+}
+
+TEST(MovedMajority, FormsOneClusterWheneverThePowerFails) {
+  for (int millis = 0; millis < 700; millis += 3) {
+    NodeWorld world;
+    GrowWithData(world, 3);
+    StopAndCopy(world, 3);
+    for (const std::uint64_t id : {11, 12, 13}) world.Start(id);
+    world.loop.RunFor(Duration::Millis(3000 + millis));
+    for (const std::uint64_t id : {11, 12, 13}) world.Crash(id);
+    StartAll(world, {11, 12, 13});
+    ASSERT_TRUE(world.Put(13, "after", "1").ok()) << millis;
+    for (const std::uint64_t id : {11, 12, 13}) ASSERT_EQ(world.Get(id, "after") + world.Get(id, "k"), "1v") << millis;
+  }
+}
+
+TEST(MovedMajority, MovesAgainAndTakesInAnEmptyNode) {
+  NodeWorld world;
+  GrowWithData(world, 1);
+  StopAndCopy(world, 1);
+  StartAll(world, {11});
+  world.Crash(11);
+  CopyOf(world, 11);
+  StartAll(world, {21});
+  world.Add(2).options.join = {world[21].endpoint};
+  StartAll(world, {2});
+  EXPECT_EQ(world.node(2).cluster(), world.node(21).cluster());
+  EXPECT_EQ(world.Get(2, "k"), "v");
+}
+
+TEST(UnmovedMember, FollowsAMovedMajorityOnlyAtTheOperatorsWord) {
+  for (const bool keeps_running : {true, false}) {
+    NodeWorld world;
+    GrowWithData(world, 3);
+    StopAndCopy(world, 2);
+    if (!keeps_running) world.Crash(3);
+    StartAll(world, {11, 12});
+    ASSERT_TRUE(world.Put(11, "after", "1").ok());
+    if (!keeps_running) world.Start(3);
+    world.loop.RunFor(Duration::Seconds(400));
+    ASSERT_TRUE(AwaitsConfirmation(world, 3));
+    EXPECT_EQ(world.Get(3, "after"), "?");
+    ASSERT_TRUE(Confirm(world, 3));
+    ASSERT_TRUE(world.RunUntil([&] { return world.node(11).raft().membership().IsVoter(NodeId(3)); }));
+    EXPECT_TRUE(Started(world, 3));
+    EXPECT_EQ(world.Get(3, "after"), "1");
+  }
+}
+
+TEST(ColdClone, AndProductionEachKeepTheirOwnWrites) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  StopAndCopy(world, 3);
+  StartAll(world, {11, 12});
+  ASSERT_TRUE(world.Put(11, "test", "1").ok());
+  StartAll(world, {1, 2, 3});
+  ASSERT_TRUE(world.Put(3, "production", "1").ok());
+  EXPECT_TRUE(StartCopy(world, 3).contains("has a copy of its data directory"));
+  world.loop.RunFor(Duration::Seconds(30));
+  for (const std::uint64_t id : {1, 2, 3, 11, 12}) {
+    EXPECT_EQ(world.Get(id, "production"), id < kElsewhere ? "1" : "") << id;
+    EXPECT_EQ(world.Get(id, "test"), id < kElsewhere ? "" : "1") << id;
+  }
+}
+
+TEST(ColdClone, OfOneVoterNeverCountsHoweverLongItWaits) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  StopAndCopy(world, 3);
+  world.Start(11);
+  world.Start(2);
+  world.loop.RunFor(Duration::Seconds(170));
+  EXPECT_FALSE(world.node(2).leader());
+  StartAll(world, {1});
+  ASSERT_TRUE(world.RunUntil([&] { return world[11].exit.has_value(); }));
+  EXPECT_EQ(world[11].exit->reason, ExitReason::kCopy);
+}
+
+TEST(ColdClone, OfBothVotersOfAPairNeverJoinsTheOtherOriginal) {
+  NodeWorld world;
+  GrowWithData(world, 2);
+  StopAndCopy(world, 2);
+  for (const std::uint64_t id : {1, 12}) world.Start(id);
+  ASSERT_TRUE(AwaitsConfirmation(world, 12));
+  EXPECT_FALSE(world.Put(1, "k", "w").ok());
+}
+
+TEST(LaterCopy, WithWritesThatTheForkLacksStaysOutsideAndKeepsThem) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  StopAndCopy(world, 3);
+  StartAll(world, {11, 12});
+  StartAll(world, {1, 2, 3});
+  ASSERT_TRUE(world.Put(3, "production", "1").ok());
+  world.loop.RunFor(Duration::Seconds(3));
+  for (const std::uint64_t id : {1, 2, 3}) world.Crash(id);
+  CopyOf(world, 3).options.join = {world[11].endpoint};
+  const auto last = world[13].log.contents.entries.back().id;
+  world.Start(13);
+  world.loop.RunFor(Duration::Seconds(30));
+  EXPECT_TRUE(world.node(13).status().waiting.contains("lacks entries of this directory"));
+  EXPECT_FALSE(Confirm(world, 13));
+  EXPECT_EQ(world.node(13).raft().log().last(), last);
+}
+
+TEST(DirectoryOfARelease, KeepsItsIdAtHomeAndLosesItElsewhere) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  const Incarnation id = world.node(3).raft().incarnation();
+  world.Crash(3);
+  world[3].log.contents.record.reset();
+  CopyOf(world, 3);
+  StartAll(world, {3});
+  EXPECT_EQ(world.node(3).raft().incarnation(), id);
+  EXPECT_FALSE(world[3].log.contents.record) << "the release can still open it";
+  world.Start(13);
+  EXPECT_NE(world[13].log.contents.incarnation, id);
 }
 
 TEST(MovedVoter, WhoseOldAddressLeadsToItselfKeepsItsPlace) {

@@ -402,9 +402,12 @@ TEST(NodeWithoutACluster, AnswersReadersAndWritersWithinABoundedTime) {
   }
 }
 
-TEST(NodeWithoutACluster, GivesUpRegisteringWhenNoLeaderShowsUp) {
+TEST(NodeWithoutALeader, GivesUpRegisteringAfterItsTimeout) {
   NodeWorld world;
-  world.Add(4).options.wait_leader_timeout = Duration::Seconds(3);
+  world.GrowTo(4);
+  for (std::uint64_t id = 1; id <= 4; ++id) world.Crash(id);
+  world.loop.RunFor(Duration::Seconds(1));
+  world[4].options.wait_leader_timeout = Duration::Seconds(3);
   world.Start(4);
   EXPECT_TRUE(world.RunUntil([&] { return world[4].started.has_value(); }));
   ASSERT_FALSE(world[4].started->has_value());

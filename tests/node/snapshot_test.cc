@@ -45,7 +45,7 @@ TEST_F(Snapshots, AJoinerGetsTheStateAndThenTheLog) {
   std::vector<LogIndex> installed;
   world.StartBare(2);
   world.node(2).SetInstallHook([&](const LogId& last) { installed.push_back(last.index); });
-  world.node(2).JoinAndRegister([](const std::string&) {}, [&](auto result) { joiner.started = std::move(result); });
+  world.Join(2);
   ASSERT_TRUE(world.RunUntil([&] { return joiner.started.has_value(); }));
   ASSERT_TRUE(joiner.started->has_value()) << joiner.started->error();
   EXPECT_EQ(installed.size(), 1);

@@ -1,7 +1,7 @@
 // Starts as operators make them: `single` and `join` stay in the configuration for ever, and any member may be missing.
 #include <gtest/gtest.h>
 
-#include "node/own_requests.h"
+#include "node/startup/wire.h"
 #include "tests/support/node_world.h"
 
 namespace metasrv::node {
@@ -68,7 +68,7 @@ TEST(Restart, PublishesAClientAddressThatHasChanged) {
   EXPECT_EQ(world.node(1).status().nodes.at(NodeId(2)).grpc_api_advertise_address(), "host-2:9292");
 }
 
-TEST(Restart, OfALearnerThatIsToVoteServesWhenNobodyCanBeAsked) {
+TEST(Restart, OfALearnerThatIsToVoteAsksItsLeaderWhenJoinIsOutOfDate) {
   NodeWorld world;
   world.GrowTo(1);
   Machine& learner = world.Add(2);
@@ -81,7 +81,6 @@ TEST(Restart, OfALearnerThatIsToVoteServesWhenNobodyCanBeAsked) {
   learner.options.join = {{"gone", 1}};
   world.Start(2);
   EXPECT_TRUE(Started(world, 2));
-  EXPECT_TRUE(learner.trace.Has("it starts as a learner"));
   EXPECT_TRUE(world.RunUntil([&] { return world.node(1).raft().membership().IsVoter(NodeId(2)); }));
 }
 
@@ -99,6 +98,55 @@ TEST(Join, ThatFailsBlamesALeaderThatAdvertisesLocalhost) {
   EXPECT_TRUE(why.contains("set `raft_advertise_host` of the leader")) << why;
 }
 
+TEST(Join, GoesOnUntilItsNameResolves) {
+  NodeWorld world;
+  world.GrowTo(1);
+  world.Add(2).options.join = {{"seed", 28003}};
+  world.Start(2);
+  world.loop.RunFor(Duration::Seconds(100));
+  EXPECT_TRUE(world.node(2).status().waiting.contains("no answer from seed:28003"));
+  world.network.aliases[{"seed", 28003}] = world[1].endpoint;
+  EXPECT_TRUE(Started(world, 2));
+}
+
+TEST(Join, GoesOnWhileItsNameLeadsToTheNodeItself) {
+  NodeWorld world;
+  world.GrowTo(1);
+  world.Add(2).options.join = {{"service", 28003}};
+  world.network.aliases[{"service", 28003}] = world[2].endpoint;
+  world.Start(2);
+  world.loop.RunFor(Duration::Seconds(100));
+  EXPECT_TRUE(world.network.reconnected.contains({"service", 28003}));
+  world.network.aliases[{"service", 28003}] = world[1].endpoint;
+  EXPECT_TRUE(Started(world, 2));
+}
+
+TEST(Join, ThroughANameThatNeverResolvesEndsAtTheTimeout) {
+  NodeWorld world;
+  world.Add(2).options.join = {{"seed", 28003}};
+  world.Start(2);
+  ASSERT_TRUE(world.RunUntil([&] { return world[2].exit.has_value(); }, Duration::Seconds(181)));
+  EXPECT_EQ(world[2].exit->reason, ExitReason::kJoinFailed);
+}
+
+TEST(Join, OutlastsItsTimeoutWhileTheSnapshotArrives) {
+  NodeWorld world;
+  NodeOptions& first = world.Add(1).options;
+  first.single = true;
+  first.max_applied_log_to_keep = 0;
+  first.snapshot_chunk_bytes = first.snapshot_rate_bytes = 1000;
+  world.Start(1);
+  ASSERT_TRUE(Started(world, 1));
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(world.Put(1, std::to_string(i), std::string(900, 'x')).ok());
+  world.node(1).TriggerSnapshot();
+  world.Add(2).options.join = {world[1].endpoint};
+  world[2].options.wait_leader_timeout = Duration::Seconds(5);
+  const Instant begun = world.loop.Now();
+  world.Start(2);
+  EXPECT_TRUE(Started(world, 2));
+  EXPECT_GT(world.loop.Now() - begun, Duration::Seconds(35));
+}
+
 pb::ForwardRequest Leave(std::uint64_t id) {
   pb::ForwardRequest request;
   request.set_hops(1);
@@ -113,9 +161,11 @@ TEST(Learner, WhoseRequestForAVoteArrivesAfterItsRemovalStaysOutside) {
   world[2].options.learner = true;
   world.Start(2);
   ASSERT_TRUE(Started(world, 2));
-  pb::ForwardRequest claim = JoinSelf(world[2].options, world.node(2).raft());
-  claim.mutable_join()->set_learner(false);
-  claim.set_registers(true);
+  const pb::ForwardRequest claim = EncodeJoin({.node = NodeId(2),
+                                               .address = world[2].endpoint,
+                                               .directory = world.node(2).raft().incarnation(),
+                                               .must_be_listed = true},
+                                              {});
   ASSERT_EQ(world.Ask(1, Leave(2)).error(), pb::FORWARD_OK);
   EXPECT_EQ(world.Ask(1, claim).error(), pb::FORWARD_NOT_A_MEMBER);
   EXPECT_FALSE(world.node(1).raft().membership().Contains(NodeId(2)));
@@ -158,10 +208,10 @@ TEST(RestartAfterALeave, EndsWithinSecondsWhenNobodySpeaksToTheNodeAnyMore) {
   EXPECT_TRUE(why.contains("node 3 was removed from its cluster")) << why;
 }
 
-TEST(RestartAfterALeave, NamesTheRemovalAsACauseWhenTheNodeHasNotBeenTold) {
+TEST(RestartAfterALeave, LearnsOfTheRemovalByAskingWhenTheLeaderHasStoppedTellingIt) {
   NodeWorld world;
   const std::string why = WhyARemovedNodeDoesNotStart(world, Duration::Seconds(20));
-  EXPECT_TRUE(why.contains("it was removed from the cluster")) << why;
+  EXPECT_TRUE(why.contains("node 3 was removed from its cluster")) << why;
   EXPECT_FALSE(world.node(1).status().nodes.contains(NodeId(3)));
 }
 

@@ -117,7 +117,7 @@ class TestNode {
 
  private:
   void Register() {
-    std::promise<std::expected<void, std::string>> registered;
+    std::promise<std::expected<void, node::Exit>> registered;
     handle_->Run([&registered](node::Node& node) {
       node.JoinAndRegister([](const std::string&) {}, [&registered](auto result) { registered.set_value(result); });
     });

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/prng.h"
 #include "sm/read.h"
 
 namespace metasrv::test {
@@ -63,6 +64,7 @@ void FakeLogStore::Write(io::LogBatch batch, Done done) {
   }
   if (batch.node_id) contents.node_id = batch.node_id;
   if (batch.incarnation) contents.incarnation = batch.incarnation;
+  if (batch.record) contents.record = batch.record;
   if (batch.hard_state) contents.hard_state = batch.hard_state;
   if (batch.committed) contents.committed = batch.committed;
   auto& entries = contents.entries;
@@ -159,6 +161,8 @@ void FakeTransport::Call(const Endpoint& to, std::string request, Duration timeo
   });
 }
 
+void FakeTransport::Reconnect(const Endpoint& to) { network_.reconnected.insert(to); }
+
 // --- FakeTrace
 
 void FakeTrace::Emit(NodeId, const TraceEvent& event) { events.push_back(event); }
@@ -198,10 +202,14 @@ void NodeWorld::StartBare(std::uint64_t id) {
                                       machine.log,
                                       machine.state,
                                       machine.trace,
-                                      machine.seed,
-                                      [&machine](const std::string& why) { machine.fatal.push_back(why); },
+                                      MixHash(machine.seed, machine.start_count++),
+                                      [&machine](const node::Exit& exit) {
+                                        machine.fatal.push_back(exit.text);
+                                        machine.exit = exit;
+                                      },
                                       {},
                                       machine.aside};
+  machine.exit.reset();
   auto created = node::Node::Create(machine.options, environment);
   CHECK(created.has_value());
   machine.node = std::move(*created);
@@ -210,11 +218,20 @@ void NodeWorld::StartBare(std::uint64_t id) {
 
 void NodeWorld::Start(std::uint64_t id) {
   StartBare(id);
+  Join(id);
+}
+
+void NodeWorld::Join(std::uint64_t id) {
   Machine& machine = *machines_.at(id);
   machine.lines.clear();
   machine.started.reset();
   machine.node->JoinAndRegister([&machine](const std::string& line) { machine.lines.push_back(line); },
-                                [&machine](auto result) { machine.started = std::move(result); });
+                                [&machine](const std::expected<void, node::Exit>& result) {
+                                  machine.started.emplace();
+                                  if (result) return;
+                                  machine.started = std::unexpected(result.error().text);
+                                  machine.exit = result.error();
+                                });
 }
 
 void NodeWorld::Crash(std::uint64_t id) {

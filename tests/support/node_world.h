@@ -90,6 +90,12 @@ class FakeTransport final : public io::Transport {
   void Start(MessageHandler on_message, CallHandler on_call) override;
   void Send(const Endpoint& to, std::string bytes) override;
   void Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) override;
+  void SetDisconnectHandler(DisconnectHandler on_disconnect) override { on_disconnect_ = std::move(on_disconnect); }
+  void Reconnect(const Endpoint& to) override;
+  // The connection to `peer` is closed from the other side.
+  void Disconnect(const Endpoint& peer) const {
+    if (on_disconnect_) on_disconnect_(peer);
+  }
 
  private:
   friend class FakeNetwork;
@@ -97,6 +103,7 @@ class FakeTransport final : public io::Transport {
   Endpoint self_;
   MessageHandler on_message_;
   CallHandler on_call_;
+  DisconnectHandler on_disconnect_;
 };
 
 // Delivers after one millisecond, unless one of the two ends is cut off. Calls to where nobody listens are refused.
@@ -107,6 +114,7 @@ class FakeNetwork {
   std::set<Endpoint> cut_off;
   std::set<Endpoint> refuses_calls;      // messages get through
   std::map<Endpoint, Endpoint> aliases;  // other names, and what they stand for
+  std::set<Endpoint> reconnected;        // names that a node has asked to resolve again
   bool lose_replies = false;             // calls are served, but the answers get lost
   // Hears of every message that is sent, delivered or not.
   std::function<void(const std::string& bytes)> on_send = [](const std::string&) {};
@@ -137,6 +145,7 @@ struct Machine {
   NodeId id;
   Endpoint endpoint;
   std::uint64_t seed;  // of the node's random numbers; an emptied disk needs another one
+  std::uint64_t start_count = 0;
   FakeLogStore log;
   sm::MemStore state;
   FakeTrace trace;
@@ -147,6 +156,7 @@ struct Machine {
   std::vector<std::string> lines;                           // of JoinAndRegister
   std::optional<std::expected<void, std::string>> started;  // its result
   std::vector<std::string> fatal;
+  std::optional<node::Exit> exit;  // of the present life
 };
 
 class NodeWorld {
@@ -160,6 +170,8 @@ class NodeWorld {
   void Start(std::uint64_t id);
   // As Start, without joining and registering.
   void StartBare(std::uint64_t id);
+  // Lets a node that StartBare has started join and register.
+  void Join(std::uint64_t id);
   // Ends the node as a crash does: what the disk has stays.
   void Crash(std::uint64_t id);
 

@@ -52,7 +52,8 @@ class Copy {
  public:
   Copy(LogDisk& disk, const std::function<void(std::uint64_t)>& on_progress)
       : on_progress_(on_progress),
-        tail_({}, disk, SegmentLogOptions().segment_bytes, std::random_device()(), [](Task task) { task(); }) {}
+        tail_(StoredLog(), disk, SegmentLogOptions().segment_bytes, std::random_device()(), [](Task task) { task(); }) {
+  }
 
   void Add(Entry entry) {
     bytes_ += entry.ByteSize();

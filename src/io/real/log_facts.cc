@@ -41,6 +41,7 @@ bool LogFacts::Apply(const LogBatch& batch) {
   if (batch.hard_state) rest.hard_state = batch.hard_state;
   if (batch.committed) rest.committed = batch.committed;
   if (batch.incarnation) rest.incarnation = batch.incarnation;
+  if (batch.record) rest.record = batch.record;
   return true;
 }
 
@@ -51,6 +52,7 @@ LogBatch BatchOf(const LogContents& contents) {
   batch.committed = contents.committed;
   batch.purge_to = contents.purged;
   batch.incarnation = contents.incarnation;
+  batch.record = contents.record;
   return batch;
 }
 

@@ -20,7 +20,11 @@ enum Part : std::uint32_t {
   kPurgeTo = 128,
   kIncarnation = 256,
   kAnchored = 512,
+  kDirectoryRecord = 1024,
 };
+
+// In the place of an EntryKind: a membership that is followed by its fork.
+constexpr std::uint8_t kForkedMembership = 3;
 
 // Leaves room to count on from any index that is read.
 constexpr std::uint64_t kIndexMax = std::uint64_t{1} << 62U;
@@ -33,6 +37,12 @@ void Members(auto& code, Is<RecordHead> auto& head) { code(head.bytes, head.need
 void Members(auto& code, Is<LogId> auto& id) { code(id.term, id.leader, id.index); }
 void Members(auto& code, Is<LogExtent> auto& extent) { code(extent.first, extent.end); }
 void Members(auto& code, Is<RecordedDisk> auto& recorded) { code(recorded.node, recorded.disk); }
+void Members(auto& code, Is<Endpoint> auto& endpoint) { code(endpoint.host, endpoint.port); }
+void Members(auto& code, Is<FormerAddress> auto& former) { code(former.node, former.address); }
+void Members(auto& code, Is<Fork> auto& fork) { code(fork.parent, fork.entry, fork.former); }
+void Members(auto& code, Is<DirectoryRecord> auto& record) {
+  code(record.home, record.former, record.pledge, record.follows, record.bootstrapped, record.is_superseded);
+}
 void Members(auto& code, Is<Membership> auto& membership) {
   code(membership.configs, membership.nodes, membership.identity.cluster, membership.identity.disks);
 }
@@ -45,6 +55,7 @@ void Parts(Is<LogBatch> auto& batch, auto code) {
   code(kTruncateFrom, batch.truncate_from);
   code(kPurgeTo, batch.purge_to);
   code(kIncarnation, batch.incarnation);
+  code(kDirectoryRecord, batch.record);
 }
 
 struct Writer {
@@ -53,11 +64,15 @@ struct Writer {
   void operator()(const auto&... values) { (Put(values), ...); }
   void Put(const HardState& state) { (*this)(state.term, state.voted_for.value_or(NodeId())); }
   void Put(const Entry& entry) {
-    (*this)(static_cast<std::uint8_t>(entry.kind), entry.id);
+    const bool is_forked = entry.kind == EntryKind::kMembership && entry.membership->identity.fork;
+    (*this)(is_forked ? kForkedMembership : static_cast<std::uint8_t>(entry.kind), entry.id);
     if (entry.kind == EntryKind::kMembership) Put(*entry.membership);
-    if (entry.kind != EntryKind::kNormal) return;
-    Put(static_cast<std::uint32_t>(entry.payload->size()));
-    bytes += *entry.payload;
+    if (is_forked) Put(*entry.membership->identity.fork);
+    if (entry.kind == EntryKind::kNormal) Put(*entry.payload);
+  }
+  void Put(const std::string& text) {
+    Put(static_cast<std::uint32_t>(text.size()));
+    bytes += text;
   }
   void Put(const LogChange& change) {
     const std::optional<HardState>& state = change.batch.hard_state;
@@ -104,11 +119,16 @@ struct Reader {
     return value;
   }
   void Take(HardState& state) { (*this)(state.term, state.voted_for.emplace()); }
+  void Take(std::string& text) { text = TakeBytes(Take<std::uint32_t>()); }
+  void Take(bool& flag) { flag = Take<std::uint8_t>() != 0; }
   void Take(Entry& entry) {
-    entry.kind = static_cast<EntryKind>(Take<std::uint8_t>());
+    const auto kind = Take<std::uint8_t>();
+    entry.kind = kind == kForkedMembership ? EntryKind::kMembership : static_cast<EntryKind>(kind);
     Take(entry.id);
     if (entry.kind == EntryKind::kMembership) {
-      entry = Entry::OfMembership(entry.id, Take<Membership>());
+      auto membership = Take<Membership>();
+      if (kind == kForkedMembership) Take(membership.identity.fork.emplace());
+      entry = Entry::OfMembership(entry.id, std::move(membership));
     } else if (entry.kind == EntryKind::kNormal) {
       const std::string_view payload = TakeBytes(Take<std::uint32_t>());
       if (payloads == Payloads::kRead) entry = Entry::Normal(entry.id, std::string(payload));

@@ -53,9 +53,11 @@ class Recovery {
     if (place == 0 && file->first_write != log_.last_write + 1) {
       // Each file begins with all but the entries, so the log can begin anew behind a gap.
       log_.free.insert(log_.free.end(), log_.segments.begin(), log_.segments.end());
-      log_ = {.facts = {.extent = record.changes.front().after},
-              .free = std::move(log_.free),
-              .last_write = file->first_write - 1};
+      StoredLog anew;
+      anew.facts.extent = record.changes.front().after;
+      anew.free = std::move(log_.free);
+      anew.last_write = file->first_write - 1;
+      log_ = std::move(anew);
     }
     needed_from_ = record.head.needed_from;
     if (log_.Apply(file, record.head, record.changes)) return {};

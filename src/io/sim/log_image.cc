@@ -42,6 +42,7 @@ void PurgeTo(LogImage& image, const LogId& id) {
 void LogImage::Apply(const LogBatch& batch) {
   if (batch.node_id) node_id = batch.node_id;
   if (batch.incarnation) incarnation = batch.incarnation;
+  if (batch.record) record = batch.record;
   if (batch.hard_state) hard_state = batch.hard_state;
   if (batch.committed) committed = batch.committed;
   if (batch.reset_to) {
@@ -72,7 +73,8 @@ const Entry* LogImage::Find(LogIndex index) const {
 }
 
 LogContents LogImage::ToContents() const {
-  return {node_id, hard_state, committed, purged, std::vector<Entry>(entries.begin(), entries.end()), incarnation};
+  return {node_id,     hard_state, committed, purged, std::vector<Entry>(entries.begin(), entries.end()),
+          incarnation, record};
 }
 
 std::uint64_t DigestOf(const LogBatch& batch) {

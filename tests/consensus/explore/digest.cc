@@ -42,9 +42,24 @@ void StateDigest::Add(const RecordedDisk& recorded) {
   Each(node, disk);
 }
 
+void StateDigest::Add(const Endpoint& endpoint) {
+  const auto& [host, port] = endpoint;
+  Each(host, port);
+}
+
+void StateDigest::Add(const FormerAddress& former) {
+  const auto& [node, address] = former;
+  Each(node, address);
+}
+
+void StateDigest::Add(const Fork& fork) {
+  const auto& [parent, entry, former] = fork;
+  Each(parent, entry, former);
+}
+
 void StateDigest::Add(const MembershipIdentity& identity) {
-  const auto& [cluster, disks] = identity;
-  Each(cluster, disks);
+  const auto& [cluster, disks, fork] = identity;
+  Each(cluster, disks, fork);
 }
 
 void StateDigest::Add(const Entry& entry) {
@@ -73,8 +88,8 @@ void StateDigest::Add(const VoteResponse& m) {
 }
 
 void StateDigest::Add(const AppendRequest& m) {
-  const auto& [term, prev, entries, commit_end, round, recorded] = m;
-  Each(term, prev, entries, commit_end, round, recorded);
+  const auto& [term, prev, entries, commit_end, round, recorded, without_lease] = m;
+  Each(term, prev, entries, commit_end, round, recorded, without_lease);
 }
 
 void StateDigest::Add(const AppendResponse& m) {

@@ -92,6 +92,9 @@ class StateDigest {
   // types.h, membership.h
   void Add(const Membership& membership);
   void Add(const RecordedDisk& recorded);
+  void Add(const Endpoint& endpoint);
+  void Add(const FormerAddress& former);
+  void Add(const Fork& fork);
   void Add(const MembershipIdentity& identity);
   void Add(const Entry& entry);
   void Add(const HardState& state);

@@ -1,0 +1,47 @@
+// The two ways in which a cluster begins: from an empty log, or from the log of another cluster.
+#include <algorithm>
+#include <utility>
+
+#include "common/check.h"
+#include "consensus/core.h"
+
+namespace metasrv {
+
+void RaftCore::Handle(const Bootstrap& bootstrap) {
+  if (log_.last() || hard_state_.term != Term(0) || !CanLead()) return;
+  CHECK(bootstrap.cluster != ClusterId());
+  Membership membership = UniformMembership({options_.id});
+  membership.identity = {.cluster = bootstrap.cluster, .disks = {{options_.id, disk_.name()}}};
+  AppendToLog(Entry::OfMembership({Term(0), options_.id, LogIndex(0)}, std::move(membership)));
+  StartPreVote();
+}
+
+// The membership is the first entry of the term: a log that holds anything of the fork says which cluster it belongs
+// to. Only logs with that entry record the new voters, so every later leader has it.
+void RaftCore::Handle(ForkCluster fork) {
+  if (!CanLead()) return;
+  CHECK(std::holds_alternative<Follower>(role_));
+  CHECK(fork.cluster != ClusterId() && fork.cluster != fork.parent);
+  LeaveRole();
+  const Term term(std::max(fork.highest_term, hard_state_.term).value() + 1);
+  SetHardState({.term = term, .voted_for = options_.id, .leader_established = false});
+  Trace(TraceKind::kTermChanged, term.value());
+
+  NodeSet voters;
+  for (const RecordedDisk& voter : fork.voters) voters = With(std::move(voters), voter.node);
+  CHECK_EQ(voters.size(), fork.voters.size());
+  const LogId first{term, options_.id, log_.end()};
+  Membership membership = UniformMembership(std::move(voters));
+  membership.identity = {fork.cluster, std::move(fork.voters), Fork{fork.parent, first, std::move(fork.former)}};
+  AppendToLog(Entry::OfMembership(first, std::move(membership)));
+  CHECK(MayBeElected());
+
+  role_ = Candidate{.votes = {}, .own_vote = durability_.next()};
+  BecomeLeader();
+  for (std::string& command : fork.commands) {
+    const Entry& entry = AppendToLog(Entry::Normal({term, options_.id, log_.end()}, std::move(command)));
+    std::get<Leader>(role_).uncommitted.Add(entry.id.index, entry.ByteSize());
+  }
+}
+
+}  // namespace metasrv

@@ -1,0 +1,36 @@
+// Early elections after a leader's process has exited. The hint changes only when a follower asks and when it stops
+// refusing: pre-vote and quorum still decide, so a leader that a quorum hears stays in office (thesis §9.6).
+#include <algorithm>
+
+#include "common/check.h"
+#include "consensus/core.h"
+
+namespace metasrv {
+namespace {
+
+// Long enough for an election on a local network: 20 ms with the default heartbeat interval.
+Duration SlotOf(const RaftOptions& options) { return options.heartbeat_interval / 25; }
+
+}  // namespace
+
+// Followers campaign in the order of their ids, one slot apart, so that they do not split the vote.
+void RaftCore::Handle(const Disconnected& disconnected) {
+  const auto* follower = std::get_if<Follower>(&role_);
+  if (follower == nullptr || follower->leader != disconnected.node) return;
+  const NodeSet others = Without(membership_.current().Voters(), disconnected.node);
+  const auto rank = std::ranges::lower_bound(others, options_.id) - others.begin();
+  const Duration slot = SlotOf(options_);
+  const auto last_rank = std::ssize(others);
+  election_.SuspectLeader(step_.now, slot / 4 + slot * (disk_.health() == DiskLevel::kOk ? rank : last_rank + rank));
+  CHECK(!election_.IsLoyal(election_.campaign_at()));
+}
+
+// A voter may have refused because it had not seen the disconnect yet.
+void RaftCore::RetryPreVoteSoon() {
+  CHECK(std::holds_alternative<PreCandidate>(role_));
+  if (!election_.IsHurried(step_.now)) return;
+  const Duration round = SlotOf(options_) * std::ssize(membership_.current().Voters());
+  election_.CampaignAt(std::min(election_.campaign_at(), step_.now + round));
+}
+
+}  // namespace metasrv

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "common/ids.h"
+#include "io/error.h"
+#include "node/lifecycle/exit_reason.h"
+
+namespace metasrv::node {
+
+// Why a node stops or gives up its start: for programs, and for the operator.
+struct Exit {
+  ExitReason reason{};
+  std::string text;
+  io::ErrorKind error = io::ErrorKind::kIo;  // of kLogFailed
+  std::optional<Endpoint> join{};            // of kDiscard: a member of the cluster to join
+};
+
+}  // namespace metasrv::node

@@ -1,0 +1,53 @@
+// An empty node with `single`: the first node of a new cluster, or a member that has lost its volume.
+#include <algorithm>
+#include <utility>
+
+#include "common/check.h"
+#include "node/lifecycle/lifecycle.h"
+
+namespace metasrv::lifecycle {
+
+// The delay only saves work. A claim that comes later has the same effect, through YieldToOlderCluster.
+void Lifecycle::Advance(Listening& listening, const View& view) {
+  CHECK(!view.raft.log().last());
+  for (const Sighting& sighting : Sightings()) {
+    if (!sighting.claims) continue;
+    Tell({Note::Kind::kClaimed, sighting.address});
+    return Enter(Idle{});
+  }
+  const auto may_claim = [](const auto& item) { return item.second.has_claimed && !item.second.was_tried; };
+  if (now_ < listening.until || std::ranges::any_of(survey_.peers(), may_claim) || !view.raft.CanLead()) return;
+  if (directory_.record.bootstrapped == ClusterId()) {
+    Directory next = directory_;
+    next.record.bootstrapped = ClusterId(random_.Next() | 1);
+    return Store(std::move(next));
+  }
+  out_.bootstrap = Bootstrap{directory_.record.bootstrapped};
+  Enter(Bootstrapping{});
+}
+
+void Lifecycle::Handle(const Bootstrapped&, const View&) {
+  CHECK(std::holds_alternative<Bootstrapping>(state_));
+  Enter(Idle{.must_register = true});
+}
+
+// A cluster that records another directory for this node at this address is older than this directory. It stops a
+// cluster that has grown only through its leader, since the operator may have given it up and one member be left over.
+void Lifecycle::YieldToOlderCluster(const View& view) {
+  const Raft& raft = view.raft;
+  if (raft.cluster() == ClusterId() || raft.cluster() != directory_.record.bootstrapped) return;
+  const bool is_alone = raft.membership().nodes.size() == 1;
+  for (const Sighting& sighting : Sightings()) {
+    const Profile& claimant = sighting.profile();
+    if (!sighting.claims || IsOurs(claimant, raft)) continue;
+    if (is_alone && !view.has_client_data) return Fail({ExitReason::kDiscard, sighting.address});
+    const Incarnation recorded = sighting.answer.recorded;
+    if (recorded == Incarnation() || recorded == directory_.id || !(is_alone || claimant.leads)) continue;
+    Directory next = directory_;
+    next.record.is_superseded = true;
+    Tell({Note::Kind::kClaimed, sighting.address});
+    return Store(std::move(next));
+  }
+}
+
+}  // namespace metasrv::lifecycle

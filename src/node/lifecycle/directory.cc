@@ -1,0 +1,44 @@
+#include "node/lifecycle/directory.h"
+
+#include <utility>
+
+#include "common/check.h"
+
+namespace metasrv::lifecycle {
+namespace {
+
+// Without a record, the log tells where the directory belongs. The import of a single node belongs wherever it starts
+// first, because its address may be a placeholder (config-and-cli.md §6.8).
+Endpoint HomeOf(const Stored& stored, const Endpoint& here) {
+  const bool is_single_import = !stored.id && stored.membership.nodes.size() < 2;
+  return is_single_import ? here : stored.address.value_or(here);
+}
+
+// A directory that moves again before it was counted stays the successor of the same voter, and keeps its pledge.
+Directory Move(Directory directory, const Stored& stored, const Endpoint& here, Prng& random) {
+  io::DirectoryRecord& record = directory.record;
+  const MembershipIdentity& identity = stored.membership.identity;
+  if (record.former == Incarnation() || identity.Recorded(stored.node) == directory.id) {
+    record.former = directory.id;
+    record.pledge = {};
+  }
+  if (record.follows == identity.cluster) record.follows = {};
+  record.home = here;
+  directory.id = DrawDirectoryId(random);
+  CHECK(directory.id != record.former);
+  return directory;
+}
+
+}  // namespace
+
+Incarnation DrawDirectoryId(Prng& random) { return MakeIncarnation(random.Next(), true); }
+
+Opened OpenDirectory(const Stored& stored, const Endpoint& here, Prng random) {
+  if (stored.is_empty) return {{DrawDirectoryId(random), {.home = here}}, true};
+  Directory directory{stored.id.value_or(MakeIncarnation(random.Next(), false)),
+                      stored.record.value_or(io::DirectoryRecord{.home = HomeOf(stored, here)})};
+  if (directory.record.home == here) return {std::move(directory), !stored.id};
+  return {Move(std::move(directory), stored, here, random), true};
+}
+
+}  // namespace metasrv::lifecycle

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+
+namespace metasrv {
+
+// Why a node stops, or gives up its start.
+enum class ExitReason : std::uint8_t {
+  kStopped,  // on request
+  kLogFailed,
+  kStateFailed,
+  kDiskStalled,
+  kNoSpace,
+  kCopy,              // another process runs as this node
+  kDirectoryRefused,  // the cluster records another directory for this node
+  kRemoved,
+  kForeignCluster,  // this node's members belong to another cluster now
+  kJoinFailed,
+  kTimeout,  // no leader within wait_leader_timeout
+  // The node bootstrapped a cluster, and an older one has it as a member.
+  kDiscard,     // ... The directory holds no client data: the process empties it and joins the older cluster.
+  kSuperseded,  // ... The directory holds client data, or has other members.
+};
+
+}  // namespace metasrv

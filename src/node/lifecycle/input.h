@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "consensus/raft.h"
+#include "node/lifecycle/profile.h"
+
+namespace metasrv::lifecycle {
+
+// What a process is configured to be. Constant for its life.
+struct Setup {
+  NodeId node;
+  std::uint64_t life = 0;
+  Endpoint address;
+  std::optional<std::string> client_address{};
+  bool single = false;
+  bool learner = false;
+  std::vector<Endpoint> join{};
+  Duration bootstrap_delay{};  // an empty `single` node waits this long for a cluster to claim it
+  Duration grace{};            // a moved node leaves the original this long to start
+  Duration timeout{};          // of a start that makes no progress
+};
+
+// The node as it is at the moment of a step.
+struct View {
+  const Raft& raft;
+  std::map<NodeId, Endpoint> addresses{};  // at which members, and nodes in the node table, are reached
+  std::map<NodeId, Endpoint> recorded{};   // the node table
+  NodeSet heard{};                         // nodes whose messages have arrived lately
+  NodeSet upstream{};                      // members that still run upstream's program
+  bool is_registered = false;              // the node table has this node's present addresses
+  bool has_client_data = false;
+  bool has_rival = false;      // the leader of another cluster sends its log here
+  std::uint64_t progress = 0;  // changes while this node receives a log or a snapshot
+};
+
+// Time has passed, or the view has changed.
+struct Tick {};
+// The ports are open: the node may join and register.
+struct Begin {};
+// Output::store is durable. Also the first input, once what the start had to write is durable.
+struct DirectoryStored {};
+// The first entries of the cluster that Output::bootstrap began are written.
+struct Bootstrapped {};
+
+// The result of one of Output::surveys.
+struct Surveyed {
+  Endpoint address;
+  std::expected<Answer, std::string> result;
+};
+// Another process has surveyed this one.
+struct Questioned {
+  Question question;
+};
+// A Raft message for this node came from `address`, and was not admitted.
+struct Contacted {
+  Endpoint address;
+};
+// A member says that the process at `address` has taken this node's place.
+struct Displaced {
+  Endpoint address;
+};
+
+// The result of Output::join.
+struct JoinEnded {
+  enum class Result : std::uint8_t { kJoined, kRetry, kRefused, kCopy, kRemoved };
+  Result result{};
+  std::string detail{};
+};
+// The result of Output::registration.
+struct RegistrationEnded {
+  std::optional<std::string> error{};
+};
+
+// The operator states that the old processes are gone for good. Requires: Lifecycle::wait().is_confirmable().
+struct Confirmed {};
+
+using Event = std::variant<Tick, Begin, DirectoryStored, Bootstrapped, Surveyed, Questioned, Contacted, Displaced,
+                           JoinEnded, RegistrationEnded, Confirmed>;
+
+struct Input {
+  const View& view;
+  Event event;
+};
+
+}  // namespace metasrv::lifecycle

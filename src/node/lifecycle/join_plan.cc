@@ -1,0 +1,78 @@
+#include "node/lifecycle/join_plan.h"
+
+#include "common/check.h"
+
+namespace metasrv::lifecycle {
+namespace {
+
+// Two moved nodes may have swapped their addresses, so only a node that answers can hold an address against them.
+std::optional<JoinRefusal> RefuseMove(const JoinRequest& request, const RaftStatus& status, const Raft& raft,
+                                      const JoinFacts& facts) {
+  if (request.node == status.id || raft.HearsOtherDisk(request.node, request.directory)) return JoinRefusal::kCopy;
+  if (facts.other_user && Contains(status.reachable, *facts.other_user)) return JoinRefusal::kAddressInUse;
+  const bool is_needed = ReplacesVoter(request, raft) && raft.IsIndispensable() && !request.owns_former_address;
+  return is_needed ? std::optional(JoinRefusal::kNeededForQuorum) : std::nullopt;
+}
+
+// A second machine with a wrong id must not displace a voter (operations.md §2.7).
+std::optional<JoinRefusal> RefuseJoin(const JoinRequest& request, const RaftStatus& status, const Raft& raft,
+                                      const JoinFacts& facts) {
+  if (!status.membership.IsVoter(request.node)) {
+    return facts.other_user ? std::optional(JoinRefusal::kAddressInUse) : std::nullopt;
+  }
+  const auto is_elsewhere = [&](const std::optional<Endpoint>& at) { return at && *at != request.address; };
+  if (ReplacesVoter(request, raft) && is_elsewhere(facts.recorded)) return JoinRefusal::kIdRecordedElsewhere;
+  if (Contains(status.reachable, request.node) && is_elsewhere(facts.known)) return JoinRefusal::kIdAnswersElsewhere;
+  return std::nullopt;
+}
+
+JoinPlan StepsFor(const JoinRequest& request, const Raft& raft) {
+  const bool replaces = ReplacesVoter(request, raft);
+  // A pair replaces a directory without a quorum of the old ones. That is safe only for a directory that answers at the
+  // old address, which proves that the old process is not there any more.
+  const bool is_pair = replaces && raft.IsIndispensable();
+  JoinPlan plan{.uses_address = !(is_pair && request.has_moved), .steps = {}};
+  if (replaces) plan.steps.push_back(JoinStep::kReplace);
+  if (replaces && !is_pair) plan.steps.push_back(JoinStep::kEvict);
+  // A voter that has not moved keeps its record (operations.md §2.2).
+  if (request.has_moved || !raft.membership().IsVoter(request.node)) plan.steps.push_back(JoinStep::kRecord);
+  plan.steps.push_back(JoinStep::kAdmit);
+  return plan;
+}
+
+}  // namespace
+
+bool ReplacesVoter(const JoinRequest& request, const Raft& raft) {
+  return raft.membership().IsVoter(request.node) && request.directory != Incarnation() &&
+         !raft.CountsDisk(request.node, request.directory);
+}
+
+std::expected<JoinPlan, JoinRefusal> PlanJoin(const JoinRequest& request, const Raft& raft, const JoinFacts& facts) {
+  CHECK(raft.leads());
+  const RaftStatus status = raft.status();
+  const ClusterId cluster = status.membership.identity.cluster;
+  if (request.cluster != ClusterId() && cluster != ClusterId() && request.cluster != cluster) {
+    return std::unexpected(JoinRefusal::kOtherCluster);
+  }
+  // A leave removes the node's record; an interrupted exchange does not.
+  if (request.must_be_listed && !status.membership.Contains(request.node)) {
+    if (!facts.table_is_current) return JoinPlan{.uses_address = false, .steps = {JoinStep::kSettle}};
+    if (!facts.recorded) return std::unexpected(JoinRefusal::kRemoved);
+  }
+  const auto refusal = (request.has_moved ? RefuseMove : RefuseJoin)(request, status, raft, facts);
+  if (refusal) return std::unexpected(*refusal);
+  return StepsFor(request, raft);
+}
+
+ChangeMembership ChangeFor(JoinStep step, const JoinRequest& request) {
+  CHECK(step != JoinStep::kRecord);
+  if (step == JoinStep::kSettle || step == JoinStep::kEvict) return {{}, request.node, MembershipGoal::kAbsent, {}};
+  const bool as_learner = step == JoinStep::kAdmit && request.learner;
+  return {{}, request.node, as_learner ? MembershipGoal::kLearner : MembershipGoal::kVoter, request.directory};
+}
+
+bool Succeeded(JoinStep step, MembershipResult result) {
+  return result == MembershipResult::kDone || (step == JoinStep::kReplace && result == MembershipResult::kOtherDisk);
+}
+
+}  // namespace metasrv::lifecycle

@@ -1,0 +1,67 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <vector>
+
+#include "consensus/raft.h"
+
+namespace metasrv::lifecycle {
+
+// A node asks the leader for a place in the cluster.
+struct JoinRequest {
+  NodeId node;
+  Endpoint address;
+  Incarnation directory{};  // 0: not told
+  ClusterId cluster{};      // that the directory is bound to; 0: none
+  bool learner = false;
+  bool has_moved = false;            // the directory was this node's at another address
+  bool owns_former_address = false;  // ... which still leads to it
+  bool must_be_listed = false;       // the request must not undo a removal
+};
+
+// What the leader knows about the requested node and address, besides its Raft state.
+struct JoinFacts {
+  std::optional<Endpoint> recorded;  // in the node table
+  std::optional<Endpoint> known;     // at which the node is reached now
+  std::optional<NodeId> other_user;  // another node that is recorded or joining at the requested address
+  bool table_is_current = false;     // the node table is as new as the membership
+};
+
+enum class JoinRefusal : std::uint8_t {
+  kOtherCluster,
+  kAddressInUse,         // by JoinFacts::other_user
+  kIdRecordedElsewhere,  // the node votes with another directory, at JoinFacts::recorded
+  kIdAnswersElsewhere,   // the node votes, and answers at JoinFacts::known
+  kCopy,                 // the process at the former address still answers
+  kNeededForQuorum,      // no quorum without the moved node could commit the exchange
+  kRemoved,
+};
+
+enum class JoinStep : std::uint8_t {
+  kSettle,   // wait until the node table is current, then plan again
+  kReplace,  // ChangeMembership to voter: verifies that the new directory answers; a pair records it in this step
+  kEvict,    // remove the voter with its old directory
+  kRecord,   // write the addresses to the node table
+  kAdmit,    // add the node as a learner, and promote it unless it is to stay one
+};
+
+struct JoinPlan {
+  bool uses_address = false;  // from now on the leader sends to the requested address
+  std::vector<JoinStep> steps;
+};
+
+// Decides a join. Requires: raft.leads().
+[[nodiscard]] std::expected<JoinPlan, JoinRefusal> PlanJoin(const JoinRequest& request, const Raft& raft,
+                                                            const JoinFacts& facts);
+
+// The node votes, with another directory than the one that asks.
+[[nodiscard]] bool ReplacesVoter(const JoinRequest& request, const Raft& raft);
+
+// The change that carries out `step`. Requires: step != kRecord.
+[[nodiscard]] ChangeMembership ChangeFor(JoinStep step, const JoinRequest& request);
+// Whether the join goes on after that change has ended with `result`.
+[[nodiscard]] bool Succeeded(JoinStep step, MembershipResult result);
+
+}  // namespace metasrv::lifecycle

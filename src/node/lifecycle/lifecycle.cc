@@ -1,0 +1,158 @@
+// The step, and the transitions that several states share.
+#include "node/lifecycle/lifecycle.h"
+
+#include <utility>
+
+#include "common/check.h"
+
+namespace metasrv::lifecycle {
+namespace {
+
+// A learner is promoted only on request: by `join`, or because it got its place without one.
+bool WantsVote(const Setup& setup, const Directory& directory, const Membership& membership) {
+  if (membership.IsVoter(setup.node)) return true;
+  const bool has_moved = directory.record.former != Incarnation() || directory.record.follows != ClusterId();
+  const bool was_claimed = setup.single && StartedEmpty(directory.id);
+  return !setup.learner && (!setup.join.empty() || has_moved || was_claimed || !membership.IsLearner(setup.node));
+}
+
+}  // namespace
+
+Lifecycle::Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant now, Prng random)
+    : setup_(std::move(setup)),
+      random_(random),
+      wants_vote_(WantsVote(setup_, directory, raft.membership())),
+      directory_(std::move(directory)),
+      state_(Idle{}),
+      now_(now),
+      deadline_(now + setup_.timeout),
+      leader_seen_at_(now) {
+  CHECK(directory_.id == raft.incarnation());
+  CHECK(directory_.record.home == setup_.address);
+  CHECK_NE(setup_.life, 0U);
+  const bool is_empty = !raft.log().last() && raft.term() == Term(0);
+  if (setup_.single && is_empty) state_ = Listening{now + setup_.bootstrap_delay};
+}
+
+Output Lifecycle::Step(Instant now, Input input) {
+  CHECK_GE(now, now_);
+  now_ = now;
+  if (std::holds_alternative<Failed>(state_)) return {};
+  const View& view = input.view;
+  if (HasLeader(view.raft)) leader_seen_at_ = now;
+  std::visit([&](auto& event) { Handle(std::move(event), view); }, input.event);
+  if (!is_storing_ && !out_.exit) Advance(view);
+  if (!is_storing_ && !out_.exit) AskPeers(view);
+  return std::exchange(out_, {});
+}
+
+// A state that is entered acts in the same step, unless the view is out of date by then.
+void Lifecycle::Advance(const View& view) {
+  CHECK(directory_.id == view.raft.incarnation());
+  if (directory_.record.is_superseded) return Fail({ExitReason::kSuperseded});
+  if (const auto original = FindOriginal(view)) return Fail({ExitReason::kCopy, *original});
+  std::size_t before = 0;
+  do {
+    before = state_.index();
+    wait_ = {};
+    std::visit([&](auto& state) { Advance(state, view); }, state_);
+  } while (state_.index() != before && !is_storing_ && !out_.fork);
+}
+
+void Lifecycle::Handle(const Begin&, const View&) {
+  CHECK(!has_begun_);
+  has_begun_ = true;
+  // A cloned machine may have the host name of its original.
+  survey_.Hint(setup_.address);
+}
+
+void Lifecycle::Handle(const DirectoryStored&, const View&) {
+  CHECK(is_storing_);
+  is_storing_ = false;
+}
+
+// A node that still asks for its place is expected not to count.
+void Lifecycle::Handle(const Displaced& displaced, const View&) {
+  const bool had_place = std::holds_alternative<Registering>(state_) || std::holds_alternative<Serving>(state_);
+  if (had_place) Fail({ExitReason::kCopy, displaced.address});
+}
+
+void Lifecycle::Handle(const Confirmed&, const View&) {
+  CHECK(wait_.is_confirmable());
+  const Wait wait = wait_;
+  wait.reason == Wait::Reason::kLeftBehind ? Follow(wait.peer, DrawDirectoryId(random_)) : TakeFormerId();
+}
+
+void Lifecycle::Advance(Idle& idle, const View& view) {
+  if (!has_begun_) return;
+  leader_seen_at_ = now_;
+  if (HasMoved(view)) {
+    const auto from = view.addresses.find(setup_.node);
+    Moved moved{.from = from == view.addresses.end() ? setup_.address : from->second, .since = now_, .hope_at = now_};
+    Tell({Note::Kind::kMoved, moved.from});
+    return Enter(std::move(moved));
+  }
+  if (NeedsJoin(view.raft)) return Enter(Joining{});
+  Tell({Note::Kind::kSkipsJoin});
+  StartRegistering(idle.must_register);
+}
+
+void Lifecycle::Enter(State state) {
+  state_ = std::move(state);
+  ExtendDeadline();
+}
+
+void Lifecycle::Store(Directory directory) {
+  CHECK(!is_storing_);
+  CHECK(directory.record.home == setup_.address);
+  is_storing_ = true;
+  wait_ = {};
+  out_.store = directory_ = std::move(directory);
+}
+
+void Lifecycle::Fail(Failure failure) {
+  out_.exit = std::move(failure);
+  wait_ = {};
+  state_ = Failed{};
+}
+
+// A voter's move ends when its log records the new id. A learner has no recorded id, so its address tells.
+bool Lifecycle::HasMoved(const View& view) const {
+  const Membership& membership = view.raft.membership();
+  if (directory_.record.former == Incarnation() || !membership.Contains(setup_.node)) return false;
+  if (membership.IsVoter(setup_.node)) return membership.identity.Recorded(setup_.node) != directory_.id;
+  const auto address = view.addresses.find(setup_.node);
+  return address != view.addresses.end() && address->second != setup_.address;
+}
+
+// The log decides, not the state: after a power cut the state may be far behind, and it catches up only under a leader,
+// for which this node may be needed.
+bool Lifecycle::IsMember(const Raft& raft) const {
+  const Membership& membership = raft.membership();
+  if (cluster(raft) != raft.cluster()) return false;
+  return membership.IsVoter(setup_.node) ? raft.CountsDisk(setup_.node, directory_.id)
+                                         : membership.Contains(setup_.node);
+}
+
+ClusterId Lifecycle::cluster(const Raft& raft) const {
+  return directory_.record.follows != ClusterId() ? directory_.record.follows : raft.cluster();
+}
+
+bool Lifecycle::IsForked(const Raft& raft) const {
+  return directory_.record.follows != ClusterId() || raft.membership().identity.fork;
+}
+
+// A fork shares its first entries and its node ids with its parent, so only a directory's own choice lets it in.
+bool Lifecycle::Admits(ClusterId sender, bool sender_is_forked, const Raft& raft) const {
+  const ClusterId own = cluster(raft);
+  if (sender_is_forked || IsForked(raft)) return sender == own;
+  return sender == own || sender == ClusterId() || own == ClusterId();
+}
+
+bool Lifecycle::IsDeaf() const {
+  if (is_storing_ || std::holds_alternative<Listening>(state_) || std::holds_alternative<Failed>(state_)) return true;
+  if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->listens;
+  return std::holds_alternative<Idle>(state_) && directory_.record.former != Incarnation();
+}
+
+}  // namespace metasrv::lifecycle

@@ -1,0 +1,146 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/prng.h"
+#include "node/lifecycle/input.h"
+#include "node/lifecycle/output.h"
+#include "node/lifecycle/states.h"
+#include "node/lifecycle/survey.h"
+
+namespace metasrv::lifecycle {
+
+// How a process becomes and stays a member: bootstrap, join, move, fork and registration (docs/CONSENSUS.md,
+// "Lifecycle"). Pure and copyable, like Raft. Each step records its event, and then compares what the node wants with
+// what its log and its peers say. So a lost reply, a replaced entry and a restart are all the same case.
+class Lifecycle {
+ public:
+  // `raft` is as the start recovered it, with `directory`'s id. The first step is DirectoryStored.
+  Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant now, Prng random);
+
+  // Requires: `now` does not go backwards; a Tick follows within kSurveyInterval.
+  [[nodiscard]] Output Step(Instant now, Input input);
+
+  [[nodiscard]] Answer AnswerTo(const Question& question, const View& view) const;
+
+  // The cluster that the directory is bound to; 0: none yet.
+  [[nodiscard]] ClusterId cluster(const Raft& raft) const;
+  [[nodiscard]] bool IsForked(const Raft& raft) const;
+  // Whether Raft may be given a message whose sender is bound to `sender`.
+  [[nodiscard]] bool Admits(ClusterId sender, bool sender_is_forked, const Raft& raft) const;
+  // The node takes no part in Raft for now.
+  [[nodiscard]] bool IsDeaf() const;
+
+  [[nodiscard]] const State& state() const { return state_; }
+  [[nodiscard]] const Wait& wait() const { return wait_; }
+  [[nodiscard]] const Directory& directory() const { return directory_; }
+
+ private:
+  // An answer of another process, and the address that it came from.
+  struct Sighting {
+    const Endpoint& address;
+    const Answer& answer;
+    bool claims = false;
+
+    [[nodiscard]] const Profile& profile() const { return answer.profile; }
+  };
+
+  // lifecycle.cc
+  void Handle(const Tick&, const View&) {}
+  void Handle(const Begin&, const View& view);
+  void Handle(const DirectoryStored&, const View& view);
+  void Handle(const Displaced& displaced, const View& view);
+  void Handle(const Confirmed&, const View& view);
+  void Advance(const View& view);
+  void Advance(Idle& idle, const View& view);
+  void Advance(Failed&, const View&) {}
+  void Enter(State state);
+  void Store(Directory directory);
+  void Tell(Note note) { out_.notes.push_back(std::move(note)); }
+  void Fail(Failure failure);
+  void ExtendDeadline() { deadline_ = now_ + setup_.timeout; }
+  [[nodiscard]] bool HasMoved(const View& view) const;
+  [[nodiscard]] bool IsMember(const Raft& raft) const;
+
+  // peers.cc
+  void Handle(Surveyed surveyed, const View& view);
+  void Handle(const Questioned& questioned, const View& view);
+  void Handle(const Contacted& contacted, const View& view);
+  void AskPeers(const View& view);
+  [[nodiscard]] Targets TargetsOf(const View& view) const;
+  [[nodiscard]] bool IsCalm(const View& view) const;
+  void LearnAddress(const Profile& profile, const View& view);
+  [[nodiscard]] Profile ProfileOf(const View& view) const;
+  [[nodiscard]] Standing StandingOf(const View& view) const;
+  [[nodiscard]] std::vector<Endpoint> PeersFor(const Profile& asker, const View& view) const;
+  [[nodiscard]] std::vector<Sighting> Sightings() const;
+  [[nodiscard]] bool IsOurs(const Profile& profile, const Raft& raft) const;
+  [[nodiscard]] std::optional<Endpoint> FindOriginal(const View& view) const;
+
+  // bootstrap.cc
+  void Handle(const Bootstrapped&, const View& view);
+  void Advance(Listening& listening, const View& view);
+  void Advance(Bootstrapping&, const View&) {}
+  void YieldToOlderCluster(const View& view);
+
+  // moved.cc
+  void Advance(Moved& moved, const View& view);
+  void Advance(Forking&, const View& view);
+  void WatchMembers(Moved& moved, const View& view) const;
+  void Gather(Moved& moved, const View& view);
+  [[nodiscard]] std::vector<Sighting> MovedPeers(const Raft& raft) const;
+  [[nodiscard]] bool Pledge(const std::vector<Sighting>& peers, const Profile& self);
+  [[nodiscard]] bool ForkWithPledges(const std::vector<Sighting>& peers, const Profile& self, const View& view);
+  [[nodiscard]] std::optional<Wait> FindFork(const Raft& raft) const;
+  void Follow(const Endpoint& peer, Incarnation id);
+  void TakeFormerId();
+
+  // membership.cc
+  void Handle(const JoinEnded& ended, const View& view);
+  void Handle(const RegistrationEnded& ended, const View& view);
+  void Advance(Joining& joining, const View& view);
+  void Advance(Registering& registering, const View& view);
+  void Advance(Serving& serving, const View& view);
+  [[nodiscard]] bool NeedsJoin(const Raft& raft) const;
+  [[nodiscard]] std::vector<Endpoint> JoinTargets(const View& view) const;
+  void AskToJoin(const View& view);
+  [[nodiscard]] JoinRequest RequestFor(const View& view) const;
+  [[nodiscard]] bool IsHopeless(const Joining& joining, const View& view) const;
+  [[nodiscard]] std::vector<std::string> JoinErrors(const Joining& joining) const;
+  [[nodiscard]] bool IsLeftBehind(const View& view);
+  [[nodiscard]] bool IsLonely() const { return now_ >= leader_seen_at_ + setup_.grace; }
+  void StartRegistering(bool must_write);
+
+  // At most one join and one registration are outstanding, whatever the state.
+  struct Calls {
+    std::optional<Endpoint> join;
+    Instant next_join_at;
+    std::size_t join_count = 0;
+    std::string join_error;
+    Registration registration = Registration::kNone;
+  };
+
+  Setup setup_;
+  Prng random_;
+  bool wants_vote_ = false;
+  Directory directory_;
+  bool is_storing_ = true;  // directory_ is not durable yet: the node neither acts on it nor tells it
+  bool has_begun_ = false;
+  State state_;
+  Survey survey_;
+  Calls calls_;
+  Wait wait_;
+  Instant now_;
+  Instant deadline_;  // of the present state
+  Instant leader_seen_at_;
+  std::uint64_t progress_ = 0;
+  Output out_;  // of the present step
+};
+
+// The node leads, or has heard its leader within an election timeout.
+[[nodiscard]] inline bool HasLeader(const Raft& raft) { return raft.leader() && raft.LeaderIsFresh(); }
+
+}  // namespace metasrv::lifecycle

@@ -1,0 +1,231 @@
+// Joining, registering and serving (config-and-cli.md §5.3, §6.2).
+#include <algorithm>
+#include <utility>
+
+#include "common/check.h"
+#include "node/lifecycle/lifecycle.h"
+
+namespace metasrv::lifecycle {
+namespace {
+
+constexpr Duration kJoinPause = Duration::Millis(500);
+constexpr Duration kAttemptsPerAddress = Duration::Seconds(2);
+constexpr Duration kFirstPause = Duration::Millis(500);
+constexpr Duration kLongestPause = Duration::Seconds(5);
+
+// Any other name may lead somewhere else at the next attempt.
+bool IsFixed(const Endpoint& address) {
+  const std::string& host = address.host;
+  return host == "localhost" || host.contains(':') || host.find_first_not_of("0123456789.") == std::string::npos;
+}
+
+bool IsIn(const std::vector<Endpoint>& addresses, const Endpoint& address) {
+  return std::ranges::find(addresses, address) != addresses.end();
+}
+
+}  // namespace
+
+// --- asking for a place
+
+bool Lifecycle::NeedsJoin(const Raft& raft) const {
+  return !IsMember(raft) || (wants_vote_ && !raft.membership().IsVoter(setup_.node));
+}
+
+// The configured addresses come first. An unbound directory asks others only if they claim it.
+std::vector<Endpoint> Lifecycle::JoinTargets(const View& view) const {
+  const Raft& raft = view.raft;
+  const auto* joining = std::get_if<Joining>(&state_);
+  // A configured member of another cluster is asked too, so that the operator gets its refusal.
+  const bool asks_any = joining != nullptr && !IsForked(raft);
+  std::vector<Endpoint> configured;
+  std::vector<Endpoint> others;
+  for (const Sighting& sighting : Sightings()) {
+    const Profile& peer = sighting.profile();
+    if (!peer.has_leader && peer.standing != Standing::kUnknown) continue;
+    if (joining != nullptr && joining->refusals.contains(sighting.address)) continue;
+    const bool is_empty = !raft.log().last() && !IsForked(raft);
+    const bool is_ours = IsOurs(peer, raft) || is_empty;
+    if (IsIn(setup_.join, sighting.address) && (is_ours || asks_any)) {
+      configured.push_back(sighting.address);
+    } else if (is_ours && (sighting.claims || !is_empty)) {
+      others.push_back(sighting.address);
+    }
+  }
+  const bool has_tried_all = std::ranges::all_of(setup_.join, [&](const auto& at) { return survey_.WasTried(at); });
+  const bool was_refused = joining != nullptr && !joining->refusals.empty();
+  return !configured.empty() || !has_tried_all || was_refused ? configured : others;
+}
+
+JoinRequest Lifecycle::RequestFor(const View& view) const {
+  const Raft& raft = view.raft;
+  const auto* moved = std::get_if<Moved>(&state_);
+  const Survey::Peer* former = moved != nullptr ? survey_.Find(moved->from) : nullptr;
+  const bool is_back_home = moved != nullptr && moved->from == setup_.address;
+  const bool is_new_to_fork = cluster(raft) != raft.cluster();
+  const bool may_join_anew = !setup_.join.empty() && !std::holds_alternative<Serving>(state_);
+  const bool is_uncounted = directory_.record.former != Incarnation() && raft.membership().Contains(setup_.node) &&
+                            raft.membership().identity.Recorded(setup_.node) != directory_.id;
+  return {
+      .node = setup_.node,
+      .address = setup_.address,
+      .directory = directory_.id,
+      .cluster = cluster(raft),
+      .learner = !wants_vote_,
+      .has_moved = is_uncounted,
+      .owns_former_address = is_back_home || (former && former->answer && former->answer->profile.life == setup_.life),
+      .must_be_listed = !may_join_anew && !is_new_to_fork};
+}
+
+void Lifecycle::AskToJoin(const View& view) {
+  if (calls_.join || now_ < calls_.next_join_at) return;
+  const std::vector<Endpoint> targets = JoinTargets(view);
+  if (targets.empty()) return;
+  const Endpoint& target = targets[calls_.join_count % targets.size()];
+  // The first entries that a fork sends name its parent.
+  const bool is_fork = survey_.Find(target)->answer->profile.fork.has_value();
+  if (is_fork && !view.raft.log().last() && !IsForked(view.raft)) return Follow(target, directory_.id);
+  ++calls_.join_count;
+  calls_.join = target;
+  out_.join.emplace(target, RequestFor(view));
+}
+
+void Lifecycle::Handle(const JoinEnded& ended, const View&) {
+  using Result = JoinEnded::Result;
+  CHECK(calls_.join.has_value());
+  const Endpoint asked = *std::exchange(calls_.join, std::nullopt);
+  calls_.next_join_at = now_ + kJoinPause;
+  calls_.join_error = ended.detail;
+  if (auto* serving = std::get_if<Serving>(&state_)) {
+    serving->was_removed = ended.result == Result::kRemoved;
+  } else if (ended.result == Result::kRemoved) {
+    Fail({ExitReason::kRemoved});
+  } else if (const auto* moved = std::get_if<Moved>(&state_); moved != nullptr && ended.result == Result::kCopy) {
+    Fail({ExitReason::kCopy, moved->from});
+  } else if (auto* joining = std::get_if<Joining>(&state_)) {
+    if (ended.result == Result::kRefused) joining->refusals[asked] = ended.detail;
+    if (ended.result != Result::kJoined) return;
+    Tell({Note::Kind::kJoined});
+    StartRegistering(true);
+  }
+}
+
+// --- joining
+
+bool Lifecycle::IsHopeless(const Joining& joining, const View& view) const {
+  if (calls_.join || !JoinTargets(view).empty()) return false;
+  if (!joining.refusals.empty()) return true;
+  const auto is_ours = [&](const Sighting& sighting) { return IsOurs(sighting.profile(), view.raft); };
+  const auto is_closed = [&](const Endpoint& address) {
+    const Survey::Peer* peer = survey_.Find(address);
+    return IsFixed(address) && peer != nullptr && peer->was_tried && !peer->answer && !peer->timed_out;
+  };
+  const bool has_place = IsMember(view.raft) || IsForked(view.raft) || !view.upstream.empty();
+  return !has_place && !setup_.join.empty() && std::ranges::all_of(setup_.join, is_closed) &&
+         std::ranges::none_of(Sightings(), is_ours);
+}
+
+std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining) const {
+  std::vector<std::string> errors;
+  for (const auto& [address, refusal] : joining.refusals) errors.push_back(refusal);
+  for (const Endpoint& address : setup_.join) {
+    const Survey::Peer* peer = survey_.Find(address);
+    if (peer != nullptr && !peer->error.empty()) errors.push_back(peer->error);
+  }
+  if (joining.refusals.empty() && !calls_.join_error.empty()) errors.push_back(calls_.join_error);
+  return errors;
+}
+
+void Lifecycle::Advance(Joining& joining, const View& view) {
+  const Raft& raft = view.raft;
+  if (!NeedsJoin(raft) && HasLeader(raft)) {
+    Tell({Note::Kind::kJoined});
+    return StartRegistering(true);
+  }
+  if (std::exchange(progress_, view.progress) != view.progress || !view.upstream.empty()) ExtendDeadline();
+  if (IsLeftBehind(view)) return;
+  const std::vector<std::string> errors = JoinErrors(joining);
+  const bool is_hopeless = IsHopeless(joining, view);
+  joining.hopeless_since = is_hopeless ? std::optional(joining.hopeless_since.value_or(now_)) : std::nullopt;
+  const Duration attempts = joining.refusals.empty() ? kAttemptsPerAddress * std::ssize(setup_.join) : Duration();
+  if (now_ >= deadline_ || (is_hopeless && now_ >= *joining.hopeless_since + attempts)) {
+    return Fail({ExitReason::kJoinFailed, {}, errors});
+  }
+  // The log shows a removal, and no leader can be asked whether it was one.
+  const bool is_unlisted = raft.log().last() && !raft.membership().Contains(setup_.node);
+  const bool finds_no_leader = !calls_.join && now_ >= leader_seen_at_ + setup_.grace * 2 && JoinTargets(view).empty();
+  if (is_unlisted && finds_no_leader && RequestFor(view).must_be_listed) return Fail({ExitReason::kRemoved});
+  wait_ = {Wait::Reason::kJoin, calls_.join.value_or(Endpoint()), errors.empty() ? "" : errors.back()};
+  AskToJoin(view);
+}
+
+// An unmoved directory follows a fork only at the operator's word: the fork may be a test on copies.
+bool Lifecycle::IsLeftBehind(const View& view) {
+  const std::optional<Wait> fork = HasLeader(view.raft) || !view.raft.log().last() ? std::nullopt : FindFork(view.raft);
+  if (!fork || !JoinTargets(view).empty()) return false;
+  wait_ = *fork;
+  ExtendDeadline();
+  return true;
+}
+
+// --- registering
+
+void Lifecycle::StartRegistering(bool must_write) {
+  Tell({Note::Kind::kAwaitsLeader});
+  Enter(Registering{.must_write = must_write, .pause = kFirstPause});
+}
+
+void Lifecycle::Advance(Registering& registering, const View& view) {
+  const Raft& raft = view.raft;
+  if (!view.upstream.empty()) ExtendDeadline();  // the operator may take a day to replace all members
+  if (IsLeftBehind(view)) return;
+  if (now_ >= deadline_) {
+    const bool has_error = registering.error && raft.leader();
+    return Fail({ExitReason::kTimeout, {}, has_error ? std::vector{*registering.error} : std::vector<std::string>()});
+  }
+  if (!HasLeader(raft)) {
+    if (view.has_rival && IsLonely()) return Fail({ExitReason::kForeignCluster});
+    // The cluster may have removed this node while it was down, or it has just chosen a fork.
+    if (IsLonely() || cluster(raft) != raft.cluster()) AskToJoin(view);
+    return;
+  }
+  if (raft.disk_refused()) return IsMember(raft) ? Fail({ExitReason::kDirectoryRefused}) : Enter(Joining{});
+  if (calls_.registration != Registration::kNone || now_ < registering.retry_at) return;
+  Tell({Note::Kind::kRegisters});
+  out_.registration = calls_.registration = registering.must_write ? Registration::kWrite : Registration::kRead;
+}
+
+// A node that starts where it always was writes nothing.
+void Lifecycle::Handle(const RegistrationEnded& ended, const View& view) {
+  const Raft& raft = view.raft;
+  const Registration call = std::exchange(calls_.registration, Registration::kNone);
+  CHECK(call != Registration::kNone);
+  auto& registering = std::get<Registering>(state_);
+  const bool is_read = call == Registration::kRead;
+  // The next leader may have replaced the entry that admitted this node.
+  if ((is_read != ended.error.has_value()) && HasLeader(raft) && !IsMember(raft)) return Enter(Joining{});
+  if (is_read && (ended.error || !view.is_registered)) {
+    out_.registration = calls_.registration = Registration::kWrite;
+  } else if (ended.error) {
+    Tell({Note::Kind::kRetriesRegistration, {}, *ended.error, registering.pause});
+    registering.error = ended.error;
+    registering.retry_at = now_ + registering.pause;
+    registering.pause = std::min(registering.pause * 2, kLongestPause);
+  } else if (raft.disk_refused()) {
+    registering.retry_at = now_ + kFirstPause;
+  } else {
+    out_.has_started = true;
+    Enter(Serving{});
+  }
+}
+
+// --- serving
+
+// A start can end without a vote, and an exchange that a copy began can take the vote away.
+void Lifecycle::Advance(Serving& serving, const View& view) {
+  if (serving.was_removed && IsMember(view.raft) && HasLeader(view.raft)) serving.was_removed = false;
+  if (serving.was_removed || IsLeftBehind(view)) return;
+  if (NeedsJoin(view.raft) || IsLonely()) AskToJoin(view);
+  if (!is_storing_) YieldToOlderCluster(view);
+}
+
+}  // namespace metasrv::lifecycle

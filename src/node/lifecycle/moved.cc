@@ -1,0 +1,206 @@
+// A directory at a new address: the exchange by a quorum without it, or the fork of a quorum of moved voters
+// (docs/decisions/0035).
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "common/check.h"
+#include "common/mutant.h"
+#include "consensus/quorum.h"
+#include "node/lifecycle/lifecycle.h"
+
+namespace metasrv::lifecycle {
+namespace {
+
+// The more up-to-date log wins (thesis §3.6.1), then the lower node id.
+bool Outranks(const Profile& a, const Profile& b) { return std::tie(a.last, b.node) > std::tie(b.last, a.node); }
+
+// The directory was a voter of this log's membership before it moved.
+bool WasVoter(const Profile& profile, const Raft& raft) {
+  return raft.membership().IsVoter(profile.node) && raft.CountsDisk(profile.node, profile.former);
+}
+
+bool IsQuorum(const std::vector<Profile>& voters, const Raft& raft) {
+  return HasQuorum(raft.membership(),
+                   [&](NodeId id) { return std::ranges::find(voters, id, &Profile::node) != voters.end(); });
+}
+
+ForkPlan PlanFork(ClusterId cluster, ClusterId parent, std::vector<Profile> members, const View& view) {
+  ForkPlan plan{{.cluster = cluster, .parent = parent, .highest_term = {}, .voters = {}, .former = {}, .commands = {}},
+                std::move(members)};
+  for (const Profile& member : plan.members) {
+    plan.input.highest_term = std::max(plan.input.highest_term, member.term);
+    plan.input.voters.push_back({member.node, member.directory});
+  }
+  for (const auto& [node, address] : view.addresses) {
+    const auto member = std::ranges::find(plan.members, node, &Profile::node);
+    if (member == plan.members.end() || member->address != address) plan.input.former.push_back({node, address});
+  }
+  return plan;
+}
+
+}  // namespace
+
+void Lifecycle::Advance(Moved& moved, const View& view) {
+  CHECK(directory_.record.former != Incarnation());
+  if (!HasMoved(view)) return Enter(Joining{});
+  moved.gathers = false;
+  wait_ = {Wait::Reason::kGathering, moved.from};
+  if (moved.from != setup_.address && !survey_.WasTried(moved.from)) return;
+  WatchMembers(moved, view);
+  const std::optional<Wait> fork = FindFork(view.raft);
+  if (fork && fork->reason == Wait::Reason::kLeftBehind) {
+    Follow(fork->peer, directory_.id);
+    return Enter(Joining{});
+  }
+  const bool has_waited = now_ >= moved.since + setup_.grace || view.raft.membership().nodes.size() == 1;
+  // A release does not tell whether it has a leader, so it is asked in any case.
+  if (has_waited && !JoinTargets(view).empty()) {
+    moved.listens = true;
+    AskToJoin(view);
+  }
+  const auto is_ours = [&](const Sighting& sighting) { return IsOurs(sighting.profile(), view.raft); };
+  if (fork || std::ranges::any_of(Sightings(), is_ours) || !view.upstream.empty()) ExtendDeadline();
+  if (now_ >= deadline_) return Fail({ExitReason::kTimeout, moved.from});
+  if (moved.has_leader) {
+    wait_ = {Wait::Reason::kExchange, moved.from, calls_.join_error};
+  } else if (fork) {
+    wait_ = *fork;
+  } else if (has_waited) {
+    MutantOn(Mutant::kI05) ? TakeFormerId() : Gather(moved, view);
+  }
+}
+
+// The cluster may need this directory's vote before it has a leader: when it has recorded the new id already, or when
+// the old address leads here.
+void Lifecycle::WatchMembers(Moved& moved, const View& view) const {
+  bool has_leader = false;
+  for (const Sighting& sighting : Sightings()) {
+    if (!IsOurs(sighting.profile(), view.raft)) continue;
+    has_leader |= sighting.profile().has_leader;
+    moved.listens |= sighting.answer.recorded == directory_.id;
+  }
+  moved.listens |= RequestFor(view).owns_former_address;
+  if (std::exchange(moved.has_leader, has_leader) != has_leader) moved.since = now_;
+}
+
+// --- forking
+
+std::vector<Lifecycle::Sighting> Lifecycle::MovedPeers(const Raft& raft) const {
+  std::vector<Sighting> peers;
+  for (const Sighting& sighting : Sightings()) {
+    const Profile& profile = sighting.profile();
+    const bool is_moved = profile.standing == Standing::kMoved && profile.node != setup_.node;
+    if (is_moved && IsOurs(profile, raft)) peers.push_back(sighting);
+  }
+  return peers;
+}
+
+void Lifecycle::Gather(Moved& moved, const View& view) {
+  const Raft& raft = view.raft;
+  const Profile self = ProfileOf(view);
+  const std::vector<Sighting> peers = MovedPeers(raft);
+  const bool may_fork = self.pledge == Incarnation() && WasVoter(self, raft) && cluster(raft) == raft.cluster();
+  if ((may_fork && raft.CanLead() && ForkWithPledges(peers, self, view)) || Pledge(peers, self)) return;
+  std::vector<Profile> all = {self};
+  std::vector<Profile> outranked = {self};
+  for (const Sighting& peer : peers) {
+    if (!WasVoter(peer.profile(), raft)) continue;
+    all.push_back(peer.profile());
+    if (Outranks(self, peer.profile())) outranked.push_back(peer.profile());
+  }
+  moved.gathers = may_fork && raft.CanLead() && IsQuorum(outranked, raft);
+  const auto holds_pledge = [&](const Sighting& peer) { return peer.profile().former == self.pledge; };
+  const bool has_pledged = self.pledge != Incarnation();
+  if (has_pledged ? std::ranges::any_of(peers, holds_pledge) : may_fork && IsQuorum(all, raft)) moved.hope_at = now_;
+  // A peer that stores a pledge or a fork is missing for a moment.
+  if (now_ >= moved.hope_at + setup_.grace && raft.membership().IsVoter(setup_.node)) {
+    wait_.reason = has_pledged ? Wait::Reason::kPledgeIsOpen : Wait::Reason::kNoQuorum;
+  }
+}
+
+// A directory that has pledged never forks. So a pledge is free again once its holder has pledged too, and at most one
+// directory ever counts it.
+bool Lifecycle::Pledge(const std::vector<Sighting>& peers, const Profile& self) {
+  const auto has_released = [&](const Sighting& peer) {
+    return peer.profile().former == self.pledge && peer.profile().pledge != Incarnation();
+  };
+  if (self.pledge != Incarnation() && std::ranges::none_of(peers, has_released)) return false;
+  const Sighting* best = nullptr;
+  for (const Sighting& peer : peers) {
+    if (peer.profile().gathers && Outranks(peer.profile(), best ? best->profile() : self)) best = &peer;
+  }
+  if (best == nullptr || best->profile().former == self.pledge) return false;
+  Directory next = directory_;
+  next.record.pledge = best->profile().former;
+  Tell({Note::Kind::kPledged, best->address});
+  Store(std::move(next));
+  return true;
+}
+
+bool Lifecycle::ForkWithPledges(const std::vector<Sighting>& peers, const Profile& self, const View& view) {
+  CHECK(directory_.record.pledge == Incarnation());
+  std::vector<Profile> members = {self};
+  for (const Sighting& peer : peers) {
+    const Profile& voter = peer.profile();
+    const bool is_new = std::ranges::find(members, voter.node, &Profile::node) == members.end();
+    if (is_new && voter.pledge == self.former && WasVoter(voter, view.raft) && voter.last <= self.last) {
+      members.push_back(voter);
+    }
+  }
+  if (!IsQuorum(members, view.raft)) return false;
+  for (const Profile& member : members) out_.addresses.emplace_back(member.node, member.address);
+  out_.fork = PlanFork(ClusterId(random_.Next() | 1), cluster(view.raft), std::move(members), view);
+  Enter(Forking{});
+  return true;
+}
+
+// Other directories choose the fork for good, so they must not hear of it while a crash could undo it.
+void Lifecycle::Advance(Forking&, const View& view) {
+  const MembershipIdentity& identity = view.raft.membership().identity;
+  // Raft ignores the fork when the disk has just become full or stalled.
+  if (identity.Recorded(setup_.node) != directory_.id) return Enter(Idle{});
+  CHECK(identity.fork.has_value());
+  if (view.raft.durable_end() <= identity.fork->entry.index) return;
+  Tell({Note::Kind::kForked});
+  Enter(Idle{});
+}
+
+// --- following a fork
+
+// The fork's leader can repair this log like any follower's if it keeps every committed entry, and if no entry id
+// stands for two contents. The parent can break either only by living on after this directory's peers were copied.
+std::optional<Wait> Lifecycle::FindFork(const Raft& raft) const {
+  std::optional<Wait> found;
+  for (const Sighting& sighting : Sightings()) {
+    const std::optional<Fork>& fork = sighting.profile().fork;
+    if (!fork || sighting.profile().cluster == cluster(raft) || !Admits(fork->parent, false, raft)) continue;
+    const bool is_voter = sighting.answer.recorded == directory_.id;
+    if (!is_voter && !sighting.answer.left_behind) continue;
+    const bool fits = raft.log().last_term() < fork->entry.term && raft.commit_end() <= fork->entry.index &&
+                      sighting.answer.holds_end == raft.commit_end();
+    if (fits && is_voter) return Wait{Wait::Reason::kLeftBehind, sighting.address};
+    if (fits || !found) found = {fits ? Wait::Reason::kLeftBehind : Wait::Reason::kDivergedFromFork, sighting.address};
+  }
+  return found;
+}
+
+// Requires: the parent does not record `id`.
+void Lifecycle::Follow(const Endpoint& peer, Incarnation id) {
+  const ClusterId fork = survey_.Find(peer)->answer->profile.cluster;
+  CHECK(fork != ClusterId());
+  Tell({Note::Kind::kFollows, peer});
+  Store({id, {.home = setup_.address, .follows = fork}});
+}
+
+// Only the operator can know that the process with that id is gone.
+void Lifecycle::TakeFormerId() {
+  CHECK(std::holds_alternative<Moved>(state_));
+  Directory next = directory_;
+  next.id = std::exchange(next.record.former, {});
+  next.record.pledge = {};
+  Store(std::move(next));
+  Enter(Idle{});
+}
+
+}  // namespace metasrv::lifecycle

@@ -1,0 +1,199 @@
+// Surveys: which addresses a process asks, what it answers, and what it learns.
+#include <algorithm>
+#include <utility>
+
+#include "common/check.h"
+#include "node/lifecycle/lifecycle.h"
+
+namespace metasrv::lifecycle {
+namespace {
+
+constexpr Duration kLeftBehindInterval = Duration::Seconds(2);
+
+const std::vector<FormerAddress>& FormerAddresses(const Raft& raft) {
+  static const std::vector<FormerAddress> kNone;
+  const std::optional<Fork>& fork = raft.membership().identity.fork;
+  return fork ? fork->former : kNone;
+}
+
+bool Has(const std::map<NodeId, Endpoint>& addresses, NodeId node, const Endpoint& address) {
+  const auto found = addresses.find(node);
+  return found != addresses.end() && found->second == address;
+}
+
+bool IsOfParent(const Raft& raft, const FormerAddress& address) {
+  return std::ranges::find(FormerAddresses(raft), address) != FormerAddresses(raft).end();
+}
+
+// Entries that this log has purged were committed, and reach the asker in a snapshot.
+bool Continues(const Log& log, const std::optional<LogId>& committed) {
+  return !committed || log.IdAt(committed->index) == committed || committed->index.Next() < log.begin();
+}
+
+}  // namespace
+
+// --- asking
+
+// A member that has a leader and its role has nothing to find out.
+bool Lifecycle::IsCalm(const View& view) const {
+  const auto* serving = std::get_if<Serving>(&state_);
+  return serving != nullptr && (serving->was_removed || (HasLeader(view.raft) && !NeedsJoin(view.raft)));
+}
+
+// A calm leader surveys the nodes that it does not hear: one of them may be back with an empty directory.
+Targets Lifecycle::TargetsOf(const View& view) const {
+  Targets targets;
+  const bool is_calm = IsCalm(view);
+  if (!has_begun_ || (is_calm && !view.raft.leads())) return targets;
+  for (const FormerAddress& former : FormerAddresses(view.raft)) {
+    if (!view.addresses.contains(former.node)) targets[former.address] = {.interval = kLeftBehindInterval};
+  }
+  if (!is_calm) {
+    for (const Endpoint& address : setup_.join) targets[address] = {};
+  }
+  for (const auto* addresses : {&view.recorded, &view.addresses}) {
+    for (const auto& [node, address] : *addresses) {
+      if (Contains(view.upstream, node) || (is_calm && (node == setup_.node || Contains(view.heard, node)))) continue;
+      targets[address] = {.expected = node};
+    }
+  }
+  targets.erase(setup_.address);
+  return targets;
+}
+
+void Lifecycle::AskPeers(const View& view) {
+  for (Endpoint& address : survey_.Due(now_, TargetsOf(view), !IsCalm(view))) {
+    const std::optional<NodeId> expected = survey_.Find(address)->expected;
+    out_.surveys.emplace_back(std::move(address), Question{ProfileOf(view), expected});
+  }
+}
+
+void Lifecycle::Handle(Surveyed surveyed, const View& view) {
+  const Survey::Peer& peer = survey_.OnResult(now_, surveyed.address, std::move(surveyed.result));
+  if (!peer.answer || peer.answer->profile.life == 0 || surveyed.address == setup_.address) return;
+  const Answer answer = *peer.answer;
+  const Profile& profile = answer.profile;
+  const bool is_self = profile.life == setup_.life;
+  const bool is_unexpected = peer.expected && peer.expected != profile.node && profile.address != surveyed.address;
+  if (is_self || is_unexpected) out_.reconnect.push_back(surveyed.address);
+  if (is_self || !(IsOurs(profile, view.raft) || profile.fork)) return;
+  LearnAddress(profile, view);
+  for (const Endpoint& address : answer.peers) {
+    if (address != setup_.address && !IsCalm(view)) survey_.Hint(address);
+  }
+}
+
+void Lifecycle::Handle(const Questioned& questioned, const View& view) {
+  const Profile& asker = questioned.question.asker;
+  if (asker.life == setup_.life) return;
+  LearnAddress(asker, view);
+  const bool claims = questioned.question.expected == setup_.node && asker.standing == Standing::kMember;
+  if (!IsCalm(view) || (claims && !IsOurs(asker, view.raft))) survey_.Hint(asker.address, claims);
+}
+
+void Lifecycle::Handle(const Contacted& contacted, const View&) { survey_.Hint(contacted.address, true); }
+
+// A voter may count at an address that this node's log does not have yet, and be needed to elect a leader.
+void Lifecycle::LearnAddress(const Profile& profile, const View& view) {
+  const Raft& raft = view.raft;
+  const bool counts = raft.membership().IsVoter(profile.node) && raft.CountsDisk(profile.node, profile.directory);
+  if (!counts || profile.node == setup_.node || profile.standing == Standing::kUnknown) return;
+  if (!IsOurs(profile, raft) || Contains(view.heard, profile.node)) return;
+  if (!Has(view.addresses, profile.node, profile.address)) out_.addresses.emplace_back(profile.node, profile.address);
+}
+
+// --- what the answers say
+
+std::vector<Lifecycle::Sighting> Lifecycle::Sightings() const {
+  std::vector<Sighting> sightings;
+  for (const auto& [address, peer] : survey_.peers()) {
+    if (!peer.answer || peer.answer->profile.life == setup_.life) continue;
+    const bool is_release = peer.answer->profile.standing == Standing::kUnknown;
+    sightings.push_back({address, *peer.answer, is_release ? peer.has_claimed : peer.answer->claims});
+  }
+  return sightings;
+}
+
+bool Lifecycle::IsOurs(const Profile& profile, const Raft& raft) const {
+  return Admits(profile.cluster, profile.fork.has_value(), raft);
+}
+
+// Another process that runs as this node, and has the better right to.
+std::optional<Endpoint> Lifecycle::FindOriginal(const View& view) const {
+  for (const Sighting& sighting : Sightings()) {
+    const Profile& other = sighting.profile();
+    if (other.life == 0 || other.node != setup_.node || !IsOurs(other, view.raft)) continue;
+    const bool has_own_name =
+        sighting.address == setup_.address && other.cluster != ClusterId() && other.cluster == cluster(view.raft);
+    const bool has_own_id = other.directory == directory_.id && !std::holds_alternative<Serving>(state_);
+    const bool has_place = other.standing == Standing::kMember || other.standing == Standing::kUnknown ||
+                           other.directory == directory_.record.former;
+    if (has_own_name || has_own_id || (has_place && std::holds_alternative<Moved>(state_))) return sighting.address;
+  }
+  return std::nullopt;
+}
+
+// --- answering
+
+Standing Lifecycle::StandingOf(const View& view) const {
+  if (is_storing_ || std::holds_alternative<Failed>(state_)) return Standing::kOutside;
+  if (std::holds_alternative<Moved>(state_)) return Standing::kMoved;
+  const bool is_member = IsMember(view.raft) && !HasMoved(view) && !std::holds_alternative<Forking>(state_);
+  return is_member ? Standing::kMember : Standing::kOutside;
+}
+
+Profile Lifecycle::ProfileOf(const View& view) const {
+  const Raft& raft = view.raft;
+  Profile profile{.node = setup_.node,
+                  .directory = directory_.id,
+                  .life = setup_.life,
+                  .cluster = cluster(raft),
+                  .standing = StandingOf(view),
+                  .address = setup_.address,
+                  .client_address = setup_.client_address,
+                  .term = raft.term(),
+                  .last = raft.log().last(),
+                  .committed = raft.log().IdBefore(raft.commit_end())};
+  if (profile.standing == Standing::kMember) {
+    profile.leads = raft.leads();
+    profile.has_leader = HasLeader(raft);
+    if (const auto& fork = raft.membership().identity.fork) profile.fork = Fork{fork->parent, fork->entry};
+  } else if (profile.standing == Standing::kMoved) {
+    profile.former = directory_.record.former;
+    profile.pledge = directory_.record.pledge;
+    profile.gathers = std::get<Moved>(state_).gathers;
+    CHECK(!profile.gathers || profile.pledge == Incarnation());
+  }
+  return profile;
+}
+
+// Moved nodes may know only one common address, and find each other through the process there.
+std::vector<Endpoint> Lifecycle::PeersFor(const Profile& asker, const View& view) const {
+  std::vector<Endpoint> peers;
+  for (const Sighting& sighting : Sightings()) {
+    const Profile& other = sighting.profile();
+    const bool is_kin = IsOurs(other, view.raft) || (other.fork && other.fork->parent == cluster(view.raft));
+    if (is_kin && other.life != asker.life && sighting.address != setup_.address) peers.push_back(sighting.address);
+  }
+  for (const std::optional<NodeId> node : {std::optional(asker.node), view.raft.leader()}) {
+    if (node && view.addresses.contains(*node)) peers.push_back(view.addresses.at(*node));
+  }
+  return peers;
+}
+
+Answer Lifecycle::AnswerTo(const Question& question, const View& view) const {
+  const Profile& asker = question.asker;
+  const Raft& raft = view.raft;
+  Answer answer{.profile = ProfileOf(view), .peers = PeersFor(asker, view)};
+  if (answer.profile.standing != Standing::kMember) return answer;
+  const bool is_listed =
+      Has(view.addresses, asker.node, asker.address) || Has(view.recorded, asker.node, asker.address);
+  answer.claims = is_listed && asker.node != setup_.node && !IsOfParent(raft, {asker.node, asker.address});
+  answer.recorded = raft.membership().identity.Recorded(asker.node);
+  const auto is_asker = [&](const FormerAddress& former) { return former.node == asker.node; };
+  answer.left_behind = std::ranges::any_of(FormerAddresses(raft), is_asker) && !raft.membership().IsVoter(asker.node);
+  if (Continues(raft.log(), asker.committed)) answer.holds_end = EndOf(asker.committed);
+  return answer;
+}
+
+}  // namespace metasrv::lifecycle

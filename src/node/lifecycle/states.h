@@ -1,0 +1,61 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "common/ids.h"
+#include "common/time.h"
+
+// The states of a Lifecycle; docs/CONSENSUS.md has their diagram.
+namespace metasrv::lifecycle {
+
+// An empty `single` node waits for a cluster to claim it.
+struct Listening {
+  Instant until;
+};
+
+struct Bootstrapping {};
+
+// Waits for Begin.
+struct Idle {
+  bool must_register = false;
+};
+
+// The directory is at another address than its log says, and does not count.
+struct Moved {
+  Endpoint from;
+  Instant since;            // when `has_leader` last changed
+  Instant hope_at;          // when a fork last seemed possible
+  bool has_leader = false;  // a member that it reaches has one
+  bool listens = false;     // to its cluster's Raft messages
+  bool gathers = false;
+};
+
+// The first entry of this node's fork is not durable yet.
+struct Forking {};
+
+// The log does not give the node the role that it wants.
+struct Joining {
+  std::optional<Instant> hopeless_since{};     // no address has been worth another attempt since then
+  std::map<Endpoint, std::string> refusals{};  // by the cluster
+};
+
+// Waits for a leader, then brings the node's record in the node table up to date.
+struct Registering {
+  bool must_write = false;  // also if the record is current
+  Instant retry_at{};
+  Duration pause{};
+  std::optional<std::string> error{};
+};
+
+struct Serving {
+  bool was_removed = false;  // it keeps running, and asks for nothing
+};
+
+struct Failed {};
+
+using State = std::variant<Listening, Bootstrapping, Idle, Moved, Forking, Joining, Registering, Serving, Failed>;
+
+}  // namespace metasrv::lifecycle

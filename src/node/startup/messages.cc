@@ -1,0 +1,221 @@
+#include "node/startup/messages.h"
+
+#include "consensus/quorum.h"
+#include "node/describe.h"
+#include "node/identity_guard.h"
+
+namespace metasrv::node {
+namespace {
+
+using lifecycle::Failure;
+using lifecycle::Note;
+using lifecycle::Wait;
+
+constexpr const char* kHowToReturn =
+    "To take a removed node in again, name a member in its `join`, instead of `single`, and start it again";
+constexpr const char* kHowToSeparate =
+    "To make a cluster of its own of the copy, export it with `databend-metactl export --raft-dir` and prepare new "
+    "directories with `databend-metactl restore --initial-cluster`";
+
+std::string NameOf(const NodeOptions& options) { return "node " + std::to_string(options.raft.id.value()); }
+
+std::string Joined(const std::vector<std::string>& items, const char* separator) {
+  std::string text;
+  for (const std::string& item : items) text += (text.empty() ? "" : separator) + item;
+  return text;
+}
+
+std::string ConfirmCommand(const NodeOptions& options) {
+  return "`databend-metactl confirm-move --admin-api-address " + options.admin_address + "`";
+}
+
+Lines DescribeSkippedJoin(const Situation& situation) {
+  const NodeOptions& options = situation.options;
+  const std::string reason = options.join.empty() ? "--join is empty" : NameOf(options) + " already in cluster";
+  Lines lines{.info = {"skip joining, because: " + reason, "Join result: Err(\"Did not join: " + reason + "\")"}};
+  if (!options.join.empty() && situation.view.raft.membership().nodes == NodeSet{options.raft.id}) {
+    lines.terminal = {
+        "Warning: `join` is not heeded: `raft_dir` holds a cluster whose only member is this node. To join another "
+        "one, stop the node and remove that directory"};
+  }
+  return lines;
+}
+
+Lines DescribeRegistration(const Situation& situation) {
+  const RaftStatus status = situation.view.raft.status();
+  return {.terminal = {"Leader Id: " + std::to_string(status.leader.value_or(status.id).value()),
+                       "    Metrics: " + DescribeMetrics(status, situation.last_applied), "",
+                       "Register this node: " + DescribeSelf(situation.options), ""}};
+}
+
+Lines DescribeFork(const Situation& situation) {
+  const Membership& membership = situation.view.raft.membership();
+  std::string text = "a majority of the voters has moved: their directories continue as a new cluster, with id " +
+                     std::to_string(membership.identity.cluster.value()) + ", " + ToString(membership) +
+                     " and all their data. A member that has not moved joins it only after `databend-metactl "
+                     "confirm-move`";
+  return {.terminal = {"Warning: " + text}, .warnings = {text}};
+}
+
+std::string DescribeCopy(const NodeOptions& options, const Endpoint& there) {
+  if (there == options.raft_advertise) {
+    return "another process runs as " + NameOf(options) + " at " + ToString(there) +
+           ", where this one says that it is reached: this one has a copy of the other's data directory, or the name "
+           "leads to the wrong machine. If the node is to move here, stop the other one and correct the name. " +
+           kHowToSeparate;
+  }
+  return NameOf(options) + " runs at " + ToString(there) + ", and this process at " + ToString(options.raft_advertise) +
+         " has a copy of its data directory: two processes can not be one node. Stop the other one first if " +
+         NameOf(options) + " is to move here. " + kHowToSeparate;
+}
+
+std::string DescribeRival(const Situation& situation) {
+  return NameOf(situation.options) + " belongs to another cluster than " + situation.rival +
+         ", which has it as a member. If the others were restored from a backup, restore this node from the same one; "
+         "or remove its df_meta, name a member in its `join`, instead of `single`, and start it again";
+}
+
+std::string DescribeSilence(const Situation& situation) {
+  const lifecycle::View& view = situation.view;
+  const Membership& membership = view.raft.membership();
+  if (membership.configs.empty()) return "No member has sent its log to this node yet";
+  const auto answers = [&](NodeId id) { return id == situation.options.raft.id || Contains(situation.answering, id); };
+  if (HasQuorum(membership, answers)) {
+    return "A majority of the voters answers, but no leader speaks to this node. Either they elect no leader, and "
+           "their "
+           "logs say why; or they have a leader, and this node does not: it was removed from the cluster. " +
+           std::string(kHowToReturn);
+  }
+  std::vector<std::string> silent;
+  for (const NodeId id : membership.Voters()) {
+    if (answers(id)) continue;
+    const bool is_known = view.addresses.contains(id);
+    silent.push_back(std::to_string(id.value()) + " at " +
+                     (is_known ? ToString(view.addresses.at(id)) : "an unknown address"));
+  }
+  return "A leader needs a majority of the voters, and these do not answer: " + Joined(silent, ", ") +
+         ". Start them, or check these addresses and the network between the nodes. If this directory was made of the "
+         "backup of a larger cluster, import it again with `--initial-cluster`. If a majority is lost for good, see "
+         "\"When the quorum is lost\" in the operations manual";
+}
+
+std::string DescribeTimeout(const Failure& failure, const Situation& situation) {
+  const NodeOptions& options = situation.options;
+  if (!failure.errors.empty()) return failure.errors.back();
+  if (!failure.peer.host.empty()) {
+    return NameOf(options) + " was at " + ToString(failure.peer) + " and is started at " +
+           ToString(options.raft_advertise) + ", and no other member has answered for " +
+           DescribeDuration(options.wait_leader_timeout) +
+           ". Start the other members. If they have moved too, name a new address of one of them in `join`";
+  }
+  return "timeout after " + DescribeDuration(options.wait_leader_timeout) + " when receive an active leader latest: " +
+         DescribeMetrics(situation.view.raft.status(), situation.last_applied) + ". " + DescribeSilence(situation);
+}
+
+std::string DescribeFailedJoin(const Failure& failure, const NodeOptions& options) {
+  std::vector<std::string> asked;
+  for (const Endpoint& address : options.join) asked.push_back(ToString(address));
+  const std::string errors =
+      failure.errors.empty() ? "no member that answers has a leader" : Joined(failure.errors, "; ");
+  return "fail to join node-" + std::to_string(options.raft.id.value()) + " to cluster via [" + Joined(asked, ", ") +
+         "], errors: " + errors;
+}
+
+std::string DescribeSuperseded(const NodeOptions& options) {
+  return NameOf(options) +
+         " began a new cluster on an empty directory, although an older cluster has it as a member. " +
+         "It serves no more, because the older cluster lacks what was written here. Save that with `databend-metactl "
+         "export --raft-dir " +
+         options.data_directory + "`, then empty " + options.data_directory +
+         " and start the node again: it joins the older cluster. To keep the new cluster instead, stop the older one "
+         "for "
+         "good and import that export";
+}
+
+}  // namespace
+
+Lines Describe(const Note& note, const Situation& situation) {
+  const NodeOptions& options = situation.options;
+  const std::string peer = ToString(note.peer);
+  switch (note.kind) {
+    case Note::Kind::kClaimed:
+      return {
+          .warnings = {"`single` is overruled: the cluster of " + peer + " has " + NameOf(options) + " as a member"}};
+    case Note::Kind::kMoved:
+      return {.info = {NameOf(options) + " was at " + peer + " and is started at " + ToString(options.raft_advertise) +
+                       ": its directory has a new id, which does not count yet"}};
+    case Note::Kind::kPledged: return {.info = {"this directory pledges to the moved voter at " + peer}};
+    case Note::Kind::kForked: return DescribeFork(situation);
+    case Note::Kind::kFollows:
+      return {.warnings = {"this directory joins the cluster of " + peer +
+                           ", which continues under a new cluster id because a majority of the voters has moved"}};
+    case Note::Kind::kSkipsJoin: return DescribeSkippedJoin(situation);
+    case Note::Kind::kJoined: return {.info = {"Join result: Ok(())"}};
+    case Note::Kind::kAwaitsLeader:
+      return {.terminal = {"Wait for " + DescribeDuration(options.wait_leader_timeout) + " for active leader..."}};
+    case Note::Kind::kRegisters: return DescribeRegistration(situation);
+    case Note::Kind::kRetriesRegistration: break;
+  }
+  return {.terminal = {"    Error: " + note.detail, "    Sleep " + DescribeDuration(note.pause) + " and retry"},
+          .warnings = {"Error while registering node: " + note.detail}};
+}
+
+std::string Describe(const Wait& wait, const NodeOptions& options) {
+  const std::string peer = ToString(wait.peer);
+  const std::string detail = wait.detail.empty() ? "" : " (" + wait.detail + ")";
+  const std::string moved = NameOf(options) + " has moved from " + peer;
+  const std::string fork = "a majority of the voters has moved, and continues as a new cluster at " + peer;
+  switch (wait.reason) {
+    case Wait::Reason::kNone: return "";
+    case Wait::Reason::kJoin: return NameOf(options) + " is joining its cluster" + detail;
+    case Wait::Reason::kExchange: return moved + ", and waits for the leader to count it here" + detail;
+    case Wait::Reason::kGathering: return moved + ", and looks for a leader or for a majority that has moved too";
+    case Wait::Reason::kNoQuorum:
+      return moved +
+             ", and the members that answer have no quorum without it. Start the other members. If the process at " +
+             peer + " is gone for good and this directory is its latest state, run " + ConfirmCommand(options);
+    case Wait::Reason::kPledgeIsOpen:
+      return moved +
+             ", and the moved voter that was to lead the new cluster does not answer. Start it again. If both it "
+             "and the process at " +
+             peer + " are gone for good, run " + ConfirmCommand(options);
+    case Wait::Reason::kLeftBehind:
+      return fork + "; " + NameOf(options) +
+             " has not moved. If those are copies, start the originals. If the processes at the old addresses are gone "
+             "for good, run " +
+             ConfirmCommand(options);
+    case Wait::Reason::kDivergedFromFork: break;
+  }
+  return fork +
+         ", which lacks entries of this directory: it was made of older copies. Start the originals; or, to "
+         "join it and give up these entries, empty " +
+         options.data_directory + " and start this node with `join`";
+}
+
+std::string Describe(const Failure& failure, const Situation& situation) {
+  const NodeOptions& options = situation.options;
+  switch (failure.reason) {
+    case ExitReason::kCopy: return DescribeCopy(options, failure.peer);
+    case ExitReason::kDirectoryRefused: return DescribeRefusedDisk(options.raft.id);
+    case ExitReason::kRemoved: return NameOf(options) + " was removed from its cluster. " + kHowToReturn;
+    case ExitReason::kForeignCluster: return DescribeRival(situation);
+    case ExitReason::kJoinFailed: return DescribeFailedJoin(failure, options);
+    case ExitReason::kSuperseded: return DescribeSuperseded(options);
+    case ExitReason::kDiscard:
+      return "the cluster of " + ToString(failure.peer) + " has " + NameOf(options) +
+             " as a member. The cluster that this node began holds no data, so the node discards it and joins that one";
+    default: return DescribeTimeout(failure, situation);
+  }
+}
+
+std::string DescribeConfirmation(const Wait& wait, const NodeOptions& options) {
+  const std::string audit = "AUDIT: confirm-move: an operator stated that ";
+  if (wait.reason == Wait::Reason::kLeftBehind) {
+    return audit + "the old processes of the moved majority are gone for good; " + NameOf(options) +
+           " joins the cluster of " + ToString(wait.peer);
+  }
+  return audit + "the process of " + NameOf(options) + " at " + ToString(wait.peer) +
+         " is gone for good; this directory counts in its place";
+}
+
+}  // namespace metasrv::node

@@ -1,0 +1,269 @@
+#include "node/startup/startup.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/startup/wire.h"
+
+namespace metasrv::node {
+namespace {
+
+constexpr Duration kJoinTimeout = Duration::Seconds(10);
+constexpr Duration kGraceMin = Duration::Seconds(2);
+constexpr Duration kLongSilence = Duration::Seconds(10);  // a voter without a leader campaigns several times as often
+
+lifecycle::Setup SetupOf(const Context& context) {
+  const NodeOptions& options = context.options;
+  std::vector<Endpoint> join = options.join;
+  std::erase(join, options.raft_advertise);
+  return {.node = context.id(),
+          .life = Prng(context.env.random_seed).Fork("life").Next() | 1U,
+          .address = options.raft_advertise,
+          .client_address = options.grpc_advertise,
+          .single = options.single,
+          .learner = options.learner,
+          .join = std::move(join),
+          .bootstrap_delay = options.bootstrap_delay,
+          .grace = std::max(kGraceMin, options.raft.election_timeout_max * 2),
+          .timeout = options.wait_leader_timeout};
+}
+
+}  // namespace
+
+Startup::Startup(const Parts& parts, lifecycle::Directory directory)
+    : parts_(parts),
+      context_(parts.context),
+      lifecycle_(SetupOf(context_), std::move(directory), parts.pump.raft(), context_.Now(),
+                 Prng(context_.env.random_seed).Fork("lifecycle")),
+      tick_(context_.env.loop) {
+  OnQuiet();
+}
+
+void Startup::Start() {
+  Step(lifecycle::DirectoryStored{});
+  tick_.Set(context_.Now() + lifecycle::kSurveyInterval, [this] { Tick(); });
+}
+
+void Startup::Run(Progress progress, Done done) {
+  progress_ = std::move(progress);
+  done_ = std::move(done);
+  Post(lifecycle::Begin{});
+}
+
+void Startup::Stop(const Exit& exit) {
+  tick_.Cancel();
+  if (done_) std::exchange(done_, nullptr)(std::unexpected(exit));
+}
+
+void Startup::Tick() {
+  if (parts_.pump.stopped()) return;
+  tick_.Set(context_.Now() + lifecycle::kSurveyInterval, [this] { Tick(); });
+  Step(lifecycle::Tick{});
+}
+
+void Startup::Post(lifecycle::Event event) {
+  context_.env.loop.Post(
+      context_.lifetime.Guard([this, event = std::move(event)]() mutable { Step(std::move(event)); }));
+}
+
+void Startup::OnQuiet() {
+  const Raft& raft = parts_.pump.raft();
+  parts_.encoder.SetIdentity(raft.incarnation(), lifecycle_.cluster(raft), lifecycle_.IsForked(raft));
+}
+
+pb::ForwardReply Startup::Answer(const pb::IdentifyRequest& request) {
+  const lifecycle::Question question = DecodeQuestion(request);
+  if (request.has_asker()) Post(lifecycle::Questioned{question});
+  return EncodeAnswer(lifecycle_.AnswerTo(question, Look()));
+}
+
+std::expected<void, std::string> Startup::ConfirmMove() {
+  Step(lifecycle::Tick{});
+  const lifecycle::Wait wait = lifecycle_.wait();
+  if (!wait.is_confirmable()) {
+    const std::string waiting = Describe(wait, context_.options);
+    return std::unexpected("this node does not wait for a confirmation" + (waiting.empty() ? "" : ": " + waiting));
+  }
+  context_.Warn(DescribeConfirmation(wait, context_.options));
+  Step(lifecycle::Confirmed{});
+  return {};
+}
+
+// --- the view
+
+NodeSet Startup::HeardWithin(Duration span) const {
+  NodeSet heard;
+  for (const auto& [node, at] : parts_.last_heard) {
+    if (context_.Now() <= at + span) heard.push_back(node);
+  }
+  return heard;
+}
+
+lifecycle::View Startup::Look() const {
+  const Raft& raft = parts_.pump.raft();
+  const auto& table = parts_.addresses.table();
+  lifecycle::View view{.raft = raft,
+                       .heard = HeardWithin(context_.options.raft.election_timeout_min),
+                       .upstream = parts_.addresses.UpstreamMembers(raft.membership(), context_.env.transport),
+                       .has_client_data = parts_.machine.last_seq() != Seq(),
+                       .has_rival = !parts_.guard.Rival().empty()};
+  NodeSet nodes = raft.membership().nodes;
+  for (const auto& [id, record] : table) {
+    view.recorded[id] = EndpointOf(record);
+    nodes = With(std::move(nodes), id);
+  }
+  for (const NodeId id : nodes) {
+    if (const auto address = parts_.addresses.Find(id)) view.addresses[id] = *address;
+  }
+  view.is_registered = table.contains(context_.id()) && table.at(context_.id()).SerializeAsString() ==
+                                                            AddSelf(true).add_node().node().SerializeAsString();
+  // An installation takes its time without a message.
+  const auto now = static_cast<std::uint64_t>(context_.Now().micros());
+  view.progress =
+      raft.log().end().value() + parts_.receiver.received_bytes() + (parts_.receiver.installing() ? now : 0);
+  return view;
+}
+
+Situation Startup::SituationOf(const lifecycle::View& view) const {
+  return {context_.options, view, parts_.machine.last_applied(), parts_.guard.Rival(), HeardWithin(kLongSilence)};
+}
+
+// --- one step
+
+void Startup::Step(lifecycle::Event event) {
+  if (parts_.pump.stopped()) return;
+  const lifecycle::View view = Look();
+  lifecycle::Output out = lifecycle_.Step(context_.Now(), {view, std::move(event)});
+  for (const lifecycle::Note& note : out.notes) Print(Describe(note, SituationOf(view)));
+  ReportWait();
+  if (out.exit) {
+    const bool is_discard = out.exit->reason == ExitReason::kDiscard;
+    return End({.reason = out.exit->reason,
+                .text = Describe(*out.exit, SituationOf(view)),
+                .join = is_discard ? std::optional(out.exit->peer) : std::nullopt});
+  }
+  OnQuiet();
+  CarryOut(std::move(out));
+}
+
+void Startup::CarryOut(lifecycle::Output out) {
+  for (const auto& [node, address] : out.addresses) parts_.addresses.Learn(node, address);
+  for (const Endpoint& address : out.reconnect) context_.env.transport.Reconnect(address);
+  if (out.store) Store(*out.store);
+  if (out.bootstrap) Bootstrap(*out.bootstrap);
+  if (out.fork) Fork(*std::move(out.fork));
+  for (const auto& [address, question] : out.surveys) Survey(address, question);
+  if (out.join) Join(out.join->first, out.join->second);
+  if (out.registration != lifecycle::Registration::kNone) Register(out.registration);
+  if (!out.has_started || !done_) return;
+  Print({.terminal = {"    Register-node: Ok"}, .info = {"Register-node Ok"}});
+  std::exchange(done_, nullptr)({});
+}
+
+void Startup::Store(const lifecycle::Directory& directory) {
+  parts_.pump.StoreDirectory(directory.id, directory.record, [this] { Post(lifecycle::DirectoryStored{}); });
+}
+
+// A new cluster's log goes on with the node's record, and with the membership again (export-format.md §10.7).
+void Startup::Bootstrap(const metasrv::Bootstrap& bootstrap) {
+  parts_.pump.Feed(bootstrap);
+  const auto on_rewritten = [this](const MembershipDone& ended) {
+    const std::string id = std::to_string(context_.id().value());
+    if (ended.result == MembershipResult::kDone) context_.Info("Initialized with: {" + id + "}");
+    Post(lifecycle::Bootstrapped{});
+  };
+  pb::ForwardRequest request;
+  request.set_hops(1);
+  *request.mutable_write() = AddSelf(false);
+  parts_.forwarder.Route(std::move(request), Forwarder::Reach::kHere, [this, on_rewritten](const Outcome& written) {
+    if (written.ok()) return parts_.members.Change(context_.id(), MembershipGoal::kRewrite, on_rewritten);
+    context_.Warn("the node's record was not written: " + written.reply.detail());
+    Post(lifecycle::Bootstrapped{});
+  });
+}
+
+// Clients find their nodes in the node table, so it must not lead them to the parent.
+void Startup::Fork(lifecycle::ForkPlan plan) {
+  std::vector<std::string>& commands = plan.input.commands;
+  for (const lifecycle::Profile& member : plan.members) {
+    commands.push_back(AddNode(member.node, member.address, member.client_address, true).SerializeAsString());
+  }
+  for (const FormerAddress& former : plan.input.former) {
+    const bool stays = std::ranges::find(plan.members, former.node, &lifecycle::Profile::node) != plan.members.end();
+    if (!stays) commands.push_back(RemoveNode(former.node).SerializeAsString());
+  }
+  parts_.pump.Feed(std::move(plan.input));
+}
+
+void Startup::Survey(const Endpoint& address, const lifecycle::Question& question) {
+  context_.env.transport.Call(address, EncodeQuestion(question).SerializeAsString(), lifecycle::kSurveyTimeout,
+                              context_.lifetime.Guard([this, address](io::CallEnd end, const std::string& bytes) {
+                                Post(lifecycle::Surveyed{address, DecodeAnswer(address, end, bytes)});
+                              }));
+}
+
+void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& request) {
+  const std::string via = " cluster via " + ToString(address);
+  context_.Info("try to join" + via + ", timeout: Some(10s)...");
+  const auto on_reply = [this, address, via](io::CallEnd end, const std::string& bytes) {
+    lifecycle::JoinEnded ended = DecodeJoinReply(address, end, bytes);
+    const std::uint64_t received = parts_.receiver.received_bytes();
+    if (ended.result == lifecycle::JoinEnded::Result::kJoined) {
+      context_.Info("join" + via + " success");
+    } else if (end != io::CallEnd::kAnswered && lifecycle::HasLeader(parts_.pump.raft())) {
+      context_.Info("still joining" + via + ": " + std::to_string(received >> 20U) + " MiB of snapshot received, " +
+                    std::to_string(parts_.pump.raft().log().end().value()) + " log entries");
+      ended.detail.clear();
+    } else {
+      context_.Warn(ended.detail + " while joining" + via);
+    }
+    Post(std::move(ended));
+  };
+  context_.env.transport.Call(address, EncodeJoin(request, context_.options.grpc_advertise).SerializeAsString(),
+                              kJoinTimeout, context_.lifetime.Guard(on_reply));
+}
+
+void Startup::Register(lifecycle::Registration registration) {
+  const auto end = [this](bool ok, const std::string& error) {
+    Post(lifecycle::RegistrationEnded{ok ? std::nullopt : std::optional(error)});
+  };
+  if (registration == lifecycle::Registration::kRead) {
+    return parts_.reads.Add([end](const ReadResult& read) { end(read.status == ReadStatus::kReady, "no leader"); });
+  }
+  pb::ForwardRequest request;
+  request.set_hops(1);
+  request.set_registers(true);
+  *request.mutable_write() = AddSelf(true);
+  parts_.forwarder.Route(std::move(request), Forwarder::Reach::kAnywhere,
+                         [end](const Outcome& outcome) { end(outcome.ok(), outcome.reply.detail()); });
+}
+
+pb::Command Startup::AddSelf(bool overriding) const {
+  return AddNode(context_.id(), context_.options.raft_advertise, context_.options.grpc_advertise, overriding);
+}
+
+// --- the operator
+
+void Startup::Print(const Lines& lines) const {
+  for (const std::string& line : lines.info) context_.Info(line);
+  for (const std::string& line : lines.warnings) context_.Warn(line);
+  for (const std::string& line : lines.terminal) {
+    if (done_) progress_(line);
+  }
+}
+
+// Only waits that may last, and each once.
+void Startup::ReportWait() {
+  const lifecycle::Wait& wait = lifecycle_.wait();
+  const bool needs_operator = wait.is_confirmable() || wait.reason == lifecycle::Wait::Reason::kDivergedFromFork;
+  if (!needs_operator && wait.detail.empty()) return;
+  const std::string text = Describe(wait, context_.options);
+  if (std::exchange(reported_wait_, text) == text) return;
+  Print(
+      {.terminal = needs_operator ? std::vector{"Waiting: " + text} : std::vector<std::string>(), .warnings = {text}});
+}
+
+// A failed start is reported to its caller, which stops the node. A node that serves stops at once.
+void Startup::End(const Exit& exit) { done_ ? Stop(exit) : parts_.pump.Fail(exit); }
+
+}  // namespace metasrv::node

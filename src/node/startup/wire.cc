@@ -1,0 +1,171 @@
+#include "node/startup/wire.h"
+
+#include <cstdint>
+
+#include "node/addresses.h"
+#include "node/wire.h"
+
+namespace metasrv::node {
+namespace {
+
+using lifecycle::Profile;
+using lifecycle::Standing;
+
+// A moved directory's former id, for a leader of a release: matches whichever id is recorded.
+constexpr std::uint64_t kAnyFormerId = UINT64_MAX;
+
+pb::ProcessIdentity Encode(const Profile& profile) {
+  pb::ProcessIdentity out;
+  out.set_node_id(profile.node.value());
+  out.set_incarnation(profile.directory.value());
+  out.set_life(profile.life);
+  out.set_cluster_id(profile.cluster.value());
+  out.set_standing(static_cast<std::uint32_t>(profile.standing));
+  *out.mutable_address() = ToProto(profile.address);
+  if (profile.client_address) out.set_client_address(*profile.client_address);
+  out.set_leads(profile.leads);
+  out.set_has_leader(profile.has_leader);
+  out.set_term(profile.term.value());
+  if (profile.last) *out.mutable_last() = ToProto(*profile.last);
+  if (profile.committed) *out.mutable_committed() = ToProto(*profile.committed);
+  if (profile.fork) *out.mutable_fork() = ToProto(*profile.fork);
+  out.set_former(profile.former.value());
+  out.set_pledge(profile.pledge.value());
+  out.set_gathers(profile.gathers);
+  return out;
+}
+
+Profile Decode(const pb::ProcessIdentity& in) {
+  const bool is_known = in.standing() <= static_cast<std::uint32_t>(Standing::kMoved) && in.incarnation() != 0;
+  Profile profile{.node = NodeId(in.node_id()),
+                  .directory = Incarnation(in.incarnation()),
+                  .life = in.life(),
+                  .cluster = ClusterId(in.cluster_id()),
+                  .standing = is_known ? static_cast<Standing>(in.standing()) : Standing::kOutside,
+                  .address = FromProto(in.address()),
+                  .leads = in.leads(),
+                  .has_leader = in.has_leader(),
+                  .term = Term(in.term()),
+                  .former = Incarnation(in.former()),
+                  .pledge = Incarnation(in.pledge()),
+                  .gathers = in.gathers()};
+  if (in.has_client_address()) profile.client_address = in.client_address();
+  if (in.has_last()) profile.last = FromProto(in.last());
+  if (in.has_committed()) profile.committed = FromProto(in.committed());
+  if (in.has_fork() && in.cluster_id() != 0) profile.fork = FromProto(in.fork());
+  return profile;
+}
+
+std::expected<pb::ForwardReply, std::string> ReplyOf(const Endpoint& from, io::CallEnd end, const std::string& bytes) {
+  const std::string no_answer = "no answer from " + ToString(from);
+  if (end != io::CallEnd::kAnswered) return std::unexpected(bytes.empty() ? no_answer : no_answer + ": " + bytes);
+  pb::ForwardReply reply;
+  if (!reply.ParseFromString(bytes)) return std::unexpected(no_answer);
+  return reply;
+}
+
+}  // namespace
+
+pb::ForwardRequest EncodeQuestion(const lifecycle::Question& question) {
+  pb::ForwardRequest request;
+  *request.mutable_identify()->mutable_asker() = Encode(question.asker);
+  if (question.expected) request.mutable_identify()->set_expected_node(question.expected->value());
+  return request;
+}
+
+lifecycle::Question DecodeQuestion(const pb::IdentifyRequest& request) {
+  return {Decode(request.asker()),
+          request.has_expected_node() ? std::optional(NodeId(request.expected_node())) : std::nullopt};
+}
+
+pb::ForwardReply EncodeAnswer(const lifecycle::Answer& answer) {
+  pb::ForwardReply reply;
+  *reply.mutable_process() = Encode(answer.profile);
+  pb::SurveyAnswer& out = *reply.mutable_survey();
+  out.set_claims(answer.claims);
+  out.set_left_behind(answer.left_behind);
+  out.set_recorded(answer.recorded.value());
+  if (answer.holds_end) out.set_holds_end(answer.holds_end->value());
+  for (const Endpoint& peer : answer.peers) *out.add_peers() = ToProto(peer);
+  return reply;
+}
+
+std::expected<lifecycle::Answer, std::string> DecodeAnswer(const Endpoint& address, io::CallEnd end,
+                                                           const std::string& bytes) {
+  const auto reply = ReplyOf(address, end, bytes);
+  if (!reply) return std::unexpected(reply.error());
+  // Release bacb2e8 refuses the request as unknown, and takes a join all the same.
+  if (reply->error() == pb::FORWARD_REFUSED) return lifecycle::Answer{};
+  if (!reply->has_process()) return std::unexpected(reply->detail());
+  const pb::SurveyAnswer& in = reply->survey();
+  lifecycle::Answer answer{Decode(reply->process()), in.claims(), in.left_behind(), Incarnation(in.recorded())};
+  if (in.has_holds_end()) answer.holds_end = LogIndex(in.holds_end());
+  for (const pb::RaftAddress& peer : in.peers()) answer.peers.push_back(FromProto(peer));
+  return answer;
+}
+
+pb::ForwardRequest EncodeJoin(const lifecycle::JoinRequest& request, const std::optional<std::string>& client_address) {
+  pb::ForwardRequest out;
+  out.set_hops(1);
+  out.set_registers(request.must_be_listed);
+  pb::JoinRequest& join = *out.mutable_join();
+  join.set_node_id(request.node.value());
+  join.set_host(request.address.host);
+  join.set_port(request.address.port);
+  if (client_address) join.set_grpc_api_advertise_address(*client_address);
+  join.set_learner(request.learner);
+  join.set_incarnation(request.directory.value());
+  join.set_cluster_id(request.cluster.value());
+  if (request.has_moved) join.set_former_incarnation(kAnyFormerId);
+  join.set_owns_former_address(request.owns_former_address);
+  return out;
+}
+
+lifecycle::JoinRequest DecodeJoin(const pb::ForwardRequest& request) {
+  const pb::JoinRequest& join = request.join();
+  // Release 0ca4326 names the former id, and relies on the leader not to undo a removal.
+  const bool names_former_id = join.former_incarnation() != 0 && join.former_incarnation() != kAnyFormerId;
+  return {.node = NodeId(join.node_id()),
+          .address = EndpointOf(join),
+          .directory = Incarnation(join.incarnation()),
+          .cluster = ClusterId(join.cluster_id()),
+          .learner = join.learner(),
+          .has_moved = join.former_incarnation() != 0,
+          .owns_former_address = join.owns_former_address(),
+          .must_be_listed = request.registers() || names_former_id};
+}
+
+lifecycle::JoinEnded DecodeJoinReply(const Endpoint& address, io::CallEnd end, const std::string& bytes) {
+  using Result = lifecycle::JoinEnded::Result;
+  const auto reply = ReplyOf(address, end, bytes);
+  if (!reply) return {Result::kRetry, reply.error()};
+  switch (reply->error()) {
+    case pb::FORWARD_OK: return {Result::kJoined};
+    case pb::FORWARD_REFUSED: return {Result::kRefused, reply->detail()};
+    case pb::FORWARD_COPY: return {Result::kCopy, reply->detail()};
+    case pb::FORWARD_NOT_A_MEMBER: return {Result::kRemoved, reply->detail()};
+    default: return {Result::kRetry, reply->detail()};
+  }
+}
+
+pb::Command AddNode(NodeId id, const Endpoint& address, const std::optional<std::string>& client_address,
+                    bool overriding) {
+  pb::Command command;
+  auto* add = command.mutable_add_node();
+  add->set_node_id(id.value());
+  add->set_overriding(overriding);
+  auto* node = add->mutable_node();
+  node->set_name(std::to_string(id.value()));
+  node->set_addr(address.host);
+  node->set_port(address.port);
+  if (client_address) node->set_grpc_api_advertise_address(*client_address);
+  return command;
+}
+
+pb::Command RemoveNode(NodeId id) {
+  pb::Command command;
+  command.mutable_remove_node()->set_node_id(id.value());
+  return command;
+}
+
+}  // namespace metasrv::node

@@ -1,0 +1,111 @@
+// An empty node with `single`: the first node of a cluster, or a member that has lost its volume.
+#include <gtest/gtest.h>
+
+#include "tests/support/node_world.h"
+
+namespace metasrv::node {
+namespace {
+
+using test::Machine;
+using test::NodeWorld;
+
+bool Started(NodeWorld& world, std::uint64_t id) {
+  return world.RunUntil([&] { return world[id].started.has_value(); }) && world[id].started->has_value();
+}
+
+Machine& StartEmptyWithSingle(NodeWorld& world) {
+  Machine& machine = world.Add(1);
+  machine.seed = 1001;
+  machine.options.single = true;
+  machine.options.bootstrap_delay = kBootstrapDelay;
+  world.Start(1);
+  return machine;
+}
+
+void GrowAndLoseTheFirstNode(NodeWorld& world, std::uint64_t size) {
+  world.GrowTo(size);
+  ASSERT_TRUE(world.Put(1, "k", "v").ok());
+  world.Crash(1);
+  world.loop.RunFor(Duration::Seconds(5));
+}
+
+// Node 1 bootstraps, because the other two cannot reach it.
+Machine& BootstrapInAPartition(NodeWorld& world) {
+  GrowAndLoseTheFirstNode(world, 3);
+  world.network.cut_off = {world[1].endpoint};
+  Machine& machine = StartEmptyWithSingle(world);
+  EXPECT_TRUE(Started(world, 1));
+  return machine;
+}
+
+TEST(EmptySingleNode, WithoutAClusterServesWithinASecond) {
+  NodeWorld world;
+  const Machine& machine = StartEmptyWithSingle(world);
+  EXPECT_TRUE(world.RunUntil([&] { return machine.started.has_value(); }, Duration::Millis(700)));
+  EXPECT_TRUE(world.Put(1, "k", "v").ok());
+}
+
+TEST(EmptySingleNode, JoinsTheClusterThatHasItAsAMember) {
+  for (const std::uint64_t size : {2, 3, 5}) {
+    NodeWorld world;
+    GrowAndLoseTheFirstNode(world, size);
+    StartEmptyWithSingle(world);
+    EXPECT_NE(world.Get(1, "k"), "") << size;
+    ASSERT_TRUE(Started(world, 1)) << size;
+    EXPECT_EQ(world.Get(1, "k"), "v");
+    EXPECT_TRUE(world.node(2).raft().CountsDisk(NodeId(1), world.node(1).raft().incarnation()));
+  }
+}
+
+TEST(EmptySingleNode, JoinsWheneverItsPowerFailsMeanwhile) {
+  for (int millis = 0; millis < 1500; millis += 7) {
+    NodeWorld world;
+    GrowAndLoseTheFirstNode(world, 3);
+    StartEmptyWithSingle(world);
+    world.loop.RunFor(Duration::Millis(millis));
+    for (const std::uint64_t id : {1, 2, 3}) world.Crash(id);
+    for (const std::uint64_t id : {1, 2, 3}) world.Start(id);
+    ASSERT_TRUE(Started(world, 1)) << millis;
+    ASSERT_EQ(world.Get(1, "k"), "v") << millis;
+  }
+}
+
+TEST(EmptySingleNode, ThatIsClaimedBeforeAnyWriteAsksToBeDiscarded) {
+  NodeWorld world;
+  const Machine& machine = BootstrapInAPartition(world);
+  world.network.cut_off.clear();
+  ASSERT_TRUE(world.RunUntil([&] { return machine.exit.has_value(); }));
+  EXPECT_EQ(machine.exit->reason, ExitReason::kDiscard);
+  EXPECT_TRUE(machine.exit->join == world[2].endpoint || machine.exit->join == world[3].endpoint);
+}
+
+TEST(EmptySingleNode, ThatIsClaimedAfterAWriteStopsServingForGood) {
+  NodeWorld world;
+  const Machine& machine = BootstrapInAPartition(world);
+  ASSERT_TRUE(world.Put(1, "lost", "1").ok());
+  world.network.cut_off.clear();
+  ASSERT_TRUE(world.RunUntil([&] { return machine.exit.has_value(); }));
+  EXPECT_EQ(machine.exit->reason, ExitReason::kSuperseded);
+  EXPECT_TRUE(machine.exit->text.contains("databend-metactl export --raft-dir")) << machine.exit->text;
+  world.Crash(1);
+  world.network.cut_off = {machine.endpoint};
+  world.Start(1);
+  EXPECT_FALSE(Started(world, 1));
+  EXPECT_EQ(world.Get(1, "lost"), "?");
+}
+
+TEST(SingleNode, IgnoresAClusterThatReachesItUnderAnotherMembersName) {
+  NodeWorld world;
+  GrowAndLoseTheFirstNode(world, 3);
+  Machine& other = world.Add(9);
+  other.options.raft.id = NodeId(1);
+  other.options.single = true;
+  world.Start(9);
+  ASSERT_TRUE(Started(world, 9));
+  world.network.aliases[world[1].endpoint] = other.endpoint;
+  world.loop.RunFor(Duration::Seconds(30));
+  EXPECT_FALSE(other.exit);
+}
+
+}  // namespace
+}  // namespace metasrv::node
