@@ -8,6 +8,7 @@
 #include <exception>
 #include <iostream>
 #include <new>
+#include <optional>
 #include <system_error>
 #include <thread>
 
@@ -27,8 +28,10 @@
 namespace {
 
 using metasrv::AdminPort;
+using metasrv::ExitReason;
 using metasrv::MetaProcess;
 using metasrv::Waiter;
+namespace node = metasrv::node;
 namespace server = metasrv::server;
 
 constexpr int kFailure = 1;
@@ -167,13 +170,14 @@ int StopInOrder(MetaProcess& process, AdminPort& admin_port) {
   return 0;
 }
 
-int RunUntilEnd(MetaProcess& process, AdminPort& admin_port, Waiter& waiter) {
+// Why the node ended; none after a stop request.
+std::optional<node::Exit> RunUntilEnd(MetaProcess& process, AdminPort& admin_port, Waiter& waiter) {
   const auto started =
-      process.Start({PrintLine, [&] { waiter.Started(); }, [&](const std::string& reason) { waiter.Failed(reason); }});
+      process.Start({PrintLine, [&] { waiter.Started(); }, [&](const node::Exit& exit) { waiter.Failed(exit); }});
   waiter.BeginWaiting();
   if (!started) {
     server::LogError("Failed to start MetaNode: " + started.error());
-    return FailAndClose(process, admin_port, started.error());
+    return node::Exit{ExitReason::kStopped, started.error()};
   }
   process.JoinAndRegister();
   if (waiter.WaitStarted()) {
@@ -182,8 +186,47 @@ int RunUntilEnd(MetaProcess& process, AdminPort& admin_port, Waiter& waiter) {
     PrintLine("");
     PrintLine("Databend Metasrv started");
   }
-  const auto failure = waiter.WaitEnd();
-  return failure ? FailAndClose(process, admin_port, *failure) : StopInOrder(process, admin_port);
+  return waiter.WaitEnd();
+}
+
+// Errors: text for the operator.
+std::expected<std::unique_ptr<MetaProcess>, std::string> Open(const server::Config& config, AdminPort& admin_port) {
+  auto process = MetaProcess::Open(config, admin_port);
+  if (!process) {
+    return std::unexpected(
+        server::ExplainDirectory(NameOf(config, "raft_config.raft_dir"), config.raft.raft_dir, process.error()));
+  }
+  if (auto valid = ValidateRaft(config, (*process)->initialised()); !valid) return std::unexpected(valid.error());
+  return process;
+}
+
+// The node bootstrapped a cluster that nothing was written to, and then heard from the cluster that has it as a member.
+// After a crash in here the next start finds the old or an empty directory, and that cluster claims it again.
+void DiscardOrExit(MetaProcess& process, AdminPort& admin_port, const node::Exit& exit) {
+  admin_port.SetPhase(server::Phase::kDiscarding);
+  server::LogWarn(exit.text);
+  PrintLine(exit.text);
+  const auto discarded = process.CloseAndDiscard();
+  if (discarded) return;
+  ExitAtLatestAfter(kClosingMax, kFailure);
+  _exit(Fail("the data directory was not emptied: " + discarded.error()));
+}
+
+int RunNode(server::Config config, AdminPort& admin_port, Waiter& waiter) {
+  do {
+    const auto process = Open(config, admin_port);
+    if (!process) return Fail(process.error());
+    PrintLine(server::BannerConfig(config));
+    PrintUpgrade();
+    const auto exit = RunUntilEnd(**process, admin_port, waiter);
+    if (!exit) return StopInOrder(**process, admin_port);
+    if (exit->reason != ExitReason::kDiscard) return FailAndClose(**process, admin_port, exit->text);
+    DiscardOrExit(**process, admin_port, *exit);
+    config.raft.single = false;
+    config.raft.join = {ToString(exit->join.value())};
+  } while (waiter.Reset());
+  ReportShutdown();
+  return 0;
 }
 
 int Serve(const server::Config& config) {
@@ -195,15 +238,7 @@ int Serve(const server::Config& config) {
   StartSignalThread(waiter);
   AdminPort admin_port(config);
   PrintLine(server::BannerStart());
-  auto process = MetaProcess::Open(config, admin_port);
-  if (!process) {
-    return Fail(
-        server::ExplainDirectory(NameOf(config, "raft_config.raft_dir"), config.raft.raft_dir, process.error()));
-  }
-  if (auto valid = ValidateRaft(config, (*process)->initialised()); !valid) return Fail(valid.error());
-  PrintLine(server::BannerConfig(config));
-  PrintUpgrade();
-  return RunUntilEnd(**process, admin_port, waiter);
+  return RunNode(config, admin_port, waiter);
 }
 
 // The log of a command that ends by itself is what its user sees: the service's files are for the service's user.

@@ -135,8 +135,8 @@ struct MetaProcess::Impl {
   server::PeerFigures AskForPeers();
   void WarnOfOtherId() const;
   void MarkDurableState() const;
-  // `reason`, with what the state store knows of it: the node hears only that something failed.
-  std::string WithCause(const std::string& reason) const;
+  // `exit`, with what the state store knows of it: the node hears only that something failed.
+  node::Exit WithCause(node::Exit exit) const;
 
   const server::Config config;
   AdminPort& admin_port;
@@ -249,7 +249,7 @@ Status MetaProcess::Impl::StartNode() {
   server::LogInfo("Starting MetaNode, is-single: " + std::string(config.raft.single ? "true" : "false"));
   applying = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "apply"});
   auto created = node::Node::Create(options, {clock, loop, *transport, *log_store, *state_store, trace, RandomSeed(),
-                                              [this](const node::Exit& exit) { events.fatal(WithCause(exit.text)); },
+                                              [this](const node::Exit& exit) { events.fatal(WithCause(exit)); },
                                               [this] { return self_report.Json(node->status()); }, applying.get()});
   if (!created) return std::unexpected(created.error().detail);
   node = std::move(*created);
@@ -271,9 +271,9 @@ void MetaProcess::Impl::WarnOfOtherId() const {
             << " belongs to node " << node->id().value() << "\n";
 }
 
-std::string MetaProcess::Impl::WithCause(const std::string& reason) const {
-  const auto failure = state_store->failure();
-  return failure ? reason + ": " + failure->detail : reason;
+node::Exit MetaProcess::Impl::WithCause(node::Exit exit) const {
+  if (const auto failure = state_store->failure()) exit.text += ": " + failure->detail;
+  return exit;
 }
 
 void MetaProcess::Impl::MarkDurableState() const {
@@ -410,7 +410,9 @@ std::expected<void, std::string> MetaProcess::Start(Events events) {
 void MetaProcess::JoinAndRegister() {
   impl_->loop.Post([&p = *impl_] {
     p.node->JoinAndRegister(p.events.progress, [&p](const auto& result) {
-      result ? p.events.registered() : p.events.fatal(result.error().text);
+      if (result) return p.events.registered();
+      // The cause of a stop is reported by itself.
+      if (result.error().reason != ExitReason::kStopped) p.events.fatal(p.WithCause(result.error()));
     });
   });
 }
@@ -423,6 +425,19 @@ void MetaProcess::HandOver() {
 }
 
 bool MetaProcess::Close() {
+  if (!CloseNode()) return false;
+  impl_->dir.reset();
+  return true;
+}
+
+std::expected<void, std::string> MetaProcess::CloseAndDiscard() {
+  if (!CloseNode()) return std::unexpected("a request to the admin port is still running; start the node again");
+  if (const auto emptied = impl_->dir->Discard(); !emptied) return Unusable(emptied.error());
+  impl_->dir.reset();
+  return {};
+}
+
+bool MetaProcess::CloseNode() {
   if (std::exchange(impl_->closed, true)) return true;
   Impl& p = *impl_;
   const bool runs = p.loop_thread.joinable();
@@ -450,7 +465,6 @@ bool MetaProcess::Close() {
   p.dialers.clear();
   p.state_store.reset();
   p.log_store.reset();
-  p.dir.reset();
   return true;
 }
 

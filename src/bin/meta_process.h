@@ -6,6 +6,7 @@
 #include <string>
 
 #include "bin/admin_port.h"
+#include "node/exit.h"
 #include "server/config.h"
 
 namespace metasrv {
@@ -18,7 +19,7 @@ class MetaProcess {
   struct Events {
     std::function<void(const std::string& line)> progress;  // for the operator's terminal
     std::function<void()> registered;                       // at most once
-    std::function<void(const std::string& reason)> fatal;   // the process should exit
+    std::function<void(const node::Exit& exit)> fatal;      // the process should exit
   };
 
   // Opens the data directory alone, so that its state can be shown and judged. `admin_port` outlives the result.
@@ -47,8 +48,14 @@ class MetaProcess {
   // Returns false when idle connections still hold threads: the process must then end without cleaning up.
   bool Close();
 
+  // Closes, and empties the data directory before it gives up its lock. Errors: text for the operator; the process must
+  // exit without cleaning up.
+  [[nodiscard]] std::expected<void, std::string> CloseAndDiscard();
+
  private:
   struct Impl;
+  // All of Close but the release of the data directory.
+  bool CloseNode();
   explicit MetaProcess(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };

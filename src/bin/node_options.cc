@@ -40,6 +40,7 @@ node::NodeOptions ToNodeOptions(const server::Config& config) {
   options.single = raft.single;
   options.join = ToEndpoints(server::JoinOthers(config));
   options.bootstrap_delay = node::kBootstrapDelay;
+  options.admin_address = server::AdminAddressForTools(config);
   options.learner = raft.learner;
   options.wait_leader_timeout = Millis(raft.wait_leader_timeout);
   options.snapshot_logs_since_last = std::max<std::uint64_t>(raft.snapshot_logs_since_last, 1);

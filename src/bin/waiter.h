@@ -3,7 +3,8 @@
 #include <condition_variable>
 #include <mutex>
 #include <optional>
-#include <string>
+
+#include "node/exit.h"
 
 namespace metasrv {
 
@@ -17,9 +18,9 @@ class Waiter {
     changed_.notify_all();
   }
 
-  void Failed(const std::string& reason) {
+  void Failed(const node::Exit& exit) {
     const std::lock_guard lock(mutex_);
-    if (!has_ended()) failure_ = reason;
+    if (!has_ended()) failure_ = exit;
     changed_.notify_all();
   }
 
@@ -46,10 +47,20 @@ class Waiter {
   }
 
   // The failure; none after a stop request.
-  [[nodiscard]] std::optional<std::string> WaitEnd() {
+  [[nodiscard]] std::optional<node::Exit> WaitEnd() {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return has_ended(); });
     return failure_;
+  }
+
+  // Forgets the events of a node that is gone, before another one starts. False: a stop was requested meanwhile.
+  [[nodiscard]] bool Reset() {
+    const std::lock_guard lock(mutex_);
+    if (stop_requested_) return false;
+    is_waiting_ = false;
+    started_ = false;
+    failure_.reset();
+    return true;
   }
 
  private:
@@ -60,7 +71,7 @@ class Waiter {
   bool is_waiting_ = false;
   bool started_ = false;
   bool stop_requested_ = false;
-  std::optional<std::string> failure_;
+  std::optional<node::Exit> failure_;
 };
 
 }  // namespace metasrv

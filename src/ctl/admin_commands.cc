@@ -54,6 +54,13 @@ CommandResult Execute(const TriggerSnapshotCommand& command, const Terminal& ter
   return {};
 }
 
+CommandResult Execute(const ConfirmMoveCommand& command, const Terminal& terminal) {
+  const auto json = AdminJson(command.admin_address, "/v1/ctrl/confirm_move");
+  if (!json) return std::unexpected(json.error());
+  terminal.out << (command.json ? json->dump() : "confirmed the move; /v1/ready passes when the node serves.") << '\n';
+  return {};
+}
+
 CommandResult Execute(const SetFeatureCommand& command, const Terminal& terminal) {
   const std::string query =
       "feature=" + QueryEscape(command.feature) + "&enable=" + (command.enable ? "true" : "false");

@@ -186,6 +186,7 @@ class Parser {
     transfer->app->add_option("--to", transfer->command.to, "Id of the next leader")->transform(usage::Decimal());
     AddAdminAddress(Subcommand("trigger-snapshot", "Take a snapshot now", TriggerSnapshotCommand{}),
                     kSnapshotAdminDefault);
+    DeclareConfirmMove();
     auto* feature = Subcommand("set-feature", "Switch a feature on or off; ask the leader", SetFeatureCommand{});
     AddAdminAddress(feature, kAdminDefault);
     feature->app->add_option("--feature", feature->command.feature, "Name of the feature")->required()->check(TextOnly);
@@ -198,6 +199,17 @@ class Parser {
     AddAdminAddress(Subcommand("list-features", "Print the features and which are on", ListFeaturesCommand{}),
                     kAdminDefault);
     AddAdminAddress(Subcommand("metrics", "Print the metrics of a node", MetricsCommand{}), kAdminDefault);
+  }
+
+  void DeclareConfirmMove() {
+    auto* confirm = Subcommand("confirm-move", "State that the old process that a node waits for is gone for good",
+                               ConfirmMoveCommand{kAdminDefault});
+    const auto is_one = [](const std::string& text) { return text.contains(',') ? std::string("name one node") : ""; };
+    confirm->app
+        ->add_option("--admin-api-address,--endpoints", confirm->command.admin_address,
+                     "HTTP address of the node that waits; begins with https:// when the port has TLS")
+        ->check(is_one);
+    AddOutput(confirm);
   }
 
   void DeclareTools() {

@@ -89,6 +89,10 @@ struct TriggerSnapshotCommand {
   std::string admin_address;
   bool json = false;
 };
+struct ConfirmMoveCommand {
+  std::string admin_address;  // of one node: the confirmation is about that node
+  bool json = false;
+};
 struct SetFeatureCommand {
   std::string admin_address;
   std::string feature;
@@ -121,10 +125,11 @@ struct DumpLogCommand {
   bool json = false;
 };
 
-using Command = std::variant<StatusCommand, GetCommand, UpsertCommand, WatchCommand, MemberListCommand,
-                             KeysLayoutCommand, ExportCommand, ImportCommand, RestoreCommand, VerifyCommand,
-                             FilterTenantCommand, TransferLeaderCommand, TriggerSnapshotCommand, SetFeatureCommand,
-                             ListFeaturesCommand, MetricsCommand, BenchConnectionsCommand, LuaCommand, DumpLogCommand>;
+using Command =
+    std::variant<StatusCommand, GetCommand, UpsertCommand, WatchCommand, MemberListCommand, KeysLayoutCommand,
+                 ExportCommand, ImportCommand, RestoreCommand, VerifyCommand, FilterTenantCommand,
+                 TransferLeaderCommand, TriggerSnapshotCommand, ConfirmMoveCommand, SetFeatureCommand,
+                 ListFeaturesCommand, MetricsCommand, BenchConnectionsCommand, LuaCommand, DumpLogCommand>;
 
 // The command line asked for a text instead of an action: help, version or a usage error.
 struct Message {

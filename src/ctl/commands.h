@@ -21,6 +21,7 @@ using CommandResult = std::expected<void, std::string>;
 
 [[nodiscard]] CommandResult Execute(const TransferLeaderCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const TriggerSnapshotCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const ConfirmMoveCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const SetFeatureCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const ListFeaturesCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const MetricsCommand& command, const Terminal& terminal);

@@ -37,6 +37,7 @@ std::uint64_t IndexOf(const std::string& log_id) {
 
 std::vector<std::string> FindTroubles(const meta::ClusterStatus& status) {
   std::vector<std::string> findings;
+  if (status.has_waiting()) return {status.waiting()};
   if (status.voters().empty()) {
     return {"this node belongs to no cluster yet: let it found one with `single`, or name a member in `join`"};
   }

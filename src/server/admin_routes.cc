@@ -272,6 +272,16 @@ HttpReply ForceSingleVoter(const AdminContext& context, const HttpQuery& query) 
   return JsonReply(Json{{"single_voter", status->raft.id.value()}}.dump());
 }
 
+HttpReply ConfirmMove(const AdminContext& context) {
+  using Result = std::expected<void, std::string>;
+  const auto confirmed = Ask<Result>(context.node, [](node::Node& node, const auto& promise) {
+    node.ConfirmMove([promise](Result result) { promise->set_value(std::move(result)); });
+  });
+  if (!confirmed) return Failed("MetaNodeStopped");
+  if (!*confirmed) return {409, "refused: " + confirmed->error()};
+  return JsonReply(Json{{"confirmed", true}}.dump());
+}
+
 }  // namespace
 
 HttpRoutes AdminRoutes(const AdminContext& context) {
@@ -302,6 +312,7 @@ HttpRoutes AdminRoutes(const AdminContext& context) {
       {"/v1/ctrl/trigger_snapshot", [admin](const HttpQuery&) { return TriggerSnapshot(*admin); }},
       {"/v1/ctrl/trigger_transfer_leader", [admin](const HttpQuery& query) { return TransferLeader(*admin, query); }},
       {"/v1/ctrl/force_single_voter", [admin](const HttpQuery& query) { return ForceSingleVoter(*admin, query); }},
+      {"/v1/ctrl/confirm_move", [admin](const HttpQuery&) { return ConfirmMove(*admin); }},
       {"/v1/features/list", [admin](const HttpQuery&) { return ListFeatures(*admin); }},
       {"/v1/features/set", [admin](const HttpQuery& query) { return SetFeature(*admin, query); }},
       {"/debug/pprof/profile", Profile},

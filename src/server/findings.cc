@@ -65,6 +65,8 @@ class Judge {
                 std::to_string(member.id) + " --leave-via <raft address of another node>.");
       } else if (!member.is_known) {
         Add(false, NameOf(member) + " runs an earlier version, which does not tell how it is.", "Finish the upgrade.");
+      } else if (!member.waiting.empty()) {
+        Add(true, NameOf(member) + " does not count as a member yet.", member.waiting);
       } else if (IsStray(member, cluster_)) {
         Add(true,
             NameOf(member) + " at " + member.address +
@@ -89,7 +91,8 @@ class Judge {
     const std::size_t voters = informed.voters.size();
     const std::size_t majority = voters / 2 + 1;
     const auto answers = static_cast<std::size_t>(std::ranges::count_if(members_, [&](const MemberView& member) {
-      return member.silence.empty() && !IsStray(member, cluster_) && informed.voters.contains(member.id);
+      return member.silence.empty() && member.waiting.empty() && !IsStray(member, cluster_) &&
+             informed.voters.contains(member.id);
     }));
     const std::string count = std::to_string(answers) + " of " + std::to_string(voters) + " voters";
     if (answers < majority) {

@@ -19,6 +19,7 @@ struct MemberView {
   std::set<std::uint64_t> voters;
   std::string cluster;  // empty: not told
   std::string rival;    // leads another cluster that has this node as a member
+  std::string waiting;  // why it does not count as a member yet, with the remedy; empty: it counts
   std::uint64_t entries = 0;
   std::uint64_t applied = 0;
   std::string disk;

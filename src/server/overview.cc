@@ -42,6 +42,7 @@ MemberView ViewOf(const node::MemberReport& member, const Json& report) {
   view.voters = VotersOf(report);
   view.cluster = Get<std::string>(report, "cluster");
   view.rival = Get<std::string>(report, "rival");
+  view.waiting = Get<std::string>(report, "waiting");
   view.entries = Get<std::uint64_t>(report, "entries");
   view.applied = Get<std::uint64_t>(report, "applied");
   view.disk = Get<std::string>(report, "disk");

@@ -86,6 +86,7 @@ HttpReply CheckReadiness(Phase phase, NodeHandle& node) {
   Json failed = CheckPhase(phase);
   const auto status = node.WaitForStatus();
   if (!status) return ToReply(CheckPhase(Phase::kStopping));
+  if (!status->waiting.empty()) failed["member"] = status->waiting;
   if (status->quarantined) failed["state"] = "the state is corrupt and quarantined until a snapshot replaces it";
   if (!status->raft.leader) {
     failed["read"] = "this node knows no leader";

@@ -32,6 +32,7 @@ TEST(CommandLine, EverySubcommandHasTheDefaultsOfTheSpecification) {
   EXPECT_EQ("127.0.0.1:9191", Parsed<MemberListCommand>({"member-list"}).grpc_address);
   EXPECT_EQ("127.0.0.1:28002", Parsed<TransferLeaderCommand>({"transfer-leader"}).admin_address);
   EXPECT_EQ("127.0.0.1:28101", Parsed<TriggerSnapshotCommand>({"trigger-snapshot"}).admin_address);
+  EXPECT_EQ("127.0.0.1:28002", Parsed<ConfirmMoveCommand>({"confirm-move"}).admin_address);
   EXPECT_EQ("127.0.0.1:28002", Parsed<ListFeaturesCommand>({"list-features"}).admin_address);
   EXPECT_EQ("127.0.0.1:28002", Parsed<MetricsCommand>({"metrics"}).admin_address);
   EXPECT_EQ(10'000U, Parsed<BenchConnectionsCommand>({"bench-client-num-conn"}).count);

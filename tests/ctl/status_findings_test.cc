@@ -24,6 +24,13 @@ meta::ClusterStatus HealthyLeader() {
   return status;
 }
 
+TEST(StatusFindings, ANodeThatWaitsGivesItsOwnReasonInsteadOfAGuess) {
+  meta::ClusterStatus status = HealthyLeader();
+  status.clear_leader();
+  status.set_waiting("run confirm-move");
+  EXPECT_EQ(FindTroubles(status), std::vector<std::string>{"run confirm-move"});
+}
+
 TEST(StatusFindings, AHealthyClusterHasNone) { EXPECT_THAT(FindTroubles(HealthyLeader()), IsEmpty()); }
 
 TEST(StatusFindings, ALeaderNamesMembersThatAreFarBehindOrWereNeverHeardOf) {

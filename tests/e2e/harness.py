@@ -249,6 +249,14 @@ class Node:
         wait_for(f"node {self.id} to be ready", lambda: self.must_live() and self.failed_checks() == {})
         return self
 
+    def wait_for_confirmation(self):
+        """Waits until the node asks the operator for `confirm-move`."""
+        wait_for(f"node {self.id} to ask for a confirmation", lambda: self.must_live() and "confirm-move" in self.cluster_status().get("waiting", ""))
+        return self
+
+    def confirm_move(self):
+        return metactl("confirm-move", "--admin-api-address", self.admin_address)
+
     def members(self):
         status, body = self.http("/v1/cluster/nodes")
         return json.loads(body) if status == 200 else []

@@ -1,7 +1,6 @@
 """Data directories that are lost, and come back empty."""
 
 import glob
-import json
 import os
 import shutil
 import unittest
@@ -52,20 +51,6 @@ class Identity(ClusterTest):
         # It counts: the other follower is not needed any more.
         second.kill()
         self.assertTrue(wait_for("a write by two of three", lambda: first.put("after", "1")))
-
-    def findings(self, node):
-        return " ".join(finding["text"] for finding in json.loads(node.http("/v1/cluster/overview")[1])["findings"])
-
-    def test_a_member_that_lost_its_data_and_founds_another_cluster_is_named_on_every_page(self):
-        first, second, third = self.three_nodes()
-        first.stop()
-        shutil.rmtree(first.raft_dir)
-        self.wait_for_leader([second, third])
-        first.start().wait_started()
-        for node in (second, third):
-            wait_for(f"node {node.id} to name the stray member", lambda node=node: "runs as another cluster" in self.findings(node))
-            self.assertIn("Only 2 of 3 voters answer", self.findings(node))
-        wait_for("the stray member to name who misses it", lambda: "which has it as a member" in self.findings(first))
 
     def test_an_emptied_follower_does_not_help_a_stale_node_to_lead(self):
         first, second, third = self.three_nodes()

@@ -62,6 +62,7 @@ COMMANDS = (
     (("metrics", "--admin-api-address", "127.0.0.1:{grpc}"), "is it the port for clients"),
     (("metrics", "--admin-api-address", "127.0.0.1:1"), "does databend-meta run there", "`admin_api_address`"),
     (("transfer-leader", "--admin-api-address", "127.0.0.1:{admin}", "--to", "9"), "node 9 can not lead", "choose one of"),
+    (("confirm-move", "--admin-api-address", "127.0.0.1:{admin},127.0.0.1:{admin}"), "name one node"),
     (("export", "--raft-dir", "{dir}"), "already locked", "stop the node that runs on it first", "--grpc-api-address"),
     (("import", "--raft-dir", "{dir}", "--db", V004), "already locked", "stop the node that runs on it first"),
     (("import", "--raft-dir", "{here}/new", "--db", "nowhere"), "nowhere: No such file or directory"),

@@ -4,17 +4,9 @@ The configuration files stay as operators write them once: `single` in the first
 
 import contextlib
 import itertools
-import re
 import unittest
 
 from harness import PATIENCE_SECONDS, ClusterTest, Writer, metactl, wait_for
-
-
-def error_of(node):
-    """Why the node's process ended, as the operator reads it."""
-    error = re.search(r"^Error: .*", node.output(), re.MULTILINE | re.DOTALL)
-    assert error, node.output()
-    return error[0]
 
 
 class Start(ClusterTest):
@@ -118,7 +110,7 @@ class PowerCut(Start):
         alone = nodes[2].start("--wait-leader-timeout", "3000")
         self.assertEqual(1, alone.process.wait(timeout=PATIENCE_SECONDS))
         for missing in nodes[:2]:
-            self.assertIn(f"{missing.id} at localhost:{missing.raft}", error_of(alone))
+            self.assertIn(f"{missing.id} at localhost:{missing.raft}", alone.error())
 
     def test_a_learner_starts_again_while_the_node_that_it_joined_by_is_gone(self):
         first, second, third = self.cluster(3)
@@ -181,7 +173,10 @@ class Move(Start):
             with self.subTest(moved=node.id):
                 self.assertEqual(0, node.stop())
                 node.move()
-                node.start().wait_started()
+                node.start()
+                if len(nodes) == 2:  # the other member alone is no quorum
+                    self.assertEqual(0, node.wait_for_confirmation().confirm_move().returncode)
+                node.wait_started()
                 table = {str(member.id): (member.raft, member.grpc_address) for member in nodes}
                 for member in nodes:
                     wait_for(f"node {member.id} to know the new address", lambda member=member: self.addresses(member) == table)
@@ -198,7 +193,7 @@ class Move(Start):
     def test_a_single_node_that_moves_serves_at_its_new_address(self):
         self.expect_welcome_everywhere(self.cluster(1))
 
-    def test_a_member_of_a_pair_that_moves_is_welcome(self):
+    def test_a_member_of_a_pair_that_moves_is_welcome_after_the_confirmation(self):
         self.expect_welcome_everywhere(self.cluster(2))
 
     def test_a_member_of_three_that_moves_is_welcome(self):
@@ -260,7 +255,7 @@ class Copy(Start):
         """The newcomer ends by itself; its error says who is there already, and how a copy becomes a cluster of its own."""
         self.assertEqual(1, newcomer.process.wait(timeout=PATIENCE_SECONDS))
         for part in (f"localhost:{incumbent.raft}", f"localhost:{newcomer.raft}", "restore", "--initial-cluster"):
-            self.assertIn(part, error_of(newcomer))
+            self.assertIn(part, newcomer.error())
 
     def test_a_copy_of_a_member_ends_with_an_error_and_the_cluster_does_not_notice(self):
         nodes = self.cluster(3)

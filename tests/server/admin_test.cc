@@ -101,6 +101,12 @@ TEST(ClusterState, OfOldListsMembersByRoleAndTheLeader) {
             R"({"voters":[)" + record + R"(],"non_voters":[],"leader":)" + record + "}");
 }
 
+TEST(ConfirmMove, IsRefusedByANodeThatDoesNotWaitForIt) {
+  TestNode node(TestNode::Kind::kSingle);
+  EXPECT_EQ(Get(node, "/v1/ctrl/confirm_move").status, 409);
+  EXPECT_FALSE(Get(node, "/v1/cluster/status").body.contains("waiting"));
+}
+
 TEST(Readiness, PassesOnANodeThatServesReads) {
   TestNode node(TestNode::Kind::kSingle);
   const HttpReply reply = Get(node, "/v1/ready");

@@ -96,6 +96,15 @@ TEST(Values, AddressesAreBroughtIntoOneForm) {
   EXPECT_NE(BannerConfig(*config).find("Raft API listen at: [::]:5 advertise: [::1]:5\n"), std::string::npos);
 }
 
+TEST(Address, OfTheAdminPortIsNamedAsTheToolDialsIt) {
+  EXPECT_EQ(AdminAddressForTools(Load({}).value()), "127.0.0.1:28002");
+  const auto config = Load({{"--admin-api-address", {"0.0.0.0:5"}},
+                            {"--raft-advertise-host", {"meta-1"}},
+                            {"--admin-tls-server-cert", {"a.crt"}},
+                            {"--admin-tls-server-key", {"a.key"}}});
+  EXPECT_EQ(AdminAddressForTools(config.value()), "https://meta-1:5");
+}
+
 TEST(Values, AreJudgedWhereverTheyComeFrom) {
   EXPECT_EQ(
       Refusal({}, {{"KVSRV_ADVERTISE_HOST", "m\xfcller"}}),

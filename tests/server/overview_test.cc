@@ -39,6 +39,15 @@ std::string TextsOf(const std::vector<MemberView>& members) {
   return texts;
 }
 
+TEST(Findings, AMemberThatWaitsIsNamedWithItsReasonAndIsNoVoterThatAnswers) {
+  std::vector<MemberView> members = HealthyCluster();
+  members[2].waiting = "run confirm-move";
+  EXPECT_EQ(TextsOf(members),
+            "! Only 2 of 3 voters answer: the next failure stops all writes.\n"
+            "! Node 3 does not count as a member yet.\n");
+  EXPECT_EQ(FindTroubles(members).back().remedy, "run confirm-move");
+}
+
 TEST(Findings, AHealthyClusterHasNone) {
   EXPECT_EQ(TextsOf(HealthyCluster()), "");
   EXPECT_EQ(TextsOf({}), "");

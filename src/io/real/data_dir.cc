@@ -325,6 +325,12 @@ std::expected<std::unique_ptr<DataImport>, Error> DataDir::BeginImport() {
   return import;
 }
 
+std::expected<void, Error> DataDir::Discard() {
+  const auto empty = BeginImport();
+  if (!empty) return std::unexpected(empty.error());
+  return (*empty)->Commit();
+}
+
 DataImport::DataImport(std::string raft_dir, LogLock& log_lock)
     : raft_dir_(std::move(raft_dir)), log_lock_(log_lock), paths_(Join(raft_dir_, kImporting)) {}
 

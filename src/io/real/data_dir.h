@@ -105,6 +105,10 @@ class DataDir {
   // Starts building a replacement. Requires: no other import of this directory is alive.
   [[nodiscard]] std::expected<std::unique_ptr<DataImport>, Error> BeginImport();
 
+  // Replaces the data by an empty layout: after a crash at any moment the next Open finds one of the two, whole.
+  // Requires: the stores are closed. Errors: kIo, kNoSpace.
+  [[nodiscard]] std::expected<void, Error> Discard();
+
  private:
   DataDir(std::string raft_dir, int lock_fd);
 

@@ -151,6 +151,7 @@ meta::ClusterStatus MakeClusterStatus(const node::NodeStatus& status) {
   }
   for (const NodeId id : status.applied_membership.Voters()) AddMember(status, id, *reply.mutable_voters());
   for (const NodeId id : status.applied_membership.Learners()) AddMember(status, id, *reply.mutable_non_voters());
+  if (!status.waiting.empty()) reply.set_waiting(status.waiting);
   reply.set_last_seq(status.last_seq);
   reply.set_snapshot_key_count(status.snapshot_rows.total());
   meta::RaftLogStatus& log = *reply.mutable_raft_log_status();
@@ -200,6 +201,7 @@ std::string StatusJson(const node::NodeStatus& status) {
   json["non_voters"] = NodeListJson(status, status.applied_membership.Learners());
   json["last_seq"] = status.last_seq;
   if (!status.upstream_members.empty()) json["upstream_members"] = NodeListJson(status, status.upstream_members);
+  if (!status.waiting.empty()) json["waiting"] = status.waiting;
   return Dump(json);
 }
 

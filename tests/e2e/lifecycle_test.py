@@ -1,0 +1,193 @@
+"""No clone, move or lost volume costs an acknowledged write. The files keep `single` and `join` as operators first wrote them."""
+
+import json
+import secrets
+import shutil
+import unittest
+
+from harness import PATIENCE_SECONDS, TEMPLATE, Node, keys_of, metactl, wait_for
+from starts_test import Start
+
+
+class Lifecycle(Start):
+    def clone(self, node: Node, ports: dict[int, int] | None = None) -> Node:
+        clone = node.clone(self.path(f"copy{node.id}"), ports)
+        self.nodes.append(clone)
+        return clone
+
+    def stop_all(self, nodes: list[Node]) -> None:
+        self.settle(nodes)
+        for node in reversed(nodes):
+            self.assertEqual(0, node.stop())
+
+    def start_all(self, nodes: list[Node]) -> None:
+        for node in nodes:
+            node.start()
+        for node in nodes:
+            node.wait_ready()
+
+    def new_ports(self, nodes: list[Node]) -> dict[int, int]:
+        return {old: new for node in nodes for old, new in node.new_ports().items()}
+
+
+class ColdClone(Lifecycle):
+    def test_copies_of_a_majority_that_start_before_production_never_change_what_production_serves(self) -> None:
+        production = self.cluster(3)
+        before = self.write(production[0], 3, "before")
+        self.stop_all(production)
+        ports = self.new_ports(production)
+        copies = [self.clone(node, ports) for node in production]
+        self.start_all(copies[:2])
+        tested = self.write(copies[0], 3, "test")
+        self.start_all(production)
+        acknowledged = self.write(production[1], 5, "production")
+        self.assertEqual(1, copies[2].start().wait_exit())
+        self.assertIn("has a copy of its data directory", copies[2].error())
+        self.expect_served(production, before | acknowledged)
+        self.expect_served(copies[:2], before | tested)
+        self.assertEqual([None] * 3, [node.get("test/0") for node in production])
+        self.assertEqual([None] * 2, [node.get("production/0") for node in copies[:2]])
+
+    def test_a_single_copy_waits_while_the_cluster_is_down_and_exits_when_its_original_returns(self) -> None:
+        production = self.cluster(3)
+        expected = self.write(production[0], 3, "before")
+        self.stop_all(production)
+        copy = self.clone(production[2]).start()
+        # One original and the copy would be a quorum if the copy counted.
+        production[0].start()
+        copy.wait_for_confirmation()
+        self.assertFalse(production[0].put("split", "brain"))
+        self.start_all(production[1:])
+        self.assertEqual(1, copy.wait_exit())
+        expected |= self.write(production[2], 3, "after")
+        self.expect_served(production, expected)
+
+
+class Moves(Lifecycle):
+    def move_two_of_three(self) -> tuple[list[Node], Node, dict[str, bytes]]:
+        """The moved majority, which serves; the third member, which is down; and what was written."""
+        nodes = self.cluster(3)
+        expected = self.write(nodes[0], 3, "before")
+        self.stop_all(nodes)
+        ports = self.new_ports(nodes[:2])
+        for node in nodes[:2]:
+            node.move(ports)
+        self.start_all(nodes[:2])
+        return nodes[:2], nodes[2], expected | self.write(nodes[1], 3, "moved")
+
+    def test_a_majority_that_moves_at_once_serves_all_data_without_a_command(self) -> None:
+        moved, _, expected = self.move_two_of_three()
+        self.expect_served(moved, expected)
+        self.assertEqual(["1", "2"], [member["name"] for member in moved[0].cluster_status()["voters"]])
+
+    def test_an_unmoved_member_follows_a_moved_majority_only_after_the_confirmation(self) -> None:
+        moved, unmoved, expected = self.move_two_of_three()
+        unmoved.start().wait_for_confirmation()
+        self.assertEqual(2, len(moved[0].cluster_status()["voters"]))
+        self.assertEqual(0, unmoved.confirm_move().returncode)
+        unmoved.wait_ready()
+        self.settle([*moved, unmoved])
+        self.expect_served([*moved, unmoved], expected)
+
+    def test_a_moved_member_of_a_pair_names_the_command_everywhere_and_counts_after_it(self) -> None:
+        first, second = self.cluster(2)
+        expected = self.write(first, 3, "before")
+        second.stop()
+        second.move()
+        second.start().wait_for_confirmation()
+        command = f"databend-metactl confirm-move --admin-api-address {second.admin_address}"
+        self.assertIn(command, second.cluster_status()["waiting"])
+        self.assertIn(command, second.failed_checks()["member"])
+        self.assertIn(command, second.ctl("status").stderr)
+        self.assertIn(command, json.dumps(json.loads(second.http("/v1/cluster/overview")[1])["findings"]))
+        wait_for("the command in the log", lambda: command in second.logged())
+        self.assertFalse(first.put("without", "quorum"))
+        confirmed = metactl(*command.split()[1:])
+        self.assertEqual(0, confirmed.returncode, confirmed.stderr)
+        second.wait_ready()
+        self.expect_served([first, second], expected | self.write(second, 3, "after"))
+        self.assertNotIn("waiting", second.cluster_status())
+        wait_for("the audit record", lambda: "AUDIT" in second.logged())
+
+    def test_a_node_that_waits_for_no_confirmation_refuses_it(self) -> None:
+        (node,) = self.cluster(1)
+        refused = node.confirm_move()
+        self.assertEqual(1, refused.returncode)
+        self.assertIn("409", refused.stderr)
+        self.assertTrue(node.put("k", "v"))
+
+
+class LostVolume(Lifecycle):
+    def lose_volume(self, node: Node) -> None:
+        node.kill()
+        shutil.rmtree(node.raft_dir)
+
+    def expect_to_return(self, node: Node, key: str) -> None:
+        """The node serves `key` again, and never answers that there is none."""
+        node.start()
+        answer = wait_for(f"node {node.id} to answer a read", lambda: node.must_live() and node.ctl("get", "--key", key).stdout)
+        self.assertIsNotNone(json.loads(answer))
+        node.wait_ready()
+
+    def test_the_first_node_and_then_another_come_back_as_members_with_empty_volumes(self) -> None:
+        nodes = self.cluster(3)
+        expected = self.write(nodes[0], 3, "before")
+        for node in (nodes[0], nodes[2]):
+            self.lose_volume(node)
+            self.expect_to_return(node, "before/0")
+            self.settle(nodes)
+        self.expect_served(nodes, expected | self.write(nodes[0], 3, "after"))
+
+    def bootstrap_unseen(self, nodes: list[Node], write_meanwhile: bool) -> None:
+        """Node 1 loses its volume, and bootstraps a cluster while the other two are paused."""
+        with nodes[1].frozen(), nodes[2].frozen():
+            self.lose_volume(nodes[0])
+            nodes[0].start().wait_ready()
+            if write_meanwhile:
+                self.assertTrue(nodes[0].put("meanwhile", "x"))
+
+    def test_a_late_claim_makes_the_same_process_join_if_it_has_acknowledged_no_write(self) -> None:
+        nodes = self.cluster(3)
+        expected = self.write(nodes[0], 3, "before")
+        self.bootstrap_unseen(nodes, write_meanwhile=False)
+
+        def has_joined() -> bool:
+            self.assertEqual(200, nodes[0].http("/v1/health")[0])
+            return nodes[0].must_live() and len(nodes[0].cluster_status().get("voters", [])) == 3
+
+        wait_for("node 1 to be a member again", has_joined)
+        nodes[0].wait_ready()
+        self.expect_served(nodes, expected)
+        self.assertEqual(0, nodes[0].stop())
+        self.expect_served([nodes[0].start().wait_ready()], expected)
+
+    def test_a_late_claim_stops_a_node_that_has_acknowledged_a_write_and_keeps_that_write(self) -> None:
+        nodes = self.cluster(3)
+        expected = self.write(nodes[0], 3, "before")
+        self.bootstrap_unseen(nodes, write_meanwhile=True)
+        self.assertEqual(1, nodes[0].wait_exit())
+        self.assertIn("export", nodes[0].error())
+        with nodes[1].frozen(), nodes[2].frozen():
+            self.assertEqual(1, nodes[0].start().wait_exit())
+        self.assertEqual(["meanwhile"], list(keys_of(metactl("export", "--raft-dir", nodes[0].raft_dir).stdout)))
+        self.expect_served(nodes[1:], expected)
+        self.lose_volume(nodes[0])
+        self.expect_to_return(nodes[0], "before/0")
+
+
+class SlowJoin(Lifecycle):
+    def test_a_join_outlasts_its_timeouts_while_the_transfer_makes_progress(self) -> None:
+        slow = TEMPLATE + "snapshot_send_rate = 100000\nsnapshot_chunk_size = 50000\nmax_applied_log_to_keep = 0\n"
+        (first,) = self.cluster(1, template=slow)
+        values = {f"large/{number}": secrets.token_urlsafe(75_000) for number in range(35)}  # 35 s at that rate
+        for key, value in values.items():
+            self.assertTrue(first.put(key, value))
+        first.http("/v1/ctrl/trigger_snapshot")
+        wait_for("the log to be purged", lambda: first.cluster_status()["purged"])
+        second = self.node(2, join=[f"localhost:{first.raft}"]).start("--wait-leader-timeout", "5000")
+        wait_for("the join", lambda: second.must_live() and second.failed_checks() == {}, patience=2 * PATIENCE_SECONDS)
+        self.expect_keys(second, {key: value.encode() for key, value in values.items()})
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
