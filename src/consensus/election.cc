@@ -137,6 +137,7 @@ void RaftCore::BecomeLeader() {
   leader.quorum_check_at = step_.now + options_.election_timeout_min;
   (void)leader.tracker.Follow(membership_.current(), log_.end(), step_.now, step_.now);
   role_ = std::move(leader);
+  static_cast<void>(disk_.NoteRecorded(disk_.name()));
   SetHardState({.term = hard_state_.term, .voted_for = options_.id, .leader_established = true});
   Trace(TraceKind::kRoleChanged, hard_state_.term.value(), static_cast<std::uint64_t>(RoleName::kLeader));
   Trace(TraceKind::kLeaderKnown, hard_state_.term.value(), options_.id.value());

@@ -22,8 +22,8 @@ class ElectionClock {
     hurried_until_ = Instant();
   }
   void BeLoyalAfterStartUntil(Instant until) { loyal_until_ = started_until_ = leased_until_ = until; }
-  // The leader may serve reads on the strength of the present stickiness, so no hint shortens it.
-  void GrantLease() { leased_until_ = loyal_until_; }
+  // Whether a leader may serve reads on the strength of the present stickiness. Then no hint shortens it.
+  void SetLeased(bool is_leased) { leased_until_ = is_leased ? loyal_until_ : Instant(); }
   [[nodiscard]] bool IsLoyal(Instant now) const { return now < loyal_until_; }
   [[nodiscard]] bool HasJustStarted(Instant now) const { return now < started_until_; }
 

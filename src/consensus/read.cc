@@ -99,7 +99,7 @@ void RaftCore::Handle(const ClockJumped& jump) {
   }
   if (jump.kind == ClockJumped::Kind::kPause || !MayOweLoyalty() || MutantOn(Mutant::kQ10)) return;
   election_.BeLoyalUntil(step_.now + options_.election_timeout_min);
-  election_.GrantLease();
+  election_.SetLeased(true);
   if (std::holds_alternative<Follower>(role_)) {
     ResetElectionTimer();
   } else {

@@ -27,7 +27,8 @@ void RaftCore::FollowLeader(NodeId leader) {
 
 void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
   FollowLeader(from);
-  if (!request.without_lease) election_.GrantLease();
+  // The lease of an earlier leader ended before this one was elected.
+  election_.SetLeased(!request.without_lease);
   AppendResponse response{.term = hard_state_.term,
                           .success = true,
                           .end = LogIndex(0),

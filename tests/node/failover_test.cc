@@ -33,6 +33,14 @@ TEST(CrashedLeader, IsReplacedQuicklyWhenOneFollowerNoticesLate) {
   EXPECT_LT(Failover(world, {{2, Duration()}, {3, Duration::Millis(50)}}), Duration::Millis(100));
 }
 
+TEST(CrashedLeader, IsReplacedQuicklyRightAfterAFollowerHasRestarted) {
+  NodeWorld world;
+  world.GrowTo(3);
+  world.Crash(3);
+  world.Start(3);
+  EXPECT_LT(Failover(world, {{2, Duration()}, {3, Duration()}}), Duration::Millis(100));
+}
+
 TEST(CrashedLeader, WithALeaseIsWaitedOutAlsoByFollowersWithoutOne) {
   NodeWorld world;
   world.GrowTo(3);

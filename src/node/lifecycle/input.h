@@ -30,7 +30,7 @@ struct Setup {
 // The node as it is at the moment of a step.
 struct View {
   const Raft& raft;
-  std::map<NodeId, Endpoint> addresses{};  // at which members, and nodes in the node table, are reached
+  std::map<NodeId, Endpoint> addresses{};  // of the members, the leader, and the nodes in the node table
   std::map<NodeId, Endpoint> recorded{};   // the node table
   NodeSet heard{};                         // nodes whose messages have arrived lately
   NodeSet upstream{};                      // members that still run upstream's program

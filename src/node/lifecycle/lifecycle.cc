@@ -116,10 +116,14 @@ void Lifecycle::Fail(Failure failure) {
   state_ = Failed{};
 }
 
+bool Lifecycle::HasNewId() const {
+  return directory_.record.former != Incarnation() && directory_.record.former != directory_.id;
+}
+
 // A voter's move ends when its log records the new id. A learner has no recorded id, so its address tells.
 bool Lifecycle::HasMoved(const View& view) const {
   const Membership& membership = view.raft.membership();
-  if (directory_.record.former == Incarnation() || !membership.Contains(setup_.node)) return false;
+  if (!HasNewId() || !membership.Contains(setup_.node)) return false;
   if (membership.IsVoter(setup_.node)) return membership.identity.Recorded(setup_.node) != directory_.id;
   const auto address = view.addresses.find(setup_.node);
   return address != view.addresses.end() && address->second != setup_.address;
@@ -152,7 +156,7 @@ bool Lifecycle::Admits(ClusterId sender, bool sender_is_forked, const Raft& raft
 bool Lifecycle::IsDeaf() const {
   if (is_storing_ || std::holds_alternative<Listening>(state_) || std::holds_alternative<Failed>(state_)) return true;
   if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->listens;
-  return std::holds_alternative<Idle>(state_) && directory_.record.former != Incarnation();
+  return std::holds_alternative<Idle>(state_) && HasNewId();
 }
 
 }  // namespace metasrv::lifecycle

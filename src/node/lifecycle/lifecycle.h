@@ -62,6 +62,8 @@ class Lifecycle {
   void Tell(Note note) { out_.notes.push_back(std::move(note)); }
   void Fail(Failure failure);
   void ExtendDeadline() { deadline_ = now_ + setup_.timeout; }
+  // The directory has moved, and the operator has not given it its former id back.
+  [[nodiscard]] bool HasNewId() const;
   [[nodiscard]] bool HasMoved(const View& view) const;
   [[nodiscard]] bool IsMember(const Raft& raft) const;
 
@@ -107,7 +109,8 @@ class Lifecycle {
   [[nodiscard]] bool NeedsJoin(const Raft& raft) const;
   [[nodiscard]] std::vector<Endpoint> JoinTargets(const View& view) const;
   void AskToJoin(const View& view);
-  [[nodiscard]] JoinRequest RequestFor(const View& view) const;
+  [[nodiscard]] bool OwnsFormerAddress() const;
+  [[nodiscard]] JoinRequest RequestFor(const Raft& raft) const;
   [[nodiscard]] bool IsHopeless(const Joining& joining, const View& view) const;
   [[nodiscard]] std::vector<std::string> JoinErrors(const Joining& joining) const;
   [[nodiscard]] bool IsLeftBehind(const View& view);

@@ -28,7 +28,7 @@ bool IsIn(const std::vector<Endpoint>& addresses, const Endpoint& address) {
 // --- asking for a place
 
 bool Lifecycle::NeedsJoin(const Raft& raft) const {
-  return !IsMember(raft) || (wants_vote_ && !raft.membership().IsVoter(setup_.node));
+  return !IsMember(raft) || raft.disk_refused() || (wants_vote_ && !raft.membership().IsVoter(setup_.node));
 }
 
 // The configured addresses come first. An unbound directory asks others only if they claim it.
@@ -56,24 +56,27 @@ std::vector<Endpoint> Lifecycle::JoinTargets(const View& view) const {
   return !configured.empty() || !has_tried_all || was_refused ? configured : others;
 }
 
-JoinRequest Lifecycle::RequestFor(const View& view) const {
-  const Raft& raft = view.raft;
+// The old process is not at the former address: that leads here, or the operator has said so.
+bool Lifecycle::OwnsFormerAddress() const {
   const auto* moved = std::get_if<Moved>(&state_);
-  const Survey::Peer* former = moved != nullptr ? survey_.Find(moved->from) : nullptr;
-  const bool is_back_home = moved != nullptr && moved->from == setup_.address;
-  const bool is_new_to_fork = cluster(raft) != raft.cluster();
+  if (moved == nullptr) return directory_.record.former == directory_.id;
+  const Survey::Peer* peer = survey_.Find(moved->from);
+  return moved->from == setup_.address ||
+         (peer != nullptr && peer->answer && peer->answer->profile.life == setup_.life);
+}
+
+JoinRequest Lifecycle::RequestFor(const Raft& raft) const {
+  const bool is_recorded = raft.membership().identity.Recorded(setup_.node) == directory_.id && !raft.disk_refused();
   const bool may_join_anew = !setup_.join.empty() && !std::holds_alternative<Serving>(state_);
-  const bool is_uncounted = directory_.record.former != Incarnation() && raft.membership().Contains(setup_.node) &&
-                            raft.membership().identity.Recorded(setup_.node) != directory_.id;
   return {
       .node = setup_.node,
       .address = setup_.address,
       .directory = directory_.id,
       .cluster = cluster(raft),
       .learner = !wants_vote_,
-      .has_moved = is_uncounted,
-      .owns_former_address = is_back_home || (former && former->answer && former->answer->profile.life == setup_.life),
-      .must_be_listed = !may_join_anew && !is_new_to_fork};
+      .has_moved = directory_.record.former != Incarnation() && raft.membership().Contains(setup_.node) && !is_recorded,
+      .owns_former_address = OwnsFormerAddress(),
+      .must_be_listed = !may_join_anew && cluster(raft) == raft.cluster()};
 }
 
 void Lifecycle::AskToJoin(const View& view) {
@@ -86,7 +89,7 @@ void Lifecycle::AskToJoin(const View& view) {
   if (is_fork && !view.raft.log().last() && !IsForked(view.raft)) return Follow(target, directory_.id);
   ++calls_.join_count;
   calls_.join = target;
-  out_.join.emplace(target, RequestFor(view));
+  out_.join.emplace(target, RequestFor(view.raft));
 }
 
 void Lifecycle::Handle(const JoinEnded& ended, const View&) {
@@ -150,10 +153,6 @@ void Lifecycle::Advance(Joining& joining, const View& view) {
   if (now_ >= deadline_ || (is_hopeless && now_ >= *joining.hopeless_since + attempts)) {
     return Fail({ExitReason::kJoinFailed, {}, errors});
   }
-  // The log shows a removal, and no leader can be asked whether it was one.
-  const bool is_unlisted = raft.log().last() && !raft.membership().Contains(setup_.node);
-  const bool finds_no_leader = !calls_.join && now_ >= leader_seen_at_ + setup_.grace * 2 && JoinTargets(view).empty();
-  if (is_unlisted && finds_no_leader && RequestFor(view).must_be_listed) return Fail({ExitReason::kRemoved});
   wait_ = {Wait::Reason::kJoin, calls_.join.value_or(Endpoint()), errors.empty() ? "" : errors.back()};
   AskToJoin(view);
 }
@@ -188,7 +187,11 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
     if (IsLonely() || cluster(raft) != raft.cluster()) AskToJoin(view);
     return;
   }
-  if (raft.disk_refused()) return IsMember(raft) ? Fail({ExitReason::kDirectoryRefused}) : Enter(Joining{});
+  if (raft.disk_refused()) {
+    // A directory that has moved has had two ids, and the leader may have recorded the other one.
+    const bool was_replaced = IsMember(raft) && directory_.record.former == Incarnation();
+    return was_replaced ? Fail({ExitReason::kDirectoryRefused}) : Enter(Joining{});
+  }
   if (calls_.registration != Registration::kNone || now_ < registering.retry_at) return;
   Tell({Note::Kind::kRegisters});
   out_.registration = calls_.registration = registering.must_write ? Registration::kWrite : Registration::kRead;

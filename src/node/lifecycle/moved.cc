@@ -80,7 +80,7 @@ void Lifecycle::WatchMembers(Moved& moved, const View& view) const {
     has_leader |= sighting.profile().has_leader;
     moved.listens |= sighting.answer.recorded == directory_.id;
   }
-  moved.listens |= RequestFor(view).owns_former_address;
+  moved.listens |= OwnsFormerAddress();
   if (std::exchange(moved.has_leader, has_leader) != has_leader) moved.since = now_;
 }
 
@@ -111,7 +111,8 @@ void Lifecycle::Gather(Moved& moved, const View& view) {
   }
   moved.gathers = may_fork && raft.CanLead() && IsQuorum(outranked, raft);
   const auto holds_pledge = [&](const Sighting& peer) { return peer.profile().former == self.pledge; };
-  const bool has_pledged = self.pledge != Incarnation();
+  const auto has_former_id = [&](const Sighting& peer) { return peer.profile().directory == self.pledge; };
+  const bool has_pledged = self.pledge != Incarnation() && std::ranges::none_of(Sightings(), has_former_id);
   if (has_pledged ? std::ranges::any_of(peers, holds_pledge) : may_fork && IsQuorum(all, raft)) moved.hope_at = now_;
   // A peer that stores a pledge or a fork is missing for a moment.
   if (now_ >= moved.hope_at + setup_.grace && raft.membership().IsVoter(setup_.node)) {
@@ -197,7 +198,7 @@ void Lifecycle::Follow(const Endpoint& peer, Incarnation id) {
 void Lifecycle::TakeFormerId() {
   CHECK(std::holds_alternative<Moved>(state_));
   Directory next = directory_;
-  next.id = std::exchange(next.record.former, {});
+  next.id = next.record.former;
   next.record.pledge = {};
   Store(std::move(next));
   Enter(Idle{});

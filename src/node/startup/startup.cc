@@ -108,6 +108,7 @@ lifecycle::View Startup::Look() const {
                        .has_client_data = parts_.machine.last_seq() != Seq(),
                        .has_rival = !parts_.guard.Rival().empty()};
   NodeSet nodes = raft.membership().nodes;
+  if (const std::optional<NodeId> leader = raft.leader()) nodes = With(std::move(nodes), *leader);
   for (const auto& [id, record] : table) {
     view.recorded[id] = EndpointOf(record);
     nodes = With(std::move(nodes), id);
