@@ -1,0 +1,13 @@
+file(GLOB explore_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/explore/*.cc")
+add_executable(lifecycle_exhaustive exhaustive_main.cc ${explore_sources} ../consensus/explore/digest.cc
+                                    "${PROJECT_SOURCE_DIR}/sim/cli/mutants.cc")
+target_include_directories(lifecycle_exhaustive PRIVATE "${PROJECT_SOURCE_DIR}")
+target_link_libraries(lifecycle_exhaustive PRIVATE metasrv_warnings metasrv_malloc metasrv_lifecycle)
+add_test(NAME lifecycle_exhaustive COMMAND lifecycle_exhaustive)
+set_tests_properties(lifecycle_exhaustive PROPERTIES LABELS lifecycle TIMEOUT 900)
+
+if(METASRV_MUTANTS)
+  add_test(NAME lifecycle_exhaustive_kills_I05 COMMAND lifecycle_exhaustive --bounds cold-clone --mutant I05)
+  set_tests_properties(lifecycle_exhaustive_kills_I05 PROPERTIES LABELS lifecycle TIMEOUT 900
+                       PASS_REGULAR_EXPRESSION "violation: two live processes count as one voter")
+endif()

@@ -1,0 +1,149 @@
+// Places faults at every durable write of small clusters of Raft and Lifecycle: README.md.
+//   lifecycle_exhaustive [--large] [--bounds NAME] [--mutant ID]
+// Exit status: 0 every property holds; 1 a property is broken; 2 a search missed its goal; 64 usage.
+#include <array>
+#include <cstdio>
+#include <cstdlib>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/check.h"
+#include "sim/cli/mutants.h"
+#include "tests/consensus/explore/digest_set.h"
+#include "tests/lifecycle/explore/properties.h"
+
+namespace metasrv::test {
+namespace {
+
+using Kind = Action::Kind;
+// How often each fault may happen in one run: crash, stop all, wipe, copy, move, isolate.
+using Budget = std::array<std::uint8_t, kFaultKinds>;
+
+struct Bounds {
+  std::string_view name;
+  std::size_t nodes = 3;
+  Budget budget{};
+  bool must_fork = false;  // in some run, or the search proves little
+  bool is_large = false;
+  std::size_t spares = 1;
+};
+
+constexpr std::array kBounds = {
+    Bounds{"pair-copies", 2, {1, 1, 0, 2, 0, 0}, true},
+    Bounds{"pair-moves", 2, {1, 0, 0, 0, 2, 0}, true},
+    Bounds{"pair-wipe", 2, {1, 0, 1, 0, 0, 1}},
+    Bounds{"pair-mixed", 2, {0, 1, 1, 1, 1, 0}, true},
+    Bounds{"cold-clone", 3, {0, 1, 0, 2, 0, 0}, true},
+    Bounds{"moves", 3, {0, 0, 0, 0, 2, 0}, true},
+    Bounds{"wipe", 3, {1, 0, 1, 0, 0, 0}},
+    Bounds{"wipe-and-move", 3, {0, 0, 1, 0, 1, 0}},
+    Bounds{"three-moves", 3, {0, 0, 0, 0, 3, 0}, true, true},
+    Bounds{"moves-and-crash", 3, {1, 0, 0, 0, 2, 0}, true, true},
+    Bounds{"copy-and-crash", 3, {2, 0, 0, 1, 0, 0}, false, true},
+    Bounds{"isolated-wipe", 3, {1, 0, 1, 0, 0, 1}, false, true},
+    Bounds{"mixed", 3, {0, 0, 1, 1, 1, 0}, true, true},
+    Bounds{"twins", 3, {0, 0, 0, 1, 2, 0}, true, true, 2},
+};
+
+struct State {
+  World world;
+  Properties properties;
+  Budget left;
+};
+
+// Depth first; `trace_` is the way to the present state.
+class Search {
+ public:
+  explicit Search(const Bounds& bounds) : bounds_(bounds) {}
+
+  void Visit(State state) {
+    if (const auto broken = state.properties.CheckSafety(state.world)) Fail(*broken);
+    StateDigest digest;
+    digest.Add(state.world.digest());
+    for (const std::uint8_t left : state.left) digest.Add(left);
+    if (!visited_.Insert(digest.value())) return;
+    has_fork_ |= state.properties.has_fork();
+    for (auto kind = static_cast<int>(Kind::kRun); kind >= 0; --kind) {
+      for (std::size_t at = 0; at < state.world.machines().size(); ++at) Try(state, {static_cast<Kind>(kind), at});
+    }
+  }
+
+  [[noreturn]] void Fail(std::string_view broken) const {
+    std::printf("violation: %.*s\n", static_cast<int>(broken.size()), broken.data());
+    for (const std::string& line : trace_) std::printf("%s\n", line.c_str());
+    std::fflush(stdout);
+    std::_Exit(1);
+  }
+
+  [[nodiscard]] std::size_t state_count() const { return visited_.size(); }
+  [[nodiscard]] bool has_fork() const { return has_fork_; }
+
+ private:
+  void Try(const State& state, const Action& action) {
+    const auto kind = static_cast<std::size_t>(action.kind);
+    if ((kind < kFaultKinds && state.left[kind] == 0) || !state.world.Allows(action)) return;
+    State next = state;
+    if (kind < kFaultKinds) --next.left[kind];
+    trace_.push_back(state.world.Describe(action));
+    const bool goes_on = next.world.Take(action);
+    trace_.back() += next.world.DescribeMachines();
+    if (!goes_on) {
+      const auto broken = next.properties.CheckLiveness(next.world, Used(next, Kind::kWipe), Used(next, Kind::kMove));
+      if (broken) Fail(*broken);
+    }
+    Visit(std::move(next));
+    trace_.pop_back();
+  }
+
+  [[nodiscard]] bool Used(const State& state, Kind kind) const {
+    return state.left[static_cast<std::size_t>(kind)] < bounds_.budget[static_cast<std::size_t>(kind)];
+  }
+
+  const Bounds bounds_;
+  DigestSet visited_;
+  std::vector<std::string> trace_;
+  bool has_fork_ = false;
+};
+
+const Search* running = nullptr;
+
+bool Explore(const Bounds& bounds) {
+  Search search(bounds);
+  running = &search;
+  search.Visit({World(bounds.nodes, bounds.spares), {}, bounds.budget});
+  running = nullptr;
+  const bool reached = search.has_fork() || !bounds.must_fork;
+  std::printf("%-16s %8zu states%s\n", bounds.name.data(), search.state_count(), reached ? "" : "; no run forks");
+  std::fflush(stdout);
+  return reached;
+}
+
+int Main(const std::vector<std::string_view>& arguments) {
+  bool large = false;
+  std::string_view only;
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const bool has_value = i + 1 < arguments.size();
+    if (arguments[i] == "--large") {
+      large = true;
+    } else if (arguments[i] == "--bounds" && has_value) {
+      only = arguments[++i];
+    } else if (arguments[i] != "--mutant" || !has_value || !sim::ActivateMutant(arguments[++i])) {
+      std::fprintf(stderr, "usage: lifecycle_exhaustive [--large] [--bounds NAME] [--mutant ID]\n");
+      return 64;
+    }
+  }
+  SetCheckFailureHook([](std::string_view message) { running->Fail(message); });
+  int status = 64;
+  for (const Bounds& bounds : kBounds) {
+    if (only.empty() ? bounds.is_large && !large : only != bounds.name) continue;
+    const bool reached = Explore(bounds);
+    status = reached && status != 2 ? 0 : 2;
+  }
+  return status;
+}
+
+}  // namespace
+}  // namespace metasrv::test
+
+int main(int argc, char** argv) { return metasrv::test::Main({argv + 1, argv + argc}); }

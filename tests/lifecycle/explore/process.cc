@@ -1,0 +1,198 @@
+#include "tests/lifecycle/explore/process.h"
+
+#include <utility>
+
+namespace metasrv::test {
+namespace {
+
+constexpr Duration kJoinTimeout = Duration::Seconds(1);
+
+RaftOptions OptionsOf(NodeId node) {
+  RaftOptions options;
+  options.id = node;
+  options.heartbeat_interval = Duration::Millis(100);
+  options.election_timeout_min = Duration::Millis(200);
+  options.election_timeout_max = Duration::Millis(400);
+  options.promote_timeout = options.farewell_timeout = Duration::Millis(600);
+  return options;
+}
+
+// Node ids have one digit.
+std::pair<NodeId, Endpoint> ParseRecord(const Entry& entry) {
+  return {NodeId(static_cast<std::uint64_t>(entry.payload->front() - '0')), {entry.payload->substr(1), 1}};
+}
+
+std::map<NodeId, Endpoint> AddressesIn(const std::vector<Entry>& log) {
+  std::map<NodeId, Endpoint> addresses;
+  for (const Entry& entry : log) {
+    if (entry.kind != EntryKind::kNormal) continue;
+    if (const auto [node, address] = ParseRecord(entry); !address.host.empty()) addresses[node] = address;
+  }
+  return addresses;
+}
+
+}  // namespace
+
+std::string RecordCommand(NodeId node, const Endpoint& address) { return std::to_string(node.value()) + address.host; }
+
+Process::Process(const lifecycle::Setup& setup, Raft raft, const lifecycle::Directory& directory, Instant now)
+    : setup_(setup), raft_(std::move(raft)), lifecycle_(setup, directory, raft_, now, Prng(setup.life).Fork("ids")) {}
+
+Process Process::Start(lifecycle::Setup setup, Io io) {
+  Volume& volume = io.volume;
+  Recovered recovered{.hard_state = volume.hard_state, .log = Log(std::nullopt, volume.log)};
+  recovered.committed_end = volume.commit_end;
+  for (const Entry& entry : volume.log) {
+    if (entry.kind == EntryKind::kMembership) recovered.memberships.push_back(entry);
+  }
+  const Membership membership = recovered.memberships.empty() ? Membership() : *recovered.memberships.back().membership;
+  const std::map<NodeId, Endpoint> addresses = AddressesIn(volume.log);
+  lifecycle::Stored stored{.node = setup.node,
+                           .is_empty = volume.log.empty() && volume.hard_state.term == Term(0),
+                           .membership = membership};
+  if (volume.directory) stored.id = volume.directory->id;
+  if (volume.directory) stored.record = volume.directory->record;
+  if (addresses.contains(setup.node)) stored.address = addresses.at(setup.node);
+  volume.directory = OpenDirectory(stored, setup.address, Prng(setup.life)).directory;
+  recovered.incarnation = volume.directory->id;
+
+  Process process(setup, Raft(OptionsOf(setup.node), std::move(recovered), io.now, Prng(setup.life)), *volume.directory,
+                  io.now);
+  process.addresses_ = addresses;
+  process.foreseen_end_ = LogIndex(volume.log.size());
+  process.Feed(metasrv::Tick{}, io);
+  process.Step(lifecycle::DirectoryStored{}, io);
+  process.Step(lifecycle::Begin{}, io);
+  return process;
+}
+
+void Process::Tick(Io io) {
+  if (io.now >= raft_.next_deadline()) Feed(metasrv::Tick{}, io);
+  if (io.now >= join_deadline_) Receive({{}, {}, JoinReply{join_number_, {lifecycle::JoinEnded::Result::kRetry}}}, io);
+  if (io.now < next_tick_) return;
+  next_tick_ = io.now + lifecycle::kSurveyInterval;
+  Step(lifecycle::Tick{}, io);
+}
+
+void Process::Receive(Packet packet, Io io) {
+  if (auto* raft = std::get_if<RaftPacket>(&packet.content)) return OnRaftPacket(packet.from, std::move(*raft), io);
+  if (auto* call = std::get_if<JoinCall>(&packet.content)) return OnJoinCall(std::move(*call), io);
+  if (auto* event = std::get_if<lifecycle::Event>(&packet.content)) return Step(std::move(*event), io);
+  if (auto* question = std::get_if<lifecycle::Question>(&packet.content)) {
+    Send(packet.from, lifecycle::Surveyed{packet.to, lifecycle_.AnswerTo(*question, Look(io.now))}, io);
+    return Step(lifecycle::Questioned{std::move(*question)}, io);
+  }
+  const JoinReply& reply = std::get<JoinReply>(packet.content);
+  if (reply.number != join_number_ || join_deadline_ == Instant::Never()) return;
+  join_deadline_ = Instant::Never();
+  Step(reply.ended, io);
+}
+
+void Process::Send(const Endpoint& to, decltype(Packet::content) content, Io io) const {
+  io.network.push_back({setup_.address, to, std::move(content)});
+}
+
+// --- the lifecycle
+
+lifecycle::View Process::Look(Instant now) const {
+  lifecycle::View view{.raft = raft_, .recorded = table_};
+  for (const auto& [node, address] : addresses_) {
+    const bool is_known = raft_.membership().Contains(node) || table_.contains(node) || raft_.leader() == node;
+    if (is_known) view.addresses[node] = address;
+  }
+  for (const auto& [node, at] : heard_) {
+    if (now <= at + OptionsOf(node).election_timeout_min) view.heard.push_back(node);
+  }
+  view.is_registered = table_.contains(setup_.node) && table_.at(setup_.node) == setup_.address;
+  view.progress = raft_.log().end().value();
+  return view;
+}
+
+void Process::Step(lifecycle::Event event, Io io) {
+  const lifecycle::View view = Look(io.now);
+  CarryOut(lifecycle_.Step(io.now, {view, std::move(event)}), io);
+}
+
+void Process::CarryOut(lifecycle::Output out, Io io) {
+  if (out.exit) exit_ = std::move(out.exit);
+  for (const auto& [node, address] : out.addresses) addresses_[node] = address;
+  if (out.store) {
+    io.volume.directory = out.store;
+    ++io.volume.write_count;
+    if (out.store->id != raft_.incarnation()) Feed(RenameDisk{out.store->id}, io);
+    Send(setup_.address, lifecycle::DirectoryStored{}, io);
+  }
+  if (out.bootstrap) {
+    Feed(*out.bootstrap, io);
+    Send(setup_.address, lifecycle::Bootstrapped{}, io);
+  }
+  if (out.fork) {
+    std::vector<std::string>& commands = out.fork->input.commands;
+    for (const FormerAddress& former : out.fork->input.former) commands.push_back(RecordCommand(former.node, {}));
+    for (const auto& member : out.fork->members) commands.push_back(RecordCommand(member.node, member.address));
+    Feed(std::move(out.fork->input), io);
+  }
+  for (auto& [address, question] : out.surveys) Send(address, std::move(question), io);
+  if (out.join) {
+    join_number_ = MixHash(setup_.life, join_number_);
+    join_deadline_ = io.now + kJoinTimeout;
+    Send(out.join->first, JoinCall{out.join->second, join_number_}, io);
+  }
+  if (out.registration != lifecycle::Registration::kNone) Register(out.registration, io);
+}
+
+// A join has recorded the address of every node but a cluster's first, which leads.
+void Process::Register(lifecycle::Registration registration, Io io) {
+  if (registration == lifecycle::Registration::kWrite && raft_.leads() && !Look(io.now).is_registered) {
+    Feed(Propose{{{RequestId(++last_request_), RecordCommand(setup_.node, setup_.address)}}}, io);
+  }
+  Send(setup_.address, lifecycle::RegistrationEnded{}, io);
+}
+
+// --- Raft
+
+void Process::OnRaftPacket(const Endpoint& from, RaftPacket packet, Io io) {
+  if (packet.to != setup_.node) return;
+  if (lifecycle_.IsDeaf() || !lifecycle_.Admits(packet.cluster, packet.is_forked, raft_)) {
+    if (!packet.is_forked) Step(lifecycle::Contacted{from}, io);
+    return;
+  }
+  addresses_[packet.from] = from;
+  heard_[packet.from] = io.now;
+  Feed(Received{packet.from, std::move(packet.message), packet.directory}, io);
+}
+
+void Process::Feed(Input input, Io io) {
+  const Output out = raft_.Step(io.now, std::move(input));
+  if (const std::optional<Persist>& write = out.persist) {
+    Volume& volume = io.volume;
+    volume.hard_state = write->hard_state.value_or(volume.hard_state);
+    if (write->truncate_from) volume.log.resize(write->truncate_from->value());
+    volume.log.insert(volume.log.end(), write->append.begin(), write->append.end());
+    volume.commit_end = raft_.commit_end();
+    ++volume.write_count;
+  }
+  for (const Outgoing& outgoing : out.messages) {
+    if (!addresses_.contains(outgoing.to)) continue;
+    const RaftPacket packet{setup_.node,     outgoing.to, raft_.incarnation(), cluster(), lifecycle_.IsForked(raft_),
+                            outgoing.message};
+    Send(addresses_.at(outgoing.to), packet, io);
+  }
+  for (const Entry& entry : out.committed) Apply(entry);
+  for (const Proposed& proposed : out.proposed) {
+    for (auto& [node, join] : joins_) join.entry = join.request == proposed.id ? proposed.entry : join.entry;
+  }
+  if (out.persist) Feed(Persisted{out.persist->seq}, io);
+  AdvanceJoins(out, io);
+}
+
+void Process::Apply(const Entry& entry) {
+  if (entry.kind != EntryKind::kNormal) return;
+  const auto [node, address] = ParseRecord(entry);
+  table_.erase(node);
+  if (address.host.empty()) return;
+  table_[node] = address;
+  if (entry.id.index >= foreseen_end_) addresses_[node] = address;
+}
+
+}  // namespace metasrv::test

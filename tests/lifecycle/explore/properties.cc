@@ -1,0 +1,91 @@
+#include "tests/lifecycle/explore/properties.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+namespace metasrv::test {
+namespace {
+
+std::optional<std::string> CheckVoters(const World& world) {
+  std::set<std::tuple<ClusterId, NodeId, Incarnation>> counted;
+  for (const Machine& machine : world.machines()) {
+    if (!machine.process) continue;
+    if (!counted.emplace(machine.process->cluster(), machine.node, machine.process->raft().incarnation()).second) {
+      return "two live processes count as one voter";
+    }
+  }
+  return std::nullopt;
+}
+
+bool Serves(const Process& process) {
+  const Raft& raft = process.raft();
+  return std::holds_alternative<lifecycle::Serving>(process.lifecycle().state()) && lifecycle::HasLeader(raft) &&
+         raft.membership().identity.Recorded(raft.status().id) == raft.incarnation();
+}
+
+}  // namespace
+
+std::optional<std::string> Properties::CheckSafety(const World& world) {
+  if (first_ == ClusterId()) first_ = world.machines().front().process->cluster();
+  if (auto broken = CheckVoters(world)) return broken;
+  for (const Machine& machine : world.machines()) {
+    if (auto broken = machine.process ? CheckProcess(machine) : std::nullopt) return broken;
+  }
+  return world.has_copies() ? std::nullopt : CheckForks();
+}
+
+std::optional<std::string> Properties::CheckProcess(const Machine& machine) {
+  const Raft& raft = machine.process->raft();
+  const ClusterId cluster = machine.process->cluster();
+  const std::vector<Entry>& log = machine.volume->log;
+  if (cluster == ClusterId()) return std::nullopt;
+  if (machine.process->lifecycle().IsForked(raft) && !machine.may_follow) return "an unmoved directory joins a fork";
+  if (raft.leads() && leaders_.try_emplace({cluster, raft.term()}, machine.address).first->second != machine.address) {
+    return "a term of one cluster has two leaders";
+  }
+  std::vector<LogId>& committed = committed_[cluster];
+  for (std::size_t i = 0; i < raft.commit_end().value(); ++i) {
+    if (i == committed.size()) committed.push_back(log[i].id);
+    if (committed[i] != log[i].id) return "a cluster commits two entries at one index";
+  }
+  const std::optional<Fork>& fork = raft.membership().identity.fork;
+  if (fork && !parents_.contains(raft.cluster())) {
+    auto& [parent, taken] = parents_[raft.cluster()];
+    parent = fork->parent;
+    for (std::size_t i = 0; i < fork->entry.index.value(); ++i) taken.push_back(log[i].id);
+  }
+  return std::nullopt;
+}
+
+// Without copies there is one history: a cluster has one fork at most, which has all that the parent ever commits.
+std::optional<std::string> Properties::CheckForks() const {
+  std::set<ClusterId> forked;
+  for (const auto& [fork, origin] : parents_) {
+    const auto& [parent, taken] = origin;
+    if (!forked.insert(parent).second) return "a moved cluster splits into two";
+    const std::vector<LogId>& committed = committed_.at(parent);
+    if (std::ranges::mismatch(committed, taken).in1 != committed.end()) return "a fork lacks a committed entry";
+  }
+  return std::nullopt;
+}
+
+// Once every directory runs and is connected: after copies the original cluster has a leader, and after moves or a wipe
+// every process serves, unless the operator is asked. A wipe together with either may be more than a quorum survives.
+std::optional<std::string> Properties::CheckLiveness(const World& world, bool was_wiped, bool was_moved) const {
+  if (was_wiped + was_moved + world.has_copies() > 1) return std::nullopt;
+  bool has_leader = false;
+  bool all_serve = true;
+  for (std::size_t i = 0; i < world.machines().size(); ++i) {
+    const Machine& machine = world.machines()[i];
+    const auto allows = [&](Action::Kind kind) { return world.Allows({kind, i}); };
+    if (allows(Action::Kind::kRestart) || allows(Action::Kind::kHeal) || allows(Action::Kind::kConfirm)) return {};
+    has_leader |= machine.process && machine.process->raft().leads() && machine.process->cluster() == first_;
+    all_serve &= !machine.volume || (machine.process && Serves(*machine.process));
+  }
+  if (world.has_copies())
+    return has_leader ? std::nullopt : std::optional("copies leave the originals without a leader");
+  return all_serve ? std::nullopt : std::optional("a process neither serves nor asks the operator");
+}
+
+}  // namespace metasrv::test

@@ -1,0 +1,227 @@
+#include "tests/lifecycle/explore/world.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "common/check.h"
+
+namespace metasrv::test {
+namespace {
+
+using Kind = Action::Kind;
+using Reason = lifecycle::Wait::Reason;
+
+constexpr Duration kRound = Duration::Millis(50);
+constexpr Duration kGrace = Duration::Millis(600);
+// Longer than any chain of timeouts between two writes.
+constexpr Duration kQuiet = Duration::Millis(3000);
+
+}  // namespace
+
+World::World(std::size_t nodes, std::size_t spares) {
+  for (std::size_t place = 0; place <= spares; ++place) {
+    for (std::uint64_t node = 1; node <= nodes; ++node) {
+      machines_.push_back({NodeId(node), {static_cast<char>('a' + place) + std::to_string(node), 1}});
+    }
+  }
+  for (std::size_t i = 0; i < nodes; ++i) {
+    machines_[i].volume.emplace();
+    Start(machines_[i]);
+    while (Run()) continue;
+    CHECK(std::holds_alternative<lifecycle::Serving>(machines_[i].process->lifecycle().state()));
+  }
+}
+
+// Node 1 has `single` for ever; the others name every address of the nodes before them.
+void World::Start(Machine& machine, std::optional<Endpoint> join) {
+  const Incarnation stored = machine.volume->directory ? machine.volume->directory->id : Incarnation(wipe_count_);
+  lifecycle::Setup setup{.node = machine.node,
+                         .life = MixHash(Hash64(machine.address.host), stored.value()) | 1U,
+                         .address = machine.address,
+                         .single = machine.node == NodeId(1) && !join,
+                         .bootstrap_delay = kGrace,
+                         .grace = kGrace,
+                         .timeout = Duration::Seconds(100'000)};
+  for (const Machine& other : machines_) {
+    if (other.node < machine.node || other.address == join) setup.join.push_back(other.address);
+  }
+  machine.process = Process::Start(std::move(setup), IoOf(machine));
+}
+
+// What the process has not delivered is lost, and its callers get no answer.
+void World::Stop(Machine& machine) {
+  machine.process.reset();
+  for (Packet& packet : std::exchange(network_, {})) {
+    auto* event = std::get_if<lifecycle::Event>(&packet.content);
+    auto* surveyed = event != nullptr ? std::get_if<lifecycle::Surveyed>(event) : nullptr;
+    const bool is_question = std::holds_alternative<lifecycle::Question>(packet.content);
+    if (packet.to == machine.address && (!is_question || packet.from == packet.to)) continue;
+    if (packet.from == machine.address && surveyed != nullptr) surveyed->result = std::unexpected("crashed");
+    if (packet.from != machine.address || surveyed != nullptr) network_.push_back(std::move(packet));
+  }
+}
+
+std::optional<std::size_t> World::FreeAddress(NodeId node) const {
+  for (std::size_t i = 0; i < machines_.size(); ++i) {
+    if (machines_[i].node == node && !machines_[i].volume) return i;
+  }
+  return std::nullopt;
+}
+
+Machine& World::At(const Endpoint& address) { return *std::ranges::find(machines_, address, &Machine::address); }
+
+bool World::Allows(const Action& action) const {
+  const Machine& machine = machines_[action.machine];
+  const auto runs = [](const Machine& any) { return any.process.has_value(); };
+  const Reason wait = machine.process ? machine.process->lifecycle().wait().reason : Reason::kNone;
+  switch (action.kind) {
+    case Kind::kCrash: return runs(machine);
+    case Kind::kStopAll: return action.machine == 0 && std::ranges::any_of(machines_, runs);
+    case Kind::kWipe: return machine.volume.has_value();
+    case Kind::kCopy:
+    case Kind::kMove: return machine.volume && FreeAddress(machine.node);
+    case Kind::kIsolate: return runs(machine) && !machine.is_isolated;
+    case Kind::kRestart: return machine.volume && !runs(machine) && !machine.exit;
+    case Kind::kHeal: return machine.is_isolated;
+    case Kind::kConfirm: return !has_copies_ && (wait == Reason::kNoQuorum || wait == Reason::kLeftBehind);
+    case Kind::kRun: break;
+  }
+  return action.machine == 0;
+}
+
+bool World::Take(const Action& action) {
+  Machine& machine = machines_[action.machine];
+  switch (action.kind) {
+    case Kind::kCrash: Stop(machine); break;
+    case Kind::kStopAll: std::ranges::for_each(machines_, [this](Machine& any) { Stop(any); }); break;
+    case Kind::kWipe:
+      Stop(machine);
+      machine = {.node = machine.node, .address = machine.address, .volume = Volume(), .may_follow = true};
+      ++wipe_count_;
+      break;
+    case Kind::kCopy:
+    case Kind::kMove: {
+      Machine& target = machines_[*FreeAddress(machine.node)];
+      target.volume = machine.volume;
+      target.may_follow = true;
+      has_copies_ |= action.kind == Kind::kCopy;
+      if (action.kind == Kind::kCopy) break;
+      Stop(machine);
+      machine = {.node = machine.node, .address = machine.address};
+      break;
+    }
+    case Kind::kIsolate:
+    case Kind::kHeal: machine.is_isolated = action.kind == Kind::kIsolate; break;
+    case Kind::kRestart: Start(machine); break;
+    case Kind::kConfirm:
+      machine.may_follow = true;
+      machine.process->Step(lifecycle::Confirmed{}, IoOf(machine));
+      break;
+    case Kind::kRun: return Run();
+  }
+  return true;
+}
+
+// --- running
+
+bool World::Run() {
+  const std::uint64_t write_count = WriteCount();
+  for (const Instant end = now_ + kQuiet; now_ < end;) {
+    if (network_.empty()) {
+      now_ = now_ + kRound;
+      for (Machine& machine : machines_) {
+        if (machine.process) machine.process->Tick(IoOf(machine));
+      }
+    } else {
+      Packet packet = std::move(network_.front());
+      network_.pop_front();
+      Deliver(std::move(packet));
+    }
+    if (ReapExits() || WriteCount() != write_count) return true;
+  }
+  return false;
+}
+
+void World::Deliver(Packet packet) {
+  Machine& target = At(packet.to);
+  const bool is_cut = packet.from != packet.to && (target.is_isolated || At(packet.from).is_isolated);
+  // The result of a survey arrives exactly once.
+  const bool is_event = std::holds_alternative<lifecycle::Event>(packet.content);
+  if (target.process && (!is_cut || is_event)) return target.process->Receive(std::move(packet), IoOf(target));
+  if (std::holds_alternative<lifecycle::Question>(packet.content)) {
+    network_.push_back({packet.to, packet.from, lifecycle::Surveyed{packet.to, std::unexpected("no answer")}});
+  }
+}
+
+bool World::ReapExits() {
+  for (Machine& machine : machines_) {
+    if (!machine.process || !machine.process->exit()) continue;
+    const lifecycle::Failure failure = *machine.process->exit();
+    Stop(machine);
+    if (failure.reason == ExitReason::kDiscard) {
+      machine.volume = Volume();
+      ++wipe_count_;
+      Start(machine, failure.peer);
+    } else {
+      machine.exit = failure.reason;
+    }
+    return true;
+  }
+  return false;
+}
+
+std::uint64_t World::WriteCount() const {
+  std::uint64_t count = 0;
+  for (const Machine& machine : machines_) count += machine.volume ? machine.volume->write_count : 0;
+  return count;
+}
+
+// --- looking
+
+Digest World::digest() const {
+  StateDigest digest;
+  digest.Add(has_copies_);
+  for (const Machine& machine : machines_) {
+    for (const bool flag : {machine.volume.has_value(), machine.is_isolated, machine.may_follow}) digest.Add(flag);
+    digest.Add(machine.exit);
+    digest.Add(machine.process ? machine.process->lifecycle().state().index() + 1 : 0);
+    digest.Add(machine.process && machine.process->raft().leads());
+    digest.Add(machine.process ? machine.process->lifecycle().wait().is_confirmable() : false);
+    if (!machine.volume || !machine.volume->directory) continue;
+    const auto& [home, former, pledge, follows, bootstrapped, is_superseded] = machine.volume->directory->record;
+    digest.Add(home);
+    for (const Incarnation id : {machine.volume->directory->id, former, pledge}) digest.Add(id);
+    for (const ClusterId id : {follows, bootstrapped}) digest.Add(id);
+    digest.Add(is_superseded);
+    digest.Add(machine.volume->hard_state);
+    digest.Add(machine.volume->log);
+  }
+  return digest.value();
+}
+
+std::string World::Describe(const Action& action) const {
+  constexpr std::array kNames = {"crash",   "stop all", "wipe", "copy",    "move",
+                                 "isolate", "restart",  "heal", "confirm", "run"};
+  const bool is_global = action.kind == Kind::kStopAll || action.kind == Kind::kRun;
+  return kNames[static_cast<std::size_t>(action.kind)] +
+         (is_global ? "" : " " + machines_[action.machine].address.host);
+}
+
+std::string World::DescribeMachines() const {
+  constexpr std::array kStates = {"listening", "bootstrapping", "idle",    "moved", "forking",
+                                  "joining",   "registering",   "serving", "failed"};
+  std::string text;
+  for (const Machine& machine : machines_) {
+    if (!machine.volume) continue;
+    const std::optional<Process>& process = machine.process;
+    text += "  " + machine.address.host + ": ";
+    text += process ? kStates[process->lifecycle().state().index()] : machine.exit ? "exited" : "down";
+    if (process && process->raft().leads()) text += " leads " + ToString(process->raft().membership());
+    text += " term " + std::to_string(machine.volume->hard_state.term.value()) + " log " +
+            std::to_string(machine.volume->log.size());
+  }
+  return text;
+}
+
+}  // namespace metasrv::test

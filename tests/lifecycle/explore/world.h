@@ -1,0 +1,82 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/consensus/explore/digest.h"
+#include "tests/lifecycle/explore/process.h"
+
+namespace metasrv::test {
+
+// An address, and what is there. Each node has several, of which the first is where the cluster formed.
+struct Machine {
+  NodeId node;
+  Endpoint address;
+  std::optional<Volume> volume;
+  std::optional<Process> process;
+  std::optional<ExitReason> exit;  // of its last process; the operator does not start it again
+  bool is_isolated = false;
+  bool may_follow = false;  // its directory has moved or was emptied, or the operator has confirmed a move
+};
+
+// What happens next.
+struct Action {
+  enum class Kind : std::uint8_t {
+    kCrash,
+    kStopAll,
+    kWipe,  // the process crashes, and the directory is emptied
+    kCopy,  // to the node's next free address, where it is not started yet
+    kMove,  // the process crashes, and the directory goes there
+    kIsolate,
+    // These cost no budget.
+    kRestart,
+    kHeal,
+    kConfirm,  // only when the operator's statement is true
+    kRun,      // until the next durable write or exit anywhere
+  };
+  Kind kind{};
+  std::size_t machine = 0;
+};
+inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Action::Kind::kIsolate) + 1;
+
+// All machines, the network and the clock. A value.
+class World {
+ public:
+  // A cluster of `nodes` voters that has formed, with `spares` further addresses for each.
+  World(std::size_t nodes, std::size_t spares);
+
+  [[nodiscard]] bool Allows(const Action& action) const;
+  // False: the action is kRun, and nothing happens any more.
+  bool Take(const Action& action);
+
+  // Covers volumes, roles and lifecycle states. Worlds that differ only in timers and in packets on their way are
+  // equal.
+  [[nodiscard]] Digest digest() const;
+  [[nodiscard]] std::string Describe(const Action& action) const;
+  [[nodiscard]] std::string DescribeMachines() const;
+
+  [[nodiscard]] const std::vector<Machine>& machines() const { return machines_; }
+  [[nodiscard]] bool has_copies() const { return has_copies_; }
+
+ private:
+  void Start(Machine& machine, std::optional<Endpoint> join = {});
+  void Stop(Machine& machine);
+  [[nodiscard]] std::optional<std::size_t> FreeAddress(NodeId node) const;
+  [[nodiscard]] Machine& At(const Endpoint& address);
+  [[nodiscard]] Process::Io IoOf(Machine& machine) { return {now_, *machine.volume, network_}; }
+  [[nodiscard]] bool Run();
+  void Deliver(Packet packet);
+  [[nodiscard]] bool ReapExits();
+  [[nodiscard]] std::uint64_t WriteCount() const;
+
+  std::vector<Machine> machines_;
+  std::deque<Packet> network_;
+  Instant now_;
+  std::uint64_t wipe_count_ = 0;
+  bool has_copies_ = false;
+};
+
+}  // namespace metasrv::test
