@@ -48,12 +48,14 @@ Targets Lifecycle::TargetsOf(const View& view) const {
   for (const FormerAddress& former : FormerAddresses(view.raft)) {
     if (!view.addresses.contains(former.node)) targets[former.address] = {.interval = kLeftBehindInterval};
   }
-  if (!is_calm) {
+  // A node that has moved may know no present address, and be known only by `join`.
+  const auto is_silent = [&](NodeId node) { return node != setup_.node && !Contains(view.heard, node); };
+  if (!is_calm || std::ranges::any_of(view.raft.membership().nodes, is_silent)) {
     for (const Endpoint& address : setup_.join) targets[address] = {};
   }
   for (const auto* addresses : {&view.recorded, &view.addresses}) {
     for (const auto& [node, address] : *addresses) {
-      if (Contains(view.upstream, node) || (is_calm && (node == setup_.node || Contains(view.heard, node)))) continue;
+      if (Contains(view.upstream, node) || (is_calm && !is_silent(node))) continue;
       targets[address] = {.expected = node};
     }
   }
@@ -74,9 +76,12 @@ void Lifecycle::Handle(Surveyed surveyed, const View& view) {
   const Answer answer = *peer.answer;
   const Profile& profile = answer.profile;
   const bool is_self = profile.life == setup_.life;
-  const bool is_unexpected = peer.expected && peer.expected != profile.node && profile.address != surveyed.address;
-  if (is_self || is_unexpected) out_.reconnect.push_back(surveyed.address);
+  // A name that is not the process's own may be stale, or stand for several processes of which another one is useful.
+  const bool is_useful = peer.expected ? peer.expected == profile.node : profile.has_leader;
+  const bool is_by_alias = profile.standing != Standing::kUnknown && profile.address != surveyed.address;
+  if (is_self || (is_by_alias && !is_useful)) out_.reconnect.push_back(surveyed.address);
   if (is_self || !(IsOurs(profile, view.raft) || profile.fork)) return;
+  if (is_by_alias && profile.address != setup_.address && !IsCalm(view)) survey_.Hint(profile.address);
   LearnAddress(profile, view);
   for (const Endpoint& address : answer.peers) {
     if (address != setup_.address && !IsCalm(view)) survey_.Hint(address);

@@ -74,13 +74,14 @@ Machine& World::At(const Endpoint& address) { return *std::ranges::find(machines
 bool World::Allows(const Action& action) const {
   const Machine& machine = machines_[action.machine];
   const auto runs = [](const Machine& any) { return any.process.has_value(); };
+  const std::optional<std::size_t> spare = FreeAddress(machine.node);
   const Reason wait = machine.process ? machine.process->lifecycle().wait().reason : Reason::kNone;
   switch (action.kind) {
     case Kind::kCrash: return runs(machine);
     case Kind::kStopAll: return action.machine == 0 && std::ranges::any_of(machines_, runs);
     case Kind::kWipe: return machine.volume.has_value();
-    case Kind::kCopy:
-    case Kind::kMove: return machine.volume && FreeAddress(machine.node);
+    case Kind::kCopy: return machine.volume && spare && !machines_[*spare].is_declared_gone;
+    case Kind::kMove: return machine.volume && spare;
     case Kind::kIsolate: return runs(machine) && !machine.is_isolated;
     case Kind::kRestart: return machine.volume && !runs(machine) && !machine.exit;
     case Kind::kHeal: return machine.is_isolated;
@@ -107,6 +108,7 @@ bool World::Take(const Action& action) {
       target.may_follow = true;
       has_copies_ |= action.kind == Kind::kCopy;
       if (action.kind == Kind::kCopy) break;
+      has_moved_pledge_ |= machine.volume->directory && machine.volume->directory->record.pledge != Incarnation();
       Stop(machine);
       machine = {.node = machine.node, .address = machine.address};
       break;
@@ -116,6 +118,8 @@ bool World::Take(const Action& action) {
     case Kind::kRestart: Start(machine); break;
     case Kind::kConfirm:
       machine.may_follow = true;
+      if (const auto& wait = machine.process->lifecycle().wait(); wait.reason == Reason::kNoQuorum)
+        At(wait.peer).is_declared_gone = true;
       machine.process->Step(lifecycle::Confirmed{}, IoOf(machine));
       break;
     case Kind::kRun: return Run();
@@ -182,8 +186,10 @@ std::uint64_t World::WriteCount() const {
 Digest World::digest() const {
   StateDigest digest;
   digest.Add(has_copies_);
+  digest.Add(has_moved_pledge_);
   for (const Machine& machine : machines_) {
     for (const bool flag : {machine.volume.has_value(), machine.is_isolated, machine.may_follow}) digest.Add(flag);
+    digest.Add(machine.is_declared_gone);
     digest.Add(machine.exit);
     digest.Add(machine.process ? machine.process->lifecycle().state().index() + 1 : 0);
     digest.Add(machine.process && machine.process->raft().leads());

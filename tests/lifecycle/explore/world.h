@@ -19,7 +19,8 @@ struct Machine {
   std::optional<Process> process;
   std::optional<ExitReason> exit;  // of its last process; the operator does not start it again
   bool is_isolated = false;
-  bool may_follow = false;  // its directory has moved or was emptied, or the operator has confirmed a move
+  bool is_declared_gone = false;  // by the operator: a copy that starts here would make that statement false
+  bool may_follow = false;        // its directory has moved or was emptied, or the operator has confirmed a move
 };
 
 // What happens next.
@@ -59,6 +60,8 @@ class World {
   [[nodiscard]] std::string DescribeMachines() const;
 
   [[nodiscard]] const std::vector<Machine>& machines() const { return machines_; }
+  // A fork may have recorded an id that this directory no longer knows.
+  [[nodiscard]] bool has_moved_pledge() const { return has_moved_pledge_; }
   [[nodiscard]] bool has_copies() const { return has_copies_; }
 
  private:
@@ -77,6 +80,7 @@ class World {
   Instant now_;
   std::uint64_t wipe_count_ = 0;
   bool has_copies_ = false;
+  bool has_moved_pledge_ = false;
 };
 
 }  // namespace metasrv::test
