@@ -60,7 +60,10 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
   PendingCall& operator=(const PendingCall&) = delete;
 
   void EndAfter(Duration timeout, const std::shared_ptr<net::ClientCall>& call) {
-    timer_ = link_.loop_.RunAt(link_.clock_.Now() + timeout, [call] { call->Cancel(); });
+    timer_ = link_.loop_.RunAt(link_.clock_.Now() + timeout, [this, call] {
+      timed_out_ = true;
+      call->Cancel();
+    });
   }
 
  private:
@@ -77,6 +80,7 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
     const io::CallEnd how = was_taken                              ? io::CallEnd::kUnanswered
                             : link_.end_ == io::StreamEnd::kNobody ? io::CallEnd::kNobody
                                                                    : io::CallEnd::kNotReached;
+    if (timed_out_) return done_(how, "the call timed out");
     done_(how, link_.options_.explain ? link_.options_.explain(end.status.text) : end.status.text);
   }
 
@@ -85,6 +89,7 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
   const std::weak_ptr<char> alive_;
   io::Transport::CallDone done_;
   io::TimerId timer_ = 0;
+  bool timed_out_ = false;
   std::optional<std::string> reply_;
 };
 

@@ -145,6 +145,13 @@ TEST_F(PeerLinkTest, ACallThatWasTakenIsUnansweredAlsoWhenNoOtherConnectionCanBe
   EXPECT_EQ(slow->how, io::CallEnd::kUnanswered);
 }
 
+TEST_F(PeerLinkTest, ACallThatTimesOutSaysSo) {
+  const auto node = MakeNode({});
+  const auto slow = Ask(*node, "slow");
+  world_.RunFor(Duration::Seconds(30));
+  EXPECT_EQ(slow->text, "the call timed out");
+}
+
 TEST_F(PeerLinkTest, APeerThatRefusesTheStreamIsReportedOnceUntilItHasTakenOne) {
   std::vector<std::string> reports;
   const auto node = MakeNode({.on_unreachable = [&](const auto&, const std::string& why) { reports.push_back(why); }});
