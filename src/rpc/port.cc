@@ -70,8 +70,9 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
     timer_ = port_.loop_.RunAt(next, [this] {
       timer_ = 0;
       timer_at_ = Instant::Never();
-      session_->OnTime(port_.clock_.Now());
-      SetTimer();  // also while sending is blocked
+      const Instant now = port_.clock_.Now();
+      session_->OnTime(now);
+      if (session_->next_timeout() > now) SetTimer();  // Settle sets none while sending is blocked
       Settle();
     });
   }
