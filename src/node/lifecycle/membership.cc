@@ -153,14 +153,14 @@ void Lifecycle::Advance(Joining& joining, const View& view) {
   if (now_ >= deadline_ || (is_hopeless && now_ >= *joining.hopeless_since + attempts)) {
     return Fail({ExitReason::kJoinFailed, {}, errors});
   }
-  wait_ = {Wait::Reason::kJoin, calls_.join.value_or(Endpoint()), errors.empty() ? "" : errors.back()};
+  wait_ = {Wait::Reason::kJoin, {}, errors.empty() ? "" : errors.back()};
   AskToJoin(view);
 }
 
 // An unmoved directory follows a fork only at the operator's word: the fork may be a test on copies.
 bool Lifecycle::IsLeftBehind(const View& view) {
   const std::optional<Wait> fork = HasLeader(view.raft) || !view.raft.log().last() ? std::nullopt : FindFork(view.raft);
-  if (!fork || !JoinTargets(view).empty()) return false;
+  if (!fork || calls_.join || !JoinTargets(view).empty()) return false;
   wait_ = *fork;
   ExtendDeadline();
   return true;

@@ -49,10 +49,7 @@ void Lifecycle::Advance(Moved& moved, const View& view) {
   if (moved.from != setup_.address && !survey_.WasTried(moved.from)) return;
   WatchMembers(moved, view);
   const std::optional<Wait> fork = FindFork(view.raft);
-  if (fork && fork->reason == Wait::Reason::kLeftBehind) {
-    Follow(fork->peer, directory_.id);
-    return Enter(Joining{});
-  }
+  if (fork && fork->reason == Wait::Reason::kLeftBehind) return Follow(fork->peer, directory_.id);
   const bool has_waited = now_ >= moved.since + setup_.grace || view.raft.membership().nodes.size() == 1;
   // A release does not tell whether it has a leader, so it is asked in any case.
   if (has_waited && !JoinTargets(view).empty()) {
@@ -191,6 +188,8 @@ void Lifecycle::Follow(const Endpoint& peer, Incarnation id) {
   const ClusterId fork = survey_.Find(peer)->answer->profile.cluster;
   CHECK(fork != ClusterId());
   Tell({Note::Kind::kFollows, peer});
+  // The fork has refused this directory as long as it belonged to the parent.
+  if (std::holds_alternative<Joining>(state_) || std::holds_alternative<Moved>(state_)) Enter(Joining{});
   Store({id, {.home = setup_.address, .follows = fork}});
 }
 

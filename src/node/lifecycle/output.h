@@ -17,7 +17,7 @@ namespace metasrv::lifecycle {
 struct Wait {
   enum class Reason : std::uint8_t {
     kNone,
-    kJoin,             // it has asked `peer`, or looks for a member to ask
+    kJoin,             // it has asked a member, or looks for one
     kExchange,         // it has moved, and the leader is to count it
     kGathering,        // it has moved, and so has a quorum, or it does not know yet
     kNoQuorum,         // it has moved, and finds neither a leader nor a quorum of moved voters

@@ -1,5 +1,6 @@
 // Surveys: which addresses a process asks, what it answers, and what it learns.
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "common/check.h"
@@ -8,7 +9,7 @@
 namespace metasrv::lifecycle {
 namespace {
 
-constexpr Duration kLeftBehindInterval = Duration::Seconds(2);
+constexpr Duration kSlowInterval = Duration::Seconds(2);  // for addresses that may never answer
 
 const std::vector<FormerAddress>& FormerAddresses(const Raft& raft) {
   static const std::vector<FormerAddress> kNone;
@@ -45,13 +46,14 @@ Targets Lifecycle::TargetsOf(const View& view) const {
   Targets targets;
   const bool is_calm = IsCalm(view);
   if (!has_begun_ || (is_calm && !view.raft.leads())) return targets;
-  for (const FormerAddress& former : FormerAddresses(view.raft)) {
-    if (!view.addresses.contains(former.node)) targets[former.address] = {.interval = kLeftBehindInterval};
-  }
-  // A node that has moved may know no present address, and be known only by `join`.
   const auto is_silent = [&](NodeId node) { return node != setup_.node && !Contains(view.heard, node); };
-  if (!is_calm || std::ranges::any_of(view.raft.membership().nodes, is_silent)) {
-    for (const Endpoint& address : setup_.join) targets[address] = {};
+  for (const FormerAddress& former : FormerAddresses(view.raft)) {
+    if (!view.addresses.contains(former.node)) targets[former.address] = {.interval = kSlowInterval};
+  }
+  // A missing node may have moved, know no present address, and be known only by `join`.
+  if (!is_calm || !targets.empty() || std::ranges::any_of(std::views::keys(view.addresses), is_silent)) {
+    for (const Endpoint& address : setup_.join)
+      targets[address] = {.interval = is_calm ? kSlowInterval : kSurveyInterval};
   }
   for (const auto* addresses : {&view.recorded, &view.addresses}) {
     for (const auto& [node, address] : *addresses) {

@@ -64,6 +64,7 @@ std::optional<std::string> Properties::CheckForks() const {
   for (const auto& [fork, origin] : parents_) {
     const auto& [parent, taken] = origin;
     if (!forked.insert(parent).second) return "a moved cluster splits into two";
+    if (!committed_.contains(parent)) continue;
     const std::vector<LogId>& committed = committed_.at(parent);
     if (std::ranges::mismatch(committed, taken).in1 != committed.end()) return "a fork lacks a committed entry";
   }
