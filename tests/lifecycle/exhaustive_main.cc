@@ -33,7 +33,7 @@ constexpr std::array kBounds = {
     Bounds{"pair-copies", 2, {1, 1, 0, 2, 0, 0}, true},
     Bounds{"pair-moves", 2, {1, 0, 0, 0, 2, 0}, true},
     Bounds{"pair-wipe", 2, {1, 0, 1, 0, 0, 1}},
-    Bounds{"pair-mixed", 2, {0, 1, 1, 1, 1, 0}, true},
+    Bounds{"pair-mixed", 2, {0, 1, 1, 1, 1, 0}, true, true},
     Bounds{"cold-clone", 3, {0, 1, 0, 2, 0, 0}, true},
     Bounds{"moves", 3, {0, 0, 0, 0, 2, 0}, true},
     Bounds{"wipe", 3, {1, 0, 1, 0, 0, 0}},
