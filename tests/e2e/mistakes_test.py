@@ -10,6 +10,8 @@ from unittest import mock
 from certificates import Certificates
 from harness import PATIENCE_SECONDS, TEMPLATE, V004, ClusterTest, databend_meta, free_port, metactl, read, write
 
+UNKNOWN_HOST = "x" * 64  # too long a label for DNS, so that no name server is asked
+
 # In every text: {grpc}, {admin}, {raft} are the ports and {dir} the directory of a node that runs, {here} is where the files are.
 
 # Added to the configuration of a new node (keys of [raft_config]; before it, with `^`), and what the start says.
@@ -21,7 +23,7 @@ STARTS = (
     ('join = ["localhost:1"]', "Connection refused", "does that node run"),
     ('join = ["localhost:{grpc}"]', "is that a port for clients?", "`raft_api_port`"),
     ('join = ["localhost:{admin}"]', "that is an admin port", "`raft_api_port`"),
-    ('join = ["nobody.invalid:28004"]', "nobody.invalid", "correct the name"),
+    (f'join = ["{UNKNOWN_HOST}:28004"]\nwait_leader_timeout = 3000', UNKNOWN_HOST, "correct the name"),
     ('single = true\nraft_dir = "{dir}"', "already locked by another process", "name another directory"),
     ('single = true\nraft_dir = "{here}/a-file"', "Not a directory", "is a file: name a directory"),
     ('single = true\nraft_dir = "/proc/meta"', "`raft_dir`", "/proc/meta"),

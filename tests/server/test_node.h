@@ -76,7 +76,7 @@ class TestNode {
     options.single = kind == Kind::kSingle;
     options.leader_wait = Duration::Millis(10);
     auto created = node::Node::Create(
-        options, {clock_, loop_, transport_, log_store_, state_store_, trace_, 1, [](const std::string&) {}});
+        options, {clock_, loop_, transport_, log_store_, state_store_, trace_, 1, [](const node::Exit&) {}});
     EXPECT_TRUE(created);
     node_ = std::move(*created);
     handle_ = std::make_unique<NodeHandle>(loop_, *node_);
