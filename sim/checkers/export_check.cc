@@ -15,7 +15,7 @@ std::string Number(std::uint64_t number) { return std::to_string(number); }
 // What is wrong with the state; empty: nothing.
 std::string WhyWrongState(const sm::Reader& state, const History& history) {
   const std::optional<LogId> last = sm::ReadLastApplied(state);
-  if (!last) return "";
+  if (!last || last->index < history.begin()) return "";
   if (last->index >= history.end())
     return "its state is of entry " + Number(last->index.value()) + ", which nobody applied";
   const History::Step& step = history.At(last->index);

@@ -54,6 +54,7 @@ void History::StartFrom(const sm::PersistentMap& rows, const std::optional<LogId
   replica_.Reload();
   if (applied) {
     begin_ = applied->index;
+    imported_end_ = begin_.Next();
     Step base;
     base.id = *applied;
     base.row_sum = replica_store_.row_sum();
@@ -153,6 +154,8 @@ void History::CompareWithModel(const LogId& id, const ModelStep& expected, const
     detail += " " + change.key + ": " + Text(change.before) + " -> " + Text(change.after);
   verdict_.Broken(kModelAgrees, detail);
 }
+
+std::map<NodeId, meta::Node> History::Nodes() const { return sm::ReadNodes(rows_); }
 
 std::uint64_t History::StateBytes() const {
   std::uint64_t bytes = 0;

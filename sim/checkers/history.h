@@ -64,6 +64,8 @@ class History : public WatchReference {
 
   // The first entry that is known: the last one of the state that it was started from, or 0.
   [[nodiscard]] LogIndex begin() const { return begin_; }
+  // The entry is part of that state, so its effects are not known.
+  [[nodiscard]] bool IsImported(LogIndex index) const { return index < imported_end_; }
   // The number of applied entries.
   [[nodiscard]] LogIndex end() const override { return LogIndex(begin_.value() + steps_.size()); }
   // Requires: begin() <= index < end().
@@ -77,6 +79,8 @@ class History : public WatchReference {
   [[nodiscard]] std::vector<std::pair<std::string, meta::SeqV>> RecordsAt(LogIndex end) const override {
     return ListAt("", end);
   }
+  // The node table after all applied entries.
+  [[nodiscard]] std::map<NodeId, meta::Node> Nodes() const;
   // Records that an entry's time removed.
   [[nodiscard]] std::uint64_t expired_count() const { return expired_count_; }
   // Of all rows of the state, keys included.
@@ -94,6 +98,7 @@ class History : public WatchReference {
   Verdict& verdict_;
   Listener listener_;
   LogIndex begin_;  // of steps_; more than 0 after StartFrom
+  LogIndex imported_end_;
   std::vector<Step> steps_;
   std::map<std::string, std::vector<Version>> versions_;
   Model model_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "common/check.h"
 #include "consensus/core.h"
@@ -10,8 +11,6 @@
 #include "sim/checkers/invariants/leader_steps.h"
 #include "sim/checkers/invariants/rehearsal.h"
 #include "sim/checkers/invariants/retirement.h"
-#include "sim/cluster/restore.h"
-#include "sim/model/disk_loss.h"
 #include "sim/world/trace_probes.h"
 
 namespace metasrv::sim {
@@ -21,6 +20,12 @@ RoleName RoleOf(const RaftCore& core) {
   if (std::holds_alternative<Leader>(core.role())) return RoleName::kLeader;
   if (!std::holds_alternative<Follower>(core.role())) return RoleName::kCandidate;
   return core.membership().current().IsVoter(core.options().id) ? RoleName::kFollower : RoleName::kLearner;
+}
+
+// The first term of a fork has no election, and its membership no joint step.
+bool HasForked(const NodeView& leader) {
+  const auto& fork = leader.membership->identity.fork;
+  return fork && fork->entry.leader_id() == LeaderId{leader.hard_state.term, leader.id};
 }
 
 // An election timeout, by a clock that runs up to a tenth too fast.
@@ -46,6 +51,7 @@ Judges::Judges(const io::World& world, History::TokenOf token_of, Verdict& verdi
       membership_rule_(verdict),
       monotonic_(verdict),
       log_time_(verdict),
+      one_voter_(verdict),
       promises_(verdict),
       read_rounds_(verdict),
       recorded_disks_(verdict),
@@ -53,103 +59,13 @@ Judges::Judges(const io::World& world, History::TokenOf token_of, Verdict& verdi
       history_(log_matching_, std::move(token_of), verdict),
       state_machine_safety_(history_, verdict) {}
 
-const DiskLedger* Judges::DiskOf(NodeId node) const {
-  const auto found = nodes_.find(node);
-  return found == nodes_.end() ? nullptr : &found->second.disk;
-}
-
-const DiskLedger* Judges::DiskOf(NodeId id, Incarnation recorded) const {
-  const auto found = nodes_.find(id);
-  if (found == nodes_.end()) return nullptr;
-  const Watched& node = found->second;
-  if (node.disk_name != Incarnation() && Counts(recorded, node.disk_name)) return &node.disk;
-  for (const auto& [name, disk] : node.drawer) {
-    if (Counts(recorded, name)) return &disk;
-  }
-  return nullptr;
-}
-
-bool Judges::CountsNow(const Membership& membership, NodeId id) const {
-  const auto found = nodes_.find(id);
-  if (found == nodes_.end() || found->second.disk_name == Incarnation()) return false;
-  return Counts(membership.identity.Recorded(id), found->second.disk_name);
-}
-
-bool Judges::CanLoseDisk(NodeId lost) const {
-  const auto stands = [&](const Membership& membership) {
-    NodeSet missing;
-    for (const NodeId id : membership.Voters()) {
-      if (!CountsNow(membership, id)) missing = With(std::move(missing), id);
-    }
-    return StandsDiskLoss(membership, {.lost = lost, .missing = missing, .is_pair = nodes_.size() == 2});
-  };
-  return std::ranges::all_of(nodes_, [&](const auto& entry) {
-    return std::ranges::all_of(entry.second.membership.AfterCrash(entry.second.disk), stands);
-  });
-}
-
-void Judges::OnDiskReplaced(NodeId id) {
-  Watched& node = nodes_[id];
-  CHECK(node.raft == nullptr);
-  if (node.disk_name != Incarnation()) node.drawer[node.disk_name] = node.disk;
-  node.disk_name = Incarnation();
-  node.disk = DiskLedger();
-  node.membership = BelievedMembership();
-  match_truth_.ForgetEverywhere(id);
-  loyalty_.Forget(id);
-}
-
-void Judges::OnDiskWentBack(NodeId id) {
-  nodes_[id].disk = DiskLedger();
-  match_truth_.Forgive(id);
-  loyalty_.Forget(id);
-}
-
-void Judges::NameDisk(Watched& node, Incarnation name) {
-  if (node.disk_name != Incarnation() && node.disk_name != name) node.drawer[node.disk_name] = node.disk;
-  node.drawer.erase(name);
-  node.disk_name = name;
-}
-
-void Judges::OnCopyOpened(NodeId id, Incarnation name, const io::LogContents& log) {
-  nodes_[id].drawer[name].Recover(log);
-}
-void Judges::OnCopyIssued(NodeId id, Incarnation name, const io::LogBatch& batch) {
-  nodes_[id].drawer[name].Issue(batch);
-}
-void Judges::OnCopyDurable(NodeId id, Incarnation name) { nodes_[id].drawer[name].Complete(); }
-void Judges::OnCopyInstalled(NodeId id, Incarnation name, LogId last) { nodes_[id].drawer[name].InstallState(last); }
-
-std::vector<Membership> Judges::Memberships() const {
-  std::vector<Membership> memberships;
-  for (const auto& [id, node] : nodes_) memberships.push_back(node.membership.now());
-  return memberships;
-}
-
-void Judges::OnImported(NodeId id, const std::vector<Entry>& entries) {
-  std::optional<LeaderId> previous;
-  for (const Entry& entry : entries) {
-    log_matching_.OnStored(id, previous, entry);
-    previous = entry.id.leader_id();
-  }
-}
-
-void Judges::OnRestored(const Restored& restored) {
-  for (const auto& [id, disk] : restored.disks) OnImported(id, {disk.log.entries.begin(), disk.log.entries.end()});
-  history_.StartFrom(restored.disks.begin()->second.state.rows, restored.applied);
-  LogIndex end;
-  for (const auto& [id, disk] : restored.disks) end = std::max(end, disk.log.end());
-  membership_rule_.StartWith(end, restored.membership);
-  committed_.StartWith(restored.committed);
-}
-
 void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContents& log,
                       const std::optional<StateSeen>& state) {
-  Watched& node = nodes_[id];
-  node.id = id;
+  Watched& node = At(id);
   node.incarnation = incarnation;
   node.disk.Recover(log);
-  NameDisk(node, log.incarnation.value_or(Incarnation()));
+  RetractLostFork(node);
+  NameDisk(node, log.incarnation == node.inherited ? Incarnation() : log.incarnation.value_or(Incarnation()));
   node.applied_end = state ? state->last.index.Next() : LogIndex(0);
   node.leads.reset();
   node.believed_end = LogIndex(0);
@@ -161,7 +77,8 @@ void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContent
   if (node.rotten) {
     // A crash takes the rot away if the row had not reached the disk; the rows were just counted, so this can be told.
     history_.AdvanceTo(state->last);
-    node.rotten = verdict_.failed() || history_.At(state->last.index).row_sum != state->row_sum;
+    node.rotten = verdict_.failed() || state->last.index < history_.begin() ||
+                  history_.At(state->last.index).row_sum != state->row_sum;
     if (state->is_marked) node.quarantined_in = incarnation;
     return;
   }
@@ -169,36 +86,37 @@ void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContent
 }
 
 void Judges::OnRunning(NodeId id, const Raft& raft, const io::Clock& clock, const io::SimDisk& device) {
-  Watched& node = nodes_[id];
+  Watched& node = At(id);
   node.raft = &raft;
   node.clock = &clock;
   node.device = &device;
   node.membership_written = true;
   node.must_stop = false;
   node.open_calls = 0;
-  node.membership = BelievedMembership(raft.core().membership());
+  node.membership = raft.membership();
+  node.membership_id = raft.membership_id();
   Hear(node);
 }
 
-void Judges::OnFailed(NodeId id) { nodes_[id].raft = nullptr; }
+void Judges::OnFailed(NodeId id) { At(id).raft = nullptr; }
 
 void Judges::OnDied(NodeId id, const io::LogContents& log) {
-  Watched& node = nodes_[id];
+  Watched& node = At(id);
   node.raft = nullptr;
   node.disk.Recover(log);
+  RetractLostFork(node);
   promises_.OnCrashed(id);
 }
 
 void Judges::Hear(Watched& node) {
   if (std::exchange(node.heard_of, true)) return;
-  heard_.push_back(node.id);
+  heard_.push_back(node.machine);
 }
 
 void Judges::OnLogIssued(NodeId id, const io::LogBatch& batch) {
-  Watched& node = nodes_[id];
+  Watched& node = At(id);
   Hear(node);
   if (batch.incarnation) NameDisk(node, *batch.incarnation);
-  if (batch.incarnation && !batch.append.empty()) log_matching_.OnFounding();
   if (batch.hard_state) monotonic_.OnHardState(id, *batch.hard_state);
   const bool cuts = batch.truncate_from || batch.reset_to;
   node.membership_written |= cuts;
@@ -213,6 +131,7 @@ void Judges::OnLogIssued(NodeId id, const io::LogBatch& batch) {
     log_matching_.OnStored(id, previous, entry);
     membership_rule_.OnStored(entry);
     node.membership_written |= entry.kind == EntryKind::kMembership;
+    if (BeginsFork(entry)) OnForkStored(node, entry.id);
   }
   if (!cuts) return;
   committed_immutable_.OnWrite(id, before, after, committed_);
@@ -220,18 +139,18 @@ void Judges::OnLogIssued(NodeId id, const io::LogBatch& batch) {
 }
 
 void Judges::OnLogDurable(NodeId id) {
-  Watched& node = nodes_[id];
+  Watched& node = At(id);
   node.disk.Complete();
   Hear(node);
 }
 
 void Judges::OnLogFailed(NodeId id) {
-  nodes_[id].must_stop = true;
-  Hear(nodes_[id]);
+  At(id).must_stop = true;
+  Hear(At(id));
 }
 
 void Judges::OnState(NodeId id, LogId last, std::uint64_t row_sum, bool installed) {
-  Watched& node = nodes_[id];
+  Watched& node = At(id);
   Hear(node);
   node.applied_end = last.index.Next();
   if (installed) node.disk.InstallState(last);
@@ -242,7 +161,7 @@ void Judges::OnState(NodeId id, LogId last, std::uint64_t row_sum, bool installe
 }
 
 void Judges::OnApplied(NodeId id, const sm::Applied& applied) {
-  nodes_[id].told_end = applied.id.index.Next();
+  At(id).told_end = applied.id.index.Next();
   if (!Rotten(id)) state_machine_safety_.OnApplied(id, applied);
 }
 
@@ -253,7 +172,7 @@ void Judges::OnWritten(NodeId id, Instant begun, Instant ended, LogIndex index) 
 }
 
 void Judges::OnRotted(NodeId id) {
-  Watched& node = nodes_[id];
+  Watched& node = At(id);
   node.rotten = node.ever_rotten = true;
   node.quarantined_in.reset();
 }
@@ -263,16 +182,12 @@ bool Judges::Rotten(NodeId id) const {
   return found != nodes_.end() && found->second.rotten;
 }
 
-bool Judges::AnyRotten() const {
-  return std::ranges::any_of(nodes_, [](const auto& node) { return node.second.rotten; });
-}
-
 bool Judges::EverRotten() const {
   return std::ranges::any_of(nodes_, [](const auto& node) { return node.second.ever_rotten; });
 }
 
 bool Judges::MayTrustRead(NodeId id) {
-  const Watched& node = nodes_[id];
+  const Watched& node = At(id);
   if (node.rotten && node.quarantined_in == node.incarnation) {
     verdict_.Broken(kQuarantinedServesNothing, Name(id) + " serves a read");
   }
@@ -282,12 +197,12 @@ bool Judges::MayTrustRead(NodeId id) {
 void Judges::OnReadServed(NodeId id, std::uint64_t asked) {
   const Watched& node = nodes_.at(id);
   const bool is_settled = node.raft != nullptr && node.leads && node.settled_since < asked;
-  if (!is_settled || !node.membership.IsLatest(node.raft->core().membership())) return;
-  read_rounds_.OnServed(id, asked, node.membership.now());
+  if (!is_settled || node.membership_id != node.raft->membership_id()) return;
+  read_rounds_.OnServed(id, node.id, asked, node.membership);
 }
 
 void Judges::OnQuarantined(NodeId id, bool after_restart) {
-  Watched& node = nodes_[id];
+  Watched& node = At(id);
   probes_.Hit(Probe::k_quarantined);
   if (after_restart) probes_.Hit(Probe::k_quarantine_survived_restart);
   if (node.leads) probes_.Hit(Probe::k_quarantined_leader);
@@ -297,7 +212,7 @@ void Judges::OnQuarantined(NodeId id, bool after_restart) {
 
 void Judges::OnResynced(NodeId id) {
   probes_.Hit(Probe::k_resynced);
-  nodes_[id].quarantined_in.reset();
+  At(id).quarantined_in.reset();
 }
 
 void Judges::OnTrace(NodeId id, const TraceEvent& event) {
@@ -315,7 +230,8 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
     case TraceKind::kQuarantined: OnQuarantined(id, event.b != 0); break;
     case TraceKind::kResynced: OnResynced(id); break;
     case TraceKind::kSnapshotDamaged:
-      if (nodes_[NodeId(event.a)].ever_rotten) {
+      if (std::ranges::any_of(nodes_ | std::views::values,
+                              [&](const Watched& node) { return node.id == NodeId(event.a) && node.ever_rotten; })) {
         probes_.Hit(Probe::k_snapshot_doubted);
         break;
       }
@@ -334,12 +250,12 @@ void Judges::OnLeaseRead(const Watched& node) {
     verdict_.Broken(kLeasesEndFirst,
                     Name(node.id) + " serves a read under its lease after it let another node campaign");
   }
-  election_safety_.OnLeaseRead(node.id, core.hard_state().term);
-  OnReadServed(node.id, read_rounds_.MomentBefore(node.id, world_.now() - LeaseSpanMax(core.options())));
+  election_safety_.OnLeaseRead(node.machine, core.hard_state().term);
+  OnReadServed(node.machine, read_rounds_.MomentBefore(node.machine, world_.now() - LeaseSpanMax(core.options())));
 }
 
 void Judges::OnReceiveResumed(NodeId id, NodeId from) {
-  Watched& node = nodes_[id];
+  Watched& node = At(id);
   if (node.staged_in != 0 && node.staged_in != node.incarnation) probes_.Hit(Probe::k_snapshot_resumed_after_restart);
   if (node.staged_from && node.staged_from != from) probes_.Hit(Probe::k_snapshot_resumed_from_other);
 }
@@ -368,6 +284,7 @@ NodeView Judges::ViewOf(const Watched& node) const {
   const RaftCore& core = node.raft->core();
   NodeView view;
   view.id = node.id;
+  view.machine = node.machine;
   view.incarnation = node.incarnation;
   view.role = RoleOf(core);
   view.hard_state = core.hard_state();
@@ -383,9 +300,9 @@ void Judges::Judge(Watched& node) {
   monotonic_.OnView(view);
   JudgeDisk(node, view);
   const MembershipHistory& known = node.raft->core().membership();
-  const auto replaced = node.membership.IsLatest(known) ? std::nullopt : std::optional(node.membership.now());
-  const bool changed = node.membership.Follow(known, node.disk);
-  const Membership& before = replaced ? *replaced : node.membership.now();
+  const bool changed = std::exchange(node.membership_id, known.current_id()) != known.current_id();
+  const auto replaced = changed ? std::optional(std::exchange(node.membership, known.current())) : std::nullopt;
+  const Membership& before = replaced ? *replaced : node.membership;
   if (changed) {
     node.settled_since = Moment();
     if (view.membership->IsJoint()) probes_.Hit(Probe::k_membership_joint);
@@ -393,24 +310,17 @@ void Judges::Judge(Watched& node) {
   const std::optional<Term> led = node.leads;
   node.leads = view.role == RoleName::kLeader ? std::optional(view.hard_state.term) : std::nullopt;
   if (node.leads != led) node.settled_since = Moment();
-  if (node.leads && node.leads != led) {
-    probes_.Hit(Probe::k_elections);
-    election_safety_.OnActsAsLeader(node.id, *node.leads);
-    removal_quorum_.OnElected(node.id);
-    leader_completeness_.OnElected(view, committed_);
-    if (AnyFollowerIsSlow(node.id)) probes_.Hit(Probe::k_slow_node_waited);
-    recorded_disks_.OnElected(view);
-  }
+  if (node.leads && node.leads != led) JudgeElection(node, view);
   if (led && node.leads != led) probes_.Hit(Probe::k_leader_stepped_down);
   if (node.leads) membership_rule_.OnLeader(view);
   if (node.leads) JudgeRetirement(view, known.current_id(), verdict_);
-  if (node.leads && changed) {
+  if (node.leads && changed && !(node.leads != led && HasForked(view))) {
     JudgeChange(view, before, verdict_);
     removal_quorum_.OnChanged(view, before, node.clock->Now(), node.raft->core().options().election_timeout_max * 2);
   }
   if (changed || node.leads != led) {
     node.rehearsed.reset();
-    making_way_.Forget(node.id);
+    making_way_.Forget(node.machine);
   }
   JudgeFollower(node);
   JudgeBeliefs(node, view);
@@ -418,11 +328,20 @@ void Judges::Judge(Watched& node) {
   node.believed_end = view.commit_end;
 }
 
+void Judges::JudgeElection(const Watched& node, const NodeView& view) {
+  probes_.Hit(Probe::k_elections);
+  election_safety_.OnActsAsLeader(node.machine, view.hard_state.term);
+  removal_quorum_.OnElected(node.machine);
+  leader_completeness_.OnElected(view, committed_);
+  if (AnyFollowerIsSlow(node.machine)) probes_.Hit(Probe::k_slow_node_waited);
+  if (!HasForked(view)) recorded_disks_.OnElected(view);
+}
+
 // A copy takes time, so a follower is rehearsed once in each situation.
 void Judges::JudgeFollower(Watched& node) {
   const RaftCore& core = node.raft->core();
   if (!std::holds_alternative<Follower>(core.role())) return;
-  const Situation situation = {node.incarnation, core.installing(), core.quarantined(), core.disk(), core.space()};
+  const Condition situation = {node.incarnation, core.installing(), core.quarantined(), core.disk(), core.space()};
   if (std::exchange(node.rehearsed, situation) == situation) return;
   JudgeRehearsal(core, Rehearse(core, node.clock->Now()), verdict_);
 }
@@ -434,7 +353,7 @@ void Judges::JudgeDisk(Watched& node, const NodeView& view) {
   if (node.device->log_has_failed()) return;
   JudgeDurableEnd(view, node.raft->core().durable_end(), node.device->DurableLog(), verdict_);
   disk_truth_.OnView(view, node.device->IssuedLog());
-  if (std::exchange(node.membership_written, false) || !node.membership.IsLatest(node.raft->core().membership())) {
+  if (std::exchange(node.membership_written, false) || node.membership_id != node.raft->membership_id()) {
     disk_truth_.OnMemberships(view, node.raft->core().membership(), node.device->IssuedLog(),
                               node.device->IssuedState());
   }
@@ -442,11 +361,11 @@ void Judges::JudgeDisk(Watched& node, const NodeView& view) {
 
 void Judges::JudgeBeliefs(const Watched& node, const NodeView& view) {
   const auto* leader = std::get_if<Leader>(&node.raft->core().role());
-  if (leader == nullptr) return match_truth_.Forget(node.id);
-  match_truth_.KeepOnly(node.id, leader->tracker.peers());
+  if (leader == nullptr) return match_truth_.Forget(node.machine);
+  match_truth_.KeepOnly(node.machine, leader->tracker.peers());
   for (const auto& [id, progress] : leader->tracker.peers()) {
     if (leader->tracker.IsGone(id)) {
-      match_truth_.Forget(node.id, id);
+      match_truth_.Forget(node.machine, id);
       continue;
     }
     const DiskLedger* disk = DiskOf(id, progress.incarnation());
@@ -457,7 +376,7 @@ void Judges::JudgeBeliefs(const Watched& node, const NodeView& view) {
 void Judges::JudgeCommit(const Watched& node, const NodeView& view, const Membership& before) {
   if (view.commit_end > committed_.end()) {
     const auto last = view.log->IdAt(view.commit_end.Prev());
-    const bool led = last && election_safety_.LeaderOf(last->term) == node.id;
+    const bool led = last && election_safety_.LeaderOf(last->term) == node.machine;
     const std::array memberships = {before, *view.membership};
     commit_rule_.OnRaised(view, led, memberships);
     if (verdict_.failed()) return;

@@ -12,7 +12,6 @@
 #include "io/sim/sim_disk.h"
 #include "io/sim/sim_network.h"
 #include "node/client_api.h"
-#include "sim/checkers/believed_membership.h"
 #include "sim/checkers/disk_ledger.h"
 #include "sim/checkers/history.h"
 #include "sim/checkers/invariants/commit_history.h"
@@ -28,6 +27,7 @@
 #include "sim/checkers/invariants/match_truth.h"
 #include "sim/checkers/invariants/membership_rule.h"
 #include "sim/checkers/invariants/monotonic.h"
+#include "sim/checkers/invariants/one_voter.h"
 #include "sim/checkers/invariants/promises.h"
 #include "sim/checkers/invariants/read_rounds.h"
 #include "sim/checkers/invariants/recorded_disks.h"
@@ -56,8 +56,9 @@ inline constexpr Property kErrorsStop = {
     "A node does nothing more once it has heard that a read or a write of its log has failed.", "docs/STORAGE.md, K6"};
 
 // All judges of a cluster, and what they share. Hears of every write, message, applied entry and trace event at the
-// moment it happens, and looks at the nodes it heard of after each event of the world.
-class Judges : public io::NetworkObserver {
+// moment it happens, and looks at the nodes it heard of after each event of the world. A `NodeId node` below names a
+// machine: a copy runs on a machine of its own under the node id of its original.
+class Judges {
  public:
   Judges(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes);
 
@@ -69,9 +70,11 @@ class Judges : public io::NetworkObserver {
     bool durable = false;
     bool is_marked = false;  // as wrong
   };
+  // `machine` runs the node `id`. `inherited`: the directory id that its directory was copied with.
+  void OnCopied(NodeId machine, NodeId id, Incarnation inherited);
   // Before its first life a node's log was given these entries, from index 0 on.
   void OnImported(NodeId node, const std::vector<Entry>& entries);
-  // All nodes begin with the disks of a restored cluster. Once, before anything else.
+  // All nodes begin with the disks of a restored cluster. Once, before anything else. `restored` outlives this.
   void OnRestored(const Restored& restored);
   // A node opens its disk, which holds this.
   void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
@@ -83,15 +86,22 @@ class Judges : public io::NetworkObserver {
   void OnDiskReplaced(NodeId node);
   // The disk has forgotten something that it held, and goes on under its name.
   void OnDiskWentBack(NodeId node);
-  // A process runs with a copy of the node's disk, which it calls `name`. What it stores counts where that is recorded.
-  void OnCopyOpened(NodeId node, Incarnation name, const io::LogContents& log);
-  void OnCopyIssued(NodeId node, Incarnation name, const io::LogBatch& batch);
-  void OnCopyDurable(NodeId node, Incarnation name);
-  void OnCopyInstalled(NodeId node, Incarnation name, LogId last);
   // The node will do nothing more. Its disk may still end what it had begun, beyond what the node believes.
   void OnFailed(NodeId node);
   // The node is about to be destroyed; `log` is what its disk keeps.
   void OnDied(NodeId node, const io::LogContents& log);
+
+  // --- Other clusters ---
+  // The cluster is bootstrapped again, because a crash has taken back the first attempt. Requires: nothing is
+  // committed.
+  void OnBootstrapped() { log_matching_.Truncate(LogIndex(0)); }
+  // The number of committed entries that the log of `node` shares with this cluster.
+  [[nodiscard]] LogIndex SharedEnd(NodeId node) const;
+  // This cluster begins with the log that `founder` has in `parent`, and with the membership entry `fork`. Once, before
+  // anything else.
+  void StartAsFork(const Judges& parent, NodeId founder, const Entry& fork);
+  // The directory of `node` belongs to `other` from now on. What it has promised here still counts.
+  void HandOver(NodeId node, Judges& other);
 
   // --- What a node does ---
   void OnLogIssued(NodeId node, const io::LogBatch& batch);
@@ -103,13 +113,13 @@ class Judges : public io::NetworkObserver {
   void OnTrace(NodeId node, const TraceEvent& event);
   // The node led, and wrote the entry at `index` itself. The moments are by its own clock.
   void OnWritten(NodeId node, Instant begun, Instant ended, LogIndex index);
-  void OnLeave(const io::Packet& packet) override;
-  void OnArrive(const io::Packet& packet) override;
+  void OnLeave(const io::Packet& packet);
+  void OnArrive(const io::Packet& packet);
+  void OnDisconnect(NodeId node, NodeId peer);
 
   // --- Bit rot: until the state has been replaced, it is compared with nothing ---
   void OnRotted(NodeId node);
   [[nodiscard]] bool Rotten(NodeId node) const;
-  [[nodiscard]] bool AnyRotten() const;
   [[nodiscard]] bool EverRotten() const;
   // A read was served from `node`'s state. False: nothing follows from what it says.
   [[nodiscard]] bool MayTrustRead(NodeId node);
@@ -134,27 +144,26 @@ class Judges : public io::NetworkObserver {
   // The number of entries that some leader has committed.
   [[nodiscard]] LogIndex committed_end() const { return committed_.end(); }
   [[nodiscard]] const DiskLedger* DiskOf(NodeId node) const;
-  // The disk that `node` was recorded with, in its machine or out of it; where none is recorded, the one that counts.
-  [[nodiscard]] const DiskLedger* DiskOf(NodeId node, Incarnation recorded) const;
-  // Promises of the disk in `node`'s machine count under `membership`.
-  [[nodiscard]] bool CountsNow(const Membership& membership, NodeId node) const;
-  // Every membership that any node believes in, or may after a crash, stands the loss of this node's disk.
-  [[nodiscard]] bool CanLoseDisk(NodeId node) const;
-  // The memberships that any node last had in effect, dead nodes included.
+  // The disk that the node `id` was recorded with, in a machine or out of it; where none is recorded, the one that
+  // counts.
+  [[nodiscard]] const DiskLedger* DiskOf(NodeId id, Incarnation recorded) const;
+  // The committed membership, then those that may still be committed.
   [[nodiscard]] std::vector<Membership> Memberships() const;
 
  private:
   // What decides whether a follower campaigns, beside its membership.
-  struct Situation {
+  struct Condition {
     std::uint32_t incarnation = 0;
     bool installs = false;
     bool is_quarantined = false;
     DiskLevel disk{};
     SpaceLevel space{};
-    friend bool operator==(const Situation&, const Situation&) = default;
+    friend bool operator==(const Condition&, const Condition&) = default;
   };
   struct Watched {
+    NodeId machine;
     NodeId id;
+    Incarnation inherited;  // by a copy: it names the original
     std::uint32_t incarnation = 0;
     const Raft* raft = nullptr;
     const io::Clock* clock = nullptr;
@@ -164,12 +173,14 @@ class Judges : public io::NetworkObserver {
     std::map<Incarnation, DiskLedger> drawer{};  // disks that were taken out
     LogIndex applied_end;
     LogIndex told_end;
-    BelievedMembership membership{};
+    Membership membership{};  // as of the last look
+    std::optional<LogId> membership_id;
+    std::optional<LogId> own_fork;    // the entry with which it has forked in this life
     bool membership_written = false;  // since the last look, perhaps
     std::optional<Term> leads;        // as of the last look
     std::uint64_t settled_since = 0;  // leading or not, and under its membership; see Moment
     LogIndex believed_end;
-    std::optional<Situation> rehearsed;  // under its present membership
+    std::optional<Condition> rehearsed;  // under its present membership
     std::int64_t open_calls = 0;         // of other nodes, in this life
     bool must_stop = false;              // its log has failed
     bool heard_of = false;
@@ -180,9 +191,14 @@ class Judges : public io::NetworkObserver {
     std::optional<NodeId> staged_from;            // ... and to whom
   };
 
+  Watched& At(NodeId machine);
   void Hear(Watched& node);
+  // The disk leaves its machine, or the cluster.
+  void Shelve(Watched& node);
   // The disk in the machine goes by another name from now on. What it promised under the old one it still holds.
   static void NameDisk(Watched& node, Incarnation name);
+  void OnForkStored(Watched& node, const LogId& fork);
+  void RetractLostFork(Watched& node);
   void OnQuarantined(NodeId id, bool after_restart);
   void OnAppendSent(const Watched& leader, const pb::PeerMessage& message);
   void OnHandOver(const Watched& node, NodeId successor);
@@ -191,6 +207,7 @@ class Judges : public io::NetworkObserver {
   void OnReceiveResumed(NodeId id, NodeId from);
   [[nodiscard]] NodeView ViewOf(const Watched& node) const;
   void Judge(Watched& node);
+  void JudgeElection(const Watched& node, const NodeView& view);
   void JudgeFollower(Watched& node);
   void JudgeDisk(Watched& node, const NodeView& view);
   void JudgeBeliefs(const Watched& node, const NodeView& view);
@@ -201,6 +218,7 @@ class Judges : public io::NetworkObserver {
   const io::World& world_;
   Verdict& verdict_;
   Probes& probes_;
+  const Restored* restored_ = nullptr;
   std::map<NodeId, Watched> nodes_;
   std::vector<NodeId> heard_;
   CommitHistory committed_;
@@ -216,6 +234,7 @@ class Judges : public io::NetworkObserver {
   MembershipRule membership_rule_;
   Monotonic monotonic_;
   LogTime log_time_;
+  OneVoter one_voter_;
   Promises promises_;
   ReadRounds read_rounds_;
   RecordedDisks recorded_disks_;

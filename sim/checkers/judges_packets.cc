@@ -24,33 +24,30 @@ const Log* Judges::LeaderLog(NodeId id, Term term) const {
 }
 
 void Judges::OnLeave(const io::Packet& packet) {
-  const auto found = nodes_.find(packet.from);
-  if (packet.kind == io::PacketKind::kReply && found != nodes_.end()) --found->second.open_calls;
+  Watched& sender = At(packet.from);
+  if (packet.kind == io::PacketKind::kReply) --sender.open_calls;
   if (packet.kind != io::PacketKind::kMessage) return;
   CHECK(message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
   const bool is_forged = message_.cluster_id() == kForeignClusterId;  // what becomes of it is what is judged
-  if (!is_forged) read_rounds_.OnSend(message_, world_.now());
-  if (found == nodes_.end()) {  // a copy, which may count
-    if (message_.has_vote_response()) recorded_disks_.OnVote(message_);
-    if (message_.has_vote_request() || message_.has_timeout_now()) loyalty_.OnSend(message_, world_.now());
-    return;
-  }
   if (is_forged) return;
-  loyalty_.OnSend(message_, world_.now());
+  one_voter_.OnSend(packet.from, sender.id, Incarnation(message_.incarnation()), sender.membership);
+  read_rounds_.OnSend({packet.from, packet.to}, message_, world_.now());
+  loyalty_.OnSend({packet.from, packet.to}, message_, world_.now());
   switch (message_.body_case()) {
     case pb::PeerMessage::kAppendRequest: {
       const Term term(message_.append_request().term());
       election_safety_.OnActsAsLeader(packet.from, term);
-      if (LeaderLog(packet.from, term) != nullptr) OnAppendSent(found->second, message_);
+      if (LeaderLog(packet.from, term) != nullptr) OnAppendSent(sender, message_);
+      if (sender.own_fork && sender.own_fork->term == term) return;  // see OnForkStored
       break;
     }
     case pb::PeerMessage::kReadIndexResponse:
-      if (!message_.read_index_response().has_end() || MayConfirmReads(found->second.raft->core())) return;
+      if (!message_.read_index_response().has_end() || MayConfirmReads(sender.raft->core())) return;
       return verdict_.Broken(kReadsWaitForTheirRound, Name(packet.from) + " confirms a read, and does not lead");
-    case pb::PeerMessage::kTimeoutNow: return OnHandOver(found->second, NodeId(message_.to()));
+    case pb::PeerMessage::kTimeoutNow: return OnHandOver(sender, NodeId(message_.to()));
     case pb::PeerMessage::kVoteRequest:
       // A request for a true vote has waited for the disk, and the membership may have changed since.
-      if (message_.vote_request().pre_vote()) recorded_disks_.OnRequest(message_, found->second.raft->membership());
+      if (message_.vote_request().pre_vote()) recorded_disks_.OnRequest(message_, sender.raft->membership());
       return;
     case pb::PeerMessage::kVoteResponse:
       probes_.Hit(Probe::k_vote_checked);
@@ -59,26 +56,25 @@ void Judges::OnLeave(const io::Packet& packet) {
     case pb::PeerMessage::kAppendResponse: probes_.Hit(Probe::k_ack_checked); break;
     case pb::PeerMessage::kSnapshotAck: {
       probes_.Hit(Probe::k_snapshot_ack_checked);
-      Watched& node = found->second;
       if (message_.snapshot_ack().next() == 0) break;
-      node.staged_in = node.incarnation;
-      node.staged_from = packet.to;
+      sender.staged_in = sender.incarnation;
+      sender.staged_from = NodeId(message_.to());
       break;
     }
     default: return;
   }
   const Log* leader_log = LeaderLog(packet.to, Term(message_.append_response().term()));
-  promises_.OnSend(packet.from, message_, found->second.disk, leader_log);
+  promises_.OnSend(packet.from, message_, sender.disk, leader_log);
 }
 
 void Judges::OnAppendSent(const Watched& leader, const pb::PeerMessage& message) {
   if (message.append_request().entries_size() > 0) JudgeEntriesSent(ViewOf(leader), NodeId(message.to()), verdict_);
   const Instant now = leader.clock->Now();
   const RaftOptions& options = leader.raft->core().options();
-  if (!making_way_.IsDue(leader.id, now, options)) return;
+  if (!making_way_.IsDue(leader.machine, now, options)) return;
   const Instant lately = now - options.election_timeout_min;
-  making_way_.OnLeads(leader.id, now, options,
-                      {.hears_quorum = removal_quorum_.HasHeard(leader.id, leader.membership.now(), lately),
+  making_way_.OnLeads(leader.machine, now, options,
+                      {.hears_quorum = removal_quorum_.HasHeard(ViewOf(leader), leader.membership, lately),
                        .free_bytes = leader.device->free_bytes(),
                        .space_change_count = leader.device->space_change_count()});
 }
@@ -91,15 +87,19 @@ void Judges::OnHandOver(const Watched& node, NodeId successor) {
 
 // An answer may change what a leader believes of a member without any other sign: that its disk is another one now.
 void Judges::OnArrive(const io::Packet& packet) {
-  const auto found = nodes_.find(packet.to);
-  if (found == nodes_.end()) return;
-  if (packet.kind == io::PacketKind::kRequest) ++found->second.open_calls;
-  if (!found->second.leads) return;
-  Hear(found->second);
-  // A copy runs on a machine of its own, and speaks under the name of its original.
-  const bool is_of_copy = packet.kind == io::PacketKind::kMessage && !nodes_.contains(packet.from) &&
-                          message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size()));
-  removal_quorum_.OnHeard(packet.to, is_of_copy ? NodeId(message_.from()) : packet.from, found->second.clock->Now());
+  Watched& receiver = At(packet.to);
+  if (packet.kind == io::PacketKind::kRequest) ++receiver.open_calls;
+  const auto sender = nodes_.find(packet.from);
+  if (!receiver.leads || sender == nodes_.end()) return;
+  Hear(receiver);
+  removal_quorum_.OnHeard(packet.to, sender->second.id, receiver.clock->Now());
+}
+
+// A lease rests on the stickiness, so with leases the hint frees no voter.
+void Judges::OnDisconnect(NodeId node, NodeId peer) {
+  probes_.Hit(Probe::k_disconnect_seen);
+  const Raft* raft = At(node).raft;
+  if (raft != nullptr && !raft->core().options().lease) loyalty_.OnDisconnect(node, peer, world_.now());
 }
 
 }  // namespace metasrv::sim

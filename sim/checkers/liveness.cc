@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "consensus/core.h"
+#include "sim/checkers/histories.h"
 #include "sim/checkers/status_check.h"
 
 namespace metasrv::sim {
@@ -15,23 +16,8 @@ constexpr io::DrawKind kCore("healing.core");
 constexpr io::DrawKind kReturn("healing.return");
 constexpr io::DrawKind kKeepDiverged("healing.keep_diverged");
 constexpr io::DrawKind kCutOff("healing.cut_off");
+constexpr io::DrawKind kReset("healing.reset");
 constexpr Duration kAskAgain = Duration::Millis(400);
-
-bool IsIn(const std::vector<NodeId>& nodes, NodeId id) {
-  return std::find(nodes.begin(), nodes.end(), id) != nodes.end();
-}
-
-// `voters`, and every set that is left of them when some of those that are leaving have gone.
-std::vector<NodeSet> AfterRemovals(const NodeSet& voters, const Cluster& cluster) {
-  std::vector<NodeSet> sets = {voters};
-  for (const NodeId leaving : voters) {
-    if (!cluster.Leaving(leaving)) continue;
-    for (const NodeSet& set : std::vector(sets)) {
-      if (set.size() > 1) sets.push_back(Without(set, leaving));
-    }
-  }
-  return sets;
-}
 
 // A window that leaks shuts sooner or later.
 bool LeaksWindow(const RaftCore& leader, NodeId peer) {
@@ -42,37 +28,38 @@ bool LeaksWindow(const RaftCore& leader, NodeId peer) {
 
 }  // namespace
 
-Liveness::Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Workload& workload,
-                   Verdict& verdict, Probes& probes)
+Liveness::Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
+                   Workload& workload, Verdict& verdict, Probes& probes)
     : world_(world),
       options_(options),
       cluster_(cluster),
-      judges_(judges),
+      operator_(operator_in_charge),
+      judges_(cluster.histories().main().judges),
       workload_(workload),
       verdict_(verdict),
       probes_(probes) {}
 
-bool Liveness::IsQuorum(const std::vector<NodeId>& nodes) const {
-  for (const Membership& membership : judges_.Memberships()) {
-    const auto is_majority = [&](const NodeSet& voters) {
-      const auto count = std::ranges::count_if(voters, [&](NodeId id) {
-        return IsIn(nodes, id) && !cluster_.WasCopied(id) &&
-               (!membership.IsVoter(id) || judges_.CountsNow(membership, id));
-      });
-      return 2 * static_cast<std::size_t>(count) > voters.size();
-    };
-    for (const NodeSet& voters : membership.configs) {
-      // Removals that were asked for may still be decided, any of them, before the leader misses the dead.
-      if (!std::ranges::all_of(AfterRemovals(voters, cluster_), is_majority)) return false;
-      // Who has just caught up may be promoted before its silence is noticed, and so may all who have.
-      NodeSet promoted = voters;
-      for (const NodeId id : membership.nodes) {
-        if (!membership.IsVoter(id) && !cluster_.LearnsOnly(id) && !IsIn(nodes, id)) promoted.push_back(id);
-      }
-      if (!is_majority(promoted)) return false;
-    }
+std::vector<NodeId> Liveness::Core() const {
+  std::vector<NodeId> machines;
+  for (const NodeId node : core_) machines.push_back(operator_.MemberOf(node));
+  return machines;
+}
+
+NodeSet Liveness::Alive() const {
+  NodeSet alive = cluster_.ids();
+  std::erase_if(alive, [this](NodeId id) { return Contains(silenced_, id); });
+  return alive;
+}
+
+std::vector<NodeSet> Liveness::Clones() const {
+  std::vector<NodeSet> clones;
+  for (const Branch& branch : cluster_.histories().all()) {
+    if (branch.parent == nullptr) continue;
+    NodeSet machines = Alive();
+    std::erase_if(machines, [&](NodeId id) { return &cluster_.histories().Of(id) != &branch; });
+    if (MustRecoverOn(cluster_.SituationOf(branch), machines)) clones.push_back(std::move(machines));
   }
-  return true;
+  return clones;
 }
 
 // Nodes whose logs end so that neither is behind in both term and index: elections among them are the hardest.
@@ -93,26 +80,24 @@ std::set<NodeId> Liveness::Diverged() const {
   return diverged;
 }
 
+// Members are silenced in a drawn order, as long as the fault model demands recovery on the rest. Those that are being
+// removed, or have not joined, go first. Copies stay.
 void Liveness::ChooseCore() {
-  alive_ = cluster_.ids();
   const bool keep_diverged = world_.draws().ChanceAt(kKeepDiverged, 0, 0, 500'000);
   const std::set<NodeId> diverged = keep_diverged ? Diverged() : std::set<NodeId>();
-  // Nodes leave in a drawn order as long as the rest is a majority of every voter set that any node believes in. Who is
-  // being removed, or never became a member, goes first.
-  std::vector<NodeId> order = alive_;
-  const auto rank = [&](NodeId id) {
-    return std::tuple(!cluster_.Leaving(id), cluster_.EverJoined(id), diverged.contains(id),
+  std::vector<NodeId> order = operator_.Members();
+  std::ranges::sort(order, {}, [&](NodeId id) {
+    return std::tuple(!operator_.Leaving(id), cluster_.EverJoined(id), diverged.contains(id),
                       world_.draws().RawAt(kCore, io::ActorOf(id), 0), id);
-  };
-  std::sort(order.begin(), order.end(), [&](NodeId a, NodeId b) { return rank(a) < rank(b); });
+  });
+  const Situation situation = operator_.situation();
   for (const NodeId id : order) {
-    if (options_.healing_mode() == Healing::kAll) break;
-    std::vector<NodeId> rest = alive_;
-    std::erase(rest, id);
-    if (!rest.empty() && IsQuorum(rest)) alive_ = rest;
+    if (options_.healing_mode() != Healing::kAll && MustRecoverOn(situation, Without(Alive(), id))) {
+      silenced_ = With(silenced_, id);
+    } else if (!operator_.Leaving(id)) {
+      core_ = With(core_, cluster_.NodeOf(id));
+    }
   }
-  core_ = alive_;
-  std::erase_if(core_, [&](NodeId id) { return cluster_.Leaving(id); });
 }
 
 void Liveness::Heal() {
@@ -129,9 +114,10 @@ void Liveness::Heal() {
 }
 
 void Liveness::StartSurvivors() {
-  const NodeId first = cluster_.ids().front();
-  if (options_.power_cut != 0 && options_.join_first != 0 && !IsIn(alive_, first)) probes_.Hit(Probe::k_first_missing);
-  for (const NodeId id : alive_) {
+  const NodeId first = cluster_.nodes().front();
+  if (options_.power_cut != 0 && options_.join_first != 0 && Contains(silenced_, first))
+    probes_.Hit(Probe::k_first_missing);
+  for (const NodeId id : Alive()) {
     const std::uint64_t late =
         options_.power_cut == 0 ? 0 : world_.draws().BetweenAt(kReturn, io::ActorOf(id), 0, 0, 500);
     late == 0
@@ -141,8 +127,7 @@ void Liveness::StartSurvivors() {
 }
 
 void Liveness::SilenceOthers() {
-  for (const NodeId id : cluster_.ids()) {
-    if (std::find(alive_.begin(), alive_.end(), id) != alive_.end()) continue;
+  for (const NodeId id : silenced_) {
     switch (options_.healing_mode()) {
       case Healing::kCoreDeaf:
         cluster_.Start(id);
@@ -166,9 +151,14 @@ Duration Liveness::Patience() const {
   // Whoever starts may ask a member that hears nothing, twice and for ten seconds each time.
   constexpr Duration kJoiningMax = Duration::Seconds(50);
   Duration patience = Duration::Millis(static_cast<std::int64_t>(options_.heal_ms));
-  const bool all_ready = std::ranges::all_of(
-      core_, [&](NodeId id) { return cluster_.EverJoined(id) && cluster_.Running(id) && cluster_.Ready(id); });
-  if (!all_ready) patience = patience + kJoiningMax;
+  const std::vector<NodeId> core = Core();
+  const Situation situation = operator_.situation();
+  const auto is_settled = [&](NodeId id) {
+    const auto lists = [&](const Membership& membership) { return membership.Contains(cluster_.NodeOf(id)); };
+    return cluster_.Ready(id) && cluster_.histories().InMain(id) && std::ranges::all_of(situation.memberships, lists);
+  };
+  const bool may_exchange = std::ranges::any_of(situation.directories, &Directory::is_moved);
+  if (may_exchange || !std::ranges::all_of(core, is_settled)) patience = patience + kJoiningMax;
   // Everybody but the leader may need the whole state, one after the other, and each of them twice.
   const std::uint64_t bytes = 2 * judges_.history().StateBytes() * cluster_.ids().size();
   if (options_.snapshot_rate_bytes == 0) return patience;
@@ -186,10 +176,13 @@ void Liveness::AskForService(std::function<void()> on_asking) {
 void Liveness::Ask() {
   if (Done() || verdict_.failed()) return;
   on_asking_();
-  for (const NodeId id : core_) AskNode(id);
+  for (const NodeId id : Core()) AskNode(id);
+  for (const NodeSet& clone : Clones()) {
+    for (const NodeId id : clone) AskNode(id);
+  }
   // The operator cleans up behind leaders that died while a node was joining that nobody can reach.
-  for (const NodeId id : alive_) {
-    if (cluster_.Running(id)) cluster_.RemovePhantom(id);
+  for (const NodeId id : Alive()) {
+    if (cluster_.Running(id)) operator_.RemovePhantom(id);
   }
   next_ask_ = world_.After(kAskAgain, [this] { Ask(); });
 }
@@ -200,51 +193,67 @@ void Liveness::AskNode(NodeId id) {
     workload_.WriteOnce(id, [this, life] { served_writes_.insert(life); });
   }
   if (cluster_.Running(id) && !served_reads_.contains(life)) {
-    workload_.ReadOnce(id, ReadPlan{.keys = {"k/0"}, .lists = {{}}}, [this, life] { served_reads_.insert(life); });
+    workload_.ReadOnce(id, ReadPlan{.keys = {"k/0"}, .lists = {{}}}, [this, life] {
+      if (cluster_.histories().Of(life.first).parent != nullptr) probes_.Hit(Probe::k_clone_served);
+      served_reads_.insert(life);
+    });
   }
+}
+
+bool Liveness::HasServed(NodeId machine) const {
+  const std::pair life(machine, cluster_.Incarnation(machine));
+  return served_writes_.contains(life) && served_reads_.contains(life);
+}
+
+std::string Liveness::MissingService(NodeId id) const {
+  if (!cluster_.Running(id)) return " does not run";
+  if (cluster_.Stopping(id)) return " is about to stop";
+  if (!cluster_.histories().InMain(id)) return " belongs to another cluster";
+  if (!cluster_.Ready(id)) return " has not finished its start";
+  if (!HasServed(id)) return " does not serve a write and a read";
+  if (judges_.Rotten(id)) return " still holds a damaged state";
+  // A process that need not serve may ask to join for as long as it likes.
+  if (Core() == cluster_.ids() && judges_.OwesAnswer(id)) return " does not answer the call of another node";
+  return "";
+}
+
+std::string Liveness::MissingMembership(NodeId leader) const {
+  const Membership& members = cluster_.Find(leader)->raft().membership();
+  if (members.IsJoint()) return "still joint";
+  if (!members.IsVoter(cluster_.NodeOf(leader))) return Name(leader) + " leads although it was removed";
+  for (const NodeId node : members.nodes) {
+    if (!Contains(cluster_.nodes(), node)) return Name(node) + ", which does not exist, is still a member";
+    // A copy with `join` may undo a removal.
+    if (operator_.Left(node) && !cluster_.WasCopied(node)) return Name(node) + " is still a member";
+  }
+  return "";
+}
+
+std::string Liveness::MissingAgreement(NodeId leader, NodeId id) const {
+  const Raft& lead = cluster_.Find(leader)->raft();
+  const Raft& own = cluster_.Find(id)->raft();
+  const NodeId node = cluster_.NodeOf(id);
+  if (!lead.membership().Contains(node)) return " is no member";
+  if (!cluster_.LearnsOnly(id) && !HoldsVote(cluster_.DirectoryOf(id), lead.membership())) return " has no vote";
+  const bool agrees = own.log().last() == lead.log().last() && own.commit_end() == lead.log().end() &&
+                      cluster_.ReadableEnd(id) == own.commit_end();
+  if (!agrees) return " does not agree with the leader";
+  return LeaksWindow(lead.core(), node) ? " has entries that the leader counts as in flight" : "";
 }
 
 std::string Liveness::Missing() const {
   const auto leader = cluster_.Leader();
-  if (!leader) return "nobody leads";
-  for (const NodeId id : core_) {
-    const std::string name = Name(id);
-    if (!cluster_.Running(id)) return name + " does not run";
-    if (cluster_.Stopping(id)) return name + " is about to stop";
-    const std::pair life(id, cluster_.Incarnation(id));
-    if (!served_writes_.contains(life)) return name + " serves no write";
-    if (!served_reads_.contains(life)) return name + " serves no read";
-    if (options_.healing_mode() == Healing::kAll && !cluster_.EverJoined(id)) return name + " has not joined";
-    if (cluster_.EverJoined(id) && !cluster_.Ready(id)) return name + " has not finished its start";
+  if (!leader) return "no node leads";
+  for (const NodeId id : Core()) {
+    if (const std::string missing = MissingService(id); !missing.empty()) return Name(id) + missing;
   }
-  for (const NodeId id : core_) {
-    if (judges_.Rotten(id)) return Name(id) + " still holds a damaged state";
-    // A node that need not serve may ask to join for as long as it likes.
-    const bool may_be_asked = core_ != cluster_.ids();
-    if (!may_be_asked && judges_.OwesAnswer(id)) return Name(id) + " does not answer the call of another node";
+  if (std::string missing = MissingMembership(*leader); !missing.empty()) return missing;
+  for (const NodeId id : Core()) {
+    if (const std::string missing = MissingAgreement(*leader, id); !missing.empty()) return Name(id) + missing;
   }
-  const RaftCore& lead = cluster_.Find(*leader)->raft().core();
-  if (lead.membership().current().IsJoint()) return "still joint";
-  if (!lead.membership().current().IsVoter(*leader)) return Name(*leader) + " leads although it was removed";
-  for (const NodeId id : lead.membership().current().nodes) {
-    if (!Contains(cluster_.ids(), id)) return Name(id) + ", which does not exist, is still a member";
-  }
-  for (const NodeId id : cluster_.ids()) {
-    if (cluster_.WasCopied(id)) continue;  // its copy may have joined after the removal
-    if (cluster_.Left(id) && lead.membership().current().Contains(id)) return Name(id) + " is still a member";
-  }
-  for (const NodeId id : core_) {
-    const RaftCore& core = cluster_.Find(id)->raft().core();
-    const Membership& members = lead.membership().current();
-    const bool votes = members.IsVoter(id) && judges_.CountsNow(members, id);
-    // A copy that asks for the node's place and then ends leaves it a learner, for good if it has no `join`.
-    const bool must_vote = cluster_.Ready(id) && !cluster_.LearnsOnly(id) && !cluster_.WasCopied(id);
-    if (must_vote && !votes) return Name(id) + " has no vote";
-    if (!members.Contains(id)) continue;
-    const bool agrees = core.log().last() == lead.log().last() && core.commit_end() == lead.log().end() &&
-                        cluster_.ReadableEnd(id) == core.commit_end();
-    if (!agrees) return Name(id) + " does not agree with the leader";
-    if (LeaksWindow(lead, id)) return "the leader counts entries as on their way that " + Name(id) + " has";
+  for (const NodeSet& clone : Clones()) {
+    const auto has_served = [this](NodeId id) { return HasServed(id); };
+    if (std::ranges::none_of(clone, has_served)) return "the clone of " + Name(clone.front()) + " does not serve";
   }
   return "";
 }
@@ -254,7 +263,7 @@ bool Liveness::Done() const { return Missing().empty(); }
 std::string Liveness::Leadership() const {
   const auto leader = cluster_.Leader();
   Term highest;
-  for (const NodeId id : core_) {
+  for (const NodeId id : Core()) {
     if (!cluster_.Running(id)) continue;
     highest = std::max(highest, cluster_.Find(id)->raft().core().hard_state().term);
   }
@@ -267,27 +276,32 @@ void Liveness::BeginQuiet() {
   const auto end_of = [this](NodeId id) { return cluster_.Find(id)->raft().core().log().end().value(); };
   const auto leader = cluster_.Leader();
   for (const NodeId id : cluster_.ids()) {
-    if (!leader || !cluster_.Running(id)) continue;
+    if (!leader || !cluster_.Running(id) || !cluster_.histories().InMain(id)) continue;
     missing_entries_ += end_of(*leader) - std::min(end_of(*leader), end_of(id));
   }
-  for (const NodeId id : core_) {
+  for (const NodeId id : Core()) {
     if (const node::Node* node = cluster_.Find(id)) CheckStatus(id, node->status(), *node->LocalState(), verdict_);
   }
-  PerhapsCutFromLeader();
+  PerhapsDisturbFollower();
 }
 
-// Who does not hear the leader finds nobody who hears it and votes all the same.
-void Liveness::PerhapsCutFromLeader() {
+// A voter that is cut off from the leader, or whose connection is reset, must not win the others' votes.
+void Liveness::PerhapsDisturbFollower() {
   const auto leader = cluster_.Leader();
-  if (!leader || options_.healing_mode() != Healing::kAll || !world_.draws().ChanceAt(kCutOff, 0, 0, 500'000)) return;
-  const NodeSet& voters = cluster_.Find(*leader)->raft().core().membership().current().configs.front();
-  const auto other = std::ranges::find_if(voters, [&](NodeId id) { return id != *leader && cluster_.Running(id); });
-  // Who is being removed may be down, and a vote all the same.
-  const auto running = std::ranges::count_if(voters, [&](NodeId id) { return cluster_.Running(id); });
-  if (2 * (static_cast<std::size_t>(running) - 1) <= voters.size()) return;
+  if (!leader || options_.healing_mode() != Healing::kAll || !world_.draws().ChanceAt(kCutOff, 0, 0, 700'000)) return;
+  std::vector<NodeId> voters = Core();
+  std::erase_if(voters, [&](NodeId id) { return id == *leader || cluster_.LearnsOnly(id); });
+  if (voters.empty()) return;
+  const NodeId other = voters.front();
+  if (world_.draws().ChanceAt(kReset, 0, 0, 400'000)) {
+    probes_.Hit(Probe::k_reset_by_leader);
+    return cluster_.network().ResetConnection(other, *leader);
+  }
+  voters.front() = *leader;
+  if (!MustRecoverOn(operator_.situation(), voters)) return;
   probes_.Hit(Probe::k_cut_from_leader);
-  cut_ = {*leader, *other};
-  cluster_.network().CutBothWays(*leader, *other);
+  cut_ = {*leader, other};
+  cluster_.network().CutBothWays(*leader, other);
 }
 
 void Liveness::EndQuiet() {
@@ -302,7 +316,7 @@ void Liveness::ReportMissing() {
   const std::string missing = Missing();
   if (missing.empty()) return;
   std::string who;
-  for (const NodeId id : core_) who += " " + std::to_string(id.value());
+  for (const NodeId id : Core()) who += " " + std::to_string(id.value());
   verdict_.NotLive(kConverges, missing + "; survivors:" + who + "; healing: " + ToString(options_.healing_mode()));
 }
 

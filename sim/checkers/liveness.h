@@ -8,9 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "sim/checkers/judges.h"
 #include "sim/checkers/verdict.h"
-#include "sim/cluster/cluster.h"
+#include "sim/cluster/operator.h"
 #include "sim/workload/workload.h"
 #include "sim/world/options.h"
 
@@ -19,7 +18,7 @@ namespace metasrv::sim {
 inline constexpr Property kConverges = {"the survivors recover",
                                         "When the faults end, a connected majority elects a leader, serves writes and "
                                         "reads at each of its nodes and agrees, within a "
-                                        "bounded time, whatever the others are.",
+                                        "bounded time, whatever the others are. So does a clone that has a quorum.",
                                         "docs/SIMULATION.md, One run"};
 
 inline constexpr Property kQuiet = {"no storm", "A healthy cluster without clients sends a bounded number of messages.",
@@ -34,8 +33,8 @@ inline constexpr Property kSettled = {"a healthy cluster keeps its leader",
 class Liveness {
  public:
   // Everything borrowed outlives it.
-  Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Workload& workload,
-           Verdict& verdict, Probes& probes);
+  Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
+           Workload& workload, Verdict& verdict, Probes& probes);
 
   // Heals as the options say. Requires: the nemesis has ended its faults.
   void Heal();
@@ -47,24 +46,33 @@ class Liveness {
   // Fails the run for what is missing.
   void ReportMissing();
 
-  // Remembers who leads, then fails the run if that changed in between. Meanwhile one voter may not hear the leader.
+  // Remembers who leads, then fails the run if that changed in between. Meanwhile one voter may lose its link with the
+  // leader.
   void BeginQuiet();
   void EndQuiet();
 
-  // The nodes that have to live on.
-  [[nodiscard]] const std::vector<NodeId>& core() const { return core_; }
+  // The machines that have to serve.
+  [[nodiscard]] std::vector<NodeId> Core() const;
   // The most messages that a healthy cluster may send in a second without clients.
   [[nodiscard]] std::uint64_t QuietMessagesMax() const;
 
  private:
   void ChooseCore();
-  [[nodiscard]] bool IsQuorum(const std::vector<NodeId>& nodes) const;
   void SilenceOthers();
   void StartSurvivors();
   void Ask();
   void AskNode(NodeId node);
-  void PerhapsCutFromLeader();
+  void PerhapsDisturbFollower();
+  // The machines that are connected, or will be.
+  [[nodiscard]] NodeSet Alive() const;
+  // The machines of the clones that have to serve, by clone.
+  [[nodiscard]] std::vector<NodeSet> Clones() const;
+  [[nodiscard]] bool HasServed(NodeId machine) const;
+  // Each says what is missing, or nothing.
   [[nodiscard]] std::string Missing() const;
+  [[nodiscard]] std::string MissingService(NodeId machine) const;
+  [[nodiscard]] std::string MissingMembership(NodeId leader) const;
+  [[nodiscard]] std::string MissingAgreement(NodeId leader, NodeId machine) const;
   [[nodiscard]] std::set<NodeId> Diverged() const;
   // Who leads, and the highest term among the survivors, for people.
   [[nodiscard]] std::string Leadership() const;
@@ -72,12 +80,13 @@ class Liveness {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
+  Operator& operator_;
   Judges& judges_;
   Workload& workload_;
   Verdict& verdict_;
   Probes& probes_;
-  std::vector<NodeId> alive_;  // run and are connected
-  std::vector<NodeId> core_;   // of these, the ones that have to serve
+  NodeSet silenced_;  // machines that stay dead, deaf or mute
+  NodeSet core_;      // the nodes that have to serve
   std::function<void()> on_asking_;
   io::EventId next_ask_ = 0;
   std::optional<std::pair<NodeId, NodeId>> cut_;              // during the quiet time

@@ -29,6 +29,14 @@ void Oracle::StartAfter(std::uint64_t count) {
   operations_.assign(count, forgotten);
 }
 
+void Oracle::StartBeside(const Oracle& other) {
+  StartAfter(other.begun());
+  for (Token token = 1; token <= begun(); ++token) {
+    At(token).first = other.operations_[token - 1].first;
+    if (other.Pending(token)) At(token).state = State::kPending;
+  }
+}
+
 Oracle::Token Oracle::Begin(bool write, LogIndex committed_end) {
   Operation operation;
   operation.write = write;

@@ -73,6 +73,8 @@ class Oracle {
   // The first `count` tokens belong to operations of a cluster that is gone. Its backup may hold their entries; nothing
   // is known of how they end. Once, before anything else.
   void StartAfter(std::uint64_t count);
+  // As StartAfter, for the operations of `other`, whose cluster lives on. Those that are pending may end here.
+  void StartBeside(const Oracle& other);
   [[nodiscard]] std::uint64_t begun() const { return operations_.size(); }
 
   // A client asks for something. `committed_end`: entries that some leader has committed by now.
@@ -89,6 +91,9 @@ class Oracle {
   void OnReadDone(Token token, const ReadSeen& seen);
   // The read was refused; that proves nothing.
   void OnReadFailed(Token token);
+  // Another cluster has answered the operation.
+  void OnAnsweredElsewhere(Token token) { At(token).state = State::kUnknown; }
+  [[nodiscard]] bool HasEntry(Token token) const { return operations_[token - 1].entry.has_value(); }
   // The node that worked on the operation is gone: nothing will ever be answered.
   void OnAbandoned(Token token);
   // The operation was never answered although its node lived on for long.

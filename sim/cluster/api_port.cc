@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "sim/checkers/histories.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
@@ -26,7 +27,8 @@ Endpoint ApiEndpointOf(NodeId id) { return {"n" + std::to_string(id.value()), 91
 
 class ApiPort::Observer final : public server::CallObserver {
  public:
-  Observer(NodeId node, Judges& judges, ApiLedger& ledger) : node_(node), judges_(judges), ledger_(ledger) {}
+  Observer(NodeId node, Histories& histories, ApiLedger& ledger)
+      : node_(node), histories_(histories), ledger_(ledger) {}
 
   void CallStarted(std::size_t /*request_bytes*/) override {}
   void CallEnded(const server::CallOutcome& /*outcome*/) override {}
@@ -38,8 +40,9 @@ class ApiPort::Observer final : public server::CallObserver {
   void ReadServed(const net::ServerCall& call, const node::ReadResult& view) override {
     const auto operation = OperationOf(call);
     if (!operation) return;
+    Branch& branch = histories_.Of(node_);
     ledger_.reads[*operation] = {view.applied_end, view.now, sm::ReadLastApplied(*view.state),
-                                 judges_.MayTrustRead(node_)};
+                                 branch.judges.MayTrustRead(node_), &branch};
   }
   void WatchBegan(const net::ServerCall& call, LogIndex start) override {
     if (const auto operation = OperationOf(call)) ledger_.watches[*operation] = start;
@@ -47,13 +50,13 @@ class ApiPort::Observer final : public server::CallObserver {
 
  private:
   const NodeId node_;
-  Judges& judges_;
+  Histories& histories_;
   ApiLedger& ledger_;
 };
 
 ApiPort::ApiPort(io::World& world, io::SimStreams& streams, io::SimMachine& machine, node::Node& node,
-                 const RunOptions& options, Judges& judges, ApiLedger& ledger)
-    : observer_(std::make_unique<Observer>(machine.node(), judges, ledger)),
+                 const RunOptions& options, Histories& histories, ApiLedger& ledger)
+    : observer_(std::make_unique<Observer>(machine.node(), histories, ledger)),
       lists_(world, machine.loop().actor()),
       exports_(world, machine.loop().actor()),
       context_{node, sessions_, *observer_, machine.clock(), lists_, exports_, options.api_room_bytes},

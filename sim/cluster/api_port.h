@@ -17,10 +17,12 @@
 #include "server/api/context.h"
 #include "server/api/meta_api.h"
 #include "server/api/session.h"
-#include "sim/checkers/judges.h"
 #include "sim/world/options.h"
 
 namespace metasrv::sim {
+
+struct Branch;
+class Histories;
 
 // The header in which a simulated client names its operation.
 inline constexpr const char* kOperationHeader = "x-operation";
@@ -32,6 +34,7 @@ struct ApiLedger {
     WallMillis now;
     std::optional<LogId> last_applied;
     bool is_trusted = false;
+    Branch* branch = nullptr;
   };
   std::map<std::uint64_t, View> reads;
   std::map<std::uint64_t, LogIndex> watches;  // where they began
@@ -50,7 +53,7 @@ class ApiPort {
  public:
   // Everything borrowed outlives the port.
   ApiPort(io::World& world, io::SimStreams& streams, io::SimMachine& machine, node::Node& node,
-          const RunOptions& options, Judges& judges, ApiLedger& ledger);
+          const RunOptions& options, Histories& histories, ApiLedger& ledger);
   ~ApiPort();
   ApiPort(const ApiPort&) = delete;
   ApiPort& operator=(const ApiPort&) = delete;

@@ -4,21 +4,24 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "io/sim/sim_machine.h"
 #include "io/sim/trace_ring.h"
 #include "node/node.h"
-#include "sim/checkers/judges.h"
+#include "sim/checkers/invariants/node_view.h"
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/api_port.h"
 #include "sim/cluster/observed_log_store.h"
 #include "sim/cluster/observed_state_store.h"
+#include "sim/model/fault_model.h"
 #include "sim/world/options.h"
 #include "sim/world/probes.h"
 
 namespace metasrv::sim {
+
+class Judges;
+struct Restored;
 
 inline constexpr Property kRestartable = {
     "every disk opens", "A node can be started from whatever a crash left on its disk.", "docs/STORAGE.md"};
@@ -26,23 +29,35 @@ inline constexpr Property kRestartable = {
 inline constexpr Property kDamageStops = {
     "a damaged log is not used", "A node whose log can not be read says so and does not start.", "docs/STORAGE.md, K7"};
 
-inline constexpr Property kFullDiskEndsNobody = {
-    "a full disk ends no node", "A node gives its log no entry for which there is no room.", "docs/STORAGE.md, K12"};
-
-// The nodes of one run: production nodes on simulated machines, formed the way an operator forms a cluster (the first
-// alone, the others join). Machines outlive crashes. All calls come from events of the harness.
-class Cluster {
+// Configures processes and reacts to their exits.
+class Supervisor {
  public:
-  // Everything borrowed outlives the cluster, but `restored`: the disks that its machines start with, if not null.
-  Cluster(io::World& world, const RunOptions& options, Judges& judges, Verdict& verdict, Probes& probes,
+  virtual ~Supervisor() = default;
+  // `machine` is about to be powered on. Returns the configuration of its process.
+  virtual node::NodeOptions Configure(NodeId machine) = 0;
+  // The process on `machine` has exited by itself.
+  virtual void OnExit(NodeId machine, ExitReason reason) = 0;
+  // The log on `machine` is corrupt, and its process has refused to start.
+  virtual void OnCorruptLog(NodeId machine) = 0;
+};
+
+// The machines of one run. Each has an address, a data directory, and at most one process with a production node. The
+// first machine of a node has that node's id, and a copy of its directory gets a machine of its own. A `NodeId id`
+// below names a machine. All calls come from events of the harness.
+class Cluster : private io::NetworkObserver {
+ public:
+  // Everything borrowed outlives the cluster. `restored`: the disks that its machines start with, if not null.
+  Cluster(io::World& world, const RunOptions& options, Histories& histories, Verdict& verdict, Probes& probes,
           const Restored* restored = nullptr);
-  ~Cluster();
+  ~Cluster() override;
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
 
-  // --- Life and death ---
-  // Powers the machine on and starts its node, which joins if it is no member yet. Nothing when it runs or is to stay
-  // down.
+  // Before the first Start. Not owned.
+  void SetSupervisor(Supervisor& supervisor) { supervisor_ = &supervisor; }
+
+  // --- Processes ---
+  // Powers the machine on and starts its node. Nothing when it runs or is to stay down.
   void Start(NodeId id);
   // Cuts the power at once: what was not durable is lost. Nothing when the node does not run.
   void Crash(NodeId id);
@@ -53,41 +68,6 @@ class Cluster {
   // Stops the node as SIGTERM does: it hands leadership over first. `then` runs when it has stopped; not when it goes
   // down otherwise meanwhile.
   void StopGracefully(NodeId id, std::function<void()> then);
-  // It is about to stop gracefully.
-  [[nodiscard]] bool Stopping(NodeId id) const { return At(id).stopping; }
-  // An operator removes `id` from the cluster, asking `via`. From now on `id` may or may not be a member; it never
-  // joins again.
-  void Leave(NodeId id, NodeId via);
-  // An operator lets a node join that does not exist, asking `via`. Requires: Running(via).
-  void JoinPhantom(NodeId via);
-  // ... and takes it out again, when it did not go by itself.
-  void RemovePhantom(NodeId via);
-  // An operator starts a removed node again, on its old disk, so that it joins anew. Requires: Left(id).
-  void Rejoin(NodeId id);
-  // Puts an empty disk into the machine of a node that is down; it then starts with join. The old one is kept.
-  void WipeDisk(NodeId id);
-  // Puts the disk that was taken out last back in. Requires: the node is down, HasOldDisk(id).
-  void ReturnOldDisk(NodeId id);
-  // The disk is as it was when `image` was taken of it. Requires: the node is down.
-  void PutBack(NodeId id, io::DiskImage image);
-  [[nodiscard]] bool HasOldDisk(NodeId id) const { return At(id).old_disk.has_value(); }
-  // From now on the node is reached elsewhere. Requires: it is down.
-  void Move(NodeId id);
-  // The operator keeps a copy that took the node's place: its disk, and where it ran.
-  void KeepCopy(NodeId id, io::DiskImage disk, const Endpoint& place);
-  // Until further notice nobody may lose a disk: a copy of this node's is in use, or it has to get back what it forgot.
-  void SpareDisks(NodeId id, bool spare) { At(id).spares_disks = spare; }
-  // A copy of the node's disk has ended, which may have voted up to `term`. Nobody may lose a disk before the node has
-  // heard of that term: it would help to elect a second leader.
-  void EndCopy(NodeId id, Term term);
-  // The last request of a copy may still be on its way, after which only the copy's disk counts.
-  [[nodiscard]] bool WasCopied(NodeId id) const { return At(id).copied; }
-  // The operator looks after a node whose place a copy may have taken.
-  void WatchDisk(NodeId id);
-  // The loss of the node's disk is one that the cluster promises to survive, and nobody's departure is under way.
-  [[nodiscard]] bool MayLoseDisk(NodeId id) const;
-  // Some node has an empty disk and is not back yet.
-  [[nodiscard]] bool AwaitsRefill() const;
   // From now on the node stays down once it is down.
   void KeepDown(NodeId id) { At(id).keep_down = true; }
   // Told of every node that goes down, with the incarnation that ended.
@@ -95,38 +75,60 @@ class Cluster {
   void SetDownListener(DownListener listener) { on_down_ = std::move(listener); }
   // Told of every trace event, inside the node's step.
   void SetTraceListener(io::SimTrace::Observer listener) { on_trace_ = std::move(listener); }
+  using DiskListener = std::function<void(NodeId id, io::DiskStep step)>;
+  void SetDiskListener(DiskListener listener) { on_disk_step_ = std::move(listener); }
 
+  // --- Directories. All but Copy, Delete and Rot require that the machine is down. ---
+  // Puts an empty disk into the machine, and keeps the old one if it is sound.
+  void WipeDisk(NodeId id);
+  // Puts the disk that was taken out last back in. Requires: HasOldDisk(id).
+  void ReturnOldDisk(NodeId id);
+  [[nodiscard]] bool HasOldDisk(NodeId id) const { return At(id).old_disk.has_value(); }
+  // The disk is as it was when `image` was taken of it.
+  void PutBack(NodeId id, io::DiskImage image);
+  // The directory gets a new address.
+  void Move(NodeId id);
+  // Gives what is durable on `id` to a new machine at a new address, which is down. Returns that machine.
+  NodeId Copy(NodeId id);
+  // The machine is switched off for good, and leaves ids().
+  void Delete(NodeId id);
   // Changes a record of the node's state behind its back; `which` picks it. False when there is none.
   bool Rot(NodeId id, std::uint64_t which);
-  [[nodiscard]] bool AnyRotten() const { return judges_.AnyRotten(); }
 
   // --- What there is ---
-  [[nodiscard]] const std::vector<NodeId>& ids() const { return ids_; }
-  [[nodiscard]] bool Running(NodeId id) const { return At(id).node != nullptr; }
+  // The node ids, which also name the first machines.
+  [[nodiscard]] const NodeSet& nodes() const { return nodes_; }
+  // The machines in use. Copy and Delete change the set.
+  [[nodiscard]] const NodeSet& ids() const { return ids_; }
+  [[nodiscard]] std::size_t copy_count() const { return machines_.size() - nodes_.size(); }
+  [[nodiscard]] NodeId NodeOf(NodeId id) const { return At(id).volume.directory.node; }
+  [[nodiscard]] bool LearnsOnly(NodeId id) const;
+  [[nodiscard]] bool Running(NodeId id) const { return At(id).process.node != nullptr; }
+  // The process has completed its start.
+  [[nodiscard]] bool Ready(NodeId id) const { return At(id).process.is_ready; }
+  // It is about to stop gracefully.
+  [[nodiscard]] bool Stopping(NodeId id) const { return At(id).process.is_stopping; }
+  // Some process has completed a start with this directory.
+  [[nodiscard]] bool EverJoined(NodeId id) const { return At(id).volume.has_served; }
+  // Null when it does not run.
+  [[nodiscard]] node::Node* Find(NodeId id) { return At(id).process.node.get(); }
+  [[nodiscard]] std::uint32_t Incarnation(NodeId id) const { return world_.Incarnation(id); }
   // The number of entries that its state contains, as the rows say. Requires: Running(id).
   [[nodiscard]] LogIndex ReadableEnd(NodeId id) const;
-  // Null when it does not run.
-  [[nodiscard]] node::Node* Find(NodeId id) { return At(id).node.get(); }
-  [[nodiscard]] std::uint32_t Incarnation(NodeId id) const { return At(id).incarnation; }
-  // The node has joined and registered in its present life.
-  [[nodiscard]] bool Ready(NodeId id) const { return At(id).ready; }
-  // The node has joined at some time.
-  [[nodiscard]] bool EverJoined(NodeId id) const { return At(id).ever_joined; }
-  [[nodiscard]] bool LearnsOnly(NodeId id) const;
-  // Somebody asked for its removal, after it had joined.
-  [[nodiscard]] bool Leaving(NodeId id) const { return At(id).leaving; }
-  // Its removal was confirmed.
-  [[nodiscard]] bool Left(NodeId id) const { return At(id).left; }
-  [[nodiscard]] io::SimMachine& machine(NodeId id) { return *At(id).machine; }
-  [[nodiscard]] const Endpoint& EndpointOf(NodeId id) const { return At(id).machine->endpoint(); }
-  // As the node's configuration file has them.
-  [[nodiscard]] node::NodeOptions OptionsOf(NodeId id) const;
+  [[nodiscard]] io::SimMachine& machine(NodeId id) { return *At(id).hardware; }
+  [[nodiscard]] const Endpoint& EndpointOf(NodeId id) const { return At(id).hardware->endpoint(); }
+  [[nodiscard]] Directory DirectoryOf(NodeId id) const;
+  // For the fault model; without the removals, which the operator knows.
+  [[nodiscard]] Situation SituationOf(const Branch& branch) const;
+  // A directory of the node `node` has been copied.
+  [[nodiscard]] bool WasCopied(NodeId node) const;
+  // The machine of the running leader with the highest term, in the main history.
+  [[nodiscard]] std::optional<NodeId> Leader() const;
+  [[nodiscard]] Histories& histories() const { return histories_; }
   [[nodiscard]] io::SimNetwork& network() { return network_; }
   // Connections with the nodes' client ports, when RunOptions::api is set.
   [[nodiscard]] io::SimStreams& streams() { return streams_; }
   [[nodiscard]] ApiLedger& api_ledger() { return api_ledger_; }
-  // The running leader of the highest term.
-  [[nodiscard]] std::optional<NodeId> Leader() const;
 
   // --- Requests, as if they came in over the node's client port. Answered only while that incarnation lives. ---
   void Write(NodeId id, pb::Command command, std::function<void(const node::Outcome&)> done);
@@ -134,83 +136,105 @@ class Cluster {
   void Export(NodeId id, std::function<void(node::ExportSource)> done);
 
  private:
-  struct Member {
-    NodeId id;
-    std::unique_ptr<io::SimMachine> machine;
+  // Names the machine in the story, not the node.
+  class Trace final : public TraceSink {
+   public:
+    Trace(io::SimTrace& story, NodeId machine) : story_(story), machine_(machine) {}
+    void Emit(NodeId /*node*/, const TraceEvent& event) override { story_.Emit(machine_, event); }
+
+   private:
+    io::SimTrace& story_;
+    NodeId machine_;
+  };
+  struct Process {
+    std::unique_ptr<Trace> trace;
     std::unique_ptr<ObservedLogStore> log_store;
     std::unique_ptr<ObservedStateStore> state_store;
     std::unique_ptr<io::SimAside> aside;
     std::unique_ptr<node::Node> node;
     std::unique_ptr<ApiPort> api;
-    std::uint32_t incarnation = 0;
+    bool is_ready = false;
+    bool is_stopping = false;
+  };
+  // What the simulator knows of a directory besides its contents.
+  struct Volume {
+    Directory directory;  // without its health
+    bool has_served = false;
+    std::optional<metasrv::Incarnation> inherited{};  // by a copy
+    LogIndex forgotten_end{};                         // of its log before it was rolled back
+    std::optional<LogIndex> frozen_end{};             // of the committed entries when it stopped following
+  };
+  struct OldDisk {
+    io::DiskImage image;
+    Volume volume;
+    Endpoint address;
+  };
+  struct Machine {
+    NodeId id;
+    std::unique_ptr<io::SimMachine> hardware;
+    Volume volume;
+    Process process;
+    std::optional<OldDisk> old_disk;
     Instant down_since;
-    bool ready = false;
-    bool ever_joined = false;
-    bool leaving = false;
-    bool stays_outside = false;     // it was started while it was leaving
-    std::uint32_t open_leaves = 0;  // asked for, and it is not known how they ended
-    std::uint32_t rejoin_count = 0;
-    bool left = false;
-    bool rejoins = false;
     bool keep_down = false;
-    bool stopping = false;
-    bool wiped = false;       // at some time
-    bool keeps_file = false;  // it has joined once, and its configuration stays as it was
-    std::uint32_t moves = 0;  // to another address
-    bool old_disk_in = false;
-    bool spares_disks = false;
-    bool copied = false;
-    Term copied_term;
-    bool disk_refused = false;  // it is emptied before the next start
-    std::optional<io::DiskImage> old_disk;
-    Endpoint old_place;  // where the node was with it
   };
 
-  [[nodiscard]] Member& At(NodeId id) { return members_.at(id); }
-  [[nodiscard]] const Member& At(NodeId id) const { return members_.at(id); }
-  void AddMachine(NodeId id);
-  // Sends a request as it would come in over the node's raft port.
-  void AskAsOperator(NodeId via, pb::ForwardRequest request, std::function<void(const pb::ForwardReply&)> done);
-  void CountCrash(NodeId id);
+  [[nodiscard]] Machine& At(NodeId id) { return machines_.at(id); }
+  [[nodiscard]] const Machine& At(NodeId id) const { return machines_.at(id); }
+  // The checkers of the history that the directory is bound to now.
+  Judges& JudgesOf(NodeId id);
+
+  // cluster.cc
+  Machine& AddMachine(NodeId id, NodeId node);
+  void Launch(Machine& machine, const node::NodeOptions& options);
   // A store that opens makes what it finds durable first: waits until what the last life issued has reached the disk.
-  [[nodiscard]] bool DiskSettled(Member& member);
-  void OpenDisk(Member& member);
-  void CreateNode(Member& member);
-  // The operator does what the message says: empties the disk, and the node joins again.
-  void ReplaceDamaged(Member& member);
-  void Join(Member& member);
-  // An empty disk replaces the old one only at the address that the cluster has for the node.
-  void PlaceWhereKnown(Member& member);
-  void OnJoined(Member& member);
-  void OnNotJoined(Member& member);
-  // The node ends, or gives up its start, for `reason`.
-  void JudgeEndAsCopy(const Member& member, const std::string& reason);
+  [[nodiscard]] bool DiskSettled(Machine& machine);
+  void OpenDisk(Machine& machine);
+  void CreateNode(Machine& machine, const node::NodeOptions& options);
+  void OnStarted(Machine& machine);
+  void OnExit(NodeId id, const node::Exit& exit);
+  void EndProcess(NodeId id, const node::Exit& exit);
+  // Runs `task` in an event of its own, if the present process of `id` still runs then.
+  void Soon(NodeId id, std::function<void()> task);
+  void CountCrash(NodeId id);
+  void TakeDown(Machine& machine);
+
+  // cluster_directories.cc
   // Every node starts with the same entry, as after an import: all are members and no disk is recorded.
-  void Import(Member& member);
-  // The running leader has `id` in its membership.
-  [[nodiscard]] bool LeaderCounts(NodeId id) const;
-  // The running leader's membership is committed, and `id` is not in it.
-  [[nodiscard]] bool LeaderDropped(NodeId id) const;
-  void TakeDown(Member& member);
-  // Lets a supervisor start the node again in a moment.
-  void RestartSoon(NodeId id, std::uint32_t incarnation);
+  void Import(Machine& machine);
+  void Freeze(Volume& volume);
+  [[nodiscard]] bool IsEmpty(const Machine& machine) const;
+  [[nodiscard]] Health HealthOf(const Machine& machine) const;
+
+  // cluster_lineage.cc
+  void OnLogIssued(Machine& machine, const io::LogBatch& batch);
+  void OnBootstrap(const Machine& machine);
+  void OnFork(const Machine& founder, const Entry& entry);
+  void OnLeave(const io::Packet& packet) override;
+  void OnArrive(const io::Packet& packet) override;
+  void OnDisconnect(NodeId node, NodeId peer) override;
 
   io::World& world_;
   const RunOptions& options_;
-  Judges& judges_;
+  Histories& histories_;
   Verdict& verdict_;
   Probes& probes_;
+  const bool is_imported_;
+  Supervisor* supervisor_ = nullptr;
   io::SimNetwork network_;
   io::SimStreams streams_;
   ApiLedger api_ledger_;
   io::SimTrace trace_;
-  std::vector<NodeId> ids_;
-  std::map<NodeId, Member> members_;
+  NodeSet nodes_;
+  NodeSet ids_;
+  std::map<NodeId, Machine> machines_;
+  std::uint32_t move_count_ = 0;
   DownListener on_down_;
   io::SimTrace::Observer on_trace_;
+  DiskListener on_disk_step_;
 };
 
-// Where node `id` is reached at first.
+// Where the machine `id` is reached at first.
 [[nodiscard]] Endpoint FirstEndpointOf(NodeId id);
 
 }  // namespace metasrv::sim

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "consensus/core.h"
+#include "sim/checkers/histories.h"
 #include "sm/mem_store.h"
 #include "sm/read.h"
 
@@ -20,23 +21,26 @@ constexpr Duration kSearchMax = Duration::Seconds(30);
 
 }  // namespace
 
-Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, const std::vector<NodeId>& survivors,
+Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
              Probes& probes, Await await)
     : world_(world),
       options_(options),
       cluster_(cluster),
-      survivors_(survivors),
+      operator_(operator_in_charge),
       probes_(probes),
       await_(std::move(await)) {}
 
-void Drill::GiveOrder(Duration join_patience) {
+void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
+  survivors_ = std::move(survivors);
   if (!std::ranges::all_of(survivors_, [this](NodeId id) { return cluster_.Ready(id); })) return;
   const NodeId leader = *cluster_.Leader();
-  switch (world_.draws().Between(kOrder, 0, 0, 5)) {
+  switch (world_.draws().Between(kOrder, 0, 0, 7)) {
     case 0: return Transfer(leader);
     case 1: return StopLeader(leader);
     case 2: return TakeSnapshot();
     case 3: return MakeRoom();
+    case 4: return MoveAll(join_patience);
+    case 5: return Wipe(join_patience);
     default:
       // A deaf or mute node may ask to join at any time, and so undo a removal.
       if (options_.healing_mode() == Healing::kAll) RemoveAndJoin(leader, join_patience);
@@ -49,7 +53,7 @@ void Drill::Transfer(NodeId leader) {
   if (!target) return;
   world_.Note("the operator asks " + Name(leader) + " to let " + Name(*target) + " lead");
   probes_.Hit(Probe::k_drill_transfer);
-  static_cast<void>(cluster_.Find(leader)->TransferLeadership(target));
+  static_cast<void>(cluster_.Find(leader)->TransferLeadership(cluster_.NodeOf(*target)));
   await_([&] { return cluster_.Leader() == target; }, kPatience, Name(*target) + " does not become the leader");
 }
 
@@ -105,29 +109,63 @@ void Drill::MakeRoom() {
 void Drill::RemoveDead(NodeId leader) {
   // The removal of a dead learner may have to wait until its join has timed out.
   NodeSet dead = MembershipAt(leader).Voters();
-  std::erase_if(dead, [this](NodeId id) { return cluster_.Running(id); });
+  std::erase_if(dead, [this](NodeId id) { return cluster_.Running(id) || cluster_.WasCopied(id); });
   const auto node = DrawFrom(dead);
   if (node && Remove(leader, *node)) probes_.Hit(Probe::k_drill_remove_dead);
 }
 
 void Drill::RemoveAndJoin(NodeId leader, Duration join_patience) {
-  const auto node = DrawFrom(Without(survivors_, leader));
+  std::vector<NodeId> others = survivors_;
+  // A copy may join under the name of a removed node.
+  std::erase_if(others, [&](NodeId id) { return id == leader || cluster_.WasCopied(cluster_.NodeOf(id)); });
+  const auto node = DrawFrom(others);
   if (!node) return;
   // Nodes whose removal ended without an answer may be down, and voters all the same.
   if (2 * VotersBeside(leader, *node).size() <= Without(MembershipAt(leader).Voters(), *node).size()) return;
   if (!Remove(leader, *node) || !AwaitFarewell(leader, *node)) return;
   world_.Note("the operator lets " + Name(*node) + " join again");
   probes_.Hit(Probe::k_drill_rejoin);
-  cluster_.Rejoin(*node);
+  operator_.Rejoin(*node);
   await_([&] { return cluster_.Ready(*node); }, kSearchMax + join_patience, Name(*node) + " does not join again");
 }
+
+// The moved directories must find each other, and continue without a confirmation.
+void Drill::MoveAll(Duration join_patience) {
+  if (!IsWhole()) return;
+  world_.Note("the operator moves all nodes");
+  probes_.Hit(Probe::k_drill_move_all);
+  operator_.SetConfirmsMoves(false);
+  for (const NodeId id : survivors_) {
+    cluster_.Stop(id);
+    cluster_.Move(id);
+  }
+  for (const NodeId id : survivors_) cluster_.Start(id);
+  const auto serve = [this] { return std::ranges::all_of(survivors_, [&](NodeId id) { return cluster_.Ready(id); }); };
+  await_(serve, kPatience + join_patience, "the moved nodes do not continue by themselves");
+  operator_.SetConfirmsMoves(true);
+}
+
+// The first node comes back with `single`.
+void Drill::Wipe(Duration join_patience) {
+  const NodeId node = cluster_.nodes().front();
+  if (!IsWhole() || !operator_.Tolerates(Hazard::kLoss, {node})) return;
+  world_.Note(Name(node) + " restarts with an empty directory");
+  probes_.Hit(Probe::k_drill_wipe);
+  cluster_.Stop(node);
+  cluster_.WipeDisk(node);
+  cluster_.Start(node);
+  const auto is_back = [&] { return cluster_.Ready(node) && cluster_.histories().InMain(node); };
+  await_(is_back, kSearchMax + join_patience, Name(node) + " does not join its cluster");
+}
+
+bool Drill::IsWhole() const { return survivors_ == cluster_.nodes() && cluster_.copy_count() == 0; }
 
 bool Drill::Remove(NodeId leader, NodeId node) {
   const NodeId via = DrawFrom(VotersBeside(leader, node)).value_or(leader);
   world_.Note("the operator asks " + Name(via) + " to remove " + Name(node));
-  cluster_.Leave(node, via);
+  operator_.Leave(node, via);
   const auto is_gone = [&] {
-    return cluster_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&
+    return operator_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&
            !sm::ReadNodes(*cluster_.Find(leader)->LocalState()).contains(node);
   };
   return await_(is_gone, kPatience, Name(node) + " is not removed");
@@ -145,9 +183,9 @@ bool Drill::AwaitFarewell(NodeId leader, NodeId node) {
 
 const Membership& Drill::MembershipAt(NodeId node) const { return cluster_.Find(node)->raft().membership(); }
 
-NodeSet Drill::VotersBeside(NodeId leader, NodeId other) const {
-  NodeSet voters = Without(survivors_, other);
-  std::erase_if(voters, [&](NodeId id) { return !MembershipAt(leader).IsVoter(id); });
+std::vector<NodeId> Drill::VotersBeside(NodeId leader, NodeId other) const {
+  std::vector<NodeId> voters = survivors_;
+  std::erase_if(voters, [&](NodeId id) { return id == other || !MembershipAt(leader).IsVoter(cluster_.NodeOf(id)); });
   return voters;
 }
 

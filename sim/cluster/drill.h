@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "sim/checkers/verdict.h"
-#include "sim/cluster/cluster.h"
+#include "sim/cluster/operator.h"
 #include "sim/world/options.h"
 #include "sim/world/probes.h"
 
@@ -14,7 +14,8 @@ namespace metasrv::sim {
 
 inline constexpr Property kOrdersSucceed = {
     "a healed cluster obeys its operator",
-    "Once a cluster has recovered, a transfer, a stop, a snapshot, a removal and a join each succeed at the first try, "
+    "Once a cluster has recovered, a transfer, a stop, a snapshot, a removal, a join, a move of all nodes and the loss "
+    "of a directory each succeed at the first try, "
     "and a node uses room that was made on its disk.",
     "operations.md §2.2, §2.4, §2.5"};
 
@@ -26,13 +27,14 @@ class Drill {
   using Await =
       std::function<bool(const std::function<bool()>& is_done, Duration patience, const std::string& complaint)>;
 
-  // Everything borrowed outlives it. `survivors`: the nodes that have to serve.
-  Drill(io::World& world, const RunOptions& options, Cluster& cluster, const std::vector<NodeId>& survivors,
-        Probes& probes, Await await);
+  // Everything borrowed outlives it.
+  Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge, Probes& probes,
+        Await await);
 
   // Draws one order and sees it through. Does nothing while a survivor still starts, or when the order fits no node.
-  // `join_patience`: how long a node may take to catch up. Requires: the survivors have a leader and agree.
-  void GiveOrder(Duration join_patience);
+  // `survivors`: the machines that have to serve. `join_patience`: how long a node may take to catch up. Requires: the
+  // survivors have a leader and agree.
+  void GiveOrder(std::vector<NodeId> survivors, Duration join_patience);
 
  private:
   void Transfer(NodeId leader);
@@ -41,19 +43,24 @@ class Drill {
   void MakeRoom();
   void RemoveDead(NodeId leader);
   void RemoveAndJoin(NodeId leader, Duration join_patience);
+  void MoveAll(Duration join_patience);
+  void Wipe(Duration join_patience);
   // False, of both: the run is over.
   bool Remove(NodeId leader, NodeId node);
   bool AwaitFarewell(NodeId leader, NodeId node);
 
+  // Every node survives, and has no other machine.
+  [[nodiscard]] bool IsWhole() const;
   [[nodiscard]] const Membership& MembershipAt(NodeId node) const;
   // The survivors that vote, without `other`.
-  [[nodiscard]] NodeSet VotersBeside(NodeId leader, NodeId other) const;
+  [[nodiscard]] std::vector<NodeId> VotersBeside(NodeId leader, NodeId other) const;
   [[nodiscard]] std::optional<NodeId> DrawFrom(const std::vector<NodeId>& nodes);
 
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
-  const std::vector<NodeId>& survivors_;
+  Operator& operator_;
+  std::vector<NodeId> survivors_;  // during an order
   Probes& probes_;
   const Await await_;
 };

@@ -62,8 +62,12 @@ Lines ExportLines(const io::DiskImage& image) {
                   std::make_unique<io::VectorCursor>(log.entries), std::make_shared<sm::MapReader>(image.state.rows)});
 }
 
-// Members whose address is not in the state yet: a node joins, or has just founded the cluster.
-bool IsUnderWay(const backup::Finding& finding) { return finding.text.find("is not in `Nodes`") != std::string::npos; }
+// One finding each. A node that joins, or has just bootstrapped the cluster, is a member before the state has its
+// address.
+std::size_t CountMembersWithoutAddress(const backup::VerifyReport& report) {
+  const auto lacks_address = [&](NodeId id) { return !report.nodes.contains(id); };
+  return static_cast<std::size_t>(std::ranges::count_if(report.membership.nodes, lacks_address));
+}
 
 void JudgeByItself(const Lines& lines, Verdict& verdict) {
   backup::Verifier verifier;
@@ -72,9 +76,10 @@ void JudgeByItself(const Lines& lines, Verdict& verdict) {
   }
   const auto report = verifier.Finish(false);
   if (!report) return verdict.Broken(kBackupIsSound, ToString(report.error()));
-  for (const backup::Finding& finding : report->findings) {
-    if (!IsUnderWay(finding)) return verdict.Broken(kBackupIsSound, finding.text);
-  }
+  if (report->findings_total <= CountMembersWithoutAddress(*report)) return;
+  std::string findings;
+  for (const backup::Finding& finding : report->findings) findings += finding.text + ". ";
+  verdict.Broken(kBackupIsSound, findings);
 }
 
 void JudgeRecords(const io::DiskImage& image, History& history, Verdict& verdict) {

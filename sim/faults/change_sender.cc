@@ -68,7 +68,6 @@ extern const FaultKind k_change_sender = {
     .prepare =
         [](OptionDraws& draw, RunOptions& o) {  // who was down is filled by a snapshot, not from the log
           o.keep_logs = std::min<std::uint64_t>(o.keep_logs, 2);
-          o.keep_for_peers_bytes = 0;
           o.snapshot_chunk_bytes = std::min<std::uint64_t>(o.snapshot_chunk_bytes, 64);
           o.mixed_chunks = draw.Maybe("mixed_chunks", 850'000, 1, 1);
         },

@@ -10,7 +10,7 @@ class Churn final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
-    if (cluster_.ids().size() < 2) return;  // nothing to shrink and grow
+    if (cluster_.nodes().size() < 2) return;  // nothing to shrink and grow
     for (std::uint64_t left = tools_.Draw("count", 1, 2); left > 0; --left) {
       const std::vector<NodeId> members = Members();
       if (members.size() == 1 && !std::exchange(grows_, true)) tools_.Hit("churn_to_one");
@@ -20,9 +20,9 @@ class Churn final : public Fault {
 
  private:
   [[nodiscard]] std::vector<NodeId> Members() const {
-    std::vector<NodeId> members = cluster_.ids();
+    std::vector<NodeId> members = operator_.Members();
     std::erase_if(members, [&](NodeId id) {
-      return cluster_.Leaving(id) || !cluster_.EverJoined(id) || cluster_.LearnsOnly(id);
+      return operator_.Leaving(id) || !cluster_.EverJoined(id) || cluster_.LearnsOnly(id);
     });
     return members;
   }
@@ -32,19 +32,19 @@ class Churn final : public Fault {
     if (members.size() < 2) return;
     const NodeId leaving = members[tools_.Draw("leaving", 0, members.size() - 1)];
     const NodeId via = members[tools_.Draw("via", 0, members.size() - 1)];
-    if (!cluster_.Ready(leaving) || !cluster_.Running(via)) return;
+    if (!tools_.MayLeave(leaving) || !cluster_.Running(via)) return;
     tools_.Hit();
-    cluster_.Leave(leaving, via);
+    operator_.Leave(leaving, via);
   }
 
   void Grow() {
-    const auto& ids = cluster_.ids();
-    if (std::ranges::none_of(ids, [&](NodeId id) { return cluster_.Leaving(id); })) {
+    const auto& ids = cluster_.nodes();
+    if (std::ranges::none_of(ids, [&](NodeId id) { return operator_.Leaving(id); })) {
       grows_ = false;
       return tools_.Hit("churn_to_all");
     }
-    const auto back = std::ranges::find_if(ids, [&](NodeId id) { return cluster_.Left(id); });
-    if (back != ids.end()) cluster_.Rejoin(*back);
+    const auto back = std::ranges::find_if(ids, [&](NodeId id) { return operator_.Left(id); });
+    if (back != ids.end()) operator_.Rejoin(*back);
   }
 
   bool grows_ = false;
@@ -59,7 +59,6 @@ extern const FaultKind k_churn = {
     .options = {EveryMs("churn_every_ms", 120'000, 150, 1200)},
     .more_probes = {"churn_to_one", "churn_to_all"},
     .themes = {Theme::kMemberships},
-    .shrinks_cluster = true,
     .make = Make<Churn>,
 };
 

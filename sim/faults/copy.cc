@@ -1,33 +1,72 @@
 #include <algorithm>
 
-#include "sim/cluster/copies.h"
 #include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {
 
+constexpr std::size_t kCopiesMax = 8;          // of one run
+constexpr std::uint64_t kAbsenceMaxMs = 7000;  // several grace periods
+constexpr Duration kShutdown = Duration::Millis(50);
+
+// What the originals do while their copies start.
+enum class Originals : std::uint8_t { kRun, kAreCutOff, kAreDown, kClusterIsDown, kCount };
+
 class Copy final : public Fault {
  public:
   using Fault::Fault;
-  Copy(const FaultKind& kind, const FaultContext& context)
-      : Fault(kind, context), copies_(context.world, context.cluster, context.judges, context.probes) {}
-
   void Strike() override {
-    const auto& ids = cluster_.ids();
-    const NodeId node = tools_.DrawNode();
-    if (!std::ranges::all_of(ids, [&](NodeId id) { return tools_.MayLoseDisk(id); })) return;
-    tools_.Hit();
-    const bool all = tools_.Draw("all", 0, 2) == 0;
-    if (all) tools_.Hit("all_copied");
-    copies_.Start(all ? ids : std::vector{node});
-    if (all || tools_.Draw("original_down", 0, 1) == 0) return;
-    // Its original is down for so long that the copy is taken for a node that moved.
-    tools_.Crash(node, tools_.DrawDown() + Duration::Seconds(2));
+    const NodeSet sources = tools_.DrawMembers();
+    if (!MayCopy(sources)) return;
+    const auto how = static_cast<Originals>(tools_.Draw("originals", 0, static_cast<int>(Originals::kCount) - 1));
+    const Duration absence = tools_.DrawSpan("absence", kAbsenceMaxMs);
+    if (how == Originals::kRun || how == Originals::kAreCutOff) {
+      const NodeSet copies = StartCopies(sources);
+      if (how == Originals::kAreCutOff) CutOff(sources, copies, absence);
+      return;
+    }
+    for (const NodeId id : how == Originals::kAreDown ? sources : operator_.Members()) {
+      tools_.Halt(id);
+      tools_.StartAfter(id, kShutdown + absence + tools_.DrawSpan("return", options_.election_max_ms));
+    }
+    tools_.Later(kShutdown, [this, sources] {
+      if (!MayCopy(sources)) return;
+      tools_.Hit("cold_copy");
+      StartCopies(sources);
+    });
   }
-  void End() override { copies_.EndAll(); }
 
  private:
-  Copies copies_;
+  [[nodiscard]] bool MayCopy(const NodeSet& sources) const {
+    const auto is_copyable = [this](NodeId id) {
+      // An import of one node starts at any address, so its copy is a second import.
+      const bool is_unused_import = cluster_.DirectoryOf(id).is_imported && cluster_.nodes().size() == 1 &&
+                                    !cluster_.machine(id).disk().DurableLog().incarnation;
+      return !is_unused_import && !cluster_.machine(id).disk().is_corrupt();
+    };
+    return cluster_.copy_count() + sources.size() <= kCopiesMax && std::ranges::all_of(sources, is_copyable) &&
+           operator_.Tolerates(Hazard::kCopy, sources);
+  }
+
+  NodeSet StartCopies(const NodeSet& sources) {
+    tools_.Hit();
+    NodeSet copies;
+    for (const NodeId id : sources) copies.push_back(cluster_.Copy(id));
+    if (copies.size() > 1 && tools_.Draw("introduced", 0, 3) != 0) operator_.Introduce(copies);
+    const bool is_test = tools_.Draw("is_test", 0, 3) == 0;
+    const Duration life = tools_.DrawSpan("life", kAbsenceMaxMs);
+    for (const NodeId copy : copies) {
+      tools_.StartAfter(copy, tools_.DrawSpan("start", options_.election_max_ms));
+      if (is_test) tools_.Later(life, [this, copy] { operator_.Retire(copy); });
+    }
+    return copies;
+  }
+
+  // The copies reach the other members, or only each other.
+  void CutOff(const NodeSet& sources, const NodeSet& copies, Duration span) {
+    const NodeSet& side = tools_.Draw("side", 0, 1) == 0 ? sources : copies;
+    tools_.CutPairs([&](NodeId a, NodeId b) { return Contains(side, a) != Contains(side, b); }, span);
+  }
 };
 
 }  // namespace
@@ -35,11 +74,13 @@ class Copy final : public Fault {
 extern const FaultKind k_copy = {
     .name = "copy",
     .group = FaultGroup::kOverTime,
-    .line = "copies of one directory or of all are started beside the originals, at addresses of their own",
-    .options = {EveryMs("copy_every_ms", 60'000, 500, 3000)},
-    .more_probes = {"all_copied"},
-    .exchanges_disks = true,
-    .prepare = [](OptionDraws&, RunOptions& o) { o.faults.Set("move_every_ms", 0); },
+    .line =
+        "copies of one directory, of some or of all run at addresses of their own, while the originals run, are cut "
+        "off or are down; most copies outlive the faults",
+    .options = {EveryMs("copy_every_ms", 120'000, 1000, 5000)},
+    .more_probes = {"cold_copy"},
+    // An exchange or a fork takes seconds.
+    .prepare = [](OptionDraws& draw, RunOptions& o) { o.fault_ms += draw.Between("copy.fault_ms", 0, 6000); },
     .make = Make<Copy>,
 };
 

@@ -3,10 +3,6 @@
 namespace metasrv::sim {
 namespace {
 
-// A node that looks often finds room again while it still hands over.
-constexpr FaultOption kCheck = {"disk_check_ms", "a node looks at its space so often; 0: as in production",
-                                OneOf(0, 30, 100)};
-
 class FillDisk final : public Fault {
  public:
   using Fault::Fault;
@@ -32,11 +28,7 @@ extern const FaultKind k_fill_disk = {
     .name = "fill_disk",
     .group = FaultGroup::kOverTime,
     .line = "little or no space is left on a disk for a while, at once or step by step",
-    .options = {EveryMs("fill_disk_every_ms", 200'000, 500, 4000), kCheck},
-    .configure =
-        [](const FaultValues& values, node::NodeOptions& node) {
-          if (values[kCheck] > 0) node.disk_check_interval = values.Millis(kCheck);
-        },
+    .options = {EveryMs("fill_disk_every_ms", 200'000, 500, 4000)},
     .make = Make<FillDisk>,
 };
 

@@ -16,8 +16,8 @@ class Forge final : public Fault {
     if (from == to || !cluster_.Running(from) || world_.Paused(from) || !cluster_.Running(to)) return;
     tools_.Hit();
     pb::PeerMessage message;
-    message.set_from(from.value());
-    message.set_to(to.value());
+    message.set_from(cluster_.NodeOf(from).value());
+    message.set_to(cluster_.NodeOf(to).value());
     message.set_from_host(cluster_.EndpointOf(from).host);
     message.set_from_port(cluster_.EndpointOf(from).port);
     message.set_incarnation(2);

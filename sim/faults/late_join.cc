@@ -14,7 +14,7 @@ class LateJoin final : public Fault {
   void OnRequest(const io::Packet& packet) override {
     pb::ForwardRequest request;
     if (!request.ParseFromString(std::string(packet.bytes)) || !request.has_join()) return;
-    const bool is_own = NodeId(request.join().node_id()) == packet.from;
+    const bool is_own = NodeId(request.join().node_id()) == cluster_.NodeOf(packet.from);
     const bool is_late = packet.from_incarnation != cluster_.Incarnation(packet.from);
     if (is_own && !is_late) heard_.push_back({packet, std::string(packet.bytes)});
   }
@@ -23,7 +23,7 @@ class LateJoin final : public Fault {
     const Heard& heard = heard_[tools_.Draw("which", 0, heard_.size() - 1)];
     io::Packet packet = heard.packet;
     // A join that comes after a removal undoes it, and that is what it is for.
-    if (packet.from_incarnation == cluster_.Incarnation(packet.from) || cluster_.Leaving(packet.from)) return;
+    if (packet.from_incarnation == cluster_.Incarnation(packet.from) || operator_.Leaving(packet.from)) return;
     tools_.Hit();
     packet.bytes = heard.bytes;
     cluster_.network().Repeat(packet);

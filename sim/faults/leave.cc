@@ -11,10 +11,10 @@ class Leave final : public Fault {
     const NodeId via = tools_.DrawNode("via");
     if (leaving == via || !tools_.MayLeave(leaving) || !cluster_.Running(via)) return;
     tools_.Hit();
-    cluster_.Leave(leaving, via);
+    operator_.Leave(leaving, via);
     if (tools_.Draw("for_good", 0, 2) == 0) return;
     tools_.Later(tools_.DrawSpan("outside", options_.down_max_ms + 200), [this, leaving] {
-      if (cluster_.Left(leaving)) cluster_.Rejoin(leaving);
+      if (operator_.Left(leaving)) operator_.Rejoin(leaving);
     });
   }
 };

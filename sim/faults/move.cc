@@ -1,5 +1,3 @@
-#include <algorithm>
-
 #include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
@@ -8,18 +6,15 @@ namespace {
 class Move final : public Fault {
  public:
   using Fault::Fault;
-  // A new computer with the same directory, or a new plan of addresses for all.
   void Strike() override {
-    const auto& ids = cluster_.ids();
-    const NodeId node = tools_.DrawNode();
-    if (cluster_.AwaitsRefill() || !tools_.MayLoseDisk(node)) return;
-    const bool all =
-        tools_.Draw("all", 0, 3) == 0 && std::ranges::all_of(ids, [&](NodeId id) { return tools_.MayLoseDisk(id); });
+    const NodeSet moved = tools_.DrawMembers();
+    if (!operator_.Tolerates(Hazard::kMove, moved)) return;
     tools_.Hit();
-    for (const NodeId id : all ? ids : std::vector{node}) {
-      cluster_.Crash(id);
+    if (2 * moved.size() > cluster_.nodes().size()) tools_.Hit("majority_moved");
+    for (const NodeId id : moved) {
+      tools_.Halt(id);
       cluster_.Move(id);
-      world_.After(tools_.DrawDown(), [this, id] { cluster_.Start(id); });
+      tools_.StartAfter(id, tools_.DrawDown());
     }
   }
 };
@@ -29,8 +24,11 @@ class Move final : public Fault {
 extern const FaultKind k_move = {
     .name = "move",
     .group = FaultGroup::kOverTime,
-    .line = "a directory, or that of every node, is started at another address",
-    .options = {EveryMs("move_every_ms", 120'000, 500, 4000)},
+    .line = "the directories of one node, of some or of all are started at other addresses",
+    .options = {EveryMs("move_every_ms", 120'000, 1000, 6000)},
+    .more_probes = {"majority_moved"},
+    // An exchange or a fork takes seconds.
+    .prepare = [](OptionDraws& draw, RunOptions& o) { o.fault_ms += draw.Between("move.fault_ms", 0, 6000); },
     .make = Make<Move>,
 };
 

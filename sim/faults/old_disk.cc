@@ -8,7 +8,7 @@ class OldDisk final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    if (!cluster_.HasOldDisk(node) || !tools_.MayLoseDisk(node)) return;
+    if (!cluster_.HasOldDisk(node) || !operator_.Tolerates(Hazard::kOldDisk, {node})) return;
     tools_.Hit();
     cluster_.Crash(node);
     cluster_.ReturnOldDisk(node);
@@ -24,7 +24,6 @@ extern const FaultKind k_old_disk = {
     .line = "the disk that was taken out last is put back in",
     .options = {EveryMs("old_disk_every_ms", 600'000, 300, 3000)},
     .themes = {Theme::kDisks},
-    .exchanges_disks = true,
     .make = Make<OldDisk>,
 };
 

@@ -15,41 +15,34 @@ class OldImage final : public Fault {
   void Strike() override {
     const NodeId node = tools_.DrawNode();
     const io::SimDisk& disk = cluster_.machine(node).disk();
-    if (cluster_.AnyRotten()) return;  // an image of a wrong state would bring it back after it was mended
+    if (cluster_.DirectoryOf(node).health == Health::kCorruptState)
+      return;  // an image of a wrong state would bring it back after it was mended
     const auto image = images_.find(node);
     if (image == images_.end() || !IsForgotten(node, image->second.log)) {
       images_.insert_or_assign(node, disk.Image());
       return;
     }
     tools_.Hit();
-    const LogIndex end = disk.IssuedLog().end();
     cluster_.Crash(node);
     cluster_.PutBack(node, image->second);
     images_.erase(image);
-    AwaitReturn(node, end);
     world_.After(tools_.DrawDown(), [this, node] { cluster_.Start(node); });
   }
 
  private:
-  // Until the node has again what it had, nobody else may lose a disk.
-  void AwaitReturn(NodeId node, LogIndex end) {
-    const bool is_back = cluster_.machine(node).disk().DurableLogEnd() >= end;
-    cluster_.SpareDisks(node, !is_back);
-    if (!is_back) world_.After(Duration::Millis(50), [this, node, end] { AwaitReturn(node, end); });
-  }
-
   [[nodiscard]] bool IsForgotten(NodeId node, const io::LogImage& old) const {
     const io::LogImage& now = cluster_.machine(node).disk().IssuedLog();
     const auto leader = cluster_.Leader();
     // No answer of the node is on its way that could still commit something.
     if (!leader || cluster_.Find(*leader)->raft().core().commit_end() < now.end()) return false;
     if (!cluster_.Running(node) || !tools_.MayLoseDisk(node) || !now.last()) return false;
-    if (old.incarnation != now.incarnation || old.hard_state != now.hard_state || old.last() == now.last())
+    if (old.incarnation != now.incarnation || old.record != now.record || old.hard_state != now.hard_state ||
+        old.last() == now.last())
       return false;
     // Nor does it forget which disks count.
     const std::optional<LogId> membership = cluster_.Find(*leader)->raft().core().membership().current_id();
     if (membership && membership->index >= old.end()) return false;
-    return std::ranges::all_of(cluster_.ids(), [&](NodeId other) {
+    return std::ranges::all_of(operator_.Members(), [&](NodeId other) {
       const io::LogImage& log = cluster_.machine(other).disk().DurableLog();
       const Entry* entry = log.Find(now.last()->index);
       return other == node || (entry != nullptr && entry->id == *now.last());
@@ -67,7 +60,6 @@ extern const FaultKind k_old_image = {
     .line = "the disk of a node goes back to an earlier image of itself, and the node to the others for what it lost",
     .options = {EveryMs("old_image_every_ms", 80'000, 100, 1000)},
     .themes = {Theme::kDisks},
-    .exchanges_disks = true,
     .make = Make<OldImage>,
 };
 

@@ -59,7 +59,7 @@ extern const FaultKind k_overtake_apply = {
         [](OptionDraws& /*draw*/, RunOptions& o) {
           o.log_cache_items = 0;
           o.snapshot_logs = std::min<std::uint64_t>(o.snapshot_logs, 8);
-          o.keep_logs = o.keep_for_peers_bytes = 0;
+          o.keep_logs = 0;
         },
     .make = Make<OvertakeApply>,
 };

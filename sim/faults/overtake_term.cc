@@ -50,7 +50,7 @@ extern const FaultKind k_overtake_term = {
     .prepare =
         [](OptionDraws& /*draw*/, RunOptions& o) {
           o.snapshot_logs = std::min<std::uint64_t>(o.snapshot_logs, 8);
-          o.keep_logs = o.keep_for_peers_bytes = 0;
+          o.keep_logs = 0;
         },
     .make = Make<OvertakeTerm>,
 };

@@ -10,7 +10,7 @@ class Phantom final : public Fault {
     const NodeId via = tools_.DrawNode("via");
     if (!cluster_.Ready(via)) return;
     tools_.Hit();
-    cluster_.JoinPhantom(via);
+    operator_.JoinPhantom(via);
   }
 };
 

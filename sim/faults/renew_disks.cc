@@ -7,10 +7,11 @@ class RenewDisks final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
-    const NodeId node = cluster_.ids()[exchanged_ % cluster_.ids().size()];
-    if (cluster_.AwaitsRefill() || !tools_.MayLoseDisk(node)) return;
+    const NodeId node = operator_.Members()[exchanged_ % cluster_.nodes().size()];
+    if (!tools_.MayLoseDisk(node)) return;
     ++exchanged_;
-    const bool goes_back = cluster_.HasOldDisk(node) && tools_.Draw("back", 0, 1) == 0;
+    const bool goes_back =
+        cluster_.HasOldDisk(node) && operator_.Tolerates(Hazard::kOldDisk, {node}) && tools_.Draw("back", 0, 1) == 0;
     tools_.Hit(goes_back ? "renewed_disk_back" : "renew_disks");
     cluster_.Crash(node);
     goes_back ? cluster_.ReturnOldDisk(node) : cluster_.WipeDisk(node);
@@ -27,16 +28,14 @@ extern const FaultKind k_renew_disks = {
     .name = "renew_disks",
     .group = FaultGroup::kOperators,
     .line =
-        "each node in turn gets an empty disk as soon as the last one is filled; in later rounds some get their old "
+        "each node in turn gets an empty disk as soon as the cluster can bear it; in later rounds some get their old "
         "one",
     .options = {EveryMs("renew_disks_every_ms", 40'000, 50, 300)},
     .more_probes = {"renewed_disk_back"},
-    .exchanges_disks = true,
     // Two rounds fit only into a calm run, and two voters have rules of their own for disks.
     .prepare =
         [](OptionDraws& draw, RunOptions& o) {
           o.faults.SwitchOff(FaultGroup::kOverTime);
-          o.faults.SwitchOff(&FaultKind::shrinks_cluster);
           if (o.learners == 0 && draw.Chance("renew_disks.pair", 600'000)) o.nodes = 2;
         },
     .make = Make<RenewDisks>,

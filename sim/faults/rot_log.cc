@@ -1,6 +1,3 @@
-#include <algorithm>
-#include <optional>
-
 #include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
@@ -11,16 +8,12 @@ class RotLog final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    if (rotten_ || !cluster_.Running(node) || !tools_.MayLoseDisk(node)) return;
-    // It is lost later: until then nobody may be made a voter who would be missed.
-    if (!std::ranges::all_of(cluster_.ids(), [this](NodeId id) { return cluster_.EverJoined(id); })) return;
+    if (!cluster_.Running(node) || !operator_.Tolerates(Hazard::kCorruptLog, {node})) return;
     tools_.Hit();
-    rotten_ = node;
     cluster_.machine(node).disk().CorruptLog();
     // Who reads nothing back notices it at the next start.
     tools_.Later(tools_.DrawCut(), [this, node] {
       if (cluster_.machine(node).disk().is_corrupt()) tools_.Crash(node, tools_.DrawDown());
-      rotten_.reset();
     });
   }
   // Whoever has to live on must not count on such a disk.
@@ -31,9 +24,6 @@ class RotLog final : public Fault {
       cluster_.WipeDisk(id);
     }
   }
-
- private:
-  std::optional<NodeId> rotten_;
 };
 
 }  // namespace
@@ -46,7 +36,6 @@ extern const FaultKind k_rot_log = {
         "emptied, and it joins again",
     .options = {EveryMs("rot_log_every_ms", 80'000, 500, 4000)},
     .themes = {Theme::kDisks},
-    .exchanges_disks = true,
     .make = Make<RotLog>,
 };
 

@@ -1,12 +1,15 @@
+#include <algorithm>
+
 #include "sim/faults/framework/fault.h"
 
 namespace metasrv::sim {
 namespace {
 
+constexpr FaultOption kRate = EveryMs("stall_disk_every_ms", 200'000, 800, 4000);
 constexpr FaultOption kMax = {"stall_max_ms", "the longest time that one hangs", OneOf(500, 2000, 5000), 2000};
-constexpr FaultOption kStepDown = {"disk_step_down_ms", "a leader steps down after so long; 0: as in production",
-                                   Between(300, 1500)};
-constexpr FaultOption kExit = {"disk_exit_ms", "a node ends after so long; 0: as in production", Between(300, 3000)};
+// A leader steps down after 10 s, and a node exits after 60 s.
+constexpr FaultOption kFirst = {"stall_first_ms", "the first one hangs for so long; 0: as the others",
+                                SometimesWide(60'000, 10'000, 120'000)};
 
 class StallDisk final : public Fault {
  public:
@@ -16,10 +19,19 @@ class StallDisk final : public Fault {
     const auto leader = cluster_.Leader();
     if (leader && tools_.Draw("leader", 0, 3) != 0) node = *leader;
     io::SimDisk& disk = cluster_.machine(node).disk();
+    if (world_.now() < long_until_) return;
     tools_.Hit();
+    Duration span = tools_.DrawSpan("stall", tools_.Value(kMax));
+    if (tools_.Value(kFirst) > 0 && long_until_ == Instant()) {
+      span = options_.faults.Millis(kFirst);
+      long_until_ = world_.now() + span;
+    }
     disk.SetStalled(true);
-    tools_.Later(tools_.DrawSpan("stall", tools_.Value(kMax)), [&disk] { disk.SetStalled(false); });
+    tools_.Later(span, [&disk] { disk.SetStalled(false); });
   }
+
+ private:
+  Instant long_until_;
 };
 
 }  // namespace
@@ -28,13 +40,16 @@ extern const FaultKind k_stall_disk = {
     .name = "stall_disk",
     .group = FaultGroup::kOverTime,
     .line = "a disk hangs, mostly the leader's, for so long that the node hands over, steps down or ends",
-    .options = {EveryMs("stall_disk_every_ms", 200'000, 800, 4000), kMax, kStepDown, kExit},
-    .prepare = [](OptionDraws&, RunOptions& o) { o.faults.Set(kExit.name, o.faults[kStepDown] + o.faults[kExit]); },
-    .configure =
-        [](const FaultValues& values, node::NodeOptions& node) {
-          const auto millis = [](std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); };
-          if (values[kStepDown] > 0) node.disk_step_down_after = millis(values[kStepDown]);
-          if (values[kExit] > 0) node.disk_exit_after = millis(values[kExit]);
+    .options = {kRate, kMax, kFirst},
+    // A long stall needs a long run, in which the node is not restarted.
+    .prepare =
+        [](OptionDraws&, RunOptions& o) {
+          if (o.faults[kFirst] == 0) return;
+          const std::uint64_t rate = o.faults[kRate];
+          o.faults.SwitchOff(FaultGroup::kOverTime);
+          o.faults.Set(kRate.name, rate);
+          o.fault_ms += o.faults[kFirst];
+          o.think_max_ms = std::max<std::uint64_t>(o.think_max_ms, 400);
         },
     .make = Make<StallDisk>,
 };

@@ -18,9 +18,9 @@ class StrandInChange final : public Fault {
     SetCut(true);
     for (int i = 0; i < kWrites; ++i) tools_.Write(*stranded_);
     tools_.Later(tools_.DrawSpan("writes", 20), [this, leaving] {
-      if (!stranded_ || !cluster_.Running(*stranded_) || cluster_.AwaitsRefill()) return;
+      if (!stranded_ || !cluster_.Running(*stranded_) || !operator_.Tolerates(Hazard::kRemoval, {leaving})) return;
       tools_.Hit();
-      cluster_.Leave(leaving, *stranded_);
+      operator_.Leave(leaving, *stranded_);
     });
     tools_.Later(tools_.LongCut() * 4, [this] { Release(); });
   }
@@ -66,7 +66,7 @@ extern const FaultKind k_strand_in_change = {
     .line = "a leader that is cut off is asked to remove a node, and comes back when the others have purged their logs",
     .options = {EveryMs("strand_in_change_every_ms", 150'000, 600, 3000)},
     .themes = {Theme::kMemberships, Theme::kSnapshots},
-    .prepare = [](OptionDraws&, RunOptions& o) { o.keep_logs = o.keep_for_peers_bytes = 0; },
+    .prepare = [](OptionDraws&, RunOptions& o) { o.keep_logs = 0; },
     .make = Make<StrandInChange>,
 };
 

@@ -17,7 +17,6 @@ extern const FaultKind k_wipe = {
     .line = "the disk of a node is exchanged for an empty one, and the node joins again",
     .options = {EveryMs("wipe_every_ms", 200'000, 500, 4000)},
     .themes = {Theme::kDisks},
-    .exchanges_disks = true,
     .make = Make<Wipe>,
 };
 

@@ -10,8 +10,9 @@ class WipeInPromotion final : public Fault {
   using Fault::Fault;
   void OnTrace(NodeId /*leader*/, const TraceEvent& event) override {
     const NodeId node(event.a);
-    if (event.kind != TraceKind::kPromoted || !Contains(cluster_.ids(), node)) return;
-    if (tools_.Chance("chance", node, tools_.Rate())) tools_.Later(Duration(), [this, node] { tools_.Wipe(node); });
+    if (event.kind != TraceKind::kPromoted || !Contains(cluster_.nodes(), node)) return;
+    if (tools_.Chance("chance", node, tools_.Rate()))
+      tools_.Later(Duration(), [this, node] { tools_.Wipe(operator_.MemberOf(node)); });
   }
 };
 
@@ -23,7 +24,6 @@ extern const FaultKind k_wipe_in_promotion = {
     .line = "a learner gets an empty disk just when its leader promotes it, and joins again",
     .options = {AtEach("wipe_in_promotion_ppm", 50'000, 300'000, 800'000)},
     .themes = {Theme::kDisks},
-    .exchanges_disks = true,
     .prepare =
         [](OptionDraws& draw, RunOptions& o) {
           const std::uint64_t from_join = draw.Between("wipe_in_promotion.join", 0, 1);

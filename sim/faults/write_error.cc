@@ -20,11 +20,6 @@ extern const FaultKind k_write_error = {
     .group = FaultGroup::kOnState,
     .line = "the state refuses the rows of committed entries; the node stops and is started again",
     .options = {AtEach("write_error_ppm", 60'000, 2'000, 30'000)},
-    .prepare =
-        [](OptionDraws& draw, RunOptions& o) {
-          // Entries that are applied beside the loop reach the state on another way.
-          if (draw.Chance("write_error.aside", 500'000)) o.apply_aside_bytes = 0;
-        },
     .make = Make<WriteError>,
 };
 

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/prng.h"
+#include "sim/checkers/histories.h"
 #include "sim/checkers/invariants/watch_history.h"
 #include "sim/workload/watchers.h"
 
@@ -22,7 +23,11 @@ constexpr std::uint64_t kTurnsMax = 1'000'000;
 class ApiWatchers::Watch final : public net::AnswerHandler {
  public:
   Watch(ApiWatchers& owner, std::size_t client, NodeId node, std::uint64_t operation, const meta::WatchRequest& request)
-      : owner_(owner), client_(client), node_(node), operation_(operation) {
+      : owner_(owner),
+        client_(client),
+        node_(node),
+        epoch_(owner.cluster_.histories().Epoch(node)),
+        operation_(operation) {
     plan_.who = "watch " + std::to_string(operation - kFirstOperation) + " on n" + std::to_string(node.value());
     plan_.begin = request.key();
     plan_.end = request.key_end();
@@ -48,32 +53,37 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
  private:
   // Whoever has the head misses nothing from now on (grpc-api.md §1.3).
   void OnHead() override {
-    if (dropped_) return;
+    if (dropped_ || owner_.cluster_.histories().Epoch(node_) != epoch_) return;
     const auto began = owner_.cluster_.api_ledger().watches.find(operation_);
     CHECK(began != owner_.cluster_.api_ledger().watches.end());
     plan_.start = began->second;
+    if (owner_.judges_.history().IsImported(plan_.start)) return;
     judge_.emplace(plan_, owner_.judges_.history(), owner_.verdict_);
     owner_.probes_.Hit(Probe::k_api_watch_begun);
   }
   void OnMessage(std::string_view message) override {
     meta::WatchResponse response;
     CHECK(response.ParseFromArray(message.data(), static_cast<int>(message.size())));
-    if (dropped_ || !Trusted()) return;
+    if (dropped_ || !judge_ || !Trusted()) return;
     if (response.has_event() && !response.is_initialization()) owner_.probes_.Hit(Probe::k_api_watch_event);
     judge_->OnMessage(response, owner_.judges_.history().end());
   }
   void OnEnd(const net::CallEnd& end) override {
     if (dropped_) return;
-    if (end.status.text.contains("fell behind")) owner_.probes_.Hit(Probe::k_api_watch_too_slow);
+    if (end.was_told) owner_.probes_.Hit(Probe::k_api_watch_ended);
     owner_.clients_[client_].watch.reset();
     owner_.Pause(client_);
   }
   // A state that somebody has damaged behind its node's back proves nothing.
-  [[nodiscard]] bool Trusted() const { return !owner_.judges_.EverRotten() && !owner_.verdict_.failed(); }
+  [[nodiscard]] bool Trusted() const {
+    return owner_.cluster_.histories().Epoch(node_) == epoch_ && !owner_.judges_.EverRotten() &&
+           !owner_.verdict_.failed();
+  }
 
   ApiWatchers& owner_;
   const std::size_t client_;
   const NodeId node_;
+  const std::size_t epoch_;  // in which the node belongs to the main history
   const std::uint64_t operation_;
   WatchPlan plan_;
   std::shared_ptr<net::ClientCall> call_;
@@ -115,6 +125,7 @@ void ApiWatchers::Open(std::size_t index) {
   Prng prng(world_.draws().RawAt(kPlan, index, client.turns));
   const std::uint64_t turn = ++client.turns;
   const NodeId node = cluster_.ids()[prng.Below(cluster_.ids().size())];
+  if (!cluster_.histories().InMain(node)) return Pause(index);
   const node::KeyRange range = DrawWatchRange(prng, options_.keys);
   meta::WatchRequest request;
   request.set_key(range.begin);

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/prng.h"
+#include "sim/checkers/histories.h"
 
 namespace metasrv::sim {
 namespace {
@@ -37,6 +38,7 @@ node::KeyRange DrawWatchRange(Prng& prng, std::uint64_t keys) {
 struct WatchClients::Plan {
   NodeId node;
   std::uint32_t incarnation = 0;
+  std::size_t epoch = 0;  // in which the node belongs to the main history
   node::WatchSpec spec;
   bool flush = false;
   bool slow = false;
@@ -148,7 +150,8 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
 
   // What a node tells from a state that somebody has damaged behind its back proves nothing.
   [[nodiscard]] bool Trusted() {
-    if (!untrusted_ && owner_.judges_.Rotten(plan_.node)) {
+    const bool has_left = owner_.cluster_.histories().Epoch(plan_.node) != plan_.epoch;
+    if (!untrusted_ && (has_left || owner_.judges_.Rotten(plan_.node))) {
       untrusted_ = true;
       owner_.probes_.Hit(Probe::k_watch_untrusted);
     }
@@ -208,7 +211,8 @@ void WatchClients::Open(std::size_t index) {
   plan.slow = prng.Chance(static_cast<std::uint32_t>(options_.watch_slow_ppm));
   plan.after_write = prng.Chance(300'000);
   const std::uint64_t life = options_.watch_life_max_ms == 0 ? 0 : prng.Between(1, options_.watch_life_max_ms);
-  if (!cluster_.Running(plan.node)) return Pause(index);
+  if (!cluster_.Running(plan.node) || !cluster_.histories().InMain(plan.node)) return Pause(index);
+  plan.epoch = cluster_.histories().Epoch(plan.node);
   plan.incarnation = cluster_.Incarnation(plan.node);
   if (plan.after_write) {
     workload_.WriteOnce(plan.node, [this, index, turn, plan] { Begin(index, turn, plan); });
@@ -225,8 +229,10 @@ void WatchClients::Open(std::size_t index) {
 
 void WatchClients::Begin(std::size_t index, std::uint64_t turn, const Plan& plan) {
   Client& client = clients_[index];
-  const bool over = client.turns != turn || client.session || stopped_;
+  const bool over =
+      client.turns != turn || client.session || stopped_ || cluster_.histories().Epoch(plan.node) != plan.epoch;
   if (over || !cluster_.Running(plan.node) || cluster_.Incarnation(plan.node) != plan.incarnation) return;
+  if (judges_.history().IsImported(cluster_.ReadableEnd(plan.node))) return;
   const auto session = std::make_shared<Session>(*this, index, plan);
   auto started = cluster_.Find(plan.node)->Watch(plan.spec, session);
   if (!started && started.error() == node::WatchRefusal::kStateWrong && !judges_.Rotten(plan.node)) {

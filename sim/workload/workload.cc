@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/checkers/histories.h"
 #include "sim/workload/tokens.h"
 #include "sim/world/story.h"
 #include "sm/later_operations.h"
@@ -19,13 +20,11 @@ constexpr std::uint64_t kLullThinkMaxMs = 6;
 
 }  // namespace
 
-Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Oracle& oracle,
-                   Probes& probes)
+Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster, Probes& probes)
     : world_(world),
       options_(options),
       cluster_(cluster),
-      judges_(judges),
-      oracle_(oracle),
+      histories_(cluster.histories()),
       probes_(probes),
       maker_(options),
       clients_(options.clients) {
@@ -47,8 +46,8 @@ void Workload::SwitchOn(const std::string& feature, std::size_t attempt) {
     pb::Command command;
     command.mutable_set_feature()->set_feature(feature);
     command.mutable_set_feature()->set_enable(true);
-    cluster_.Write(node, std::move(command), [this, feature](const node::Outcome& result) {
-      if (result.ok()) switched_on_.insert(feature);
+    cluster_.Write(node, std::move(command), [this, node, feature](const node::Outcome& result) {
+      if (result.ok() && histories_.InMain(node)) switched_on_.insert(feature);
     });
   }
   world_.After(kPause, [this, feature, attempt] { SwitchOn(feature, attempt + 1); });
@@ -121,7 +120,7 @@ void Workload::Write(Client& client, NodeId node, Prng& prng, std::function<void
   pb::Command command = MakeWrite(prng, token, node);
   if (prng.Below(1'000'000) < options_.named_ppm) {
     command.set_request_id("write-" + std::to_string(token));
-    oracle_.Name(token, token);
+    histories_.Name(token, token);
     client.named = {command, token, token, node, options_.repeats_max};
   }
   SendWrite(node, std::move(command), token, std::move(done));
@@ -134,7 +133,7 @@ pb::Command Workload::MakeWrite(Prng& prng, Oracle::Token token, NodeId node) {
 void Workload::WriteAgain(Client& client, NodeId node, std::function<void(bool)> done) {
   Named& named = *client.named;
   const Oracle::Token token = Begin(true, node);
-  oracle_.Name(token, named.first);
+  histories_.Name(token, named.first);
   CommandMaker::Retoken(named.command, named.last, token);
   probes_.Hit(Probe::k_write_repeated);
   if (node != named.node) probes_.Hit(Probe::k_write_repeated_elsewhere);
@@ -145,18 +144,21 @@ void Workload::WriteAgain(Client& client, NodeId node, std::function<void(bool)>
 }
 
 Oracle::Token Workload::Begin(bool write, NodeId node) {
-  const Oracle::Token token = oracle_.Begin(write, judges_.committed_end());
+  const Oracle::Token token = histories_.Begin(write);
   pending_[token] = {node, cluster_.Incarnation(node), world_.now()};
   return token;
 }
 
+Oracle& Workload::EndWithoutAnswer(Oracle::Token token) { return histories_.End(token, histories_.main()); }
+
 void Workload::SendWrite(NodeId node, pb::Command command, Oracle::Token token, std::function<void(bool)> done) {
   if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, node, {}, token, QuestionStory(command));
   if (WriteOverApi(node, command, token, done)) return;
-  cluster_.Write(node, std::move(command), [this, token, done = std::move(done)](const node::Outcome& result) {
+  cluster_.Write(node, std::move(command), [this, node, token, done = std::move(done)](const node::Outcome& result) {
     pending_.erase(token);
+    Branch& branch = histories_.Of(node);
     // A leader with a rotten state answers from it; what is committed is right all the same.
-    oracle_.OnWriteDone(token, result, !judges_.EverRotten());
+    histories_.End(token, branch).OnWriteDone(token, result, !branch.judges.EverRotten());
     if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(result));
     CountWrite(result);
     LearnFrom(result);
@@ -168,48 +170,52 @@ void Workload::SendRead(NodeId node, const ReadPlan& plan, std::function<void(bo
   const Oracle::Token token = Begin(false, node);
   if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, node, {}, token, QuestionStory(plan));
   if (ReadOverApi(node, plan, token, done)) return;
-  cluster_.Read(node, [this, token, node, plan, asked = judges_.Moment(), done = std::move(done)](const auto& result) {
-    if (result.status == node::ReadStatus::kReady && judges_.MayTrustRead(node)) {
-      if (options_.lease == 0 && result.leader == node) judges_.OnReadServed(node, asked);
-      if (result.leader != node) probes_.Hit(Probe::k_follower_read);
+  const std::pair asked(histories_.Epoch(node), histories_.Of(node).judges.Moment());
+  cluster_.Read(node, [this, token, node, plan, asked, done = std::move(done)](const auto& result) {
+    Branch& branch = histories_.Of(node);
+    if (result.status == node::ReadStatus::kReady && branch.judges.MayTrustRead(node)) {
+      const bool has_led = result.leader == cluster_.NodeOf(node) && asked.first == histories_.Epoch(node);
+      if (options_.lease == 0 && has_led) branch.judges.OnReadServed(node, asked.second);
+      if (result.leader != cluster_.NodeOf(node)) probes_.Hit(Probe::k_follower_read);
       readings_.insert_or_assign(token, Reading(plan, result));
-      return GoOn(token, done);
+      return GoOn(branch, token, done);
     }
     pending_.erase(token);
     if (result.status != node::ReadStatus::kReady) probes_.Hit(Probe::k_read_refused);
-    oracle_.OnReadFailed(token);
+    EndWithoutAnswer(token).OnReadFailed(token);
     done(false);
   });
 }
 
 // Serves what is left of a read, with pauses when the client takes its time.
-void Workload::GoOn(Oracle::Token token, const std::function<void(bool)>& done) {
+void Workload::GoOn(Branch& branch, Oracle::Token token, const std::function<void(bool)>& done) {
   const auto found = readings_.find(token);
   if (found == readings_.end()) return;  // its node went down
   const std::uint64_t pause_max_ms = found->second.plan().pause_max_ms;
   while (found->second.Step()) {
     if (pause_max_ms == 0) continue;
     const auto pause = world_.draws().BetweenAt(kPause, token, found->second.steps(), 0, pause_max_ms);
-    world_.After(Duration::Millis(static_cast<std::int64_t>(pause)), [this, token, done] { GoOn(token, done); });
+    world_.After(Duration::Millis(static_cast<std::int64_t>(pause)),
+                 [this, &branch, token, done] { GoOn(branch, token, done); });
     return;
   }
   pending_.erase(token);
   const Reading reading = std::move(readings_.extract(token).mapped());
-  FinishRead(token, reading.plan(), reading.seen());
+  FinishRead(branch, token, reading.plan(), reading.seen());
   done(true);
 }
 
-void Workload::FinishRead(Oracle::Token token, const ReadPlan& plan, const ReadSeen& seen) {
+void Workload::FinishRead(Branch& branch, Oracle::Token token, const ReadPlan& plan, const ReadSeen& seen) {
   probes_.Hit(Probe::k_read_served);
-  if (plan.pause_max_ms > 0 && seen.applied_end < judges_.history().end()) probes_.Hit(Probe::k_read_streamed);
+  if (plan.pause_max_ms > 0 && seen.applied_end < branch.judges.history().end()) probes_.Hit(Probe::k_read_streamed);
   for (const auto& [key, record] : seen.gets) {
     maker_.Learn(key, record);
-    if (!record && judges_.history().RecordAt(key, seen.applied_end)) probes_.Hit(Probe::k_read_hid_expired);
+    if (!record && branch.judges.history().RecordAt(key, seen.applied_end)) probes_.Hit(Probe::k_read_hid_expired);
   }
   for (const ReadSeen::List& list : seen.lists) {
     if (list.limit > 0 && list.items.size() == list.limit) probes_.Hit(Probe::k_list_cut_short);
   }
-  oracle_.OnReadDone(token, seen);
+  histories_.End(token, branch).OnReadDone(token, seen);
   if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(seen));
 }
 
@@ -217,13 +223,14 @@ void Workload::FinishRead(Oracle::Token token, const ReadPlan& plan, const ReadS
 void Workload::Export(NodeId node, std::uint64_t pause_ms, std::function<void(bool)> done) {
   cluster_.Export(node, [this, node, pause_ms, done = std::move(done)](node::ExportSource taken) {
     done(true);
-    if (judges_.Rotten(node)) return;
+    Judges& judges = histories_.Of(node).judges;
+    if (judges.Rotten(node)) return;
     const std::uint32_t incarnation = cluster_.Incarnation(node);
     auto source = std::make_shared<node::ExportSource>(std::move(taken));
-    world_.After(Duration::Millis(static_cast<std::int64_t>(pause_ms)), [this, node, incarnation, source] {
+    world_.After(Duration::Millis(static_cast<std::int64_t>(pause_ms)), [this, &judges, node, incarnation, source] {
       if (!cluster_.Running(node) || cluster_.Incarnation(node) != incarnation) return;
       probes_.Hit(Probe::k_export_checked);
-      judges_.OnExport(node, *source);
+      judges.OnExport(node, *source);
     });
   });
 }
@@ -292,7 +299,7 @@ void Workload::ReadOnce(NodeId node, const ReadPlan& plan, std::function<void()>
 void Workload::OnNodeDown(NodeId node, std::uint32_t incarnation) {
   std::erase_if(pending_, [&](const auto& entry) {
     const bool gone = entry.second.node == node && entry.second.incarnation == incarnation && !entry.second.over_api;
-    if (gone) oracle_.OnAbandoned(entry.first);
+    if (gone) EndWithoutAnswer(entry.first).OnAbandoned(entry.first);
     if (gone && readings_.erase(entry.first) > 0) probes_.Hit(Probe::k_stream_broken);
     return gone;
   });
@@ -300,7 +307,7 @@ void Workload::OnNodeDown(NodeId node, std::uint32_t incarnation) {
 
 void Workload::JudgeOverdue(Duration limit) {
   for (const auto& [token, pending] : pending_) {
-    if (world_.now() - pending.since > limit) oracle_.OnOverdue(token);
+    if (world_.now() - pending.since > limit) histories_.main().oracle.OnOverdue(token);
   }
 }
 

@@ -6,7 +6,6 @@
 #include <set>
 #include <vector>
 
-#include "sim/checkers/judges.h"
 #include "sim/checkers/oracle.h"
 #include "sim/cluster/cluster.h"
 #include "sim/workload/api_clients.h"
@@ -23,8 +22,7 @@ namespace metasrv::sim {
 class Workload {
  public:
   // Everything borrowed outlives the workload.
-  Workload(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Oracle& oracle,
-           Probes& probes);
+  Workload(io::World& world, const RunOptions& options, Cluster& cluster, Probes& probes);
 
   void Start();
   // No client asks anything more.
@@ -86,8 +84,10 @@ class Workload {
   // As the two above, over a connection. False: there is no such call.
   bool WriteOverApi(NodeId node, const pb::Command& command, Oracle::Token token, std::function<void(bool)> done);
   bool ReadOverApi(NodeId node, const ReadPlan& plan, Oracle::Token token, std::function<void(bool)> done);
-  void GoOn(Oracle::Token token, const std::function<void(bool)>& done);
-  void FinishRead(Oracle::Token token, const ReadPlan& plan, const ReadSeen& seen);
+  void GoOn(Branch& branch, Oracle::Token token, const std::function<void(bool)>& done);
+  void FinishRead(Branch& branch, Oracle::Token token, const ReadPlan& plan, const ReadSeen& seen);
+  // For an end that says nothing about any history.
+  Oracle& EndWithoutAnswer(Oracle::Token token);
   void Export(NodeId node, std::uint64_t pause_ms, std::function<void(bool)> done);
   void LearnFrom(const node::Outcome& result);
   void LearnFrom(const meta::TxnOpResponse& response);
@@ -96,8 +96,7 @@ class Workload {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
-  Judges& judges_;
-  Oracle& oracle_;
+  Histories& histories_;
   Probes& probes_;
   CommandMaker maker_;
   std::vector<Client> clients_;

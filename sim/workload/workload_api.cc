@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sim/checkers/histories.h"
 #include "sim/workload/api_requests.h"
 #include "sim/workload/workload.h"
 #include "sim/world/story.h"
@@ -15,14 +16,17 @@ bool Workload::WriteOverApi(NodeId node, const pb::Command& command, Oracle::Tok
   if (!call) return false;
   pending_[token].over_api = true;
   api_->Ask(node, *std::move(call),
-            [this, token, command, done = std::move(done)](const auto& end, const auto& messages) {
+            [this, node, epoch = histories_.Epoch(node), token, command, done = std::move(done)](const auto& end,
+                                                                                                 const auto& messages) {
               pending_.erase(token);
               const node::Outcome result = ToResult(command, end, messages);
-              const bool trusted = !judges_.EverRotten();
+              Branch& branch = histories_.OfWrite(token, node, epoch);
+              Oracle& oracle = histories_.End(token, branch);
+              const bool trusted = !branch.judges.EverRotten();
               const bool is_applied = result.ok();
-              oracle_.OnWriteDone(token, result, trusted && !command.has_upsert_kv());
+              oracle.OnWriteDone(token, result, trusted && !command.has_upsert_kv());
               if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(result));
-              if (is_applied && trusted && command.has_upsert_kv()) oracle_.OnUpsertText(token, UpsertText(messages));
+              if (is_applied && trusted && command.has_upsert_kv()) oracle.OnUpsertText(token, UpsertText(messages));
               probes_.Hit(Probe::k_api_write, is_applied ? 1 : 0);
               probes_.Hit(Probe::k_api_unknown, result.reply.error() == pb::FORWARD_UNKNOWN ? 1 : 0);
               probes_.Hit(Probe::k_api_not_reached, end.was_taken ? 0 : 1);
@@ -44,9 +48,9 @@ bool Workload::ReadOverApi(NodeId node, const ReadPlan& plan, Oracle::Token toke
               const bool is_whole = end.status.ok() && !served.empty() && served.mapped().is_trusted;
               probes_.Hit(is_whole ? Probe::k_api_read : Probe::k_api_read_failed);
               if (is_whole) {
-                FinishRead(token, first, ToSeen(first, served.mapped(), messages));
+                FinishRead(*served.mapped().branch, token, first, ToSeen(first, served.mapped(), messages));
               } else {
-                oracle_.OnReadFailed(token);
+                EndWithoutAnswer(token).OnReadFailed(token);
               }
               done(is_whole);
             });

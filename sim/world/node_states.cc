@@ -43,7 +43,7 @@ std::optional<NodeState> StateOf(Cluster& cluster, NodeId id) {
 }  // namespace
 
 void NodeStates::Look(const io::World& world, Cluster& cluster) {
-  for (const NodeId id : cluster.ids()) {
+  for (const NodeId id : cluster.nodes()) {
     std::optional<NodeState> state = StateOf(cluster, id);
     if (present_[id] == state) continue;
     present_[id] = state;

@@ -32,17 +32,20 @@ namespace metasrv::sim {
   X(damaged_log_refused) X(disk_lied) X(silent_disk_refused) X(voter_refilled) X(vote_refused_by_disk) \
   X(watch_begun) X(watch_of_one_key) X(watch_on_follower) X(watch_on_learner) X(watch_begun_in_batch) X(api_write) \
   X(api_read) X(api_read_failed) X(api_unknown) X(api_not_reached) X(api_watch_begun) X(api_watch_event) \
-  X(api_watch_drained) X(api_watch_cancelled) X(api_watch_too_slow) X(watch_event) X(watch_flushed) \
+  X(api_watch_drained) X(api_watch_cancelled) X(api_watch_ended) X(watch_event) X(watch_flushed) \
   X(watch_flush_overtaken) X(watch_drained) X(watch_cancelled) X(watch_cut_off) X(watch_too_slow) \
   X(watch_no_memory) X(watch_state_replaced) X(watch_state_wrong) X(watch_stopped) X(watch_refused) \
   X(watch_out_of_touch) X(watch_untrusted) X(backup_taken) X(backup_of_leader) X(backup_with_uncommitted) X(restored_same_ids) \
   X(restored_other_ids) X(restored_tail_applied) X(leaders_shared_term) X(power_cut) X(first_missing) \
-  X(log_time_checked) X(node_moved) X(moved_node_counted) X(copy_started) X(copy_refused) X(copy_taken_in) \
+  X(log_time_checked) X(node_moved) X(moved_node_counted) X(copy_made) X(copy_refused) X(copy_taken_in) \
+  X(fork_after_move) X(fork_of_copies) X(move_confirmed) X(fork_confirmed) X(second_cluster) X(bootstrap_discarded) \
+  X(bootstrap_superseded) X(write_in_other_cluster) X(clone_served) X(disconnect_seen) X(reset_by_leader) \
   X(answer_of_other_disk) X(disks_recorded) X(disk_replaced_in_pair) X(foreign_cluster) \
-  X(drill_transfer) X(drill_stop) X(drill_snapshot) X(drill_room) X(drill_remove_dead) X(drill_rejoin)
+  X(drill_transfer) X(drill_stop) X(drill_snapshot) X(drill_room) X(drill_remove_dead) X(drill_rejoin) \
+  X(drill_move_all) X(drill_wipe)
 // clang-format on
 
-enum class Probe : std::uint8_t {
+enum class Probe : std::uint16_t {
 #define X(name) k_##name,
   METASIM_PROBES(X)
 #undef X

@@ -6,10 +6,11 @@
 
 #include "common/prng.h"
 #include "consensus/core.h"
-#include "sim/checkers/judges.h"
+#include "sim/checkers/histories.h"
 #include "sim/checkers/liveness.h"
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/drill.h"
+#include "sim/cluster/operator.h"
 #include "sim/cluster/restore.h"
 #include "sim/cluster/shared_terms.h"
 #include "sim/faults/framework/nemesis.h"
@@ -44,7 +45,6 @@ constexpr io::DrawKind kBackupFrom("restore.from");
 // What outlives the cluster that a backup was taken of.
 struct Backup {
   std::vector<std::string> lines;
-  bool log_is_whole = false;     // nothing was purged
   std::uint64_t operations = 0;  // begun by the clients of that cluster
 };
 
@@ -62,18 +62,17 @@ class Experiment {
       : options_(options),
         extras_(extras),
         world_(options.seed),
-        judges_(world_, TokenOf, verdict_, probes_),
-        oracle_(judges_.history(), verdict_),
+        histories_(world_, TokenOf, verdict_, probes_),
+        judges_(histories_.main().judges),
+        oracle_(histories_.main().oracle),
         restored_(FirstDisks(options_, backup)),
-        cluster_(Prepared(), options_, judges_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
-        workload_(world_, options_, cluster_, judges_, oracle_, probes_),
+        cluster_(Prepared(), options_, histories_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
+        operator_(world_, options_, cluster_, probes_),
+        workload_(world_, options_, cluster_, probes_),
         watchers_(world_, options_, cluster_, judges_, workload_, verdict_, probes_),
         api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
-        nemesis_(world_, options_, cluster_, judges_, workload_, verdict_, probes_),
-        liveness_(world_, options_, cluster_, judges_, workload_, verdict_, probes_) {
-    judges_.history().SetListener([this](const History::Step& step) {
-      if (step.token != 0) oracle_.OnEntry(step.token, step.id.index);
-    });
+        nemesis_(world_, options_, cluster_, operator_, workload_, verdict_, probes_),
+        liveness_(world_, options_, cluster_, operator_, workload_, verdict_, probes_) {
     cluster_.SetDownListener([this](NodeId node, std::uint32_t incarnation) {
       workload_.OnNodeDown(node, incarnation);
       watchers_.OnNodeDown(node, incarnation);
@@ -155,7 +154,7 @@ class Experiment {
   std::optional<NodeId> WhoCanBeExported() {
     std::vector<NodeId> able;
     for (const NodeId id : cluster_.ids()) {
-      if (cluster_.Running(id) && !judges_.Rotten(id)) able.push_back(id);
+      if (cluster_.Running(id) && histories_.InMain(id) && !judges_.Rotten(id)) able.push_back(id);
     }
     if (able.empty()) return std::nullopt;
     return able[world_.draws().RawAt(kBackupFrom, 0, 0) % able.size()];
@@ -168,7 +167,6 @@ class Experiment {
     if (core.commit_end() < core.log().end()) probes_.Hit(Probe::k_backup_with_uncommitted);
     Backup backup;
     backup.lines = ExportLines(*cluster_.Find(from));
-    backup.log_is_whole = !cluster_.Find(from)->Export().purged;
     JudgeBackup(backup.lines, judges_.history(), verdict_);
     return backup;
   }
@@ -203,7 +201,7 @@ class Experiment {
     if (extras_.picture) states_.Look(world_, cluster_);  // a phase starts and stops nodes outside of events
     while (!Over() && world_.NextEventTime() <= end) {
       world_.StepOne();
-      judges_.AfterEvent();
+      histories_.AfterEvent();
       if (extras_.picture) states_.Look(world_, cluster_);
       if (enough()) return;
       if (world_.event_count() > kEventsMax) verdict_.NotLive(kBounded, "more than " + std::to_string(kEventsMax));
@@ -298,7 +296,7 @@ class Experiment {
 
   // Each order must succeed, and leave a cluster that serves.
   void Obey() {
-    Drill drill(world_, options_, cluster_, liveness_.core(), probes_,
+    Drill drill(world_, options_, cluster_, operator_, probes_,
                 [this](const std::function<bool()>& is_done, Duration patience, const std::string& complaint) {
                   Await(is_done, patience);
                   if (!Over() && !is_done()) verdict_.NotLive(kOrdersSucceed, complaint);
@@ -306,7 +304,7 @@ class Experiment {
                 });
     if (options_.drill_orders > 0) DemandService();
     for (std::uint64_t order = 0; order < options_.drill_orders && !Over(); ++order) {
-      drill.GiveOrder(liveness_.Patience());
+      drill.GiveOrder(liveness_.Core(), liveness_.Patience());
       DemandService();
     }
   }
@@ -323,10 +321,12 @@ class Experiment {
   Verdict verdict_;
   Probes probes_;
   io::World world_;
-  Judges judges_;
-  Oracle oracle_;
+  Histories histories_;
+  Judges& judges_;  // of the main history, as is the oracle
+  Oracle& oracle_;
   const std::optional<Restored> restored_;
   Cluster cluster_;
+  Operator operator_;
   Workload workload_;
   WatchClients watchers_;
   ApiWatchers api_watchers_;
@@ -342,7 +342,7 @@ class Experiment {
 namespace {
 
 // The options of the cluster that is restored from a backup.
-RunOptions AfterRestore(const RunOptions& options, const Backup& backup) {
+RunOptions AfterRestore(const RunOptions& options) {
   RunOptions after = options;
   after.seed = MixHash(options.seed, options.restore);
   after.learners = after.shared_terms = 0;
@@ -350,9 +350,6 @@ RunOptions AfterRestore(const RunOptions& options, const Backup& backup) {
     after.nodes = options.restore_nodes;
     after.first_id = kOtherIds;
   }
-  // Who starts empty would apply the old log from its beginning, in which the members that the restore took out still
-  // are (docs/SIMULATION.md, what it does not cover).
-  if (backup.log_is_whole) after.faults.SwitchOff(&FaultKind::exchanges_disks);
   return after;
 }
 
@@ -383,7 +380,7 @@ RunResult RunWithRestore(const RunOptions& options, const RunExtras& extras) {
   if (!backup || before.failure) return before;
   RunExtras of_second = extras;
   if (extras.until_event != 0) of_second.until_event = extras.until_event - before.events;
-  Experiment second(AfterRestore(options, *backup), of_second, &*backup);
+  Experiment second(AfterRestore(options), of_second, &*backup);
   return Joined(before, second.Go());
 }
 

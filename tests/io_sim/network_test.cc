@@ -21,6 +21,7 @@ class Listener {
   }
   void PowerOn() {
     machine_.PowerOn();
+    machine_.transport().SetDisconnectHandler([this](const Endpoint& peer) { disconnects.push_back(peer.host); });
     machine_.transport().Start([this](std::string_view bytes) { heard.emplace_back(bytes); },
                                [this](std::string request, Transport::Responder respond) {
                                  ++calls;
@@ -40,6 +41,7 @@ class Listener {
 
   std::vector<std::string> heard;
   std::vector<std::string> replies;
+  std::vector<std::string> disconnects;
   int calls = 0;
 
  private:
@@ -70,6 +72,40 @@ TEST_F(Net, KeepsTheOrderOfALinkWithoutFaults) {
   Settle();
   EXPECT_EQ(b_.heard, sent);
   EXPECT_EQ(network_.counts().arrived, 100U);
+}
+
+TEST_F(Net, AProcessThatExitsClosesTheConnectionsToIt) {
+  a_.Send(b_, "hello");
+  a_.Send(c_, "hello");
+  Settle();
+  b_.machine().KillProcess();
+  Settle();
+  EXPECT_EQ(c_.disconnects, Texts{});
+  c_.machine().Shutdown();
+  Settle();
+  EXPECT_EQ(a_.disconnects, (Texts{"n2", "n3"}));
+}
+
+TEST_F(Net, APowerCutClosesNoConnection) {
+  a_.Send(b_, "hello");
+  Settle();
+  b_.machine().Crash();
+  Settle();
+  EXPECT_EQ(a_.disconnects, Texts{});
+}
+
+TEST_F(Net, AResetIsReportedOncePerConnectionAndNotAcrossACut) {
+  a_.Send(b_, "hello");
+  Settle();
+  network_.ResetConnection(A(), B());
+  network_.ResetConnection(A(), B());
+  a_.Send(b_, "again");
+  Settle();
+  network_.CutOneWay(B(), A());
+  network_.ResetConnection(A(), B());
+  Settle();
+  EXPECT_EQ(a_.disconnects, Texts{"n2"});
+  EXPECT_EQ(b_.heard, (Texts{"hello", "again"}));
 }
 
 TEST_F(Net, AMachineThatMovesAwayLeavesItsAddressToTheOneThatTookIt) {

@@ -1,6 +1,7 @@
 // Every fault of sim/faults, as its file describes it. A new file is tested here without another word.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 
 #include "sim/faults/framework/fault_kind.h"
@@ -12,6 +13,12 @@ namespace {
 void SwitchAllOff(RunOptions& options) {
   for (std::size_t group = 0; group < static_cast<std::size_t>(FaultGroup::kCount); ++group) {
     options.faults.SwitchOff(static_cast<FaultGroup>(group));
+  }
+}
+
+void SwitchOn(const FaultKind& kind, RunOptions& options) {
+  for (const FaultOption& option : kind.options) {
+    if (!option.name.empty()) options.faults.Set(option.name, option.drawn.high);
   }
 }
 
@@ -35,6 +42,29 @@ TEST_P(EveryFault, IsOnInSomeRunsAndOffInOthers) {
   EXPECT_EQ(seen.size(), 2U);
 }
 
+// A fault reaches the options of the nodes only through `prepare`.
+TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
+  const std::set<std::string> of_the_harness = {"nodes", "join_under_faults", "fault_ms", "think_max_ms",
+                                                "api",   "api_piece_bytes"};
+  // As log_cache_max_items, snapshot_logs_since_last, max_applied_log_to_keep, snapshot_chunk_size and
+  // clock_drift_bound_ppm.
+  const std::set<std::string> configurable = {"log_cache_items",      "snapshot_logs", "keep_logs",
+                                              "snapshot_chunk_bytes", "mixed_chunks",  "lease_drift_ppm"};
+  const FaultKind& kind = *GetParam();
+  for (std::uint64_t seed = 1; seed <= 50 && kind.prepare != nullptr; ++seed) {
+    RunOptions options;
+    SwitchOn(kind, options);
+    const std::vector<std::string> before = Describe(options);
+    OptionDraws draw(seed);
+    kind.prepare(draw, options);
+    for (const std::string& line : Describe(options)) {
+      const std::string name = line.substr(0, line.find('='));
+      if (std::ranges::count(before, line) > 0 || options.faults.Has(name)) continue;
+      EXPECT_TRUE(of_the_harness.contains(name) || configurable.contains(name)) << line;
+    }
+  }
+}
+
 // In runs that give it an occasion.
 TEST_P(EveryFault, StrikesWhenItIsSwitchedOn) {
   const FaultKind& kind = *GetParam();
@@ -42,10 +72,7 @@ TEST_P(EveryFault, StrikesWhenItIsSwitchedOn) {
   for (std::uint64_t seed = 1; seed <= 60 && hits == 0; ++seed) {
     RunOptions options = DeriveOptions(seed);
     if (options.restore != 0 || options.nodes < 3) continue;
-    options.faults.Set(kind.rate().name, kind.rate().drawn.high);
-    for (const FaultOption& option : std::span(kind.options).subspan(1)) {
-      if (!option.name.empty()) options.faults.Set(option.name, option.drawn.high);
-    }
+    SwitchOn(kind, options);
     OptionDraws draw(seed);
     if (kind.prepare != nullptr) kind.prepare(draw, options);
     const RunResult result = sim::Run(options);
@@ -63,6 +90,17 @@ TEST(Faults, DoNotShareOptions) {
     for (const FaultOption& option : kind->options) {
       EXPECT_TRUE(option.name.empty() || names.insert(option.name).second) << option.name;
     }
+  }
+}
+
+TEST(Faults, LeaveTheTimeoutsWithoutAConfigurationKeyAsInProduction) {
+  const node::NodeOptions production;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    const node::NodeOptions options = DeriveOptions(seed).ToNodeOptions(NodeId(1));
+    EXPECT_EQ(options.bootstrap_delay, node::kBootstrapDelay);
+    EXPECT_EQ(options.disk_step_down_after, production.disk_step_down_after);
+    EXPECT_EQ(options.disk_exit_after, production.disk_exit_after);
+    EXPECT_EQ(options.disk_check_interval, production.disk_check_interval);
   }
 }
 

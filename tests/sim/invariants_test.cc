@@ -59,15 +59,15 @@ TEST(LogMatching, NoticesOtherContent) {
   EXPECT_EQ(Broken(verdict), "log matching");
 }
 
-TEST(LogMatching, LetsAClusterBeFoundedAgainOnlyBeforeItsSecondEntry) {
+TEST(LogMatching, ForgetsOnlyTheEntriesThatAreTruncated) {
   Verdict verdict;
   LogMatching judge(verdict);
   judge.OnStored(NodeId(1), std::nullopt, Entry::Normal(Id(0, 0), "lost in a crash"));
-  judge.OnFounding();
+  judge.Truncate(LogIndex(0));
   judge.OnStored(NodeId(1), std::nullopt, Entry::Normal(Id(0, 0), "kept"));
   judge.OnStored(NodeId(1), Led(0), Entry::Blank(Id(1, 1)));
   EXPECT_EQ(Broken(verdict), "");
-  judge.OnFounding();
+  judge.Truncate(LogIndex(1));
   judge.OnStored(NodeId(1), std::nullopt, Entry::Normal(Id(0, 0), "too late"));
   EXPECT_EQ(Broken(verdict), "log matching");
 }

@@ -47,7 +47,7 @@ inline DiskLedger DiskOf(const std::vector<io::LogBatch>& batches) {
 
 inline NodeView ViewOf(std::uint64_t id, RoleName role, std::uint64_t term, std::uint64_t commit_end, const Log& log) {
   NodeView view;
-  view.id = NodeId(id);
+  view.id = view.machine = NodeId(id);
   view.incarnation = 1;
   view.role = role;
   view.hard_state.term = Term(term);

@@ -53,6 +53,26 @@ TEST(MembershipRule, SpeaksOfACommittedShortcut) {
   EXPECT_EQ(Broken(verdict), "memberships change by legal steps");
 }
 
+TEST(MembershipRule, AForkKeepsAMajorityOfTheVotersInOneStep) {
+  const Membership three = UniformMembership({kOne, kTwo, NodeId(3)});
+  Membership fork = UniformMembership({kOne, kTwo});
+  fork.identity.cluster = ClusterId(7);
+  EXPECT_FALSE(IsLegalStep(three, fork));
+  fork.identity.fork = Fork{ClusterId(), Id(2, 5)};
+  EXPECT_TRUE(IsLegalStep(three, fork));
+  fork.configs = {{kOne}};
+  EXPECT_FALSE(IsLegalStep(three, fork));
+}
+
+TEST(MembershipRule, AMembershipStaysPossibleUntilALaterLeaderCommits) {
+  Verdict verdict;
+  MembershipRule judge(verdict);
+  Commit(judge, Entry::OfMembership(Id(1, 0), UniformMembership({kOne})));
+  judge.OnStored(Entry::OfMembership(Id(1, 3), UniformMembership({kOne}, {kTwo})));
+  EXPECT_EQ(judge.Possible(Id(1, 1)).size(), 2U);
+  EXPECT_EQ(judge.Possible(Id(2, 1)), std::vector{UniformMembership({kOne})});
+}
+
 TEST(MembershipRule, ALeaderHasOneUncommittedMembershipAtMost) {
   std::vector<Entry> entries = {Entry::Blank(Id(1, 0)), Entry::Blank(Id(2, 1)),
                                 Entry::OfMembership(Id(2, 2), UniformMembership({kOne}))};

@@ -16,7 +16,7 @@ class ARead : public testing::Test {
     pb::PeerMessage message;
     message.set_from(1);
     message.mutable_append_request()->set_round(round);
-    judge_.OnSend(message, Instant::FromMicros(micros));
+    judge_.OnSend({NodeId(1), NodeId(2)}, message, Instant::FromMicros(micros));
   }
   void Answer(std::uint64_t round, Incarnation disk) {
     pb::PeerMessage message;
@@ -24,12 +24,12 @@ class ARead : public testing::Test {
     message.set_to(1);
     message.set_incarnation(disk.value());
     message.mutable_append_response()->set_round(round);
-    judge_.OnSend(message, Instant());
+    judge_.OnSend({NodeId(2), NodeId(1)}, message, Instant());
   }
   std::string Serve(std::uint64_t asked) {
     Membership trio = UniformMembership({NodeId(1), NodeId(2), NodeId(3)});
     trio.identity.Record(NodeId(2), kRecorded);
-    judge_.OnServed(NodeId(1), asked, trio);
+    judge_.OnServed(NodeId(1), NodeId(1), asked, trio);
     return Broken(verdict_);
   }
 

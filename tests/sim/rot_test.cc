@@ -34,7 +34,7 @@ TEST_F(RotTest, AQuarantineWithoutRotIsAFalseAlarm) {
 TEST_F(RotTest, ReadsOfARottenStateAreForgivenUntilItsNodeKnows) {
   EXPECT_TRUE(judges_.MayTrustRead(NodeId(1)));
   judges_.OnRotted(NodeId(1));
-  EXPECT_TRUE(judges_.AnyRotten());
+  EXPECT_TRUE(judges_.Rotten(NodeId(1)));
   EXPECT_FALSE(judges_.MayTrustRead(NodeId(1)));
   EXPECT_TRUE(judges_.MayTrustRead(NodeId(2)));
   EXPECT_EQ(Broken(verdict_), "");
@@ -54,7 +54,7 @@ TEST_F(RotTest, ASnapshotThatIsNotWhatWasAnnouncedIsForgivenToARottenSenderOnly)
 TEST_F(RotTest, AWipedDiskIsNotRottenAnyMore) {
   judges_.OnRotted(NodeId(1));
   judges_.OnOpened(NodeId(1), 2, {}, std::nullopt);
-  EXPECT_FALSE(judges_.AnyRotten());
+  EXPECT_FALSE(judges_.Rotten(NodeId(1)));
   EXPECT_TRUE(judges_.EverRotten());
 }
 

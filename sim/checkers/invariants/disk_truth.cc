@@ -88,9 +88,9 @@ void DiskTruth::OnPurge(NodeId node, const LogId& last, const sm::PersistentMap&
 }
 
 void DiskTruth::OnSpace(const NodeView& view, bool is_full, std::size_t staged_rows) {
-  const auto before = full_.extract(view.id);
+  const auto before = full_.extract(view.machine);
   if (!is_full) return;
-  full_[view.id] = {view.incarnation, staged_rows};
+  full_[view.machine] = {view.incarnation, staged_rows};
   if (!before || before.mapped().incarnation != view.incarnation || staged_rows <= before.mapped().staged_rows) return;
   verdict_.Broken(kFullDiskTakesNoState, Name(view.id) + " has " + std::to_string(staged_rows) +
                                              " rows of one, and had " + std::to_string(before.mapped().staged_rows));

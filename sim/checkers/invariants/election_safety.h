@@ -21,6 +21,8 @@ class ElectionSafety {
   explicit ElectionSafety(Verdict& verdict) : verdict_(verdict) {}
 
   void OnActsAsLeader(NodeId node, Term term);
+  // A crash has taken back the fork that began `term`.
+  void Forget(Term term) { leaders_.erase(term); }
   // The leader of `term` has served a read by itself.
   void OnLeaseRead(NodeId node, Term term);
   [[nodiscard]] std::optional<NodeId> LeaderOf(Term term) const;

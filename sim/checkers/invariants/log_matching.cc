@@ -14,8 +14,17 @@ const LogMatching::Known* LogMatching::Find(const LeaderId& leader, LogIndex ind
   return nullptr;
 }
 
-void LogMatching::OnFounding() {
-  if (by_index_.size() == 1) by_index_.clear();
+void LogMatching::Truncate(LogIndex end) { by_index_.resize(end.value()); }
+
+void LogMatching::Forget(const LeaderId& leader) {
+  for (std::vector<Known>& candidates : by_index_) {
+    std::erase_if(candidates, [&](const Known& known) { return known.entry.id.leader_id() == leader; });
+  }
+}
+
+void LogMatching::StartWith(const LogMatching& other, LogIndex end) {
+  by_index_ = other.by_index_;
+  Truncate(end);
 }
 
 void LogMatching::OnStored(NodeId node, std::optional<LeaderId> before, const Entry& entry) {

@@ -24,8 +24,11 @@ class LogMatching {
   // what was known about the one before.
   void OnStored(NodeId node, std::optional<LeaderId> before, const Entry& entry);
 
-  // A node that has an empty disk founds a cluster. If nothing came of an earlier founding, a crash has taken it back.
-  void OnFounding();
+  // Forgets the entries from `end` on, or those of `leader`.
+  void Truncate(LogIndex end);
+  void Forget(const LeaderId& leader);
+  // Begins with the entries of `other` before `end`.
+  void StartWith(const LogMatching& other, LogIndex end);
 
   struct Known {
     Entry entry;

@@ -8,14 +8,14 @@
 
 namespace metasrv::sim {
 
-void Loyalty::OnSend(const pb::PeerMessage& message, Instant now) {
+void Loyalty::OnSend(Route route, const pb::PeerMessage& message, Instant now) {
   if (message.has_append_request()) {
-    const Round round{Term(message.append_request().term()), message.append_request().round(), now};
-    Round& asked = voters_[NodeId(message.to())].asked;
+    const Round round{Term(message.append_request().term()), message.append_request().round(), now, route.from};
+    Round& asked = voters_[route.to].asked;
     if (std::tie(round.term, round.number) > std::tie(asked.term, asked.number)) asked = round;
   } else if (message.append_response().round() != 0) {  // round 0 only tells a deposed leader of the new term
     const pb::RaftAppendResponse& answer = message.append_response();
-    Voter& voter = voters_[NodeId(message.from())];
+    Voter& voter = voters_[route.from];
     if (voter.asked.term == Term(answer.term()) && voter.asked.number == answer.round()) voter.answered = voter.asked;
   } else if (message.has_timeout_now()) {
     successors_.emplace(Term(message.timeout_now().term() + 1), NodeId(message.to()));
@@ -35,6 +35,7 @@ void Loyalty::OnClaim(NodeId candidate, Term term) {
 void Loyalty::OnVote(NodeId voter, Term term, Instant now, Duration span) {
   const std::optional<Round>& answered = voters_[voter].answered;
   if (!answered || answered->term < handed_over_ || now - answered->sent >= span) return;
+  if (voters_[voter].disconnects[answered->leader] >= answered->sent) return;
   verdict_.Broken(kLoyalty, Name(voter) + " votes in term " + std::to_string(term.value()) +
                                 ", but has answered what the leader of term " + std::to_string(answered->term.value()) +
                                 " sent " + std::to_string((now - answered->sent).millis()) + " ms ago");

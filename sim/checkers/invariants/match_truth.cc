@@ -4,7 +4,7 @@ namespace metasrv::sim {
 
 void MatchTruth::OnBelief(const NodeView& leader, NodeId peer, LogIndex match_end, const DiskLedger& disk,
                           Incarnation disk_name) {
-  Belief& belief = beliefs_[leader.id][peer];
+  Belief& belief = beliefs_[leader.machine][peer];
   const Term term = leader.hard_state.term;
   const Belief before = belief;
   const bool same_disk = before.disk_name == disk_name;

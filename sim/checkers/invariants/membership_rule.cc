@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "consensus/quorum.h"
+
 namespace metasrv::sim {
 namespace {
 
@@ -16,6 +18,10 @@ std::size_t Difference(const NodeSet& a, const NodeSet& b) {
 
 bool IsLegalStep(const Membership& before, const Membership& next) {
   if (before.configs.empty() || next.configs.empty() || !next.Validate()) return false;
+  if (next.identity.fork && next.identity.cluster != before.identity.cluster) {
+    const auto stays = [&](NodeId id) { return next.IsVoter(id); };
+    return !next.IsJoint() && HasQuorum(before, stays);
+  }
   if (next == before) return true;  // it records disks (docs/decisions/0013), or nothing
   if (before.IsJoint()) return !next.IsJoint() && next == UniformMembership(before.configs.back(), before.Learners());
   if (next.configs.front() != before.configs.front()) return false;
@@ -43,6 +49,17 @@ void MembershipRule::OnCommitted(const LogId& id) {
                     metasrv::ToString(*last_) + " is followed by " + metasrv::ToString(*next) + " at " + ToString(id));
   }
   last_ = next;
+}
+
+std::vector<Membership> MembershipRule::Possible(const std::optional<LogId>& last) const {
+  std::vector<Membership> possible;
+  if (last_) possible.push_back(*last_);
+  for (auto at = stored_.lower_bound(EndOf(last)); at != stored_.end(); ++at) {
+    for (const auto& [leader, membership] : at->second) {
+      if (!last || leader.term >= last->term) possible.push_back(*membership);
+    }
+  }
+  return possible;
 }
 
 void MembershipRule::OnLeader(const NodeView& view) {

@@ -2,6 +2,8 @@
 
 #include <map>
 #include <memory>
+#include <optional>
+#include <vector>
 
 #include "consensus/types.h"
 #include "sim/checkers/invariants/node_view.h"
@@ -12,7 +14,7 @@ namespace metasrv::sim {
 inline constexpr Property kLegalSteps = {
     "memberships change by legal steps",
     "A committed membership follows the one before it by one learner more or less, by entering a joint configuration "
-    "that adds or removes one voter, or by leaving it.",
+    "that adds or removes one voter, or by leaving it. A fork keeps a majority of the voters.",
     "Ongaro's thesis, §4.3; operations.md §2.2, §2.4"};
 
 inline constexpr Property kOneChange = {
@@ -29,10 +31,15 @@ class MembershipRule {
   void StartWith(LogIndex end, const Membership& membership);
   // A node was asked to store `entry`.
   void OnStored(const Entry& entry);
+  // A crash has taken back the only copy of the entry `id`.
+  void Forget(const LogId& id) { stored_[id.index].erase(id.leader_id()); }
   // Some leader has declared entry `id`, which it has stored, committed; every entry comes here, in log order.
   void OnCommitted(const LogId& id);
   // Requires: view.role is kLeader.
   void OnLeader(const NodeView& view);
+
+  // The committed membership, then those that may follow the committed entry `last`.
+  [[nodiscard]] std::vector<Membership> Possible(const std::optional<LogId>& last) const;
 
  private:
   Verdict& verdict_;

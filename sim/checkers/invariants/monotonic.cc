@@ -9,7 +9,7 @@ void Monotonic::Demand(bool holds, const NodeView& view, const char* what, std::
 }
 
 void Monotonic::OnView(const NodeView& view) {
-  Last& last = last_[view.id];
+  Last& last = last_[view.machine];
   if (last.incarnation == view.incarnation) {
     const Term term = view.hard_state.term;
     Demand(last.term <= term, view, "term", last.term.value(), term.value());

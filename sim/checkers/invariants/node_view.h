@@ -12,6 +12,7 @@ namespace metasrv::sim {
 // What the judges look at of one running node after an event that touched it. Borrowed; not kept beyond the call.
 struct NodeView {
   NodeId id;
+  NodeId machine;  // differs from `id` for a copy
   std::uint32_t incarnation = 0;
   RoleName role{};
   HardState hard_state;
@@ -23,6 +24,12 @@ struct NodeView {
 
 // Text for reports: "node 3".
 [[nodiscard]] inline std::string Name(NodeId id) { return "node " + std::to_string(id.value()); }
+
+[[nodiscard]] inline bool BeginsFork(const Entry& entry) {
+  if (entry.kind != EntryKind::kMembership) return false;
+  const auto& fork = entry.membership->identity.fork;
+  return fork && fork->entry == entry.id;
+}
 
 // The entry `index` of `log` is the one of `leader`, or is covered by what was purged.
 [[nodiscard]] inline bool Holds(const Log& log, LogIndex index, const LeaderId& leader) {

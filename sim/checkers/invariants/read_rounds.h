@@ -6,6 +6,7 @@
 #include "common/time.h"
 #include "consensus/membership.h"
 #include "peer.pb.h"
+#include "sim/checkers/invariants/route.h"
 #include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
@@ -23,14 +24,15 @@ class ReadRounds {
   explicit ReadRounds(Verdict& verdict) : verdict_(verdict) {}
 
   // `time` is by the world's clock, as all times are.
-  void OnSend(const pb::PeerMessage& message, Instant time);
+  void OnSend(Route route, const pb::PeerMessage& message, Instant time);
 
   // The present, as the number of messages that have left so far.
   [[nodiscard]] std::uint64_t now() const { return now_; }
-  // The moment at which `leader` began its last round before `time`; 0 when there is none.
+  // The moment at which the machine `leader` began its last round before `time`; 0 when there is none.
   [[nodiscard]] std::uint64_t MomentBefore(NodeId leader, Instant time);
-  // `leader` has served a read that came at `asked` or later. Requires: it has led `membership` since then.
-  void OnServed(NodeId leader, std::uint64_t asked, const Membership& membership);
+  // `leader`, on `machine`, has served a read that came at `asked` or later. Requires: it has led `membership` since
+  // then.
+  void OnServed(NodeId machine, NodeId leader, std::uint64_t asked, const Membership& membership);
 
  private:
   struct Round {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/model/fault_model.h"
+
 namespace metasrv::sim {
 namespace {
 
@@ -33,7 +35,7 @@ void RecordedDisks::OnElected(const NodeView& leader) {
   for (const NodeSet& voters : configs) {
     const auto count = std::ranges::count_if(voters, [&](NodeId voter) {
       return voter == leader.id || std::ranges::any_of(grants, [&](const Grant& grant) {
-               return grant.first == voter && Counts(membership.identity.Recorded(voter), grant.second);
+               return grant.first == voter && MatchesRecord(RecordOf(membership, voter), grant.second);
              });
     });
     if (2 * static_cast<std::size_t>(count) > voters.size()) continue;

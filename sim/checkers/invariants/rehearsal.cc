@@ -6,6 +6,7 @@
 
 #include "consensus/core.h"
 #include "sim/checkers/invariants/node_view.h"
+#include "sim/model/fault_model.h"
 
 namespace metasrv::sim {
 namespace {
@@ -86,7 +87,7 @@ bool CanLead(const RaftCore& node) {
 bool MayBeNeeded(const RaftCore& node) {
   const NodeId id = node.options().id;
   const auto has_vote = [&](const Membership& membership) {
-    return membership.IsVoter(id) && Counts(membership.identity.Recorded(id), node.incarnation());
+    return membership.IsVoter(id) && MatchesRecord(RecordOf(membership, id), node.incarnation());
   };
   const MembershipHistory& known = node.membership();
   return known.current().IsVoter(id) ? has_vote(known.current()) : known.AnyInEffectFrom(node.commit_end(), has_vote);

@@ -4,11 +4,11 @@
 
 namespace metasrv::sim {
 
-bool RemovalQuorum::HasHeard(NodeId leader, const Membership& membership, Instant since) {
-  const std::map<NodeId, Instant>& heard = heard_[leader];
+bool RemovalQuorum::HasHeard(const NodeView& leader, const Membership& membership, Instant since) {
+  const std::map<NodeId, Instant>& heard = heard_[leader.machine];
   return HasQuorum(membership, [&](NodeId id) {
     const auto found = heard.find(id);
-    return id == leader || (found != heard.end() && found->second >= since);
+    return id == leader.id || (found != heard.end() && found->second >= since);
   });
 }
 
@@ -16,7 +16,7 @@ void RemovalQuorum::OnChanged(const NodeView& leader, const Membership& before, 
   const Membership& next = *leader.membership;
   const bool removes = !before.IsJoint() && next.IsJoint() && next.configs.back().size() < next.configs.front().size();
   if (!removes) return;
-  if (HasHeard(leader.id, UniformMembership(next.configs.back()), now - silence_max)) return;
+  if (HasHeard(leader, UniformMembership(next.configs.back()), now - silence_max)) return;
   verdict_.Broken(kRemovalsLeaveAQuorum, Name(leader.id) + " begins " + metasrv::ToString(next));
 }
 

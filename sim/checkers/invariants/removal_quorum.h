@@ -18,11 +18,12 @@ class RemovalQuorum {
  public:
   explicit RemovalQuorum(Verdict& verdict) : verdict_(verdict) {}
 
+  // Leaders are named by their machines, members by their node ids.
   void OnElected(NodeId leader) { heard_[leader].clear(); }
   // `leader` handles a message of `member`.
   void OnHeard(NodeId leader, NodeId member, Instant now) { heard_[leader][member] = now; }
   // `leader` has heard a quorum of `membership` at `since` or later.
-  [[nodiscard]] bool HasHeard(NodeId leader, const Membership& membership, Instant since);
+  [[nodiscard]] bool HasHeard(const NodeView& leader, const Membership& membership, Instant since);
   // `leader` has appended a membership to its log, where `before` was in effect. `silence_max`: for which a member
   // still counts as reachable.
   void OnChanged(const NodeView& leader, const Membership& before, Instant now, Duration silence_max);

@@ -6,7 +6,8 @@ namespace metasrv::sim {
 
 void StateMachineSafety::OnState(NodeId node, LogId last, std::uint64_t row_sum) {
   history_.AdvanceTo(last);
-  if (verdict_.failed()) return;
+  // An empty node may replay the entries before the state that a cluster was restored from.
+  if (verdict_.failed() || last.index < history_.begin()) return;
   const History::Step& step = history_.At(last.index);
   if (step.id != last) {
     verdict_.Broken(kStateMachineSafety,
@@ -17,7 +18,7 @@ void StateMachineSafety::OnState(NodeId node, LogId last, std::uint64_t row_sum)
 }
 
 void StateMachineSafety::OnApplied(NodeId node, const sm::Applied& applied) {
-  if (verdict_.failed()) return;
+  if (verdict_.failed() || history_.IsImported(applied.id.index)) return;
   if (applied.id.index >= history_.end()) {
     verdict_.Broken(kStateMachineSafety, Name(node) + " reports " + ToString(applied.id) + " before its state has it");
     return;

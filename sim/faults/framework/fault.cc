@@ -39,6 +39,17 @@ NodeId FaultTools::DrawNode(std::string_view what) {
   return ids[Draw(what, 0, ids.size() - 1)];
 }
 
+NodeSet FaultTools::DrawMembers() {
+  std::vector<NodeId> members = context_.operator_in_charge.Members();
+  const std::uint64_t how_many = Draw("how_many", 0, 2);
+  const std::size_t count = how_many == 0 ? 1 : (how_many == 1 ? Draw("count", 1, members.size()) : members.size());
+  while (members.size() > count) {
+    members.erase(members.begin() + static_cast<std::ptrdiff_t>(Draw("spared", 0, members.size() - 1)));
+  }
+  std::ranges::sort(members);
+  return members;
+}
+
 Duration FaultTools::DrawSpan(std::string_view what, std::uint64_t max_ms) {
   return Duration::Millis(static_cast<std::int64_t>(Draw(what, 10, 10 + max_ms)));
 }
@@ -78,32 +89,32 @@ void FaultTools::Perhaps(NodeId node, std::function<void(NodeId)> hit) {
 
 // --- What befalls nodes
 
-void FaultTools::TakeDown(NodeId node) {
-  Cluster& cluster = context_.cluster;
+void FaultTools::Halt(NodeId node) {
   const std::uint64_t how = Draw("how_down", 0, 9);
-  if (how == 0) {
-    cluster.Stop(node);
-  } else if (how == 1) {
-    cluster.Kill(node);
-  } else {
-    cluster.Crash(node);
-  }
-  context_.world.After(DrawDown(), [&cluster, node] { cluster.Start(node); });
+  if (how == 0) context_.cluster.Stop(node);
+  how <= 2 ? context_.cluster.Kill(node) : context_.cluster.Crash(node);
+}
+
+void FaultTools::StartAfter(NodeId node, Duration down) {
+  context_.world.After(down, [&cluster = context_.cluster, node] { cluster.Start(node); });
+}
+
+void FaultTools::TakeDown(NodeId node) {
+  Halt(node);
+  StartAfter(node, DrawDown());
 }
 
 void FaultTools::Crash(NodeId node, Duration down) {
-  Cluster& cluster = context_.cluster;
-  cluster.Crash(node);
-  context_.world.After(down, [&cluster, node] { cluster.Start(node); });
+  context_.cluster.Crash(node);
+  StartAfter(node, down);
 }
 
 void FaultTools::Wipe(NodeId node) {
   if (!MayLoseDisk(node)) return;
   Hit();
-  Cluster& cluster = context_.cluster;
-  cluster.Crash(node);
-  cluster.WipeDisk(node);
-  context_.world.After(DrawDown(), [&cluster, node] { cluster.Start(node); });
+  Halt(node);
+  context_.cluster.WipeDisk(node);
+  StartAfter(node, DrawDown());
 }
 
 void FaultTools::StopGracefully(NodeId node) {
@@ -146,20 +157,11 @@ void FaultTools::CutLink(NodeId one, NodeId other, Duration span) {
 std::function<bool(NodeId)> FaultTools::DrawSides() {
   const std::vector<NodeId>& ids = context_.cluster.ids();
   const std::uint64_t side = Draw("side", 0, (1U << ids.size()) - 1);
-  return [side, first = ids.front()](NodeId id) { return ((side >> (id.value() - first.value())) & 1U) != 0; };
-}
-
-bool FaultTools::MayLoseDisk(NodeId node) const {
-  return !context_.options.faults.AnyOn(&FaultKind::shrinks_cluster) && context_.cluster.MayLoseDisk(node);
+  return [side, ids](NodeId id) { return ((side >> (std::ranges::find(ids, id) - ids.begin())) & 1U) != 0; };
 }
 
 bool FaultTools::MayLeave(NodeId node) const {
-  const Cluster& cluster = context_.cluster;
-  const auto stays = [&](NodeId id) {
-    return id != node && !cluster.Leaving(id) && !cluster.LearnsOnly(id) && cluster.EverJoined(id);
-  };
-  // Who removes a node while a disk is missing takes the quorum away himself.
-  return cluster.Ready(node) && !cluster.AwaitsRefill() && std::ranges::count_if(cluster.ids(), stays) >= 2;
+  return context_.cluster.Ready(node) && context_.operator_in_charge.Tolerates(Hazard::kRemoval, {node});
 }
 
 void FaultTools::Hit(std::string_view probe) {

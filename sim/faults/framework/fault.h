@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/trace.h"
-#include "sim/cluster/cluster.h"
+#include "sim/cluster/operator.h"
 #include "sim/faults/framework/fault_kind.h"
 #include "sim/workload/workload.h"
 #include "sim/world/options.h"
@@ -23,7 +23,7 @@ struct FaultContext {
   io::World& world;
   const RunOptions& options;
   Cluster& cluster;
-  Judges& judges;
+  Operator& operator_in_charge;
   Workload& workload;
   Verdict& verdict;
   Probes& probes;
@@ -45,7 +45,10 @@ class FaultTools {
   // --- Decisions. `what` is a literal that names one of them. ---
   std::uint64_t Draw(std::string_view what, std::uint64_t low, std::uint64_t high);
   bool Chance(std::string_view what, NodeId node, std::uint64_t ppm);
+  // Any machine, copies included.
   [[nodiscard]] NodeId DrawNode(std::string_view what = "victim");
+  // The machines of one member, of some or of all.
+  [[nodiscard]] NodeSet DrawMembers();
   // From 10 ms to 10 ms more than `max_ms`.
   [[nodiscard]] Duration DrawSpan(std::string_view what, std::uint64_t max_ms);
   // How long a cut, a pause or a slow disk lasts.
@@ -66,6 +69,10 @@ class FaultTools {
   // By a crash, a kill or a stop; it starts again after a while, also when the faults have ended meanwhile.
   void TakeDown(NodeId node);
   void Crash(NodeId node, Duration down);
+  // As TakeDown, but it stays down. A paused process is killed.
+  void Halt(NodeId node);
+  // Also when the faults have ended meanwhile.
+  void StartAfter(NodeId node, Duration down);
   // The node crashes and starts again with an empty disk, unless the cluster may not lose its present one.
   void Wipe(NodeId node);
   // As SIGTERM does; it starts again after a while.
@@ -78,9 +85,11 @@ class FaultTools {
   void CutLink(NodeId one, NodeId other, Duration span);
   // Two sides, drawn anew; tells of each node on which it is.
   [[nodiscard]] std::function<bool(NodeId)> DrawSides();
-  // The cluster promises to survive the loss of this disk, and no other fault takes members away meanwhile.
-  [[nodiscard]] bool MayLoseDisk(NodeId node) const;
-  // Two members or more stay when `node` leaves, and nobody waits for its state meanwhile.
+  // The fault model demands that the cluster survives the loss of this disk.
+  [[nodiscard]] bool MayLoseDisk(NodeId node) const {
+    return context_.operator_in_charge.Tolerates(Hazard::kLoss, {node});
+  }
+  // ... and the removal of this node, which serves.
   [[nodiscard]] bool MayLeave(NodeId node) const;
   [[nodiscard]] bool Leads(NodeId node) const;
 
@@ -115,7 +124,11 @@ class FaultTools {
 class Fault {
  public:
   Fault(const FaultKind& kind, const FaultContext& context)
-      : world_(context.world), options_(context.options), cluster_(context.cluster), tools_(kind, context) {}
+      : world_(context.world),
+        options_(context.options),
+        cluster_(context.cluster),
+        operator_(context.operator_in_charge),
+        tools_(kind, context) {}
   virtual ~Fault() = default;
   Fault(const Fault&) = delete;
   Fault& operator=(const Fault&) = delete;
@@ -140,6 +153,7 @@ class Fault {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
+  Operator& operator_;
   FaultTools tools_;
 };
 

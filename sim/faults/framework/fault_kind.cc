@@ -17,19 +17,9 @@ std::uint64_t FaultValues::RateOf(const FaultKind& kind) const {
   return found == values_.end() ? 0 : found->second;
 }
 
-bool FaultValues::AnyOn(bool FaultKind::*property) const {
-  return std::ranges::any_of(AllFaults(), [&](const FaultKind* kind) { return kind->*property && IsOn(*kind); });
-}
-
 void FaultValues::SwitchOff(FaultGroup group) {
   for (const FaultKind* kind : AllFaults()) {
     if (kind->group == group) values_[kind->rate().name] = 0;
-  }
-}
-
-void FaultValues::SwitchOff(bool FaultKind::*property) {
-  for (const FaultKind* kind : AllFaults()) {
-    if (kind->*property) values_[kind->rate().name] = 0;
   }
 }
 

@@ -12,10 +12,6 @@
 #include "io/sim/faults.h"
 #include "sim/world/option_draws.h"
 
-namespace metasrv::node {
-struct NodeOptions;
-}
-
 namespace metasrv::sim {
 
 class Fault;
@@ -77,14 +73,11 @@ class FaultValues {
   // 0 for what is not of sim/faults.
   [[nodiscard]] std::uint64_t RateOf(const FaultKind& kind) const;
   [[nodiscard]] bool IsOn(const FaultKind& kind) const { return RateOf(kind) != 0; }
-  // Some fault with this property is on.
-  [[nodiscard]] bool AnyOn(bool FaultKind::*property) const;
 
   [[nodiscard]] bool Has(std::string_view name) const { return values_.contains(name); }
   // Requires: Has(name).
   void Set(std::string_view name, std::uint64_t value) { values_.at(name) = value; }
   void SwitchOff(FaultGroup group);
-  void SwitchOff(bool FaultKind::*property);
   [[nodiscard]] const std::map<std::string_view, std::uint64_t>& all() const { return values_; }
 
  private:
@@ -103,16 +96,14 @@ struct FaultKind {
 
   std::array<Theme, 3> themes{};
 
-  bool exchanges_disks = false;  // a member may come back without what it knew
-  bool shrinks_cluster = false;  // so far that nobody may lose a disk
-  bool sees_pieces = false;      // of snapshots, on their way
-  bool sees_messages = false;    // all that arrive at nodes, and the requests of calls
+  bool sees_pieces = false;    // of snapshots, on their way
+  bool sees_messages = false;  // all that arrive at nodes, and the requests of calls
 
-  // All may be null. `prepare` settles what the other options must be with this fault; `shape` sets rates that the
-  // simulated world keeps by itself; `configure` tells the nodes; `make` makes what acts.
+  // All may be null. `prepare` settles what the other options must be with this fault, and sets no option of
+  // the nodes that a configuration file cannot set; `shape` sets rates that the
+  // simulated world keeps by itself; `make` makes what acts.
   void (*prepare)(OptionDraws& draw, RunOptions& options) = nullptr;
   void (*shape)(const FaultValues& values, io::Faults& world) = nullptr;
-  void (*configure)(const FaultValues& values, node::NodeOptions& node) = nullptr;
   std::unique_ptr<Fault> (*make)(const FaultKind& kind, const FaultContext& context) = nullptr;
 
   [[nodiscard]] const FaultOption& rate() const { return options.front(); }

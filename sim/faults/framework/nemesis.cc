@@ -7,10 +7,10 @@
 
 namespace metasrv::sim {
 
-Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Workload& workload,
-                 Verdict& verdict, Probes& probes)
+Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
+                 Workload& workload, Verdict& verdict, Probes& probes)
     : world_(world), options_(options), cluster_(cluster) {
-  const FaultContext context{world, options, cluster, judges, workload, verdict, probes, active_};
+  const FaultContext context{world, options, cluster, operator_in_charge, workload, verdict, probes, active_};
   for (const FaultKind* kind : AllFaults()) {
     if (!options.faults.IsOn(*kind)) continue;
     if (kind->make == nullptr) {
@@ -21,15 +21,13 @@ Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, 
   }
   if (!options.orders.empty()) faults_.push_back({&kOrderedFaults, Make<OrderedFaults>(kOrderedFaults, context)});
   cluster_.SetTraceListener([this](NodeId node, const TraceEvent& event) { OnTrace(node, event); });
-  for (const NodeId id : cluster_.ids()) {
-    cluster_.machine(id).disk().SetObserver([this](NodeId node, io::DiskStep step) { OnDiskStep(node, step); });
-  }
+  cluster_.SetDiskListener([this](NodeId node, io::DiskStep step) { OnDiskStep(node, step); });
 }
 
 // Nodes and disks outlive the faults, and have something to tell when they end.
 Nemesis::~Nemesis() {
   cluster_.SetTraceListener(nullptr);
-  for (const NodeId id : cluster_.ids()) cluster_.machine(id).disk().SetObserver(nullptr);
+  cluster_.SetDiskListener(nullptr);
 }
 
 void Nemesis::Start() {
@@ -70,8 +68,6 @@ void Nemesis::OnDiskStep(NodeId node, io::DiskStep step) {
 }
 
 void Nemesis::OnPacket(const io::Packet& packet, std::string& bytes) {
-  const std::vector<NodeId>& ids = cluster_.ids();
-  if (!Contains(ids, packet.from) || !Contains(ids, packet.to)) return;  // a copy
   const bool is_request = packet.kind == io::PacketKind::kRequest;
   for (const Running& running : faults_) {
     if (running.kind->sees_messages) is_request ? running.fault->OnRequest(packet) : running.fault->OnMessage(packet);

@@ -12,8 +12,8 @@ namespace metasrv::sim {
 class Nemesis {
  public:
   // Everything borrowed outlives the nemesis.
-  Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Workload& workload,
-          Verdict& verdict, Probes& probes);
+  Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
+          Workload& workload, Verdict& verdict, Probes& probes);
   ~Nemesis();
   Nemesis(const Nemesis&) = delete;
   Nemesis& operator=(const Nemesis&) = delete;

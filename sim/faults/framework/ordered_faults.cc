@@ -33,7 +33,7 @@ void OrderedFaults::CarryOut(const Order& order) {
       break;
     case Order::Kind::kRemove:
       for (const NodeId via : ids) {
-        if (via != node && cluster_.Running(via) && cluster_.Ready(node)) return cluster_.Leave(node, via);
+        if (via != node && cluster_.Running(via) && cluster_.Ready(node)) return operator_.Leave(node, via);
       }
       break;
     case Order::Kind::kCount: break;

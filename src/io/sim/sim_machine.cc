@@ -49,12 +49,14 @@ void SimMachine::KillProcess() {
   running_ = false;
   world_.Kill(node_);
   disk_.LoseProcess();
+  network_.CloseConnections(node_);
 }
 
 void SimMachine::Shutdown() {
   CHECK(running_);
   running_ = false;
   world_.Kill(node_);
+  network_.CloseConnections(node_);
 }
 
 void SimMachine::Wipe() {

@@ -40,6 +40,8 @@ class NetworkObserver {
   virtual void OnLeave(const Packet& packet) = 0;
   // The packet is about to be handled by `packet.to`.
   virtual void OnArrive(const Packet& packet) = 0;
+  // `node` is about to learn that `peer` has closed the connection.
+  virtual void OnDisconnect(NodeId /*node*/, NodeId /*peer*/) {}
 };
 
 // The network of a world: packets of encoded bytes between registered nodes, with faults that are drawn under the names
@@ -71,6 +73,11 @@ class SimNetwork {
   void MakeMute(NodeId node, bool cut = true);
   // Holds what would arrive on the link; opening it again delivers everything held, in order.
   void ClogOneWay(NodeId from, NodeId to, bool clogged = true);
+  // Resets the connection on which `from` sends messages to `to`, if there is one. `from` learns of it after a network
+  // delay, unless the link back is cut or clogged. The next message connects again.
+  void ResetConnection(NodeId from, NodeId to);
+  // Resets every connection to `node`, as its kernel does when the process exits.
+  void CloseConnections(NodeId node);
   // Ends all cuts, clogs and link faults.
   void Heal();
   // Lets a message or a request that has arrived arrive once more, now, whatever has become of both ends since. Nobody
@@ -118,6 +125,7 @@ class SimNetwork {
     bool cut = false;
     bool clogged = false;
     std::uint64_t packets = 0;
+    std::uint32_t connected = 0;  // the incarnation of the sender that has a connection; 0: none
     Instant last_arrival;
     std::vector<std::uint32_t> held;  // flights waiting for a clog to end
     std::unique_ptr<NetworkFaults> faults;
@@ -147,7 +155,6 @@ class SimNetwork {
   void Launch(Flight flight, Instant when);
   void Arrive(std::uint32_t slot);
   void Deliver(Flight flight);
-  void Hand(SimTransport& listener, Flight flight);
   void Nobody(Flight flight);
   void SetCut(Link& link, NodeId from, NodeId to, bool cut);
   void SetClogged(Link& link, NodeId from, NodeId to, bool clogged);

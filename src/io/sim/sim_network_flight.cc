@@ -17,6 +17,7 @@ constexpr DrawKind kTail("net.tail");
 constexpr DrawKind kTailDelay("net.tail_delay");
 constexpr DrawKind kDuplicate("net.duplicate");
 constexpr DrawKind kDuplicateDelay("net.duplicate_delay");
+constexpr DrawKind kResetDelay("net.reset_delay");
 
 }  // namespace
 
@@ -159,6 +160,7 @@ void SimNetwork::Deliver(Flight flight) {
   if (IsGhost(flight)) ++counts_.ghosts;
   Record(MarkKind::kArrived, flight);
   if (observer_ != nullptr) observer_->OnArrive(PacketOf(flight));
+  if (flight.kind == PacketKind::kMessage) links_[flight.from][flight.to].connected = flight.from_incarnation;
   if (mangler_ && !is_answer) mangler_(PacketOf(flight), flight.bytes);
   listener->Handle(std::move(flight));
 }
@@ -169,6 +171,30 @@ void SimNetwork::Nobody(Flight flight) {
   Record(MarkKind::kLost, flight);
   if (flight.kind != PacketKind::kRequest) return;
   SendReply(flight.to, flight.from, flight.from_incarnation, flight.call, PacketKind::kUnreachable, {});
+}
+
+// --- Connections ---
+
+void SimNetwork::ResetConnection(NodeId from, NodeId to) {
+  const std::uint32_t life = std::exchange(LinkOf(from, to).connected, 0);
+  const Link& back = LinkOf(to, from);
+  if (life == 0 || back.cut || back.clogged) return;
+  const NetworkFaults& faults = back.faults ? *back.faults : faults_;
+  const Duration delay =
+      world_.draws().BetweenAt(kResetDelay, ActorOf(to, from), back.packets, faults.delay_min, faults.delay_max);
+  const auto notify = [this, from, to, life, address = stations_[PositionOf(to)].endpoint] {
+    SimTransport* listener = Listener(PositionOf(from));
+    if (listener == nullptr || world_.Incarnation(from) != life || !listener->on_disconnect_) return;
+    world_.Note("n" + std::to_string(from.value()) + " loses its connection to " + ToString(address));
+    if (observer_ != nullptr) observer_->OnDisconnect(from, to);
+    listener->on_disconnect_(address);
+  };
+  last_arrival_ = std::max(last_arrival_, world_.now() + delay);
+  world_.At(world_.now() + delay, Actor::AnyLife(from), EventKind::kArrival, 0, notify);
+}
+
+void SimNetwork::CloseConnections(NodeId node) {
+  for (const Station& other : stations_) ResetConnection(other.id, node);
 }
 
 }  // namespace metasrv::io

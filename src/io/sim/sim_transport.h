@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "io/sim/sim_loop.h"
 #include "io/sim/sim_network.h"
@@ -23,6 +24,7 @@ class SimTransport : public Transport {
   void Start(MessageHandler on_message, CallHandler on_call) override;
   void Send(const Endpoint& to, std::string bytes) override;
   void Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) override;
+  void SetDisconnectHandler(DisconnectHandler on_disconnect) override { on_disconnect_ = std::move(on_disconnect); }
 
  private:
   friend class SimNetwork;
@@ -43,6 +45,7 @@ class SimTransport : public Transport {
   bool started_ = false;
   MessageHandler on_message_;
   CallHandler on_call_;
+  DisconnectHandler on_disconnect_;
   std::map<std::uint64_t, PendingCall> calls_;
 };
 

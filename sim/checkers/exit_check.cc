@@ -1,0 +1,26 @@
+#include "sim/checkers/exit_check.h"
+
+#include <algorithm>
+
+#include "sim/checkers/invariants/node_view.h"
+
+namespace metasrv::sim {
+
+bool RejectsDirectory(ExitReason reason) {
+  return reason == ExitReason::kCopy || reason == ExitReason::kDirectoryRefused ||
+         reason == ExitReason::kForeignCluster || reason == ExitReason::kSuperseded || reason == ExitReason::kDiscard;
+}
+
+void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict) {
+  const std::string detail = Name(facts.directory.machine) + ": " + exit.text;
+  if (exit.reason == ExitReason::kLogFailed) {
+    if (exit.error == io::ErrorKind::kNoSpace) verdict.Broken(kFullDiskEndsNobody, detail);
+    if (exit.error != io::ErrorKind::kIo && !facts.has_disk_error) verdict.Broken(kStopsHaveCause, detail);
+  }
+  if (exit.reason == ExitReason::kDiscard && facts.has_client_data) verdict.Broken(kDiscardLosesNothing, detail);
+  const auto holds_vote = [&](const Membership& membership) { return HoldsVote(facts.directory, membership); };
+  const bool is_voter = !facts.memberships.empty() && std::ranges::all_of(facts.memberships, holds_vote);
+  if (is_voter && RejectsDirectory(exit.reason)) verdict.Broken(kVoterIsNotRejected, detail);
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,114 @@
+#include "sim/checkers/histories.h"
+
+#include <ranges>
+#include <utility>
+
+namespace metasrv::sim {
+namespace {
+
+const Branch& RootOf(const Branch& branch) { return branch.parent != nullptr ? RootOf(*branch.parent) : branch; }
+
+}  // namespace
+
+Histories::Histories(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes)
+    : world_(world), token_of_(std::move(token_of)), verdict_(verdict), probes_(probes) {
+  Add();
+}
+
+Branch& Histories::Add() {
+  Branch& branch = branches_.emplace_back(world_, token_of_, verdict_, probes_);
+  if (&branch != &main()) branch.oracle.StartBeside(main().oracle);
+  branch.judges.history().SetListener([this, &branch](const History::Step& step) { OnStep(branch, step); });
+  return branch;
+}
+
+void Histories::OnStep(Branch& branch, const History::Step& step) {
+  if (step.token == 0) return;
+  branch.oracle.OnEntry(step.token, step.id.index);
+  if (step.id.index < branch.own_begin) return;
+  if (&branch != &main()) probes_.Hit(Probe::k_write_in_other_cluster);
+  if (owners_.emplace(step.token, &branch).first->second == &branch) return;
+  verdict_.Broken(kClustersNeverMix, "operation " + std::to_string(step.token) + " is applied by two clusters");
+}
+
+Branch& Histories::Of(NodeId machine) {
+  const auto trail = trails_.find(machine);
+  return trail == trails_.end() ? main() : *trail->second.back();
+}
+
+std::size_t Histories::Epoch(NodeId machine) const {
+  const auto trail = trails_.find(machine);
+  return trail == trails_.end() ? 0 : trail->second.size() - 1;
+}
+
+void Histories::Register(ClusterId cluster, Branch& branch) {
+  if (cluster != ClusterId()) by_cluster_[cluster] = &branch;
+}
+
+Branch* Histories::Find(ClusterId cluster) const {
+  const auto found = by_cluster_.find(cluster);
+  return found == by_cluster_.end() ? nullptr : found->second;
+}
+
+void Histories::Bootstrap(NodeId machine) {
+  probes_.Hit(Probe::k_second_cluster);
+  Assign(machine, Add());
+}
+
+void Histories::Clone(NodeId machine, const Entry& fork, LogIndex copied_end) {
+  probes_.Hit(Probe::k_fork_of_copies);
+  const Branch& parent = Of(machine);
+  if (const LogIndex shared = parent.judges.SharedEnd(machine); shared < copied_end) {
+    verdict_.Broken(kForkHasAllData, sim::Name(machine) + " forks with " + std::to_string(shared.value()) + " of " +
+                                         std::to_string(copied_end.value()) + " committed entries");
+  }
+  Branch& clone = Add();
+  clone.parent = &parent;
+  clone.own_begin = fork.id.index;
+  clone.judges.StartAsFork(parent.judges, machine, fork);
+  Assign(machine, clone);
+}
+
+void Histories::Assign(NodeId machine, Branch& branch) {
+  if (&Of(machine) == &branch) return;
+  Of(machine).judges.HandOver(machine, branch.judges);
+  trails_.try_emplace(machine, 1, &main()).first->second.push_back(&branch);
+}
+
+void Histories::Follow(NodeId machine, Branch& branch, bool is_moved) {
+  if (&Of(machine) == &branch) return;
+  if (!is_moved || &RootOf(branch) != &RootOf(Of(machine))) {
+    verdict_.Broken(kClustersNeverMix, sim::Name(machine) + " takes its data into another cluster");
+  }
+  Assign(machine, branch);
+}
+
+Oracle::Token Histories::Begin(bool write) {
+  for (Branch& branch : branches_) branch.oracle.Begin(write, branch.judges.committed_end());
+  return main().oracle.begun();
+}
+
+void Histories::Name(Oracle::Token attempt, Oracle::Token first) {
+  for (Branch& branch : branches_) branch.oracle.Name(attempt, first);
+}
+
+Branch& Histories::OfWrite(Oracle::Token token, NodeId machine, std::size_t epoch) {
+  if (epoch == Epoch(machine)) return Of(machine);
+  for (Branch* branch : trails_.at(machine) | std::views::drop(epoch)) {
+    if (branch->oracle.HasEntry(token)) return *branch;
+  }
+  return Of(machine);
+}
+
+Oracle& Histories::End(Oracle::Token token, Branch& branch) {
+  for (Branch& other : branches_) {
+    if (&other != &branch) other.oracle.OnAnsweredElsewhere(token);
+  }
+  return branch.oracle;
+}
+
+void Histories::AfterEvent() {
+  for (Branch& branch : branches_) branch.judges.AfterEvent();
+}
+
+}  // namespace metasrv::sim

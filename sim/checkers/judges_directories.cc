@@ -1,0 +1,142 @@
+// Which directories the checkers of a cluster know, and how they come and go.
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "common/check.h"
+#include "sim/checkers/judges.h"
+#include "sim/cluster/restore.h"
+#include "sim/model/fault_model.h"
+
+namespace metasrv::sim {
+
+Judges::Watched& Judges::At(NodeId machine) {
+  const auto [at, is_new] = nodes_.try_emplace(machine);
+  if (is_new) at->second.machine = at->second.id = machine;
+  return at->second;
+}
+
+const DiskLedger* Judges::DiskOf(NodeId node) const {
+  const auto found = nodes_.find(node);
+  return found == nodes_.end() ? nullptr : &found->second.disk;
+}
+
+const DiskLedger* Judges::DiskOf(NodeId id, Incarnation recorded) const {
+  for (const Watched& node : nodes_ | std::views::values) {
+    if (node.id != id) continue;
+    if (node.disk_name != Incarnation() && MatchesRecord(recorded, node.disk_name)) return &node.disk;
+    for (const auto& [name, disk] : node.drawer) {
+      if (MatchesRecord(recorded, name)) return &disk;
+    }
+  }
+  return nullptr;
+}
+
+std::vector<Membership> Judges::Memberships() const {
+  if (committed_.end() == LogIndex(0)) return membership_rule_.Possible(std::nullopt);
+  const LogIndex last = committed_.end().Prev();
+  return membership_rule_.Possible(LogId{committed_.LeaderAt(last).term, committed_.LeaderAt(last).node_id, last});
+}
+
+void Judges::OnCopied(NodeId machine, NodeId id, Incarnation inherited) {
+  At(machine).id = id;
+  At(machine).inherited = inherited;
+}
+
+void Judges::NameDisk(Watched& node, Incarnation name) {
+  if (node.disk_name != Incarnation() && node.disk_name != name) node.drawer[node.disk_name] = node.disk;
+  node.drawer.erase(name);
+  node.disk_name = name;
+}
+
+void Judges::Shelve(Watched& node) {
+  NameDisk(node, Incarnation());
+  node.raft = nullptr;
+  node.disk = DiskLedger();
+  node.rotten = false;
+  node.leads.reset();
+  node.own_fork.reset();
+  match_truth_.ForgetEverywhere(node.id);
+  loyalty_.Forget(node.machine);
+  promises_.OnCrashed(node.machine);
+}
+
+void Judges::OnDiskReplaced(NodeId id) {
+  CHECK(At(id).raft == nullptr);
+  Shelve(At(id));
+}
+
+void Judges::OnDiskWentBack(NodeId id) {
+  At(id).disk = DiskLedger();
+  match_truth_.Forgive(At(id).id);
+  loyalty_.Forget(id);
+}
+
+void Judges::OnImported(NodeId id, const std::vector<Entry>& entries) {
+  std::optional<LeaderId> previous;
+  for (const Entry& entry : entries) {
+    log_matching_.OnStored(id, previous, entry);
+    membership_rule_.OnStored(entry);
+    previous = entry.id.leader_id();
+  }
+}
+
+void Judges::OnRestored(const Restored& restored) {
+  restored_ = &restored;
+  LogIndex end;
+  for (const auto& [id, disk] : restored.disks) end = std::max(end, disk.log.end());
+  membership_rule_.StartWith(end, restored.membership);
+  for (const auto& [id, disk] : restored.disks) OnImported(id, {disk.log.entries.begin(), disk.log.entries.end()});
+  history_.StartFrom(restored.disks.begin()->second.state.rows, restored.applied);
+  committed_.StartWith(restored.committed);
+}
+
+LogIndex Judges::SharedEnd(NodeId node) const {
+  const Log& log = nodes_.at(node).raft->log();
+  LogIndex end = std::min(committed_.end(), log.end());
+  while (end > LogIndex(0) && !Holds(log, end.Prev(), committed_.LeaderAt(end.Prev()))) end = end.Prev();
+  return end;
+}
+
+void Judges::StartAsFork(const Judges& parent, NodeId founder, const Entry& fork) {
+  restored_ = parent.restored_;
+  if (restored_ != nullptr) history_.StartFrom(restored_->disks.begin()->second.state.rows, restored_->applied);
+  log_matching_.StartWith(parent.log_matching_, fork.id.index);
+  membership_rule_.StartWith(fork.id.index.Next(), *fork.membership);
+  std::vector<LeaderId> committed;
+  const LogIndex end = std::min(parent.SharedEnd(founder), fork.id.index);
+  for (LogIndex index; index < end; index = index.Next()) committed.push_back(parent.committed_.LeaderAt(index));
+  committed_.StartWith(std::move(committed));
+}
+
+// The founder sends its first entries before they are durable, so no other directory may store them until then.
+void Judges::OnForkStored(Watched& node, const LogId& fork) {
+  if (!election_safety_.LeaderOf(fork.term)) node.own_fork = fork;
+  for (const Watched& founder : nodes_ | std::views::values) {
+    if (&founder == &node || founder.own_fork != fork || founder.disk.SurvivesCrash(fork)) continue;
+    verdict_.Broken(kLeadDurable, Name(node.machine) + " follows a fork that a crash can take back");
+  }
+}
+
+void Judges::RetractLostFork(Watched& node) {
+  if (!node.own_fork || node.disk.SurvivesCrash(*node.own_fork)) return;
+  const auto fork = std::exchange(node.own_fork, std::nullopt);
+  election_safety_.Forget(fork->term);
+  log_matching_.Forget(fork->leader_id());
+  membership_rule_.Forget(*fork);
+}
+
+void Judges::HandOver(NodeId id, Judges& other) {
+  Watched& here = At(id);
+  Watched& there = other.At(id);
+  auto drawer = std::move(there.drawer);
+  there = here;
+  there.drawer = std::move(drawer);
+  there.drawer.erase(there.disk_name);
+  there.heard_of = false;
+  there.leads.reset();
+  other.monotonic_.OnRecovered(id, here.disk.issued().hard_state());
+  Shelve(here);
+}
+
+}  // namespace metasrv::sim

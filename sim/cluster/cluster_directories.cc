@@ -1,0 +1,191 @@
+// Directories that are imported, lost, exchanged, moved, copied or corrupted, and what the fault model is told of them.
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "common/check.h"
+#include "sim/checkers/histories.h"
+#include "sim/cluster/cluster.h"
+#include "sm/layout.h"
+#include "sm/mem_store.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr std::uint64_t kFirstCopy = 100;  // above every node id
+// A leader may still act on the last request of a deleted copy.
+constexpr Duration kRequestLifeMax = Duration::Seconds(5);
+
+// The entry that tells where `id` is reached, as a backup has it.
+pb::Command AddressOf(NodeId id) {
+  pb::Command command;
+  auto* add = command.mutable_add_node();
+  add->set_node_id(id.value());
+  add->mutable_node()->set_name(std::to_string(id.value()));
+  add->mutable_node()->set_addr(FirstEndpointOf(id).host);
+  add->mutable_node()->set_port(FirstEndpointOf(id).port);
+  return command;
+}
+
+std::optional<NodeId> PartnerOf(NodeId node, const std::vector<Membership>& memberships) {
+  for (const Membership& membership : memberships) {
+    const NodeSet voters = membership.Voters();
+    if (voters.size() == 2 && Contains(voters, node)) return Without(voters, node).front();
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void Cluster::Import(Machine& machine) {
+  NodeSet voters;
+  NodeSet learners;
+  for (const NodeId id : nodes_) (LearnsOnly(id) ? learners : voters).push_back(id);
+  io::DiskImage disk;
+  io::LogBatch batch;
+  batch.node_id = machine.id;
+  batch.append = {Entry::OfMembership({Term(0), NodeId(1), LogIndex(0)}, UniformMembership(voters, learners))};
+  for (const NodeId id : nodes_) {
+    const LogId entry{Term(0), NodeId(1), LogIndex(batch.append.size())};
+    batch.append.push_back(Entry::Normal(entry, AddressOf(id).SerializeAsString()));
+  }
+  histories_.main().judges.OnImported(machine.id, batch.append);
+  disk.log.Apply(batch);
+  machine.hardware->ReplaceDisk(std::move(disk));
+}
+
+void Cluster::Freeze(Volume& volume) {
+  if (!volume.frozen_end) volume.frozen_end = histories_.main().judges.committed_end();
+}
+
+void Cluster::WipeDisk(NodeId id) {
+  CHECK(!Running(id));
+  Machine& machine = At(id);
+  Freeze(machine.volume);
+  machine.old_disk.reset();
+  if (HealthOf(machine) == Health::kSound && histories_.InMain(id)) {
+    auto& partner = machine.volume.directory.partner;
+    if (!partner) partner = PartnerOf(NodeOf(id), histories_.main().judges.Memberships());
+    machine.old_disk = {machine.hardware->disk().Image(), machine.volume, EndpointOf(id)};
+  }
+  machine.hardware->Wipe();
+  machine.volume = {.directory = {.machine = id, .node = NodeOf(id)}};
+  JudgesOf(id).OnDiskReplaced(id);
+  histories_.Assign(id, histories_.main());
+}
+
+void Cluster::ReturnOldDisk(NodeId id) {
+  CHECK(!Running(id));
+  Machine& machine = At(id);
+  OldDisk old = std::exchange(machine.old_disk, std::nullopt).value();
+  machine.hardware->ReplaceDisk(std::move(old.image));
+  machine.volume = std::move(old.volume);
+  machine.volume.has_served = false;
+  if (old.address != EndpointOf(id)) machine.volume.directory.is_moved = true;
+  JudgesOf(id).OnDiskReplaced(id);
+  histories_.Assign(id, histories_.main());
+}
+
+void Cluster::PutBack(NodeId id, io::DiskImage image) {
+  CHECK(!Running(id));
+  Machine& machine = At(id);
+  machine.volume.forgotten_end = machine.hardware->disk().IssuedLog().end();
+  machine.hardware->ReplaceDisk(std::move(image));
+  JudgesOf(id).OnDiskWentBack(id);
+}
+
+void Cluster::Move(NodeId id) {
+  CHECK(!Running(id));
+  Machine& machine = At(id);
+  probes_.Hit(Probe::k_node_moved);
+  Endpoint address = FirstEndpointOf(id);
+  address.host += "-" + std::to_string(++move_count_);
+  world_.Note(Name(id) + " moves to " + address.host);
+  machine.hardware->MoveTo(address);
+  machine.volume.directory.is_moved = true;
+  Freeze(machine.volume);
+}
+
+NodeId Cluster::Copy(NodeId id) {
+  probes_.Hit(Probe::k_copy_made);
+  Machine& copy = AddMachine(NodeId(kFirstCopy + copy_count()), NodeOf(id));
+  world_.Note(Name(id) + " is copied to " + EndpointOf(copy.id).host);
+  io::DiskImage image = machine(id).disk().Image();
+  copy.volume.directory.is_moved = copy.volume.directory.is_copy = true;
+  copy.volume.inherited = image.log.incarnation;
+  copy.volume.frozen_end = At(id).volume.frozen_end;
+  Freeze(copy.volume);
+  copy.hardware->ReplaceDisk(std::move(image));
+  Judges& judges = JudgesOf(copy.id);
+  judges.OnCopied(copy.id, NodeOf(id), copy.volume.inherited.value_or(metasrv::Incarnation()));
+  if (JudgesOf(id).Rotten(id)) judges.OnRotted(copy.id);
+  return copy.id;
+}
+
+void Cluster::Delete(NodeId id) {
+  world_.Note(Name(id) + " is deleted");
+  KeepDown(id);
+  Crash(id);
+  std::erase(ids_, id);
+}
+
+bool Cluster::Rot(NodeId id, std::uint64_t which) {
+  // What is being applied beside the loop would write the record as it was before.
+  const auto& aside = At(id).process.aside;
+  if (aside && aside->is_busy()) return false;
+  io::SimDisk& disk = machine(id).disk();
+  std::vector<std::string> rows;
+  for (auto row = disk.IssuedState().LowerBound(sm::RecordRow("")); row.Valid(); row.Next()) {
+    if (row.row().first[0] != sm::kRecordTable) break;
+    rows.push_back(row.row().first);
+  }
+  if (rows.empty()) return false;
+  disk.RotState(rows[which % rows.size()], [node = NodeOf(id)](const std::string& value) {
+    meta::SeqV record;
+    CHECK(record.ParseFromString(value));
+    // Two nodes with the same corruption would outvote a healthy one.
+    record.set_data(record.data() + static_cast<char>('A' + (node.value() % 26)));
+    return record.SerializeAsString();
+  });
+  JudgesOf(id).OnRotted(id);
+  return true;
+}
+
+bool Cluster::IsEmpty(const Machine& machine) const {
+  const io::SimDisk& disk = machine.hardware->disk();
+  return !disk.IssuedLog().last() && !sm::ReadLastApplied(sm::MapReader(disk.IssuedState()));
+}
+
+Health Cluster::HealthOf(const Machine& machine) const {
+  const io::SimDisk& disk = machine.hardware->disk();
+  if (histories_.Of(machine.id).judges.Rotten(machine.id)) return Health::kCorruptState;
+  if (disk.is_corrupt()) return Health::kCorruptLog;
+  if (!Contains(ids_, machine.id) || disk.DurableLogEnd() < machine.volume.forgotten_end) return Health::kLost;
+  return IsEmpty(machine) ? Health::kEmpty : Health::kSound;
+}
+
+Directory Cluster::DirectoryOf(NodeId id) const {
+  Directory directory = At(id).volume.directory;
+  directory.health = HealthOf(At(id));
+  if (At(id).old_disk) directory.old_partner = At(id).old_disk->volume.directory.partner;
+  return directory;
+}
+
+Situation Cluster::SituationOf(const Branch& branch) const {
+  Situation situation{.memberships = branch.judges.Memberships(), .directories = {}, .candidates = nodes_};
+  std::erase_if(situation.candidates, [this](NodeId id) { return LearnsOnly(id); });
+  for (const auto& [id, machine] : machines_) {
+    if (!Contains(ids_, id) && world_.now() - machine.down_since > kRequestLifeMax) continue;
+    const Branch& own = histories_.Of(id);
+    if (&own == &branch) situation.directories.push_back(DirectoryOf(id));
+    if (own.parent == &branch) situation.has_clone = true;
+  }
+  return situation;
+}
+
+bool Cluster::WasCopied(NodeId node) const {
+  return std::ranges::any_of(machines_ | std::views::keys, [&](NodeId id) { return id != node && NodeOf(id) == node; });
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,87 @@
+// Which history a directory belongs to: bootstraps, forks, and the directories that follow them.
+#include <algorithm>
+#include <ranges>
+
+#include "common/check.h"
+#include "sim/checkers/histories.h"
+#include "sim/cluster/cluster.h"
+
+namespace metasrv::sim {
+namespace {
+
+// Followers store this entry too, but it records the directory that wrote it first.
+bool Bootstraps(const Entry& entry, const Directory& directory) {
+  const bool is_own = std::ranges::count(directory.ids, RecordOf(*entry.membership, directory.node)) > 0;
+  return entry.id.index == LogIndex(0) && is_own;
+}
+
+}  // namespace
+
+Judges& Cluster::JudgesOf(NodeId id) {
+  const Machine& machine = At(id);
+  if (histories_.all().size() > 1 && machine.process.node) {
+    Branch* bound = histories_.Find(machine.process.node->cluster());
+    if (bound != nullptr && bound != &histories_.Of(id)) {
+      IsEmpty(machine) ? histories_.Assign(id, *bound)
+                       : histories_.Follow(id, *bound, machine.volume.directory.is_moved);
+    }
+  }
+  return histories_.Of(id).judges;
+}
+
+void Cluster::OnLogIssued(Machine& machine, const io::LogBatch& batch) {
+  Directory& directory = machine.volume.directory;
+  if (batch.incarnation && batch.incarnation != machine.volume.inherited) directory.ids.push_back(*batch.incarnation);
+  for (const Entry& entry : batch.append) {
+    if (entry.kind != EntryKind::kMembership) continue;
+    const ClusterId cluster = entry.membership->identity.cluster;
+    // After a crash a node bootstraps again, under the same cluster id.
+    if (Bootstraps(entry, directory)) {
+      OnBootstrap(machine);
+    } else if (histories_.Find(cluster) != nullptr) {
+      continue;
+    }
+    if (BeginsFork(entry)) OnFork(machine, entry);
+    histories_.Register(cluster, histories_.Of(machine.id));
+  }
+  JudgesOf(machine.id).OnLogIssued(machine.id, batch);
+}
+
+void Cluster::OnBootstrap(const Machine& machine) {
+  Judges& main = histories_.main().judges;
+  const bool is_first = !is_imported_ && main.committed_end() == LogIndex(0) && Contains(nodes_, machine.id);
+  is_first ? main.OnBootstrapped() : histories_.Bootstrap(machine.id);
+}
+
+void Cluster::OnFork(const Machine& founder, const Entry& entry) {
+  const Branch& parent = histories_.Of(founder.id);
+  if (IsContinuedBy(SituationOf(parent), *entry.membership)) {
+    world_.Note(Name(founder.id) + " continues the cluster as a fork");
+    return probes_.Hit(Probe::k_fork_after_move);
+  }
+  world_.Note(Name(founder.id) + " begins a clone");
+  LogIndex copied_end = parent.judges.committed_end();
+  for (const Machine& machine : machines_ | std::views::values) {
+    if (!HoldsVote(machine.volume.directory, *entry.membership)) continue;
+    copied_end = std::min(copied_end, machine.volume.frozen_end.value_or(copied_end));
+  }
+  histories_.Clone(founder.id, entry, copied_end);
+}
+
+void Cluster::OnLeave(const io::Packet& packet) { JudgesOf(packet.from).OnLeave(packet); }
+
+void Cluster::OnDisconnect(NodeId node, NodeId peer) { JudgesOf(node).OnDisconnect(node, peer); }
+
+// An empty directory belongs to the cluster that sends it a log.
+void Cluster::OnArrive(const io::Packet& packet) {
+  if (histories_.all().size() > 1 && packet.kind == io::PacketKind::kMessage && IsEmpty(At(packet.to))) {
+    pb::PeerMessage message;
+    CHECK(message.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
+    Branch* sender = histories_.Find(ClusterId(message.cluster_id()));
+    const bool is_unbound = Find(packet.to)->cluster() == ClusterId();
+    if (is_unbound) histories_.Assign(packet.to, sender != nullptr ? *sender : histories_.main());
+  }
+  JudgesOf(packet.to).OnArrive(packet);
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,243 @@
+#include "sim/cluster/operator.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "node/addresses.h"
+#include "sim/checkers/exit_check.h"
+#include "sim/checkers/histories.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr Duration kLookInterval = Duration::Millis(250);
+constexpr Duration kRestartPause = Duration::Millis(200);
+constexpr Duration kReplacePause = Duration::Seconds(1);
+constexpr Duration kHelpDelayMax = Duration::Seconds(5);
+constexpr Duration kStartPatience = Duration::Seconds(10);
+constexpr std::uint32_t kRetirePpm = 200'000;  // of the exits of machines that are no members
+constexpr io::DrawKind kHelpDelay("operator.help_delay");
+constexpr io::DrawKind kRetire("operator.retire");
+
+}  // namespace
+
+Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, Probes& probes)
+    : world_(world), options_(options), cluster_(cluster), probes_(probes) {
+  for (const NodeId node : cluster.nodes()) members_[node] = {.machine = node, .has_single = node == NodeId(1)};
+  cluster_.SetSupervisor(*this);
+  world_.After(kLookInterval, [this] { Look(); });
+}
+
+// --- What the operator knows
+
+Judges& Operator::judges() const { return cluster_.histories().main().judges; }
+
+std::vector<NodeId> Operator::Members() const {
+  std::vector<NodeId> machines;
+  for (const Member& member : members_ | std::views::values) machines.push_back(member.machine);
+  return machines;
+}
+
+Situation Operator::situation() const {
+  Situation situation = cluster_.SituationOf(cluster_.histories().main());
+  for (const auto& [node, member] : members_) {
+    if (member.removal != Removal::kNone) situation.leaving.push_back(node);
+  }
+  return situation;
+}
+
+bool Operator::Tolerates(Hazard hazard, const NodeSet& machines) const {
+  const auto is_ours = [this](NodeId machine) { return IsMember(machine) && cluster_.histories().InMain(machine); };
+  return std::ranges::all_of(machines, is_ours) && sim::Tolerates(situation(), hazard, machines);
+}
+
+std::optional<Endpoint> Operator::RecordedAddress(NodeId node) const {
+  const auto table = judges().history().Nodes();
+  const auto found = table.find(node);
+  return found == table.end() ? std::nullopt : std::optional(node::EndpointOf(found->second));
+}
+
+bool Operator::IsListed(NodeId node) const {
+  return std::ranges::all_of(judges().Memberships(), [&](const Membership& members) { return members.Contains(node); });
+}
+
+bool Operator::MayHoldVote(NodeId machine) const {
+  const Directory directory = cluster_.DirectoryOf(machine);
+  const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
+  return cluster_.histories().InMain(machine) && std::ranges::any_of(judges().Memberships(), holds);
+}
+
+bool Operator::IsExpected(NodeId machine) const {
+  const NodeId node = cluster_.NodeOf(machine);
+  return IsListed(node) && RecordedAddress(node).value_or(FirstEndpointOf(node)) == cluster_.EndpointOf(machine);
+}
+
+// --- Configurations
+
+void Operator::Introduce(const NodeSet& copies) {
+  for (const NodeId copy : copies) groups_[copy] = copies;
+}
+
+bool Operator::StaysOutside(const Member& member) {
+  return member.removal == Removal::kRequested || member.removal == Removal::kDone;
+}
+
+std::vector<Endpoint> Operator::JoinOf(NodeId machine) const {
+  const bool is_in_group = !IsMember(machine) && groups_.contains(machine);
+  std::vector<NodeId> peers = is_in_group ? groups_.at(machine) : Members();
+  // The configuration that a node has joined with stays as it is, whatever becomes of the first node.
+  const bool is_as_joined = is_in_group || (cluster_.EverJoined(machine) && !Of(machine).names_all);
+  if (options_.join_first != 0 && is_as_joined && peers.front() != machine) peers.resize(1);
+  std::vector<Endpoint> join;
+  for (const NodeId peer : peers) {
+    if (peer != machine) join.push_back(cluster_.EndpointOf(peer));
+  }
+  return join;
+}
+
+node::NodeOptions Operator::Configure(NodeId machine) {
+  const NodeId node = cluster_.NodeOf(machine);
+  // An empty directory replaces the old one only at the address that the cluster has for the node.
+  if (IsMember(machine) && !cluster_.machine(machine).disk().IssuedLog().incarnation) {
+    FollowExchanges();
+    const auto recorded = RecordedAddress(node);
+    const bool is_new = cluster_.DirectoryOf(machine).health == Health::kEmpty;
+    if (recorded && is_new && IsMember(machine)) cluster_.machine(machine).MoveTo(*recorded);
+  }
+  node::NodeOptions options = options_.ToNodeOptions(node);
+  options.raft_advertise = cluster_.EndpointOf(machine);
+  options.grpc_advertise = ToString(ApiEndpointOf(machine));
+  options.learner = cluster_.LearnsOnly(machine);
+  Member& member = Of(machine);
+  options.single = member.has_single;
+  if (!options.single && !StaysOutside(member)) options.join = JoinOf(machine);
+  if (IsMember(machine)) {
+    member.join = options.join;
+    member.started_at = world_.now();
+  }
+  return options;
+}
+
+// --- Exits
+
+void Operator::OnExit(NodeId machine, ExitReason reason) {
+  FollowExchanges();
+  if (reason == ExitReason::kJoinFailed) probes_.Hit(Probe::k_join_retried);
+  if (reason == ExitReason::kCopy) probes_.Hit(Probe::k_copy_refused);
+  if (reason == ExitReason::kDirectoryRefused) probes_.Hit(Probe::k_old_disk_refused);
+  if (reason == ExitReason::kSuperseded) probes_.Hit(Probe::k_bootstrap_superseded);
+  world_.After(kRestartPause, [this, machine] { cluster_.Start(machine); });
+  if (!IsMember(machine)) {
+    if (RejectsDirectory(reason) && world_.draws().Chance(kRetire, io::ActorOf(machine), kRetirePpm)) Retire(machine);
+    return;
+  }
+  if (reason == ExitReason::kRemoved) Of(machine).has_single = false;
+  const bool is_misplaced =
+      reason == ExitReason::kJoinFailed && IsListed(cluster_.NodeOf(machine)) && !IsExpected(machine);
+  if (!RejectsDirectory(reason) && !is_misplaced) return;
+  if (!MayHoldVote(machine) || Tolerates(Hazard::kLoss, {machine})) Replace(machine);
+}
+
+void Operator::OnCorruptLog(NodeId machine) {
+  world_.After(kReplacePause, [this, machine] {
+    if (cluster_.machine(machine).disk().is_corrupt()) Replace(machine);
+  });
+}
+
+void Operator::Replace(NodeId machine) {
+  world_.Note("the operator empties the directory of " + Name(machine));
+  cluster_.Crash(machine);
+  cluster_.WipeDisk(machine);
+  world_.After(kRestartPause, [this, machine] { cluster_.Start(machine); });
+}
+
+void Operator::Retire(NodeId machine) {
+  FollowExchanges();
+  if (!IsMember(machine) && !MayHoldVote(machine)) cluster_.Delete(machine);
+}
+
+// --- Rounds
+
+void Operator::Look() {
+  FollowExchanges();
+  for (auto& [node, member] : members_) {
+    FinishRejoin(member);
+    PerhapsReconfigure(member);
+    if (!NeedsHelp(member.machine)) {
+      member.help_at.reset();
+    } else if (!member.help_at) {
+      const auto delay = world_.draws().Between(kHelpDelay, io::ActorOf(node), 0, kHelpDelayMax.millis());
+      member.help_at = world_.now() + Duration::Millis(static_cast<std::int64_t>(delay));
+    } else if (world_.now() >= *member.help_at) {
+      member.help_at.reset();
+      Help(member.machine);
+    }
+  }
+  world_.After(kLookInterval, [this] { Look(); });
+}
+
+// A node's member is the machine that holds its vote; without one, the machine at its recorded address.
+void Operator::FollowExchanges() {
+  if (cluster_.copy_count() == 0) return;
+  const std::vector<Membership> memberships = judges().Memberships();
+  if (memberships.empty()) return;
+  const auto holds_vote = [&](NodeId machine) {
+    return cluster_.histories().InMain(machine) && HoldsVote(cluster_.DirectoryOf(machine), memberships.front());
+  };
+  for (const NodeId machine : cluster_.ids()) {
+    if (IsMember(machine) || holds_vote(Of(machine).machine)) continue;
+    if (!holds_vote(machine) && RecordedAddress(cluster_.NodeOf(machine)) != cluster_.EndpointOf(machine)) continue;
+    world_.Note("the operator counts on " + Name(machine) + " in place of " + Name(Of(machine).machine));
+    Of(machine).machine = machine;
+  }
+}
+
+// Nodes find each other after moves only if some `join` names a new address.
+void Operator::PerhapsReconfigure(Member& member) {
+  const NodeId machine = member.machine;
+  if (!confirms_moves_ || !cluster_.Running(machine) || cluster_.Ready(machine) || StaysOutside(member)) return;
+  if (world_.now() < member.started_at + kStartPatience) return;
+  const auto is_unknown = [&](NodeId peer) {
+    const Endpoint& address = cluster_.EndpointOf(peer);
+    const bool is_named = std::ranges::find(member.join, address) != member.join.end();
+    return peer != machine && !is_named && address != FirstEndpointOf(cluster_.NodeOf(peer));
+  };
+  if (std::ranges::none_of(Members(), is_unknown)) return;
+  world_.Note("the operator gives " + Name(machine) + " the new addresses");
+  member.has_single = false;
+  member.names_all = true;
+  cluster_.Kill(machine);
+  cluster_.Start(machine);
+}
+
+bool Operator::NeedsHelp(NodeId machine) {
+  if (!cluster_.Running(machine)) return false;
+  const Branch& branch = cluster_.histories().Of(machine);
+  if (&branch == &cluster_.histories().main()) {
+    return confirms_moves_ && cluster_.Find(machine)->status().awaits_confirmation;
+  }
+  // A cluster claims an empty `single` node by itself, if it expects the node at that address.
+  return branch.parent != nullptr || !Of(machine).has_single || !IsExpected(machine);
+}
+
+void Operator::Help(NodeId machine) {
+  if (cluster_.histories().InMain(machine) && AreOldProcessesGone(machine)) {
+    world_.Note("the operator confirms a move to " + Name(machine));
+    probes_.Hit(cluster_.DirectoryOf(machine).is_moved ? Probe::k_move_confirmed : Probe::k_fork_confirmed);
+    cluster_.machine(machine).loop().Post([this, machine] { cluster_.Find(machine)->ConfirmMove([](const auto&) {}); });
+  } else if (!MayHoldVote(machine)) {
+    if (!IsExpected(machine)) Of(machine).has_single = false;
+    Replace(machine);
+  }
+}
+
+// The statement of ConfirmMove. A copy holds no vote, and a node that a clone claims to have left behind still has one.
+bool Operator::AreOldProcessesGone(NodeId machine) const {
+  if (cluster_.DirectoryOf(machine).is_moved) return MayHoldVote(machine);
+  const Situation now = situation();
+  if (now.has_clone || now.memberships.empty()) return false;
+  const auto& fork = now.memberships.front().identity.fork;
+  return fork && cluster_.Find(machine)->cluster() != now.memberships.front().identity.cluster;
+}
+
+}  // namespace metasrv::sim

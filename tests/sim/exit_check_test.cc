@@ -1,0 +1,45 @@
+#include "sim/checkers/exit_check.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/sim/judge_support.h"
+
+namespace metasrv::sim {
+namespace {
+
+class AnExit : public testing::Test {
+ protected:
+  std::string Check(ExitReason reason, io::ErrorKind error = io::ErrorKind::kIo) {
+    Verdict verdict;
+    CheckExit({.reason = reason, .text = "", .error = error}, facts_, verdict);
+    return Broken(verdict);
+  }
+
+  ExitFacts facts_{.directory = {.machine = NodeId(1), .node = NodeId(1), .is_imported = true}, .memberships = {}};
+};
+
+TEST_F(AnExit, BlamesTheLogOnlyAfterADiskError) {
+  EXPECT_EQ(Check(ExitReason::kLogFailed), "");
+  EXPECT_EQ(Check(ExitReason::kLogFailed, io::ErrorKind::kCorrupt), kStopsHaveCause.name);
+  facts_.has_disk_error = true;
+  EXPECT_EQ(Check(ExitReason::kLogFailed, io::ErrorKind::kCorrupt), "");
+  EXPECT_EQ(Check(ExitReason::kLogFailed, io::ErrorKind::kNoSpace), kFullDiskEndsNobody.name);
+}
+
+TEST_F(AnExit, RejectsOnlyADirectoryThatMayHaveLostItsVote) {
+  facts_.memberships = {UniformMembership({NodeId(1), NodeId(2)})};
+  EXPECT_EQ(Check(ExitReason::kTimeout), "");
+  EXPECT_EQ(Check(ExitReason::kCopy), kVoterIsNotRejected.name);
+  facts_.memberships.push_back(UniformMembership({NodeId(2)}));
+  EXPECT_EQ(Check(ExitReason::kCopy), "");
+}
+
+TEST_F(AnExit, DiscardsOnlyAClusterWithoutClientData) {
+  EXPECT_EQ(Check(ExitReason::kDiscard), "");
+  facts_.has_client_data = true;
+  EXPECT_EQ(Check(ExitReason::kDiscard), kDiscardLosesNothing.name);
+  EXPECT_EQ(Check(ExitReason::kSuperseded), "");
+}
+
+}  // namespace
+}  // namespace metasrv::sim
