@@ -186,6 +186,14 @@ void Node::Impl::PrepareStop(std::function<void()> done) {
   hand_over_.Leave(std::move(done));
 }
 
+void Node::Impl::ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done) {
+  const lifecycle::Wait& wait = startup_.lifecycle().wait();
+  if (std::holds_alternative<lifecycle::Moved>(startup_.lifecycle().state())) {
+    return done(std::unexpected("this node is not a voter yet: " + Describe(wait, context_.options)));
+  }
+  members_.ForceSingleVoter(std::move(done));
+}
+
 void Node::Impl::TriggerSnapshot() {
   if (!stopped_ && !receiver_.installing() && !quarantine_.active()) compaction_.Trigger();
 }
@@ -321,10 +329,12 @@ bool Node::Impl::Admit(const Decoded& message) {
   return false;
 }
 
-// The leader's last messages may still wait on its own connection, and would pass for a sign of life after the hint.
 void Node::Impl::OnDisconnect(const Endpoint& peer) {
+  // Surveys begin at once: the process may be back with an empty directory before the next heartbeat.
+  std::erase_if(last_heard_, [&](const auto& heard) { return addresses_.Find(heard.first) == peer; });
   const std::optional<NodeId> leader = pump_.view().leader;
   if (!leader || addresses_.Find(*leader) != peer) return;
+  // The leader's last messages may still wait on its own connection, and would pass for a sign of life after the hint.
   disconnect_.Set(context_.Now() + context_.options.raft.heartbeat_interval / 100,
                   [this, node = *leader] { pump_.Feed(Disconnected{node}); });
 }

@@ -57,6 +57,29 @@ TEST(EmptySingleNode, JoinsTheClusterThatHasItAsAMember) {
   }
 }
 
+TEST(EmptySingleNode, ThatIsBackBeforeTheNextHeartbeatIsClaimedInTime) {
+  NodeWorld world;
+  world.GrowTo(3);
+  ASSERT_TRUE(world.Put(1, "k", "v").ok());
+  for (const std::uint64_t id : {1, 2, 3}) {
+    world.Crash(id);
+    RaftOptions& raft = world[id].options.raft;
+    raft.heartbeat_interval = Duration::Seconds(2);
+    raft.election_timeout_min = Duration::Seconds(4);
+    raft.election_timeout_max = Duration::Seconds(6);
+    world.Start(id);
+  }
+  static_cast<void>(world.node(world.AwaitLeader()).TransferLeadership(NodeId(2)));
+  ASSERT_TRUE(world.RunUntil([&] { return world.node(2).raft().leads(); }));
+  world.loop.RunFor(Duration::Millis(100));
+  world.Crash(1);
+  world[2].transport->Disconnect(world[1].endpoint);
+  const Machine& machine = StartEmptyWithSingle(world);
+  ASSERT_TRUE(Started(world, 1));
+  EXPECT_FALSE(machine.trace.Has("Initialized with"));
+  EXPECT_EQ(world.Get(1, "k"), "v");
+}
+
 TEST(EmptySingleNode, JoinsWheneverItsPowerFailsMeanwhile) {
   for (int millis = 0; millis < 1500; millis += 7) {
     NodeWorld world;

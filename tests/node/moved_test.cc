@@ -374,6 +374,20 @@ TEST(DirectoryOfARelease, KeepsItsIdAtHomeAndLosesItElsewhere) {
   EXPECT_NE(world[13].log.contents.incarnation, id);
 }
 
+TEST(MovedMajority, ThatOnlySpellsItsAddressesAnewDoesNotWait) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  for (const std::uint64_t id : {1, 2, 3}) {
+    world.Crash(id);
+    world[id].options.raft_advertise.host = "alias-" + std::to_string(id);
+    world.network.aliases[world[id].options.raft_advertise] = world[id].endpoint;
+  }
+  const Instant begun = world.loop.Now();
+  StartAll(world, {1, 2, 3});
+  EXPECT_LT(world.loop.Now() - begun, Duration::Millis(2500));
+  EXPECT_EQ(world.Get(3, "k"), "v");
+}
+
 TEST(MovedVoter, WhoseOldAddressLeadsToItselfKeepsItsPlace) {
   NodeWorld world;
   GrowWithData(world, 2);

@@ -103,7 +103,7 @@ void Lifecycle::Handle(const JoinEnded& ended, const View&) {
   } else if (ended.result == Result::kRemoved) {
     Fail({ExitReason::kRemoved});
   } else if (const auto* moved = std::get_if<Moved>(&state_); moved != nullptr && ended.result == Result::kCopy) {
-    Fail({ExitReason::kCopy, moved->from});
+    if (!OwnsFormerAddress()) Fail({ExitReason::kCopy, moved->from});
   } else if (auto* joining = std::get_if<Joining>(&state_)) {
     if (ended.result == Result::kRefused) joining->refusals[asked] = ended.detail;
     if (ended.result != Result::kJoined) return;

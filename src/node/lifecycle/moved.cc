@@ -50,7 +50,9 @@ void Lifecycle::Advance(Moved& moved, const View& view) {
   WatchMembers(moved, view);
   const std::optional<Wait> fork = FindFork(view.raft);
   if (fork && fork->reason == Wait::Reason::kLeftBehind) return Follow(fork->peer, directory_.id);
-  const bool has_waited = now_ >= moved.since + setup_.grace || view.raft.membership().nodes.size() == 1;
+  // The grace period is for an original that is just restarting, and needs its address and the other members for that.
+  const bool has_waited =
+      now_ >= moved.since + setup_.grace || OwnsFormerAddress() || view.raft.membership().nodes.size() == 1;
   // A release does not tell whether it has a leader, so it is asked in any case.
   if (has_waited && !JoinTargets(view).empty()) {
     moved.listens = true;

@@ -106,7 +106,8 @@ std::string DescribeTimeout(const Failure& failure, const Situation& situation) 
     return NameOf(options) + " was at " + ToString(failure.peer) + " and is started at " +
            ToString(options.raft_advertise) + ", and no other member has answered for " +
            DescribeDuration(options.wait_leader_timeout) +
-           ". Start the other members. If they have moved too, name a new address of one of them in `join`";
+           ". Start the other members. If they have moved too, name a new address of one of them in `join`. If this "
+           "directory was made of the backup of another cluster, import it again with `--initial-cluster`";
   }
   return "timeout after " + DescribeDuration(options.wait_leader_timeout) + " when receive an active leader latest: " +
          DescribeMetrics(situation.view.raft.status(), situation.last_applied) + ". " + DescribeSilence(situation);
