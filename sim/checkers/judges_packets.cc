@@ -39,7 +39,7 @@ void Judges::OnLeave(const io::Packet& packet) {
       election_safety_.OnActsAsLeader(packet.from, term);
       if (LeaderLog(packet.from, term) != nullptr) OnAppendSent(sender, message_);
       if (sender.own_fork && sender.own_fork->term == term) return;  // see OnForkStored
-      break;
+      return promises_.OnSend(sender.id, message_, sender.disk, nullptr);
     }
     case pb::PeerMessage::kReadIndexResponse:
       if (!message_.read_index_response().has_end() || MayConfirmReads(sender.raft->core())) return;

@@ -19,6 +19,14 @@ constexpr std::uint32_t kRetirePpm = 200'000;  // of the exits of machines that 
 constexpr io::DrawKind kHelpDelay("operator.help_delay");
 constexpr io::DrawKind kRetire("operator.retire");
 
+// A limit of the product: a restore replaces the members in the state only, so an empty node that replays the old log
+// from its first entry arrives at other rows.
+bool HasWholeImportedLog(Cluster& cluster) {
+  return std::ranges::any_of(cluster.nodes(), [&](NodeId id) {
+    return cluster.DirectoryOf(id).is_imported && cluster.machine(id).disk().DurableLog().Find(LogIndex(0)) != nullptr;
+  });
+}
+
 }  // namespace
 
 Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, Probes& probes)
@@ -48,6 +56,8 @@ Situation Operator::situation() const {
 
 bool Operator::Tolerates(Hazard hazard, const NodeSet& machines) const {
   const auto is_ours = [this](NodeId machine) { return IsMember(machine) && cluster_.histories().InMain(machine); };
+  const bool loses = hazard == Hazard::kLoss || hazard == Hazard::kOldDisk || hazard == Hazard::kCorruptLog;
+  if (loses && options_.restore != 0 && HasWholeImportedLog(cluster_)) return false;
   return std::ranges::all_of(machines, is_ours) && sim::Tolerates(situation(), hazard, machines);
 }
 
@@ -214,7 +224,10 @@ bool Operator::NeedsHelp(NodeId machine) {
   if (!cluster_.Running(machine)) return false;
   const Branch& branch = cluster_.histories().Of(machine);
   if (&branch == &cluster_.histories().main()) {
-    return confirms_moves_ && cluster_.Find(machine)->status().awaits_confirmation;
+    // A new directory at an unexpected address gets no refusal while the cluster needs it for a leader.
+    const bool is_misplaced = cluster_.DirectoryOf(machine).is_moved && !cluster_.Leader() &&
+                              world_.now() > Of(machine).started_at + kStartPatience && !MayHoldVote(machine);
+    return confirms_moves_ && (is_misplaced || cluster_.Find(machine)->status().awaits_confirmation);
   }
   // A cluster claims an empty `single` node by itself, if it expects the node at that address.
   return branch.parent != nullptr || !Of(machine).has_single || !IsExpected(machine);
