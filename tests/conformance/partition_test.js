@@ -49,7 +49,8 @@ function leaderAmong(at, indexes = [0, 1, 2]) {
 const mustPut = (client, name, value) => waitFor('a write', async () => (await client.put(name, value)).code === status.OK);
 
 describe('leadership lost while a write is in flight', () => {
-  const at = threeNodes(QUICK);
+  // A write has to reach the isolated leader before it steps down, after two heartbeat intervals.
+  const at = threeNodes('heartbeat_interval = 300');
 
   test('3.3 KvTransaction is "not leader" with the hint once another leader has taken its place', async () => {
     const old = await leaderAmong(at);
