@@ -12,6 +12,7 @@
 #include "sim/checkers/invariants/rehearsal.h"
 #include "sim/checkers/invariants/retirement.h"
 #include "sim/world/trace_probes.h"
+#include "sm/read.h"
 
 namespace metasrv::sim {
 namespace {
@@ -268,6 +269,8 @@ bool Judges::AnyFollowerIsSlow(NodeId elected) const {
 }
 
 void Judges::OnExport(NodeId id, const node::ExportSource& source) {
+  // A directory that has just followed a fork may be the first to show it the shared entries.
+  if (const auto last = sm::ReadLastApplied(*source.state)) history_.AdvanceTo(*last);
   CheckExport(Name(id), source, history_, log_matching_, verdict_);
 }
 

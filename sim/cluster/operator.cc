@@ -205,7 +205,8 @@ void Operator::FollowExchanges() {
 // Nodes find each other after moves only if some `join` names a new address.
 void Operator::PerhapsReconfigure(Member& member) {
   const NodeId machine = member.machine;
-  if (!confirms_moves_ || !cluster_.Running(machine) || cluster_.Ready(machine) || StaysOutside(member)) return;
+  if (!confirms_moves_ || !cluster_.Running(machine) || cluster_.Ready(machine)) return;
+  if (StaysOutside(member) && (cluster_.Leader() || !MayHoldVote(machine))) return;
   if (world_.now() < member.started_at + kStartPatience) return;
   const auto is_unknown = [&](NodeId peer) {
     const Endpoint& address = cluster_.EndpointOf(peer);
@@ -216,6 +217,10 @@ void Operator::PerhapsReconfigure(Member& member) {
   world_.Note("the operator gives " + Name(machine) + " the new addresses");
   member.has_single = false;
   member.names_all = true;
+  if (StaysOutside(member)) {  // the cluster needs it, so the operator gives the removal up
+    member.removal = Removal::kRejoining;
+    ++member.rejoin_count;
+  }
   cluster_.Kill(machine);
   cluster_.Start(machine);
 }
@@ -229,8 +234,12 @@ bool Operator::NeedsHelp(NodeId machine) {
                               world_.now() > Of(machine).started_at + kStartPatience && !MayHoldVote(machine);
     return confirms_moves_ && (is_misplaced || cluster_.Find(machine)->status().awaits_confirmation);
   }
-  // A cluster claims an empty `single` node by itself, if it expects the node at that address.
-  return branch.parent != nullptr || !Of(machine).has_single || !IsExpected(machine);
+  // A cluster stops the second one of an empty `single` node by itself, if it expects the node at that address. Once
+  // other nodes have joined the second one, that takes a leader.
+  const std::vector<Membership> own = branch.judges.Memberships();
+  const bool has_grown = !own.empty() && own.back().nodes.size() > 1;
+  return branch.parent != nullptr || !Of(machine).has_single || !IsExpected(machine) ||
+         (has_grown && !cluster_.Leader());
 }
 
 void Operator::Help(NodeId machine) {

@@ -16,7 +16,7 @@ class TwoHistories : public testing::Test {
 
   void Apply(NodeId machine, Oracle::Token token) {
     pb::Command command;
-    command.mutable_upsert_kv()->set_key("k");
+    command.mutable_remove_node()->set_node_id(9);
     Judges& judges = histories_.Of(machine).judges;
     command.set_time_ms(token);
     judges.OnImported(machine, {Entry::Normal(Id(1, 0), command.SerializeAsString())});
