@@ -389,6 +389,8 @@ void Node::Impl::Send(NodeId to, MessageEncoder::Parts message) {
 }
 
 void Node::Impl::SendTo(const Endpoint& there, MessageEncoder::Parts message) {
+  // Receivers take the sender's address for that of its node.
+  if (startup_.lifecycle().IsDeaf()) return;
   if (!message.rest) return context_.env.transport.Send(there, std::move(message.head));
   context_.env.transport.SendShared(there, std::move(message.head), std::move(message.rest));
 }

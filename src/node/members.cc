@@ -155,8 +155,14 @@ void Members::NextJoinStep(const RequestPtr& request) {
 
 void Members::OnJoinFailed(const RequestPtr& request, const MembershipDone& ended) {
   const NodeId node = NodeOf(request->body);
-  const Outcome outcome = ToOutcome(ended, "node " + std::to_string(node.value()) + " can not join");
+  Outcome outcome = ToOutcome(ended, "node " + std::to_string(node.value()) + " can not join");
   const bool leaves_record = request->added_record && outcome.reply.error() == pb::FORWARD_REFUSED;
+  // The name of a node that asks for itself may not resolve here yet, so it is worth another attempt.
+  const lifecycle::JoinRequest join = DecodeJoin(request->body);
+  if (ended.result == MembershipResult::kNotCaughtUp && join.directory != Incarnation() &&
+      !lifecycle::IsFixed(join.address)) {
+    outcome.reply.set_error(pb::FORWARD_IN_PROGRESS);
+  }
   if (!leaves_record || Effective().Contains(node)) return Finish(request, outcome);
   RemoveRecord(node, [this, request, outcome](const Outcome&) { Finish(request, outcome); });
 }

@@ -132,9 +132,10 @@ class Members(ClusterTest):
         config = f"localhost:{first.raft}"
         lost = self.node(2, join=[config])
         edit(lost, 'raft_advertise_host = "localhost"', 'raft_advertise_host = "nowhere.invalid"')
-        lost.start()
+        lost.start("--wait-leader-timeout", "10000")  # the name is tried until then
         self.assertEqual(1, lost.process.wait(timeout=60))
         self.assertIn("did not catch up in time", lost.output())
+        wait_for("the last attempt to be taken back", lambda: len(first.members()) == 1)
         self.assertEqual(([1], []), (self.voters(first), first.cluster_status()["non_voters"]))
         self.assertEqual(["1"], [member["name"] for member in first.members()])
         self.assertTrue(first.put("k", "v"))

@@ -285,6 +285,32 @@ TEST(MovedMajority, MovesAgainAndTakesInAnEmptyNode) {
   EXPECT_EQ(world.Get(2, "k"), "v");
 }
 
+TEST(MovedPair, RefillsAMemberThatLosesItsVolumeAfterwards) {
+  NodeWorld world;
+  GrowWithData(world, 2);
+  StopAndCopy(world, 2);
+  StartAll(world, {11, 12});
+  world.Crash(12);
+  world.loop.RunFor(Duration::Seconds(5));
+  world.Add(12).options.raft.id = NodeId(2);
+  world[12].options.join = {world[11].endpoint};
+  StartAll(world, {12});
+  EXPECT_EQ(world.Get(12, "k"), "v");
+}
+
+TEST(MovedCopy, SendsNoRaftMessageBeforeALeaderIsToCountIt) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  StopAndCopy(world, 3);
+  world[11].state = sm::MemStore();  // it replays its log, and passes checkpoints
+  world[11].options.checkpoint_interval = 1;
+  std::size_t sent = 0;
+  world.network.on_send = [&](const std::string&) { ++sent; };
+  world.Start(11);
+  world.loop.RunFor(Duration::Seconds(20));
+  EXPECT_EQ(sent, 0U);
+}
+
 TEST(UnmovedMember, FollowsAMovedMajorityOnlyAtTheOperatorsWord) {
   for (const bool keeps_running : {true, false}) {
     NodeWorld world;

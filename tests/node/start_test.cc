@@ -91,6 +91,7 @@ TEST(Join, ThatFailsBlamesALeaderThatAdvertisesLocalhost) {
   world.Start(1);
   ASSERT_TRUE(Started(world, 1));
   world.Add(2).options.join = {world[1].endpoint};
+  world[2].options.wait_leader_timeout = Duration::Seconds(20);
   world.Start(2);
   ASSERT_TRUE(world.RunUntil([&] { return world[2].started.has_value(); }));
   ASSERT_FALSE(world[2].started->has_value());
@@ -106,6 +107,18 @@ TEST(Join, GoesOnUntilItsNameResolves) {
   world.loop.RunFor(Duration::Seconds(100));
   EXPECT_TRUE(world.node(2).status().waiting.contains("no answer from seed:28003"));
   world.network.aliases[{"seed", 28003}] = world[1].endpoint;
+  EXPECT_TRUE(Started(world, 2));
+}
+
+TEST(Join, GoesOnUntilTheLeaderCanResolveTheNewNodesName) {
+  NodeWorld world;
+  world.GrowTo(1);
+  world.Add(2).options.join = {world[1].endpoint};
+  world[2].options.raft_advertise = {"pod-2", 28003};
+  world.Start(2);
+  world.loop.RunFor(Duration::Seconds(40));
+  EXPECT_TRUE(world.Put(1, "k", "v").ok());
+  world.network.aliases[{"pod-2", 28003}] = world[2].endpoint;
   EXPECT_TRUE(Started(world, 2));
 }
 

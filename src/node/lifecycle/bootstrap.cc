@@ -26,9 +26,10 @@ void Lifecycle::Advance(Listening& listening, const View& view) {
   Enter(Bootstrapping{});
 }
 
-void Lifecycle::Handle(const Bootstrapped&, const View&) {
+void Lifecycle::Handle(const Bootstrapped&, const View& view) {
   CHECK(std::holds_alternative<Bootstrapping>(state_));
-  Enter(Idle{.must_register = true});
+  // Raft ignores the bootstrap when the disk has just become full or stalled.
+  view.raft.log().last() ? Enter(Idle{.must_register = true}) : Enter(Listening{now_});
 }
 
 // A cluster that records another directory for this node at this address is older than this directory. It stops a

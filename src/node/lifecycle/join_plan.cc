@@ -42,6 +42,11 @@ JoinPlan StepsFor(const JoinRequest& request, const Raft& raft) {
 
 }  // namespace
 
+bool IsFixed(const Endpoint& address) {
+  const std::string& host = address.host;
+  return host == "localhost" || host.contains(':') || host.find_first_not_of("0123456789.") == std::string::npos;
+}
+
 bool ReplacesVoter(const JoinRequest& request, const Raft& raft) {
   return raft.membership().IsVoter(request.node) && request.directory != Incarnation() &&
          !raft.CountsDisk(request.node, request.directory);

@@ -56,6 +56,9 @@ struct JoinPlan {
 [[nodiscard]] std::expected<JoinPlan, JoinRefusal> PlanJoin(const JoinRequest& request, const Raft& raft,
                                                             const JoinFacts& facts);
 
+// An IP address, or localhost. Any other name may resolve late, or lead somewhere else at the next attempt.
+[[nodiscard]] bool IsFixed(const Endpoint& address);
+
 // The node votes, with another directory than the one that asks.
 [[nodiscard]] bool ReplacesVoter(const JoinRequest& request, const Raft& raft);
 

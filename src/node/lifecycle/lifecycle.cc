@@ -154,7 +154,9 @@ bool Lifecycle::Admits(ClusterId sender, bool sender_is_forked, const Raft& raft
 }
 
 bool Lifecycle::IsDeaf() const {
-  if (is_storing_ || std::holds_alternative<Listening>(state_) || std::holds_alternative<Failed>(state_)) return true;
+  const bool has_no_cluster =
+      std::holds_alternative<Listening>(state_) || std::holds_alternative<Bootstrapping>(state_);
+  if (is_storing_ || has_no_cluster || std::holds_alternative<Failed>(state_)) return true;
   if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->listens;
   return std::holds_alternative<Idle>(state_) && HasNewId();
 }

@@ -31,7 +31,7 @@ class Lifecycle {
   [[nodiscard]] bool IsForked(const Raft& raft) const;
   // Whether Raft may be given a message whose sender is bound to `sender`.
   [[nodiscard]] bool Admits(ClusterId sender, bool sender_is_forked, const Raft& raft) const;
-  // The node takes no part in Raft for now.
+  // The node neither takes nor sends Raft messages for now.
   [[nodiscard]] bool IsDeaf() const;
 
   [[nodiscard]] const State& state() const { return state_; }
@@ -96,6 +96,8 @@ class Lifecycle {
   [[nodiscard]] std::vector<Sighting> MovedPeers(const Raft& raft) const;
   [[nodiscard]] bool Pledge(const std::vector<Sighting>& peers, const Profile& self);
   [[nodiscard]] bool ForkWithPledges(const std::vector<Sighting>& peers, const Profile& self, const View& view);
+  [[nodiscard]] std::vector<Sighting> Forks(const Raft& raft) const;
+  [[nodiscard]] bool RedeemPledge(const Raft& raft);
   [[nodiscard]] std::optional<Wait> FindFork(const Raft& raft) const;
   void Follow(const Endpoint& peer, Incarnation id);
   void TakeFormerId();
@@ -113,6 +115,7 @@ class Lifecycle {
   [[nodiscard]] JoinRequest RequestFor(const Raft& raft) const;
   [[nodiscard]] bool IsHopeless(const Joining& joining, const View& view) const;
   [[nodiscard]] std::vector<std::string> JoinErrors(const Joining& joining) const;
+  [[nodiscard]] bool ChooseFork(const Raft& raft);
   [[nodiscard]] bool IsLeftBehind(const View& view);
   [[nodiscard]] bool IsLonely() const { return now_ >= leader_seen_at_ + setup_.grace; }
   void StartRegistering(bool must_write);

@@ -8,16 +8,11 @@
 namespace metasrv::lifecycle {
 namespace {
 
-constexpr Duration kJoinPause = Duration::Millis(500);
+constexpr std::uint64_t kJoinPauseMinMillis = 100;
+constexpr std::uint64_t kJoinPauseSpreadMillis = 600;
 constexpr Duration kAttemptsPerAddress = Duration::Seconds(2);
 constexpr Duration kFirstPause = Duration::Millis(500);
 constexpr Duration kLongestPause = Duration::Seconds(5);
-
-// Any other name may lead somewhere else at the next attempt.
-bool IsFixed(const Endpoint& address) {
-  const std::string& host = address.host;
-  return host == "localhost" || host.contains(':') || host.find_first_not_of("0123456789.") == std::string::npos;
-}
 
 bool IsIn(const std::vector<Endpoint>& addresses, const Endpoint& address) {
   return std::ranges::find(addresses, address) != addresses.end();
@@ -43,11 +38,10 @@ std::vector<Endpoint> Lifecycle::JoinTargets(const View& view) const {
     const Profile& peer = sighting.profile();
     if (!peer.has_leader && peer.standing != Standing::kUnknown) continue;
     if (joining != nullptr && joining->refusals.contains(sighting.address)) continue;
-    const bool is_empty = !raft.log().last() && !IsForked(raft);
-    const bool is_ours = IsOurs(peer, raft) || is_empty;
+    const bool is_ours = IsOurs(peer, raft);
     if (IsIn(setup_.join, sighting.address) && (is_ours || asks_any)) {
       configured.push_back(sighting.address);
-    } else if (is_ours && (sighting.claims || !is_empty)) {
+    } else if (is_ours && (sighting.claims || raft.log().last() || IsForked(raft))) {
       others.push_back(sighting.address);
     }
   }
@@ -84,9 +78,6 @@ void Lifecycle::AskToJoin(const View& view) {
   const std::vector<Endpoint> targets = JoinTargets(view);
   if (targets.empty()) return;
   const Endpoint& target = targets[calls_.join_count % targets.size()];
-  // The first entries that a fork sends name its parent.
-  const bool is_fork = survey_.Find(target)->answer->profile.fork.has_value();
-  if (is_fork && !view.raft.log().last() && !IsForked(view.raft)) return Follow(target, directory_.id);
   ++calls_.join_count;
   calls_.join = target;
   out_.join.emplace(target, RequestFor(view.raft));
@@ -96,7 +87,9 @@ void Lifecycle::Handle(const JoinEnded& ended, const View&) {
   using Result = JoinEnded::Result;
   CHECK(calls_.join.has_value());
   const Endpoint asked = *std::exchange(calls_.join, std::nullopt);
-  calls_.next_join_at = now_ + kJoinPause;
+  // Two copies of one directory must not take the leader's attention from each other for ever.
+  const std::uint64_t pause = kJoinPauseMinMillis + MixHash(setup_.life, calls_.join_count) % kJoinPauseSpreadMillis;
+  calls_.next_join_at = now_ + Duration::Millis(static_cast<std::int64_t>(pause));
   calls_.join_error = ended.detail;
   if (auto* serving = std::get_if<Serving>(&state_)) {
     serving->was_removed = ended.result == Result::kRemoved;
@@ -145,7 +138,7 @@ void Lifecycle::Advance(Joining& joining, const View& view) {
     return StartRegistering(true);
   }
   if (std::exchange(progress_, view.progress) != view.progress || !view.upstream.empty()) ExtendDeadline();
-  if (IsLeftBehind(view)) return;
+  if (raft.log().last() ? IsLeftBehind(view) : ChooseFork(raft)) return;
   const std::vector<std::string> errors = JoinErrors(joining);
   const bool is_hopeless = IsHopeless(joining, view);
   joining.hopeless_since = is_hopeless ? std::optional(joining.hopeless_since.value_or(now_)) : std::nullopt;
@@ -155,6 +148,19 @@ void Lifecycle::Advance(Joining& joining, const View& view) {
   }
   wait_ = {Wait::Reason::kJoin, {}, errors.empty() ? "" : errors.back()};
   AskToJoin(view);
+}
+
+// An empty directory binds itself to a fork before the first entries, which name the fork's parent. It does not wait
+// for a leader, for whose election a pair needs it.
+bool Lifecycle::ChooseFork(const Raft& raft) {
+  std::optional<Endpoint> chosen;
+  for (const Sighting& sighting : Sightings()) {
+    const Profile& peer = sighting.profile();
+    if (peer.standing == Standing::kMember && peer.cluster == cluster(raft)) return false;
+    if (peer.fork && (sighting.claims || IsIn(setup_.join, sighting.address))) chosen = sighting.address;
+  }
+  if (chosen) Follow(*chosen, directory_.id);
+  return chosen.has_value();
 }
 
 // An unmoved directory follows a fork only at the operator's word: the fork may be a test on copies.

@@ -1,6 +1,7 @@
 // A directory at a new address: the exchange by a quorum without it, or the fork of a quorum of moved voters
 // (docs/decisions/0035).
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -25,6 +26,13 @@ bool IsQuorum(const std::vector<Profile>& voters, const Raft& raft) {
                    [&](NodeId id) { return std::ranges::find(voters, id, &Profile::node) != voters.end(); });
 }
 
+// A fork's leader can repair this log like any follower's if it keeps every committed entry, and if no entry id stands
+// for two contents. The parent can break either only by living on after the fork's directories were copied.
+bool CanRepair(const Answer& fork, const Raft& raft) {
+  const LogId& first = fork.profile.fork->entry;
+  return raft.log().last_term() < first.term && raft.commit_end() <= first.index && fork.holds_end == raft.commit_end();
+}
+
 ForkPlan PlanFork(ClusterId cluster, ClusterId parent, std::vector<Profile> members, const View& view) {
   ForkPlan plan{{.cluster = cluster, .parent = parent, .highest_term = {}, .voters = {}, .former = {}, .commands = {}},
                 std::move(members)};
@@ -35,6 +43,11 @@ ForkPlan PlanFork(ClusterId cluster, ClusterId parent, std::vector<Profile> memb
   for (const auto& [node, address] : view.addresses) {
     const auto member = std::ranges::find(plan.members, node, &Profile::node);
     if (member == plan.members.end() || member->address != address) plan.input.former.push_back({node, address});
+  }
+  // A node that an earlier fork left behind may be on its way to join.
+  if (const std::optional<Fork>& earlier = view.raft.membership().identity.fork) {
+    const auto is_missing = [&](const FormerAddress& former) { return !view.addresses.contains(former.node); };
+    std::ranges::copy_if(earlier->former, std::back_inserter(plan.input.former), is_missing);
   }
   return plan;
 }
@@ -50,6 +63,7 @@ void Lifecycle::Advance(Moved& moved, const View& view) {
   WatchMembers(moved, view);
   const std::optional<Wait> fork = FindFork(view.raft);
   if (fork && fork->reason == Wait::Reason::kLeftBehind) return Follow(fork->peer, directory_.id);
+  if (RedeemPledge(view.raft)) return;
   // The grace period is for an original that is just restarting, and needs its address and the other members for that.
   const bool has_waited =
       now_ >= moved.since + setup_.grace || OwnsFormerAddress() || view.raft.membership().nodes.size() == 1;
@@ -168,19 +182,39 @@ void Lifecycle::Advance(Forking&, const View& view) {
 
 // --- following a fork
 
-// The fork's leader can repair this log like any follower's if it keeps every committed entry, and if no entry id
-// stands for two contents. The parent can break either only by living on after this directory's peers were copied.
+// Members of forks of this directory's cluster.
+std::vector<Lifecycle::Sighting> Lifecycle::Forks(const Raft& raft) const {
+  std::vector<Sighting> forks;
+  for (const Sighting& sighting : Sightings()) {
+    const Profile& peer = sighting.profile();
+    if (peer.fork && peer.cluster != cluster(raft) && Admits(peer.fork->parent, false, raft)) forks.push_back(sighting);
+  }
+  return forks;
+}
+
+// The directory has moved again since it pledged, so the fork has recorded an id that it has given up. It is a moved
+// voter of the fork then, with that id as its former one.
+bool Lifecycle::RedeemPledge(const Raft& raft) {
+  if (directory_.record.pledge == Incarnation()) return false;
+  for (const Sighting& fork : Forks(raft)) {
+    const Incarnation recorded = fork.answer.recorded;
+    if (recorded == Incarnation() || recorded == directory_.id || !CanRepair(fork.answer, raft)) continue;
+    Tell({Note::Kind::kFollows, fork.address});
+    Store({directory_.id, {.home = setup_.address, .former = recorded, .follows = fork.profile().cluster}});
+    return true;
+  }
+  return false;
+}
+
+// The fork that has a place for this directory, if any: kLeftBehind when the directory can take it.
 std::optional<Wait> Lifecycle::FindFork(const Raft& raft) const {
   std::optional<Wait> found;
-  for (const Sighting& sighting : Sightings()) {
-    const std::optional<Fork>& fork = sighting.profile().fork;
-    if (!fork || sighting.profile().cluster == cluster(raft) || !Admits(fork->parent, false, raft)) continue;
-    const bool is_voter = sighting.answer.recorded == directory_.id;
-    if (!is_voter && !sighting.answer.left_behind) continue;
-    const bool fits = raft.log().last_term() < fork->entry.term && raft.commit_end() <= fork->entry.index &&
-                      sighting.answer.holds_end == raft.commit_end();
-    if (fits && is_voter) return Wait{Wait::Reason::kLeftBehind, sighting.address};
-    if (fits || !found) found = {fits ? Wait::Reason::kLeftBehind : Wait::Reason::kDivergedFromFork, sighting.address};
+  for (const Sighting& fork : Forks(raft)) {
+    const bool is_voter = fork.answer.recorded == directory_.id;
+    if (!is_voter && !fork.answer.left_behind) continue;
+    const bool fits = CanRepair(fork.answer, raft);
+    if (fits && is_voter) return Wait{Wait::Reason::kLeftBehind, fork.address};
+    if (fits || !found) found = {fits ? Wait::Reason::kLeftBehind : Wait::Reason::kDivergedFromFork, fork.address};
   }
   return found;
 }

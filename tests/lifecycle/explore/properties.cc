@@ -74,7 +74,7 @@ std::optional<std::string> Properties::CheckForks() const {
 // Once every directory runs and is connected: after copies the original cluster has a leader, and after moves or a wipe
 // every process serves, unless the operator is asked. A wipe together with either may be more than a quorum survives.
 std::optional<std::string> Properties::CheckLiveness(const World& world, bool was_wiped, bool was_moved) const {
-  if (was_wiped + was_moved + world.has_copies() > 1 || world.has_moved_pledge()) return std::nullopt;
+  if (was_wiped + was_moved + world.has_copies() > 1) return std::nullopt;
   bool has_leader = false;
   bool all_serve = true;
   for (std::size_t i = 0; i < world.machines().size(); ++i) {

@@ -108,7 +108,6 @@ bool World::Take(const Action& action) {
       target.may_follow = true;
       has_copies_ |= action.kind == Kind::kCopy;
       if (action.kind == Kind::kCopy) break;
-      has_moved_pledge_ |= machine.volume->directory && machine.volume->directory->record.pledge != Incarnation();
       Stop(machine);
       machine = {.node = machine.node, .address = machine.address};
       break;
@@ -186,7 +185,6 @@ std::uint64_t World::WriteCount() const {
 Digest World::digest() const {
   StateDigest digest;
   digest.Add(has_copies_);
-  digest.Add(has_moved_pledge_);
   for (const Machine& machine : machines_) {
     for (const bool flag : {machine.volume.has_value(), machine.is_isolated, machine.may_follow}) digest.Add(flag);
     digest.Add(machine.is_declared_gone);

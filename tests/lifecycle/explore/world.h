@@ -60,8 +60,6 @@ class World {
   [[nodiscard]] std::string DescribeMachines() const;
 
   [[nodiscard]] const std::vector<Machine>& machines() const { return machines_; }
-  // A fork may have recorded an id that this directory no longer knows.
-  [[nodiscard]] bool has_moved_pledge() const { return has_moved_pledge_; }
   [[nodiscard]] bool has_copies() const { return has_copies_; }
 
  private:
@@ -80,7 +78,6 @@ class World {
   Instant now_;
   std::uint64_t wipe_count_ = 0;
   bool has_copies_ = false;
-  bool has_moved_pledge_ = false;
 };
 
 }  // namespace metasrv::test
