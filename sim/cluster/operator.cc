@@ -27,6 +27,33 @@ bool HasWholeImportedLog(Cluster& cluster) {
   });
 }
 
+// A fork finds the members of its parent that its founder knew. Any other directory of an earlier cluster looks for a
+// leader until its start times out.
+bool IsUnknownToFork(NodeId node, ClusterId bound, const std::vector<Membership>& memberships) {
+  if (memberships.empty() || bound == ClusterId()) return false;
+  const MembershipIdentity& identity = memberships.front().identity;
+  if (!identity.fork || identity.cluster == bound) return false;
+  return identity.fork->parent != bound || std::ranges::count(identity.fork->former, node, &FormerAddress::node) == 0;
+}
+
+// The directory has pledged to one that has counted it for a fork, or may still do so.
+bool HasLivePledge(Cluster& cluster, NodeId machine, const std::vector<Membership>& memberships) {
+  const auto record_of = [&](NodeId id) {
+    return cluster.machine(id).disk().IssuedLog().record.value_or(io::DirectoryRecord());
+  };
+  const Incarnation pledge = record_of(machine).pledge;
+  const auto may_count = [&](NodeId id) {
+    return record_of(id).former == pledge && cluster.DirectoryOf(id).is_moved &&
+           cluster.machine(id).disk().IssuedLog().incarnation != pledge;
+  };
+  const auto has_counted = [&](const Membership& membership) {
+    return membership.identity.fork && membership.identity.cluster != cluster.Find(machine)->cluster() &&
+           HoldsVote(cluster.DirectoryOf(machine), membership);
+  };
+  return pledge != Incarnation() &&
+         (std::ranges::any_of(cluster.ids(), may_count) || std::ranges::any_of(memberships, has_counted));
+}
+
 }  // namespace
 
 Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, Probes& probes)
@@ -229,10 +256,13 @@ bool Operator::NeedsHelp(NodeId machine) {
   if (!cluster_.Running(machine)) return false;
   const Branch& branch = cluster_.histories().Of(machine);
   if (&branch == &cluster_.histories().main()) {
+    if (!confirms_moves_) return false;
+    if (cluster_.Find(machine)->status().awaits_confirmation) return true;
+    if (world_.now() < Of(machine).started_at + kStartPatience || MayHoldVote(machine)) return false;
     // A new directory at an unexpected address gets no refusal while the cluster needs it for a leader.
-    const bool is_misplaced = cluster_.DirectoryOf(machine).is_moved && !cluster_.Leader() &&
-                              world_.now() > Of(machine).started_at + kStartPatience && !MayHoldVote(machine);
-    return confirms_moves_ && (is_misplaced || cluster_.Find(machine)->status().awaits_confirmation);
+    const bool is_misplaced = cluster_.DirectoryOf(machine).is_moved && !cluster_.Leader();
+    return is_misplaced ||
+           IsUnknownToFork(cluster_.NodeOf(machine), cluster_.Find(machine)->cluster(), judges().Memberships());
   }
   // A cluster stops the second one of an empty `single` node by itself, if it expects the node at that address. Once
   // other nodes have joined the second one, that takes a leader.
@@ -243,7 +273,8 @@ bool Operator::NeedsHelp(NodeId machine) {
 }
 
 void Operator::Help(NodeId machine) {
-  if (cluster_.histories().InMain(machine) && AreOldProcessesGone(machine)) {
+  const bool is_asked = cluster_.histories().InMain(machine) && cluster_.Find(machine)->status().awaits_confirmation;
+  if (is_asked && AreOldProcessesGone(machine)) {
     world_.Note("the operator confirms a move to " + Name(machine));
     probes_.Hit(cluster_.DirectoryOf(machine).is_moved ? Probe::k_move_confirmed : Probe::k_fork_confirmed);
     cluster_.machine(machine).loop().Post([this, machine] { cluster_.Find(machine)->ConfirmMove([](const auto&) {}); });
@@ -255,7 +286,9 @@ void Operator::Help(NodeId machine) {
 
 // The statement of ConfirmMove. A copy holds no vote, and a node that a clone claims to have left behind still has one.
 bool Operator::AreOldProcessesGone(NodeId machine) const {
-  if (cluster_.DirectoryOf(machine).is_moved) return MayHoldVote(machine);
+  if (cluster_.DirectoryOf(machine).is_moved) {
+    return MayHoldVote(machine) && !HasLivePledge(cluster_, machine, judges().Memberships());
+  }
   const Situation now = situation();
   if (now.has_clone || now.memberships.empty()) return false;
   const auto& fork = now.memberships.front().identity.fork;

@@ -167,6 +167,8 @@ bool HoldsVote(const Directory& directory, const Membership& membership) {
 
 bool Tolerates(Situation situation, Hazard hazard, const NodeSet& machines) {
   for (const NodeId machine : machines) Apply(hazard, machine, situation);
+  // A corrupt directory may become the only voter by a bootstrap.
+  if (situation.memberships.empty()) return std::ranges::none_of(situation.directories, IsCorrupt);
   if (RevivesPair(situation)) return false;
   // An exchange begins after a grace period, by which time the leader misses every directory that is lost now.
   const bool is_slow = hazard == Hazard::kMove || hazard == Hazard::kCopy;

@@ -109,6 +109,8 @@ TEST(FaultModel, ACorruptLogMustBeSurvivableAfterEveryJoinThatIsStillToCome) {
   EXPECT_TRUE(Tolerates(situation, Hazard::kCorruptLog, {kB}));
   situation.candidates.push_back(kC);
   EXPECT_FALSE(Tolerates(situation, Hazard::kCorruptLog, {kB}));
+  situation.memberships.clear();
+  EXPECT_FALSE(Tolerates(situation, Hazard::kCorruptLog, {kA}));
 }
 
 TEST(FaultModel, ACorruptStateNeedsAQuorumOfTheOthers) {
