@@ -127,8 +127,9 @@ void Lifecycle::Gather(Moved& moved, const View& view) {
   const auto has_former_id = [&](const Sighting& peer) { return peer.profile().directory == self.pledge; };
   const bool has_pledged = self.pledge != Incarnation() && std::ranges::none_of(Sightings(), has_former_id);
   if (has_pledged ? std::ranges::any_of(peers, holds_pledge) : may_fork && IsQuorum(all, raft)) moved.hope_at = now_;
-  // A fork may count this directory as a voter while its own log still shows a learner.
-  const bool may_be_voter = raft.membership().IsVoter(setup_.node) || cluster(raft) != raft.cluster();
+  // A newer log may have this directory as a voter while its own log still shows a learner.
+  const auto records_it = [&](const Sighting& peer) { return peer.answer.recorded == self.former; };
+  const bool may_be_voter = raft.membership().IsVoter(setup_.node) || std::ranges::any_of(Sightings(), records_it);
   // A peer that stores a pledge or a fork is missing for a moment.
   if (now_ >= moved.hope_at + setup_.grace && may_be_voter) {
     wait_.reason = has_pledged ? Wait::Reason::kPledgeIsOpen : Wait::Reason::kNoQuorum;
