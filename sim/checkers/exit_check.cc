@@ -20,7 +20,9 @@ void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict)
   if (exit.reason == ExitReason::kDiscard && facts.has_client_data) verdict.Broken(kDiscardLosesNothing, detail);
   const auto holds_vote = [&](const Membership& membership) { return HoldsVote(facts.directory, membership); };
   const bool is_voter = !facts.memberships.empty() && std::ranges::all_of(facts.memberships, holds_vote);
-  if (is_voter && RejectsDirectory(exit.reason)) verdict.Broken(kVoterIsNotRejected, detail);
+  // A leader cannot tell a delayed message of the old process from a live one.
+  const bool may_hear_old_process = facts.directory.is_moved && exit.reason == ExitReason::kCopy;
+  if (is_voter && RejectsDirectory(exit.reason) && !may_hear_old_process) verdict.Broken(kVoterIsNotRejected, detail);
 }
 
 }  // namespace metasrv::sim

@@ -154,7 +154,10 @@ Duration Liveness::Patience() const {
   const std::vector<NodeId> core = Core();
   const Situation situation = operator_.situation();
   const auto is_settled = [&](NodeId id) {
-    const auto lists = [&](const Membership& membership) { return membership.Contains(cluster_.NodeOf(id)); };
+    const auto lists = [&](const Membership& membership) {
+      return cluster_.LearnsOnly(id) ? membership.Contains(cluster_.NodeOf(id))
+                                     : HoldsVote(cluster_.DirectoryOf(id), membership);
+    };
     return cluster_.Ready(id) && cluster_.histories().InMain(id) && std::ranges::all_of(situation.memberships, lists);
   };
   const bool may_exchange = std::ranges::any_of(situation.directories, &Directory::is_moved);

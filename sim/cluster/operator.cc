@@ -100,6 +100,7 @@ bool Operator::IsListed(NodeId node) const {
 
 bool Operator::MayHoldVote(NodeId machine) const {
   const Directory directory = cluster_.DirectoryOf(machine);
+  if (directory.health == Health::kEmpty) return false;
   const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
   return cluster_.histories().InMain(machine) && std::ranges::any_of(judges().Memberships(), holds);
 }
@@ -172,7 +173,11 @@ void Operator::OnExit(NodeId machine, ExitReason reason) {
   const bool is_misplaced =
       reason == ExitReason::kJoinFailed && IsListed(cluster_.NodeOf(machine)) && !IsExpected(machine);
   if (!RejectsDirectory(reason) && !is_misplaced) return;
-  if (!MayHoldVote(machine) || Tolerates(Hazard::kLoss, {machine})) Replace(machine);
+  // The leader of a pair records another directory before that is committed.
+  const auto leader = cluster_.Leader();
+  const bool is_replaced = reason == ExitReason::kDirectoryRefused && leader &&
+                           !HoldsVote(cluster_.DirectoryOf(machine), cluster_.Find(*leader)->raft().membership());
+  if (is_replaced || !MayHoldVote(machine)) Replace(machine);
 }
 
 void Operator::OnCorruptLog(NodeId machine) {
@@ -259,8 +264,9 @@ bool Operator::NeedsHelp(NodeId machine) {
     if (!confirms_moves_) return false;
     if (cluster_.Find(machine)->status().awaits_confirmation) return true;
     if (world_.now() < Of(machine).started_at + kStartPatience || MayHoldVote(machine)) return false;
-    // A new directory at an unexpected address gets no refusal while the cluster needs it for a leader.
-    const bool is_misplaced = cluster_.DirectoryOf(machine).is_moved && !cluster_.Leader();
+    // A new directory at an unexpected address gets no refusal if it knows no member, or the cluster has no leader.
+    const Directory directory = cluster_.DirectoryOf(machine);
+    const bool is_misplaced = directory.is_moved && (!cluster_.Leader() || directory.health == Health::kEmpty);
     return is_misplaced ||
            IsUnknownToFork(cluster_.NodeOf(machine), cluster_.Find(machine)->cluster(), judges().Memberships());
   }

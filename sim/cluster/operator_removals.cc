@@ -29,7 +29,8 @@ void Operator::Ask(NodeId via, pb::ForwardRequest request, std::function<void(co
 }
 
 void Operator::Leave(NodeId machine, NodeId via) {
-  if (!cluster_.histories().InMain(via)) return;
+  // An empty node may bootstrap, and answer for its own cluster.
+  if (!cluster_.histories().InMain(via) || cluster_.DirectoryOf(via).health == Health::kEmpty) return;
   Member& member = Of(machine);
   if (member.removal == Removal::kNone) member.removal = Removal::kRequested;
   ++member.open_removals;

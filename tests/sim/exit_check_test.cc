@@ -34,6 +34,13 @@ TEST_F(AnExit, RejectsOnlyADirectoryThatMayHaveLostItsVote) {
   EXPECT_EQ(Check(ExitReason::kCopy), "");
 }
 
+TEST_F(AnExit, MayTakeAMovedVoterForACopy) {
+  facts_.memberships = {UniformMembership({NodeId(1), NodeId(2)})};
+  facts_.directory.is_moved = true;
+  EXPECT_EQ(Check(ExitReason::kCopy), "");
+  EXPECT_EQ(Check(ExitReason::kForeignCluster), kVoterIsNotRejected.name);
+}
+
 TEST_F(AnExit, DiscardsOnlyAClusterWithoutClientData) {
   EXPECT_EQ(Check(ExitReason::kDiscard), "");
   facts_.has_client_data = true;

@@ -35,7 +35,10 @@ void Loyalty::OnClaim(NodeId candidate, Term term) {
 void Loyalty::OnVote(NodeId voter, Term term, Instant now, Duration span) {
   const std::optional<Round>& answered = voters_[voter].answered;
   if (!answered || answered->term < handed_over_ || now - answered->sent >= span) return;
-  if (voters_[voter].disconnects[answered->leader] >= answered->sent) return;
+  // The voter may follow a later leader already, and not have answered it yet.
+  for (const NodeId leader : {answered->leader, voters_[voter].asked.leader}) {
+    if (voters_[voter].disconnects[leader] >= answered->sent) return;
+  }
   verdict_.Broken(kLoyalty, Name(voter) + " votes in term " + std::to_string(term.value()) +
                                 ", but has answered what the leader of term " + std::to_string(answered->term.value()) +
                                 " sent " + std::to_string((now - answered->sent).millis()) + " ms ago");
