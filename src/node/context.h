@@ -61,6 +61,7 @@ struct Context {
   NodeOptions options;  // options.raft.id is the effective id
   Environment env;
   Lifetime lifetime;
+  ClusterId cluster{};  // that the data directory is bound to; 0: none yet
 
   [[nodiscard]] NodeId id() const { return options.raft.id; }
   [[nodiscard]] Instant Now() const { return env.clock.Now(); }

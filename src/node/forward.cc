@@ -202,6 +202,7 @@ void Forwarder::PassOn(JobPtr job, NodeId leader) {
   const Duration timeout = std::max(job->deadline - context_.Now(), Duration::Millis(1));
   const std::uint32_t hops = job->request.hops();
   job->request.set_hops(hops - 1);
+  job->request.set_cluster_id(context_.cluster.value());
   std::string bytes = job->request.SerializeAsString();
   job->request.set_hops(hops);
   job->asked = leader;

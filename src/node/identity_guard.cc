@@ -38,9 +38,12 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
     }
     return Verdict::kMisrouted;
   }
-  if (lifecycle.Admits(message.cluster, message.forked, pump_.raft())) return Verdict::kAdmitted;
+  if (lifecycle.Admits(message.from, message.cluster, message.forked, pump_.raft())) return Verdict::kAdmitted;
   context_.Emit({TraceKind::kForeignCluster, message.from.value(), message.cluster.value(), {}});
-  if (IsFromLeader(message) && !message.forked) {
+  // A fork and its parent have the same members, and neither has replaced the other.
+  const std::optional<Fork>& fork = pump_.raft().membership().identity.fork;
+  const bool is_parent = fork ? fork->parent == message.cluster : lifecycle.IsForked(pump_.raft());
+  if (IsFromLeader(message) && !message.forked && !is_parent) {
     rival_ = "node " + std::to_string(message.from.value()) + " at " + ToString(message.sender);
     rival_until_ = context_.Now() + kRivalLasts;
   }

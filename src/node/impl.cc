@@ -364,7 +364,15 @@ void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respo
     return respond(Failed(pb::FORWARD_REFUSED, "malformed request").reply.SerializeAsString());
   }
   if (request.has_identify()) return respond(startup_.Answer(request.identify()).SerializeAsString());
-  if (const auto reply = operator_calls_.Answer(request)) return respond(reply->SerializeAsString());
+  // A stale address or name may lead to a copy of the node that was meant, or to its successor in another cluster.
+  const ClusterId sender(request.cluster_id());
+  const bool is_foreign = sender != ClusterId() && !startup_.lifecycle().Admits(sender, false, pump_.raft());
+  if (const auto reply = is_foreign ? std::nullopt : operator_calls_.Answer(request))
+    return respond(reply->SerializeAsString());
+  if (is_foreign || startup_.lifecycle().IsDeaf()) {
+    return respond(
+        Failed(pb::FORWARD_NO_LEADER, "the node that was asked is not in this cluster").reply.SerializeAsString());
+  }
   forwarder_.Route(
       std::move(request), Forwarder::Reach::kAnywhere,
       [respond = std::move(respond)](const Outcome& outcome) mutable { respond(outcome.reply.SerializeAsString()); });

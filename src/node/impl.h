@@ -73,7 +73,7 @@ class Node::Impl final : public PumpListener {
   }
   [[nodiscard]] const Pump& pump() const { return pump_; }
   [[nodiscard]] NodeId id() const { return context_.id(); }
-  [[nodiscard]] ClusterId cluster() const { return startup_.lifecycle().cluster(pump_.raft()); }
+  [[nodiscard]] ClusterId cluster() const { return context_.cluster; }
 
  private:
   // PumpListener

@@ -77,6 +77,7 @@ void OperatorCalls::Order(NodeId at, pb::OrderRequest order,
                           std::function<void(std::expected<void, std::string>)> done) const {
   pb::ForwardRequest request;
   *request.mutable_order() = std::move(order);
+  request.set_cluster_id(context_.cluster.value());
   Ask(at, request, [done = std::move(done)](const Reply& reply) {
     done(reply ? ResultOf(*reply) : std::unexpected(reply.error()));
   });

@@ -346,6 +346,19 @@ TEST(ColdClone, AndProductionEachKeepTheirOwnWrites) {
   }
 }
 
+TEST(ColdClone, CannotPassAWriteOnToProduction) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  StopAndCopy(world, 3);
+  StartAll(world, {11, 12});
+  StartAll(world, {1, 2, 3});
+  const std::uint64_t follower = world.node(11).raft().leads() ? 12 : 11;
+  const std::uint64_t leader = world.node(1).leader()->value();
+  world.network.aliases[world[23 - follower].endpoint] = world[leader].endpoint;
+  EXPECT_FALSE(world.Put(follower, "test", "1").ok());
+  EXPECT_EQ(world.Get(leader, "test"), "");
+}
+
 TEST(ColdClone, OfOneVoterNeverCountsHoweverLongItWaits) {
   NodeWorld world;
   GrowWithData(world, 3);

@@ -32,18 +32,19 @@ void Lifecycle::Handle(const Bootstrapped&, const View& view) {
   view.raft.log().last() ? Enter(Idle{.must_register = true}) : Enter(Listening{now_});
 }
 
-// A cluster that records another directory for this node at this address is older than this directory. It stops a
-// cluster that has grown only through its leader, since the operator may have given it up and one member be left over.
+// A cluster that has this node at this address is older than this directory. It stops a cluster that has grown only
+// through its leader and with a recorded directory: the operator may have given it up, or restored it elsewhere.
 void Lifecycle::YieldToOlderCluster(const View& view) {
   const Raft& raft = view.raft;
   if (raft.cluster() == ClusterId() || raft.cluster() != directory_.record.bootstrapped) return;
-  const bool is_alone = raft.membership().nodes.size() == 1;
+  const bool is_unused = raft.membership().nodes.size() == 1 && !view.has_client_data;
+  const bool has_grown = raft.membership().Voters().size() > 1;
   for (const Sighting& sighting : Sightings()) {
     const Profile& claimant = sighting.profile();
     if (!sighting.claims || IsOurs(claimant, raft)) continue;
-    if (is_alone && !view.has_client_data) return Fail({ExitReason::kDiscard, sighting.address});
-    const Incarnation recorded = sighting.answer.recorded;
-    if (recorded == Incarnation() || recorded == directory_.id || !(is_alone || claimant.leads)) continue;
+    if (is_unused) return Fail({ExitReason::kDiscard, sighting.address});
+    const bool is_release = claimant.standing == Standing::kUnknown;  // it does not tell which address it means
+    if (is_release || (has_grown && (!claimant.leads || sighting.answer.recorded == Incarnation()))) continue;
     Directory next = directory_;
     next.record.is_superseded = true;
     Tell({Note::Kind::kClaimed, sighting.address});

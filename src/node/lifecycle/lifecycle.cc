@@ -153,6 +153,12 @@ bool Lifecycle::Admits(ClusterId sender, bool sender_is_forked, const Raft& raft
   return sender == own || sender == ClusterId() || own == ClusterId();
 }
 
+bool Lifecycle::Admits(NodeId node, ClusterId sender, bool sender_is_forked, const Raft& raft) const {
+  const bool began_empty = raft.cluster() != ClusterId() && raft.cluster() == directory_.record.bootstrapped;
+  if (began_empty && sender == ClusterId() && !raft.membership().Contains(node)) return false;
+  return Admits(sender, sender_is_forked, raft);
+}
+
 bool Lifecycle::IsDeaf() const {
   const bool has_no_cluster =
       std::holds_alternative<Listening>(state_) || std::holds_alternative<Bootstrapping>(state_);

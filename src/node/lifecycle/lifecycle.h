@@ -31,6 +31,9 @@ class Lifecycle {
   [[nodiscard]] bool IsForked(const Raft& raft) const;
   // Whether Raft may be given a message whose sender is bound to `sender`.
   [[nodiscard]] bool Admits(ClusterId sender, bool sender_is_forked, const Raft& raft) const;
+  // As above, for a process of `node`. A cluster that began empty has no unbound directories but those of its new
+  // members.
+  [[nodiscard]] bool Admits(NodeId node, ClusterId sender, bool sender_is_forked, const Raft& raft) const;
   // The node neither takes nor sends Raft messages for now.
   [[nodiscard]] bool IsDeaf() const;
 

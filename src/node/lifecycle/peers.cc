@@ -124,7 +124,7 @@ std::vector<Lifecycle::Sighting> Lifecycle::Sightings() const {
 }
 
 bool Lifecycle::IsOurs(const Profile& profile, const Raft& raft) const {
-  return Admits(profile.cluster, profile.fork.has_value(), raft);
+  return profile.life == 0 || Admits(profile.node, profile.cluster, profile.fork.has_value(), raft);
 }
 
 // Another process that runs as this node, and has the better right to.

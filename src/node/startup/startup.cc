@@ -68,7 +68,8 @@ void Startup::Post(lifecycle::Event event) {
 
 void Startup::OnQuiet() {
   const Raft& raft = parts_.pump.raft();
-  parts_.encoder.SetIdentity(raft.incarnation(), lifecycle_.cluster(raft), lifecycle_.IsForked(raft));
+  context_.cluster = lifecycle_.cluster(raft);
+  parts_.encoder.SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.IsForked(raft));
 }
 
 pb::ForwardReply Startup::Answer(const pb::IdentifyRequest& request) {

@@ -153,7 +153,7 @@ void Process::Register(lifecycle::Registration registration, Io io) {
 
 void Process::OnRaftPacket(const Endpoint& from, RaftPacket packet, Io io) {
   if (packet.to != setup_.node) return;
-  if (lifecycle_.IsDeaf() || !lifecycle_.Admits(packet.cluster, packet.is_forked, raft_)) {
+  if (lifecycle_.IsDeaf() || !lifecycle_.Admits(packet.from, packet.cluster, packet.is_forked, raft_)) {
     if (!packet.is_forked) Step(lifecycle::Contacted{from}, io);
     return;
   }
