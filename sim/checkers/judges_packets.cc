@@ -99,7 +99,9 @@ void Judges::OnArrive(const io::Packet& packet) {
 void Judges::OnDisconnect(NodeId node, NodeId peer) {
   probes_.Hit(Probe::k_disconnect_seen);
   const Raft* raft = At(node).raft;
-  if (raft != nullptr && !raft->core().options().lease) loyalty_.OnDisconnect(node, peer, world_.now());
+  if (raft == nullptr || raft->core().options().lease) return;
+  // A node acts on the hint after a moment, in which it may answer another heartbeat.
+  loyalty_.OnDisconnect(node, peer, world_.now() + raft->core().options().heartbeat_interval / 10);
 }
 
 }  // namespace metasrv::sim

@@ -83,8 +83,8 @@ Situation Operator::situation() const {
 
 bool Operator::Tolerates(Hazard hazard, const NodeSet& machines) const {
   const auto is_ours = [this](NodeId machine) { return IsMember(machine) && cluster_.histories().InMain(machine); };
-  const bool loses = hazard == Hazard::kLoss || hazard == Hazard::kOldDisk || hazard == Hazard::kCorruptLog;
-  if (loses && options_.restore != 0 && HasWholeImportedLog(cluster_)) return false;
+  const bool may_end_empty = hazard != Hazard::kRemoval && hazard != Hazard::kCorruptState;
+  if (may_end_empty && options_.restore != 0 && HasWholeImportedLog(cluster_)) return false;
   return std::ranges::all_of(machines, is_ours) && sim::Tolerates(situation(), hazard, machines);
 }
 

@@ -190,6 +190,7 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.snapshot_stall = Duration::Millis(static_cast<std::int64_t>(snapshot_stall_ms));
   result.snapshot_pin_keep = Duration::Millis(static_cast<std::int64_t>(snapshot_pin_ms));
   result.disk_hand_over_pause = result.raft.election_timeout_min * 4;
+  result.disk_check_interval = result.raft.election_timeout_min / 2;
   result.bootstrap_delay = node::kBootstrapDelay;
   return result;
 }

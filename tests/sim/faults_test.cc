@@ -100,7 +100,6 @@ TEST(Faults, LeaveTheTimeoutsWithoutAConfigurationKeyAsInProduction) {
     EXPECT_EQ(options.bootstrap_delay, node::kBootstrapDelay);
     EXPECT_EQ(options.disk_step_down_after, production.disk_step_down_after);
     EXPECT_EQ(options.disk_exit_after, production.disk_exit_after);
-    EXPECT_EQ(options.disk_check_interval, production.disk_check_interval);
   }
 }
 

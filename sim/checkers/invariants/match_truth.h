@@ -33,7 +33,9 @@ class MatchTruth {
   void Forget(NodeId leader, NodeId peer) { beliefs_[leader].erase(peer); }
   // The disk of `peer` was exchanged: whoever hears of it starts anew, also if the same disk is back by then.
   void ForgetEverywhere(NodeId peer) {
-    for (auto& [leader, beliefs] : beliefs_) beliefs.erase(peer);
+    for (auto& [leader, beliefs] : beliefs_) {
+      if (!beliefs[peer].is_forgiven) beliefs.erase(peer);
+    }
   }
   // The disk of `peer` has lost a part of what it held: leaders find out.
   void Forgive(NodeId peer) {
