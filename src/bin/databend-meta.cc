@@ -139,10 +139,12 @@ void LogStart(const server::Config& config) {
   if (config.log_storage.on) server::LogWarn("`log.storage` is not supported and was ignored");
 }
 
+// In one write, because the log may write to standard error at the same time.
 void PrintUpgrade() {
-  std::cerr << "Upgrade ondisk data if out of date: " << server::kDataVersion << "\n"
-            << "    Find and clean previous unfinished upgrading\n"
-            << "Upgrade ondisk data finished: " << server::kDataVersion << "\n";
+  const std::string version = server::kDataVersion;
+  std::cerr << "Upgrade ondisk data if out of date: " + version +
+                   "\n    Find and clean previous unfinished upgrading\n" + "Upgrade ondisk data finished: " + version +
+                   "\n";
 }
 
 // Ends the process's work in order; idle connections may make the final cleaning impossible.
