@@ -285,6 +285,16 @@ TEST(MovedMajority, MovesAgainAndTakesInAnEmptyNode) {
   EXPECT_EQ(world.Get(2, "k"), "v");
 }
 
+TEST(MovedMajority, WhoseBestDirectoryCannotLeadAsksTheOperator) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  StopAndCopy(world, 2);
+  world[11].log.has_room = false;
+  for (const std::uint64_t id : {11, 12}) world.Start(id);
+  ASSERT_TRUE(AwaitsConfirmation(world, 12));
+  EXPECT_EQ(world.node(12).cluster(), world.node(3).cluster());
+}
+
 TEST(MovedPair, RefillsAMemberThatLosesItsVolumeAfterwards) {
   NodeWorld world;
   GrowWithData(world, 2);

@@ -126,7 +126,12 @@ void Lifecycle::Gather(Moved& moved, const View& view) {
   const auto holds_pledge = [&](const Sighting& peer) { return peer.profile().former == self.pledge; };
   const auto has_former_id = [&](const Sighting& peer) { return peer.profile().directory == self.pledge; };
   const bool has_pledged = self.pledge != Incarnation() && std::ranges::none_of(Sightings(), has_former_id);
-  if (has_pledged ? std::ranges::any_of(peers, holds_pledge) : may_fork && IsQuorum(all, raft)) moved.hope_at = now_;
+  if (!may_fork || !IsQuorum(all, raft)) moved.lacking_at = now_;
+  // The directory with the best log gathers after its own grace period, unless it is unable to lead.
+  const auto gathers = [](const Sighting& peer) { return peer.profile().gathers; };
+  const bool is_due =
+      moved.gathers || std::ranges::any_of(peers, gathers) || now_ < moved.lacking_at + setup_.grace * 2;
+  if (has_pledged ? std::ranges::any_of(peers, holds_pledge) : moved.lacking_at < now_ && is_due) moved.hope_at = now_;
   // A newer log may have this directory as a voter while its own log still shows a learner.
   const auto records_it = [&](const Sighting& peer) { return peer.answer.recorded == self.former; };
   const bool may_be_voter = raft.membership().IsVoter(setup_.node) || std::ranges::any_of(Sightings(), records_it);

@@ -28,6 +28,7 @@ struct Moved {
   Endpoint from;
   Instant since;            // when `has_leader` last changed
   Instant hope_at;          // when a fork last seemed possible
+  Instant lacking_at;       // when it last saw no quorum of moved voters
   bool has_leader = false;  // a member that it reaches has one
   bool listens = false;     // to its cluster's Raft messages
   bool gathers = false;
