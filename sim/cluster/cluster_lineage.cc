@@ -20,7 +20,9 @@ bool Bootstraps(const Entry& entry, const Directory& directory) {
 Judges& Cluster::JudgesOf(NodeId id) {
   const Machine& machine = At(id);
   if (histories_.all().size() > 1 && machine.process.node) {
-    Branch* bound = histories_.Find(machine.process.node->cluster());
+    // Node::cluster follows a fork only after the step in which the founder writes it.
+    const node::Node& node = *machine.process.node;
+    Branch* bound = histories_.Find(node.raft().leads() ? node.raft().cluster() : node.cluster());
     if (bound != nullptr && bound != &histories_.Of(id)) {
       IsEmpty(machine) ? histories_.Assign(id, *bound)
                        : histories_.Follow(id, *bound, machine.volume.directory.is_moved);
