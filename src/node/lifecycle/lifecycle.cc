@@ -1,6 +1,7 @@
 // The step, and the transitions that several states share.
 #include "node/lifecycle/lifecycle.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
@@ -8,12 +9,11 @@
 namespace metasrv::lifecycle {
 namespace {
 
-// A learner is promoted only on request: by `join`, or because it got its place without one.
+// A learner is promoted only on request: by `join` or `single`, or because a move has made it one.
 bool WantsVote(const Setup& setup, const Directory& directory, const Membership& membership) {
   if (membership.IsVoter(setup.node)) return true;
   const bool has_moved = directory.record.former != Incarnation() || directory.record.follows != ClusterId();
-  const bool was_claimed = setup.single && StartedEmpty(directory.id);
-  return !setup.learner && (!setup.join.empty() || has_moved || was_claimed || !membership.IsLearner(setup.node));
+  return !setup.learner && (!setup.join.empty() || setup.single || has_moved || !membership.IsLearner(setup.node));
 }
 
 }  // namespace
@@ -126,10 +126,16 @@ bool Lifecycle::HasNewId() const {
 // A voter's move ends when its log records the new id. A learner has no recorded id, so its address tells.
 bool Lifecycle::HasMoved(const View& view) const {
   const Membership& membership = view.raft.membership();
-  if (!HasNewId() || !membership.Contains(setup_.node)) return false;
+  if (!HasNewId()) return false;
   if (membership.IsVoter(setup_.node)) return membership.identity.Recorded(setup_.node) != directory_.id;
   const auto address = view.addresses.find(setup_.node);
-  return address != view.addresses.end() && address->second != setup_.address;
+  if (membership.Contains(setup_.node) && address != view.addresses.end() && address->second != setup_.address)
+    return true;
+  // The cluster may need the former id for its quorum, by a promotion that this log does not have.
+  const std::vector<Sighting> peers = Sightings();
+  const auto has_leader = [](const Sighting& peer) { return peer.profile().has_leader; };
+  const auto records_it = [&](const Sighting& peer) { return peer.answer.recorded == directory_.record.former; };
+  return !HasLeader(view.raft) && std::ranges::none_of(peers, has_leader) && std::ranges::any_of(peers, records_it);
 }
 
 // The log decides, not the state: after a power cut the state may be far behind, and it catches up only under a leader,

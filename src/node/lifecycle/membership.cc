@@ -133,6 +133,7 @@ std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining) const {
 
 void Lifecycle::Advance(Joining& joining, const View& view) {
   const Raft& raft = view.raft;
+  if (HasMoved(view)) return Enter(Idle{});
   if (!NeedsJoin(raft) && HasLeader(raft)) {
     Tell({Note::Kind::kJoined});
     return StartRegistering(true);
@@ -208,6 +209,7 @@ void Lifecycle::Handle(const RegistrationEnded& ended, const View& view) {
   const Raft& raft = view.raft;
   const Registration call = std::exchange(calls_.registration, Registration::kNone);
   CHECK(call != Registration::kNone);
+  if (!std::holds_alternative<Registering>(state_)) return;  // the leader has refused the directory meanwhile
   auto& registering = std::get<Registering>(state_);
   const bool is_read = call == Registration::kRead;
   // The next leader may have replaced the entry that admitted this node.
