@@ -36,6 +36,21 @@ bool IsUnknownToFork(NodeId node, ClusterId bound, const std::vector<Membership>
   return identity.fork->parent != bound || std::ranges::count(identity.fork->former, node, &FormerAddress::node) == 0;
 }
 
+// The other voter of a pair is in every quorum, so a replacement in its log stands before it is committed.
+bool IsReplacedInPair(Cluster& cluster, const Directory& directory, const std::vector<Membership>& memberships) {
+  return std::ranges::any_of(cluster.ids(), [&](NodeId other) {
+    if (cluster.NodeOf(other) == directory.node || !cluster.Running(other)) return false;
+    const Membership& own = cluster.Find(other)->raft().membership();
+    const auto is_own = [&](const Membership& possible) {
+      return possible == own && possible.identity == own.identity;
+    };
+    const auto has_other = [&](const NodeSet& voters) { return Contains(voters, cluster.NodeOf(other)); };
+    return own.Voters().size() == 2 && own.IsVoter(directory.node) && std::ranges::all_of(own.configs, has_other) &&
+           std::ranges::any_of(memberships, is_own) && HoldsVote(cluster.DirectoryOf(other), own) &&
+           !HoldsVote(directory, own);
+  });
+}
+
 // The directory has pledged to one that has counted it for a fork, or may still do so.
 bool HasLivePledge(Cluster& cluster, NodeId machine, const std::vector<Membership>& memberships) {
   const auto record_of = [&](NodeId id) {
@@ -102,7 +117,9 @@ bool Operator::MayHoldVote(NodeId machine) const {
   const Directory directory = cluster_.DirectoryOf(machine);
   if (directory.health == Health::kEmpty) return false;
   const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
-  return cluster_.histories().InMain(machine) && std::ranges::any_of(judges().Memberships(), holds);
+  const std::vector<Membership> memberships = judges().Memberships();
+  return cluster_.histories().InMain(machine) && std::ranges::any_of(memberships, holds) &&
+         !(directory.is_moved && IsReplacedInPair(cluster_, directory, memberships));
 }
 
 bool Operator::IsExpected(NodeId machine) const {

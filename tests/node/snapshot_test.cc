@@ -166,7 +166,7 @@ class Stranger {
  private:
   NodeWorld& world_;
   test::FakeTransport transport_;
-  const MessageEncoder encoder_{{NodeId(8), {"stranger", 1}}};
+  const MessageEncoder encoder_{{NodeId(8), {"stranger", 1}, {}, world_.node(1).cluster()}};
 };
 
 pb::SnapshotChunk PieceOf(std::uint64_t term, const std::string& key) {

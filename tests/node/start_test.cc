@@ -237,6 +237,10 @@ TEST(StartWithOldData, EndsWithinSecondsWhenTheOthersAreAnotherClusterByNow) {
   founder.options.single = true;
   world.Start(1);
   ASSERT_TRUE(Started(world, 1));
+  world.Crash(1);
+  founder.log.contents.record->bootstrapped = {};  // as after a restore: it does not yield to node 3
+  world.Start(1);
+  ASSERT_TRUE(Started(world, 1));
   pb::ForwardRequest request;
   request.mutable_join()->set_node_id(3);
   request.mutable_join()->set_host(world[3].endpoint.host);

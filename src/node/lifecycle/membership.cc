@@ -189,7 +189,10 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
     return Fail({ExitReason::kTimeout, {}, has_error ? std::vector{*registering.error} : std::vector<std::string>()});
   }
   if (!HasLeader(raft)) {
-    if (view.has_rival && IsLonely()) return Fail({ExitReason::kForeignCluster});
+    // The rival may have stopped since its last message, so a survey must find it too.
+    const auto is_rival = [&](const Sighting& peer) { return peer.claims && !IsOurs(peer.profile(), raft); };
+    if (view.has_rival && IsLonely() && std::ranges::any_of(Sightings(), is_rival))
+      return Fail({ExitReason::kForeignCluster});
     // The cluster may have removed this node while it was down, or it has just chosen a fork.
     if (IsLonely() || cluster(raft) != raft.cluster()) AskToJoin(view);
     return;
