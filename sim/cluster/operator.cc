@@ -189,7 +189,11 @@ void Operator::OnExit(NodeId machine, ExitReason reason) {
   if (reason == ExitReason::kRemoved) Of(machine).has_single = false;
   const bool is_misplaced =
       reason == ExitReason::kJoinFailed && IsListed(cluster_.NodeOf(machine)) && !IsExpected(machine);
-  if (!RejectsDirectory(reason) && !is_misplaced) return;
+  // A fork refuses a directory of its parent that it does not know, and says to empty it.
+  const std::vector<Membership> memberships = judges().Memberships();
+  const bool has_forked = !memberships.empty() && memberships.front().identity.fork;
+  const bool is_refused = reason == ExitReason::kJoinFailed && has_forked && !IsListed(cluster_.NodeOf(machine));
+  if (!RejectsDirectory(reason) && !is_misplaced && !is_refused) return;
   // The leader of a pair records another directory before that is committed.
   const auto leader = cluster_.Leader();
   const bool is_replaced = reason == ExitReason::kDirectoryRefused && leader &&

@@ -52,6 +52,8 @@ void RaftCore::Handle(const SnapshotInstalled& installed) {
   if (!MutantOn(Mutant::kM08)) {
     membership_.Rebase(last.index, installed.meta.membership_id, installed.meta.membership);
   }
+  // A refusal may be older than this membership. The next append repeats it if it still holds.
+  static_cast<void>(disk_.NoteRecorded(Incarnation()));
   SetCommitEnd(std::max(commit_.end(), last.index.Next()));
   commit_.Emitted(last.index.Next());
   if (keeps_suffix) durability_.CoverTo(last.index.Next());
