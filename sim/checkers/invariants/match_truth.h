@@ -31,7 +31,7 @@ class MatchTruth {
   void Forget(NodeId leader) { beliefs_.erase(leader); }
   // `peer` is a member no more: if it comes back, the leader starts anew with it.
   void Forget(NodeId leader, NodeId peer) { beliefs_[leader].erase(peer); }
-  // The disk of `peer` was exchanged: whoever hears of it starts anew, also if the same disk is back by then.
+  // The disk of `peer` was exchanged: a leader that hears of it starts anew, also if the same disk is back by then.
   void ForgetEverywhere(NodeId peer) {
     for (auto& [leader, beliefs] : beliefs_) {
       if (!beliefs[peer].is_forgiven) beliefs.erase(peer);
