@@ -5,6 +5,7 @@
 
 #include "common/prng.h"
 #include "meta.pb.h"
+#include "sm/buffered_bulk_write.h"
 #include "sm/layout.h"
 
 namespace metasrv::sim {
@@ -38,6 +39,7 @@ class ObservedInstaller : public sm::Installer {
   using sm::Installer::Add;
   void Add(std::vector<sm::Row> rows, std::string mark) override { inner_->Add(std::move(rows), std::move(mark)); }
   void Commit(std::move_only_function<void(bool ok)> done) override {
+    ++store_.installs_;
     inner_->Commit([&store = store_, done = std::move(done)](bool ok) mutable {
       if (ok) store.Recount();
       if (ok) store.Announce(true);
@@ -85,6 +87,10 @@ bool ObservedStateStore::Write(sm::WriteBatch batch) {
   if (!inner_.Write(std::move(batch))) return false;
   if (applied) Announce(false);
   return true;
+}
+
+std::unique_ptr<sm::BulkWrite> ObservedStateStore::NewBulkWrite() {
+  return std::make_unique<sm::BufferedBulkWrite>(*this, [this, before = installs_] { return installs_ != before; });
 }
 
 std::unique_ptr<sm::Installer> ObservedStateStore::NewInstaller() {

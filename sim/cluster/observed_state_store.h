@@ -44,6 +44,7 @@ class ObservedStateStore : public sm::Store {
     return inner_.Scan(lower, upper);
   }
   [[nodiscard]] bool Write(sm::WriteBatch batch) override;
+  [[nodiscard]] std::unique_ptr<sm::BulkWrite> NewBulkWrite() override;
   void Flush(std::move_only_function<void(bool ok)> done) override { inner_.Flush(std::move(done)); }
   [[nodiscard]] std::shared_ptr<const sm::Snapshot> NewSnapshot() const override { return inner_.NewSnapshot(); }
   [[nodiscard]] std::unique_ptr<sm::Installer> NewInstaller() override;
@@ -59,6 +60,7 @@ class ObservedStateStore : public sm::Store {
   sm::Store& inner_;
   Listener listener_;
   RowSum sum_;
+  std::uint64_t installs_ = 0;
   std::optional<LogId> last_applied_;
 };
 

@@ -56,6 +56,8 @@ struct NodeOptions {
   // a few more entries to replay.
   Duration snapshot_pause;
   std::uint64_t max_applied_log_to_keep = 1000;  // entries kept behind the flushed state
+  // ... of at most so many bytes. They give way when the disk is short of space.
+  std::uint64_t keep_log_bytes = std::uint64_t{1} << 30U;
   // A leader keeps more of them for peers that answer and lag behind, up to this many bytes.
   std::uint64_t keep_for_peers_bytes = 256 * 1024 * 1024;
   std::size_t snapshot_chunk_bytes = 1024 * 1024;
@@ -66,6 +68,7 @@ struct NodeOptions {
   std::uint64_t checkpoint_interval = 1000;                // entries between comparisons of states; 0: none
   Duration state_scrub_interval = Duration::Seconds(600);  // between passes over the rows; 0: none
   std::size_t command_bytes_max = 30 * 1024 * 1024;
+  std::uint64_t reply_bytes_max = std::uint64_t{64} << 20U;  // of the records in the reply to one write
   // Commands of so many bytes together are applied beside the loop.
   std::size_t apply_aside_bytes = 1024 * 1024;
   std::size_t pending_writes_max = 65536;

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "sm/buffered_bulk_write.h"
 
 namespace metasrv::sm {
 namespace {
@@ -37,6 +38,7 @@ class MemStore::MapInstaller final : public Installer {
   void Commit(std::move_only_function<void(bool ok)> done) override {
     target_.rows_ = std::move(rows_);
     target_.staged_.reset();
+    ++target_.installs_;
     done(true);
   }
 
@@ -79,6 +81,10 @@ std::unique_ptr<Iterator> MemStore::Scan(std::string_view lower, std::string_vie
 bool MemStore::Write(WriteBatch batch) {
   ApplyTo(rows_, std::move(batch));
   return true;
+}
+
+std::unique_ptr<BulkWrite> MemStore::NewBulkWrite() {
+  return std::make_unique<BufferedBulkWrite>(*this, [this, before = installs_] { return installs_ != before; });
 }
 
 void MemStore::Flush(std::move_only_function<void(bool ok)> done) { done(true); }

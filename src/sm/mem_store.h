@@ -46,6 +46,7 @@ class MemStore : public Store {
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<Iterator> Scan(std::string_view lower, std::string_view upper) const override;
   [[nodiscard]] bool Write(WriteBatch batch) override;
+  [[nodiscard]] std::unique_ptr<BulkWrite> NewBulkWrite() override;
   void Flush(std::move_only_function<void(bool ok)> done) override;
   [[nodiscard]] std::shared_ptr<const Snapshot> NewSnapshot() const override;
   // The store must outlive the installer.
@@ -60,6 +61,7 @@ class MemStore : public Store {
 
   PersistentMap rows_;
   std::optional<StagedRows> staged_;
+  std::uint64_t installs_ = 0;
 };
 
 }  // namespace metasrv::sm

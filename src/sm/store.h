@@ -1,13 +1,17 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "sm/installer.h"
 
 namespace metasrv::sm {
 
@@ -19,7 +23,12 @@ class Iterator {
   virtual void Next() = 0;                                   // Requires: Valid()
   [[nodiscard]] virtual std::string_view key() const = 0;    // Requires: Valid()
   [[nodiscard]] virtual std::string_view value() const = 0;  // Requires: Valid()
+  // The scan ended before its last row, because going on would block. Only after Reader::TryScan. Requires: !Valid().
+  [[nodiscard]] virtual bool blocked() const { return false; }
 };
+
+// A read needs the disk, or would skip an unbounded number of tombstones.
+struct WouldBlock {};
 
 // An ordered map of bytes to bytes that does not change while it is read. A read that fails (disk error, bad checksum)
 // ends the process with the reason: a replica that cannot read its own state must not answer.
@@ -29,6 +38,24 @@ class Reader {
   [[nodiscard]] virtual std::optional<std::string> Get(std::string_view key) const = 0;
   // Rows with lower <= key < upper; an empty `upper` means no upper bound.
   [[nodiscard]] virtual std::unique_ptr<Iterator> Scan(std::string_view lower, std::string_view upper) const = 0;
+
+  // Get and Scan for the event loop: each step takes bounded time and never waits for the disk. A read that would block
+  // starts to prefetch its row, so that several of them overlap. The defaults suit rows that are all in memory.
+  [[nodiscard]] virtual std::expected<std::optional<std::string>, WouldBlock> TryGet(std::string_view key) const {
+    return Get(key);
+  }
+  [[nodiscard]] virtual std::unique_ptr<Iterator> TryScan(std::string_view lower, std::string_view upper) const {
+    return Scan(lower, upper);
+  }
+
+  // Visits those of `keys` that exist, in order; `value` is valid during the visit. Faster than a Get for each, needs
+  // memory for a few values only, and leaves the cache alone. Requires: `keys` ascend; a key may repeat.
+  using RowVisitor = std::function<void(std::size_t index, std::string_view value)>;
+  virtual void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const {
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      if (const auto value = Get(keys[i])) visit(i, *value);
+    }
+  }
 };
 
 // A frozen view. Safe to use from any thread, also while the store is written; must not outlive its store.
@@ -46,20 +73,16 @@ struct WriteBatch {
   void Delete(std::string key) { changes.push_back({std::move(key), std::nullopt}); }
 };
 
-using Row = std::pair<std::string, std::string>;
-
-// Collects a complete new state beside the present one, which stays readable and writable until Commit.
-class Installer {
+// One atomic write that is too large for memory or for a turn of the event loop. Its parts go to the disk as they come.
+// Without Commit it has no effect. It may be destroyed on any thread, also after its store.
+class BulkWrite {
  public:
-  // Without Commit: rows that were never marked are forgotten, marked ones stay staged.
-  virtual ~Installer() = default;
-  // Rows in any order; no key twice. A `mark` that is not empty stages everything so far: rows and mark are one change,
-  // in the order of the store's writes, so that a crash leaves the rows and the mark of one Add, at least those that a
-  // Flush covers (docs/STORAGE.md, K16).
-  virtual void Add(std::vector<Row> rows, std::string mark) = 0;
-  void Add(std::vector<Row> rows) { Add(std::move(rows), {}); }
-  // Replaces the whole store by the collected rows, atomically and durably, then calls `done(true)`; `done(false)`
-  // after a disk error, which poisons the store. Nothing is staged any more.
+  virtual ~BulkWrite() = default;
+  // On any thread, one call at a time; may block. A later change of a key wins. Commit reports a disk error.
+  virtual void Add(WriteBatch part) = 0;
+  // On the loop. All parts become visible just before `done(true)` runs, and durable at the latest with the next Flush;
+  // a crash leaves all or none. `done(false)` after a disk error, which poisons the store. If an installer commits
+  // before `done` runs, the parts are dropped. Requires: writes between this call and `done` change other rows.
   virtual void Commit(std::move_only_function<void(bool ok)> done) = 0;
 };
 
@@ -71,6 +94,12 @@ class Store : public Reader {
   // Applies the batch. Visible at once, durable at the latest with the next Flush.
   // Errors: false after a disk error; the store is then poisoned and the node must stop.
   [[nodiscard]] virtual bool Write(WriteBatch batch) = 0;
+
+  // Requires: no other one is being committed when this one is.
+  [[nodiscard]] virtual std::unique_ptr<BulkWrite> NewBulkWrite() = 0;
+
+  // Too much was written that is not durable yet, and a further Write may block. A completed Flush ends that.
+  [[nodiscard]] virtual bool IsBacklogged() const { return false; }
 
   // Makes every earlier Write durable, then calls `done(true)`; `done(false)` after a disk error.
   virtual void Flush(std::move_only_function<void(bool ok)> done) = 0;

@@ -23,6 +23,7 @@
 #include "io/real/state_rows.h"
 #include "io/real/table_files.h"
 #include "io/real/worker.h"
+#include "sm/buffered_bulk_write.h"
 
 namespace metasrv::io {
 namespace {
@@ -371,6 +372,11 @@ std::unique_ptr<sm::Iterator> RocksStateStore::Scan(std::string_view lower, std:
 }
 
 bool RocksStateStore::Write(sm::WriteBatch batch) { return impl_->Change(std::move(batch)); }
+
+std::unique_ptr<sm::BulkWrite> RocksStateStore::NewBulkWrite() {
+  return std::make_unique<sm::BufferedBulkWrite>(
+      *this, [this, before = impl_->rows().generation()] { return impl_->rows().generation() != before; });
+}
 
 void RocksStateStore::Flush(Done done) { impl_->Flush(std::move(done)); }
 std::shared_ptr<const sm::Snapshot> RocksStateStore::NewSnapshot() const { return impl_->rows().View(); }

@@ -61,6 +61,7 @@ class RocksStateStore final : public sm::Store {
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override;
   [[nodiscard]] bool Write(sm::WriteBatch batch) override;
+  [[nodiscard]] std::unique_ptr<sm::BulkWrite> NewBulkWrite() override;
   void Flush(std::move_only_function<void(bool ok)> done) override;
   [[nodiscard]] std::shared_ptr<const sm::Snapshot> NewSnapshot() const override;
   // The installed rows are visible as soon as Commit returns, durable when it calls back.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "sm/buffered_bulk_write.h"
 #include "sm/mem_store.h"
 
 namespace metasrv::io {
@@ -19,6 +20,7 @@ class SimStateStore::RowInstaller : public sm::Installer {
   }
 
   void Commit(std::move_only_function<void(bool ok)> done) override {
+    ++store_.installs_;
     store_.disk_.InstallState(&store_, std::move(rows_), std::move(done));
   }
 
@@ -40,6 +42,10 @@ std::unique_ptr<sm::Iterator> SimStateStore::Scan(std::string_view lower, std::s
 }
 
 bool SimStateStore::Write(sm::WriteBatch batch) { return disk_.WriteState(this, std::move(batch)); }
+
+std::unique_ptr<sm::BulkWrite> SimStateStore::NewBulkWrite() {
+  return std::make_unique<sm::BufferedBulkWrite>(*this, [this, before = installs_] { return installs_ != before; });
+}
 
 void SimStateStore::Flush(std::move_only_function<void(bool ok)> done) { disk_.FlushState(this, std::move(done)); }
 

@@ -22,6 +22,7 @@ class SimStateStore : public sm::Store {
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override;
   [[nodiscard]] bool Write(sm::WriteBatch batch) override;
+  [[nodiscard]] std::unique_ptr<sm::BulkWrite> NewBulkWrite() override;
   void Flush(std::move_only_function<void(bool ok)> done) override;
   [[nodiscard]] std::shared_ptr<const sm::Snapshot> NewSnapshot() const override;
   // Requires: nothing is written between Commit and its answer.
@@ -33,6 +34,7 @@ class SimStateStore : public sm::Store {
   class RowInstaller;
 
   SimDisk& disk_;
+  std::uint64_t installs_ = 0;
 };
 
 }  // namespace metasrv::io
