@@ -77,7 +77,6 @@ class RocksStateStore final : public sm::Store {
 
  private:
   class Impl;
-  class Install;
   explicit RocksStateStore(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };
