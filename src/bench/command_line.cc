@@ -25,6 +25,8 @@ void Declare(CLI::App& app, CommandLine& line) {
                  "[env: METASRV_GRPC_API_ADDRESS]");
   app.add_option("--rpc", line.rpc, "What to do: <name> or <name>:<JSON parameters>")->capture_default_str();
   app.add_option("--log-level", line.log_level, "Accepted and ignored: the tool writes no log");
+  number("--rate", line.rate,
+         "Operations per second of all workers together, with latency from the scheduled time; 0: no pacing");
   number("--warmup-secs", line.warmup_secs, "Seconds before the measuring begins, on top of --run-secs");
   number("--threads", line.threads, "Threads of this program, 1 to --client-pool-size");
   number("--key-count", line.key_count, "Keys that put, get, txn, mixed and fill use");
@@ -50,7 +52,7 @@ std::optional<std::string> WhyWrong(const CommandLine& line) {
 
 std::expected<CommandLine, Message> ParseCommandLine(const std::string& program, std::vector<std::string> arguments,
                                                      const std::optional<std::string>& address_from_environment) {
-  CLI::App app("Generates load in closed loops and measures rate, latency and CPU time", program);
+  CLI::App app("Generates load and measures rate, latency and CPU time", program);
   app.set_version_flag("-V,--version", program + " v" + kProductVersion);
   const usage::HelpAs help_as(app);
   CommandLine line;

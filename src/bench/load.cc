@@ -86,9 +86,11 @@ class LoadRun {
  private:
   void StartThreads() {
     const std::uint64_t count = workload_.is_composite() ? options_.clients : options_.threads;
+    const Clock::time_point start = Clock::now();
     for (std::uint64_t i = 0; i < count; ++i) {
       LoadThread& state = *threads_.emplace_back(std::make_unique<LoadThread>(workload_, measuring_, over_, security_));
       state.timeout = options_.timeout;
+      if (options_.rate > 0) state.schedule = Schedule{start, options_.rate, options_.clients};
       if (options_.on_result) {
         state.on_result = [this](std::uint64_t number, const std::string& result) {
           const std::lock_guard lock(mutex_);

@@ -22,6 +22,7 @@ struct LoadOptions {
   std::uint64_t connections = 1;             // worker i (from 1) uses connection (i - 1) mod this
   std::uint64_t threads = 1;                 // that serve the connections
   std::uint64_t operations = 0;              // per worker, warm-up included
+  std::uint64_t rate = 0;                    // operations per second of all workers; 0: closed loop
   Duration warm_up;                          // what ends before is not counted
   std::optional<Duration> run;               // after the warm-up; none: until the operations are done
   Duration timeout = Duration::Seconds(60);  // of one call
@@ -42,7 +43,7 @@ struct LoadResult {
   std::map<pid_t, Duration> server_cpu;
 };
 
-// Runs a closed loop: every worker sends its next call as soon as the one before was answered.
+// Every worker begins its next operation when the previous one has ended, and with a rate not before its schedule.
 // Errors: no login, or a process of `pids` that does not exist; for the operator.
 [[nodiscard]] std::expected<LoadResult, std::string> RunLoad(const LoadOptions& options, const Protocol& protocol,
                                                              const Workload& workload);

@@ -56,8 +56,10 @@ void NoteOperation(LoadThread& thread, std::uint64_t number, SteadyTime started,
 
 void RunComposite(LoadThread& thread, const CallTarget& target, std::uint64_t index, std::uint64_t operations) {
   for (std::uint64_t number = 0; number < operations && !thread.over.load(std::memory_order_relaxed); ++number) {
+    const auto started = thread.schedule ? thread.schedule->Due(index, number) : std::chrono::steady_clock::now();
+    std::this_thread::sleep_until(started);
+    if (thread.over.load(std::memory_order_relaxed)) return;
     const bool measured = thread.measuring.load(std::memory_order_relaxed);
-    const auto started = std::chrono::steady_clock::now();
     const auto done = thread.workload.Perform(index, number, target);
     std::expected<std::string, std::string> result = "done";
     if (!done) result = std::unexpected(done.error());
@@ -83,11 +85,20 @@ void Worker::Next() {
     if (--thread_.workers_left == 0) thread_.loop.Stop();
     return;
   }
+  if (!thread_.schedule) return Begin();
+  const auto early = thread_.schedule->Due(index_, number_) - std::chrono::steady_clock::now();
+  const auto wait = Duration::Micros(std::chrono::ceil<std::chrono::microseconds>(early).count());
+  if (wait <= Duration()) return Begin();
+  thread_.loop.RunAt(thread_.clock.Now() + wait, [this] { Next(); });
+}
+
+void Worker::Begin() {
   const Call call = thread_.workload.Make(index_, number_, random_);
   reply_bytes_min_ = call.reply_bytes_min;
   reply_bytes_ = 0;
   measured_ = thread_.measuring.load(std::memory_order_relaxed);
-  started_ = std::chrono::steady_clock::now();
+  sent_ = std::chrono::steady_clock::now();
+  started_ = thread_.schedule ? thread_.schedule->Due(index_, number_) : sent_;
   // The worker outlives its calls, which therefore need not own it.
   call_ = connection_.Open(call.method, std::shared_ptr<net::AnswerHandler>(std::shared_ptr<void>(), this));
   call_->Send(call.request);
@@ -95,7 +106,7 @@ void Worker::Next() {
 }
 
 void Worker::GiveUpIfLate(SteadyTime now) {
-  if (call_ != nullptr && now - started_ > std::chrono::microseconds(thread_.timeout.micros())) call_->Cancel();
+  if (call_ != nullptr && now - sent_ > std::chrono::microseconds(thread_.timeout.micros())) call_->Cancel();
 }
 
 void Worker::OnEnd(const net::CallEnd& end) {

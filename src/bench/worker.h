@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "bench/histogram.h"
+#include "bench/schedule.h"
 #include "bench/workload.h"
 #include "io/posix/epoll_loop.h"
 #include "io/posix/os_clock.h"
@@ -17,8 +18,6 @@
 #include "rpc/client_connection.h"
 
 namespace metasrv::bench {
-
-using SteadyTime = std::chrono::steady_clock::time_point;
 
 // What the workers of one thread share; only that thread touches it, but for the flags.
 struct LoadThread {
@@ -30,6 +29,7 @@ struct LoadThread {
   const std::atomic<bool>& measuring;
   const std::atomic<bool>& over;  // no more operations are started
   Duration timeout;
+  std::optional<Schedule> schedule;  // none: closed loop
   std::function<void(std::uint64_t number, const std::string& result)> on_result;
 
   io::OsClock clock;
@@ -82,6 +82,7 @@ class Worker final : private net::AnswerHandler {
 
  private:
   void Next();
+  void Begin();
   void OnMessage(std::string_view message) override { reply_bytes_ += message.size(); }
   void OnEnd(const net::CallEnd& end) override;
 
@@ -92,7 +93,8 @@ class Worker final : private net::AnswerHandler {
   Prng random_;
   std::uint64_t number_ = 0;
 
-  SteadyTime started_;
+  SteadyTime started_;  // latency counts from here: the scheduled time, if there is a schedule
+  SteadyTime sent_;
   bool measured_ = false;  // the measured time had begun when the call was sent
   std::size_t reply_bytes_ = 0;
   std::size_t reply_bytes_min_ = 0;

@@ -62,6 +62,12 @@ class Bench(ClusterTest):
         self.assertGreater(result["success"], 0)
         self.assertEqual(0, result["error"])
 
+    def test_a_paced_run_begins_no_operation_before_its_scheduled_time(self):
+        for rpc in ("put", 'semaphore:{"hold_ms":0}'):
+            result = self.run_json(rpc, "--client", "3", "--number", "7", "--rate", "100")
+            self.assertEqual((21, 0), (result["success"], result["error"]), rpc)
+            self.assertGreaterEqual(result["elapsed_ms"], 100, rpc)
+
     def test_failed_operations_are_counted_and_do_not_fail_the_run(self):
         result = self.run_json("get", "--client", "1", "--number", "3")
         self.assertEqual((3, 0, 3), (result["total"], result["success"], result["error"]))
