@@ -161,6 +161,7 @@ void Cluster::CreateNode(Machine& machine, const node::NodeOptions& options) {
   io::SimMachine& hardware = *machine.hardware;
   process.trace = std::make_unique<Trace>(trace_, id);
   process.aside = std::make_unique<io::SimAside>(world_, hardware.loop().actor());
+  process.background = std::make_unique<io::SimAside>(world_, hardware.loop().actor());
   const auto on_fatal = [this, id](const node::Exit& exit) {
     probes_.Hit(Probe::k_node_fatal);
     JudgesOf(id).OnFailed(id);
@@ -175,7 +176,8 @@ void Cluster::CreateNode(Machine& machine, const node::NodeOptions& options) {
                                               world_.draws().RawAt(kSeed, io::ActorOf(id), Incarnation(id)),
                                               on_fatal,
                                               {},
-                                              process.aside.get()});
+                                              process.aside.get(),
+                                              process.background.get()});
   if (created) {
     process.node = std::move(*created);
     if (hardware.disk().is_corrupt()) verdict_.Broken(kDamageStops, Name(id));

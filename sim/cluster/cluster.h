@@ -151,6 +151,7 @@ class Cluster : private io::NetworkObserver {
     std::unique_ptr<ObservedLogStore> log_store;
     std::unique_ptr<ObservedStateStore> state_store;
     std::unique_ptr<io::SimAside> aside;
+    std::unique_ptr<io::SimAside> background;
     std::unique_ptr<node::Node> node;
     std::unique_ptr<ApiPort> api;
     bool is_ready = false;

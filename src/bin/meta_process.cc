@@ -159,6 +159,7 @@ struct MetaProcess::Impl {
   std::unique_ptr<rpc::PeerTransport> transport;
   std::unique_ptr<node::Node> node;
   std::unique_ptr<server::ThreadAside> applying;
+  std::unique_ptr<server::ThreadAside> background;
   std::unique_ptr<server::ThreadAside> lists;
   std::unique_ptr<server::ThreadAside> exports;
   std::unique_ptr<server::PacedAside> paced_exports;
@@ -248,9 +249,11 @@ Status MetaProcess::Impl::StartNode() {
   transport = std::make_unique<rpc::PeerTransport>(std::move(network), std::move(ways), loop, clock);
   server::LogInfo("Starting MetaNode, is-single: " + std::string(config.raft.single ? "true" : "false"));
   applying = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "apply"});
-  auto created = node::Node::Create(options, {clock, loop, *transport, *log_store, *state_store, trace, RandomSeed(),
-                                              [this](const node::Exit& exit) { events.fatal(WithCause(exit)); },
-                                              [this] { return self_report.Json(node->status()); }, applying.get()});
+  background = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "background"});
+  auto created = node::Node::Create(
+      options, {clock, loop, *transport, *log_store, *state_store, trace, RandomSeed(),
+                [this](const node::Exit& exit) { events.fatal(WithCause(exit)); },
+                [this] { return self_report.Json(node->status()); }, applying.get(), background.get()});
   if (!created) return std::unexpected(created.error().detail);
   node = std::move(*created);
   if (auto valid = ValidateForPeers(config); !valid && HasPeers(node->status())) return valid;
@@ -457,7 +460,7 @@ bool MetaProcess::CloseNode() {
     static_cast<void>(impl_.release());  // somebody still waits for a page
     return false;
   }
-  for (auto* aside : {&p.applying, &p.lists, &p.exports, &p.pages}) aside->reset();
+  for (auto* aside : {&p.applying, &p.background, &p.lists, &p.exports, &p.pages}) aside->reset();
   p.client_port.reset();
   p.raft_port.reset();
   p.node.reset();

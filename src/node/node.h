@@ -16,7 +16,7 @@
 #include "node/exit.h"
 #include "node/options.h"
 #include "node/watch.h"
-#include "sm/machine.h"
+#include "sm/applied.h"
 
 namespace metasrv::node {
 
@@ -35,6 +35,8 @@ struct Environment {
   std::function<std::string()> report = {};
   // Where this node applies entries that would hold up its loop. Null: on the loop.
   io::Aside* aside = nullptr;
+  // Where it reads many rows for other purposes: state transfers, the scrubber, watches. Null: on the loop.
+  io::Aside* background = nullptr;
 };
 
 // What applied entries changed, in log order, after the change became readable; for watches and checks.

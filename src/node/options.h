@@ -8,6 +8,7 @@
 
 #include "common/ids.h"
 #include "consensus/options.h"
+#include "sm/work_limit.h"
 
 namespace metasrv::node {
 
@@ -71,6 +72,10 @@ struct NodeOptions {
   std::uint64_t reply_bytes_max = std::uint64_t{64} << 20U;  // of the records in the reply to one write
   // Commands of so many bytes together are applied beside the loop.
   std::size_t apply_aside_bytes = 1024 * 1024;
+  // So are entries that do more work than this.
+  sm::WorkLimit loop_work{.rows = 8192, .bytes = std::size_t{4} << 20U};
+  // What one batch of entries may do in memory. An entry that does more by itself is a bulk entry (decision 0041).
+  sm::WorkLimit batch_work{.rows = 81920, .bytes = std::size_t{16} << 20U};
   std::size_t pending_writes_max = 65536;
   std::size_t pending_bytes_max = 128 * 1024 * 1024;  // of these writes
   std::size_t pending_reads_max = 65536;

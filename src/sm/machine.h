@@ -14,6 +14,7 @@
 #include "common/time.h"
 #include "log.pb.h"
 #include "meta.pb.h"
+#include "sm/applied.h"
 #include "sm/dedup.h"
 #include "sm/overlay.h"
 #include "sm/store.h"
@@ -28,23 +29,6 @@ struct LogEntry {
   const meta::Membership* membership = nullptr;
   const pb::MembershipIdentity* identity = nullptr;  // of the membership; none when it came from a backup
   bool is_awaited = true;                            // somebody reads the reply; else it may lack records
-};
-
-// One record's change, as watchers see it (kv-semantics.md §11).
-struct Change {
-  std::string key;
-  SharedRecord before;
-  SharedRecord after;
-};
-
-// What one entry did. For a write that was known already (dedup.h): the reply of the first time. `reply` is unset for
-// blank and membership entries and for SetFeature.
-struct Applied {
-  LogId id;
-  pb::AppliedState reply;
-  bool is_awaited = true;  // LogEntry::is_awaited
-  std::vector<Change> changes;
-  bool unreadable = false;  // the command can not be parsed: the entry counts as applied and did nothing
 };
 
 // The replicated state machine (kv-semantics.md §1-§9): a pure function of (state, entry). Time comes from the entries

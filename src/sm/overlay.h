@@ -13,14 +13,11 @@
 
 #include "common/ids.h"
 #include "meta.pb.h"
+#include "sm/applied.h"
 #include "sm/state_hash.h"
 #include "sm/store.h"
 
 namespace metasrv::sm {
-
-// A record as the state has or had it, shared by everybody who looks at it; null: none. A value may be large, and is
-// never copied only to be looked at.
-using SharedRecord = std::shared_ptr<const meta::SeqV>;
 
 // One row of the expiry index.
 struct ExpireEntry {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/workload/command_maker.h"
+#include "sm/machine.h"
 #include "sm/mem_store.h"
 #include "tests/sim/judge_support.h"
 
