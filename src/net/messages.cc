@@ -17,11 +17,14 @@ constexpr std::size_t kProofBytes = std::size_t{1} << 20U;
 constexpr std::size_t kCopyMax = 1024;
 // Own chunks are filled up to this size.
 constexpr std::size_t kChunkBytes = std::size_t{64} << 10U;
+// An empty buffer keeps at most this capacity: its stream may stay idle for months.
+constexpr std::size_t kIdleCapacity = std::size_t{4} << 10U;
+// Reserved behind a large message: the DATA frame that ends it may begin the next one.
+constexpr std::size_t kSlackBytes = std::size_t{1} << 20U;
 
-// What small messages take is used again; that of a large one would be kept as long as its stream lives.
 void Empty(std::string& bytes) {
   bytes.clear();
-  if (bytes.capacity() > kProofBytes) std::string().swap(bytes);
+  if (bytes.capacity() > kIdleCapacity) std::string().swap(bytes);
 }
 
 }  // namespace
@@ -41,20 +44,36 @@ std::size_t MessageReader::LengthOfNext() const {
   return length;
 }
 
-void MessageReader::Add(std::string_view bytes) {
-  if (begin_ == bytes_.size()) {
-    Empty(bytes_);
-    begin_ = 0;
-  }
+void MessageReader::Add(std::string_view bytes, std::size_t spare_bytes) {
+  Compact();
   bytes_.append(bytes);
   if (waiting() < kProofBytes || LengthOfNext() < kProofBytes || LengthOfNext() > message_bytes_max_) return;
   const std::size_t whole = begin_ + kMessageHead + LengthOfNext();
-  if (bytes_.capacity() < whole) {
-    bytes_.reserve(whole);
-    room_for_copy_.reserve(whole);
+  if (bytes_.size() < whole && reserved_ < whole) {
+    reserved_ = whole;
+    std::string larger;  // reserve() on a used string may double it
+    larger.reserve(whole + kSlackBytes);
+    bytes_ = std::move(larger.append(bytes_));
+    copy_bytes_ = spare_bytes / 4 >= whole ? whole : 0;
+    room_for_copy_.reserve(copy_bytes_);
   }
-  const std::size_t room = room_for_copy_.capacity() - room_for_copy_.size();
-  room_for_copy_.append(std::min(bytes.size(), room), '\0');
+  room_for_copy_.append(std::min(bytes.size(), copy_bytes_ - room_for_copy_.size()), '\0');
+}
+
+// Moves no more bytes than it drops, so the cost is linear in the length of the stream.
+void MessageReader::Compact() {
+  if (begin_ == 0 || begin_ < waiting()) return;
+  if (bytes_.capacity() > kIdleCapacity) {
+    bytes_.substr(begin_).swap(bytes_);
+  } else {
+    bytes_.erase(0, begin_);
+  }
+  begin_ = reserved_ = 0;
+}
+
+void MessageReader::DropRoomForCopy() {
+  Empty(room_for_copy_);
+  copy_bytes_ = 0;
 }
 
 std::optional<Status> MessageReader::Error() const {
@@ -75,14 +94,14 @@ std::optional<std::string_view> MessageReader::Next() {
   const std::size_t at = begin_ + kMessageHead;
   const std::size_t length = LengthOfNext();
   begin_ = at + length;
-  Empty(room_for_copy_);
+  DropRoomForCopy();
   return std::string_view(bytes_).substr(at, length);
 }
 
 void MessageReader::Clear() {
   Empty(bytes_);
-  Empty(room_for_copy_);
-  begin_ = 0;
+  DropRoomForCopy();
+  begin_ = reserved_ = 0;
 }
 
 // --- MessageQueue
@@ -120,6 +139,7 @@ void MessageQueue::AddShared(std::string_view head, std::shared_ptr<const std::s
   own.append(head);
   size_ += kMessageHead + size;
   if (rest->size() <= kCopyMax) return static_cast<void>(own.append(*rest));
+  shared_size_ += rest->size();
   more_.push_back({{}, std::move(rest)});
 }
 
@@ -138,6 +158,7 @@ void MessageQueue::Take(std::size_t count, std::string& out) {
     const std::size_t part = std::min(count, bytes.size() - taken_);
     out.append(bytes, taken_, part);
     taken_ += part;
+    if (first_.shared) shared_size_ -= part;
     count -= part;
     if (taken_ < bytes.size()) return;
     taken_ = 0;
@@ -151,7 +172,7 @@ void MessageQueue::Clear() {
   Empty(first_.own);
   first_ = Chunk();
   more_.clear();
-  taken_ = size_ = 0;
+  taken_ = size_ = shared_size_ = 0;
 }
 
 }  // namespace metasrv::net

@@ -98,6 +98,7 @@ void ServerCall::ReadMessages() {
     handler_->OnMessage(*message);
     session_->Release(size);
   }
+  request_.Compact();
   if (request_.HasNext()) return;
   TakeAnew();  // also the rest of a message that is larger than a window
   if (!listening() || !handler_ || !std::exchange(request_ended_, false)) return;

@@ -37,6 +37,7 @@ RC_GTEST_PROP(Messages, ComeOutAsTheyWentInWhateverThePieces, ()) {
   }
   RC_ASSERT(read == messages);
   RC_ASSERT(reader.waiting() == 0U);
+  RC_ASSERT(queue.memory() == 0U);
 }
 
 // A stream may live for months after its one large message.
@@ -54,6 +55,40 @@ TEST(Messages, ThatWereLargeLeaveNoMemoryBehind) {
   EXPECT_EQ(reader.Next(), large);
   reader.Add({});
   EXPECT_LT(mallinfo2().uordblks + mallinfo2().hblkhd, before + large.size() / 4);
+}
+
+// A sender with a backlog never ends a DATA frame where a message ends.
+TEST(Messages, ThatWereReadAreFreedThoughNoPieceEndsWithOne) {
+  for (const std::size_t size : {std::size_t{100}, std::size_t{200'000}, std::size_t{3} << 20U}) {
+    std::string framed;
+    net::AppendMessageHead(size, framed);
+    framed.append(size, 'x');
+    const std::string piece = framed.substr(7) + framed.substr(0, 7);
+    const std::size_t before = mallinfo2().uordblks + mallinfo2().hblkhd;
+    net::MessageReader reader(size);
+    reader.Add(framed.substr(0, 7));
+    for (std::size_t sent = 0; sent < (std::size_t{40} << 20U); sent += piece.size()) {
+      reader.Add(piece);
+      ASSERT_EQ(reader.Next().value().size(), size);
+    }
+    EXPECT_LT(mallinfo2().uordblks + mallinfo2().hblkhd, before + 3 * size + 10'000) << size;
+    reader.Compact();
+    EXPECT_EQ(reader.memory(), 7U);
+    EXPECT_LT(mallinfo2().uordblks + mallinfo2().hblkhd, before + 10'000) << size;
+  }
+}
+
+TEST(Messages, ThatAreLargeCountWithTheirReservation) {
+  constexpr std::size_t kSize = std::size_t{8} << 20U;
+  std::string start;
+  net::AppendMessageHead(kSize, start);
+  start.append(kSize / 4, 'x');
+  net::MessageReader reader(kSize);
+  reader.Add(start, kSize);
+  EXPECT_EQ(reader.memory(), net::kMessageHead + kSize);
+  reader.Clear();
+  reader.Add(start);
+  EXPECT_EQ(reader.memory(), 2 * (net::kMessageHead + kSize)) << "with the room for its copy";
 }
 
 TEST(Messages, ThatCanNotBeTakenAreKnownByTheirHead) {
