@@ -14,7 +14,7 @@ metasrv_layer(NAME backup DEPS metasrv_io metasrv_sm metasrv_proto simdjson::sim
               ZLIB::ZLIB)
 metasrv_layer(NAME io_sim DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/sim" DEPS metasrv_io metasrv_sm)
 metasrv_layer(NAME io_posix DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/posix" DEPS metasrv_io OpenSSL::SSL Threads::Threads)
-metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real" FOLDERS install
+metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real" FOLDERS install state
               DEPS metasrv_io metasrv_sm metasrv_io_posix RocksDB::rocksdb-shared Threads::Threads)
 metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"
               DEPS metasrv_node metasrv_backup metasrv_net nlohmann_json::nlohmann_json OpenSSL::Crypto)

@@ -33,7 +33,7 @@ class CrashRun {
   void Work() {
     if (!Open()) return;
     for (std::uint64_t step = 1; step <= kSteps; ++step) {
-      const bool ok = step % 9 == 5 ? Install(step) : Write(step);
+      const bool ok = step % 9 == 5 ? Install(step) : (step % 9 == 2 ? WriteBulk(step) : Write(step));
       if (!ok || (step % 4 == 0 && !Flush())) break;
     }
     Close();
@@ -49,6 +49,9 @@ class CrashRun {
     const auto from = texts_.begin() + static_cast<std::ptrdiff_t>(durable_);
     EXPECT_TRUE(std::find(from, texts_.end(), found) != texts_.end())
         << durable_ << " of " << texts_.size() - 1 << " steps were durable; found " << found;
+    for (const auto& file : std::filesystem::directory_iterator(dir_ / "state")) {
+      EXPECT_FALSE(file.path().filename().string().starts_with("rows.new")) << file.path();
+    }
     // And the store is of use.
     EXPECT_TRUE(Write(100));
     EXPECT_TRUE(Flush());
@@ -61,12 +64,14 @@ class CrashRun {
     options.directory = dir_ / "state";
     options.env = env_.get();
     options.table_bytes = std::size_t{16} << 10U;
+    options.reclaim_interval = std::chrono::milliseconds(5);  // so that compactions are interrupted, too
     auto opened = io::RocksStateStore::Open(options, loop_);
     if (!opened) return false;
     store_ = *std::move(opened);
     return true;
   }
   void Close() {
+    view_.reset();
     store_.reset();
     loop_.Clear();
   }
@@ -78,7 +83,21 @@ class CrashRun {
     batch.Delete("k" + std::to_string(prng_.Below(20)));
     ApplyTo(model_, batch);
     texts_.push_back(Show(model_));
+    // An open view sends the next flush through RocksDB's memtable.
+    if (step % 8 == 0) view_ = store_->NewSnapshot();
     return store_->Write(std::move(batch));
+  }
+  bool WriteBulk(std::uint64_t step) {
+    const auto bulk = store_->NewBulkWrite();
+    for (int parts = 0; parts < 3; ++parts) {
+      sm::WriteBatch part;
+      for (int i = 0; i < 4; ++i) part.Delete("k" + std::to_string(prng_.Below(20)));
+      part.Put("bulk" + std::to_string(parts), std::to_string(step));
+      ApplyTo(model_, part);
+      bulk->Add(std::move(part));
+    }
+    texts_.push_back(Show(model_));
+    return Await([&bulk](auto done) { bulk->Commit(std::move(done)); });
   }
   bool Flush() {
     return Await([this](auto done) { store_->Flush(std::move(done)); });
@@ -106,6 +125,7 @@ class CrashRun {
   std::unique_ptr<rocksdb::Env> env_;
   PumpLoop loop_;
   std::unique_ptr<io::RocksStateStore> store_;
+  std::shared_ptr<const sm::Snapshot> view_;
   std::map<std::string, std::string> model_;
   std::vector<std::string> texts_ = {""};  // the state after each step, in order
   std::size_t durable_ = 0;

@@ -12,6 +12,7 @@
 #include "common/prng.h"
 #include "io/real/rocks_state_store.h"
 #include "tests/io/state_world.h"
+#include "tests/support/lying_fs.h"
 #include "tests/support/pump_loop.h"
 #include "tests/support/temp_dir.h"
 
@@ -96,6 +97,87 @@ TEST(GetFromFiles, ReadsALargeIndexOnce) {
   for (int i = 0; i < 100; ++i) EXPECT_EQ(store->Get(key(i)), kSmallValue);
   rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
   EXPECT_LE(rocksdb::get_perf_context()->index_block_read_count, 1U);
+}
+
+class NonBlockingReads : public testing::Test {
+ protected:
+  NonBlockingReads() { Reopen(); }
+
+  // Afterwards no row is in a table or in the block cache.
+  void Reopen(rocksdb::Env* env = nullptr) {
+    store_.reset();
+    loop_.Clear();
+    store_ = io::RocksStateStore::Open({.directory = dir_ / "state", .env = env}, loop_).value();
+  }
+  void Change(const std::string& prefix, std::uint64_t count, const std::optional<std::string>& value) {
+    sm::WriteBatch batch;
+    for (std::uint64_t i = 0; i < count; ++i) batch.changes.push_back({Numbered(prefix, i), value});
+    ASSERT_TRUE(store_->Write(std::move(batch)));
+  }
+  // How many rows a TryScan gives, and how it ends.
+  std::string TryCount(std::string_view lower, std::string_view upper) {
+    const auto rows = store_->TryScan(lower, upper);
+    int count = 0;
+    for (; rows->Valid(); rows->Next()) ++count;
+    return std::to_string(count) + (rows->blocked() ? ", blocked" : "");
+  }
+
+  TempDir dir_;
+  std::shared_ptr<LyingFs> disk_ = std::make_shared<LyingFs>(dir_ / "graveyard");
+  std::unique_ptr<rocksdb::Env> uncached_env_ = NewEnvOver(disk_);  // has no page cache
+  PumpLoop loop_;
+  std::unique_ptr<io::RocksStateStore> store_;
+};
+
+TEST_F(NonBlockingReads, NeverWaitForTheDiskAndAreServedOnceTheRowsAreCached) {
+  Change("k", 1000, kSmallValue);
+  Reopen(uncached_env_.get());
+  bool was_read = false;
+  disk_->AtNextRead([&was_read] { was_read = true; });
+  EXPECT_FALSE(store_->TryGet(Numbered("k", 500)).has_value());
+  EXPECT_EQ(TryCount("k", "l"), "0, blocked");
+  EXPECT_FALSE(was_read);
+  EXPECT_EQ(store_->Get(Numbered("k", 0)), kSmallValue);
+  EXPECT_TRUE(was_read);
+  EXPECT_EQ(store_->TryGet(Numbered("k", 0)).value(), kSmallValue);
+  const std::string first_block = TryCount("k", "l");
+  EXPECT_TRUE(first_block.ends_with(", blocked") && !first_block.starts_with("0")) << first_block;
+  EXPECT_FALSE(Show(*store_).empty());
+  EXPECT_EQ(TryCount("k", "l"), "1000");
+}
+
+TEST_F(NonBlockingReads, DoNotTakeAHugeRowFromThePageCache) {
+  Change("k", 1, LargeValue() + kSmallValue);
+  Reopen();
+  EXPECT_FALSE(store_->TryGet(Numbered("k", 0)).has_value());
+  EXPECT_EQ(TryCount("k", "l"), "0, blocked");
+}
+
+TEST_F(NonBlockingReads, StopAtALongRunOfTombstonesInATableOrInAFile) {
+  Change("a", 3, kSmallValue);
+  Change("k", 5000, std::nullopt);
+  Change("z", 3, kSmallValue);
+  EXPECT_EQ(TryCount("", ""), "3, blocked");
+  Reopen();
+  EXPECT_EQ(Show(*store_, "b", "z2"), Show(*store_, "z", ""));
+  EXPECT_EQ(Show(*store_, "a", "b").size(), Show(*store_, "z", "").size());
+  EXPECT_EQ(TryCount("", ""), "3, blocked");
+  EXPECT_EQ(TryCount(Numbered("k", 4900), ""), "3");
+}
+
+TEST_F(NonBlockingReads, AnEmptyRangeThatSlidesForwardNeedsNoSeek) {
+  ASSERT_TRUE(store_->Write(Putting(Numbered("e", 1000), "due")));
+  Reopen();
+  EXPECT_EQ(store_->Get(Numbered("e", 1000)), "due");
+  const auto slice = [this](std::uint64_t at) { return TryCount(Numbered("e", at), Numbered("e", at + 1)); };
+  EXPECT_EQ(slice(0), "0");
+  EXPECT_EQ(slice(1), "0");
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+  rocksdb::get_perf_context()->Reset();
+  for (std::uint64_t at = 2; at < 1000; ++at) ASSERT_EQ(slice(at), "0");
+  EXPECT_EQ(rocksdb::get_perf_context()->seek_child_seek_count, 0U);
+  EXPECT_EQ(slice(1000), "1");
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
 }
 
 }  // namespace

@@ -21,7 +21,8 @@ class RocksStateWorld final : public StateWorld {
     io::RocksStateOptions options;
     options.directory = dir_ / "state";
     options.env = env_.get();
-    options.table_bytes = std::size_t{16} << 10U;  // small, so that tables become files by themselves, too
+    options.table_bytes = std::size_t{16} << 10U;              // small, so that tables become files by themselves, too
+    options.reclaim_interval = std::chrono::milliseconds(20);  // so that compactions run beside the tests
     auto opened = io::RocksStateStore::Open(options, loop_);
     if (!opened) return std::unexpected(opened.error());
     store_ = *std::move(opened);

@@ -1,3 +1,5 @@
+#include "tests/io/state_bulk_contract.h"
+#include "tests/io/state_reads_contract.h"
 #include "tests/io/state_staging_contract.h"
 #include "tests/io/state_store_contract.h"
 

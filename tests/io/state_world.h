@@ -64,6 +64,11 @@ inline sm::WriteBatch Putting(std::string key, std::string value) {
   return batch;
 }
 
+// `prefix` and a number of fixed width, so that keys sort as their numbers do.
+inline std::string Numbered(const std::string& prefix, std::uint64_t number) {
+  return prefix + std::to_string(10'000'000 + number);
+}
+
 inline void ApplyTo(std::map<std::string, std::string>& rows, const sm::WriteBatch& batch) {
   for (const auto& [key, value] : batch.changes) {
     if (value) {

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -28,6 +30,8 @@ struct RocksStateOptions {
   rocksdb::Env* env = nullptr;  // not owned; null: the operating system's
   // Called on the loop when more has become durable, behind the completion of the flush or the install; may be empty.
   std::function<void()> on_durable;
+  // How often the store flushes its rows and looks for space to reclaim.
+  std::chrono::milliseconds reclaim_interval{8'000};
 };
 
 // What the state takes on disk; what is not flushed yet does not count.
@@ -60,7 +64,11 @@ class RocksStateStore final : public sm::Store {
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override;
+  [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override;
+  [[nodiscard]] std::unique_ptr<sm::Iterator> TryScan(std::string_view lower, std::string_view upper) const override;
+  void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override;
   [[nodiscard]] bool Write(sm::WriteBatch batch) override;
+  [[nodiscard]] bool IsBacklogged() const override;
   [[nodiscard]] std::unique_ptr<sm::BulkWrite> NewBulkWrite() override;
   void Flush(std::move_only_function<void(bool ok)> done) override;
   [[nodiscard]] std::shared_ptr<const sm::Snapshot> NewSnapshot() const override;
@@ -77,6 +85,7 @@ class RocksStateStore final : public sm::Store {
 
  private:
   class Impl;
+  class Bulk;
   explicit RocksStateStore(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };

@@ -202,4 +202,10 @@ std::optional<RowTable::Value> RowTable::Cursor::Find(Version after, Version upt
   return change->value();
 }
 
+std::optional<RowTable::Version> RowTable::Cursor::LastVersion(Version after, Version upto) const {
+  const Change* change = row_->newest.load(std::memory_order_acquire)->At(upto);
+  if (change == nullptr || change->version <= after) return std::nullopt;
+  return change->version.load();
+}
+
 }  // namespace metasrv::io

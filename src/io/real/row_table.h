@@ -107,6 +107,8 @@ class RowTable::Cursor {
   // The row's last change with a version in (after, upto]; none when there is no such change. Requires: Valid(), and
   // `upto` is the newest version or held.
   [[nodiscard]] std::optional<Value> Find(Version after, Version upto) const;
+  // The version of that change.
+  [[nodiscard]] std::optional<Version> LastVersion(Version after, Version upto) const;
 
  private:
   const Row* row_;

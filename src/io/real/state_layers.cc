@@ -1,36 +1,39 @@
 #include "io/real/state_layers.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "io/real/rocks_db.h"
+#include "io/real/state/read_limit.h"
 
 namespace metasrv::io {
 namespace {
 
-std::string_view ViewOf(const rocksdb::Slice& bytes) { return {bytes.data(), bytes.size()}; }
+// Each row of a non-blocking chunk may lie behind many tombstones.
+constexpr std::size_t kNonBlockingRowsMax = 64;
 
-std::string RowKey(Generation generation, std::string_view key) {
-  std::string row = GenerationPrefix(generation);
-  row += key;
-  return row;
+std::optional<RowTable::Value> FindInTables(const StateLayers& layers, std::string_view key,
+                                            RowTable::Version version) {
+  for (const auto& table : layers.tables) {
+    if (const auto found = table->Find(key, version)) return found;
+  }
+  return std::nullopt;
 }
 
 // Walks all layers at once: at each key, the value of the topmost one that has it.
 class MergedWalk {
  public:
   MergedWalk(const StateLayers& layers, RowTable::Version version, std::string_view lower, std::string_view upper,
-             bool fill_cache)
-      : version_(version),
-        upper_(upper),
-        end_below_(upper.empty() ? GenerationPrefix(layers.base->generation() + 1)
-                                 : RowKey(layers.base->generation(), upper)),
-        end_below_slice_(end_below_),
-        below_(layers.base->From(lower, end_below_slice_, fill_cache)) {
-    for (const auto& table : layers.tables) above_.emplace_back(*table, lower);
+             ReadMode mode)
+      : base_(*layers.base), version_(version), mode_(mode), upper_(upper), below_(base_.Scan(lower, upper, mode)) {
+    for (const auto& table : layers.tables) {
+      const RowTable::Cursor rows(*table, lower);
+      if (rows.Valid() && (upper.empty() || rows.key() < upper)) above_.push_back(rows);
+    }
     Settle();
   }
 
   [[nodiscard]] bool Valid() const { return valid_; }
+  [[nodiscard]] bool blocked() const { return blocked_; }
   [[nodiscard]] std::string_view key() const { return key_; }
   [[nodiscard]] std::string_view value() const { return value_; }
   void Next() {
@@ -39,33 +42,36 @@ class MergedWalk {
   }
 
  private:
-  [[nodiscard]] std::string_view KeyBelow() const { return ViewOf(below_->key()).substr(sizeof(Generation)); }
+  [[nodiscard]] bool HasBelow() const { return below_ && below_->Valid(); }
 
   // Every layer steps over the present key.
   void Leave() {
     for (RowTable::Cursor& rows : above_) {
       if (rows.Valid() && rows.key() == key_) rows.Next();
     }
-    if (below_->Valid() && KeyBelow() == key_) {
-      below_->Next();
-      CheckStatus();
-    }
+    if (is_below_) below_->Next();
   }
 
   // Finds the next row that is there: not deleted, and not newer than the version.
   void Settle() {
-    for (;; Leave()) {
-      CheckStatus();
-      valid_ = below_->Valid();
-      if (valid_) key_ = KeyBelow();
-      for (const RowTable::Cursor& rows : above_) {
-        if (!rows.Valid() || (valid_ && rows.key() >= key_)) continue;
-        key_ = rows.key();
-        valid_ = true;
-      }
-      if (valid_ && !upper_.empty() && key_ >= upper_) valid_ = false;
+    for (std::size_t skipped = 0;; ++skipped, Leave()) {
+      blocked_ = (below_ && below_->blocked()) || (mode_ == ReadMode::kNonBlocking && skipped > kNonBlockingSkipsMax);
+      valid_ = !blocked_ && FindKey();
       if (!valid_ || FindValue()) return;
+      if (skipped == TombstoneHints::kSkipsMax) base_.HintTombstones(key_);
     }
+  }
+
+  bool FindKey() {
+    bool found = is_below_ = HasBelow();
+    if (found) key_ = below_->key();
+    for (const RowTable::Cursor& rows : above_) {
+      if (!rows.Valid() || (found && rows.key() >= key_)) continue;
+      key_ = rows.key();
+      found = true;
+      is_below_ = false;
+    }
+    return is_below_ || (found && (upper_.empty() || key_ < upper_));
   }
 
   bool FindValue() {
@@ -76,76 +82,99 @@ class MergedWalk {
       if (*found) value_ = **found;
       return found->has_value();
     }
-    if (!below_->Valid() || KeyBelow() != key_) return false;
-    value_ = ViewOf(below_->value());
-    return true;
+    if (is_below_) value_ = below_->value();
+    return is_below_;
   }
 
-  // The end of the rows and a failed read look alike but for the status.
-  void CheckStatus() const {
-    if (!below_->Valid() && !below_->status().ok()) DieOfBadRead(below_->status(), "read state");
-  }
-
+  const FrozenRows& base_;
   const RowTable::Version version_;
+  const ReadMode mode_;
   const std::string_view upper_;
-  const std::string end_below_;
-  const rocksdb::Slice end_below_slice_;
   std::vector<RowTable::Cursor> above_;
-  const std::unique_ptr<rocksdb::Iterator> below_;
+  const FrozenRows::Cursor below_;
   bool valid_ = false;
+  bool blocked_ = false;
+  bool is_below_ = false;  // the database has the present key
   std::string_view key_;
   std::string_view value_;
 };
 
+// Looks up ascending keys with one cursor. It steps to a key that is near, and seeks one that is far.
+class AscendingLookup {
+ public:
+  // `last`: the greatest key that will be asked for.
+  AscendingLookup(const FrozenRows& base, const std::string& last) : base_(base), end_(last + '\0') {}
+
+  [[nodiscard]] RowTable::Value Find(std::string_view key) {
+    if (!cursor_) cursor_ = base_.Scan(key, end_, ReadMode::kUncached);
+    for (std::size_t step = 0; step < steps_ && IsBefore(key); ++step) cursor_->Next();
+    if (IsBefore(key)) {
+      cursor_->Seek(key, end_);
+      steps_ = ++seeks_ % kSeeksPerProbe == 0 ? kStepsMax : 1;
+    } else {
+      steps_ = kStepsMax;
+    }
+    return cursor_->Valid() && cursor_->key() == key ? RowTable::Value(cursor_->value()) : std::nullopt;
+  }
+
+ private:
+  // A seek costs about as much as this many steps.
+  static constexpr std::size_t kStepsMax = 12;
+  static constexpr std::size_t kSeeksPerProbe = 16;
+
+  [[nodiscard]] bool IsBefore(std::string_view key) const { return cursor_->Valid() && cursor_->key() < key; }
+
+  const FrozenRows& base_;
+  const std::string end_;
+  FrozenRows::Cursor cursor_{nullptr, FrozenRows::CursorRelease()};
+  std::size_t steps_ = kStepsMax;
+  std::size_t seeks_ = 0;
+};
+
 }  // namespace
 
-std::string GenerationPrefix(Generation generation) {
-  std::string prefix;
-  for (int shift = 56; shift >= 0; shift -= 8) prefix.push_back(static_cast<char>(generation >> shift));
-  return prefix;
-}
-
-std::optional<std::string> FrozenRows::Get(std::string_view key) const {
-  rocksdb::ReadOptions options;
-  options.snapshot = snapshot_;
-  std::string value;
-  const rocksdb::Status status = db_->Get(options, RowKey(generation_, key), &value);
-  if (status.IsNotFound()) return std::nullopt;
-  if (!status.ok()) DieOfBadRead(status, "read state");
-  return value;
-}
-
-std::unique_ptr<rocksdb::Iterator> FrozenRows::From(std::string_view lower, const rocksdb::Slice& end,
-                                                    bool fill_cache) const {
-  rocksdb::ReadOptions options;
-  options.iterate_upper_bound = &end;
-  options.snapshot = snapshot_;
-  options.fill_cache = fill_cache;
-  std::unique_ptr<rocksdb::Iterator> rows(db_->NewIterator(options));
-  rows->Seek(RowKey(generation_, lower));
-  return rows;
-}
-
 std::optional<std::string> StateLayers::Get(std::string_view key, RowTable::Version version) const {
-  for (const auto& table : tables) {
-    if (const auto found = table->Find(key, version))
-      return *found ? std::optional<std::string>(**found) : std::nullopt;
-  }
-  return base->Get(key);
+  const auto found = FindInTables(*this, key, version);
+  return found ? std::optional<std::string>(*found) : base->Get(key);
 }
 
-StatePiece::StatePiece(const StateLayers& layers, RowTable::Version version, std::string_view lower,
-                       std::string_view upper, std::size_t bytes, bool fill_cache) {
-  for (MergedWalk rows(layers, version, lower, upper, fill_cache); rows.Valid(); rows.Next()) {
-    if (bytes_.size() >= bytes) {
+std::expected<std::optional<std::string>, sm::WouldBlock> StateLayers::TryGet(std::string_view key,
+                                                                              RowTable::Version version) const {
+  if (const auto found = FindInTables(*this, key, version)) return std::optional<std::string>(*found);
+  return base->TryGet(key);
+}
+
+void StateLayers::GetMany(std::span<const std::string> keys, RowTable::Version version,
+                          const sm::Reader::RowVisitor& visit) const {
+  if (keys.empty()) return;
+  AscendingLookup below(*base, keys.back());
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const auto above = FindInTables(*this, keys[i], version);
+    if (const RowTable::Value value = above ? *above : below.Find(keys[i])) visit(i, *value);
+  }
+}
+
+void StateChunk::Load(const StateLayers& layers, RowTable::Version version, std::string_view lower,
+                      std::string_view upper, std::size_t bytes, ReadMode mode) {
+  if (bytes_.capacity() > 4 * bytes) std::string().swap(bytes_);  // of a large row
+  bytes_.clear();
+  places_.clear();
+  next_.reset();
+  std::optional<ReadLimit> limit;
+  if (mode == ReadMode::kNonBlocking) limit.emplace(ReadLimit::Source::kPageCache, kNonBlockingBytesMax);
+  MergedWalk rows(layers, version, lower, upper, mode);
+  for (; rows.Valid(); rows.Next()) {
+    if (bytes_.size() >= bytes || (limit && count() == kNonBlockingRowsMax)) {
       next_ = rows.key();
-      return;
+      break;
     }
+    if (places_.empty()) bytes_.reserve(bytes + bytes / 4);
     Add(rows.key(), rows.value());
   }
+  blocked_ = rows.blocked();
 }
 
-void StatePiece::Add(std::string_view key, std::string_view value) {
+void StateChunk::Add(std::string_view key, std::string_view value) {
   Place& place = places_.emplace_back();
   place.key = bytes_.size();
   bytes_ += key;
@@ -154,11 +183,11 @@ void StatePiece::Add(std::string_view key, std::string_view value) {
   place.end = bytes_.size();
 }
 
-std::string_view StatePiece::key(std::size_t row) const {
+std::string_view StateChunk::key(std::size_t row) const {
   return std::string_view(bytes_).substr(places_[row].key, places_[row].value - places_[row].key);
 }
 
-std::string_view StatePiece::value(std::size_t row) const {
+std::string_view StateChunk::value(std::size_t row) const {
   return std::string_view(bytes_).substr(places_[row].value, places_[row].end - places_[row].value);
 }
 

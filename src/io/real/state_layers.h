@@ -1,71 +1,48 @@
 #pragma once
 
-#include <rocksdb/db.h>
-
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "io/real/row_table.h"
+#include "io/real/state/frozen_rows.h"
+#include "io/real/state/row_key.h"
 #include "sm/store.h"
 
 namespace metasrv::io {
 
-// Rows of one generation live under its number (be64). Generation 0 is not one: it holds what is about the whole store.
-using Generation = std::uint64_t;
-inline constexpr Generation kFirstGeneration = 1;
-
-// The prefix of the generation's rows; that of the next one is the first key behind them.
-[[nodiscard]] std::string GenerationPrefix(Generation generation);
-
-// What RocksDB had of one generation when this was made. A failed read ends the process. Thread-safe.
-class FrozenRows {
- public:
-  FrozenRows(std::shared_ptr<rocksdb::DB> db, Generation generation)
-      : db_(std::move(db)), snapshot_(db_->GetSnapshot()), generation_(generation) {}
-  ~FrozenRows() { db_->ReleaseSnapshot(snapshot_); }
-  FrozenRows(const FrozenRows&) = delete;
-  FrozenRows& operator=(const FrozenRows&) = delete;
-
-  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const;
-  // Rows from `lower` on and below `end`, which outlives the iterator; their keys have the generation's prefix, as
-  // `end` has. For as long as it lives the iterator keeps files that were replaced meanwhile. `fill_cache`: what it
-  // reads is likely to be read again.
-  [[nodiscard]] std::unique_ptr<rocksdb::Iterator> From(std::string_view lower, const rocksdb::Slice& end,
-                                                        bool fill_cache) const;
-  [[nodiscard]] Generation generation() const { return generation_; }
-
- private:
-  const std::shared_ptr<rocksdb::DB> db_;
-  const rocksdb::Snapshot* const snapshot_;
-  const Generation generation_;
-};
-
-// The state as a pile: rows of a layer hide those of the layers below.
+// The state as a stack: rows of a layer hide those of the layers below. The reads are those of sm::Reader.
 struct StateLayers {
   std::vector<std::shared_ptr<const RowTable>> tables;  // the newest first
   std::shared_ptr<const FrozenRows> base;
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key, RowTable::Version version) const;
+  [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key,
+                                                                                 RowTable::Version version) const;
+  void GetMany(std::span<const std::string> keys, RowTable::Version version, const sm::Reader::RowVisitor& visit) const;
 };
 
-// Rows that were copied out of all layers, in order.
-class StatePiece {
+// A chunk of a scan: rows that were copied out of all layers, in order.
+class StateChunk {
  public:
-  // Copies rows at `version` with lower <= key < upper until they are `bytes` or more; `upper` empty: no upper bound.
-  StatePiece(const StateLayers& layers, RowTable::Version version, std::string_view lower, std::string_view upper,
-             std::size_t bytes, bool fill_cache);
-  StatePiece() = default;
+  // Replaces the content by rows at `version` with lower <= key < upper, until they are `bytes` or more; `upper` empty:
+  // no upper bound.
+  void Load(const StateLayers& layers, RowTable::Version version, std::string_view lower, std::string_view upper,
+            std::size_t bytes, ReadMode mode);
 
   [[nodiscard]] std::size_t count() const { return places_.size(); }
   [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }
   [[nodiscard]] std::string_view key(std::size_t row) const;
   [[nodiscard]] std::string_view value(std::size_t row) const;
-  // The key of the first row behind the piece; none when there is no more.
+  // The key of the first row behind the chunk; none when there is no more, or when blocked().
   [[nodiscard]] const std::optional<std::string>& next() const { return next_; }
+  // Reading the row behind the chunk would block.
+  [[nodiscard]] bool blocked() const { return blocked_; }
 
  private:
   struct Place {
@@ -78,6 +55,7 @@ class StatePiece {
   std::string bytes_;
   std::vector<Place> places_;
   std::optional<std::string> next_;
+  bool blocked_ = false;
 };
 
 }  // namespace metasrv::io

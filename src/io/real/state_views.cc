@@ -7,99 +7,116 @@
 
 namespace metasrv::io {
 
-class StateView::PieceIterator final : public sm::Iterator {
+class StateView::ChunkIterator final : public sm::Iterator {
  public:
-  PieceIterator(std::shared_ptr<const StateView> view, std::string_view lower, std::string_view upper)
-      : view_(std::move(view)), upper_(upper) {
+  ChunkIterator(std::shared_ptr<const StateView> view, std::string_view lower, std::string_view upper, ReadMode mode)
+      : view_(std::move(view)), upper_(upper), mode_(mode) {
     Load(lower);
   }
 
-  [[nodiscard]] bool Valid() const override { return row_ < piece_.count(); }
+  [[nodiscard]] bool Valid() const override { return row_ < chunk_.count(); }
   void Next() override {
     CHECK(Valid());
-    if (++row_ < piece_.count() || !piece_.next()) return;
-    const std::string lower = *piece_.next();
+    if (++row_ < chunk_.count() || !chunk_.next()) return;
+    const std::string lower = *chunk_.next();
     Load(lower);
   }
-  [[nodiscard]] std::string_view key() const override { return piece_.key(row_); }
-  [[nodiscard]] std::string_view value() const override { return piece_.value(row_); }
+  [[nodiscard]] std::string_view key() const override { return chunk_.key(row_); }
+  [[nodiscard]] std::string_view value() const override { return chunk_.value(row_); }
+  [[nodiscard]] bool blocked() const override { return chunk_.blocked(); }
 
  private:
-  static constexpr std::size_t kFirstPieceBytes = std::size_t{4} << 10U;
-  static constexpr std::size_t kPieceBytesMax = std::size_t{64} << 10U;
-  // A longer walk must not push everything else out of the block cache.
+  static constexpr std::size_t kFirstChunkBytes = std::size_t{4} << 10U;
+  static constexpr std::size_t kChunkBytesMax = std::size_t{64} << 10U;
+  // A longer scan must not push everything else out of the block cache.
   static constexpr std::size_t kCachedBytesMax = std::size_t{1} << 20U;
 
   void Load(std::string_view lower) {
-    const auto held = view_->held_.load();
-    piece_ = StatePiece(*held->layers, view_->version_, lower, upper_, piece_bytes_, walked_ < kCachedBytesMax);
+    if (mode_ == ReadMode::kBlocking && scanned_ >= kCachedBytesMax) mode_ = ReadMode::kUncached;
+    const HeldLayers held = view_->held();
+    chunk_.Load(*held.layers, view_->version_, lower, upper_, chunk_bytes_, mode_);
     row_ = 0;
-    walked_ += piece_.bytes();
-    piece_bytes_ = std::min(2 * piece_bytes_, kPieceBytesMax);
+    scanned_ += chunk_.bytes();
+    chunk_bytes_ = std::min(2 * chunk_bytes_, kChunkBytesMax);
   }
 
   const std::shared_ptr<const StateView> view_;
   const std::string upper_;
-  StatePiece piece_;
+  ReadMode mode_;
+  StateChunk chunk_;
   std::size_t row_ = 0;
-  std::size_t piece_bytes_ = kFirstPieceBytes;
-  std::size_t walked_ = 0;
+  std::size_t chunk_bytes_ = kFirstChunkBytes;
+  std::size_t scanned_ = 0;
 };
 
-StateView::HeldLayers::HeldLayers(std::shared_ptr<const StateLayers> held) : layers(std::move(held)) {
-  if (!layers->tables.empty()) hold.emplace(layers->tables.front());
-}
-
 StateView::StateView(std::shared_ptr<StateViews> views, std::shared_ptr<const StateLayers> layers,
-                     RowTable::Version version)
-    : views_(std::move(views)), version_(version), held_(std::make_shared<const HeldLayers>(std::move(layers))) {}
+                     RowTable::Version version, Need need)
+    : views_(std::move(views)), version_(version), need_(need) {
+  held_.hold = std::make_shared<const RowTable::Hold>(layers->tables.front());
+  held_.layers = std::move(layers);
+  const std::lock_guard lock(views_->mutex_);
+  place_ = views_->waiting_.insert(views_->waiting_.end(), this);
+}
 
 StateView::~StateView() {
-  if (!place_) return;
   const std::lock_guard lock(views_->mutex_);
-  views_->walked_.erase(*place_);
+  if (place_) views_->waiting_.erase(*place_);
 }
 
-bool StateView::IsIn(const RowTable& table) const {
-  const auto held = held_.load();
-  return held->hold && held->hold->table() == &table;
+StateView::HeldLayers StateView::held() const {
+  const std::lock_guard lock(mutex_);
+  return held_;
 }
 
-std::optional<std::string> StateView::Get(std::string_view key) const {
-  const auto held = held_.load();
-  return held->layers->Get(key, version_);
+void StateView::Rebase(std::shared_ptr<const FrozenRows> base) {
+  const std::lock_guard lock(mutex_);
+  auto tables = held_.layers->tables;
+  tables.resize(need_.kept_tables);
+  if (tables.empty()) held_.hold.reset();
+  held_.layers = std::make_shared<const StateLayers>(StateLayers{std::move(tables), std::move(base)});
+}
+
+std::optional<std::string> StateView::Get(std::string_view key) const { return held().layers->Get(key, version_); }
+
+std::expected<std::optional<std::string>, sm::WouldBlock> StateView::TryGet(std::string_view key) const {
+  return held().layers->TryGet(key, version_);
+}
+
+void StateView::GetMany(std::span<const std::string> keys, const RowVisitor& visit) const {
+  held().layers->GetMany(keys, version_, visit);
 }
 
 std::unique_ptr<sm::Iterator> StateView::Scan(std::string_view lower, std::string_view upper) const {
-  {
-    const std::lock_guard lock(views_->mutex_);
-    if (!place_) place_ = views_->walked_.insert(views_->walked_.end(), this);
-  }
-  return std::make_unique<PieceIterator>(shared_from_this(), lower, upper);
+  return std::make_unique<ChunkIterator>(shared_from_this(), lower, upper, ReadMode::kBlocking);
 }
 
-std::vector<RowTable::Version> StateViews::WalkedIn(const RowTable& table, RowTable::Version first,
-                                                    RowTable::Version last, std::size_t max) const {
+std::unique_ptr<sm::Iterator> StateView::TryScan(std::string_view lower, std::string_view upper) const {
+  return std::make_unique<ChunkIterator>(shared_from_this(), lower, upper, ReadMode::kNonBlocking);
+}
+
+std::vector<RowTable::Version> StateViews::Between(RowTable::Version after, RowTable::Version before) const {
   std::vector<RowTable::Version> versions;
-  {
-    const std::lock_guard lock(mutex_);
-    for (const StateView* view : walked_) {
-      if (view->IsIn(table) && first <= view->version_ && view->version_ <= last) versions.push_back(view->version_);
-    }
+  const std::lock_guard lock(mutex_);
+  for (const StateView* view : waiting_) {
+    if (view->need_.version >= before) break;
+    if (view->need_.version > after) versions.push_back(after = view->need_.version);
   }
-  std::ranges::sort(versions);
-  const auto doubles = std::ranges::unique(versions);
-  versions.erase(doubles.begin(), doubles.end());
-  if (versions.size() > max) versions.resize(max);
   return versions;
 }
 
-void StateViews::Rest(const RowTable& table, RowTable::Version version, const std::shared_ptr<const FrozenRows>& base) {
-  const auto rested =
-      std::make_shared<const StateView::HeldLayers>(std::make_shared<const StateLayers>(StateLayers{{}, base}));
+void StateViews::Rebase(RowTable::Version version, const std::shared_ptr<const FrozenRows>& base) {
   const std::lock_guard lock(mutex_);
-  for (const StateView* view : walked_) {
-    if (view->version_ == version && view->IsIn(table)) view->held_.store(rested);
+  for (auto place = waiting_.begin(); place != waiting_.end() && (*place)->need_.version <= version;) {
+    StateView& view = **place;
+    const bool is_match = view.need_.version == version;
+    // The base of an older version is still on its way to the loop, which rebases this view then.
+    if (!is_match && !view.need_.is_met) {
+      ++place;
+      continue;
+    }
+    view.Rebase(is_match ? base : view.held().layers->base);
+    view.place_.reset();
+    place = waiting_.erase(place);
   }
 }
 

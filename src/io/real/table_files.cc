@@ -1,55 +1,66 @@
 #include "io/real/table_files.h"
 
-#include <rocksdb/sst_file_writer.h>
-
+#include <algorithm>
+#include <string>
 #include <utility>
+#include <vector>
+
+#include "io/real/state/external_file.h"
 
 namespace metasrv::io {
-namespace {
 
-rocksdb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
-
-}  // namespace
-
-TableFiles::TableFiles(std::shared_ptr<rocksdb::DB> db, const rocksdb::Options& options,
-                       std::shared_ptr<StateViews> views)
-    : db_(std::move(db)), options_(options), views_(std::move(views)), path_(db_->GetName() + "/rows.new") {}
+TableFiles::TableFiles(std::shared_ptr<StateDatabase> database, std::shared_ptr<StateViews> views, Cleanup cleanup)
+    : database_(std::move(database)), views_(std::move(views)), cleanup_(std::move(cleanup)) {}
 
 std::expected<std::shared_ptr<const FrozenRows>, rocksdb::Status> TableFiles::Add(const NewChanges& changes) {
-  const RowTable& table = *changes.table->table();
-  RowTable::Version done = changes.after;
-  for (const RowTable::Version moment : views_->WalkedIn(table, changes.after, changes.upto, kMomentsMax)) {
-    const rocksdb::Status status = AddFile(changes, std::exchange(done, moment), moment);
+  if (changes.after < changes.upto) {
+    const std::vector<RowTable::Version> versions = views_->Between(changes.after, changes.upto);
+    const rocksdb::Status status = versions.empty() ? Ingest(changes) : WriteInSteps(changes, versions);
     if (!status.ok()) return std::unexpected(status);
-    views_->Rest(table, moment, std::make_shared<const FrozenRows>(db_, changes.generation));
   }
-  const rocksdb::Status status = AddFile(changes, done, changes.upto);
-  if (!status.ok()) return std::unexpected(status);
-  return std::make_shared<const FrozenRows>(db_, changes.generation);
+  auto base = Freeze(changes.generation);
+  views_->Rebase(changes.upto, base);
+  return base;
 }
 
-rocksdb::Status TableFiles::AddFile(const NewChanges& changes, RowTable::Version after, RowTable::Version upto) {
-  if (after == upto) return {};
-  // What a crash left here may be a second name of a file that the database has taken in.
-  options_.env->DeleteFile(path_).PermitUncheckedError();
-  // The file stays in the system's cache: the loop soon reads its rows, and would wait for the disk.
-  rocksdb::SstFileWriter file(rocksdb::EnvOptions(options_), options_, nullptr, /*invalidate_page_cache=*/false);
-  rocksdb::Status status = file.Open(path_);
-  std::string key = GenerationPrefix(changes.generation);
-  bool is_empty = true;
-  for (RowTable::Cursor row(*changes.table->table(), {}); row.Valid() && status.ok(); row.Next()) {
-    const auto change = row.Find(after, upto);
-    if (!change) continue;
-    is_empty = false;
-    key.replace(sizeof(Generation), std::string::npos, row.key());
-    status = *change ? file.Put(key, SliceOf(**change)) : file.Delete(key);
+std::shared_ptr<const FrozenRows> TableFiles::Freeze(Generation generation) const {
+  return cleanup_.MakeShared<FrozenRows>(database_, generation);
+}
+
+rocksdb::Status TableFiles::Ingest(const NewChanges& changes) {
+  ExternalFile file(database_->options, database_->db->GetName(), changes.generation);
+  for (RowTable::Cursor row(*changes.table->table(), {}); row.Valid(); row.Next()) {
+    if (const auto change = row.Find(changes.after, changes.upto)) file.Add(row.key(), *change);
   }
-  if (!status.ok() || is_empty) return status;
-  status = file.Finish();
-  rocksdb::IngestExternalFileOptions how;
-  how.move_files = true;
-  how.write_global_seqno = false;
-  return status.ok() ? db_->IngestExternalFile({path_}, how) : status;
+  std::vector<std::string> paths;
+  const rocksdb::Status status = file.Finish(paths);
+  return status.ok() ? IngestFiles(*database_->db, paths) : status;
+}
+
+// An ingested file has one sequence number, so no snapshot can show a part of it. The memtable is slower, but allows a
+// snapshot at each of `versions`. Each step is the state after a batch, so a crash still leaves a prefix (K3).
+rocksdb::Status TableFiles::WriteInSteps(const NewChanges& changes, std::span<const RowTable::Version> versions) {
+  std::vector<rocksdb::WriteBatch> steps(versions.size() + 1);
+  rocksdb::Status status;
+  std::string key = GenerationPrefix(changes.generation);
+  for (RowTable::Cursor row(*changes.table->table(), {}); row.Valid() && status.ok(); row.Next()) {
+    key.replace(sizeof(Generation), std::string::npos, row.key());
+    RowTable::Version upto = changes.upto;
+    while (const auto version = status.ok() ? row.LastVersion(changes.after, upto) : std::nullopt) {
+      const auto step = static_cast<std::size_t>(std::ranges::lower_bound(versions, *version) - versions.begin());
+      const RowTable::Value value = row.Find(changes.after, upto).value_or(std::nullopt);
+      status = value ? steps[step].Put(key, *value) : steps[step].Delete(key);
+      upto = step == 0 ? changes.after : versions[step - 1];
+    }
+  }
+  rocksdb::WriteOptions without_wal;
+  without_wal.disableWAL = true;
+  for (std::size_t step = 0; step < steps.size() && status.ok(); ++step) {
+    rocksdb::WriteBatch batch = std::move(steps[step]);
+    status = database_->db->Write(without_wal, &batch);
+    if (status.ok() && step < versions.size()) views_->Rebase(versions[step], Freeze(changes.generation));
+  }
+  return status.ok() ? database_->db->Flush(rocksdb::FlushOptions()) : status;
 }
 
 }  // namespace metasrv::io

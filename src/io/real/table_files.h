@@ -5,14 +5,15 @@
 #include <cstddef>
 #include <expected>
 #include <memory>
-#include <string>
+#include <span>
 
+#include "io/real/state/cleanup.h"
 #include "io/real/state_layers.h"
 #include "io/real/state_views.h"
 
 namespace metasrv::io {
 
-// Changes of a table with versions in (after, upto], of rows of one generation.
+// Changes of a table with versions in (after, upto], of rows of one generation. There may be none.
 struct NewChanges {
   std::unique_ptr<const RowTable::Hold> table;
   Generation generation = kFirstGeneration;
@@ -20,26 +21,24 @@ struct NewChanges {
   RowTable::Version upto = 0;
 };
 
-// Makes changes durable: they become a file that the database takes in as a whole. Used by one thread.
+// Makes changes durable as one SST file. Used by one thread.
 class TableFiles {
  public:
-  // `options`: those of the database.
-  TableFiles(std::shared_ptr<rocksdb::DB> db, const rocksdb::Options& options, std::shared_ptr<StateViews> views);
+  TableFiles(std::shared_ptr<StateDatabase> database, std::shared_ptr<StateViews> views, Cleanup cleanup);
 
-  // Adds them, and lets views into the table go on without it. Returns the generation as it is then. Requires: all
+  // Adds them, and rebases the views up to their last version. Returns the generation as it is then. Requires: all
   // earlier changes were added.
   [[nodiscard]] std::expected<std::shared_ptr<const FrozenRows>, rocksdb::Status> Add(const NewChanges& changes);
+  // The generation as it is now.
+  [[nodiscard]] std::shared_ptr<const FrozenRows> Freeze(Generation generation) const;
 
  private:
-  // Views of more different moments than this keep their table until they end.
-  static constexpr std::size_t kMomentsMax = 16;
+  [[nodiscard]] rocksdb::Status Ingest(const NewChanges& changes);
+  [[nodiscard]] rocksdb::Status WriteInSteps(const NewChanges& changes, std::span<const RowTable::Version> versions);
 
-  [[nodiscard]] rocksdb::Status AddFile(const NewChanges& changes, RowTable::Version after, RowTable::Version upto);
-
-  const std::shared_ptr<rocksdb::DB> db_;
-  const rocksdb::Options options_;
+  const std::shared_ptr<StateDatabase> database_;
   const std::shared_ptr<StateViews> views_;
-  const std::string path_;
+  const Cleanup cleanup_;
 };
 
 }  // namespace metasrv::io

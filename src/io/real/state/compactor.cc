@@ -1,0 +1,175 @@
+#include "io/real/state/compactor.h"
+
+#include <rocksdb/convenience.h>
+#include <rocksdb/file_system.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "io/posix/thread_name.h"
+
+namespace metasrv::io {
+namespace {
+
+constexpr std::size_t kLevel0FilesMax = 4 * kLevel0FilesPerRun;
+// This many flushes between two rounds are about one row table.
+constexpr std::size_t kBusyFlushes = 4;
+
+std::size_t Level0Files(rocksdb::DB& db) {
+  std::string count;
+  return db.GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &count) ? std::stoul(count) : 0;
+}
+
+std::string Fingerprint(const CompactionInput& input) {
+  std::string text = std::to_string(input.oldest_snapshot) + (input.is_busy ? " busy " : " quiet ");
+  // Near a full disk, a change of the free space may allow a step.
+  text += std::to_string(std::min(input.free_bytes, kTightDiskBytes) >> 24U);
+  for (const SstFile& file : input.files) text += file.name;
+  return text;
+}
+
+}  // namespace
+
+Compactor::Compactor(StateDatabase& database, Options options)
+    : database_(database),
+      options_(std::move(options)),
+      next_round_(Clock::now() + options_.reclaim_interval),
+      thread_([this] { Run(); }) {}
+
+Compactor::~Compactor() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.notify_all();
+  rocksdb::CancelAllBackgroundWork(database_.db.get(), /*wait=*/false);
+  thread_.join();
+}
+
+void Compactor::OnFlushed() {
+  const std::lock_guard lock(mutex_);
+  ++flushes_;
+  has_new_files_ = true;
+  changed_.notify_all();
+}
+
+void Compactor::ReclaimNow() {
+  const std::lock_guard lock(mutex_);
+  next_round_ = Clock::now();
+  changed_.notify_all();
+}
+
+void Compactor::WaitForLevel0() {
+  std::unique_lock lock(mutex_);
+  while (holds_flushes_ && is_working_) {
+    const std::size_t seen = steps_;
+    lock.unlock();
+    if (Level0Files(*database_.db) < kLevel0FilesMax) return;
+    lock.lock();
+    changed_.wait(lock, [this, seen] { return !holds_flushes_ || !is_working_ || steps_ != seen; });
+  }
+}
+
+void Compactor::ReleaseWaiters() {
+  const std::lock_guard lock(mutex_);
+  holds_flushes_ = false;
+  changed_.notify_all();
+}
+
+void Compactor::Run() {
+  NameThisThread("state-compact");
+  std::unique_lock lock(mutex_);
+  rocksdb::Status status;
+  while (status.ok() && !stopping_) {
+    const bool is_round_due = Clock::now() >= next_round_;
+    if (!is_round_due && !has_new_files_) {
+      changed_.wait_until(lock, Clock::time_point(next_round_));
+      continue;
+    }
+    has_new_files_ = false;
+    is_working_ = true;
+    const bool is_busy = flushes_ >= kBusyFlushes;
+    if (is_round_due) {
+      flushes_ = 0;
+      next_round_ = Clock::now() + options_.reclaim_interval;
+    }
+    lock.unlock();
+    status = is_round_due ? Reclaim(is_busy) : RunSteps({}, {});
+    lock.lock();
+    is_working_ = false;
+    changed_.notify_all();
+  }
+  if (stopping_) return;
+  lock.unlock();
+  options_.on_failure(status);
+}
+
+bool Compactor::Pause(Clock::duration duration) {
+  std::unique_lock lock(mutex_);
+  return !changed_.wait_for(lock, duration, [this] { return stopping_; });
+}
+
+rocksdb::Status Compactor::Reclaim(bool is_busy) {
+  CompactionInput input{.is_busy = is_busy, .hints = database_.hints.Take()};
+  options_.before_round(!input.hints.empty());
+  database_.spare_cursor.Drop();
+  // Lets that flush finish and short-lived snapshots end. What takes longer is left to the next round.
+  if (!Pause(options_.reclaim_interval / 32)) return {};
+  // A start deletes the rows of an interrupted install through the memtable.
+  rocksdb::Status status = database_.db->Flush(rocksdb::FlushOptions());
+  if (status.ok()) status = Observe(input, {});
+  if (!status.ok()) return status;
+  const std::string seen = Fingerprint(input);
+  if (std::exchange(last_round_, seen) == seen && input.hints.empty()) return {};
+  const auto survey = SurveyGarbage(*database_.db);
+  return survey ? RunSteps(std::move(input), *survey) : survey.error();
+}
+
+rocksdb::Status Compactor::RunSteps(CompactionInput input, const GarbageSurvey& survey) {
+  // A round begins with a step for space, which may remove in one pass what a step for reads would first sort.
+  for (bool space_first = !survey.empty();; space_first = false) {
+    if (rocksdb::Status status = Observe(input, survey); !status.ok()) return status;
+    std::optional<Compaction> step = space_first ? PlanForSpace(input) : std::nullopt;
+    if (!step) step = PlanForReads(input);
+    if (!step && !survey.empty()) step = PlanForSpace(input);
+    if (!step) return {};
+    const rocksdb::Status status = Compact(*std::move(step));
+    // An installer has deleted an input file meanwhile. The next flush or round plans again.
+    if (status.IsAborted() || status.IsInvalidArgument()) return {};
+    if (!status.ok()) return status;
+    const std::lock_guard lock(mutex_);
+    ++steps_;
+    changed_.notify_all();
+    // Under constant writes there is always another step for reads.
+    if (stopping_ || (survey.empty() && Clock::now() >= next_round_)) return {};
+  }
+}
+
+rocksdb::Status Compactor::Observe(CompactionInput& input, const GarbageSurvey& survey) const {
+  rocksdb::DB& db = *database_.db;
+  auto files = ListFiles(db, survey);
+  if (!files) return files.error();
+  input.files = *std::move(files);
+  input.table_bytes = options_.table_bytes;
+  // The store always has a snapshot.
+  db.GetIntProperty(rocksdb::DB::Properties::kOldestSnapshotSequence, &input.oldest_snapshot);
+  // A file system that does not tell its free space is taken to have enough.
+  if (!db.GetFileSystem()->GetFreeSpace(db.GetName(), {}, &input.free_bytes, nullptr).ok()) {
+    input.free_bytes = UINT64_MAX;
+  }
+  return {};
+}
+
+// In RocksDB 7.8 a manual compaction into level 0 can misorder files beside ingestion (its pull request 10922). No step
+// has level 0 as its output.
+rocksdb::Status Compactor::Compact(Compaction step) {
+  database_.cutter->CutBefore(std::move(step.cuts));
+  rocksdb::CompactionOptions how;
+  how.compression = database_.options.compression;
+  how.output_file_size_limit = step.file_bytes;
+  rocksdb::Status status = database_.db->CompactFiles(how, step.files, step.output_level);
+  database_.spare_cursor.Drop();
+  return status;
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <rocksdb/db.h>
+
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <mutex>
+
+#include "io/error.h"
+#include "io/real/rocks_state_store.h"
+#include "io/real/state/db_cursor.h"
+#include "io/real/state/file_cutter.h"
+#include "io/real/state/tombstone_hints.h"
+
+namespace metasrv::io {
+
+// One idle non-blocking cursor. Making a RocksDB iterator costs more than a short scan. Thread-safe.
+class SpareCursor {
+ public:
+  struct Loan {
+    std::unique_ptr<DbCursor> cursor;  // null: the borrower makes one
+    std::uint64_t epoch = 0;
+  };
+
+  // `owner` identifies the snapshot that the cursor reads.
+  [[nodiscard]] Loan Take(std::uint64_t owner);
+  void Return(std::uint64_t owner, Loan loan);
+  // Releases the files that a compaction has replaced. A cursor on loan is dropped when it returns.
+  void Drop();
+
+ private:
+  std::mutex mutex_;
+  std::unique_ptr<DbCursor> cursor_;
+  std::uint64_t owner_ = 0;
+  std::uint64_t epoch_ = 0;
+};
+
+// The RocksDB of a state, and what its readers, its writers and its compactor share. Thread-safe.
+struct StateDatabase {
+  // Errors: kCorrupt, kIo, kNoSpace, kIncompatible.
+  [[nodiscard]] static std::expected<std::shared_ptr<StateDatabase>, Error> Open(const RocksStateOptions& options);
+
+  std::shared_ptr<rocksdb::Env> env;
+  std::shared_ptr<FileCutter> cutter;
+  rocksdb::Options options;  // valid while `env` lives
+  std::shared_ptr<rocksdb::DB> db;
+  TombstoneHints hints;
+  SpareCursor spare_cursor;
+};
+
+}  // namespace metasrv::io

@@ -1,0 +1,124 @@
+#include "io/real/state/compaction_plan.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "io/real/state/row_key.h"
+
+namespace metasrv::io {
+namespace {
+
+using Names = std::vector<std::string>;
+
+constexpr std::uint64_t kMiB = std::uint64_t{1} << 20U;
+
+// Twenty bottom files of 48 MiB, "a" to "t", each with the keys that begin with its name.
+class CompactionPlan : public testing::Test {
+ protected:
+  CompactionPlan() {
+    for (char name = 'a'; name <= 't'; ++name) Add({name}, kBottomLevel, {name}, {name, 'z'}, 48);
+  }
+
+  static std::string Key(const std::string& key) { return RowKey(kFirstGeneration, "k" + key); }
+  SstFile& Add(const std::string& name, int level, const std::string& from, const std::string& to, std::uint64_t mib) {
+    const std::uint64_t sequence = level == kBottomLevel ? 0 : 100;
+    return input_.files.emplace_back(SstFile{.name = name,
+                                             .level = level,
+                                             .smallest = Key(from),
+                                             .largest = Key(to),
+                                             .bytes = mib * kMiB,
+                                             .entries = mib * 2000,
+                                             .smallest_sequence = sequence,
+                                             .largest_sequence = sequence,
+                                             .garbage = Garbage()});
+  }
+  SstFile& Bottom(char name) { return input_.files[static_cast<std::size_t>(name - 'a')]; }
+  void AddFlushes(std::size_t count) {
+    for (std::size_t i = count; i > 0; --i) Add("flush" + std::to_string(i), 0, "a", "z", 8);
+  }
+
+  CompactionInput input_{.free_bytes = 100'000 * kMiB, .table_bytes = 32 * kMiB};
+};
+
+TEST_F(CompactionPlan, LeavesAStateWithoutGarbageAlone) {
+  Add("run", 5, "c1", "c2", 1);
+  AddFlushes(2);
+  EXPECT_FALSE(PlanForReads(input_));
+  EXPECT_FALSE(PlanForSpace(input_));
+}
+
+TEST_F(CompactionPlan, SortsFlushesIntoANewRunThatIsCutAtEachBottomFile) {
+  Add("run", 5, "c1", "c2", 10);
+  AddFlushes(kLevel0FilesPerRun);
+  const Compaction step = PlanForReads(input_).value();
+  EXPECT_EQ(step.files.size(), kLevel0FilesPerRun);
+  EXPECT_EQ(step.output_level, 4);
+  EXPECT_EQ(step.cuts.size(), 20U);
+}
+
+TEST_F(CompactionPlan, SortsOnlyTheOldestFlushesWhenSpaceIsShort) {
+  AddFlushes(kLevel0FilesPerRun);
+  input_.free_bytes = 50 * kMiB;
+  EXPECT_EQ(PlanForReads(input_).value().files, (Names{"flush1", "flush2"}));
+  input_.free_bytes = 35 * kMiB;
+  EXPECT_FALSE(PlanForReads(input_));
+}
+
+TEST_F(CompactionPlan, MergesTheRunsOfAShardWhenNoLevelIsFree) {
+  Add("new", 1, "c1", "c2", 1);
+  Add("old", 4, "c1", "c3", 1);
+  EXPECT_EQ(PlanForReads(input_).value().output_level, 5);
+  Add("large", 5, "c1", "c3", 30);
+  EXPECT_EQ(PlanForReads(input_).value().output_level, kBottomLevel);
+}
+
+TEST_F(CompactionPlan, ReclaimsTheShardWithTheMostGarbageFirstAndOnlyIfItFits) {
+  Add("over c", 5, "c1", "c2", 1);
+  Add("over d", 5, "d1", "d2", 1);
+  Bottom('c').garbage = Garbage{.bytes = 10 * kMiB};
+  Bottom('d').garbage = Garbage{.bytes = 40 * kMiB};
+  EXPECT_EQ(PlanForSpace(input_).value().files, (Names{"over d", "d"}));
+  input_.free_bytes = 60 * kMiB;
+  EXPECT_FALSE(PlanForSpace(input_));
+  Bottom('c').garbage = Garbage{.bytes = 48 * kMiB, .is_all = true};
+  EXPECT_EQ(PlanForSpace(input_).value().files, (Names{"over c", "c"}));
+}
+
+TEST_F(CompactionPlan, AcceptsMoreGarbageUnderLoadAndLessOnATightDisk) {
+  Add("run", 5, "c1", "c2", 1);
+  Bottom('c').garbage = Garbage{.bytes = 10 * kMiB};
+  input_.is_busy = true;
+  EXPECT_FALSE(PlanForSpace(input_));
+  Bottom('c').garbage = Garbage{.bytes = 2 * kMiB};
+  input_.free_bytes = 500 * kMiB;
+  EXPECT_TRUE(PlanForSpace(input_));
+}
+
+TEST_F(CompactionPlan, WaitsForTheSnapshotThatReadsTheGarbage) {
+  Bottom('c').garbage = Garbage{.bytes = 40 * kMiB, .is_in_itself = true};
+  Bottom('c').largest_sequence = 100;
+  input_.oldest_snapshot = 99;
+  EXPECT_FALSE(PlanForSpace(input_));
+  input_.oldest_snapshot = 100;
+  EXPECT_EQ(PlanForSpace(input_).value().files, Names{"c"});
+}
+
+TEST_F(CompactionPlan, SplitsAFileThatWouldMakeAStepRewriteTheWholeState) {
+  Add("wide", 5, "a1", "t1", 10).tombstones = 1'000'000;
+  const Compaction step = PlanForSpace(input_).value();
+  EXPECT_EQ(step.files, Names{"wide"});
+  EXPECT_EQ(step.output_level, 5);
+  EXPECT_EQ(step.cuts.size(), 19U);
+}
+
+TEST_F(CompactionPlan, RemovesTombstonesThatAScanHasMet) {
+  Add("run", 5, "c1", "c2", 1).tombstones = 2000;
+  EXPECT_FALSE(PlanForSpace(input_));
+  input_.hints = {Key("c15")};
+  EXPECT_EQ(PlanForSpace(input_).value().files, (Names{"run", "c"}));
+}
+
+}  // namespace
+}  // namespace metasrv::io

@@ -1,0 +1,91 @@
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/io/state_store_contract.h"
+
+// The contract of GetMany, TryGet and TryScan: they agree with Get and Scan.
+namespace metasrv::test {
+
+inline constexpr std::uint64_t kReadContractKeys = 3000;
+
+// Puts or deletes a run of neighbouring keys.
+inline sm::WriteBatch RandomRun(Prng& prng) {
+  sm::WriteBatch batch;
+  const bool deletes = prng.Chance(400'000);
+  const std::uint64_t first = prng.Below(kReadContractKeys);
+  for (std::uint64_t i = first, end = first + prng.Below(700); i < end; ++i) {
+    batch.changes.push_back({Numbered("k", i), deletes ? std::nullopt : std::optional(std::to_string(prng.Next()))});
+  }
+  return batch;
+}
+
+inline void ExpectGetManyAgrees(const sm::Reader& reader, Prng& prng) {
+  std::vector<std::string> keys;
+  const std::uint64_t stride = prng.Chance(500'000) ? 3 : 200;
+  for (std::uint64_t i = 0; i < kReadContractKeys; i += prng.Below(stride)) keys.push_back(Numbered("k", i));
+  std::vector<std::pair<std::size_t, std::string>> expected;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (auto value = reader.Get(keys[i])) expected.emplace_back(i, *std::move(value));
+  }
+  std::vector<std::pair<std::size_t, std::string>> found;
+  reader.GetMany(keys, [&found](std::size_t index, std::string_view value) { found.emplace_back(index, value); });
+  EXPECT_EQ(found, expected);
+}
+
+inline void ExpectTryScanAgrees(const sm::Reader& reader, const std::map<std::string, std::string>& model,
+                                const std::string& lower, const std::string& upper) {
+  auto expected = model.lower_bound(lower);
+  const auto rows = reader.TryScan(lower, upper);
+  for (; rows->Valid(); rows->Next(), ++expected) {
+    ASSERT_NE(expected, model.lower_bound(upper));
+    ASSERT_EQ(rows->key(), expected->first);
+    ASSERT_EQ(rows->value(), expected->second);
+  }
+  EXPECT_TRUE(rows->blocked() || expected == model.lower_bound(upper)) << lower << " to " << upper;
+}
+
+TEST_P(StateStoreContract, GetManyAndNonBlockingReadsAgreeWithTheModel) {
+  Prng prng(1);
+  std::map<std::string, std::string> model;
+  for (int step = 1; step <= 60; ++step) {
+    const sm::WriteBatch batch = RandomRun(prng);
+    ApplyTo(model, batch);
+    ASSERT_TRUE(store().Write(batch));
+    if (step % 3 == 0) {
+      ASSERT_TRUE(Flush());
+    }
+    if (step % 15 == 0) Reopen();
+    if (step % 2 == 0) {
+      ASSERT_EQ(Show(store()), Show(model));  // fills the cache
+    }
+    const auto snapshot = store().NewSnapshot();
+    const sm::Reader& reader = step % 4 < 2 ? store() : *snapshot;
+    for (std::uint64_t at = 0; at < kReadContractKeys;) {
+      const std::string lower = Numbered("k", at);
+      at += prng.Below(prng.Chance(950'000) ? 20 : 900);
+      ExpectTryScanAgrees(reader, model, lower, Numbered("k", at));
+      if (const auto value = reader.TryGet(lower)) {
+        ASSERT_EQ(*value, model.contains(lower) ? std::optional(model[lower]) : std::nullopt);
+      }
+    }
+    ExpectGetManyAgrees(reader, prng);
+  }
+}
+
+TEST_P(StateStoreContract, RowsThatWereJustWrittenNeverBlock) {
+  Put("a", "1");
+  EXPECT_EQ(store().TryGet("a").value(), "1");
+  const auto rows = store().TryScan("", "");
+  ASSERT_TRUE(rows->Valid());
+  rows->Next();
+  EXPECT_FALSE(rows->Valid() || rows->blocked());
+}
+
+}  // namespace metasrv::test
