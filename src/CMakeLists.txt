@@ -6,7 +6,7 @@ metasrv_layer(NAME net DEPS metasrv_common nghttp2::nghttp2 http_parser::http_pa
 metasrv_layer(NAME usage DEPS metasrv_common CLI11::CLI11)
 metasrv_layer(NAME client DEPS metasrv_common metasrv_grpc OpenSSL::Crypto)
 metasrv_layer(NAME io DEPS metasrv_consensus)
-metasrv_layer(NAME sm DEPS metasrv_common metasrv_proto)
+metasrv_layer(NAME sm FOLDERS bulk DEPS metasrv_common metasrv_proto)
 metasrv_layer(NAME rpc DEPS metasrv_io metasrv_net metasrv_proto)
 metasrv_layer(NAME lifecycle DIR "${CMAKE_CURRENT_SOURCE_DIR}/node/lifecycle" DEPS metasrv_consensus metasrv_io NO_EXCEPTIONS)
 metasrv_layer(NAME node FOLDERS startup DEPS metasrv_io metasrv_sm metasrv_consensus metasrv_lifecycle metasrv_proto)

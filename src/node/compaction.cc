@@ -5,8 +5,15 @@
 #include <utility>
 
 #include "common/mutant.h"
+#include "sm/bulk/change_log.h"
 
 namespace metasrv::node {
+namespace {
+
+// A flush for fewer bytes of entries than this share of the usual would not free a file of the log.
+constexpr std::uint64_t kEarlyFlushShare = 4;
+
+}  // namespace
 
 Compaction::Compaction(Context& context, Pump& pump, const sm::Machine& machine, const SnapshotSender& sender)
     : context_(context),
@@ -16,11 +23,12 @@ Compaction::Compaction(Context& context, Pump& pump, const sm::Machine& machine,
       durable_(machine.last_applied()),
       timer_(context.env.loop) {
   durable_rows_ = machine.row_counts();
+  if (durable_) segments_.push_back({durable_->index.Next(), context.env.log_store.Stats().wal_bytes});
 }
 
 void Compaction::OnApplied(const Entry& entry, const sm::Applied& applied) {
   ++applied_;
-  changes_ += applied.changes.size();
+  changes_ += applied.bulk_changes ? applied.bulk_changes->count() : applied.changes.size();
   bytes_ += entry.ByteSize();
   TriggerWhenDue();
 }
@@ -59,23 +67,38 @@ void Compaction::OnFlushed(bool ok, std::optional<LogId> covers, const RowCounts
     durable_ = covers;
     durable_rows_ = rows;
   }
-  if (durable_) {
-    const LogIndex begin = FirstToKeep(MutantOn(Mutant::kS09) ? pump_.applied_end() : durable_->index.Next());
-    while (!segments_.empty() && segments_.front().end <= begin) segments_.pop_front();
-    pump_.Feed(Compact{begin});
-  }
+  Purge();
   if (std::exchange(again_, false)) Trigger();
+}
+
+void Compaction::Purge() {
+  if (!durable_) return;
+  const LogIndex begin = FirstToKeep(MutantOn(Mutant::kS09) ? pump_.applied_end() : durable_->index.Next());
+  while (!segments_.empty() && segments_.front().end <= begin) segments_.pop_front();
+  pump_.Feed(Compact{begin});
+}
+
+// The log gives way well before the node refuses writes.
+void Compaction::OnFreeSpace(std::uint64_t free_bytes) {
+  const std::uint64_t spare = context_.options.disk_free_low / 2 * 3;
+  std::uint64_t flushed = 0;
+  for (const Segment& segment : segments_) flushed += segment.bytes;
+  const std::uint64_t usable = free_bytes + flushed + bytes_;
+  room_ = usable - std::min(usable, spare);
+  if (flushed > room_) Purge();
+  if (!flushing_ && bytes_ > std::max(room_, context_.options.flush_bytes / kEarlyFlushShare)) Trigger();
 }
 
 // Requires: the durable state contains the entries before `end`.
 LogIndex Compaction::FirstToKeep(LogIndex end) const {
   LogIndex begin(end.value() - std::min(end.value(), context_.options.max_applied_log_to_keep));
+  begin = std::max(begin, FirstWithin(context_.options.keep_log_bytes, end));
   std::optional<LogIndex> needed = NeededByPeers();
   if (const auto pinned = sender_.oldest_end()) needed = std::min(needed.value_or(*pinned), *pinned);
   if (needed && *needed < begin) {
     begin = std::min(begin, std::max(*needed, FirstWithin(context_.options.keep_for_peers_bytes, end)));
   }
-  return begin;
+  return std::max(begin, FirstWithin(room_, end));
 }
 
 // What the peer that lags most still misses, of those that answered lately. Only a leader knows.
@@ -85,7 +108,7 @@ std::optional<LogIndex> Compaction::NeededByPeers() const {
 
 // The first entry such that the ones from there to `end` have at most `bytes_max`, as far as flushes tell them apart.
 LogIndex Compaction::FirstWithin(std::uint64_t bytes_max, LogIndex end) const {
-  LogIndex first = end;
+  LogIndex first = segments_.empty() ? LogIndex(0) : end;
   std::uint64_t bytes = 0;
   for (auto segment = segments_.rbegin(); segment != segments_.rend(); ++segment) {
     bytes += segment->bytes;

@@ -14,7 +14,7 @@ namespace metasrv::node {
 // Makes the state durable every snapshot_logs_since_last entries, but at most once per snapshot_pause, or when there
 // are flush_bytes of them, and lets consensus forget the log behind it, but for max_applied_log_to_keep entries, what a
 // running transfer needs and, up to a cap, what peers that are alive and lag behind need: to be sent entries is cheaper
-// for them than to be sent the state.
+// for them than to be sent the state. What is kept has a limit in bytes, and gives way when the disk is short of space.
 class Compaction {
  public:
   Compaction(Context& context, Pump& pump, const sm::Machine& machine, const SnapshotSender& sender);
@@ -23,6 +23,8 @@ class Compaction {
   void OnApplied(const Entry& entry, const sm::Applied& applied);
   // Flushes now, or again when a flush is running.
   void Trigger();
+  // The disk has so many bytes free.
+  void OnFreeSpace(std::uint64_t free_bytes);
   // The state was replaced by a durable one.
   void OnInstalled(const SnapshotMeta& meta);
 
@@ -41,6 +43,7 @@ class Compaction {
   };
 
   void TriggerWhenDue();
+  void Purge();
   // `changes`: that the flush covers.
   void OnFlushed(bool ok, std::optional<LogId> covers, const RowCounts& rows, std::uint64_t changes);
   [[nodiscard]] LogIndex FirstToKeep(LogIndex end) const;
@@ -57,9 +60,10 @@ class Compaction {
   std::uint64_t bytes_ = 0;    // ... their bytes ...
   std::uint64_t changes_ = 0;  // ... and the changes they made
   std::uint64_t flushed_rows_ = 0;
-  std::deque<Segment> segments_;  // ascending, those that are not purged
-  Instant pause_end_;             // entries alone cause no flush before
-  Timer timer_;                   // ends the pause
+  std::deque<Segment> segments_;     // ascending, those that are not purged
+  std::uint64_t room_ = UINT64_MAX;  // for applied entries on the disk
+  Instant pause_end_;                // entries alone cause no flush before
+  Timer timer_;                      // ends the pause
   bool flushing_ = false;
   bool again_ = false;
 };

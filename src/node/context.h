@@ -68,6 +68,14 @@ struct Context {
   void Info(std::string text) const { Emit({TraceKind::kInfo, 0, 0, std::move(text)}); }
   void Warn(std::string text) const { Emit({TraceKind::kWarning, 0, 0, std::move(text)}); }
   void Emit(const TraceEvent& event) const { env.trace.Emit(id(), event); }
+  // Runs `work` on `thread`, or in a later turn of the loop if there is none; afterwards `then`, if the node lives.
+  void RunOn(io::Aside* thread, io::Task work, io::Task then) const {
+    if (thread != nullptr) return thread->Run(std::move(work), lifetime.Guard(std::move(then)));
+    env.loop.Post(lifetime.Guard([work = std::move(work), then = std::move(then)]() mutable {
+      work();
+      then();
+    }));
+  }
   // `stage` began at `start` and has just ended.
   void Measure(Stage stage, Instant start) const { env.trace.Measure(id(), stage, id(), Now() - start); }
 };

@@ -56,7 +56,11 @@ Node::Impl::Impl(NodeOptions options, const Environment& environment, Findings f
             Raft(context_.options.raft, std::move(findings.disk.recovered), context_.Now(),
                  Prng(environment.random_seed).Fork("raft")),
             machine_, *this, findings.stored, findings.disk.log_time),
-      space_(context_, pump_, [this](std::function<void()> then) { hand_over_.MakeWay(std::move(then)); }),
+      space_(
+          context_, pump_, [this](std::function<void()> then) { hand_over_.MakeWay(std::move(then)); },
+          [this](std::uint64_t free_bytes) {
+            if (MayCompact()) compaction_.OnFreeSpace(free_bytes);
+          }),
       proposals_(context_, pump_),
       members_(context_, pump_, addresses_,
                [this](pb::Command command, OutcomeDone done) {
@@ -195,8 +199,10 @@ void Node::Impl::ForceSingleVoter(std::function<void(std::expected<void, std::st
 }
 
 void Node::Impl::TriggerSnapshot() {
-  if (!stopped_ && !receiver_.installing() && !quarantine_.active()) compaction_.Trigger();
+  if (MayCompact()) compaction_.Trigger();
 }
+
+bool Node::Impl::MayCompact() const { return !stopped_ && !receiver_.installing() && !quarantine_.active(); }
 
 std::expected<void, std::string> Node::Impl::CarryOut(const pb::OrderRequest& order) {
   if (order.take_snapshot()) {

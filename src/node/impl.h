@@ -110,6 +110,7 @@ class Node::Impl final : public PumpListener {
   void SendTo(const Endpoint& there, MessageEncoder::Parts message);
 
   std::expected<void, std::string> CarryOut(const pb::OrderRequest& order);
+  [[nodiscard]] bool MayCompact() const;
   void OnNodeCommand(const Entry& entry);
   void OnInstalled(const SnapshotMeta& meta);
   void OnWrongState(const std::string& reason);

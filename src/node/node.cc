@@ -100,6 +100,8 @@ std::expected<WatchStart, WatchRefusal> Node::Watch(const WatchSpec& spec, std::
   return impl_->watchers().Begin(spec, std::move(watcher));
 }
 void Node::Unwatch(WatchId id) { impl_->watchers().Forget(id); }
+bool Node::IsFeedingWatchers() const { return impl_->watchers().is_feeding(); }
+
 void Node::StopWatches() { impl_->watchers().Stop(); }
 
 void Node::AskMembers(std::function<void(std::vector<MemberReport>)> done) const {

@@ -79,6 +79,8 @@ class Node {
   [[nodiscard]] std::expected<WatchStart, WatchRefusal> Watch(const WatchSpec& spec, std::shared_ptr<Watcher> watcher);
   // `watcher` is not called any more. Unknown ids are ignored.
   void Unwatch(WatchId id);
+  // Some watcher has yet to be fed changes of a large entry that is readable already.
+  [[nodiscard]] bool IsFeedingWatchers() const;
   // Ends all watches with kStopped and lets none begin: what a stop does first, so that streams end in good order.
   void StopWatches();
 

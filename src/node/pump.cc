@@ -66,7 +66,7 @@ void Pump::Stop() {
   quiet_.Cancel();
   inputs_.clear();
   held_.clear();
-  unapplied_.clear();
+  DropUnapplied();
 }
 
 void Pump::Fail(const Exit& exit) {
@@ -98,6 +98,7 @@ void Pump::Feed(Input input) {
     if (!stopped_) listener_.OnQuiet();
   }
   running_ = false;
+  loop_budget_ = context_.options.loop_work;
   if (!stopped_) ArmTimer();
 }
 

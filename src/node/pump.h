@@ -115,7 +115,7 @@ class Pump {
   [[nodiscard]] std::uint64_t leader_changes() const { return leader_changes_; }
 
  private:
-  struct AsideWork;
+  struct Batch;
 
   void RunStep(Input input);
   void RunOutput(Output out);
@@ -135,10 +135,13 @@ class Pump {
   void ReleaseHeld();
   // pump_apply.cc
   void Apply(std::vector<Entry> entries);
-  void ApplyHere(std::span<const Entry> entries);
-  void ApplyAside(std::vector<Entry> entries);
-  void OnAppliedAside(const std::shared_ptr<AsideWork>& work);
-  void Report(std::span<const Entry> entries, std::optional<std::vector<sm::Applied>> applied, Instant start);
+  void ApplyWaiting();
+  [[nodiscard]] std::shared_ptr<Batch> TakeBatch();
+  void AwaitFlush(const std::shared_ptr<Batch>& batch);
+  void ApplyAside(const std::shared_ptr<Batch>& batch);
+  void OnDrafted(const std::shared_ptr<Batch>& batch);
+  void FinishAside();
+  void Report(Batch& batch);
   // Another state takes the place of the present one, and of what is being applied to it.
   void DropUnapplied();
   void NoteChangeDone(MembershipDone done);
@@ -164,8 +167,9 @@ class Pump {
   PersistSeq durable_;
   std::deque<Input> inputs_;
   std::deque<Outgoing> held_;                                     // wait for their write, in order
-  std::shared_ptr<AsideWork> aside_;                              // what is being applied beside the loop ...
-  std::vector<Entry> unapplied_;                                  // ... and what waits for that
+  std::shared_ptr<Batch> aside_;                                  // what is being applied beside the loop ...
+  std::deque<Entry> unapplied_;                                   // ... and what waits for that
+  sm::WorkLimit loop_budget_ = context_.options.loop_work;        // for applying, until all inputs are worked off
   std::deque<std::pair<LogIndex, MembershipDone>> changes_done_;  // wait until so much is applied
   std::size_t first_writes_ = 0;                                  // of Start, not durable yet
   std::function<void()> settled_;

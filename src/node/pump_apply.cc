@@ -1,6 +1,9 @@
-// Applying committed entries: on the loop, or beside it when they are large. Consensus hands out nothing more
-// meanwhile.
+// Applying committed entries: on the loop while that takes little and needs no disk, otherwise on the apply thread
+// (decision 0041). Consensus hands out nothing more meanwhile.
 #include <algorithm>
+#include <atomic>
+#include <iterator>
+#include <list>
 #include <utility>
 
 #include "common/mutant.h"
@@ -10,97 +13,133 @@
 namespace metasrv::node {
 namespace {
 
-// The state machine's form of committed entries; views into them and into `memberships`.
-std::vector<sm::LogEntry> ToLogEntries(std::span<const Entry> entries, const PumpListener& listener,
-                                       std::deque<pb::StoredMembership>& memberships) {
-  std::vector<sm::LogEntry> out;
-  out.reserve(entries.size());
-  for (const Entry& entry : entries) {
-    sm::LogEntry& added = out.emplace_back();
-    added.id = entry.id;
-    added.is_awaited = listener.IsAwaited(entry.id);
-    if (entry.kind == EntryKind::kNormal) added.command = *entry.payload;
-    if (entry.kind != EntryKind::kMembership) continue;
-    const auto& stored = memberships.emplace_back(ToStored({entry.id, entry.id, *entry.membership}));
-    added.membership = &stored.membership();
-    added.identity = &stored.identity();
-  }
-  return out;
-}
-
-bool IsLarge(std::span<const Entry> entries, std::size_t bytes_min) {
-  std::size_t bytes = 0;
-  for (const Entry& entry : entries) {
-    if (entry.kind == EntryKind::kNormal) bytes += entry.payload->size();
-  }
-  return bytes >= bytes_min;
-}
+// Their clients are answered in one turn of the loop.
+constexpr std::uint64_t kBatchEntriesMax = 1024;
+// Commands take this share of the bytes of a batch, which leaves room for the records that they replace.
+constexpr std::size_t kCommandShare = 4;
 
 }  // namespace
 
-struct Pump::AsideWork {
+struct Pump::Batch {
   std::vector<Entry> entries;
-  std::deque<pb::StoredMembership> memberships;
+  std::size_t bytes = 0;                        // of their commands
+  std::list<pb::StoredMembership> memberships;  // with `entries`, what `log_entries` points into
   std::vector<sm::LogEntry> log_entries;
-  sm::Machine::Draft draft;
   Instant start;
+  std::optional<sm::Machine::Draft> draft;
+  std::atomic<bool> cancelled = false;
+
+  void Add(Entry entry, bool is_awaited, std::uint64_t reply_bytes_max) {
+    sm::LogEntry& added = log_entries.emplace_back();
+    added.id = entry.id;
+    added.is_awaited = is_awaited;
+    added.reply_bytes_max = std::max(reply_bytes_max, sm::kReplyBytesMax);
+    if (entry.kind == EntryKind::kNormal) added.command = *entry.payload;
+    if (entry.kind == EntryKind::kMembership) {
+      const auto& stored = memberships.emplace_back(ToStored({entry.id, entry.id, *entry.membership}));
+      added.membership = &stored.membership();
+      added.identity = &stored.identity();
+    }
+    bytes += added.command.size();
+    entries.push_back(std::move(entry));
+  }
 };
 
-// A batch ends at a checkpoint, so that the state hash of that index is there to be read.
+// Consensus may give out entries before it knows that the state is busy.
 void Pump::Apply(std::vector<Entry> entries) {
-  // Consensus gave them out before it knew.
-  if (aside_) return static_cast<void>(std::ranges::move(entries, std::back_inserter(unapplied_)));
-  const std::uint64_t interval = context_.options.checkpoint_interval;
-  std::span<const Entry> rest(entries);
-  while (!rest.empty() && !stopped_) {
-    std::size_t count = rest.size();
-    if (interval > 0) count = std::min<std::size_t>(count, interval - rest.front().id.index.value() % interval);
-    const std::span<const Entry> piece = rest.first(count);
-    rest = rest.subspan(count);
-    if (context_.env.aside == nullptr || !IsLarge(piece, context_.options.apply_aside_bytes)) {
-      ApplyHere(piece);
-      continue;
+  std::ranges::move(entries, std::back_inserter(unapplied_));
+  if (aside_) return;
+  ApplyWaiting();
+  if (aside_) Feed(StateBusy{true});
+}
+
+void Pump::ApplyWaiting() {
+  while (!unapplied_.empty() && !aside_ && !stopped_) {
+    const std::shared_ptr<Batch> batch = TakeBatch();
+    if (context_.env.state_store.IsBacklogged()) return AwaitFlush(batch);
+    if (batch->bytes < std::min(context_.options.apply_aside_bytes, loop_budget_.bytes)) {
+      loop_budget_.bytes -= batch->bytes;
+      batch->draft = machine_.TryDraft(batch->log_entries, loop_budget_);
     }
-    unapplied_.assign(rest.begin(), rest.end());
-    return ApplyAside({piece.begin(), piece.end()});
+    batch->draft ? Report(*batch) : ApplyAside(batch);
   }
 }
 
-void Pump::ApplyHere(std::span<const Entry> entries) {
-  std::deque<pb::StoredMembership> memberships;
-  const Instant start = context_.Now();
-  Report(entries, machine_.Apply(ToLogEntries(entries, listener_, memberships)), start);
+// A batch ends at a checkpoint, so that the state hash of that index is there to be read.
+std::shared_ptr<Pump::Batch> Pump::TakeBatch() {
+  const NodeOptions& options = context_.options;
+  std::uint64_t count = std::min<std::uint64_t>(unapplied_.size(), kBatchEntriesMax);
+  if (const std::uint64_t interval = options.checkpoint_interval; interval > 0) {
+    count = std::min(count, interval - unapplied_.front().id.index.value() % interval);
+  }
+  auto batch = std::make_shared<Batch>();
+  batch->start = context_.Now();
+  batch->entries.reserve(count);
+  batch->log_entries.reserve(count);
+  do {
+    const bool is_awaited = listener_.IsAwaited(unapplied_.front().id);
+    batch->Add(std::move(unapplied_.front()), is_awaited, options.reply_bytes_max);
+    unapplied_.pop_front();
+  } while (batch->entries.size() < count && batch->bytes < options.batch_work.bytes / kCommandShare);
+  return batch;
 }
 
-void Pump::ApplyAside(std::vector<Entry> entries) {
-  aside_ = std::make_shared<AsideWork>(AsideWork{std::move(entries), {}, {}, machine_.Begin(), context_.Now()});
-  aside_->log_entries = ToLogEntries(aside_->entries, listener_, aside_->memberships);
-  context_.env.aside->Run([work = aside_] { work->draft.Apply(work->log_entries); },
-                          context_.lifetime.Guard([this, work = aside_] { OnAppliedAside(work); }));
-  Feed(StateBusy{true});
+// Backpressure: the entries wait in the log, not as rows in memory.
+void Pump::AwaitFlush(const std::shared_ptr<Batch>& batch) {
+  aside_ = batch;
+  context_.env.state_store.Flush(context_.lifetime.Guard([this, batch](bool ok) {
+    if (!ok) return Fail({ExitReason::kStateFailed, "state store: a flush failed"});
+    if (aside_ == batch) ApplyAside(batch);
+  }));
 }
 
-void Pump::OnAppliedAside(const std::shared_ptr<AsideWork>& work) {
-  if (stopped_ || aside_ != work) return;
+void Pump::ApplyAside(const std::shared_ptr<Batch>& batch) {
+  aside_ = batch;
+  batch->draft = machine_.Begin();
+  const sm::WorkLimit limit = context_.options.batch_work;
+  context_.RunOn(
+      context_.env.aside, [batch, limit] { batch->draft->Apply(batch->log_entries, limit, batch->cancelled); },
+      [this, batch] { OnDrafted(batch); });
+}
+
+void Pump::OnDrafted(const std::shared_ptr<Batch>& batch) {
+  if (aside_ != batch) return;
   if (raft_.quarantined()) return DropUnapplied();
+  if (!batch->draft->needs_commit()) return FinishAside();
+  batch->draft->Commit(context_.lifetime.Guard([this, batch](bool ok) {
+    if (!ok) return Fail({ExitReason::kStateFailed, "state store: a write failed"});
+    if (aside_ != batch) return;
+    if (!raft_.quarantined()) return FinishAside();
+    // The rows are in the store, but a reply that comes from a wrong state must not reach a client.
+    static_cast<void>(machine_.Adopt(*std::move(batch->draft)));
+    DropUnapplied();
+  }));
+}
+
+void Pump::FinishAside() {
   running_ = true;  // what the listener feeds comes behind all of this
-  aside_.reset();
-  Report(work->entries, machine_.Adopt(std::move(work->draft)), work->start);
-  if (!stopped_) Apply(std::exchange(unapplied_, {}));
+  Report(*std::exchange(aside_, nullptr));
+  ApplyWaiting();
   running_ = false;
   Feed(StateBusy{aside_ != nullptr});
 }
 
 void Pump::DropUnapplied() {
   unapplied_.clear();
-  if (std::exchange(aside_, nullptr) && !MutantOn(Mutant::kS15)) Feed(StateBusy{false});
+  if (!aside_) return;
+  std::exchange(aside_, nullptr)->cancelled = true;
+  if (!MutantOn(Mutant::kS15)) Feed(StateBusy{false});
 }
 
-void Pump::Report(std::span<const Entry> entries, std::optional<std::vector<sm::Applied>> applied, Instant start) {
+// Entries that the draft had no room for wait again.
+void Pump::Report(Batch& batch) {
+  auto applied = machine_.Adopt(*std::move(batch.draft));
   if (!applied) return Fail({ExitReason::kStateFailed, "state store: a write failed"});
-  context_.Measure(Stage::kApply, start);
+  const auto rest = std::span(batch.entries).subspan(applied->size());
+  unapplied_.insert(unapplied_.begin(), rest.begin(), rest.end());
+  context_.Measure(Stage::kApply, batch.start);
   context_.Emit({TraceKind::kApplied, applied_end().value(), 0, {}});
-  for (std::size_t i = 0; i < entries.size() && !stopped_; ++i) listener_.OnApplied(entries[i], (*applied)[i]);
+  for (std::size_t i = 0; i < applied->size() && !stopped_; ++i) listener_.OnApplied(batch.entries[i], (*applied)[i]);
   if (!stopped_) listener_.OnBatchApplied();
 }
 

@@ -2,14 +2,37 @@
 
 #include <utility>
 
+#include "sm/state_hash.h"
+
 namespace metasrv::node {
 namespace {
 
-// Small steps with pauses: 25 MiB/s at most, and never noticeable on the loop.
+// Small steps with pauses: 25 MiB/s at most.
 constexpr std::size_t kStepBytes = std::size_t{256} << 10U;
 constexpr Duration kPause = Duration::Millis(10);
 
 }  // namespace
+
+// Read on the background thread, one step at a time.
+struct Scrubber::Pass {
+  std::shared_ptr<const sm::Snapshot> state;
+  std::unique_ptr<sm::Iterator> rows;
+  sm::RowsHash hash{};
+  std::optional<std::uint64_t> stored_hash;
+  std::optional<sm::RowCounts> stored_counts;
+
+  void Step() {
+    if (rows == nullptr) {
+      stored_hash = sm::ReadStateHash(*state);
+      stored_counts = sm::ReadRowCounts(*state);
+      rows = state->Scan({}, {});
+    }
+    for (std::size_t bytes = 0; rows->Valid() && bytes < kStepBytes; rows->Next()) {
+      hash.Add(rows->key(), rows->value());
+      bytes += rows->key().size() + rows->value().size();
+    }
+  }
+};
 
 Scrubber::Scrubber(Context& context, OnWrong on_wrong)
     : context_(context), on_wrong_(std::move(on_wrong)), timer_(context.env.loop) {}
@@ -22,27 +45,26 @@ void Scrubber::RunLater() {
 }
 
 void Scrubber::RunNow() {
-  if (state_) return;
-  state_ = context_.env.state_store.NewSnapshot();
-  rows_ = state_->Scan({}, {});
-  hash_ = sm::RowsHash();
+  if (pass_) return;
+  pass_ = std::make_shared<Pass>();
+  pass_->state = context_.env.state_store.NewSnapshot();
   Step();
 }
 
 void Scrubber::Step() {
-  for (std::size_t bytes = 0; rows_->Valid() && bytes < kStepBytes; rows_->Next()) {
-    hash_.Add(rows_->key(), rows_->value());
-    bytes += rows_->key().size() + rows_->value().size();
-  }
-  if (rows_->Valid()) return timer_.Set(context_.Now() + kPause, [this] { Step(); });
-  Finish();
+  context_.RunOn(
+      context_.env.background, [pass = pass_] { pass->Step(); },
+      [this, pass = pass_] {
+        if (pass != pass_) return;
+        if (!pass->rows->Valid()) return Finish(*pass);
+        timer_.Set(context_.Now() + kPause, [this] { Step(); });
+      });
 }
 
-void Scrubber::Finish() {
-  const auto stored = sm::ReadStateHash(*state_);
-  const auto counts = sm::ReadRowCounts(*state_);
-  const std::uint64_t found = hash_.value();
-  const bool is_miscounted = counts && *counts != hash_.counts();
+void Scrubber::Finish(const Pass& pass) {
+  const auto stored = pass.stored_hash;
+  const std::uint64_t found = pass.hash.value();
+  const bool is_miscounted = pass.stored_counts && *pass.stored_counts != pass.hash.counts();
   Forget();
   const bool is_right = (!stored || *stored == found) && !is_miscounted;
   context_.Emit({TraceKind::kStateScrubbed, is_right ? 1U : 0U, 0, {}});
@@ -54,15 +76,13 @@ void Scrubber::Finish() {
 }
 
 void Scrubber::Forget() {
-  rows_.reset();
-  state_.reset();
+  Stop();
   RunLater();
 }
 
 void Scrubber::Stop() {
   timer_.Cancel();
-  rows_.reset();
-  state_.reset();
+  pass_.reset();
 }
 
 }  // namespace metasrv::node

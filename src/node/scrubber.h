@@ -5,8 +5,6 @@
 #include <string>
 
 #include "node/context.h"
-#include "sm/state_hash.h"
-#include "sm/store.h"
 
 namespace metasrv::node {
 
@@ -27,16 +25,16 @@ class Scrubber {
   void Stop();
 
  private:
+  struct Pass;
+
   void RunLater();
   void Step();
-  void Finish();
+  void Finish(const Pass& pass);
 
   Context& context_;
   OnWrong on_wrong_;
   Timer timer_;
-  std::shared_ptr<const sm::Snapshot> state_;  // of the pass that is under way
-  std::unique_ptr<sm::Iterator> rows_;
-  sm::RowsHash hash_;
+  std::shared_ptr<Pass> pass_;  // that is under way
 };
 
 }  // namespace metasrv::node

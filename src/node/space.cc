@@ -14,8 +14,12 @@ constexpr std::uint64_t kSlackDivisor = 8;
 
 }  // namespace
 
-Space::Space(Context& context, Pump& pump, MakeWay make_way)
-    : context_(context), pump_(pump), make_way_(std::move(make_way)), timer_(context.env.loop) {}
+Space::Space(Context& context, Pump& pump, MakeWay make_way, OnFree on_free)
+    : context_(context),
+      pump_(pump),
+      make_way_(std::move(make_way)),
+      on_free_(std::move(on_free)),
+      timer_(context.env.loop) {}
 
 void Space::Start() { Look(); }
 
@@ -24,6 +28,7 @@ void Space::Look() {
   const std::optional<std::uint64_t> free = context_.env.log_store.FreeBytes();
   if (!free) return;
   free_ = *free;
+  on_free_(free_);
   const SpaceLevel level = LevelOf(free_);
   if (level == level_) return;
   level_ = level;

@@ -18,7 +18,10 @@ class Space {
   // Calls `then` once another node leads or nobody takes over; at once when this one does not lead.
   using MakeWay = std::function<void(std::function<void()> then)>;
 
-  Space(Context& context, Pump& pump, MakeWay make_way);
+  // Gets the free bytes of the disk after each look.
+  using OnFree = std::function<void(std::uint64_t free_bytes)>;
+
+  Space(Context& context, Pump& pump, MakeWay make_way, OnFree on_free);
 
   // Looks now and from then on regularly.
   void Start();
@@ -50,6 +53,7 @@ class Space {
   Context& context_;
   Pump& pump_;
   MakeWay make_way_;
+  OnFree on_free_;
   Timer timer_;
   SpaceLevel level_ = SpaceLevel::kEnough;
   SpaceLevel told_ = SpaceLevel::kEnough;  // to consensus, unless the log has no room at all

@@ -33,11 +33,12 @@ SharedWatchMessage WatchQueue::Pop() {
 }
 
 WatchFlush::WatchFlush(std::shared_ptr<const sm::Snapshot> state, const KeyRange& range)
-    : state_(std::move(state)), records_(*state_, range.begin, range.end, WallMillis(0)) {}
+    : state_(std::move(state)), range_(range) {}
 
 WatchFlush::Step WatchFlush::Next() {
   meta::WatchResponse response;
-  auto item = records_.Next();
+  if (!records_) records_.emplace(*state_, range_.begin, range_.end, WallMillis(0));
+  auto item = records_->Next();
   if (item) {
     response.set_is_initialization(true);
     response.mutable_event()->set_key(std::move(*item->mutable_key()));

@@ -55,7 +55,8 @@ class WatchFlush {
 
  private:
   std::shared_ptr<const sm::Snapshot> state_;
-  sm::PrefixScan records_;
+  const KeyRange range_;
+  std::optional<sm::PrefixScan> records_;  // opened by Next, which may block
 };
 
 }  // namespace metasrv::node

@@ -11,6 +11,7 @@
 #include "node/pump.h"
 #include "node/range_index.h"
 #include "node/watch.h"
+#include "node/watch_feed.h"
 
 namespace metasrv::node {
 
@@ -36,16 +37,23 @@ class Watchers {
   void SetBarred(bool barred);
   void Stop();
 
+  [[nodiscard]] bool is_feeding() const { return !feeds_.empty(); }
   [[nodiscard]] WatchFigures figures() const;
 
  private:
   struct Watch {
     WatchSpec spec;
     std::shared_ptr<Watcher> watcher;
+    LogIndex from;  // the first entry whose changes it gets
   };
   using Watches = std::map<WatchId, Watch>;
 
-  void Publish(LogIndex index, sm::Change& change);
+  // Returns how many watches got it.
+  std::size_t Publish(LogIndex index, const sm::Change& change);
+  void Publish(LogIndex index, WatchFeed::Log log);
+  [[nodiscard]] WatchFeed& FeedOf(WatchId id, const Watch& watch);
+  void EndTooSlow();
+  [[nodiscard]] std::size_t BacklogOf(const Watches::value_type& watch) const;
   void End(Watches::iterator watch, WatchEnd reason);
   void KeepWithinMemory();
   // Whether others may change what this node is not told of.
@@ -55,7 +63,8 @@ class Watchers {
   const Pump& pump_;
   RangeIndex index_;
   Watches watches_;
-  std::vector<WatchId> too_slow_;  // of one change; a member to keep its memory
+  std::map<WatchId, WatchFeed> feeds_;  // of the watches that are behind a large entry
+  std::vector<WatchId> too_slow_;       // of one change; a member to keep its memory
   std::shared_ptr<WatchLedger> ledger_ = std::make_shared<WatchLedger>(0);
   std::uint64_t last_id_ = 0;
   WatchFigures figures_;

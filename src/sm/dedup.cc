@@ -34,8 +34,7 @@ void KnownRequests::Load(const Reader& state) {
 void KnownRequests::Forget(Overlay& state, std::uint64_t log_time_ms) {
   int dropped = 0;
   while (dropped < kForgottenPerEntry && places_.first() < places_.next()) {
-    LoadOldest(state);
-    if (!OutOfDate(oldest_->time_ms(), log_time_ms)) break;
+    if (!LoadOldest(state) || !OutOfDate(oldest_->time_ms(), log_time_ms)) break;
     DropOldest(state);
     ++dropped;
   }
@@ -65,12 +64,8 @@ void KnownRequests::Remember(Overlay& state, const std::string& id, std::uint64_
   state.PutRow(RequestPlaceRow(places_.next()), place.SerializeAsString());
   places_.set_next(places_.next() + 1);
   places_.set_bytes(places_.bytes() + place.bytes());
-  while (TooMuch()) {
-    LoadOldest(state);
-    DropOldest(state);
-  }
+  while (TooMuch() && LoadOldest(state)) DropOldest(state);
   StorePlaces(state);
-  CHECK_LE(places_.next() - places_.first(), kKnownRequestsMax);
 }
 
 bool KnownRequests::TooMuch() const {
@@ -78,11 +73,12 @@ bool KnownRequests::TooMuch() const {
   return count > kKnownRequestsMax || (count > 1 && places_.bytes() > kKnownRequestBytesMax);
 }
 
-void KnownRequests::LoadOldest(const Overlay& state) {
-  if (oldest_) return;
+bool KnownRequests::LoadOldest(const Overlay& state) {
+  if (oldest_) return true;
   const std::optional<std::string> row = state.GetRow(RequestPlaceRow(places_.first()));
-  CHECK(row.has_value());
-  oldest_ = ParseRow<pb::RequestPlace>(*row);
+  CHECK(row.has_value() || !state.meter().is_complete());
+  if (row) oldest_ = ParseRow<pb::RequestPlace>(*row);
+  return row.has_value();
 }
 
 void KnownRequests::DropOldest(Overlay& state) {

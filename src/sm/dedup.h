@@ -48,7 +48,8 @@ class KnownRequests {
   void Remember(Overlay& state, const std::string& id, std::uint64_t log_time_ms, const pb::AppliedState& reply);
 
  private:
-  void LoadOldest(const Overlay& state);
+  // False only in an attempt that is not complete.
+  [[nodiscard]] bool LoadOldest(const Overlay& state);
   void DropOldest(Overlay& state);
   [[nodiscard]] bool TooMuch() const;
   void StorePlaces(Overlay& state) const;

@@ -1,7 +1,6 @@
 #include "sm/expire.h"
 
 #include <optional>
-#include <utility>
 
 #include "common/mutant.h"
 #include "sm/layout.h"
@@ -19,13 +18,13 @@ bool Names(const ExpireEntry& row, const SharedRecord& record) {
 
 void SweepExpired(const EntryContext& entry) {
   const std::uint64_t now = entry.time_ms + (MutantOn(Mutant::kX01) ? 1 : 0);
-  while (std::optional<ExpireEntry> row = entry.state.FirstExpiring(now)) {
-    if (!Names(*row, entry.state.FindRecord(row->key))) {
+  entry.state.SweepInBulk(now);
+  while (const std::optional<ExpireEntry> row = entry.state.FirstExpiring(now)) {
+    if (Names(*row, entry.state.FindRecord(row->key))) {
+      entry.state.ReplaceRecord(row->key, nullptr);
+    } else {
       entry.state.DropExpireRow(row->time_ms, row->seq);
-      continue;
     }
-    SharedRecord before = entry.state.ReplaceRecord(row->key, nullptr);
-    entry.changes.push_back({std::move(row->key), std::move(before), nullptr});
   }
 }
 

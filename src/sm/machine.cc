@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/mutant.h"
+#include "sm/bulk/bulk_entry.h"
 #include "sm/cluster_commands.h"
 #include "sm/expire.h"
 #include "sm/layout.h"
@@ -35,6 +36,21 @@ void RunCommand(const EntryContext& entry, pb::Command& command, pb::AppliedStat
   CheckFailed(__FILE__, __LINE__, "command.cmd_case()", "an unknown command was replicated");
 }
 
+// The reply as a replica with the default limit makes it. Requires: a transaction's.
+pb::AppliedState WithoutResponses(const pb::AppliedState& reply) {
+  pb::AppliedState kept;
+  if (reply.has_transaction()) {
+    meta::TxnReply& txn = *kept.mutable_transaction();
+    txn.set_success(reply.transaction().success());
+    txn.set_execution_path(reply.transaction().execution_path());
+    LeaveOut(*txn.mutable_responses());
+  } else {
+    kept.mutable_kv_transaction()->set_executed_branch(reply.kv_transaction().executed_branch());
+    LeaveOut(*kept.mutable_kv_transaction()->mutable_responses());
+  }
+  return kept;
+}
+
 // Takes the values out of `command`. Requires: a normal entry. `log_time_ms`: see Machine::log_time(), of everything up
 // to this entry.
 void ApplyCommand(const EntryContext& entry, pb::Command& command, std::uint64_t log_time_ms,
@@ -44,12 +60,23 @@ void ApplyCommand(const EntryContext& entry, pb::Command& command, std::uint64_t
   if (command.request_id().empty()) return RunCommand(entry, command, reply);
   if (auto first = known_requests.Find(entry.state, command.request_id(), log_time_ms)) {
     reply = std::move(*first);
-    if (MutantOn(Mutant::kX02)) entry.changes.clear();
+    if (MutantOn(Mutant::kX02)) static_cast<void>(entry.state.TakeRecordChanges());
     return;
   }
   RunCommand(entry, command, reply);
   if (MutantOn(Mutant::kX04) && reply.has_transaction() && !reply.transaction().success()) return;
+  if (entry.room.exceeds_default() && !reply.has_kv()) {
+    return known_requests.Remember(entry.state, command.request_id(), log_time_ms, WithoutResponses(reply));
+  }
   known_requests.Remember(entry.state, command.request_id(), log_time_ms, reply);
+}
+
+std::shared_ptr<const pb::StoredMembership> MembershipOf(const LogEntry& entry) {
+  auto stored = std::make_shared<pb::StoredMembership>();
+  *stored->mutable_log_id() = ToProto(entry.id);
+  *stored->mutable_membership() = *entry.membership;
+  if (entry.identity != nullptr) *stored->mutable_identity() = *entry.identity;
+  return stored;
 }
 
 }  // namespace
@@ -59,7 +86,7 @@ Machine::Machine(Store& store) : store_(store) { Reload(); }
 void Machine::Reload() {
   facts_ = Facts();
   facts_.last_applied = ReadLastApplied(store_);
-  facts_.last_membership = ReadLastMembership(store_);
+  facts_.last_membership = std::make_shared<const pb::StoredMembership>(ReadLastMembership(store_));
   facts_.last_seq = ReadLastSeq(store_);
   facts_.log_time_ms = ReadLogTime(store_).value();
   facts_.stored_hash = ReadStateHash(store_);
@@ -84,71 +111,117 @@ bool Machine::MarkQuarantined(const std::string& reason) {
 
 std::optional<std::vector<Applied>> Machine::Apply(std::span<const LogEntry> entries) {
   if (entries.empty()) return std::vector<Applied>();
-  Outcome outcome = Run(store_, facts_, entries);
-  if (!store_.Write(std::move(outcome.changes))) return std::nullopt;
-  return std::move(outcome.applied);
+  WorkMeter unlimited;
+  return Adopt(Draft(Run(store_, facts_, entries, unlimited)));
 }
 
-Machine::Draft Machine::Begin() const { return {store_.NewSnapshot(), facts_}; }
+std::optional<Machine::Draft> Machine::TryDraft(std::span<const LogEntry> entries, WorkLimit& budget) const {
+  WorkMeter meter(budget);
+  Outcome outcome = Run(MeteredReader(store_, meter, MeteredReader::Mode::kNonBlocking), facts_, entries, meter);
+  budget = meter.LeftOf(budget);
+  if (!meter.is_complete()) return std::nullopt;
+  return Draft(std::move(outcome));
+}
 
-void Machine::Draft::Apply(std::span<const LogEntry> entries) {
-  outcome_ = Run(*view_, facts_, entries);
+Machine::Draft Machine::Begin() const {
+  Draft draft(Outcome{facts_});
+  draft.view_ = store_.NewSnapshot();
+  draft.bulk_write_ = store_.NewBulkWrite();
+  return draft;
+}
+
+void Machine::Draft::Apply(std::span<const LogEntry> entries, WorkLimit limit, const std::atomic<bool>& cancelled) {
+  const LogEntry& first = entries.front();
+  while (!entries.empty()) {
+    WorkMeter meter(limit, &cancelled);
+    Outcome outcome = Run(MeteredReader(*view_, meter, MeteredReader::Mode::kBlocking), outcome_.facts, entries, meter);
+    if (meter.is_complete()) {
+      outcome_ = std::move(outcome);
+      bulk_write_.reset();
+      break;
+    }
+    entries = entries.first(cancelled ? 0 : outcome.applied.size());
+  }
+  if (entries.empty()) ApplyInBulk(first, limit, cancelled);
   view_.reset();
 }
 
+void Machine::Draft::ApplyInBulk(const LogEntry& entry, WorkLimit limit, const std::atomic<bool>& cancelled) {
+  WorkMeter meter({}, &cancelled);
+  BulkEntry bulk(view_, *bulk_write_, limit, meter);
+  outcome_ = Run(bulk.survivors(), outcome_.facts, {&entry, 1}, meter, &bulk);
+  if (!meter.is_complete()) return;
+  outcome_.applied.front().bulk_changes = bulk.log();
+  if (auto small = bulk.Finish(std::exchange(outcome_.changes, {}))) {
+    outcome_.changes = *std::move(small);
+    bulk_write_.reset();
+  }
+}
+
 std::optional<std::vector<Applied>> Machine::Adopt(Draft draft) {
-  facts_ = std::move(draft.facts_);
-  if (!store_.Write(std::move(draft.outcome_.changes)) && !MutantOn(Mutant::kD07)) return std::nullopt;
+  facts_ = std::move(draft.outcome_.facts);
+  const bool is_written = draft.needs_commit() || store_.Write(std::move(draft.outcome_.changes));
+  if (!is_written && !MutantOn(Mutant::kD07)) return std::nullopt;
   return std::move(draft.outcome_.applied);
 }
 
-Machine::Outcome Machine::Run(const Reader& stored, Facts& facts, std::span<const LogEntry> entries) {
-  std::vector<Applied> results;
-  results.reserve(entries.size());
-  Overlay state(stored, facts.last_seq, facts.expire_floor_ms);
+Machine::Outcome Machine::Run(const Reader& stored, const Facts& facts, std::span<const LogEntry> entries,
+                              WorkMeter& meter, BulkEntry* bulk) {
+  Outcome outcome{facts};
+  outcome.applied.reserve(entries.size());
+  const std::uint64_t floor_ms = facts.row_counts.expiries == 0 ? UINT64_MAX : facts.expire_floor_ms;
+  Overlay state(stored, meter, facts.last_seq, floor_ms, bulk);
   pb::Command command;  // keeps its memory between entries
-  bool membership_changed = false;
-  const std::uint64_t time_before = facts.log_time_ms;
   for (const LogEntry& entry : entries) {
-    if (facts.last_applied.has_value()) CHECK_EQ(entry.id.index, facts.last_applied->index.Next());
-    facts.last_applied = entry.id;
-    Applied& applied = results.emplace_back();
-    applied.id = entry.id;
-    applied.is_awaited = entry.is_awaited;
-    if (entry.membership != nullptr) {
-      *facts.last_membership.mutable_log_id() = ToProto(entry.id);
-      *facts.last_membership.mutable_membership() = *entry.membership;
-      facts.last_membership.clear_identity();
-      if (entry.identity != nullptr) *facts.last_membership.mutable_identity() = *entry.identity;
-      membership_changed = true;
-    } else if (!entry.command.empty()) {
-      applied.unreadable = !ParseCommand(entry.command, command);
-      if (applied.unreadable) continue;
-      facts.log_time_ms = std::max<std::uint64_t>(facts.log_time_ms, command.time_ms());
-      // The reply to a named write is kept, whoever waits for it now.
-      const bool is_kept = !command.request_id().empty();
-      ReplyRoom room(entry.is_awaited || (is_kept && !MutantOn(Mutant::kN03)));
-      ApplyCommand({state, command.time_ms(), applied.changes, room}, command, facts.log_time_ms, facts.known_requests,
-                   applied.reply);
-      // It may be large, and a batch may have many.
-      if (is_kept && !entry.is_awaited) applied.reply = pb::AppliedState();
-    }
+    meter.Charge(1, 0);
+    Applied applied = RunEntry(state, outcome.facts, entry, command);
+    if (meter.is_exhausted()) return outcome;
+    outcome.applied.push_back(std::move(applied));
   }
-  const bool seq_changed = state.last_seq() != facts.last_seq;
-  facts.state_hash += SeqHash(state.last_seq()) - SeqHash(facts.last_seq);
+  meter.LiftLimit();
+  if (meter.is_complete()) outcome.changes = TakeRows(state, facts, outcome.facts);
+  return outcome;
+}
+
+Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, pb::Command& command) {
+  if (facts.last_applied.has_value()) CHECK_EQ(entry.id.index, facts.last_applied->index.Next());
+  facts.last_applied = entry.id;
+  Applied applied;
+  applied.id = entry.id;
+  applied.is_awaited = entry.is_awaited;
+  if (entry.membership != nullptr) facts.last_membership = MembershipOf(entry);
+  if (entry.command.empty()) return applied;
+  applied.unreadable = !ParseCommand(entry.command, command);
+  if (applied.unreadable) return applied;
+  facts.log_time_ms = std::max<std::uint64_t>(facts.log_time_ms, command.time_ms());
+  // The reply to a named write is kept, whether or not a client waits for it now.
+  const bool is_kept = !command.request_id().empty();
+  ReplyRoom room(entry.is_awaited || (is_kept && !MutantOn(Mutant::kN03)),
+                 entry.is_awaited ? entry.reply_bytes_max : kReplyBytesMax);
+  ApplyCommand({state, command.time_ms(), room}, command, facts.log_time_ms, facts.known_requests, applied.reply);
+  applied.changes = state.TakeRecordChanges();
+  // It may be large, and a batch may have many.
+  if (is_kept && !entry.is_awaited) applied.reply = pb::AppliedState();
+  return applied;
+}
+
+WriteBatch Machine::TakeRows(Overlay& state, const Facts& before, Facts& facts) {
+  facts.state_hash += SeqHash(state.last_seq()) - SeqHash(before.last_seq);
   facts.last_seq = state.last_seq();
   facts.expire_floor_ms = state.expire_floor_ms();
   WriteBatch batch = state.TakeChanges(facts.state_hash, facts.row_counts);
   batch.Put(std::string(kLastAppliedRow), ToProto(*facts.last_applied).SerializeAsString());
-  if (membership_changed) batch.Put(std::string(kLastMembershipRow), facts.last_membership.SerializeAsString());
-  if (seq_changed) batch.Put(std::string(kLastSeqRow), std::to_string(facts.last_seq));
-  if (facts.log_time_ms != time_before) batch.Put(std::string(kLogTimeRow), std::to_string(facts.log_time_ms));
+  if (facts.last_membership != before.last_membership) {
+    batch.Put(std::string(kLastMembershipRow), facts.last_membership->SerializeAsString());
+  }
+  if (facts.last_seq != before.last_seq) batch.Put(std::string(kLastSeqRow), std::to_string(facts.last_seq));
+  if (facts.log_time_ms != before.log_time_ms) batch.Put(std::string(kLogTimeRow), std::to_string(facts.log_time_ms));
   if (facts.stored_hash != facts.state_hash) {
     batch.Put(std::string(kStateHashRow), std::to_string(facts.state_hash));
     batch.Put(std::string(kRowCountsRow), RowCountsText(facts.row_counts, facts.state_hash));
   }
   facts.stored_hash = facts.state_hash;
-  return {std::move(results), std::move(batch)};
+  return batch;
 }
 
 }  // namespace metasrv::sm

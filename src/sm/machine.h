@@ -1,7 +1,8 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
-#include <map>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -17,7 +18,9 @@
 #include "sm/applied.h"
 #include "sm/dedup.h"
 #include "sm/overlay.h"
+#include "sm/reply_room.h"
 #include "sm/store.h"
+#include "sm/work_meter.h"
 
 namespace metasrv::sm {
 
@@ -29,6 +32,7 @@ struct LogEntry {
   const meta::Membership* membership = nullptr;
   const pb::MembershipIdentity* identity = nullptr;  // of the membership; none when it came from a backup
   bool is_awaited = true;                            // somebody reads the reply; else it may lack records
+  std::uint64_t reply_bytes_max = kReplyBytesMax;    // of the records in an awaited reply; no less than this default
 };
 
 // The replicated state machine (kv-semantics.md §1-§9): a pure function of (state, entry). Time comes from the entries
@@ -44,14 +48,18 @@ class Machine {
   // ever applied). Errors: none when the disk failed; the node must stop.
   [[nodiscard]] std::optional<std::vector<Applied>> Apply(std::span<const LogEntry> entries);
 
-  // The same in three steps, for entries that would hold up the event loop: Begin, Draft::Apply on any thread, Adopt.
-  // Requires: nothing is applied and the state is not replaced meanwhile, or the draft is dropped.
+  // The same with bounded work and memory (decision 0041): TryDraft, or Begin and Draft::Apply on any thread; then
+  // Adopt. Requires: nothing is applied and the state is not replaced meanwhile, or the draft is dropped.
   class Draft;
+  // Applies all of `entries` without blocking; none when that takes more than `budget`, or needs the disk. The work is
+  // subtracted from `budget` in either case.
+  [[nodiscard]] std::optional<Draft> TryDraft(std::span<const LogEntry> entries, WorkLimit& budget) const;
   [[nodiscard]] Draft Begin() const;
+  // Requires: a draft that needs a commit has had it.
   [[nodiscard]] std::optional<std::vector<Applied>> Adopt(Draft draft);
 
   [[nodiscard]] std::optional<LogId> last_applied() const { return facts_.last_applied; }
-  [[nodiscard]] const pb::StoredMembership& last_membership() const { return facts_.last_membership; }
+  [[nodiscard]] const pb::StoredMembership& last_membership() const { return *facts_.last_membership; }
   [[nodiscard]] Seq last_seq() const { return Seq(facts_.last_seq); }
   // No applied entry carries a later time.
   [[nodiscard]] WallMillis log_time() const { return WallMillis(facts_.log_time_ms); }
@@ -73,7 +81,7 @@ class Machine {
   // What entries change beside the rows of clients.
   struct Facts {
     std::optional<LogId> last_applied;
-    pb::StoredMembership last_membership;
+    std::shared_ptr<const pb::StoredMembership> last_membership;
     std::uint64_t last_seq = 0;
     std::uint64_t log_time_ms = 0;
     std::uint64_t state_hash = 0;
@@ -82,12 +90,17 @@ class Machine {
     KnownRequests known_requests;
     std::uint64_t expire_floor_ms = 0;  // no row of the expiry index is smaller; saves looking for nothing
   };
+  // What entries do. If the meter ends the attempt, `applied` has the entries before that, and the rest is void.
   struct Outcome {
-    std::vector<Applied> applied;
-    WriteBatch changes;
+    Facts facts;
+    std::vector<Applied> applied = {};
+    WriteBatch changes = {};
   };
-  // What `entries` do to `state` and `facts`, which are those before them.
-  [[nodiscard]] static Outcome Run(const Reader& state, Facts& facts, std::span<const LogEntry> entries);
+  // `facts` are those of `stored`. `bulk`: see Overlay.
+  [[nodiscard]] static Outcome Run(const Reader& stored, const Facts& facts, std::span<const LogEntry> entries,
+                                   WorkMeter& meter, BulkEntry* bulk = nullptr);
+  [[nodiscard]] static Applied RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, pb::Command& command);
+  [[nodiscard]] static WriteBatch TakeRows(Overlay& state, const Facts& before, Facts& facts);
 
   Store& store_;
   Facts facts_;
@@ -96,16 +109,24 @@ class Machine {
 // Entries that are applied to a frozen view of the state.
 class Machine::Draft {
  public:
-  // See Machine::Apply. Requires: called once.
-  void Apply(std::span<const LogEntry> entries);
+  // Applies as many of the first `entries` as fit into `limit`. If not even one fits, it applies that one as a bulk
+  // entry. Blocks. After `cancelled` is set it returns soon, and the draft must be dropped.
+  // Requires: made by Begin; called once; `entries` is not empty.
+  void Apply(std::span<const LogEntry> entries, WorkLimit limit, const std::atomic<bool>& cancelled);
+
+  // Its rows are in a BulkWrite. Commit makes them visible, so `done` must adopt the draft.
+  [[nodiscard]] bool needs_commit() const { return bulk_write_ != nullptr; }
+  // See BulkWrite::Commit. The draft must live until `done` runs.
+  void Commit(std::move_only_function<void(bool ok)> done) { bulk_write_->Commit(std::move(done)); }
 
  private:
   friend class Machine;
-  Draft(std::shared_ptr<const Snapshot> view, Facts facts) : view_(std::move(view)), facts_(std::move(facts)) {}
+  explicit Draft(Outcome outcome) : outcome_(std::move(outcome)) {}
+  void ApplyInBulk(const LogEntry& entry, WorkLimit limit, const std::atomic<bool>& cancelled);
 
-  std::shared_ptr<const Snapshot> view_;  // let go as soon as it was read
-  Facts facts_;
   Outcome outcome_;
+  std::shared_ptr<const Snapshot> view_;  // let go as soon as it was read
+  std::unique_ptr<BulkWrite> bulk_write_;
 };
 
 }  // namespace metasrv::sm

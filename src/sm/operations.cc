@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
-#include <vector>
 
 namespace metasrv::sm {
 namespace {
@@ -45,17 +44,13 @@ void Delete(const EntryContext& entry, const meta::TxnDeleteRequest& request, me
 
 void DeleteByPrefix(const EntryContext& entry, const meta::TxnDeleteByPrefixRequest& request,
                     meta::TxnDeleteByPrefixResponse& response) {
-  const std::vector<std::string> keys = entry.state.LoadKeys(request.prefix());
-  for (const std::string& key : keys) DeleteRecord(entry, key, Match::AtLeast(1));
   response.set_prefix(request.prefix());
-  response.set_count(static_cast<std::uint32_t>(keys.size()));
+  response.set_count(static_cast<std::uint32_t>(entry.state.DeleteKeys(request.prefix())));
 }
 
 void DeleteFirst(const EntryContext& entry, const meta::DeleteFirst& request, meta::DeleteFirstResponse& response) {
-  const std::vector<std::string> keys = entry.state.LoadKeys(request.prefix(), request.limit());
-  for (const std::string& key : keys) DeleteRecord(entry, key, Match::AtLeast(1));
   response.set_prefix(request.prefix());
-  response.set_count(static_cast<std::uint32_t>(keys.size()));
+  response.set_count(static_cast<std::uint32_t>(entry.state.DeleteKeys(request.prefix(), request.limit())));
   response.set_more(entry.state.CountKeys(request.prefix(), 1) > 0);
 }
 

@@ -5,13 +5,22 @@
 #include "common/check.h"
 #include "common/mutant.h"
 #include "log.pb.h"
+#include "sm/bulk/bulk_entry.h"
 #include "sm/layout.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sm {
+namespace {
 
-Overlay::Overlay(const Reader& store, std::uint64_t last_seq, std::uint64_t expire_floor_ms)
-    : store_(store), last_seq_(last_seq), expire_floor_ms_(expire_floor_ms) {}
+// A sweep looks this far beyond its time for the next expiry. Further on, it would walk over the tombstones of deleted
+// records again and again; without a look ahead, every entry would need a scan.
+constexpr std::uint64_t kExpiryLookAheadMs = 64;
+
+}  // namespace
+
+Overlay::Overlay(const Reader& store, WorkMeter& meter, std::uint64_t last_seq, std::uint64_t expire_floor_ms,
+                 BulkEntry* bulk)
+    : store_(store), meter_(meter), bulk_(bulk), last_seq_(last_seq), expire_floor_ms_(expire_floor_ms) {}
 
 Overlay::Records::iterator Overlay::Load(std::string_view key) {
   auto place = records_.lower_bound(key);
@@ -23,7 +32,24 @@ Overlay::Records::iterator Overlay::Load(std::string_view key) {
     cached.in_store = true;
     cached.stored_hash = RowHash(row, *stored);
   }
-  return records_.emplace_hint(place, std::string(key), std::move(cached));
+  place = records_.emplace_hint(place, std::string(key), std::move(cached));
+  if (bulk_ != nullptr) {
+    EvictUnchanged();
+    last_loaded_ = place;
+  }
+  return place;
+}
+
+void Overlay::EvictUnchanged() {
+  const auto loaded = std::exchange(last_loaded_, std::nullopt);
+  if (loaded && !(*loaded)->second.changed) records_.erase(*loaded);
+}
+
+// The caller may compare or copy the value, so each use is charged.
+const SharedRecord& Overlay::FindRecord(std::string_view key) {
+  const SharedRecord& record = Load(key)->second.record;
+  if (record != nullptr) meter_.Charge(0, record->data().size());
+  return record;
 }
 
 SharedRecord Overlay::ReplaceRecord(std::string_view key, SharedRecord record) {
@@ -35,16 +61,52 @@ SharedRecord Overlay::ReplaceRecord(std::string_view key, SharedRecord record) {
   if (record != nullptr && record->meta().has_expire_at()) {
     AddExpireRow(ExpireMillis(record->meta().expire_at()), record->seq(), std::string(key));
   }
+  // A stored record always has a new seq, so that only "absent before and after" is no change (kv-semantics.md §11.1).
+  if (before != nullptr || record != nullptr) {
+    NoteChange({std::string(key), before, record}, cached.in_store && !cached.changed);
+  }
   cached.record = std::move(record);
   cached.changed = true;
   return before;
+}
+
+void Overlay::NoteChange(Change change, bool before_is_stored) {
+  meter_.Charge(kRowsPerChange, 0);
+  if (bulk_ == nullptr) return changes_.push_back(std::move(change));
+  if (!before_is_stored) return bulk_->log()->Add(std::move(change));
+  bulk_->log()->Add(ChangeLog::StoredChange{std::move(change.key), std::move(change.after)});
+}
+
+std::uint64_t Overlay::DeleteKeys(std::string_view prefix, std::uint64_t max) {
+  if (bulk_ != nullptr) return DeleteKeysInBulk(prefix, max);
+  const std::vector<std::string> keys = LoadKeys(prefix, max);
+  for (const std::string& key : keys) {
+    if (meter_.is_exhausted()) break;
+    ReplaceRecord(key, nullptr);
+  }
+  return keys.size();
+}
+
+// The keys that the command has written so far split the range of the stored ones.
+std::uint64_t Overlay::DeleteKeysInBulk(std::string_view prefix, std::uint64_t max) {
+  EvictUnchanged();
+  std::uint64_t count = 0;
+  std::string lower = RecordRow(prefix);
+  const std::string upper = PrefixEnd(lower);
+  for (auto own = records_.lower_bound(prefix); own != records_.end() && own->first.starts_with(prefix); ++own) {
+    const std::string row = RecordRow(own->first);
+    count += bulk_->Erase({std::exchange(lower, row + '\0'), row}, max - count);
+    if (count == max || meter_.is_exhausted()) return count;
+    if (ReplaceRecord(own->first, nullptr) != nullptr) ++count;
+  }
+  return count + bulk_->Erase({lower, upper}, max - count);
 }
 
 void Overlay::VisitKeys(std::string_view prefix, const KeyVisitor& visit) const {
   const std::string lower = RecordRow(prefix);
   const auto rows = store_.Scan(lower, PrefixEnd(lower));
   auto cached = records_.lower_bound(prefix);
-  for (;;) {
+  while (!meter_.is_exhausted()) {
     const bool more_cached = cached != records_.end() && cached->first.starts_with(prefix);
     if (!rows->Valid() && !more_cached) return;
     int order = rows->Valid() ? -1 : 1;
@@ -58,11 +120,12 @@ void Overlay::VisitKeys(std::string_view prefix, const KeyVisitor& visit) const 
     // The batch's own view of a key hides the stored one.
     if (order == 0) rows->Next();
     const auto own = cached++;
+    meter_.Charge(1, 0);
     if (own->second.record != nullptr && !visit(own->first, nullptr)) return;
   }
 }
 
-std::vector<std::string> Overlay::LoadKeys(std::string_view prefix, std::size_t max) {
+std::vector<std::string> Overlay::LoadKeys(std::string_view prefix, std::uint64_t max) {
   std::vector<std::string> keys;
   if (max == 0) return keys;
   VisitKeys(prefix, [&](std::string_view key, const std::string_view* stored) {
@@ -95,12 +158,22 @@ void Overlay::SkipChangedExpireRows() {
   }
 }
 
+void Overlay::SweepInBulk(std::uint64_t before_ms) {
+  if (bulk_ == nullptr) return;
+  bulk_->Sweep(expire_floor_ms_, before_ms);
+  expire_floor_ms_ = std::max(expire_floor_ms_, before_ms);
+}
+
+// The scan begins at the floor, so that it skips the tombstones of earlier sweeps.
+void Overlay::ScanExpiriesBefore(std::uint64_t before_ms) {
+  if (before_ms <= scanned_before_ms_) return;
+  scanned_before_ms_ = before_ms + std::min(kExpiryLookAheadMs, UINT64_MAX - before_ms);
+  stored_expiries_ = store_.Scan(ExpireRow(expire_floor_ms_, 0), ExpireRow(scanned_before_ms_, 0));
+}
+
 std::optional<ExpireEntry> Overlay::FirstExpiring(std::uint64_t before_ms) {
-  if (expire_floor_ms_ >= before_ms) return std::nullopt;
-  if (stored_expiries_ == nullptr) {
-    const std::string table(1, kExpireTable);
-    stored_expiries_ = store_.Scan(table, PrefixEnd(table));
-  }
+  if (expire_floor_ms_ >= before_ms || meter_.is_exhausted()) return std::nullopt;
+  ScanExpiriesBefore(before_ms);
   SkipChangedExpireRows();
   std::optional<TimeAndSeq> first;
   bool is_stored = false;
@@ -112,7 +185,7 @@ std::optional<ExpireEntry> Overlay::FirstExpiring(std::uint64_t before_ms) {
     first = added_expiries_.begin()->first;
     is_stored = false;
   }
-  expire_floor_ms_ = first.has_value() ? first->first : UINT64_MAX;
+  expire_floor_ms_ = std::min(first.has_value() ? first->first : UINT64_MAX, scanned_before_ms_);
   if (expire_floor_ms_ >= before_ms) return std::nullopt;
   std::string key =
       is_stored ? ParseRow<pb::ExpireValue>(stored_expiries_->value()).key() : added_expiries_.begin()->second;
@@ -149,6 +222,9 @@ void Overlay::Move(std::uint64_t& state_hash, std::uint64_t& count, std::string_
 
 WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
   stored_expiries_.reset();
+  if (bulk_ != nullptr) {
+    for (const RecordHead& row : bulk_->EndDeletions(state_hash, counts)) DropExpireRow(*row.expiry_ms, row.seq);
+  }
   WriteBatch batch;
   for (const auto& [key, cached] : records_) {
     if (!cached.changed) continue;

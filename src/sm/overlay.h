@@ -16,8 +16,11 @@
 #include "sm/applied.h"
 #include "sm/state_hash.h"
 #include "sm/store.h"
+#include "sm/work_meter.h"
 
 namespace metasrv::sm {
+
+class BulkEntry;
 
 // One row of the expiry index.
 struct ExpireEntry {
@@ -28,24 +31,29 @@ struct ExpireEntry {
 
 // The state in the middle of a batch of entries: a store plus the changes made so far. Reads see both; the store itself
 // is not touched. Records are kept parsed, so that each is read and written at most once however often the batch uses
-// it.
+// it. Above a BulkEntry it keeps only the records that the command writes, and leaves mass deletions to that.
 class Overlay {
  public:
-  // `store` must outlive the overlay and must not change meanwhile. No row of its expiry index is smaller than
-  // `expire_floor_ms`.
-  Overlay(const Reader& store, std::uint64_t last_seq, std::uint64_t expire_floor_ms);
+  // `store` must not change meanwhile. No row of its expiry index is smaller than `expire_floor_ms`. `meter` is charged
+  // for the work beyond reading `store`. `bulk` may be null; otherwise `store` is its survivors. All outlive this.
+  Overlay(const Reader& store, WorkMeter& meter, std::uint64_t last_seq, std::uint64_t expire_floor_ms,
+          BulkEntry* bulk);
 
-  [[nodiscard]] const SharedRecord& FindRecord(std::string_view key) { return Load(key)->second.record; }
+  // The reference is valid until another key is used.
+  [[nodiscard]] const SharedRecord& FindRecord(std::string_view key);
 
-  // Sets the record of `key`, or removes it, and keeps the expiry index in step. Returns the record that was there.
+  // Sets the record of `key`, or removes it, keeps the expiry index in step, and notes the change. Returns the record
+  // that was there.
   SharedRecord ReplaceRecord(std::string_view key, SharedRecord record);
 
-  // The first keys that start with `prefix`, ascending and at most `max`; their records are at hand afterwards.
-  [[nodiscard]] std::vector<std::string> LoadKeys(std::string_view prefix, std::size_t max = SIZE_MAX);
+  // Removes the first records whose key starts with `prefix`, ascending and at most `max`. Returns how many.
+  [[nodiscard]] std::uint64_t DeleteKeys(std::string_view prefix, std::uint64_t max = UINT64_MAX);
 
   // The number of keys that start with `prefix`, but at most `max`.
   [[nodiscard]] std::uint64_t CountKeys(std::string_view prefix, std::uint64_t max) const;
 
+  // Lets the BulkEntry, if there is one, remove all that expires before `before_ms`. Requires: nothing has changed yet.
+  void SweepInBulk(std::uint64_t before_ms);
   // The smallest row of the expiry index if its time is smaller than `before_ms`.
   [[nodiscard]] std::optional<ExpireEntry> FirstExpiring(std::uint64_t before_ms);
   void DropExpireRow(std::uint64_t time_ms, std::uint64_t seq);
@@ -61,6 +69,11 @@ class Overlay {
 
   // A lower bound of the expiry index with all changes, for the next overlay of the same store.
   [[nodiscard]] std::uint64_t expire_floor_ms() const { return expire_floor_ms_; }
+
+  [[nodiscard]] const WorkMeter& meter() const { return meter_; }
+
+  // The changes of records since the last call, in order. Those of a bulk entry are in its ChangeLog instead.
+  [[nodiscard]] std::vector<Change> TakeRecordChanges() { return std::exchange(changes_, {}); }
 
   // Every change so far as rows; moves `state_hash` and `counts` (state_hash.h) by what they change of records and
   // expiry index. The overlay must not be used afterwards.
@@ -79,18 +92,29 @@ class Overlay {
   using KeyVisitor = std::function<bool(std::string_view key, const std::string_view* stored)>;
 
   Records::iterator Load(std::string_view key);
+  void EvictUnchanged();
+  void NoteChange(Change change, bool before_is_stored);
+  // The first keys that start with `prefix`; their records are cached afterwards.
+  [[nodiscard]] std::vector<std::string> LoadKeys(std::string_view prefix, std::uint64_t max);
+  [[nodiscard]] std::uint64_t DeleteKeysInBulk(std::string_view prefix, std::uint64_t max);
   void VisitKeys(std::string_view prefix, const KeyVisitor& visit) const;
   // Moves `state_hash` and `count` from the stored row, if there is one, to its new value, if there is one.
   void Move(std::uint64_t& state_hash, std::uint64_t& count, std::string_view row, const std::string* value) const;
   void AddExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::string key);
   // Steps over stored index rows that the batch has replaced or removed.
   void SkipChangedExpireRows();
+  void ScanExpiriesBefore(std::uint64_t before_ms);
 
   const Reader& store_;
+  WorkMeter& meter_;
+  BulkEntry* const bulk_;
   std::uint64_t last_seq_;
   std::uint64_t expire_floor_ms_;
   Records records_;
-  std::unique_ptr<Iterator> stored_expiries_;  // opened by the first sweep that may find something
+  std::optional<Records::iterator> last_loaded_;  // in a bulk entry: the one cached record that may be unchanged
+  std::vector<Change> changes_;
+  std::unique_ptr<Iterator> stored_expiries_;  // opened by the first sweep that may find something ...
+  std::uint64_t scanned_before_ms_ = 0;        // ... with this upper bound
   std::map<TimeAndSeq, std::string> added_expiries_;
   std::set<TimeAndSeq> removed_expiries_;
   std::map<std::string, std::optional<std::string>, std::less<>> rows_;

@@ -1,37 +1,21 @@
 #include "sm/read.h"
 
-#include <google/protobuf/io/coded_stream.h>
-
 #include <charconv>
 #include <utility>
 
 #include "common/check.h"
 #include "common/prng.h"
 #include "sm/layout.h"
+#include "sm/record_head.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sm {
 namespace {
 
-// What `record`, a serialized SeqV, has besides its number and its value, which may be long and is skipped.
-meta::KVMeta MetaOf(std::string_view record) {
-  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(record.data()),
-                                            static_cast<int>(record.size()));
-  while (const std::uint32_t tag = in.ReadTag()) {
-    std::uint64_t number = 0;  // or how many bytes follow
-    CHECK(in.ReadVarint64(&number));
-    if (tag >> 3U == meta::SeqV::kMetaFieldNumber) {
-      return ParseRow<meta::KVMeta>(record.substr(static_cast<std::size_t>(in.CurrentPosition()), number));
-    }
-    if (tag >> 3U == meta::SeqV::kDataFieldNumber) CHECK(in.Skip(static_cast<int>(number)));
-  }
-  return {};
-}
-
 bool IsVisible(std::string_view record, WallMillis now) {
   if (now == WallMillis(0)) return true;
-  const meta::KVMeta meta = MetaOf(record);
-  return !meta.has_expire_at() || ExpireMillis(meta.expire_at()) >= now.value();
+  const auto expiry_ms = ParseRecordHead(record).expiry_ms;
+  return !expiry_ms || *expiry_ms >= now.value();
 }
 
 std::optional<std::string> GetVisible(const Reader& state, std::string_view key, WallMillis now) {
@@ -74,7 +58,10 @@ pb::StoredItem GetItem(const Reader& state, std::string key, WallMillis now) {
 }
 
 PrefixScan::PrefixScan(const Reader& state, std::string_view prefix, WallMillis now)
-    : rows_(ScanTable(state, kRecordTable, prefix)), now_(now) {}
+    : PrefixScan(state, prefix, now, prefix) {}
+
+PrefixScan::PrefixScan(const Reader& state, std::string_view prefix, WallMillis now, std::string_view from)
+    : rows_(state.Scan(RecordRow(from), PrefixEnd(RecordRow(prefix)))), now_(now) {}
 
 PrefixScan::PrefixScan(const Reader& state, std::string_view key, std::string_view key_end, WallMillis now)
     : rows_(state.Scan(RecordRow(key), RecordRow(key_end))), now_(now) {}

@@ -30,6 +30,8 @@ class PrefixScan {
  public:
   // `state` must outlive the scan.
   PrefixScan(const Reader& state, std::string_view prefix, WallMillis now);
+  // Leaves out the keys before `from`. Requires: `from` starts with `prefix`.
+  PrefixScan(const Reader& state, std::string_view prefix, WallMillis now, std::string_view from);
   // A `now` of 0 hides nothing, as the initial flush of a watch wants it (kv-semantics.md §4.3).
   PrefixScan(const Reader& state, std::string_view key, std::string_view key_end, WallMillis now);
   ~PrefixScan();

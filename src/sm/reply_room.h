@@ -12,25 +12,27 @@ namespace metasrv::sm {
 
 using TxnResponses = google::protobuf::RepeatedPtrField<meta::TxnOpResponse>;
 
-// What the records in one reply may take together: enough for the old and the new one of any put that the default
-// limits allow.
+// What the records in one reply may take together by default: enough for the old and the new one of any put that the
+// default limits allow. The reply that is kept for a named write has this limit on every replica (dedup.h).
 inline constexpr std::uint64_t kReplyBytesMax = 64ULL * 1024 * 1024;
 
-// Decides which records a command copies into its reply: none when nobody reads it, and no more than can be sent. It
-// depends on the records alone, since every replica must keep the same reply (dedup.h).
+// Decides which records a command copies into its reply: none when no client reads it, and no more than can be sent.
 class ReplyRoom {
  public:
-  explicit ReplyRoom(bool is_awaited) : is_awaited_(is_awaited) {}
+  // Requires: bytes_max >= kReplyBytesMax.
+  ReplyRoom(bool is_awaited, std::uint64_t bytes_max) : is_awaited_(is_awaited), bytes_max_(bytes_max) {}
 
   // Whether to copy a record with so much data.
   [[nodiscard]] bool Take(std::uint64_t bytes) {
     if (!is_awaited_ || is_exceeded_) return false;
     taken_ += bytes;
     largest_ = std::max(largest_, bytes);
-    is_exceeded_ = taken_ > std::clamp(2 * largest_ + kBesideAPut, kReplyBytesMax, kEncodableBytes);
+    is_exceeded_ = Exceeds(bytes_max_);
+    exceeds_default_ = exceeds_default_ || Exceeds(kReplyBytesMax);
     return !is_exceeded_;
   }
   [[nodiscard]] bool is_exceeded() const { return is_exceeded_; }
+  [[nodiscard]] bool exceeds_default() const { return exceeds_default_; }
 
  private:
   // Where operators allow larger records, a put still answers with both of its own, and has room for smaller ones.
@@ -38,8 +40,14 @@ class ReplyRoom {
   // Protobuf's limit is 2 GiB; the rest is for keys.
   static constexpr std::uint64_t kEncodableBytes = 1'900'000'000;
 
+  [[nodiscard]] bool Exceeds(std::uint64_t limit) const {
+    return taken_ > std::min(std::max(2 * largest_ + kBesideAPut, limit), kEncodableBytes);
+  }
+
   const bool is_awaited_;
+  const std::uint64_t bytes_max_;
   bool is_exceeded_ = false;
+  bool exceeds_default_ = false;
   std::uint64_t taken_ = 0;
   std::uint64_t largest_ = 0;
 };

@@ -12,7 +12,10 @@ using Operations = google::protobuf::RepeatedPtrField<meta::TxnOp>;
 
 void RunAll(const EntryContext& entry, Operations& operations, TxnResponses& responses) {
   responses.Reserve(operations.size());
-  for (meta::TxnOp& operation : operations) RunOperation(entry, operation, *responses.Add());
+  for (meta::TxnOp& operation : operations) {
+    if (entry.state.meter().is_exhausted()) return;
+    RunOperation(entry, operation, *responses.Add());
+  }
   if (entry.room.is_exceeded()) LeaveOut(responses);
 }
 

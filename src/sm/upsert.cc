@@ -26,10 +26,7 @@ bool IsExpired(const meta::KVMeta& meta, std::uint64_t time_ms) {
 }
 
 UpsertResult Replace(const EntryContext& entry, std::string_view key, const SharedRecord& next) {
-  UpsertResult outcome{entry.state.ReplaceRecord(key, next), next};
-  // A stored record always has a new seq, so that only "absent before and after" is no change (§11.1).
-  if (outcome.prev != nullptr || next != nullptr) entry.changes.push_back({std::string(key), outcome.prev, next});
-  return outcome;
+  return {entry.state.ReplaceRecord(key, next), next};
 }
 
 // Takes a seq in every case; a value that has expired on arrival leaves nothing behind (§5.2, §5.3).

@@ -3,11 +3,9 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include "log.pb.h"
 #include "meta.pb.h"
-#include "sm/machine.h"
 #include "sm/overlay.h"
 #include "sm/reply_room.h"
 
@@ -16,9 +14,8 @@ namespace metasrv::sm {
 // What the command of one entry works on.
 struct EntryContext {
   Overlay& state;
-  std::uint64_t time_ms;         // the entry's own time, 0 when it has none
-  std::vector<Change>& changes;  // in the order they happen
-  ReplyRoom& room;               // of the reply
+  std::uint64_t time_ms;  // the entry's own time, 0 when it has none
+  ReplyRoom& room;        // of the reply
 
   // Puts a record into the reply.
   void Tell(const meta::SeqV& record, meta::SeqV& reply) const {

@@ -23,6 +23,7 @@ metasrv_test(NAME node_snapshot_test SOURCES snapshot_test.cc DEPS node_test_wor
 metasrv_test(NAME node_divergence_test SOURCES divergence_test.cc DEPS node_test_world)
 metasrv_test(NAME node_aside_test SOURCES aside_test.cc DEPS node_test_world)
 metasrv_test(NAME node_limits_test SOURCES limits_test.cc DEPS node_test_world)
+metasrv_test(NAME node_large_entry_test SOURCES large_entry_test.cc DEPS node_test_world)
 metasrv_test(NAME node_unreadable_test SOURCES unreadable_test.cc DEPS node_test_world)
 metasrv_test(NAME node_range_index_test SOURCES range_index_test.cc DEPS metasrv_node)
 metasrv_test(NAME node_watch_test SOURCES watch_test.cc DEPS node_test_world)

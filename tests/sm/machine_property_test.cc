@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sm/bulk/change_log.h"
 #include "sm/layout.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
@@ -116,6 +117,88 @@ std::vector<sm::Applied> ApplyInBatches(sm::Store& store, const std::vector<sm::
     if (cut()) machine.emplace(store);  // a restart must not be seen either
   }
   return all;
+}
+
+// What else a backup may hold: records without an index row, and several that point to the same one.
+sm::WriteBatch AnyIrregularRecords() {
+  sm::WriteBatch rows;
+  const std::uint64_t expiry = *AnyTime();
+  for (int i = *rc::gen::inRange(0, 6); i > 0; --i) {
+    meta::SeqV record;
+    record.set_seq(*rc::gen::inRange<std::uint64_t>(1000, 1003));
+    record.mutable_meta()->set_expire_at(expiry);
+    pb::ExpireValue value;
+    value.set_key(*AnyKey());
+    rows.Put(sm::RecordRow(value.key()), record.SerializeAsString());
+    if (*rc::gen::arbitrary<bool>())
+      rows.Put(sm::ExpireRow(sm::ExpireMillis(expiry), record.seq()), value.SerializeAsString());
+  }
+  return rows;
+}
+
+std::vector<sm::Change> ChangesIn(const sm::Applied& applied, const std::string& begin, const std::string& end) {
+  std::vector<sm::Change> changes = applied.changes;
+  std::erase_if(changes, [&](const sm::Change& change) { return change.key < begin || change.key >= end; });
+  if (!applied.bulk_changes) return changes;
+  for (sm::ChangeCursor cursor(applied.bulk_changes, begin, end); !cursor.at_end();) {
+    std::ranges::move(cursor.Next({.rows = 3}), std::back_inserter(changes));
+  }
+  RC_ASSERT(changes.empty() || applied.bulk_changes->MayChange(begin, end));
+  return changes;
+}
+
+// As a node applies them: on the loop if that fits, otherwise as many as fit into a batch, or one in bulk.
+std::vector<sm::Applied> ApplyWithinLimits(sm::Machine& machine, std::span<const sm::LogEntry> entries) {
+  std::vector<sm::Applied> all;
+  while (all.size() < entries.size()) {
+    const auto rest = entries.subspan(all.size());
+    sm::WorkLimit budget{.rows = *rc::gen::inRange<std::size_t>(0, 40)};
+    auto draft = machine.TryDraft(rest.first(1), budget);
+    if (!draft || *rc::gen::arbitrary<bool>()) {
+      draft = machine.Begin();
+      draft->Apply(rest, {.rows = *rc::gen::element<std::size_t>(0, 1, 2, 5, 30)}, false);
+    }
+    if (draft->needs_commit()) draft->Commit([](bool ok) { RC_ASSERT(ok); });
+    auto applied = machine.Adopt(*std::move(draft));
+    RC_ASSERT(applied.has_value());
+    std::ranges::move(*applied, std::back_inserter(all));
+  }
+  return all;
+}
+
+RC_GTEST_PROP(LimitsOfWork, ChangeNeitherRepliesNorChangesNorRows, ()) {
+  sm::MemStore unlimited;
+  RC_ASSERT(unlimited.Write(AnyIrregularRecords()));
+  RC_ASSERT(unlimited.Write(AnyLeftovers()));
+  sm::MemStore limited = unlimited;
+  History history = AnyHistory();
+  for (const pb::Command& command : AnyNamedCommands()) {
+    history.payloads.push_back(sm::Serialize(command));
+    history.memberships.emplace_back();
+  }
+  const std::vector<sm::LogEntry> entries = history.Entries();
+  const auto expected = ApplyInBatches(unlimited, entries, [] { return true; });
+  sm::Machine machine(limited);
+  const auto actual = ApplyWithinLimits(machine, entries);
+  const std::string begin = *AnyKey();
+  const std::string end = *AnyKey();
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    RC_ASSERT(actual[i].reply.SerializeAsString() == expected[i].reply.SerializeAsString());
+    RC_ASSERT(SameChanges(ChangesIn(actual[i], "", "\xff"), ChangesIn(expected[i], "", "\xff")));
+    RC_ASSERT(SameChanges(ChangesIn(actual[i], begin, end), ChangesIn(expected[i], begin, end)));
+  }
+  RC_ASSERT(machine.state_hash() == sm::ComputeStateHash(limited));
+  RC_ASSERT(machine.row_counts() == sm::SumRows(limited).counts());
+  RC_ASSERT(machine.state_hash() == sm::ComputeStateHash(unlimited));
+}
+
+RC_GTEST_PROP(KeySummary, NeverDeniesARangeThatHoldsAKey, (unsigned seed)) {
+  sm::KeySummary summary;
+  std::vector<std::string> keys;
+  for (unsigned i = 0; i < 600; ++i) summary.Add(keys.emplace_back("dir/" + std::to_string(seed * i % 100'003)));
+  for (const std::string& key : keys) RC_ASSERT(summary.MayContain(key, key + '\0'));
+  RC_ASSERT(!summary.MayContain("a", "dir"));
+  RC_ASSERT(!summary.MayContain("e", "z"));
 }
 
 RC_GTEST_PROP(MachineAndModel, AgreeOnRepliesChangesAndStateAfterEveryCommand, ()) {

@@ -53,7 +53,7 @@ TEST(Machine, DoesInThreeStepsWhatItDoesInOne) {
   const sm::LogEntry entry{drivers[0].Next(), payload, nullptr};
   sm::Machine& machine = drivers[0].machine;
   sm::Machine::Draft draft = machine.Begin();
-  draft.Apply({&entry, 1});
+  draft.Apply({&entry, 1}, {}, false);
   EXPECT_EQ(machine.last_seq(), Seq(1)) << "nothing has changed yet";
   const auto adopted = machine.Adopt(std::move(draft));
   const auto applied = drivers[1].machine.Apply({&entry, 1});
@@ -61,6 +61,30 @@ TEST(Machine, DoesInThreeStepsWhatItDoesInOne) {
   EXPECT_EQ(adopted->front().reply.SerializeAsString(), applied->front().reply.SerializeAsString());
   EXPECT_EQ(machine.state_hash(), drivers[1].machine.state_hash());
   EXPECT_EQ(sm::SumRows(stores[0]).value(), sm::SumRows(stores[1]).value());
+}
+
+// Keeps the bounds of its scans of the expiry index.
+class ScanRecorder : public sm::MemStore {
+ public:
+  [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override {
+    if (lower.size() > 1 && lower.starts_with(sm::kExpireTable)) {
+      scans.emplace_back(sm::TimeAndSeqOfExpireRow(lower).first, sm::TimeAndSeqOfExpireRow(upper).first);
+    }
+    return MemStore::Scan(lower, upper);
+  }
+  mutable std::vector<std::pair<std::uint64_t, std::uint64_t>> scans;
+};
+
+TEST(Sweep, ScansNeitherEarlierSweepsNorTheFarFuture) {
+  ScanRecorder store;
+  Driver driver(store);
+  driver.Apply({"T0: UpsertKV a Any Update \"v\" ttl 5", "T0: UpsertKV b Any Update \"v\" ttl 90000"});
+  driver.Apply({"T0+1000: Txn"});
+  store.scans.clear();
+  driver.Apply({"T0+2000: Txn"});
+  ASSERT_EQ(store.scans.size(), 1U);
+  EXPECT_GE(store.scans[0].first, kT0 + 1000);
+  EXPECT_LT(store.scans[0].second, kT0 + 3000);
 }
 
 TEST(Machine, RemembersWhatItAppliedAcrossARestart) {

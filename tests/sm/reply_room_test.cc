@@ -51,11 +51,12 @@ class Replica {
     Apply(std::move(put), true);
   }
 
-  sm::Applied Apply(pb::Command command, bool is_awaited) {
+  sm::Applied Apply(pb::Command command, bool is_awaited, std::uint64_t reply_bytes_max = sm::kReplyBytesMax) {
     command.set_time_ms(kT0);
     const std::string payload = command.SerializeAsString();
     sm::LogEntry entry{{Term(1), NodeId(1), LogIndex(next_++)}, payload};
     entry.is_awaited = is_awaited;
+    entry.reply_bytes_max = reply_bytes_max;
     auto applied = machine_.Apply({&entry, 1});
     CHECK(applied.has_value());
     return std::move(applied->front());
@@ -93,8 +94,19 @@ TEST(LargeAnswers, OfARepeatedWriteAreTheSameAndItIsNotAppliedAgain) {
   }
 }
 
+TEST(LargeAnswers, AreWholeUnderARaisedLimitAndReplicasStillKeepTheSameReply) {
+  for (pb::Command command : {Transaction(), KvTransaction()}) {
+    Replica leader;
+    Replica follower;
+    command.set_request_id("a");
+    EXPECT_GT(leader.Apply(command, true, 128 * kMiB).reply.ByteSizeLong(), 65 * kMiB);
+    follower.Apply(command, false);
+    EXPECT_EQ(leader.store.Get(sm::RequestRow("a")), follower.store.Get(sm::RequestRow("a")));
+  }
+}
+
 TEST(LargeAnswers, TakeNoRecordBeyondTheLimit) {
-  sm::ReplyRoom room(true);
+  sm::ReplyRoom room(true, sm::kReplyBytesMax);
   EXPECT_TRUE(room.Take(28 * kMiB));
   EXPECT_TRUE(room.Take(28 * kMiB));
   EXPECT_FALSE(room.Take(29 * kMiB));
@@ -103,7 +115,7 @@ TEST(LargeAnswers, TakeNoRecordBeyondTheLimit) {
 }
 
 TEST(LargeAnswers, OfAPutHaveTheOldAndTheNewRecordHoweverLarge) {
-  sm::ReplyRoom room(true);
+  sm::ReplyRoom room(true, sm::kReplyBytesMax);
   EXPECT_TRUE(room.Take(500 * kMiB));
   EXPECT_TRUE(room.Take(500 * kMiB));
   EXPECT_TRUE(room.Take(kMiB)) << "of another operation";

@@ -1,0 +1,23 @@
+#include "sm/bulk/key_summary.h"
+
+#include <utility>
+
+namespace metasrv::sm {
+
+void KeySummary::Add(std::string_view key) {
+  const std::string_view prefix = key.substr(0, length_);
+  if (prefixes_.contains(prefix)) return;
+  prefixes_.emplace(prefix);
+  while (prefixes_.size() > kPrefixesMax) {
+    --length_;
+    for (const std::string& longer : std::exchange(prefixes_, {})) prefixes_.insert(longer.substr(0, length_));
+  }
+}
+
+// Truncation keeps the order of keys, and makes none greater.
+bool KeySummary::MayContain(std::string_view begin, std::string_view end) const {
+  const auto first = prefixes_.lower_bound(begin.substr(0, length_));
+  return first != prefixes_.end() && *first < end;
+}
+
+}  // namespace metasrv::sm

@@ -1,0 +1,62 @@
+"""Entries that touch more rows than a batch holds (decision 0041). bench/mass-deletion has their timing at full size."""
+
+import re
+import time
+import unittest
+
+import large_state
+from harness import ClusterTest, keys_of, wait_for
+from watch_test import Watch
+
+KEYS = 100_000  # several chunks of a bulk entry
+
+
+class BulkEntries(ClusterTest):
+    def cluster(self, size, count=KEYS, expire_at=None):
+        nodes = [self.node(node_id) for node_id in range(1, size + 1)]
+        large_state.restore(nodes, count, expire_at)
+        for node in nodes:
+            node.start()
+        for node in nodes:
+            node.wait_started()
+        return nodes
+
+    def expect_only(self, nodes, keys):
+        for node in nodes:
+            self.assertEqual(b"v", node.get(keys[-1]))
+            self.assertEqual(keys, sorted(keys_of(node.export())))
+
+    def test_a_mass_expiry_leaves_the_same_keys_on_all_nodes_and_survives_a_kill(self):
+        nodes = self.cluster(3, expire_at=int(time.time()) - 60)
+        self.assertIsNotNone(large_state.transact(self.wait_for_leader(nodes), large_state.put("a")))
+        self.expect_only(nodes, ["a"])
+        nodes[0].kill()
+        self.expect_only([nodes[0].start().wait_started()], ["a"])
+
+    def test_a_watcher_gets_every_deletion_of_a_prefix_in_order_and_then_the_next_write(self):
+        node, = self.cluster(1)
+        watch = Watch(node, large_state.PREFIX)
+        self.addCleanup(watch.close)
+        first = len(watch.wait_for_lines(KEYS))
+        self.assertIsNotNone(large_state.transact(node, large_state.delete_by_prefix() + large_state.put("p/same-entry")))
+        self.assertTrue(node.put("p/next-entry", "v"))
+        wait_for("the last change", lambda: "p/next-entry" in watch.lines()[-1])
+        changed = re.findall(r"p/[-\w]+", "\n".join(watch.lines()[first:]))[-KEYS - 2:]
+        self.assertEqual([f"p/{seq:09}" for seq in range(1, KEYS + 1)] + ["p/same-entry", "p/next-entry"], changed)
+        self.expect_only([node], ["p/next-entry", "p/same-entry"])
+
+    def test_a_condition_counts_all_keys_of_a_large_prefix(self):
+        node, = self.cluster(1)
+        for count, key in ((KEYS, "equal"), (KEYS + 1, "differs")):
+            self.assertIsNotNone(large_state.transact(node, large_state.unless_prefix_has(count) + large_state.put(key)))
+        self.assertEqual((None, b"v"), (node.get("equal"), node.get("differs")))
+
+    def test_a_delete_by_prefix_needs_no_memory_for_each_key(self):
+        node, = self.cluster(1, count=500_000)
+        before = large_state.peak_memory_mib(node)
+        self.assertIsNotNone(large_state.transact(node, large_state.delete_by_prefix()))
+        self.assertLess(large_state.peak_memory_mib(node) - before, 100)
+
+
+if __name__ == "__main__":
+    unittest.main()
