@@ -86,7 +86,7 @@ void ServerCall::AnswerOnly() {
 }
 
 void ServerCall::ReadMessages() {
-  while (listening() && handler_ && has_room()) {
+  while (listening() && handler_ && has_room() && handler_->WantsMessage()) {
     if (const auto error = request_.Error()) {
       End(*error);
       break;
@@ -104,6 +104,10 @@ void ServerCall::ReadMessages() {
   if (!listening() || !handler_ || !std::exchange(request_ended_, false)) return;
   if (request_.waiting() > 0) return End({Code::kInternal, "the message is cut short"});
   handler_->OnRequestEnd();
+}
+
+void ServerCall::ResumeMessages() {
+  if (listening()) ReadMessages();
 }
 
 void ServerCall::TakeAnew() { session_->http2_->Consume(id_, std::exchange(unread_, 0)); }

@@ -26,6 +26,8 @@ class ServerSession;
 class CallHandler {
  public:
   virtual ~CallHandler() = default;
+  // While false, messages wait under flow control; ServerCall::ResumeMessages asks again.
+  [[nodiscard]] virtual bool WantsMessage() const { return true; }
   // The next message of the client, valid during the call. Comes only when there is room for an answer.
   virtual void OnMessage(std::string_view /*message*/) {}
   // The client sends no more messages.
@@ -81,6 +83,8 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
 
   // Gets what happens from now on, and messages that came before. Requires: none was set.
   void SetHandler(std::shared_ptr<CallHandler> handler);
+  // The handler may want messages again.
+  void ResumeMessages();
   // Somebody waits for an answer, and it has not ended.
   [[nodiscard]] bool listening() const { return session_ != nullptr && !ended_; }
   // So little waits to be sent that more may follow.

@@ -25,6 +25,12 @@ void Batch::Add(const std::string& serialized) {
   ++count;
 }
 
+void SendBatch(const ApiContext& context, net::ServerCall& call, ItemKind kind, Batch batch) {
+  if (kind != ItemKind::kNone) context.observer.ItemsSent(kind, batch.count);
+  context.observer.Sent(batch.bytes.size());
+  call.SendFramed(std::move(batch.bytes));
+}
+
 struct BatchMaker::Work {
   Make make;
   Batch batch = {};
@@ -51,8 +57,9 @@ ItemStream::ItemStream(const ApiContext& context, CallRef call, const CallMeter&
       kind_(kind),
       maker_(aside, context.batch_bytes, std::move(make)) {}
 
-void ItemStream::Begin() {
+void ItemStream::Begin(Batch first) {
   call_->SendHead();
+  if (first.count > 0) SendBatch(context_, *call_, kind_, std::move(first));
   is_making_ = true;  // whoever finds room meanwhile need not ask
   call_->SetHandler(shared_from_this());
   is_making_ = false;
@@ -66,9 +73,7 @@ void ItemStream::MakeNext() {
 
 void ItemStream::Take(Batch batch, bool is_last) {
   is_making_ = false;
-  if (kind_ != ItemKind::kNone) context_.observer.ItemsSent(kind_, batch.count);
-  context_.observer.Sent(batch.bytes.size());
-  call_->SendFramed(std::move(batch.bytes));
+  SendBatch(context_, *call_, kind_, std::move(batch));
   if (is_last) return call_->End();
   if (call_->has_room()) MakeNext();
 }

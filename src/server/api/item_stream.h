@@ -21,6 +21,8 @@ struct Batch {
   void Add(const std::string& serialized);
 };
 
+void SendBatch(const ApiContext& context, net::ServerCall& call, ItemKind kind, Batch batch);
+
 // Makes the messages of a long answer off the loop, a batch at a time. Lives on the loop, but for what `make` does.
 class BatchMaker {
  public:
@@ -48,8 +50,8 @@ class ItemStream final : public net::CallHandler, public std::enable_shared_from
   ItemStream(const ApiContext& context, CallRef call, const CallMeter& meter, ItemKind kind, io::Aside& aside,
              BatchMaker::Make make);
 
-  // Sends the head at once (rule R1), then the items.
-  void Begin();
+  // Sends the head at once (rule R1), then `first`, then the other items.
+  void Begin(Batch first = {});
 
  private:
   void OnRoom() override { MakeNext(); }

@@ -1,5 +1,7 @@
 #include "server/api/keys_layout.h"
 
+#include <utility>
+
 #include "sm/layout.h"
 
 namespace metasrv::server {
@@ -17,12 +19,13 @@ std::vector<std::string_view> DirectoriesOf(std::string_view key) {
 }  // namespace
 
 KeysLayout::KeysLayout(std::shared_ptr<const sm::Reader> state, std::optional<std::uint32_t> depth_max)
-    : state_(std::move(state)), depth_max_(depth_max) {
-  const std::string first(1, sm::kRecordTable);
-  rows_ = state_->Scan(first, sm::PrefixEnd(first));
-}
+    : state_(std::move(state)), depth_max_(depth_max) {}
 
 std::optional<meta::KeysCount> KeysLayout::Next() {
+  if (!std::exchange(has_begun_, true)) {
+    const std::string first(1, sm::kRecordTable);
+    rows_ = state_->Scan(first, sm::PrefixEnd(first));
+  }
   while (ready_.empty() && rows_ != nullptr) {
     if (rows_->Valid()) {
       CountKey(sm::KeyOfRecordRow(rows_->key()));

@@ -35,6 +35,7 @@ class KeysLayout {
 
   std::shared_ptr<const sm::Reader> state_;
   std::optional<std::uint32_t> depth_max_;
+  bool has_begun_ = false;  // the scan may block, so that Next opens it
   std::unique_ptr<sm::Iterator> rows_;
   std::vector<Directory> open_;  // from the top down to the directory of the last key
   std::deque<meta::KeysCount> ready_;

@@ -1,0 +1,59 @@
+#include "server/api/read_items.h"
+
+#include <utility>
+
+#include "sm/work_meter.h"
+
+namespace metasrv::server {
+namespace {
+
+// Finding a row costs about as much as copying so many bytes.
+constexpr std::size_t kBytesPerRow = 256;
+
+sm::WorkMeter MeterFor(std::size_t batch_bytes) { return sm::WorkMeter({batch_bytes / kBytesPerRow + 1, batch_bytes}); }
+
+}  // namespace
+
+bool KeyItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
+  sm::WorkMeter meter = MeterFor(batch_bytes);
+  const sm::MeteredReader rows(*state_, meter, sm::MeteredReader::Mode::kNonBlocking);
+  // The reads behind one that would block only prefetch their rows.
+  for (std::size_t i = 0; i < keys_.size() && !meter.is_exhausted(); ++i) {
+    const pb::StoredItem item = sm::GetItem(rows, keys_[i], now_);
+    if (meter.is_blocked()) continue;
+    batch.Add(item);
+    ++next_;
+  }
+  return next_ == keys_.size();
+}
+
+bool KeyItems::operator()(Batch& batch) {
+  if (next_ == keys_.size()) return false;
+  batch.Add(sm::GetItem(*state_, std::move(keys_[next_++]), now_));
+  return true;
+}
+
+bool ListItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
+  sm::WorkMeter meter = MeterFor(batch_bytes);
+  const sm::MeteredReader rows(*state_, meter, sm::MeteredReader::Mode::kNonBlocking);
+  sm::PrefixScan scan(rows, prefix_, now_);
+  for (; left_ > 0; --left_) {
+    auto item = scan.NextItem();
+    if (!item) return meter.is_complete();
+    batch.Add(*item);
+    last_key_ = std::move(*item->mutable_key());
+  }
+  return true;
+}
+
+bool ListItems::operator()(Batch& batch) {
+  if (left_ == 0) return false;
+  if (!scan_) scan_ = std::make_unique<sm::PrefixScan>(*state_, prefix_, now_, last_key_ ? *last_key_ + '\0' : prefix_);
+  const auto item = scan_->NextItem();
+  if (!item) return false;
+  --left_;
+  batch.Add(*item);
+  return true;
+}
+
+}  // namespace metasrv::server
