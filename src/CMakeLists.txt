@@ -26,7 +26,7 @@ configure_file(server/cluster_page.cc.in cluster_page.cc @ONLY)
 target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/cluster_page.cc")
 metasrv_layer(NAME ctl DEPS metasrv_backup metasrv_io metasrv_client metasrv_usage nlohmann_json::nlohmann_json CLI11::CLI11
               httplib::httplib lua::lua zstd::zstd ZLIB::ZLIB Threads::Threads)
-metasrv_layer(NAME bench DEPS metasrv_backup metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix nlohmann_json::nlohmann_json
-              CLI11::CLI11 Threads::Threads)
+metasrv_layer(NAME bench FOLDERS catalog DEPS metasrv_backup metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix
+              nlohmann_json::nlohmann_json CLI11::CLI11 Threads::Threads)
 
 add_subdirectory(bin)

@@ -89,7 +89,7 @@ class LoadRun {
     const Clock::time_point start = Clock::now();
     for (std::uint64_t i = 0; i < count; ++i) {
       LoadThread& state = *threads_.emplace_back(std::make_unique<LoadThread>(workload_, measuring_, over_, security_));
-      state.timeout = options_.timeout;
+      state.network.timeout = options_.timeout;
       if (options_.rate > 0) state.schedule = Schedule{start, options_.rate, options_.clients};
       if (options_.on_result) {
         state.on_result = [this](std::uint64_t number, const std::string& result) {
@@ -123,20 +123,23 @@ class LoadRun {
       const std::uint64_t number = (i - 1) % options_.connections;
       if (number % options_.threads != index) continue;
       const Target& target = targets_[number];
-      auto& connection = connections.try_emplace(number, state, target.address, target.calls.headers).first->second;
-      workers.emplace_back(state, connection, i, options_.operations);
+      const auto [connection, is_new] = connections.try_emplace(number, state.network, target.address);
+      if (is_new) {
+        for (const auto& [name, value] : target.calls.headers) connection->second.AddHeader(name, value);
+      }
+      workers.emplace_back(state, connection->second, i, options_.operations);
     }
     if (workers.empty()) return;
-    state.loop.Post([&] {
+    state.network.loop.Post([&] {
       for (Worker& worker : workers) worker.Start();
       LookForLateCalls(state, workers);
     });
-    state.loop.Run();
+    state.network.loop.Run();
   }
 
   static void LookForLateCalls(LoadThread& state, std::deque<Worker>& workers) {
     for (Worker& worker : workers) worker.GiveUpIfLate(Clock::now());
-    state.loop.RunAt(state.clock.Now() + kLateCallPause, [&state, &workers] { LookForLateCalls(state, workers); });
+    state.network.loop.RunAt(state.network.clock.Now() + kLateCallPause, [&state, &workers] { LookForLateCalls(state, workers); });
   }
 
   // Waits that long, or, without a time, for the workers; never longer than for the workers.

@@ -6,8 +6,11 @@
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <stdexcept>
 
 #include "backup/request_json.h"
+#include "bench/catalog/meta_kv_client.h"
+#include "bench/catalog/table_operations.h"
 #include "bench/semaphore.h"
 #include "client/session.h"
 
@@ -68,7 +71,6 @@ class SemaphoreWorkload final : public Workload {
       : prefix_(std::move(prefix)), count_(count), options_(std::move(options)) {}
 
   [[nodiscard]] bool is_composite() const override { return true; }
-  [[nodiscard]] Call Make(std::uint64_t, std::uint64_t, Prng&) const override { return {}; }
   [[nodiscard]] std::expected<void, std::string> Perform(std::uint64_t worker, std::uint64_t number,
                                                          const CallTarget& target) const override {
     SemaphoreOptions options = options_;
@@ -80,6 +82,21 @@ class SemaphoreWorkload final : public Workload {
   const std::string prefix_;
   const std::uint64_t count_;
   const SemaphoreOptions options_;
+};
+
+class TableWorkload final : public Workload {
+ public:
+  using Operation = std::function<Task<>(KvClient& kv, std::uint64_t worker, std::uint64_t number, Prng& random)>;
+  explicit TableWorkload(Operation operation) : operation_(std::move(operation)) {}
+
+  [[nodiscard]] bool is_chained() const override { return true; }
+  Task<> Chain(std::uint64_t worker, std::uint64_t number, Prng& random, Connection& connection) const override {
+    MetaKvClient kv(connection);
+    co_await operation_(kv, worker, number, random);
+  }
+
+ private:
+  const Operation operation_;
 };
 
 using Made = std::expected<std::unique_ptr<Workload>, std::string>;
@@ -160,6 +177,57 @@ Made MakeSemaphore(const WorkloadOptions& options, const Json& parameters) {
   return std::make_unique<SemaphoreWorkload>("sem-" + std::to_string(options.prefix) + "-", count, semaphore);
 }
 
+// An integer parameter; without `fallback` it is required. Throws std::invalid_argument.
+std::uint64_t Integer(const Json& parameters, const std::string& name, std::optional<std::uint64_t> fallback,
+                      std::uint64_t min, std::uint64_t max = UINT64_MAX) {
+  const auto found = parameters.find(name);
+  if (found == parameters.end() && fallback) return *fallback;
+  if (found == parameters.end()) throw std::invalid_argument(name + " is required");
+  if (found->is_number_unsigned() && min <= found->get<std::uint64_t>() && found->get<std::uint64_t>() <= max) {
+    return found->get<std::uint64_t>();
+  }
+  throw std::invalid_argument(name + " is " + found->dump() + "; it must be an integer of at least " + std::to_string(min) +
+                              (max == UINT64_MAX ? "" : " and at most " + std::to_string(max)));
+}
+
+TableLayout LayoutOf(const WorkloadOptions& options, const Json& parameters) {
+  constexpr std::uint64_t kPaddingBytesMax = std::uint64_t{32} << 20U;
+  const TableLayout defaults;
+  return {options.prefix, Integer(parameters, "db_size", defaults.db_size, 1),
+          Integer(parameters, "meta_size", defaults.meta_size, 0, kPaddingBytesMax)};
+}
+
+Made MakeCreateTables(const WorkloadOptions& options, const Json& parameters) {
+  const TableLayout layout = LayoutOf(options, parameters);
+  return std::make_unique<TableWorkload>([layout](KvClient& kv, std::uint64_t worker, std::uint64_t number, Prng&) {
+    return CreateNextTable(kv, layout, worker, number);
+  });
+}
+
+Made MakeBatchCreateTables(const WorkloadOptions& options, const Json& parameters) {
+  constexpr std::uint64_t kBatchPaddingBytesMax = std::uint64_t{1} << 30U;
+  const TableLayout layout = LayoutOf(options, parameters);
+  const std::uint64_t batch = Integer(parameters, "batch", 1000, 1, kTablesPerBatchMax);
+  if (batch * layout.meta_size > kBatchPaddingBytesMax) {
+    throw std::invalid_argument("batch times meta_size is more than 1 GiB for one transaction; use a smaller batch");
+  }
+  return std::make_unique<TableWorkload>(
+      [layout, batch](KvClient& kv, std::uint64_t worker, std::uint64_t number, Prng&) {
+        return CreateTableBatch(kv, layout, batch, worker, number);
+      });
+}
+
+Made MakeGetTableRand(const WorkloadOptions&, const Json& parameters) {
+  const TableLayout layout{.prefix = Integer(parameters, "fill_prefix", std::nullopt, 0),
+                           .db_size = Integer(parameters, "db_size", std::nullopt, 1)};
+  const std::uint64_t workers = Integer(parameters, "fill_clients", std::nullopt, 1);
+  const std::uint64_t tables = Integer(parameters, "tables_per_client", std::nullopt, 1);
+  return std::make_unique<TableWorkload>(
+      [layout, workers, tables](KvClient& kv, std::uint64_t, std::uint64_t, Prng& random) {
+        return GetRandomTable(kv, layout, workers, tables, random);
+      });
+}
+
 Made MakePut(const WorkloadOptions& options, const Json&) {
   return std::make_unique<MetaWorkload>(
       [options](std::uint64_t, std::uint64_t, Prng& random) { return Put(options, random); });
@@ -211,7 +279,10 @@ constexpr Operation kOperations[] = {{"upsert_kv", MakeUpsertKv},
                                      {"list", MakeList},
                                      {"semaphore", MakeSemaphore},
                                      {"table_copy_file", MakeTableCopyFile},
-                                     {"put", MakePut},
+                                     {"create_tables", MakeCreateTables},
+{"batch_create_tables", MakeBatchCreateTables},
+{"get_table_rand", MakeGetTableRand},
+{"put", MakePut},
                                      {"get", MakeGet},
                                      {"txn", MakeTxn},
                                      {"mixed", MakeMixed},
@@ -228,7 +299,7 @@ Made MakeMeta(const WorkloadOptions& options) {
   if (!parameters.is_object()) return std::unexpected("the parameters of " + options.rpc + " are not a JSON object");
   try {
     return found->make(options, parameters);
-  } catch (const Json::exception& error) {
+  } catch (const std::exception& error) {
     return std::unexpected("bad parameters of " + options.rpc + ": " + error.what());
   }
 }

@@ -4,8 +4,7 @@
 
 namespace metasrv::bench {
 
-// Databend's meta service (grpc-api.md). Operations: upsert_kv, list, table_copy_file (metactl.md §6), and put, get,
-// txn, mixed, fill on a fixed set of keys.
+// Databend's meta service (grpc-api.md), with the operations of metactl.md §6.
 [[nodiscard]] Protocol MetaProtocol();
 
 }  // namespace metasrv::bench

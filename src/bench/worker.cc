@@ -3,9 +3,6 @@
 #include <thread>
 #include <utility>
 
-#include "common/check.h"
-#include "net/text.h"
-
 namespace metasrv::bench {
 namespace {
 
@@ -13,33 +10,7 @@ namespace {
 constexpr Duration kPauseAfterError = Duration::Millis(10);
 constexpr std::uint64_t kReportEvery = 100;
 
-Endpoint Split(const std::string& address) {
-  const std::size_t colon = address.rfind(':');
-  const std::string port = colon == std::string::npos ? "0" : address.substr(colon + 1);
-  return {address.substr(0, colon), static_cast<std::uint16_t>(std::strtoul(port.c_str(), nullptr, 10))};
-}
-
 }  // namespace
-
-Connection::Connection(LoadThread& thread, std::string address, const Headers& headers)
-    : thread_(thread), address_(std::move(address)) {
-  for (const auto& [name, value] : headers) {
-    headers_.emplace_back(name, name.ends_with("-bin") ? net::EncodeBase64(value) : value);
-  }
-}
-
-std::shared_ptr<net::ClientCall> Connection::Open(const char* method, std::shared_ptr<net::AnswerHandler> handler) {
-  if (connection_ == nullptr) {
-    const rpc::ClientConnection::Events events{
-        [] {}, [this](io::StreamEnd, const std::string&) { ending_ = std::move(connection_); },
-        [this] { ending_.reset(); }};
-    connection_ =
-        std::make_unique<rpc::ClientConnection>(address_, thread_.dialer.Dial(Split(address_)), thread_.clock, events);
-  }
-  std::vector<net::Field> fields;
-  for (const auto& [name, value] : headers_) fields.push_back({name, value, true});
-  return connection_->session().Open(method, fields, std::move(handler));
-}
 
 void NoteOperation(LoadThread& thread, std::uint64_t number, SteadyTime started, bool measured,
                    const std::expected<std::string, std::string>& result) {
@@ -82,23 +53,32 @@ void Worker::Start() {
 
 void Worker::Next() {
   if (number_ >= operations_ || thread_.over.load(std::memory_order_relaxed)) {
-    if (--thread_.workers_left == 0) thread_.loop.Stop();
+    if (--thread_.workers_left == 0) thread_.network.loop.Stop();
     return;
   }
   if (!thread_.schedule) return Begin();
   const auto early = thread_.schedule->Due(index_, number_) - std::chrono::steady_clock::now();
   const auto wait = Duration::Micros(std::chrono::ceil<std::chrono::microseconds>(early).count());
   if (wait <= Duration()) return Begin();
-  thread_.loop.RunAt(thread_.clock.Now() + wait, [this] { Next(); });
+  thread_.network.loop.RunAt(thread_.network.clock.Now() + wait, [this] { Next(); });
 }
 
 void Worker::Begin() {
-  const Call call = thread_.workload.Make(index_, number_, random_);
-  reply_bytes_min_ = call.reply_bytes_min;
-  reply_bytes_ = 0;
+  const std::optional<Call> call =
+      thread_.workload.is_chained() ? std::nullopt : std::optional(thread_.workload.Make(index_, number_, random_));
   measured_ = thread_.measuring.load(std::memory_order_relaxed);
   sent_ = std::chrono::steady_clock::now();
   started_ = thread_.schedule ? thread_.schedule->Due(index_, number_) : sent_;
+  if (call) return Send(*call);
+  Spawn(thread_.workload.Chain(index_, number_, random_, connection_),
+        [this](const TaskOutcome& outcome) {
+          outcome ? End("done", true) : End(std::unexpected(outcome.error()), false);
+        });
+}
+
+void Worker::Send(const Call& call) {
+  reply_bytes_min_ = call.reply_bytes_min;
+  reply_bytes_ = 0;
   // The worker outlives its calls, which therefore need not own it.
   call_ = connection_.Open(call.method, std::shared_ptr<net::AnswerHandler>(std::shared_ptr<void>(), this));
   call_->Send(call.request);
@@ -106,24 +86,28 @@ void Worker::Begin() {
 }
 
 void Worker::GiveUpIfLate(SteadyTime now) {
-  if (call_ != nullptr && now - sent_ > std::chrono::microseconds(thread_.timeout.micros())) call_->Cancel();
+  if (call_ != nullptr && now - sent_ > std::chrono::microseconds(thread_.network.timeout.micros())) call_->Cancel();
 }
 
 void Worker::OnEnd(const net::CallEnd& end) {
   std::expected<std::string, std::string> result = std::string();
   if (!end.status.ok()) {
-    result = std::unexpected(std::to_string(static_cast<int>(end.status.code)) + ": " + end.status.text);
+    result = std::unexpected(Describe(end.status));
   } else if (reply_bytes_ < reply_bytes_min_) {
     result = std::unexpected("a reply of " + std::to_string(reply_bytes_) + " bytes, expected " +
                              std::to_string(reply_bytes_min_));
   } else if (thread_.on_result) {
     result = std::to_string(reply_bytes_) + " bytes";
   }
-  NoteOperation(thread_, number_++, started_, measured_, result);
   call_ = nullptr;
-  const Duration pause = end.status.ok() ? thread_.workload.pause() : kPauseAfterError;
+  End(result, end.status.ok());
+}
+
+void Worker::End(const std::expected<std::string, std::string>& result, bool was_answered) {
+  NoteOperation(thread_, number_++, started_, measured_, result);
+  const Duration pause = was_answered ? thread_.workload.pause() : kPauseAfterError;
   if (pause == Duration()) return Next();
-  thread_.loop.RunAt(thread_.clock.Now() + pause, [this] { Next(); });
+  thread_.network.loop.RunAt(thread_.network.clock.Now() + pause, [this] { Next(); });
 }
 
 }  // namespace metasrv::bench

@@ -9,13 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "bench/connection.h"
 #include "bench/histogram.h"
 #include "bench/schedule.h"
 #include "bench/workload.h"
-#include "io/posix/epoll_loop.h"
-#include "io/posix/os_clock.h"
-#include "io/posix/socket_dialer.h"
-#include "rpc/client_connection.h"
 
 namespace metasrv::bench {
 
@@ -23,41 +20,21 @@ namespace metasrv::bench {
 struct LoadThread {
   LoadThread(const Workload& the_workload, const std::atomic<bool>& is_measuring, const std::atomic<bool>& is_over,
              const io::SocketSecurity& security)
-      : workload(the_workload), measuring(is_measuring), over(is_over), dialer(sockets, security) {}
+      : workload(the_workload), measuring(is_measuring), over(is_over), network(security) {}
 
   const Workload& workload;
   const std::atomic<bool>& measuring;
   const std::atomic<bool>& over;  // no more operations are started
-  Duration timeout;
   std::optional<Schedule> schedule;  // none: closed loop
   std::function<void(std::uint64_t number, const std::string& result)> on_result;
 
-  io::OsClock clock;
-  io::EpollLoop loop{clock};
-  io::Sockets sockets{loop, clock};
-  io::SocketDialer dialer;
+  Network network;
 
   std::uint64_t workers_left = 0;
   std::uint64_t succeeded = 0;
   std::uint64_t failed = 0;
   Histogram latency;
   std::string first_error;
-};
-
-// A way to one server, dialled again when it breaks. Of one thread.
-class Connection {
- public:
-  // Everything borrowed outlives the connection.
-  Connection(LoadThread& thread, std::string address, const Headers& headers);
-
-  std::shared_ptr<net::ClientCall> Open(const char* method, std::shared_ptr<net::AnswerHandler> handler);
-
- private:
-  LoadThread& thread_;
-  const std::string address_;
-  Headers headers_;  // as they are sent
-  std::unique_ptr<rpc::ClientConnection> connection_;
-  std::unique_ptr<rpc::ClientConnection> ending_;
 };
 
 // What became of an operation goes into the figures of its thread.
@@ -67,7 +44,7 @@ void NoteOperation(LoadThread& thread, std::uint64_t number, SteadyTime started,
 // One closed loop of composite operations, on the calling thread, to its end.
 void RunComposite(LoadThread& thread, const CallTarget& target, std::uint64_t index, std::uint64_t operations);
 
-// One closed loop of single calls. Requests are bytes and replies stay bytes, so that the client costs little.
+// One worker on the event loop. Replies to single calls are counted, not parsed, so that the client costs little.
 class Worker final : private net::AnswerHandler {
  public:
   // All references must outlive the worker. `index` counts from 1.
@@ -83,6 +60,8 @@ class Worker final : private net::AnswerHandler {
  private:
   void Next();
   void Begin();
+  void Send(const Call& call);
+  void End(const std::expected<std::string, std::string>& result, bool was_answered);
   void OnMessage(std::string_view message) override { reply_bytes_ += message.size(); }
   void OnEnd(const net::CallEnd& end) override;
 

@@ -1,8 +1,14 @@
 #include "bench/workload.h"
 
-#include <algorithm>
+#include <cstring>
 
 namespace metasrv::bench {
+
+Call Workload::Make(std::uint64_t, std::uint64_t, Prng&) const { return {}; }
+
+Task<> Workload::Chain(std::uint64_t, std::uint64_t, Prng&, Connection&) const {
+  throw OperationFailed("the operation is not a chain of calls");
+}
 
 std::expected<void, std::string> Workload::Perform(std::uint64_t, std::uint64_t, const CallTarget&) const {
   return std::unexpected("the operation is a single call");
@@ -16,11 +22,11 @@ std::string NumberedKey(const WorkloadOptions& options, std::uint64_t number) {
 }
 
 std::string RandomValue(std::size_t size, Prng& random) {
-  std::string value;
-  value.reserve(size + 8);
-  while (value.size() < size) {
-    std::uint64_t bits = random.Next();
-    for (int i = 0; i < 8; ++i, bits >>= 8U) value.push_back(static_cast<char>('!' + (bits & 63U)));
+  constexpr std::uint64_t kEachByte = 0x0101'0101'0101'0101;
+  std::string value(size + sizeof(std::uint64_t), '\0');
+  for (std::size_t at = 0; at < size; at += sizeof(std::uint64_t)) {
+    const std::uint64_t letters = (random.Next() & 63 * kEachByte) + '!' * kEachByte;
+    std::memcpy(&value[at], &letters, sizeof letters);
   }
   value.resize(size);
   return value;

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "bench/task.h"
 #include "common/prng.h"
 #include "common/time.h"
 
@@ -15,6 +16,8 @@ class Channel;
 }
 
 namespace metasrv::bench {
+
+class Connection;
 
 // One call as it goes to the server.
 struct Call {
@@ -49,11 +52,15 @@ struct CallTarget {
 class Workload {
  public:
   virtual ~Workload() = default;
-  // An operation takes several calls: each worker gets a thread of its own and calls Perform, otherwise Make.
+  // An operation blocks: each worker gets a thread of its own and calls Perform.
   [[nodiscard]] virtual bool is_composite() const { return false; }
+  // An operation is a chain of dependent calls: the workers call Chain on their event loop.
+  [[nodiscard]] virtual bool is_chained() const { return false; }
   // The call for operation `number` (from 0) of worker `worker` (from 1). Random choices come from `random`. Requires:
-  // !is_composite().
-  [[nodiscard]] virtual Call Make(std::uint64_t worker, std::uint64_t number, Prng& random) const = 0;
+  // neither is_composite() nor is_chained().
+  [[nodiscard]] virtual Call Make(std::uint64_t worker, std::uint64_t number, Prng& random) const;
+  // The calls of one operation. Requires: is_chained().
+  virtual Task<> Chain(std::uint64_t worker, std::uint64_t number, Prng& random, Connection& connection) const;
   // Runs one operation to its end. Errors: why it failed. Requires: is_composite().
   [[nodiscard]] virtual std::expected<void, std::string> Perform(std::uint64_t worker, std::uint64_t number,
                                                                  const CallTarget& target) const;

@@ -36,6 +36,18 @@ class Bench(ClusterTest):
             self.assertEqual((4, 2, rpc.split(":")[0]), (result["clients"], result["connections"], result["rpc"]))
         self.assertEqual(b"0-3-24", self.one.get("0-3-24"))
 
+    def test_tables_that_were_created_are_found_by_name(self):
+        for prefix, rpc, number in ((1, 'create_tables:{"db_size":4}', 10), (2, 'batch_create_tables:{"db_size":4,"batch":5}', 2)):
+            created = self.run_json(rpc, "--prefix", str(prefix), "--client", "3", "--number", str(number))
+            self.assertEqual((3 * number, ""), (created["success"], created["first_error"]), rpc)
+            filled = {"fill_prefix": prefix, "fill_clients": 3, "tables_per_client": 10, "db_size": 4}
+            found = self.run_json("get_table_rand:" + json.dumps(filled), "--client", "2", "--number", "50")
+            self.assertEqual((100, ""), (found["success"], found["first_error"]), rpc)
+        self.assertEqual(60, sum("__fd_table_by_id/" in key for key in keys_of(self.one.export())))
+        missing = self.run_json("get_table_rand:" + json.dumps({**filled, "fill_prefix": 3}), "--client", "1", "--number", "2")
+        self.assertEqual(2, missing["error"])
+        self.assertIn("there is no record __fd_database/bench%2d3/", missing["first_error"])
+
     def test_semaphores_are_acquired_in_turn_and_released(self):
         for parameters in ('{"capacity":2,"hold_ms":20}', '{"capacity":1,"hold_ms":5,"semaphores":2,"time_based":true}'):
             result = self.run_json("semaphore:" + parameters, "--client", "4", "--number", "5")

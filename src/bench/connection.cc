@@ -1,0 +1,89 @@
+#include "bench/connection.h"
+
+#include <cstdlib>
+#include <vector>
+
+#include "net/text.h"
+
+namespace metasrv::bench {
+namespace {
+
+Endpoint Split(const std::string& address) {
+  const std::size_t colon = address.rfind(':');
+  const std::string port = colon == std::string::npos ? "0" : address.substr(colon + 1);
+  return {address.substr(0, colon), static_cast<std::uint16_t>(std::strtoul(port.c_str(), nullptr, 10))};
+}
+
+// Suspends a task until its call has ended.
+class PendingReply final : public net::AnswerHandler {
+ public:
+  explicit PendingReply(ReplyReader read) : read_(std::move(read)) {}
+
+  struct Awaiter : std::suspend_always {
+    void await_suspend(std::coroutine_handle<> task) const { reply->task_ = task; }
+    PendingReply* reply;
+  };
+  Awaiter Await(net::ClientCall& call) {
+    call_ = &call;
+    return {{}, this};
+  }
+
+  void ThrowIfFailed() const {
+    if (reading_ == Reading::kMalformed) throw OperationFailed("the reply is malformed");
+    if (reading_ == Reading::kMore && !status_.ok()) throw OperationFailed(Describe(status_));
+  }
+
+ private:
+  void OnMessage(std::string_view message) override {
+    reading_ = read_(message);
+    if (reading_ != Reading::kMore) call_->Cancel();
+  }
+  void OnEnd(const net::CallEnd& end) override {
+    status_ = end.status;
+    task_.resume();
+  }
+
+  const ReplyReader read_;
+  net::ClientCall* call_ = nullptr;
+  std::coroutine_handle<> task_;
+  Reading reading_ = Reading::kMore;
+  net::Status status_;
+};
+
+}  // namespace
+
+void Connection::AddHeader(const std::string& name, const std::string& value) {
+  headers_.emplace_back(name, name.ends_with("-bin") ? net::EncodeBase64(value) : value);
+}
+
+std::shared_ptr<net::ClientCall> Connection::Open(const char* method, std::shared_ptr<net::AnswerHandler> handler) {
+  if (connection_ == nullptr) {
+    const rpc::ClientConnection::Events events{
+        [] {}, [this](io::StreamEnd, const std::string&) { ending_ = std::move(connection_); },
+        [this] { ending_.reset(); }};
+    connection_ = std::make_unique<rpc::ClientConnection>(address_, network_.dialer.Dial(Split(address_)),
+                                                          network_.clock, events);
+  }
+  std::vector<net::Field> fields;
+  for (const auto& [name, value] : headers_) fields.push_back({name, value, true});
+  return connection_->session().Open(method, fields, std::move(handler));
+}
+
+Task<> Connection::Ask(const char* method, std::string request, ReplyReader read) {
+  const auto reply = std::make_shared<PendingReply>(std::move(read));
+  const auto call = Open(method, reply);
+  call->Send(request);
+  call->EndRequest();
+  const io::TimerId timeout = network_.loop.RunAt(network_.clock.Now() + network_.timeout, [call] { call->Cancel(); });
+  co_await reply->Await(*call);
+  network_.loop.Cancel(timeout);
+  reply->ThrowIfFailed();
+}
+
+void Connection::Close() { connection_.reset(); }
+
+std::string Describe(const net::Status& status) {
+  return std::to_string(static_cast<int>(status.code)) + ": " + status.text;
+}
+
+}  // namespace metasrv::bench
