@@ -11,6 +11,11 @@ target_link_libraries(etcd_bench_proto PUBLIC protobuf::libprotobuf)
 add_executable(etcd-bench etcd/etcd_bench.cc)
 target_link_libraries(etcd-bench PRIVATE metasrv_warnings metasrv_malloc metasrv_bench etcd_bench_proto)
 
+# query-nodes: the client of bench/databend, for both sides.
+file(GLOB query_nodes_sources CONFIGURE_DEPENDS query_nodes/*.cc)
+add_executable(query-nodes ${query_nodes_sources})
+target_link_libraries(query-nodes PRIVATE metasrv_warnings metasrv_malloc metasrv_bench etcd_bench_proto)
+
 # register-client: the client of bench/failover.
 add_executable(register-client register_client.cc)
 target_link_libraries(register-client PRIVATE metasrv_warnings metasrv_ctl)

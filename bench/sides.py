@@ -20,9 +20,9 @@ import harness  # noqa: E402
 CONNECTIONS = 16  # of the client, at most
 
 
-def build_ours(binaries):
+def build_ours(binaries, *more):
     """Builds what a benchmark of `binaries` runs, unless that is another build's."""
-    targets = ["databend-metabench", "etcd-bench", "register-client", "list-client"]
+    targets = ["databend-metabench", "etcd-bench", "register-client", "list-client", *more]
     if os.path.realpath(binaries) == os.path.join(RELEASE, "src", "bin"):
         targets += ["databend-meta", "databend-metactl"]
     subprocess.run([os.path.join(ROOT, "scripts", "build"), "release", *targets], check=True, stdout=subprocess.DEVNULL)
@@ -31,9 +31,8 @@ def build_ours(binaries):
 class Ours:
     """databend-meta processes from `binaries`, three of them unless told otherwise, with default settings."""
 
-    client = [os.path.join(RELEASE, "src", "bin", "databend-metabench")]
-
-    def __init__(self, directory, binaries, extra="", count=3):
+    def __init__(self, directory, binaries, extra="", count=3, build=RELEASE):
+        self.client = [os.path.join(build, "src", "bin", "databend-metabench")]
         self.nodes = []
         self.count = count
         self.directory = directory
@@ -98,11 +97,11 @@ def caught_up(nodes):
 
 
 class Etcd:
-    """Three etcd processes with default settings, but for a larger quota."""
+    """Three etcd processes with default settings, but for a larger quota and `flags`."""
 
-    client = [os.path.join(RELEASE, "bench", "etcd-bench")]
-
-    def __init__(self, directory):
+    def __init__(self, directory, flags=(), build=RELEASE):
+        self.client = [os.path.join(build, "bench", "etcd-bench")]
+        self.flags = flags
         self.directory = directory
         self.processes = []
         self.client_ports = [harness.free_port() for _ in range(3)]
@@ -118,7 +117,7 @@ class Etcd:
                     [program, "--name", f"n{i}", "--data-dir", os.path.join(self.directory, f"etcd{i}"),
                      "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer,
                      "--initial-advertise-peer-urls", peer, "--initial-cluster", members, "--initial-cluster-state", "new",
-                     "--logger", "zap", "--log-level", "error", "--quota-backend-bytes", str(8 << 30)],
+                     "--logger", "zap", "--log-level", "error", "--quota-backend-bytes", str(8 << 30), *self.flags],
                     stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL))
         self.leader_address()
         return self
@@ -146,11 +145,11 @@ class Etcd:
 
 
 @contextlib.contextmanager
-def running(kind, keep=False, nodes=3):
+def running(kind, keep=False, nodes=3, etcd_flags=(), build=RELEASE):
     """A cluster of `kind`: "etcd", or the directory of a build's programs; ours has `nodes`. Its data goes with it."""
     os.makedirs(os.path.join(ROOT, "build", "bench"), exist_ok=True)
     directory = tempfile.mkdtemp(prefix="data-", dir=os.path.join(ROOT, "build", "bench"))
-    side = Etcd(directory) if kind == "etcd" else Ours(directory, kind, count=nodes)
+    side = Etcd(directory, etcd_flags, build) if kind == "etcd" else Ours(directory, kind, count=nodes, build=build)
     try:
         yield side.start()
     finally:
@@ -159,12 +158,13 @@ def running(kind, keep=False, nodes=3):
             shutil.rmtree(directory, ignore_errors=True)
 
 
-def load(side, rpc, clients, seconds=None, warm_up=1, keys=100_000, number=1_000_000_000, all_nodes=False):
+def load(side, rpc, clients, seconds=None, warm_up=1, keys=100_000, number=1_000_000_000, all_nodes=False, rate=0, value_size=256):
     """One run of the load generator against the leader, or all nodes; its JSON as a dictionary."""
     address = ",".join(side.addresses()) if all_nodes else side.leader_address()
     connections = len(side.addresses()) if all_nodes else CONNECTIONS
     command = side.client + ["--json", "--rpc", rpc, "--client", str(clients), "--client-pool-size", str(connections),
-                             "--grpc-api-address", address, "--key-count", str(keys), "--number", str(number)]
+                             "--grpc-api-address", address, "--key-count", str(keys), "--number", str(number), "--rate", str(rate),
+                             "--value-size", str(value_size)]
     if seconds:
         command += ["--run-secs", str(seconds), "--warmup-secs", str(warm_up)]
     for pid in side.pids():

@@ -139,7 +139,8 @@ class LoadRun {
 
   static void LookForLateCalls(LoadThread& state, std::deque<Worker>& workers) {
     for (Worker& worker : workers) worker.GiveUpIfLate(Clock::now());
-    state.network.loop.RunAt(state.network.clock.Now() + kLateCallPause, [&state, &workers] { LookForLateCalls(state, workers); });
+    state.network.loop.RunAt(state.network.clock.Now() + kLateCallPause,
+                             [&state, &workers] { LookForLateCalls(state, workers); });
   }
 
   // Waits that long, or, without a time, for the workers; never longer than for the workers.

@@ -186,8 +186,8 @@ std::uint64_t Integer(const Json& parameters, const std::string& name, std::opti
   if (found->is_number_unsigned() && min <= found->get<std::uint64_t>() && found->get<std::uint64_t>() <= max) {
     return found->get<std::uint64_t>();
   }
-  throw std::invalid_argument(name + " is " + found->dump() + "; it must be an integer of at least " + std::to_string(min) +
-                              (max == UINT64_MAX ? "" : " and at most " + std::to_string(max)));
+  throw std::invalid_argument(name + " is " + found->dump() + "; it must be an integer of at least " +
+                              std::to_string(min) + (max == UINT64_MAX ? "" : " and at most " + std::to_string(max)));
 }
 
 TableLayout LayoutOf(const WorkloadOptions& options, const Json& parameters) {
@@ -280,9 +280,9 @@ constexpr Operation kOperations[] = {{"upsert_kv", MakeUpsertKv},
                                      {"semaphore", MakeSemaphore},
                                      {"table_copy_file", MakeTableCopyFile},
                                      {"create_tables", MakeCreateTables},
-{"batch_create_tables", MakeBatchCreateTables},
-{"get_table_rand", MakeGetTableRand},
-{"put", MakePut},
+                                     {"batch_create_tables", MakeBatchCreateTables},
+                                     {"get_table_rand", MakeGetTableRand},
+                                     {"put", MakePut},
                                      {"get", MakeGet},
                                      {"txn", MakeTxn},
                                      {"mixed", MakeMixed},

@@ -70,10 +70,9 @@ void Worker::Begin() {
   sent_ = std::chrono::steady_clock::now();
   started_ = thread_.schedule ? thread_.schedule->Due(index_, number_) : sent_;
   if (call) return Send(*call);
-  Spawn(thread_.workload.Chain(index_, number_, random_, connection_),
-        [this](const TaskOutcome& outcome) {
-          outcome ? End("done", true) : End(std::unexpected(outcome.error()), false);
-        });
+  Spawn(thread_.workload.Chain(index_, number_, random_, connection_), [this](const TaskOutcome& outcome) {
+    outcome ? End("done", true) : End(std::unexpected(outcome.error()), false);
+  });
 }
 
 void Worker::Send(const Call& call) {

@@ -24,7 +24,7 @@ struct LoadThread {
 
   const Workload& workload;
   const std::atomic<bool>& measuring;
-  const std::atomic<bool>& over;  // no more operations are started
+  const std::atomic<bool>& over;     // no more operations are started
   std::optional<Schedule> schedule;  // none: closed loop
   std::function<void(std::uint64_t number, const std::string& result)> on_result;
 

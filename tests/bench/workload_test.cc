@@ -82,9 +82,11 @@ TEST(MetaWorkload, ASemaphoreIsAnOperationOfSeveralCallsAndNeedsRoomForSomebody)
 
 TEST(MetaWorkload, ABadParameterOfATableOperationIsNamed) {
   const auto error = [](const char* rpc, const char* parameters) {
-    return MetaProtocol().make({.rpc = rpc, .parameters = parameters}).error();
+    const auto made = MetaProtocol().make({.rpc = rpc, .parameters = parameters});
+    return made ? "accepted" : made.error();
   };
-  EXPECT_THAT(error("create_tables", R"({"db_size":0})"), HasSubstr("db_size is 0; it must be an integer of at least 1"));
+  EXPECT_THAT(error("create_tables", R"({"db_size":0})"),
+              HasSubstr("db_size is 0; it must be an integer of at least 1"));
   EXPECT_THAT(error("create_tables", R"({"meta_size":-1})"), HasSubstr("meta_size is -1"));
   EXPECT_THAT(error("batch_create_tables", R"({"batch":1000001})"), HasSubstr("at most 1000000"));
   EXPECT_THAT(error("batch_create_tables", R"({"meta_size":2000000})"), HasSubstr("use a smaller batch"));

@@ -14,6 +14,12 @@ if(TARGET databend-meta AND TARGET databend-metactl)
                        ENVIRONMENT "METASRV_BIN=$<TARGET_FILE_DIR:databend-meta>;PYTHONDONTWRITEBYTECODE=1")
 endif()
 
+if(TARGET databend-meta AND TARGET databend-metabench)
+  add_test(NAME e2e_databend_bench COMMAND ${PYTHON3} databend_bench_test.py WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+  set_tests_properties(e2e_databend_bench PROPERTIES LABELS e2e TIMEOUT 900
+                       ENVIRONMENT "METASRV_BIN=$<TARGET_FILE_DIR:databend-meta>;PYTHONDONTWRITEBYTECODE=1")
+endif()
+
 # What is installed and packed.
 if(TARGET databend-meta AND TARGET databend-metactl)
   set(environment "METASRV_BIN=$<TARGET_FILE_DIR:databend-meta>" "PYTHONDONTWRITEBYTECODE=1"

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "bench/catalog/kv_client.h"
+#include "bench/connection.h"
+
+namespace metasrv::bench {
+
+// One connection of a query node. Every task throws OperationFailed.
+class Client {
+ public:
+  Client(Network& network, std::string address) : connection_(network, std::move(address)) {}
+  virtual ~Client() = default;
+
+  // Requires: awaited before any other call.
+  virtual Task<> LogIn() = 0;
+  [[nodiscard]] virtual KvClient& kv() = 0;
+  // Counts the changes under `prefix` in `events` until the connection is closed.
+  virtual Task<> Watch(std::string prefix, std::uint64_t& events) = 0;
+  // Loads the records under `prefix` as a query node does at its start, and returns their number.
+  virtual Task<std::uint64_t> Flush(std::string prefix) = 0;
+  // Reads a backup of the whole state and discards it.
+  virtual Task<> Backup() = 0;
+
+  // Fails the calls in flight.
+  void Close() { connection_.Close(); }
+
+ protected:
+  [[nodiscard]] Connection& connection() { return connection_; }
+
+ private:
+  Connection connection_;
+};
+
+// Makes clients on one network, which outlives them.
+using ClientFactory = std::function<std::shared_ptr<Client>()>;
+
+[[nodiscard]] ClientFactory MetaClients(Network& network, const std::string& address);
+[[nodiscard]] ClientFactory EtcdClients(Network& network, const std::string& address);
+
+// The first key behind those that begin with `prefix`. Requires: `prefix` ends with a slash.
+[[nodiscard]] inline std::string EndOfPrefix(std::string prefix) {
+  ++prefix.back();
+  return prefix;
+}
+
+}  // namespace metasrv::bench

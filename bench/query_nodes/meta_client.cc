@@ -1,0 +1,80 @@
+#include <utility>
+
+#include "auth.pb.h"
+#include "bench/catalog/meta_kv_client.h"
+#include "client.h"
+#include "client/access.h"
+#include "common/version.h"
+#include "meta.pb.h"
+
+namespace metasrv::bench {
+namespace {
+
+constexpr const char* kWatch = "/meta.MetaService/Watch";
+
+std::string WatchRequest(const std::string& prefix, bool initial_flush) {
+  meta::WatchRequest request;
+  request.set_key(prefix);
+  request.set_key_end(EndOfPrefix(prefix));
+  request.set_initial_flush(initial_flush);
+  return request.SerializeAsString();
+}
+
+std::string HandshakeRequest() {
+  const auto access = client::Access::FromEnvironment();
+  pb::BasicAuth auth;
+  auth.set_username(access.user);
+  auth.set_password(access.password);
+  meta::HandshakeRequest request;
+  request.set_protocol_version(kProtocolVersionDigits);
+  request.set_payload(auth.SerializeAsString());
+  return request.SerializeAsString();
+}
+
+class MetaClient final : public Client {
+ public:
+  using Client::Client;
+
+  Task<> LogIn() override {
+    meta::HandshakeResponse response;
+    const ReplyReader read = [&](std::string_view message) { return ParseInto(response, message); };
+    co_await connection().Ask("/meta.MetaService/Handshake", HandshakeRequest(), read);
+    connection().AddHeader("auth-token-bin", response.payload());
+  }
+
+  [[nodiscard]] KvClient& kv() override { return kv_; }
+
+  Task<> Watch(std::string prefix, std::uint64_t& events) override {
+    return connection().Ask(kWatch, WatchRequest(prefix, false), [&events](std::string_view) {
+      ++events;
+      return Reading::kMore;
+    });
+  }
+
+  // An empty message ends the flush.
+  Task<std::uint64_t> Flush(std::string prefix) override {
+    std::uint64_t records = 0;
+    const ReplyReader read = [&](std::string_view message) {
+      if (message.empty()) return Reading::kEnough;
+      ++records;
+      return Reading::kMore;
+    };
+    co_await connection().Ask(kWatch, WatchRequest(prefix, true), read);
+    co_return records;
+  }
+
+  Task<> Backup() override {
+    return connection().Ask("/meta.MetaService/ExportV1", "", [](std::string_view) { return Reading::kMore; });
+  }
+
+ private:
+  MetaKvClient kv_{connection()};
+};
+
+}  // namespace
+
+ClientFactory MetaClients(Network& network, const std::string& address) {
+  return [&network, address] { return std::make_shared<MetaClient>(network, address); };
+}
+
+}  // namespace metasrv::bench

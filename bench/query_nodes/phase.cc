@@ -1,0 +1,244 @@
+#include "phase.h"
+
+#include <algorithm>
+#include <cmath>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "bench/process_cpu.h"
+
+namespace metasrv::bench {
+namespace {
+
+// Further operations wait in the client, and their latency includes that wait.
+constexpr std::uint64_t kInFlightMax = 1024;
+constexpr Duration kConnectionLife = Duration::Seconds(20);
+constexpr Duration kDrainMax = Duration::Seconds(10);
+constexpr Duration kTick = Duration::Millis(50);
+constexpr std::uint64_t kFillWriters = 4;
+
+// The operations of a phase with their start times: the same for every server.
+class Arrivals {
+ public:
+  struct Arrival {
+    Instant due;
+    std::size_t kind = 0;
+    std::uint64_t node = 0;
+    std::uint64_t seed = 0;
+  };
+
+  Arrivals(const PhaseOptions& options, Instant start)
+      : random_(Prng(options.rate).Fork(options.phase)), nodes_(options.nodes), next_{start} {
+    std::uint64_t calls = 0;
+    for (const Operation& operation : kOperations) {
+      weights_ += operation.weight;
+      calls += operation.weight * operation.calls;
+    }
+    mean_gap_micros_ = 1e6 * static_cast<double>(calls) / static_cast<double>(weights_ * options.rate);
+    Take();
+  }
+
+  [[nodiscard]] Instant next_due() const { return next_.due; }
+
+  Arrival Take() {
+    const double uniform = static_cast<double>(random_.Next() >> 11U) * 0x1p-53;
+    const Duration gap = Duration::Micros(std::llround(-mean_gap_micros_ * std::log1p(-uniform)));
+    std::size_t kind = 0;
+    for (std::uint64_t draw = random_.Below(weights_); draw >= kOperations[kind].weight; ++kind) {
+      draw -= kOperations[kind].weight;
+    }
+    return std::exchange(next_, {next_.due + gap, kind, random_.Below(nodes_), random_.Next()});
+  }
+
+ private:
+  Prng random_;
+  const std::uint64_t nodes_;
+  std::uint64_t weights_ = 0;
+  double mean_gap_micros_ = 0;
+  Arrival next_;
+};
+
+class Phase {
+ public:
+  explicit Phase(const PhaseOptions& options)
+      : options_(options), make_client_(options.clients(network_, options.address)), callers_(options.nodes) {}
+
+  PhaseFigures Run() {
+    Spawn(Connect(), [this](const TaskOutcome& outcome) {
+      NoteError(outcome);
+      outcome ? Start() : network_.loop.Post([this] { Close(); });
+    });
+    network_.loop.Run();
+    return figures_;
+  }
+
+ private:
+  [[nodiscard]] Instant Now() const { return network_.clock.Now(); }
+
+  // A watch stays on the connection that it began on.
+  Task<> Connect() {
+    for (std::uint64_t node = 0; node < options_.nodes; ++node) {
+      co_await Reconnect(node);
+      const std::shared_ptr<Client> client = callers_[node];
+      Spawn(client->Watch(kOwnersPrefix, figures_.watch_events), [this, client](const TaskOutcome& outcome) {
+        if (!is_closed_) NoteError(std::unexpected("a watch ended: " + (outcome ? "OK" : outcome.error())));
+      });
+    }
+  }
+
+  Task<> Reconnect(std::uint64_t node) {
+    const std::shared_ptr<Client> client = clients_.emplace_back(make_client_());
+    co_await client->LogIn();
+    callers_[node] = client;
+  }
+
+  void Start() {
+    if (options_.phase != "quiet") bursts_.emplace(options_);
+    start_ = Now() + options_.warm_up;
+    last_success_.fill(start_);
+    arrivals_.emplace(options_, Now());
+    network_.loop.RunAt(start_, [this] {
+      figures_.servers_cpu = ServersCpu();
+      figures_.client_cpu = OwnCpuTime();
+      EndWhenDue();
+    });
+    ReconnectInTurn(0);
+    Dispatch();
+  }
+
+  void ReconnectInTurn(std::uint64_t node) {
+    network_.loop.RunAt(Now() + kConnectionLife / static_cast<std::int64_t>(options_.nodes), [this, node] {
+      std::erase_if(clients_, [](const auto& client) { return client.use_count() == 1; });
+      Spawn(Reconnect(node), [this](const TaskOutcome& outcome) {
+        if (!is_closed_) NoteError(outcome);
+      });
+      ReconnectInTurn((node + 1) % options_.nodes);
+    });
+  }
+
+  void Dispatch() {
+    if (end_) return;
+    while (in_flight_ < kInFlightMax && arrivals_->next_due() <= Now()) Begin(arrivals_->Take());
+    if (in_flight_ < kInFlightMax) network_.loop.RunAt(arrivals_->next_due(), [this] { Dispatch(); });
+    is_blocked_ = in_flight_ >= kInFlightMax;
+  }
+
+  void Begin(const Arrivals::Arrival& arrival) {
+    ++in_flight_;
+    const std::shared_ptr<Client> client = callers_[arrival.node];
+    Spawn(kOperations[arrival.kind].run({client->kv(), options_.state, arrival.node, arrival.seed}),
+          [this, arrival, client](const TaskOutcome& outcome) { OnEnded(arrival, outcome); });
+  }
+
+  void OnEnded(const Arrivals::Arrival& arrival, const TaskOutcome& outcome) {
+    --in_flight_;
+    if (std::exchange(is_blocked_, false)) network_.loop.Post([this] { Dispatch(); });
+    if (outcome && !end_) NotePause(arrival.kind);
+    NoteError(outcome);
+    if (arrival.due < start_) return;
+    ++(outcome ? figures_.operations[arrival.kind].succeeded : figures_.operations[arrival.kind].failed);
+    NoteLatency(arrival);
+  }
+
+  void NoteLatency(const Arrivals::Arrival& arrival) {
+    figures_.operations[arrival.kind].latency.Record(static_cast<std::uint64_t>((Now() - arrival.due).micros()) * 1000);
+  }
+
+  void NotePause(std::size_t kind) {
+    const Instant now = std::max(Now(), start_);
+    Duration& longest = figures_.operations[kind].longest_pause;
+    longest = std::max(longest, now - std::exchange(last_success_[kind], now));
+  }
+
+  void NoteError(const TaskOutcome& outcome) {
+    if (!outcome && figures_.first_error.empty()) figures_.first_error = outcome.error();
+  }
+
+  void EndWhenDue() {
+    const bool awaits_burst = bursts_ && !bursts_->has_ended_once();
+    if (Now() - start_ >= (awaits_burst ? options_.length_max : options_.length)) return End();
+    network_.loop.RunAt(Now() + kTick, [this] { EndWhenDue(); });
+  }
+
+  void End() {
+    Dispatch();
+    end_ = Now();
+    figures_.length = *end_ - start_;
+    figures_.servers_cpu = ServersCpu() - figures_.servers_cpu;
+    figures_.client_cpu = OwnCpuTime() - figures_.client_cpu;
+    for (std::size_t kind = 0; kind < kOperationCount; ++kind) NotePause(kind);
+    while (is_blocked_ && arrivals_->next_due() < *end_) {
+      const Arrivals::Arrival arrival = arrivals_->Take();
+      if (arrival.due < start_) continue;
+      ++figures_.operations[arrival.kind].unsent;
+      NoteLatency(arrival);
+    }
+    Drain();
+  }
+
+  void Drain() {
+    if (in_flight_ == 0 || Now() >= *end_ + kDrainMax) return Close();
+    network_.loop.RunAt(Now() + kTick, [this] { Drain(); });
+  }
+
+  void Close() {
+    is_closed_ = true;
+    for (const auto& client : clients_) client->Close();
+    if (bursts_) figures_.bursts = bursts_->Stop();
+    network_.loop.Stop();
+  }
+
+  [[nodiscard]] Duration ServersCpu() const {
+    Duration sum;
+    for (const pid_t pid : options_.pids) sum = sum + CpuTimeOf(pid).value_or(Duration());
+    return sum;
+  }
+
+  const PhaseOptions& options_;
+  Network network_{io::SocketSecurity()};
+  const ClientFactory make_client_;
+  std::vector<std::shared_ptr<Client>> clients_;  // all that are open; tasks share the ones that they use
+  std::vector<std::shared_ptr<Client>> callers_;  // the newest of each query node
+  std::optional<Arrivals> arrivals_;
+  std::optional<Bursts> bursts_;
+  Instant start_;  // of the measured time
+  std::optional<Instant> end_;
+  std::array<Instant, kOperationCount> last_success_;
+  std::uint64_t in_flight_ = 0;
+  bool is_blocked_ = false;  // by kInFlightMax
+  bool is_closed_ = false;
+  PhaseFigures figures_;
+};
+
+Task<> FillSteps(Client& client, const State& state, std::uint64_t& next_step) {
+  co_await client.LogIn();
+  while (next_step < state.FillSteps()) {
+    Txn txn = state.FillStep(next_step++);
+    co_await client.kv().Commit(std::move(txn));
+  }
+}
+
+}  // namespace
+
+PhaseFigures RunPhase(const PhaseOptions& options) { return Phase(options).Run(); }
+
+TaskOutcome Fill(const PhaseOptions& options) {
+  Network network{io::SocketSecurity()};
+  const ClientFactory make_client = options.clients(network, options.address);
+  std::vector<std::shared_ptr<Client>> clients;
+  std::uint64_t next_step = 0;
+  std::uint64_t writers = kFillWriters;
+  TaskOutcome result;
+  while (clients.size() < kFillWriters) {
+    Spawn(FillSteps(*clients.emplace_back(make_client()), options.state, next_step), [&](const TaskOutcome& outcome) {
+      if (result) result = outcome;
+      if (--writers == 0) network.loop.Stop();
+    });
+  }
+  network.loop.Run();
+  return result;
+}
+
+}  // namespace metasrv::bench

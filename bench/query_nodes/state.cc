@@ -1,0 +1,84 @@
+#include "state.h"
+
+#include <algorithm>
+
+#include "bench/workload.h"
+
+namespace metasrv::bench {
+namespace {
+
+// Above every id that the server generates during a run.
+constexpr std::uint64_t kFirstId = 1'000'000'000;
+constexpr std::uint64_t kTablesPerDatabase = 1000;
+constexpr std::uint64_t kFilesPerTable = 10;
+constexpr std::uint64_t kTablesPerStep = 100;
+
+Txn Settings() {
+  Txn txn;
+  for (std::uint64_t list = 1; list <= kSettingsLists; ++list) {
+    for (std::uint64_t i = 0; i < list; ++i) {
+      txn.puts.push_back({SettingsPrefix(list) + "setting_" + std::to_string(i), std::string(40, 's')});
+    }
+  }
+  return txn;
+}
+
+}  // namespace
+
+std::uint64_t State::DatabaseIndexOf(std::uint64_t table_index) const {
+  const std::uint64_t in_first = tables_ * 15 / 100;
+  return table_index < in_first ? 0 : 1 + (table_index - in_first) / kTablesPerDatabase;
+}
+
+Table State::TableAt(std::uint64_t index) const {
+  return {kFirstId + DatabaseIndexOf(index), "t" + std::to_string(index), kFirstId + index};
+}
+
+DatabaseName State::DatabaseOf(std::uint64_t table_index) const {
+  return {"tenant", "db" + std::to_string(DatabaseIndexOf(table_index))};
+}
+
+// The multiplication with a prime scatters the popular tables over the key space.
+std::uint64_t State::DrawTable(Prng& random) const {
+  constexpr std::uint64_t kPrime = 2'654'435'761;
+  const double uniform = static_cast<double>(random.Next() >> 11U) * 0x1p-53;
+  const auto rank = static_cast<std::uint64_t>(uniform * uniform * uniform * static_cast<double>(tables_));
+  return rank * kPrime % tables_;
+}
+
+std::uint64_t State::FillSteps() const { return 1 + (tables_ + kTablesPerStep - 1) / kTablesPerStep; }
+
+Txn State::FillStep(std::uint64_t step) const {
+  if (step == 0) return Settings();
+  Prng random = Prng(step).Fork("fill");
+  Txn txn;
+  for (std::uint64_t index = (step - 1) * kTablesPerStep; index < std::min(step * kTablesPerStep, tables_); ++index) {
+    const Table table = TableAt(index);
+    const bool is_first = index == 0 || DatabaseIndexOf(index) != DatabaseIndexOf(index - 1);
+    if (is_first) AddDatabase(DatabaseOf(index), table.database_id, txn);
+    AddTable(table, NewTableMetadata(random), txn);
+    txn.puts.push_back(OwnerOf(table.id));
+    for (std::uint64_t i = 0; i < kFilesPerTable; ++i)
+      txn.puts.push_back(NewCopiedFile(table.id, kCopiedFileTtl, random));
+  }
+  return txn;
+}
+
+std::string SettingsPrefix(std::uint64_t list) { return "__fd_settings/tenant" + std::to_string(list) + "/"; }
+
+Txn::Put OwnerOf(std::uint64_t table_id) {
+  const std::string id = std::to_string(table_id);
+  return {kOwnersPrefix + ("table-by-id/" + id), "account_admin:default:" + id};
+}
+
+Txn::Put NewCopiedFile(std::uint64_t table_id, Duration ttl, Prng& random) {
+  const std::string name = std::to_string(random.Next()) + ".csv";
+  return {"__fd_table_copied_files/" + std::to_string(table_id) + "/" + name, RandomValue(40, random), ttl};
+}
+
+std::string NewTableMetadata(Prng& random) {
+  const std::uint64_t percentile = random.Below(100);
+  return RandomValue(percentile < 90 ? random.Between(400, 1000) : percentile < 99 ? 4000 : 64'000, random);
+}
+
+}  // namespace metasrv::bench

@@ -1,0 +1,42 @@
+"""bench/databend runs every phase against our nodes, on a small state: counts and shapes, never times."""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from harness import BIN
+
+SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "bench", "databend")
+
+
+def databend(*arguments):
+    build = os.path.join(BIN, "..", "..")
+    return subprocess.run([sys.executable, SCRIPT, "--only", "ours", "--build", build, *arguments], capture_output=True, text=True,
+                          check=False)
+
+
+class DatabendBench(unittest.TestCase):
+    def test_every_phase_runs_without_a_failed_call(self):
+        with tempfile.NamedTemporaryFile("r", encoding="utf-8") as file:
+            done = databend("--tables", "300", "--nodes", "3", "--rate", "400", "--seconds", "0.5", "--json", file.name)
+            self.assertEqual(0, done.returncode, done.stderr)
+            ours = json.load(file)["sides"]["ours"]
+        self.assertEqual(0, ours["paced"]["error"])
+        self.assertEqual(["quiet", "copy", "list", "flush", "backup"], list(ours["phases"]))
+        for phase, figures in ours["phases"].items():
+            self.assertEqual(("", ""), (figures["first_error"], figures["burst_error"]), phase)
+            for operation in ("lookup", "commit"):
+                self.assertGreater(figures["operations"][operation]["succeeded"], 0, phase)
+                self.assertRegex(done.stdout, rf"(?m)^{phase} +{operation}( +\d+\.\d){{3}}$")
+
+    def test_an_unknown_phase_is_refused_before_a_cluster_starts(self):
+        done = databend("--phases", "quiet,loud")
+        self.assertEqual(2, done.returncode)
+        self.assertIn("unknown phase loud", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
