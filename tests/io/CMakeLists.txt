@@ -23,6 +23,7 @@ metasrv_test(NAME io_stream_test SOURCES stream_test.cc socket_dialer_test.cc so
              DEPS metasrv_io_posix metasrv_io_sim metasrv_server)
 
 # What is particular to the real implementations.
+metasrv_test(NAME io_tls_test SOURCES tls_test.cc DEPS metasrv_io_posix)
 metasrv_test(NAME io_segment_log_test SOURCES segment_log_test.cc DEPS metasrv_io_real metasrv_torn_disk)
 metasrv_test(NAME io_raft_log_kill_test SOURCES raft_log_kill_test.cc DEPS metasrv_io_real)
 add_executable(log_crash_writer log_crash_writer.cc)

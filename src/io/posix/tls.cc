@@ -143,11 +143,66 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
 
 // --- TlsLayer
 
+// OpenSSL's memory BIOs keep their largest size for ever, so this layer has a BIO of its own: it reads from the
+// caller's bytes and writes to a string that TakeOutput frees.
 struct TlsLayer::Impl {
   Impl(std::shared_ptr<const TlsCredentials> with, SSL_CTX* context)
-      : credentials(std::move(with)), ssl(SSL_new(context)), in(BIO_new(BIO_s_mem())), out(BIO_new(BIO_s_mem())) {
-    CHECK(ssl != nullptr);
-    SSL_set_bio(ssl.get(), in, out);  // owns them from now on
+      : credentials(std::move(with)), ssl(SSL_new(context)) {
+    BIO* const bio = BIO_new(Method());
+    CHECK(ssl != nullptr && bio != nullptr);
+    BIO_set_data(bio, this);
+    BIO_set_init(bio, 1);
+    SSL_set_bio(ssl.get(), bio, bio);  // owns it from now on
+    SSL_set_mode(ssl.get(), SSL_MODE_RELEASE_BUFFERS);
+  }
+
+  static int Read(BIO* bio, char* to, std::size_t room, std::size_t* count) {
+    std::string_view& input = static_cast<Impl*>(BIO_get_data(bio))->input;
+    *count = input.copy(to, room);
+    input.remove_prefix(*count);
+    BIO_clear_retry_flags(bio);
+    if (*count == 0) BIO_set_retry_read(bio);
+    return *count > 0 ? 1 : 0;
+  }
+
+  static int Write(BIO* bio, const char* bytes, std::size_t size, std::size_t* count) {
+    static_cast<Impl*>(BIO_get_data(bio))->output.append(bytes, size);
+    *count = size;
+    return 1;
+  }
+
+  static const BIO_METHOD* Method() {
+    static BIO_METHOD* const method = [] {
+      BIO_METHOD* const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "metasrv");
+      CHECK(made != nullptr);
+      BIO_meth_set_read_ex(made, Read);
+      BIO_meth_set_write_ex(made, Write);
+      BIO_meth_set_ctrl(made, [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
+      return made;
+    }();
+    return method;
+  }
+
+  // Consumes `input`. OpenSSL keeps an incomplete record itself.
+  [[nodiscard]] std::expected<void, std::string> Decrypt(std::string& plain) const {
+    if (SSL_is_init_finished(ssl.get()) == 0) {
+      const int done = SSL_do_handshake(ssl.get());
+      if (done != 1 && SSL_get_error(ssl.get(), done) != SSL_ERROR_WANT_READ) return std::unexpected(Reason(done));
+      if (done != 1) return {};
+    }
+    while (true) {
+      const std::size_t before = plain.size();
+      int got = 0;
+      plain.resize_and_overwrite(before + kChunkBytes, [&](char* text, std::size_t) {
+        got = SSL_read(ssl.get(), text + before, kChunkBytes);
+        return before + static_cast<std::size_t>(std::max(got, 0));
+      });
+      if (got > 0) continue;
+      const int error = SSL_get_error(ssl.get(), got);
+      // A peer that has sent close_notify closes the socket, too.
+      if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_ZERO_RETURN) return {};
+      return std::unexpected(Reason(got));
+    }
   }
 
   [[nodiscard]] std::string Reason(int result) const {
@@ -158,9 +213,9 @@ struct TlsLayer::Impl {
   }
 
   const std::shared_ptr<const TlsCredentials> credentials;
+  std::string_view input;  // the unread part of what Receive was given
+  std::string output;
   std::unique_ptr<SSL, Free> ssl;
-  BIO* in;
-  BIO* out;
 };
 
 TlsLayer::TlsLayer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -190,31 +245,16 @@ std::unique_ptr<TlsLayer> TlsLayer::Connect(std::shared_ptr<const TlsCredentials
 }
 
 std::expected<void, std::string> TlsLayer::Receive(std::string_view bytes, std::string& plain) {
-  CHECK_LE(bytes.size(), std::size_t{std::numeric_limits<int>::max()});
-  SSL* const ssl = impl_->ssl.get();
   ERR_clear_error();
-  CHECK_EQ(BIO_write(impl_->in, bytes.data(), static_cast<int>(bytes.size())), static_cast<int>(bytes.size()));
-  if (!ready()) {
-    const int done = SSL_do_handshake(ssl);
-    if (done != 1 && SSL_get_error(ssl, done) != SSL_ERROR_WANT_READ) return std::unexpected(impl_->Reason(done));
-    if (done != 1) return {};
-  }
-  while (true) {
-    const std::size_t before = plain.size();
-    int got = 0;
-    plain.resize_and_overwrite(before + kChunkBytes, [&](char* text, std::size_t) {
-      got = SSL_read(ssl, text + before, kChunkBytes);
-      return before + static_cast<std::size_t>(std::max(got, 0));
-    });
-    if (got > 0) continue;
-    const int error = SSL_get_error(ssl, got);
-    // Who has said goodbye closes the socket, too.
-    if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_ZERO_RETURN) return {};
-    return std::unexpected(impl_->Reason(got));
-  }
+  impl_->input = bytes;
+  auto decrypted = impl_->Decrypt(plain);
+  impl_->input = {};
+  return decrypted;
 }
 
 void TlsLayer::Send(std::string_view plain) {
+  constexpr std::size_t kRecordOverheadMax = 128;
+  impl_->output.reserve(impl_->output.size() + plain.size() + (plain.size() / kChunkBytes + 1) * kRecordOverheadMax);
   while (!plain.empty()) {
     const auto size = static_cast<int>(std::min<std::size_t>(plain.size(), std::numeric_limits<int>::max()));
     const int sent = SSL_write(impl_->ssl.get(), plain.data(), size);
@@ -229,11 +269,8 @@ void TlsLayer::End() {
 }
 
 void TlsLayer::TakeOutput(std::string& out) {
-  char* bytes = nullptr;
-  const long size = BIO_get_mem_data(impl_->out, &bytes);
-  if (size <= 0) return;
-  out.append(bytes, static_cast<std::size_t>(size));
-  BIO_reset(impl_->out);
+  out += impl_->output;
+  std::string().swap(impl_->output);
 }
 
 bool TlsLayer::ready() const { return SSL_is_init_finished(impl_->ssl.get()) != 0; }
