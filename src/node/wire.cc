@@ -17,6 +17,8 @@ using google::protobuf::io::CodedOutputStream;
 
 // From this size on a payload is not copied into the message.
 constexpr std::size_t kSharedBytesMin = 65536;
+// From this size on the messages to all peers share one copy of the encoded entries.
+constexpr std::size_t kSharedEntriesBytesMin = 4096;
 
 bool StrictlyAscending(const NodeSet& set) {
   return std::adjacent_find(set.begin(), set.end(), [](NodeId a, NodeId b) { return a >= b; }) == set.end();
@@ -374,13 +376,19 @@ const MessageEncoder::Parts& MessageEncoder::EncodedEntries(const std::vector<En
     return cached_.parts;
   }
   cached_ = {entries.front().id, last.id, entries.size(), {}};
-  const bool is_in_parts = last.kind == EntryKind::kNormal && last.payload->size() >= kSharedBytesMin;
-  if (is_in_parts) cached_.parts.rest = last.payload;
   std::size_t size = 0;
   for (const Entry& entry : entries) size += entry.ByteSize() + 48;
+  // The head is copied several times for each peer, so it must be the small part.
+  const std::size_t last_size = last.kind == EntryKind::kNormal ? last.payload->size() : 0;
+  const bool is_in_parts = last_size >= kSharedBytesMin && size - last_size <= last_size / 8;
   std::string& bytes = cached_.parts.head;
-  bytes.reserve(is_in_parts ? size - last.payload->size() : size);
+  bytes.reserve(is_in_parts ? size - last_size : size);
   for (const Entry& entry : entries) AppendEntry(bytes, entry, is_in_parts && &entry == &last);
+  if (is_in_parts) {
+    cached_.parts.rest = last.payload;
+  } else if (bytes.size() >= kSharedEntriesBytesMin) {
+    cached_.parts.rest = std::make_shared<const std::string>(std::exchange(bytes, {}));
+  }
   return cached_.parts;
 }
 

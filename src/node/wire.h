@@ -60,7 +60,7 @@ class MessageEncoder {
   }
 
   [[nodiscard]] std::string Encode(NodeId to, const Message& message);
-  // As Encode, but a large payload at the end is left out and returned as `rest`; else that is null.
+  // As Encode, but a large end of the message is returned as `rest`, which all peers share; else that is null.
   struct Parts {
     std::string head;
     std::shared_ptr<const std::string> rest;
