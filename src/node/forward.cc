@@ -125,7 +125,10 @@ void Forwarder::RunHere(JobPtr job) {
   if (auto reason = space_.WhyRefused(job->request.write())) {
     return Finish(std::move(job), Failed(pb::FORWARD_NO_SPACE, std::move(*reason)));
   }
-  queued_bytes_ += job->request.write().ByteSizeLong();
+  const Instant now = context_.Now();
+  commit_delay_.OnWrite(now, !queued_.empty() || pump_.committing());
+  if (queued_.empty()) first_queued_at_ = now;
+  queued_bytes_ += job->bytes;
   queued_.push_back(std::move(job));
   ProposeSoon();
 }
@@ -156,15 +159,19 @@ bool Forwarder::ShouldGather() const {
   if (!pump_.leads()) return false;
   // More than consensus would take on must not pile up here: it refuses the rest at once.
   if (!pump_.HasRoomFor(queued_bytes_)) return false;
-  if (pump_.storing()) return true;
+  return pump_.storing() || context_.Now() < GatherEnd();
+}
+
+Instant Forwarder::GatherEnd() const {
+  if (queued_.size() == 1 && commit_delay_.is_on()) return first_queued_at_ + kGatherMax;
   const bool under_load = last_batch_ >= kBatchUnderLoad;
-  return (pump_.committing() || under_load) && context_.Now() < proposed_at_ + kGatherMax;
+  return pump_.committing() || under_load ? proposed_at_ + kGatherMax : first_queued_at_;
 }
 
 void Forwarder::ProposeOrGather() {
   if (queued_.empty()) return;
   if (!ShouldGather()) return ProposeQueued();
-  if (!pump_.storing()) gather_timer_.SetAtLatest(proposed_at_ + kGatherMax, [this] { ProposeOrGather(); });
+  if (!pump_.storing()) gather_timer_.SetAtLatest(GatherEnd(), [this] { ProposeOrGather(); });
 }
 
 void Forwarder::OnQuiet() {
@@ -174,7 +181,9 @@ void Forwarder::OnQuiet() {
 
 void Forwarder::ProposeQueued() {
   proposed_at_ = context_.Now();
+  gather_timer_.Cancel();
   last_batch_ = queued_.size();
+  if (last_batch_ == 1) commit_delay_.OnSingleWrite();
   queued_bytes_ = 0;
   auto jobs = std::exchange(queued_, {});
   if (!pump_.leads() || pump_.view().successor) {

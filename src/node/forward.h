@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/addresses.h"
+#include "node/commit_delay.h"
 #include "node/outcome.h"
 #include "node/proposals.h"
 #include "node/pump.h"
@@ -63,6 +64,8 @@ class Forwarder {
   // Why the node that registers with this leader can not, if it can not.
   [[nodiscard]] std::optional<Outcome> RefuseStranger(const Job& job) const;
   [[nodiscard]] bool ShouldGather() const;
+  // Until when the queued writes wait for more, once the disk is idle.
+  [[nodiscard]] Instant GatherEnd() const;
   void ProposeSoon();
   void ProposeOrGather();
   void ProposeQueued();
@@ -82,6 +85,8 @@ class Forwarder {
   ServeMembers serve_members_;
   std::vector<JobPtr> queued_;  // to be proposed here, together
   std::size_t queued_bytes_ = 0;
+  Instant first_queued_at_;
+  CommitDelay commit_delay_;
   bool propose_posted_ = false;
   Instant proposed_at_;
   std::size_t last_batch_ = 0;  // writes proposed then

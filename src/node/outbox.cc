@@ -5,8 +5,8 @@
 namespace metasrv::node {
 namespace {
 
-// How long a follower may learn later of a commit than it could.
-constexpr Duration kPatience = Duration::Millis(1);
+// The longest delay of a commit point. Under steady load the next batch follows within this time and carries it.
+constexpr Duration kPatience = Duration::Millis(2);
 
 }  // namespace
 
@@ -14,6 +14,11 @@ Outbox::Outbox(Context& context, Send send) : context_(context), send_(std::move
 
 void Outbox::Add(NodeId to, const Message& message) {
   if (const auto* request = std::get_if<AppendRequest>(&message)) return AddAppend(to, *request);
+  // The follower serves its read only after it has learned of the commit.
+  if (const auto peer = peers_.find(to);
+      std::holds_alternative<ReadIndexResponse>(message) && peer != peers_.end() && peer->second.waiting) {
+    ready_.emplace_back(to, *std::exchange(peer->second.waiting, std::nullopt));
+  }
   ready_.emplace_back(to, message);
 }
 

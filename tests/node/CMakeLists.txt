@@ -5,6 +5,7 @@ target_link_libraries(node_test_world PUBLIC metasrv_node PRIVATE metasrv_warnin
 
 metasrv_test(NAME node_wire_test SOURCES wire_test.cc DEPS metasrv_node rapidcheck rapidcheck_gtest)
 metasrv_test(NAME node_clock_guard_test SOURCES clock_guard_test.cc DEPS metasrv_node)
+metasrv_test(NAME node_commit_delay_test SOURCES commit_delay_test.cc DEPS metasrv_node)
 metasrv_test(NAME node_answer_test SOURCES answer_test.cc DEPS metasrv_node)
 metasrv_test(NAME node_recovery_test SOURCES recovery_test.cc DEPS metasrv_node)
 metasrv_test(NAME node_waiting_test SOURCES waiting_test.cc DEPS node_test_world)

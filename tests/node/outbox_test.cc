@@ -51,14 +51,14 @@ TEST_F(OutboxTest, EverythingLeavesWithTheFlushInOrder) {
   EXPECT_EQ(Sent(), (Lines{"2: 1, 3", "3: other", "3: 1, 3"}));
 }
 
-TEST_F(OutboxTest, ACommitPointWaitsForAMillisecondAndThenGoesAlone) {
+TEST_F(OutboxTest, ACommitPointWaitsForTwoMillisecondsAndThenGoesAlone) {
   Append(2, 1, 1, 3);
   outbox_.Flush();
   Sent();
   Append(2, 4, 1);
   outbox_.Flush();
   EXPECT_EQ(Sent(), Lines());
-  world_.loop.RunFor(Duration::Millis(1));
+  world_.loop.RunFor(Duration::Millis(2));
   EXPECT_EQ(Sent(), Lines{"2: 4, 0"});
 }
 
@@ -68,7 +68,7 @@ TEST_F(OutboxTest, TheNextAppendToThatPeerTakesItsPlace) {
   Append(2, 5, 1, 2);
   outbox_.Flush();
   EXPECT_EQ(Sent(), (Lines{"2: 1, 3", "3: 1, 3", "2: 5, 2"}));
-  world_.loop.RunFor(Duration::Millis(1));
+  world_.loop.RunFor(Duration::Millis(2));
   EXPECT_EQ(Sent(), Lines{"3: 4, 0"});
 }
 
@@ -80,6 +80,16 @@ TEST_F(OutboxTest, ANewConfirmationRoundDoesNotWait) {
   EXPECT_EQ(Sent(), (Lines{"2: 1, 3", "2: 4, 0"}));
   world_.loop.RunFor(Duration::Seconds(1));
   EXPECT_EQ(Sent(), Lines());
+}
+
+TEST_F(OutboxTest, ACommitPointDoesNotWaitWhenAReadOfThatPeerNeedsIt) {
+  for (const std::uint64_t peer : {2, 3}) Append(peer, 1, 1, 3);
+  for (const std::uint64_t peer : {2, 3}) Append(peer, 4, 1);
+  outbox_.Add(NodeId(2), ReadIndexResponse{Term(2), RequestId(1), LogIndex(4)});
+  outbox_.Flush();
+  EXPECT_EQ(Sent(), (Lines{"2: 1, 3", "3: 1, 3", "2: 4, 0", "2: other"}));
+  world_.loop.RunFor(Duration::Seconds(1));
+  EXPECT_EQ(Sent(), Lines{"3: 4, 0"});
 }
 
 TEST_F(OutboxTest, NothingLeavesAfterTheStop) {
