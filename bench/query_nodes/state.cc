@@ -1,6 +1,7 @@
 #include "state.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "bench/workload.h"
 
@@ -11,7 +12,13 @@ namespace {
 constexpr std::uint64_t kFirstId = 1'000'000'000;
 constexpr std::uint64_t kTablesPerDatabase = 1000;
 constexpr std::uint64_t kFilesPerTable = 10;
-constexpr std::uint64_t kTablesPerStep = 100;
+constexpr std::uint64_t kTablesPerStep = 250;
+// The fill writes one kind of record after the other, since ascending keys load fastest. The first passes write the
+// four records of a table.
+constexpr std::uint64_t kMetadataPass = 1;
+constexpr std::uint64_t kOwnersPass = 4;
+constexpr std::uint64_t kFilesPass = 5;
+constexpr std::uint64_t kPasses = 6;
 
 Txn Settings() {
   Txn txn;
@@ -21,6 +28,19 @@ Txn Settings() {
     }
   }
   return txn;
+}
+
+void AddRecords(const Table& table, std::uint64_t pass, Prng& random, Txn& txn) {
+  if (pass == kOwnersPass) {
+    txn.puts.push_back(OwnerOf(table.id));
+  } else if (pass == kFilesPass) {
+    for (std::uint64_t i = 0; i < kFilesPerTable; ++i)
+      txn.puts.push_back(NewCopiedFile(table.id, kCopiedFileTtl, random));
+  } else {
+    Txn records;
+    AddTable(table, pass == kMetadataPass ? NewTableMetadata(random) : "", records);
+    txn.puts.push_back(std::move(records.puts.at(pass)));
+  }
 }
 
 }  // namespace
@@ -46,20 +66,21 @@ std::uint64_t State::DrawTable(Prng& random) const {
   return rank * kPrime % tables_;
 }
 
-std::uint64_t State::FillSteps() const { return 1 + (tables_ + kTablesPerStep - 1) / kTablesPerStep; }
+std::uint64_t State::StepsPerPass() const { return (tables_ + kTablesPerStep - 1) / kTablesPerStep; }
+
+std::uint64_t State::FillSteps() const { return kPasses * StepsPerPass() + 1; }
 
 Txn State::FillStep(std::uint64_t step) const {
-  if (step == 0) return Settings();
+  const std::uint64_t pass = step / StepsPerPass();
+  if (pass == kPasses) return Settings();
+  const std::uint64_t first = step % StepsPerPass() * kTablesPerStep;
   Prng random = Prng(step).Fork("fill");
   Txn txn;
-  for (std::uint64_t index = (step - 1) * kTablesPerStep; index < std::min(step * kTablesPerStep, tables_); ++index) {
+  for (std::uint64_t index = first; index < std::min(first + kTablesPerStep, tables_); ++index) {
     const Table table = TableAt(index);
-    const bool is_first = index == 0 || DatabaseIndexOf(index) != DatabaseIndexOf(index - 1);
-    if (is_first) AddDatabase(DatabaseOf(index), table.database_id, txn);
-    AddTable(table, NewTableMetadata(random), txn);
-    txn.puts.push_back(OwnerOf(table.id));
-    for (std::uint64_t i = 0; i < kFilesPerTable; ++i)
-      txn.puts.push_back(NewCopiedFile(table.id, kCopiedFileTtl, random));
+    const bool begins_database = index == 0 || DatabaseIndexOf(index) != DatabaseIndexOf(index - 1);
+    if (pass == 0 && begins_database) AddDatabase(DatabaseOf(index), table.database_id, txn);
+    AddRecords(table, pass, random, txn);
   }
   return txn;
 }

@@ -30,6 +30,7 @@ class State {
   [[nodiscard]] Txn FillStep(std::uint64_t step) const;
 
  private:
+  [[nodiscard]] std::uint64_t StepsPerPass() const;
   [[nodiscard]] std::uint64_t DatabaseIndexOf(std::uint64_t table_index) const;
 
   std::uint64_t tables_;
