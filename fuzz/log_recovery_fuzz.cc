@@ -68,7 +68,7 @@ void Check(std::string_view input) {
     return;
   }
   const std::string before = EntriesOf(*found);
-  for (const std::string& name : found->TakeWaste(kBlockBytes)) CHECK(disk.Remove(name).has_value());
+  for (const std::string& name : found->TakeWaste(kBlockBytes, disk)) CHECK(disk.Remove(name).has_value());
   std::vector<LogChange> changes(1);
   changes.front().batch.hard_state = HardState{.term = Term(77), .voted_for = NodeId(1)};
   changes.front().after = found->facts.extent;

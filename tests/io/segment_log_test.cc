@@ -189,6 +189,33 @@ TEST_F(SegmentLogTest, PurgedFilesAreUsedAgainSoThatTheLogTakesNoMoreRoom) {
   EXPECT_EQ(log->entries.front().id.index, LogIndex(290));
 }
 
+// Each entry fills a file.
+class SegmentLogPurgeTest : public SegmentLogTest {
+ protected:
+  void SetUp() override {
+    Open();
+    for (std::uint64_t i = 0; i < 30; ++i) Write(Appending({TextEntry(1, i, std::string(31'000, 'x'))}));
+  }
+  std::size_t FilesAfterPurgeTo(std::uint64_t index) {
+    io::LogBatch batch;
+    batch.purge_to = IdAt(1, index);
+    Write(std::move(batch));
+    Close();  // waits for the removals
+    return Image().size();
+  }
+};
+
+TEST_F(SegmentLogPurgeTest, AtMostSixPurgedFilesAreKept) { EXPECT_LE(FilesAfterPurgeTo(19), 10U + 1 + 6); }
+
+TEST_F(SegmentLogPurgeTest, AnEmptyLogKeepsOneSpareFile) { EXPECT_EQ(FilesAfterPurgeTo(29), 2U); }
+
+TEST_F(SegmentLogPurgeTest, AFullDiskGetsAllPurgedFilesBackButOne) {
+  Close();  // the spare file is made before the disk is full
+  Open();
+  disk_->SetFull(true);
+  EXPECT_EQ(FilesAfterPurgeTo(19), 10U + 1 + 1);
+}
+
 // Files are used again here, so that old records lie behind new ones, and free files beside those that are needed.
 TEST_F(SegmentLogTest, AFlawBeforeTheLastWriteIsRefusedOrChangesNothing) {
   Open();

@@ -7,14 +7,17 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <filesystem>
 #include <utility>
+#include <vector>
 
 #include "common/check.h"
 #include "io/real/data_dir.h"
 #include "io/real/file_calls.h"
+#include "io/real/log_sectors.h"
 #include "io/real/stored_folder.h"
 
 namespace metasrv::io {
@@ -35,14 +38,27 @@ bool WriteAll(int file, std::uint64_t at, std::string_view bytes) {
   return true;
 }
 
-// Written, not only reserved: a write to a block that was never written has to change more than that block.
-Result MakeZeros(const std::string& path, std::uint64_t bytes) {
+// Bypasses the page cache where possible: direct writes would only have to evict the zeros again.
+bool WriteZeros(int file, std::uint64_t bytes) {
+  constexpr std::size_t kPieceBlocks = 256;
+  const std::vector<Block> blocks(kPieceBlocks);
+  const std::string_view zeros(reinterpret_cast<const char*>(blocks.data()), kPieceBlocks * kBlockBytes);
+  if (bytes % kBlockBytes == 0) static_cast<void>(fcntl(file, F_SETFL, O_DIRECT));
+  for (std::uint64_t at = 0; at < bytes; at += zeros.size()) {
+    if (!WriteAll(file, at, zeros.substr(0, bytes - at))) return false;
+  }
+  return true;
+}
+
+enum class Blocks { kWritten, kReserved };
+
+// A failed fallocate falls back to writing, which reports the error if it persists.
+Result MakeZeros(const std::string& path, std::uint64_t bytes, Blocks blocks) {
   const int file = open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   if (file < 0) return FailedCall(errno, "create", path);
-  const std::string zeros(std::size_t{1} << 20U, '\0');
-  std::uint64_t at = 0;
-  while (at < bytes && WriteAll(file, at, std::string_view(zeros).substr(0, bytes - at))) at += zeros.size();
-  Result result = at >= bytes && fsync(file) == 0 ? Result() : FailedCall(errno, "write", path, bytes);
+  const bool is_reserved = blocks == Blocks::kReserved && fallocate(file, 0, 0, static_cast<off_t>(bytes)) == 0;
+  const bool is_made = (is_reserved || WriteZeros(file, bytes)) && fsync(file) == 0;
+  Result result = is_made ? Result() : FailedCall(errno, "write", path, bytes);
   close(file);
   if (!result) unlink(path.c_str());
   return result;
@@ -53,6 +69,7 @@ struct File final : LogFile {
   std::shared_ptr<const StoredFile> stored;
   int writer = -1;  // syncs each write
   bool is_direct = false;
+  std::uint64_t reserved_from = UINT64_MAX;  // blocks from here on were never written
 
   ~File() override {
     if (writer >= 0) close(writer);
@@ -62,6 +79,7 @@ struct File final : LogFile {
     return stored->Read(at, bytes);
   }
   [[nodiscard]] Result Write(std::uint64_t at, std::string_view bytes) override {
+    reserved_from = std::max(reserved_from, at + bytes.size());
     return WriteAll(writer, at, bytes) ? Result() : FailedCall(errno, "write", path);
   }
 };
@@ -110,12 +128,14 @@ class LogDirectory final : public LogDisk, FileHandler {
 
   [[nodiscard]] std::expected<std::shared_ptr<LogFile>, Error> Create(const std::string& name,
                                                                       std::uint64_t bytes) override {
-    const std::string path = path_ + "/" + name;
-    const std::string draft = path + kDraftSuffix;
-    if (auto made = MakeZeros(draft, bytes); !made) return std::unexpected(made.error());
-    if (rename(draft.c_str(), path.c_str()) != 0) return FailedCall(errno, "rename", draft);
-    if (auto synced = SyncPath(path_); !synced) return std::unexpected(synced.error());
-    return Open(name);
+    return Make(name, bytes, Blocks::kWritten);
+  }
+
+  [[nodiscard]] std::expected<std::shared_ptr<LogFile>, Error> Reserve(const std::string& name,
+                                                                       std::uint64_t bytes) override {
+    auto file = Make(name, bytes, Blocks::kReserved);
+    if (file) static_cast<File&>(**file).reserved_from = 0;
+    return file;
   }
 
   [[nodiscard]] Result Remove(const std::string& name) override {
@@ -140,6 +160,8 @@ class LogDirectory final : public LogDisk, FileHandler {
   [[nodiscard]] bool BeginWrite(LogFile& file, std::uint64_t at, std::string_view bytes, Written& done) override {
     written_ = &static_cast<const File&>(file);
     if (watched_ == 0 || !written_->is_direct) return false;
+    // io_submit would wait for the file system's journal.
+    if (at + bytes.size() > written_->reserved_from) return false;
     control_.aio_fildes = static_cast<std::uint32_t>(written_->writer);
     control_.aio_lio_opcode = IOCB_CMD_PWRITE;
     control_.aio_buf = reinterpret_cast<std::uint64_t>(bytes.data());
@@ -162,6 +184,16 @@ class LogDirectory final : public LogDisk, FileHandler {
   }
 
  private:
+  [[nodiscard]] std::expected<std::shared_ptr<LogFile>, Error> Make(const std::string& name, std::uint64_t bytes,
+                                                                    Blocks blocks) {
+    const std::string path = path_ + "/" + name;
+    const std::string draft = path + kDraftSuffix;
+    if (auto made = MakeZeros(draft, bytes, blocks); !made) return std::unexpected(made.error());
+    if (rename(draft.c_str(), path.c_str()) != 0) return FailedCall(errno, "rename", draft);
+    if (auto synced = SyncPath(path_); !synced) return std::unexpected(synced.error());
+    return Open(name);
+  }
+
   void OnReady(std::uint32_t /*events*/) override {
     if (Written done = std::exchange(done_, nullptr)) done(FinishWrite());
   }

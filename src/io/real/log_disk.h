@@ -38,6 +38,12 @@ class LogDisk {
   // Makes a file of zeros, durable with its name. A crash leaves it whole, or none of that name.
   [[nodiscard]] virtual std::expected<std::shared_ptr<LogFile>, Error> Create(const std::string& name,
                                                                               std::uint64_t bytes) = 0;
+  // As Create, but the blocks are only allocated where the file system can do that. That saves writing the zeros, and
+  // costs each first write to a block a commit of the file system's journal.
+  [[nodiscard]] virtual std::expected<std::shared_ptr<LogFile>, Error> Reserve(const std::string& name,
+                                                                               std::uint64_t bytes) {
+    return Create(name, bytes);
+  }
   [[nodiscard]] virtual Result Remove(const std::string& name) = 0;
   [[nodiscard]] virtual std::optional<std::uint64_t> FreeBytes() const = 0;
   // Adds to an error of the kind kNoSpace where there is no room, and that `needed` bytes are needed.

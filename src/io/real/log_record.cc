@@ -174,7 +174,14 @@ void LogChange::ApplyTo(std::deque<Entry>& entries) const {
 }
 
 std::string EncodeRecord(std::uint64_t needed_from, const std::vector<LogChange>& changes) {
+  constexpr std::size_t kFieldBytes = 128;  // an estimate, for a change or an entry without its payload
+  std::size_t estimate = 0;
+  for (const LogChange& change : changes) {
+    estimate += kFieldBytes;
+    for (const Entry& entry : change.batch.append) estimate += kFieldBytes + entry.ByteSize();
+  }
   Writer out;
+  out.bytes.reserve(estimate);
   out(RecordHead{0, needed_from});
   for (const LogChange& change : changes) out(change);
   const auto size = static_cast<std::uint32_t>(out.bytes.size());

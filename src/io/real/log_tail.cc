@@ -8,6 +8,12 @@
 #include "common/check.h"
 
 namespace metasrv::io {
+namespace {
+
+// For writes of this size a commit of the file system's journal costs less than filling their blocks with zeros first.
+constexpr std::uint64_t kReserveFromBytes = std::uint64_t{128} << 10U;
+
+}  // namespace
 
 LogTail::LogTail(StoredLog log, LogDisk& disk, std::uint64_t segment_bytes, std::uint32_t opening,
                  std::function<void(Task)> run_aside)
@@ -71,17 +77,17 @@ bool LogTail::Begin(LogDisk::Written& done) {
 
 LogDisk::Result LogTail::Write() {
   if (!FindFile()) {
-    Made made = Make(++last_name_, std::max<std::uint64_t>(segment_bytes_, bytes().size()));
+    Made made = Make(++last_name_, std::max<std::uint64_t>(segment_bytes_, bytes().size()), bytes().size());
     if (!made) return std::unexpected(made.error());
     file_ = *std::move(made);
   }
   return file_->file->Write(sector_ * kSectorBytes, bytes());
 }
 
-LogTail::Made LogTail::Make(std::uint64_t number, std::uint64_t bytes) const {
+LogTail::Made LogTail::Make(std::uint64_t number, std::uint64_t bytes, std::uint64_t write_bytes) const {
   constexpr std::uint64_t kTenDigits = 10'000'000'000;
   const std::string name = std::to_string(kTenDigits + number).substr(1) + std::string(kSegmentSuffix);
-  auto file = disk_.Create(name, bytes);
+  auto file = write_bytes >= kReserveFromBytes ? disk_.Reserve(name, bytes) : disk_.Create(name, bytes);
   if (!file) return std::unexpected(file.error());
   return std::make_shared<LogSegment>(LogSegment{name, *std::move(file)});
 }
@@ -91,11 +97,14 @@ void LogTail::Follow(const std::vector<LogChange>& changes) {
   CHECK(log_.Apply(std::exchange(file_, nullptr), head_, changes));
   blocks_ = std::vector<Block>();
   TakeSpare();
-  for (const std::string& name : log_.TakeWaste(segment_bytes_)) {
+  for (const std::string& name : log_.TakeWaste(segment_bytes_, disk_)) {
     run_aside_([this, name] { static_cast<void>(disk_.Remove(name)); });  // what stays is found at the next start
   }
   if (!log_.free.empty() || spare_.valid() || log_.next_sector * kSectorBytes <= segment_bytes_ / 2) return;
-  std::packaged_task make([this, number = ++last_name_] { return Make(number, segment_bytes_); });
+  const std::uint64_t writes = log_.last_write + 1 - log_.segments.back()->first_write;
+  const std::uint64_t mean_bytes = log_.next_sector * kSectorBytes / writes;
+  std::packaged_task make(
+      [this, number = ++last_name_, mean_bytes] { return Make(number, segment_bytes_, mean_bytes); });
   spare_ = make.get_future();
   run_aside_(std::move(make));
 }

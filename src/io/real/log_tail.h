@@ -42,7 +42,8 @@ class LogTail {
   void TakeSpare();
   // Gives the write a free file with room that nobody reads any more, unless it has one. False: there is none.
   [[nodiscard]] bool FindFile();
-  [[nodiscard]] Made Make(std::uint64_t number, std::uint64_t bytes) const;
+  // `write_bytes`: the expected size of the writes to the file.
+  [[nodiscard]] Made Make(std::uint64_t number, std::uint64_t bytes, std::uint64_t write_bytes) const;
 
   StoredLog log_;
   LogDisk& disk_;

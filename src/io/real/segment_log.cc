@@ -237,7 +237,7 @@ std::expected<std::unique_ptr<LogStore>, Error> OpenSegmentLog(const SegmentLogO
                                                                std::shared_ptr<LogDisk> disk, EventLoop& loop) {
   auto found = RecoverLog(*disk);
   if (!found) return std::unexpected(found.error());
-  for (const std::string& name : found->TakeWaste(options.segment_bytes)) {
+  for (const std::string& name : found->TakeWaste(options.segment_bytes, *disk)) {
     if (options.read_only) break;
     if (auto removed = disk->Remove(name); !removed) return std::unexpected(removed.error());
   }

@@ -32,12 +32,18 @@ std::deque<LogPlace>::const_iterator StoredLog::Find(LogIndex index) const {
   return std::ranges::upper_bound(places, index, {}, &LogPlace::first) - 1;
 }
 
-std::vector<std::string> StoredLog::TakeWaste(std::uint64_t segment_bytes) {
-  constexpr std::size_t kFreeFilesMax = 2;
+std::vector<std::string> StoredLog::TakeWaste(std::uint64_t segment_bytes, const LogDisk& disk) {
+  // A purge frees several files at once, and a busy log needs as many again before the next one.
+  constexpr std::uint64_t kFreeFilesMax = 6;
+  constexpr std::uint64_t kShareOfFreeSpace = 64;
+  const std::uint64_t affordable =
+      free.size() > 1 ? disk.FreeBytes().value_or(UINT64_MAX) / kShareOfFreeSpace / segment_bytes : 1;
+  const auto kept_max =
+      std::clamp<std::uint64_t>(std::min<std::uint64_t>(affordable, segments.size()), 1, kFreeFilesMax);
   std::vector<std::string> waste;
   std::size_t kept = 0;
   std::erase_if(free, [&](const SharedSegment& file) {
-    const bool stays = file->is_sound && file->file->size() == segment_bytes && ++kept <= kFreeFilesMax;
+    const bool stays = file->is_sound && file->file->size() == segment_bytes && ++kept <= kept_max;
     if (!stays) waste.push_back(file->name);
     return !stays;
   });

@@ -33,8 +33,9 @@ struct StoredLog {
   [[nodiscard]] bool Apply(const SharedSegment& segment, const RecordHead& head, const std::vector<LogChange>& changes);
   // Requires: the entry is there.
   [[nodiscard]] std::deque<LogPlace>::const_iterator Find(LogIndex index) const;
-  // Lets go of free files but for a few sound ones of `segment_bytes`, and returns their names.
-  [[nodiscard]] std::vector<std::string> TakeWaste(std::uint64_t segment_bytes);
+  // Lets go of free files but for a few sound ones of `segment_bytes`, and returns their names. One stays when
+  // `disk` is almost full, so that deletes can still be logged.
+  [[nodiscard]] std::vector<std::string> TakeWaste(std::uint64_t segment_bytes, const LogDisk& disk);
 };
 
 // Reads entries one after the other, whatever happens to the log meanwhile. Any thread may have one.
