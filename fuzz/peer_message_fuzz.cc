@@ -10,6 +10,7 @@
 
 #include "common/check.h"
 #include "node/snapshot_pin.h"
+#include "node/transfer/piece_rows.h"
 #include "node/wire.h"
 #include "peer.pb.h"
 #include "sm/mem_store.h"
@@ -27,14 +28,17 @@ std::string Encoded(const Decoded& message) {
 // The rows of a piece, as the receiver takes them: the hash that is carried along is that of what was installed.
 void CheckPiece(const pb::SnapshotChunk& chunk) {
   static_cast<void>(ChecksumOf(chunk));
+  const auto parsed = ParseRows(chunk.rows());
   pb::StateRows pieces;
-  if (!pieces.ParseFromString(chunk.rows())) return;
+  if (!pieces.ParseFromString(chunk.rows()) || !parsed) return;
+  CHECK_EQ(parsed->rows.size(), static_cast<std::size_t>(pieces.rows_size()));
   sm::MemStore store;
   sm::RowsHash hash;
   std::vector<sm::Row> rows;
   for (const pb::StateRow& row : pieces.rows()) {
     if (store.Get(row.key())) return;  // no sender sends a row twice
-    hash.Add(row.key(), row.value());
+    const auto& [key, value] = parsed->rows[rows.size()];
+    hash.Add(key, value);
     const auto installer = store.NewInstaller();
     rows.emplace_back(row.key(), row.value());
     installer->Add(rows);

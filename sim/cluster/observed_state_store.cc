@@ -37,8 +37,11 @@ class ObservedInstaller : public sm::Installer {
       : inner_(std::move(inner)), store_(store) {}
 
   using sm::Installer::Add;
-  void Add(std::vector<sm::Row> rows, std::string mark) override { inner_->Add(std::move(rows), std::move(mark)); }
-  void Commit(std::move_only_function<void(bool ok)> done) override {
+  void Add(sm::RowBatch rows, std::string mark, Done written) override {
+    inner_->Add(std::move(rows), std::move(mark), std::move(written));
+  }
+  void Flush(Done done) override { inner_->Flush(std::move(done)); }
+  void Commit(Done done) override {
     ++store_.installs_;
     inner_->Commit([&store = store_, done = std::move(done)](bool ok) mutable {
       if (ok) store.Recount();

@@ -6,12 +6,15 @@
 #include "common/crc32c.h"
 #include "common/mutant.h"
 #include "common/prng.h"
+#include "node/transfer/piece_rows.h"
 #include "node/wire.h"
+#include "sm/state_hash.h"
 
 namespace metasrv::node {
 
-std::uint64_t HashRow(std::uint64_t hash, std::string_view key, std::string_view value) {
-  return Hash64(value, Hash64(key, hash));
+std::uint64_t HashRow(std::uint64_t hash, std::string_view key, std::string_view value, bool short_hash) {
+  hash = Hash64(key, hash);
+  return short_hash && sm::IsHashed(key) ? hash : Hash64(value, hash);
 }
 
 std::uint32_t ChecksumOf(const pb::SnapshotChunk& chunk) {
@@ -37,7 +40,6 @@ SnapshotPin::SnapshotPin(SnapshotMeta meta, std::uint64_t state_hash, std::share
       id_(IdOf(*meta_.last, state_hash)),
       state_(std::move(state)),
       piece_bytes_(piece_bytes),
-      rows_(state_->Scan({}, {})),
       places_(1) {}
 
 pb::SnapshotChunk SnapshotPin::Next(std::size_t bytes_max) {
@@ -62,17 +64,16 @@ pb::SnapshotChunk SnapshotPin::Next(std::size_t bytes_max) {
 
 pb::SnapshotChunk SnapshotPin::Cut() {
   pb::SnapshotChunk chunk;
-  pb::StateRows rows;
-  std::size_t bytes = 0;
-  for (; rows_->Valid() && bytes < piece_bytes_; rows_->Next()) {
-    pb::StateRow* row = rows.add_rows();
-    row->set_key(std::string(rows_->key()));
-    row->set_value(std::string(rows_->value()));
-    hash_ = HashRow(hash_, row->key(), row->value());
-    bytes += row->key().size() + row->value().size();
+  std::string& rows = *chunk.mutable_rows();
+  rows.reserve(piece_bytes_ + piece_bytes_ / 4);  // room for the framing and the last row, mostly
+  for (std::size_t bytes = 0; rows_->Valid() && bytes < piece_bytes_; rows_->Next()) {
+    const std::string_view key = rows_->key();
+    const std::string_view value = rows_->value();
+    AppendRow(key, value, rows);
+    hash_ = HashRow(hash_, key, value, short_hash_);
+    bytes += key.size() + value.size();
   }
   chunk.set_number(next_++);
-  chunk.set_rows(rows.SerializeAsString());
   if (!rows_->Valid()) {
     at_end_ = true;
     auto* done = chunk.mutable_done();
@@ -84,6 +85,10 @@ pb::SnapshotChunk SnapshotPin::Cut() {
   }
   chunk.set_crc(ChecksumOf(chunk));
   return chunk;
+}
+
+void SnapshotPin::SetShortHash(bool short_hash) {
+  if (std::exchange(short_hash_, short_hash) != short_hash) places_.resize(1);
 }
 
 bool SnapshotPin::Seek(std::uint64_t number) {

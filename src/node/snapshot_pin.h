@@ -14,8 +14,9 @@
 
 namespace metasrv::node {
 
-// Folds one row into the hash that both ends compute over all rows in order.
-[[nodiscard]] std::uint64_t HashRow(std::uint64_t hash, std::string_view key, std::string_view value);
+// Folds one row into the hash that both ends compute over all rows in order. A `short_hash` leaves out the values
+// that the state hash covers, which saves a pass over nearly all bytes at each end.
+[[nodiscard]] std::uint64_t HashRow(std::uint64_t hash, std::string_view key, std::string_view value, bool short_hash);
 
 // The checksum of a piece: over its number, its rows and what it says about the end.
 [[nodiscard]] std::uint32_t ChecksumOf(const pb::SnapshotChunk& chunk);
@@ -26,7 +27,7 @@ namespace metasrv::node {
 [[nodiscard]] bool SameId(const pb::SnapshotId& a, const pb::SnapshotId& b);
 
 // A frozen state, cut into numbered pieces of rows in key order. Where a piece begins follows from the rows and the
-// size of the pieces only.
+// size of the pieces only. meta() and id() may be used on any thread, the rest on one at a time: it reads the disk.
 class SnapshotPin {
  public:
   // Requires: meta.last.
@@ -44,8 +45,11 @@ class SnapshotPin {
   [[nodiscard]] bool at_end() const { return at_end_ && !piece_; }
 
   // The next piece, without the fields that name the transfer; the last one says what the whole is. A piece whose rows
-  // take more than `bytes_max` comes in parts, one at a time. Requires: !at_end().
+  // take more than `bytes_max` comes in parts, one at a time. Requires: Seek() has succeeded; !at_end().
   [[nodiscard]] pb::SnapshotChunk Next(std::size_t bytes_max = SIZE_MAX);
+
+  // Chooses the kind of hash. Another kind than before forgets where pieces begin. Requires: a Seek() follows.
+  void SetShortHash(bool short_hash);
 
   // Moves to the beginning of piece `number` if that was cut before, or is the next one.
   [[nodiscard]] bool Seek(std::uint64_t number);
@@ -67,6 +71,7 @@ class SnapshotPin {
   std::vector<Place> places_;  // of pieces 0 .. the furthest that was ever reached
   std::uint64_t next_ = 0;
   std::uint64_t hash_ = 0;
+  bool short_hash_ = false;
   bool at_end_ = false;
   std::optional<pb::SnapshotChunk> piece_;  // that comes in parts, and ...
   std::size_t taken_ = 0;                   // ... how much of its rows was taken

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "common/check.h"
 #include "common/mutant.h"
 #include "node/snapshot_pin.h"
+#include "node/transfer/background.h"
 #include "node/wire.h"
 
 namespace metasrv::node {
@@ -16,6 +16,10 @@ namespace {
 // large one is not flushed all the time.
 constexpr std::uint64_t kFlushShare = 10;
 constexpr std::uint64_t kFlushBytesMax = 64ULL << 20U;
+// Acknowledgements wait while the installer has more than this many pieces to write.
+constexpr std::uint64_t kUnwrittenPiecesMax = 8;
+// More than a sender's window: only repeated chunks get beyond it, and they are dropped.
+constexpr std::size_t kUnverifiedBytesMax = std::size_t{12} << 20U;
 
 std::optional<pb::SnapshotStaging> ParseStaging(const std::optional<std::string>& mark) {
   pb::SnapshotStaging staging;
@@ -86,15 +90,16 @@ void SnapshotReceiver::Open(NodeId from, const pb::SnapshotOffer& offer) {
   transfer.number = offer.transfer();
   auto staged = ParseStaging(store.Staged());
   const bool is_same = staged && (SameId(staged->snapshot(), offer.snapshot()) || MutantOn(Mutant::kS03));
-  if (is_same && !offer.afresh()) {
+  if (is_same && !offer.afresh() && (offer.short_hash() || !staged->short_hash())) {
     transfer.installer = store.ResumeInstaller();
-    transfer.state_hash = sm::RowsHash(staged->state_hash());
     transfer.place = std::move(*staged);
     context_.Emit({TraceKind::kSnapshotReceiveResumed, from.value(), transfer.place.next(), {}});
-    return;
+  } else {
+    transfer.installer = store.NewInstaller();
+    *transfer.place.mutable_snapshot() = offer.snapshot();
+    transfer.place.set_short_hash(offer.short_hash());
   }
-  transfer.installer = store.NewInstaller();
-  *transfer.place.mutable_snapshot() = offer.snapshot();
+  transfer.assembler = std::make_shared<PieceAssembler>(transfer.place);
 }
 
 void SnapshotReceiver::OnChunk(NodeId from, const pb::SnapshotChunk& chunk) {
@@ -106,45 +111,45 @@ void SnapshotReceiver::OnChunk(NodeId from, const pb::SnapshotChunk& chunk) {
     ack.set_unknown(true);
     return send_ack_(from, std::move(ack));
   }
-  if (!MutantOn(Mutant::kS02) && chunk.crc() != ChecksumOf(chunk)) {
-    context_.Emit({TraceKind::kSnapshotChunkDamaged, from.value(), chunk.number(), {}});
-    return;
-  }
-  if (transfer_->stage == Stage::kCollecting && chunk.number() == transfer_->place.next()) Collect(chunk);
+  if (transfer_->stage != Stage::kCollecting || chunk.number() < transfer_->place.next()) return Ack();
+  if (unverified_bytes_ >= kUnverifiedBytesMax) return;
+  const std::size_t bytes = chunk.rows().size();
+  unverified_bytes_ += bytes;
+  const std::shared_ptr<PieceAssembler> assembler = transfer_->assembler;
+  RunInBackground(
+      context_, [assembler, copy = chunk]() mutable { return assembler->Take(std::move(copy)); },
+      [this, assembler, bytes, number = chunk.number()](PieceAssembler::Result result) {
+        unverified_bytes_ -= bytes;
+        if (!stopped_ && transfer_ && transfer_->assembler == assembler) OnAssembled(number, std::move(result));
+      });
+}
+
+void SnapshotReceiver::OnAssembled(std::uint64_t number, PieceAssembler::Result result) {
+  if (result.damaged) return context_.Emit({TraceKind::kSnapshotChunkDamaged, transfer_->from.value(), number, {}});
+  transfer_->part_end = result.part_end;
+  if (transfer_->stage == Stage::kCollecting && result.piece) Collect(*std::move(result.piece));
   if (!stopped_) Ack();
 }
 
-void SnapshotReceiver::Collect(const pb::SnapshotChunk& chunk) {
-  std::string& part = transfer_->part;
-  if (chunk.begin() != part.size()) return;
-  part += chunk.rows();
-  if (!chunk.continues()) CollectRows(std::exchange(part, {}), chunk);
+void SnapshotReceiver::Collect(PieceAssembler::Piece piece) {
+  const std::uint64_t bytes = piece.place.bytes() - transfer_->place.bytes();
+  received_bytes_ += bytes;
+  unwritten_bytes_ += bytes;
+  transfer_->place = std::move(piece.place);
+  // The last piece is not staged: a resumed transfer needs at least one piece, to learn what the whole is.
+  transfer_->installer->Add(std::move(piece.rows), piece.done ? std::string() : transfer_->place.SerializeAsString(),
+                            context_.lifetime.Guard([this, bytes](bool ok) { OnWritten(bytes, ok); }));
+  // Not before the sender would give up: a background thread at either end may be busy for a while.
+  const Duration keep = std::max(context_.options.snapshot_pin_keep, context_.options.snapshot_stall);
+  forget_.Set(context_.Now() + keep, [this] { Forget(); });
+  if (piece.done) return Complete(*piece.done);
+  FlushNowAndThen(bytes);
 }
 
-void SnapshotReceiver::CollectRows(const std::string& serialized, const pb::SnapshotChunk& last_part) {
-  pb::StateRows pieces;
-  if (!pieces.ParseFromString(serialized)) return;
-  std::vector<sm::Row> rows;
-  rows.reserve(static_cast<std::size_t>(pieces.rows_size()));
-  pb::SnapshotStaging& place = transfer_->place;
-  std::uint64_t hash = place.rows_hash();
-  std::uint64_t bytes = 0;
-  for (pb::StateRow& row : *pieces.mutable_rows()) {
-    hash = HashRow(hash, row.key(), row.value());
-    transfer_->state_hash.Add(row.key(), row.value());
-    bytes += row.key().size() + row.value().size();
-    rows.emplace_back(std::move(*row.mutable_key()), std::move(*row.mutable_value()));
-  }
-  received_bytes_ += bytes;
-  place.set_rows_hash(hash);
-  place.set_state_hash(transfer_->state_hash.value());
-  place.set_bytes(place.bytes() + bytes);
-  place.set_next(place.next() + 1);
-  // The last piece is not staged: whoever goes on needs at least one, to hear what the whole is.
-  transfer_->installer->Add(std::move(rows), last_part.has_done() ? std::string() : place.SerializeAsString());
-  forget_.Set(context_.Now() + context_.options.snapshot_pin_keep, [this] { Forget(); });
-  if (last_part.has_done()) return Complete(last_part.done());
-  FlushNowAndThen(bytes);
+void SnapshotReceiver::OnWritten(std::uint64_t bytes, bool ok) {
+  if (!ok) return pump_.Fail({ExitReason::kStateFailed, "state store: writing a snapshot failed"});
+  unwritten_bytes_ -= bytes;
+  if (owes_ack_ && !stopped_) Ack();
 }
 
 void SnapshotReceiver::FlushNowAndThen(std::uint64_t bytes) {
@@ -154,7 +159,7 @@ void SnapshotReceiver::FlushNowAndThen(std::uint64_t bytes) {
   if (flushing_ || transfer_->unflushed_bytes < enough) return;
   flushing_ = true;
   transfer_->unflushed_bytes = 0;
-  context_.env.state_store.Flush(context_.lifetime.Guard([this](bool ok) {
+  transfer_->installer->Flush(context_.lifetime.Guard([this](bool ok) {
     flushing_ = false;
     if (!ok) pump_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
   }));
@@ -230,14 +235,17 @@ void SnapshotReceiver::Forget() {
   if (context_.env.state_store.Staged()) static_cast<void>(context_.env.state_store.NewInstaller());
 }
 
-void SnapshotReceiver::Ack() const {
-  if (!transfer_) return;
+void SnapshotReceiver::Ack() {
+  owes_ack_ = transfer_ && transfer_->stage == Stage::kCollecting &&
+              unwritten_bytes_ > kUnwrittenPiecesMax * context_.options.snapshot_chunk_bytes;
+  if (!transfer_ || owes_ack_) return;
   pb::SnapshotAck ack;
   ack.set_term(transfer_->term.value());
   ack.set_transfer(transfer_->number);
   ack.set_next(transfer_->place.next());
-  ack.set_part_end(transfer_->part.size());
+  ack.set_part_end(transfer_->part_end);
   ack.set_rows_hash(transfer_->place.rows_hash());
+  ack.set_short_hash(transfer_->place.short_hash());
   ack.set_installed(transfer_->stage == Stage::kInstalled);
   ack.set_refused(transfer_->stage == Stage::kUseless);
   ack.set_damaged(transfer_->damaged);

@@ -7,15 +7,16 @@
 
 #include "node/context.h"
 #include "node/pump.h"
+#include "node/transfer/piece_assembler.h"
 #include "sm/machine.h"
-#include "sm/state_hash.h"
 
 namespace metasrv::node {
 
 // The other end of SnapshotSender: collects the pieces of one snapshot in order beside the present state, shows a
 // complete one to consensus, and when consensus wants it replaces the state by it. What was collected is staged on the
 // disk, so that the next transfer of the same snapshot goes on from there, also after a restart and from another
-// sender.
+// sender. Chunks are verified on the background thread and written by the installer; while that lags behind, the
+// receiver withholds its acknowledgements.
 class SnapshotReceiver {
  public:
   using SendAck = std::function<void(NodeId to, pb::SnapshotAck ack)>;
@@ -40,9 +41,9 @@ class SnapshotReceiver {
     Term term;
     std::uint64_t number = 0;
     Stage stage = Stage::kCollecting;
-    pb::SnapshotStaging place;  // what has been collected
-    std::string part;           // of the rows of the next piece
-    sm::RowsHash state_hash{};
+    pb::SnapshotStaging place;                  // what has been collected
+    std::size_t part_end = 0;                   // bytes of the next piece that have arrived
+    std::shared_ptr<PieceAssembler> assembler;  // used on the background thread only
     std::unique_ptr<sm::Installer> installer;
     std::uint64_t unflushed_bytes = 0;
     SnapshotMeta meta;  // once complete
@@ -54,8 +55,9 @@ class SnapshotReceiver {
   [[nodiscard]] bool Contains(const LogId& last) const;
   [[nodiscard]] bool TooOld(const LogId& last) const;
   void Open(NodeId from, const pb::SnapshotOffer& offer);
-  void Collect(const pb::SnapshotChunk& chunk);
-  void CollectRows(const std::string& serialized, const pb::SnapshotChunk& last_part);
+  void OnAssembled(std::uint64_t number, PieceAssembler::Result result);
+  void Collect(PieceAssembler::Piece piece);
+  void OnWritten(std::uint64_t bytes, bool ok);
   void FlushNowAndThen(std::uint64_t bytes);
   void Complete(const pb::SnapshotDone& done);
   [[nodiscard]] bool IsWhole(const pb::SnapshotDone& done, const std::optional<SnapshotMeta>& meta) const;
@@ -63,7 +65,7 @@ class SnapshotReceiver {
   void Discard(Stage stage);
   void EmitEnd(bool arrived) const;
   void Forget();
-  void Ack() const;
+  void Ack();
 
   Context& context_;
   Pump& pump_;
@@ -73,6 +75,9 @@ class SnapshotReceiver {
   std::optional<Transfer> transfer_;
   Timer forget_;
   std::uint64_t received_bytes_ = 0;
+  std::size_t unverified_bytes_ = 0;   // of chunks that wait for the background thread
+  std::uint64_t unwritten_bytes_ = 0;  // of rows that wait for the installer
+  bool owes_ack_ = false;
   bool flushing_ = false;
   bool stopped_ = false;
 };

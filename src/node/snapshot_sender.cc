@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/mutant.h"
+#include "node/transfer/background.h"
 
 namespace metasrv::node {
 namespace {
@@ -14,6 +15,8 @@ constexpr std::size_t kWindowPieces = 4;
 constexpr std::size_t kWindowBytesInPieces = 2;
 // A piece ends with the row that fills it, which may be larger than any message. Beyond this size it goes in parts.
 constexpr std::size_t kPartBytesInPieces = 2;
+// Chunks that are cut before the window has room for them.
+constexpr std::size_t kAheadChunks = 2;
 constexpr int kResendAfterHeartbeats = 2;
 constexpr std::size_t kPinsMax = 3;
 constexpr int kSkipAtOnce = 4;
@@ -69,7 +72,7 @@ void SnapshotSender::Begin(const SendSnapshot& order) {
 }
 
 // The pin of an earlier attempt, as long as the log goes on from there; else the present state.
-std::unique_ptr<SnapshotPin> SnapshotSender::PinFor(NodeId to) {
+std::shared_ptr<SnapshotPin> SnapshotSender::PinFor(NodeId to) {
   DropExpired();
   sent_end_ = {};
   if (auto node = kept_.extract(to)) {
@@ -82,7 +85,7 @@ std::unique_ptr<SnapshotPin> SnapshotSender::PinFor(NodeId to) {
   auto meta = FromStored(machine_.last_applied(), machine_.last_membership());
   CHECK(meta.has_value());
   if (!meta->last) return nullptr;
-  return std::make_unique<SnapshotPin>(std::move(*meta), machine_.state_hash(), context_.env.state_store.NewSnapshot(),
+  return std::make_shared<SnapshotPin>(std::move(*meta), machine_.state_hash(), context_.env.state_store.NewSnapshot(),
                                        context_.options.snapshot_chunk_bytes);
 }
 
@@ -158,39 +161,45 @@ void SnapshotSender::Offer() {
   offer.set_transfer(transfer.number);
   *offer.mutable_snapshot() = transfer.pin->id();
   offer.set_afresh(transfer.afresh);
+  offer.set_short_hash(true);
   send_(transfer.to, encoder_.Encode(transfer.to, std::move(offer)));
 }
 
-void SnapshotSender::GoOnAt(std::uint64_t next, std::uint64_t hash) {
+// A result of the background thread counts only for the transfer and the stage that asked for it.
+bool SnapshotSender::IsAt(std::uint64_t number, Stage stage) const {
+  return transfer_ && transfer_->number == number && transfer_->stage == stage;
+}
+
+void SnapshotSender::GoOnAt(Position peer) {
   Transfer& transfer = *transfer_;
+  transfer.stage = Stage::kSkipping;
+  transfer.progress_at = context_.Now();
   transfer.window.clear();
   transfer.window_bytes = 0;
-  if (transfer.pin->Seek(next)) {
-    if (transfer.pin->hash() == hash) return SendFromHere();
-  } else if (transfer.pin->Seek(0)) {
-    transfer.stage = Stage::kSkipping;
-    transfer.skip_to = next;
-    transfer.skip_hash = hash;
-    return Skip();
-  }
-  OfferAfresh(next);
+  transfer.cutting = 0;
+  transfer.ready.clear();
+  transfer.pieces.reset();
+  Skip(peer, /*seek=*/true);
 }
 
-// The peer has pieces that this pin never cut: another leader sent them, or this node in an earlier life.
-void SnapshotSender::Skip() {
-  SnapshotPin& pin = *transfer_->pin;
-  for (int i = 0; i < kSkipAtOnce && pin.next() < transfer_->skip_to && !pin.at_end(); ++i) {
-    static_cast<void>(pin.Next());
-  }
-  transfer_->progress_at = context_.Now();
-  if (pin.next() < transfer_->skip_to && !pin.at_end()) return pace_.Set(context_.Now(), [this] { Skip(); });
-  const bool same = pin.next() == transfer_->skip_to && pin.hash() == transfer_->skip_hash;
-  if (same && !pin.at_end()) return SendFromHere();
-  OfferAfresh(transfer_->skip_to);
+// The peer may have pieces that this pin never cut: another leader sent them, or this node before a restart.
+void SnapshotSender::Skip(Position peer, bool seek) {
+  const auto step = [pin = transfer_->pin, short_hash = transfer_->short_hash, peer, seek] {
+    pin->SetShortHash(short_hash);
+    if (seek && !pin->Seek(peer.next)) CHECK(pin->Seek(0));
+    for (int i = 0; i < kSkipAtOnce && pin->next() < peer.next && !pin->at_end(); ++i) static_cast<void>(pin->Next());
+    return Position{pin->next(), pin->hash(), pin->at_end()};
+  };
+  RunInBackground(context_, step, [this, number = transfer_->number, peer](Position pin) {
+    if (!IsAt(number, Stage::kSkipping)) return;
+    transfer_->progress_at = context_.Now();
+    if (pin == peer) return SendFrom(peer.next);
+    if (pin.next < peer.next && !pin.at_end) return Skip(peer, /*seek=*/false);
+    OfferAfresh(peer.next);
+  });
 }
 
-void SnapshotSender::SendFromHere() {
-  const std::uint64_t next = transfer_->pin->next();
+void SnapshotSender::SendFrom(std::uint64_t next) {
   if (next > 0) {
     context_.Emit({TraceKind::kSnapshotResumed, transfer_->to.value(), next, {}});
     ++figures_.resumed;
@@ -210,21 +219,56 @@ void SnapshotSender::OfferAfresh(std::uint64_t had) {
 // --- sending
 
 void SnapshotSender::Fill() {
-  Transfer& transfer = *transfer_;
-  const std::size_t piece_bytes = context_.options.snapshot_chunk_bytes;
-  const std::size_t bytes_max = kWindowBytesInPieces * piece_bytes;
-  while (transfer.stage == Stage::kSending && !transfer.pin->at_end() && transfer.window.size() < kWindowPieces &&
-         (transfer.window.empty() || transfer.window_bytes < bytes_max)) {
-    if (context_.Now() < may_send_at_) return pace_.Set(may_send_at_, [this] { Fill(); });
-    pb::SnapshotChunk chunk = transfer.pin->Next(transfer.takes_parts ? kPartBytesInPieces * piece_bytes : SIZE_MAX);
-    const Place place(chunk.number(), chunk.begin());
-    if (transfer.window.empty()) transfer.progress_at = context_.Now();
-    chunk.set_term(transfer.term.value());
-    chunk.set_transfer(transfer.number);
-    std::string& bytes = transfer.window[place] = encoder_.Encode(transfer.to, std::move(chunk));
-    transfer.window_bytes += bytes.size();
-    SendPiece(place, bytes);
+  if (transfer_->stage != Stage::kSending) return;
+  while (!transfer_->ready.empty() && HasRoom()) {
+    if (context_.Now() < may_send_at_) {
+      pace_.Set(may_send_at_, [this] { Fill(); });
+      break;
+    }
+    SendNext();
   }
+  CutAhead();
+}
+
+bool SnapshotSender::HasRoom() const {
+  return transfer_->window.size() < kWindowPieces &&
+         transfer_->window_bytes < kWindowBytesInPieces * context_.options.snapshot_chunk_bytes;
+}
+
+void SnapshotSender::SendNext() {
+  Transfer& transfer = *transfer_;
+  pb::SnapshotChunk chunk = std::move(transfer.ready.front());
+  transfer.ready.pop_front();
+  const Place place(chunk.number(), chunk.begin());
+  if (transfer.window.empty()) transfer.progress_at = context_.Now();
+  chunk.set_term(transfer.term.value());
+  chunk.set_transfer(transfer.number);
+  std::string& bytes = transfer.window[place] = encoder_.Encode(transfer.to, std::move(chunk));
+  transfer.window_bytes += bytes.size();
+  SendPiece(place, bytes);
+}
+
+void SnapshotSender::CutAhead() {
+  Transfer& transfer = *transfer_;
+  const std::size_t bytes_max =
+      transfer.takes_parts ? kPartBytesInPieces * context_.options.snapshot_chunk_bytes : SIZE_MAX;
+  // A whole piece may be as large as a message.
+  const std::size_t ahead = transfer.takes_parts ? kAheadChunks : 1;
+  for (; !transfer.pieces && transfer.cutting + transfer.ready.size() < ahead; ++transfer.cutting) {
+    RunInBackground(
+        context_,
+        [pin = transfer.pin, bytes_max] { return pin->at_end() ? std::nullopt : std::optional(pin->Next(bytes_max)); },
+        [this, number = transfer.number](std::optional<pb::SnapshotChunk> chunk) {
+          if (IsAt(number, Stage::kSending) && chunk) OnCut(*std::move(chunk));
+        });
+  }
+}
+
+void SnapshotSender::OnCut(pb::SnapshotChunk chunk) {
+  --transfer_->cutting;
+  if (chunk.has_done()) transfer_->pieces = chunk.number() + 1;
+  transfer_->ready.push_back(std::move(chunk));
+  Fill();
 }
 
 void SnapshotSender::SendPiece(const Place& place, const std::string& bytes) {
@@ -278,7 +322,8 @@ void SnapshotSender::OnAck(NodeId from, Incarnation disk, const pb::SnapshotAck&
   } else if (transfer_->stage == Stage::kOffering) {
     Watch();
     transfer_->takes_parts = ack.has_part_end();
-    GoOnAt(ack.next(), ack.rows_hash());
+    transfer_->short_hash = ack.short_hash();
+    GoOnAt({ack.next(), ack.rows_hash()});
   } else if (transfer_->stage == Stage::kSending) {
     Acknowledge(ack);
   }
@@ -288,9 +333,9 @@ void SnapshotSender::Acknowledge(const pb::SnapshotAck& ack) {
   Transfer& transfer = *transfer_;
   // What was sent last stays, to ask again whether the peer has installed it all; any answer to it is progress.
   auto acked = transfer.window.lower_bound({ack.next(), ack.part_end()});
-  const bool at_end = transfer.pin->at_end();
+  const bool at_end = transfer.pieces && transfer.ready.empty();
   if (at_end && acked == transfer.window.end()) --acked;
-  const bool all_arrived = at_end && ack.next() == transfer.pin->next();
+  const bool all_arrived = at_end && ack.next() == *transfer.pieces;
   if (acked == transfer.window.begin() && !all_arrived) return;
   for (auto piece = transfer.window.begin(); piece != acked; ++piece) transfer.window_bytes -= piece->second.size();
   transfer.window.erase(transfer.window.begin(), acked);

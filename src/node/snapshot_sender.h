@@ -20,7 +20,8 @@ namespace metasrv::node {
 // Streams the whole state to peers that the log can no longer bring up to date (docs/decisions/0017). One transfer at a
 // time; others wait for their turn. The rows of a frozen state go out in pieces, a few of them unacknowledged, at most
 // at the configured rate. What gets lost is sent again. A peer that makes no progress for a while is given up, but its
-// pin is kept, so that the next attempt goes on where this one ended.
+// pin is kept, so that the next attempt goes on where this one ended. The pin is read on the background
+// thread only.
 class SnapshotSender {
  public:
   using Send = std::function<void(NodeId to, std::string bytes)>;
@@ -48,7 +49,7 @@ class SnapshotSender {
  private:
   enum class Stage : std::uint8_t {
     kOffering,  // waits to hear where the peer is
-    kSkipping,  // cuts pieces that the peer got from somebody else
+    kSkipping,  // the pin moves to where the peer is
     kSending,
     kRefused,  // nothing is sent any more; reported when the timer fires
   };
@@ -61,16 +62,25 @@ class SnapshotSender {
     Stage stage = Stage::kOffering;
     bool afresh = false;       // the peer is asked to forget what it has
     bool takes_parts = false;  // the peer can join the parts of a piece
-    std::unique_ptr<SnapshotPin> pin;
+    bool short_hash = false;   // as the peer has chosen
+    std::shared_ptr<SnapshotPin> pin;
     std::map<Place, std::string> window;  // encoded pieces, or parts of them, that are not acknowledged
     std::size_t window_bytes = 0;
-    std::uint64_t skip_to = 0;
-    std::uint64_t skip_hash = 0;
+    std::size_t cutting = 0;              // chunks that the background thread is asked for
+    std::deque<pb::SnapshotChunk> ready;  // cut, and waiting for room in the window
+    std::optional<std::uint64_t> pieces;  // how many there are, once the last one is cut
     Instant progress_at;
+  };
+  // Where a pin or a peer is: the next piece, and the hash of all rows before it.
+  struct Position {
+    std::uint64_t next = 0;
+    std::uint64_t hash = 0;
+    bool at_end = false;
+    friend bool operator==(const Position&, const Position&) = default;
   };
   // A pin whose transfer was interrupted, or the place that a peer was just brought to.
   struct Kept {
-    std::unique_ptr<SnapshotPin> pin;  // null: only the log behind it is kept
+    std::shared_ptr<SnapshotPin> pin;  // null: only the log behind it is kept
     LogIndex end;
     Place sent_end;
     Instant until;
@@ -78,13 +88,18 @@ class SnapshotSender {
 
   void StartNext();
   void Begin(const SendSnapshot& order);
-  [[nodiscard]] std::unique_ptr<SnapshotPin> PinFor(NodeId to);
+  [[nodiscard]] std::shared_ptr<SnapshotPin> PinFor(NodeId to);
   void Offer();
-  void GoOnAt(std::uint64_t next, std::uint64_t hash);
-  void Skip();
-  void SendFromHere();
+  [[nodiscard]] bool IsAt(std::uint64_t number, Stage stage) const;
+  void GoOnAt(Position peer);
+  void Skip(Position peer, bool seek);
+  void SendFrom(std::uint64_t next);
   void OfferAfresh(std::uint64_t had);
   void Fill();
+  [[nodiscard]] bool HasRoom() const;
+  void SendNext();
+  void CutAhead();
+  void OnCut(pb::SnapshotChunk chunk);
   void SendPiece(const Place& place, const std::string& bytes);
   void Resend();
   void Watch();

@@ -31,11 +31,13 @@ class MemStore::MapInstaller final : public Installer {
   MapInstaller(MemStore& target, PersistentMap rows) : target_(target), rows_(std::move(rows)) {}
 
   using Installer::Add;
-  void Add(std::vector<Row> rows, std::string mark) override {
-    for (Row& row : rows) rows_.Put(std::move(row.first), std::move(row.second));
+  void Add(RowBatch batch, std::string mark, Done written) override {
+    for (const auto& [key, value] : batch.rows) rows_.Put(std::string(key), std::string(value));
     if (!mark.empty()) target_.staged_ = StagedRows{rows_, std::move(mark)};
+    written(true);
   }
-  void Commit(std::move_only_function<void(bool ok)> done) override {
+  void Flush(Done done) override { done(true); }
+  void Commit(Done done) override {
     target_.rows_ = std::move(rows_);
     target_.staged_.reset();
     ++target_.installs_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,6 +10,12 @@
 
 // The part of the contract of sm::Store that is about going on with an unfinished install (docs/STORAGE.md, K16).
 namespace metasrv::test {
+
+inline std::shared_ptr<std::optional<bool>> StartFlushOf(sm::Installer& installer) {
+  auto answer = std::make_shared<std::optional<bool>>();
+  installer.Flush([answer](bool ok) { *answer = ok; });
+  return answer;
+}
 
 TEST_P(StateStoreContract, K16NothingIsStagedWithoutAMark) {
   EXPECT_EQ(store().Staged(), std::nullopt);
@@ -37,6 +44,40 @@ TEST_P(StateStoreContract, K16MarkedRowsAreGoneOnWithAfterTheInstallerWasDropped
   EXPECT_EQ(store().Staged(), std::nullopt);
 }
 
+TEST_P(StateStoreContract, K16RowsBehindTheLastMarkAreForgottenWithTheInstaller) {
+  {
+    const auto installer = store().NewInstaller();
+    installer->Add({{"b", "2"}}, "mark");
+    installer->Add({{"c", "2"}});
+    EXPECT_TRUE(Await(StartFlushOf(*installer)));
+  }
+  ASSERT_EQ(store().Staged(), "mark");
+  ASSERT_TRUE(Await(StartCommit(*store().ResumeInstaller())));
+  EXPECT_EQ(Show(store()), "b=2");
+}
+
+TEST_P(StateStoreContract, K16AnInstallerReleasesRowsBeforeItReportsThemWritten) {
+  const auto installer = store().NewInstaller();
+  auto buffer = std::make_shared<const std::string>("b2");
+  const std::weak_ptr watched = buffer;
+  sm::RowBatch batch{{{std::string_view(*buffer).substr(0, 1), std::string_view(*buffer).substr(1)}}, nullptr};
+  batch.buffer = std::move(buffer);
+  const auto written = std::make_shared<std::optional<bool>>();
+  installer->Add(std::move(batch), "mark", [written](bool ok) { *written = ok; });
+  EXPECT_TRUE(Await(written));
+  EXPECT_TRUE(watched.expired());
+  ASSERT_TRUE(Await(StartCommit(*installer)));
+  EXPECT_EQ(Show(store()), "b=2");
+}
+
+TEST_P(StateStoreContract, K6AFailedFlushOfStagedRowsPoisonsTheStore) {
+  const auto installer = store().NewInstaller();
+  world_->FailNextSync();
+  installer->Add({{"b", "2"}}, "mark");
+  EXPECT_FALSE(Await(StartFlushOf(*installer)));
+  EXPECT_FALSE(store().Write(Putting("c", "1")));
+}
+
 TEST_P(StateStoreContract, K16ANewInstallerForgetsWhatWasStaged) {
   store().NewInstaller()->Add({{"b", "2"}}, "mark");
   {
@@ -51,8 +92,11 @@ TEST_P(StateStoreContract, K16ANewInstallerForgetsWhatWasStaged) {
 }
 
 TEST_P(StateStoreContract, K16ACleanRestartKeepsWhatIsStaged) {
-  store().NewInstaller()->Add({{"b", "2"}}, "mark");
-  EXPECT_TRUE(Flush());
+  {
+    const auto installer = store().NewInstaller();
+    installer->Add({{"b", "2"}}, "mark");
+    EXPECT_TRUE(Await(StartFlushOf(*installer)));
+  }
   Reopen();
   ASSERT_EQ(store().Staged(), "mark");
   {
@@ -80,7 +124,7 @@ TEST_P(StateStoreContract, K16ACrashLeavesTheRowsAndTheMarkOfOneAdd) {
         installer->Add({{key, "2"}}, std::to_string(texts.size() - 1));
         if (prng.Chance(300'000)) Put("own" + std::to_string(i), "1");
         if (!prng.Chance(200'000)) continue;
-        ASSERT_TRUE(Flush());
+        ASSERT_TRUE(Await(StartFlushOf(*installer)));
         durable = texts.size() - 1;
       }
     }

@@ -7,6 +7,7 @@
 #include "consensus/core.h"
 #include "node/snapshot_pin.h"
 #include "node/wire.h"
+#include "sm/layout.h"
 #include "sm/state_hash.h"
 #include "tests/support/node_world.h"
 
@@ -148,10 +149,12 @@ class Stranger {
         },
         [](const std::string&, const io::Transport::Responder&) {});
   }
-  void Offer(std::uint64_t to, std::uint64_t term, std::uint64_t index, std::uint64_t state_hash = 0) {
+  void Offer(std::uint64_t to, std::uint64_t term, std::uint64_t index, std::uint64_t state_hash = 0,
+             bool short_hash = false) {
     pb::SnapshotOffer offer;
     offer.set_term(term);
     offer.set_transfer(5);
+    offer.set_short_hash(short_hash);
     *offer.mutable_snapshot() = IdOf({Term(term), NodeId(8), LogIndex(index)}, state_hash);
     Send(to, offer);
   }
@@ -214,7 +217,7 @@ TEST_F(Snapshots, APieceWithAWrongChecksumIsDroppedAndAskedForAgain) {
   stranger.Send(3, PieceOf(4, "kx"));
   ASSERT_EQ(stranger.acks.size(), 2);
   EXPECT_EQ(stranger.acks[1].next(), 1);
-  EXPECT_EQ(stranger.acks[1].rows_hash(), HashRow(0, "kx", ""));
+  EXPECT_EQ(stranger.acks[1].rows_hash(), HashRow(0, "kx", "", /*short_hash=*/false));
 }
 
 TEST_F(Snapshots, ASnapshotWhoseRowsAreNotWhatWasAnnouncedIsNotInstalled) {
@@ -227,13 +230,46 @@ TEST_F(Snapshots, ASnapshotWhoseRowsAreNotWhatWasAnnouncedIsNotInstalled) {
     stranger.Offer(id, 4, 9, rows_differ ? sm::RowHash("kx", "") : 77);
     pb::SnapshotChunk piece = PieceOf(4, "kx");
     *piece.mutable_done()->mutable_last() = IdOf({Term(4), NodeId(8), LogIndex(9)}, 0).last();
-    piece.mutable_done()->set_rows_hash(rows_differ ? 1 : HashRow(0, "kx", ""));
+    piece.mutable_done()->set_rows_hash(rows_differ ? 1 : HashRow(0, "kx", "", /*short_hash=*/false));
     piece.set_crc(ChecksumOf(piece));
     stranger.Send(id, piece);
     EXPECT_TRUE(fresh.trace.Has("snapshot from node 8 is damaged"));
     EXPECT_TRUE(stranger.acks.back().refused());
     EXPECT_EQ(world.node(id).status().last_applied, std::nullopt);
     EXPECT_EQ(fresh.state.Staged(), std::nullopt);
+  }
+}
+
+TEST_F(Snapshots, ASenderWithoutTheShortHashDoesNotResumeWhatWasStagedWithIt) {
+  Prepare();
+  world.Add(3);
+  Stranger stranger(world);
+  const auto offer_after_restart = [&](bool short_hash) {
+    world.Crash(3);
+    world.StartBare(3);
+    stranger.Offer(3, 4, 9, 0, short_hash);
+    return stranger.acks.back();
+  };
+  world.StartBare(3);
+  stranger.Offer(3, 4, 9, 0, /*short_hash=*/true);
+  stranger.Send(3, PieceOf(4, "kx"));
+  const pb::SnapshotAck resumed = offer_after_restart(true);
+  EXPECT_EQ(resumed.next(), 1);
+  EXPECT_TRUE(resumed.short_hash());
+  const pb::SnapshotAck restarted = offer_after_restart(false);
+  EXPECT_EQ(restarted.next(), 0);
+  EXPECT_FALSE(restarted.short_hash());
+  // The other way round the staged rows keep their kind of hash.
+  stranger.Send(3, PieceOf(4, "kx"));
+  const pb::SnapshotAck upgraded = offer_after_restart(true);
+  EXPECT_EQ(upgraded.next(), 1);
+  EXPECT_FALSE(upgraded.short_hash());
+}
+
+TEST(SnapshotHash, TheShortOneCoversEveryValueThatTheStateHashDoesNot) {
+  for (const std::string_view key : {std::string_view("kx"), sm::kLastAppliedRow, sm::kLastMembershipRow}) {
+    EXPECT_EQ(HashRow(0, key, "a", true) == HashRow(0, key, "b", true), sm::IsHashed(key)) << key;
+    EXPECT_NE(HashRow(0, key, "a", false), HashRow(0, key, "b", false)) << key;
   }
 }
 

@@ -200,7 +200,7 @@ void NodeWorld::StartBare(std::uint64_t id) {
                                       loop,
                                       *machine.transport,
                                       machine.log,
-                                      machine.state,
+                                      *machine.store,
                                       machine.trace,
                                       MixHash(machine.seed, machine.start_count++),
                                       [&machine](const node::Exit& exit) {
@@ -208,7 +208,8 @@ void NodeWorld::StartBare(std::uint64_t id) {
                                         machine.exit = exit;
                                       },
                                       {},
-                                      machine.aside};
+                                      machine.aside,
+                                      machine.background};
   machine.exit.reset();
   auto created = node::Node::Create(machine.options, environment);
   CHECK(created.has_value());

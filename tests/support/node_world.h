@@ -150,7 +150,9 @@ struct Machine {
   sm::MemStore state;
   FakeTrace trace;
   std::unique_ptr<FakeTransport> transport;
-  io::Aside* aside = nullptr;  // not owned
+  io::Aside* aside = nullptr;       // not owned
+  io::Aside* background = nullptr;  // not owned
+  sm::Store* store = &state;        // what the node uses; not owned
   std::unique_ptr<node::Node> node;
   node::NodeOptions options;
   std::vector<std::string> lines;                           // of JoinAndRegister

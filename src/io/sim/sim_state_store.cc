@@ -1,6 +1,7 @@
 #include "io/sim/sim_state_store.h"
 
 #include <utility>
+#include <vector>
 
 #include "common/check.h"
 #include "sm/buffered_bulk_write.h"
@@ -8,18 +9,31 @@
 
 namespace metasrv::io {
 
-// Collects rows in memory; only marks and Commit touch the disk.
+// Collects rows in memory; only marks and Commit touch the disk. As on a real disk, rows wait behind a Flush.
 class SimStateStore::RowInstaller : public sm::Installer {
  public:
   RowInstaller(SimStateStore& store, StateMap rows) : store_(store), rows_(std::move(rows)) {}
 
   using sm::Installer::Add;
-  void Add(std::vector<sm::Row> rows, std::string mark) override {
-    for (sm::Row& row : rows) rows_.Put(std::move(row.first), std::move(row.second));
+  void Add(sm::RowBatch batch, std::string mark, Done written) override {
+    for (const auto& [key, value] : batch.rows) rows_.Put(std::string(key), std::string(value));
     if (!mark.empty()) store_.disk_.StageState(&store_, sm::StagedRows{rows_, std::move(mark)});
+    if (const auto waiting = behind_flush_.lock()) return waiting->push_back(std::move(written));
+    store_.loop_.Post([ok = !store_.disk_.state_.poisoned, written = std::move(written)]() mutable { written(ok); });
   }
 
-  void Commit(std::move_only_function<void(bool ok)> done) override {
+  void Flush(Done done) override {
+    auto waiting = std::make_shared<std::vector<Done>>();
+    behind_flush_ = waiting;
+    waiting->push_back(std::move(done));
+    store_.Flush([waiting = std::move(waiting)](bool ok) mutable {
+      std::vector<Done> all = std::move(*waiting);
+      waiting.reset();
+      for (Done& each : all) each(ok);
+    });
+  }
+
+  void Commit(Done done) override {
     ++store_.installs_;
     store_.disk_.InstallState(&store_, std::move(rows_), std::move(done));
   }
@@ -27,9 +41,12 @@ class SimStateStore::RowInstaller : public sm::Installer {
  private:
   SimStateStore& store_;
   StateMap rows_;
+  std::weak_ptr<std::vector<Done>> behind_flush_;  // callbacks of the last Flush that runs, and of later Adds
 };
 
-SimStateStore::SimStateStore(SimDisk& disk, EventLoop& loop) : disk_(disk) { disk_.AttachState(this, loop); }
+SimStateStore::SimStateStore(SimDisk& disk, EventLoop& loop) : disk_(disk), loop_(loop) {
+  disk_.AttachState(this, loop);
+}
 
 SimStateStore::~SimStateStore() { disk_.DetachState(this); }
 

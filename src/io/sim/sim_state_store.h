@@ -34,6 +34,7 @@ class SimStateStore : public sm::Store {
   class RowInstaller;
 
   SimDisk& disk_;
+  EventLoop& loop_;
   std::uint64_t installs_ = 0;
 };
 

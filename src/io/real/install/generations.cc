@@ -1,11 +1,12 @@
 #include "io/real/install/generations.h"
 
+#include <rocksdb/convenience.h>
 #include <rocksdb/experimental.h>
 
-#include <array>
+#include <algorithm>
+#include <future>
 #include <limits>
 #include <utility>
-#include <vector>
 
 #include "common/check.h"
 #include "io/real/rocks_status.h"
@@ -14,9 +15,13 @@ namespace metasrv::io {
 namespace {
 
 constexpr Generation kNoGeneration = 0;
+constexpr std::string_view kCurrentName = "current";
+constexpr std::string_view kStagedName = "staged";
+// Never read. RocksDB 7.8 fails an assertion on a disk error in a compaction that has nothing but a range tombstone.
+constexpr std::string_view kDroppedName = "dropped";
 
-std::string StagedRow() { return GenerationPrefix(kNoGeneration) + "staged"; }
-std::string CurrentRow() { return GenerationPrefix(kNoGeneration) + "current"; }
+std::string StagedRow() { return GenerationPrefix(kNoGeneration) + std::string(kStagedName); }
+std::string CurrentRow() { return GenerationPrefix(kNoGeneration) + std::string(kCurrentName); }
 
 rocksdb::WriteOptions WithoutWal() {
   rocksdb::WriteOptions options;
@@ -24,25 +29,23 @@ rocksdb::WriteOptions WithoutWal() {
   return options;
 }
 
-rocksdb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
-
-rocksdb::Status PutRow(std::string_view prefix, std::string_view key, std::string_view value,
-                       rocksdb::WriteBatch& rows) {
-  const std::array<rocksdb::Slice, 2> key_parts = {SliceOf(prefix), SliceOf(key)};
-  const rocksdb::Slice value_part = SliceOf(value);
-  return rows.Put({key_parts.data(), 2}, {&value_part, 1});
-}
-
-// The rows of generations [first, end); nothing when there are none.
-rocksdb::Status DropGenerations(rocksdb::DB& db, Generation first, Generation end, rocksdb::WriteBatch& rows) {
-  const std::string lower = GenerationPrefix(first);
+// Whether generations [first, end) have rows.
+std::expected<bool, rocksdb::Status> HasRows(rocksdb::DB& db, Generation first, Generation end) {
   const std::string upper = GenerationPrefix(end);
   const rocksdb::Slice bound(upper);
   rocksdb::ReadOptions options;
   options.iterate_upper_bound = &bound;
   const std::unique_ptr<rocksdb::Iterator> found(db.NewIterator(options));
-  found->Seek(lower);
-  return found->Valid() ? rows.DeleteRange(lower, upper) : found->status();
+  found->Seek(GenerationPrefix(first));
+  if (!found->status().ok()) return std::unexpected(found->status());
+  return found->Valid();
+}
+
+// The rows of generations [first, end); nothing when there are none.
+rocksdb::Status DropGenerations(rocksdb::DB& db, Generation first, Generation end, rocksdb::WriteBatch& rows) {
+  const auto has_rows = HasRows(db, first, end);
+  if (!has_rows) return has_rows.error();
+  return *has_rows ? rows.DeleteRange(GenerationPrefix(first), GenerationPrefix(end)) : rocksdb::Status();
 }
 
 std::optional<Generation> ParseGeneration(std::string_view bytes) {
@@ -97,36 +100,40 @@ std::expected<StoredGenerations, Error> RecoverGenerations(rocksdb::DB& db, bool
   auto staged = ReadStaged(db, *current);
   if (!staged) return std::unexpected(staged.error());
   if (!read_only) {
+    SstBatch::DeleteLeftovers(db);
     const auto status = DropLeftovers(db, *current, *staged);
     if (!status.ok()) return std::unexpected(ToError(status, "clean up state"));
   }
   return StoredGenerations{*current, *std::move(staged)};
 }
 
-// Writes the rows as they come; RocksDB flushes them to disk when there are many.
 class Generations::Install final : public sm::Installer {
  public:
   Install(Generations& owner, Generation generation) : owner_(owner), generation_(generation) {}
   ~Install() override {
-    const bool is_staged = owner_.staged_ && owner_.staged_->generation == generation_;
-    if (!committed_ && !is_staged) owner_.Abandon(generation_);
+    if (committed_) return;
+    owner_.Run([&owner = owner_] {
+      owner.IngestStaged();
+      owner.files_.Discard();
+    });
   }
   Install(const Install&) = delete;
   Install& operator=(const Install&) = delete;
 
   using sm::Installer::Add;
-  void Add(std::vector<sm::Row> rows, std::string mark) override {
-    const std::string prefix = GenerationPrefix(generation_);
-    rocksdb::WriteBatch batch;
-    for (const auto& [key, value] : rows) CHECK(PutRow(prefix, key, value, batch).ok());
-    if (!mark.empty()) {
-      CHECK(batch.Put(StagedRow(), prefix + mark).ok());
-      owner_.staged_ = StagedGeneration{generation_, std::move(mark)};
-    }
-    owner_.Write(batch);
+  void Add(sm::RowBatch rows, std::string mark, Done written) override {
+    CHECK(!committed_);
+    if (!mark.empty()) owner_.staged_ = StagedGeneration{generation_, mark};
+    owner_.Run([&owner = owner_, generation = generation_, rows = std::move(rows),
+                mark = std::move(mark)]() mutable { owner.WriteRows(generation, std::move(rows), std::move(mark)); },
+               std::move(written));
   }
 
-  void Commit(InstallHost::Done done) override {
+  void Flush(Done done) override {
+    owner_.Run([&owner = owner_] { owner.IngestStaged(); }, std::move(done));
+  }
+
+  void Commit(Done done) override {
     CHECK(!committed_);
     committed_ = true;
     owner_.SwitchTo(generation_, std::move(done));
@@ -134,7 +141,7 @@ class Generations::Install final : public sm::Installer {
 
  private:
   Generations& owner_;
-  Generation generation_;
+  const Generation generation_;
   bool committed_ = false;
 };
 
@@ -142,10 +149,10 @@ Generations::Generations(InstallHost& host, std::shared_ptr<rocksdb::DB> db, con
                          StoredGenerations stored)
     : host_(host),
       db_(std::move(db)),
-      options_(options),
       current_(stored.current),
       newest_(stored.staged ? stored.staged->generation : stored.current),
-      staged_(std::move(stored.staged)) {}
+      staged_(std::move(stored.staged)),
+      files_(db_, options) {}
 
 std::unique_ptr<sm::Installer> Generations::NewInstaller() {
   ForgetStaged();
@@ -159,55 +166,96 @@ std::unique_ptr<sm::Installer> Generations::ResumeInstaller() {
   return std::make_unique<Install>(*this, staged_->generation);
 }
 
-// An error poisons the store, and Commit reports it.
-void Generations::Write(rocksdb::WriteBatch& rows) {
-  if (host_.failure()) return;
-  const rocksdb::Status status = db_->Write(WithoutWal(), &rows);
-  if (!status.ok()) host_.Poison(status, "write state");
+void Generations::Run(Worker::Job work, Done done) {
+  worker_.Add([this, work = std::move(work), done = std::move(done)]() mutable {
+    if (!host_.failure()) work();
+    PoisonUnlessOk(files_.status());
+    if (!done) return;
+    // The present state is not more durable for this, whatever the result.
+    host_.Report([done = std::move(done), ok = !host_.failure()](bool) mutable { done(ok); }, false);
+  });
 }
 
-// Flips at once, so that operations take effect in the order they are issued (K1). A flush makes memtables durable
-// oldest first: the flip cannot get to the disk before the rows that it switches to.
-void Generations::SwitchTo(Generation generation, InstallHost::Done done) {
-  rocksdb::WriteBatch rows;
-  CHECK(rows.Put(CurrentRow(), GenerationPrefix(generation)).ok());
-  if (std::exchange(staged_, std::nullopt)) CHECK(rows.Delete(StagedRow()).ok());
-  Write(rows);
-  host_.ShowGeneration(generation);
-  host_.AddJob([this, old = std::exchange(current_, generation), done = std::move(done)]() mutable {
-    const rocksdb::Status status = host_.failure() ? rocksdb::Status() : db_->Flush(rocksdb::FlushOptions());
-    if (!status.ok()) host_.Poison(status, "flush state");
-    host_.Report(std::move(done), !host_.failure());
-    DropOld(old);
+// The last rows and the switch are one ingestion. The store's thread reports it, in order with flushes (K15).
+void Generations::SwitchTo(Generation generation, Done done) {
+  staged_.reset();
+  Run([this, generation] {
+    unflushed_.reset();
+    files_.Put(kNoGeneration, kCurrentName, GenerationPrefix(generation));
+    files_.Delete(kNoGeneration, kStagedName);
+    files_.Ingest();
   });
+  std::promise<void> ingested;
+  Done switched = [this, generation, done = std::move(done)](bool ok) mutable {
+    if (ok) OnSwitched(generation);
+    done(ok);
+  };
+  host_.AddJob([this, ingestion = ingested.get_future(), switched = std::move(switched)]() mutable {
+    ingestion.wait();
+    host_.Report(std::move(switched), !host_.failure());
+  });
+  worker_.Add([ingested = std::move(ingested)]() mutable { ingested.set_value(); });
+}
+
+void Generations::OnSwitched(Generation generation) {
+  host_.ShowGeneration(generation);
+  // Behind the last flush of the old generation.
+  host_.AddJob([this, old = std::exchange(current_, generation)] { Run([this, old] { DropOld(old); }); });
 }
 
 void Generations::ForgetStaged() {
   if (!staged_) return;
-  const Generation generation = std::exchange(staged_, std::nullopt)->generation;
-  rocksdb::WriteBatch rows;
-  CHECK(rows.Delete(StagedRow()).ok());
-  Write(rows);
-  Abandon(generation);
+  Run([this, generation = std::exchange(staged_, std::nullopt)->generation] {
+    files_.Delete(kNoGeneration, kStagedName);
+    files_.Ingest();
+    if (files_.status().ok()) DropUnread(generation);
+  });
 }
 
-void Generations::Abandon(Generation generation) {
-  rocksdb::WriteBatch rows;
-  const rocksdb::Status status = DropGenerations(*db_, generation, generation + 1, rows);
-  if (!status.ok()) host_.Poison(status, "forget a snapshot");
-  if (status.ok() && rows.Count() > 0) Write(rows);
+void Generations::WriteRows(Generation generation, sm::RowBatch batch, std::string mark) {
+  // Rows behind the last mark share no file with staged ones: they may have to be forgotten.
+  if (mark.empty()) IngestStaged();
+  if (!std::ranges::is_sorted(batch.rows)) std::ranges::sort(batch.rows);
+  for (const auto& [key, value] : batch.rows) files_.Put(generation, key, value);
+  if (!mark.empty()) unflushed_ = StagedGeneration{generation, std::move(mark)};
 }
 
-// A crash before this leaves them to the next start.
+void Generations::IngestStaged() {
+  if (!unflushed_) return;
+  files_.Put(kNoGeneration, kStagedName, GenerationPrefix(unflushed_->generation) + unflushed_->mark);
+  files_.Ingest();
+  unflushed_.reset();
+}
+
+// Deleting files frees their space at once, but ignores snapshots. The tombstone covers the rows in other files.
+void Generations::DropUnread(Generation generation) {
+  const std::string lower = GenerationPrefix(generation);
+  const std::string upper = GenerationPrefix(generation + 1);
+  const rocksdb::Slice begin(lower);
+  const rocksdb::Slice end(upper);
+  PoisonUnlessOk(
+      rocksdb::DeleteFilesInRange(db_.get(), db_->DefaultColumnFamily(), &begin, &end, /*include_end=*/false));
+  DropOld(generation);
+}
+
+// A crash before this leaves the rows to the next start.
 void Generations::DropOld(Generation old) {
-  if (host_.failure()) return;
-  Abandon(old);
+  const auto has_rows = HasRows(*db_, old, old + 1);
+  if (!has_rows) return PoisonUnlessOk(has_rows.error());
+  if (!*has_rows) return;
+  files_.Put(kNoGeneration, kDroppedName, GenerationPrefix(old));
+  files_.DeleteAll(old);
+  files_.Ingest();
   // A hint only: without it the old rows would stay on disk until their neighbours are compacted.
   const std::string lower = GenerationPrefix(old);
   const std::string upper = GenerationPrefix(old + 1);
   const rocksdb::Slice begin(lower);
   const rocksdb::Slice end(upper);
   rocksdb::experimental::SuggestCompactRange(db_.get(), &begin, &end).PermitUncheckedError();
+}
+
+void Generations::PoisonUnlessOk(const rocksdb::Status& status) {
+  if (!status.ok()) host_.Poison(status, "install a snapshot");
 }
 
 }  // namespace metasrv::io

@@ -3,13 +3,16 @@
 #include <rocksdb/db.h>
 
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "io/error.h"
 #include "io/real/install/install_host.h"
+#include "io/real/install/sst_batch.h"
 #include "io/real/state_layers.h"
+#include "io/real/worker.h"
 #include "sm/installer.h"
 
 namespace metasrv::io {
@@ -29,10 +32,12 @@ struct StoredGenerations {
 [[nodiscard]] std::expected<StoredGenerations, Error> RecoverGenerations(rocksdb::DB& db, bool read_only);
 
 // Builds new generations of the state, switches to them and deletes old ones (docs/STORAGE.md, "Replacing the state").
-// Owns every row of the database outside the current generation. Used on the loop.
+// Owns every row of the database outside the current generation. Used on the loop; the disk work runs on a thread of
+// its own, so that a transfer does not delay the flushes of the present state.
 class Generations {
  public:
-  // `options`: those of the database. `host` outlives this, and this outlives the jobs that it gives to `host`.
+  // `options`: those of the database. `host` outlives this, and this outlives the jobs that it gives to
+  // `host`.
   Generations(InstallHost& host, std::shared_ptr<rocksdb::DB> db, const rocksdb::Options& options,
               StoredGenerations stored);
 
@@ -44,18 +49,32 @@ class Generations {
  private:
   class Install;
 
-  void Write(rocksdb::WriteBatch& rows);
-  void SwitchTo(Generation generation, InstallHost::Done done);
+  using Done = sm::Installer::Done;
+
+  // Queues `work` for the installer's thread; `done`, if any, runs on the loop afterwards.
+  void Run(Worker::Job work, Done done = nullptr);
+  void SwitchTo(Generation generation, Done done);
+  void OnSwitched(Generation generation);
   void ForgetStaged();
-  void Abandon(Generation generation);
+
+  // On the installer's thread.
+  void WriteRows(Generation generation, sm::RowBatch batch, std::string mark);
+  void IngestStaged();
+  void DropUnread(Generation generation);
   void DropOld(Generation old);
+  void PoisonUnlessOk(const rocksdb::Status& status);
 
   InstallHost& host_;
   const std::shared_ptr<rocksdb::DB> db_;
-  const rocksdb::Options options_;
   Generation current_;
   Generation newest_;
   std::optional<StagedGeneration> staged_;
+
+  // The installer's thread owns these two.
+  SstBatch files_;
+  std::optional<StagedGeneration> unflushed_;  // set: `files_` holds the rows up to this mark, and no others
+
+  Worker worker_{"state-install"};  // last: its jobs use the rest
 };
 
 }  // namespace metasrv::io

@@ -24,7 +24,8 @@ class InstallHost {
   // On the loop; never blocks. Runs `job` on the store's thread, in order with flushes, also when the store closes.
   virtual void AddJob(std::move_only_function<void()> job) = 0;
 
-  // On any thread. Calls `done(ok)` on the loop unless the store is gone; `ok` also means that more is durable.
+  // On any thread. Calls `done(ok)` on the loop unless the store is gone. With `ok` the store also announces that more
+  // of the state is durable.
   virtual void Report(Done done, bool ok) = 0;
   // On any thread. Fails the store for good (K6).
   virtual void Poison(const rocksdb::Status& status, const std::string& what) = 0;
