@@ -74,6 +74,16 @@ TEST_F(CompactionPlan, MergesTheRunsOfAShardWhenNoLevelIsFree) {
   EXPECT_EQ(PlanForReads(input_).value().output_level, kBottomLevel);
 }
 
+TEST_F(CompactionPlan, MergesNewRowsOfANarrowRangeAtOnceAndCompressesOnlyWhatHasCompressed) {
+  Add("appended", 5, "u", "v", 30).raw_bytes = 31 * kMiB;
+  const Compaction step = PlanForReads(input_).value();
+  EXPECT_EQ(step.files, Names{"appended"});
+  EXPECT_EQ(step.output_level, kBottomLevel);
+  EXPECT_FALSE(step.compresses);
+  input_.files.back().raw_bytes = 60 * kMiB;
+  EXPECT_TRUE(PlanForReads(input_).value().compresses);
+}
+
 TEST_F(CompactionPlan, ReclaimsTheShardWithTheMostGarbageFirstAndOnlyIfItFits) {
   Add("over c", 5, "c1", "c2", 1);
   Add("over d", 5, "d1", "d2", 1);

@@ -99,6 +99,29 @@ TEST(GetFromFiles, ReadsALargeIndexOnce) {
   EXPECT_LE(rocksdb::get_perf_context()->index_block_read_count, 1U);
 }
 
+TEST(GetFromFiles, ReadsLittleOfIndexesThatOutgrowTheCache) {
+  const TempDir dir;
+  PumpLoop loop;
+  const io::RocksStateOptions options{
+      .directory = dir / "state", .block_cache_bytes = 256 << 10, .table_bytes = 1 << 20};
+  const auto key = [](std::uint64_t number) { return Numbered("k", number) + std::string(100, 'k'); };
+  const std::string value(3000, 'v');  // a block for each row
+  auto store = io::RocksStateStore::Open(options, loop).value();
+  for (std::uint64_t i = 0; i < 20'000; ++i) {
+    ASSERT_TRUE(store->Write(Putting(key(i), value)));
+    loop.RunUntil([&store] { return !store->IsBacklogged(); });
+  }
+  store.reset();
+  loop.Clear();
+  store = io::RocksStateStore::Open(options, loop).value();
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+  rocksdb::get_perf_context()->Reset();
+  Prng prng(1);
+  for (int i = 0; i < 1000; ++i) ASSERT_EQ(store->Get(key(prng.Between(10'000, 19'999))), value);
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
+  EXPECT_LT(rocksdb::get_perf_context()->block_read_byte / 1000, 32U << 10U);
+}
+
 class NonBlockingReads : public testing::Test {
  protected:
   NonBlockingReads() { Reopen(); }

@@ -29,11 +29,12 @@ class StateSpace : public testing::Test {
  protected:
   StateSpace() { Reopen(kOften); }
 
-  void Reopen(std::chrono::milliseconds reclaim_interval, std::size_t table_bytes = 256 * kKiB) {
+  void Reopen(std::chrono::milliseconds reclaim_interval, std::size_t table_bytes = 256 * kKiB,
+              std::size_t cache_bytes = kMiB) {
     store_.reset();
     loop_.Clear();
     const io::RocksStateOptions options{.directory = dir_ / "state",
-                                        .block_cache_bytes = kMiB,
+                                        .block_cache_bytes = cache_bytes,
                                         .table_bytes = table_bytes,
                                         .env = env_.get(),
                                         .reclaim_interval = reclaim_interval};
@@ -187,6 +188,17 @@ TEST_F(StateSpace, AScanOfAnEmptiedRangeSoonSkipsNoTombstones) {
   Delete("k", 3000);
   EXPECT_TRUE(
       Eventually([this] { return Show(*store_, "k", "k2").empty() && !store_->TryScan("k", "k2")->blocked(); }));
+}
+
+// The test's file system has no page cache, so only the block cache serves a non-blocking read.
+TEST_F(StateSpace, ALargeStateThatFitsIntoTheCacheIsLoadedWithoutAnyRead) {
+  Put("k", 4000, 1000);
+  Reopen(kOften, 256 * kKiB, 32 * kMiB);
+  EXPECT_TRUE(Eventually([this] {
+    std::uint64_t cached = 0;
+    for (std::uint64_t i = 0; i < 4000; ++i) cached += store_->TryGet(Numbered("k", i)).has_value() ? 1 : 0;
+    return cached == 4000;
+  }));
 }
 
 TEST_F(StateSpace, WritesAreBackloggedUntilTheLoopHearsOfTheirFlush) {

@@ -90,6 +90,7 @@ class RocksStateStore::Impl final : public InstallHost {
   void ShowGeneration(Generation generation) override {
     FlushRows();
     rows_.SwitchTo(files_.Freeze(generation));
+    if (compactor_) compactor_->OnSwitched(generation);
   }
 
   void AddJob(Worker::Job job) override { worker_.Add(std::move(job)); }
@@ -115,7 +116,7 @@ class RocksStateStore::Impl final : public InstallHost {
  private:
   [[nodiscard]] std::unique_ptr<Compactor> StartCompactor(const RocksStateOptions& options) {
     return std::make_unique<Compactor>(
-        *database_,
+        *database_, rows_.generation(),
         Compactor::Options{.table_bytes = options.table_bytes,
                            .reclaim_interval = options.reclaim_interval,
                            .before_round = [this](bool is_hinted) { PrepareRound(is_hinted); },

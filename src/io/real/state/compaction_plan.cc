@@ -111,6 +111,7 @@ class Planner {
     const bool is_crowded = top_ == 1 || runs_.size() > std::max(kRunFilesMax, 2 * shards_.size());
     std::optional<Compaction> step;
     if (level0_.size() >= (is_crowded ? 2 : 1) * kLevel0FilesPerRun) step = PushLevel0();
+    if (!step) step = MergeOutgrownShard();
     return !step && is_crowded ? DrainRuns() : step;
   }
 
@@ -192,6 +193,7 @@ class Planner {
 
   [[nodiscard]] Compaction Step(const Files& files, int level, std::vector<std::string> cuts = {}) const {
     Compaction step{.output_level = level, .cuts = std::move(cuts), .file_bytes = file_bytes_};
+    step.compresses = 8 * Bytes(files) < 7 * Sum(files, &SstFile::raw_bytes);
     for (const SstFile* file : files) step.files.push_back(file->name);
     return step;
   }
@@ -224,6 +226,15 @@ class Planner {
     std::vector<std::string> cuts;
     for (const Shard& shard : shards_) cuts.push_back(shard.smallest);
     return Step(files, level, std::move(cuts));
+  }
+
+  // New rows in a narrow range reach the bottom level at once: waiting would save no work.
+  [[nodiscard]] std::optional<Compaction> MergeOutgrownShard() const {
+    for (const Shard& shard : shards_) {
+      if (Bytes(shard.runs) <= std::max(Bytes(shard.bottom), file_bytes_ / 2)) continue;
+      if (auto step = MergeShard(shard)) return step;
+    }
+    return std::nullopt;
   }
 
   // Empties the levels above the lowest run, shard by shard. Shards with a file in level 1 go last, since the drain

@@ -33,6 +33,7 @@ struct Compaction {
   int output_level = kBottomLevel;  // never 0
   std::vector<std::string> cuts;    // ascending keys that begin an output file
   std::uint64_t file_bytes = 0;     // limit of an output file
+  bool compresses = true;           // false when the input did not compress: the attempt is a quarter of the work
 };
 
 // The next step that keeps the number of files that a read must search small.

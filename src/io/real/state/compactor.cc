@@ -30,9 +30,11 @@ std::string Fingerprint(const CompactionInput& input) {
 
 }  // namespace
 
-Compactor::Compactor(StateDatabase& database, Options options)
+Compactor::Compactor(StateDatabase& database, Generation generation, Options options)
     : database_(database),
       options_(std::move(options)),
+      generation_(generation),
+      warmer_(*database.db, database.block_cache->bytes_max(), options_.table_bytes),
       next_round_(Clock::now() + options_.reclaim_interval),
       thread_([this] { Run(); }) {}
 
@@ -86,7 +88,7 @@ void Compactor::Run() {
       changed_.wait_until(lock, Clock::time_point(next_round_));
       continue;
     }
-    has_new_files_ = false;
+    if (!is_round_due) has_new_files_ = false;
     is_working_ = true;
     const bool is_busy = flushes_ >= kBusyFlushes;
     if (is_round_due) {
@@ -94,7 +96,7 @@ void Compactor::Run() {
       next_round_ = Clock::now() + options_.reclaim_interval;
     }
     lock.unlock();
-    status = is_round_due ? Reclaim(is_busy) : RunSteps({}, {});
+    status = is_round_due ? Reclaim(is_busy) : RunSteps({.is_busy = true}, {});
     lock.lock();
     is_working_ = false;
     changed_.notify_all();
@@ -132,16 +134,19 @@ rocksdb::Status Compactor::RunSteps(CompactionInput input, const GarbageSurvey& 
     std::optional<Compaction> step = space_first ? PlanForSpace(input) : std::nullopt;
     if (!step) step = PlanForReads(input);
     if (!step && !survey.empty()) step = PlanForSpace(input);
-    if (!step) return {};
-    const rocksdb::Status status = Compact(*std::move(step));
+    if (!step && !warmer_.LoadNext(input, generation_)) return {};
+    const rocksdb::Status status = step ? Compact(*std::move(step)) : rocksdb::Status::OK();
     // An installer has deleted an input file meanwhile. The next flush or round plans again.
     if (status.IsAborted() || status.IsInvalidArgument()) return {};
     if (!status.ok()) return status;
     const std::lock_guard lock(mutex_);
     ++steps_;
     changed_.notify_all();
-    // Under constant writes there is always another step for reads.
-    if (stopping_ || (survey.empty() && Clock::now() >= next_round_)) return {};
+    // Under constant writes there is always another step for reads. Those go on after the round.
+    if (stopping_ || (survey.empty() && Clock::now() >= next_round_)) {
+      has_new_files_ = true;
+      return {};
+    }
   }
 }
 
@@ -150,6 +155,12 @@ rocksdb::Status Compactor::Observe(CompactionInput& input, const GarbageSurvey& 
   auto files = ListFiles(db, survey);
   if (!files) return files.error();
   input.files = *std::move(files);
+  std::uint64_t metadata_bytes = 0;
+  for (const SstFile& file : input.files) metadata_bytes += file.metadata_bytes;
+  std::uint64_t raw_bytes = 0;
+  for (const SstFile& file : input.files) raw_bytes += file.raw_bytes;
+  database_.block_cache->FitTo(raw_bytes);
+  database_.index_layout->SetMetadataBytes(metadata_bytes);
   input.table_bytes = options_.table_bytes;
   // The store always has a snapshot.
   db.GetIntProperty(rocksdb::DB::Properties::kOldestSnapshotSequence, &input.oldest_snapshot);
@@ -165,7 +176,7 @@ rocksdb::Status Compactor::Observe(CompactionInput& input, const GarbageSurvey& 
 rocksdb::Status Compactor::Compact(Compaction step) {
   database_.cutter->CutBefore(std::move(step.cuts));
   rocksdb::CompactionOptions how;
-  how.compression = database_.options.compression;
+  how.compression = step.compresses ? database_.options.compression : rocksdb::kNoCompression;
   how.output_file_size_limit = step.file_bytes;
   rocksdb::Status status = database_.db->CompactFiles(how, step.files, step.output_level);
   database_.spare_cursor.Drop();

@@ -2,6 +2,7 @@
 
 #include <rocksdb/status.h>
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -13,6 +14,7 @@
 #include <thread>
 #include <vector>
 
+#include "io/real/state/cache_warmer.h"
 #include "io/real/state/compaction_plan.h"
 #include "io/real/state/database.h"
 #include "io/real/state/file_survey.h"
@@ -35,13 +37,15 @@ class Compactor {
   };
 
   // `database` outlives this.
-  Compactor(StateDatabase& database, Options options);
+  Compactor(StateDatabase& database, Generation generation, Options options);
   // Cancels a running compaction. The database takes no writes afterwards.
   ~Compactor();
   Compactor(const Compactor&) = delete;
   Compactor& operator=(const Compactor&) = delete;
 
   void OnFlushed();
+  // Clients read `generation` from now on.
+  void OnSwitched(Generation generation) { generation_ = generation; }
   // Starts the next round at once, after a write that may have deleted much.
   void ReclaimNow();
   // Backpressure for flushes: blocks while level 0 has far too many files and compaction is working on that.
@@ -54,7 +58,7 @@ class Compactor {
 
   void Run();
   [[nodiscard]] rocksdb::Status Reclaim(bool is_busy);
-  // Runs steps until none is left. With a survey, also those that reclaim space.
+  // Runs steps until none is left, and warms the cache between them. With a survey, also steps that reclaim space.
   [[nodiscard]] rocksdb::Status RunSteps(CompactionInput input, const GarbageSurvey& survey);
   [[nodiscard]] rocksdb::Status Observe(CompactionInput& input, const GarbageSurvey& survey) const;
   [[nodiscard]] rocksdb::Status Compact(Compaction step);
@@ -63,6 +67,8 @@ class Compactor {
 
   StateDatabase& database_;
   const Options options_;
+  std::atomic<Generation> generation_;
+  CacheWarmer warmer_;
   std::string last_round_;  // what the last round saw; an unchanged database needs no survey
 
   std::mutex mutex_;

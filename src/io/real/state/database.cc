@@ -1,9 +1,6 @@
 #include "io/real/state/database.h"
 
-#include <rocksdb/cache.h>
-#include <rocksdb/filter_policy.h>
 #include <rocksdb/statistics.h>
-#include <rocksdb/table.h>
 
 #include <utility>
 
@@ -15,28 +12,9 @@
 namespace metasrv::io {
 namespace {
 
-// A block stays in the cache only if it fits into its shard, and the index of a file is one block of megabytes. Few
-// threads read, so one shard serves them all.
-constexpr int kCacheShardBits = 0;
-
-rocksdb::BlockBasedTableOptions TableOptions(const RocksStateOptions& options) {
-  rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(options.block_cache_bytes, kCacheShardBits);
-  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
-  // A record may be as large as thousands of blocks. It shares none with its neighbours, and the index has the first
-  // and the last key of each block: a read beside the record never loads it.
-  table.block_size_deviation = 99;
-  table.index_type = rocksdb::BlockBasedTableOptions::kBinarySearchWithFirstKey;
-  table.index_shortening = rocksdb::BlockBasedTableOptions::IndexShorteningMode::kNoShortening;
-  // Indexes and filters count against the cache, so that memory stays bounded however large the state grows.
-  table.cache_index_and_filter_blocks = true;
-  table.pin_l0_filter_and_index_blocks_in_cache = true;
-  return table;
-}
-
 rocksdb::Options DbOptions(const RocksStateOptions& options, const StateDatabase& database) {
   rocksdb::Options db = BaseOptions(database.env.get());
-  db.table_factory.reset(rocksdb::NewBlockBasedTableFactory(TableOptions(options)));
+  db.table_factory = database.index_layout;
   db.table_properties_collector_factories.push_back(NewFileSampler());
   db.sst_partitioner_factory = database.cutter;
   db.compression = rocksdb::kLZ4Compression;
@@ -68,6 +46,8 @@ std::expected<std::shared_ptr<StateDatabase>, Error> StateDatabase::Open(const R
   auto database = std::make_shared<StateDatabase>();
   database->env = MakeEnv(options);
   database->cutter = std::make_shared<FileCutter>();
+  database->block_cache = std::make_unique<BlockCache>(options.block_cache_bytes);
+  database->index_layout = std::make_shared<IndexLayout>(*database->block_cache);
   database->options = DbOptions(options, *database);
   auto db = options.read_only ? OpenDbToRead(database->options, options.directory)
                               : OpenDb(database->options, options.directory);

@@ -9,8 +9,10 @@
 
 #include "io/error.h"
 #include "io/real/rocks_state_store.h"
+#include "io/real/state/block_cache.h"
 #include "io/real/state/db_cursor.h"
 #include "io/real/state/file_cutter.h"
+#include "io/real/state/index_layout.h"
 #include "io/real/state/tombstone_hints.h"
 
 namespace metasrv::io {
@@ -43,6 +45,8 @@ struct StateDatabase {
 
   std::shared_ptr<rocksdb::Env> env;
   std::shared_ptr<FileCutter> cutter;
+  std::unique_ptr<BlockCache> block_cache;
+  std::shared_ptr<IndexLayout> index_layout;
   rocksdb::Options options;  // valid while `env` lives
   std::shared_ptr<rocksdb::DB> db;
   TombstoneHints hints;

@@ -36,6 +36,12 @@ std::expected<std::vector<LiveFile>, rocksdb::Status> LiveFiles(rocksdb::DB& db)
   return files;
 }
 
+// A flat index has a whole key for each block, and a delta of another.
+std::uint64_t MetadataBytes(const rocksdb::TableProperties& file) {
+  const std::uint64_t key_bytes = file.raw_key_size / std::max<std::uint64_t>(file.num_entries, 1);
+  return file.num_data_blocks * (key_bytes + key_bytes / 2) + file.filter_size;
+}
+
 // Reads the filters and indexes that a lookup of `key` needs, but not its value.
 void CacheMetadata(rocksdb::DB& db, const std::string& key) {
   const std::string behind = key + '\0';
@@ -126,6 +132,8 @@ std::expected<std::vector<SstFile>, rocksdb::Status> ListFiles(rocksdb::DB& db, 
                      .smallest = std::move(meta.smallestkey),
                      .largest = std::move(meta.largestkey),
                      .bytes = meta.size,
+                     .raw_bytes = properties->raw_key_size + properties->raw_value_size,
+                     .metadata_bytes = MetadataBytes(*properties),
                      .entries = properties->num_entries,
                      .tombstones = properties->num_deletions,
                      .has_range_tombstone = properties->num_range_deletions > 0,
