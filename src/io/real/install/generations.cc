@@ -1,7 +1,6 @@
 #include "io/real/install/generations.h"
 
 #include <rocksdb/convenience.h>
-#include <rocksdb/experimental.h>
 
 #include <algorithm>
 #include <future>
@@ -29,23 +28,18 @@ rocksdb::WriteOptions WithoutWal() {
   return options;
 }
 
-// Whether generations [first, end) have rows.
-std::expected<bool, rocksdb::Status> HasRows(rocksdb::DB& db, Generation first, Generation end) {
+// The rows of generations [first, end); nothing when there are none.
+rocksdb::Status DropGenerations(rocksdb::DB& db, Generation first, Generation end, rocksdb::WriteBatch& rows) {
+  const std::string lower = GenerationPrefix(first);
   const std::string upper = GenerationPrefix(end);
   const rocksdb::Slice bound(upper);
   rocksdb::ReadOptions options;
   options.iterate_upper_bound = &bound;
   const std::unique_ptr<rocksdb::Iterator> found(db.NewIterator(options));
-  found->Seek(GenerationPrefix(first));
-  if (!found->status().ok()) return std::unexpected(found->status());
-  return found->Valid();
-}
-
-// The rows of generations [first, end); nothing when there are none.
-rocksdb::Status DropGenerations(rocksdb::DB& db, Generation first, Generation end, rocksdb::WriteBatch& rows) {
-  const auto has_rows = HasRows(db, first, end);
-  if (!has_rows) return has_rows.error();
-  return *has_rows ? rows.DeleteRange(GenerationPrefix(first), GenerationPrefix(end)) : rocksdb::Status();
+  found->Seek(lower);
+  if (!found->Valid()) return found->status();
+  const rocksdb::Status status = rows.Put(RowKey(kNoGeneration, kDroppedName), lower);
+  return status.ok() ? rows.DeleteRange(lower, upper) : status;
 }
 
 std::optional<Generation> ParseGeneration(std::string_view bytes) {
@@ -100,7 +94,6 @@ std::expected<StoredGenerations, Error> RecoverGenerations(rocksdb::DB& db, bool
   auto staged = ReadStaged(db, *current);
   if (!staged) return std::unexpected(staged.error());
   if (!read_only) {
-    SstBatch::DeleteLeftovers(db);
     const auto status = DropLeftovers(db, *current, *staged);
     if (!status.ok()) return std::unexpected(ToError(status, "clean up state"));
   }
@@ -181,8 +174,8 @@ void Generations::SwitchTo(Generation generation, Done done) {
   staged_.reset();
   Run([this, generation] {
     unflushed_.reset();
-    files_.Put(kNoGeneration, kCurrentName, GenerationPrefix(generation));
-    files_.Delete(kNoGeneration, kStagedName);
+    files_.Add(kNoGeneration, kCurrentName, GenerationPrefix(generation));
+    files_.Add(kNoGeneration, kStagedName, std::nullopt);
     files_.Ingest();
   });
   std::promise<void> ingested;
@@ -206,7 +199,7 @@ void Generations::OnSwitched(Generation generation) {
 void Generations::ForgetStaged() {
   if (!staged_) return;
   Run([this, generation = std::exchange(staged_, std::nullopt)->generation] {
-    files_.Delete(kNoGeneration, kStagedName);
+    files_.Add(kNoGeneration, kStagedName, std::nullopt);
     files_.Ingest();
     if (files_.status().ok()) DropUnread(generation);
   });
@@ -216,13 +209,13 @@ void Generations::WriteRows(Generation generation, sm::RowBatch batch, std::stri
   // Rows behind the last mark share no file with staged ones: they may have to be forgotten.
   if (mark.empty()) IngestStaged();
   if (!std::ranges::is_sorted(batch.rows)) std::ranges::sort(batch.rows);
-  for (const auto& [key, value] : batch.rows) files_.Put(generation, key, value);
+  for (const auto& [key, value] : batch.rows) files_.Add(generation, key, value);
   if (!mark.empty()) unflushed_ = StagedGeneration{generation, std::move(mark)};
 }
 
 void Generations::IngestStaged() {
   if (!unflushed_) return;
-  files_.Put(kNoGeneration, kStagedName, GenerationPrefix(unflushed_->generation) + unflushed_->mark);
+  files_.Add(kNoGeneration, kStagedName, GenerationPrefix(unflushed_->generation) + unflushed_->mark);
   files_.Ingest();
   unflushed_.reset();
 }
@@ -238,20 +231,11 @@ void Generations::DropUnread(Generation generation) {
   DropOld(generation);
 }
 
-// A crash before this leaves the rows to the next start.
+// The compactor flushes the tombstone and reclaims the space. A crash before that leaves the rows to the next start.
 void Generations::DropOld(Generation old) {
-  const auto has_rows = HasRows(*db_, old, old + 1);
-  if (!has_rows) return PoisonUnlessOk(has_rows.error());
-  if (!*has_rows) return;
-  files_.Put(kNoGeneration, kDroppedName, GenerationPrefix(old));
-  files_.DeleteAll(old);
-  files_.Ingest();
-  // A hint only: without it the old rows would stay on disk until their neighbours are compacted.
-  const std::string lower = GenerationPrefix(old);
-  const std::string upper = GenerationPrefix(old + 1);
-  const rocksdb::Slice begin(lower);
-  const rocksdb::Slice end(upper);
-  rocksdb::experimental::SuggestCompactRange(db_.get(), &begin, &end).PermitUncheckedError();
+  rocksdb::WriteBatch rows;
+  const rocksdb::Status status = DropGenerations(*db_, old, old + 1, rows);
+  PoisonUnlessOk(status.ok() && rows.Count() > 0 ? db_->Write(WithoutWal(), &rows) : status);
 }
 
 void Generations::PoisonUnlessOk(const rocksdb::Status& status) {

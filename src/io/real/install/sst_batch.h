@@ -1,7 +1,6 @@
 #pragma once
 
 #include <rocksdb/db.h>
-#include <rocksdb/sst_file_writer.h>
 
 #include <cstdint>
 #include <memory>
@@ -10,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "io/real/state_layers.h"
+#include "io/real/state/external_file.h"
 
 namespace metasrv::io {
 
@@ -22,14 +21,8 @@ class SstBatch {
   // `options`: those of the database.
   SstBatch(std::shared_ptr<rocksdb::DB> db, const rocksdb::Options& options);
 
-  // Deletes the files that a crash has left.
-  static void DeleteLeftovers(rocksdb::DB& db);
-
-  // A key that is not above the previous one begins another file.
-  void Put(Generation generation, std::string_view key, std::string_view value);
-  void Delete(Generation generation, std::string_view key);
-  // Deletes all rows of the generation, in the file of the previous Put.
-  void DeleteAll(Generation generation);
+  // No value: a tombstone. A key that is not above the previous one begins another file.
+  void Add(Generation generation, std::string_view key, std::optional<std::string_view> value);
 
   // Ingests what was added since the last Ingest or Discard.
   void Ingest();
@@ -38,19 +31,20 @@ class SstBatch {
   [[nodiscard]] const rocksdb::Status& status() const { return status_; }
 
  private:
-  // Makes `key_` the key of the row, and opens a file that can take it.
-  [[nodiscard]] bool MoveTo(Generation generation, std::string_view key);
-  void OpenFile(Generation generation);
   void FinishFile();
+  void ChooseCompression(const std::string& path);
 
   const std::shared_ptr<rocksdb::DB> db_;
-  const rocksdb::Options options_;
+  const rocksdb::CompressionType compression_;  // of the database
+  rocksdb::Options options_;                    // of the next file
+  int uncompressed_files_ = 0;                  // still to be written
   rocksdb::Status status_;
-  std::optional<rocksdb::SstFileWriter> file_;
-  Generation generation_ = 0;       // of the open file
-  std::string key_;                 // the last one in the open file
   std::vector<std::string> paths_;  // not ingested yet
-  std::uint64_t files_ = 0;
+
+  std::optional<ExternalFile> file_;
+  Generation generation_ = 0;  // of `file_`
+  std::string last_key_;       // of `file_`
+  std::uint64_t bytes_ = 0;    // of the rows in `file_`
 };
 
 }  // namespace metasrv::io
