@@ -27,7 +27,8 @@ void CheckSession(std::string_view bytes, std::size_t piece, bool answers_later)
     answer({200, request.path});
   };
   Owner owner;
-  Http1Session session(handler, owner, {});
+  Backlog backlog(SIZE_MAX);
+  Http1Session session(handler, backlog, owner, {});
   const auto settle = [&] {
     while (!waiting.empty()) std::exchange(waiting, {}).front()({404, "none"});
     std::string out;

@@ -17,8 +17,10 @@ metasrv_layer(NAME io_posix DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/posix" DEPS meta
 metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real" FOLDERS install state
               DEPS metasrv_io metasrv_sm metasrv_io_posix RocksDB::rocksdb-shared Threads::Threads)
 metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"
+              FOLDERS input
               DEPS metasrv_node metasrv_backup metasrv_net nlohmann_json::nlohmann_json OpenSSL::Crypto)
-metasrv_layer(NAME server DEPS metasrv_server_api metasrv_client metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus CLI11::CLI11
+metasrv_layer(NAME server FOLDERS memory
+              DEPS metasrv_server_api metasrv_client metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus CLI11::CLI11
               prometheus-cpp::core OpenSSL::Crypto Threads::Threads)
 file(READ server/cluster.html CLUSTER_PAGE)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/cluster.html)

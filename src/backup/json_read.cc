@@ -154,6 +154,10 @@ bool Cursor::FailJson(error_code error, std::string_view expected) const {
   }
 }
 
+bool Cursor::Count(Element element) const {
+  return !counts_elements() || (*context_->count)(element) || Fail("too many elements");
+}
+
 bool Cursor::Enter() const {
   if (++context_->depth <= kMaxDepth) return true;
   return Fail("recursion limit exceeded");
@@ -356,6 +360,7 @@ bool Cursor::IsNull(bool* out) {
 }
 
 bool Cursor::Skip() {
+  if (!Count(Element::kIgnored)) return false;
   json_type type;
   if (auto error = Type().get(type)) return FailJson(error, "a value");
   switch (type) {
@@ -391,7 +396,7 @@ void JsonParser::MakeRoom(std::size_t size) {
   padded_.resize(size + simdjson::SIMDJSON_PADDING);
 }
 
-std::optional<ParseError> JsonParser::Parse(std::string_view text, const ReadFn& read) {
+std::optional<ParseError> JsonParser::Parse(std::string_view text, const ReadFn& read, const CountElement& count) {
   MakeRoom(text.size());
   std::copy(text.begin(), text.end(), padded_.begin());
   std::fill_n(padded_.begin() + static_cast<std::ptrdiff_t>(text.size()), simdjson::SIMDJSON_PADDING, '\0');
@@ -401,6 +406,7 @@ std::optional<ParseError> JsonParser::Parse(std::string_view text, const ReadFn&
     return ParseError{simdjson::error_message(error), FirstFault(text, error) + 1};
   }
   ReadContext context{&document, std::string_view(padded_).substr(0, text.size())};
+  if (count) context.count = &count;
   Cursor root(&context);
   if (document.is_scalar().value_unsafe()) {
     root.Fail("expected an array or an object");

@@ -16,6 +16,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "backup/elements.h"
 #include "backup/parse.h"
 
 namespace metasrv::backup {
@@ -84,6 +85,7 @@ struct ReadContext {
   int depth = 0;
   int predicates = 0;  // around what is being read
   std::optional<ParseError> error;
+  const CountElement* count = nullptr;  // null: elements are not counted
 };
 
 // A value that has not been read yet. Every value must be read at most once, in the order of the text.
@@ -97,6 +99,10 @@ class Cursor {
   bool Fail(std::string reason) const;
   // 1-based byte position of what is to be read next; just behind the text at its end.
   [[nodiscard]] std::size_t Column() const;
+
+  [[nodiscard]] bool counts_elements() const { return context_->count != nullptr; }
+  // Counts the value as an element; fails when there are too many.
+  bool Count(Element element) const;
 
   bool Object(std::initializer_list<Member> members);
   bool Object(std::span<const KnownName> members, const ReadNth& read);
@@ -189,7 +195,8 @@ class JsonParser {
  public:
   // Reads `text` as one value with `read`, which gets the cursor of the whole text; nothing may follow the value.
   // Requires: the whole text is an array or an object, otherwise it is refused.
-  [[nodiscard]] std::optional<ParseError> Parse(std::string_view text, const ReadFn& read);
+  [[nodiscard]] std::optional<ParseError> Parse(std::string_view text, const ReadFn& read,
+                                                const CountElement& count = {});
 
  private:
   void MakeRoom(std::size_t size);

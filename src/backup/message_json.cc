@@ -139,6 +139,12 @@ bool ReadScalar(Cursor c, const ShapePart& part, const Reflection& reflection, M
   }
 }
 
+// Reads a message that is a field of another one.
+bool ReadChild(Cursor c, const ShapePart& part, Message* out) {
+  const auto element = c.counts_elements() ? ElementOf(part.field->message_type()) : std::nullopt;
+  return (!element || c.Count(*element)) && ReadMessage(c, *part.shape, out);
+}
+
 bool ReadContent(Cursor c, const ShapePart& part, const Reflection& reflection, Message* out) {
   if (part.field == nullptr) return ReadMessage(c, *part.shape, out);
   if (part.shape == nullptr) return ReadScalar(c, part, reflection, out);
@@ -148,9 +154,9 @@ bool ReadContent(Cursor c, const ShapePart& part, const Reflection& reflection, 
       return true;
     });
   }
-  if (!part.is_repeated) return ReadMessage(c, *part.shape, reflection.MutableMessage(out, part.field));
+  if (!part.is_repeated) return ReadChild(c, part, reflection.MutableMessage(out, part.field));
   return c.Array([&part, &reflection, out](Cursor element) {
-    return ReadMessage(element, *part.shape, reflection.AddMessage(out, part.field));
+    return ReadChild(element, part, reflection.AddMessage(out, part.field));
   });
 }
 

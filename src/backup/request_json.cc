@@ -13,13 +13,13 @@ namespace {
 constexpr std::size_t kShortBytes = std::size_t{64} << 10U;
 
 template <class T>
-std::expected<T, ParseError> ParseAs(std::string_view json, bool (*read)(Cursor, T*)) {
+std::expected<T, ParseError> ParseAs(std::string_view json, bool (*read)(Cursor, T*), const CountElement& count) {
   // Most texts are short; the buffers for one serve the next one, too.
   static thread_local JsonParser parser_of_short;
   JsonParser parser_of_long;
   JsonParser& parser = json.size() <= kShortBytes ? parser_of_short : parser_of_long;
   T value;
-  if (auto error = parser.Parse(json, As(read, &value))) return std::unexpected(std::move(*error));
+  if (auto error = parser.Parse(json, As(read, &value), count)) return std::unexpected(std::move(*error));
   return value;
 }
 
@@ -38,7 +38,8 @@ Alternative GetAlternative(auto target) {
 Alternative MGetAlternative(auto target) {
   return With("MGetKV", [=](Cursor c) {
     auto* keys = &Choose<MGetKv>(target)->keys;
-    return c.Object({Required("keys", Each([=](Cursor key) { return key.String(&keys->emplace_back()); }))});
+    return c.Object({Required(
+        "keys", Each([=](Cursor key) { return key.Count(Element::kKey) && key.String(&keys->emplace_back()); }))});
   });
 }
 
@@ -124,12 +125,16 @@ struct ReadWriter {
 
 }  // namespace
 
-std::expected<pb::UpsertKv, ParseError> ParseKvApiRequest(std::string_view json) { return ParseAs(json, ReadKvApi); }
+std::expected<pb::UpsertKv, ParseError> ParseKvApiRequest(std::string_view json, const CountElement& count) {
+  return ParseAs(json, ReadKvApi, count);
+}
 
-std::expected<ReadRequest, ParseError> ParseReadRequest(std::string_view json) { return ParseAs(json, ReadRead); }
+std::expected<ReadRequest, ParseError> ParseReadRequest(std::string_view json, const CountElement& count) {
+  return ParseAs(json, ReadRead, count);
+}
 
-std::expected<ForwardRequest, ParseError> ParseForwardRequest(std::string_view json) {
-  return ParseAs(json, ReadForward);
+std::expected<ForwardRequest, ParseError> ParseForwardRequest(std::string_view json, const CountElement& count) {
+  return ParseAs(json, ReadForward, count);
 }
 
 std::string LeaveRequestJson(std::uint64_t hops, NodeId id) {

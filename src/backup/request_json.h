@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "backup/elements.h"
 #include "backup/parse.h"
 #include "common/ids.h"
 #include "log.pb.h"
@@ -16,9 +17,11 @@
 namespace metasrv::backup {
 
 // The JSON requests of the API (grpc-api.md §5). Unknown members are ignored; everything else is as strict as a backup.
+// `count`, if set, may stop the parser (elements.h).
 
 // `{"UpsertKV":{..}}`, the only request of KvApi (§5.2).
-[[nodiscard]] std::expected<pb::UpsertKv, ParseError> ParseKvApiRequest(std::string_view json);
+[[nodiscard]] std::expected<pb::UpsertKv, ParseError> ParseKvApiRequest(std::string_view json,
+                                                                        const CountElement& count = {});
 
 struct GetKv {
   std::string key;
@@ -32,7 +35,8 @@ struct ListKv {
 using ReadRequest = std::variant<GetKv, MGetKv, ListKv>;
 
 // `{"GetKV":..}`, `{"MGetKV":..}` or `{"ListKV":..}` of KvReadV1 (§5.3).
-[[nodiscard]] std::expected<ReadRequest, ParseError> ParseReadRequest(std::string_view json);
+[[nodiscard]] std::expected<ReadRequest, ParseError> ParseReadRequest(std::string_view json,
+                                                                      const CountElement& count = {});
 
 struct Ping {};
 struct Join {
@@ -50,7 +54,8 @@ struct ForwardRequest {
   std::uint64_t hops = 0;
   std::variant<Ping, Join, Leave, pb::Command, ReadRequest> body;
 };
-[[nodiscard]] std::expected<ForwardRequest, ParseError> ParseForwardRequest(std::string_view json);
+[[nodiscard]] std::expected<ForwardRequest, ParseError> ParseForwardRequest(std::string_view json,
+                                                                            const CountElement& count = {});
 
 // Writers of requests, for the tools.
 [[nodiscard]] std::string LeaveRequestJson(std::uint64_t hops, NodeId id);

@@ -17,12 +17,12 @@ constexpr std::size_t kStandbyConnectionsMax = 128;
 // Answers one request, with "Connection: close": a keep-alive client must not stay with the standby server.
 class StandbySession final : public net::Session {
  public:
-  StandbySession(const AdminPort& port, net::SessionOwner& owner, Instant now)
+  StandbySession(const AdminPort& port, net::Backlog& backlog, net::SessionOwner& owner, Instant now)
       : handler_([this, &port](const net::HttpRequest& request, const net::HttpAnswer& answer) {
           http_.SayGoodbye(true);
           answer(server::AnswerWithoutNode(port.phase(), request));
         }),
-        http_(handler_, owner, now) {}
+        http_(handler_, backlog, owner, now) {}
 
   void Receive(std::string_view bytes, Instant now) override { http_.Receive(bytes, now); }
   [[nodiscard]] bool ReceiveEnd() override { return http_.ReceiveEnd(); }
@@ -94,7 +94,7 @@ void AdminPort::StartStandby() {
   auto listener = std::make_unique<PausableListener>(*bound_, sockets_);
   listener_ = listener.get();
   const auto make_session = [this](net::SessionOwner& owner, const std::string& /*peer*/) {
-    return std::make_unique<StandbySession>(*this, owner, clock_.Now());
+    return std::make_unique<StandbySession>(*this, backlog_, owner, clock_.Now());
   };
   standby_ = std::make_unique<rpc::Port>(rpc::PortOptions{kStandbyConnectionsMax}, std::move(listener), loop_, clock_,
                                          connections_, make_session);

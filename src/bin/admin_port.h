@@ -11,6 +11,7 @@
 #include "io/posix/epoll_loop.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/socket.h"
+#include "net/backlog.h"
 #include "rpc/port.h"
 #include "server/config.h"
 #include "server/probes.h"
@@ -52,6 +53,7 @@ class AdminPort {
   io::EpollLoop loop_{clock_};
   io::Sockets sockets_{loop_, clock_};
   rpc::Connections connections_;
+  net::Backlog backlog_{std::size_t{1} << 20U};
   std::unique_ptr<rpc::Port> standby_;
   PausableListener* listener_ = nullptr;  // owned by standby_
   std::thread thread_;

@@ -65,7 +65,7 @@ int Fail(const std::string& text) {
               << std::endl;
     _exit(kFailure);
   } catch (const std::bad_alloc&) {
-    std::cerr << "Error: the system gives this process no further memory: raise its limit, or lower "
+    std::cerr << "Error: the system gives this process no further memory: raise its limit, or lower `memory_budget`, "
                  "`snapshot_db_block_cache_size` and `log_cache_capacity`"
               << std::endl;
     _exit(kFailure);
@@ -95,6 +95,16 @@ void ReportShutdown() {
   server::CloseLog();
   ExitAtLatestAfter(kClosingMax, 0);
   PrintLine("Databend Metasrv shutdown");
+}
+
+// Stacks count against RLIMIT_AS and RLIMIT_DATA in full, and the usual default is 8 MiB for each of some 30 threads.
+// On an error the default stays.
+void LimitThreadStacks() {
+  constexpr std::size_t kStackBytes = std::size_t{2} << 20U;
+  pthread_attr_t attributes;
+  if (pthread_attr_init(&attributes) != 0) return;
+  if (pthread_attr_setstacksize(&attributes, kStackBytes) == 0) pthread_setattr_default_np(&attributes);
+  pthread_attr_destroy(&attributes);
 }
 
 sigset_t HandledSignals() {
@@ -192,8 +202,9 @@ std::optional<node::Exit> RunUntilEnd(MetaProcess& process, AdminPort& admin_por
 }
 
 // Errors: text for the operator.
-std::expected<std::unique_ptr<MetaProcess>, std::string> Open(const server::Config& config, AdminPort& admin_port) {
-  auto process = MetaProcess::Open(config, admin_port);
+std::expected<std::unique_ptr<MetaProcess>, std::string> Open(const server::Config& config,
+                                                              const server::MemoryPlan& memory, AdminPort& admin_port) {
+  auto process = MetaProcess::Open(config, memory, admin_port);
   if (!process) {
     return std::unexpected(
         server::ExplainDirectory(NameOf(config, "raft_config.raft_dir"), config.raft.raft_dir, process.error()));
@@ -214,9 +225,9 @@ void DiscardOrExit(MetaProcess& process, AdminPort& admin_port, const node::Exit
   _exit(Fail("the data directory was not emptied: " + discarded.error()));
 }
 
-int RunNode(server::Config config, AdminPort& admin_port, Waiter& waiter) {
+int RunNode(server::Config config, const server::MemoryPlan& memory, AdminPort& admin_port, Waiter& waiter) {
   do {
-    const auto process = Open(config, admin_port);
+    const auto process = Open(config, memory, admin_port);
     if (!process) return Fail(process.error());
     PrintLine(server::BannerConfig(config));
     PrintUpgrade();
@@ -231,16 +242,29 @@ int RunNode(server::Config config, AdminPort& admin_port, Waiter& waiter) {
   return 0;
 }
 
+server::MemoryPlan PlanAndLogMemory(const server::Config& config) {
+  const auto system = metasrv::client::ReadSystemMemory();
+  server::MemoryPlan memory = server::PlanMemory(config, system);
+  server::LogInfo(ToString(memory));
+  if (system.limit && system.limit->bytes < memory.budget) {
+    server::LogWarn(memory.source + " is above the " + std::to_string(system.limit->bytes) + " bytes of " +
+                    system.limit->source + ", so the node may run out of memory: lower it, or remove the setting");
+  }
+  return memory;
+}
+
 int Serve(const server::Config& config) {
   if (const std::size_t files = metasrv::RaiseFileLimit(); files < kFilesMin) {
     return Fail("Too many open files: this process may have " + std::to_string(files) +
                 "; raise the limit (`LimitNOFILE` of the unit, `ulimit -n`)");
   }
+  const server::MemoryPlan memory = PlanAndLogMemory(config);
+  metasrv::FitAllocatorTo(memory.budget);
   static Waiter waiter;  // the signal thread outlives this function
   StartSignalThread(waiter);
   AdminPort admin_port(config);
   PrintLine(server::BannerStart());
-  return RunNode(config, admin_port, waiter);
+  return RunNode(config, memory, admin_port, waiter);
 }
 
 // The log of a command that ends by itself is what its user sees: the service's files are for the service's user.
@@ -279,6 +303,7 @@ int Run(const server::Config& config) {
 int main(int argc, char** argv) {
   metasrv::ReserveClosedStandardFiles();
   metasrv::BeginLargePages();
+  LimitThreadStacks();
   std::set_terminate(EndWithCause);
   std::signal(SIGABRT, DieWithLog);
   std::signal(SIGPIPE, SIG_IGN);

@@ -2,6 +2,7 @@
 
 #include <jemalloc/jemalloc.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 
 #include <array>
 #include <atomic>
@@ -25,6 +26,8 @@ namespace {
 constexpr std::size_t kLargeBlock = std::size_t{8} << 20U;
 // jemalloc gives large blocks back at once unless it is told to keep them as long as others.
 constexpr ssize_t kKeepMillis = 10'000;
+// A budget up to this size has no room for memory that is kept after it was freed.
+constexpr std::uint64_t kSmallBudget = std::uint64_t{1} << 30U;
 
 struct Taken {
   void* bytes = nullptr;
@@ -55,6 +58,18 @@ void* Allocate(extent_hooks_t* /*hooks*/, void* at, std::size_t size, std::size_
   return bytes;
 }
 
+// jemalloc keeps the addresses of freed memory for ever, and each arena its own, unless it is told otherwise before its
+// first use. These limits count addresses.
+void UnmapFreedMemoryUnderAddressLimits(int /*argc*/, char** /*argv*/, char** /*envp*/) {
+  for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
+    if (rlimit limit{}; getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
+      malloc_conf = "oversize_threshold:8388608,narenas:4,background_thread:true,max_background_threads:1,retain:false";
+    }
+  }
+}
+// Runs before the constructors of all libraries.
+[[gnu::section(".preinit_array"), gnu::used]] const auto kPreinit = &UnmapFreedMemoryUnderAddressLimits;
+
 // The arena is made with its first block.
 void FindArenaOfLargeBlocks() {
   void* block = std::malloc(kLargeBlock);
@@ -81,6 +96,15 @@ void BeginLargePages() {
   Set(arena + ".dirty_decay_ms", &keep, sizeof keep);
   std::size_t at_once_from = SIZE_MAX;
   Set(arena + ".oversize_threshold", &at_once_from, sizeof at_once_from);
+}
+
+void FitAllocatorTo(std::uint64_t budget_bytes) {
+  if (usual == nullptr || budget_bytes > kSmallBudget) return;
+  for (unsigned index = 0; index <= arena_of_large_blocks; ++index) {
+    const std::string arena = "arena." + std::to_string(index);
+    ssize_t keep_millis = index == arena_of_large_blocks ? 0 : 200;
+    Set(arena + ".dirty_decay_ms", &keep_millis, sizeof keep_millis);
+  }
 }
 
 void EndLargePages() {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+
 namespace metasrv {
 
 // Decides which memory the allocator takes from the system in large pages: all of it while a node starts, since that
@@ -11,5 +13,9 @@ namespace metasrv {
 void BeginLargePages();
 // The node serves from here on.
 void EndLargePages();
+
+// With a small memory budget the allocator returns freed memory to the system early, instead of after 10 s.
+// Requires: BeginLargePages was called.
+void FitAllocatorTo(std::uint64_t budget_bytes);
 
 }  // namespace metasrv

@@ -1,5 +1,6 @@
 #include "bin/meta_process.h"
 
+#include <chrono>
 #include <cmath>
 #include <future>
 #include <iostream>
@@ -41,12 +42,9 @@ namespace {
 using Status = std::expected<void, std::string>;
 
 constexpr Duration kCallGrace = Duration::Seconds(1);
+// Some 20 MiB of answers, at the speed of a copy.
+constexpr std::chrono::milliseconds kListsAhead{10};
 constexpr Duration kPagePatience = Duration::Millis(500);
-// What all clients of a port may hold of requests that are not complete, in requests of the largest size.
-constexpr std::size_t kLargestRequestsHeld = 16;
-// Files that are left for the databases when clients take all others; peers and operators may take a part of them.
-constexpr std::size_t kFilesForClients = 512;
-constexpr std::size_t kFilesForPeers = 384;
 
 std::uint64_t RandomSeed() {
   std::random_device random;
@@ -123,7 +121,10 @@ void WarnOfHalfPair(const std::string& port, const server::TlsFiles& tls) {
 
 // Members are listed in the order in which they are built; Close takes them down in reverse.
 struct MetaProcess::Impl {
-  Impl(const server::Config& given, AdminPort& port) : config(given), admin_port(port) {}
+  Impl(const server::Config& given, const server::MemoryPlan& plan, AdminPort& port)
+      : config(given), memory(plan), admin_port(port) {
+    metrics.SetMemoryBudget(memory.budget);
+  }
 
   Status OpenStores();
   Status StartNode();
@@ -139,6 +140,7 @@ struct MetaProcess::Impl {
   node::Exit WithCause(node::Exit exit) const;
 
   const server::Config config;
+  const server::MemoryPlan memory;
   AdminPort& admin_port;
   Events events;
   io::OsClock clock;
@@ -151,7 +153,7 @@ struct MetaProcess::Impl {
   io::EpollLoop loop{clock};
   server::SelfReport self_report{metrics, loop, clock};
   io::Sockets sockets{loop, clock};
-  NodePorts ports{sockets, [this](const std::function<void()>& task) { RunOnLoop(task); }};
+  NodePorts ports{sockets, [this](const std::function<void()>& task) { RunOnLoop(task); }, memory.connections};
   std::unique_ptr<io::LogStore> log_store;
   std::unique_ptr<io::RocksStateStore> state_store;
   std::unique_ptr<TlsWatch> peer_certificates;
@@ -202,10 +204,11 @@ Status MetaProcess::Impl::OpenStores() {
   if (!log) return Unusable(log.error());
   log_store = std::move(*log);
   admin_port.SetPhase(server::Phase::kRecovering);
-  const std::size_t cache_bytes = config.raft.snapshot_db_block_cache_size;
-  auto state = io::RocksStateStore::Open(
-      {.directory = dir->paths().state, .block_cache_bytes = cache_bytes, .on_durable = [this] { MarkDurableState(); }},
-      loop);
+  auto state = io::RocksStateStore::Open({.directory = dir->paths().state,
+                                          .block_cache_bytes = memory.block_cache,
+                                          .table_bytes = memory.row_table,
+                                          .on_durable = [this] { MarkDurableState(); }},
+                                         loop);
   if (!state) return Unusable(state.error());
   state_store = std::move(*state);
   io::KeepReserve(config.raft.raft_dir);
@@ -234,10 +237,11 @@ Status MetaProcess::Impl::MakeDialers() {
 }
 
 Status MetaProcess::Impl::StartNode() {
-  const node::NodeOptions options = ToNodeOptions(config);
+  const node::NodeOptions options = ToNodeOptions(config, memory);
   if (auto made = MakeDialers(); !made) return made;
   rpc::PeerTransportOptions network;
   network.message_bytes_max = config.raft.raft_grpc_max_message_size.value_or(network.message_bytes_max);
+  network.queue_bytes_max = memory.peer_queue;
   network.explain = [this](std::string reason) { return server::ExplainUnreachable(config.raft, std::move(reason)); };
   network.secret = config.raft.raft_secret.value_or("");
   network.check_secret = [this](const auto& secret, const std::string& from) { return secrets.Check(secret, from); };
@@ -258,12 +262,14 @@ Status MetaProcess::Impl::StartNode() {
   node = std::move(*created);
   if (auto valid = ValidateForPeers(config); !valid && HasPeers(node->status())) return valid;
   handle = std::make_unique<server::NodeHandle>(loop, *node);
-  lists = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "lists"});
+  lists = std::make_unique<server::ThreadAside>(loop,
+                                                server::AsideOptions{.name = "lists", .undelivered_max = kListsAhead});
   exports = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "exports", .in_background = true});
   const auto writes = [this] { return node->status().last_applied.value_or(LogId()).index.value(); };
   paced_exports = std::make_unique<server::PacedAside>(*exports, loop, clock, writes);
   api = std::make_unique<server::ApiContext>(
       server::ApiContext{*node, sessions, recorder, clock, *lists, *paced_exports});
+  api->reply_bytes_max = options.reply_bytes_max;
   WarnOfOtherId();
   return {};
 }
@@ -288,10 +294,9 @@ void MetaProcess::Impl::MarkDurableState() const {
 
 Status MetaProcess::Impl::StartRaftPort() {
   raft_api = std::make_unique<server::RaftApi>(
-      *api, [this](const auto& secret, const std::string& from) { return secrets.Check(secret, from); });
-  net::ServerOptions options;
-  options.message_bytes_max = config.raft.raft_grpc_max_message_size.value_or(options.message_bytes_max);
-  raft_port = std::make_unique<GrpcPort>(options, kLargestRequestsHeld * options.message_bytes_max);
+      *api, [this](const auto& secret, const std::string& from) { return secrets.Check(secret, from); },
+      RequestLimitsOf(config, memory));
+  raft_port = std::make_unique<GrpcPort>(config.raft.raft_grpc_max_message_size, memory.calls, memory);
   transport->AddTo(raft_port->methods);
   raft_api->AddTo(raft_port->methods);
   PortPlan plan{.host = config.raft.raft_listen_host, .port = config.raft.raft_api_port};
@@ -339,13 +344,9 @@ Status MetaProcess::Impl::StartAdminPort() {
 
 Status MetaProcess::Impl::StartClientPort() {
   meta_api = std::make_unique<server::MetaApi>(
-      *api, server::ClientLimits{config.limits, config.watch.streams_per_connection_max});
+      *api, server::ClientLimits{RequestLimitsOf(config, memory), config.watch.streams_per_connection_max});
   reflection = std::make_unique<server::Reflection>(*api, std::vector<std::string>{"meta.MetaService"});
-  net::ServerOptions options;
-  options.message_bytes_max = config.grpc_api_max_message_size.value_or(options.message_bytes_max);
-  options.streams_max =
-      static_cast<std::uint32_t>(std::min<std::uint64_t>(config.streams_per_connection_max, UINT32_MAX));
-  client_port = std::make_unique<GrpcPort>(options, kLargestRequestsHeld * options.message_bytes_max);
+  client_port = std::make_unique<GrpcPort>(config.grpc_api_max_message_size, config.streams_per_connection_max, memory);
   meta_api->AddTo(client_port->methods);
   reflection->AddTo(client_port->methods);
   const auto listen = server::SplitHostPort(config.grpc_api_address);
@@ -389,8 +390,9 @@ MetaProcess::MetaProcess(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 MetaProcess::~MetaProcess() { Close(); }
 
 std::expected<std::unique_ptr<MetaProcess>, std::string> MetaProcess::Open(const server::Config& config,
+                                                                           const server::MemoryPlan& memory,
                                                                            AdminPort& admin_port) {
-  auto impl = std::make_unique<Impl>(config, admin_port);
+  auto impl = std::make_unique<Impl>(config, memory, admin_port);
   if (auto opened = impl->OpenStores(); !opened) return std::unexpected(opened.error());
   return std::unique_ptr<MetaProcess>(new MetaProcess(std::move(impl)));
 }

@@ -8,6 +8,7 @@
 #include "bin/admin_port.h"
 #include "node/exit.h"
 #include "server/config.h"
+#include "server/memory/budget.h"
 
 namespace metasrv {
 
@@ -25,6 +26,7 @@ class MetaProcess {
   // Opens the data directory alone, so that its state can be shown and judged. `admin_port` outlives the result.
   // Errors: text for the operator.
   [[nodiscard]] static std::expected<std::unique_ptr<MetaProcess>, std::string> Open(const server::Config& config,
+                                                                                     const server::MemoryPlan& memory,
                                                                                      AdminPort& admin_port);
   ~MetaProcess();
   MetaProcess(const MetaProcess&) = delete;

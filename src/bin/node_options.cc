@@ -25,14 +25,14 @@ std::vector<Endpoint> ToEndpoints(const std::vector<std::string>& addresses) {
 
 }  // namespace
 
-node::NodeOptions ToNodeOptions(const server::Config& config) {
+node::NodeOptions ToNodeOptions(const server::Config& config, const server::MemoryPlan& memory) {
   const server::RaftConfig& raft = config.raft;
   node::NodeOptions options;
   options.raft.id = NodeId(raft.id);
   options.raft.heartbeat_interval = Millis(raft.heartbeat_interval);
   options.raft.election_timeout_min = options.raft.heartbeat_interval * 2;
   options.raft.election_timeout_max = options.raft.heartbeat_interval * 3;
-  options.raft.log_cache = {.bytes_max = raft.log_cache_capacity, .items_max = raft.log_cache_max_items};
+  options.raft.log_cache = {.bytes_max = memory.log_cache, .items_max = raft.log_cache_max_items};
   options.raft.lease = raft.read_lease;
   options.raft.clock_drift_bound_ppm = static_cast<std::uint32_t>(raft.clock_drift_bound_ppm);
   options.raft_advertise = {raft.raft_advertise_host, raft.raft_api_port};
@@ -55,7 +55,12 @@ node::NodeOptions ToNodeOptions(const server::Config& config) {
       std::clamp<std::uint64_t>(raft.snapshot_chunk_size, 1, std::min(payload_bytes / 2, kChunkBytesMax));
   options.snapshot_rate_bytes = raft.snapshot_send_rate;
   options.data_directory = raft.raft_dir;
-  options.watch = {config.watch.on, config.watch.streams_max, config.watch.buffer_bytes, config.watch.memory_bytes};
+  options.watch = {config.watch.on, config.watch.streams_max, config.watch.buffer_bytes, memory.watches};
+  options.pending_bytes_max = memory.pending_writes;
+  options.raft.uncommitted_bytes_max = std::min<std::size_t>(options.raft.uncommitted_bytes_max, memory.decoded);
+  options.keep_log_bytes = raft.max_applied_log_bytes_to_keep.value_or(options.keep_log_bytes);
+  options.reply_bytes_max =
+      std::max({options.reply_bytes_max, message_bytes, config.grpc_api_max_message_size.value_or(0)});
   return options;
 }
 

@@ -2,10 +2,11 @@
 
 #include "node/options.h"
 #include "server/config.h"
+#include "server/memory/budget.h"
 
 namespace metasrv {
 
 // What the configuration says to the node.
-[[nodiscard]] node::NodeOptions ToNodeOptions(const server::Config& config);
+[[nodiscard]] node::NodeOptions ToNodeOptions(const server::Config& config, const server::MemoryPlan& memory);
 
 }  // namespace metasrv

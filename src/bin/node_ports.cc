@@ -11,8 +11,27 @@ namespace {
 
 // More files than this are not of use to anybody.
 constexpr rlim_t kFilesMax = 1'000'000;
+// Besides one request of the largest size, the intake always has room for two HTTP/2 stream windows.
+constexpr std::size_t kIntakeSlackBytes = std::size_t{8} << 20U;
+// One connection may hold this fraction of the port's unread answers before its next requests wait.
+constexpr std::size_t kAnswerShares = 4;
+
+net::ServerOptions OptionsOf(std::optional<std::uint64_t> message_bytes_max, std::uint64_t streams_max,
+                             const server::MemoryPlan& memory) {
+  net::ServerOptions options;
+  options.message_bytes_max = message_bytes_max.value_or(options.message_bytes_max);
+  options.streams_max = static_cast<std::uint32_t>(std::min<std::uint64_t>(streams_max, UINT32_MAX));
+  options.answers_bytes_max = std::min<std::size_t>(options.answers_bytes_max, memory.answers / kAnswerShares);
+  return options;
+}
 
 }  // namespace
+
+GrpcPort::GrpcPort(std::optional<std::uint64_t> message_bytes_max, std::uint64_t streams_max,
+                   const server::MemoryPlan& memory)
+    : options(OptionsOf(message_bytes_max, streams_max, memory)),
+      intake(std::max<std::size_t>(memory.intake, options.message_bytes_max + kIntakeSlackBytes),
+             {.decoded_bytes_max = memory.decoded, .answers_bytes_max = memory.answers, .calls_max = memory.calls}) {}
 
 std::size_t RaiseFileLimit() {
   rlimit files{};
@@ -22,8 +41,10 @@ std::size_t RaiseFileLimit() {
   return setrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur : before;
 }
 
-NodePorts::NodePorts(io::Sockets& sockets, RunOnLoop run_on_loop)
-    : sockets_(sockets), run_on_loop_(std::move(run_on_loop)), files_max_(RaiseFileLimit()) {}
+NodePorts::NodePorts(io::Sockets& sockets, RunOnLoop run_on_loop, std::size_t connections_max)
+    : sockets_(sockets),
+      run_on_loop_(std::move(run_on_loop)),
+      files_max_(std::min(RaiseFileLimit(), connections_max + kFilesForClients)) {}
 
 std::expected<void, std::string> NodePorts::Open(const PortPlan& plan, GrpcPort& port) {
   const auto bound = BoundPort::Bind(plan, "h2");
@@ -44,7 +65,7 @@ std::expected<void, std::string> NodePorts::Open(const PortPlan& plan, HttpPort&
 
 std::expected<void, std::string> NodePorts::Open(const BoundPort& bound, HttpPort& port) {
   auto opened = Open(bound, [this, &port](net::SessionOwner& owner, const std::string& /*peer*/) {
-    return std::make_unique<net::Http1Session>(port.handler, owner, sockets_.clock().Now());
+    return std::make_unique<net::Http1Session>(port.handler, port.backlog, owner, sockets_.clock().Now());
   });
   if (!opened) return std::unexpected(opened.error());
   port.port = std::move(*opened);

@@ -4,6 +4,7 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "bin/bound_port.h"
@@ -13,13 +14,18 @@
 #include "net/methods.h"
 #include "net/server_session.h"
 #include "rpc/port.h"
+#include "server/memory/budget.h"
 
 namespace metasrv {
 
+// Files that are left for the databases when clients take all others; peers and operators may take a part of them.
+inline constexpr std::size_t kFilesForClients = 512;
+inline constexpr std::size_t kFilesForPeers = 384;
+
 // A gRPC port: its methods, and what its clients may take.
 struct GrpcPort {
-  GrpcPort(const net::ServerOptions& what_clients_may, std::size_t intake_bytes)
-      : options(what_clients_may), intake(intake_bytes) {}
+  // `streams_max`: calls of one connection at a time; 0: no limit.
+  GrpcPort(std::optional<std::uint64_t> message_bytes_max, std::uint64_t streams_max, const server::MemoryPlan& memory);
 
   net::ServerOptions options;
   net::Methods methods;
@@ -29,7 +35,10 @@ struct GrpcPort {
 
 // An HTTP/1.1 port.
 struct HttpPort {
+  static constexpr std::size_t kBacklogBytes = std::size_t{8} << 20U;
+
   net::HttpHandler handler;
+  net::Backlog backlog{kBacklogBytes};
   std::unique_ptr<rpc::Port> port;
 };
 
@@ -42,8 +51,8 @@ class NodePorts {
   // Runs a task on the event loop and waits for it.
   using RunOnLoop = std::function<void(std::function<void()>)>;
 
-  // Everything borrowed outlives the ports.
-  NodePorts(io::Sockets& sockets, RunOnLoop run_on_loop);
+  // Everything borrowed outlives the ports. `connections_max`: of clients; peers and operators get a few more.
+  NodePorts(io::Sockets& sockets, RunOnLoop run_on_loop, std::size_t connections_max);
 
   // Errors: the reason, naming the address or the file.
   [[nodiscard]] std::expected<void, std::string> Open(const PortPlan& plan, GrpcPort& port);

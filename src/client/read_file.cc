@@ -18,8 +18,9 @@ std::expected<std::string, std::error_code> ReadFile(const std::string& path) {
   do {
     count = read(file, piece.data(), piece.size());
     if (count > 0) text.append(piece.data(), static_cast<std::size_t>(count));
-  } while (count > 0 || (count < 0 && errno == EINTR));
+  } while ((count > 0 && text.size() <= kFileBytesMax) || (count < 0 && errno == EINTR));
   if (count == 0) return close(file), text;
+  if (count > 0) errno = EFBIG;
   auto error = failed();
   close(file);
   return error;

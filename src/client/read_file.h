@@ -1,10 +1,14 @@
 #pragma once
 
+#include <cstddef>
 #include <expected>
 #include <string>
 #include <system_error>
 
 namespace metasrv::client {
+
+// Of a configuration, a certificate or a script. A longer file fails with EFBIG.
+inline constexpr std::size_t kFileBytesMax = std::size_t{32} << 20U;
 
 // Everything that can be read from `path`, a file or a pipe. Errors: the system's, also for a directory.
 [[nodiscard]] std::expected<std::string, std::error_code> ReadFile(const std::string& path);

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <fstream>
 #include <utility>
+#include <vector>
 
 #include "common/space_text.h"
 #include "ctl/packing.h"
@@ -26,6 +27,11 @@ using Status = std::expected<void, std::string>;
 constexpr std::size_t kBlockBytes = std::size_t{256} * 1024;
 // After a line larger than this the room for it is given back.
 constexpr std::size_t kKeptBytes = std::size_t{8} * 1024 * 1024;
+// Decoding a line takes so much memory for each byte (the JSON parser's index and copies), and for each object.
+constexpr std::uint64_t kMemoryPerByte = 10;
+constexpr std::uint64_t kMemoryPerObject = 256;
+// The program and its stores.
+constexpr std::uint64_t kMemoryBesideALine = std::uint64_t{256} << 20U;
 constexpr std::string_view kBlanks = " \t\r";
 
 std::unexpected<std::string> Errno(const std::string& what) {
@@ -42,6 +48,10 @@ std::unexpected<std::string> NotWritten(const std::string& shown, const std::str
   return std::unexpected(text + "; " +
                          DescribeFullDisk(name, unknown ? std::nullopt : std::optional(space.available), bytes) +
                          ", or export to another disk");
+}
+
+std::uint64_t MemoryForALine(const client::MemoryLimit& limit) {
+  return limit.bytes - std::min(limit.bytes / 2, kMemoryBesideALine);
 }
 
 class StreamSource final : public ByteSource {
@@ -266,10 +276,12 @@ std::expected<std::unique_ptr<ByteSink>, std::string> OpenSink(const std::string
 
 std::expected<std::unique_ptr<BackupReader>, std::string> BackupReader::Open(const std::string& db,
                                                                              std::istream& otherwise,
-                                                                             std::size_t line_bytes_max) {
+                                                                             std::size_t line_bytes_max,
+                                                                             const client::SystemMemory& memory) {
   std::unique_ptr<BackupReader> reader(new BackupReader);
   reader->name_ = db.empty() ? "<stdin>" : db;
   reader->line_bytes_max_ = line_bytes_max;
+  reader->memory_ = memory.limit.value_or(client::MemoryLimit{memory.ram_bytes, "RAM"});
   std::unique_ptr<std::istream> file;
   if (!db.empty()) {
     file = std::make_unique<std::ifstream>(db, std::ios::binary);
@@ -294,20 +306,47 @@ std::expected<std::unique_ptr<BackupReader>, std::string> BackupReader::Open(con
   return reader;
 }
 
-std::expected<bool, std::string> BackupReader::Fill() {
-  if (end_ - begin_ > line_bytes_max_) {
+std::unexpected<std::string> BackupReader::NoMemory(const std::string& size) const {
+  return std::unexpected(name_ + ": line " + std::to_string(lines_ + 1) + " " + size +
+                         ", which is the limit with the " + std::to_string(memory_.bytes >> 20U) + " MiB of " +
+                         memory_.source + ": check that the file is a backup, or give this command more memory");
+}
+
+Status BackupReader::CheckLength(std::size_t bytes) const {
+  if (bytes > line_bytes_max_) {
     return std::unexpected(name_ + ": line " + std::to_string(lines_ + 1) + " is longer than " +
                            std::to_string(line_bytes_max_) + " bytes: no meta service writes such a line");
   }
+  const std::uint64_t bytes_max = MemoryForALine(memory_) / kMemoryPerByte;
+  return bytes <= bytes_max ? Status() : NoMemory("is longer than " + std::to_string(bytes_max) + " bytes");
+}
+
+Status BackupReader::CheckObjects(std::string_view line) const {
+  const std::uint64_t objects_max = MemoryForALine(memory_) / 2 / kMemoryPerObject;
+  const bool fits = line.size() <= objects_max || std::cmp_less_equal(std::ranges::count(line, '{'), objects_max);
+  return fits ? Status() : NoMemory("has more than " + std::to_string(objects_max) + " objects");
+}
+
+bool BackupReader::Resize(std::size_t bytes) {
+  void* const moved = std::realloc(buffer_.get(), bytes);
+  if (moved == nullptr) return false;
+  static_cast<void>(buffer_.release());
+  buffer_.reset(static_cast<char*>(moved));
+  capacity_ = bytes;
+  return true;
+}
+
+std::expected<bool, std::string> BackupReader::Fill() {
+  if (auto fits = CheckLength(end_ - begin_); !fits) return std::unexpected(fits.error());
   if (begin_ > 0) {
-    std::copy(buffer_.begin() + static_cast<std::ptrdiff_t>(begin_),
-              buffer_.begin() + static_cast<std::ptrdiff_t>(end_), buffer_.begin());
+    std::memmove(buffer_.get(), buffer_.get() + begin_, end_ - begin_);
     end_ -= std::exchange(begin_, 0);
   }
-  if (buffer_.size() > kKeptBytes && end_ < kBlockBytes)
-    buffer_ = std::vector(buffer_.begin(), buffer_.begin() + kBlockBytes);
-  if (end_ == buffer_.size()) buffer_.resize(std::max(kBlockBytes, 2 * buffer_.size()));
-  const auto read = source_->Read(std::span(buffer_).subspan(end_));
+  const bool shrinks = capacity_ > kKeptBytes && end_ < kBlockBytes;
+  if ((shrinks || end_ == capacity_) && !Resize(shrinks ? kBlockBytes : std::max(kBlockBytes, end_ + end_ / 4))) {
+    return NoMemory("is longer than " + std::to_string(end_) + " bytes");
+  }
+  const auto read = source_->Read(std::span(buffer_.get() + end_, std::min(capacity_ - end_, kBlockBytes)));
   if (!read) return std::unexpected(name_ + ": " + read.error());
   end_ += *read;
   return *read > 0;
@@ -334,14 +373,15 @@ std::expected<std::optional<std::string_view>, std::string> BackupReader::Next()
 std::expected<std::optional<std::string_view>, std::string> BackupReader::NextLine() {
   std::size_t searched = begin_;
   while (true) {
-    const char* const from = buffer_.data() + searched;
+    const char* const from = buffer_.get() + searched;
     const char* const found =
         static_cast<const char*>(searched == end_ ? nullptr : std::memchr(from, '\n', end_ - searched));
     if (found != nullptr) {
-      const char* const line = buffer_.data() + begin_;
-      begin_ = static_cast<std::size_t>(found - buffer_.data()) + 1;
+      const std::string_view line(buffer_.get() + begin_, found);
+      if (auto fits = CheckObjects(line); !fits) return std::unexpected(fits.error());
+      begin_ = static_cast<std::size_t>(found - buffer_.get()) + 1;
       ++lines_;
-      return std::string_view(line, static_cast<std::size_t>(found - line));
+      return line;
     }
     const std::size_t kept = end_ - begin_;
     const auto more = Fill();
@@ -349,9 +389,10 @@ std::expected<std::optional<std::string_view>, std::string> BackupReader::NextLi
     searched = begin_ + kept;
     if (*more) continue;
     if (begin_ == end_) return std::nullopt;
+    if (auto fits = CheckObjects({buffer_.get() + begin_, kept}); !fits) return std::unexpected(fits.error());
     ends_within_a_line_ = true;
     ++lines_;
-    return std::string_view(buffer_.data() + std::exchange(begin_, end_), kept);
+    return std::string_view(buffer_.get() + std::exchange(begin_, end_), kept);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
 #include <expected>
 #include <istream>
 #include <memory>
@@ -9,9 +10,9 @@
 #include <ostream>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "backup/parse.h"
+#include "client/memory_limit.h"
 #include "ctl/byte_stream.h"
 
 namespace metasrv::ctl {
@@ -21,10 +22,12 @@ namespace metasrv::ctl {
 // none. Holds one line and one block at a time.
 class BackupReader {
  public:
-  // `db`: the file; empty: `otherwise`, which must outlive the reader.
+  // `db`: the file; empty: `otherwise`, which must outlive the reader. A line whose decoding would not
+  // fit into `memory` is refused while it is read.
   // Errors: it can not be opened or read; a file named ".zst" or ".gz" holds something else.
   [[nodiscard]] static std::expected<std::unique_ptr<BackupReader>, std::string> Open(
-      const std::string& db, std::istream& otherwise, std::size_t line_bytes_max = backup::kLineBytesMax);
+      const std::string& db, std::istream& otherwise, std::size_t line_bytes_max = backup::kLineBytesMax,
+      const client::SystemMemory& memory = client::ReadSystemMemory());
 
   // The next line without "\n", valid until the next call; none at the end.
   // Errors: it can not be read, or is damaged or cut short, or the line is too long, or more comes behind a blank one;
@@ -46,6 +49,11 @@ class BackupReader {
   BackupReader() = default;
   // Reads more behind what is there; false at the end.
   std::expected<bool, std::string> Fill();
+  // Why the next line is too large.
+  [[nodiscard]] std::expected<void, std::string> CheckLength(std::size_t bytes) const;
+  [[nodiscard]] std::expected<void, std::string> CheckObjects(std::string_view line) const;
+  [[nodiscard]] std::unexpected<std::string> NoMemory(const std::string& size) const;
+  [[nodiscard]] bool Resize(std::size_t bytes);
 
   std::string name_;
   std::shared_ptr<std::uint64_t> bytes_read_ = std::make_shared<std::uint64_t>(0);
@@ -53,7 +61,10 @@ class BackupReader {
   std::unique_ptr<ByteSource> source_;
   std::size_t line_bytes_max_ = 0;
   std::uint64_t lines_ = 0;  // given out
-  std::vector<char> buffer_;
+  client::MemoryLimit memory_;
+  // From realloc, which grows a large block without copying or touching it.
+  std::unique_ptr<char, decltype(&std::free)> buffer_{nullptr, &std::free};
+  std::size_t capacity_ = 0;
   std::size_t begin_ = 0;  // of what was read and not yet given out
   std::size_t end_ = 0;
   bool ends_within_a_line_ = false;

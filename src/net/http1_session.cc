@@ -14,6 +14,8 @@ namespace {
 constexpr Duration kPatience = Duration::Seconds(20);
 constexpr std::size_t kUrlMax = std::size_t{16} << 10U;
 constexpr std::size_t kBodyMax = std::size_t{1} << 20U;
+// The next request waits while so many bytes of answers are unsent.
+constexpr std::size_t kUnsentMax = std::size_t{64} << 10U;
 
 // A '+' of a query is a blank.
 std::string DecodeForm(std::string_view text) {
@@ -46,7 +48,8 @@ const char* NameOf(int status) {
 }  // namespace
 
 struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
-  Impl(const HttpHandler& with, SessionOwner& who, Instant begin) : handler(with), owner(who), now(begin) {
+  Impl(const HttpHandler& with, Backlog& backlog, SessionOwner& who, Instant begin)
+      : handler(with), owner(who), account(backlog, [this] { Abort(); }), now(begin) {
     http_parser_init(&parser, HTTP_REQUEST);
     parser.data = this;
   }
@@ -68,6 +71,12 @@ struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
   }
 
   void Parse();
+  void Count();
+  void Abort() {
+    std::string().swap(in);
+    std::string().swap(out);
+    owner.Abort();
+  }
   void Begin();
   void Answer(const HttpReply& reply);
   void Refuse(int status);
@@ -75,6 +84,9 @@ struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
 
   const HttpHandler& handler;
   SessionOwner& owner;
+  Backlog::Account account;
+  std::size_t counted = 0;
+  std::size_t unsent = 0;  // of the last Produce: the socket may still hold them
   http_parser parser{};
   std::string in;  // that was not parsed
   std::string url;
@@ -100,9 +112,9 @@ void Http1Session::Impl::Parse() {
     settings.on_message_complete = OnComplete;
     return settings;
   }();
-  while (!in.empty() && !is_answering && !closes) {
-    const std::size_t parsed = http_parser_execute(&parser, &kSettings, in.data(), in.size());
-    in.erase(0, parsed);
+  std::size_t parsed = 0;
+  while (parsed < in.size() && !is_answering && !closes && out.size() < kUnsentMax) {
+    parsed += http_parser_execute(&parser, &kSettings, in.data() + parsed, in.size() - parsed);
     if (std::exchange(is_complete, false)) {
       http_parser_pause(&parser, 0);
       Begin();
@@ -111,6 +123,15 @@ void Http1Session::Impl::Parse() {
     }
   }
   is_parsing = false;
+  in.erase(0, closes ? in.size() : parsed);
+  closes |= is_last && !is_answering && in.empty();
+  Count();
+}
+
+void Http1Session::Impl::Count() {
+  if (in.empty()) in.shrink_to_fit();
+  if (out.empty()) out.shrink_to_fit();
+  account.Resize(counted, in.size() + url.size() + out.size() + unsent);
 }
 
 void Http1Session::Impl::Begin() {
@@ -139,7 +160,6 @@ void Http1Session::Impl::Answer(const HttpReply& reply) {
   Write(reply);
   give_up = now + kPatience;
   Parse();
-  closes |= is_last && !is_answering;
 }
 
 void Http1Session::Impl::Refuse(int status) {
@@ -155,15 +175,15 @@ void Http1Session::Impl::Write(const HttpReply& reply) {
   owner.WantSend();
 }
 
-Http1Session::Http1Session(const HttpHandler& handler, SessionOwner& owner, Instant now)
-    : impl_(std::make_shared<Impl>(handler, owner, now)) {}
+Http1Session::Http1Session(const HttpHandler& handler, Backlog& backlog, SessionOwner& owner, Instant now)
+    : impl_(std::make_shared<Impl>(handler, backlog, owner, now)) {}
 
 Http1Session::~Http1Session() { impl_->is_alive = false; }
 
 void Http1Session::Receive(std::string_view bytes, Instant now) {
   impl_->now = now;
   impl_->give_up = now + kPatience;
-  if (impl_->closes) return;
+  if (impl_->closes || impl_->account.aborted()) return;
   impl_->in.append(bytes);
   impl_->Parse();
   // Too many requests wait behind one that is being answered.
@@ -172,7 +192,7 @@ void Http1Session::Receive(std::string_view bytes, Instant now) {
 
 bool Http1Session::ReceiveEnd() {
   impl_->is_last = true;
-  if (!impl_->is_answering) impl_->closes = true;
+  impl_->Parse();
   return impl_->is_answering || !impl_->out.empty();
 }
 
@@ -180,11 +200,17 @@ void Http1Session::Produce(std::size_t bytes_max, std::string& out) {
   const std::size_t count = std::min(bytes_max, impl_->out.size());
   out.append(impl_->out, 0, count);
   impl_->out.erase(0, count);
+  if (count > 0) impl_->account.NoteProgress();
+  impl_->unsent = count;
+  if (count > 0) impl_->owner.WantSend();  // the next call shows that the socket has sent them
+  impl_->Parse();
 }
 
-bool Http1Session::wants_to_send() const { return !impl_->out.empty(); }
+bool Http1Session::wants_to_send() const { return !impl_->out.empty() && !impl_->account.aborted(); }
 
-bool Http1Session::over() const { return impl_->closes && !impl_->is_answering && impl_->out.empty(); }
+bool Http1Session::over() const {
+  return impl_->account.aborted() || (impl_->closes && !impl_->is_answering && impl_->out.empty());
+}
 
 bool Http1Session::idle() const { return !impl_->is_answering && impl_->out.empty(); }
 

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "common/time.h"
+#include "net/backlog.h"
 #include "net/session.h"
 
 namespace metasrv::net {
@@ -28,11 +29,12 @@ struct HttpReply {
 using HttpAnswer = std::function<void(HttpReply reply)>;
 using HttpHandler = std::function<void(HttpRequest request, HttpAnswer answer)>;
 
-// The answering side of one HTTP/1.1 connection: one request at a time. Bodies are read and ignored.
+// The answering side of one HTTP/1.1 connection: one request at a time. Bodies are read and ignored. Pipelined
+// requests wait until the client has read the answers before them; both count against `backlog`.
 class Http1Session final : public Session {
  public:
   // Everything borrowed outlives the session.
-  Http1Session(const HttpHandler& handler, SessionOwner& owner, Instant now);
+  Http1Session(const HttpHandler& handler, Backlog& backlog, SessionOwner& owner, Instant now);
   ~Http1Session() override;
   Http1Session(const Http1Session&) = delete;
   Http1Session& operator=(const Http1Session&) = delete;

@@ -2,7 +2,11 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <memory>
 #include <vector>
+
+#include "net/backlog.h"
 
 namespace metasrv::net {
 
@@ -17,11 +21,19 @@ class RequestHolder {
   ~RequestHolder() = default;
 };
 
-// Bounds what all connections of a port keep of requests: when it is too much, whoever keeps most gives something up,
-// and nobody else notices.
+// Limits on all connections of a gRPC port together, besides the one on requests that are arriving.
+struct PortLimits {
+  std::size_t decoded_bytes_max = SIZE_MAX;  // of large requests that are being served (ServerCall::Reserve)
+  std::size_t answers_bytes_max = SIZE_MAX;  // that clients have not read (Backlog)
+  std::size_t calls_max = SIZE_MAX;          // that are open
+};
+
+// Counts what all connections of a port hold. When arriving requests take more than `bytes_max`, the connection that
+// holds most loses its largest request; other connections are not affected.
 class Intake {
  public:
-  explicit Intake(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  explicit Intake(std::size_t bytes_max, const PortLimits& limits = {})
+      : bytes_max_(bytes_max), limits_(limits), backlog_(limits.answers_bytes_max) {}
 
   void Join(RequestHolder& holder) { holders_.push_back(&holder); }
   void Leave(RequestHolder& holder) { std::erase(holders_, &holder); }
@@ -37,8 +49,20 @@ class Intake {
   void Remove(std::size_t bytes) { bytes_ -= bytes; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
+  // What requests may spend on optimisations: the unused part of the first half of the limit.
+  [[nodiscard]] std::size_t spare_bytes() const { return bytes_max_ / 2 - std::min(bytes_, bytes_max_ / 2); }
+  [[nodiscard]] const Backlog& backlog() const { return backlog_; }
+
  private:
+  friend class ServerCall;
+  friend class ServerSession;
+
   const std::size_t bytes_max_;
+  const PortLimits limits_;
+  Backlog backlog_;
+  std::size_t calls_ = 0;
+  // Shared, because a call may outlive its port.
+  const std::shared_ptr<std::size_t> decoded_bytes_ = std::make_shared<std::size_t>(0);
   std::size_t bytes_ = 0;
   std::vector<RequestHolder*> holders_;  // those that keep something
 };

@@ -19,6 +19,9 @@ struct Method {
   std::function<void(const CallRef& call, std::string_view request)> answer = {};
   // Begins a call with any number of messages, for the handler that it sets.
   std::function<void(const CallRef& call)> open = {};
+  // `answer` may set a handler that sends its first message without waiting for an event. Until then the call counts
+  // against the connection's unread answers with the size of recent ones, which throttles the next requests.
+  bool streams_promptly = false;
 };
 
 // The methods that a port serves, and the headers that they want to see.

@@ -7,6 +7,7 @@ namespace {
 
 // Of all headers that are kept of one request.
 constexpr std::size_t kHeaderBytesMax = std::size_t{64} << 10U;
+constexpr std::size_t kHeaderCountMax = 1024;
 constexpr std::size_t kPathShown = 200;
 
 }  // namespace
@@ -31,7 +32,15 @@ void RequestHead::Add(std::string_view name, std::string_view value) {
 void RequestHead::Keep(std::string_view name, std::string_view value) {
   if (name.empty()) return;
   kept_bytes_ += value.size();
-  if (kept_bytes_ <= kHeaderBytesMax) kept_.emplace_back(name, value);
+  if (++kept_count_ > kHeaderCountMax || kept_bytes_ > kHeaderBytesMax) return;
+  kept_.emplace_back(name, value);
+  memory_ += sizeof(kept_.back()) + value.size();
+}
+
+void RequestHead::DropExcess() {
+  if (excess_bytes() == 0) return;
+  decltype(kept_)().swap(kept_);
+  memory_ = 0;
 }
 
 const char* RequestHead::http_refusal() const {
@@ -42,6 +51,10 @@ const char* RequestHead::http_refusal() const {
 std::optional<Status> RequestHead::Refusal() const {
   if (method_ == nullptr) return Status{Code::kUnimplemented, "the call is unknown here: " + unknown_path_};
   if (!encoding_.empty()) return Status{Code::kUnimplemented, "compression is not understood here: " + encoding_};
+  if (kept_count_ > kHeaderCountMax) {
+    return Status{Code::kResourceExhausted,
+                  "the request has more than " + std::to_string(kHeaderCountMax) + " headers"};
+  }
   if (kept_bytes_ <= kHeaderBytesMax) return std::nullopt;
   return Status{Code::kResourceExhausted,
                 "the headers of the request have more than " + std::to_string(kHeaderBytesMax) + " bytes"};

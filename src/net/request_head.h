@@ -33,7 +33,14 @@ class RequestHead {
   [[nodiscard]] std::optional<std::string_view> Find(std::string_view name) const;
   [[nodiscard]] std::size_t Count(std::string_view name) const;
 
+  // The memory of the kept headers if they are unusually large, otherwise 0: usual ones are part of the cost of a call.
+  [[nodiscard]] std::size_t excess_bytes() const { return memory_ > kUsualBytes ? memory_ : 0; }
+  // Forgets the kept headers if they are unusually large.
+  void DropExcess();
+
  private:
+  static constexpr std::size_t kUsualBytes = 512;
+
   void Keep(std::string_view name, std::string_view value);
 
   const Methods& methods_;
@@ -42,7 +49,9 @@ class RequestHead {
   std::string encoding_;  // empty: none
   std::optional<Duration> timeout_;
   std::vector<std::pair<std::string_view, std::string>> kept_;
-  std::size_t kept_bytes_ = 0;
+  std::size_t kept_bytes_ = 0;  // of the values
+  std::size_t kept_count_ = 0;
+  std::size_t memory_ = 0;
   bool is_post_ = false;
   bool is_grpc_ = false;
 };

@@ -14,6 +14,8 @@ constexpr Field kGrpc{"content-type", "application/grpc", true};
 constexpr Field kStatusOk{"grpc-status", "0", true};
 // A status text is for people, and headers have an end.
 constexpr std::size_t kStatusTextMax = 4096;
+// A decoded request up to this size is bounded by the limit on calls alone.
+constexpr std::size_t kSmallRequestBytes = 4096;
 
 std::string_view CutStatusText(std::string_view text) {
   if (text.size() <= kStatusTextMax) return text;
@@ -34,33 +36,42 @@ ServerCall::ServerCall(ServerSession& session, std::int32_t id)
 
 ServerCall::~ServerCall() {
   if (abandoned_) --*abandoned_;
+  ReleaseReserved();
 }
 
 // --- The request
 
 void ServerCall::OnField(std::string_view name, std::string_view value) {
-  if (!has_head_) head_.Add(name, value);
+  if (has_head_ || ended_) return;
+  head_.Add(name, value);
+  if (head_.excess_bytes() > 0) CountRequest();
 }
 
 void ServerCall::OnFieldsEnd() {
-  if (std::exchange(has_head_, true)) return;  // trailers, which gRPC has none of
+  if (std::exchange(has_head_, true) || ended_) return;  // trailers, which gRPC has none of
   if (const char* http_status = head_.http_refusal()) {
     const std::array<Field, 1> fields = {Field{":status", http_status, true}};
     ended_ = true;
+    DropRequest();
     session_->http2_->Answer(id_, fields, nullptr);
     return session_->owner_.WantSend();
   }
-  if (const auto refusal = head_.Refusal()) return End(*refusal);
+  if (const auto refusal = is_over_limit_ ? session_->TooManyCalls() : head_.Refusal()) {
+    DropRequest();
+    return End(*refusal);
+  }
   if (head_.timeout()) session_->NoteDeadline(deadline_ = session_->now_ + *head_.timeout());
-  if (takes_messages()) head_.method()->open(shared_from_this());
+  if (!takes_messages()) return;
+  head_.method()->open(shared_from_this());
+  head_.DropExcess();
+  CountRequest();
 }
 
 void ServerCall::OnBody(std::string_view bytes) {
   if (!listening()) return session_->http2_->Consume(id_, bytes.size());
-  request_.Add(bytes);
-  held_bytes_ += bytes.size();
-  session_->Hold(bytes.size());
+  request_.Add(bytes, session_->intake_.spare_bytes());
   unread_ += bytes.size();
+  CountRequest();
   if (takes_messages()) return ReadMessages();
   // The whole request is wanted before anything is done, and its size has a limit.
   TakeAnew();
@@ -93,12 +104,10 @@ void ServerCall::ReadMessages() {
     }
     const auto message = request_.Next();
     if (!message) break;
-    const std::size_t size = kMessageHead + message->size();
-    held_bytes_ -= size;
     handler_->OnMessage(*message);
-    session_->Release(size);
   }
   request_.Compact();
+  CountRequest();
   if (request_.HasNext()) return;
   TakeAnew();  // also the rest of a message that is larger than a window
   if (!listening() || !handler_ || !std::exchange(request_ended_, false)) return;
@@ -114,8 +123,36 @@ void ServerCall::TakeAnew() { session_->http2_->Consume(id_, std::exchange(unrea
 
 void ServerCall::DropRequest() {
   request_.Clear();
+  head_.DropExcess();
   TakeAnew();
-  session_->Release(std::exchange(held_bytes_, 0));
+  CountRequest();
+}
+
+void ServerCall::CountRequest() {
+  const std::size_t bytes = request_.memory() + head_.excess_bytes();
+  const std::size_t before = std::exchange(held_bytes_, bytes);
+  bytes > before ? session_->Hold(bytes - before) : session_->Release(before - bytes);
+}
+
+bool ServerCall::Reserve(std::size_t bytes) {
+  if (bytes <= kSmallRequestBytes || session_ == nullptr) return true;
+  const Intake& intake = session_->intake_;
+  // The request that crosses the limit is admitted, so that one of any size gets its turn.
+  if (*intake.decoded_bytes_ - reserved_bytes_ >= intake.limits_.decoded_bytes_max) return false;
+  reserved_in_ = intake.decoded_bytes_;
+  *reserved_in_ += bytes;
+  reserved_bytes_ += bytes;
+  return true;
+}
+
+std::size_t ServerCall::ReleaseReserved() {
+  if (reserved_in_) *reserved_in_ -= reserved_bytes_;
+  return std::exchange(reserved_bytes_, 0);
+}
+
+void ServerCall::MoveReservedToBacklog() {
+  retained_bytes_ += ReleaseReserved();
+  CountAnswer();
 }
 
 // --- The connection
@@ -134,7 +171,8 @@ void ServerCall::SetHandler(std::shared_ptr<CallHandler> handler) {
   CHECK(handler_ == nullptr);
   if (session_ == nullptr) return handler->OnOver(false);
   handler_ = std::move(handler);
-  EndWork(0);
+  if (!head_.method()->streams_promptly || answer_.size() > 0) EndWork(answer_.size());
+  MoveReservedToBacklog();
   if (takes_messages()) ReadMessages();
 }
 
@@ -179,20 +217,35 @@ void ServerCall::SendFramed(std::string messages) {
 
 void ServerCall::OnAdded(std::size_t bytes) {
   session_->answers_bytes_ += bytes;
+  if (handler_) EndWork(bytes);
+  CountAnswer();
   session_->http2_->Resume(id_, *this);
   session_->owner_.WantSend();
 }
 
-bool ServerCall::has_room() const { return session_ != nullptr && answer_.size() < session_->options_.room_bytes; }
+void ServerCall::CountAnswer() { session_->backlog_.Resize(backlog_bytes_, answer_.memory() + retained_bytes_); }
+
+// Under memory pressure a stream gets one message at a time.
+bool ServerCall::has_room() const {
+  if (session_ == nullptr || session_->backlog_.aborted()) return false;
+  if (answer_.size() == 0) return true;
+  return answer_.size() < session_->options_.room_bytes && !session_->intake_.backlog().is_under_pressure();
+}
 
 bool ServerCall::may_answer() const { return session_ == nullptr || session_->MayAnswer(); }
 
 void ServerCall::Postpone(std::move_only_function<void()> answer) {
   if (session_ == nullptr) return answer();
+  MoveReservedToBacklog();
   session_->postponed_.push_back(std::move(answer));
 }
 
 void ServerCall::End(const Status& status) {
+  ReleaseReserved();
+  SendStatus(status);
+}
+
+void ServerCall::SendStatus(const Status& status) {
   if (const auto abandoned = std::exchange(abandoned_, nullptr)) --*abandoned;
   if (!listening()) return;
   EndWork(answer_.size());
@@ -230,8 +283,10 @@ void ServerCall::EndWork(std::size_t answer_bytes) {
 }
 
 void ServerCall::TakeBody(std::size_t count, std::string& out) {
+  if (session_->backlog_.aborted()) return;
   answer_.Take(count, out);
   session_->answers_bytes_ -= count;
+  CountAnswer();
   if (ended_ || !handler_ || answer_.size() > session_->options_.room_bytes / 2) return;
   const auto self = shared_from_this();
   handler_->OnRoom();
@@ -245,6 +300,8 @@ void ServerCall::OnClosed(Http2Error error) {
   DropRequest();
   session_->answers_bytes_ -= answer_.size();
   answer_.Clear();
+  retained_bytes_ = 0;
+  CountAnswer();
   session_->Forget(*this, error != Http2Error::kNone);
   // Nobody but who still works for the call shares it now.
   if (!ended_ && !handler_ && self.use_count() > 1) {

@@ -52,9 +52,13 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   ServerCall& operator=(const ServerCall&) = delete;
 
   // --- The request
+  // Unusually large headers are available only while the method is being called.
   [[nodiscard]] const RequestHead& head() const { return head_; }
   // "10.0.0.1:5" or "[::1]:5", which also names its connection among those that are open.
   [[nodiscard]] const std::string& peer() const { return *peer_; }
+  // Counts `bytes` for the decoded request until the call ends. False: large requests have used up the port's limit,
+  // and the caller must refuse this one. Small requests always pass.
+  [[nodiscard]] bool Reserve(std::size_t bytes);
 
   // --- The answer
   // Adds a header to the head, or to the status when that comes alone. Requires: no head was sent; `name` lives for
@@ -114,6 +118,16 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   void AnswerOnly();    // the one message of the request; requires that it is there
   void ReadMessages();  // for the handler, as long as there is room
   void DropRequest();
+  // Reports the memory of the request to the intake, which may refuse this call or another one.
+  void CountRequest();
+  // Reports the memory of the answer to the backlog.
+  void CountAnswer();
+  // Returns the bytes that were reserved.
+  std::size_t ReleaseReserved();
+  // From now on the client's pace decides how long the decoded request lives, so it counts as backlog.
+  void MoveReservedToBacklog();
+  // As End, while work for the call may go on.
+  void SendStatus(const Status& status);
   // Lets the client send as much again as it has sent.
   void TakeAnew();
   void OnAdded(std::size_t bytes);
@@ -134,6 +148,11 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   std::size_t held_bytes_ = 0;  // of the request, as the session counts them
   std::size_t unread_ = 0;      // of these, what the client may not send anew yet
   bool request_ended_ = false;
+  bool is_over_limit_ = false;  // the port had too many calls when this one began
+  std::size_t reserved_bytes_ = 0;
+  std::shared_ptr<std::size_t> reserved_in_;  // the port's sum of them
+  std::size_t retained_bytes_ = 0;            // of the decoded request, counted as backlog
+  std::size_t backlog_bytes_ = 0;
   std::shared_ptr<CallHandler> handler_;
   std::optional<std::size_t> expected_bytes_;  // of its answer, while that is being made
 

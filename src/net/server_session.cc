@@ -6,6 +6,14 @@
 #include "common/check.h"
 
 namespace metasrv::net {
+namespace {
+
+// A connection may always have so many calls, so that one client cannot lock the others out of a port.
+constexpr std::size_t kGuaranteedCalls = 8;
+// Less output than this goes into the kernel's buffer, or is part of the cost of a connection.
+constexpr std::size_t kUncountedOutputBytes = std::size_t{16} << 10U;
+
+}  // namespace
 
 ServerSession::ServerSession(const ServerOptions& options, const Methods& methods, Intake& intake, SessionOwner& owner,
                              std::string peer)
@@ -13,7 +21,8 @@ ServerSession::ServerSession(const ServerOptions& options, const Methods& method
       methods_(methods),
       intake_(intake),
       owner_(owner),
-      peer_(std::make_shared<const std::string>(std::move(peer))) {}
+      peer_(std::make_shared<const std::string>(std::move(peer))),
+      backlog_(intake.backlog_, [this] { Abort(); }) {}
 
 // nghttp2 does not tell the streams that are open.
 ServerSession::~ServerSession() {
@@ -23,6 +32,7 @@ ServerSession::~ServerSession() {
 
 void ServerSession::Receive(std::string_view bytes, Instant now) {
   now_ = now;
+  if (backlog_.aborted()) return;
   if (!http2_) {
     http2_.emplace(Http2Options{.streams_max = options_.streams_max}, static_cast<Http2Server*>(this));
     if (said_goodbye_) http2_->SayGoodbye(false);
@@ -40,6 +50,16 @@ void ServerSession::Receive(std::string_view bytes, Instant now) {
   if (http2_->wants_to_send()) owner_.WantSend();
 }
 
+// The connection closes in a later turn of the loop, and this turn may abort many more.
+void ServerSession::Abort() {
+  for (const auto& call : calls_) {
+    call->ended_ = true;
+    call->answer_.Clear();
+  }
+  answers_bytes_ = 0;
+  owner_.Abort();
+}
+
 bool ServerSession::Floods() const {
   // Its head, its status, a reset when the rest of the request is not wanted, and room for more of that.
   constexpr std::size_t kFramesOfOneCall = 4;
@@ -48,15 +68,25 @@ bool ServerSession::Floods() const {
 }
 
 void ServerSession::Produce(std::size_t bytes_max, std::string& out) {
-  if (!http2_) return;
+  if (!http2_ || backlog_.aborted()) return;
+  const std::size_t before = out.size();
   http2_->Produce(bytes_max, out);
+  if (backlog_.aborted()) return out.resize(before);  // the frames may lack their bodies
+  const std::size_t produced = out.size() - before;
+  if (produced > 0) backlog_.NoteProgress();
+  backlog_.Resize(unsent_bytes_, produced > kUncountedOutputBytes ? produced : 0);
+  if (unsent_bytes_ > 0) owner_.WantSend();  // the next call shows that the socket has sent them
   BeginWaiting();
 }
 
-bool ServerSession::wants_to_send() const { return http2_ && !goes_on_ && !is_silent_ && http2_->wants_to_send(); }
+bool ServerSession::wants_to_send() const {
+  return http2_ && !goes_on_ && !is_silent_ && !backlog_.aborted() && http2_->wants_to_send();
+}
 
 // Who was cut off and sends on may never read the reason.
-bool ServerSession::over() const { return http2_ ? http2_->over() || goes_on_ || is_silent_ : said_goodbye_; }
+bool ServerSession::over() const {
+  return http2_ ? http2_->over() || goes_on_ || is_silent_ || backlog_.aborted() : said_goodbye_;
+}
 
 void ServerSession::SayGoodbye(bool is_final) {
   said_goodbye_ = true;
@@ -84,7 +114,13 @@ void ServerSession::TickKeepalive(Instant now) {
 // --- Calls
 
 Http2Stream* ServerSession::OnOpened(std::int32_t stream) {
+  const std::size_t calls_max = intake_.limits_.calls_max;
+  const bool is_over_limit = intake_.calls_ >= calls_max && calls_.size() >= kGuaranteedCalls;
+  // A refusal with a status keeps its call until the client reads it; a reset does not.
+  if (is_over_limit && intake_.calls_ - calls_max > calls_max / 4) return nullptr;
+  ++intake_.calls_;
   auto call = std::make_shared<ServerCall>(*this, stream);
+  call->is_over_limit_ = is_over_limit;
   call->place_ = calls_.size();
   calls_.push_back(std::move(call));
   return calls_.back().get();
@@ -103,6 +139,12 @@ void ServerSession::Forget(ServerCall& call, bool was_reset) {
   calls_.back()->place_ = place;
   std::swap(calls_[place], calls_.back());
   calls_.pop_back();
+  --intake_.calls_;
+}
+
+std::optional<Status> ServerSession::TooManyCalls() const {
+  return Status{Code::kResourceExhausted, "this port has " + std::to_string(intake_.limits_.calls_max) +
+                                              " calls open already: end some, or raise `memory_budget`"};
 }
 
 void ServerSession::NoteDeadline(Instant deadline) { next_deadline_ = std::min(next_deadline_, deadline); }
@@ -115,7 +157,7 @@ void ServerSession::EndOverdueCalls(Instant now) {
     if (call->deadline_ > now) {
       NoteDeadline(call->deadline_);
     } else if (call->listening()) {
-      call->End({Code::kDeadlineExceeded, "the call took longer than the client wanted to wait"});
+      call->SendStatus({Code::kDeadlineExceeded, "the call took longer than the client wanted to wait"});
     }
   }
 }
@@ -144,7 +186,9 @@ void ServerSession::GiveUpLargest() {
 
 // --- Answers that wait to be read
 
-bool ServerSession::MayBegin() const { return answers_bytes_ + expected_bytes_ < options_.answers_bytes_max; }
+bool ServerSession::MayBegin() const {
+  return answers_bytes_ + expected_bytes_ < options_.answers_bytes_max && !backlog_.aborted();
+}
 
 void ServerSession::Begin(ServerCall& call) {
   if (waiting_.empty() && MayBegin()) return call.AnswerOnly();

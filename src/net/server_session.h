@@ -60,6 +60,7 @@ class ServerSession final : public Session, private Http2Server, private Request
  private:
   friend class ServerCall;
 
+  void Abort();
   [[nodiscard]] bool Floods() const;
   void EndOverdueCalls(Instant now);
   void TickKeepalive(Instant now);
@@ -72,6 +73,7 @@ class ServerSession final : public Session, private Http2Server, private Request
 
   // --- For its calls
   void Forget(ServerCall& call, bool was_reset);
+  [[nodiscard]] std::optional<Status> TooManyCalls() const;
   void NoteDeadline(Instant deadline);
   void StartKeepalive();
   void Hold(std::size_t bytes);
@@ -83,7 +85,7 @@ class ServerSession final : public Session, private Http2Server, private Request
   // It has come.
   void OnAnswered(const Method* method, std::size_t expected_bytes, std::size_t bytes);
   [[nodiscard]] bool MayBegin() const;
-  [[nodiscard]] bool MayAnswer() const { return answers_bytes_ < options_.answers_bytes_max; }
+  [[nodiscard]] bool MayAnswer() const { return answers_bytes_ < options_.answers_bytes_max && !backlog_.aborted(); }
   void BeginWaiting();
 
   const ServerOptions& options_;
@@ -91,7 +93,9 @@ class ServerSession final : public Session, private Http2Server, private Request
   Intake& intake_;
   SessionOwner& owner_;
   const std::shared_ptr<const std::string> peer_;
-  std::optional<Http2> http2_;  // once the client has spoken: many never do
+  Backlog::Account backlog_;
+  std::size_t unsent_bytes_ = 0;  // of the last Produce: the socket may still hold them
+  std::optional<Http2> http2_;    // once the client has spoken: many never do
   bool said_goodbye_ = false;
   bool is_cut_off_ = false;
   bool goes_on_ = false;  // after that

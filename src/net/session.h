@@ -39,6 +39,9 @@ class SessionOwner {
  public:
   // There is something to produce. Called at any time, also from inside the session.
   virtual void WantSend() = 0;
+  // Closes the connection soon, without sending what waits. Called at any time, also from inside another session. The
+  // session is over from now on, which suffices for an owner whose sends never block.
+  virtual void Abort() { WantSend(); }
 
  protected:
   ~SessionOwner() = default;

@@ -12,6 +12,8 @@ constexpr std::size_t kSendBytes = std::size_t{256} << 10U;
 constexpr Duration kFirstWord = Duration::Millis(100);
 // Requests that are on their way when the goodbye is said are still taken.
 constexpr Duration kNoticeTime = Duration::Millis(50);
+// A client has so long to read the last bytes of a session that is over.
+constexpr Duration kLinger = Duration::Seconds(20);
 
 }  // namespace
 
@@ -29,7 +31,9 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
     SetTimer();
   }
   ~Connection() {
+    is_aborted_ = true;  // the session may still call Abort while it is destroyed
     if (timer_ != 0) port_.loop_.Cancel(timer_);
+    if (close_timer_ != 0) port_.loop_.Cancel(close_timer_);
     --port_.all_.open_;
   }
   Connection(const Connection&) = delete;
@@ -41,6 +45,9 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
 
   // net::SessionOwner
   void WantSend() override { stream_->WantSend(); }
+  void Abort() override {
+    if (!std::exchange(is_aborted_, true)) CloseAfter(Duration());
+  }
 
  private:
   // io::StreamHandler
@@ -80,11 +87,22 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
   void Finish() {
     if (std::exchange(finished_, true)) return;
     stream_->Finish();
+    if (!is_aborted_) CloseAfter(kLinger);
     if (port_.on_closed_ && port_.AllFinished()) port_.EndClosing();
+  }
+
+  void CloseAfter(Duration delay) {
+    if (close_timer_ != 0) port_.loop_.Cancel(close_timer_);
+    close_timer_ = port_.loop_.RunAt(port_.clock_.Now() + delay, [this] {
+      close_timer_ = 0;
+      port_.Forget(id_);
+    });
   }
 
   Port& port_;
   const std::uint64_t id_;
+  io::TimerId close_timer_ = 0;
+  bool is_aborted_ = false;
   const std::unique_ptr<io::Stream> stream_;
   const std::unique_ptr<net::Session> session_;
   Instant last_heard_;

@@ -72,6 +72,7 @@ std::string WhyUnreadable(const std::string& path, bool from_environment, const 
   std::string text = reason.message() + " (os error " + std::to_string(reason.value()) + "): " + Printable(path);
   if (from_environment) text += " (environment variable METASRV_CONFIG_FILE)";
   if (reason == std::errc::is_a_directory) text += "; the configuration is a file: name the one in this directory";
+  if (reason == std::errc::file_too_large) text += "; this is no configuration: name the TOML file";
   if (reason == std::errc::permission_denied) text += "; let the user of this process read it";
   return text;
 }

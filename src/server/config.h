@@ -60,6 +60,7 @@ struct RaftConfig {
   std::uint64_t install_snapshot_timeout = 4000;
   std::uint64_t snapshot_logs_since_last = 1024;
   std::uint64_t max_applied_log_to_keep = 1000;
+  std::optional<std::uint64_t> max_applied_log_bytes_to_keep;  // ours; unset: the node's default
   std::uint64_t snapshot_chunk_size = 4ULL * 1024 * 1024;
   std::uint64_t snapshot_send_rate = 0;  // ours: bytes per second of outgoing snapshots; 0: no limit
   bool snapshot_db_debug_check = true;
@@ -124,6 +125,7 @@ struct Config {
   RequestLimits limits;
   std::uint64_t streams_per_connection_max = 100'000;
   std::optional<std::uint64_t> grpc_api_max_message_size;
+  std::optional<std::uint64_t> memory_budget;  // ours; unset: follows the system (memory/budget.h)
   std::optional<std::string> metric_api_address;
   std::string log_level = kDefaultLogFilter;
   std::string log_dir = kDefaultLogDir;

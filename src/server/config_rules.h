@@ -45,6 +45,9 @@ inline constexpr LenientRule kRaftSecret{HeaderText, FirstLine, Unusable::kKept,
 inline constexpr Bounds kMessageBytes{4096, 2'147'483'647, "bytes"};
 // HTTP/2 counts streams in 31 bits.
 inline constexpr Bounds kStreams{0, 2'147'483'647, "streams, 0 for no limit"};
+inline constexpr Bounds kMemoryBytes{128ULL << 20U, 1ULL << 50U, "bytes"};
+// The keys of a short read are not counted.
+inline constexpr Bounds kReadKeys{10'000, UINT64_MAX, "keys"};
 inline constexpr Bounds kHeartbeatMillis{0, 3'600'000, "ms"};
 inline constexpr Bounds kFileBytes{1, UINT64_MAX, "bytes"};
 // Beyond it a time in seconds would be read as one in milliseconds (kv-semantics.md §4.1).

@@ -93,6 +93,7 @@ Json RaftJson(const RaftConfig& r) {
   AddIfSet(json, "raft_tls_ca", r.raft_tls_ca);
   AddIfSet(json, "raft_tls_domain", r.raft_tls_domain);
   if (r.raft_tls_optional) json["raft_tls_optional"] = true;
+  if (r.max_applied_log_bytes_to_keep) json["max_applied_log_bytes_to_keep"] = *r.max_applied_log_bytes_to_keep;
   return json;
 }
 
@@ -135,6 +136,7 @@ std::string ShowConfig(const Config& config) {
       {"api_address", config.admin_api_address},
       {"tls", TlsJson(config.admin_tls_server_cert, config.admin_tls_server_key, config.admin_tls_client_ca)}};
   json["service"] = {{"grpc", GrpcJson(config)}, {"raft_config", RaftJson(config.raft)}};
+  if (config.memory_budget) json["memory_budget"] = *config.memory_budget;
   return json.dump(2, ' ', false, Json::error_handler_t::replace);
 }
 

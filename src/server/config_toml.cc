@@ -99,6 +99,48 @@ void CollectUnknown(const toml::table& table, const std::string& prefix, const s
   }
 }
 
+// The end of the string that begins at `at`, or of its line or the text if it has none.
+std::size_t EndOfString(std::string_view text, std::size_t at) {
+  const char quote = text[at];
+  const bool is_multiline = text.substr(at).starts_with(std::string(3, quote));
+  const std::string delimiter(is_multiline ? 3 : 1, quote);
+  for (at += delimiter.size(); at < text.size() && !text.substr(at).starts_with(delimiter); ++at) {
+    if (text[at] == '\n' && !is_multiline) return at;
+    if (text[at] == '\\' && quote == '"') ++at;
+  }
+  // A multiline string may end with further quotes.
+  return std::min(is_multiline ? text.find_first_not_of(quote, at) : at + 1, text.size());
+}
+
+// The library recurses once for each part of a dotted key, without a limit, and builds a table for each. It limits the
+// nesting of arrays and inline tables itself.
+Result CheckSize(std::string_view text) {
+  constexpr std::size_t kKeyPartsMax = 16;
+  constexpr std::size_t kItemsMax = 100'000;
+  std::size_t parts = 1;
+  std::size_t items = 0;
+  for (std::size_t at = 0; at < text.size();) {
+    const char c = text[at];
+    if (c == '\n' || c == '=' || c == ',') parts = 1;
+    if (c == '.' || c == '=' || c == ',' || c == '[') ++items;
+    if (c == '.' && ++parts > kKeyPartsMax) {
+      return std::unexpected(
+          "TOML parse error at line " + std::to_string(1 + std::ranges::count(text.substr(0, at), '\n')) +
+          ": a key has more than " + std::to_string(kKeyPartsMax) + " dotted parts, which is the limit; remove it");
+    }
+    if (items > kItemsMax) {
+      return std::unexpected("the file has more than " + std::to_string(kItemsMax) +
+                             " keys and values, which is the limit; name the node's configuration file");
+    }
+    if (c == '"' || c == '\'') {
+      at = EndOfString(text, at);
+    } else {
+      at = c == '#' ? text.find('\n', at) : at + 1;
+    }
+  }
+  return {};
+}
+
 Result ApplyTable(const toml::table& root, Config& config) {
   if (auto done = CheckTables(root); !done) return done;
   std::set<std::string> known{"config_file", "log.storage.params"};
@@ -120,6 +162,7 @@ Result ApplyTable(const toml::table& root, Config& config) {
 std::expected<void, std::string> ApplyToml(std::string_view text, Config& config) {
   const auto decoded = DecodeText(text);
   if (!decoded) return std::unexpected(decoded.error());
+  if (auto fits = CheckSize(*decoded); !fits) return fits;
   try {
     return ApplyTable(toml::parse(*decoded), config);
   } catch (const toml::parse_error& error) {

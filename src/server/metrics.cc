@@ -2,6 +2,7 @@
 
 #include <prometheus/counter.h>
 #include <prometheus/family.h>
+#include <prometheus/gauge.h>
 #include <prometheus/registry.h>
 
 #include <algorithm>
@@ -215,6 +216,15 @@ const CallCounts& Metrics::calls() const { return impl_->calls; }
 
 void Metrics::UnauthenticatedPassed(const std::string& reason) {
   impl_->unauthenticated.Add({{"reason", reason}}).Increment();
+}
+
+void Metrics::SetMemoryBudget(std::uint64_t bytes) {
+  prometheus::BuildGauge()
+      .Name("metasrv_server_memory_budget_bytes")
+      .Help("Memory that caches and buffers are sized from")
+      .Register(impl_->registry)
+      .Add({})
+      .Set(static_cast<double>(bytes));
 }
 
 std::string Metrics::Render(const NodeFigures& figures, const TraceMetrics& events) const {

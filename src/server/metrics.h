@@ -66,6 +66,7 @@ class Metrics {
   [[nodiscard]] const CallCounts& calls() const;
   // A raft call without an accepted secret was let through; `reason` is "missing" or "unaccepted".
   void UnauthenticatedPassed(const std::string& reason);
+  void SetMemoryBudget(std::uint64_t bytes);
 
   // OpenMetrics text: the counters above, those of `events`, and what the node, its disk and the raft port report.
   [[nodiscard]] std::string Render(const NodeFigures& figures, const TraceMetrics& events) const;

@@ -40,21 +40,37 @@ bool ThreadAside::WaitIdle(Duration patience) {
                         [this] { return jobs_.empty() && working_ == 0; });
 }
 
+void ThreadAside::Deliver(io::Task then, std::chrono::nanoseconds work_time) {
+  if (!options_.undelivered_max) return loop_.Post(std::move(then));
+  {
+    const std::lock_guard lock(mutex_);
+    undelivered_ += work_time;
+  }
+  loop_.Post([this, then = std::move(then), work_time]() mutable {
+    then();
+    const std::lock_guard lock(mutex_);
+    const bool was_ahead = IsAhead();
+    undelivered_ -= work_time;
+    if (was_ahead && !IsAhead()) wake_.notify_all();
+  });
+}
+
 void ThreadAside::Serve() {
   pthread_setname_np(pthread_self(), options_.name);
   // On Linux this is of the calling thread alone. Without it the work is merely not in the background.
   if (options_.in_background) static_cast<void>(setpriority(PRIO_PROCESS, 0, kBackgroundNice));
   std::unique_lock lock(mutex_);
   while (true) {
-    wake_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
+    wake_.wait(lock, [this] { return stopping_ || (!jobs_.empty() && !IsAhead()); });
     if (jobs_.empty()) return;
     Job job = std::move(jobs_.front());
     jobs_.pop_front();
     ++working_;
     lock.unlock();
+    const auto began = std::chrono::steady_clock::now();
     job.work();
     job.work = nullptr;
-    loop_.Post(std::move(job.then));
+    Deliver(std::move(job.then), std::chrono::steady_clock::now() - began);
     lock.lock();
     --working_;
     if (jobs_.empty() && working_ == 0) idle_.notify_all();

@@ -47,7 +47,7 @@ describe('a value of 17 MiB', () => {
     for (const client of clients) {
       const {code, details} = await client.transaction([{fetch_increase_u64: {key: 'n', delta: 1}}, ...gets]);
       assert.equal(code, status.OUT_OF_RANGE, details);
-      assert.match(details, /^Error, encoded message length too large: found \d+ bytes, the limit is: 67108864 bytes$/);
+      assert.match(details, /^Error, encoded message length too large: found \d+ bytes, the limit is: 67108864 bytes; .*`grpc_api_max_message_size`/);
     }
     const {replies} = await clients[0].read({GetKV: {key: 'n'}});
     assert.equal(replies[0].value.data.toString(), String(clients.length));

@@ -213,6 +213,21 @@ TEST(BackupReader, RefusesALineThatWouldFillTheMemory) {
             "<stdin>: line 2 is longer than 1000000 bytes: no meta service writes such a line");
 }
 
+TEST(BackupReader, RefusesALineWhoseDecodingWouldExceedTheMemoryLimitBeforeItHasReadIt) {
+  const client::SystemMemory memory{.ram_bytes = 1U << 30U, .limit = client::MemoryLimit{20U << 20U, "RLIMIT_AS"}};
+  std::istringstream long_line(std::string(9'000'000, 'x'));
+  auto reader = BackupReader::Open("", long_line, backup::kLineBytesMax, memory);
+  EXPECT_EQ((*reader)->Next().error(),
+            "<stdin>: line 1 is longer than 1048576 bytes, which is the limit with the 20 MiB of RLIMIT_AS: check that "
+            "the file is a backup, or give this command more memory");
+  EXPECT_LT((*reader)->bytes_read(), 2'000'000U);
+  for (const char* end : {"", "\n"}) {
+    std::istringstream objects(std::string(30'000, '{') + end);
+    reader = BackupReader::Open("", objects, backup::kLineBytesMax, memory);
+    EXPECT_TRUE((*reader)->Next().error().contains("line 1 has more than 20480 objects"));
+  }
+}
+
 TEST(BackupReader, RefusesAFileThatDoesNotHoldWhatItsNameSays) {
   const test::TempDir dir;
   WriteContent(dir / "a.zst", "[\"header\"]\n");

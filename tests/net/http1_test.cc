@@ -38,7 +38,8 @@ class Http1Test : public testing::Test, public net::SessionOwner {
     for (const auto& [name, value] : request.query) text += " " + name + "=" + value;
     answer({200, text});
   };
-  std::unique_ptr<net::Http1Session> session_ = std::make_unique<net::Http1Session>(handler_, *this, now_);
+  net::Backlog backlog_{std::size_t{4} << 20U};
+  std::unique_ptr<net::Http1Session> session_ = std::make_unique<net::Http1Session>(handler_, backlog_, *this, now_);
 };
 
 std::string Ok(const std::string& body, const char* connection = "Keep-Alive: timeout=20") {
@@ -73,7 +74,7 @@ TEST_F(Http1Test, AHeadHasTheLengthButNotTheBody) {
 
 TEST_F(Http1Test, TheConnectionEndsWhenTheClientWantsThat) {
   for (const char* text : {"GET / HTTP/1.0\r\n\r\n", "GET / HTTP/1.1\r\nConnection: close\r\n\r\n"}) {
-    session_ = std::make_unique<net::Http1Session>(handler_, *this, now_);
+    session_ = std::make_unique<net::Http1Session>(handler_, backlog_, *this, now_);
     EXPECT_EQ(Ask(text), Ok("GET /", "Connection: close"));
     EXPECT_TRUE(session_->over());
   }
@@ -98,7 +99,7 @@ TEST_F(Http1Test, WhatIsNoRequestIsRefusedAndEndsTheConnection) {
       {"POST / HTTP/1.1\r\nContent-Length: 2000000\r\n\r\n" + std::string(2'000'000, 'x'), "413 Payload Too Large"},
   };
   for (const auto& [text, status] : rows) {
-    session_ = std::make_unique<net::Http1Session>(handler_, *this, now_);
+    session_ = std::make_unique<net::Http1Session>(handler_, backlog_, *this, now_);
     EXPECT_TRUE(Ask(text).starts_with(std::string("HTTP/1.1 ") + status)) << text.substr(0, 50);
     EXPECT_TRUE(session_->over());
   }
@@ -133,13 +134,42 @@ TEST_F(Http1Test, AConnectionOnWhichNothingWasEverSentIsClosed) {
   rpc::Connections connections;
   const rpc::Port port({10}, streams.Listen(address, actor), loop, clock, connections,
                        [&](net::SessionOwner& owner, const std::string& /*peer*/) {
-                         return std::make_unique<net::Http1Session>(handler_, owner, clock.Now());
+                         return std::make_unique<net::Http1Session>(handler_, backlog_, owner, clock.Now());
                        });
   const SilentClient client(streams.Dial(address, io::Actor::Harness()));
   world.RunFor(Duration::Seconds(19));
   EXPECT_EQ(connections.open(), 1U);
   world.RunFor(Duration::Seconds(2));
   EXPECT_EQ(connections.open(), 0U);
+}
+
+TEST_F(Http1Test, PipelinedRequestsWaitUntilTheClientReadsAndAreAllAnswered) {
+  std::size_t served = 0;
+  const std::string page(30'000, 'p');
+  handler_ = [&](const net::HttpRequest&, const net::HttpAnswer& answer) {
+    ++served;
+    answer({200, page});
+  };
+  std::string requests;
+  for (int i = 0; i < 1000; ++i) requests += "GET / HTTP/1.1\r\n\r\n";
+  session_->Receive(requests, now_);
+  EXPECT_EQ(served, 3U);
+  EXPECT_TRUE(session_->ReceiveEnd());
+  std::size_t bytes = 0;
+  while (session_->wants_to_send()) bytes += Read().size();
+  EXPECT_EQ(bytes, 1000 * Ok(page).size());
+  EXPECT_TRUE(session_->over());
+}
+
+TEST_F(Http1Test, TheConnectionThatHasNotReadForLongestIsAbortedWhenAllTogetherHoldTooMuch) {
+  handler_ = [](const net::HttpRequest&, const net::HttpAnswer& answer) { answer({200, std::string(1'000'000, 'p')}); };
+  std::deque<net::Http1Session> sessions;
+  for (int i = 0; i < 6; ++i)
+    sessions.emplace_back(handler_, backlog_, *this, now_).Receive("GET / HTTP/1.1\r\n\r\n", now_);
+  EXPECT_TRUE(sessions[0].over());
+  for (std::size_t i = 1; i < sessions.size(); ++i) EXPECT_TRUE(sessions[i].wants_to_send()) << i;
+  sessions.clear();
+  EXPECT_EQ(backlog_.bytes(), 0U);
 }
 
 TEST_F(Http1Test, AnAnswerMayComeWhenTheClientHasGone) {

@@ -89,11 +89,96 @@ TEST_F(LimitsTest, WhoHoldsMostGivesWayWhenAllTogetherSendMoreThanThereIsRoomFor
   client_.Settle();
   EXPECT_LE(intake_.bytes(), 16 * kMiB);
   const auto refused = std::ranges::count_if(greedy, [](const MadeCall& made) { return made.answer->ended(); });
-  EXPECT_EQ(refused, 1);
+  EXPECT_EQ(refused, 2);
   EXPECT_FALSE(modest.answer->ended());
   modest.call->EndRequest();
   other_.Settle();
   EXPECT_TRUE(modest.answer->status().ok());
+}
+
+TEST_F(LimitsTest, HeadersOfRequestsThatHaveNotBegunCountAgainstTheIntake) {
+  methods_.KeepHeader("x-kept");
+  net::Intake intake(kMiB);
+  Connection client(options_, methods_, intake);
+  const std::string value(30'000, 'h');
+  std::vector<MadeCall> calls;
+  for (int i = 0; i < 100; ++i) calls.push_back(client.Call("/t.T/Keep", std::nullopt, {{"x-kept", value}}));
+  client.Settle();
+  EXPECT_EQ(std::ranges::count_if(calls, [](const MadeCall& made) { return !made.answer->ended(); }), 34);
+  for (const MadeCall& made : calls) {
+    made.call->Send("");
+    made.call->EndRequest();
+  }
+  client.Settle();
+  EXPECT_EQ(kept_.size(), 34U);
+  EXPECT_EQ(intake.bytes(), 0U);
+  EXPECT_FALSE(kept_.front()->head().Find("x-kept").has_value()) << "a call that has begun frees them";
+}
+
+TEST_F(LimitsTest, EmptyHeadersAreLimitedByTheirNumber) {
+  methods_.KeepHeader("x-kept");
+  const MadeCall made = client_.Call("/t.T/Take", "", std::vector<net::Field>(1025, {"x-kept", ""}));
+  client_.Settle();
+  EXPECT_EQ(made.answer->status().text, "the request has more than 1024 headers");
+}
+
+TEST_F(LimitsTest, APortRefusesCallsBeyondItsLimitButNotThoseOfAModestClient) {
+  net::Intake intake(kMiB, {.calls_max = 40});
+  Connection greedy(options_, methods_, intake);
+  Connection modest(options_, methods_, intake);
+  std::vector<MadeCall> calls;
+  for (int i = 0; i < 100; ++i) calls.push_back(greedy.Call("/t.T/Keep", ""));
+  greedy.Settle();
+  EXPECT_EQ(kept_.size(), 40U);
+  EXPECT_TRUE(calls[40].answer->status().text.contains("`memory_budget`"));
+  EXPECT_EQ(calls[99].answer->status().code, Code::kUnavailable);
+  const MadeCall quick = modest.Call("/t.T/Take", "");
+  modest.Settle();
+  EXPECT_TRUE(quick.answer->status().ok());
+}
+
+TEST_F(LimitsTest, LargeDecodedRequestsWaitForRoomAndSmallOnesDoNot) {
+  net::Intake intake(kMiB, {.decoded_bytes_max = kMiB});
+  Connection client(options_, methods_, intake);
+  for (int i = 0; i < 2; ++i) client.Call("/t.T/Keep", "");
+  client.Settle();
+  EXPECT_TRUE(kept_[0]->Reserve(5 * kMiB)) << "the first one may have any size";
+  EXPECT_FALSE(kept_[1]->Reserve(10'000));
+  EXPECT_TRUE(kept_[1]->Reserve(100));
+  kept_[0]->End();
+  EXPECT_TRUE(kept_[1]->Reserve(10'000));
+  kept_[1]->Postpone([] {});
+  EXPECT_EQ(intake.backlog().bytes(), 10'000U);
+}
+
+TEST_F(LimitsTest, AClientThatDoesNotReadIsAbortedWhenThePortRunsOutOfMemoryAndAReaderIsNot) {
+  net::Intake intake(kMiB, {.answers_bytes_max = 10 * kMiB});
+  Connection stalled(options_, methods_, intake);
+  Connection reader(options_, methods_, intake);
+  std::vector<MadeCall> calls;
+  for (Connection* connection : {&stalled, &reader}) {
+    connection->Settle();
+    for (int i = 0; i < 7; ++i) calls.push_back(connection->Call("/t.T/Large", ""));
+    connection->ToServer();
+  }
+  EXPECT_TRUE(stalled.server.over());
+  reader.Settle();
+  EXPECT_TRUE(calls.back().answer->status().ok());
+  EXPECT_EQ(intake.backlog().bytes(), 0U);
+}
+
+TEST_F(LimitsTest, OneAnswerMayBeLargerThanTheLimitOfThePort) {
+  net::Intake intake(kMiB, {.answers_bytes_max = kMiB / 2});
+  Connection client(options_, methods_, intake);
+  Connection other(options_, methods_, intake);
+  client.Settle();
+  const MadeCall large = client.Call("/t.T/Large", "");
+  client.ToServer();
+  const MadeCall small = other.Call("/t.T/Take", "");
+  other.Settle();
+  client.Settle();
+  EXPECT_TRUE(small.answer->status().ok());
+  EXPECT_TRUE(large.answer->status().ok());
 }
 
 TEST_F(LimitsTest, RequestsOfAClientThatDoesNotReadWaitUntilItReads) {
@@ -112,6 +197,24 @@ TEST_F(LimitsTest, RequestsOfAClientThatDoesNotReadWaitUntilItReads) {
   client_.Settle();
   EXPECT_EQ(begun_, 61U);
   for (const MadeCall& made : calls) EXPECT_TRUE(made.answer->status().ok());
+}
+
+TEST_F(LimitsTest, StreamsThatAreAboutToSendCountWithTheSizeOfRecentOnes) {
+  const auto stream = [this](const auto& call, std::string_view /*request*/) {
+    call->SetHandler(std::make_shared<net::CallHandler>());
+    kept_.push_back(call);
+  };
+  methods_.Add("/t.T/Cold", {.answer = stream, .streams_promptly = true});
+  client_.Call("/t.T/Cold", "");
+  client_.Settle();
+  kept_[0]->Send(std::string(kMiB, 'a'));
+  client_.Settle();
+  for (int i = 0; i < 20; ++i) client_.Call("/t.T/Cold", "");
+  client_.Settle();
+  EXPECT_EQ(kept_.size(), 1U + 8U);
+  kept_[1]->End();
+  client_.Settle();
+  EXPECT_GT(kept_.size(), 1U + 8U);
 }
 
 TEST_F(LimitsTest, ACancelledAnswerMakesRoomForTheRequestsThatWait) {

@@ -1,4 +1,5 @@
 metasrv_test(NAME server_config_test SOURCES config_test.cc config_sources_test.cc config_values_test.cc DEPS metasrv_server)
+metasrv_test(NAME server_input_test SOURCES input_test.cc memory_budget_test.cc DEPS metasrv_server)
 metasrv_test(NAME server_log_test SOURCES log_test.cc DEPS metasrv_server)
 metasrv_test(NAME server_parts_test SOURCES parts_test.cc admin_test.cc overview_test.cc paced_aside_test.cc tls_files_test.cc
              DEPS metasrv_server metasrv_io_posix)

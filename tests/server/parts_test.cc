@@ -312,16 +312,6 @@ TEST(RequestLimits, NameTheLimitAndTheRemedy) {
             "`grpc_limits.key_bytes_max`");
 }
 
-TEST(RequestLimits, CountTheOperationsOfAllBranches) {
-  const RequestLimits limits{.txn_operations_max = 2};
-  pb::Command command;
-  command.mutable_transaction()->add_operations()->add_operations();
-  command.mutable_transaction()->add_if_then();
-  EXPECT_EQ(WhyTooLarge(command, limits), std::nullopt);
-  command.mutable_transaction()->add_else_then();
-  EXPECT_NE(WhyTooLarge(command, limits), std::nullopt);
-}
-
 TEST(RequestLimits, MeasureTheWholeKeyOfASequence) {
   pb::Command command;
   auto& put = *command.mutable_transaction()->add_if_then()->mutable_put_sequential();

@@ -303,8 +303,8 @@ TEST(RequestIds, ATransactionWithATooLargeAnswerTakesEffectOnceAndSaysSoEachTime
     const auto status = *id == 'a' ? service.client->Transaction(&context, txn, &txn_reply)
                                    : service.client->KvTransaction(&context, kv_txn, &kv_reply);
     EXPECT_EQ(status.error_code(), grpc::StatusCode::OUT_OF_RANGE);
-    EXPECT_EQ(status.error_message(),
-              "Error, encoded message length too large: found 67108865 bytes, the limit is: 67108864 bytes");
+    EXPECT_TRUE(status.error_message().starts_with("Error, encoded message length too large: found 67108865 bytes"));
+    EXPECT_TRUE(status.error_message().contains("raise `grpc_api_max_message_size`"));
   }
   EXPECT_EQ(Keys(service.List("n", {})), "n=2 ");
 }

@@ -1,7 +1,6 @@
 #include "server/api/call_error.h"
 
 #include "common/mutant.h"
-#include "sm/reply_room.h"
 
 namespace metasrv::server {
 namespace {
@@ -52,7 +51,24 @@ net::Status ErrorOfLargeAnswer(std::uint64_t bytes, std::uint64_t bytes_max) {
 }
 
 // Nobody has counted beyond the limit, so that a repetition is told the same.
-net::Status ErrorOfLeftOut() { return ErrorOfLargeAnswer(sm::kReplyBytesMax + 1, sm::kReplyBytesMax); }
+net::Status ErrorOfLeftOut(std::uint64_t reply_bytes_max) {
+  net::Status error = ErrorOfLargeAnswer(reply_bytes_max + 1, reply_bytes_max);
+  error.text +=
+      "; the write took effect: read less in one transaction, or raise `grpc_api_max_message_size` on every node";
+  return error;
+}
+
+// A byte takes up to four characters. The text and its frame then take half of what the parser may take.
+std::optional<net::Status> ErrorOfLargeJson(std::uint64_t reply_bytes, std::uint64_t request_bytes_max) {
+  if (request_bytes_max == 0 || reply_bytes <= request_bytes_max / 2) return std::nullopt;
+  net::Status error = ErrorOfLargeAnswer(reply_bytes, request_bytes_max / 2);
+  error.text += "; the write took effect: use the call Transaction, or raise `memory_budget`";
+  return error;
+}
+
+net::Status ErrorOfMalformed(const std::string& type) {
+  return {net::Code::kInternal, "the request is no valid " + type + ": broken encoding, or text that is not UTF-8"};
+}
 
 net::Status ErrorOfRead(node::ReadStatus status) {
   if (status == node::ReadStatus::kStopped) return Stopped();

@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string>
 
 #include "net/status.h"
 #include "node/client_api.h"
@@ -21,7 +23,13 @@ enum class Routing { kForward, kRedirect };
 // The call did its work, and its answer has `bytes` where `bytes_max` are possible: what databend-meta says then.
 [[nodiscard]] net::Status ErrorOfLargeAnswer(std::uint64_t bytes, std::uint64_t bytes_max);
 // The same of a transaction whose responses were left out (sm/reply_room.h).
-[[nodiscard]] net::Status ErrorOfLeftOut();
+[[nodiscard]] net::Status ErrorOfLeftOut(std::uint64_t reply_bytes_max);
+// The same of a reply whose JSON would not fit into the memory budget; none when it does. `request_bytes_max` 0: no
+// limit.
+[[nodiscard]] std::optional<net::Status> ErrorOfLargeJson(std::uint64_t reply_bytes, std::uint64_t request_bytes_max);
+
+// The request is no message of this type.
+[[nodiscard]] net::Status ErrorOfMalformed(const std::string& type);
 
 // Requires: status is not kReady.
 [[nodiscard]] net::Status ErrorOfRead(node::ReadStatus status);

@@ -1,12 +1,14 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 #include "io/aside.h"
 #include "io/clock.h"
 #include "node/node.h"
 #include "server/api/observer.h"
 #include "server/api/session.h"
+#include "sm/reply_room.h"
 
 namespace metasrv::server {
 
@@ -16,9 +18,10 @@ struct ApiContext {
   const Sessions& sessions;
   CallObserver& observer;
   const io::Clock& clock;
-  io::Aside& lists;                                  // makes answers that may have to wait for the disk
-  io::Aside& exports;                                // ... and may take what is left over
-  std::size_t batch_bytes = std::size_t{64} << 10U;  // of a long answer, made at once
+  io::Aside& lists;                                    // makes answers that may have to wait for the disk
+  io::Aside& exports;                                  // ... and may take what is left over
+  std::size_t batch_bytes = std::size_t{64} << 10U;    // of a long answer, made at once
+  std::uint64_t reply_bytes_max = sm::kReplyBytesMax;  // as in the node's options
 };
 
 }  // namespace metasrv::server

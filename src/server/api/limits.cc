@@ -21,9 +21,10 @@ std::string Shown(const std::string& key) {
   return "'" + key.substr(0, length) + (length < key.size() ? "…'" : "'");
 }
 
-Refusal Exceeds(const std::string& what, std::uint64_t count, std::uint64_t max, const char* unit, const char* key) {
-  if (max == 0 || count <= max) return std::nullopt;
-  return what + " has " + std::to_string(count) + " " + unit + ", at most " + std::to_string(max) +
+bool Fits(std::uint64_t bytes, std::uint64_t max) { return max == 0 || bytes <= max; }
+
+std::string TooLong(const std::string& what, std::uint64_t bytes, std::uint64_t max, const char* key) {
+  return what + " has " + std::to_string(bytes) + " bytes, at most " + std::to_string(max) +
          " are allowed: split or shorten it, or raise `grpc_limits." + key + "`";
 }
 
@@ -32,12 +33,14 @@ class Judge {
   explicit Judge(const RequestLimits& limits) : limits_(limits) {}
 
   [[nodiscard]] Refusal Key(const std::string& key) const {
-    return Exceeds("the key " + Shown(key), key.size(), limits_.key_bytes_max, "bytes", "key_bytes_max");
+    if (Fits(key.size(), limits_.key_bytes_max)) return std::nullopt;
+    return TooLong("the key " + Shown(key), key.size(), limits_.key_bytes_max, "key_bytes_max");
   }
 
   [[nodiscard]] Refusal Record(const std::string& key, const std::string& value) const {
     if (auto refusal = Key(key)) return refusal;
-    return Exceeds("the value of " + Shown(key), value.size(), limits_.value_bytes_max, "bytes", "value_bytes_max");
+    if (Fits(value.size(), limits_.value_bytes_max)) return std::nullopt;
+    return TooLong("the value of " + Shown(key), value.size(), limits_.value_bytes_max, "value_bytes_max");
   }
 
   [[nodiscard]] Refusal Operation(const meta::TxnOp& op) const {
@@ -51,31 +54,28 @@ class Judge {
     return record->value != nullptr ? Record(*record->key, *record->value) : Key(*record->key);
   }
 
-  // Judges a part of a transaction.
-  [[nodiscard]] Refusal Add(const Operations& operations) {
-    count_ += static_cast<std::uint64_t>(operations.size());
+  [[nodiscard]] Refusal All(const Operations& operations) const {
     for (const meta::TxnOp& op : operations) {
       if (auto refusal = Operation(op)) return refusal;
     }
-    return Exceeds("the transaction", count_, limits_.txn_operations_max, "operations", "txn_operations_max");
+    return std::nullopt;
   }
 
-  [[nodiscard]] Refusal Branches(const auto& branches) {
+  [[nodiscard]] Refusal Branches(const auto& branches) const {
     for (const auto& branch : branches) {
-      if (auto refusal = Add(branch.operations())) return refusal;
+      if (auto refusal = All(branch.operations())) return refusal;
     }
     return std::nullopt;
   }
 
  private:
   const RequestLimits& limits_;
-  std::uint64_t count_ = 0;
 };
 
 }  // namespace
 
 std::optional<std::string> WhyTooLarge(const pb::Command& command, const RequestLimits& limits) {
-  Judge judge(limits);
+  const Judge judge(limits);
   if (command.has_upsert_kv()) {
     const pb::UpsertKv& upsert = command.upsert_kv();
     if (!upsert.value().has_update()) return std::nullopt;
@@ -84,8 +84,8 @@ std::optional<std::string> WhyTooLarge(const pb::Command& command, const Request
   if (command.has_kv_transaction()) return judge.Branches(command.kv_transaction().branches());
   const meta::TxnRequest& txn = command.transaction();
   if (auto refusal = judge.Branches(txn.operations())) return refusal;
-  if (auto refusal = judge.Add(txn.if_then())) return refusal;
-  return judge.Add(txn.else_then());
+  if (auto refusal = judge.All(txn.if_then())) return refusal;
+  return judge.All(txn.else_then());
 }
 
 }  // namespace metasrv::server

@@ -9,6 +9,7 @@
 #include "backup/request_json.h"
 #include "net/methods.h"
 #include "server/api/context.h"
+#include "server/api/input/decode.h"
 #include "server/api/limits.h"
 #include "server/api/reply.h"
 
@@ -35,6 +36,9 @@ class MetaApi {
  private:
   using Answer = void (MetaApi::*)(const CallRef& call, std::string_view bytes);
 
+  // meta_api.cc: KvReadV1 for a request that may have too many keys
+  void LargeKvReadV1(const CallRef& call, std::string_view bytes);
+
   // meta_api_reads.cc
   void KvReadV1(const CallRef& call, std::string_view bytes);
   void KvList(const CallRef& call, std::string_view bytes);
@@ -60,12 +64,18 @@ class MetaApi {
   // watch_call.cc
   void Watch(const CallRef& call, std::string_view bytes);
 
-  // What every call begins with: the token, then whether the request is a message at all.
-  [[nodiscard]] std::expected<void, net::Status> Admit(const net::ServerCall& call, std::string_view bytes,
+  // What every call begins with: the token, then memory for the request, then whether it is a message at all.
+  [[nodiscard]] std::expected<void, net::Status> Admit(net::ServerCall& call, std::string_view bytes,
                                                        google::protobuf::Message& request,
                                                        TokenRule rule = TokenRule::kAlways) const;
+  // Admits a transaction of `type`, turns it into a command with `decode`, and calls `write(command)` or fails `reply`.
+  template <class Write>
+  void AdmitTransaction(const Reply& reply, net::ServerCall& call, std::string_view bytes,
+                        const google::protobuf::Descriptor* type, Decoded<pb::Command> (*decode)(std::string_view),
+                        Write write) const;
   // Why a write is not taken on: the name that it carries, or its size.
-  [[nodiscard]] std::expected<void, net::Status> AdmitWrite(const net::ServerCall& call, pb::Command& command) const;
+  [[nodiscard]] std::expected<void, net::Status> AdmitWrite(Decoded<std::string> request_id,
+                                                            pb::Command& command) const;
 
   const ApiContext& context_;
   const ClientLimits limits_;

@@ -31,10 +31,24 @@ net::Status IdOfAnotherWrite() {
               "one for each write"};
 }
 
+Decoded<pb::Command> DecodeTransaction(std::string_view bytes) {
+  pb::Command command;
+  if (auto parsed = ParseMeasured(bytes, *command.mutable_transaction()); !parsed)
+    return std::unexpected(parsed.error());
+  return command;
+}
+
+Decoded<pb::Command> DecodeKvTransaction(std::string_view bytes) {
+  meta::KvTransactionRequest request;
+  if (auto parsed = ParseMeasured(bytes, request); !parsed) return std::unexpected(parsed.error());
+  pb::Command command;
+  *command.mutable_kv_transaction() = sm::FromRequest(request);
+  return command;
+}
+
 }  // namespace
 
-std::expected<void, net::Status> MetaApi::AdmitWrite(const net::ServerCall& call, pb::Command& command) const {
-  auto request_id = RequestIdOf(call);
+std::expected<void, net::Status> MetaApi::AdmitWrite(Decoded<std::string> request_id, pb::Command& command) const {
   if (!request_id) return std::unexpected(request_id.error());
   if (!MutantOn(Mutant::kA03)) command.set_request_id(*std::move(request_id));
   // Not retryable: it would fail the same way for ever.
@@ -45,55 +59,73 @@ std::expected<void, net::Status> MetaApi::AdmitWrite(const net::ServerCall& call
   return {};
 }
 
+template <class Write>
+void MetaApi::AdmitTransaction(const Reply& reply, net::ServerCall& call, std::string_view bytes,
+                               const google::protobuf::Descriptor* type,
+                               Decoded<pb::Command> (*decode)(std::string_view), Write write) const {
+  if (auto allowed = CheckToken(context_, call, TokenRule::kAlways); !allowed) return reply.Fail(allowed.error());
+  const auto cost = Measure(bytes, type, limits_.requests);
+  if (!cost) return reply.Fail(cost.error());
+  if (auto reserved = Reserve(call, cost->bytes); !reserved) return reply.Fail(reserved.error());
+  auto then = [this, reply, id = RequestIdOf(call), write = std::move(write)](Decoded<pb::Command> command) mutable {
+    if (!command) return reply.Fail(command.error());
+    if (auto allowed = AdmitWrite(std::move(id), *command); !allowed) return reply.Fail(allowed.error());
+    write(reply, *std::move(command));
+  };
+  if (!cost->is_slow) return then(decode(bytes));
+  RunOrOffload(
+      context_.lists, true, [copy = std::string(bytes), decode] { return decode(copy); }, std::move(then));
+}
+
 void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kWrite, bytes.size());
   meta::RaftRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
-  auto upsert = backup::ParseKvApiRequest(request.data());
+  auto write = [this, reply, id = RequestIdOf(*call)](Decoded<pb::UpsertKv> upsert) mutable {
+    if (!upsert) return reply.Fail(upsert.error());
+    pb::Command command;
+    *command.mutable_upsert_kv() = std::move(*upsert);
+    if (auto allowed = AdmitWrite(std::move(id), command); !allowed) return reply.Fail(allowed.error());
+    context_.node.Write(std::move(command), [this, reply](node::Outcome result) {
+      context_.observer.WriteEnded(result);
+      if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
+      if (!result.reply.applied().has_kv()) return reply.Fail(IdOfAnotherWrite());
+      reply.SucceedWithJson(std::move(result.reply), limits_.requests.request_bytes_max,
+                            [](const pb::ForwardReply& done) { return backup::UpsertReplyJson(done.applied().kv()); });
+    });
+  };
   // INTERNAL, unlike KvReadV1: clients depend on the difference (grpc-api.md §3.4).
-  if (!upsert) return reply.Fail({net::Code::kInternal, upsert.error().reason});
-  pb::Command command;
-  *command.mutable_upsert_kv() = std::move(*upsert);
-  if (auto allowed = AdmitWrite(*call, command); !allowed) return reply.Fail(allowed.error());
-  context_.node.Write(std::move(command), [this, reply](node::Outcome result) {
-    context_.observer.WriteEnded(result);
-    if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
-    if (!result.reply.applied().has_kv()) return reply.Fail(IdOfAnotherWrite());
-    meta::RaftReply answer;
-    answer.set_data(backup::UpsertReplyJson(result.reply.applied().kv()));
-    reply.SucceedWith(std::move(answer));
-  });
+  DecodeJson(context_.lists, std::move(*request.mutable_data()), limits_.requests, backup::ParseKvApiRequest,
+             net::Code::kInternal, std::move(write));
 }
 
 void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kWrite, bytes.size());
-  pb::Command command;
-  if (auto allowed = Admit(*call, bytes, *command.mutable_transaction()); !allowed) return reply.Fail(allowed.error());
-  if (auto allowed = AdmitWrite(*call, command); !allowed) return reply.Fail(allowed.error());
-  context_.node.Write(std::move(command), [this, reply](node::Outcome result) {
-    context_.observer.WriteEnded(result);
-    if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
-    if (!result.reply.applied().has_transaction()) return reply.Fail(IdOfAnotherWrite());
-    if (sm::IsLeftOut(result.reply.applied())) return reply.Fail(ErrorOfLeftOut());
-    reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_transaction()),
-                      result.forwarded_to ? LeaderHint(context_.node, *result.forwarded_to) : std::nullopt);
-  });
+  const auto write = [this](const Reply& reply, pb::Command command) {
+    context_.node.Write(std::move(command), [this, reply](node::Outcome result) {
+      context_.observer.WriteEnded(result);
+      if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
+      if (!result.reply.applied().has_transaction()) return reply.Fail(IdOfAnotherWrite());
+      if (sm::IsLeftOut(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
+      reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_transaction()),
+                        result.forwarded_to ? LeaderHint(context_.node, *result.forwarded_to) : std::nullopt);
+    });
+  };
+  AdmitTransaction(Reply(context_, call, CallKind::kWrite, bytes.size()), *call, bytes, meta::TxnRequest::descriptor(),
+                   DecodeTransaction, write);
 }
 
 void MetaApi::KvTransaction(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kWrite, bytes.size());
-  meta::KvTransactionRequest request;
-  if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
-  pb::Command command;
-  *command.mutable_kv_transaction() = sm::FromRequest(request);
-  if (auto allowed = AdmitWrite(*call, command); !allowed) return reply.Fail(allowed.error());
-  context_.node.WriteHere(std::move(command), [this, reply](node::Outcome result) {
-    context_.observer.WriteEnded(result);
-    if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kRedirect), LeaderHint(context_.node));
-    if (!result.reply.applied().has_kv_transaction()) return reply.Fail(IdOfAnotherWrite());
-    if (sm::IsLeftOut(result.reply.applied())) return reply.Fail(ErrorOfLeftOut());
-    reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_kv_transaction()));
-  });
+  const auto write = [this](const Reply& reply, pb::Command command) {
+    context_.node.WriteHere(std::move(command), [this, reply](node::Outcome result) {
+      context_.observer.WriteEnded(result);
+      if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kRedirect), LeaderHint(context_.node));
+      if (!result.reply.applied().has_kv_transaction()) return reply.Fail(IdOfAnotherWrite());
+      if (sm::IsLeftOut(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
+      reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_kv_transaction()));
+    });
+  };
+  AdmitTransaction(Reply(context_, call, CallKind::kWrite, bytes.size()), *call, bytes,
+                   meta::KvTransactionRequest::descriptor(), DecodeKvTransaction, write);
 }
 
 }  // namespace metasrv::server

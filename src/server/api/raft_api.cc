@@ -15,6 +15,9 @@ namespace metasrv::server {
 namespace {
 
 constexpr const char* kSecretHeader = "x-databend-meta-raft-secret";
+constexpr const char* kPeerCallPath = "/metasrv.pb.PeerService/Call";
+// Above what the node parses: a predicate of a pb::KvTxn takes two levels where the client's request has one.
+constexpr int kPeerCallDepthMax = 3 * kMessageDepthMax;
 
 pb::ForwardRequest ToNodeRequest(const backup::Join& join) {
   pb::ForwardRequest request;
@@ -33,9 +36,9 @@ pb::ForwardRequest ToNodeRequest(const backup::Leave& leave) {
   return request;
 }
 
-pb::ForwardRequest ToNodeRequest(const pb::Command& command) {
+pb::ForwardRequest ToNodeRequest(pb::Command command) {
   pb::ForwardRequest request;
-  *request.mutable_write() = command;
+  *request.mutable_write() = std::move(command);
   return request;
 }
 
@@ -125,39 +128,66 @@ void RaftApi::AddTo(net::Methods& methods) {
               {.answer = [this](const CallRef& call, std::string_view bytes) { Forward(call, bytes); }});
   methods.Add("/meta.RaftService/KvReadV1",
               {.answer = [this](const CallRef& call, std::string_view bytes) { KvReadV1(call, bytes); }});
+  const net::Method* const peer_call = methods.Find(kPeerCallPath);
+  if (peer_call == nullptr) return;
+  methods.Add(kPeerCallPath,
+              {.answer = [this, answer = peer_call->answer](const CallRef& call, std::string_view bytes) {
+                if (AdmitPeerCall(*call, bytes)) answer(call, bytes);
+              }});
 }
 
-std::expected<backup::ForwardRequest, net::Status> RaftApi::Admit(const net::ServerCall& call,
-                                                                  std::string_view bytes) const {
+// A follower of an earlier release forwards commands that it has not counted.
+bool RaftApi::AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const {
+  const auto cost = Measure(bytes, pb::PeerFrame::descriptor(), limits_, kPeerCallDepthMax);
+  if (cost && call.Reserve(cost->bytes)) return true;
+  if (!cost && cost.error().code == net::Code::kInternal) {
+    call.End(cost.error());
+    return false;
+  }
+  pb::ForwardReply refusal;
+  refusal.set_error(cost ? pb::FORWARD_BUSY : pb::FORWARD_REFUSED);
+  refusal.set_detail(cost ? "large requests have used up their share of the leader's `memory_budget`"
+                          : cost.error().text);
+  pb::PeerFrame frame;
+  frame.set_data(refusal.SerializeAsString());
+  SendMessage(call, frame);
+  call.End();
+  return false;
+}
+
+void RaftApi::Admit(const Reply& reply, net::ServerCall& call, std::string_view bytes,
+                    std::function<void(backup::ForwardRequest request)> serve) const {
   if (check_secret_) {
     const auto secret = call.head().Find(kSecretHeader);
     const auto refusal = check_secret_(secret ? std::optional(std::string(*secret)) : std::nullopt, call.peer());
-    if (refusal) return std::unexpected(net::Status{net::Code::kUnauthenticated, *refusal});
+    if (refusal) return reply.Fail({net::Code::kUnauthenticated, *refusal});
   }
+  if (auto reserved = Reserve(call, bytes.size()); !reserved) return reply.Fail(reserved.error());
   meta::RaftRequest request;
-  if (auto parsed = Parse(bytes, request); !parsed) return std::unexpected(parsed.error());
-  auto parsed = backup::ParseForwardRequest(request.data());
-  if (!parsed) return std::unexpected(net::Status{net::Code::kInvalidArgument, parsed.error().reason});
-  return std::move(*parsed);
+  if (auto parsed = Parse(bytes, request); !parsed) return reply.Fail(parsed.error());
+  DecodeJson(context_.lists, std::move(*request.mutable_data()), limits_, backup::ParseForwardRequest,
+             net::Code::kInvalidArgument, [reply, serve = std::move(serve)](Decoded<backup::ForwardRequest> decoded) {
+               decoded ? serve(*std::move(decoded)) : reply.Fail(decoded.error());
+             });
 }
 
 void RaftApi::Forward(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kOther, bytes.size());
-  const auto request = Admit(*call, bytes);
-  if (!request) return reply.Fail(request.error());
-  const auto hops = static_cast<std::uint32_t>(std::min<std::uint64_t>(request->hops, 1));
-  std::visit([&](const auto& body) { Serve(reply, hops, body); }, request->body);
+  Admit(reply, *call, bytes, [this, reply](backup::ForwardRequest request) {
+    const auto hops = static_cast<std::uint32_t>(std::min<std::uint64_t>(request.hops, 1));
+    std::visit([&](auto& body) { Serve(reply, hops, std::move(body)); }, request.body);
+  });
 }
 
 void RaftApi::KvReadV1(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kOther, bytes.size());
-  const auto request = Admit(*call, bytes);
-  if (!request) return reply.Fail(request.error());
-  const auto* read = std::get_if<backup::ReadRequest>(&request->body);
-  if (read == nullptr) return reply.Fail({net::Code::kInvalidArgument, "the body is not a read"});
-  context_.node.Read([this, reply, call, read = *read](const node::ReadResult& view) {
-    if (view.status != node::ReadStatus::kReady) return reply.Fail(ErrorOfRead(view.status));
-    AnswerRead(context_, call, reply.meter(), view, read);
+  Admit(reply, *call, bytes, [this, reply, call](backup::ForwardRequest request) {
+    auto* read = std::get_if<backup::ReadRequest>(&request.body);
+    if (read == nullptr) return reply.Fail({net::Code::kInvalidArgument, "the body is not a read"});
+    context_.node.Read([this, reply, call, keys = std::move(*read)](const node::ReadResult& view) mutable {
+      if (view.status != node::ReadStatus::kReady) return reply.Fail(ErrorOfRead(view.status));
+      AnswerRead(context_, call, reply.meter(), view, std::move(keys));
+    });
   });
 }
 
@@ -167,8 +197,8 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, const backup::Pi
   reply.Succeed(answer);
 }
 
-void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, const backup::ReadRequest& read) {
-  context_.node.Read([this, reply, read](const node::ReadResult& view) {
+void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, backup::ReadRequest read) {
+  context_.node.Read([this, reply, read = std::move(read)](const node::ReadResult& view) mutable {
     const auto answer = std::make_shared<meta::RaftReply>();
     if (view.status != node::ReadStatus::kReady) {
       answer->set_error(backup::CanNotForwardJson({std::nullopt, ErrorOfRead(view.status).text}));
@@ -176,7 +206,7 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, const backup::Re
     }
     // A list may take a while: not on the loop.
     context_.lists.Run(
-        [answer, view, read] {
+        [answer, view, read = std::move(read)] {
           auto text = std::visit(ReadAnswer(view), read);
           text ? answer->set_data(std::move(*text)) : answer->set_error(std::move(text.error()));
         },
@@ -192,26 +222,24 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const backup::Leave&
   Pass(reply, hops, ToNodeRequest(leave), "leave", [](const auto&) { return backup::LeaveReplyJson(); });
 }
 
-void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const pb::Command& command) {
-  Pass(reply, hops, ToNodeRequest(command), "write",
-       [branches = command.transaction().operations_size(),
-        has_else = command.transaction().else_then_size() > 0](const pb::ForwardReply& done) {
-         return backup::AppliedStateJson(ByBranch(done.applied(), static_cast<std::uint32_t>(branches), has_else));
-       });
+void RaftApi::Serve(const Reply& reply, std::uint32_t hops, pb::Command command) {
+  const auto branches = static_cast<std::uint32_t>(command.transaction().operations_size());
+  const bool has_else = command.transaction().else_then_size() > 0;
+  Pass(reply, hops, ToNodeRequest(std::move(command)), "write", [branches, has_else](const pb::ForwardReply& done) {
+    return backup::AppliedStateJson(ByBranch(done.applied(), branches, has_else));
+  });
 }
 
 void RaftApi::Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest request, const char* action,
                    Render render) {
   request.set_hops(hops);
-  context_.node.Forward(std::move(request), [reply, action, render = std::move(render)](const pb::ForwardReply& done) {
-    if (sm::IsLeftOut(done.applied())) return reply.Fail(ErrorOfLeftOut());
+  context_.node.Forward(std::move(request), [this, reply, action, render = std::move(render)](pb::ForwardReply done) {
+    if (sm::IsLeftOut(done.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
+    if (done.error() == pb::FORWARD_OK)
+      return reply.SucceedWithJson(std::move(done), limits_.request_bytes_max, render);
     meta::RaftReply answer;
-    if (done.error() == pb::FORWARD_OK) {
-      answer.set_data(render(done));
-    } else {
-      answer.set_error(ForwardErrorJson(done, action));
-    }
-    reply.SucceedWith(std::move(answer));
+    answer.set_error(ForwardErrorJson(done, action));
+    reply.Succeed(answer);
   });
 }
 

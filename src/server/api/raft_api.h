@@ -9,6 +9,8 @@
 #include "net/methods.h"
 #include "peer.pb.h"
 #include "server/api/context.h"
+#include "server/api/input/decode.h"
+#include "server/api/limits.h"
 #include "server/api/reply.h"
 
 namespace metasrv::server {
@@ -22,31 +24,35 @@ using SecretCheck =
 class RaftApi {
  public:
   // `context` outlives this.
-  RaftApi(const ApiContext& context, SecretCheck check_secret)
-      : context_(context), check_secret_(std::move(check_secret)) {}
+  RaftApi(const ApiContext& context, SecretCheck check_secret, const RequestLimits& limits = {})
+      : context_(context), check_secret_(std::move(check_secret)), limits_(limits) {}
   RaftApi(const RaftApi&) = delete;
   RaftApi& operator=(const RaftApi&) = delete;
 
-  // This outlives `methods`.
+  // Also puts the limits in front of the peers' forwarded commands, if `methods` have that call already. This outlives
+  // `methods`.
   void AddTo(net::Methods& methods);
 
  private:
   void Forward(const CallRef& call, std::string_view bytes);
   void KvReadV1(const CallRef& call, std::string_view bytes);
-  // The secret, then the message and the JSON in it.
-  [[nodiscard]] std::expected<backup::ForwardRequest, net::Status> Admit(const net::ServerCall& call,
-                                                                         std::string_view bytes) const;
+  // Checks the secret, the message and the JSON in it, and calls `serve(request)` or fails `reply`.
+  void Admit(const Reply& reply, net::ServerCall& call, std::string_view bytes,
+             std::function<void(backup::ForwardRequest request)> serve) const;
+  // False: the call of a peer is beyond a limit and was answered.
+  [[nodiscard]] bool AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const;
 
   void Serve(const Reply& reply, std::uint32_t hops, const backup::Ping& ping);
-  void Serve(const Reply& reply, std::uint32_t hops, const backup::ReadRequest& read);
+  void Serve(const Reply& reply, std::uint32_t hops, backup::ReadRequest read);
   void Serve(const Reply& reply, std::uint32_t hops, const backup::Join& join);
   void Serve(const Reply& reply, std::uint32_t hops, const backup::Leave& leave);
-  void Serve(const Reply& reply, std::uint32_t hops, const pb::Command& command);
+  void Serve(const Reply& reply, std::uint32_t hops, pb::Command command);
   using Render = std::function<std::string(const pb::ForwardReply& done)>;
   void Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest request, const char* action, Render render);
 
   const ApiContext& context_;
   const SecretCheck check_secret_;
+  const RequestLimits limits_;
 };
 
 // What RaftReply.error says about a Forward that failed (grpc-api.md §5.6). `action` is "join", "leave" or "write".

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "net/text.h"
+#include "server/api/input/decode.h"
 
 namespace metasrv::server {
 namespace {
@@ -19,10 +20,17 @@ std::optional<std::string> TokenOf(const net::ServerCall& call) {
 }  // namespace
 
 std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf::Message& request) {
+  // A shorter message has no room for more unknown fields than are allowed.
+  constexpr std::size_t kUncountedBytes = std::size_t{16} << 10U;
+  if (bytes.size() > kUncountedBytes) {
+    if (const auto cost = Measure(bytes, request.GetDescriptor(), {}); !cost) return std::unexpected(cost.error());
+  }
+  return ParseMeasured(bytes, request);
+}
+
+std::expected<void, net::Status> ParseMeasured(std::string_view bytes, google::protobuf::Message& request) {
   if (request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return {};
-  return std::unexpected(net::Status{
-      net::Code::kInternal,
-      "the request is no valid " + request.GetDescriptor()->name() + ": broken encoding, or text that is not UTF-8"});
+  return std::unexpected(ErrorOfMalformed(request.GetDescriptor()->name()));
 }
 
 std::expected<void, net::Status> CheckToken(const ApiContext& context, const net::ServerCall& call, TokenRule rule) {
@@ -49,16 +57,33 @@ void Reply::SucceedAside(std::shared_ptr<google::protobuf::MessageLite> message,
     return Fail(ErrorOfLargeAnswer(size, kEncodableBytes));
   }
   if (leader_hint) call_->AddHeader(kLeaderHintHeader, *std::move(leader_hint));
-  const auto bytes = std::make_shared<std::string>();
-  context_->lists.Run(
-      [message = std::move(message), bytes]() mutable {
-        message->SerializeToString(bytes.get());
-        message.reset();
+  RunOrOffload(
+      context_->lists, true,
+      [message = std::move(message)]() mutable {
+        std::string framed;
+        net::AppendMessageHead(static_cast<std::size_t>(message->GetCachedSize()), framed);
+        std::exchange(message, nullptr)->AppendToString(&framed);
+        return framed;
       },
-      [reply = *this, bytes] {
-        reply.call_->SendShared(bytes);
-        reply.EndWell(bytes->size());
+      [reply = *this](std::string framed) {
+        const std::size_t size = framed.size() - net::kMessageHead;
+        reply.call_->SendFramed(std::move(framed));
+        reply.EndWell(size);
       });
+}
+
+void Reply::SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_max,
+                            std::function<std::string(const pb::ForwardReply& done)> render) const {
+  const std::size_t size = done.ByteSizeLong();
+  if (const auto error = ErrorOfLargeJson(size, request_bytes_max)) return Fail(*error);
+  RunOrOffload(
+      context_->lists, size >= kLargeAnswerBytes,
+      [done = std::move(done), render = std::move(render)] {
+        meta::RaftReply answer;
+        answer.set_data(render(done));
+        return answer;
+      },
+      [reply = *this](meta::RaftReply answer) { reply.SucceedWith(std::move(answer)); });
 }
 
 void Reply::EndWell(std::size_t sent_bytes) const {

@@ -3,7 +3,9 @@
 #include <google/protobuf/message.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,8 +24,11 @@ inline constexpr const char* kTokenHeader = "auth-token-bin";
 
 using CallRef = std::shared_ptr<net::ServerCall>;
 
-// Errors: `bytes` are no such message.
+// For a message without lists. Errors: `bytes` are no such message, or have too many unknown fields.
 [[nodiscard]] std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf::Message& request);
+// For a message that has passed Measure (input/decode.h). Errors: `bytes` are no such message.
+[[nodiscard]] std::expected<void, net::Status> ParseMeasured(std::string_view bytes,
+                                                             google::protobuf::Message& request);
 
 // Judges the token that a call brings.
 [[nodiscard]] std::expected<void, net::Status> CheckToken(const ApiContext& context, const net::ServerCall& call,
@@ -66,6 +71,9 @@ class Reply {
     if (message.ByteSizeLong() < kLargeAnswerBytes) return Succeed(message, std::move(leader_hint));
     SucceedAside(std::make_shared<Message>(std::move(message)), std::move(leader_hint));
   }
+  // Answers with the JSON that `render` makes of the reply to a write, off the loop if that is large.
+  void SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_max,
+                       std::function<std::string(const pb::ForwardReply& done)> render) const;
   // Nothing was sent, so the status comes alone and carries the hint (rules R2, R3).
   void Fail(const net::Status& error, std::optional<std::string> leader_hint = {}) const;
   // For an answer that is more than one message: it ends the measuring instead.

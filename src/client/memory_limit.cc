@@ -1,0 +1,102 @@
+#include "client/memory_limit.h"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <charconv>
+#include <sstream>
+#include <utility>
+#include <vector>
+
+#include "client/read_file.h"
+
+namespace metasrv::client {
+namespace {
+
+std::vector<std::string> Split(const std::string& text, char separator) {
+  std::vector<std::string> parts;
+  std::istringstream stream(text);
+  for (std::string part; std::getline(stream, part, separator);) parts.push_back(std::move(part));
+  return parts;
+}
+
+bool ListsMemory(const std::string& names) { return ("," + names + ",").contains(",memory,"); }
+
+void KeepSmaller(std::optional<MemoryLimit>& smallest, MemoryLimit limit) {
+  if (!smallest || limit.bytes < smallest->bytes) smallest = std::move(limit);
+}
+
+// A mounted cgroup hierarchy that may have the memory controller.
+struct Mount {
+  bool is_v2 = false;
+  std::string root;  // the cgroup at the mount point, without a final slash
+  std::string point;
+};
+
+// A line of mountinfo: "36 27 0:32 ROOT POINT options [tags] - TYPE source OPTIONS" (proc(5)).
+std::optional<Mount> ParseMount(const std::string& line) {
+  constexpr std::size_t kFieldsMin = 10;
+  const auto fields = Split(line, ' ');
+  if (fields.size() < kFieldsMin) return std::nullopt;
+  const std::string& type = fields[fields.size() - 3];
+  if (type != "cgroup2" && (type != "cgroup" || !ListsMemory(fields.back()))) return std::nullopt;
+  return Mount{type == "cgroup2", fields[3] == "/" ? "" : fields[3], fields[4]};
+}
+
+// The cgroup of this process below the mount point. Lines of `cgroups`: "4:memory:/a/b" in v1, "0::/a/b" in v2.
+std::string PathBelow(const Mount& mount, const std::string& cgroups) {
+  for (const std::string& line : Split(cgroups, '\n')) {
+    const auto fields = Split(line, ':');
+    if (fields.size() < 3 || (mount.is_v2 ? !fields[1].empty() : !ListsMemory(fields[1]))) continue;
+    const std::string path = line.substr(fields[0].size() + fields[1].size() + 2);
+    const bool is_below = path != "/" && path.starts_with(mount.root + "/");
+    return is_below ? path.substr(mount.root.size()) : "";
+  }
+  return "";
+}
+
+void ReadLimitsOf(const std::string& directory, bool is_v2, const FileReader& read,
+                  std::optional<MemoryLimit>& smallest) {
+  const auto names = is_v2 ? std::vector{"/memory.max", "/memory.high"} : std::vector{"/memory.limit_in_bytes"};
+  for (const char* name : names) {
+    const std::string text = read(directory + name).value_or("max");
+    std::uint64_t bytes = 0;
+    const bool is_number = std::from_chars(text.data(), text.data() + text.size(), bytes).ec == std::errc();
+    if (is_number) KeepSmaller(smallest, {bytes, "cgroup limit " + directory + name});
+  }
+}
+
+}  // namespace
+
+std::optional<MemoryLimit> CgroupMemoryLimit(const FileReader& read) {
+  const std::string cgroups = read("/proc/self/cgroup").value_or("");
+  std::optional<MemoryLimit> smallest;
+  for (const std::string& line : Split(read("/proc/self/mountinfo").value_or(""), '\n')) {
+    const auto mount = ParseMount(line);
+    if (!mount) continue;
+    for (std::string path = PathBelow(*mount, cgroups); !path.empty(); path.erase(path.rfind('/'))) {
+      ReadLimitsOf(mount->point + path, mount->is_v2, read, smallest);
+    }
+    ReadLimitsOf(mount->point, mount->is_v2, read, smallest);
+  }
+  return smallest;
+}
+
+SystemMemory ReadSystemMemory() {
+  SystemMemory memory;
+  const long pages = sysconf(_SC_PHYS_PAGES);
+  memory.ram_bytes =
+      pages > 0 ? static_cast<std::uint64_t>(pages) * static_cast<std::uint64_t>(getpagesize()) : UINT64_MAX;
+  memory.limit = CgroupMemoryLimit([](const std::string& path) {
+    auto text = ReadFile(path);
+    return text ? std::optional(*std::move(text)) : std::nullopt;
+  });
+  for (const auto& [resource, name] : {std::pair(RLIMIT_AS, "RLIMIT_AS"), std::pair(RLIMIT_DATA, "RLIMIT_DATA")}) {
+    if (rlimit limit{}; getrlimit(resource, &limit) == 0) KeepSmaller(memory.limit, {limit.rlim_cur, name});
+  }
+  if (memory.limit && memory.limit->bytes >= memory.ram_bytes) memory.limit.reset();
+  return memory;
+}
+
+}  // namespace metasrv::client

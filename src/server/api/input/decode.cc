@@ -1,0 +1,49 @@
+#include "server/api/input/decode.h"
+
+#include <google/protobuf/descriptor.h>
+
+#include "server/api/call_error.h"
+#include "server/api/input/wire_scan.h"
+
+namespace metasrv::server {
+namespace {
+
+// An operation is two objects with a string each; the other elements take less.
+constexpr std::size_t kElementBytes = 192;
+// So many elements take about 5 ms to decode.
+constexpr std::uint64_t kSlowElements = 20'000;
+
+}  // namespace
+
+Decoded<DecodeCost> Measure(std::string_view bytes, const google::protobuf::Descriptor* type,
+                            const RequestLimits& limits, int depth_max) {
+  ElementCount count(limits);
+  const ScanEnd end = ScanWire(bytes, type, depth_max, count);
+  if (auto refusal = count.Refusal(end == ScanEnd::kComplete)) {
+    return std::unexpected(net::Status{net::Code::kInvalidArgument, *std::move(refusal)});
+  }
+  if (auto error = ErrorOfLargeRequest(bytes.size(), limits)) return std::unexpected(*std::move(error));
+  if (end == ScanEnd::kComplete) {
+    return DecodeCost{bytes.size() + count.total() * kElementBytes, count.total() > kSlowElements};
+  }
+  net::Status error = ErrorOfMalformed(type->name());
+  if (end == ScanEnd::kTooDeep) {
+    error.text += "; it nests deeper than the limit of " + std::to_string(depth_max) + " levels";
+  }
+  return std::unexpected(std::move(error));
+}
+
+Decoded<void> Reserve(net::ServerCall& call, std::size_t bytes) {
+  if (call.Reserve(bytes)) return {};
+  return std::unexpected(net::Status{net::Code::kUnavailable,
+                                     "busy, try again: large requests have used up their share of `memory_budget`"});
+}
+
+std::optional<net::Status> ErrorOfLargeRequest(std::size_t bytes, const RequestLimits& limits) {
+  if (limits.request_bytes_max == 0 || bytes <= limits.request_bytes_max) return std::nullopt;
+  return net::Status{net::Code::kResourceExhausted,
+                     "the request has " + std::to_string(bytes) + " bytes, and this node has memory for one of " +
+                         std::to_string(limits.request_bytes_max) + ": split it, or raise `memory_budget`"};
+}
+
+}  // namespace metasrv::server

@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "backup/parse.h"
+#include "io/aside.h"
+#include "net/server_call.h"
+#include "server/api/input/element_count.h"
+
+namespace google::protobuf {
+class Descriptor;
+}  // namespace google::protobuf
+
+namespace metasrv::server {
+
+// Decoding within limits: a request is counted first, then its memory is reserved, and a large one is decoded off the
+// event loop.
+
+template <class T>
+using Decoded = std::expected<T, net::Status>;
+
+// Protobuf's own limit.
+inline constexpr int kMessageDepthMax = 100;
+// Longer JSON may take more than 10 ms to parse.
+inline constexpr std::size_t kSlowJsonBytes = std::size_t{512} << 10U;
+
+// What decoding a message will cost.
+struct DecodeCost {
+  std::size_t bytes = 0;  // of the objects, roughly
+  bool is_slow = false;   // too slow for the event loop
+};
+
+// Errors: `bytes` are no message of `type`, or it is beyond a limit.
+[[nodiscard]] Decoded<DecodeCost> Measure(std::string_view bytes, const google::protobuf::Descriptor* type,
+                                          const RequestLimits& limits, int depth_max = kMessageDepthMax);
+
+// Errors: the port has no memory for another large request now.
+[[nodiscard]] Decoded<void> Reserve(net::ServerCall& call, std::size_t bytes);
+
+// Set when serving a request of this size takes more memory than the budget has.
+[[nodiscard]] std::optional<net::Status> ErrorOfLargeRequest(std::size_t bytes, const RequestLimits& limits);
+
+// Runs `work()`, on `aside` if it is slow, and then `then(result)` on the event loop.
+template <class Work, class Then>
+void RunOrOffload(io::Aside& aside, bool is_slow, Work work, Then then) {
+  if (!is_slow) return then(work());
+  const auto result = std::make_shared<std::optional<decltype(work())>>();
+  aside.Run([result, work = std::move(work)]() mutable { result->emplace(work()); },
+            [result, then = std::move(then)]() mutable { then(std::move(**result)); });
+}
+
+// Parses `json` with one of the parsers of backup/request_json.h, and calls `then(Decoded<T>)` on the event loop.
+// `malformed` is the status code of a syntax error.
+template <class T, class Then>
+void DecodeJson(io::Aside& aside, std::string json, const RequestLimits& limits,
+                std::expected<T, backup::ParseError> (*parse)(std::string_view, const backup::CountElement&),
+                net::Code malformed, Then then) {
+  if (const auto error = ErrorOfLargeRequest(json.size(), limits)) return then(Decoded<T>(std::unexpected(*error)));
+  const bool is_slow = json.size() > kSlowJsonBytes;
+  auto work = [json = std::move(json), limits, parse, malformed]() -> Decoded<T> {
+    ElementCount count(limits);
+    auto parsed = parse(json, [&count](Element element) { return count.Add(element); });
+    if (parsed) return *std::move(parsed);
+    if (auto refusal = count.Refusal(false)) return std::unexpected(net::Status{net::Code::kInvalidArgument, *refusal});
+    return std::unexpected(net::Status{malformed, parsed.error().reason});
+  };
+  RunOrOffload(aside, is_slow, std::move(work), std::move(then));
+}
+
+}  // namespace metasrv::server

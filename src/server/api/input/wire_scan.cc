@@ -1,0 +1,132 @@
+#include "server/api/input/wire_scan.h"
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "common/check.h"
+#include "peer.pb.h"
+
+namespace metasrv::server {
+namespace {
+
+using google::protobuf::Descriptor;
+using google::protobuf::FieldDescriptor;
+using google::protobuf::internal::WireFormatLite;
+using google::protobuf::io::CodedInputStream;
+
+// The refusal of too many operations names their number. Counting so many takes about 40 ms.
+constexpr std::uint64_t kCountedOperationsMax = 5'000'000;
+
+struct FieldLayout;
+// What the scan needs of a message type; a descriptor is too slow to ask for each field.
+using Layout = std::vector<FieldLayout>;
+
+struct FieldLayout {
+  std::uint32_t tag = 0;
+  std::uint64_t slot = 0;  // one bit for each singular field or oneof; 0: repeated
+  std::optional<Element> element;
+  const Layout* child = nullptr;  // null: not a message
+};
+
+const Descriptor* ChildOf(const FieldDescriptor* field) {
+  const bool is_call =
+      field->containing_type() == pb::PeerFrame::descriptor() && field->number() == pb::PeerFrame::kDataFieldNumber;
+  return is_call ? pb::ForwardRequest::descriptor() : field->message_type();
+}
+
+std::uint64_t SlotOf(const FieldDescriptor* field) {
+  if (field->is_repeated()) return 0;
+  const auto* choice = field->containing_oneof();
+  const int index = (choice != nullptr ? choice->field(0) : field)->index();
+  CHECK_LT(index, 64);
+  return std::uint64_t{1} << static_cast<unsigned>(index);
+}
+
+const Layout& LayoutOf(const Descriptor* type) {
+  static thread_local std::map<const Descriptor*, Layout> layouts;
+  const auto [place, is_new] = layouts.try_emplace(type);
+  for (int i = 0; is_new && i < type->field_count(); ++i) {
+    const FieldDescriptor* const field = type->field(i);
+    const auto wire_type = WireFormatLite::WireTypeForFieldType(static_cast<WireFormatLite::FieldType>(field->type()));
+    FieldLayout layout{WireFormatLite::MakeTag(field->number(), wire_type), SlotOf(field), std::nullopt, nullptr};
+    if (const Descriptor* child = ChildOf(field)) {
+      layout.element = backup::ElementOf(child);
+      layout.child = &LayoutOf(child);
+    }
+    // No client's request has another list; those of peers are as long as the membership.
+    if (field->is_repeated() && !layout.element) layout.element = Element::kIgnored;
+    place->second.push_back(layout);
+  }
+  return place->second;
+}
+
+class Scanner {
+ public:
+  Scanner(std::string_view bytes, ElementCount& count)
+      : in_(reinterpret_cast<const std::uint8_t*>(bytes.data()), static_cast<int>(bytes.size())), count_(count) {
+    in_.PushLimit(static_cast<int>(bytes.size()));
+  }
+
+  // Scans up to the limit of the stream or, in a group, up to `end_tag`. `room`: the levels that may still nest.
+  ScanEnd Fields(const Layout& layout, int room, std::uint32_t end_tag = 0) {
+    if (room < 0) return ScanEnd::kTooDeep;
+    std::uint64_t seen = 0;
+    while (in_.BytesUntilLimit() > 0) {
+      const std::uint32_t tag = in_.ReadTagNoLastTag();
+      if (tag == 0) return ScanEnd::kMalformed;
+      if (tag == end_tag) return ScanEnd::kComplete;
+      const auto field = std::ranges::find(layout, tag, &FieldLayout::tag);
+      const ScanEnd end = field == layout.end() ? Unknown(tag, room) : Known(*field, seen, room);
+      if (end != ScanEnd::kComplete) return end;
+    }
+    return end_tag == 0 ? ScanEnd::kComplete : ScanEnd::kMalformed;
+  }
+
+ private:
+  ScanEnd Known(const FieldLayout& field, std::uint64_t& seen, int room) {
+    if ((seen & field.slot) != 0 && !count_.Add(Element::kIgnored)) return ScanEnd::kStopped;
+    seen |= field.slot;
+    if (field.element && !count_.Add(*field.element)) {
+      const bool counts_on = field.element == Element::kOperation && count_.total() < kCountedOperationsMax;
+      return counts_on ? Skip(field.tag) : ScanEnd::kStopped;
+    }
+    if (field.child == nullptr) return Skip(field.tag);
+    int size = 0;
+    if (!in_.ReadVarintSizeAsInt(&size) || size > in_.BytesUntilLimit()) return ScanEnd::kMalformed;
+    const auto outer = in_.PushLimit(size);
+    const ScanEnd end = Fields(*field.child, room - 1);
+    in_.PopLimit(outer);
+    return end;
+  }
+
+  ScanEnd Unknown(std::uint32_t tag, int room) {
+    if (!count_.Add(Element::kIgnored)) return ScanEnd::kStopped;
+    if (WireFormatLite::GetTagWireType(tag) != WireFormatLite::WIRETYPE_START_GROUP) return Skip(tag);
+    const int number = WireFormatLite::GetTagFieldNumber(tag);
+    return Fields({}, room - 1, WireFormatLite::MakeTag(number, WireFormatLite::WIRETYPE_END_GROUP));
+  }
+
+  ScanEnd Skip(std::uint32_t tag) {
+    int size = 0;
+    const bool has_size = WireFormatLite::GetTagWireType(tag) == WireFormatLite::WIRETYPE_LENGTH_DELIMITED;
+    const bool ok = has_size ? in_.ReadVarintSizeAsInt(&size) && in_.Skip(size) : WireFormatLite::SkipField(&in_, tag);
+    return ok ? ScanEnd::kComplete : ScanEnd::kMalformed;
+  }
+
+  CodedInputStream in_;
+  ElementCount& count_;
+};
+
+}  // namespace
+
+ScanEnd ScanWire(std::string_view bytes, const Descriptor* type, int depth_max, ElementCount& count) {
+  return Scanner(bytes, count).Fields(LayoutOf(type), depth_max);
+}
+
+}  // namespace metasrv::server

@@ -1,0 +1,82 @@
+#include "server/memory/budget.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace metasrv::server {
+namespace {
+
+constexpr std::uint64_t kKiB = 1024;
+constexpr std::uint64_t kMiB = 1024 * kKiB;
+// The program with its stacks (96 MiB), the apply of a large entry (64 MiB) and a state transfer (32 MiB).
+constexpr std::uint64_t kReserved = 192 * kMiB;
+// A small machine gives more than a quarter of its RAM.
+constexpr std::uint64_t kSmallestDefault = 512 * kMiB;
+// With nghttp2's state and a handler.
+constexpr std::uint64_t kCallBytes = 2 * kKiB;
+constexpr std::uint64_t kConnectionBytes = 32 * kKiB;
+
+client::MemoryLimit BudgetOf(const Config& config, const client::SystemMemory& system) {
+  if (config.memory_budget) return {*config.memory_budget, NameOf(config, "memory_budget")};
+  const std::uint64_t share = std::max(system.ram_bytes / 4, std::min(system.ram_bytes, kSmallestDefault));
+  if (system.limit && system.limit->bytes <= share) return *system.limit;
+  return {share, "the default share of " + std::to_string(system.ram_bytes / kMiB) + " MiB of RAM"};
+}
+
+}  // namespace
+
+MemoryPlan DivideMemory(std::uint64_t budget) {
+  const std::uint64_t rest = budget - std::min(kReserved, budget / 8 * 3);
+  const std::uint64_t port = std::min({rest / 8, 24 * kMiB + rest / 20, 512 * kMiB});
+  MemoryPlan plan{.budget = budget};
+  plan.row_table = std::min(rest / 32, 32 * kMiB);
+  plan.log_cache = std::min(rest / 20, 64 * kMiB);
+  plan.watches = std::min(rest / 16, 256 * kMiB);
+  plan.pending_writes = std::min(rest / 32, 128 * kMiB);
+  plan.peer_queue = std::min(rest / 32, 64 * kMiB);
+  plan.intake = port;
+  plan.decoded = 2 * plan.pending_writes;
+  plan.answers = port;
+  plan.calls = port / kCallBytes;
+  plan.connections = rest / 8 / kConnectionBytes;
+  // A forwarded put that replaces a value takes up to 18 times its size on the leader, beside the caches. The JSON
+  // parser takes less.
+  plan.large_request = (rest - std::min(rest / 3, 100 * kMiB)) / 18;
+  // Both ports may receive at their limit; only the client port's answers and calls reach theirs.
+  const std::uint64_t ports = 2 * plan.intake + plan.decoded + plan.answers + plan.calls * kCallBytes;
+  const std::uint64_t node = 2 * plan.row_table + plan.log_cache + plan.watches + plan.pending_writes;
+  plan.block_cache = rest - ports - node - 2 * plan.peer_queue;
+  return plan;
+}
+
+MemoryPlan PlanMemory(const Config& config, const client::SystemMemory& system) {
+  client::MemoryLimit budget = BudgetOf(config, system);
+  MemoryPlan plan = DivideMemory(budget.bytes);
+  plan.source = std::move(budget.source);
+  const auto is_set = [&config](const char* key) { return config.sources.contains(key); };
+  if (is_set("raft_config.snapshot_db_block_cache_size")) plan.block_cache = config.raft.snapshot_db_block_cache_size;
+  if (is_set("raft_config.log_cache_capacity")) plan.log_cache = config.raft.log_cache_capacity;
+  if (is_set("watch.memory_bytes")) plan.watches = config.watch.memory_bytes;
+  return plan;
+}
+
+std::string ToString(const MemoryPlan& plan) {
+  const auto mib = [](std::uint64_t bytes) { return std::to_string(bytes / kMiB) + " MiB"; };
+  return "Memory budget: " + mib(plan.budget) + ", from " + plan.source + "; block cache " + mib(plan.block_cache) +
+         ", log cache " + mib(plan.log_cache) + ", watches " + mib(plan.watches) + ", pending writes " +
+         mib(plan.pending_writes) + ", unread answers " + mib(plan.answers) + ", " + std::to_string(plan.calls) +
+         " calls, " + std::to_string(plan.connections) + " connections";
+}
+
+RequestLimits RequestLimitsOf(const Config& config, const MemoryPlan& plan) {
+  RequestLimits limits = config.limits;
+  limits.request_bytes_max = plan.large_request;
+  const std::uint64_t operations = limits.txn_operations_max;
+  if (operations != 0 && operations <= RequestLimits().txn_operations_max) return limits;
+  if (!config.sources.contains("grpc_limits.txn_conditions_max")) limits.txn_conditions_max = operations;
+  if (!config.sources.contains("grpc_limits.txn_expressions_max")) limits.txn_expressions_max = operations;
+  if (!config.sources.contains("grpc_limits.txn_branches_max")) limits.txn_branches_max = operations;
+  return limits;
+}
+
+}  // namespace metasrv::server
