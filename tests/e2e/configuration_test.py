@@ -133,7 +133,7 @@ class Mistakes(ClusterTest):
     def test_limits_of_the_process_are_named_with_what_raises_them(self):
         for kind, most, fragments in ((resource.RLIMIT_NOFILE, 8, ("Too many open files", "LimitNOFILE")),
                                       (resource.RLIMIT_FSIZE, 0, ("File too large", "LimitFSIZE")),
-                                      (resource.RLIMIT_AS, 200 * 1024 * 1024, ("the system gives this process no further", "limit"))):
+                                      (resource.RLIMIT_AS, 100 * 1024 * 1024, ("the system gives this process no further", "limit"))):
             with self.subTest(limit=kind):
                 self.expect(self.refused(limit=(kind, most)), *fragments)
 
