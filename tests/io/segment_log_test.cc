@@ -10,9 +10,11 @@
 #include <string>
 #include <vector>
 
+#include "io/real/log_directory.h"
 #include "io/real/log_sectors.h"
 #include "tests/io/log_world.h"
 #include "tests/support/pump_loop.h"
+#include "tests/support/temp_dir.h"
 #include "tests/support/torn_disk.h"
 
 namespace metasrv::test {
@@ -352,6 +354,24 @@ TEST_F(SegmentLogTest, AWriteThatIsLargerThanAFileGetsOneOfItsOwn) {
   ASSERT_TRUE(log.has_value()) << log.error().detail;
   ASSERT_EQ(log->entries.size(), 3U);
   EXPECT_EQ(log->entries[0].payload->size(), 300'000U);
+}
+
+TEST_F(SegmentLogTest, LargeWritesToReservedFilesOfARealDiskAreReadBack) {
+  const TempDir directory;
+  const auto open = [&] {
+    log_.reset();
+    const auto disk = io::OpenLogDirectory(directory.path(), io::LogUse::kWrite, nullptr);
+    log_ = io::OpenSegmentLog({.segment_bytes = std::uint64_t{1} << 20U}, disk.value(), loop_).value();
+  };
+  open();
+  std::vector<Entry> entries;
+  for (std::uint64_t i = 0; i < 12; ++i) {
+    entries.push_back(TextEntry(1, i, std::string(i < 11 ? 200'000 : 10, static_cast<char>('a' + i))));
+    Write(Appending({entries.back()}));
+  }
+  open();
+  EXPECT_TRUE(log_->Load().value().entries == entries);
+  Close();
 }
 
 // One life after the other on one disk; the power goes in the middle of any call that changes it, also while a log is
