@@ -130,12 +130,12 @@ rocksdb::Status Compactor::Reclaim(bool is_busy) {
 rocksdb::Status Compactor::RunSteps(CompactionInput input, const GarbageSurvey& survey) {
   // A round begins with a step for space, which may remove in one pass what a step for reads would first sort.
   for (bool space_first = !survey.empty();; space_first = false) {
-    if (rocksdb::Status status = Observe(input, survey); !status.ok()) return status;
+    if (rocksdb::Status observed = Observe(input, survey); !observed.ok()) return observed;
     std::optional<Compaction> step = space_first ? PlanForSpace(input) : std::nullopt;
     if (!step) step = PlanForReads(input);
     if (!step && !survey.empty()) step = PlanForSpace(input);
     if (!step && !warmer_.LoadNext(input, generation_)) return {};
-    const rocksdb::Status status = step ? Compact(*std::move(step)) : rocksdb::Status::OK();
+    rocksdb::Status status = step ? Compact(*std::move(step)) : rocksdb::Status::OK();
     // An installer has deleted an input file meanwhile. The next flush or round plans again.
     if (status.IsAborted() || status.IsInvalidArgument()) return {};
     if (!status.ok()) return status;
