@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "common/prng.h"
 #include "node/wire.h"
+#include "sm/bulk/change_log.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
@@ -33,7 +34,9 @@ bool SameChanges(const std::vector<ModelChange>& expected, const std::vector<sm:
 
 std::uint64_t ChangesHash(const sm::Applied& applied) {
   std::uint64_t hash = 0;
-  for (const sm::Change& change : applied.changes) {
+  const auto in_bulk = applied.bulk_changes ? sm::ChangeCursor(applied.bulk_changes, "", std::nullopt).Next({})
+                                            : std::vector<sm::Change>();
+  for (const sm::Change& change : applied.bulk_changes ? in_bulk : applied.changes) {
     hash = HashOf(change.after, HashOf(change.before, Hash64(change.key, hash)));
   }
   return hash;

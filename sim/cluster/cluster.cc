@@ -28,6 +28,17 @@ bool BlamesDisk(ExitReason reason) {
   return reason == ExitReason::kLogFailed || reason == ExitReason::kStateFailed || reason == ExitReason::kDiskStalled;
 }
 
+// A turn may apply entries within the loop's budget, adopt a batch from the apply thread, and answer the reads of all
+// clients. A batch also writes a few rows of its own, which the budget counts as one.
+WorkCosts CostsOf(const RunOptions& options) {
+  constexpr std::uint64_t kRowsOfBatch = 8;
+  constexpr std::uint64_t kReadsPerClient = 2;
+  const std::uint64_t read_rows = options.api == 0 ? 0 : options.api_room_bytes / 256 + 4;
+  return {
+      Duration::Micros(static_cast<std::int64_t>(options.row_cost_us)), static_cast<std::uint32_t>(options.cold_ppm),
+      kRowsOfBatch * (options.loop_rows + 4) + 2 * options.batch_rows + kReadsPerClient * options.clients * read_rows};
+}
+
 }  // namespace
 
 Endpoint FirstEndpointOf(NodeId id) { return {"n" + std::to_string(id.value()), 28004}; }
@@ -115,7 +126,10 @@ void Cluster::Launch(Machine& machine, const node::NodeOptions& options) {
   CreateNode(machine, options);
   if (!Running(id)) return;
   node::Node& node = *machine.process.node;
-  node.SetChangeHook([this, id](const sm::Applied& applied) { JudgesOf(id).OnApplied(id, applied); });
+  node.SetChangeHook([this, id](const sm::Applied& applied) {
+    if (applied.bulk_changes) probes_.Hit(Probe::k_bulk_entry);
+    world_.OffLoop([&] { JudgesOf(id).OnApplied(id, applied); });
+  });
   node.SetInstallHook([this, &machine, &node](const LogId&) {
     CheckStatus(machine.id, node.status(), *machine.process.state_store, verdict_);
   });
@@ -160,6 +174,11 @@ void Cluster::CreateNode(Machine& machine, const node::NodeOptions& options) {
   Process& process = machine.process;
   io::SimMachine& hardware = *machine.hardware;
   process.trace = std::make_unique<Trace>(trace_, id);
+  const auto is_backlogged = [&disk = hardware.disk(), max = options_.backlog_writes] {
+    return max > 0 && disk.PendingStateWrites() >= max;
+  };
+  process.charged_store =
+      std::make_unique<ChargedStateStore>(*process.state_store, id, CostsOf(options_), is_backlogged, world_, verdict_);
   process.aside = std::make_unique<io::SimAside>(world_, hardware.loop().actor());
   process.background = std::make_unique<io::SimAside>(world_, hardware.loop().actor());
   const auto on_fatal = [this, id](const node::Exit& exit) {
@@ -171,7 +190,7 @@ void Cluster::CreateNode(Machine& machine, const node::NodeOptions& options) {
                                               hardware.loop(),
                                               hardware.transport(),
                                               *process.log_store,
-                                              *process.state_store,
+                                              *process.charged_store,
                                               *process.trace,
                                               world_.draws().RawAt(kSeed, io::ActorOf(id), Incarnation(id)),
                                               on_fatal,
@@ -337,14 +356,17 @@ void Cluster::Read(NodeId id, std::function<void(const node::ReadResult&)> done)
   CHECK(Running(id));
   machine(id).loop().Post([this, id, incarnation = Incarnation(id), done = std::move(done)]() mutable {
     Find(id)->Read([this, id, incarnation, done = std::move(done)](const auto& result) {
-      if (Running(id) && Incarnation(id) == incarnation) done(result);
+      if (Running(id) && Incarnation(id) == incarnation) world_.OffLoop([&] { done(result); });
     });
   });
 }
 
 void Cluster::Export(NodeId id, std::function<void(node::ExportSource)> done) {
   CHECK(Running(id));
-  machine(id).loop().Post([this, id, done = std::move(done)] { done(Find(id)->Export()); });
+  machine(id).loop().Post([this, id, done = std::move(done)] {
+    node::ExportSource source = Find(id)->Export();
+    world_.OffLoop([&] { done(std::move(source)); });
+  });
 }
 
 }  // namespace metasrv::sim

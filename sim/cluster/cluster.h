@@ -12,6 +12,7 @@
 #include "sim/checkers/invariants/node_view.h"
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/api_port.h"
+#include "sim/cluster/charged_state_store.h"
 #include "sim/cluster/observed_log_store.h"
 #include "sim/cluster/observed_state_store.h"
 #include "sim/model/fault_model.h"
@@ -150,6 +151,7 @@ class Cluster : private io::NetworkObserver {
     std::unique_ptr<Trace> trace;
     std::unique_ptr<ObservedLogStore> log_store;
     std::unique_ptr<ObservedStateStore> state_store;
+    std::unique_ptr<ChargedStateStore> charged_store;
     std::unique_ptr<io::SimAside> aside;
     std::unique_ptr<io::SimAside> background;
     std::unique_ptr<node::Node> node;

@@ -132,8 +132,7 @@ void Cluster::Delete(NodeId id) {
 
 bool Cluster::Rot(NodeId id, std::uint64_t which) {
   // What is being applied beside the loop would write the record as it was before.
-  const auto& aside = At(id).process.aside;
-  if (aside && aside->is_busy()) return false;
+  if (Running(id) && Find(id)->raft().emitted_end() > ReadableEnd(id)) return false;
   io::SimDisk& disk = machine(id).disk();
   std::vector<std::string> rows;
   for (auto row = disk.IssuedState().LowerBound(sm::RecordRow("")); row.Valid(); row.Next()) {

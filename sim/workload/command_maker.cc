@@ -8,6 +8,7 @@ namespace metasrv::sim {
 namespace {
 
 constexpr std::uint64_t kShortLifeMs = 600;
+constexpr std::uint64_t kWritesPerMass = 20;
 
 void Retoken(meta::TxnOp& operation, std::uint64_t from, std::uint64_t to) {
   if (TokenOf(operation) == from) SetToken(to, operation);
@@ -122,6 +123,10 @@ ReadPlan CommandMaker::MakeRead(Prng& prng) const {
 pb::Command CommandMaker::MakeWrite(Prng& prng, std::uint64_t token, std::uint64_t now_ms) const {
   pb::Command command;
   const Draft draft{prng, token, now_ms};
+  if (options_.mass_keys > 0 && prng.Below(kWritesPerMass) == 0) {
+    FillMass(draft, *command.mutable_transaction());
+    return command;
+  }
   switch (const Kind kind = DrawKind(prng)) {
     case Kind::kPut:
     case Kind::kDelete:
@@ -137,8 +142,13 @@ pb::Command CommandMaker::MakeWrite(Prng& prng, std::uint64_t token, std::uint64
 }
 
 // Soon, now, in the past, in seconds or milliseconds, or two that disagree (kv-semantics.md §4).
-CommandMaker::Expiry CommandMaker::DrawExpiry(const Draft& draft) {
+CommandMaker::Expiry CommandMaker::DrawExpiry(const Draft& draft) const {
   Prng& prng = draft.prng;
+  if (options_.extremes != 0 && prng.Below(4) == 0) {
+    // Also where the sum of the time and the time to live just overflows.
+    const std::uint64_t extreme = UINT64_MAX - prng.Below(2) * draft.now_ms - prng.Below(kShortLifeMs);
+    return prng.Below(2) == 0 ? Expiry{extreme, std::nullopt} : Expiry{std::nullopt, extreme};
+  }
   switch (prng.Below(5)) {
     case 0: return {draft.now_ms + prng.Below(2 * kShortLifeMs), std::nullopt};
     case 1: return {draft.now_ms / 1000 + prng.Below(4), std::nullopt};

@@ -69,7 +69,7 @@ class CommandMaker {
   [[nodiscard]] std::string AnyKey(Prng& prng) const;
   [[nodiscard]] std::string Counter(Prng& prng) const;
   [[nodiscard]] const Seen& SeenOf(const std::string& key) const;
-  [[nodiscard]] static Expiry DrawExpiry(const Draft& draft);
+  [[nodiscard]] Expiry DrawExpiry(const Draft& draft) const;
   void FillMatch(Prng& prng, const std::string& key, pb::MatchSeq& match) const;
   void FillUpsert(const Draft& draft, Kind kind, pb::UpsertKv& upsert) const;
 
@@ -77,6 +77,7 @@ class CommandMaker {
   void FillTransaction(const Draft& draft, meta::TxnRequest& txn) const;
   void FillKvTransaction(const Draft& draft, pb::KvTxn& txn) const;
   void FillSpecial(const Draft& draft, Kind kind, meta::TxnRequest& txn) const;
+  void FillMass(const Draft& draft, meta::TxnRequest& txn) const;
   void FillCondition(Prng& prng, meta::TxnCondition& condition) const;
   void FillExpression(Prng& prng, int depth, meta::BooleanExpression& expression) const;
   void FillPredicate(Prng& prng, int depth, pb::Predicate& predicate) const;
@@ -85,7 +86,7 @@ class CommandMaker {
   void FillPut(const Draft& draft, meta::TxnPutRequest& put) const;
   void FillDelete(Prng& prng, meta::TxnDeleteRequest& request) const;
   void FillCounter(Prng& prng, meta::FetchIncreaseU64& increase) const;
-  static void FillSequential(const Draft& draft, meta::PutSequential& put);
+  void FillSequential(const Draft& draft, meta::PutSequential& put) const;
   [[nodiscard]] std::string Prefix(Prng& prng) const;
 
   const RunOptions& options_;

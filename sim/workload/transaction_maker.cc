@@ -73,7 +73,7 @@ void CommandMaker::FillCounter(Prng& prng, meta::FetchIncreaseU64& increase) con
   if (prng.Below(4) == 0) increase.set_match_seq(SeenOf(increase.key()).seq);
 }
 
-void CommandMaker::FillSequential(const Draft& draft, meta::PutSequential& put) {
+void CommandMaker::FillSequential(const Draft& draft, meta::PutSequential& put) const {
   Prng& prng = draft.prng;
   put.set_prefix(std::string(kSequences));
   put.set_sequence_key(std::string(kCounters) + (prng.Below(4) == 0 ? "r" : "q"));
@@ -129,6 +129,28 @@ void CommandMaker::FillKvTransaction(const Draft& draft, pb::KvTxn& txn) const {
     FillPredicate(prng, kDepthMax, *branch.mutable_predicate());
     SetToken(draft.token, *branch.add_operations());
     for (std::uint64_t each = prng.Below(3); each > 0; --each) FillOperation(draft, *branch.add_operations());
+  }
+}
+
+// Fills a directory with keys that expire together, or counts and deletes it.
+void CommandMaker::FillMass(const Draft& draft, meta::TxnRequest& txn) const {
+  Prng& prng = draft.prng;
+  const std::string directory = std::string(kKeys) + "0/";
+  SetToken(draft.token, *txn.add_if_then());
+  if (prng.Below(2) == 0) {
+    meta::TxnCondition& condition = *txn.add_condition();
+    condition.set_key(directory);
+    condition.set_expected(meta::TxnCondition::LE);
+    condition.set_keys_with_prefix(options_.mass_keys);
+    return txn.add_if_then()->mutable_delete_by_prefix()->set_prefix(directory);
+  }
+  const Expiry expiry = DrawExpiry(draft);
+  for (std::uint64_t i = 0; i < options_.mass_keys; ++i) {
+    meta::TxnPutRequest& put = *txn.add_if_then()->mutable_put();
+    put.set_key(directory + std::to_string(i));
+    if (expiry.at) put.set_expire_at(*expiry.at);
+    if (expiry.ttl_ms) put.set_ttl_ms(*expiry.ttl_ms);
+    put.set_value(TokenValue(draft.token));
   }
 }
 

@@ -95,7 +95,7 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   void JudgeDrained() {
     if (dropped_ || untrusted_ || flush_ || !queue_.empty() || queue_.end() || !owner_.cluster_.Running(plan_.node))
       return;
-    if (!Trusted()) return;
+    if (!Trusted() || owner_.cluster_.Find(plan_.node)->IsFeedingWatchers()) return;
     owner_.probes_.Hit(Probe::k_watch_drained);
     judge_->OnDrained(owner_.cluster_.ReadableEnd(plan_.node));
   }
@@ -104,7 +104,7 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   void TakeSoon() {
     if (std::exchange(taking_, true)) return;
     Duration pace;
-    if (plan_.slow) {
+    if (plan_.slow && !owner_.stopped_) {
       pace = owner_.world_.draws().BetweenAt(kPace, client_, takes_++, Duration::Millis(1), kSlowPaceMax);
     }
     owner_.world_.After(pace, [self = shared_from_this()] {

@@ -36,11 +36,14 @@ constexpr std::array kFields = {
     FIELD(log_cache_items),
     FIELD(apply_bytes_max),
     FIELD(apply_aside_bytes),
+    FIELD(loop_rows),
+    FIELD(batch_rows),
     FIELD(uncommitted_bytes_max),
     FIELD(pending_writes_max),
     FIELD(pending_bytes_max),
     FIELD(snapshot_logs),
     FIELD(keep_logs),
+    FIELD(keep_log_bytes),
     FIELD(keep_for_peers_bytes),
     FIELD(snapshot_chunk_bytes),
     FIELD(mixed_chunks),
@@ -63,6 +66,9 @@ constexpr std::array kFields = {
     FIELD(sync_min_us),
     FIELD(sync_max_us),
     FIELD(flush_max_us),
+    FIELD(row_cost_us),
+    FIELD(cold_ppm),
+    FIELD(backlog_writes),
     FIELD(theme),
     FIELD(down_max_ms),
     FIELD(cut_max_ms),
@@ -82,6 +88,8 @@ constexpr std::array kFields = {
     FIELD(weight_counter),
     FIELD(weight_sequential),
     FIELD(weight_delete_prefix),
+    FIELD(mass_keys),
+    FIELD(extremes),
     FIELD(weight_get),
     FIELD(weight_list),
     FIELD(watchers),
@@ -174,6 +182,8 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.raft.promote_timeout = Duration::Seconds(2);
   result.raft.farewell_timeout = Duration::Seconds(2);
   result.apply_aside_bytes = apply_aside_bytes;
+  result.loop_work.rows = loop_rows;
+  result.batch_work.rows = batch_rows;
   result.pending_writes_max = pending_writes_max;
   result.pending_bytes_max = pending_bytes_max;
   result.leader_wait = Duration::Millis(static_cast<std::int64_t>(leader_wait_ms));
@@ -182,6 +192,7 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.watch.memory_bytes = watch_memory_bytes;
   result.snapshot_logs_since_last = snapshot_logs;
   result.max_applied_log_to_keep = keep_logs;
+  result.keep_log_bytes = keep_log_bytes;
   result.keep_for_peers_bytes = keep_for_peers_bytes;
   result.snapshot_chunk_bytes = snapshot_chunk_bytes * (mixed_chunks != 0 && id.value() % 2 == 0 ? 2 : 1);
   result.checkpoint_interval = checkpoint_interval;

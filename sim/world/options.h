@@ -52,11 +52,14 @@ struct RunOptions {
   std::uint64_t log_cache_items = 1'000'000;  // entries in memory; what is older is read back
   std::uint64_t apply_bytes_max = 4 << 20;
   std::uint64_t apply_aside_bytes = 1 << 20;
+  std::uint64_t loop_rows = 8192;    // NodeOptions::loop_work
+  std::uint64_t batch_rows = 81920;  // NodeOptions::batch_work
   std::uint64_t uncommitted_bytes_max = 64 << 20;
   std::uint64_t pending_writes_max = 65536;  // that a node has not answered
   std::uint64_t pending_bytes_max = 128 << 20;
   std::uint64_t snapshot_logs = 64;
   std::uint64_t keep_logs = 16;
+  std::uint64_t keep_log_bytes = 1 << 30;
   std::uint64_t keep_for_peers_bytes = 0;
   std::uint64_t snapshot_chunk_bytes = 2048;
   std::uint64_t mixed_chunks = 0;         // 1: every second node cuts snapshots into larger pieces
@@ -86,6 +89,9 @@ struct RunOptions {
   std::uint64_t sync_min_us = 100;
   std::uint64_t sync_max_us = 2000;
   std::uint64_t flush_max_us = 5000;
+  std::uint64_t row_cost_us = 0;     // of a row of the state that a node touches on its loop
+  std::uint64_t cold_ppm = 0;        // rows that are not in memory
+  std::uint64_t backlog_writes = 0;  // writes to the state, not durable yet, that cause backpressure; 0: none do
 
   // Faults. How rare and how strong each of them is, its own file in sim/faults says.
   std::uint64_t theme = 0;                    // the Theme whose faults are likely
@@ -110,6 +116,8 @@ struct RunOptions {
   std::uint64_t weight_counter = 2;
   std::uint64_t weight_sequential = 1;
   std::uint64_t weight_delete_prefix = 1;
+  std::uint64_t mass_keys = 0;  // that some transactions write at once, to expire or be deleted together
+  std::uint64_t extremes = 0;   // 1: some expiries and times to live are near 2^64
   std::uint64_t weight_get = 5;
   std::uint64_t weight_list = 2;
   std::uint64_t watchers = 2;              // clients that watch

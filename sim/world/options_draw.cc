@@ -171,6 +171,19 @@ void DeriveWatchers(OptionDraws& draw, RunOptions& o) {
   o.watchers = 6;
 }
 
+// The limits of work shrink with the state, so that a few keys make a bulk entry and a hundred a long turn.
+void DeriveWork(OptionDraws& draw, RunOptions& o) {
+  o.row_cost_us = draw.Pick("row_cost_us", std::array<std::uint64_t, 3>{1, 5, 20});
+  o.cold_ppm = draw.Take("cold_ppm", SometimesWide(200'000, 5'000, 300'000));
+  o.backlog_writes = draw.Maybe("backlog_writes", 100'000, 3, 30);
+  o.extremes = draw.Maybe("extremes", 200'000, 1, 1);
+  if (draw.Chance("keep_log_bytes", 100'000)) o.keep_log_bytes = draw.Between("keep_log_bytes", 0, 5000);
+  if (!draw.Chance("small_work", 200'000)) return;
+  o.loop_rows = draw.Between("loop_rows", 0, 12);
+  o.batch_rows = draw.Between("batch_rows", 1, 24);
+  o.mass_keys = draw.Maybe("mass_keys", 300'000, 60, 120);
+}
+
 // Some runs are dull, because some bugs hide behind chaos.
 void Calm(OptionDraws& draw, RunOptions& o) {
   constexpr std::uint64_t kAll = static_cast<std::uint64_t>(FaultGroup::kCount);
@@ -203,6 +216,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   DeriveClients(draw, options);
   DeriveApi(draw, options);
   DeriveWatchers(draw, options);
+  DeriveWork(draw, options);
   Calm(draw, options);
   Prepare(draw, options);
   return options;

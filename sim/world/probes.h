@@ -42,7 +42,7 @@ namespace metasrv::sim {
   X(bootstrap_superseded) X(write_in_other_cluster) X(clone_served) X(disconnect_seen) X(reset_by_leader) \
   X(answer_of_other_disk) X(disks_recorded) X(disk_replaced_in_pair) X(foreign_cluster) \
   X(drill_transfer) X(drill_stop) X(drill_snapshot) X(drill_room) X(drill_remove_dead) X(drill_rejoin) \
-  X(drill_move_all) X(drill_wipe)
+  X(bulk_entry) X(drill_move_all) X(drill_wipe)
 // clang-format on
 
 enum class Probe : std::uint16_t {

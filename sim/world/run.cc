@@ -24,6 +24,9 @@ namespace {
 
 constexpr Property kForms = {"a cluster forms", "Without faults every node joins within a bounded time.",
                              "operations.md §2.2"};
+constexpr Duration kFeedPatience = Duration::Seconds(300);
+constexpr Property kFeedsDrain = {"watch feeds drain", "A watcher that reads gets all changes of a large entry.",
+                                  "decision 0041"};
 constexpr Property kBounded = {"bounded work", "A run does not take more events than a storm would.",
                                "docs/SIMULATION.md, One run"};
 
@@ -268,6 +271,16 @@ class Experiment {
     Await([this] { return liveness_.Done(); }, patience);
   }
 
+  void AwaitWatchFeeds() {
+    const auto are_drained = [this] {
+      return std::ranges::none_of(cluster_.ids(), [this](NodeId id) {
+        return cluster_.Running(id) && !world_.Paused(id) && cluster_.Find(id)->IsFeedingWatchers();
+      });
+    };
+    if (!are_drained()) RunUntil(world_.now() + kFeedPatience, are_drained);
+    if (!Over() && !are_drained()) verdict_.NotLive(kFeedsDrain, "a node still feeds its watchers");
+  }
+
   // Nobody asks anything; the cluster may not go wild, and every old question must have been answered.
   void BeQuiet() {
     watchers_.Stop();
@@ -278,6 +291,7 @@ class Experiment {
     const Duration late = cluster_.network().LastArrival() - world_.now();
     RunFor(std::max(Millis(2 * options_.election_max_ms), late));
     AwaitRecovery(liveness_.Patience());
+    AwaitWatchFeeds();
     api_watchers_.BeginRest();
     const std::uint64_t sent = cluster_.network().counts().sent;
     if (!Over()) liveness_.BeginQuiet();

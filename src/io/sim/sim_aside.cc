@@ -21,7 +21,8 @@ void SimAside::Run(Task work, Task then) {
   const Duration longest = draws.Chance(kIsSlow, owner_.node, kSlowPpm) ? kLongestSlow : kLongest;
   free_at_ = begin + Duration::Micros(static_cast<std::int64_t>(
                          draws.Between(kTook, owner_.node, 1, static_cast<std::uint64_t>(longest.micros()))));
-  world_.At(begin, owner_, EventKind::kTask, 0, std::move(work));
+  world_.At(begin, owner_, EventKind::kTask, 0,
+            [&world = world_, work = std::move(work)]() mutable { world.OffLoop(work); });
   world_.At(free_at_, owner_, EventKind::kTask, 0, std::move(then));
 }
 

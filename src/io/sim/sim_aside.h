@@ -12,7 +12,6 @@ class SimAside final : public Aside {
   SimAside(World& world, Actor owner) : world_(world), owner_(owner) {}
 
   void Run(Task work, Task then) override;
-  [[nodiscard]] bool is_busy() const { return world_.now() <= free_at_; }
 
  private:
   World& world_;

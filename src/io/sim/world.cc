@@ -85,7 +85,7 @@ EventId World::Add(Instant when, Slot slot) {
 }
 
 void World::Push(Instant when, std::uint32_t slot) {
-  heap_.push_back({when.micros(), sequence_++, slot, slots_[slot].generation});
+  heap_.push_back({when.micros(), when.micros(), sequence_++, slot, slots_[slot].generation});
   std::push_heap(heap_.begin(), heap_.end(), Later());
 }
 
@@ -115,9 +115,14 @@ void World::PruneTop() {
   while (!heap_.empty()) {
     const Item top = heap_.front();
     const bool current = Current(top);
-    if (current && !Hold(top) && !TooEarly(top)) return;
+    const std::optional<Item> deferred = current ? Deferred(top) : std::nullopt;
+    if (current && !deferred && !Hold(top) && !TooEarly(top)) return;
     std::pop_heap(heap_.begin(), heap_.end(), Later());
     heap_.pop_back();
+    if (deferred) {
+      heap_.push_back(*deferred);
+      std::push_heap(heap_.begin(), heap_.end(), Later());
+    }
     if (!current && cancelled_ > 0) --cancelled_;
   }
 }
@@ -141,8 +146,26 @@ void World::Fire(const Item& item) {
   if (++event_count_ % kCheckpointEvents == 0) checkpoints_.push_back(digest_);
   trace_.SetCause(slot.cause);
   Task run = std::move(slot.run);
+  if (WaitsForResume(slot.kind)) turn_of_ = slot.actor.node;
   Release(item.slot);
   run();
+  turn_of_ = Actor::kHarnessNode;
+}
+
+void World::Spend(Duration work) {
+  CHECK_LT(turn_of_, lives_.size());
+  Instant& busy_until = lives_[turn_of_].busy_until;
+  busy_until = std::max(busy_until, now_) + work;
+}
+
+// The item at the time when its node's loop is free again; none when it need not wait.
+std::optional<World::Item> World::Deferred(Item item) const {
+  const Slot& slot = slots_[item.slot];
+  if (!WaitsForResume(slot.kind) || slot.actor.node >= lives_.size()) return std::nullopt;
+  const std::int64_t free_micros = lives_[slot.actor.node].busy_until.micros();
+  if (item.micros >= free_micros) return std::nullopt;
+  item.micros = free_micros;
+  return item;
 }
 
 void World::RunUntil(Instant end) {

@@ -2,7 +2,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -86,6 +88,19 @@ class World {
   // Counts from 1; 0: never started.
   [[nodiscard]] std::uint32_t Incarnation(NodeId node) const { return LifeOf(node).incarnation; }
 
+  // --- Work ---
+  // The running event is a turn of this node's loop.
+  [[nodiscard]] bool IsTurnOf(NodeId node) const { return turn_of_ == node.value(); }
+  // The running turn takes so much longer: the node's next events wait. Requires: IsTurnOf some node.
+  void Spend(Duration work);
+  // Runs `work` at once, but not as a part of the turn: it belongs to another thread, or to the harness.
+  template <class Work>
+  void OffLoop(Work&& work) {
+    const std::uint32_t turn_of = std::exchange(turn_of_, Actor::kHarnessNode);
+    std::forward<Work>(work)();
+    turn_of_ = turn_of;
+  }
+
   // --- Proof of determinism ---
   // Rolling hash over every event so far: time, kind, actor, payload, and everything given to Mix.
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
@@ -107,13 +122,14 @@ class World {
  private:
   struct Item {  // what the heap orders
     std::int64_t micros;
+    std::int64_t due_micros;  // earlier when it waits for a busy loop, which keeps the order of those that do
     std::uint64_t sequence;
     std::uint32_t slot;
     std::uint32_t generation;
   };
   struct Later {  // puts the earliest item at the heap's front
     bool operator()(const Item& a, const Item& b) const {
-      return a.micros != b.micros ? a.micros > b.micros : a.sequence > b.sequence;
+      return std::tie(a.micros, a.due_micros, a.sequence) > std::tie(b.micros, b.due_micros, b.sequence);
     }
   };
   struct Slot {
@@ -131,6 +147,7 @@ class World {
     std::uint32_t incarnation = 0;
     bool alive = false;
     bool paused = false;
+    Instant busy_until;
     std::vector<Item> held;  // due while paused
   };
 
@@ -143,12 +160,14 @@ class World {
   void PruneTop();
   bool Hold(const Item& item);
   void ReleaseHeld(Life& life);
+  [[nodiscard]] std::optional<Item> Deferred(Item item) const;
   bool TooEarly(const Item& item);
   void Fire(const Item& item);
 
   Instant now_;
   Draws draws_;
   TraceRing trace_;
+  std::uint32_t turn_of_ = Actor::kHarnessNode;
   std::uint64_t sequence_ = 0;
   std::uint64_t digest_;
   std::uint64_t event_count_ = 0;
