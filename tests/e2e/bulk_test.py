@@ -37,11 +37,11 @@ class BulkEntries(ClusterTest):
         node, = self.cluster(1)
         watch = Watch(node, large_state.PREFIX)
         self.addCleanup(watch.close)
-        first = len(watch.wait_for_lines(KEYS))
+        watch.wait_for_lines(KEYS)
         self.assertIsNotNone(large_state.transact(node, large_state.delete_by_prefix() + large_state.put("p/same-entry")))
         self.assertTrue(node.put("p/next-entry", "v"))
         wait_for("the last change", lambda: "p/next-entry" in watch.lines()[-1])
-        changed = re.findall(r"p/[-\w]+", "\n".join(watch.lines()[first:]))[-KEYS - 2:]
+        changed = re.findall(r"p/[-\w]+", "\n".join(watch.lines()))[-KEYS - 2:]
         self.assertEqual([f"p/{seq:09}" for seq in range(1, KEYS + 1)] + ["p/same-entry", "p/next-entry"], changed)
         self.expect_only([node], ["p/next-entry", "p/same-entry"])
 

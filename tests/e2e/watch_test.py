@@ -20,23 +20,25 @@ def may_watch(node, token):
     return answer(node.grpc, "Watch", field(1, b"a") + b"\x20\x01", token) is not None
 
 
+def content(file):
+    """Leaves the file offset alone, which the writing process shares."""
+    return os.pread(file.fileno(), os.fstat(file.fileno()).st_size, 0).decode()
+
+
 class Watch:
     """A running `databend-metactl watch`, with what it has printed."""
 
     def __init__(self, node, prefix):
-        # Appending: the process shares the position in the file with whoever reads it here.
-        self.out = tempfile.TemporaryFile("a+b")
-        self.err = tempfile.TemporaryFile("a+b")
+        self.out = tempfile.TemporaryFile()
+        self.err = tempfile.TemporaryFile()
         arguments = [os.path.join(BIN, "databend-metactl"), "watch", "--grpc-api-address", node.grpc_address, "--prefix", prefix]
         self.process = subprocess.Popen(arguments, stdout=self.out, stderr=self.err, stdin=subprocess.DEVNULL)
 
     def lines(self):
-        self.out.seek(0)
-        return self.out.read().decode().splitlines()
+        return content(self.out).splitlines()
 
     def errors(self):
-        self.err.seek(0)
-        return self.err.read().decode()
+        return content(self.err)
 
     def wait_for_lines(self, count):
         return wait_for(f"{count} lines of a watch", lambda: len(self.lines()) >= count and self.lines())
