@@ -164,6 +164,9 @@ Duration Liveness::Patience() const {
   if (may_exchange || !std::ranges::all_of(core, is_settled)) patience = patience + kJoiningMax;
   // Everybody but the leader may need the whole state, one after the other, and each of them twice.
   const std::uint64_t bytes = 2 * judges_.history().StateBytes() * cluster_.ids().size();
+  // Each chunk takes a turn of the background thread at both ends.
+  constexpr Duration kPerChunk = Duration::Millis(10);
+  patience = patience + kPerChunk * static_cast<std::int64_t>(bytes / options_.snapshot_chunk_bytes);
   if (options_.snapshot_rate_bytes == 0) return patience;
   return patience + Duration::Micros(static_cast<std::int64_t>(bytes * 1'000'000 / options_.snapshot_rate_bytes));
 }

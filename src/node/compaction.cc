@@ -98,6 +98,8 @@ LogIndex Compaction::FirstToKeep(LogIndex end) const {
   if (needed && *needed < begin) {
     begin = std::min(begin, std::max(*needed, FirstWithin(context_.options.keep_for_peers_bytes, end)));
   }
+  // Without the entries behind its snapshot a peer needs another one, and under load for ever.
+  begin = std::min(begin, sender_.oldest_live_end().value_or(begin));
   return std::max(begin, FirstWithin(room_, end));
 }
 

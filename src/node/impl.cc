@@ -80,7 +80,8 @@ Node::Impl::Impl(NodeOptions options, const Environment& environment, Findings f
       receiver_(
           context_, pump_, machine_,
           [this](NodeId to, pb::SnapshotAck ack) { SendBytes(to, encoder_.Encode(to, std::move(ack))); },
-          [this](const SnapshotMeta& meta) { OnInstalled(meta); }),
+          [this](const SnapshotMeta& meta) { OnInstalled(meta); },
+          [this] { return space_.critical() && !MutantOn(Mutant::kS16); }),
       compaction_(context_, pump_, machine_, sender_),
       quarantine_(context_, pump_, machine_,
                   [this](NodeId leader) {
@@ -347,8 +348,7 @@ void Node::Impl::OnDisconnect(const Endpoint& peer) {
 
 void Node::Impl::OnSnapshotBody(const Decoded& message) {
   if (const auto* chunk = std::get_if<pb::SnapshotChunk>(&message.body)) {
-    // The sender gives up after a while and tries again later.
-    if (!space_.critical() || MutantOn(Mutant::kS16)) receiver_.OnChunk(message.from, *chunk);
+    receiver_.OnChunk(message.from, *chunk);
   } else if (const auto* offer = std::get_if<pb::SnapshotOffer>(&message.body)) {
     receiver_.OnOffer(message.from, *offer);
   } else if (const auto* ack = std::get_if<pb::SnapshotAck>(&message.body)) {

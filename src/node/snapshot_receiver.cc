@@ -30,12 +30,13 @@ std::optional<pb::SnapshotStaging> ParseStaging(const std::optional<std::string>
 }  // namespace
 
 SnapshotReceiver::SnapshotReceiver(Context& context, Pump& pump, sm::Machine& machine, SendAck send_ack,
-                                   OnInstalled on_installed)
+                                   OnInstalled on_installed, IsDiskFull is_disk_full)
     : context_(context),
       pump_(pump),
       machine_(machine),
       send_ack_(std::move(send_ack)),
       on_installed_(std::move(on_installed)),
+      is_disk_full_(std::move(is_disk_full)),
       forget_(context.env.loop) {
   if (!context_.env.state_store.Staged()) return;
   forget_.Set(context_.Now() + context_.options.snapshot_pin_keep, [this] { Forget(); });
@@ -103,7 +104,7 @@ void SnapshotReceiver::Open(NodeId from, const pb::SnapshotOffer& offer) {
 }
 
 void SnapshotReceiver::OnChunk(NodeId from, const pb::SnapshotChunk& chunk) {
-  if (stopped_) return;
+  if (stopped_ || is_disk_full_()) return;
   if (!IsCurrent(from, chunk.term(), chunk.transfer())) {
     pb::SnapshotAck ack;
     ack.set_term(pump_.view().term.value());
@@ -126,6 +127,11 @@ void SnapshotReceiver::OnChunk(NodeId from, const pb::SnapshotChunk& chunk) {
 
 void SnapshotReceiver::OnAssembled(std::uint64_t number, PieceAssembler::Result result) {
   if (result.damaged) return context_.Emit({TraceKind::kSnapshotChunkDamaged, transfer_->from.value(), number, {}});
+  // The assembler has counted the piece, so the transfer cannot go on without it. The next one resumes what is staged.
+  if (transfer_->stage == Stage::kCollecting && is_disk_full_()) {
+    EmitEnd(false);
+    return transfer_.reset();
+  }
   transfer_->part_end = result.part_end;
   if (transfer_->stage == Stage::kCollecting && result.piece) Collect(*std::move(result.piece));
   if (!stopped_) Ack();

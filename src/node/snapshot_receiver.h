@@ -22,8 +22,11 @@ class SnapshotReceiver {
   using SendAck = std::function<void(NodeId to, pb::SnapshotAck ack)>;
   // The state was replaced; `meta` says by what.
   using OnInstalled = std::function<void(const SnapshotMeta& meta)>;
+  // A node with a full disk stores no piece. The sender gives up after a while and tries again later.
+  using IsDiskFull = std::function<bool()>;
 
-  SnapshotReceiver(Context& context, Pump& pump, sm::Machine& machine, SendAck send_ack, OnInstalled on_installed);
+  SnapshotReceiver(Context& context, Pump& pump, sm::Machine& machine, SendAck send_ack, OnInstalled on_installed,
+                   IsDiskFull is_disk_full);
 
   void OnOffer(NodeId from, const pb::SnapshotOffer& offer);
   void OnChunk(NodeId from, const pb::SnapshotChunk& chunk);
@@ -72,6 +75,7 @@ class SnapshotReceiver {
   sm::Machine& machine_;
   SendAck send_ack_;
   OnInstalled on_installed_;
+  IsDiskFull is_disk_full_;
   std::optional<Transfer> transfer_;
   Timer forget_;
   std::uint64_t received_bytes_ = 0;

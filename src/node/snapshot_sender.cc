@@ -151,6 +151,17 @@ std::optional<LogIndex> SnapshotSender::oldest_end() const {
   return oldest;
 }
 
+std::optional<LogIndex> SnapshotSender::oldest_live_end() const {
+  std::optional<LogIndex> oldest;
+  if (transfer_ && (transfer_->stage == Stage::kSkipping || transfer_->stage == Stage::kSending)) {
+    oldest = transfer_->pin->meta().last->index.Next();
+  }
+  for (const auto& [to, kept] : kept_) {
+    if (!kept.pin && (!oldest || kept.end < *oldest)) oldest = kept.end;
+  }
+  return oldest;
+}
+
 // --- where to begin
 
 void SnapshotSender::Offer() {

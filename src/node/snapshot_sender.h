@@ -42,6 +42,8 @@ class SnapshotSender {
 
   // The log must not be purged beyond this while a peer will need what follows its snapshot.
   [[nodiscard]] std::optional<LogIndex> oldest_end() const;
+  // The same for the peers that are taking their snapshot, or have just installed it.
+  [[nodiscard]] std::optional<LogIndex> oldest_live_end() const;
 
   [[nodiscard]] const SnapshotFigures& figures() const { return figures_; }
   [[nodiscard]] std::optional<NodeId> peer() const { return transfer_ ? std::optional(transfer_->to) : std::nullopt; }

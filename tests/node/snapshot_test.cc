@@ -363,12 +363,15 @@ TEST_F(Transfers, KeepTheLogThatTheReceiverWillNeed) {
   EXPECT_EQ(world.Get(2, "while99"), "v");
 }
 
-TEST_F(Transfers, KeepNoMoreOfTheLogThanItsLimitInBytes) {
+TEST_F(Transfers, KeepTheLogBeyondItsLimitInBytesOnlyUntilTheyStall) {
   CutHalfWay(1000);
   const LogIndex pinned = world.node(1).status().last_applied->index;
   for (int i = 0; i < 100; ++i) world.Put(1, "while" + std::to_string(i), "v");
   world.node(1).TriggerSnapshot();
-  ASSERT_TRUE(world.RunUntil([&] { return world.node(1).raft().core().log().begin() > pinned; }));
+  world.loop.RunFor(Duration::Seconds(5));
+  EXPECT_LE(world.node(1).raft().core().log().begin(), pinned.Next()) << "the transfer had not stalled yet";
+  world.node(1).TriggerSnapshot();
+  ASSERT_TRUE(world.RunUntil([&] { return world.node(1).raft().core().log().begin() > pinned.Next(); }));
   world.network.cut_off.clear();
   ExpectFilled();
   EXPECT_EQ(world.Get(2, "while99"), "v");

@@ -72,7 +72,6 @@ class RocksStateStore final : public sm::Store {
   [[nodiscard]] std::unique_ptr<sm::BulkWrite> NewBulkWrite() override;
   void Flush(std::move_only_function<void(bool ok)> done) override;
   [[nodiscard]] std::shared_ptr<const sm::Snapshot> NewSnapshot() const override;
-  // The installed rows are visible as soon as Commit returns, durable when it calls back.
   [[nodiscard]] std::unique_ptr<sm::Installer> NewInstaller() override;
   [[nodiscard]] std::optional<std::string> Staged() const override;
   [[nodiscard]] std::unique_ptr<sm::Installer> ResumeInstaller() override;
