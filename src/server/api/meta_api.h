@@ -36,9 +36,6 @@ class MetaApi {
  private:
   using Answer = void (MetaApi::*)(const CallRef& call, std::string_view bytes);
 
-  // meta_api.cc: KvReadV1 for a request that may have too many keys
-  void LargeKvReadV1(const CallRef& call, std::string_view bytes);
-
   // meta_api_reads.cc
   void KvReadV1(const CallRef& call, std::string_view bytes);
   void KvList(const CallRef& call, std::string_view bytes);

@@ -12,6 +12,9 @@
 namespace metasrv::server {
 namespace {
 
+// A shorter read has fewer keys than the lowest `read_keys_max` that can be configured.
+constexpr std::size_t kUncountedReadBytes = std::size_t{16} << 10U;
+
 // A short answer from rows in memory needs no other thread.
 void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter& meter, ItemKind kind, auto items) {
   Batch first;
@@ -60,15 +63,23 @@ void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter&
 void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kRead, bytes.size());
   if (auto allowed = Admit(*call, bytes, read_request_); !allowed) return reply.Fail(allowed.error());
+  const auto serve = [this, reply, call](Decoded<backup::ReadRequest> request) {
+    if (!request) return reply.Fail(request.error());
+    context_.node.Read([this, reply, call, read = *std::move(request)](const node::ReadResult& view) mutable {
+      if (view.status == node::ReadStatus::kReady) {
+        return AnswerRead(context_, call, reply.meter(), view, std::move(read));
+      }
+      context_.observer.ReadFailed();
+      reply.Fail(ErrorOfRead(view.status), LeaderHint(context_.node));
+    });
+  };
+  if (bytes.size() > kUncountedReadBytes) {
+    return DecodeJson(context_.lists, std::move(*read_request_.mutable_data()), limits_.requests,
+                      backup::ParseReadRequest, net::Code::kInvalidArgument, serve);
+  }
   auto read = backup::ParseReadRequest(read_request_.data());
   if (!read) return reply.Fail({net::Code::kInvalidArgument, read.error().reason});
-  context_.node.Read([this, reply, call, read = *std::move(read)](const node::ReadResult& view) mutable {
-    if (view.status == node::ReadStatus::kReady) {
-      return AnswerRead(context_, call, reply.meter(), view, std::move(read));
-    }
-    context_.observer.ReadFailed();
-    reply.Fail(ErrorOfRead(view.status), LeaderHint(context_.node));
-  });
+  serve(*std::move(read));
 }
 
 void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
