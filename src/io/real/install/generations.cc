@@ -75,7 +75,7 @@ std::expected<std::optional<StagedGeneration>, Error> ReadStaged(rocksdb::DB& db
   return StagedGeneration{*generation, value.substr(sizeof(Generation))};
 }
 
-// An install that a crash cut short left rows of a generation that nobody will ever read, unless they are staged.
+// An install that a crash cut short left rows of a generation that stay unread, unless they are staged.
 rocksdb::Status DropLeftovers(rocksdb::DB& db, Generation current, const std::optional<StagedGeneration>& staged) {
   rocksdb::WriteBatch rows;
   rocksdb::Status status;
