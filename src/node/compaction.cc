@@ -83,7 +83,7 @@ void Compaction::OnFreeSpace(std::uint64_t free_bytes) {
   const std::uint64_t spare = context_.options.disk_free_low / 2 * 3;
   std::uint64_t flushed = 0;
   for (const Segment& segment : segments_) flushed += segment.bytes;
-  const std::uint64_t usable = free_bytes + flushed + bytes_;
+  const std::uint64_t usable = flushed + bytes_ + std::min(free_bytes, UINT64_MAX - flushed - bytes_);
   room_ = usable - std::min(usable, spare);
   if (flushed > room_) Purge();
   if (!flushing_ && bytes_ > std::max(room_, context_.options.flush_bytes / kEarlyFlushShare)) Trigger();
