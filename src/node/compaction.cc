@@ -73,6 +73,7 @@ void Compaction::OnFlushed(bool ok, std::optional<LogId> covers, const RowCounts
 
 void Compaction::Purge() {
   if (!durable_) return;
+  kept_for_transfer_ = sender_.oldest_live_end();
   const LogIndex begin = FirstToKeep(MutantOn(Mutant::kS09) ? pump_.applied_end() : durable_->index.Next());
   while (!segments_.empty() && segments_.front().end <= begin) segments_.pop_front();
   pump_.Feed(Compact{begin});
@@ -85,7 +86,8 @@ void Compaction::OnFreeSpace(std::uint64_t free_bytes) {
   for (const Segment& segment : segments_) flushed += segment.bytes;
   const std::uint64_t usable = flushed + bytes_ + std::min(free_bytes, UINT64_MAX - flushed - bytes_);
   room_ = usable - std::min(usable, spare);
-  if (flushed > room_) Purge();
+  const bool has_transfer_ended = kept_for_transfer_ && kept_for_transfer_ != sender_.oldest_live_end();
+  if (flushed > room_ || has_transfer_ended) Purge();
   if (!flushing_ && bytes_ > std::max(room_, context_.options.flush_bytes / kEarlyFlushShare)) Trigger();
 }
 
@@ -99,7 +101,7 @@ LogIndex Compaction::FirstToKeep(LogIndex end) const {
     begin = std::min(begin, std::max(*needed, FirstWithin(context_.options.keep_for_peers_bytes, end)));
   }
   // Without the entries behind its snapshot a peer needs another one, and under load for ever.
-  begin = std::min(begin, sender_.oldest_live_end().value_or(begin));
+  begin = std::min(begin, kept_for_transfer_.value_or(begin));
   return std::max(begin, FirstWithin(room_, end));
 }
 

@@ -23,7 +23,7 @@ class Compaction {
   void OnApplied(const Entry& entry, const sm::Applied& applied);
   // Flushes now, or again when a flush is running.
   void Trigger();
-  // The disk has so many bytes free.
+  // Called regularly: the disk has so many bytes free.
   void OnFreeSpace(std::uint64_t free_bytes);
   // The state was replaced by a durable one.
   void OnInstalled(const SnapshotMeta& meta);
@@ -60,10 +60,11 @@ class Compaction {
   std::uint64_t bytes_ = 0;    // ... their bytes ...
   std::uint64_t changes_ = 0;  // ... and the changes they made
   std::uint64_t flushed_rows_ = 0;
-  std::deque<Segment> segments_;     // ascending, those that are not purged
-  std::uint64_t room_ = UINT64_MAX;  // for applied entries on the disk
-  Instant pause_end_;                // entries alone cause no flush before
-  Timer timer_;                      // ends the pause
+  std::deque<Segment> segments_;               // ascending, those that are not purged
+  std::uint64_t room_ = UINT64_MAX;            // for applied entries on the disk
+  std::optional<LogIndex> kept_for_transfer_;  // by the last purge
+  Instant pause_end_;                          // entries alone cause no flush before
+  Timer timer_;                                // ends the pause
   bool flushing_ = false;
   bool again_ = false;
 };
