@@ -98,7 +98,6 @@ void Pump::Feed(Input input) {
     if (!stopped_) listener_.OnQuiet();
   }
   running_ = false;
-  loop_budget_ = context_.options.loop_work;
   if (!stopped_) ArmTimer();
 }
 

@@ -137,6 +137,7 @@ class Pump {
   void Apply(std::vector<Entry> entries);
   void ApplyWaiting();
   [[nodiscard]] std::shared_ptr<Batch> TakeBatch();
+  void TryOnLoop(Batch& batch);
   void AwaitFlush(const std::shared_ptr<Batch>& batch);
   void ApplyAside(const std::shared_ptr<Batch>& batch);
   void OnDrafted(const std::shared_ptr<Batch>& batch);
@@ -169,7 +170,7 @@ class Pump {
   std::deque<Outgoing> held_;                                     // wait for their write, in order
   std::shared_ptr<Batch> aside_;                                  // what is being applied beside the loop ...
   std::deque<Entry> unapplied_;                                   // ... and what waits for that
-  sm::WorkLimit loop_budget_ = context_.options.loop_work;        // for applying, until all inputs are worked off
+  sm::WorkLimit loop_budget_ = context_.options.loop_work;        // what is left for applying in this turn
   std::deque<std::pair<LogIndex, MembershipDone>> changes_done_;  // wait until so much is applied
   std::size_t first_writes_ = 0;                                  // of Start, not durable yet
   std::function<void()> settled_;

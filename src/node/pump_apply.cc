@@ -57,12 +57,21 @@ void Pump::ApplyWaiting() {
   while (!unapplied_.empty() && !aside_ && !stopped_) {
     const std::shared_ptr<Batch> batch = TakeBatch();
     if (context_.env.state_store.IsBacklogged()) return AwaitFlush(batch);
-    if (batch->bytes < std::min(context_.options.apply_aside_bytes, loop_budget_.bytes)) {
-      loop_budget_.bytes -= batch->bytes;
-      batch->draft = machine_.TryDraft(batch->log_entries, loop_budget_);
-    }
+    TryOnLoop(*batch);
     batch->draft ? Report(*batch) : ApplyAside(batch);
   }
+}
+
+// One turn may feed many inputs, so the budget is refilled in a later one: when half of it is spent.
+void Pump::TryOnLoop(Batch& batch) {
+  if (batch.bytes >= std::min(context_.options.apply_aside_bytes, loop_budget_.bytes)) return;
+  const sm::WorkLimit& full = context_.options.loop_work;
+  const auto is_low = [&] { return 2 * loop_budget_.rows < full.rows || 2 * loop_budget_.bytes < full.bytes; };
+  const bool was_low = is_low();
+  loop_budget_.bytes -= batch.bytes;
+  batch.draft = machine_.TryDraft(batch.log_entries, loop_budget_);
+  if (was_low || !is_low()) return;
+  context_.env.loop.Post(context_.lifetime.Guard([this] { loop_budget_ = context_.options.loop_work; }));
 }
 
 // A batch ends at a checkpoint, so that the state hash of that index is there to be read.
