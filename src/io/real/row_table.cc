@@ -61,13 +61,16 @@ constexpr std::size_t kBlockBytesMax = std::size_t{8} << 20U;
 constexpr std::size_t kLineBytes = 64;
 constexpr std::size_t kFetchedBytes = 5 * kLineBytes;
 
+// The low bits of a hash choose the bucket.
+std::uint64_t FilterBit(std::size_t hash) { return std::uint64_t{1} << (std::rotl(hash, 6) & 63U); }
+
 }  // namespace
 
 RowTable::RowTable(std::size_t bytes)
     : block_bytes_(std::clamp(bytes / 4, kBlockBytesMin, kBlockBytesMax)),
       bucket_count_(std::bit_ceil(std::max(bytes / kBytesPerBucket, kBucketsMin))),
       heights_(bytes),
-      buckets_(static_cast<Link*>(Allocate(bucket_count_ * sizeof(Link)))) {
+      buckets_(static_cast<Bucket*>(Allocate(bucket_count_ * sizeof(Bucket)))) {
   std::uninitialized_value_construct_n(buckets_, bucket_count_);
   bytes_ = 0;  // of rows
 }
@@ -88,7 +91,9 @@ void* RowTable::Allocate(std::size_t bytes) {
 }
 
 RowTable::Row* RowTable::FindRow(std::string_view key, std::size_t hash) const {
-  Row* row = BucketOf(hash).load(std::memory_order_acquire);
+  const Bucket& bucket = BucketOf(hash);
+  if ((bucket.filter.load(std::memory_order_relaxed) & FilterBit(hash)) == 0) return nullptr;
+  Row* row = bucket.first.load(std::memory_order_acquire);
   while (row != nullptr) {
     // The key and the first value lie behind the row: what is read next arrives together with it.
     for (std::size_t at = kLineBytes; at <= kFetchedBytes; at += kLineBytes) {
@@ -173,7 +178,8 @@ void RowTable::AddRow(std::string_view key, std::size_t hash, std::optional<std:
   for (std::uint64_t draw = heights_.Next(); height < kHeightMax && (draw & 3U) == 0; draw >>= 2U) ++height;
   void* const place = Allocate(Row::Bytes(height, key.size()));
   const Change* const change = NewChange(std::move(value), version);  // right behind it
-  Row* row = new (place) Row{change, BucketOf(hash).load(std::memory_order_relaxed), hash,
+  Bucket& bucket = BucketOf(hash);
+  Row* row = new (place) Row{change, bucket.first.load(std::memory_order_relaxed), hash,
                              static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(height)};
   for (std::size_t level = 0; level < height; ++level) {
     new (&row->next(level)) Link(before[level]->load(std::memory_order_relaxed));
@@ -181,7 +187,8 @@ void RowTable::AddRow(std::string_view key, std::size_t hash, std::optional<std:
   std::memcpy(reinterpret_cast<char*>(&row->next(height)), key.data(), key.size());
   // The row is complete: readers may find it from here on.
   for (std::size_t level = 0; level < height; ++level) before[level]->store(row, std::memory_order_release);
-  BucketOf(hash).store(row, std::memory_order_release);
+  bucket.filter.store(bucket.filter.load(std::memory_order_relaxed) | FilterBit(hash), std::memory_order_relaxed);
+  bucket.first.store(row, std::memory_order_release);
 }
 
 std::optional<RowTable::Value> RowTable::Find(std::string_view key, Version version) const {

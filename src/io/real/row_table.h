@@ -65,12 +65,18 @@ class RowTable {
   struct Row;
   using Link = std::atomic<Row*>;
 
+  // Each row of a bucket sets one bit of its filter, so that most lookups of an absent key touch no row.
+  struct Bucket {
+    Link first;
+    std::atomic<std::uint64_t> filter;
+  };
+
   static constexpr std::size_t kHeightMax = 12;
   // Larger values keep the memory they came with; smaller ones are copied beside their row.
   static constexpr std::size_t kCopiedBytesMax = 4096;
 
   [[nodiscard]] static std::size_t Hash(std::string_view key);
-  [[nodiscard]] Link& BucketOf(std::size_t hash) const { return buckets_[hash & (bucket_count_ - 1)]; }
+  [[nodiscard]] Bucket& BucketOf(std::size_t hash) const { return buckets_[hash & (bucket_count_ - 1)]; }
   [[nodiscard]] Row* FindRow(std::string_view key, std::size_t hash) const;
   // The first row that is not smaller than `key`, or null. `before`: the links that lead behind smaller rows, per
   // height; may be null.
@@ -92,7 +98,7 @@ class RowTable {
   std::vector<std::unique_ptr<std::byte[]>> blocks_;
   std::byte* free_ = nullptr;
   std::size_t free_bytes_ = 0;
-  Link* const buckets_;                              // in the first block
+  Bucket* const buckets_;                            // in the first block
   std::vector<std::unique_ptr<std::string>> large_;  // values that kept their memory
 };
 
