@@ -76,7 +76,8 @@ Node::Impl::Impl(NodeOptions options, const Environment& environment, Findings f
       watchers_(context_, pump_),
       sender_(
           context_, pump_, machine_, encoder_,
-          [this](NodeId to, std::string bytes) { SendBytes(to, std::move(bytes)); }, [this] { scrubber_.RunNow(); }),
+          [this](NodeId to, MessageEncoder::Parts message) { Send(to, std::move(message)); },
+          [this] { scrubber_.RunNow(); }),
       receiver_(
           context_, pump_, machine_,
           [this](NodeId to, pb::SnapshotAck ack) { SendBytes(to, encoder_.Encode(to, std::move(ack))); },
@@ -346,9 +347,9 @@ void Node::Impl::OnDisconnect(const Endpoint& peer) {
                   [this, node = *leader] { pump_.Feed(Disconnected{node}); });
 }
 
-void Node::Impl::OnSnapshotBody(const Decoded& message) {
-  if (const auto* chunk = std::get_if<pb::SnapshotChunk>(&message.body)) {
-    receiver_.OnChunk(message.from, *chunk);
+void Node::Impl::OnSnapshotBody(Decoded& message) {
+  if (auto* chunk = std::get_if<pb::SnapshotChunk>(&message.body)) {
+    receiver_.OnChunk(message.from, std::move(*chunk));
   } else if (const auto* offer = std::get_if<pb::SnapshotOffer>(&message.body)) {
     receiver_.OnOffer(message.from, *offer);
   } else if (const auto* ack = std::get_if<pb::SnapshotAck>(&message.body)) {

@@ -116,7 +116,7 @@ class Node::Impl final : public PumpListener {
   void OnWrongState(const std::string& reason);
   // Nothing is read from this state, nor watched.
   void Bar(bool barred);
-  void OnSnapshotBody(const Decoded& message);
+  void OnSnapshotBody(Decoded& message);
 
   Context context_;
   sm::Machine machine_;

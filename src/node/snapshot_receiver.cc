@@ -103,7 +103,7 @@ void SnapshotReceiver::Open(NodeId from, const pb::SnapshotOffer& offer) {
   transfer.assembler = std::make_shared<PieceAssembler>(transfer.place);
 }
 
-void SnapshotReceiver::OnChunk(NodeId from, const pb::SnapshotChunk& chunk) {
+void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
   if (stopped_ || is_disk_full_()) return;
   if (!IsCurrent(from, chunk.term(), chunk.transfer())) {
     pb::SnapshotAck ack;
@@ -115,11 +115,12 @@ void SnapshotReceiver::OnChunk(NodeId from, const pb::SnapshotChunk& chunk) {
   if (transfer_->stage != Stage::kCollecting || chunk.number() < transfer_->place.next()) return Ack();
   if (unverified_bytes_ >= kUnverifiedBytesMax) return;
   const std::size_t bytes = chunk.rows().size();
+  const std::uint64_t number = chunk.number();
   unverified_bytes_ += bytes;
   const std::shared_ptr<PieceAssembler> assembler = transfer_->assembler;
   RunInBackground(
-      context_, [assembler, copy = chunk]() mutable { return assembler->Take(std::move(copy)); },
-      [this, assembler, bytes, number = chunk.number()](PieceAssembler::Result result) {
+      context_, [assembler, chunk = std::move(chunk)]() mutable { return assembler->Take(std::move(chunk)); },
+      [this, assembler, bytes, number](PieceAssembler::Result result) {
         unverified_bytes_ -= bytes;
         if (!stopped_ && transfer_ && transfer_->assembler == assembler) OnAssembled(number, std::move(result));
       });

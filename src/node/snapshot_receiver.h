@@ -29,7 +29,7 @@ class SnapshotReceiver {
                    IsDiskFull is_disk_full);
 
   void OnOffer(NodeId from, const pb::SnapshotOffer& offer);
-  void OnChunk(NodeId from, const pb::SnapshotChunk& chunk);
+  void OnChunk(NodeId from, pb::SnapshotChunk chunk);
   // Consensus wants the snapshot that was just shown to it.
   void Install(const SnapshotMeta& meta);
   void Stop() { stopped_ = true; }

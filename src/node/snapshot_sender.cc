@@ -173,7 +173,7 @@ void SnapshotSender::Offer() {
   *offer.mutable_snapshot() = transfer.pin->id();
   offer.set_afresh(transfer.afresh);
   offer.set_short_hash(true);
-  send_(transfer.to, encoder_.Encode(transfer.to, std::move(offer)));
+  send_(transfer.to, {encoder_.Encode(transfer.to, std::move(offer)), nullptr});
 }
 
 // A result of the background thread counts only for the transfer and the stage that asked for it.
@@ -254,7 +254,7 @@ void SnapshotSender::SendNext() {
   if (transfer.window.empty()) transfer.progress_at = context_.Now();
   chunk.set_term(transfer.term.value());
   chunk.set_transfer(transfer.number);
-  std::string& bytes = transfer.window[place] = encoder_.Encode(transfer.to, std::move(chunk));
+  const auto& bytes = transfer.window[place] = encoder_.EncodeInParts(transfer.to, std::move(chunk));
   transfer.window_bytes += bytes.size();
   SendPiece(place, bytes);
 }
@@ -282,7 +282,7 @@ void SnapshotSender::OnCut(pb::SnapshotChunk chunk) {
   Fill();
 }
 
-void SnapshotSender::SendPiece(const Place& place, const std::string& bytes) {
+void SnapshotSender::SendPiece(const Place& place, const MessageEncoder::Parts& bytes) {
   figures_.sent_bytes += bytes.size();
   if (place < sent_end_) figures_.resent_bytes += bytes.size();
   sent_end_ = std::max(sent_end_, Place(place.first, place.second + 1));

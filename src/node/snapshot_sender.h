@@ -24,7 +24,7 @@ namespace metasrv::node {
 // thread only.
 class SnapshotSender {
  public:
-  using Send = std::function<void(NodeId to, std::string bytes)>;
+  using Send = std::function<void(NodeId to, MessageEncoder::Parts message)>;
   // A peer says that the rows are not what this node announced.
   using OnDoubted = std::function<void()>;
 
@@ -66,7 +66,7 @@ class SnapshotSender {
     bool takes_parts = false;  // the peer can join the parts of a piece
     bool short_hash = false;   // as the peer has chosen
     std::shared_ptr<SnapshotPin> pin;
-    std::map<Place, std::string> window;  // encoded pieces, or parts of them, that are not acknowledged
+    std::map<Place, MessageEncoder::Parts> window;  // encoded pieces, or parts of them, that are not acknowledged
     std::size_t window_bytes = 0;
     std::size_t cutting = 0;              // chunks that the background thread is asked for
     std::deque<pb::SnapshotChunk> ready;  // cut, and waiting for room in the window
@@ -102,7 +102,7 @@ class SnapshotSender {
   void SendNext();
   void CutAhead();
   void OnCut(pb::SnapshotChunk chunk);
-  void SendPiece(const Place& place, const std::string& bytes);
+  void SendPiece(const Place& place, const MessageEncoder::Parts& bytes);
   void Resend();
   void Watch();
   void OnTimer();

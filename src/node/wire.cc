@@ -340,10 +340,15 @@ std::string MessageEncoder::Encode(NodeId to, pb::SnapshotOffer offer) const {
   return out.SerializeAsString();
 }
 
-std::string MessageEncoder::Encode(NodeId to, pb::SnapshotChunk chunk) const {
-  pb::PeerMessage out = Header(to);
-  *out.mutable_snapshot_chunk() = std::move(chunk);
-  return out.SerializeAsString();
+// The rows go last, so that they are sent without a copy.
+MessageEncoder::Parts MessageEncoder::EncodeInParts(NodeId to, pb::SnapshotChunk chunk) const {
+  auto rows = std::make_shared<const std::string>(std::exchange(*chunk.mutable_rows(), {}));
+  std::string head = Header(to).SerializeAsString();
+  AppendFieldHead(head, pb::PeerMessage::kSnapshotChunkFieldNumber,
+                  chunk.ByteSizeLong() + FieldHeadSize(rows->size()) + rows->size());
+  CHECK(chunk.AppendToString(&head));
+  AppendFieldHead(head, pb::SnapshotChunk::kRowsFieldNumber, rows->size());
+  return {std::move(head), std::move(rows)};
 }
 
 std::string MessageEncoder::Encode(NodeId to, pb::SnapshotAck ack) const {

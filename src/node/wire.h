@@ -64,10 +64,12 @@ class MessageEncoder {
   struct Parts {
     std::string head;
     std::shared_ptr<const std::string> rest;
+
+    [[nodiscard]] std::size_t size() const { return head.size() + (rest ? rest->size() : 0); }
   };
   [[nodiscard]] Parts EncodeInParts(NodeId to, const Message& message);
+  [[nodiscard]] Parts EncodeInParts(NodeId to, pb::SnapshotChunk chunk) const;
   [[nodiscard]] std::string Encode(NodeId to, pb::SnapshotOffer offer) const;
-  [[nodiscard]] std::string Encode(NodeId to, pb::SnapshotChunk chunk) const;
   [[nodiscard]] std::string Encode(NodeId to, pb::SnapshotAck ack) const;
   [[nodiscard]] std::string Encode(NodeId to, pb::CheckpointReport report) const;
   [[nodiscard]] std::string Encode(NodeId to, pb::SnapshotRequest request) const;
