@@ -4,12 +4,16 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
+#include <climits>
 #include <cstddef>
 #include <cstdlib>
+#include <new>
 #include <string>
 
+#pragma weak mallocx
 #pragma weak mallctl  // builds with sanitizers have another allocator
 
 // Read by jemalloc before anything else. Blocks from 8 MiB on get an arena of their own; arenas for more threads than
@@ -39,6 +43,7 @@ std::atomic<bool> is_starting = true;
 std::array<Taken, 4096> taken;
 std::atomic<std::size_t> taken_count = 0;
 unsigned arena_of_large_blocks = 0;
+std::atomic<unsigned> arena_of_cache = UINT_MAX;  // none
 extent_hooks_t* usual = nullptr;
 extent_hooks_t with_large_pages;
 
@@ -49,7 +54,7 @@ void Set(const std::string& name, void* value, std::size_t size) {
 void* Allocate(extent_hooks_t* /*hooks*/, void* at, std::size_t size, std::size_t alignment, bool* zero, bool* commit,
                unsigned arena) {
   void* const bytes = usual->alloc(usual, at, size, alignment, zero, commit, arena);
-  const bool is_large = arena == arena_of_large_blocks;
+  const bool is_large = arena == arena_of_large_blocks || arena == arena_of_cache;
   if (bytes == nullptr || (!is_starting && !is_large)) return bytes;
   madvise(bytes, size, MADV_HUGEPAGE);
   if (const std::size_t place = is_large ? taken.size() : taken_count++; place < taken.size()) {
@@ -69,6 +74,15 @@ void UnmapFreedMemoryUnderAddressLimits(int /*argc*/, char** /*argv*/, char** /*
 }
 // Runs before the constructors of all libraries.
 [[gnu::section(".preinit_array"), gnu::used]] const auto kPreinit = &UnmapFreedMemoryUnderAddressLimits;
+
+void MakeArenaOfCache() {
+  unsigned arena = 0;
+  std::size_t size = sizeof arena;
+  if (mallctl("arenas.create", &arena, &size, nullptr, 0) != 0) return;
+  extent_hooks_t* hooks = &with_large_pages;
+  Set("arena." + std::to_string(arena) + ".extent_hooks", static_cast<void*>(&hooks), sizeof(void*));
+  arena_of_cache = arena;
+}
 
 // The arena is made with its first block.
 void FindArenaOfLargeBlocks() {
@@ -99,12 +113,22 @@ void BeginLargePages() {
 }
 
 void FitAllocatorTo(std::uint64_t budget_bytes) {
-  if (usual == nullptr || budget_bytes > kSmallBudget) return;
+  if (usual == nullptr) return;
+  if (budget_bytes > kSmallBudget) return MakeArenaOfCache();
   for (unsigned index = 0; index <= arena_of_large_blocks; ++index) {
     const std::string arena = "arena." + std::to_string(index);
     ssize_t keep_millis = index == arena_of_large_blocks ? 0 : 200;
     Set(arena + ".dirty_decay_ms", &keep_millis, sizeof keep_millis);
   }
+}
+
+void* AllocateCacheBlock(std::size_t bytes) {
+  const unsigned arena = arena_of_cache;
+  bytes = std::max<std::size_t>(bytes, 1);
+  void* const block =
+      arena == UINT_MAX ? std::malloc(bytes) : mallocx(bytes, MALLOCX_ARENA(arena) | MALLOCX_TCACHE_NONE);
+  if (block == nullptr) throw std::bad_alloc();
+  return block;
 }
 
 void EndLargePages() {

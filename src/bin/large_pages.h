@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 namespace metasrv {
@@ -17,5 +18,9 @@ void EndLargePages();
 // With a small memory budget the allocator returns freed memory to the system early, instead of after 10 s.
 // Requires: BeginLargePages was called.
 void FitAllocatorTo(std::uint64_t budget_bytes);
+
+// Like malloc, but throws std::bad_alloc. With a large budget the block lies in huge pages: a cache of gigabytes fills
+// ten times as fast, and its readers miss the TLB less often.
+[[nodiscard]] void* AllocateCacheBlock(std::size_t bytes);
 
 }  // namespace metasrv

@@ -66,6 +66,25 @@ TEST_F(CompactionPlan, SortsOnlyTheOldestFlushesWhenSpaceIsShort) {
   EXPECT_FALSE(PlanForReads(input_));
 }
 
+TEST_F(CompactionPlan, LetsMoreFlushesGatherWhileTheirRowsAreLarge) {
+  for (int i = 0; i < 35; ++i) Add("flush" + std::to_string(i), 0, "a", "z", 4).entries = 32;
+  EXPECT_FALSE(PlanForReads(input_));
+  Add("last", 0, "a", "z", 4).entries = 32;
+  EXPECT_EQ(PlanForReads(input_).value().files.size(), 36U);
+}
+
+TEST_F(CompactionPlan, MergesOnlyAsManyFlushesAsFitIntoMemoryWithOneRowEach) {
+  AddFlushes(kLevel0FilesPerRun);
+  for (SstFile& file : input_.files) file.largest_row_bytes = 8 * kMiB;
+  EXPECT_EQ(PlanForReads(input_).value().files, (Names{"flush1", "flush2", "flush3", "flush4"}));
+}
+
+TEST_F(CompactionPlan, MergesRunsOfHugeRowsOneByOne) {
+  for (int level = 1; level < kBottomLevel; ++level) Add("run" + std::to_string(level), level, "c1", "c2", 30);
+  for (SstFile& file : input_.files) file.largest_row_bytes = 30 * kMiB;
+  EXPECT_EQ(PlanForReads(input_).value().files, (Names{"run5", "c"}));
+}
+
 TEST_F(CompactionPlan, MergesTheRunsOfAShardWhenNoLevelIsFree) {
   Add("new", 1, "c1", "c2", 1);
   Add("old", 4, "c1", "c3", 1);

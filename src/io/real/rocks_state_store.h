@@ -32,6 +32,8 @@ struct RocksStateOptions {
   std::function<void()> on_durable;
   // How often the store flushes its rows and looks for space to reclaim.
   std::chrono::milliseconds reclaim_interval{8'000};
+  // Memory for the block cache, which is released with free(). Null: operator new.
+  void* (*allocate_block)(std::size_t bytes) = nullptr;
 };
 
 // What the state takes on disk; what is not flushed yet does not count.

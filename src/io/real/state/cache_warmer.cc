@@ -3,17 +3,17 @@
 #include <memory>
 #include <utility>
 
+#include "io/real/state/block_cache.h"
+
 namespace metasrv::io {
 namespace {
 
 // Reads soon fill the cache with a state of fewer row tables than this, and an idle node need not hold it.
 constexpr std::uint64_t kTablesMin = 12;
-// For larger rows a cache miss costs little more than the copy that a hit needs as well.
-constexpr std::uint64_t kRowBytesMax = 4096;
 
 // Under heavy writes only bottom files live long enough.
 bool IsWorthLoading(const SstFile& file, bool is_busy) {
-  return (file.level == kBottomLevel || !is_busy) && file.raw_bytes <= file.entries * kRowBytesMax &&
+  return (file.level == kBottomLevel || !is_busy) && file.raw_bytes <= file.entries * kCachedRowBytesMax &&
          2 * file.tombstones < file.entries;
 }
 

@@ -1,7 +1,10 @@
 #include "io/real/state/compaction_plan.h"
 
 #include <algorithm>
+#include <array>
 #include <functional>
+#include <iterator>
+#include <numeric>
 #include <ranges>
 #include <utility>
 
@@ -20,6 +23,9 @@ constexpr int kLowestRunLevel = kBottomLevel - 1;
 constexpr std::size_t kRunFilesMax = 256;
 // This many tombstones slow a scan by milliseconds, however little space they hide.
 constexpr std::uint64_t kManyTombstones = 10'000;
+// Writers of larger rows are limited by the disk's bandwidth, and hardly notice more files in a lookup.
+constexpr std::uint64_t kLargeRowBytes = 4096;
+constexpr std::size_t kLargeRowsFilesPerRun = 3 * kLevel0FilesPerRun;
 
 using Files = std::vector<const SstFile*>;
 
@@ -110,7 +116,7 @@ class Planner {
   [[nodiscard]] std::optional<Compaction> ForReads() const {
     const bool is_crowded = top_ == 1 || runs_.size() > std::max(kRunFilesMax, 2 * shards_.size());
     std::optional<Compaction> step;
-    if (level0_.size() >= (is_crowded ? 2 : 1) * kLevel0FilesPerRun) step = PushLevel0();
+    if (level0_.size() >= (is_crowded ? 2 : 1) * Level0FilesPerRun(input_)) step = PushLevel0();
     if (!step) step = MergeOutgrownShard();
     return !step && is_crowded ? DrainRuns() : step;
   }
@@ -150,6 +156,18 @@ class Planner {
     return Bytes(Where(files, [](const SstFile& file) { return !file.garbage || !file.garbage->is_all; }));
   }
 
+  // A merge holds the current row of each file of level 0, and of each other level. Two inputs are always allowed.
+  [[nodiscard]] bool FitsInMemory(const Files& files) const {
+    std::vector<std::uint64_t> rows;
+    std::array<std::uint64_t, kBottomLevel + 1> by_level{};
+    for (const SstFile* file : files) {
+      std::uint64_t& row = file->level == 0 ? rows.emplace_back() : by_level.at(static_cast<std::size_t>(file->level));
+      row = std::max(row, file->largest_row_bytes);
+    }
+    std::ranges::copy_if(by_level, std::back_inserter(rows), [](std::uint64_t bytes) { return bytes > 0; });
+    return rows.size() <= 2 || std::reduce(rows.begin(), rows.end()) <= input_.table_bytes;
+  }
+
   [[nodiscard]] bool IsWorthRewriting(std::uint64_t gain, std::uint64_t bytes) const {
     const std::uint64_t bytes_per_gain = spare_bytes_ == 0 ? 32 : (input_.is_busy ? 2 : 8);
     return gain >= input_.table_bytes / 32 && gain * bytes_per_gain >= bytes;
@@ -160,7 +178,7 @@ class Planner {
     const std::uint64_t garbage = Sum(all_, GarbageBytes);
     const std::uint64_t live = Bytes(all_) - garbage;
     return IsWorthRewriting(garbage, Bytes(all_)) && live <= std::min(garbage, soft_limit_) && !IsPinned(all_) &&
-           Any(level0_, IsSurveyed) && SpaceToMerge(all_) <= std::max(soft_limit_, spare_bytes_);
+           Any(level0_, IsSurveyed) && SpaceToMerge(all_) <= std::max(soft_limit_, spare_bytes_) && FitsInMemory(all_);
   }
 
   [[nodiscard]] bool IsLevel0Due() const {
@@ -208,10 +226,11 @@ class Planner {
 
   // Makes a run of the oldest files of level 0, together with the runs on top that are not much larger.
   [[nodiscard]] std::optional<Compaction> PushLevel0() const {
-    if (Bytes(all_) <= std::min(std::max(2 * Bytes(level0_), file_bytes_), soft_limit_)) return Merge(all_);
+    const bool is_small_state = Bytes(all_) <= std::min(std::max(2 * Bytes(level0_), file_bytes_), soft_limit_);
+    if (is_small_state && FitsInMemory(all_)) return Merge(all_);
     Files files;
     for (const SstFile* file : level0_ | std::views::reverse) {
-      if (!files.empty() && Bytes(files) + file->bytes > soft_limit_) break;
+      if (!files.empty() && (Bytes(files) + file->bytes > soft_limit_ || !FitsInMemory(Join(files, {file})))) break;
       files.push_back(file);
     }
     int level = top_ - 1;
@@ -219,7 +238,7 @@ class Planner {
       const Files run = Level(level + 1);
       const bool is_small =
           Bytes(run) <= 2 * Bytes(files) && Bytes(run) + Bytes(files) <= std::min(3 * input_.table_bytes, soft_limit_);
-      if (level > 0 && !run.empty() && !is_small) break;
+      if (level > 0 && !run.empty() && !(is_small && FitsInMemory(Join(files, run)))) break;
       files = Join(std::move(files), run);
     }
     if (Bytes(files) > hard_limit_) return std::nullopt;
@@ -244,9 +263,9 @@ class Planner {
       for (const Shard& shard : shards_) {
         if (!Any(shard.runs, [](const SstFile& file) { return file.level < kLowestRunLevel; })) continue;
         if (Any(shard.runs, [](const SstFile& file) { return file.level == 1; }) != in_level1) continue;
-        const bool is_worth_merging = 5 * Bytes(shard.runs) >= 2 * Bytes(shard.bottom);
+        const bool is_worth_merging = 5 * Bytes(shard.runs) >= 2 * Bytes(shard.bottom) || !FitsInMemory(shard.runs);
         if (auto step = is_worth_merging ? MergeShard(shard) : std::nullopt) return step;
-        if (Bytes(shard.runs) <= hard_limit_) return Step(shard.runs, kLowestRunLevel);
+        if (Bytes(shard.runs) <= hard_limit_ && FitsInMemory(shard.runs)) return Step(shard.runs, kLowestRunLevel);
       }
     }
     return std::nullopt;
@@ -254,7 +273,7 @@ class Planner {
 
   // The whole shard if that is a small step, else a step towards it.
   [[nodiscard]] std::optional<Compaction> MergeShard(const Shard& shard) const {
-    const std::uint64_t space = SpaceToMerge(shard.all());
+    const std::uint64_t space = FitsInMemory(shard.all()) ? SpaceToMerge(shard.all()) : UINT64_MAX;
     if (space <= soft_limit_) return Merge(shard.all());
     if (auto step = SplitWideFile(shard)) return step;
     if (space <= hard_limit_) return Merge(shard.all());
@@ -294,6 +313,17 @@ class Planner {
 };
 
 }  // namespace
+
+std::size_t Level0FilesPerRun(const CompactionInput& input) {
+  std::uint64_t bytes = 0;
+  std::uint64_t rows = 0;
+  for (const SstFile& file : input.files) {
+    if (file.level != 0) continue;
+    bytes += file.bytes;
+    rows += file.entries;
+  }
+  return bytes > rows * kLargeRowBytes ? kLargeRowsFilesPerRun : kLevel0FilesPerRun;
+}
 
 std::optional<Compaction> PlanForReads(const CompactionInput& input) { return Planner(input).ForReads(); }
 std::optional<Compaction> PlanForSpace(const CompactionInput& input) { return Planner(input).ForSpace(); }

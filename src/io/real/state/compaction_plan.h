@@ -14,7 +14,7 @@
 // Runs are cut where the bottom files begin, so the key space falls into shards that are compacted one at a time.
 namespace metasrv::io {
 
-// Level 0 becomes a run when it has this many files.
+// See Level0FilesPerRun.
 inline constexpr std::size_t kLevel0FilesPerRun = 12;
 // With less free space, small amounts of garbage are worth a compaction. The node refuses writes a little further down.
 inline constexpr std::uint64_t kTightDiskBytes = std::uint64_t{640} << 20U;
@@ -35,6 +35,9 @@ struct Compaction {
   std::uint64_t file_bytes = 0;     // limit of an output file
   bool compresses = true;           // false when the input did not compress: the attempt is a quarter of the work
 };
+
+// Level 0 becomes a run when it has this many files: kLevel0FilesPerRun, or more while its rows are large.
+[[nodiscard]] std::size_t Level0FilesPerRun(const CompactionInput& input);
 
 // The next step that keeps the number of files that a read must search small.
 [[nodiscard]] std::optional<Compaction> PlanForReads(const CompactionInput& input);

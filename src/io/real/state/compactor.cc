@@ -2,6 +2,7 @@
 
 #include <rocksdb/convenience.h>
 #include <rocksdb/file_system.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <utility>
@@ -11,9 +12,12 @@
 namespace metasrv::io {
 namespace {
 
-constexpr std::size_t kLevel0FilesMax = 4 * kLevel0FilesPerRun;
+// Flushes wait when level 0 has the files for this many runs.
+constexpr std::size_t kLevel0RunsMax = 4;
 // This many flushes between two rounds are about one row table.
 constexpr std::size_t kBusyFlushes = 4;
+// Requests get nine tenths of a contended core. Writers cannot starve compaction: they wait for it in WaitForLevel0.
+constexpr int kNice = 10;
 
 std::size_t Level0Files(rocksdb::DB& db) {
   std::string count;
@@ -66,7 +70,7 @@ void Compactor::WaitForLevel0() {
   while (holds_flushes_ && is_working_) {
     const std::size_t seen = steps_;
     lock.unlock();
-    if (Level0Files(*database_.db) < kLevel0FilesMax) return;
+    if (Level0Files(*database_.db) < kLevel0RunsMax * level0_files_per_run_) return;
     lock.lock();
     changed_.wait(lock, [this, seen] { return !holds_flushes_ || !is_working_ || steps_ != seen; });
   }
@@ -80,6 +84,8 @@ void Compactor::ReleaseWaiters() {
 
 void Compactor::Run() {
   NameThisThread("state-compact");
+  // Applies to this thread only. After a failure it runs at the normal priority.
+  static_cast<void>(setpriority(PRIO_PROCESS, 0, std::max(getpriority(PRIO_PROCESS, 0), kNice)));
   std::unique_lock lock(mutex_);
   rocksdb::Status status;
   while (status.ok() && !stopping_) {
@@ -150,15 +156,16 @@ rocksdb::Status Compactor::RunSteps(CompactionInput input, const GarbageSurvey& 
   }
 }
 
-rocksdb::Status Compactor::Observe(CompactionInput& input, const GarbageSurvey& survey) const {
+rocksdb::Status Compactor::Observe(CompactionInput& input, const GarbageSurvey& survey) {
   rocksdb::DB& db = *database_.db;
   auto files = ListFiles(db, survey);
   if (!files) return files.error();
   input.files = *std::move(files);
+  level0_files_per_run_ = Level0FilesPerRun(input);
   std::uint64_t metadata_bytes = 0;
   for (const SstFile& file : input.files) metadata_bytes += file.metadata_bytes;
   std::uint64_t raw_bytes = 0;
-  for (const SstFile& file : input.files) raw_bytes += file.raw_bytes;
+  for (const SstFile& file : input.files) raw_bytes += std::min(file.raw_bytes, file.entries * kCachedRowBytesMax);
   database_.block_cache->FitTo(raw_bytes);
   database_.index_layout->SetMetadataBytes(metadata_bytes);
   input.table_bytes = options_.table_bytes;

@@ -60,7 +60,7 @@ class Compactor {
   [[nodiscard]] rocksdb::Status Reclaim(bool is_busy);
   // Runs steps until none is left, and warms the cache between them. With a survey, also steps that reclaim space.
   [[nodiscard]] rocksdb::Status RunSteps(CompactionInput input, const GarbageSurvey& survey);
-  [[nodiscard]] rocksdb::Status Observe(CompactionInput& input, const GarbageSurvey& survey) const;
+  [[nodiscard]] rocksdb::Status Observe(CompactionInput& input, const GarbageSurvey& survey);
   [[nodiscard]] rocksdb::Status Compact(Compaction step);
   // False when the compactor is stopping.
   [[nodiscard]] bool Pause(Clock::duration duration);
@@ -68,6 +68,7 @@ class Compactor {
   StateDatabase& database_;
   const Options options_;
   std::atomic<Generation> generation_;
+  std::atomic<std::size_t> level0_files_per_run_ = kLevel0FilesPerRun;
   CacheWarmer warmer_;
   std::string last_round_;  // what the last round saw; an unchanged database needs no survey
 

@@ -23,8 +23,9 @@ rocksdb::Options DbOptions(const RocksStateOptions& options, const StateDatabase
   db.statistics->set_stats_level(rocksdb::StatsLevel::kExceptHistogramOrTimers);
   // The reader that releases a replaced file last may be the event loop.
   db.avoid_unnecessary_blocking_io = true;
-  // Starts writeback early: one large fsync would delay those of the Raft log on the same disk.
+  // Limits writeback in flight: an fsync of the Raft log on the same disk waits behind all of it.
   db.bytes_per_sync = std::uint64_t{1} << 20U;
+  db.strict_bytes_per_sync = true;
   // The Compactor picks all compactions.
   db.disable_auto_compactions = true;
   db.compaction_readahead_size = std::size_t{128} << 10U;
@@ -46,7 +47,7 @@ std::expected<std::shared_ptr<StateDatabase>, Error> StateDatabase::Open(const R
   auto database = std::make_shared<StateDatabase>();
   database->env = MakeEnv(options);
   database->cutter = std::make_shared<FileCutter>();
-  database->block_cache = std::make_unique<BlockCache>(options.block_cache_bytes);
+  database->block_cache = std::make_unique<BlockCache>(options.block_cache_bytes, options.allocate_block);
   database->index_layout = std::make_shared<IndexLayout>(*database->block_cache);
   database->options = DbOptions(options, *database);
   auto db = options.read_only ? OpenDbToRead(database->options, options.directory)

@@ -42,6 +42,12 @@ std::uint64_t MetadataBytes(const rocksdb::TableProperties& file) {
   return file.num_data_blocks * (key_bytes + key_bytes / 2) + file.filter_size;
 }
 
+std::uint64_t LargestRowBytes(const rocksdb::TableProperties& file) {
+  const auto samples = ReadFileSamples(file);
+  if (!samples || samples->rows.empty()) return file.raw_value_size / std::max<std::uint64_t>(file.num_entries, 1);
+  return std::ranges::max(samples->rows, {}, &FileSamples::Row::bytes).bytes;
+}
+
 // Reads the filters and indexes that a lookup of `key` needs, but not its value.
 void CacheMetadata(rocksdb::DB& db, const std::string& key) {
   const std::string behind = key + '\0';
@@ -134,6 +140,7 @@ std::expected<std::vector<SstFile>, rocksdb::Status> ListFiles(rocksdb::DB& db, 
                      .bytes = meta.size,
                      .raw_bytes = properties->raw_key_size + properties->raw_value_size,
                      .metadata_bytes = MetadataBytes(*properties),
+                     .largest_row_bytes = LargestRowBytes(*properties),
                      .entries = properties->num_entries,
                      .tombstones = properties->num_deletions,
                      .has_range_tombstone = properties->num_range_deletions > 0,

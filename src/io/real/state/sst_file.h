@@ -22,8 +22,9 @@ struct SstFile {
   std::string smallest;
   std::string largest;
   std::uint64_t bytes = 0;
-  std::uint64_t raw_bytes = 0;       // of keys and values, uncompressed
-  std::uint64_t metadata_bytes = 0;  // about what a flat index and the filter take
+  std::uint64_t raw_bytes = 0;          // of keys and values, uncompressed
+  std::uint64_t metadata_bytes = 0;     // about what a flat index and the filter take
+  std::uint64_t largest_row_bytes = 0;  // among its samples
   std::uint64_t entries = 0;
   std::uint64_t tombstones = 0;
   bool has_range_tombstone = false;
