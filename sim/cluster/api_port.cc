@@ -55,11 +55,11 @@ class ApiPort::Observer final : public server::CallObserver {
 };
 
 ApiPort::ApiPort(io::World& world, io::SimStreams& streams, io::SimMachine& machine, node::Node& node,
-                 const RunOptions& options, Histories& histories, ApiLedger& ledger)
+                 io::Aside& apply_thread, const RunOptions& options, Histories& histories, ApiLedger& ledger)
     : observer_(std::make_unique<Observer>(machine.node(), histories, ledger)),
       lists_(world, machine.loop().actor()),
       exports_(world, machine.loop().actor()),
-      context_{node, sessions_, *observer_, machine.clock(), lists_, exports_, options.api_room_bytes},
+      context_{node, sessions_, *observer_, machine.clock(), lists_, exports_, apply_thread, options.api_room_bytes},
       api_(context_),
       limits_{.message_bytes_max = kMessageBytes,
               .streams_max = kApiStreamsMax,

@@ -52,7 +52,7 @@ inline constexpr std::size_t kApiFramesMax = 1000;  // that it does not read
 class ApiPort {
  public:
   // Everything borrowed outlives the port.
-  ApiPort(io::World& world, io::SimStreams& streams, io::SimMachine& machine, node::Node& node,
+  ApiPort(io::World& world, io::SimStreams& streams, io::SimMachine& machine, node::Node& node, io::Aside& apply_thread,
           const RunOptions& options, Histories& histories, ApiLedger& ledger);
   ~ApiPort();
   ApiPort(const ApiPort&) = delete;

@@ -136,8 +136,8 @@ void Cluster::Launch(Machine& machine, const node::NodeOptions& options) {
   JudgesOf(id).OnRunning(id, node.raft(), machine.hardware->clock(), machine.hardware->disk());
   node.Start();
   if (options_.api != 0) {
-    machine.process.api =
-        std::make_unique<ApiPort>(world_, streams_, *machine.hardware, node, options_, histories_, api_ledger_);
+    machine.process.api = std::make_unique<ApiPort>(world_, streams_, *machine.hardware, node, *machine.process.aside,
+                                                    options_, histories_, api_ledger_);
   }
   node.JoinAndRegister([](const std::string&) {},
                        [this, &machine](const std::expected<void, node::Exit>& result) {

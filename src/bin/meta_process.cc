@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "bin/large_pages.h"
 #include "bin/node_options.h"
 #include "bin/node_ports.h"
 #include "bin/upstream_data.h"
@@ -207,7 +208,8 @@ Status MetaProcess::Impl::OpenStores() {
   auto state = io::RocksStateStore::Open({.directory = dir->paths().state,
                                           .block_cache_bytes = memory.block_cache,
                                           .table_bytes = memory.row_table,
-                                          .on_durable = [this] { MarkDurableState(); }},
+                                          .on_durable = [this] { MarkDurableState(); },
+                                          .allocate_block = AllocateCacheBlock},
                                          loop);
   if (!state) return Unusable(state.error());
   state_store = std::move(*state);
@@ -268,7 +270,7 @@ Status MetaProcess::Impl::StartNode() {
   const auto writes = [this] { return node->status().last_applied.value_or(LogId()).index.value(); };
   paced_exports = std::make_unique<server::PacedAside>(*exports, loop, clock, writes);
   api = std::make_unique<server::ApiContext>(
-      server::ApiContext{*node, sessions, recorder, clock, *lists, *paced_exports});
+      server::ApiContext{*node, sessions, recorder, clock, *lists, *paced_exports, *applying});
   api->reply_bytes_max = options.reply_bytes_max;
   WarnOfOtherId();
   return {};

@@ -1,5 +1,7 @@
 """The memory budget, and input that would take more memory than a node has."""
 
+import base64
+import concurrent.futures
 import contextlib
 import gzip
 import json
@@ -41,6 +43,13 @@ def call(port, path, token, content):
     with http2.Connection(port) as connection:
         send(connection, path, token, content)
         return connection.first_message()
+
+
+def transact_with_curl(node, token, content):
+    """For requests and replies beyond the first window. The outcome is ignored: a node may drop a slow reader."""
+    subprocess.run(["curl", "-s", "--noproxy", "*", "--http2-prior-knowledge", "--data-binary", "@-", "-o", os.devnull,
+                    "-H", "content-type: application/grpc", "-H", b"auth-token-bin: " + base64.b64encode(token),
+                    f"http://127.0.0.1:{node.grpc}/meta.MetaService/Transaction"], input=http2.message(content), check=False)
 
 
 class Capped(ClusterTest):
@@ -93,6 +102,22 @@ class Capped(ClusterTest):
         admin.sendall(b"GET / HTTP/1.1\r\n\r\n" * 33_000)
         self.expect_service(node)
         self.assertEqual(200, node.http("/v1/health")[0])
+
+    def test_large_replies_to_parallel_transactions_do_not_end_the_node(self):
+        node, token = self.start()
+        transact_with_curl(node, token, field(2, field(2, field(1, b"k") + field(2, bytes(MIB)))))
+        gets = field(2, field(1, field(1, b"k"))) * 60
+        with concurrent.futures.ThreadPoolExecutor(16) as pool:
+            list(pool.map(lambda _: transact_with_curl(node, token, gets), range(32)))
+        self.expect_service(node)
+
+    def test_compacting_files_of_huge_rows_does_not_end_the_node(self):
+        node, token = self.start()
+        value = os.urandom(11 * MIB)
+        for number in range(40):
+            transact_with_curl(node, token, field(2, field(2, field(1, b"k%d" % (number % 20)) + field(2, value))))
+        self.assertEqual(40, node.cluster_status()["last_seq"])
+        self.expect_service(node)
 
     def test_a_long_line_in_a_compressed_backup_is_refused(self):
         with open(self.path("long.gz"), "wb") as file:

@@ -80,7 +80,7 @@ class TestNode {
     EXPECT_TRUE(created);
     node_ = std::move(*created);
     handle_ = std::make_unique<NodeHandle>(loop_, *node_);
-    api_ = std::make_unique<ApiContext>(ApiContext{*node_, sessions_, recorder_, clock_, lists_, exports_});
+    api_ = std::make_unique<ApiContext>(ApiContext{*node_, sessions_, recorder_, clock_, lists_, exports_, lists_});
     loop_.Post([this] { node_->Start(); });
     thread_ = std::thread([this] { loop_.Run(); });
     if (kind == Kind::kSingle) Register();

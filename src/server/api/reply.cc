@@ -58,7 +58,7 @@ void Reply::SucceedAside(std::shared_ptr<google::protobuf::MessageLite> message,
   }
   if (leader_hint) call_->AddHeader(kLeaderHintHeader, *std::move(leader_hint));
   RunOrOffload(
-      context_->lists, true,
+      context_->replies, true,
       [message = std::move(message)]() mutable {
         std::string framed;
         net::AppendMessageHead(static_cast<std::size_t>(message->GetCachedSize()), framed);
@@ -77,7 +77,7 @@ void Reply::SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_m
   const std::size_t size = done.ByteSizeLong();
   if (const auto error = ErrorOfLargeJson(size, request_bytes_max)) return Fail(*error);
   RunOrOffload(
-      context_->lists, size >= kLargeAnswerBytes,
+      context_->replies, size >= kLargeAnswerBytes,
       [done = std::move(done), render = std::move(render)] {
         meta::RaftReply answer;
         answer.set_data(render(done));
