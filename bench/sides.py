@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import urllib.request
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -65,7 +66,7 @@ class Ours:
         return [node.grpc_address for node in self.nodes]
 
     def pids(self):
-        return [node.process.pid for node in self.nodes]
+        return [node.process.pid for node in self.nodes if node.process]
 
     def stop(self):
         for node in self.nodes:
@@ -156,6 +157,22 @@ def running(kind, keep=False, nodes=3, etcd_flags=(), build=RELEASE):
         side.stop()
         if not keep:
             shutil.rmtree(directory, ignore_errors=True)
+
+
+def cpu_seconds(*pids: int) -> float:
+    ticks = sum(int(field) for pid in pids for field in harness.read(f"/proc/{pid}/stat").rpartition(")")[2].split()[11:13])
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+def wait_until_idle(side: Ours) -> None:
+    """Waits for the compactions that follow a fill. Those that reclaim space begin up to 8 s after it."""
+
+    def is_idle() -> bool:
+        before = cpu_seconds(*side.pids())
+        time.sleep(9)
+        return cpu_seconds(*side.pids()) - before < 0.5
+
+    harness.wait_for("idle nodes", is_idle, 600)
 
 
 def load(side, rpc, clients, seconds=None, warm_up=1, keys=100_000, number=1_000_000_000, all_nodes=False, rate=0, value_size=256):
