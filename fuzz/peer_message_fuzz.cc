@@ -16,13 +16,14 @@
 #include "sm/mem_store.h"
 #include "sm/row_codec.h"
 #include "sm/state_hash.h"
+#include "tests/support/encoded.h"
 
 namespace metasrv::node {
 namespace {
 
 std::string Encoded(const Decoded& message) {
   MessageEncoder encoder({message.from, message.sender, message.incarnation, message.cluster});
-  return std::visit([&](const auto& body) { return encoder.Encode(message.to, body); }, message.body);
+  return std::visit([&](const auto& body) { return test::Encoded(encoder, message.to, body); }, message.body);
 }
 
 // The rows of a piece, as the receiver takes them: the hash that is carried along is that of what was installed.

@@ -12,7 +12,7 @@ import subprocess
 import unittest
 
 import http2
-from harness import BIN, PATIENCE_SECONDS, ClusterTest, wait_for
+from harness import BIN, PATIENCE_SECONDS, ClusterTest, read, wait_for
 
 MIB = 1 << 20
 ACK = 1
@@ -107,6 +107,12 @@ class Capped(ClusterTest):
         node, token = self.start()
         transact_with_curl(node, token, field(2, field(2, field(1, b"k") + field(2, bytes(MIB)))))
         gets = field(2, field(1, field(1, b"k"))) * 60
+        with http2.Connection(node.grpc) as connection:  # starts the threads
+            connection.ask("Transaction", gets, token)
+            connection.first_message()
+        for thread in os.listdir(f"/proc/{node.process.pid}/task"):  # replies pile up when their encoder is the slower one
+            if read(f"/proc/{node.process.pid}/task/{thread}/comm") == "lists\n":
+                os.setpriority(os.PRIO_PROCESS, int(thread), 19)
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
             list(pool.map(lambda _: transact_with_curl(node, token, gets), range(32)))
         self.expect_service(node)

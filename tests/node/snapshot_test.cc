@@ -9,6 +9,7 @@
 #include "node/wire.h"
 #include "sm/layout.h"
 #include "sm/state_hash.h"
+#include "tests/support/encoded.h"
 #include "tests/support/node_world.h"
 
 namespace metasrv::node {
@@ -160,7 +161,7 @@ class Stranger {
   }
   template <class Body>
   void Send(std::uint64_t to, const Body& body) {
-    transport_.Send(world_[to].endpoint, encoder_.Encode(NodeId(to), body));
+    transport_.Send(world_[to].endpoint, test::Encoded(encoder_, NodeId(to), body));
     world_.loop.RunFor(Duration::Millis(10));
   }
 
