@@ -22,9 +22,7 @@ add_library(httplib::httplib ALIAS PkgConfig::cpp_httplib)
 # HTTP of the node's own ports: both versions without a network of their own.
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_library(nghttp2::nghttp2 ALIAS PkgConfig::nghttp2)
-find_library(HTTP_PARSER http_parser REQUIRED)
-add_library(http_parser::http_parser UNKNOWN IMPORTED)
-set_target_properties(http_parser::http_parser PROPERTIES IMPORTED_LOCATION "${HTTP_PARSER}")
+find_package(Boost CONFIG REQUIRED)  # Beast's parser, which is headers only
 
 # Lua as compiled for C++: its errors are exceptions, so that destructors run.
 pkg_check_modules(lua REQUIRED IMPORTED_TARGET lua5.4-c++)

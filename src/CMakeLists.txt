@@ -2,7 +2,9 @@ add_subdirectory(proto)
 
 metasrv_layer(NAME common NO_EXCEPTIONS)
 metasrv_layer(NAME consensus DEPS metasrv_common NO_EXCEPTIONS)
-metasrv_layer(NAME net DEPS metasrv_common nghttp2::nghttp2 http_parser::http_parser)
+metasrv_layer(NAME net DEPS metasrv_common nghttp2::nghttp2 Boost::headers)
+# The bridge from Boost's error codes to std::error_code takes a mutex, which a pure layer must not.
+set_source_files_properties(net/http1_reader.cc PROPERTIES COMPILE_DEFINITIONS BOOST_NO_CXX11_HDR_SYSTEM_ERROR)
 metasrv_layer(NAME usage DEPS metasrv_common CLI11::CLI11)
 metasrv_layer(NAME client DEPS metasrv_common metasrv_grpc OpenSSL::Crypto)
 metasrv_layer(NAME io DEPS metasrv_consensus)
@@ -16,10 +18,11 @@ metasrv_layer(NAME io_sim DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/sim" DEPS metasrv_
 metasrv_layer(NAME io_posix DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/posix" DEPS metasrv_io OpenSSL::SSL Threads::Threads)
 metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real" FOLDERS install state
               DEPS metasrv_io metasrv_sm metasrv_io_posix RocksDB::rocksdb-shared Threads::Threads)
+metasrv_layer(NAME server_access DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/access" DEPS metasrv_io metasrv_net OpenSSL::Crypto)
 metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"
               FOLDERS input
-              DEPS metasrv_node metasrv_backup metasrv_net nlohmann_json::nlohmann_json OpenSSL::Crypto)
-metasrv_layer(NAME server FOLDERS memory
+              DEPS metasrv_node metasrv_backup metasrv_net metasrv_server_access nlohmann_json::nlohmann_json)
+metasrv_layer(NAME server FOLDERS memory security
               DEPS metasrv_server_api metasrv_client metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus CLI11::CLI11
               prometheus-cpp::core OpenSSL::Crypto Threads::Threads)
 file(READ server/cluster.html CLUSTER_PAGE)

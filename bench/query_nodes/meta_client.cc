@@ -21,7 +21,7 @@ std::string WatchRequest(const std::string& prefix, bool initial_flush) {
 }
 
 std::string HandshakeRequest() {
-  const auto access = client::Access::FromEnvironment();
+  const auto access = client::Access::OfProcess();
   pb::BasicAuth auth;
   auth.set_username(access.user);
   auth.set_password(access.password);

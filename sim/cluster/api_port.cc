@@ -56,10 +56,11 @@ class ApiPort::Observer final : public server::CallObserver {
 
 ApiPort::ApiPort(io::World& world, io::SimStreams& streams, io::SimMachine& machine, node::Node& node,
                  io::Aside& apply_thread, const RunOptions& options, Histories& histories, ApiLedger& ledger)
-    : observer_(std::make_unique<Observer>(machine.node(), histories, ledger)),
+    : gate_({}, machine.clock(), no_audit_),
+      observer_(std::make_unique<Observer>(machine.node(), histories, ledger)),
       lists_(world, machine.loop().actor()),
       exports_(world, machine.loop().actor()),
-      context_{node, sessions_, *observer_, machine.clock(), lists_, exports_, apply_thread, options.api_room_bytes},
+      context_{node, gate_, *observer_, machine.clock(), lists_, exports_, apply_thread, options.api_room_bytes},
       api_(context_),
       limits_{.message_bytes_max = kMessageBytes,
               .streams_max = kApiStreamsMax,
@@ -70,6 +71,7 @@ ApiPort::ApiPort(io::World& world, io::SimStreams& streams, io::SimMachine& mach
       intake_(kIntakeBytes) {
   methods_.KeepHeader(kOperationHeader);
   api_.AddTo(methods_);
+  gate_.Guard(server::access::Port::kClient, methods_);
   port_ = std::make_unique<rpc::Port>(
       rpc::PortOptions{kConnections}, streams.Listen(ApiEndpointOf(machine.node()), machine.loop().actor()),
       machine.loop(), machine.clock(), connections_, [this](net::SessionOwner& owner, const std::string& peer) {

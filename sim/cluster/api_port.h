@@ -14,9 +14,9 @@
 #include "net/server_session.h"
 #include "node/node.h"
 #include "rpc/port.h"
+#include "server/access/gate.h"
 #include "server/api/context.h"
 #include "server/api/meta_api.h"
-#include "server/api/session.h"
 #include "sim/world/options.h"
 
 namespace metasrv::sim {
@@ -66,7 +66,8 @@ class ApiPort {
  private:
   class Observer;
 
-  const server::Sessions sessions_;
+  server::access::GateObserver no_audit_;
+  server::access::Gate gate_;
   const std::unique_ptr<Observer> observer_;
   io::SimAside lists_;
   io::SimAside exports_;

@@ -75,9 +75,11 @@ bool ReadJoin(Cursor c, Join* out) {
     return true;
   };
   auto address = [=](Cursor value) { return value.String(&out->grpc_api_advertise_address.emplace()); };
+  auto tls_address = [=](Cursor value) { return value.String(&out->raft_tls_advertise_address.emplace()); };
   return c.Object({Required("node_id", U64([=](auto v) { out->node_id = NodeId(v); })),
                    Required("endpoint", As(ReadEndpoint, &out->endpoint)),
-                   Optional("grpc_api_advertise_address", address), Optional("role", role)});
+                   Optional("grpc_api_advertise_address", address), Optional("raft_tls_advertise_address", tls_address),
+                   Optional("role", role)});
 }
 
 bool ReadLeave(Cursor c, Leave* out) {

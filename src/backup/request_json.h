@@ -43,6 +43,7 @@ struct Join {
   NodeId node_id;
   Endpoint endpoint;
   std::optional<std::string> grpc_api_advertise_address;
+  std::optional<std::string> raft_tls_advertise_address;
   bool learner = false;
 };
 struct Leave {

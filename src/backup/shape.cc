@@ -36,7 +36,7 @@ constexpr Row kRows[] = {
     {"meta.KVMeta", "expire_at- proposed_at_ms-"},
     {"meta.LogId", "leader_id{term node_id} index"},
     {"meta.Vote", "leader_id{term node_id} committed"},
-    {"meta.Node", "name endpoint{addr port} grpc_api_advertise_address?"},
+    {"meta.Node", "name endpoint{addr port} grpc_api_advertise_address? raft_tls_advertise_address-"},
     {"meta.CmdAddNode", "node_id node overriding!"},
     {"metasrv.pb.Command", "time_ms- cmd"},
     {"metasrv.pb.UpsertKv", "key seq value value_meta?"},

@@ -38,6 +38,7 @@ void Declare(CLI::App& app, CommandLine& line) {
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->check(CLI::PositiveNumber)
       ->transform(usage::Decimal());
+  line.access.DeclareOn(app);
   app.add_flag("--json", line.json, "Print one JSON object instead of text");
 }
 

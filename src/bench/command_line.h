@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "client/access_flags.h"
+
 namespace metasrv::bench {
 
 // What a load generator was asked for; defaults are those of metactl.md §6.
@@ -28,6 +30,7 @@ struct CommandLine {
   std::uint64_t timeout_secs = 60;
   std::vector<int> pids;
   bool json = false;
+  metasrv::client::AccessFlags access;
 };
 
 // An exit code and the text to go with it: help on stdout for 0, an error on stderr otherwise.

@@ -44,7 +44,7 @@ class LoadRun {
 
   // Logs in through a channel of gRPC's, which composite operations go on using.
   std::expected<void, std::string> LogIn(const Protocol& protocol) {
-    const auto access = client::Access::FromEnvironment();
+    const auto access = client::Access::OfProcess();
     auto security = SecurityOf(access);
     if (!security) return std::unexpected(security.error());
     security_ = std::move(*security);

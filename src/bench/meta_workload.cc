@@ -25,8 +25,8 @@ constexpr std::uint32_t kReadsPerMillion = 900'000;  // of "mixed"
 
 std::expected<Headers, std::string> LogIn(const std::shared_ptr<grpc::Channel>& channel, Duration timeout) {
   const auto stub = meta::MetaService::NewStub(channel);
-  auto session = client::Handshake(*stub, client::Access::FromEnvironment(), timeout);
-  if (!session) return std::unexpected(session.error().error_message());
+  auto session = client::Handshake(*stub, client::Access::OfProcess(), timeout);
+  if (!session) return std::unexpected(client::MessageOf(session.error()));
   return Headers{{"auth-token-bin", std::move(session->token)}};
 }
 

@@ -59,6 +59,7 @@ int Run(const std::string& program, std::vector<std::string> arguments,
         std::ostream& err) {
   const auto line = ParseCommandLine(program, std::move(arguments), address_from_environment);
   if (!line) return Report(line.error(), out, err);
+  if (auto applied = line->access.Apply(); !applied) return Report({1, "Error: " + applied.error() + "\n"}, out, err);
   if (!line->json) out << ConfigLine(*line);
   if (line->grpc_api_address.empty()) return Report({0, "grpc_api_address MUST not be empty!\n"}, out, err);
   const WorkloadOptions what = WorkloadOf(*line);

@@ -25,7 +25,9 @@ std::expected<std::unique_ptr<BoundPort>, std::string> BoundPort::Bind(const Por
                                                                        const std::string& protocol) {
   std::unique_ptr<BoundPort> port(new BoundPort(plan));
   if (plan.tls.enabled()) {
-    auto watch = TlsWatch::Start(plan.tls, TlsWatch::Side::kServer, protocol);
+    const TlsWatch::Check check_files = [files = plan.tls] { return server::CheckTlsFiles(files); };
+    auto watch =
+        TlsWatch::Start(plan.tls, TlsWatch::Side::kServer, protocol, plan.check_tls ? plan.check_tls : check_files);
     if (!watch) return std::unexpected(watch.error());
     port->certificates_ = std::move(*watch);
   }

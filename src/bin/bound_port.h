@@ -21,6 +21,7 @@ struct PortPlan {
   std::uint16_t port = 0;
   std::string setting = {};  // what the configuration calls the address, for errors
   server::TlsFiles tls = {};
+  TlsWatch::Check check_tls = {};  // of replaced files; empty: CheckTlsFiles
   bool plain_text_too = false;     // with TLS
   std::size_t files_to_spare = 0;  // that must be left for others when this port takes a connection
 };
@@ -39,6 +40,8 @@ class BoundPort {
   // A listener on the loop of `sockets`, which may outlive this object. Errors: no file descriptor is left.
   [[nodiscard]] std::expected<std::unique_ptr<io::Listener>, std::string> MakeListener(io::Sockets& sockets) const;
   [[nodiscard]] const PortPlan& plan() const { return plan_; }
+  // Null: plain text.
+  [[nodiscard]] const std::shared_ptr<TlsWatch>& certificates() const { return certificates_; }
 
  private:
   explicit BoundPort(PortPlan plan) : plan_(std::move(plan)) {}

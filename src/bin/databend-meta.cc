@@ -1,5 +1,6 @@
 // The server: config-and-cli.md §5.1 from top to bottom.
 #include <pthread.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -9,6 +10,7 @@
 #include <iostream>
 #include <new>
 #include <optional>
+#include <sstream>
 #include <system_error>
 #include <thread>
 
@@ -17,12 +19,14 @@
 #include "bin/node_ports.h"
 #include "bin/standard_files.h"
 #include "bin/waiter.h"
+#include "client/terminal.h"
 #include "server/api/version.h"
 #include "server/commands.h"
 #include "server/config.h"
 #include "server/directory_help.h"
 #include "server/library_log.h"
 #include "server/log.h"
+#include "server/security/settings.h"
 #include "server/start_check.h"
 
 namespace {
@@ -141,9 +145,26 @@ void StartSignalThread(Waiter& waiter) {
   }).detach();
 }
 
+std::string OnOneLine(const std::string& json) {
+  std::istringstream lines(json);
+  std::string joined;
+  for (std::string line; std::getline(lines >> std::ws, line);) joined += (joined.empty() ? "" : " ") + line;
+  return joined;
+}
+
+// Standard error has had the warnings about the configuration already.
+void LogAccess(const server::Config& config) {
+  const server::access::Report report = server::DescribeAccess(config);
+  std::string line;
+  for (const std::string& port : report.ports) line += (line.empty() ? "Access: " : "; ") + port;
+  report.warnings.empty() ? server::LogInfo(line) : server::LogWarn(line);
+  for (const server::access::Warning& warning : report.warnings) server::LogWarn(ToString(warning));
+  std::cerr << line + "\n";
+}
+
 void LogStart(const server::Config& config) {
   server::LogInfo(std::string("Databend Meta version: v") + server::kProductVersion + "-" + server::kGitSha);
-  server::LogInfo("Databend Meta start with config: " + ShowConfig(config));
+  server::LogInfo("Databend Meta start with config: " + OnOneLine(ShowConfig(config)));
   for (const std::string& warning : config.warnings) server::LogWarn(warning);
   for (const std::string& warning : config.value_warnings) server::LogWarn(warning);
   if (config.log_storage.on) server::LogWarn("`log.storage` is not supported and was ignored");
@@ -276,7 +297,7 @@ int LeaveCluster(server::Config config) {
   server::RouteLibraryLogs();
   for (const std::string& warning : config.warnings) server::LogWarn(warning);
   server::PrintValueWarnings(config);
-  const auto left = server::Leave(config.raft);
+  const auto left = server::Leave(config);
   server::CloseLog();
   return left ? 0 : Fail(left.error());
 }
@@ -295,6 +316,7 @@ int Run(const server::Config& config) {
   const bool has_data = server::MayHoldNode(config.raft.raft_dir);
   if (auto valid = server::CheckStart(config, has_data); !valid) return Fail(valid.error());
   server::PrintValueWarnings(config);
+  LogAccess(config);
   return Serve(config);
 }
 
@@ -303,6 +325,8 @@ int Run(const server::Config& config) {
 int main(int argc, char** argv) {
   metasrv::ReserveClosedStandardFiles();
   metasrv::BeginLargePages();
+  metasrv::client::EscapeTerminalOutput();
+  umask(S_IRWXG | S_IRWXO);  // the data and the logs hold secrets
   LimitThreadStacks();
   std::set_terminate(EndWithCause);
   std::signal(SIGABRT, DieWithLog);

@@ -6,16 +6,17 @@
 #include <iostream>
 #include <optional>
 #include <random>
+#include <set>
 #include <thread>
 #include <utility>
 
 #include "bin/large_pages.h"
 #include "bin/node_options.h"
 #include "bin/node_ports.h"
+#include "bin/peer_dialers.h"
 #include "bin/upstream_data.h"
 #include "io/posix/epoll_loop.h"
 #include "io/posix/os_clock.h"
-#include "io/posix/socket_dialer.h"
 #include "io/real/data_dir.h"
 #include "io/real/old_log.h"
 #include "io/real/raft_log.h"
@@ -31,8 +32,9 @@
 #include "server/call_recorder.h"
 #include "server/log.h"
 #include "server/paced_aside.h"
-#include "server/raft_secret.h"
 #include "server/raft_tls.h"
+#include "server/security/audit.h"
+#include "server/security/settings.h"
 #include "server/self_report.h"
 #include "server/start_check.h"
 #include "server/thread_aside.h"
@@ -46,16 +48,18 @@ constexpr Duration kCallGrace = Duration::Seconds(1);
 // Some 20 MiB of answers, at the speed of a copy.
 constexpr std::chrono::milliseconds kListsAhead{10};
 constexpr Duration kPagePatience = Duration::Millis(500);
+constexpr Duration kTlsAddressPause = Duration::Millis(200);
 
 std::uint64_t RandomSeed() {
   std::random_device random;
   return (std::uint64_t{random()} << 32U) | random();
 }
 
-server::PeerFigures ToFigures(const rpc::TransportStats& stats) {
+server::PeerFigures ToFigures(const rpc::TransportStats& stats, const PeerDialers& dialers) {
   server::PeerFigures figures;
   for (const auto& [endpoint, traffic] : stats.peers) {
-    figures.peers[endpoint] = {traffic.connected, traffic.sent_bytes, traffic.failures, traffic.connect_failures};
+    figures.peers[endpoint] = {traffic.connected, traffic.sent_bytes, traffic.failures, traffic.connect_failures,
+                               dialers.DialledAt(endpoint)};
   }
   return figures;
 }
@@ -77,11 +81,6 @@ server::LoopFigures ToFigures(const io::TurnTimes& turns) {
   return figures;
 }
 
-std::optional<server::Login> LoginOf(const server::Config& config) {
-  if (!config.grpc_api_user || !config.grpc_api_password) return std::nullopt;
-  return server::Login{*config.grpc_api_user, *config.grpc_api_password};
-}
-
 // Why the data directory can not be opened, and what to do.
 std::unexpected<std::string> Unusable(const io::Error& error) {
   switch (error.kind) {
@@ -94,28 +93,12 @@ std::unexpected<std::string> Unusable(const io::Error& error) {
   }
 }
 
-// Whoever reaches the admin port may give orders to this node, as ever. Those for other members need more.
-std::string WhyNoOrders(const server::Config& config) {
-  const bool is_protected = !config.admin_tls_server_cert.empty() && !config.admin_tls_client_ca.empty();
-  const bool is_local = config.admin_api_address.starts_with("127.") || config.admin_api_address.starts_with("[::1]") ||
-                        config.admin_api_address.starts_with("localhost:");
-  if (is_protected || is_local) return "";
-  return "this port is open to the network: let `admin_api_address` be on 127.0.0.1, or ask for certificates with "
-         "`admin_tls_client_ca`";
-}
-
 bool HoldsNode(const io::LogContents& log, bool has_entries, const sm::Reader& state) {
   return log.hard_state || log.purged || has_entries || state.Scan("", "")->Valid();
 }
 
 bool HasPeers(const node::NodeStatus& status) {
   return status.raft.membership.Voters().size() + status.raft.membership.Learners().size() != 1;
-}
-
-// A certificate without its key protects nothing, nor does a key alone.
-void WarnOfHalfPair(const std::string& port, const server::TlsFiles& tls) {
-  if (tls.enabled() || (tls.cert.empty() && tls.key.empty())) return;
-  server::LogWarn(port + " TLS is off: only one of " + tls.cert_setting + " and " + tls.key_setting + " is set");
 }
 
 }  // namespace
@@ -125,16 +108,21 @@ struct MetaProcess::Impl {
   Impl(const server::Config& given, const server::MemoryPlan& plan, AdminPort& port)
       : config(given), memory(plan), admin_port(port) {
     metrics.SetMemoryBudget(memory.budget);
+    metrics.SetExposures(configured_access.exposures);
   }
 
   Status OpenStores();
   Status StartNode();
-  Status MakeDialers();
+  Status StartTransport();
+  void FollowTlsAddresses();
   Status StartRaftPort();
+  Status StartRaftTlsPort();
   Status StartAdminPort();
   Status StartClientPort();
   void RunOnLoop(const std::function<void()>& task);
   server::PeerFigures AskForPeers();
+  server::access::GateOptions GateOptions();
+  server::access::Report AccessReport() const;
   void WarnOfOtherId() const;
   void MarkDurableState() const;
   // `exit`, with what the state store knows of it: the node hears only that something failed.
@@ -145,20 +133,21 @@ struct MetaProcess::Impl {
   AdminPort& admin_port;
   Events events;
   io::OsClock clock;
-  const server::Sessions sessions{LoginOf(config)};
+  const server::access::Report configured_access = server::DescribeAccess(config);
   server::Metrics metrics;
   server::CallRecorder recorder{metrics};
   server::TraceMetrics trace{server::MakeLogTraceSink()};
-  server::RaftSecretGate secrets{config.raft, metrics, clock};
+  server::AuditTrail audit{metrics, clock};
+  server::access::Gate gate{GateOptions(), clock, audit};
   std::unique_ptr<io::DataDir> dir;
   io::EpollLoop loop{clock};
-  server::SelfReport self_report{metrics, loop, clock};
+  server::SelfReport self_report{metrics, loop, clock, [this] { return AccessReport(); }};
   io::Sockets sockets{loop, clock};
   NodePorts ports{sockets, [this](const std::function<void()>& task) { RunOnLoop(task); }, memory.connections};
   std::unique_ptr<io::LogStore> log_store;
   std::unique_ptr<io::RocksStateStore> state_store;
-  std::unique_ptr<TlsWatch> peer_certificates;
-  std::vector<std::unique_ptr<io::SocketDialer>> dialers;
+  std::unique_ptr<PeerDialers> dialers;
+  node::Timer tls_address_timer{loop};
   std::unique_ptr<rpc::PeerTransport> transport;
   std::unique_ptr<node::Node> node;
   std::unique_ptr<server::ThreadAside> applying;
@@ -221,38 +210,55 @@ Status MetaProcess::Impl::OpenStores() {
   return {};
 }
 
-// With TLS that is optional, peers are dialled with and without it, in turn.
-Status MetaProcess::Impl::MakeDialers() {
-  const server::TlsFiles files = server::RaftTlsFiles(config.raft);
-  if (files.enabled()) {
-    auto watch = TlsWatch::Start(files, TlsWatch::Side::kClient, "h2");
-    if (!watch) return std::unexpected(watch.error());
-    peer_certificates = std::move(*watch);
-    const auto credentials = [this] { return peer_certificates->Now(); };
-    const io::SocketSecurity security{.credentials = credentials, .server_name = config.raft.raft_tls_domain};
-    dialers.push_back(std::make_unique<io::SocketDialer>(sockets, security));
-  }
-  if (!files.enabled() || config.raft.raft_tls_optional) {
-    dialers.push_back(std::make_unique<io::SocketDialer>(sockets, io::SocketSecurity()));
-  }
-  return {};
+server::access::GateOptions MetaProcess::Impl::GateOptions() {
+  server::access::GateOptions options = server::GateOptionsOf(config);
+  options.cluster = [this] { return node->cluster().value(); };
+  options.process_id = RandomSeed();
+  return options;
 }
 
-Status MetaProcess::Impl::StartNode() {
-  const node::NodeOptions options = ToNodeOptions(config, memory);
-  if (auto made = MakeDialers(); !made) return made;
+// On the loop.
+server::access::Report MetaProcess::Impl::AccessReport() const {
+  std::set<std::string> problems;  // ports may share their files
+  for (const auto* watches : {&ports.watches(), &dialers->watches()}) {
+    for (const auto& watch : *watches) {
+      if (auto problem = watch->problem()) problems.insert(*std::move(problem));
+    }
+  }
+  server::access::Report report = configured_access;
+  for (const std::string& problem : problems) {
+    report.warnings.push_back(
+        {problem, "The last good files stay in use, but a restart would fail: correct the files."});
+  }
+  return report;
+}
+
+// A connection that was made before its peer published a TLS address must not stay in plain text.
+void MetaProcess::Impl::FollowTlsAddresses() {
+  if (!dialers->dials_tls_ports()) return;
+  for (const Endpoint& peer : dialers->Misdialled()) transport->Reconnect(peer);
+  tls_address_timer.Set(clock.Now() + kTlsAddressPause, [this] { FollowTlsAddresses(); });
+}
+
+Status MetaProcess::Impl::StartTransport() {
+  auto made = PeerDialers::Make(config.raft, sockets, [this] { return node->status().nodes; });
+  if (!made) return std::unexpected(made.error());
+  dialers = std::move(*made);
   rpc::PeerTransportOptions network;
   network.message_bytes_max = config.raft.raft_grpc_max_message_size.value_or(network.message_bytes_max);
   network.queue_bytes_max = memory.peer_queue;
   network.explain = [this](std::string reason) { return server::ExplainUnreachable(config.raft, std::move(reason)); };
   network.secret = config.raft.raft_secret.value_or("");
-  network.check_secret = [this](const auto& secret, const std::string& from) { return secrets.Check(secret, from); };
   network.on_unreachable = [](const Endpoint& peer, const std::string& reason) {
     server::LogWarn("Raft NetworkConnection fail to connect: target=" + ToString(peer) + ": " + reason);
   };
-  std::vector<io::Dialer*> ways;
-  for (const auto& dialer : dialers) ways.push_back(dialer.get());
-  transport = std::make_unique<rpc::PeerTransport>(std::move(network), std::move(ways), loop, clock);
+  transport = std::make_unique<rpc::PeerTransport>(std::move(network), dialers->ways(), loop, clock);
+  return {};
+}
+
+Status MetaProcess::Impl::StartNode() {
+  const node::NodeOptions options = ToNodeOptions(config, memory);
+  if (auto started = StartTransport(); !started) return started;
   server::LogInfo("Starting MetaNode, is-single: " + std::string(config.raft.single ? "true" : "false"));
   applying = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "apply"});
   background = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "background"});
@@ -270,8 +276,9 @@ Status MetaProcess::Impl::StartNode() {
   const auto writes = [this] { return node->status().last_applied.value_or(LogId()).index.value(); };
   paced_exports = std::make_unique<server::PacedAside>(*exports, loop, clock, writes);
   api = std::make_unique<server::ApiContext>(
-      server::ApiContext{*node, sessions, recorder, clock, *lists, *paced_exports, *applying});
+      server::ApiContext{*node, gate, recorder, clock, *lists, *paced_exports, *applying});
   api->reply_bytes_max = options.reply_bytes_max;
+  api->access = [this] { return AccessReport(); };
   WarnOfOtherId();
   return {};
 }
@@ -295,15 +302,15 @@ void MetaProcess::Impl::MarkDurableState() const {
 }
 
 Status MetaProcess::Impl::StartRaftPort() {
-  raft_api = std::make_unique<server::RaftApi>(
-      *api, [this](const auto& secret, const std::string& from) { return secrets.Check(secret, from); },
-      RequestLimitsOf(config, memory));
+  raft_api = std::make_unique<server::RaftApi>(*api, RequestLimitsOf(config, memory));
   raft_port = std::make_unique<GrpcPort>(config.raft.raft_grpc_max_message_size, memory.calls, memory);
   transport->AddTo(raft_port->methods);
   raft_api->AddTo(raft_port->methods);
+  gate.Guard(server::access::Port::kRaft, raft_port->methods);
   PortPlan plan{.host = config.raft.raft_listen_host, .port = config.raft.raft_api_port};
   plan.setting = NameOf(config, "raft_config.raft_listen_host") + " and " + NameOf(config, "raft_config.raft_api_port");
   plan.tls = server::RaftTlsFiles(config.raft);
+  plan.check_tls = [raft = config.raft] { return server::CheckRaftTls(raft, server::PeerRole::kMember); };
   plan.plain_text_too = config.raft.raft_tls_optional;
   plan.files_to_spare = kFilesForPeers;
   if (auto opened = ports.Open(plan, *raft_port); !opened) {
@@ -315,6 +322,20 @@ Status MetaProcess::Impl::StartRaftPort() {
         "Raft TLS is optional: plain text is spoken, too; unset `raft_tls_optional` when every node has TLS");
   }
   server::LogInfo("Start raft service listening on: " + ToString({plan.host, plan.port}));
+  return StartRaftTlsPort();
+}
+
+Status MetaProcess::Impl::StartRaftTlsPort() {
+  const auto advertised = server::RaftTlsAdvertiseAddress(config.raft);
+  if (!advertised) return {};
+  const PortPlan plan{.host = config.raft.raft_listen_host,
+                      .port = advertised->port,
+                      .setting = NameOf(config, "raft_config.raft_tls_port"),
+                      .tls = server::RaftTlsPortFiles(config.raft),
+                      .files_to_spare = kFilesForPeers};
+  if (auto opened = ports.Open(plan, *raft_port); !opened)
+    return std::unexpected("bind raft service: " + opened.error());
+  server::LogInfo("Start raft TLS service listening on: " + ToString({plan.host, plan.port}));
   return {};
 }
 
@@ -324,8 +345,8 @@ Status MetaProcess::Impl::StartAdminPort() {
   admin = std::make_unique<server::AdminContext>(server::AdminContext{
       *handle, metrics, trace, [this] { return AskForPeers(); }, [this] { return ToFigures(state_store->FileStats()); },
       [this] { return ToFigures(loop.turns()); }, ShowConfig(config), [this] { return node->UpstreamMembers(); },
-      WhyNoOrders(config), [this] { return admin_port.phase(); }});
-  admin_pages.handler = ServeRoutes(AdminRoutes(*admin), *pages);
+      server::WhyNoOrdersForOthers(config), [this] { return admin_port.phase(); }});
+  admin_pages.handler = gate.Guard(ServeRoutes(AdminRoutes(*admin), *pages));
   const auto bound = admin_port.Bind();
   if (const Status opened = bound ? ports.Open(**bound, admin_pages) : std::unexpected(bound.error()); !opened) {
     return std::unexpected("Failed to start http server: " + opened.error());
@@ -334,10 +355,9 @@ Status MetaProcess::Impl::StartAdminPort() {
   admin_port.SetPhase(server::Phase::kJoining);
   const server::TlsFiles& tls = (*bound)->plan().tls;
   tls.enabled() ? server::LogInfo("Http API TLS enabled") : server::LogWarn("Http API TLS not set");
-  WarnOfHalfPair("Http API", tls);
   server::LogInfo("HTTP API server listening on " + config.admin_api_address);
   if (!config.metric_api_address) return {};
-  metric_port.handler = ServeRoutes(MetricRoutes(*admin), *pages);
+  metric_port.handler = gate.Guard(ServeRoutes(MetricRoutes(*admin), *pages));
   const auto metric_plan = PlanHttpPort(config, *config.metric_api_address, "metric_api_address");
   const Status opened = metric_plan ? ports.Open(*metric_plan, metric_port) : std::unexpected(metric_plan.error());
   if (!opened) server::LogWarn("`metric_api_address` is not served: " + opened.error());
@@ -347,10 +367,11 @@ Status MetaProcess::Impl::StartAdminPort() {
 Status MetaProcess::Impl::StartClientPort() {
   meta_api = std::make_unique<server::MetaApi>(
       *api, server::ClientLimits{RequestLimitsOf(config, memory), config.watch.streams_per_connection_max});
-  reflection = std::make_unique<server::Reflection>(*api, std::vector<std::string>{"meta.MetaService"});
+  reflection = std::make_unique<server::Reflection>(std::vector<std::string>{"meta.MetaService"});
   client_port = std::make_unique<GrpcPort>(config.grpc_api_max_message_size, config.streams_per_connection_max, memory);
   meta_api->AddTo(client_port->methods);
   reflection->AddTo(client_port->methods);
+  gate.Guard(server::access::Port::kClient, client_port->methods);
   const auto listen = server::SplitHostPort(config.grpc_api_address);
   if (!listen) return std::unexpected("invalid socket address syntax while parsing " + config.grpc_api_address);
   PortPlan plan{.host = listen->host, .port = listen->port, .setting = NameOf(config, "grpc_api_address")};
@@ -360,7 +381,6 @@ Status MetaProcess::Impl::StartClientPort() {
     return std::unexpected("Databend meta service error: " + opened.error());
   }
   if (plan.tls.enabled()) server::LogInfo("gRPC TLS enabled");
-  WarnOfHalfPair("gRPC", plan.tls);
   server::LogInfo("Databend meta server listening on " + config.grpc_api_address);
   return {};
 }
@@ -378,11 +398,12 @@ void MetaProcess::Impl::RunOnLoop(const std::function<void()>& task) {
 
 // For a page of the admin port, which may be made while the loop stops.
 server::PeerFigures MetaProcess::Impl::AskForPeers() {
-  std::promise<rpc::TransportStats> promise;
-  auto stats = promise.get_future();
-  loop.Post([this, promise = std::move(promise)]() mutable { promise.set_value(transport->Stats()); });
+  std::promise<server::PeerFigures> promise;
+  auto figures = promise.get_future();
+  loop.Post(
+      [this, promise = std::move(promise)]() mutable { promise.set_value(ToFigures(transport->Stats(), *dialers)); });
   try {
-    return ToFigures(stats.get());
+    return figures.get();
   } catch (const std::future_error&) {
     return {};
   }
@@ -408,6 +429,7 @@ std::expected<void, std::string> MetaProcess::Start(Events events) {
   impl_->loop.Post([this] {
     impl_->node->Start();
     impl_->self_report.Start();
+    impl_->FollowTlsAddresses();
   });
   impl_->loop_thread = std::thread([this] { impl_->loop.Run(); });
   if (auto done = impl_->StartAdminPort(); !done) return done;
@@ -451,10 +473,10 @@ bool MetaProcess::CloseNode() {
   if (runs) {
     p.RunOnLoop([&p] { p.node->StopWatches(); });
     // The node still runs: calls that wait for it can end.
-    if (p.client_port) p.ports.Close(p.client_port->port, kCallGrace);
+    if (p.client_port) p.ports.Close(*p.client_port, kCallGrace);
     p.RunOnLoop([&p] { p.node->Stop(); });
     p.RunOnLoop([&p] { p.transport->Stop(); });
-    p.ports.Close(p.raft_port->port, kCallGrace);
+    p.ports.Close(*p.raft_port, kCallGrace);
     p.admin_port.ResumeStandby();
     for (auto* port : {&p.admin_pages, &p.metric_port}) p.ports.Close(port->port, Duration());
     p.loop.Stop();
@@ -469,7 +491,7 @@ bool MetaProcess::CloseNode() {
   p.raft_port.reset();
   p.node.reset();
   p.transport.reset();
-  p.dialers.clear();
+  p.dialers.reset();
   p.state_store.reset();
   p.log_store.reset();
   return true;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/raft_tls.h"
+
 namespace metasrv {
 namespace {
 
@@ -37,6 +39,7 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
   options.raft.clock_drift_bound_ppm = static_cast<std::uint32_t>(raft.clock_drift_bound_ppm);
   options.raft_advertise = {raft.raft_advertise_host, raft.raft_api_port};
   options.grpc_advertise = server::GrpcAdvertiseAddress(config);
+  if (const auto address = server::RaftTlsAdvertiseAddress(raft)) options.raft_tls_advertise = ToString(*address);
   options.single = raft.single;
   options.join = ToEndpoints(server::JoinOthers(config));
   options.bootstrap_delay = node::kBootstrapDelay;

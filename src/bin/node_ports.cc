@@ -53,7 +53,7 @@ std::expected<void, std::string> NodePorts::Open(const PortPlan& plan, GrpcPort&
     return std::make_unique<net::ServerSession>(port.options, port.methods, port.intake, owner, peer);
   });
   if (!opened) return std::unexpected(opened.error());
-  port.port = std::move(*opened);
+  port.listeners.push_back(std::move(*opened));
   return {};
 }
 
@@ -64,8 +64,8 @@ std::expected<void, std::string> NodePorts::Open(const PortPlan& plan, HttpPort&
 }
 
 std::expected<void, std::string> NodePorts::Open(const BoundPort& bound, HttpPort& port) {
-  auto opened = Open(bound, [this, &port](net::SessionOwner& owner, const std::string& /*peer*/) {
-    return std::make_unique<net::Http1Session>(port.handler, port.backlog, owner, sockets_.clock().Now());
+  auto opened = Open(bound, [this, &port](net::SessionOwner& owner, const std::string& peer) {
+    return std::make_unique<net::Http1Session>(port.handler, port.backlog, owner, sockets_.clock().Now(), peer);
   });
   if (!opened) return std::unexpected(opened.error());
   port.port = std::move(*opened);
@@ -79,6 +79,7 @@ std::expected<std::unique_ptr<rpc::Port>, std::string> NodePorts::Open(const Bou
   const std::size_t spare = std::min(bound.plan().files_to_spare, files_max_ / 2);
   std::unique_ptr<rpc::Port> port;
   run_on_loop_([&] {
+    if (bound.certificates()) watches_.push_back(bound.certificates());
     port = std::make_unique<rpc::Port>(rpc::PortOptions{files_max_ - spare}, std::move(*listener), sockets_.loop(),
                                        sockets_.clock(), connections_, std::move(make_session));
   });

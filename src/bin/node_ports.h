@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "bin/bound_port.h"
 #include "io/posix/socket.h"
@@ -30,7 +31,8 @@ struct GrpcPort {
   net::ServerOptions options;
   net::Methods methods;
   net::Intake intake;
-  std::unique_ptr<rpc::Port> port;  // last: it uses the rest
+  // Last: they use the rest.
+  std::vector<std::unique_ptr<rpc::Port>> listeners;
 };
 
 // An HTTP/1.1 port.
@@ -54,12 +56,18 @@ class NodePorts {
   // Everything borrowed outlives the ports. `connections_max`: of clients; peers and operators get a few more.
   NodePorts(io::Sockets& sockets, RunOnLoop run_on_loop, std::size_t connections_max);
 
-  // Errors: the reason, naming the address or the file.
+  // A gRPC port may be opened at several addresses. Errors: the reason, naming the address or the file.
   [[nodiscard]] std::expected<void, std::string> Open(const PortPlan& plan, GrpcPort& port);
   [[nodiscard]] std::expected<void, std::string> Open(const PortPlan& plan, HttpPort& port);
   [[nodiscard]] std::expected<void, std::string> Open(const BoundPort& bound, HttpPort& port);
   // Lets running calls end within `grace`, then closes what is left. Does nothing for a port that is not open.
   void Close(std::unique_ptr<rpc::Port>& port, Duration grace);
+  void Close(GrpcPort& port, Duration grace) {
+    for (auto& listener : port.listeners) Close(listener, grace);
+  }
+
+  // The certificates of the ports that were opened. For the event loop.
+  [[nodiscard]] const std::vector<std::shared_ptr<TlsWatch>>& watches() const { return watches_; }
 
  private:
   [[nodiscard]] std::expected<std::unique_ptr<rpc::Port>, std::string> Open(const BoundPort& bound,
@@ -69,6 +77,7 @@ class NodePorts {
   const RunOnLoop run_on_loop_;
   const std::size_t files_max_;
   rpc::Connections connections_;
+  std::vector<std::shared_ptr<TlsWatch>> watches_;
 };
 
 }  // namespace metasrv

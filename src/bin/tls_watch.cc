@@ -20,14 +20,15 @@ namespace {
 constexpr std::chrono::seconds kPause{2};
 constexpr std::chrono::hours kPauseOfWarnings{24};
 
-// None: a file is missing for the moment.
-std::optional<io::TlsPems> Read(const server::TlsFiles& files) {
+// An empty text would mean that no such file is configured.
+std::expected<io::TlsPems, std::string> Read(const server::TlsFiles& files) {
   io::TlsPems pems;
   for (const auto& [path, text] :
        {std::pair{&files.cert, &pems.cert}, {&files.key, &pems.key}, {&files.ca, &pems.ca}}) {
     if (path->empty()) continue;
     auto read = client::ReadFile(*path);
-    if (!read) return std::nullopt;
+    if (!read) return std::unexpected("cannot read " + *path + ": " + read.error().message());
+    if (read->empty()) return std::unexpected(*path + " is empty");
     *text = std::move(*read);
   }
   return pems;
@@ -35,10 +36,11 @@ std::optional<io::TlsPems> Read(const server::TlsFiles& files) {
 
 }  // namespace
 
-TlsWatch::TlsWatch(server::TlsFiles files, Side side, std::string protocol)
+TlsWatch::TlsWatch(server::TlsFiles files, Side side, std::string protocol, Check check)
     : files_(std::move(files)),
       side_(side),
       protocol_(std::move(protocol)),
+      check_(std::move(check)),
       news_(inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {
   // Files are replaced by renaming, or are links into a directory that is: Kubernetes does that.
   for (const std::string* file : {&files_.cert, &files_.key, &files_.ca}) {
@@ -64,10 +66,10 @@ std::expected<TlsWatch::Credentials, std::string> TlsWatch::Make(const io::TlsPe
 }
 
 std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const server::TlsFiles& files, Side side,
-                                                                      const std::string& protocol) {
-  std::unique_ptr<TlsWatch> watch(new TlsWatch(files, side, protocol));
+                                                                      const std::string& protocol, Check check) {
+  std::unique_ptr<TlsWatch> watch(new TlsWatch(files, side, protocol, std::move(check)));
   auto pems = Read(files);
-  if (!pems) return std::unexpected("TLS: one of the files " + files.cert + " and " + files.key + " has gone just now");
+  if (!pems) return std::unexpected("TLS: " + pems.error());
   auto credentials = watch->Make(*pems);
   if (!credentials) return std::unexpected("TLS: " + credentials.error());
   watch->used_ = std::move(*pems);
@@ -85,6 +87,11 @@ TlsWatch::Credentials TlsWatch::Now() {
   }
   const std::lock_guard lock(mutex_);
   return credentials_;
+}
+
+std::optional<std::string> TlsWatch::problem() {
+  const std::lock_guard lock(mutex_);
+  return problem_.empty() ? std::nullopt : std::optional(problem_);
 }
 
 void TlsWatch::WarnOfExpiry() const {
@@ -117,23 +124,29 @@ void TlsWatch::Run() {
       const auto looked = Look();
       const std::string last = std::exchange(problem, looked ? "" : looked.error());
       if (problem == last && problem != told) {
-        if (!problem.empty()) server::LogWarn(problem);
+        if (!problem.empty()) server::LogWarn("TLS: " + problem + "; the ones before go on being used");
         told = problem;
       }
     }
     lock.lock();
+    problem_ = told;
   }
 }
 
 std::expected<void, std::string> TlsWatch::Look() {
+  const std::string names = files_.cert.empty() ? files_.ca : files_.cert + " and " + files_.key;
+  const auto refuse = [&names](const std::string& reason) {
+    return std::unexpected(names + " were changed and do not work together: " + reason);
+  };
   auto pems = Read(files_);
-  if (!pems || *pems == used_) return {};
+  if (!pems) return refuse(pems.error());
+  if (*pems == used_) return {};
+  if (auto checked = check_(); !checked) return refuse(checked.error());
+  // The check has read the files itself.
+  if (Read(files_) != pems) return refuse("they are being written");
   auto credentials = Make(*pems);
-  if (!credentials) {
-    return std::unexpected("TLS: " + files_.cert + " and " + files_.key + " were changed and do not work together: " +
-                           credentials.error() + "; the ones before go on being used");
-  }
-  server::LogInfo("TLS: " + files_.cert + " was replaced and is used from now on");
+  if (!credentials) return refuse(credentials.error());
+  server::LogInfo("TLS: " + (files_.cert.empty() ? files_.ca : files_.cert) + " was replaced and is used from now on");
   WarnOfExpiry();
   used_ = std::move(*pems);
   const std::lock_guard lock(mutex_);

@@ -15,13 +15,14 @@ namespace metasrv::client {
 // METACTL_TLS_CERT and METACTL_TLS_KEY.
 struct Access {
   std::string user = "root";
-  std::string password = "xxx";
+  std::string password = {};
   std::string tls_ca = {};      // PEM file of the authorities to trust; empty: no TLS
   std::string tls_domain = {};  // the name in the server's certificate, when it is not that of the address
   std::string tls_cert = {};    // PEM files to show to the server
   std::string tls_key = {};
 
-  [[nodiscard]] static Access FromEnvironment();
+  // From the environment and the AccessFlags.
+  [[nodiscard]] static Access OfProcess();
 
   // What is in the files; empty for those that are not named.
   struct PemTexts {

@@ -72,6 +72,12 @@ std::expected<Session, grpc::Status> Handshake(meta::MetaService::Stub& stub, co
   return Session{response.payload(), response.protocol_version()};
 }
 
+std::string MessageOf(const grpc::Status& status) {
+  if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED) return status.error_message();
+  return status.error_message() +
+         " (the request does not have valid authentication credentials: check --user and --password-file)";
+}
+
 void SetDeadline(grpc::ClientContext& context, Duration timeout) {
   context.set_deadline(std::chrono::system_clock::now() + std::chrono::microseconds(timeout.micros()));
 }

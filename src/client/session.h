@@ -34,6 +34,9 @@ struct Session {
 [[nodiscard]] std::expected<Session, grpc::Status> Handshake(meta::MetaService::Stub& stub, const Access& access,
                                                              std::optional<Duration> timeout);
 
+// The message of `status`; for a refused login with the words that upstream's tools print, and a remedy.
+[[nodiscard]] std::string MessageOf(const grpc::Status& status);
+
 void SetDeadline(grpc::ClientContext& context, Duration timeout);
 
 }  // namespace metasrv::client

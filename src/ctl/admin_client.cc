@@ -25,7 +25,7 @@ using Client = std::unique_ptr<httplib::ClientImpl>;
 
 std::expected<Client, std::string> TlsClient(const HostPort& target, std::string* distrust) {
   auto client = std::make_unique<httplib::SSLClient>(target.host, target.port);
-  if (auto used = UseTls(*client->ssl_context(), client::Access::FromEnvironment(), target.host, distrust); !used) {
+  if (auto used = UseTls(*client->ssl_context(), client::Access::OfProcess(), target.host, distrust); !used) {
     return std::unexpected(used.error());
   }
   // UseTls does it, for the name that is asked for.
@@ -41,7 +41,7 @@ std::string TlsReason(httplib::Error error, const std::string& distrust) {
   using httplib::Error;
   if (text.find("wrong version number") != std::string::npos) return text + " (is it a port without TLS?)";
   if (error != Error::Read && error != Error::Write && error != Error::SSLConnection) return text;
-  const bool shown = !client::Access::FromEnvironment().tls_cert.empty();
+  const bool shown = !client::Access::OfProcess().tls_cert.empty();
   return text + (shown ? " (does the port refuse the certificate in METACTL_TLS_CERT?)"
                        : " (does the port ask for a certificate? METACTL_TLS_CERT and METACTL_TLS_KEY name one)");
 }
@@ -110,7 +110,13 @@ std::expected<std::string, std::string> AdminGet(const std::string& address, con
   (*client)->set_connection_timeout(std::chrono::microseconds(patience.micros()));
   (*client)->set_read_timeout(std::chrono::hours(24));
   (*client)->set_socket_options([](int socket) { client::NoticeDeadLink(socket, {}); });
-  const auto response = (*client)->Get(path);
+  auto response = (*client)->Get(path);
+  // The password is sent only to a port that asks for it.
+  if (const auto access = client::Access::OfProcess();
+      response && response->status == 401 && !access.password.empty()) {
+    (*client)->set_basic_auth(access.user, access.password);
+    response = (*client)->Get(path);
+  }
   if (!response) return failed(https ? TlsReason(response.error(), distrust) : PlainReason(response.error()));
   if (response->status < 200 || response->status > 299) {
     return std::unexpected("status code: " + std::to_string(response->status) + " " + response->reason +

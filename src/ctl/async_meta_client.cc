@@ -184,7 +184,7 @@ class AsyncMetaClient::Impl {
   }
 
   const std::string address_;
-  const client::Access access_ = client::Access::FromEnvironment();
+  const client::Access access_ = client::Access::OfProcess();
   const Duration timeout_;
   std::unique_ptr<meta::MetaService::Stub> stub_;  // there once a session is
   std::mutex mutex_;

@@ -35,8 +35,12 @@ CommandResult Execute(const StatusCommand& command, const Terminal& terminal) {
   if (!client) return std::unexpected(client.error());
   const auto status = (*client)->Status();
   if (!status) return std::unexpected(status.error());
-  const std::vector<std::string> findings = FindTroubles(*status);
+  std::vector<std::string> findings = FindTroubles(*status);
+  findings.insert(findings.end(), status->access_warnings().begin(), status->access_warnings().end());
   terminal.out << (command.json ? StatusJson(*status, findings) : StatusText(*status)) << std::flush;
+  for (const std::string& port : status->access()) {
+    if (!command.json) terminal.err << "Access: " << port << std::endl;
+  }
   for (const std::string& finding : findings) terminal.err << "WARN: " << finding << std::endl;
   return {};
 }

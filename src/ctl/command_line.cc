@@ -80,8 +80,11 @@ class Parser {
     return FlagOnlyForm(env_address);
   }
 
+  [[nodiscard]] const client::AccessFlags& access() const { return access_; }
+
  private:
   void DeclareGlobalOptions() {
+    access_.DeclareOn(app_);
     app_.add_option("--log-level", global_.log_level, "Accepted and ignored: the tool writes no log");
     app_.add_option("--grpc-api-address,--endpoints", global_.grpc_address,
                     "gRPC address of a node [env: METASRV_GRPC_API_ADDRESS]");
@@ -249,6 +252,9 @@ class Parser {
   template <class T>
   Declared<T>* Subcommand(const std::string& name, const std::string& description, T defaults) {
     auto declared = std::make_shared<Declared<T>>(app_.add_subcommand(name, description), std::move(defaults));
+    constexpr bool kCallsNodes = std::is_same_v<T, LuaCommand> || requires { &T::grpc_address; }
+    || requires { &T::admin_address; };
+    if (kCallsNodes) access_.DeclareOn(*declared->app);
     makers_.emplace_back(declared->app, [this, declared]() -> Command {
       FillAddress(declared->command);
       return declared->command;
@@ -317,6 +323,7 @@ class Parser {
   CLI::App app_;
   const usage::HelpAs help_as_{app_};
   GlobalOptions global_;
+  client::AccessFlags access_;
   std::vector<std::pair<CLI::App*, std::function<Command()>>> makers_;
 };
 
@@ -337,8 +344,12 @@ std::vector<std::string> Normalize(std::vector<std::string> arguments) {
 }  // namespace
 
 std::expected<Command, Message> ParseCommandLine(std::vector<std::string> arguments,
-                                                 const std::optional<std::string>& address_from_environment) {
-  return Parser().Parse(Normalize(std::move(arguments)), address_from_environment);
+                                                 const std::optional<std::string>& address_from_environment,
+                                                 client::AccessFlags* access) {
+  Parser parser;
+  auto command = parser.Parse(Normalize(std::move(arguments)), address_from_environment);
+  if (access != nullptr) *access = parser.access();
+  return command;
 }
 
 }  // namespace metasrv::ctl

@@ -7,6 +7,8 @@
 #include <variant>
 #include <vector>
 
+#include "client/access_flags.h"
+
 namespace metasrv::ctl {
 
 // What becomes of records that no tenant claims, and of a kept record that names one which is not there.
@@ -138,8 +140,9 @@ struct Message {
 };
 
 // Reads the arguments after the program's name, both forms: subcommands (§4) and the flag-only form of old (§3), for
-// which alone METASRV_GRPC_API_ADDRESS (`address_from_environment`) counts.
+// which alone METASRV_GRPC_API_ADDRESS (`address_from_environment`) counts. `access`, if any, gets those flags.
 [[nodiscard]] std::expected<Command, Message> ParseCommandLine(
-    std::vector<std::string> arguments, const std::optional<std::string>& address_from_environment);
+    std::vector<std::string> arguments, const std::optional<std::string>& address_from_environment,
+    client::AccessFlags* access = nullptr);
 
 }  // namespace metasrv::ctl

@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <iterator>
 
+#include "client/session.h"
+
 namespace metasrv::ctl {
 
 std::string ErrorText(const grpc::Status& status) {
@@ -13,7 +15,7 @@ std::string ErrorText(const grpc::Status& status) {
       "DataLoss", "Unauthenticated"};
   const auto code = static_cast<std::size_t>(status.error_code());
   const std::string name = code < std::size(kNames) ? kNames[code] : std::to_string(code);
-  return "gRPC error: status: " + name + ", message: " + status.error_message();
+  return "gRPC error: status: " + name + ", message: " + client::MessageOf(status);
 }
 
 std::string FirstErrorText(const std::string& address, const grpc::Status& status) {

@@ -19,7 +19,7 @@ class MetaClient::Impl {
   explicit Impl(std::optional<Duration> timeout) : timeout_(timeout) {}
 
   Done Open(const std::string& address) {
-    const auto access = client::Access::FromEnvironment();
+    const auto access = client::Access::OfProcess();
     const auto opened = client::OpenChannel(address, access);
     if (!opened) return std::unexpected(opened.error());
     stub = meta::MetaService::NewStub(*opened);

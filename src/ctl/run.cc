@@ -1,6 +1,7 @@
 #include "ctl/run.h"
 
 #include <google/protobuf/stubs/logging.h>
+#include <sys/stat.h>
 
 #include <iostream>
 #include <type_traits>
@@ -76,14 +77,18 @@ void LogFromProtobuf(google::protobuf::LogLevel level, const char* /*file*/, int
 int Run(std::vector<std::string> arguments, const std::optional<std::string>& address_from_environment,
         const OpenDirectory& open_directory, const Terminal& terminal) {
   google::protobuf::SetLogHandler(LogFromProtobuf);
-  const auto command = ParseCommandLine(std::move(arguments), address_from_environment);
+  client::AccessFlags access;
+  const auto command = ParseCommandLine(std::move(arguments), address_from_environment, &access);
   if (!command && command.error().exit_code != 0) {
     terminal.err << command.error().text << std::flush;
     return command.error().exit_code;
   }
   CommandResult result;
   if (command) {
-    result = Dispatch(*command, open_directory, terminal);
+    // Backups and data directories hold secrets. The files of a Lua script are its own matter.
+    if (!std::holds_alternative<LuaCommand>(*command)) umask(S_IRWXG | S_IRWXO);
+    result = access.Apply();
+    if (result) result = Dispatch(*command, open_directory, terminal);
   } else {
     terminal.out << command.error().text;
   }

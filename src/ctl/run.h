@@ -17,9 +17,10 @@ struct Terminal {
   std::ostream& out;
   std::ostream& err;
   bool err_is_terminal = false;
+  std::ostream* unescaped_err = &err;  // the same terminal, but takes control sequences
 
   // Where to show progress; null when nobody watches.
-  [[nodiscard]] std::ostream* watched() const { return err_is_terminal ? &err : nullptr; }
+  [[nodiscard]] std::ostream* watched() const { return err_is_terminal ? unescaped_err : nullptr; }
 };
 
 // The whole tool: reads the arguments after the program's name, does what they say and returns the exit code: 0, 1 for

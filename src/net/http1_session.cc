@@ -1,74 +1,24 @@
 #include "net/http1_session.h"
 
-#include <http_parser.h>
-
 #include <algorithm>
+#include <optional>
 #include <utility>
 
-#include "net/text.h"
+#include "net/http1_reader.h"
 
 namespace metasrv::net {
 namespace {
 
 // A client that says nothing for so long, or not all of a request, has gone.
 constexpr Duration kPatience = Duration::Seconds(20);
-constexpr std::size_t kUrlMax = std::size_t{16} << 10U;
-constexpr std::size_t kBodyMax = std::size_t{1} << 20U;
 // The next request waits while so many bytes of answers are unsent.
 constexpr std::size_t kUnsentMax = std::size_t{64} << 10U;
-
-// A '+' of a query is a blank.
-std::string DecodeForm(std::string_view text) {
-  std::string spaced(text);
-  std::ranges::replace(spaced, '+', ' ');
-  return DecodePercent(spaced);
-}
-
-void ParseQuery(std::string_view text, HttpRequest& request) {
-  while (!text.empty()) {
-    const std::string_view pair = text.substr(0, text.find('&'));
-    text.remove_prefix(std::min(pair.size() + 1, text.size()));
-    const std::size_t equals = std::min(pair.find('='), pair.size());
-    if (pair.empty()) continue;
-    const std::string_view value = equals < pair.size() ? pair.substr(equals + 1) : std::string_view();
-    request.query.emplace(DecodeForm(pair.substr(0, equals)), DecodeForm(value));
-  }
-}
-
-const char* NameOf(int status) {
-  switch (status) {
-#define NAME(number, name, text) \
-  case number: return #text;
-    HTTP_STATUS_MAP(NAME)
-#undef NAME
-    default: return "";
-  }
-}
 
 }  // namespace
 
 struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
-  Impl(const HttpHandler& with, Backlog& backlog, SessionOwner& who, Instant begin)
-      : handler(with), owner(who), account(backlog, [this] { Abort(); }), now(begin) {
-    http_parser_init(&parser, HTTP_REQUEST);
-    parser.data = this;
-  }
-
-  static Impl& Of(http_parser* parser) { return *static_cast<Impl*>(parser->data); }
-  static int OnUrl(http_parser* parser, const char* text, std::size_t size) {
-    Of(parser).url.append(text, size);
-    return Of(parser).url.size() > kUrlMax ? 1 : 0;
-  }
-  static int OnBody(http_parser* parser, const char* /*text*/, std::size_t size) {
-    Of(parser).body_bytes += size;
-    return Of(parser).body_bytes > kBodyMax ? 1 : 0;
-  }
-  // The next request waits until this one is answered.
-  static int OnComplete(http_parser* parser) {
-    http_parser_pause(parser, 1);
-    Of(parser).is_complete = true;
-    return 0;
-  }
+  Impl(const HttpHandler& with, Backlog& backlog, SessionOwner& who, Instant begin, std::string address)
+      : handler(with), owner(who), peer(std::move(address)), account(backlog, [this] { Abort(); }), now(begin) {}
 
   void Parse();
   void Count();
@@ -84,15 +34,13 @@ struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
 
   const HttpHandler& handler;
   SessionOwner& owner;
+  const std::string peer;
   Backlog::Account account;
   std::size_t counted = 0;
-  std::size_t unsent = 0;  // of the last Produce: the socket may still hold them
-  http_parser parser{};
-  std::string in;  // that was not parsed
-  std::string url;
-  std::size_t body_bytes = 0;
-  bool is_complete = false;
-  bool is_answering = false;  // a request waits for its answer
+  std::size_t unsent = 0;             // of the last Produce: the socket may still hold them
+  std::optional<Http1Reader> reader;  // of the request that has begun
+  std::string in;                     // that was not parsed
+  bool is_answering = false;          // a request waits for its answer
   bool is_head = false;
   bool closes = false;   // after the answer
   bool is_last = false;  // the client sends nothing after what is there
@@ -105,50 +53,37 @@ struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
 
 void Http1Session::Impl::Parse() {
   if (std::exchange(is_parsing, true)) return;
-  static constexpr http_parser_settings kSettings = [] {
-    http_parser_settings settings{};
-    settings.on_url = OnUrl;
-    settings.on_body = OnBody;
-    settings.on_message_complete = OnComplete;
-    return settings;
-  }();
   std::size_t parsed = 0;
-  while (parsed < in.size() && !is_answering && !closes && out.size() < kUnsentMax) {
-    parsed += http_parser_execute(&parser, &kSettings, in.data() + parsed, in.size() - parsed);
-    if (std::exchange(is_complete, false)) {
-      http_parser_pause(&parser, 0);
+  bool needs_more = false;
+  while (parsed < in.size() && !needs_more && !is_answering && !closes && out.size() < kUnsentMax) {
+    if (!reader) reader.emplace();
+    const std::size_t taken = reader->Read(std::string_view(in).substr(parsed));
+    parsed += taken;
+    needs_more = taken == 0;
+    if (const auto status = reader->refusal()) {
+      Refuse(*status);
+    } else if (reader->is_done()) {
       Begin();
-    } else if (HTTP_PARSER_ERRNO(&parser) != HPE_OK || parser.upgrade != 0) {
-      Refuse(body_bytes > kBodyMax ? 413 : 400);
     }
   }
   is_parsing = false;
   in.erase(0, closes ? in.size() : parsed);
-  closes |= is_last && !is_answering && in.empty();
+  closes |= is_last && !is_answering && (in.empty() || needs_more);
   Count();
 }
 
 void Http1Session::Impl::Count() {
   if (in.empty()) in.shrink_to_fit();
   if (out.empty()) out.shrink_to_fit();
-  account.Resize(counted, in.size() + url.size() + out.size() + unsent);
+  account.Resize(counted, in.size() + (reader ? reader->bytes() : 0) + out.size() + unsent);
 }
 
 void Http1Session::Impl::Begin() {
-  http_parser_url parts{};
-  http_parser_url_init(&parts);
-  const std::string asked = std::exchange(url, {});
-  body_bytes = 0;
-  closes = http_should_keep_alive(&parser) == 0 || parser.upgrade != 0;
-  is_head = parser.method == HTTP_HEAD;
-  if (http_parser_parse_url(asked.data(), asked.size(), 0, &parts) != 0) return Refuse(400);
-  const auto part = [&](http_parser_url_fields field) {
-    return std::string_view(asked).substr(parts.field_data[field].off, parts.field_data[field].len);
-  };
-  HttpRequest request;
-  request.method = http_method_str(static_cast<http_method>(parser.method));
-  request.path = DecodePercent(part(UF_PATH));
-  ParseQuery(part(UF_QUERY), request);
+  closes = !reader->keeps_alive();
+  HttpRequest request = reader->TakeRequest();
+  reader.reset();
+  request.peer = peer;
+  is_head = request.method == "HEAD";
   is_answering = true;
   handler(std::move(request), [self = weak_from_this()](const HttpReply& reply) {
     if (const auto session = self.lock(); session != nullptr && session->is_alive) session->Answer(reply);
@@ -164,19 +99,22 @@ void Http1Session::Impl::Answer(const HttpReply& reply) {
 
 void Http1Session::Impl::Refuse(int status) {
   closes = true;
-  Write({status, NameOf(status)});
+  Write({status, ReasonOf(status)});
 }
 
 void Http1Session::Impl::Write(const HttpReply& reply) {
-  out += "HTTP/1.1 " + std::to_string(reply.status) + " " + NameOf(reply.status) +
+  out += "HTTP/1.1 " + std::to_string(reply.status) + " " + ReasonOf(reply.status) +
          "\r\nContent-Type: " + reply.content_type + "\r\nContent-Length: " + std::to_string(reply.body.size()) +
-         (closes ? "\r\nConnection: close" : "\r\nKeep-Alive: timeout=20") + "\r\n\r\n";
+         (closes ? "\r\nConnection: close" : "\r\nKeep-Alive: timeout=20") + "\r\n";
+  if (reply.header != nullptr) out.append(reply.header).append("\r\n");
+  out += "\r\n";
   if (!is_head) out += reply.body;
   owner.WantSend();
 }
 
-Http1Session::Http1Session(const HttpHandler& handler, Backlog& backlog, SessionOwner& owner, Instant now)
-    : impl_(std::make_shared<Impl>(handler, backlog, owner, now)) {}
+Http1Session::Http1Session(const HttpHandler& handler, Backlog& backlog, SessionOwner& owner, Instant now,
+                           std::string peer)
+    : impl_(std::make_shared<Impl>(handler, backlog, owner, now, std::move(peer))) {}
 
 Http1Session::~Http1Session() { impl_->is_alive = false; }
 
@@ -187,7 +125,7 @@ void Http1Session::Receive(std::string_view bytes, Instant now) {
   impl_->in.append(bytes);
   impl_->Parse();
   // Too many requests wait behind one that is being answered.
-  if (impl_->in.size() > kBodyMax) impl_->closes = true;
+  if (impl_->in.size() > Http1Reader::kBodyBytesMax) impl_->closes = true;
 }
 
 bool Http1Session::ReceiveEnd() {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -15,14 +16,22 @@ namespace metasrv::net {
 
 struct HttpRequest {
   std::string method = {};
-  std::string path = {};                               // decoded
-  std::multimap<std::string, std::string> query = {};  // decoded
+  std::string path = {};                                         // decoded
+  std::multimap<std::string, std::string> query = {};            // decoded
+  std::map<std::string, std::string, std::less<>> headers = {};  // by name in lower case; of several, the first
+  std::string peer = {};                                         // the client's address
+
+  [[nodiscard]] std::optional<std::string_view> Header(std::string_view name) const {
+    const auto found = headers.find(name);
+    return found == headers.end() ? std::nullopt : std::optional<std::string_view>(found->second);
+  }
 };
 
 struct HttpReply {
   int status = 200;
   std::string body = {};
   const char* content_type = "text/plain; charset=utf-8";
+  const char* header = nullptr;  // one more, as "Name: value"
 };
 
 // Answers a request now or later, once; on the session's thread.
@@ -34,7 +43,7 @@ using HttpHandler = std::function<void(HttpRequest request, HttpAnswer answer)>;
 class Http1Session final : public Session {
  public:
   // Everything borrowed outlives the session.
-  Http1Session(const HttpHandler& handler, Backlog& backlog, SessionOwner& owner, Instant now);
+  Http1Session(const HttpHandler& handler, Backlog& backlog, SessionOwner& owner, Instant now, std::string peer = {});
   ~Http1Session() override;
   Http1Session(const Http1Session&) = delete;
   Http1Session& operator=(const Http1Session&) = delete;

@@ -31,6 +31,8 @@ class Methods {
   void Add(std::string path, Method method) { methods_.insert_or_assign(std::move(path), std::move(method)); }
   void KeepHeader(std::string name) { headers_.push_back(std::move(name)); }
 
+  // By path, for wrapping them.
+  [[nodiscard]] auto& all() { return methods_; }
   // Null: there is no such method.
   [[nodiscard]] const Method* Find(std::string_view path) const {
     const auto found = methods_.find(path);

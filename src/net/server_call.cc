@@ -89,6 +89,8 @@ void ServerCall::OnLast() {
   End({Code::kInternal, request_.waiting() == 0 ? "the request has no message" : "the message is cut short"});
 }
 
+bool ServerCall::has_node_certificate() const { return session_ != nullptr && session_->owner_.has_node_certificate(); }
+
 void ServerCall::AnswerOnly() {
   const auto message = request_.Next();
   expected_bytes_ = session_->ExpectAnswer(head_.method());

@@ -42,6 +42,8 @@ class SessionOwner {
   // Closes the connection soon, without sending what waits. Called at any time, also from inside another session. The
   // session is over from now on, which suffices for an owner whose sends never block.
   virtual void Abort() { WantSend(); }
+  // As in io::Stream.
+  [[nodiscard]] virtual bool has_node_certificate() const { return false; }
 
  protected:
   ~SessionOwner() = default;

@@ -144,12 +144,13 @@ void Members::NextJoinStep(const RequestPtr& request) {
     });
   }
   const pb::JoinRequest& body = request->body.join();
-  const auto client_address =
-      body.has_grpc_api_advertise_address() ? std::optional(body.grpc_api_advertise_address()) : std::nullopt;
+  Published published;
+  if (body.has_grpc_api_advertise_address()) published.client_address = body.grpc_api_advertise_address();
+  if (body.has_raft_tls_advertise_address()) published.tls_address = body.raft_tls_advertise_address();
   request->added_record = !addresses_.table().contains(join.node);
   // The record of an earlier attempt may name an address that was wrong.
   write_here_(
-      AddNode(join.node, join.address, client_address, !request->added_record),
+      AddNode(join.node, join.address, published, !request->added_record),
       [this, request](const Outcome& written) { written.ok() ? NextJoinStep(request) : Finish(request, written); });
 }
 

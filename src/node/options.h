@@ -30,10 +30,11 @@ inline constexpr Duration kBootstrapDelay = Duration::Millis(600);
 struct NodeOptions {
   RaftOptions raft;  // raft.id is the configured id; the id stored on disk wins
   Endpoint raft_advertise;
-  std::optional<std::string> grpc_advertise;  // host:port published to clients
-  bool single = false;                        // bootstrap a one-node cluster when the disk is empty
-  std::vector<Endpoint> join;                 // members to ask for admission, in order
-  bool learner = false;                       // join as a non-voting member
+  std::optional<std::string> grpc_advertise;      // host:port published to clients
+  std::optional<std::string> raft_tls_advertise;  // host:port of the second raft port, published to peers
+  bool single = false;                            // bootstrap a one-node cluster when the disk is empty
+  std::vector<Endpoint> join;                     // members to ask for admission, in order
+  bool learner = false;                           // join as a non-voting member
   Duration wait_leader_timeout = Duration::Seconds(180);
   // An empty node with `single` waits this long for a cluster that has it as a member, before it bootstraps its own.
   Duration bootstrap_delay;

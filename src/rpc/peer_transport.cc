@@ -61,22 +61,14 @@ PeerTransport::~PeerTransport() = default;
 // --- What peers call
 
 void PeerTransport::AddTo(net::Methods& methods) {
-  methods.KeepHeader(kSecretHeader);
   methods.Add("/metasrv.pb.PeerService/Deliver", {.open = [this](const CallRef& call) { Deliver(call); }});
   methods.Add("/metasrv.pb.PeerService/Call",
               {.answer = [this](const CallRef& call, std::string_view bytes) { Answer(call, bytes); }});
 }
 
 bool PeerTransport::Admit(net::ServerCall& call) const {
-  if (!on_message_) {
-    call.End(kNotRunning);
-    return false;
-  }
-  if (!options_.check_secret) return true;
-  const auto secret = call.head().Find(kSecretHeader);
-  const auto refusal = options_.check_secret(secret ? std::optional(std::string(*secret)) : std::nullopt, call.peer());
-  if (refusal) call.End({net::Code::kUnauthenticated, *refusal});
-  return !refusal;
+  if (!on_message_) call.End(kNotRunning);
+  return static_cast<bool>(on_message_);
 }
 
 void PeerTransport::Deliver(const CallRef& call) {

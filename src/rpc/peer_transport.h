@@ -19,11 +19,6 @@
 
 namespace metasrv::rpc {
 
-// Judges the raft secret that came with a stream or call (config-and-cli.md §7.5): the text to refuse it with, or
-// nothing. `secret` is unset when the header is absent.
-using SecretCheck =
-    std::function<std::optional<std::string>(const std::optional<std::string>& secret, const std::string& from)>;
-
 struct PeerTransportOptions {
   std::size_t message_bytes_max = std::size_t{32} << 20U;  // raft_grpc_max_message_size, of what is sent unasked
   // Of messages that wait for one peer. The one that goes beyond it is the last, so that a message of any size gets
@@ -33,8 +28,7 @@ struct PeerTransportOptions {
   std::uint64_t calls_max = 1'000'000'000;
   Duration reconnect_min = Duration::Millis(50);  // grows by half after each failure (operations.md §6.2)
   Duration reconnect_max = Duration::Seconds(1);
-  std::string secret = {};        // sent with every stream and call unless empty
-  SecretCheck check_secret = {};  // none: everything is accepted
+  std::string secret = {};  // sent with every stream and call unless empty
   // Adds to the reason for a failure what an operator should know.
   std::function<std::string(std::string reason)> explain = {};
   // Called when a peer that was or might have been reachable is not, once until it is reachable again.
@@ -73,7 +67,7 @@ class PeerTransport final : public io::Transport {
   PeerTransport(const PeerTransport&) = delete;
   PeerTransport& operator=(const PeerTransport&) = delete;
 
-  // What peers call, for the raft port. This outlives `methods`.
+  // What peers call, for the raft port. It admits every caller: server/access guards it. This outlives `methods`.
   void AddTo(net::Methods& methods);
 
   void Start(MessageHandler on_message, CallHandler on_call) override;

@@ -1,8 +1,10 @@
 #include "server/commands.h"
 
+#include <algorithm>
 #include <iostream>
 
 #include "server/api/version.h"
+#include "server/security/settings.h"
 #include "server/start_check.h"
 
 namespace metasrv::server {
@@ -28,6 +30,22 @@ std::string VersionLines() {
 
 void PrintValueWarnings(const Config& config) {
   for (const std::string& warning : config.value_warnings) std::cerr << "Warning: " << warning << "\n";
+  for (const access::Warning& warning : ConfigWarnings(config)) std::cerr << "Warning: " << ToString(warning) << "\n";
+}
+
+client::Access LoginOfCommand(const Config& config) {
+  client::Access access = client::Access::OfProcess();
+  const std::vector<access::Login> logins = LoginsOf(config);
+  const auto writer = std::ranges::find(logins, false, &access::Login::is_read_only);
+  const KvApiArguments& flags = config.kvapi;
+  if (const KvApiArguments defaults; flags.username != defaults.username || flags.password != defaults.password) {
+    access.user = flags.username;
+    access.password = flags.password;
+  } else if (writer != logins.end()) {
+    access.user = writer->user;
+    access.password = writer->password;
+  }
+  return access;
 }
 
 std::expected<void, std::string> RunCommand(const Config& config) {

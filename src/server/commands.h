@@ -3,6 +3,7 @@
 #include <expected>
 #include <string>
 
+#include "client/access.h"
 #include "server/config.h"
 
 namespace metasrv::server {
@@ -20,11 +21,15 @@ namespace metasrv::server {
 // stderr.
 [[nodiscard]] std::expected<std::string, std::string> RunKvApi(const Config& config, const std::string& operation);
 
+// The login of a command that calls a node: that of the flags, else the first configured one that may write, which
+// every node of the cluster has, else that of the environment.
+[[nodiscard]] client::Access LoginOfCommand(const Config& config);
+
 // Asks the members `leave_via` one after the other to remove node `leave_id` (§6.4). Errors: the text after "Error: ".
 // Requires: both are set.
-[[nodiscard]] std::expected<void, std::string> Leave(const RaftConfig& config);
+[[nodiscard]] std::expected<void, std::string> Leave(const Config& config);
 
-// Writes Config::value_warnings to standard error.
+// Writes Config::value_warnings and the ConfigWarnings about security to standard error.
 void PrintValueWarnings(const Config& config);
 
 }  // namespace metasrv::server

@@ -10,6 +10,7 @@
 
 #include "client/read_file.h"
 #include "server/config_rules.h"
+#include "server/security/validate.h"
 
 namespace metasrv::server {
 namespace {
@@ -145,6 +146,7 @@ std::expected<Config, std::string> LoadConfig(const CommandLine& command_line, c
   }
   if (auto done = ApplyEnvironment(environment, config); !done) return std::unexpected(done.error());
   if (auto done = ApplyFlags(command_line.flags, config); !done) return std::unexpected(done.error());
+  if (auto done = ReadSecretFiles(config); !done) return std::unexpected(done.error());
   if (auto done = NormaliseValues(config); !done) return std::unexpected(done.error());
   ApplyLogShorthands(config);
   return config;

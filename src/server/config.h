@@ -75,6 +75,14 @@ struct RaftConfig {
   std::optional<std::string> raft_secret;
   std::vector<std::string> raft_accepted_secrets;
   std::optional<bool> raft_secret_strict;
+  std::optional<std::string> raft_secret_file;            // ours
+  std::optional<std::string> raft_accepted_secrets_file;  // ours
+  // A second raft port with TLS, and how those of peers are dialled (docs/SECURITY.md).
+  std::optional<std::string> raft_tls_server_cert;
+  std::optional<std::string> raft_tls_server_key;
+  std::optional<std::uint64_t> raft_tls_port;
+  std::optional<std::string> raft_tls_client_root_ca_cert;
+  std::optional<std::string> raft_tls_client_domain_name;
   // Ours: TLS between nodes, docs/OPERATIONS.md. The first three together or none.
   std::string raft_tls_cert;
   std::string raft_tls_key;
@@ -85,6 +93,21 @@ struct RaftConfig {
   bool read_lease = false;                       // docs/decisions/0015
   std::uint64_t clock_drift_bound_ppm = 10'000;  // that no node's clock exceeds
   bool busy_poll = true;                         // docs/decisions/0040
+};
+
+// One of [[grpc_auth.credentials]].
+struct Credential {
+  std::string username;
+  std::optional<std::string> password;
+  std::optional<std::string> password_file;  // ours
+  bool read_only = false;                    // ours
+};
+
+// In the file only.
+struct GrpcAuthConfig {
+  bool is_present = false;
+  bool strict = false;
+  std::vector<Credential> credentials;
 };
 
 // Limits of watches; this server's own keys, in the file only.
@@ -122,6 +145,10 @@ struct Config {
   // This server's own keys, in the file only, like the limits (docs/OPERATIONS.md).
   std::optional<std::string> grpc_api_user;
   std::optional<std::string> grpc_api_password;
+  std::optional<std::string> grpc_api_password_file;
+  std::optional<std::uint64_t> grpc_api_token_ttl_secs;
+  std::optional<std::string> admin_api_login;  // "none", "orders" or "all"
+  GrpcAuthConfig grpc_auth;
   RequestLimits limits;
   std::uint64_t streams_per_connection_max = 100'000;
   std::optional<std::uint64_t> grpc_api_max_message_size;
@@ -140,6 +167,7 @@ struct Config {
   std::map<std::string, std::string> sources;  // by Setting::key, of what is not the default: "flag --id"
   std::vector<std::string> warnings;           // to be logged once a log exists
   std::vector<std::string> value_warnings;     // about repaired or ignored values; also for standard error
+  std::map<std::string, std::string> ignored_security_keys;  // unknown or misplaced, each with its remedy
 };
 
 // A defaulted configuration; raft_advertise_host is the machine's host name.

@@ -33,6 +33,10 @@ void AddTopLevel(Config& c, std::vector<Setting>& out) {
         "Bytes of memory; default: the cgroup or resource limit, at most a quarter of the RAM", kMemoryBytes},
        {"grpc_api_user", nullptr, kNone, &c.grpc_api_user, ""},
        {"grpc_api_password", nullptr, kNone, &c.grpc_api_password, ""},
+       {"grpc_api_password_file", nullptr, kNone, &c.grpc_api_password_file, ""},
+       {"grpc_api_token_ttl_secs", nullptr, kNone, &c.grpc_api_token_ttl_secs, ""},
+       {"admin_api_login", nullptr, kNone, &c.admin_api_login, ""},
+       {"grpc_auth.strict", nullptr, kNone, &c.grpc_auth.strict, ""},
        {"grpc_limits.key_bytes_max", nullptr, kNone, &c.limits.key_bytes_max, ""},
        {"grpc_limits.value_bytes_max", nullptr, kNone, &c.limits.value_bytes_max, ""},
        {"grpc_limits.txn_operations_max", nullptr, kNone, &c.limits.txn_operations_max, ""},
@@ -97,6 +101,17 @@ void AddMembership(RaftConfig& r, std::vector<Setting>& out) {
         "Also speak plain text, while not every node has TLS"},
        {"raft_config.raft_tls_domain", "RAFT_TLS_DOMAIN", kValue, &r.raft_tls_domain,
         "Name in every node's certificate, when it is not the host that is dialled", HeaderText}});
+}
+
+void AddRaftSecurity(RaftConfig& r, std::vector<Setting>& out) {
+  out.insert(out.end(),
+             {{"raft_config.raft_secret_file", nullptr, kNone, &r.raft_secret_file, ""},
+              {"raft_config.raft_accepted_secrets_file", nullptr, kNone, &r.raft_accepted_secrets_file, ""},
+              {"raft_config.raft_tls_server_cert", nullptr, kNone, &r.raft_tls_server_cert, ""},
+              {"raft_config.raft_tls_server_key", nullptr, kNone, &r.raft_tls_server_key, ""},
+              {"raft_config.raft_tls_port", nullptr, kNone, &r.raft_tls_port, ""},
+              {"raft_config.raft_tls_client_root_ca_cert", nullptr, kNone, &r.raft_tls_client_root_ca_cert, ""},
+              {"raft_config.raft_tls_client_domain_name", nullptr, kNone, &r.raft_tls_client_domain_name, ""}});
 }
 
 void AddTunables(RaftConfig& r, std::vector<Setting>& out) {
@@ -178,6 +193,7 @@ std::vector<Setting> SettingsOf(Config& config) {
   AddTopLevel(config, settings);
   AddLog(config, settings);
   AddMembership(config.raft, settings);
+  AddRaftSecurity(config.raft, settings);
   AddTunables(config.raft, settings);
   AddWatch(config.watch, settings);
   AddKvApi(config.kvapi, settings);

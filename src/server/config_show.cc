@@ -44,13 +44,26 @@ Json TlsJson(const std::string& cert, const std::string& key, const std::string&
   return json;
 }
 
+Json AuthJson(const GrpcAuthConfig& auth) {
+  Json credentials = Json::array();
+  for (const Credential& credential : auth.credentials) {
+    credentials.push_back({{"username", credential.username}, {"password", kRedacted}});
+    if (credential.read_only) credentials.back()["read_only"] = true;
+  }
+  return {{"strict", auth.strict}, {"credentials", std::move(credentials)}};
+}
+
 Json GrpcJson(const Config& c) {
   const auto listen = SplitHostPort(c.grpc_api_address);
-  return {{"listen_host", listen ? Json(listen->host) : Json(nullptr)},
-          {"listen_port", listen ? Json(listen->port) : Json(nullptr)},
-          {"advertise_host", OrNull(c.grpc_api_advertise_host)},
-          {"tls", TlsJson(c.grpc_tls_server_cert, c.grpc_tls_server_key, c.grpc_tls_client_ca)},
-          {"max_message_size", OrNull(c.grpc_api_max_message_size)}};
+  Json json = {{"listen_host", listen ? Json(listen->host) : Json(nullptr)},
+               {"listen_port", listen ? Json(listen->port) : Json(nullptr)},
+               {"advertise_host", OrNull(c.grpc_api_advertise_host)},
+               {"tls", TlsJson(c.grpc_tls_server_cert, c.grpc_tls_server_key, c.grpc_tls_client_ca)},
+               {"max_message_size", OrNull(c.grpc_api_max_message_size)}};
+  if (c.grpc_api_user) json["login"] = {{"user", *c.grpc_api_user}, {"password", kRedacted}};
+  if (c.grpc_auth.is_present) json["auth"] = AuthJson(c.grpc_auth);
+  if (c.grpc_api_token_ttl_secs) json["token_ttl_secs"] = *c.grpc_api_token_ttl_secs;
+  return json;
 }
 
 Json RaftStorageJson(const RaftConfig& r) {
@@ -92,6 +105,11 @@ Json RaftJson(const RaftConfig& r) {
   AddIfSet(json, "raft_tls_key", r.raft_tls_key);
   AddIfSet(json, "raft_tls_ca", r.raft_tls_ca);
   AddIfSet(json, "raft_tls_domain", r.raft_tls_domain);
+  AddIfSet(json, "raft_tls_server_cert", r.raft_tls_server_cert.value_or(""));
+  AddIfSet(json, "raft_tls_server_key", r.raft_tls_server_key.value_or(""));
+  if (r.raft_tls_port) json["raft_tls_port"] = *r.raft_tls_port;
+  AddIfSet(json, "raft_tls_client_root_ca_cert", r.raft_tls_client_root_ca_cert.value_or(""));
+  AddIfSet(json, "raft_tls_client_domain_name", r.raft_tls_client_domain_name.value_or(""));
   if (r.raft_tls_optional) json["raft_tls_optional"] = true;
   if (r.max_applied_log_bytes_to_keep) json["max_applied_log_bytes_to_keep"] = *r.max_applied_log_bytes_to_keep;
   return json;
@@ -135,6 +153,7 @@ std::string ShowConfig(const Config& config) {
   json["admin"] = {
       {"api_address", config.admin_api_address},
       {"tls", TlsJson(config.admin_tls_server_cert, config.admin_tls_server_key, config.admin_tls_client_ca)}};
+  AddIfSet(json["admin"], "login", config.admin_api_login.value_or(""));
   json["service"] = {{"grpc", GrpcJson(config)}, {"raft_config", RaftJson(config.raft)}};
   if (config.memory_budget) json["memory_budget"] = *config.memory_budget;
   return json.dump(2, ' ', false, Json::error_handler_t::replace);

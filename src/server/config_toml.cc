@@ -9,6 +9,7 @@
 #include "common/text_encoding.h"
 #include "common/utf8.h"
 #include "server/config.h"
+#include "server/security/validate.h"
 
 namespace metasrv::server {
 namespace {
@@ -73,8 +74,9 @@ struct NodeAssigner {
   }
 };
 
-constexpr std::array<std::string_view, 7> kTables{"log",         "log.file", "log.stderr", "log.storage",
-                                                  "raft_config", "watch",    "grpc_limits"};
+constexpr std::array<std::string_view, 8> kTables{"log",         "log.file", "log.stderr",  "log.storage",
+                                                  "raft_config", "watch",    "grpc_limits", "grpc_auth"};
+constexpr const char* kCredentials = "grpc_auth.credentials";
 
 // Sub-tables are demanded to be tables even when no key of them is read.
 Result CheckTables(const toml::table& root) {
@@ -85,18 +87,63 @@ Result CheckTables(const toml::table& root) {
   return {};
 }
 
+// Notes the keys in and below `node` that look like security. False when there is none.
+bool CollectSecurityKeys(const std::string& path, const toml::node& node, Config& config) {
+  bool has_some = false;
+  if (const auto* table = node.as_table()) {
+    for (const auto& [key, below] : *table)
+      has_some |= CollectSecurityKeys(path + "." + std::string(key.str()), below, config);
+  } else if (node.is_array_of_tables()) {
+    for (const toml::node& below : *node.as_array()) has_some |= CollectSecurityKeys(path, below, config);
+  }
+  if (has_some) return true;
+  const auto remedy = RemedyOfSecurityKey(path);
+  if (remedy) config.ignored_security_keys.emplace(path, *remedy);
+  return remedy.has_value();
+}
+
 void CollectUnknown(const toml::table& table, const std::string& prefix, const std::set<std::string>& known,
-                    std::vector<std::string>& warnings) {
+                    Config& config) {
   for (const auto& [key, node] : table) {
     const std::string path = prefix + std::string(key.str());
     // Only a quoted key holds a dot; it is none of ours, whatever it looks like.
     const bool quoted = key.str().find('.') != std::string_view::npos;
     if (!quoted && std::ranges::find(kTables, path) != kTables.end()) {
-      CollectUnknown(*node.as_table(), path + ".", known, warnings);
-    } else if (quoted || !known.contains(path)) {
-      warnings.push_back("configuration key `" + path + "` is not used and was ignored");
+      CollectUnknown(*node.as_table(), path + ".", known, config);
+    } else if ((quoted || !known.contains(path)) && !CollectSecurityKeys(path, node, config)) {
+      config.warnings.push_back("configuration key `" + path + "` is not used and was ignored");
     }
   }
+}
+
+Result ApplyCredential(const toml::table& table, Config& config) {
+  Credential& credential = config.grpc_auth.credentials.emplace_back();
+  const std::string prefix = std::string(kCredentials) + ".";
+  std::set<std::string> known;
+  for (const auto& [name, field] : {std::pair<const char*, Field>{"username", &credential.username},
+                                    {"password", &credential.password},
+                                    {"password_file", &credential.password_file},
+                                    {"read_only", &credential.read_only}}) {
+    const std::string& key = *known.insert(prefix + name).first;
+    const toml::node* const node = table.get(name);
+    if (auto done = node == nullptr ? Result() : std::visit(NodeAssigner{key.c_str(), *node}, field); !done)
+      return done;
+  }
+  CollectUnknown(table, prefix, known, config);
+  return {};
+}
+
+Result ApplyCredentials(const toml::table& root, Config& config) {
+  config.grpc_auth.is_present = root.contains("grpc_auth");
+  const toml::node* const list = root.at_path(kCredentials).node();
+  if (list == nullptr) return {};
+  const char* const expected = "an array of tables, [[grpc_auth.credentials]]";
+  if (!list->is_array()) return std::unexpected(TypeError(kCredentials, expected, *list));
+  for (const toml::node& item : *list->as_array()) {
+    if (!item.is_table()) return std::unexpected(TypeError(kCredentials, expected, item));
+    if (auto done = ApplyCredential(*item.as_table(), config); !done) return done;
+  }
+  return {};
 }
 
 // The end of the string that begins at `at`, or of its line or the text if it has none.
@@ -143,7 +190,7 @@ Result CheckSize(std::string_view text) {
 
 Result ApplyTable(const toml::table& root, Config& config) {
   if (auto done = CheckTables(root); !done) return done;
-  std::set<std::string> known{"config_file", "log.storage.params"};
+  std::set<std::string> known{"config_file", "log.storage.params", kCredentials};
   for (const Setting& setting : SettingsOf(config)) {
     if (setting.key[0] == '.') continue;
     known.insert(setting.key);
@@ -153,8 +200,8 @@ Result ApplyTable(const toml::table& root, Config& config) {
     if (setting.key == std::string_view("raft_config.id")) config.id_was_given = true;
     config.sources[setting.key] = "file " + config.config_file;
   }
-  CollectUnknown(root, "", known, config.warnings);
-  return {};
+  CollectUnknown(root, "", known, config);
+  return ApplyCredentials(root, config);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "common/utf8.h"
 #include "server/config_rules.h"
+#include "server/security/validate.h"
 
 namespace metasrv::server {
 namespace {
@@ -53,7 +54,7 @@ Result ValidateSecurity(const Config& config) {
   if (!config.admin_tls_client_ca.empty() && !admin_tls) {
     return std::unexpected("`admin_tls_client_ca` needs `admin_tls_server_cert` and `admin_tls_server_key`");
   }
-  return {};
+  return ValidateLogins(config);
 }
 
 Result ValidateRaftTls(const RaftConfig& raft) {
@@ -153,6 +154,7 @@ std::expected<void, std::string> ValidateRaft(const Config& config, bool initial
   const RaftConfig& raft = config.raft;
   if (auto done = ValidateSecrets(raft); !done) return done;
   if (auto done = ValidateRaftTls(raft); !done) return done;
+  if (auto done = ValidateRaftTlsPort(raft); !done) return done;
   if (!raft.leave_via.empty()) {
     if (!raft.leave_id) {
       return std::unexpected(

@@ -76,6 +76,7 @@ class Judge {
         JudgeMember(member, informed->entries);
       }
     }
+    JudgeAccess();
     JudgeVersions();
     JudgeClocks();
     std::ranges::stable_sort(findings_, std::greater(), &Finding::is_urgent);
@@ -142,6 +143,20 @@ class Judge {
   // The list itself shows who is in another cluster.
   [[nodiscard]] bool HasStrays() const {
     return std::ranges::any_of(members_, [&](const MemberView& member) { return IsStray(member, cluster_); });
+  }
+
+  // Members that are configured alike share one finding.
+  void JudgeAccess() {
+    std::map<std::pair<std::string, std::string>, std::string> ids;
+    for (const MemberView& member : members_) {
+      for (const access::Warning& warning : member.access_warnings) {
+        std::string& list = ids[{warning.text, warning.remedy}];
+        list += (list.empty() ? "" : ", ") + std::to_string(member.id);
+      }
+    }
+    for (const auto& [warning, list] : ids) {
+      Add(false, (list.contains(',') ? "Nodes " : "Node ") + list + ": " + warning.first + ".", warning.second);
+    }
   }
 
   void JudgeVersions() {

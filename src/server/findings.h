@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "server/access/exposure.h"
+
 namespace metasrv::server {
 
 // A member as the others and it itself describe it. Members that do not answer have only the first three.
@@ -28,6 +30,7 @@ struct MemberView {
   std::uint64_t disputes = 0;
   bool installing = false;
   std::uint64_t clock_ms = 0;  // its wall clock when it was asked, in ms since 1970; 0: not told
+  std::vector<access::Warning> access_warnings;
 };
 
 // What is not well, in a sentence, and what to do about it.

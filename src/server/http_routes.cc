@@ -7,7 +7,6 @@ namespace metasrv::server {
 net::HttpHandler ServeRoutes(HttpRoutes routes, io::Aside& aside) {
   const auto shared = std::make_shared<const HttpRoutes>(std::move(routes));
   return [shared, &aside](net::HttpRequest request, const net::HttpAnswer& answer) {
-    if (request.method != "GET" && request.method != "HEAD") return answer({405, "method not allowed"});
     if (const auto quick = shared->quick.find(request.path); quick != shared->quick.end()) {
       return answer(quick->second(request.query));
     }

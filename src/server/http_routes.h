@@ -25,7 +25,7 @@ struct HttpRoutes {
   std::map<std::string, Route> blocking = {};  // off the loop; may wait for it
 };
 
-// Answers GET and HEAD; anything else is 404 or 405 (operations.md §3.1). `aside` outlives the handler.
+// Answers whatever the method and the caller: access::Gate guards it. `aside` outlives the handler.
 [[nodiscard]] net::HttpHandler ServeRoutes(HttpRoutes routes, io::Aside& aside);
 
 }  // namespace metasrv::server

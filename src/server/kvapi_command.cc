@@ -33,18 +33,9 @@ Json RecordOrNull(const meta::StreamItem& item) {
   return item.has_value() ? Printed(Json::parse(backup::ToJson(item.value()))) : Json(nullptr);
 }
 
-// As who to call the server that the configuration names: as the flags say, else as the configured login, which every
-// node of the cluster has. What the environment says of TLS counts (client::Access), else the port's own files.
+// What the environment says of TLS counts (client::Access), else the port's own files.
 client::Access AccessOf(const Config& config) {
-  client::Access access = client::Access::FromEnvironment();
-  const KvApiArguments& flags = config.kvapi;
-  if (const KvApiArguments defaults; flags.username != defaults.username || flags.password != defaults.password) {
-    access.user = flags.username;
-    access.password = flags.password;
-  } else if (config.grpc_api_user && config.grpc_api_password) {
-    access.user = *config.grpc_api_user;
-    access.password = *config.grpc_api_password;
-  }
+  client::Access access = LoginOfCommand(config);
   const TlsFiles files{config.grpc_tls_server_cert, config.grpc_tls_server_key, config.grpc_tls_client_ca};
   if (!access.tls_ca.empty() || !files.enabled()) return access;
   access.tls_ca = files.cert;

@@ -6,6 +6,8 @@
 #include "backup/request_json.h"
 #include "client/channel.h"
 #include "meta.grpc.pb.h"
+#include "net/text.h"
+#include "server/access/gate.h"
 #include "server/commands.h"
 #include "server/log.h"
 #include "server/raft_tls.h"
@@ -35,11 +37,14 @@ std::string Describe(const std::string& error_json) {
 using Credentials = std::shared_ptr<grpc::ChannelCredentials>;
 
 std::expected<void, std::string> LeaveVia(const RaftConfig& config, const Credentials& credentials,
-                                          const std::string& address) {
+                                          const client::Access& login, const std::string& address) {
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + kTimeout);
   context.set_wait_for_ready(false);
   if (config.raft_secret) context.AddMetadata("x-databend-meta-raft-secret", *config.raft_secret);
+  if (!login.password.empty()) {
+    context.AddMetadata(access::kAuthorizationHeader, "Basic " + net::EncodeBase64(login.user + ":" + login.password));
+  }
   meta::RaftRequest request;
   request.set_data(backup::LeaveRequestJson(1, NodeId(*config.leave_id)));
   meta::RaftReply reply;
@@ -57,14 +62,17 @@ std::expected<void, std::string> LeaveVia(const RaftConfig& config, const Creden
 
 }  // namespace
 
-std::expected<void, std::string> Leave(const RaftConfig& config) {
+std::expected<void, std::string> Leave(const Config& whole) {
+  const RaftConfig& config = whole.raft;
+  // A secret proves enough, and the password need not travel.
+  const client::Access login = config.raft_secret ? client::Access() : LoginOfCommand(whole);
   const std::string id = std::to_string(*config.leave_id);
   const auto credentials = RaftChannelCredentials(config);
   if (!credentials) return std::unexpected(credentials.error());
   std::string addresses;
   std::string errors;
   for (const std::string& address : config.leave_via) {
-    auto left = LeaveVia(config, *credentials, address);
+    auto left = LeaveVia(config, *credentials, login, address);
     if (left) {
       LogInfo("node Some(" + id + ") has left cluster");
       return {};

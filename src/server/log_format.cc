@@ -3,6 +3,7 @@
 #include <ctime>
 #include <nlohmann/json.hpp>
 
+#include "common/escape.h"
 #include "server/log.h"
 
 namespace metasrv::server {
@@ -26,9 +27,7 @@ std::string Timestamp(std::int64_t seconds, std::int64_t micros) {
 
 std::string_view BaseName(std::string_view path) { return path.substr(path.find_last_of('/') + 1); }
 
-}  // namespace
-
-std::string FormatRecord(std::string_view format, const LogRecord& record) {
+std::string FormatUnescaped(std::string_view format, const LogRecord& record) {
   if (format == "identical") return std::string(record.message);
   const std::string time = Timestamp(record.seconds, record.micros);
   if (format == "json") {
@@ -40,6 +39,13 @@ std::string FormatRecord(std::string_view format, const LogRecord& record) {
   level.insert(0, 5 - level.size(), ' ');
   return time + " " + level + " " + std::string(record.source) + ": " + std::string(BaseName(record.file)) + ":" +
          std::to_string(record.line) + " " + std::string(record.message);
+}
+
+}  // namespace
+
+// Messages quote callers, so each record must stay one line of visible characters.
+std::string FormatRecord(std::string_view format, const LogRecord& record) {
+  return EscapeControls(FormatUnescaped(format, record), LineFeeds::kEscaped);
 }
 
 }  // namespace metasrv::server

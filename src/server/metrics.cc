@@ -6,7 +6,9 @@
 #include <prometheus/registry.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
+#include <utility>
 
 #include "node/addresses.h"
 #include "server/api/status_text.h"
@@ -106,7 +108,8 @@ void AppendPeerFamilies(const node::NodeStatus& status, const PeerFigures& peers
   MetricFamily sent{"metasrv_raft_network_sent_bytes", "Bytes sent to peers", MetricType::Counter, {}};
   MetricFamily failed{"metasrv_raft_network_sent_failures", "Failed sends to peers", MetricType::Counter, {}};
   for (const auto& [endpoint, figures] : peers.peers) {
-    const auto labels = PeerLabels(status, endpoint);
+    auto labels = PeerLabels(status, endpoint);
+    labels[1].value = ToString(figures.dialled_at.value_or(endpoint));
     const std::string to = labels[0].value.empty() ? labels[1].value : labels[0].value;
     auto& connection = active.metric.emplace_back();
     connection.label = labels;
@@ -201,11 +204,6 @@ void NameSenders(const std::map<NodeId, meta::Node>& nodes, std::vector<MetricFa
 struct Metrics::Impl {
   CallCounts calls;
   prometheus::Registry registry;
-  prometheus::Family<prometheus::Counter>& unauthenticated =
-      prometheus::BuildCounter()
-          .Name("metasrv_raft_network_unauthenticated_passed")
-          .Help("Raft calls let through without an accepted secret")
-          .Register(registry);
 };
 
 Metrics::Metrics() : impl_(std::make_unique<Impl>()) {}
@@ -214,8 +212,32 @@ Metrics::~Metrics() = default;
 CallCounts& Metrics::calls() { return impl_->calls; }
 const CallCounts& Metrics::calls() const { return impl_->calls; }
 
-void Metrics::UnauthenticatedPassed(const std::string& reason) {
-  impl_->unauthenticated.Add({{"reason", reason}}).Increment();
+void Metrics::Count(AccessCounter counter, const std::string& label) {
+  struct Family {
+    const char* name;
+    const char* label;
+    const char* help;
+  };
+  static constexpr std::array<Family, 5> kFamilies{{
+      {"metasrv_meta_network_authenticated", "username", "Handshakes with the right password"},
+      {"metasrv_meta_network_unauthenticated_passed", "reason", "Handshakes let through without the right password"},
+      {"metasrv_raft_network_unauthenticated_passed", "reason", "Raft calls let through without an accepted secret"},
+      {"metasrv_raft_network_unauthenticated_refused", "reason", "Raft calls refused without an accepted secret"},
+      {"metasrv_server_access_refused", "kind", "Logins and calls that the access policy has refused"},
+  }};
+  const Family& family = kFamilies.at(std::to_underlying(counter));
+  auto& series = prometheus::BuildCounter().Name(family.name).Help(family.help).Register(impl_->registry);
+  series.Add({{family.label, label}}).Increment();
+}
+
+void Metrics::SetExposures(const std::vector<access::Exposure>& exposures) {
+  auto& family = prometheus::BuildGauge()
+                     .Name("metasrv_server_access_open")
+                     .Help("1 when a caller without credentials can read, write or give orders through the port")
+                     .Register(impl_->registry);
+  for (const access::Exposure& exposure : exposures) {
+    family.Add({{"port", exposure.port}, {"action", exposure.ability}}).Set(exposure.is_open ? 1 : 0);
+  }
 }
 
 void Metrics::SetMemoryBudget(std::uint64_t bytes) {

@@ -3,12 +3,14 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/ids.h"
 #include "node/client_api.h"
+#include "server/access/exposure.h"
 #include "server/call_counts.h"
 #include "server/trace_metrics.h"
 
@@ -21,6 +23,7 @@ struct PeerFigures {
     std::uint64_t sent_bytes = 0;
     std::uint64_t failures = 0;
     std::uint64_t connect_failures = 0;
+    std::optional<Endpoint> dialled_at = {};  // none: its raft address
   };
   std::map<Endpoint, Peer> peers;
 };
@@ -53,6 +56,8 @@ struct NodeFigures {
   LoopFigures loop = {};
 };
 
+enum class AccessCounter : std::uint8_t { kAuthenticated, kPasswordWaived, kSecretWaived, kSecretRefused, kRefused };
+
 // The counters of this process and their exposition (operations.md §4). Thread-safe.
 class Metrics {
  public:
@@ -64,8 +69,9 @@ class Metrics {
   // Changed on the node's loop only.
   [[nodiscard]] CallCounts& calls();
   [[nodiscard]] const CallCounts& calls() const;
-  // A raft call without an accepted secret was let through; `reason` is "missing" or "unaccepted".
-  void UnauthenticatedPassed(const std::string& reason);
+  // `label`: the value of the counter's only label. A series exists from its first event on.
+  void Count(AccessCounter counter, const std::string& label);
+  void SetExposures(const std::vector<access::Exposure>& exposures);
   void SetMemoryBudget(std::uint64_t bytes);
 
   // OpenMetrics text: the counters above, those of `events`, and what the node, its disk and the raft port report.

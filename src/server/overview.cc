@@ -51,6 +51,9 @@ MemberView ViewOf(const node::MemberReport& member, const Json& report) {
   view.disputes = Get<std::uint64_t>(report, "disputes");
   view.installing = Get<bool>(report, "installing");
   view.clock_ms = Get<std::uint64_t>(report, "clock_ms");
+  for (const Json& warning : report.value("access_warnings", Json::array())) {
+    view.access_warnings.push_back({Get<std::string>(warning, "text"), Get<std::string>(warning, "remedy")});
+  }
   return view;
 }
 

@@ -38,12 +38,18 @@ std::string RemedyOfAddress(const std::string& reason) {
   if (SaysOneOf(reason, {"Domain name not found", "DNS resolution failed"})) {
     return "correct the name, or add it to DNS or /etc/hosts";
   }
+  if (SaysOneOf(reason, {"this node has a login"}))
+    return "name the configuration file with -c, or log in with --username and --password";
   if (SaysOneOf(reason, {"raft secret is"})) return "set `raft_secret` here to one of its `raft_accepted_secrets`";
   return "";
 }
 
 std::string RemedyOf(const RaftConfig& config, const std::string& reason) {
   const bool tls = RaftTlsFiles(config).enabled();
+  if (config.raft_tls_client_root_ca_cert && !tls && SaysOneOf(reason, {"certificate verify failed"})) {
+    return "that node's `raft_tls_server_cert` must come from `raft_tls_client_root_ca_cert`, and be for "
+           "`raft_tls_client_domain_name` or else for its host";
+  }
   if (SaysOneOf(reason, {"Socket closed", "Connection reset", "Broken pipe", "closed the connection", "speaks TLS"})) {
     if (tls) return "does that node refuse the certificate " + config.raft_tls_cert + "? Its log tells why";
     return "if that node has TLS between nodes, this one needs `raft_tls_cert`, `raft_tls_key` and `raft_tls_ca`, too";
@@ -67,6 +73,38 @@ std::string RemedyOf(const RaftConfig& config, const std::string& reason) {
 TlsFiles RaftTlsFiles(const RaftConfig& config) {
   return {config.raft_tls_cert, config.raft_tls_key, config.raft_tls_ca,
           "`raft_tls_cert`",    "`raft_tls_key`",    "`raft_tls_ca`"};
+}
+
+bool DemandsNodeCertificates(const RaftConfig& config) {
+  return RaftTlsFiles(config).enabled() && !config.raft_tls_optional;
+}
+
+std::optional<Endpoint> RaftTlsAdvertiseAddress(const RaftConfig& config) {
+  if (!config.raft_tls_port || !config.raft_tls_server_cert) return std::nullopt;
+  return Endpoint{config.raft_advertise_host, static_cast<std::uint16_t>(*config.raft_tls_port)};
+}
+
+TlsFiles RaftTlsPortFiles(const RaftConfig& config) {
+  return {config.raft_tls_server_cert.value_or(""),
+          config.raft_tls_server_key.value_or(""),
+          DemandsNodeCertificates(config) ? config.raft_tls_ca : "",
+          "`raft_tls_server_cert`",
+          "`raft_tls_server_key`",
+          "`raft_tls_ca`"};
+}
+
+TlsFiles RaftTlsDialFiles(const RaftConfig& config) {
+  TlsFiles files = RaftTlsFiles(config);
+  files.ca = config.raft_tls_client_root_ca_cert.value_or("");
+  files.ca_setting = "`raft_tls_client_root_ca_cert`";
+  return files;
+}
+
+Checked CheckRaftDialling(const RaftConfig& config) {
+  if (auto checked = CheckAuthorities(RaftTlsDialFiles(config)); !checked) {
+    return std::unexpected("raft TLS: " + checked.error());
+  }
+  return CheckRaftTls(config, PeerRole::kMember);
 }
 
 Checked CheckRaftTls(const RaftConfig& config, PeerRole role) {

@@ -2,6 +2,7 @@
 
 #include <expected>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "server/config.h"
@@ -19,6 +20,17 @@ namespace metasrv::server {
 // text, which is what an attacker would ask for, unless `raft_tls_optional` allows it for a rolling restart.
 
 [[nodiscard]] TlsFiles RaftTlsFiles(const RaftConfig& config);
+// The raft ports speak nothing but mutual TLS.
+[[nodiscard]] bool DemandsNodeCertificates(const RaftConfig& config);
+
+// The second raft port, as upstream has it: TLS without clients' certificates, unless the first port demands them.
+// None when it is off.
+[[nodiscard]] std::optional<Endpoint> RaftTlsAdvertiseAddress(const RaftConfig& config);
+[[nodiscard]] TlsFiles RaftTlsPortFiles(const RaftConfig& config);
+// For dialling the second port of peers; without `ca` that is off.
+[[nodiscard]] TlsFiles RaftTlsDialFiles(const RaftConfig& config);
+// Of all files that a member dials with. Errors: as of CheckRaftTls.
+[[nodiscard]] std::expected<void, std::string> CheckRaftDialling(const RaftConfig& config);
 
 // That the files can work, for a process with this role; a member is dialled by others, too, under its advertised name.
 // Errors: which file or name is wrong, and what to do about it.

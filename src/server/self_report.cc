@@ -58,8 +58,9 @@ Json HistoryJson(const CallHistory& history) {
 
 }  // namespace
 
-SelfReport::SelfReport(const Metrics& metrics, io::EventLoop& loop, const io::Clock& clock)
-    : metrics_(metrics), clock_(clock), timer_(loop) {}
+SelfReport::SelfReport(const Metrics& metrics, io::EventLoop& loop, const io::Clock& clock,
+                       std::function<access::Report()> access)
+    : metrics_(metrics), clock_(clock), access_(std::move(access)), timer_(loop) {}
 
 void SelfReport::Start() {
   const Instant now = clock_.Now();
@@ -94,6 +95,11 @@ std::string SelfReport::Json(const node::NodeStatus& status) const {
                                  {"operations", sm::LaterOperations()},
                                  {"step_seconds", kStep.millis() / 1000},
                                  {"history", HistoryJson(history_)}};
+  const access::Report access = access_();
+  json["access"] = access.ports;
+  for (const access::Warning& warning : access.warnings) {
+    json["access_warnings"].push_back({{"text", warning.text}, {"remedy", warning.remedy}});
+  }
   if (!status.waiting.empty()) json["waiting"] = status.waiting;
   return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }

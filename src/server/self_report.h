@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "io/clock.h"
@@ -16,7 +17,8 @@ namespace metasrv::server {
 class SelfReport {
  public:
   // Everything borrowed outlives this.
-  SelfReport(const Metrics& metrics, io::EventLoop& loop, const io::Clock& clock);
+  SelfReport(const Metrics& metrics, io::EventLoop& loop, const io::Clock& clock,
+             std::function<access::Report()> access);
 
   // Counts calls from now on.
   void Start();
@@ -26,6 +28,7 @@ class SelfReport {
  private:
   const Metrics& metrics_;
   const io::Clock& clock_;
+  const std::function<access::Report()> access_;
   node::Timer timer_;
   Instant counted_at_;
   CallHistory history_;

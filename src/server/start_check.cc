@@ -37,7 +37,8 @@ TlsFiles AdminTlsFiles(const Config& config) {
 Checked CheckStart(const Config& config, bool has_data) {
   if (auto valid = ValidateRaft(config, has_data); !valid) return valid;
   if (!config.raft.leave_via.empty()) return {};  // it opens no port
-  if (auto valid = CheckRaftTls(config.raft, PeerRole::kMember); !valid) return valid;
+  if (auto valid = CheckRaftDialling(config.raft); !valid) return valid;
+  if (auto valid = CheckPort(RaftTlsPortFiles(config.raft), "bind raft service"); !valid) return valid;
   if (auto valid = CheckPort(AdminTlsFiles(config), "Failed to start http server"); !valid) return valid;
   return CheckPort(ClientTlsFiles(config), "Databend meta service error");
 }

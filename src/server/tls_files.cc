@@ -107,6 +107,10 @@ Checked CheckTlsFiles(const TlsFiles& files) {
     return std::unexpected(problem + Named{files.key, files.key_setting}.Remedy("name the files of one pair in") +
                            (files.cert_setting.empty() ? "" : " and " + files.cert_setting));
   }
+  return CheckAuthorities(files);
+}
+
+Checked CheckAuthorities(const TlsFiles& files) {
   if (files.ca.empty()) return {};
   const auto authorities = ReadCertificates({files.ca, files.ca_setting});
   if (!authorities) return std::unexpected(authorities.error());

@@ -24,6 +24,9 @@ struct TlsFiles {
 // every connection. Errors: what is wrong with which file, and which setting names it. Requires: enabled().
 [[nodiscard]] std::expected<void, std::string> CheckTlsFiles(const TlsFiles& files);
 
+// The part of that which concerns `ca`.
+[[nodiscard]] std::expected<void, std::string> CheckAuthorities(const TlsFiles& files);
+
 // What a certificate will be used for between equals, each of which trusts the same authorities.
 enum class PeerRole : unsigned char {
   kCaller,  // only calls

@@ -55,6 +55,7 @@ std::optional<std::string> WhyUnreadable(const pb::Command& command) {
                                                             {"node's name", node.name()},
                                                             {"node's Raft host", node.addr()},
                                                             {"node's gRPC address", node.grpc_api_advertise_address()},
+                                                            {"node's TLS address", node.raft_tls_advertise_address()},
                                                             {"feature", command.set_feature().feature()}};
   for (const auto& [what, text] : texts) {
     if (!IsUtf8(text)) return std::string("the ") + what + " is not UTF-8: '" + Escaped(text) + "'";

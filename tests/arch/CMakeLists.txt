@@ -6,7 +6,7 @@
 find_program(PYTHON3 NAMES python3 REQUIRED)
 get_property(layers GLOBAL PROPERTY METASRV_LAYERS)
 # server_api is not among them: its JSON library asks for the locale.
-set(pure_layers common consensus net sm rpc lifecycle node io_sim simulation)
+set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access simulation)
 
 function(arch_test name)
   add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")

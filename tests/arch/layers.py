@@ -19,7 +19,7 @@ THIRD_PARTY = {
     "lua": r"/lua5\.4/",
     "openssl": r"/openssl/",
     "nghttp2": r"/nghttp2/",
-    "http_parser": r"/http_parser\.h$",
+    "beast": r"/boost/beast/",
     "zstd": r"/zstd(_errors)?\.h$",
     "zlib": r"/(zlib|zconf)\.h$",
     "gtest": r"/gtest/|/gmock/",
@@ -34,7 +34,7 @@ SERVICES = r"src/proto/\w+\.grpc\.pb\.h"
 LAYERS = {
     "common": ([r"src/common/"], set()),
     "consensus": ([r"src/common/", r"src/consensus/"], set()),
-    "net": ([r"src/common/", r"src/net/"], {"nghttp2", "http_parser"}),
+    "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast"}),
     "client": ([r"src/common/", r"src/client/", MESSAGES, SERVICES], {"protobuf", "grpc", "absl", "openssl"}),
     "usage": ([r"src/common/", r"src/usage/"], {"cli11"}),
     "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], set()),
@@ -49,8 +49,9 @@ LAYERS = {
     "io_posix": ([r"src/common/", r"src/io/\w+\.h", r"src/io/posix/", VALUES_OF_CONSENSUS], {"openssl"}),
     "io_real": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/posix/", r"src/io/real/",
                  VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "rocksdb"}),
+    "server_access": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/server/access/"], {"openssl"}),
     "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
-                    r"src/net/", r"src/server/api/", MESSAGES], {"protobuf", "openssl", "nlohmann"}),
+                    r"src/net/", r"src/server/(access|api)/", MESSAGES], {"protobuf", "nlohmann"}),
     "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
                 r"src/net/", r"src/client/", r"src/usage/", r"src/server/", MESSAGES, SERVICES],
                {"protobuf", "grpc", "absl", "spdlog", "toml", "cli11", "prometheus", "openssl", "nlohmann", "zlib"}),
@@ -61,11 +62,11 @@ LAYERS = {
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, SERVICES],
               {"protobuf", "grpc", "absl", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
-                    r"src/backup/", r"src/net/", r"src/rpc/", r"src/server/api/", r"sim/", MESSAGES], {"protobuf"}),
+                    r"src/backup/", r"src/net/", r"src/rpc/", r"src/server/(access|api)/", r"sim/", MESSAGES], {"protobuf"}),
 }
 
 # Layers that run the same in both worlds, or are the virtual one: time, randomness, threads and the outside are arguments.
-PURE = ["common", "consensus", "net", "sm", "rpc", "lifecycle", "node", "io_sim", "server_api", "simulation"]
+PURE = ["common", "consensus", "net", "sm", "rpc", "lifecycle", "node", "io_sim", "server_access", "server_api", "simulation"]
 
 # Standard and system headers that a pure layer's own files must not name.
 IMPURE_HEADERS = re.compile(

@@ -1,7 +1,7 @@
 # Real processes, started and ended by Python's unittest.
 if(TARGET databend-meta AND TARGET databend-metactl)
   find_program(PYTHON3 NAMES python3 REQUIRED)
-  foreach(name bulk ports probes lifecycle names backup restore verify space reclaim kill cluster bench hand_over members identity scale starts expiry released watch lua control process configuration tls outgoing unreadable upstream tenant page usage monitoring mistakes memory simulator_page)
+  foreach(name bulk ports probes lifecycle names backup restore verify space reclaim kill cluster bench hand_over members identity scale starts expiry released watch lua control process configuration tls access outgoing unreadable upstream tenant page usage monitoring mistakes memory simulator_page)
     add_test(NAME e2e_${name} COMMAND ${PYTHON3} ${name}_test.py WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
     set_tests_properties(e2e_${name} PROPERTIES LABELS e2e TIMEOUT 900
                          ENVIRONMENT "METASRV_BIN=$<TARGET_FILE_DIR:databend-meta>;PYTHONDONTWRITEBYTECODE=1")

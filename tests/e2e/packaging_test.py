@@ -44,7 +44,7 @@ class Installed(unittest.TestCase):
         unit.read(os.path.join(self.root, "lib/systemd/system/databend-meta.service"))
         service = unit["Service"]
         self.assertEqual("/usr/bin/databend-meta --config-file /etc/databend/databend-meta.toml", service["ExecStart"])
-        self.assertEqual(("databend", "no", "-/etc/default/databend-meta"),
+        self.assertEqual(("databend", "on-failure", "-/etc/default/databend-meta"),
                          (service["User"], service["Restart"], service["EnvironmentFile"]))
         self.assertIn("kill -HUP", service["ExecReload"])
         self.assertEqual("CAP_NET_BIND_SERVICE", service["AmbientCapabilities"], "ports below 1024 can be configured")

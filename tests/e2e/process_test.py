@@ -232,7 +232,7 @@ class AdminPort(ClusterTest):
             status, content_type, body = self.request(node, "GET", path)
             self.assertEqual((200, kind), (status, content_type), path)
             self.assertTrue(body, path)
-            self.assertEqual((200, b""), self.request(node, "HEAD", path)[::2], path)
+            self.assertEqual((405 if "/ctrl/" in path else 200, b""), self.request(node, "HEAD", path)[::2], path)
         self.assertEqual(b'{"status":"pass"}', self.request(node, "GET", "/v1/health")[2])
         self.assertEqual(b"null", self.request(node, "GET", "/v1/ctrl/trigger_snapshot")[2])
         self.assertEqual((404, plain, b"not found"), self.request(node, "GET", "/v1/nonsense"))

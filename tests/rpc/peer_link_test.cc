@@ -13,6 +13,7 @@
 #include "net/server_session.h"
 #include "rpc/peer_transport.h"
 #include "rpc/port.h"
+#include "tests/support/refusing_methods.h"
 
 namespace metasrv::test {
 namespace {
@@ -52,6 +53,7 @@ class PeerLinkTest : public testing::Test {
   // The peer keeps the calls named "slow" and answers the others.
   PeerLinkTest() {
     peer_.AddTo(methods_);
+    test::RefuseWhen(methods_, [this](const auto&) { return refusal_; });
     peer_.Start([this](std::string_view message) { heard_.emplace_back(message); },
                 [this](const std::string& request, io::Transport::Responder respond) {
                   if (request != "slow") return respond("re " + request);
@@ -92,10 +94,7 @@ class PeerLinkTest : public testing::Test {
   std::optional<std::string> refusal_;  // what the peer says to everybody
   std::vector<std::string> heard_;
   std::vector<io::Transport::Responder> slow_;
-  rpc::PeerTransport peer_{{.check_secret = [this](const auto&, const auto&) { return refusal_; }},
-                           {&there_.way},
-                           there_.loop,
-                           there_.clock};
+  rpc::PeerTransport peer_{{}, {&there_.way}, there_.loop, there_.clock};
   net::Methods methods_;
   const net::ServerOptions limits_;
   net::Intake intake_{std::size_t{1} << 20U};

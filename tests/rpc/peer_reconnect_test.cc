@@ -15,6 +15,7 @@
 #include "rpc/peer_transport.h"
 #include "rpc/port.h"
 #include "tests/rpc/slow_stream.h"
+#include "tests/support/refusing_methods.h"
 
 namespace metasrv::test {
 namespace {
@@ -34,6 +35,7 @@ class Process final : public io::Dialer {
         loop_(world, clock_, actor_),
         transport(Options(), {this}, loop_, clock_) {
     transport.AddTo(methods);
+    test::RefuseWhen(methods, [this](const auto&) { return secret_refusal; });
     transport.SetDisconnectHandler([this](const Endpoint& peer) { disconnects.push_back(peer); });
     transport.Start([this](std::string_view message) { OnMessage(message); },
                     [this](const std::string&, io::Transport::Responder respond) { OnCall(std::move(respond)); });
@@ -73,8 +75,7 @@ class Process final : public io::Dialer {
 
  private:
   rpc::PeerTransportOptions Options() {
-    return {.check_secret = [this](const auto&, const auto&) { return secret_refusal; },
-            .on_unreachable = [this](const Endpoint&, const std::string& reason) { warnings.push_back(reason); }};
+    return {.on_unreachable = [this](const Endpoint&, const std::string& reason) { warnings.push_back(reason); }};
   }
   void OnMessage(std::string_view message) {
     heard.emplace_back(message);

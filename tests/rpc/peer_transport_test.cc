@@ -11,8 +11,10 @@
 #include <vector>
 
 #include "io/posix/socket_dialer.h"
+#include "rpc/peer_link.h"
 #include "tests/support/held_loop.h"
 #include "tests/support/loopback_port.h"
+#include "tests/support/refusing_methods.h"
 #include "tests/support/tls_pems.h"
 
 namespace metasrv::test {
@@ -28,6 +30,8 @@ class Peer {
         plain_dialer_(loop.sockets(), {}),
         transport(std::move(options), Ways(plain_text_too), loop.loop(), loop.clock()) {
     transport.AddTo(methods_);
+    methods_.KeepHeader(rpc::kSecretHeader);
+    RefuseWhen(methods_, [this](const net::ServerCall& call) { return refusal(call); });
     transport.SetDisconnectHandler([this](const Endpoint& peer) { disconnects.push_back(peer); });
     transport.Start([this](std::string_view bytes) { heard.emplace_back(bytes); },
                     [](const std::string& request, io::Transport::Responder respond) { respond("re " + request); });
@@ -35,6 +39,8 @@ class Peer {
   }
   Peer(const Peer&) = delete;
   Peer& operator=(const Peer&) = delete;
+
+  Refusal refusal = [](const net::ServerCall&) { return std::nullopt; };
 
   [[nodiscard]] Endpoint endpoint() const { return port_->endpoint(); }
 
@@ -182,13 +188,11 @@ TEST_F(PeerTransportTest, AnUnreachablePeerIsTriedAgainAndReportedOnce) {
 
 TEST_F(PeerTransportTest, TheSecretDecidesWhoIsHeard) {
   std::vector<std::optional<std::string>> seen;
-  PeerTransportOptions strict;
-  strict.check_secret = [&](const std::optional<std::string>& secret, const std::string& from) {
-    EXPECT_NE(from, "");
-    seen.push_back(secret);
+  Peer target(loop_, {});
+  target.refusal = [&](const net::ServerCall& call) {
+    const auto& secret = seen.emplace_back(call.head().Find(rpc::kSecretHeader));
     return secret == "right" ? std::nullopt : std::optional<std::string>("raft secret is unaccepted");
   };
-  Peer target(loop_, strict);
   PeerTransportOptions right;
   right.secret = "right";
   PeerTransportOptions wrong;

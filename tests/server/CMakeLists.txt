@@ -1,3 +1,5 @@
+metasrv_test(NAME server_access_test SOURCES access_test.cc logins_test.cc security_config_test.cc
+             DEPS metasrv_server metasrv_rpc metasrv_io_posix)
 metasrv_test(NAME server_config_test SOURCES config_test.cc config_sources_test.cc config_values_test.cc DEPS metasrv_server)
 metasrv_test(NAME server_input_test SOURCES input_test.cc memory_budget_test.cc DEPS metasrv_server)
 metasrv_test(NAME server_log_test SOURCES log_test.cc DEPS metasrv_server)

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <latch>
 
-#include "auth.pb.h"
 #include "server/api/call_error.h"
 #include "server/api/keys_layout.h"
 #include "server/api/leader_hint.h"
@@ -12,7 +11,6 @@
 #include "server/api/status_text.h"
 #include "server/log.h"
 #include "server/metrics.h"
-#include "server/raft_secret.h"
 #include "server/thread_aside.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"
@@ -226,75 +224,6 @@ TEST(Exposition, NamesWhoSendsAStateByItsAddress) {
   }
 }
 
-std::string TokenOf(const Sessions& sessions, const std::string& user, const std::string& password) {
-  pb::BasicAuth auth;
-  auth.set_username(user);
-  auth.set_password(password);
-  meta::HandshakeRequest request;
-  request.set_payload(auth.SerializeAsString());
-  const auto response = sessions.Handshake(request);
-  return response ? response->payload() : response.error().text;
-}
-
-// A client keeps its token when its connection moves to another node, or to the same one after a restart.
-TEST(Sessions, ATokenHoldsOnEveryNodeWithTheSameLogin) {
-  const Sessions open;
-  const Sessions one(Login{"admin", "open sesame"});
-  const Sessions same(Login{"admin", "open sesame"});
-  const Sessions changed(Login{"admin", "open says me"});
-  const Sessions renamed(Login{"root", "open sesame"});
-  const std::string token = TokenOf(one, "admin", "open sesame");
-  EXPECT_TRUE(one.CheckToken(token, TokenRule::kWithLogin));
-  EXPECT_TRUE(same.CheckToken(token, TokenRule::kWithLogin));
-  for (const Sessions* other : {&open, &changed, &renamed}) {
-    const auto refused = other->CheckToken(token, TokenRule::kAlways);
-    ASSERT_FALSE(refused);
-    EXPECT_EQ(refused.error().code, net::Code::kUnauthenticated);
-    EXPECT_TRUE(refused.error().text.starts_with("token verify failed: ")) << refused.error().text;
-  }
-  const std::string free = TokenOf(open, "root", "anything");
-  EXPECT_TRUE(Sessions().CheckToken(free, TokenRule::kAlways));
-  EXPECT_FALSE(one.CheckToken(free, TokenRule::kAlways)) << "a login that is configured later ends it";
-}
-
-TEST(Sessions, ATokenThatWasTamperedWithIsRefused) {
-  const Sessions sessions(Login{"admin", "open sesame"});
-  const std::string token = TokenOf(Sessions(Login{"admin", "open sesame"}), "admin", "open sesame");
-  EXPECT_FALSE(sessions.CheckToken(std::nullopt, TokenRule::kAlways));
-  EXPECT_FALSE(sessions.CheckToken(token + "0", TokenRule::kAlways));
-  for (std::size_t at = 0; at < token.size(); ++at) {
-    std::string other = token;
-    other[at] = other[at] == '0' ? '1' : '0';
-    EXPECT_FALSE(sessions.CheckToken(other, TokenRule::kAlways)) << at;
-    EXPECT_FALSE(sessions.CheckToken(token.substr(0, at), TokenRule::kAlways)) << at;
-  }
-}
-
-TEST(Sessions, CheckTheConfiguredLogin) {
-  const Sessions sessions(Login{"admin", "open sesame"});
-  const auto handshake = [&sessions](const std::string& user, const std::string& password) {
-    pb::BasicAuth auth;
-    auth.set_username(user);
-    auth.set_password(password);
-    meta::HandshakeRequest request;
-    request.set_payload(auth.SerializeAsString());
-    return sessions.Handshake(request);
-  };
-  EXPECT_TRUE(handshake("admin", "open sesame"));
-  EXPECT_EQ(handshake("admin", "open").error().text, "Wrong password of user: admin");
-  EXPECT_EQ(handshake("admin", "").error().code, net::Code::kUnauthenticated);
-  EXPECT_EQ(handshake("root", "open sesame").error().text, "Unknown user: root");
-}
-
-TEST(Sessions, WantTokensEverywhereOnceALoginIsConfigured) {
-  EXPECT_TRUE(Sessions().CheckToken(std::nullopt, TokenRule::kWithLogin));
-  EXPECT_FALSE(Sessions(Login{"admin", "open sesame"}).CheckToken(std::nullopt, TokenRule::kWithLogin));
-}
-
-TEST(Sessions, TakeATokenThatIsNotTextForNone) {
-  EXPECT_EQ(Sessions().CheckToken("\xff", TokenRule::kAlways).error().text, "Error auth-token-bin is empty");
-}
-
 TEST(RequestLimits, NameTheLimitAndTheRemedy) {
   const RequestLimits limits{.key_bytes_max = 4, .value_bytes_max = 3, .txn_operations_max = 2};
   pb::Command command;
@@ -333,18 +262,6 @@ TEST(RequestLimits, CutLongKeysBetweenTwoCharacters) {
   command.mutable_upsert_kv()->set_key(std::string(63, 'k') + "é and more");
   command.mutable_upsert_kv()->mutable_value()->set_update("v");
   EXPECT_TRUE(WhyTooLarge(command, {.key_bytes_max = 4})->starts_with("the key '" + std::string(63, 'k') + "…' has"));
-}
-
-TEST(Sessions, JudgeVersionBeforePayloadBeforeUser) {
-  const Sessions sessions;
-  meta::HandshakeRequest request;
-  request.set_payload("\xff");
-  request.set_protocol_version(1);
-  EXPECT_EQ(sessions.Handshake(request).error().code, net::Code::kInvalidArgument);
-  request.set_protocol_version(0);
-  EXPECT_EQ(sessions.Handshake(request).error().code, net::Code::kInternal);
-  request.clear_payload();
-  EXPECT_EQ(sessions.Handshake(request).error().text, "Unknown user: ");
 }
 
 TEST(Errors, UnknownOutcomesAreRetryableAndSaySo) {
@@ -395,36 +312,6 @@ TEST(LeaderHint, IsTheAdvertisedAddressOfTheLeader) {
   std::optional<std::string> hint;
   node.RunOnLoop([&] { hint = LeaderHint(node.api().node, node.api().node.id()); });
   EXPECT_EQ(hint, "grpc-host:9191");
-}
-
-TEST(RaftSecrets, FollowTheRollOut) {
-  struct Row {
-    std::vector<std::string> accepted;
-    bool strict;
-    std::optional<std::string> secret;
-    std::optional<std::string> refusal;
-  };
-  const Row rows[] = {
-      {{}, false, std::nullopt, std::nullopt},
-      {{}, false, "x", std::nullopt},
-      {{"a", "b"}, false, std::nullopt, std::nullopt},
-      {{"a", "b"}, true, "b", std::nullopt},
-      {{"a", "b"}, true, "c", "raft secret is unaccepted: from:1.2.3.4:5"},
-      {{"a", "b"}, true, std::nullopt, "raft secret is missing: from:1.2.3.4:5"},
-  };
-  Metrics metrics;
-  const io::OsClock clock;
-  for (const Row& row : rows) {
-    RaftConfig config;
-    config.raft_accepted_secrets = row.accepted;
-    config.raft_secret_strict = row.strict;
-    EXPECT_EQ(RaftSecretGate(config, metrics, clock).Check(row.secret, "1.2.3.4:5"), row.refusal);
-  }
-  const RaftConfig strict{.raft_accepted_secrets = {"a"}, .raft_secret_strict = true};
-  EXPECT_EQ(RaftSecretGate(strict, metrics, clock).Check("c", "[::1]:5"), "raft secret is unaccepted: from:[::1]:5");
-  EXPECT_NE(
-      metrics.Render({}, TraceMetrics(MakeLogTraceSink())).find("unauthenticated_passed_total{reason=\"missing\"} 1\n"),
-      std::string::npos);
 }
 
 }  // namespace

@@ -80,7 +80,7 @@ class TestNode {
     EXPECT_TRUE(created);
     node_ = std::move(*created);
     handle_ = std::make_unique<NodeHandle>(loop_, *node_);
-    api_ = std::make_unique<ApiContext>(ApiContext{*node_, sessions_, recorder_, clock_, lists_, exports_, lists_});
+    api_ = std::make_unique<ApiContext>(ApiContext{*node_, gate_, recorder_, clock_, lists_, exports_, lists_});
     loop_.Post([this] { node_->Start(); });
     thread_ = std::thread([this] { loop_.Run(); });
     if (kind == Kind::kSingle) Register();
@@ -131,7 +131,8 @@ class TestNode {
   MemLogStore log_store_{loop_};
   sm::MemStore state_store_;
   NullTrace trace_;
-  const Sessions sessions_;
+  access::GateObserver no_audit_;
+  access::Gate gate_{{}, clock_, no_audit_};
   Metrics metrics_;
   CallRecorder recorder_{metrics_};
   ThreadAside lists_{loop_, {.name = "lists"}};

@@ -19,6 +19,7 @@ class TestPort {
   explicit TestPort(TestNode& node, const ClientLimits& limits = {})
       : node_(node), meta_api_(node.api(), limits), raft_api_(node.api(), {}) {
     meta_api_.AddTo(methods_);
+    node.api().gate.Guard(access::Port::kClient, methods_);
     raft_api_.AddTo(methods_);
     node.RunOnLoop([this] { port_ = std::make_unique<test::LoopbackPort>(node_.sockets(), methods_); });
   }

@@ -88,7 +88,7 @@ TEST(Validate, RefusesEveryTextThatCouldBeAppendedButNeverReadAgain) {
     EXPECT_TRUE(reason->ends_with("is not UTF-8: 'm\\xfcller'")) << field << ": " << *reason;
     if (!has_command) command.clear_remove_node();
   });
-  EXPECT_EQ(texts, 6U);
+  EXPECT_EQ(texts, 7U);
   command.mutable_add_node()->mutable_node()->set_addr("müller");
   EXPECT_EQ(WhyInvalid(command), std::nullopt);
 }

@@ -40,6 +40,7 @@ class SocketStream final : public Stream {
   void WantSend() override { socket_->WantSend(); }
   void Finish() override { socket_->Finish(); }
   [[nodiscard]] const std::string& peer() const override { return socket_->peer(); }
+  [[nodiscard]] bool has_node_certificate() const override { return socket_->has_node_certificate(); }
 
  private:
   const std::shared_ptr<Socket> socket_;

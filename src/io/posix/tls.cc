@@ -53,7 +53,8 @@ Checked UseIdentity(SSL_CTX* context, const TlsPems& pems) {
   ERR_clear_error();                                              // the end of the text
   const auto refuse = [](char*, int, int, void*) { return -1; };  // OpenSSL would ask for a passphrase on the terminal
   const Key key(PEM_read_bio_PrivateKey(SourceOf(pems.key).get(), nullptr, refuse, nullptr));
-  if (key == nullptr || SSL_CTX_use_PrivateKey(context, key.get()) != 1) {
+  // SSL_CTX_use_PrivateKey alone accepts a key of another type than the certificate's.
+  if (key == nullptr || SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1) {
     return std::unexpected("the private key can not be used: " + ReasonOf());
   }
   return {};
@@ -74,6 +75,11 @@ void CompleteChain(SSL_CTX* context) {
                                         SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR | SSL_BUILD_CHAIN_FLAG_CLEAR_ERROR);
   SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
   ERR_clear_error();
+}
+
+// The system's configuration may demand more.
+void DemandTls12(SSL_CTX* context) {
+  if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION) SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
 }
 
 bool IsAddress(const std::string& name) {
@@ -109,7 +115,7 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
   impl->context.reset(SSL_CTX_new(TLS_server_method()));
   impl->protocol = static_cast<char>(protocol.size()) + protocol;
   SSL_CTX* const context = impl->context.get();
-  SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+  DemandTls12(context);
   if (auto used = UseIdentity(context, pems); !used) return std::unexpected(used.error());
   SSL_CTX_set_alpn_select_cb(context, Impl::ChooseProtocol, impl.get());
   if (!pems.ca.empty()) {
@@ -129,7 +135,7 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
   impl->context.reset(SSL_CTX_new(TLS_client_method()));
   impl->protocol = static_cast<char>(protocol.size()) + protocol;
   SSL_CTX* const context = impl->context.get();
-  SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+  DemandTls12(context);
   if (!pems.cert.empty()) {
     if (auto used = UseIdentity(context, pems); !used) return std::unexpected(used.error());
   }
@@ -274,5 +280,11 @@ void TlsLayer::TakeOutput(std::string& out) {
 }
 
 bool TlsLayer::ready() const { return SSL_is_init_finished(impl_->ssl.get()) != 0; }
+
+bool TlsLayer::has_node_certificate() const {
+  X509* const certificate = SSL_get0_peer_certificate(impl_->ssl.get());
+  return ready() && certificate != nullptr && SSL_get_verify_result(impl_->ssl.get()) == X509_V_OK &&
+         X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 1;
+}
 
 }  // namespace metasrv::io

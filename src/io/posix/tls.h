@@ -57,6 +57,8 @@ class TlsLayer {
   void TakeOutput(std::string& out);
   // The handshake is done.
   [[nodiscard]] bool ready() const;
+  // As in Stream.
+  [[nodiscard]] bool has_node_certificate() const;
 
  private:
   struct Impl;

@@ -28,6 +28,8 @@ lifecycle::Setup SetupOf(const Context& context) {
           .timeout = options.wait_leader_timeout};
 }
 
+Published PublishedBy(const NodeOptions& options) { return {options.grpc_advertise, options.raft_tls_advertise}; }
+
 }  // namespace
 
 Startup::Startup(const Parts& parts, lifecycle::Directory directory)
@@ -188,7 +190,7 @@ void Startup::Bootstrap(const metasrv::Bootstrap& bootstrap) {
 void Startup::Fork(lifecycle::ForkPlan plan) {
   std::vector<std::string>& commands = plan.input.commands;
   for (const lifecycle::Profile& member : plan.members) {
-    commands.push_back(AddNode(member.node, member.address, member.client_address, true).SerializeAsString());
+    commands.push_back(AddNode(member.node, member.address, {member.client_address}, true).SerializeAsString());
   }
   for (const FormerAddress& former : plan.input.former) {
     const bool stays = std::ranges::find(plan.members, former.node, &lifecycle::Profile::node) != plan.members.end();
@@ -221,7 +223,7 @@ void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& reques
     }
     Post(std::move(ended));
   };
-  context_.env.transport.Call(address, EncodeJoin(request, context_.options.grpc_advertise).SerializeAsString(),
+  context_.env.transport.Call(address, EncodeJoin(request, PublishedBy(context_.options)).SerializeAsString(),
                               kJoinTimeout, context_.lifetime.Guard(on_reply));
 }
 
@@ -241,7 +243,7 @@ void Startup::Register(lifecycle::Registration registration) {
 }
 
 pb::Command Startup::AddSelf(bool overriding) const {
-  return AddNode(context_.id(), context_.options.raft_advertise, context_.options.grpc_advertise, overriding);
+  return AddNode(context_.id(), context_.options.raft_advertise, PublishedBy(context_.options), overriding);
 }
 
 // --- the operator

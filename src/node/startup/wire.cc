@@ -104,7 +104,7 @@ std::expected<lifecycle::Answer, std::string> DecodeAnswer(const Endpoint& addre
   return answer;
 }
 
-pb::ForwardRequest EncodeJoin(const lifecycle::JoinRequest& request, const std::optional<std::string>& client_address) {
+pb::ForwardRequest EncodeJoin(const lifecycle::JoinRequest& request, const Published& published) {
   pb::ForwardRequest out;
   out.set_hops(1);
   out.set_registers(request.must_be_listed);
@@ -112,7 +112,8 @@ pb::ForwardRequest EncodeJoin(const lifecycle::JoinRequest& request, const std::
   join.set_node_id(request.node.value());
   join.set_host(request.address.host);
   join.set_port(request.address.port);
-  if (client_address) join.set_grpc_api_advertise_address(*client_address);
+  if (published.client_address) join.set_grpc_api_advertise_address(*published.client_address);
+  if (published.tls_address) join.set_raft_tls_advertise_address(*published.tls_address);
   join.set_learner(request.learner);
   join.set_incarnation(request.directory.value());
   join.set_cluster_id(request.cluster.value());
@@ -148,8 +149,7 @@ lifecycle::JoinEnded DecodeJoinReply(const Endpoint& address, io::CallEnd end, c
   }
 }
 
-pb::Command AddNode(NodeId id, const Endpoint& address, const std::optional<std::string>& client_address,
-                    bool overriding) {
+pb::Command AddNode(NodeId id, const Endpoint& address, const Published& published, bool overriding) {
   pb::Command command;
   auto* add = command.mutable_add_node();
   add->set_node_id(id.value());
@@ -158,7 +158,8 @@ pb::Command AddNode(NodeId id, const Endpoint& address, const std::optional<std:
   node->set_name(std::to_string(id.value()));
   node->set_addr(address.host);
   node->set_port(address.port);
-  if (client_address) node->set_grpc_api_advertise_address(*client_address);
+  if (published.client_address) node->set_grpc_api_advertise_address(*published.client_address);
+  if (published.tls_address) node->set_raft_tls_advertise_address(*published.tls_address);
   return command;
 }
 

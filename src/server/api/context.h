@@ -2,12 +2,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 
 #include "io/aside.h"
 #include "io/clock.h"
 #include "node/node.h"
+#include "server/access/exposure.h"
+#include "server/access/gate.h"
 #include "server/api/observer.h"
-#include "server/api/session.h"
 #include "sm/reply_room.h"
 
 namespace metasrv::server {
@@ -15,7 +17,7 @@ namespace metasrv::server {
 // What the calls of every port use. Everything outlives the ports.
 struct ApiContext {
   node::Node& node;
-  const Sessions& sessions;
+  access::Gate& gate;
   CallObserver& observer;
   const io::Clock& clock;
   io::Aside& lists;    // makes answers that may have to wait for the disk
@@ -25,6 +27,7 @@ struct ApiContext {
   io::Aside& replies;
   std::size_t batch_bytes = std::size_t{64} << 10U;    // of a long answer, made at once
   std::uint64_t reply_bytes_max = sm::kReplyBytesMax;  // as in the node's options
+  std::function<access::Report()> access = [] { return access::Report(); };
 };
 
 }  // namespace metasrv::server

@@ -3,7 +3,7 @@
 namespace metasrv::server {
 
 void MetaApi::AddTo(net::Methods& methods) {
-  for (const char* header : {kTokenHeader, kRequestIdHeader}) methods.KeepHeader(header);
+  methods.KeepHeader(kRequestIdHeader);
   const auto one = [&](const char* name, Answer answer, bool streams_promptly = false) {
     methods.Add(
         std::string("/meta.MetaService/") + name,
@@ -27,8 +27,7 @@ void MetaApi::AddTo(net::Methods& methods) {
 }
 
 std::expected<void, net::Status> MetaApi::Admit(net::ServerCall& call, std::string_view bytes,
-                                                google::protobuf::Message& request, TokenRule rule) const {
-  if (auto allowed = CheckToken(context_, call, rule); !allowed) return allowed;
+                                                google::protobuf::Message& request) {
   if (auto reserved = Reserve(call, bytes.size()); !reserved) return reserved;
   return Parse(bytes, request);
 }

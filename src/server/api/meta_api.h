@@ -21,8 +21,8 @@ struct ClientLimits {
   std::size_t watches_per_connection_max = 16384;
 };
 
-// `meta.MetaService`, one .cc per topic (grpc-api.md §3). Lives on the node's loop. Order of checks: token, payload,
-// leadership, execution (§3.1).
+// `meta.MetaService`, one .cc per topic (grpc-api.md §3). Lives on the node's loop. It admits every caller: the gate
+// of the context guards it. Order of checks after that: payload, leadership, execution (§3.1).
 class MetaApi {
  public:
   // `context` outlives this.
@@ -61,10 +61,9 @@ class MetaApi {
   // watch_call.cc
   void Watch(const CallRef& call, std::string_view bytes);
 
-  // What every call begins with: the token, then memory for the request, then whether it is a message at all.
-  [[nodiscard]] std::expected<void, net::Status> Admit(net::ServerCall& call, std::string_view bytes,
-                                                       google::protobuf::Message& request,
-                                                       TokenRule rule = TokenRule::kAlways) const;
+  // What every call begins with: memory for the request, then whether it is a message at all.
+  [[nodiscard]] static std::expected<void, net::Status> Admit(net::ServerCall& call, std::string_view bytes,
+                                                              google::protobuf::Message& request);
   // Admits a transaction of `type`, turns it into a command with `decode`, and calls `write(command)` or fails `reply`.
   template <class Write>
   void AdmitTransaction(const Reply& reply, net::ServerCall& call, std::string_view bytes,

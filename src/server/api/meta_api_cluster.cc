@@ -1,6 +1,8 @@
 #include <memory>
 #include <utility>
 
+#include "common/escape.h"
+#include "server/api/handshake.h"
 #include "server/api/meta_api.h"
 #include "server/api/status_text.h"
 #include "sm/read.h"
@@ -18,7 +20,7 @@ class HandshakeCall final : public net::CallHandler {
   void OnMessage(std::string_view message) override {
     meta::HandshakeRequest request;
     if (auto parsed = Parse(message, request); !parsed) return call_->End(parsed.error());
-    const auto response = context_.sessions.Handshake(request);
+    const auto response = AnswerHandshake(context_.gate, request, call_->peer());
     if (!response) return call_->End(response.error());
     SendMessage(*call_, *response);
     call_->End();
@@ -51,14 +53,19 @@ void MetaApi::MemberList(const CallRef& call, std::string_view bytes) {
 void MetaApi::GetClusterStatus(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kOther, bytes.size());
   meta::Empty request;
-  if (auto allowed = Admit(*call, bytes, request, TokenRule::kWithLogin); !allowed) return reply.Fail(allowed.error());
-  reply.Succeed(MakeClusterStatus(context_.node.status()));
+  if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
+  meta::ClusterStatus status = MakeClusterStatus(context_.node.status());
+  const access::Report report = context_.access();
+  for (const std::string& port : report.ports) status.add_access(port);
+  for (const access::Warning& warning : report.warnings)
+    status.add_access_warnings(EscapeControls(ToString(warning), LineFeeds::kEscaped));
+  reply.Succeed(status);
 }
 
 void MetaApi::GetClientInfo(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kOther, bytes.size());
   meta::Empty request;
-  if (auto allowed = Admit(*call, bytes, request, TokenRule::kWithLogin); !allowed) return reply.Fail(allowed.error());
+  if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   meta::ClientInfo info;
   info.set_client_addr(call->peer());
   info.set_server_time(context_.clock.WallNow().value());

@@ -56,14 +56,14 @@ BatchMaker::Make MakeLayout(std::shared_ptr<const sm::Reader> state, std::option
 void MetaApi::Export(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kOther, bytes.size());
   meta::Empty request;
-  if (auto allowed = Admit(*call, bytes, request, TokenRule::kWithLogin); !allowed) return reply.Fail(allowed.error());
+  if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   StartExport(call, reply.meter(), kDefaultChunkLines);
 }
 
 void MetaApi::ExportV1(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kOther, bytes.size());
   meta::ExportRequest request;
-  if (auto allowed = Admit(*call, bytes, request, TokenRule::kWithLogin); !allowed) return reply.Fail(allowed.error());
+  if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   StartExport(call, reply.meter(), request.chunk_size() == 0 ? kDefaultChunkLines : request.chunk_size());
 }
 
@@ -76,7 +76,7 @@ void MetaApi::StartExport(const CallRef& call, const CallMeter& meter, std::uint
 void MetaApi::SnapshotKeysLayout(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kOther, bytes.size());
   meta::KeysLayoutRequest request;
-  if (auto allowed = Admit(*call, bytes, request, TokenRule::kWithLogin); !allowed) return reply.Fail(allowed.error());
+  if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   const auto depth = request.has_depth() ? std::optional(request.depth()) : std::nullopt;
   BatchMaker::Make make = [](Batch&) { return false; };
   if (context_.node.status().snapshot) make = MakeLayout(context_.node.LocalState(), depth);

@@ -103,7 +103,6 @@ void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
 
 void MetaApi::KvGetMany(const CallRef& call) {
   const Reply reply(context_, call, CallKind::kRead, 0);
-  if (auto allowed = CheckToken(context_, *call, TokenRule::kAlways); !allowed) return reply.Fail(allowed.error());
   context_.node.Read([this, reply, call](const node::ReadResult& view) {
     if (view.status != node::ReadStatus::kReady) {
       context_.observer.ReadFailed();

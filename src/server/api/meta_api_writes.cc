@@ -63,7 +63,6 @@ template <class Write>
 void MetaApi::AdmitTransaction(const Reply& reply, net::ServerCall& call, std::string_view bytes,
                                const google::protobuf::Descriptor* type,
                                Decoded<pb::Command> (*decode)(std::string_view), Write write) const {
-  if (auto allowed = CheckToken(context_, call, TokenRule::kAlways); !allowed) return reply.Fail(allowed.error());
   const auto cost = Measure(bytes, type, limits_.requests);
   if (!cost) return reply.Fail(cost.error());
   if (auto reserved = Reserve(call, cost->bytes); !reserved) return reply.Fail(reserved.error());

@@ -7,6 +7,7 @@
 
 #include "backup/reply_json.h"
 #include "backup/request_json.h"
+#include "server/api/cluster_change.h"
 #include "server/api/meta_api.h"
 #include "sm/read.h"
 #include "sm/reply_room.h"
@@ -14,7 +15,6 @@
 namespace metasrv::server {
 namespace {
 
-constexpr const char* kSecretHeader = "x-databend-meta-raft-secret";
 constexpr const char* kPeerCallPath = "/metasrv.pb.PeerService/Call";
 // Above what the node parses: a predicate of a pb::KvTxn takes two levels where the client's request has one.
 constexpr int kPeerCallDepthMax = 3 * kMessageDepthMax;
@@ -26,6 +26,7 @@ pb::ForwardRequest ToNodeRequest(const backup::Join& join) {
   out.set_host(join.endpoint.host);
   out.set_port(join.endpoint.port);
   if (join.grpc_api_advertise_address) out.set_grpc_api_advertise_address(*join.grpc_api_advertise_address);
+  if (join.raft_tls_advertise_address) out.set_raft_tls_advertise_address(*join.raft_tls_advertise_address);
   out.set_learner(join.learner);
   return request;
 }
@@ -123,7 +124,6 @@ pb::AppliedState ByBranch(const pb::AppliedState& applied, std::uint32_t branche
 }  // namespace
 
 void RaftApi::AddTo(net::Methods& methods) {
-  methods.KeepHeader(kSecretHeader);
   methods.Add("/meta.RaftService/Forward",
               {.answer = [this](const CallRef& call, std::string_view bytes) { Forward(call, bytes); }});
   methods.Add("/meta.RaftService/KvReadV1",
@@ -132,7 +132,9 @@ void RaftApi::AddTo(net::Methods& methods) {
   if (peer_call == nullptr) return;
   methods.Add(kPeerCallPath,
               {.answer = [this, answer = peer_call->answer](const CallRef& call, std::string_view bytes) {
-                if (AdmitPeerCall(*call, bytes)) answer(call, bytes);
+                if (!AdmitPeerCall(*call, bytes)) return;
+                if (const auto change = ClusterChangeIn(bytes)) context_.gate.Audit(*call, "", *change);
+                answer(call, bytes);
               }});
 }
 
@@ -157,11 +159,6 @@ bool RaftApi::AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const
 
 void RaftApi::Admit(const Reply& reply, net::ServerCall& call, std::string_view bytes,
                     std::function<void(backup::ForwardRequest request)> serve) const {
-  if (check_secret_) {
-    const auto secret = call.head().Find(kSecretHeader);
-    const auto refusal = check_secret_(secret ? std::optional(std::string(*secret)) : std::nullopt, call.peer());
-    if (refusal) return reply.Fail({net::Code::kUnauthenticated, *refusal});
-  }
   if (auto reserved = Reserve(call, bytes.size()); !reserved) return reply.Fail(reserved.error());
   meta::RaftRequest request;
   if (auto parsed = Parse(bytes, request); !parsed) return reply.Fail(parsed.error());
@@ -173,7 +170,8 @@ void RaftApi::Admit(const Reply& reply, net::ServerCall& call, std::string_view 
 
 void RaftApi::Forward(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kOther, bytes.size());
-  Admit(reply, *call, bytes, [this, reply](backup::ForwardRequest request) {
+  Admit(reply, *call, bytes, [this, reply, call, user = context_.gate.UserOf(*call)](backup::ForwardRequest request) {
+    if (const auto change = ClusterChangeIn(request)) context_.gate.Audit(*call, user, *change);
     const auto hops = static_cast<std::uint32_t>(std::min<std::uint64_t>(request.hops, 1));
     std::visit([&](auto& body) { Serve(reply, hops, std::move(body)); }, request.body);
   });

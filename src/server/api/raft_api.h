@@ -15,17 +15,12 @@
 
 namespace metasrv::server {
 
-// Judges the raft secret of a call: the text to refuse it with, or nothing (config-and-cli.md §7.5).
-using SecretCheck =
-    std::function<std::optional<std::string>(const std::optional<std::string>& secret, const std::string& from)>;
-
 // The part of `meta.RaftService` that tools and older scripts use: Forward with its JSON bodies (grpc-api.md §5.4, §9).
 // Lives on the raft port beside the private service of the peers, and on the node's loop.
 class RaftApi {
  public:
   // `context` outlives this.
-  RaftApi(const ApiContext& context, SecretCheck check_secret, const RequestLimits& limits = {})
-      : context_(context), check_secret_(std::move(check_secret)), limits_(limits) {}
+  explicit RaftApi(const ApiContext& context, const RequestLimits& limits = {}) : context_(context), limits_(limits) {}
   RaftApi(const RaftApi&) = delete;
   RaftApi& operator=(const RaftApi&) = delete;
 
@@ -36,7 +31,7 @@ class RaftApi {
  private:
   void Forward(const CallRef& call, std::string_view bytes);
   void KvReadV1(const CallRef& call, std::string_view bytes);
-  // Checks the secret, the message and the JSON in it, and calls `serve(request)` or fails `reply`.
+  // Checks the message and the JSON in it, and calls `serve(request)` or fails `reply`.
   void Admit(const Reply& reply, net::ServerCall& call, std::string_view bytes,
              std::function<void(backup::ForwardRequest request)> serve) const;
   // False: the call of a peer is beyond a limit and was answered.
@@ -51,7 +46,6 @@ class RaftApi {
   void Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest request, const char* action, Render render);
 
   const ApiContext& context_;
-  const SecretCheck check_secret_;
   const RequestLimits limits_;
 };
 

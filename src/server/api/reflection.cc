@@ -99,8 +99,7 @@ constexpr const char* kService = "grpc.reflection.v1.ServerReflection";
 
 }  // namespace
 
-Reflection::Reflection(const ApiContext& context, std::vector<std::string> services)
-    : context_(context), services_(std::move(services)) {
+Reflection::Reflection(std::vector<std::string> services) : services_(std::move(services)) {
   services_.emplace_back(kService);
 }
 
@@ -109,11 +108,6 @@ void Reflection::AddTo(net::Methods& methods) {
               {.open = [this](const CallRef& call) { Begin(call); }});
 }
 
-void Reflection::Begin(const CallRef& call) {
-  if (auto allowed = CheckToken(context_, *call, TokenRule::kWithLogin); !allowed) {
-    return call->End(allowed.error());
-  }
-  call->SetHandler(std::make_shared<ReflectionCall>(call, services_));
-}
+void Reflection::Begin(const CallRef& call) { call->SetHandler(std::make_shared<ReflectionCall>(call, services_)); }
 
 }  // namespace metasrv::server

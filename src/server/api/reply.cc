@@ -4,20 +4,9 @@
 #include <limits>
 #include <utility>
 
-#include "net/text.h"
 #include "server/api/input/decode.h"
 
 namespace metasrv::server {
-namespace {
-
-// Binary headers may hold several values; the first one counts.
-std::optional<std::string> TokenOf(const net::ServerCall& call) {
-  const auto header = call.head().Find(kTokenHeader);
-  if (!header) return std::nullopt;
-  return net::DecodeBase64(header->substr(0, header->find(',')));
-}
-
-}  // namespace
 
 std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf::Message& request) {
   // A shorter message has no room for more unknown fields than are allowed.
@@ -31,12 +20,6 @@ std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf:
 std::expected<void, net::Status> ParseMeasured(std::string_view bytes, google::protobuf::Message& request) {
   if (request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return {};
   return std::unexpected(ErrorOfMalformed(request.GetDescriptor()->name()));
-}
-
-std::expected<void, net::Status> CheckToken(const ApiContext& context, const net::ServerCall& call, TokenRule rule) {
-  const auto header = call.head().Find(kTokenHeader);
-  if (header && context.sessions.IsTokenHeader(*header)) return {};
-  return context.sessions.CheckToken(TokenOf(call), rule);
 }
 
 void SendMessage(net::ServerCall& call, const google::protobuf::MessageLite& message) {

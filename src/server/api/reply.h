@@ -20,7 +20,6 @@ namespace metasrv::server {
 
 inline constexpr const char* kLeaderHintHeader = "x-databend-meta-leader-grpc-endpoint";
 inline constexpr const char* kRequestIdHeader = "x-databend-meta-request-id";
-inline constexpr const char* kTokenHeader = "auth-token-bin";
 
 using CallRef = std::shared_ptr<net::ServerCall>;
 
@@ -29,10 +28,6 @@ using CallRef = std::shared_ptr<net::ServerCall>;
 // For a message that has passed Measure (input/decode.h). Errors: `bytes` are no such message.
 [[nodiscard]] std::expected<void, net::Status> ParseMeasured(std::string_view bytes,
                                                              google::protobuf::Message& request);
-
-// Judges the token that a call brings.
-[[nodiscard]] std::expected<void, net::Status> CheckToken(const ApiContext& context, const net::ServerCall& call,
-                                                          TokenRule rule);
 
 void SendMessage(net::ServerCall& call, const google::protobuf::MessageLite& message);
 

@@ -41,9 +41,11 @@ Json LogIdOrNull(const std::optional<LogId>& id) { return id ? LogIdJson(*id) : 
 
 Json NodeJson(const meta::Node& node) {
   const bool has_grpc = node.has_grpc_api_advertise_address();
-  return {{"name", node.name()},
-          {"endpoint", {{"addr", node.addr()}, {"port", node.port()}}},
-          {"grpc_api_advertise_address", has_grpc ? Json(node.grpc_api_advertise_address()) : Json(nullptr)}};
+  Json json = {{"name", node.name()},
+               {"endpoint", {{"addr", node.addr()}, {"port", node.port()}}},
+               {"grpc_api_advertise_address", has_grpc ? Json(node.grpc_api_advertise_address()) : Json(nullptr)}};
+  if (node.has_raft_tls_advertise_address()) json["raft_tls_advertise_address"] = node.raft_tls_advertise_address();
+  return json;
 }
 
 Json NodeListJson(const node::NodeStatus& status, const NodeSet& ids) {

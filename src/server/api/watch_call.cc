@@ -97,7 +97,7 @@ void WatchCall::OnOver(bool /*was_answered*/) {
 void MetaApi::Watch(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallKind::kOther, bytes.size());
   meta::WatchRequest request;
-  if (auto allowed = Admit(*call, bytes, request, TokenRule::kWithLogin); !allowed) return reply.Fail(allowed.error());
+  if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   const node::WatchSpec spec = node::ToWatchSpec(request);
   if (spec.range.empty()) return reply.Fail({net::Code::kInvalidArgument, "empty range"});
   std::size_t& open = watches_[call->peer()];

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <expected>
+#include <optional>
+#include <string>
+
+namespace metasrv::client {
+
+// The flags with which a tool logs in and trusts a node. They win over the environment (access.h).
+struct AccessFlags {
+  std::optional<std::string> user;
+  std::optional<std::string> password_file;
+  std::optional<std::string> tls_ca;
+  std::optional<std::string> tls_domain;
+
+  // `app`: of CLI11. This outlives it.
+  template <class App>
+  void DeclareOn(App& app) {
+    app.add_option("--user", user, "User to log in as [env: METACTL_USERNAME] [default: root]");
+    app.add_option("--password-file", password_file, "File with the password [env: METACTL_PASSWORD, the password]");
+    app.add_option("--grpc-tls-ca-cert", tls_ca, "PEM file of the CAs to trust [env: METACTL_TLS_CA]");
+    app.add_option("--grpc-tls-domain-name", tls_domain, "Name in the node's certificate [env: METACTL_TLS_DOMAIN]");
+  }
+
+  // Makes them part of Access::OfProcess. Requires: no other thread uses that. Errors: for the operator.
+  [[nodiscard]] std::expected<void, std::string> Apply() const;
+};
+
+}  // namespace metasrv::client

@@ -1,0 +1,72 @@
+#include "client/terminal.h"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <iostream>
+#include <mutex>
+#include <streambuf>
+#include <string>
+
+#include "common/escape.h"
+
+namespace metasrv::client {
+namespace {
+
+// Unbuffered, but for the first bytes of a character. Thread-safe, as the standard streams are.
+class EscapingBuffer final : public std::streambuf {
+ public:
+  explicit EscapingBuffer(int descriptor) : descriptor_(descriptor) {}
+
+ private:
+  std::streamsize xsputn(const char* bytes, std::streamsize size) override {
+    const std::lock_guard lock(mutex_);
+    pending_.append(bytes, static_cast<std::size_t>(size));
+    const std::size_t complete = pending_.size() - IncompleteUtf8Tail(pending_);
+    const std::string escaped = EscapeControls(std::string_view(pending_).substr(0, complete), LineFeeds::kKept);
+    pending_.erase(0, complete);
+    for (std::string_view rest = escaped; !rest.empty();) {
+      const ssize_t count = write(descriptor_, rest.data(), rest.size());
+      if (count < 0 && errno != EINTR) return 0;
+      if (count > 0) rest.remove_prefix(static_cast<std::size_t>(count));
+    }
+    return size;
+  }
+
+  int_type overflow(int_type character) override {
+    if (traits_type::eq_int_type(character, traits_type::eof())) return traits_type::not_eof(character);
+    const char byte = traits_type::to_char_type(character);
+    return xsputn(&byte, 1) == 1 ? character : traits_type::eof();
+  }
+
+  const int descriptor_;
+  std::mutex mutex_;
+  std::string pending_;
+};
+
+// Lua's print writes to it.
+void RouteCStdoutTo(std::streambuf& buffer) {
+  const auto write_to = [](void* target, const char* bytes, std::size_t size) -> ssize_t {
+    return static_cast<std::streambuf*>(target)->sputn(bytes, static_cast<std::streamsize>(size));
+  };
+  FILE* const file = fopencookie(&buffer, "w", {.write = write_to});
+  if (file == nullptr) throw std::bad_alloc();
+  static_cast<void>(setvbuf(file, nullptr, _IOLBF, BUFSIZ));  // without it, lines only come later
+  stdout = file;
+}
+
+}  // namespace
+
+// The buffers are never destroyed: the standard streams are flushed after all destructors have run.
+std::ostream* EscapeTerminalOutput() {
+  if (isatty(STDOUT_FILENO) == 1) {
+    std::cout.rdbuf(new EscapingBuffer(STDOUT_FILENO));
+    RouteCStdoutTo(*std::cout.rdbuf());
+  }
+  if (isatty(STDERR_FILENO) != 1) return nullptr;
+  static std::ostream unescaped(std::cerr.rdbuf(new EscapingBuffer(STDERR_FILENO)));
+  return &unescaped;
+}
+
+}  // namespace metasrv::client

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace metasrv {
+
+enum class LineFeeds : unsigned char { kEscaped, kKept };
+
+// `text` with visible escapes for what could forge a line or steer a terminal: control characters but the tab,
+// Unicode's line separators and bidirectional overrides, and bytes that are not UTF-8. Valid JSON stays valid.
+[[nodiscard]] std::string EscapeControls(std::string_view text, LineFeeds line_feeds);
+
+// How many bytes at the end of `text` begin a UTF-8 character that is not complete.
+[[nodiscard]] std::size_t IncompleteUtf8Tail(std::string_view text);
+
+}  // namespace metasrv

@@ -1,0 +1,95 @@
+#include "server/access/exposure.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace metasrv::server::access {
+namespace {
+
+struct Ability {
+  Action action;
+  const char* label;
+  const char* words;
+};
+
+constexpr std::array kAbilities{Ability{Action::kRead, "read", "read keys"},
+                                Ability{Action::kWrite, "write", "write keys"},
+                                Ability{Action::kOrder, "order", "give orders"}};
+constexpr std::array kPortNames{"client", "raft", "admin"};
+
+bool Grants(const Rule& rule, Action action) {
+  return rule.action == action || rule.action == Action::kForward || rule.action == Action::kReplicate;
+}
+
+bool Can(const Setup& setup, Port port, Action action, const Proof& proof) {
+  return std::ranges::any_of(Rules(), [&](const Rule& rule) {
+    return rule.port == port && Grants(rule, action) && Decide(setup, rule, proof) == Verdict::kAllowed;
+  });
+}
+
+// Unless passwords are checked, any caller gets a token.
+bool CanWithoutProof(const Setup& setup, Port port, Action action) {
+  const bool gets_token = port == Port::kClient && !setup.checks_passwords;
+  return Can(setup, port, action, {.login = gets_token ? Role::kReadWrite : Role::kNone});
+}
+
+void Append(std::string& list, const std::string& item, const char* separator) {
+  if (!item.empty()) list.append(list.empty() ? "" : separator).append(item);
+}
+
+// Empty when the port does not offer `action`.
+std::string Callers(const Setup& setup, Port port, const Reach& reach, Action action) {
+  if (CanWithoutProof(setup, port, action)) {
+    if (reach.needs_certificate) return "any holder of a certificate";
+    return reach.is_loopback ? "any caller on this machine" : "any caller";
+  }
+  std::string callers;
+  if (Can(setup, port, action, {.has_secret = true, .has_node_certificate = true})) callers = "nodes";
+  if (Can(setup, port, action, {.login = Role::kReadOnly})) {
+    Append(callers, "logins", " and ");
+  } else if (Can(setup, port, action, {.login = Role::kReadWrite})) {
+    Append(callers, "read-write logins", " and ");
+  }
+  return callers;
+}
+
+const char* Remedy(const Setup& setup, Port port) {
+  if (port == Port::kRaft) {
+    return "Set `raft_secret`, `raft_accepted_secrets` and `raft_secret_strict`, or mutual TLS with `raft_tls_ca` "
+           "(SECURITY.md).";
+  }
+  if (port == Port::kAdmin) return "Configure a login and `admin_api_login`, or `admin_tls_client_ca` (SECURITY.md).";
+  return setup.has_logins ? "Set `strict = true` in [grpc_auth] once all clients send their password (SECURITY.md)."
+                          : "Configure a login in [grpc_auth], or `grpc_tls_client_ca` (SECURITY.md).";
+}
+
+void AddPort(const Setup& setup, Port port, const Reach& reach, Report& report) {
+  const char* const name = kPortNames.at(std::to_underlying(port));
+  std::string abilities;
+  std::string open;
+  for (const Ability& ability : kAbilities) {
+    const std::string callers = Callers(setup, port, reach, ability.action);
+    if (callers.empty()) continue;
+    Append(abilities, callers + " can " + ability.words, ", ");
+    const bool is_open = !reach.needs_certificate && CanWithoutProof(setup, port, ability.action);
+    report.exposures.push_back({name, ability.label, is_open});
+    if (is_open) Append(open, ability.words, " and ");
+  }
+  report.ports.push_back(std::string(name) + " port: " + abilities);
+  const bool defeats_login = setup.has_logins && port != Port::kAdmin;
+  if (open.empty() || (reach.is_loopback && !defeats_login)) return;
+  report.warnings.push_back(
+      {std::string("the ") + name + " port is open: a caller without credentials can " + open, Remedy(setup, port)});
+}
+
+}  // namespace
+
+Report Describe(const Setup& setup, const std::array<Reach, 3>& reach) {
+  Report report;
+  for (const Port port : {Port::kClient, Port::kRaft, Port::kAdmin}) {
+    AddPort(setup, port, reach.at(std::to_underlying(port)), report);
+  }
+  return report;
+}
+
+}  // namespace metasrv::server::access

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <array>
+#include <string>
+#include <vector>
+
+#include "server/access/policy.h"
+
+// States what the policy leaves open. It asks the policy itself, so that the report cannot differ from the behaviour.
+namespace metasrv::server::access {
+
+// Who reaches a port at all.
+struct Reach {
+  bool is_loopback = false;
+  bool needs_certificate = false;  // its TLS handshake refuses callers without one
+};
+
+struct Warning {
+  std::string text;
+  std::string remedy;
+};
+
+// On one line.
+[[nodiscard]] inline std::string ToString(const Warning& warning) { return warning.text + ". " + warning.remedy; }
+
+struct Exposure {
+  const char* port;     // "client", "raft" or "admin"
+  const char* ability;  // "read", "write" or "order"
+  bool is_open;         // to a caller without credentials
+};
+
+struct Report {
+  std::vector<std::string> ports;  // for each one: who can read keys, write keys and give orders
+  std::vector<Exposure> exposures;
+  // Of ports that are open to the network, or that give away keys although a login is configured.
+  std::vector<Warning> warnings;
+};
+
+// `reach`: in the order of Port.
+[[nodiscard]] Report Describe(const Setup& setup, const std::array<Reach, 3>& reach);
+
+}  // namespace metasrv::server::access

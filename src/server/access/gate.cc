@@ -1,0 +1,206 @@
+#include "server/access/gate.h"
+
+#include <strings.h>
+
+#include <utility>
+
+#include "common/check.h"
+#include "common/utf8.h"
+#include "net/text.h"
+#include "server/access/browser.h"
+
+namespace metasrv::server::access {
+namespace {
+
+constexpr const char* kNoToken = "Error auth-token-bin is empty";
+
+const char* SecretProblem(const net::ServerCall& call) {
+  return call.head().Find(kSecretHeader) ? "unaccepted" : "missing";
+}
+
+std::string ReadOnlyText(const std::string& user) {
+  return "the login " + user + " is read-only: use one without `read_only`";
+}
+
+// `why_no_login`: empty when the caller tried none.
+net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::string& user, std::string why_no_login) {
+  if (verdict == Verdict::kReadOnly) return {net::Code::kPermissionDenied, ReadOnlyText(user)};
+  if (verdict == Verdict::kNeedsSecret) {
+    why_no_login = std::string("raft secret is ") + SecretProblem(call) + ": from:" + call.peer();
+  } else if (verdict == Verdict::kNeedsNodeCertificate) {
+    why_no_login = "the certificate is for client use only; a node's is for server use, too";
+  } else if (why_no_login.empty()) {
+    why_no_login = "this node has a login, so its raft port wants the raft secret, a node's certificate or a login";
+  }
+  return {net::Code::kUnauthenticated, std::move(why_no_login)};
+}
+
+net::HttpReply ReplyOf(Verdict verdict, const std::string& user, const std::string& why_no_login) {
+  if (verdict == Verdict::kReadOnly) return {403, ReadOnlyText(user)};
+  if (verdict == Verdict::kHead) return {.status = 405, .body = "HEAD gives no order", .header = "Allow: GET"};
+  if (verdict == Verdict::kCrossSite) {
+    return {403, "a browser may have sent this order for another site: use this node's page, curl or databend-metactl"};
+  }
+  const char* const missing = "this needs a login (`admin_api_login`): use curl -u, or databend-metactl --user";
+  return {.status = 401,
+          .body = why_no_login.empty() ? missing : why_no_login,
+          .header = R"(WWW-Authenticate: Basic realm="databend-meta", charset="UTF-8")"};
+}
+
+std::string TargetOf(const net::HttpRequest& request) {
+  std::string target = request.path;
+  for (const auto& [name, value] : request.query) target.append(" ").append(name).append("=").append(value);
+  return target;
+}
+
+}  // namespace
+
+Gate::Gate(GateOptions options, const io::Clock& clock, GateObserver& observer)
+    : options_(std::move(options)),
+      logins_(options_.logins, options_.token_ttl_ms),
+      clock_(clock),
+      observer_(observer) {
+  for (const std::string& secret : options_.accepted_secrets) secrets_.emplace_back(secret);
+  if (secrets_.empty() && options_.own_secret) secrets_.emplace_back(*options_.own_secret);
+}
+
+std::expected<std::string, net::Status> Gate::LogIn(std::string_view user, std::string_view password,
+                                                    std::string_view address) {
+  const Caller caller{user, address};
+  const auto identity = logins_.Check(user, password);
+  if (!identity) {
+    observer_.Refused(caller, "login", identity.error());
+    return std::unexpected(net::Status{net::Code::kUnauthenticated, identity.error()});
+  }
+  if (identity->is_verified) {
+    observer_.LoggedIn(caller);
+  } else if (options_.setup.has_logins) {
+    observer_.PasswordWaived(caller, password.empty() ? "missing" : "incorrect");
+  }
+  const std::uint64_t cluster = options_.cluster();
+  return logins_.IssueToken(*identity, cluster != 0 ? cluster : options_.process_id, clock_.WallNow().value());
+}
+
+// --- What a caller has proved
+
+Gate::Evidence Gate::OfToken(const net::ServerCall& call) const {
+  // A binary header may hold several values; the first one counts.
+  const std::string_view header = call.head().Find(kTokenHeader).value_or("");
+  const std::string token = net::DecodeBase64(header.substr(0, header.find(','))).value_or("");
+  const std::uint64_t now_ms = options_.token_ttl_ms ? clock_.WallNow().value() : 0;
+  const std::uint64_t cluster = options_.cluster();
+  auto identity = logins_.VerifyToken(token, cluster != 0 ? cluster : options_.process_id, now_ms);
+  if (!identity && cluster != 0) {
+    if (auto early = logins_.VerifyToken(token, options_.process_id, now_ms)) identity = early;
+  }
+  if (identity) return {.proof = {.login = identity->role}, .user = std::string(identity->user)};
+  return {.why_no_login = token.empty() || !IsUtf8(token) ? kNoToken : identity.error()};
+}
+
+Gate::Evidence Gate::OfPassword(std::optional<std::string_view> authorization) const {
+  constexpr std::string_view kScheme = "Basic ";
+  if (!authorization) return {};
+  const bool is_basic =
+      authorization->size() > kScheme.size() && strncasecmp(authorization->data(), kScheme.data(), kScheme.size()) == 0;
+  const std::string pair = is_basic ? net::DecodeBase64(authorization->substr(kScheme.size())).value_or("") : "";
+  const std::size_t colon = pair.find(':');
+  if (colon == std::string::npos) return {.why_no_login = "the authorization header is no HTTP Basic login"};
+  Evidence evidence{.user = pair.substr(0, colon)};
+  const auto identity = logins_.Check(evidence.user, std::string_view(pair).substr(colon + 1));
+  if (identity && identity->is_verified) {
+    evidence.proof.login = identity->role;
+  } else {
+    evidence.why_no_login = identity ? "Invalid password" : identity.error();
+  }
+  return evidence;
+}
+
+Gate::Evidence Gate::OfPeer(const net::ServerCall& call) const {
+  Evidence evidence = OfPassword(call.head().Find(kAuthorizationHeader));
+  evidence.proof.has_node_certificate = call.has_node_certificate();
+  if (const auto secret = call.head().Find(kSecretHeader)) {
+    const Digest given(*secret);
+    // Compares with every secret, so that the time does not tell which one fits.
+    for (const Digest& accepted : secrets_) evidence.proof.has_secret |= given == accepted;
+  }
+  return evidence;
+}
+
+// --- gRPC
+
+void Gate::Guard(Port port, net::Methods& methods) {
+  if (port == Port::kClient) {
+    methods.KeepHeader(kTokenHeader);
+  } else {
+    for (const char* header : {kSecretHeader, kAuthorizationHeader}) methods.KeepHeader(header);
+  }
+  using CallRef = net::Method::CallRef;
+  for (auto& [path, method] : methods.all()) {
+    const Rule* const rule = FindRule(port, path);
+    CHECK(rule != nullptr);
+    if (method.open) {
+      method.open = [this, rule, open = std::move(method.open)](const CallRef& call) {
+        if (Admit(*rule, *call, 0)) open(call);
+      };
+    } else {
+      method.answer = [this, rule, answer = std::move(method.answer)](const CallRef& call, std::string_view request) {
+        if (Admit(*rule, *call, request.size())) answer(call, request);
+      };
+    }
+  }
+}
+
+bool Gate::Admit(const Rule& rule, net::ServerCall& call, std::size_t request_bytes) {
+  const bool is_raft = rule.port == Port::kRaft;
+  Evidence evidence = is_raft ? OfPeer(call) : OfToken(call);
+  const Caller caller{evidence.user, call.peer()};
+  const Verdict verdict = Decide(options_.setup, rule, evidence.proof);
+  if (verdict == Verdict::kAllowed) {
+    const bool lacks_secret = is_raft && !evidence.proof.has_secret && !options_.accepted_secrets.empty();
+    if (lacks_secret) observer_.SecretWaived(caller, SecretProblem(call));
+    if (rule.is_audited) observer_.Audit(caller, rule.path);
+    return true;
+  }
+  const net::Status status = StatusOf(verdict, call, evidence.user, std::move(evidence.why_no_login));
+  if (is_raft && status.code == net::Code::kUnauthenticated) observer_.SecretRefused(SecretProblem(call));
+  observer_.Refused(caller, rule.path, status.text);
+  observer_.CallRefused(request_bytes);
+  call.End(status);
+  return false;
+}
+
+std::string Gate::UserOf(const net::ServerCall& call) const {
+  Evidence evidence = OfPassword(call.head().Find(kAuthorizationHeader));
+  return evidence.proof.login == Role::kNone ? "" : std::move(evidence.user);
+}
+
+// --- HTTP
+
+net::HttpHandler Gate::Guard(net::HttpHandler handler) {
+  return [this, handler = std::move(handler)](net::HttpRequest request, net::HttpAnswer answer) {
+    if (request.method != "GET" && request.method != "HEAD") return answer({405, "method not allowed"});
+    const Rule* const rule = FindRule(Port::kAdmin, request.path);
+    if (rule == nullptr) return answer({404, "not found"});
+    if (auto refusal = Refusal(*rule, request)) return answer(*std::move(refusal));
+    handler(std::move(request), std::move(answer));
+  };
+}
+
+std::optional<net::HttpReply> Gate::Refusal(const Rule& rule, const net::HttpRequest& request) {
+  Evidence evidence = OfPassword(request.Header(kAuthorizationHeader));
+  evidence.proof.is_head = request.method == "HEAD";
+  evidence.proof.is_cross_site = MayBeCrossSite(request);
+  const Verdict verdict = Decide(options_.setup, rule, evidence.proof);
+  if (verdict == Verdict::kAllowed) {
+    if (evidence.proof.login == Role::kNone) evidence.user.clear();  // only claimed
+    if (rule.is_audited) observer_.Audit({evidence.user, request.peer}, TargetOf(request));
+    return std::nullopt;
+  }
+  net::HttpReply reply = ReplyOf(verdict, evidence.user, evidence.why_no_login);
+  // HTTP clients send their login only after a challenge.
+  const bool is_challenge = verdict == Verdict::kNeedsLogin && evidence.why_no_login.empty();
+  if (!is_challenge) observer_.Refused({evidence.user, request.peer}, rule.path, reply.body);
+  return reply;
+}
+
+}  // namespace metasrv::server::access

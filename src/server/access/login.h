@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace metasrv::server::access {
+
+// A login as the operator has configured it.
+struct Login {
+  enum class Source : std::uint8_t {
+    kApiUser,       // `grpc_api_user`
+    kStrictTable,   // [grpc_auth] with `strict = true`
+    kLenientTable,  // ... and without: the handshake admits any password
+  };
+
+  std::string user;
+  std::string password;
+  bool is_read_only = false;
+  Source source = Source::kApiUser;
+};
+
+}  // namespace metasrv::server::access

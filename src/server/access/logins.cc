@@ -1,0 +1,93 @@
+#include "server/access/logins.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "common/check.h"
+
+namespace metasrv::server::access {
+namespace {
+
+constexpr const char* kDefaultUser = "root";
+// Without logins there is nothing to prove, and every node of every release issues this token.
+constexpr std::string_view kOpenToken = "no-login-is-configured";
+constexpr const char* kForeignToken = "token verify failed: it was not issued for a login of this node in this cluster";
+
+// A token is text: the account's id, 'v' or 'u' for a verified or an unverified password, the time of issue in decimal,
+// and the signature of these and of the scope.
+constexpr std::size_t kIdChars = 16;
+constexpr std::size_t kSignatureChars = 32;
+constexpr std::size_t kTimeAt = kIdChars + 1;
+
+std::string Hex(const Digest& digest, std::size_t chars) {
+  static constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string text(chars, '0');
+  for (std::size_t i = 0; i < chars; ++i) {
+    text[i] = kDigits[(static_cast<unsigned char>(digest.bytes()[i / 2]) >> (i % 2 == 0 ? 4U : 0U)) & 15U];
+  }
+  return text;
+}
+
+}  // namespace
+
+Logins::Logins(const std::vector<Login>& logins, std::optional<std::uint64_t> token_ttl_ms)
+    : token_ttl_ms_(token_ttl_ms) {
+  // The salt differs from that of release 0ca4326, whose token is the derived key itself.
+  for (const Login& login : logins) {
+    accounts_.push_back({login.user, Hex(Digest(login.user), kIdChars), Digest(login.password),
+                         login.is_read_only ? Role::kReadOnly : Role::kReadWrite, login.source,
+                         Signer::FromPassword(login.password, "databend-meta signing key of " + login.user)});
+  }
+}
+
+const Logins::Account* Logins::Find(std::string Account::*field, std::string_view value) const {
+  const auto found = std::ranges::find(accounts_, value, field);
+  return found == accounts_.end() ? nullptr : &*found;
+}
+
+std::expected<Identity, std::string> Logins::Check(std::string_view user, std::string_view password) const {
+  if (accounts_.empty() && user == kDefaultUser) return Identity{kDefaultUser, Role::kReadWrite};
+  const Account* const account = Find(&Account::user, user);
+  if (account == nullptr) return std::unexpected("Unknown user: " + std::string(user));
+  const bool is_right = Digest(password) == account->password;
+  if (is_right || account->source == Login::Source::kLenientTable) {
+    return Identity{account->user, account->role, is_right};
+  }
+  if (account->source == Login::Source::kStrictTable) return std::unexpected("Invalid password");
+  return std::unexpected("Wrong password of user: " + account->user);
+}
+
+std::string Logins::Signature(const Account& account, bool is_verified, std::string_view claims,
+                              std::uint64_t scope) const {
+  const Signer& signer = is_verified ? account.signer : public_signer_;
+  return Hex(signer.Sign(std::string(claims).append(" ").append(std::to_string(scope))), kSignatureChars);
+}
+
+std::string Logins::IssueToken(const Identity& identity, std::uint64_t scope, std::uint64_t now_ms) const {
+  if (accounts_.empty()) return std::string(kOpenToken);
+  const Account* const account = Find(&Account::user, identity.user);
+  CHECK(account != nullptr);
+  const std::string claims = account->id + (identity.is_verified ? 'v' : 'u') + std::to_string(now_ms);
+  return claims + Signature(*account, identity.is_verified, claims, scope);
+}
+
+std::expected<Identity, const char*> Logins::VerifyToken(std::string_view token, std::uint64_t scope,
+                                                         std::uint64_t now_ms) const {
+  if (accounts_.empty() && token == kOpenToken) return Identity{kDefaultUser, Role::kReadWrite};
+  if (token.size() <= kTimeAt + kSignatureChars) return std::unexpected(kForeignToken);
+  const std::string_view claims = token.substr(0, token.size() - kSignatureChars);
+  const Account* const account = Find(&Account::id, claims.substr(0, kIdChars));
+  const bool is_verified = claims[kIdChars] == 'v';
+  if (account == nullptr || (!is_verified && account->source != Login::Source::kLenientTable) ||
+      !EqualInConstantTime(token.substr(claims.size()), Signature(*account, is_verified, claims, scope))) {
+    return std::unexpected(kForeignToken);
+  }
+  std::uint64_t issued_ms = 0;
+  std::from_chars(claims.data() + kTimeAt, claims.data() + claims.size(), issued_ms);
+  if (token_ttl_ms_ && now_ms > issued_ms && now_ms - issued_ms > *token_ttl_ms_) {
+    return std::unexpected("token verify failed: it has expired (`grpc_api_token_ttl_secs`); log in again");
+  }
+  return Identity{account->user, account->role, is_verified};
+}
+
+}  // namespace metasrv::server::access

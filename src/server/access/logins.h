@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/access/digest.h"
+#include "server/access/login.h"
+#include "server/access/policy.h"
+
+namespace metasrv::server::access {
+
+// A user that a password or a token has named.
+struct Identity {
+  std::string_view user;  // lives as long as the Logins
+  Role role = Role::kNone;
+  bool is_verified = false;  // the password was checked and right
+};
+
+// Checks passwords, and issues and verifies tokens (docs/SECURITY.md, "Tokens"). Not thread-safe.
+class Logins {
+ public:
+  // Without logins, "root" is admitted with any password. Takes a tenth of a second for each login.
+  // `token_ttl_ms`: none lets tokens live until the password changes.
+  explicit Logins(const std::vector<Login>& logins = {}, std::optional<std::uint64_t> token_ttl_ms = std::nullopt);
+
+  // Errors: the text for the caller.
+  [[nodiscard]] std::expected<Identity, std::string> Check(std::string_view user, std::string_view password) const;
+
+  // A token holds on every node that has the same login and the same `scope`. Requires: `identity` is from Check.
+  [[nodiscard]] std::string IssueToken(const Identity& identity, std::uint64_t scope, std::uint64_t now_ms) const;
+  // Errors: the text for the caller.
+  [[nodiscard]] std::expected<Identity, const char*> VerifyToken(std::string_view token, std::uint64_t scope,
+                                                                 std::uint64_t now_ms) const;
+
+ private:
+  struct Account {
+    std::string user;
+    std::string id;  // names the account in its tokens
+    Digest password;
+    Role role;
+    Login::Source source;
+    Signer signer;
+  };
+
+  [[nodiscard]] const Account* Find(std::string Account::*field, std::string_view value) const;
+  [[nodiscard]] std::string Signature(const Account& account, bool is_verified, std::string_view claims,
+                                      std::uint64_t scope) const;
+
+  std::vector<Account> accounts_;
+  const std::optional<std::uint64_t> token_ttl_ms_;
+  // Signs the tokens of callers that gave no right password: theirs must not let them try passwords.
+  const Signer public_signer_{Digest()};
+};
+
+}  // namespace metasrv::server::access

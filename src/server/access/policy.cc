@@ -1,0 +1,106 @@
+#include "server/access/policy.h"
+
+#include <algorithm>
+#include <array>
+
+namespace metasrv::server::access {
+namespace {
+
+constexpr Rule Client(std::string_view path, Action action) { return {Port::kClient, path, action}; }
+constexpr Rule WithToken(std::string_view path, Action action) { return {Port::kClient, path, action, true}; }
+constexpr Rule Raft(std::string_view path, Action action) { return {Port::kRaft, path, action}; }
+constexpr Rule Admin(std::string_view path, Action action) { return {Port::kAdmin, path, action}; }
+constexpr Rule Audited(Rule rule) {
+  rule.is_audited = true;
+  return rule;
+}
+
+constexpr std::array kRules{
+    Client("/meta.MetaService/Handshake", Action::kProbe),
+    WithToken("/meta.MetaService/MemberList", Action::kStatus),
+    Client("/meta.MetaService/GetClusterStatus", Action::kStatus),
+    Client("/meta.MetaService/GetClientInfo", Action::kStatus),
+    Client("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Action::kStatus),
+    WithToken("/meta.MetaService/KvReadV1", Action::kRead),
+    WithToken("/meta.MetaService/KvList", Action::kRead),
+    WithToken("/meta.MetaService/KvGetMany", Action::kRead),
+    Client("/meta.MetaService/Watch", Action::kRead),
+    Client("/meta.MetaService/SnapshotKeysLayout", Action::kRead),
+    Audited(Client("/meta.MetaService/Export", Action::kRead)),
+    Audited(Client("/meta.MetaService/ExportV1", Action::kRead)),
+    WithToken("/meta.MetaService/KvApi", Action::kWrite),
+    WithToken("/meta.MetaService/Transaction", Action::kWrite),
+    WithToken("/meta.MetaService/KvTransaction", Action::kWrite),
+
+    Raft("/meta.RaftService/KvReadV1", Action::kRead),
+    Raft("/meta.RaftService/Forward", Action::kForward),
+    Raft("/metasrv.pb.PeerService/Deliver", Action::kReplicate),
+    Raft("/metasrv.pb.PeerService/Call", Action::kReplicate),
+
+    Admin("/v1/health", Action::kProbe),
+    Admin("/v1/ready", Action::kProbe),
+    Admin("/", Action::kStatus),
+    Admin("/v1/config", Action::kStatus),
+    Admin("/v1/cluster/nodes", Action::kStatus),
+    Admin("/v1/cluster/status", Action::kStatus),
+    Admin("/v1/cluster/state", Action::kStatus),
+    Admin("/v1/cluster/state_hash", Action::kStatus),
+    Admin("/v1/cluster/overview", Action::kStatus),
+    Admin("/v1/features/list", Action::kStatus),
+    Admin("/v1/metrics", Action::kStatus),
+    Admin("/metrics", Action::kStatus),
+    Admin("/debug/home", Action::kStatus),
+    Admin("/debug/pprof/profile", Action::kStatus),
+    Admin("/v1/ctrl/trigger_snapshot", Action::kOrder),
+    Audited(Admin("/v1/ctrl/trigger_transfer_leader", Action::kOrder)),
+    Audited(Admin("/v1/ctrl/member", Action::kOrder)),
+    Audited(Admin("/v1/ctrl/force_single_voter", Action::kOrder)),
+    Audited(Admin("/v1/ctrl/confirm_move", Action::kOrder)),
+    Audited(Admin("/v1/features/set", Action::kOrder)),
+};
+
+Verdict ByLogin(Action action, Role role) {
+  if (role == Role::kNone) return Verdict::kNeedsLogin;
+  const bool only_reads = action == Action::kStatus || action == Action::kRead;
+  return only_reads || role == Role::kReadWrite ? Verdict::kAllowed : Verdict::kReadOnly;
+}
+
+Verdict OnClientPort(const Setup& setup, const Rule& rule, const Proof& proof) {
+  return setup.has_logins || rule.always_needs_token ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
+}
+
+// Members without a secret or a certificate cannot be told from other callers, so their calls stay open.
+Verdict OnRaftPort(const Setup& setup, const Rule& rule, const Proof& proof) {
+  if (setup.demands_secret && !proof.has_secret) return Verdict::kNeedsSecret;
+  if (proof.has_secret || proof.has_node_certificate) return Verdict::kAllowed;
+  if (rule.action == Action::kReplicate) {
+    return setup.demands_node_certificates ? Verdict::kNeedsNodeCertificate : Verdict::kAllowed;
+  }
+  return setup.checks_passwords ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
+}
+
+Verdict OnAdminPort(const Setup& setup, const Rule& rule, const Proof& proof) {
+  const bool is_order = rule.action == Action::kOrder;
+  if (is_order && proof.is_head) return Verdict::kHead;
+  if (is_order && proof.is_cross_site) return Verdict::kCrossSite;
+  const bool needs_login = setup.admin_login >= (is_order ? AdminLogin::kOrders : AdminLogin::kAll);
+  return needs_login ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
+}
+
+}  // namespace
+
+std::span<const Rule> Rules() { return kRules; }
+
+const Rule* FindRule(Port port, std::string_view path) {
+  const auto* const found =
+      std::ranges::find_if(kRules, [&](const Rule& rule) { return rule.port == port && rule.path == path; });
+  return found == kRules.end() ? nullptr : found;
+}
+
+Verdict Decide(const Setup& setup, const Rule& rule, const Proof& proof) {
+  if (rule.action == Action::kProbe) return Verdict::kAllowed;
+  if (rule.port == Port::kClient) return OnClientPort(setup, rule, proof);
+  return rule.port == Port::kRaft ? OnRaftPort(setup, rule, proof) : OnAdminPort(setup, rule, proof);
+}
+
+}  // namespace metasrv::server::access

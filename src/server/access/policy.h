@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+// The access policy (docs/SECURITY.md): a pure function of the node's setup, the call and what the caller has proved.
+namespace metasrv::server::access {
+
+enum class Port : std::uint8_t { kClient, kRaft, kAdmin };
+
+// What a call or a route gives to its caller.
+enum class Action : std::uint8_t {
+  kProbe,      // nothing that needs protection
+  kStatus,     // facts about the cluster, but no keys
+  kRead,       // keys and values
+  kWrite,      // changes of keys, whose replies have values too
+  kOrder,      // changes of leadership, membership or features
+  kForward,    // reads, writes and membership changes, for tools
+  kReplicate,  // the same, for members
+};
+
+// One row of the policy's table.
+struct Rule {
+  Port port;
+  std::string_view path;
+  Action action;
+  bool always_needs_token = false;  // also without a login, as in upstream
+  bool is_audited = false;
+};
+
+// What the admin port wants a login for.
+enum class AdminLogin : std::uint8_t { kNone, kOrders, kAll };
+
+// What the operator has configured.
+struct Setup {
+  bool has_logins = false;
+  bool checks_passwords = false;  // of every login; `grpc_auth.strict = false` admits any password
+  AdminLogin admin_login = AdminLogin::kNone;
+  bool demands_secret = false;             // `raft_secret_strict`
+  bool demands_node_certificates = false;  // the raft port speaks only mutual TLS
+};
+
+enum class Role : std::uint8_t { kNone, kReadOnly, kReadWrite };
+
+// What a caller has proved, and how it asks.
+struct Proof {
+  Role login = Role::kNone;  // by a token on the client port, by a password on the others
+  bool has_secret = false;
+  bool has_node_certificate = false;
+  bool is_head = false;
+  bool is_cross_site = false;  // a browser may have sent it on behalf of another site
+};
+
+enum class Verdict : std::uint8_t {
+  kAllowed,
+  kNeedsLogin,
+  kNeedsSecret,
+  kNeedsNodeCertificate,
+  kReadOnly,   // the login may not write or give orders
+  kHead,       // HEAD of an order
+  kCrossSite,  // an order that a browser may have sent on behalf of another site
+};
+
+[[nodiscard]] std::span<const Rule> Rules();
+// Null when the table has no such row. Nothing without a row may be served.
+[[nodiscard]] const Rule* FindRule(Port port, std::string_view path);
+
+[[nodiscard]] Verdict Decide(const Setup& setup, const Rule& rule, const Proof& proof);
+
+}  // namespace metasrv::server::access

@@ -1,0 +1,86 @@
+#include "server/api/cluster_change.h"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
+
+#include <variant>
+
+#include "peer.pb.h"
+
+namespace metasrv::server {
+namespace {
+
+using google::protobuf::internal::WireFormatLite;
+using google::protobuf::io::CodedInputStream;
+
+std::string JoinText(std::uint64_t node, const Endpoint& address) {
+  return "join node=" + std::to_string(node) + " at=" + ToString(address);
+}
+
+std::string LeaveText(std::uint64_t node) { return "leave node=" + std::to_string(node); }
+
+std::optional<std::string> ChangeIn(const pb::Command& command) {
+  if (command.has_add_node()) return "add-node node=" + std::to_string(command.add_node().node_id());
+  if (command.has_remove_node()) return "remove-node node=" + std::to_string(command.remove_node().node_id());
+  if (!command.has_set_feature()) return std::nullopt;
+  return "set-feature enable=" + std::string(command.set_feature().enable() ? "true" : "false") +
+         " feature=" + command.set_feature().feature();
+}
+
+// Whether `is_match(field, bytes)` holds for a length-delimited field of `message`.
+template <class IsMatch>
+bool AnyField(std::string_view message, IsMatch is_match) {
+  CodedInputStream in(reinterpret_cast<const std::uint8_t*>(message.data()), static_cast<int>(message.size()));
+  while (const std::uint32_t tag = in.ReadTag()) {
+    int size = 0;
+    if (WireFormatLite::GetTagWireType(tag) != WireFormatLite::WIRETYPE_LENGTH_DELIMITED) {
+      if (!WireFormatLite::SkipField(&in, tag)) return false;
+    } else if (!in.ReadVarintSizeAsInt(&size) || !in.Skip(size)) {
+      return false;
+    } else if (is_match(WireFormatLite::GetTagFieldNumber(tag),
+                        message.substr(static_cast<std::size_t>(in.CurrentPosition() - size),
+                                       static_cast<std::size_t>(size)))) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// Nearly all calls are writes of keys, which must not be parsed twice.
+bool MayChangeCluster(std::string_view request) {
+  return AnyField(request, [](int field, std::string_view body) {
+    if (field == pb::ForwardRequest::kJoinFieldNumber || field == pb::ForwardRequest::kLeaveFieldNumber) return true;
+    return field == pb::ForwardRequest::kWriteFieldNumber && AnyField(body, [](int command, std::string_view) {
+             return command == pb::Command::kAddNodeFieldNumber || command == pb::Command::kRemoveNodeFieldNumber ||
+                    command == pb::Command::kSetFeatureFieldNumber;
+           });
+  });
+}
+
+}  // namespace
+
+std::optional<std::string> ClusterChangeIn(const backup::ForwardRequest& request) {
+  if (const auto* join = std::get_if<backup::Join>(&request.body))
+    return JoinText(join->node_id.value(), join->endpoint);
+  if (const auto* leave = std::get_if<backup::Leave>(&request.body)) return LeaveText(leave->node_id.value());
+  const auto* command = std::get_if<pb::Command>(&request.body);
+  return command == nullptr ? std::nullopt : ChangeIn(*command);
+}
+
+std::optional<std::string> ClusterChangeIn(std::string_view peer_frame) {
+  const auto is_suspect = [](int field, std::string_view data) {
+    return field == pb::PeerFrame::kDataFieldNumber && MayChangeCluster(data);
+  };
+  if (!AnyField(peer_frame, is_suspect)) return std::nullopt;
+  pb::PeerFrame frame;
+  pb::ForwardRequest request;
+  const bool is_parsed = frame.ParseFromArray(peer_frame.data(), static_cast<int>(peer_frame.size())) &&
+                         request.ParseFromString(frame.data());
+  if (!is_parsed) return std::nullopt;
+  if (request.has_leave()) return LeaveText(request.leave().node_id());
+  if (!request.has_join()) return ChangeIn(request.write());
+  const pb::JoinRequest& join = request.join();
+  return JoinText(join.node_id(), {join.host(), static_cast<std::uint16_t>(join.port())});
+}
+
+}  // namespace metasrv::server

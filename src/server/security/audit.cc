@@ -1,0 +1,79 @@
+#include "server/security/audit.h"
+
+#include <iomanip>
+#include <sstream>
+#include <utility>
+
+#include "server/log.h"
+
+namespace metasrv::server {
+namespace {
+
+constexpr Duration kQuiet = Duration::Seconds(10);
+constexpr std::size_t kHostsMax = 100;
+
+// A caller's text: in quotes, so that it cannot pass for another field, and short.
+std::string Quoted(std::string_view text) {
+  constexpr std::size_t kBytesMax = 200;
+  std::ostringstream out;
+  out << std::quoted(text.substr(0, kBytesMax));
+  return out.str();
+}
+
+std::string Fields(const access::Caller& caller) {
+  return "user=" + (caller.user.empty() ? "-" : Quoted(caller.user)) + " address=" + std::string(caller.address);
+}
+
+}  // namespace
+
+std::optional<std::uint64_t> LineLimiter::Admit(std::string_view address, Instant now) {
+  const std::string_view host = address.substr(0, address.rfind(':'));
+  std::erase_if(quiet_until_, [now](const auto& entry) { return entry.second <= now; });
+  if (quiet_until_.size() < kHostsMax && quiet_until_.emplace(host, now + kQuiet).second) {
+    return std::exchange(suppressed_, 0);
+  }
+  ++suppressed_;
+  return std::nullopt;
+}
+
+void AuditTrail::WarnRarely(LineLimiter& limiter, const access::Caller& caller, const std::string& line) {
+  const auto suppressed = limiter.Admit(caller.address, clock_.Now());
+  if (suppressed) LogWarn(*suppressed == 0 ? line : line + " suppressed=" + std::to_string(*suppressed));
+}
+
+void AuditTrail::LoggedIn(const access::Caller& caller) {
+  metrics_.Count(AccessCounter::kAuthenticated, std::string(caller.user));
+}
+
+void AuditTrail::PasswordWaived(const access::Caller& caller, const char* reason) {
+  metrics_.Count(AccessCounter::kPasswordWaived, reason);
+  WarnRarely(waived_passwords_, caller,
+             "AUDIT: admitted " + Fields(caller) + ": the password is " + reason + ", but `grpc_auth.strict` is off");
+}
+
+void AuditTrail::SecretWaived(const access::Caller& caller, const char* reason) {
+  metrics_.Count(AccessCounter::kSecretWaived, reason);
+  WarnRarely(waived_secrets_, caller,
+             std::string("raft secret is ") + reason + ": from:" + std::string(caller.address) +
+                 ": accepted because `raft_secret_strict` is off; set `raft_secret` on that node");
+}
+
+void AuditTrail::SecretRefused(const char* reason) { metrics_.Count(AccessCounter::kSecretRefused, reason); }
+
+void AuditTrail::Refused(const access::Caller& caller, std::string_view what, std::string_view why) {
+  const bool is_login = what == "login";
+  metrics_.Count(AccessCounter::kRefused, is_login ? "login" : "call");
+  WarnRarely(is_login ? refused_logins_ : refused_calls_, caller,
+             "AUDIT: refused " + Fields(caller) + " action=" + Quoted(what) + " reason=" + Quoted(why));
+}
+
+void AuditTrail::CallRefused(std::size_t request_bytes) {
+  metrics_.calls().CallStarted(request_bytes);
+  metrics_.calls().CallEnded({.kind = CallKind::kOther});
+}
+
+void AuditTrail::Audit(const access::Caller& caller, std::string_view what) {
+  LogWarn("AUDIT: allowed " + Fields(caller) + " action=" + Quoted(what));
+}
+
+}  // namespace metasrv::server

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "io/clock.h"
+#include "server/access/gate.h"
+#include "server/metrics.h"
+
+namespace metasrv::server {
+
+// Limits the log lines that callers without credentials can cause: one for each host in 10 s, and 100 for all hosts.
+class LineLimiter {
+ public:
+  // None: the line is suppressed. Otherwise the number of lines that were suppressed since the last one.
+  [[nodiscard]] std::optional<std::uint64_t> Admit(std::string_view address, Instant now);
+
+ private:
+  std::map<std::string, Instant, std::less<>> quiet_until_;  // by host
+  std::uint64_t suppressed_ = 0;
+};
+
+// Writes the gate's decisions to the log and counts them (docs/SECURITY.md, "Audit trail"). Lives on the node's loop.
+class AuditTrail final : public access::GateObserver {
+ public:
+  // `metrics` and `clock` outlive this.
+  AuditTrail(Metrics& metrics, const io::Clock& clock) : metrics_(metrics), clock_(clock) {}
+
+  void LoggedIn(const access::Caller& caller) override;
+  void PasswordWaived(const access::Caller& caller, const char* reason) override;
+  void SecretWaived(const access::Caller& caller, const char* reason) override;
+  void SecretRefused(const char* reason) override;
+  void Refused(const access::Caller& caller, std::string_view what, std::string_view why) override;
+  void CallRefused(std::size_t request_bytes) override;
+  void Audit(const access::Caller& caller, std::string_view what) override;
+
+ private:
+  void WarnRarely(LineLimiter& limiter, const access::Caller& caller, const std::string& line);
+
+  Metrics& metrics_;
+  const io::Clock& clock_;
+  LineLimiter refused_logins_;
+  LineLimiter refused_calls_;
+  LineLimiter waived_passwords_;
+  LineLimiter waived_secrets_;
+};
+
+}  // namespace metasrv::server

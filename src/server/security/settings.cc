@@ -1,0 +1,104 @@
+#include "server/security/settings.h"
+
+#include <algorithm>
+
+#include "server/raft_tls.h"
+#include "server/start_check.h"
+
+namespace metasrv::server {
+namespace {
+
+bool IsLoopback(const std::string& host) {
+  const bool is_ipv4 = host.find_first_not_of("0123456789.") == std::string::npos;
+  return (is_ipv4 && host.starts_with("127.")) || WithoutBrackets(host) == "::1" || host == "localhost";
+}
+
+access::Reach ReachOf(const std::string& address, const TlsFiles& tls) {
+  const auto listen = SplitHostPort(address);
+  return {listen && IsLoopback(listen->host), tls.enabled() && !tls.ca.empty()};
+}
+
+// By default orders need a login once passwords are checked, unless the port has a protection of its own.
+access::AdminLogin AdminLoginOf(const Config& config, bool checks_passwords) {
+  if (config.admin_api_login == "all") return access::AdminLogin::kAll;
+  const access::Reach reach = ReachOf(config.admin_api_address, AdminTlsFiles(config));
+  const bool by_default = checks_passwords && !reach.is_loopback && !reach.needs_certificate;
+  const bool for_orders = config.admin_api_login ? config.admin_api_login == "orders" : by_default;
+  return for_orders ? access::AdminLogin::kOrders : access::AdminLogin::kNone;
+}
+
+access::Setup SetupOf(const Config& config) {
+  const std::vector<access::Login> logins = LoginsOf(config);
+  const auto is_lenient = [](const access::Login& login) {
+    return login.source == access::Login::Source::kLenientTable;
+  };
+  const bool checks_passwords = !logins.empty() && std::ranges::none_of(logins, is_lenient);
+  return {.has_logins = !logins.empty(),
+          .checks_passwords = checks_passwords,
+          .admin_login = AdminLoginOf(config, checks_passwords),
+          .demands_secret = config.raft.raft_secret_strict.value_or(false),
+          .demands_node_certificates = DemandsNodeCertificates(config.raft)};
+}
+
+}  // namespace
+
+std::vector<access::Login> LoginsOf(const Config& config) {
+  using Source = access::Login::Source;
+  std::vector<access::Login> logins;
+  if (config.grpc_api_user && config.grpc_api_password) {
+    logins.push_back({*config.grpc_api_user, *config.grpc_api_password});
+  }
+  const Source source = config.grpc_auth.strict ? Source::kStrictTable : Source::kLenientTable;
+  for (const Credential& credential : config.grpc_auth.credentials) {
+    logins.push_back({credential.username, credential.password.value_or(""), credential.read_only, source});
+  }
+  return logins;
+}
+
+access::GateOptions GateOptionsOf(const Config& config) {
+  constexpr std::uint64_t kSecondsMax = UINT64_MAX / 1000;
+  access::GateOptions options{.setup = SetupOf(config),
+                              .logins = LoginsOf(config),
+                              .accepted_secrets = config.raft.raft_accepted_secrets,
+                              .own_secret = config.raft.raft_secret};
+  if (const auto seconds = config.grpc_api_token_ttl_secs)
+    options.token_ttl_ms = std::min(*seconds, kSecondsMax) * 1000;
+  return options;
+}
+
+access::Report DescribeAccess(const Config& config) {
+  const access::Reach raft{IsLoopback(config.raft.raft_listen_host), DemandsNodeCertificates(config.raft)};
+  access::Report report =
+      access::Describe(SetupOf(config), {ReachOf(config.grpc_api_address, ClientTlsFiles(config)), raft,
+                                         ReachOf(config.admin_api_address, AdminTlsFiles(config))});
+  for (access::Warning& warning : ConfigWarnings(config)) report.warnings.push_back(std::move(warning));
+  return report;
+}
+
+std::vector<access::Warning> ConfigWarnings(const Config& config) {
+  std::vector<access::Warning> warnings;
+  for (const auto& [key, remedy] : config.ignored_security_keys) {
+    warnings.push_back({"configuration key `" + key + "` is not used and was ignored", remedy});
+  }
+  for (const auto& [port, tls] : {std::pair{"gRPC", ClientTlsFiles(config)}, {"Http API", AdminTlsFiles(config)}}) {
+    if (tls.cert.empty() == tls.key.empty()) continue;
+    warnings.push_back(
+        {std::string(port) + " TLS is off: only one of " + tls.cert_setting + " and " + tls.key_setting + " is set",
+         "Set both, or neither."});
+  }
+  if (config.raft.raft_tls_port.has_value() != config.raft.raft_tls_server_cert.has_value()) {
+    warnings.push_back({"the raft TLS port is off: only one of `raft_tls_port` and `raft_tls_server_cert` is set",
+                        "Set both, or neither."});
+  }
+  return warnings;
+}
+
+std::string WhyNoOrdersForOthers(const Config& config) {
+  const access::Reach reach = ReachOf(config.admin_api_address, AdminTlsFiles(config));
+  if (reach.is_loopback || reach.needs_certificate || SetupOf(config).admin_login != access::AdminLogin::kNone)
+    return "";
+  return "this port is open to the network: let `admin_api_address` be on 127.0.0.1, or ask for certificates with "
+         "`admin_tls_client_ca`, or for a login with `admin_api_login`";
+}
+
+}  // namespace metasrv::server

@@ -1,0 +1,308 @@
+"""Logins, the access policy, the second raft port and the audit trail, with real processes (docs/SECURITY.md)."""
+
+import base64
+import contextlib
+import http.client
+import json
+import os
+import pty
+import re
+import subprocess
+import unittest
+import urllib.parse
+
+import http2
+from harness import BIN, PATIENCE_SECONDS, TEMPLATE, Node, databend_meta, free_port, metactl, read, wait_for, write
+from http2 import field
+from tls_test import RAFT_PORT, Secure
+
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+LOGINS = """
+[[grpc_auth.credentials]]
+username = "query"
+password = "query-password"
+[[grpc_auth.credentials]]
+username = "backup"
+password = "backup-password"
+read_only = true
+"""
+STRICT = "[grpc_auth]\nstrict = true\n" + LOGINS
+SECRET = 'raft_secret = "between-nodes"\nraft_accepted_secrets = ["between-nodes"]\nraft_secret_strict = true\n'
+LIST = json.dumps({"forward_to_leader": 1, "body": {"ListKV": {"prefix": ""}}}).encode()
+# The member's call that forwards a transaction with one get of the key "k".
+PEER_GET = field(1, b"\x08\x01" + field(2, field(14, field(2, field(1, field(1, b"k"))))))
+
+
+def basic(user):
+    return "Basic " + base64.b64encode(f"{user}:{user}-password".encode()).decode()
+
+
+class Access(Secure):
+    def start(self, top="", raft="", tail="", node_id=1, via=None):
+        join = [f"localhost:{via.raft}"] if via else ()
+        node = self.node(node_id, single=not via, join=join, template=top + TEMPLATE + raft)
+        write(node.config, read(node.config) + tail)
+        return node.start().wait_started()
+
+    def login(self, user):
+        write(self.path(user), f"{user}-password\n")
+        return "--user", user, "--password-file", self.path(user)
+
+    def put(self, node, user="query"):
+        return node.ctl("upsert", *self.login(user), "--key", "k", "--value", "hidden-value")
+
+    def admin(self, node, path, method="GET", **headers):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.admin, timeout=PATIENCE_SECONDS)) as connection:
+            connection.request(method, path, headers={name.replace("_", "-"): value for name, value in headers.items()})
+            return connection.getresponse().status
+
+    def call(self, port, path, request, *options, scheme="http"):
+        """The reply and its trailers."""
+        return subprocess.run(["curl", "-si", "--noproxy", "*", "--http2-prior-knowledge", "-H", "content-type: application/grpc",
+                               "--data-binary", "@-", *options, f"{scheme}://localhost:{port}{path}"],
+                              input=http2.message(request), capture_output=True, timeout=PATIENCE_SECONDS, check=False).stdout
+
+    def forward(self, node, *options, scheme="http"):
+        return self.call(node.raft, "/meta.RaftService/Forward", field(1, LIST), *options, scheme=scheme)
+
+    def findings(self, node):
+        return " ".join(finding["text"] for finding in json.loads(node.http("/v1/cluster/overview")[1])["findings"])
+
+    def expect_in_log(self, node, pattern):
+        wait_for(f"{pattern} in the log", lambda: re.search(pattern, node.logged().replace('\\"', '"')))
+
+
+class Logins(Access):
+    def test_a_read_only_login_reads_exports_and_cannot_write(self):
+        node = self.start(tail=STRICT)
+        self.assertEqual(0, self.put(node).returncode)
+        self.assertIn("PermissionDenied", self.put(node, "backup").stderr)
+        for command in ("get", "--key", "k"), ("export",), ("status",), ("keys-layout",):
+            self.assertEqual(0, node.ctl(*command, *self.login("backup")).returncode, command)
+            self.assertIn("does not have valid authentication credentials", node.ctl(*command).stderr)
+        self.expect_in_log(node, r'AUDIT: allowed user="backup" address=127.0.0.1:\d+ action="/meta.MetaService/ExportV1"')
+        self.expect_in_log(node, r'AUDIT: refused user="root" address=127.0.0.1:\d+ action="login"')
+        self.assertEqual(1, len(re.findall("Unknown user: root", node.logged())))
+        self.assertIn('metasrv_meta_network_authenticated_total{username="query"} 1\n', node.http("/v1/metrics")[1])
+        self.assertNotIn("-password", node.http("/v1/config")[1] + node.logged() + node.output())
+
+    def test_without_strict_a_wrong_password_is_admitted_and_counted(self):
+        node = self.start(tail=LOGINS)
+        self.assertNotIn("unauthenticated_passed_total", node.http("/v1/metrics")[1])
+        for password in b"", b"wrong":
+            http2.log_in(node.grpc, b"query", password)
+        self.assertIn("Unknown user: root", node.ctl("status").stderr)
+        for reason in "missing", "incorrect":
+            self.assertIn(f'metasrv_meta_network_unauthenticated_passed_total{{reason="{reason}"}} 1\n', node.http("/v1/metrics")[1])
+        self.assertIn("the client port is open", self.findings(node))
+
+    def test_a_token_expires_and_its_watch_goes_on(self):
+        node = self.start("grpc_api_token_ttl_secs = 1", tail=STRICT)
+        token = http2.log_in(node.grpc, b"backup", b"backup-password")
+        with http2.Connection(node.grpc) as watch:
+            watch.ask("Watch", field(1, b"k"), token)
+            wait_for("the watch", lambda: "\nmetasrv_server_watchers 1\n" in node.http("/v1/metrics")[1])
+            wait_for("the end of the token", lambda: http2.answer(node.grpc, "MemberList", b"", token) is None)
+            self.put(node)
+            self.assertIn(b"hidden-value", watch.first_message())
+
+    def test_the_tools_refuse_bad_flags_before_they_connect(self):
+        write(self.path("empty"), "\r\n")
+        for flags, text in ((("--password-file", self.path("none")), "failed to read gRPC authentication password"),
+                            (("--password-file", self.path("empty")), "gRPC authentication password must not be empty"),
+                            (("--grpc-tls-ca-cert", "ca"), "--grpc-tls-ca-cert and --grpc-tls-domain-name must be set together")):
+            address = ("--grpc-api-address", f"127.0.0.1:{free_port()}")
+            for result in (metactl(*flags, "status", *address), metactl("--export", *flags, *address), metactl("lua", *flags, stdin=""),
+                           self.bench(*flags, *address)):
+                self.assertEqual(1, result.returncode)
+                self.assertIn(text, result.stderr)
+
+    def bench(self, *arguments):
+        return subprocess.run([os.path.join(BIN, "databend-metabench"), *arguments], capture_output=True, text=True, check=False,
+                              timeout=PATIENCE_SECONDS)
+
+    def test_lua_and_the_load_generator_log_in_with_the_flags(self):
+        node = self.start(tail=STRICT)
+        script = f'local _, failure = metactl.new_grpc_client("{node.grpc_address}"):upsert("k", "v") print(failure)'
+        self.assertEqual("nil\n", metactl(*self.login("query"), "lua", "--script", script).stdout)
+        result = self.bench(*self.login("query"), "--grpc-api-address", node.grpc_address, "--client", "1", "--number", "3", "--json")
+        self.assertEqual(3, json.loads(result.stdout)["success"])
+
+
+class RaftPort(Access):
+    def test_with_a_login_alone_tools_must_log_in_and_the_rest_is_reported(self):
+        first = self.start(tail=STRICT)
+        second = self.start(tail=STRICT, node_id=2, via=first)
+        self.assertEqual(0, self.put(second).returncode)
+        self.assertIn(b"grpc-status: 16", self.forward(first))
+        self.assertIn(b"grpc-status: 7", self.forward(first, "-H", "authorization: " + basic("backup")))
+        self.assertIn(b'"k"', self.forward(first, "-H", "authorization: " + basic("query")))
+        self.assertIn(b"hidden-value", self.call(first.raft, "/metasrv.pb.PeerService/Call", PEER_GET))
+        self.assertIn("raft port: any caller on this machine can read keys", first.output())
+        self.assertIn("Nodes 1, 2: the raft port is open", self.findings(first))
+        self.assertIn("WARN: the raft port is open", first.ctl("status", *self.login("backup")).stderr)
+        self.assertIn('metasrv_server_access_open{action="read",port="raft"} 1\n', first.http("/v1/metrics")[1])
+        leave = ("--leave-id", "2", "--leave-via", f"localhost:{first.raft}")
+        self.assertIn("name the configuration file with -c", databend_meta(*leave).stderr)
+        self.assertEqual(0, databend_meta(*leave, "-c", first.config).returncode)
+        self.expect_in_log(first, r'AUDIT: allowed user=- address=\S+ action="join node=2 ')
+        self.expect_in_log(first, r'AUDIT: allowed user="query" address=\S+ action="leave node=2"')
+
+    def test_with_a_strict_secret_no_call_is_served_without_it(self):
+        node = self.start(raft=SECRET, tail=STRICT)
+        self.put(node)
+        for path in "/metasrv.pb.PeerService/Call", "/metasrv.pb.PeerService/Deliver", "/meta.RaftService/KvReadV1":
+            self.assertIn(b"raft secret is missing", self.call(node.raft, path, PEER_GET, "-H", "authorization: " + basic("query")))
+        self.assertIn(b"raft secret is unaccepted", self.forward(node, "-H", "x-databend-meta-raft-secret: guess"))
+        self.assertIn(b'"k"', self.forward(node, "-H", "x-databend-meta-raft-secret: between-nodes"))
+        self.assertIn('metasrv_raft_network_unauthenticated_refused_total{reason="missing"} 3\n', node.http("/v1/metrics")[1])
+        self.assertEqual("", self.findings(node))
+
+    def test_during_the_rollout_a_call_without_the_secret_is_served_and_counted(self):
+        node = self.start(raft='raft_secret = "a"\nraft_accepted_secrets = ["a", "b"]\n')
+        for options in (), ("-H", "x-databend-meta-raft-secret: b"), ("-H", "x-databend-meta-raft-secret: c"):
+            self.assertIn(b"grpc-status: 0", self.forward(node, *options))
+        for reason in "missing", "unaccepted":
+            self.assertIn(f'metasrv_raft_network_unauthenticated_passed_total{{reason="{reason}"}} 1\n', node.http("/v1/metrics")[1])
+
+    def test_a_certificate_for_client_use_only_is_no_node(self):
+        self.certificates.issue("monitoring", "ca", usage="clientAuth")
+        node = self.start(raft=self.files(RAFT_PORT), tail=STRICT)
+        self.put(node)
+        for name, status in ("monitoring", b"grpc-status: 16"), ("node", b"grpc-status: 0"):
+            options = self.files("--http2 --cacert {ca} --cert {crt} --key {key}", name).split()
+            self.assertIn(status, self.forward(node, *options, scheme="https"))
+            self.assertIn(status, self.call(node.raft, "/metasrv.pb.PeerService/Call", PEER_GET, *options, scheme="https"))
+
+    def test_an_emptied_ca_file_is_not_used_and_is_a_finding_until_it_is_repaired(self):
+        node = self.start(raft=self.files(RAFT_PORT))
+        ca = self.certificates.file("ca.crt")
+        good = read(ca)
+        write(ca, "")
+        wait_for("the finding", lambda: "ca.crt is empty" in self.findings(node))
+        self.assertEqual(b"", self.forward(node, "--http2", "--insecure", scheme="https"))
+        write(ca, good)
+        wait_for("the end of the finding", lambda: not self.findings(node))
+
+
+class SecondRaftPort(Access):
+    def with_tls_port(self, node_id, via=None, more=""):
+        port = free_port()
+        keys = self.files('raft_tls_server_cert = "{crt}"\nraft_tls_server_key = "{key}"\nraft_tls_client_root_ca_cert = "{ca}"\n')
+        return self.start(raft=f"{keys}raft_tls_port = {port}\n{SECRET}{more}", node_id=node_id, via=via), port
+
+    def expect_dialled(self, node, peer, port):
+        line = f'metasrv_raft_network_active_peers{{id="{peer.id}",addr="localhost:{port}"}} 1\n'
+        wait_for(line, lambda: line in node.http("/v1/metrics")[1])
+
+    def test_nodes_dial_the_published_address_and_backups_keep_it(self):
+        first, first_port = self.with_tls_port(1)
+        second, second_port = self.with_tls_port(2, first)
+        plain = self.start(raft=SECRET, node_id=3, via=first)
+        self.assertTrue(second.put("k", "v") and plain.put("l", "v"))
+        for node, peer, port in (first, second, second_port), (second, first, first_port), (first, plain, plain.raft):
+            self.expect_dialled(node, peer, port)
+        self.assertIn(b"raft secret is missing", self.call(first_port, "/meta.RaftService/Forward", field(1, LIST), "--http2", "--cacert",
+                                                           self.certificates.file("ca.crt"), scheme="https"))
+        addresses = [f"localhost:{first_port}", f"localhost:{second_port}", None]
+        self.assertEqual(addresses, [member.get("raft_tls_advertise_address") for member in first.members()])
+        write(self.path("backup"), first.export())
+        self.assertEqual(0, metactl("import", "--raft-dir", self.path("copy"), "--db", self.path("backup")).returncode)
+        self.assertIn(f'"raft_tls_advertise_address":"localhost:{second_port}"', metactl("export", "--raft-dir", self.path("copy")).stdout)
+
+    def test_it_demands_certificates_when_the_first_port_does(self):
+        first, first_port = self.with_tls_port(1, more=self.files(RAFT_PORT))
+        second, _ = self.with_tls_port(2, first, self.files(RAFT_PORT))
+        self.assertTrue(second.put("k", "v"))
+        self.expect_dialled(second, first, first_port)
+        self.assertEqual(b"", self.call(first_port, "/meta.RaftService/Forward", field(1, LIST), "--http2", "--insecure", scheme="https"))
+
+    def test_a_peer_whose_certificate_is_refused_is_not_dialled_in_plain_text(self):
+        first, _ = self.with_tls_port(1)
+        second, _ = self.with_tls_port(2, first)
+        second.stop()
+        self.certificates.replace("node", "stranger")
+        second.start()
+        wait_for("the reason", lambda: "must come from `raft_tls_client_root_ca_cert`" in self.findings(first))
+        self.assertRegex(first.http("/v1/metrics")[1], r'active_peers\{id="2",[^}]*\} 0\n')
+
+
+class AdminPort(Access):
+    ORDER = "/v1/features/set?feature=dummy&enable=true"
+
+    def test_with_a_login_for_all_only_the_probes_stay_open(self):
+        node = self.start('admin_api_login = "all"', tail=STRICT)
+        for path, statuses in (("/v1/health", (200, 200, 200)), ("/v1/ready", (200, 200, 200)), ("/v1/metrics", (401, 200, 200)),
+                               (self.ORDER, (401, 403, 200)), ("/nothing", (404, 404, 404))):
+            self.assertEqual(statuses, tuple(self.admin(node, path, authorization=basic(user)) for user in ("guess", "backup", "query")), path)
+        self.assertEqual(401, self.admin(node, "/"))
+        snapshot = ("trigger-snapshot", "--admin-api-address", node.admin_address)
+        self.assertIn("401 Unauthorized", metactl(*snapshot).stderr)
+        self.assertEqual(0, metactl(*snapshot, *self.login("query")).returncode)
+        self.expect_in_log(node, r'AUDIT: allowed user="query" address=\S+ action="/v1/features/set enable=true feature=dummy"')
+
+    def test_head_and_other_sites_give_no_orders(self):
+        node = self.start()
+        self.assertEqual(405, self.admin(node, self.ORDER, "HEAD"))
+        self.assertEqual(403, self.admin(node, self.ORDER, sec_fetch_site="cross-site"))
+        self.assertEqual(403, self.admin(node, self.ORDER, user_agent="Mozilla/5.0"))
+        self.assertEqual([], json.loads(node.http("/v1/features/list")[1])["enabled"])
+        self.assertEqual(200, self.admin(node, self.ORDER))
+
+
+class Texts(Access):
+    def test_a_caller_cannot_write_a_line_of_the_log(self):
+        node = self.start('log.file.format = "text"')
+        node.http("/v1/ctrl/trigger_transfer_leader?to=" + urllib.parse.quote("\x1b[2J\nAUDIT: forged"))
+        self.expect_in_log(node, re.escape(r"\x1b[2J\nAUDIT: forged"))
+        self.assertNotIn("\nAUDIT: forged", node.logged())
+
+    def on_terminal(self, *arguments):
+        ours, theirs = pty.openpty()
+        with open(ours, "rb", buffering=0) as terminal:
+            subprocess.run([os.path.join(BIN, "databend-metactl"), *arguments], stdout=theirs, stderr=theirs, check=True)
+            os.close(theirs)
+            shown = b""
+            with contextlib.suppress(OSError):  # EIO behind the last byte
+                while part := terminal.read(4096):
+                    shown += part
+            return shown
+
+    def test_a_key_is_escaped_on_a_terminal_and_unchanged_in_a_pipe(self):
+        node = self.start()
+        node.put("ü\x1b]0;title\x07/k", "v")
+        node.http("/v1/ctrl/trigger_snapshot")
+        wait_for("the key in the layout", lambda: "ü\x1b]0;title\x07 1" in node.ctl("keys-layout").stdout)
+        self.assertIn(r"ü\x1b]0;title\x07 1".encode(), self.on_terminal("keys-layout", "--grpc-api-address", node.grpc_address))
+        self.assertEqual(b"\\x1b[2J\r\n", self.on_terminal("lua", "--script", r'print("\27[2J")'))
+
+    def test_new_data_logs_and_backups_are_for_their_owner_only(self):
+        self.addCleanup(os.umask, os.umask(0))
+        node = self.start()
+        node.ctl("export", "--db", self.path("backup"))
+        metactl("import", "--raft-dir", self.path("imported"), "--db", self.path("backup"))
+        paths = [self.path("backup")]
+        for top in node.raft_dir, self.path("_logs1"), self.path("imported"):
+            paths += [top] + [os.path.join(folder, name) for folder, _, names in os.walk(top) for name in names]
+        self.assertEqual([], [path for path in paths if os.stat(path).st_mode & 0o077])
+
+
+class Recipe(Access):
+    def test_the_closed_cluster_of_the_manual_works_as_written(self):
+        manual = read(os.path.join(ROOT, "docs", "SECURITY.md")).replace("/etc/databend", self.directory)
+        prepare, use = re.findall(r"```sh\n(.*?)```", manual, re.S)
+        top, raft, logins = re.search(r"```toml\n(.*?)\[raft_config\]\n(.*?)(\[grpc_auth\].*?)```", manual, re.S).groups()
+        subprocess.run(["sh", "-ec", prepare], check=True, capture_output=True)
+        first = self.start(top, raft, logins)
+        nodes: list[Node] = [first] + [self.start(top, raft, logins, node_id, first) for node_id in (2, 3)]
+        use = use.replace("meta-1:9191", nodes[2].grpc_address).replace("meta-1:28002", first.admin_address)
+        result = subprocess.run(["sh", "-ec", use], capture_output=True, text=True, check=False,
+                                env={**os.environ, "PATH": BIN + os.pathsep + os.environ["PATH"]})
+        self.assertEqual(0, result.returncode, result.stderr)
+        self.assertIn("Access: raft port: nodes can read keys", result.stderr)
+        self.assertNotRegex(result.stderr, "WARN|any ")
+        self.assertEqual(0, databend_meta("-c", first.config, "--leave-id", "3", "--leave-via", f"localhost:{first.raft}").returncode)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,201 @@
+// The access policy: every call and route against every setup.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "rpc/peer_transport.h"
+#include "server/access/browser.h"
+#include "server/access/exposure.h"
+#include "server/admin_routes.h"
+#include "server/api/meta_api.h"
+#include "server/api/raft_api.h"
+#include "server/api/reflection.h"
+#include "server/log.h"
+#include "server/security/audit.h"
+#include "tests/server/test_node.h"
+
+namespace metasrv::server::access {
+namespace {
+
+using Paths = std::set<std::string>;
+using NodeSetup = access::Setup;  // a test's own Setup is a trap of GoogleTest
+
+Paths PathsWithRule(Port port) {
+  Paths paths;
+  for (const Rule& rule : Rules()) {
+    if (rule.port == port) paths.emplace(rule.path);
+  }
+  return paths;
+}
+
+Paths KeysOf(const auto&... maps) {
+  Paths paths;
+  const auto add = [&paths](const auto& map) {
+    for (const auto& [path, handler] : map) paths.insert(path);
+  };
+  (add(maps), ...);
+  return paths;
+}
+
+std::vector<NodeSetup> AllSetups() {
+  std::vector<NodeSetup> setups;
+  for (const auto& [has_logins, checks] : {std::pair{false, false}, {true, false}, {true, true}}) {
+    for (const AdminLogin admin : {AdminLogin::kNone, AdminLogin::kOrders, AdminLogin::kAll}) {
+      for (const int raft : {0, 1, 2, 3}) setups.push_back({has_logins, checks, admin, raft % 2 == 1, raft >= 2});
+    }
+  }
+  return setups;
+}
+
+// Calls `check(setup, rule)` for each pair.
+void ForAll(const auto& check) {
+  int number = 0;
+  for (const NodeSetup& setup : AllSetups()) {
+    for (const Rule& rule : Rules()) {
+      SCOPED_TRACE("setup " + std::to_string(number) + ", " + std::string(rule.path));
+      check(setup, rule);
+    }
+    ++number;
+  }
+}
+
+bool Allows(const NodeSetup& setup, const Rule& rule, const Proof& proof) {
+  return Decide(setup, rule, proof) == Verdict::kAllowed;
+}
+
+bool GivesKeys(const Rule& rule) {
+  return rule.action != Action::kProbe && rule.action != Action::kStatus && rule.action != Action::kOrder;
+}
+
+TEST(Policy, HasExactlyOneRowForEveryCallAndRouteThatIsServed) {
+  TestNode node(TestNode::Kind::kAlone);
+  net::Methods client;
+  MetaApi meta_api(node.api());
+  Reflection reflection({});
+  meta_api.AddTo(client);
+  reflection.AddTo(client);
+  EXPECT_EQ(KeysOf(client.all()), PathsWithRule(Port::kClient));
+
+  net::Methods raft;
+  rpc::PeerTransport transport({}, {}, node.sockets().loop(), node.sockets().clock());
+  RaftApi raft_api(node.api());
+  transport.AddTo(raft);
+  raft_api.AddTo(raft);
+  EXPECT_EQ(KeysOf(raft.all()), PathsWithRule(Port::kRaft));
+
+  const TraceMetrics events(MakeLogTraceSink());
+  const AdminContext context{node.handle(), node.metrics(), events};
+  const HttpRoutes admin = AdminRoutes(context);
+  const HttpRoutes metrics = MetricRoutes(context);
+  const Paths routes = KeysOf(admin.quick, admin.blocking, metrics.quick, metrics.blocking);
+  EXPECT_EQ(routes, PathsWithRule(Port::kAdmin));
+  EXPECT_EQ(Rules().size(), client.all().size() + raft.all().size() + routes.size());
+}
+
+TEST(Policy, WithALoginGivesAStrangerKeysOnlyWhereMembersProveNothing) {
+  ForAll([](const NodeSetup& setup, const Rule& rule) {
+    if (!setup.checks_passwords || !GivesKeys(rule)) return;
+    const bool members_prove_nothing = !setup.demands_secret && !setup.demands_node_certificates;
+    EXPECT_EQ(Allows(setup, rule, {}), rule.action == Action::kReplicate && members_prove_nothing);
+  });
+}
+
+TEST(Policy, AllowsEverythingToACallerThatHasProvedEverything) {
+  ForAll([](const NodeSetup& setup, const Rule& rule) {
+    EXPECT_TRUE(Allows(setup, rule, {.login = Role::kReadWrite, .has_secret = true, .has_node_certificate = true}));
+  });
+}
+
+TEST(Policy, LetsAReadOnlyLoginReadAndChangeNothingThatAStrangerCannot) {
+  ForAll([](const NodeSetup& setup, const Rule& rule) {
+    const bool only_reads = rule.action == Action::kRead || rule.action == Action::kStatus;
+    const bool reaches_port = rule.port != Port::kRaft || !setup.demands_secret;
+    EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadOnly}), (only_reads && reaches_port) || Allows(setup, rule, {}));
+  });
+}
+
+TEST(Policy, NeverTakesALoginForANode) {
+  ForAll([](const NodeSetup& setup, const Rule& rule) {
+    if (rule.action != Action::kReplicate) return;
+    EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadWrite}), Allows(setup, rule, {}));
+    EXPECT_EQ(Allows(setup, rule, {.has_node_certificate = true}), !setup.demands_secret);
+  });
+}
+
+TEST(Policy, RefusesOrdersByHeadOrFromAnotherSiteAndKeepsProbesOpen) {
+  ForAll([](const NodeSetup& setup, const Rule& rule) {
+    if (rule.port != Port::kAdmin) return;
+    const bool is_order = rule.path.starts_with("/v1/ctrl/") || rule.path == "/v1/features/set";
+    const bool is_probe = rule.path == "/v1/health" || rule.path == "/v1/ready";
+    EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadWrite, .is_head = true}), !is_order);
+    EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadWrite, .is_cross_site = true}), !is_order);
+    const bool is_open =
+        setup.admin_login == AdminLogin::kNone || (setup.admin_login == AdminLogin::kOrders && !is_order);
+    EXPECT_EQ(Allows(setup, rule, {}), is_probe || is_open);
+  });
+}
+
+TEST(Exposure, WarnsOfEveryPortThatGivesKeysToTheNetworkWithoutCredentials) {
+  for (const NodeSetup& setup : AllSetups()) {
+    const Report report =
+        Describe(setup, {Reach(), Reach{.needs_certificate = setup.demands_node_certificates}, Reach()});
+    const auto warns_of = [&report](const char* port) {
+      return std::ranges::any_of(report.warnings, [port](const Warning& warning) {
+        return warning.text.contains(port) && warning.text.contains("read keys");
+      });
+    };
+    EXPECT_EQ(warns_of("client port"), !setup.checks_passwords);
+    EXPECT_EQ(warns_of("raft port"), !setup.demands_secret && !setup.demands_node_certificates);
+    EXPECT_FALSE(warns_of("admin port"));
+  }
+}
+
+TEST(Exposure, StatesLoopbackPortsWithoutAWarningUnlessTheyDefeatALogin) {
+  constexpr Reach kLocal{.is_loopback = true};
+  const Report open = Describe({}, {kLocal, kLocal, kLocal});
+  EXPECT_EQ(open.ports[2], "admin port: any caller on this machine can give orders");
+  EXPECT_TRUE(open.warnings.empty());
+  const Report with_login = Describe({.has_logins = true, .checks_passwords = true}, {kLocal, kLocal, kLocal});
+  EXPECT_EQ(with_login.ports[0], "client port: logins can read keys, read-write logins can write keys");
+  ASSERT_EQ(with_login.warnings.size(), 1U);
+  EXPECT_TRUE(with_login.warnings[0].text.starts_with("the raft port is open"));
+}
+
+TEST(Browsers, CountAsCrossSiteUnlessTheyProveTheOpposite) {
+  const auto is_cross_site = [](decltype(net::HttpRequest::headers) headers) {
+    headers.emplace("host", "meta:28002");
+    return MayBeCrossSite({.headers = std::move(headers)});
+  };
+  const char* const browser = "Mozilla/5.0 (X11; Linux x86_64)";
+  EXPECT_TRUE(is_cross_site({{"sec-fetch-site", "cross-site"}}));
+  EXPECT_TRUE(is_cross_site({{"sec-fetch-site", "same-site"}}));
+  EXPECT_TRUE(is_cross_site({{"sec-fetch-site", "none"}, {"sec-purpose", "prefetch"}}));
+  EXPECT_TRUE(is_cross_site({{"origin", "null"}}));
+  EXPECT_TRUE(is_cross_site({{"referer", "http://meta:28002.example/"}}));
+  EXPECT_TRUE(is_cross_site({{"user-agent", browser}}));
+  EXPECT_FALSE(is_cross_site({{"user-agent", browser}, {"sec-fetch-site", "same-origin"}}));
+  EXPECT_FALSE(is_cross_site({{"user-agent", browser}, {"referer", "http://meta:28002/"}}));
+  EXPECT_FALSE(is_cross_site({{"user-agent", browser}, {"x-requested-with", "databend-meta"}}));
+  EXPECT_FALSE(is_cross_site({{"user-agent", "Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4.0"}}));
+  EXPECT_FALSE(is_cross_site({{"user-agent", "curl/7.88.1"}}));
+  EXPECT_FALSE(is_cross_site({}));
+}
+
+TEST(LineLimiter, AdmitsOneLineForEachHostAndAHundredInAllAndCountsTheRest) {
+  LineLimiter limiter;
+  const Instant now;
+  EXPECT_EQ(limiter.Admit("10.0.0.1:1", now), 0U);
+  EXPECT_EQ(limiter.Admit("10.0.0.1:2", now), std::nullopt);
+  EXPECT_EQ(limiter.Admit("10.0.0.2:1", now), 1U);
+  int admitted = 2;
+  for (int host = 0; host < 200; ++host)
+    admitted += limiter.Admit("10.0.1." + std::to_string(host) + ":1", now) ? 1 : 0;
+  EXPECT_EQ(admitted, 100);
+  EXPECT_EQ(limiter.Admit("10.0.0.1:3", now + Duration::Seconds(10)), 102U);
+}
+
+}  // namespace
+}  // namespace metasrv::server::access

@@ -1,0 +1,107 @@
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+
+#include "common/escape.h"
+#include "server/log.h"
+#include "server/security/settings.h"
+#include "server/security/validate.h"
+
+namespace metasrv::server {
+namespace {
+
+constexpr const char* kMeta = "[[grpc_auth.credentials]]\nusername = 'meta'\npassword = 'secret'\n";
+
+// Empty: the text is valid.
+std::string ErrorOf(const std::string& toml) {
+  Config config;
+  auto result = ApplyToml(toml, config);
+  if (result) result = ReadSecretFiles(config);
+  if (result) result = ValidateLogins(config);
+  if (result) result = ValidateRaftTlsPort(config.raft);
+  return result ? "" : result.error();
+}
+
+Config ConfigOf(const std::string& toml) {
+  Config config;
+  EXPECT_TRUE(ApplyToml(toml, config));
+  return config;
+}
+
+TEST(SecurityKeys, ThatCannotWorkAreRefusedByName) {
+  const std::pair<std::string, const char*> rows[] = {
+      {"[grpc_auth]\nstrict = true", "`grpc_auth.credentials` must not be empty"},
+      {"[grpc_auth]\ncredentials = []", "`grpc_auth.credentials` must not be empty"},
+      {"[grpc_auth.credentials]\nusername = 'a'", "expected an array of tables"},
+      {"[[grpc_auth.credentials]]\npassword = 'a'", "`username` must not be empty"},
+      {"[[grpc_auth.credentials]]\nusername = 'a'\npassword = ''", "`password` of `a` must not be empty"},
+      {std::string(kMeta) + kMeta, "duplicate username `meta`"},
+      {std::string("grpc_api_user = 'meta'\ngrpc_api_password = 'x'\n") + kMeta, "duplicate username `meta`"},
+      {std::string(kMeta) + "password_file = '/dev/null'", "are both set"},
+      {std::string(kMeta) + "read_only = 'yes'", "expected a boolean"},
+      {"grpc_api_password_file = '/dev/null'", "is empty"},
+      {"[raft_config]\nraft_secret_file = '/nonexistent'", "`raft_secret_file`: cannot read `/nonexistent`"},
+      {"admin_api_login = 'yes'", "write none, orders or all"},
+      {"admin_api_login = 'all'", "`admin_api_login` needs a login"},
+      {std::string("grpc_api_token_ttl_secs = 0\n") + kMeta, "greater than 0"},
+      {"[raft_config]\nraft_tls_server_cert = 'a'", "must be set together"},
+      {"[raft_config]\nraft_tls_client_root_ca_cert = ''", "must not be empty"},
+      {"[raft_config]\nraft_tls_client_domain_name = 'a'", "needs `raft_tls_client_root_ca_cert`"},
+      {"[raft_config]\nraft_tls_port = 28004", "other than `raft_api_port`"}};
+  for (const auto& [toml, expected] : rows)
+    EXPECT_TRUE(ErrorOf(toml).contains(expected)) << toml << "\n" << ErrorOf(toml);
+  EXPECT_EQ(ErrorOf(kMeta), "");
+}
+
+TEST(SecurityKeys, ThatAreIgnoredAreNamedWithTheirPlace) {
+  const std::pair<std::string, const char*> rows[] = {
+      {"[raft_config]\ngrpc_api_password = 'x'", "`grpc_api_password` belongs at the top of the file"},
+      {"raft_secret = 'x'", "`raft_secret` belongs under [raft_config]"},
+      {"[[credentials]]\nusername = 'x'", "belongs under [[grpc_auth.credentials]]"},
+      {std::string(kMeta) + "strict = true", "`strict` belongs under [grpc_auth]"},
+      {std::string(kMeta) + "readonly = true", "no such key"},
+      {"[other.deep]\nTLS-Cert = 'x'", "`other.deep.TLS-Cert` is not used"},
+      {"admin_tls_server_key = 'x'", "only one of `admin_tls_server_cert` and `admin_tls_server_key`"},
+      {"[raft_config]\nraft_tls_port = 1", "the raft TLS port is off"}};
+  for (const auto& [toml, expected] : rows) {
+    const auto warnings = ConfigWarnings(ConfigOf(toml));
+    ASSERT_EQ(warnings.size(), 1U) << toml;
+    EXPECT_TRUE(ToString(warnings[0]).contains(expected)) << ToString(warnings[0]);
+  }
+  EXPECT_TRUE(ConfigWarnings(ConfigOf("no_sync = true")).empty());
+}
+
+TEST(AdminOrders, NeedALoginByDefaultOncePasswordsAreCheckedAndThePortIsOnTheNetwork) {
+  using access::AdminLogin;
+  const auto login_of = [](const std::string& top, bool is_strict) {
+    const std::string table = is_strict ? "[grpc_auth]\nstrict = true\n" : "";
+    return GateOptionsOf(ConfigOf(top + "\n" + table + kMeta)).setup.admin_login;
+  };
+  const std::string network = "admin_api_address = '0.0.0.0:28002'\n";
+  EXPECT_EQ(login_of(network, true), AdminLogin::kOrders);
+  EXPECT_EQ(login_of(network, false), AdminLogin::kNone);
+  EXPECT_EQ(login_of("", true), AdminLogin::kNone);
+  EXPECT_EQ(login_of("admin_api_login = 'orders'", true), AdminLogin::kOrders);
+  EXPECT_EQ(login_of(network + "admin_api_login = 'none'", true), AdminLogin::kNone);
+}
+
+TEST(Escaping, MakesControlsVisibleAndLeavesTextAlone) {
+  EXPECT_EQ(EscapeControls("a\r\n\x1b[2J\x7f\xc2\x9b\x9b\xe2\x80\xae\xe2",
+                           LineFeeds::kEscaped),  // NOLINT(misc-misleading-bidirectional)
+            R"(a\x0d\n\x1b[2J\u007f\u009b\x9b\u202e\xe2)");
+  const std::string text = "Grüße\t日本語 \\ 🙂\n";
+  EXPECT_EQ(EscapeControls(text, LineFeeds::kKept), text);
+  EXPECT_EQ(IncompleteUtf8Tail("a🙂"), 0U);
+  EXPECT_EQ(IncompleteUtf8Tail(std::string("a🙂").substr(0, 4)), 3U);
+}
+
+TEST(Escaping, KeepsEveryRecordOfTheLogOnOneLine) {
+  for (const char* format : {"text", "json", "identical"}) {
+    const std::string line = FormatRecord(format, {.message = "a\nAUDIT: forged\x1b\xc2\x9b"});
+    EXPECT_EQ(line.find_first_of("\n\x1b\x9b"), std::string::npos) << line;
+  }
+}
+
+}  // namespace
+}  // namespace metasrv::server

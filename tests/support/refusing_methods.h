@@ -1,0 +1,31 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "net/methods.h"
+#include "net/server_call.h"
+
+namespace metasrv::test {
+
+// The text to refuse a call with, or nothing.
+using Refusal = std::function<std::optional<std::string>(const net::ServerCall& call)>;
+
+// Makes each of `methods` end with UNAUTHENTICATED when `refusal` says so, as a node's gate does.
+inline void RefuseWhen(net::Methods& methods, const Refusal& refusal) {
+  const auto guard = [&refusal](auto& handler) {
+    if (!handler) return;
+    handler = [refusal, next = std::move(handler)](const net::Method::CallRef& call, auto... request) {
+      const auto text = refusal(*call);
+      text ? call->End({net::Code::kUnauthenticated, *text}) : next(call, request...);
+    };
+  };
+  for (auto& [path, method] : methods.all()) {
+    guard(method.open);
+    guard(method.answer);
+  }
+}
+
+}  // namespace metasrv::test
