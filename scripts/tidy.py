@@ -11,7 +11,7 @@ FILE_LINES_MAX = 500
 FUNCTION_LINES_MAX = 70
 
 # (where, what, what to do instead). `where` and `what` are regular expressions on the path and on a line of code.
-PURE = r"^(src/(common|consensus|net|sm|rpc|node|io/sim|server/api)/|src/io/[^/]*$|sim/(?!cli/))"
+PURE = r"^(src/(common|consensus|net|sm|rpc|node|io/sim|server/api|server/access)/|src/io/[^/]*$|sim/(?!cli/))"
 BANNED = [
     (PURE, r"\bstd::(unordered_map|unordered_set)<[^>]*\*", "no pointer is ever a key: its order differs from run to run"),
     (PURE, r"for \(.*: \w*unordered", "no iteration over unordered containers: the order differs between libraries"),

@@ -1,6 +1,7 @@
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/databend-meta.cc")
-  add_executable(databend-meta databend-meta.cc admin_port.cc bound_port.cc large_pages.cc meta_process.cc node_options.cc
-                               node_ports.cc peer_dialers.cc real_stores.cc standard_files.cc tls_watch.cc upstream_data.cc)
+  add_executable(databend-meta databend-meta.cc admin_port.cc bound_port.cc large_pages.cc meta_process.cc node_figures.cc
+                               node_options.cc node_ports.cc peer_dialers.cc real_stores.cc standard_files.cc tls_watch.cc
+                               upstream_data.cc)
   target_link_libraries(databend-meta PRIVATE metasrv_warnings metasrv_malloc metasrv_server metasrv_rpc metasrv_io_real
                                               metasrv_node)
 endif()

@@ -204,6 +204,7 @@ meta::Node AnyNode() {
   node.set_addr(AnyText());
   node.set_port(static_cast<std::uint32_t>(Below(65536)));
   if (Coin()) node.set_grpc_api_advertise_address(AnyText());
+  if (Coin()) node.set_raft_tls_advertise_address(AnyText());
   return node;
 }
 

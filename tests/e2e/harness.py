@@ -102,6 +102,8 @@ def write(path, text):
 class Node:
     """One databend-meta process, restartable, with its configuration file and directory."""
 
+    tls = None  # the context for its admin port; None: plain text
+
     def __init__(self, directory, node_id, single=False, join=(), raft_port=None, template=None):
         text = (template or TEMPLATE).format(id=node_id, admin=free_port(), grpc=free_port(), raft=raft_port or free_port(),
                                              metric=free_port())
@@ -222,6 +224,8 @@ class Node:
         return f"127.0.0.1:{self.admin}"
 
     def admin_connection(self):
+        if self.tls is not None:
+            return http.client.HTTPSConnection("127.0.0.1", self.admin, timeout=5, context=self.tls)
         return http.client.HTTPConnection("127.0.0.1", self.admin, timeout=5)
 
     def http(self, path, method="GET"):

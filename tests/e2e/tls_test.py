@@ -2,7 +2,6 @@
 
 import contextlib
 import glob
-import http.client
 import json
 import os
 import re
@@ -54,13 +53,7 @@ def template(top="", raft=""):
 class SecureNode(Node):
     """A node whose admin port is spoken to with TLS, and the tools' environment to go with it."""
 
-    tls = None  # of Python's HTTP client; None: plain text
     env = None  # of databend-metactl
-
-    def admin_connection(self):
-        if self.tls is None:
-            return super().admin_connection()
-        return http.client.HTTPSConnection("127.0.0.1", self.admin, timeout=5, context=self.tls)
 
     def ctl(self, command, *arguments):
         return metactl(command, "--grpc-api-address", self.grpc_address, *arguments, env=self.env)

@@ -152,7 +152,8 @@ class UpstreamTest(ClusterTest):
             members = {"configs": [[1, 2, 3]], "nodes": {"1": {}, "2": {}, "3": {}}}
             payloads = [(log_id(0, 1, 0), {"Membership": members})]
             for member in (1, 2, 3):
-                address = {"name": str(member), "endpoint": {"addr": "x", "port": 1}, "grpc_api_advertise_address": None}
+                address = {"name": str(member), "endpoint": {"addr": "x", "port": 1}, "grpc_api_advertise_address": None,
+                           "raft_tls_advertise_address": "x:2"}
                 command = {"AddNode": {"node_id": member, "node": address, "overriding": True}}
                 payloads.append((log_id(1, 1, member), {"Normal": {"time_ms": 1, "cmd": command}}))
             for index, (leader, key) in enumerate(entries, 4):
@@ -173,6 +174,7 @@ class UpstreamTest(ClusterTest):
         for node in nodes:
             wait_for("the write on every node", lambda node=node: node.get("after"))
             self.assertEqual(["after", "confirmed/1", "confirmed/2"], sorted(records_of(node.export())))
+            self.assertIn('"raft_tls_advertise_address":"x:2"', node.export())
 
     def test_a_conversion_that_is_killed_begins_again_or_is_done(self):
         _, backup = self.stored("three-nodes", 1)

@@ -9,12 +9,12 @@
 #include <utility>
 
 #include "peer.pb.h"
+#include "sm/message_fields.h"
 
 namespace metasrv::node {
 namespace {
 
 using google::protobuf::internal::WireFormatLite;
-using google::protobuf::io::CodedInputStream;
 using google::protobuf::io::CodedOutputStream;
 
 // Each of these tags is one byte.
@@ -43,27 +43,10 @@ void AppendField(std::uint32_t tag, std::string_view bytes, std::string& out) {
   out += bytes;
 }
 
-// Calls `take(tag, bytes)` for each length-delimited field. False when the message is malformed or `take` says so.
-template <class Take>
-bool ReadFields(std::string_view message, Take take) {
-  CodedInputStream in(reinterpret_cast<const std::uint8_t*>(message.data()), static_cast<int>(message.size()));
-  while (const std::uint32_t tag = in.ReadTag()) {
-    if (WireFormatLite::GetTagWireType(tag) != WireFormatLite::WIRETYPE_LENGTH_DELIMITED) {
-      if (!WireFormatLite::SkipField(&in, tag)) return false;
-      continue;
-    }
-    int size = 0;
-    if (!in.ReadVarintSizeAsInt(&size)) return false;
-    const auto begin = static_cast<std::size_t>(in.CurrentPosition());
-    if (!in.Skip(size) || !take(tag, message.substr(begin, static_cast<std::size_t>(size)))) return false;
-  }
-  return in.ConsumedEntireMessage();
-}
-
 bool ReadRow(std::string_view message, std::pair<std::string_view, std::string_view>& row) {
-  return ReadFields(message, [&row](std::uint32_t tag, std::string_view bytes) {
-    if (tag == kKeyTag) row.first = bytes;
-    if (tag == kValueTag) row.second = bytes;
+  return sm::ReadFields(message, [&row](int field, std::string_view bytes) {
+    if (field == pb::StateRow::kKeyFieldNumber) row.first = bytes;
+    if (field == pb::StateRow::kValueFieldNumber) row.second = bytes;
     return true;
   });
 }
@@ -79,8 +62,8 @@ void AppendRow(std::string_view key, std::string_view value, std::string& serial
 std::optional<sm::RowBatch> ParseRows(std::string serialized) {
   const auto buffer = std::make_shared<const std::string>(std::move(serialized));
   sm::RowBatch batch{{}, buffer};
-  const bool ok = ReadFields(*buffer, [&batch](std::uint32_t tag, std::string_view row) {
-    return tag != kRowTag || ReadRow(row, batch.rows.emplace_back());
+  const bool ok = sm::ReadFields(*buffer, [&batch](int field, std::string_view row) {
+    return field != pb::StateRows::kRowsFieldNumber || ReadRow(row, batch.rows.emplace_back());
   });
   return ok ? std::optional(std::move(batch)) : std::nullopt;
 }

@@ -1,17 +1,12 @@
 #include "server/api/cluster_change.h"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
-
 #include <variant>
 
 #include "peer.pb.h"
+#include "sm/message_fields.h"
 
 namespace metasrv::server {
 namespace {
-
-using google::protobuf::internal::WireFormatLite;
-using google::protobuf::io::CodedInputStream;
 
 std::string JoinText(std::uint64_t node, const Endpoint& address) {
   return "join node=" + std::to_string(node) + " at=" + ToString(address);
@@ -30,20 +25,12 @@ std::optional<std::string> ChangeIn(const pb::Command& command) {
 // Whether `is_match(field, bytes)` holds for a length-delimited field of `message`.
 template <class IsMatch>
 bool AnyField(std::string_view message, IsMatch is_match) {
-  CodedInputStream in(reinterpret_cast<const std::uint8_t*>(message.data()), static_cast<int>(message.size()));
-  while (const std::uint32_t tag = in.ReadTag()) {
-    int size = 0;
-    if (WireFormatLite::GetTagWireType(tag) != WireFormatLite::WIRETYPE_LENGTH_DELIMITED) {
-      if (!WireFormatLite::SkipField(&in, tag)) return false;
-    } else if (!in.ReadVarintSizeAsInt(&size) || !in.Skip(size)) {
-      return false;
-    } else if (is_match(WireFormatLite::GetTagFieldNumber(tag),
-                        message.substr(static_cast<std::size_t>(in.CurrentPosition() - size),
-                                       static_cast<std::size_t>(size)))) {
-      return true;
-    }
-  }
-  return false;
+  bool is_found = false;
+  sm::ReadFields(message, [&](int field, std::string_view bytes) {
+    is_found = is_match(field, bytes);
+    return !is_found;
+  });
+  return is_found;
 }
 
 // Nearly all calls are writes of keys, which must not be parsed twice.

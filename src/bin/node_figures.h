@@ -1,0 +1,16 @@
+#pragma once
+
+#include "bin/peer_dialers.h"
+#include "io/posix/turn_times.h"
+#include "io/real/rocks_state_store.h"
+#include "rpc/peer_transport.h"
+#include "server/metrics.h"
+
+namespace metasrv {
+
+// The counters of the backends as the metrics take them. The two layers do not see each other.
+[[nodiscard]] server::PeerFigures ToFigures(const rpc::TransportStats& stats, const PeerDialers& dialers);
+[[nodiscard]] server::StateFigures ToFigures(const io::StateFileStats& stats);
+[[nodiscard]] server::LoopFigures ToFigures(const io::TurnTimes& turns);
+
+}  // namespace metasrv

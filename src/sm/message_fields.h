@@ -1,0 +1,34 @@
+#pragma once
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace metasrv::sm {
+
+// Calls `take(number, bytes)` for each length-delimited field of a serialized message, without a copy. False when the
+// message is malformed or `take` says so.
+template <class Take>
+bool ReadFields(std::string_view message, Take take) {
+  using google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(message.data()),
+                                            static_cast<int>(message.size()));
+  while (const std::uint32_t tag = in.ReadTag()) {
+    if (WireFormatLite::GetTagWireType(tag) != WireFormatLite::WIRETYPE_LENGTH_DELIMITED) {
+      if (!WireFormatLite::SkipField(&in, tag)) return false;
+      continue;
+    }
+    int size = 0;
+    if (!in.ReadVarintSizeAsInt(&size)) return false;
+    const auto begin = static_cast<std::size_t>(in.CurrentPosition());
+    if (!in.Skip(size)) return false;
+    if (!take(WireFormatLite::GetTagFieldNumber(tag), message.substr(begin, static_cast<std::size_t>(size))))
+      return false;
+  }
+  return in.ConsumedEntireMessage();
+}
+
+}  // namespace metasrv::sm
