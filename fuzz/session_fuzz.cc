@@ -30,13 +30,13 @@ void CheckHandshake(const access::Logins& logins, const meta::HandshakeRequest& 
   pb::BasicAuth auth;
   CHECK(auth.ParseFromString(request.payload()));
   CHECK(auth.username() == kLogin.user && auth.password() == kLogin.password);
-  CHECK(logins.VerifyToken(response->payload(), 0, 0).has_value());
-  CHECK(!logins.VerifyToken(response->payload() + "0", 0, 0).has_value());
+  CHECK(logins.VerifyToken(response->payload(), 0).has_value());
+  CHECK(!logins.VerifyToken(response->payload() + "0", 0).has_value());
 }
 
 void CheckBytes(const std::string& bytes) {
   static const access::Logins logins({kLogin});
-  CHECK(!logins.VerifyToken(bytes, 1, 0).has_value());
+  CHECK(!logins.VerifyToken(bytes, 1).has_value());
   meta::HandshakeRequest request;
   if (request.ParseFromString(bytes)) CheckHandshake(logins, request);
   meta::HandshakeRequest of_payload;

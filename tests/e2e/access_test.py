@@ -106,6 +106,12 @@ class Logins(Access):
             self.put(node)
             self.assertIn(b"hidden-value", watch.first_message())
 
+    def test_a_token_is_refused_with_another_signature_and_in_another_cluster(self):
+        node, other = self.start(tail=STRICT), self.start(tail=STRICT, node_id=2)
+        token = http2.log_in(node.grpc, b"query", b"query-password")
+        for asked, sent, is_served in (node, token, True), (node, token[:-1] + b"x", False), (other, token, False), (node, token, True):
+            self.assertEqual(is_served, http2.answer(asked.grpc, "MemberList", b"", sent) is not None)
+
     def test_the_tools_refuse_bad_flags_before_they_connect(self):
         write(self.path("empty"), "\r\n")
         for flags, text in ((("--password-file", self.path("none")), "failed to read gRPC authentication password"),

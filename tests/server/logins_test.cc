@@ -35,25 +35,25 @@ TEST(Tokens, HoldWithTheSameLoginInTheSameClusterAndNowhereElse) {
   const Logins one({Login{"admin", "open sesame"}});
   const Logins with_more({{"next", "x"}, {"admin", "open sesame", true}});
   const std::string token = TokenOf(one, "admin", "open sesame");
-  EXPECT_EQ(with_more.VerifyToken(token, kCluster, kNow)->role, Role::kReadOnly);
-  EXPECT_FALSE(one.VerifyToken(token, kCluster + 1, kNow));
-  EXPECT_FALSE(Logins({Login{"admin", "changed"}}).VerifyToken(token, kCluster, kNow));
-  EXPECT_FALSE(Logins({Login{"root", "open sesame"}}).VerifyToken(token, kCluster, kNow));
-  EXPECT_FALSE(Logins().VerifyToken(token, kCluster, kNow));
+  EXPECT_EQ(with_more.VerifyToken(token, kCluster)->role, Role::kReadOnly);
+  EXPECT_FALSE(one.VerifyToken(token, kCluster + 1));
+  EXPECT_FALSE(Logins({Login{"admin", "changed"}}).VerifyToken(token, kCluster));
+  EXPECT_FALSE(Logins({Login{"root", "open sesame"}}).VerifyToken(token, kCluster));
+  EXPECT_FALSE(Logins().VerifyToken(token, kCluster));
   const std::string free = TokenOf(Logins(), "root", "anything");
-  EXPECT_TRUE(Logins().VerifyToken(free, kCluster + 1, kNow));
-  EXPECT_FALSE(one.VerifyToken(free, kCluster, kNow));
+  EXPECT_TRUE(Logins().VerifyToken(free, kCluster + 1));
+  EXPECT_FALSE(one.VerifyToken(free, kCluster));
 }
 
 TEST(Tokens, AreRefusedAfterAnyChangeOrCut) {
   const Logins logins({Login{"admin", "open sesame"}});
   const std::string token = TokenOf(logins, "admin", "open sesame");
-  EXPECT_FALSE(logins.VerifyToken(token + "0", kCluster, kNow));
+  EXPECT_FALSE(logins.VerifyToken(token + "0", kCluster));
   for (std::size_t at = 0; at < token.size(); ++at) {
     std::string other = token;
     other[at] = other[at] == '0' ? '1' : '0';
-    EXPECT_FALSE(logins.VerifyToken(other, kCluster, kNow)) << at;
-    EXPECT_FALSE(logins.VerifyToken(token.substr(0, at), kCluster, kNow)) << at;
+    EXPECT_FALSE(logins.VerifyToken(other, kCluster)) << at;
+    EXPECT_FALSE(logins.VerifyToken(token.substr(0, at), kCluster)) << at;
   }
 }
 
@@ -61,18 +61,18 @@ TEST(Tokens, OfAWrongPasswordEndWithTheSwitchToStrictAndTellNothingOfTheRightOne
   const Logins lenient({{"meta", "right", false, Source::kLenientTable}});
   const Logins strict({{"meta", "right", false, Source::kStrictTable}});
   const std::string waived = TokenOf(lenient, "meta", "wrong");
-  EXPECT_TRUE(lenient.VerifyToken(waived, kCluster, kNow));
-  EXPECT_FALSE(strict.VerifyToken(waived, kCluster, kNow));
-  EXPECT_TRUE(strict.VerifyToken(TokenOf(lenient, "meta", "right"), kCluster, kNow));
+  EXPECT_TRUE(lenient.VerifyToken(waived, kCluster));
+  EXPECT_FALSE(strict.VerifyToken(waived, kCluster));
+  EXPECT_TRUE(strict.VerifyToken(TokenOf(lenient, "meta", "right"), kCluster));
   EXPECT_EQ(waived, TokenOf(Logins({Login{"meta", "another", false, Source::kLenientTable}}), "meta", "wrong"));
 }
 
-TEST(Tokens, ExpireAfterTheirTtlAlsoIfTheyWereIssuedWithoutOne) {
-  const Logins limited({{"meta", "p"}}, 1000);
-  const std::string token = TokenOf(Logins({Login{"meta", "p"}}), "meta", "p");
-  EXPECT_TRUE(limited.VerifyToken(token, kCluster, kNow - 5000)) << "the issuer's clock may be ahead";
-  EXPECT_TRUE(limited.VerifyToken(token, kCluster, kNow + 1000));
-  EXPECT_TRUE(std::string(limited.VerifyToken(token, kCluster, kNow + 1001).error()).contains("expired"));
+TEST(Tokens, AgeFromTheirIssueOnAlsoIfTheIssuersClockIsAhead) {
+  const Logins logins({Login{"meta", "p"}});
+  const Identity identity = logins.VerifyToken(TokenOf(logins, "meta", "p"), kCluster).value();
+  EXPECT_FALSE(identity.IsOlderThan(1000, kNow - 5000));
+  EXPECT_FALSE(identity.IsOlderThan(1000, kNow + 1000));
+  EXPECT_TRUE(identity.IsOlderThan(1000, kNow + 1001));
 }
 
 TEST(Handshake, ChecksVersionBeforePayloadBeforeUser) {

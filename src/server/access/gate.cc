@@ -13,6 +13,8 @@ namespace metasrv::server::access {
 namespace {
 
 constexpr const char* kNoToken = "Error auth-token-bin is empty";
+// So many characters of a token header come before its signature, on which no timing may depend.
+constexpr std::size_t kPublicChars = 40;
 
 const char* SecretProblem(const net::ServerCall& call) {
   return call.head().Find(kSecretHeader) ? "unaccepted" : "missing";
@@ -56,10 +58,7 @@ std::string TargetOf(const net::HttpRequest& request) {
 }  // namespace
 
 Gate::Gate(GateOptions options, const io::Clock& clock, GateObserver& observer)
-    : options_(std::move(options)),
-      logins_(options_.logins, options_.token_ttl_ms),
-      clock_(clock),
-      observer_(observer) {
+    : options_(std::move(options)), logins_(options_.logins), clock_(clock), observer_(observer) {
   for (const std::string& secret : options_.accepted_secrets) secrets_.emplace_back(secret);
   if (secrets_.empty() && options_.own_secret) secrets_.emplace_back(*options_.own_secret);
 }
@@ -83,18 +82,28 @@ std::expected<std::string, net::Status> Gate::LogIn(std::string_view user, std::
 
 // --- What a caller has proved
 
-Gate::Evidence Gate::OfToken(const net::ServerCall& call) const {
+std::expected<Identity, const char*> Gate::VerifyHeader(std::string_view header, std::uint64_t cluster) const {
   // A binary header may hold several values; the first one counts.
-  const std::string_view header = call.head().Find(kTokenHeader).value_or("");
   const std::string token = net::DecodeBase64(header.substr(0, header.find(','))).value_or("");
-  const std::uint64_t now_ms = options_.token_ttl_ms ? clock_.WallNow().value() : 0;
+  if (token.empty() || !IsUtf8(token)) return std::unexpected(kNoToken);
+  const auto identity = logins_.VerifyToken(token, cluster != 0 ? cluster : options_.process_id);
+  return identity || cluster == 0 ? identity : logins_.VerifyToken(token, options_.process_id);
+}
+
+Gate::Evidence Gate::OfToken(const net::ServerCall& call) {
+  const std::string_view header = call.head().Find(kTokenHeader).value_or("");
   const std::uint64_t cluster = options_.cluster();
-  auto identity = logins_.VerifyToken(token, cluster != 0 ? cluster : options_.process_id, now_ms);
-  if (!identity && cluster != 0) {
-    if (auto early = logins_.VerifyToken(token, options_.process_id, now_ms)) identity = early;
+  KnownToken& known =
+      known_tokens_[std::hash<std::string_view>()(header.substr(0, kPublicChars)) % known_tokens_.size()];
+  if (header.empty() || known.cluster != cluster || !EqualInConstantTime(known.header, header)) {
+    const auto identity = VerifyHeader(header, cluster);
+    if (!identity) return {.why_no_login = identity.error()};
+    known = {std::string(header), cluster, *identity};
   }
-  if (identity) return {.proof = {.login = identity->role}, .user = std::string(identity->user)};
-  return {.why_no_login = token.empty() || !IsUtf8(token) ? kNoToken : identity.error()};
+  if (options_.token_ttl_ms && known.identity.IsOlderThan(*options_.token_ttl_ms, clock_.WallNow().value())) {
+    return {.why_no_login = "token verify failed: it has expired (`grpc_api_token_ttl_secs`); log in again"};
+  }
+  return {.proof = {.login = known.identity.role}, .user = std::string(known.identity.user)};
 }
 
 Gate::Evidence Gate::OfPassword(std::optional<std::string_view> authorization) const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <expected>
 #include <functional>
@@ -88,9 +89,17 @@ class Gate {
     std::string why_no_login = {};  // empty: none was tried
   };
 
+  // A token header whose signature was right. Checking it again would cost a tenth of a read.
+  struct KnownToken {
+    std::string header;
+    std::uint64_t cluster = 0;
+    Identity identity;
+  };
+
   // False: the call was refused and has ended.
   [[nodiscard]] bool Admit(const Rule& rule, net::ServerCall& call, std::size_t request_bytes);
-  [[nodiscard]] Evidence OfToken(const net::ServerCall& call) const;
+  [[nodiscard]] Evidence OfToken(const net::ServerCall& call);
+  [[nodiscard]] std::expected<Identity, const char*> VerifyHeader(std::string_view header, std::uint64_t cluster) const;
   [[nodiscard]] Evidence OfPeer(const net::ServerCall& call) const;
   [[nodiscard]] Evidence OfPassword(std::optional<std::string_view> authorization) const;
   [[nodiscard]] std::optional<net::HttpReply> Refusal(const Rule& rule, const net::HttpRequest& request);
@@ -98,6 +107,7 @@ class Gate {
   const GateOptions options_;
   const Logins logins_;
   std::vector<Digest> secrets_;
+  std::array<KnownToken, 256> known_tokens_;  // a direct-mapped cache
   const io::Clock& clock_;
   GateObserver& observer_;
 };

@@ -30,8 +30,7 @@ std::string Hex(const Digest& digest, std::size_t chars) {
 
 }  // namespace
 
-Logins::Logins(const std::vector<Login>& logins, std::optional<std::uint64_t> token_ttl_ms)
-    : token_ttl_ms_(token_ttl_ms) {
+Logins::Logins(const std::vector<Login>& logins) {
   // The salt differs from that of release 0ca4326, whose token is the derived key itself.
   for (const Login& login : logins) {
     accounts_.push_back({login.user, Hex(Digest(login.user), kIdChars), Digest(login.password),
@@ -71,8 +70,7 @@ std::string Logins::IssueToken(const Identity& identity, std::uint64_t scope, st
   return claims + Signature(*account, identity.is_verified, claims, scope);
 }
 
-std::expected<Identity, const char*> Logins::VerifyToken(std::string_view token, std::uint64_t scope,
-                                                         std::uint64_t now_ms) const {
+std::expected<Identity, const char*> Logins::VerifyToken(std::string_view token, std::uint64_t scope) const {
   if (accounts_.empty() && token == kOpenToken) return Identity{kDefaultUser, Role::kReadWrite};
   if (token.size() <= kTimeAt + kSignatureChars) return std::unexpected(kForeignToken);
   const std::string_view claims = token.substr(0, token.size() - kSignatureChars);
@@ -84,10 +82,7 @@ std::expected<Identity, const char*> Logins::VerifyToken(std::string_view token,
   }
   std::uint64_t issued_ms = 0;
   std::from_chars(claims.data() + kTimeAt, claims.data() + claims.size(), issued_ms);
-  if (token_ttl_ms_ && now_ms > issued_ms && now_ms - issued_ms > *token_ttl_ms_) {
-    return std::unexpected("token verify failed: it has expired (`grpc_api_token_ttl_secs`); log in again");
-  }
-  return Identity{account->user, account->role, is_verified};
+  return Identity{account->user, account->role, is_verified, issued_ms};
 }
 
 }  // namespace metasrv::server::access

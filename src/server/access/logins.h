@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <expected>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,15 +16,20 @@ namespace metasrv::server::access {
 struct Identity {
   std::string_view user;  // lives as long as the Logins
   Role role = Role::kNone;
-  bool is_verified = false;  // the password was checked and right
+  bool is_verified = false;     // the password was checked and right
+  std::uint64_t issued_ms = 0;  // of its token
+
+  // The clock of the node that has issued the token may be ahead.
+  [[nodiscard]] bool IsOlderThan(std::uint64_t ttl_ms, std::uint64_t now_ms) const {
+    return now_ms > issued_ms && now_ms - issued_ms > ttl_ms;
+  }
 };
 
 // Checks passwords, and issues and verifies tokens (docs/SECURITY.md, "Tokens"). Not thread-safe.
 class Logins {
  public:
   // Without logins, "root" is admitted with any password. Takes a tenth of a second for each login.
-  // `token_ttl_ms`: none lets tokens live until the password changes.
-  explicit Logins(const std::vector<Login>& logins = {}, std::optional<std::uint64_t> token_ttl_ms = std::nullopt);
+  explicit Logins(const std::vector<Login>& logins = {});
 
   // Errors: the text for the caller.
   [[nodiscard]] std::expected<Identity, std::string> Check(std::string_view user, std::string_view password) const;
@@ -33,8 +37,7 @@ class Logins {
   // A token holds on every node that has the same login and the same `scope`. Requires: `identity` is from Check.
   [[nodiscard]] std::string IssueToken(const Identity& identity, std::uint64_t scope, std::uint64_t now_ms) const;
   // Errors: the text for the caller.
-  [[nodiscard]] std::expected<Identity, const char*> VerifyToken(std::string_view token, std::uint64_t scope,
-                                                                 std::uint64_t now_ms) const;
+  [[nodiscard]] std::expected<Identity, const char*> VerifyToken(std::string_view token, std::uint64_t scope) const;
 
  private:
   struct Account {
@@ -51,7 +54,6 @@ class Logins {
                                       std::uint64_t scope) const;
 
   std::vector<Account> accounts_;
-  const std::optional<std::uint64_t> token_ttl_ms_;
   // Signs the tokens of callers that gave no right password: theirs must not let them try passwords.
   const Signer public_signer_{Digest()};
 };
