@@ -58,7 +58,6 @@ class Http1Reader::Parser final : public http::basic_parser</*isRequest=*/true> 
   Parser() {
     header_limit(2 * kHeadBytesMax);
     body_limit(kBodyBytesMax);
-    eager(true);
   }
 
   [[nodiscard]] HttpRequest TakeRequest() { return std::move(request_); }
@@ -69,7 +68,6 @@ class Http1Reader::Parser final : public http::basic_parser</*isRequest=*/true> 
     if (!ParseTarget({target.data(), target.size()}, request_)) error = http::error::bad_target;
   }
   void on_field_impl(http::field /*field*/, Text name, Text value, error_code& error) override {
-    if (is_header_done()) return;  // a trailer
     std::string lower(name.data(), name.size());
     std::ranges::transform(lower, lower.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; });
     request_.headers.try_emplace(std::move(lower), value.data(), value.size());
@@ -124,9 +122,13 @@ std::size_t Http1Reader::Put(std::string_view bytes) {
   return taken;
 }
 
-bool Http1Reader::is_done() const { return !refusal_ && parser_->is_done(); }
+// Chunks never reach Beast: in Boost 1.74 a malformed last chunk fails an assertion.
+bool Http1Reader::is_done() const {
+  return !refusal_ && (parser_->is_done() || (parser_->is_header_done() && parser_->chunked()));
+}
+
 std::size_t Http1Reader::bytes() const { return head_bytes_; }
-bool Http1Reader::keeps_alive() const { return parser_->keep_alive() && !parser_->upgrade(); }
+bool Http1Reader::keeps_alive() const { return parser_->keep_alive() && !parser_->upgrade() && !parser_->chunked(); }
 HttpRequest Http1Reader::TakeRequest() { return parser_->TakeRequest(); }
 
 std::string ReasonOf(int status) {

@@ -10,7 +10,8 @@
 
 namespace metasrv::net {
 
-// Reads one HTTP/1.1 request with Boost.Beast's parser, and drops its body.
+// Reads one HTTP/1.1 request with Boost.Beast's parser, and drops its body. A request with a chunked body is done after
+// its head, and ends its connection.
 class Http1Reader {
  public:
   static constexpr std::size_t kBodyBytesMax = std::size_t{1} << 20U;

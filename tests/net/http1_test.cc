@@ -58,6 +58,15 @@ TEST_F(Http1Test, RequestsAreAnsweredOneByOneOnOneConnectionWhateverThePieces) {
   }
 }
 
+TEST_F(Http1Test, BareLineFeedsAndTheAbsoluteFormAreUnderstood) {
+  EXPECT_EQ(Ask("\r\nGET http://h:1/a?x=1 HTTP/1.1\nHost: h\n\n", 3), Ok("GET /a x=1"));
+}
+
+TEST_F(Http1Test, AChunkedBodyIsNeverReadAndEndsTheConnection) {
+  EXPECT_EQ(Ask("GET /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n", 1), Ok("GET /a", "Connection: close"));
+  EXPECT_TRUE(session_->over());
+}
+
 TEST_F(Http1Test, TheNextRequestWaitsForTheAnswerOfTheOneBefore) {
   EXPECT_EQ(Ask("GET /wait HTTP/1.1\r\n\r\nGET /b HTTP/1.1\r\n\r\n"), "");
   EXPECT_FALSE(session_->idle());
