@@ -14,7 +14,7 @@ class ChannelCredentials;
 
 namespace metasrv::server {
 
-// TLS of the raft port: mutual, for those who call and those who are called, or none (docs/OPERATIONS.md). Every node
+// TLS of the raft port: mutual, for those who call and those who are called, or none (docs/SECURITY.md). Every node
 // does both, so one certificate serves both sides, and no node encrypts without knowing to whom. A start judges it as
 // other nodes would, because a failed handshake is reported late and to the wrong side. Nobody falls back to plain
 // text, which is what an attacker would ask for, unless `raft_tls_optional` allows it for a rolling restart.
