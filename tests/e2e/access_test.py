@@ -57,10 +57,11 @@ class Access(Secure):
             return connection.getresponse().status
 
     def call(self, port, path, request, *options, scheme="http"):
-        """The reply and its trailers."""
+        """The reply and its trailers. With `request` None the call has no message."""
+        body, sent = (("-X", "POST"), b"") if request is None else (("--data-binary", "@-"), http2.message(request))
         return subprocess.run(["curl", "-si", "--noproxy", "*", "--http2-prior-knowledge", "-H", "content-type: application/grpc",
-                               "--data-binary", "@-", *options, f"{scheme}://localhost:{port}{path}"],
-                              input=http2.message(request), capture_output=True, timeout=PATIENCE_SECONDS, check=False).stdout
+                               *body, *options, f"{scheme}://localhost:{port}{path}"],
+                              input=sent, capture_output=True, timeout=PATIENCE_SECONDS, check=False).stdout
 
     def forward(self, node, *options, scheme="http"):
         return self.call(node.raft, "/meta.RaftService/Forward", field(1, LIST), *options, scheme=scheme)
@@ -157,8 +158,10 @@ class RaftPort(Access):
     def test_with_a_strict_secret_no_call_is_served_without_it(self):
         node = self.start(raft=SECRET, tail=STRICT)
         self.put(node)
-        for path in "/metasrv.pb.PeerService/Call", "/metasrv.pb.PeerService/Deliver", "/meta.RaftService/KvReadV1":
-            self.assertIn(b"raft secret is missing", self.call(node.raft, path, PEER_GET, "-H", "authorization: " + basic("query")))
+        # A stream is refused on its headers, and curl drops a reply that arrives before it has sent its body.
+        for path, request in (("/metasrv.pb.PeerService/Call", PEER_GET), ("/metasrv.pb.PeerService/Deliver", None),
+                              ("/meta.RaftService/KvReadV1", PEER_GET)):
+            self.assertIn(b"raft secret is missing", self.call(node.raft, path, request, "-H", "authorization: " + basic("query")))
         self.assertIn(b"raft secret is unaccepted", self.forward(node, "-H", "x-databend-meta-raft-secret: guess"))
         self.assertIn(b'"k"', self.forward(node, "-H", "x-databend-meta-raft-secret: between-nodes"))
         self.assertIn('metasrv_raft_network_unauthenticated_refused_total{reason="missing"} 3\n', node.http("/v1/metrics")[1])
