@@ -9,7 +9,7 @@
 // States what the policy leaves open. It asks the policy itself, so that the report cannot differ from the behaviour.
 namespace metasrv::server::access {
 
-// Who reaches a port at all.
+// Which callers can connect to a port, before the policy is asked.
 struct Reach {
   bool is_loopback = false;
   bool needs_certificate = false;  // its TLS handshake refuses callers without one
@@ -30,7 +30,7 @@ struct Exposure {
 };
 
 struct Report {
-  std::vector<std::string> ports;  // for each one: who can read keys, write keys and give orders
+  std::vector<std::string> ports;  // for each one: the callers that can read keys, write keys and give orders
   std::vector<Exposure> exposures;
   // Of ports that are open to the network, or that give away keys although a login is configured.
   std::vector<Warning> warnings;

@@ -17,7 +17,7 @@ namespace metasrv::server {
 // Requires: the configuration is valid. The scopes of tokens are left to the caller.
 [[nodiscard]] access::GateOptions GateOptionsOf(const Config& config);
 
-// Who can do what on each port, with the warnings of ConfigWarnings.
+// The permissions of each kind of caller on each port, with the warnings of ConfigWarnings.
 [[nodiscard]] access::Report DescribeAccess(const Config& config);
 
 // Keys that look like protection and give none: misplaced or unknown ones, and half a TLS pair.
