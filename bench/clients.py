@@ -13,18 +13,20 @@ class Client:
     def __init__(self, node: Node) -> None:
         self.process = subprocess.Popen([os.path.join(sides.RELEASE, "bench", "register-client"), node.grpc_address],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+        assert self.process.stdin and self.process.stdout
+        self.requests, self.replies = self.process.stdin, self.process.stdout
 
     def send(self, line: str) -> None:
-        self.process.stdin.write(line + "\n")
-        self.process.stdin.flush()
+        self.requests.write(line + "\n")
+        self.requests.flush()
 
     def receive(self) -> str:
-        return self.process.stdout.readline().strip()
+        return self.replies.readline().strip()
 
     def ask(self, line: str) -> str:
         self.send(line)
         return self.receive()
 
     def close(self) -> None:
-        self.process.stdin.close()
+        self.requests.close()
         self.process.wait()

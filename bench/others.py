@@ -6,7 +6,7 @@ TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 KERNEL = 2  # the parent of the kernel's own threads
 
 
-def _processes():
+def _processes() -> dict[int, tuple[int, float]]:
     """Parent and processor time of each process."""
     found = {}
     for pid in filter(str.isdigit, os.listdir("/proc")):
@@ -22,14 +22,14 @@ def _processes():
 class Others:
     """Counts from its creation on. Children of this process, and theirs, are part of the benchmark."""
 
-    def __init__(self):
+    def __init__(self) -> None:
         self.before = _processes()
 
-    def seconds(self):
+    def seconds(self) -> float:
         """Processor time, without that of processes which began and ended meanwhile."""
         now = _processes()
 
-        def is_ours(pid):
+        def is_ours(pid: int) -> bool:
             while pid not in (os.getpid(), 0):
                 pid = now[pid][0] if pid in now else 0
             return pid != 0

@@ -38,4 +38,4 @@ def turn_on(names: list[str]) -> None:
     if "admin-tls" in names:
         context = ssl.create_default_context(cafile=ca)
         context.load_cert_chain(crt, key)
-        sides.harness.Node.tls = context
+        sides.harness.Node.tls = context  # type: ignore[assignment]  # the harness has no annotations

@@ -32,13 +32,16 @@ def build_ours(binaries, *more):
 class Ours:
     """databend-meta processes from `binaries`, three of them unless told otherwise, with default settings."""
 
-    def __init__(self, directory, binaries, extra="", count=3, build=RELEASE):
+    def __init__(self, directory, binaries, extra="", count=3, build=RELEASE, archive=False):
         self.client = [os.path.join(build, "src", "bin", "databend-metabench")]
         self.nodes = []
         self.count = count
         self.directory = directory
         self.binaries = binaries
         self.template = harness.TEMPLATE + extra
+        if archive:
+            url = json.dumps(os.path.join(directory, "archive"), ensure_ascii=False)
+            self.template = self.template.replace("[raft_config]", f"[backup]\nurl = {url}\n[raft_config]")
 
     def start(self):
         harness.BIN = self.binaries
@@ -146,11 +149,11 @@ class Etcd:
 
 
 @contextlib.contextmanager
-def running(kind, keep=False, nodes=3, etcd_flags=(), build=RELEASE):
+def running(kind, keep=False, nodes=3, etcd_flags=(), build=RELEASE, archive=False):
     """A cluster of `kind`: "etcd", or the directory of a build's programs; ours has `nodes`. Its data goes with it."""
     os.makedirs(os.path.join(ROOT, "build", "bench"), exist_ok=True)
     directory = tempfile.mkdtemp(prefix="data-", dir=os.path.join(ROOT, "build", "bench"))
-    side = Etcd(directory, etcd_flags, build) if kind == "etcd" else Ours(directory, kind, count=nodes, build=build)
+    side = Etcd(directory, etcd_flags, build) if kind == "etcd" else Ours(directory, kind, count=nodes, build=build, archive=archive)
     try:
         yield side.start()
     finally:
@@ -173,6 +176,15 @@ def wait_until_idle(side: Ours) -> None:
         return cpu_seconds(*side.pids()) - before < 0.5
 
     harness.wait_for("idle nodes", is_idle, 600)
+
+
+def check_archive(side: Ours) -> None:
+    """Waits until the archive has every write. Exits after a failure or a gap: skipped work would improve the figures."""
+    harness.wait_for("the archive to catch up", lambda: side.leader().cluster_status()["archive"]["lag_seconds"] == 0)
+    reports = [node.cluster_status()["archive"] for node in side.nodes]
+    if any(report["failures"] or report["gaps"] for report in reports):
+        raise SystemExit(f"the archive had failures or gaps: {reports}")
+    print(f" archived {sum(report['uploaded_bytes'] for report in reports) / 2**20:.1f} MiB ", end="", file=sys.stderr, flush=True)
 
 
 def load(side, rpc, clients, seconds=None, warm_up=1, keys=100_000, number=1_000_000_000, all_nodes=False, rate=0, value_size=256):

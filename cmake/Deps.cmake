@@ -1,4 +1,5 @@
 # The only place that names third-party packages; layers link the targets listed in Layers.cmake calls.
+find_program(PYTHON3 NAMES python3 REQUIRED)
 find_package(Threads REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -10,10 +11,11 @@ find_package(CLI11 CONFIG REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
 find_package(tomlplusplus CONFIG REQUIRED)
 find_package(prometheus-cpp CONFIG REQUIRED)
-find_package(GTest CONFIG REQUIRED)
-find_package(rapidcheck CONFIG REQUIRED)
-find_package(benchmark CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED)
+if(METASRV_TESTS)
+  find_package(GTest CONFIG REQUIRED)
+  find_package(rapidcheck CONFIG REQUIRED)
+endif()
 
 # Debian's cpp-httplib has no CMake package.
 pkg_check_modules(cpp_httplib REQUIRED IMPORTED_TARGET cpp-httplib)
@@ -23,6 +25,10 @@ add_library(httplib::httplib ALIAS PkgConfig::cpp_httplib)
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_library(nghttp2::nghttp2 ALIAS PkgConfig::nghttp2)
 find_package(Boost CONFIG REQUIRED)  # Beast's parser, which is headers only
+
+# S3: HTTP and TLS, and XML.
+find_package(CURL 7.87 REQUIRED)
+find_package(pugixml CONFIG REQUIRED)
 
 # Lua as compiled for C++: its errors are exceptions, so that destructors run.
 pkg_check_modules(lua REQUIRED IMPORTED_TARGET lua5.4-c++)
@@ -35,7 +41,7 @@ if(NOT TARGET zstd::zstd)
   add_library(zstd::zstd ALIAS PkgConfig::libzstd)
 endif()
 
-# The allocator of the server and of the load generator: quicker than the C library's for blocks that one thread makes
+# The allocator of the programs: quicker than the C library's for blocks that one thread makes
 # and another frees. Sanitizers bring their own.
 pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
 add_library(metasrv_malloc INTERFACE)

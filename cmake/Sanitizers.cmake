@@ -2,5 +2,6 @@
 set(METASRV_SANITIZE "" CACHE STRING "Sanitizers, comma-separated; empty for none")
 if(METASRV_SANITIZE)
   add_compile_options(-fsanitize=${METASRV_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
-  add_link_options(-fsanitize=${METASRV_SANITIZE})
+  add_compile_options(-fsanitize-ignorelist=${CMAKE_CURRENT_LIST_DIR}/ubsan_ignore.txt)
+  add_link_options(-fsanitize=${METASRV_SANITIZE} -fuse-ld=lld)
 endif()

@@ -1,6 +1,6 @@
-// Any bytes as a row of the log as earlier versions stored it (io/real/old_log_codec.h): refused as damaged, or read
-// and written as the same. The first byte says which row. Nearly no bytes have the right checksum, so they are also
-// tried with one.
+// Any bytes as a row of the log as earlier versions stored it (io/real/legacy/old_log_codec.h): refused as damaged, or
+// read and written as the same. The first byte says which row. Nearly no bytes have the right checksum, so they are
+// also tried with one.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -8,7 +8,7 @@
 
 #include "common/check.h"
 #include "common/prng.h"
-#include "io/real/old_log_codec.h"
+#include "io/real/legacy/old_log_codec.h"
 #include "tests/support/old_log_writer.h"
 
 namespace metasrv::io {

@@ -1,4 +1,4 @@
-// Any sectors as the files of a raft log (io/real/log_recovery.h): refused as damaged, or a log that can be read,
+// Any sectors as the files of a raft log (io/real/log/log_recovery.h): refused as damaged, or a log that can be read,
 // written to, and then recovered as the same. Nearly no bytes have the right checksums, so each sector gets one: the
 // input is sectors of a byte that says what is special about it, and its content.
 #include <algorithm>
@@ -10,11 +10,12 @@
 #include <vector>
 
 #include "common/check.h"
-#include "io/real/log_recovery.h"
-#include "io/real/log_sectors.h"
-#include "io/real/log_tail.h"
-#include "tests/support/pump_loop.h"
-#include "tests/support/torn_disk.h"
+#include "io/files.h"
+#include "io/real/log/log_recovery.h"
+#include "io/real/log/log_sectors.h"
+#include "io/real/log/log_tail.h"
+#include "io/sim/disk/inline_workers.h"
+#include "io/sim/disk/sim_file_system.h"
 
 namespace metasrv::io {
 namespace {
@@ -32,19 +33,17 @@ std::string SectorOf(std::uint8_t kind, std::string_view content, std::uint64_t 
   return sector;
 }
 
-void Fill(std::string_view input, test::TornDisk& disk) {
-  std::shared_ptr<std::string> file;
+void Fill(std::string_view input, FileSystem& disk) {
+  std::vector<std::string> files;
   for (std::size_t sectors = 0; !input.empty() && sectors < kSectorsMax; ++sectors) {
     const auto kind = static_cast<std::uint8_t>(input.front());
-    if (file == nullptr || (kind & kNextFile) != 0) {
-      file = std::make_shared<std::string>();
-      disk.files()[std::to_string(disk.files().size() + 1) + std::string(kSegmentSuffix)] = file;
-    }
-    *file += SectorOf(kind, input.substr(1, kSectorRoom), file->size() / kSectorBytes);
+    if (files.empty() || (kind & kNextFile) != 0) files.emplace_back();
+    files.back() += SectorOf(kind, input.substr(1, kSectorRoom), files.back().size() / kSectorBytes);
     input.remove_prefix(std::min(input.size(), 1 + kSectorRoom));
   }
-  for (const auto& [name, bytes] : disk.files()) {
-    bytes->resize((bytes->size() + kBlockBytes - 1) / kBlockBytes * kBlockBytes, '\0');
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    files[i].resize((files[i].size() + kBlockBytes - 1) / kBlockBytes * kBlockBytes, '\0');
+    CHECK(ReplaceFile(disk, std::to_string(i + 1) + std::string(kSegmentSuffix), files[i]).has_value());
   }
 }
 
@@ -59,24 +58,25 @@ std::string EntriesOf(const StoredLog& log) {
 }
 
 void Check(std::string_view input) {
-  test::PumpLoop loop;
-  test::TornDisk disk(1, loop);
+  SimFileSystem disk(1);
   Fill(input, disk);
-  auto found = RecoverLog(disk);
+  const auto directory = LogDirectory::Open(disk, "/", LogUse::kWrite).value();
+  auto found = RecoverLog(*directory);
   if (!found) {
     CHECK(found.error().kind == ErrorKind::kCorrupt);
     return;
   }
   const std::string before = EntriesOf(*found);
-  for (const std::string& name : found->TakeWaste(kBlockBytes, disk)) CHECK(disk.Remove(name).has_value());
+  for (const SharedSegment& file : found->TakeWaste(kBlockBytes, std::nullopt)) {
+    CHECK(directory->Remove(file->name).has_value());
+  }
   std::vector<LogChange> changes(1);
   changes.front().batch.hard_state = HardState{.term = Term(77), .voted_for = NodeId(1)};
   changes.front().after = found->facts.extent;
-  LogTail tail(*std::move(found), disk, kBlockBytes, 99, [](Task task) { task(); });
-  tail.Lay(changes);
-  CHECK(tail.Write().has_value());
-  tail.Follow(changes);
-  const auto again = RecoverLog(disk);
+  LogTail tail(*std::move(found), *directory, {kBlockBytes, 99}, InlineWorkers().Start("log-files"));
+  CHECK(tail.Write(changes).has_value());
+  tail.Follow(changes, std::nullopt);
+  const auto again = RecoverLog(*directory);
   CHECK_EQ(again ? std::string() : again.error().detail, "");
   CHECK_EQ(EntriesOf(*again), before);
   CHECK(again->facts.rest.hard_state->term == Term(77));

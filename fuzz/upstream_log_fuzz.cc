@@ -16,20 +16,20 @@ namespace {
 
 enum : std::uint8_t { kNextFile = 0x40, kDamaged = 0x80 };
 
-test::UpstreamFiles FilesOf(std::string_view input) {
+sim::UpstreamFiles FilesOf(std::string_view input) {
   constexpr std::size_t kHead = 3;
-  test::UpstreamFiles files;
+  sim::UpstreamFiles files;
   std::string file;
   std::uint64_t begin = 0;
   const auto end_file = [&] {
-    files.log[test::UpstreamLogName(begin)] = file;
+    files.log[sim::UpstreamLogName(begin)] = file;
     begin += file.size();
     file.clear();
   };
   while (input.size() > kHead) {
     const auto kind = static_cast<std::uint8_t>(input.front());
     const std::size_t length = static_cast<std::uint8_t>(input[1]) * 256U + static_cast<std::uint8_t>(input[2]);
-    std::string record = test::UpstreamRecord(kind & 7U, input.substr(kHead, length));
+    std::string record = sim::UpstreamRecord(kind & 7U, input.substr(kHead, length));
     if ((kind & kDamaged) != 0) record.resize(record.size() / 2);
     if ((kind & kNextFile) != 0 && !file.empty()) end_file();
     file += record;

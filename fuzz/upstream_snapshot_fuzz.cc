@@ -14,7 +14,7 @@
 namespace metasrv::backup {
 namespace {
 
-test::UpstreamFiles FilesOf(std::string_view input) {
+sim::UpstreamFiles FilesOf(std::string_view input) {
   constexpr std::size_t kHead = 2;
   std::vector<std::string> pieces;
   while (input.size() > kHead) {
@@ -27,7 +27,7 @@ test::UpstreamFiles FilesOf(std::string_view input) {
   pieces.erase(pieces.begin());
   std::uint64_t rows = 0;
   for (const std::string& block : pieces) rows += block.empty() ? 0 : static_cast<std::uint8_t>(block.front());
-  return {{}, {{"1-1-1-1.snap", test::UpstreamSnapshotFile(pieces, rows, system)}}};
+  return {{}, {{"1-1-1-1.snap", sim::UpstreamSnapshotFile(pieces, rows, system)}}};
 }
 
 void Run(std::string_view input) {

@@ -1,4 +1,4 @@
-set(directories world cluster workload faults faults/framework checkers checkers/invariants model)
+set(directories archive world cluster cluster/peers storage workload faults faults/framework checkers checkers/invariants model)
 list(TRANSFORM directories PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
 list(TRANSFORM directories APPEND "/*.cc" OUTPUT_VARIABLE patterns)
 file(GLOB sources CONFIGURE_DEPENDS ${patterns})
@@ -8,6 +8,11 @@ list(FILTER sources EXCLUDE REGEX "/model\\.cc$")
 add_library(metasrv_model STATIC model/model.cc)
 target_include_directories(metasrv_model PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(metasrv_model PUBLIC metasrv_common metasrv_proto PRIVATE metasrv_warnings)
+
+# What upstream's databend-meta writes to its directory, for takeovers here and in the tests.
+add_library(metasrv_upstream_writer STATIC upstream/upstream_writer.cc)
+target_include_directories(metasrv_upstream_writer PUBLIC "${PROJECT_SOURCE_DIR}")
+target_link_libraries(metasrv_upstream_writer PUBLIC metasrv_io PRIVATE metasrv_warnings nlohmann_json::nlohmann_json ZLIB::ZLIB)
 
 # Every file of faults/ defines one fault, named as the file; the list of all is in the order of their names.
 file(GLOB fault_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/faults/*.cc")
@@ -22,7 +27,10 @@ configure_file(faults/framework/all_faults.cc.in all_faults.cc @ONLY)
 add_library(metasrv_simulation STATIC ${sources} "${CMAKE_CURRENT_BINARY_DIR}/all_faults.cc")
 target_include_directories(metasrv_simulation PUBLIC "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/src")
 target_link_libraries(metasrv_simulation PRIVATE metasrv_warnings PUBLIC metasrv_model metasrv_node metasrv_backup metasrv_io_sim
-                                                                       metasrv_server_api metasrv_rpc)
+                                                                       metasrv_server_api metasrv_rpc metasrv_stores
+                                                                       metasrv_upstream_writer metasrv_archiver)
+# Most of its files are faults and invariants of a few lines.
+set_target_properties(metasrv_simulation PROPERTIES METASRV_UNITY_BATCH_SIZE 12)
 metasrv_record_layer(simulation ${directories})
 
 # The program around it: flags, processes, reports. Only this part sees the real world.

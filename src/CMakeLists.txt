@@ -6,7 +6,7 @@ metasrv_layer(NAME net DEPS metasrv_common nghttp2::nghttp2 Boost::headers)
 # The bridge from Boost's error codes to std::error_code takes a mutex, which a pure layer must not.
 set_source_files_properties(net/http1_reader.cc PROPERTIES COMPILE_DEFINITIONS BOOST_NO_CXX11_HDR_SYSTEM_ERROR)
 metasrv_layer(NAME usage DEPS metasrv_common CLI11::CLI11)
-metasrv_layer(NAME client DEPS metasrv_common metasrv_grpc OpenSSL::Crypto)
+metasrv_layer(NAME client DEPS metasrv_common metasrv_io_posix metasrv_grpc OpenSSL::Crypto)
 metasrv_layer(NAME io DEPS metasrv_consensus)
 metasrv_layer(NAME sm FOLDERS bulk DEPS metasrv_common metasrv_proto)
 metasrv_layer(NAME rpc DEPS metasrv_io metasrv_net metasrv_proto)
@@ -14,23 +14,30 @@ metasrv_layer(NAME lifecycle DIR "${CMAKE_CURRENT_SOURCE_DIR}/node/lifecycle" DE
 metasrv_layer(NAME node FOLDERS startup transfer DEPS metasrv_io metasrv_sm metasrv_consensus metasrv_lifecycle metasrv_proto)
 metasrv_layer(NAME backup DEPS metasrv_io metasrv_sm metasrv_proto simdjson::simdjson nlohmann_json::nlohmann_json
               ZLIB::ZLIB)
-metasrv_layer(NAME io_sim DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/sim" DEPS metasrv_io metasrv_sm)
+metasrv_layer(NAME archive DEPS metasrv_backup zstd::zstd OpenSSL::Crypto)
+metasrv_layer(NAME archiver DIR "${CMAKE_CURRENT_SOURCE_DIR}/archive/archiver" DEPS metasrv_archive metasrv_node)
+metasrv_layer(NAME io_sim DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/sim" FOLDERS bucket disk DEPS metasrv_io_store)
 metasrv_layer(NAME io_posix DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/posix" DEPS metasrv_io OpenSSL::SSL Threads::Threads)
-metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real" FOLDERS install state
-              DEPS metasrv_io metasrv_sm metasrv_io_posix RocksDB::rocksdb-shared Threads::Threads)
+metasrv_layer(NAME io_store DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real" FOLDERS directory log objects state DEPS metasrv_io metasrv_sm)
+metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real/rocks" FOLDERS ../legacy
+              DEPS metasrv_io_store metasrv_io_posix RocksDB::rocksdb-shared Threads::Threads)
+metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" DEPS metasrv_io CURL::libcurl OpenSSL::Crypto pugixml::pugixml)
+metasrv_layer(NAME io_objects DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/objects" DEPS metasrv_io_store metasrv_io_s3)
+metasrv_layer(NAME stores DEPS metasrv_io_store metasrv_backup)
 metasrv_layer(NAME server_access DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/access" DEPS metasrv_io metasrv_net OpenSSL::Crypto)
 metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"
               FOLDERS input
               DEPS metasrv_node metasrv_backup metasrv_net metasrv_server_access nlohmann_json::nlohmann_json)
-metasrv_layer(NAME server FOLDERS memory security
-              DEPS metasrv_server_api metasrv_client metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus CLI11::CLI11
-              prometheus-cpp::core OpenSSL::Crypto Threads::Threads)
+metasrv_layer(NAME server FOLDERS archive memory security top
+              DEPS metasrv_server_api metasrv_archive metasrv_client metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus
+              CLI11::CLI11 prometheus-cpp::core OpenSSL::Crypto Threads::Threads)
 file(READ server/cluster.html CLUSTER_PAGE)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/cluster.html)
 configure_file(server/cluster_page.cc.in cluster_page.cc @ONLY)
 target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/cluster_page.cc")
-metasrv_layer(NAME ctl DEPS metasrv_backup metasrv_io metasrv_client metasrv_usage nlohmann_json::nlohmann_json CLI11::CLI11
-              httplib::httplib lua::lua zstd::zstd ZLIB::ZLIB Threads::Threads)
+metasrv_layer(NAME ctl FOLDERS archive history top
+              DEPS metasrv_archive metasrv_backup metasrv_io metasrv_client metasrv_usage nlohmann_json::nlohmann_json CLI11::CLI11
+              absl::str_format absl::strings absl::time httplib::httplib lua::lua zstd::zstd ZLIB::ZLIB Threads::Threads)
 metasrv_layer(NAME bench FOLDERS catalog DEPS metasrv_backup metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix
               nlohmann_json::nlohmann_json CLI11::CLI11 Threads::Threads)
 

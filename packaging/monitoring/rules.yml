@@ -101,3 +101,39 @@ groups:
         annotations:
           summary: 'The nodes have run different versions for a day.'
           action: 'Finish the upgrade, one node after the other.'
+      # A node without the table [backup] exports no metrics of the archive, so these alerts stay silent.
+      - alert: MetaArchiveBehind
+        expr: 'metasrv_archive_lag_seconds{job="databend-meta"} > 30 * metasrv_archive_upload_interval_seconds{job="databend-meta"}'
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has writes that the archive has lacked for {{ $value | humanizeDuration }}.'
+          action: 'Check the leader''s log and the storage. If only followers alert, they do not see the storage that the leader writes to.'
+      - alert: MetaArchiveFails
+        expr: 'increase(metasrv_archive_failures_total{job="databend-meta"}[5m]) > 0'
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Requests of {{ $labels.instance }} to the archive keep failing.'
+          action: '`databend-metactl status` of this node shows the error. Repair the storage or the credentials; the node retries.'
+      - alert: MetaArchiveWithoutFullBackup
+        expr: 'max(metasrv_archive_has_full_backup{job="databend-meta"}) == 0'
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node finds a full backup of the current history, so the current state cannot be restored.'
+          action: 'Check the leader''s log. Until the archive works, take backups with `databend-metactl export`.'
+      - alert: MetaArchiveFullBackupOld
+        expr: 'min(metasrv_archive_full_backup_age_seconds{job="databend-meta"}) > 2 * max(metasrv_archive_full_interval_seconds{job="databend-meta"})'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The last full backup is {{ $value | humanizeDuration }} old.'
+          action: 'Check the leader''s log. Without new full backups a restore takes longer and the archive grows.'
+      - alert: MetaArchiveGap
+        expr: 'increase(metasrv_archive_gaps_total{job="databend-meta"}[1h]) > 0'
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} purged entries that were not archived: an interval cannot be restored.'
+          action: '`databend-metactl backup status` shows the restorable intervals. To outlast a longer outage of the storage, raise `backup.log_keep`.'

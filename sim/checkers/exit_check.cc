@@ -14,8 +14,8 @@ bool RejectsDirectory(ExitReason reason) {
 void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict) {
   const std::string detail = Name(facts.directory.machine) + ": " + exit.text;
   if (exit.reason == ExitReason::kLogFailed) {
-    if (exit.error == io::ErrorKind::kNoSpace) verdict.Broken(kFullDiskEndsNobody, detail);
-    if (exit.error != io::ErrorKind::kIo && !facts.has_disk_error) verdict.Broken(kStopsHaveCause, detail);
+    if (exit.error == io::ErrorKind::kNoSpace && !facts.has_no_space) verdict.Broken(kFullDiskEndsNobody, detail);
+    if (!facts.has_disk_error) verdict.Broken(kStopsHaveCause, detail);
   }
   if (exit.reason == ExitReason::kDiscard && facts.has_client_data) verdict.Broken(kDiscardLosesNothing, detail);
   const auto holds_vote = [&](const Membership& membership) { return HoldsVote(facts.directory, membership); };

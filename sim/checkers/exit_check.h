@@ -30,6 +30,7 @@ struct ExitFacts {
   Directory directory;
   std::vector<Membership> memberships;  // of the main history
   bool has_disk_error = false;
+  bool has_no_space = false;     // a call has failed with ENOSPC or EDQUOT
   bool has_client_data = false;  // a write has changed a record in the history of the directory
 };
 

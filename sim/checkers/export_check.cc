@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "sim/cluster/observed_state_store.h"
+#include "sim/storage/observed_state_store.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
@@ -32,6 +32,15 @@ std::string WhyWrongEntry(const Entry& entry, LogIndex expected, const LogMatchi
 }
 
 }  // namespace
+
+void CheckExportCovers(const std::string& who, const node::ExportSource& source, LogIndex acknowledged_end,
+                       Verdict& verdict) {
+  const std::optional<LogId> last = sm::ReadLastApplied(*source.state);
+  const LogIndex applied_end = last ? last->index.Next() : LogIndex(0);
+  if (applied_end >= acknowledged_end) return;
+  verdict.Broken(kConfirmedExportIsFresh, who + " exports " + Number(applied_end.value()) + " entries; " +
+                                              Number(acknowledged_end.value()) + " were acknowledged before the call");
+}
 
 void CheckExport(const std::string& who, const node::ExportSource& source, const History& history,
                  const LogMatching& stored, Verdict& verdict) {

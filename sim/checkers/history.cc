@@ -46,7 +46,7 @@ History::History(const LogMatching& stored, TokenOf token_of, Verdict& verdict)
     : stored_(stored),
       token_of_(std::move(token_of)),
       verdict_(verdict),
-      replica_store_(rows_, nullptr),
+      replica_store_(rows_, {}),
       replica_(replica_store_) {}
 
 void History::StartFrom(const sm::PersistentMap& rows, const std::optional<LogId>& applied) {

@@ -13,8 +13,8 @@
 #include "sim/checkers/invariants/log_matching.h"
 #include "sim/checkers/invariants/watch_history.h"
 #include "sim/checkers/verdict.h"
-#include "sim/cluster/observed_state_store.h"
 #include "sim/model/model.h"
+#include "sim/storage/observed_state_store.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
 

@@ -74,7 +74,7 @@ void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContent
   log_time_.OnRestarted(id);
   if (!state) node.rotten = false;
   if (!state) return;
-  if (state->durable) node.disk.InstallState(state->last);
+  node.disk.InstallState(state->last);
   if (node.rotten) {
     // A crash takes the rot away if the row had not reached the disk; the rows were just counted, so this can be told.
     history_.AdvanceTo(state->last);
@@ -86,7 +86,7 @@ void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContent
   state_machine_safety_.OnState(id, state->last, state->row_sum);
 }
 
-void Judges::OnRunning(NodeId id, const Raft& raft, const io::Clock& clock, const io::SimDisk& device) {
+void Judges::OnRunning(NodeId id, const Raft& raft, const io::Clock& clock, const Storage& device) {
   Watched& node = At(id);
   node.raft = &raft;
   node.clock = &clock;
@@ -230,15 +230,7 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
     case TraceKind::kSnapshotReceiveResumed: OnReceiveResumed(id, NodeId(event.a)); break;
     case TraceKind::kQuarantined: OnQuarantined(id, event.b != 0); break;
     case TraceKind::kResynced: OnResynced(id); break;
-    case TraceKind::kSnapshotDamaged:
-      if (std::ranges::any_of(nodes_ | std::views::values,
-                              [&](const Watched& node) { return node.id == NodeId(event.a) && node.ever_rotten; })) {
-        probes_.Hit(Probe::k_snapshot_doubted);
-        break;
-      }
-      verdict_.Broken(kSnapshotsArriveWhole, Name(id) + " got " + std::to_string(event.b) + " pieces from " +
-                                                 Name(NodeId(event.a)) + " that are not what was announced");
-      break;
+    case TraceKind::kSnapshotDamaged: OnSnapshotCorrupt(id, NodeId(event.a), event.b); break;
     case TraceKind::kLeaseRead: OnLeaseRead(found->second); break;
     default: break;
   }
@@ -258,7 +250,22 @@ void Judges::OnLeaseRead(const Watched& node) {
 void Judges::OnReceiveResumed(NodeId id, NodeId from) {
   Watched& node = At(id);
   if (node.staged_in != 0 && node.staged_in != node.incarnation) probes_.Hit(Probe::k_snapshot_resumed_after_restart);
-  if (node.staged_from && node.staged_from != from) probes_.Hit(Probe::k_snapshot_resumed_from_other);
+  if (!node.staged_from || node.staged_from == from) return;
+  probes_.Hit(Probe::k_snapshot_resumed_from_other);
+  node.earlier_senders.push_back(*node.staged_from);
+}
+
+// A resumed transfer keeps the values of its earlier senders, and only the final state hash covers them.
+void Judges::OnSnapshotCorrupt(NodeId id, NodeId from, std::uint64_t chunks) {
+  std::vector<NodeId> senders = std::exchange(At(id).earlier_senders, {});
+  senders.push_back(from);
+  const auto is_corrupt_sender = [&](const Watched& node) {
+    return node.ever_rotten && std::ranges::find(senders, node.id) != senders.end();
+  };
+  if (std::ranges::any_of(nodes_ | std::views::values, is_corrupt_sender))
+    return probes_.Hit(Probe::k_snapshot_doubted);
+  verdict_.Broken(kSnapshotsArriveWhole, Name(id) + " got " + std::to_string(chunks) + " pieces from " + Name(from) +
+                                             " that are not what was announced");
 }
 
 bool Judges::AnyFollowerIsSlow(NodeId elected) const {
@@ -271,7 +278,14 @@ bool Judges::AnyFollowerIsSlow(NodeId elected) const {
 void Judges::OnExport(NodeId id, const node::ExportSource& source) {
   // A directory that has just followed a fork may be the first to show it the shared entries.
   if (const auto last = sm::ReadLastApplied(*source.state)) history_.AdvanceTo(*last);
-  CheckExport(Name(id), source, history_, log_matching_, verdict_);
+  // Until it stores an entry of the fork, its log may end with uncommitted ones of the cluster that it has left.
+  const LogOutline& log = At(id).disk.issued();
+  const auto leader = log.end() == LogIndex(0) ? std::nullopt : log.LeaderAt(log.end().Prev());
+  const Judges* writer = this;
+  while (leader && writer->parent_ != nullptr && writer->log_matching_.Find(*leader, log.end().Prev()) == nullptr) {
+    writer = writer->parent_;
+  }
+  CheckExport(Name(id), source, history_, writer->log_matching_, verdict_);
 }
 
 void Judges::AfterEvent() {
@@ -351,9 +365,7 @@ void Judges::JudgeFollower(Watched& node) {
 
 void Judges::JudgeDisk(Watched& node, const NodeView& view) {
   if (node.must_stop) return verdict_.Broken(kErrorsStop, Name(node.id) + " goes on");
-  disk_truth_.OnSpace(view, node.raft->core().space() == SpaceLevel::kCritical, node.device->StagedRows());
-  // A log that has failed takes no writes, and its node is about to hear of that.
-  if (node.device->log_has_failed()) return;
+  disk_truth_.OnSpace(view, node.raft->core().space() == SpaceLevel::kCritical, node.device->state().staged_rows());
   JudgeDurableEnd(view, node.raft->core().durable_end(), node.device->DurableLog(), verdict_);
   disk_truth_.OnView(view, node.device->IssuedLog());
   if (std::exchange(node.membership_written, false) || node.membership_id != node.raft->membership_id()) {

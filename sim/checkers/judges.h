@@ -9,7 +9,6 @@
 #include "consensus/raft.h"
 #include "io/clock.h"
 #include "io/log_store.h"
-#include "io/sim/sim_disk.h"
 #include "io/sim/sim_network.h"
 #include "node/client_api.h"
 #include "sim/checkers/disk_ledger.h"
@@ -34,6 +33,7 @@
 #include "sim/checkers/invariants/removal_quorum.h"
 #include "sim/checkers/invariants/state_machine_safety.h"
 #include "sim/checkers/verdict.h"
+#include "sim/storage/storage.h"
 #include "sim/world/probes.h"
 
 namespace metasrv::sim {
@@ -67,7 +67,6 @@ class Judges {
   struct StateSeen {
     LogId last;
     std::uint64_t row_sum = 0;
-    bool durable = false;
     bool is_marked = false;  // as wrong
   };
   // `machine` runs the node `id`. `inherited`: the directory id that its directory was copied with.
@@ -80,7 +79,7 @@ class Judges {
   void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
                 const std::optional<StateSeen>& state);
   // `raft` lives until OnDied, and the machine's `clock` and `device` as long as the world.
-  void OnRunning(NodeId node, const Raft& raft, const io::Clock& clock, const io::SimDisk& device);
+  void OnRunning(NodeId node, const Raft& raft, const io::Clock& clock, const Storage& device);
   // Another disk, or an empty one, is put into a machine that is off. What the old one held counts under its name
   // still.
   void OnDiskReplaced(NodeId node);
@@ -167,7 +166,7 @@ class Judges {
     std::uint32_t incarnation = 0;
     const Raft* raft = nullptr;
     const io::Clock* clock = nullptr;
-    const io::SimDisk* device = nullptr;
+    const Storage* device = nullptr;
     DiskLedger disk;
     Incarnation disk_name;                       // of `disk`; 0 while it is empty
     std::map<Incarnation, DiskLedger> drawer{};  // disks that were taken out
@@ -189,6 +188,7 @@ class Judges {
     std::optional<std::uint32_t> quarantined_in;  // the life that noticed
     std::uint32_t staged_in = 0;                  // the life that last acknowledged a piece of a snapshot
     std::optional<NodeId> staged_from;            // ... and to whom
+    std::vector<NodeId> earlier_senders;          // whose transfers another sender has resumed
   };
 
   Watched& At(NodeId machine);
@@ -205,6 +205,7 @@ class Judges {
   void OnLeaseRead(const Watched& node);
   void OnResynced(NodeId id);
   void OnReceiveResumed(NodeId id, NodeId from);
+  void OnSnapshotCorrupt(NodeId id, NodeId from, std::uint64_t chunks);
   [[nodiscard]] NodeView ViewOf(const Watched& node) const;
   void Judge(Watched& node);
   void JudgeElection(const Watched& node, const NodeView& view);
@@ -224,6 +225,7 @@ class Judges {
   CommitHistory committed_;
   ElectionSafety election_safety_;
   LogMatching log_matching_;
+  const Judges* parent_ = nullptr;  // of a fork
   LeaderCompleteness leader_completeness_;
   CommitRule commit_rule_;
   CommittedImmutable committed_immutable_;

@@ -87,7 +87,7 @@ void Judges::OnRestored(const Restored& restored) {
   for (const auto& [id, disk] : restored.disks) end = std::max(end, disk.log.end());
   membership_rule_.StartWith(end, restored.membership);
   for (const auto& [id, disk] : restored.disks) OnImported(id, {disk.log.entries.begin(), disk.log.entries.end()});
-  history_.StartFrom(restored.disks.begin()->second.state.rows, restored.applied);
+  history_.StartFrom(restored.disks.begin()->second.state, restored.applied);
   committed_.StartWith(restored.committed);
 }
 
@@ -99,8 +99,9 @@ LogIndex Judges::SharedEnd(NodeId node) const {
 }
 
 void Judges::StartAsFork(const Judges& parent, NodeId founder, const Entry& fork) {
+  parent_ = &parent;
   restored_ = parent.restored_;
-  if (restored_ != nullptr) history_.StartFrom(restored_->disks.begin()->second.state.rows, restored_->applied);
+  if (restored_ != nullptr) history_.StartFrom(restored_->disks.begin()->second.state, restored_->applied);
   log_matching_.StartWith(parent.log_matching_, fork.id.index);
   membership_rule_.StartWith(fork.id.index.Next(), *fork.membership);
   std::vector<LeaderId> committed;

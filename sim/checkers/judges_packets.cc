@@ -75,8 +75,8 @@ void Judges::OnAppendSent(const Watched& leader, const pb::PeerMessage& message)
   const Instant lately = now - options.election_timeout_min;
   making_way_.OnLeads(leader.machine, now, options,
                       {.hears_quorum = removal_quorum_.HasHeard(ViewOf(leader), leader.membership, lately),
-                       .free_bytes = leader.device->free_bytes(),
-                       .space_change_count = leader.device->space_change_count()});
+                       .free_bytes = leader.device->disk().free_bytes(),
+                       .space_change_count = leader.device->disk().space_change_count()});
 }
 
 void Judges::OnHandOver(const Watched& node, NodeId successor) {

@@ -161,6 +161,8 @@ Duration Liveness::Patience() const {
     return cluster_.Ready(id) && cluster_.histories().InMain(id) && std::ranges::all_of(situation.memberships, lists);
   };
   const bool may_exchange = std::ranges::any_of(situation.directories, &Directory::is_moved);
+  // Keepalive gives a connection a minute if it went silent before the first ping.
+  if (cluster_.peers().HasSilentConnection(core)) patience = patience + Duration::Seconds(65);
   if (may_exchange || !std::ranges::all_of(core, is_settled)) patience = patience + kJoiningMax;
   // Everybody but the leader may need the whole state, one after the other, and each of them twice.
   const std::uint64_t bytes = 2 * judges_.history().StateBytes() * cluster_.ids().size();
@@ -250,6 +252,7 @@ std::string Liveness::MissingAgreement(NodeId leader, NodeId id) const {
 std::string Liveness::Missing() const {
   const auto leader = cluster_.Leader();
   if (!leader) return "no node leads";
+  if (cluster_.peers().HasSilentConnection(Core())) return "a node still uses a silent connection";
   for (const NodeId id : Core()) {
     if (const std::string missing = MissingService(id); !missing.empty()) return Name(id) + missing;
   }

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
-#include "backup/reply_json.h"
 #include "common/check.h"
+#include "sim/checkers/expected_json.h"
 #include "sm/dedup.h"
 
 namespace metasrv::sim {
@@ -131,9 +132,10 @@ void Oracle::OnAcked(Token token, const node::Outcome& result, bool trusted) {
   finished_end_ = std::max(finished_end_, operation.entry->Next());
 }
 
-void Oracle::OnUpsertText(Token token, const std::string& json) {
+void Oracle::OnReplyText(Token token, const std::string& json,
+                         const std::function<std::string(const pb::AppliedState& reply)>& text_of) {
   if (!At(token).entry) return;  // told already
-  const std::string expected = backup::UpsertReplyJson(history_.At(*At(token).entry).reply.kv());
+  const std::string expected = text_of(history_.At(*At(token).entry).reply);
   if (json == expected) return;
   verdict_.Broken(kReplyIsHistory, OpName(token) + " is answered " + json + "; its entry answers " + expected);
 }
@@ -160,7 +162,30 @@ void Oracle::OnReadDone(Token token, const ReadSeen& seen) {
   }
 }
 
+void Oracle::OnReadText(Token token, const std::string& json, ReadSeen& seen) {
+  std::string items;
+  for (const std::string& key : seen.asked_keys.value()) {
+    const auto record = IfVisible(history_.RecordAt(key, seen.applied_end), seen.now);
+    items += (items.empty() ? "" : ",") + (record ? ExpectedJson(*record) : "null");
+    seen.gets.emplace_back(key, record);
+  }
+  for (ReadSeen::List& list : seen.lists) {
+    list.items = history_.ListAt(list.prefix, seen.applied_end);
+    std::erase_if(list.items, [&](const auto& item) { return !ModelVisible(item.second, seen.now.value()); });
+    for (const auto& [key, record] : list.items) {
+      items += (items.empty() ? "[" : ",[") + ExpectedJson(key) + "," + ExpectedJson(record) + "]";
+    }
+  }
+  const std::string expected = !seen.lists.empty()     ? R"({"ListKV":[)" + items + "]}"
+                               : seen.gets.size() == 1 ? R"({"GetKV":)" + items + "}"
+                                                       : R"({"MGetKV":[)" + items + "]}";
+  if (json != expected) verdict_.Broken(kReadValue, OpName(token) + " reads " + json + "; the history has " + expected);
+}
+
 void Oracle::CheckGets(Token token, const ReadSeen& seen) {
+  if (seen.asked_keys && !std::ranges::equal(*seen.asked_keys, seen.gets | std::views::keys)) {
+    verdict_.Broken(kReadValue, OpName(token) + " gets other keys than it has asked for, or in another order");
+  }
   for (const auto& [key, record] : seen.gets) {
     const auto expected = IfVisible(history_.RecordAt(key, seen.applied_end), seen.now);
     if (SameRecord(record, expected)) continue;

@@ -59,6 +59,7 @@ struct ReadSeen {
     std::vector<std::pair<std::string, meta::SeqV>> items;
   };
   std::vector<List> lists;
+  std::optional<std::vector<std::string>> asked_keys = {};  // if the answer names the keys of `gets` itself
 };
 
 // Judges what clients are told. Exact, not searched for: every write knows its place in the log and every read the
@@ -75,6 +76,8 @@ class Oracle {
   void StartAfter(std::uint64_t count);
   // As StartAfter, for the operations of `other`, whose cluster lives on. Those that are pending may end here.
   void StartBeside(const Oracle& other);
+  // The entries that clients know of, from acknowledged writes and from reads.
+  [[nodiscard]] LogIndex finished_end() const { return finished_end_; }
   [[nodiscard]] std::uint64_t begun() const { return operations_.size(); }
 
   // A client asks for something. `committed_end`: entries that some leader has committed by now.
@@ -86,9 +89,13 @@ class Oracle {
   void OnEntry(Token token, LogIndex index);
   // `trusted`: the answer is the history's; otherwise only its place in the history is judged.
   void OnWriteDone(Token token, const node::Outcome& result, bool trusted = true);
-  // An upsert that was acknowledged was answered with this JSON.
-  void OnUpsertText(Token token, const std::string& json);
+  // An acknowledged write was answered with this JSON. `text_of` tells what that of an entry's reply is.
+  void OnReplyText(Token token, const std::string& json,
+                   const std::function<std::string(const pb::AppliedState& reply)>& text_of);
   void OnReadDone(Token token, const ReadSeen& seen);
+  // A read was answered with the JSON of `Forward`. `seen` has its view, and `asked_keys` or one list without items.
+  // Fills in the records of the history, which the text must show.
+  void OnReadText(Token token, const std::string& json, ReadSeen& seen);
   // The read was refused; that proves nothing.
   void OnReadFailed(Token token);
   // Another cluster has answered the operation.

@@ -9,7 +9,7 @@ namespace metasrv::sim {
 inline constexpr Property kStatusOfState = {
     "a node reports its state",
     "The applied entry, the sequence number and the node table that a node reports are those in its rows.",
-    "operations.md §3.2"};
+    "administration.md §3.2"};
 
 // Judges the copies that `node` keeps of what `state` holds. They go stale when a snapshot replaces the state.
 void CheckStatus(NodeId node, const node::NodeStatus& status, const sm::Reader& state, Verdict& verdict);

@@ -42,7 +42,7 @@ constexpr std::string_view kUsage = R"(usage: metasim [flags]
   --record FILE       write the decisions of the run as a schedule
   --schedule FILE     fix these decisions instead of drawing them; what --shrink wrote runs without --seed
   --regressions FILE  run every line of the file
-  --mutant ID         switch a planted bug on (mutants build only)
+  --mutant NAME       switch a planted bug on (mutants build only)
   --mutants           find every planted bug, or only the one of --mutant; --seeds limits the search (10000)
   --ctest-summary     no progress lines
   --help              this text
@@ -137,7 +137,7 @@ int Complain(const std::string& what) {
   return kUsageError;
 }
 
-Situation SituationOf(const Flags& flags) { return {*flags.seed, flags.plan.overrides, flags.schedule}; }
+SavedRun SituationOf(const Flags& flags) { return {*flags.seed, flags.plan.overrides, flags.schedule}; }
 
 RunExtras ExtrasOf(const Flags& flags) {
   RunExtras extras;
@@ -185,7 +185,7 @@ int RunOne(const Flags& flags) {
 }
 
 // False, and the reason was printed: it could not be made.
-bool WritePage(const std::string& path, const Situation& situation, const std::string& mutant) {
+bool WritePage(const std::string& path, const SavedRun& situation, const std::string& mutant) {
   const auto run = RunForPage(situation, mutant, false);
   std::ofstream file(path);
   if (run) file << PageWith(*run) << std::flush;
@@ -197,7 +197,7 @@ bool WritePage(const std::string& path, const Situation& situation, const std::s
 
 int ShrinkOne(const Flags& flags) {
   const ShrinkResult result = Shrink(SituationOf(flags), flags.plan.mutant);
-  const Situation& smallest = result.smallest;
+  const SavedRun& smallest = result.smallest;
   if (result.property.empty()) {
     std::printf("seed %llu passes: nothing to shrink\n", static_cast<unsigned long long>(*flags.seed));
     return 0;
@@ -231,7 +231,7 @@ int RunSweep(const Flags& flags) {
   std::printf("%s%s%s", SummaryText(result).c_str(), ProbesText(result.probes).c_str(), RareText(result).c_str());
   const std::string mutant = MutantFlag(flags);
   for (std::size_t i = 0; i < result.failures.size() && i < 20; ++i) {
-    const Situation failed{result.failures[i].seed, flags.plan.overrides};
+    const SavedRun failed{result.failures[i].seed, flags.plan.overrides};
     std::printf("replay: %s\n", ReplayCommand(*OptionsOf(failed), mutant).c_str());
     if (flags.html.empty()) continue;
     WritePage(flags.html + "/seed-" + std::to_string(failed.seed) + ".html", failed, flags.plan.mutant);
@@ -240,25 +240,25 @@ int RunSweep(const Flags& flags) {
 }
 
 int FindMutants(const Flags& flags) {
-  if (KnownMutants().empty()) return Complain("this build has no planted bugs");
+  if (KnownMutants().empty()) return Complain("this build has no planted bugs; use the preset mutants");
   int missed = 0;
-  for (const NamedMutant& mutant : KnownMutants()) {
-    if (!flags.plan.mutant.empty() && flags.plan.mutant != mutant.id) continue;
+  for (const Mutant& mutant : KnownMutants()) {
+    if (!flags.plan.mutant.empty() && flags.plan.mutant != mutant.name) continue;
     SweepPlan plan = flags.plan;
-    plan.mutant = mutant.id;
+    plan.mutant = mutant.name;
     plan.count = flags.sweep ? flags.plan.count : kMutantSeedsMax;
     plan.stop_at_failure = true;
     plan.quiet = true;
     const SweepResult result = Sweep(plan);
     if (result.failures.empty()) {
       ++missed;
-      std::printf("%s  SURVIVED %llu seeds  (%s)\n", std::string(mutant.id).c_str(),
-                  static_cast<unsigned long long>(result.seeds), std::string(mutant.what).c_str());
+      std::printf("%s  SURVIVED %llu seeds  (%s)\n", std::string(mutant.name).c_str(),
+                  static_cast<unsigned long long>(result.seeds), std::string(mutant.bug).c_str());
     } else {
       const SeedOutcome& kill = result.failures.front();
-      std::printf("%s  seed %llu, %llu seeds run, by \"%s\"  (%s)\n", std::string(mutant.id).c_str(),
+      std::printf("%s  seed %llu, %llu seeds run, by \"%s\"  (%s)\n", std::string(mutant.name).c_str(),
                   static_cast<unsigned long long>(kill.seed), static_cast<unsigned long long>(result.seeds),
-                  kill.property.c_str(), std::string(mutant.what).c_str());
+                  kill.property.c_str(), std::string(mutant.bug).c_str());
     }
     std::fflush(stdout);
   }
@@ -309,7 +309,7 @@ int Main(const std::vector<std::string>& arguments) {
   if (!flags) return Complain("wrong flag or value: " + flags.error());
   if (flags->help) return std::printf("%s", std::string(kUsage).c_str()) > 0 ? 0 : 1;
   if (!flags->plan.mutant.empty() && !ActivateMutant(flags->plan.mutant)) {
-    return Complain("this build does not know mutant " + flags->plan.mutant);
+    return Complain("this build has no planted bug " + flags->plan.mutant + "; see sim/mutants/README.md");
   }
   if (!flags->worker.empty()) return Work(*flags);
   if (flags->faults) return std::printf("%s", FaultsText().c_str()) > 0 ? 0 : 1;

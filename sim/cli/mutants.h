@@ -1,22 +1,28 @@
 #pragma once
 
-#include <optional>
+#include <algorithm>
 #include <span>
 #include <string_view>
 
-#include "common/mutant.h"
-
 namespace metasrv::sim {
 
-// The planted bugs this build knows; none unless it is a METASRV_MUTANTS build.
-struct NamedMutant {
-  std::string_view id;
-  Mutant mutant;
-  std::string_view what;
+// A planted bug of sim/mutants.
+struct Mutant {
+  std::string_view name;
+  std::string_view bug;  // one sentence
+  bool* is_on;           // the switch that the planted code reads
 };
-[[nodiscard]] std::span<const NamedMutant> KnownMutants();
 
-// Switches one on for this process. False when this build does not know it.
-[[nodiscard]] bool ActivateMutant(std::string_view id);
+// The planted bugs that are compiled into this build.
+[[nodiscard]] std::span<const Mutant> KnownMutants();
+
+// Switches one on for this process. False when this build does not have it.
+[[nodiscard]] inline bool ActivateMutant(std::string_view name) {
+  const std::span<const Mutant> known = KnownMutants();
+  const auto found = std::ranges::find(known, name, &Mutant::name);
+  if (found == known.end()) return false;
+  *found->is_on = true;
+  return true;
+}
 
 }  // namespace metasrv::sim

@@ -65,7 +65,7 @@ Json StateJson(const StateChange& change) {
 }
 
 struct Page {
-  const Situation& situation;
+  const SavedRun& situation;
   const RunOptions& options;
   std::string mutant;
   bool is_live;
@@ -125,8 +125,7 @@ void OnCheckFailed(std::string_view message) {
 
 }  // namespace
 
-std::expected<std::string, std::string> RunForPage(const Situation& situation, const std::string& mutant,
-                                                   bool is_live) {
+std::expected<std::string, std::string> RunForPage(const SavedRun& situation, const std::string& mutant, bool is_live) {
   const auto derived = OptionsOf(situation);
   if (!derived) return std::unexpected(derived.error());
   const RunOptions& options = *derived;

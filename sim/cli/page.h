@@ -15,7 +15,7 @@ extern const std::string_view kPage;
 
 // A run with everything that the page shows, as JSON. It happens in a process of its own, so that one that dies is
 // shown, too. `is_live`: the page can ask for other runs. Errors: an option is wrong.
-[[nodiscard]] std::expected<std::string, std::string> RunForPage(const Situation& situation, const std::string& mutant,
+[[nodiscard]] std::expected<std::string, std::string> RunForPage(const SavedRun& situation, const std::string& mutant,
                                                                  bool is_live);
 
 // The page with that run in it.

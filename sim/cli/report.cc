@@ -67,10 +67,7 @@ std::string FailureText(const RunOptions& options, const RunResult& result, cons
   text += "  event " + std::to_string(result.events) + " at " + std::to_string(result.simulated.millis()) +
           " ms of virtual time\n  what happened last:\n";
   for (const std::string& line : result.story) text += "    " + line + "\n";
-  text += "  replay:   " + ReplayCommand(options, extra_flags);
-  // A cluster that does not recover is judged at the end, behind its last event.
-  if (failure.failure_class != FailureClass::kLiveness) text += " --until-event " + std::to_string(result.events);
-  return text + " --trace\n";
+  return text + "  replay:   " + ReplayCommand(options, extra_flags) + " --trace\n";
 }
 
 std::string SuccessText(const RunResult& result) {

@@ -37,7 +37,7 @@ void WriteChances(std::string_view /*message*/) {
 }
 
 // In a process of its own, which a failed CHECK may end.
-std::vector<io::Decision> ChancesThatCameTrue(const Situation& situation) {
+std::vector<io::Decision> ChancesThatCameTrue(const SavedRun& situation) {
   const TemporaryFile file;
   const pid_t child = fork();
   if (child == 0) {
@@ -53,7 +53,7 @@ std::vector<io::Decision> ChancesThatCameTrue(const Situation& situation) {
 
 class Shrinker {
  public:
-  Shrinker(const Situation& situation, std::string mutant) : seed_(situation.seed), mutant_(std::move(mutant)) {
+  Shrinker(const SavedRun& situation, std::string mutant) : seed_(situation.seed), mutant_(std::move(mutant)) {
     result_.smallest = situation;
   }
 
@@ -125,8 +125,8 @@ class Shrinker {
       const bool fault = name.ends_with("_every_ms") || name.ends_with("_ppm") || name.starts_with("weight_");
       if (fault && name != "weight_put") Try(name, 0);
     }
-    for (const char* name : {"learners", "join_under_faults", "healing", "drill_orders", "torn_writes", "quiet_tail_ms",
-                             "wall_skew_max_ms"}) {
+    for (const char* name :
+         {"learners", "join_under_faults", "healing", "drill_orders", "quiet_tail_ms", "wall_skew_max_ms"}) {
       Try(name, 0);
     }
     for (const std::uint64_t nodes : {1, 2, 3, 4}) {
@@ -166,6 +166,6 @@ class Shrinker {
 
 }  // namespace
 
-ShrinkResult Shrink(const Situation& situation, const std::string& mutant) { return Shrinker(situation, mutant).Go(); }
+ShrinkResult Shrink(const SavedRun& situation, const std::string& mutant) { return Shrinker(situation, mutant).Go(); }
 
 }  // namespace metasrv::sim

@@ -9,13 +9,13 @@ namespace metasrv::sim {
 
 struct ShrinkResult {
   std::string property;  // that the situation breaks; empty: it passes, there is nothing to shrink
-  Situation smallest;    // that still breaks it
+  SavedRun smallest;     // that still breaks it
   std::uint64_t runs = 0;
 };
 
 // Makes a failing run simpler, and keeps what still breaks the same property: first it takes faults, clients, request
 // kinds, nodes and time away, one named option after the other; then single strikes of faults, lost messages and
 // whatever else came true by chance. Every run is a process of its own.
-[[nodiscard]] ShrinkResult Shrink(const Situation& situation, const std::string& mutant);
+[[nodiscard]] ShrinkResult Shrink(const SavedRun& situation, const std::string& mutant);
 
 }  // namespace metasrv::sim

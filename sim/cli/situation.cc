@@ -13,7 +13,7 @@ constexpr std::string_view kOnly = "only";
 constexpr std::string_view kSeed = "seed=";
 
 // Errors: it has no seed.
-std::expected<void, std::string> ParseRun(const std::string& line, Situation& situation) {
+std::expected<void, std::string> ParseRun(const std::string& line, SavedRun& situation) {
   std::istringstream words(line.substr(kRun.size()));
   std::string word;
   words >> word;
@@ -27,7 +27,7 @@ std::expected<void, std::string> ParseRun(const std::string& line, Situation& si
 
 }  // namespace
 
-std::expected<RunOptions, std::string> OptionsOf(const Situation& situation) {
+std::expected<RunOptions, std::string> OptionsOf(const SavedRun& situation) {
   RunOptions options = DeriveOptions(situation.seed);
   for (const std::string& assignment : situation.overrides) {
     if (auto done = Override(options, assignment); !done) return std::unexpected(done.error());
@@ -41,17 +41,17 @@ std::string RegressionLine(std::uint64_t seed, const std::vector<std::string>& o
   return line;
 }
 
-std::string FormatSituation(const Situation& situation, const std::string& comment) {
+std::string FormatSituation(const SavedRun& situation, const std::string& comment) {
   std::string text =
       "# " + comment + "\n" + std::string(kRun) + RegressionLine(situation.seed, situation.overrides) + "\n";
   if (situation.schedule.only) text += std::string(kOnly) + "\n";
   return text + io::FormatSchedule(situation.schedule.decisions);
 }
 
-std::expected<Situation, std::string> ReadSituation(const std::string& path) {
+std::expected<SavedRun, std::string> ReadSituation(const std::string& path) {
   std::ifstream file(path);
   if (!file) return std::unexpected("cannot read " + path);
-  Situation situation{.seed = 0};
+  SavedRun situation{.seed = 0};
   std::string decisions;
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with(kRun)) {

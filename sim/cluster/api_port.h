@@ -5,6 +5,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "io/sim/sim_aside.h"
 #include "io/sim/sim_machine.h"
@@ -17,6 +19,7 @@
 #include "server/access/gate.h"
 #include "server/api/context.h"
 #include "server/api/meta_api.h"
+#include "sim/checkers/expected_backup.h"
 #include "sim/world/options.h"
 
 namespace metasrv::sim {
@@ -36,7 +39,18 @@ struct ApiLedger {
     bool is_trusted = false;
     Branch* branch = nullptr;
   };
+  struct Export {
+    ExpectedBackup expected;
+    Branch* branch = nullptr;
+  };
+  struct ExportCall {
+    LogIndex acknowledged_end;  // when the call arrived
+    const Branch* branch = nullptr;
+  };
   std::map<std::uint64_t, View> reads;
+  std::map<std::uint64_t, ExportCall> export_calls;
+  std::map<std::uint64_t, Export> exports;  // not of states that are known to be corrupt
+  std::map<std::uint64_t, std::vector<std::string>> status_answers;
   std::map<std::uint64_t, LogIndex> watches;  // where they began
 };
 
@@ -44,6 +58,22 @@ struct ApiLedger {
 inline constexpr std::uint32_t kApiStreamsMax = 100;
 inline constexpr std::size_t kApiResetsMax = 1000;
 inline constexpr std::size_t kApiFramesMax = 1000;  // that it does not read
+
+inline constexpr std::size_t kApiWatchesMax = 8;  // on one connection; no client has more at a time
+
+// Limits of a request, just above what the workload asks for.
+[[nodiscard]] server::RequestLimits ApiRequestLimits(const RunOptions& options);
+[[nodiscard]] std::size_t ApiMessageBytesMax(const RunOptions& options);
+
+// `options` with a stream window of `bytes`, and a connection window to match; unchanged with 0.
+template <class Options = net::ServerOptions>
+[[nodiscard]] Options WithWindow(Options options, std::uint64_t bytes) {
+  constexpr std::uint32_t kInitialWindow = 65535;
+  if (bytes == 0) return options;
+  options.stream_window = static_cast<std::uint32_t>(bytes);
+  options.connection_window = kInitialWindow + 4 * options.stream_window;
+  return options;
+}
 
 // Where clients reach the node.
 [[nodiscard]] Endpoint ApiEndpointOf(NodeId id);
@@ -53,7 +83,7 @@ class ApiPort {
  public:
   // Everything borrowed outlives the port.
   ApiPort(io::World& world, io::SimStreams& streams, io::SimMachine& machine, node::Node& node, io::Aside& apply_thread,
-          const RunOptions& options, Histories& histories, ApiLedger& ledger);
+          const RunOptions& options, Histories& histories, ApiLedger& ledger, Verdict& verdict);
   ~ApiPort();
   ApiPort(const ApiPort&) = delete;
   ApiPort& operator=(const ApiPort&) = delete;
@@ -62,10 +92,20 @@ class ApiPort {
   void SayGoodbye(std::function<void()> done);
   // Ends all connections. What the node still has to say to them finds nobody; this must outlive it.
   void Close() { port_.reset(); }
+  // The raft port shares it.
+  [[nodiscard]] const server::ApiContext& context() const { return context_; }
 
  private:
   class Observer;
 
+  // Runs `note` with the operation and the request of each call of `method`, right before the node serves it.
+  void Before(const char* method, std::function<void(std::uint64_t operation, std::string_view request)> note);
+  void NoteExports(Histories& histories, ApiLedger& ledger);
+  void NoteStatusCalls(ApiLedger& ledger);
+
+  io::World& world_;
+  const NodeId machine_;
+  Verdict& verdict_;
   server::access::GateObserver no_audit_;
   server::access::Gate gate_;
   const std::unique_ptr<Observer> observer_;

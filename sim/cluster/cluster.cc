@@ -13,10 +13,11 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr Duration kSettleMax = Duration::Seconds(1);
 constexpr io::DrawKind kDrift("clock.drift");
 constexpr io::DrawKind kSkew("clock.skew");
 constexpr io::DrawKind kSeed("node.seed");
+constexpr io::DrawKind kPowerCycle("node.power_cycle");
+constexpr std::uint32_t kPowerCyclePpm = 300'000;
 
 // Uniform in [-limit, limit].
 std::int64_t Symmetric(io::Draws& draws, const io::DrawKind& kind, NodeId id, std::int64_t limit) {
@@ -53,6 +54,8 @@ Cluster::Cluster(io::World& world, const RunOptions& options, Histories& histori
       is_imported_(restored != nullptr || options.import_like != 0),
       network_(world),
       streams_(world, options.ToWorldFaults().streams),
+      peers_(world, network_, options, verdict, probes),
+      archive_(world, options, histories, verdict, probes),
       trace_(world) {
   network_.SetObserver(this);
   trace_.SetObserver([this](NodeId id, const TraceEvent& event) {
@@ -67,7 +70,7 @@ Cluster::Cluster(io::World& world, const RunOptions& options, Histories& histori
   }
   for (auto& [id, machine] : machines_) {
     if (restored != nullptr) {
-      machine.hardware->ReplaceDisk(restored->disks.at(id));
+      machine.storage->Import(restored->disks.at(id));
     } else if (is_imported_) {
       Import(machine);
     }
@@ -78,8 +81,13 @@ Cluster::~Cluster() {
   for (auto& [id, machine] : machines_) {
     if (machine.process.node) machine.hardware->Crash();
     if (machine.process.api) machine.process.api->Close();
+    if (machine.process.peers) machine.process.peers->Close();
+    machine.process.archive.reset();
     machine.process.node.reset();
+    machine.process.peers.reset();
     machine.process.api.reset();
+    machine.process.charged_store.reset();
+    machine.storage->Close();
   }
 }
 
@@ -91,9 +99,18 @@ Cluster::Machine& Cluster::AddMachine(NodeId id, NodeId node) {
   machine.id = id;
   machine.volume.directory = {.machine = id, .node = node};
   machine.hardware = std::make_unique<io::SimMachine>(world_, network_, id, FirstEndpointOf(id), faults);
-  machine.hardware->disk().SetObserver([this](NodeId at, io::DiskStep step) {
-    if (on_disk_step_) on_disk_step_(at, step);
-  });
+  const auto on_step = [this, id](DiskStep step) {
+    if (on_disk_step_) on_disk_step_(id, step);
+  };
+  machine.storage = std::make_unique<Storage>(
+      StorageContext{world_, {options_.segment_bytes, options_.table_bytes, engine_images_}, verdict_, probes_},
+      *machine.hardware,
+      Storage::Listener{on_step,
+                        {[this, &machine](const io::LogBatch& batch) { OnLogIssued(machine, batch); },
+                         [this, id] { JudgesOf(id).OnLogDurable(id); }, [this, id] { JudgesOf(id).OnLogFailed(id); }},
+                        [this, id](LogId last, std::uint64_t sum, bool installed) {
+                          JudgesOf(id).OnState(id, last, sum, installed);
+                        }});
   ids_.push_back(id);
   return machine;
 }
@@ -107,22 +124,13 @@ bool Cluster::LearnsOnly(NodeId id) const {
 void Cluster::Start(NodeId id) {
   Machine& machine = At(id);
   if (Running(id) || machine.keep_down || verdict_.failed()) return;
-  if (DiskSettled(machine)) return Launch(machine, supervisor_->Configure(id));
-  world_.After(Duration::Millis(1), [this, id] { Start(id); });
-}
-
-bool Cluster::DiskSettled(Machine& machine) {
-  io::SimDisk& disk = machine.hardware->disk();
-  if (disk.PendingLogWrites() == 0) return true;
-  if (world_.now() - machine.down_since < kSettleMax) return false;
-  disk.Crash();  // it hangs or has failed: the operator cuts the power
-  return true;
+  Launch(machine, supervisor_->Configure(id));
 }
 
 void Cluster::Launch(Machine& machine, const node::NodeOptions& options) {
   const NodeId id = machine.id;
   machine.hardware->PowerOn();
-  OpenDisk(machine);
+  if (!OpenStores(machine)) return;
   CreateNode(machine, options);
   if (!Running(id)) return;
   node::Node& node = *machine.process.node;
@@ -131,14 +139,14 @@ void Cluster::Launch(Machine& machine, const node::NodeOptions& options) {
     world_.OffLoop([&] { JudgesOf(id).OnApplied(id, applied); });
   });
   node.SetInstallHook([this, &machine, &node](const LogId&) {
-    CheckStatus(machine.id, node.status(), *machine.process.state_store, verdict_);
+    CheckStatus(machine.id, node.status(), machine.storage->state(), verdict_);
   });
-  JudgesOf(id).OnRunning(id, node.raft(), machine.hardware->clock(), machine.hardware->disk());
+  JudgesOf(id).OnRunning(id, node.raft(), machine.hardware->clock(), *machine.storage);
   node.Start();
-  if (options_.api != 0) {
-    machine.process.api = std::make_unique<ApiPort>(world_, streams_, *machine.hardware, node, *machine.process.aside,
-                                                    options_, histories_, api_ledger_);
-  }
+  machine.process.archive = archive_.Launch(id, *machine.hardware, node, *machine.process.trace);
+  machine.process.api = std::make_unique<ApiPort>(world_, streams_, *machine.hardware, node, *machine.process.aside,
+                                                  options_, histories_, api_ledger_, verdict_);
+  if (machine.process.peers) machine.process.peers->Listen(machine.process.api->context());
   node.JoinAndRegister([](const std::string&) {},
                        [this, &machine](const std::expected<void, node::Exit>& result) {
                          if (!machine.hardware->running()) return;
@@ -146,27 +154,23 @@ void Cluster::Launch(Machine& machine, const node::NodeOptions& options) {
                        });
 }
 
-void Cluster::OpenDisk(Machine& machine) {
+bool Cluster::OpenStores(Machine& machine) {
   const NodeId id = machine.id;
-  Process& process = machine.process;
-  const auto contents = machine.hardware->log_store().Load();
-  CHECK_EQ(contents.has_value(), !machine.hardware->disk().is_corrupt());
-  process.log_store = std::make_unique<ObservedLogStore>(
-      machine.hardware->log_store(),
-      ObservedLogStore::Listener{[this, &machine](const io::LogBatch& batch) { OnLogIssued(machine, batch); },
-                                 [this, id] { JudgesOf(id).OnLogDurable(id); },
-                                 [this, id] { JudgesOf(id).OnLogFailed(id); }});
-  process.state_store = std::make_unique<ObservedStateStore>(
-      machine.hardware->state_store(),
-      [this, id](LogId last, std::uint64_t sum, bool installed) { JudgesOf(id).OnState(id, last, sum, installed); });
-  if (!contents) return;
-  std::optional<Judges::StateSeen> state;
-  if (const auto last = process.state_store->last_applied()) {
-    const bool durable = machine.hardware->disk().PendingStateWrites() == 0;
-    const bool is_marked = sm::ReadQuarantine(*process.state_store).has_value();
-    state.emplace(Judges::StateSeen{*last, process.state_store->row_sum(), durable, is_marked});
+  Storage& storage = *machine.storage;
+  if (!storage.Open()) {
+    machine.hardware->Crash();
+    if (verdict_.failed()) return false;
+    probes_.Hit(Probe::k_damaged_log_refused);
+    supervisor_->OnCorruptLog(id);
+    return false;
   }
-  JudgesOf(id).OnOpened(id, Incarnation(id), *contents, state);
+  std::optional<Judges::StateSeen> state;
+  if (const auto last = storage.state().last_applied()) {
+    const bool is_marked = sm::ReadQuarantine(storage.state()).has_value();
+    state.emplace(Judges::StateSeen{*last, storage.state().row_sum(), is_marked});
+  }
+  JudgesOf(id).OnOpened(id, Incarnation(id), storage.IssuedLog().ToContents(), state);
+  return true;
 }
 
 void Cluster::CreateNode(Machine& machine, const node::NodeOptions& options) {
@@ -174,11 +178,8 @@ void Cluster::CreateNode(Machine& machine, const node::NodeOptions& options) {
   Process& process = machine.process;
   io::SimMachine& hardware = *machine.hardware;
   process.trace = std::make_unique<Trace>(trace_, id);
-  const auto is_backlogged = [&disk = hardware.disk(), max = options_.backlog_writes] {
-    return max > 0 && disk.PendingStateWrites() >= max;
-  };
   process.charged_store =
-      std::make_unique<ChargedStateStore>(*process.state_store, id, CostsOf(options_), is_backlogged, world_, verdict_);
+      std::make_unique<ChargedStateStore>(machine.storage->state(), id, CostsOf(options_), world_, verdict_);
   process.aside = std::make_unique<io::SimAside>(world_, hardware.loop().actor());
   process.background = std::make_unique<io::SimAside>(world_, hardware.loop().actor());
   const auto on_fatal = [this, id](const node::Exit& exit) {
@@ -186,10 +187,11 @@ void Cluster::CreateNode(Machine& machine, const node::NodeOptions& options) {
     JudgesOf(id).OnFailed(id);
     OnExit(id, exit);
   };
+  if (options_.peer_streams != 0) process.peers = std::make_unique<PeerPort>(peers_, hardware);
   auto created = node::Node::Create(options, {hardware.clock(),
                                               hardware.loop(),
-                                              hardware.transport(),
-                                              *process.log_store,
+                                              transport(id),
+                                              machine.storage->log(),
                                               *process.charged_store,
                                               *process.trace,
                                               world_.draws().RawAt(kSeed, io::ActorOf(id), Incarnation(id)),
@@ -197,15 +199,8 @@ void Cluster::CreateNode(Machine& machine, const node::NodeOptions& options) {
                                               {},
                                               process.aside.get(),
                                               process.background.get()});
-  if (created) {
-    process.node = std::move(*created);
-    if (hardware.disk().is_corrupt()) verdict_.Broken(kDamageStops, Name(id));
-    return;
-  }
-  if (!hardware.disk().is_corrupt()) return verdict_.Broken(kRestartable, Name(id) + ": " + created.error().detail);
-  probes_.Hit(Probe::k_damaged_log_refused);
-  hardware.Crash();
-  supervisor_->OnCorruptLog(id);
+  if (!created) return verdict_.Broken(kRestartable, Name(id) + ": " + created.error().detail);
+  process.node = std::move(*created);
 }
 
 void Cluster::OnStarted(Machine& machine) {
@@ -237,20 +232,21 @@ void Cluster::OnExit(NodeId id, const node::Exit& exit) {
   CheckExit(exit,
             {.directory = DirectoryOf(id),
              .memberships = histories_.main().judges.Memberships(),
-             .has_disk_error = disk.log_has_failed() || disk.is_corrupt(),
+             .has_disk_error = disk.has_failed(),
+             .has_no_space = disk.has_run_out_of_space(),
              .has_client_data = !branch.judges.history().versions().empty()},
             verdict_);
   Soon(id, [this, id, exit] { EndProcess(id, exit); });
 }
 
 void Cluster::EndProcess(NodeId id, const node::Exit& exit) {
-  Kill(id);
-  // A disk that has failed works again after a power cycle.
-  if (BlamesDisk(exit.reason)) At(id).hardware->disk().Crash();
+  // After a disk error the operator may cut the power, or only start the process again.
+  BlamesDisk(exit.reason) && world_.draws().Chance(kPowerCycle, io::ActorOf(id), kPowerCyclePpm) ? Crash(id) : Kill(id);
   if (exit.reason != ExitReason::kDiscard) return supervisor_->OnExit(id, exit.reason);
   // As the program does, in the same process.
   probes_.Hit(Probe::k_bootstrap_discarded);
-  WipeDisk(id);
+  NoteEmptied(At(id));
+  storage(id).Discard();
   node::NodeOptions options = supervisor_->Configure(id);
   options.single = false;
   options.join = {exit.join.value()};
@@ -262,7 +258,7 @@ void Cluster::EndProcess(NodeId id, const node::Exit& exit) {
 void Cluster::CountCrash(NodeId id) {
   probes_.Hit(Probe::k_node_crashed);
   if (Leader() == id) probes_.Hit(Probe::k_crash_leader);
-  if (At(id).hardware->disk().PendingLogWrites() > 0) probes_.Hit(Probe::k_crash_lost_writes);
+  if (storage(id).PendingLogWrites() > 0) probes_.Hit(Probe::k_crash_lost_writes);
 }
 
 void Cluster::Crash(NodeId id) {
@@ -297,28 +293,51 @@ void Cluster::StopGracefully(NodeId id, std::function<void()> then) {
     return [this, id, next = std::move(next)] { Soon(id, next); };
   };
   const auto stop = later([this, id, &process, then = std::move(then)] {
+    if (process.peers && !world_.Paused(id)) return CloseRaftPort(id, then);
     Stop(id);
     if (!process.node) return then();
     process.is_stopping = false;  // it is paused, and the operator does not wait for it
   });
-  process.node->HandOver(later([this, id, &process, led, stop] {
-    if (led && Leader() != id) probes_.Hit(Probe::k_stop_handed_over);
-    if (!process.api) return stop();
+  const auto close_port = later([this, &process, stop] {
+    if (options_.api == 0) return stop();
     process.node->StopWatches();
     process.api->SayGoodbye(stop);
+  });
+  process.node->HandOver(later([this, id, &process, led, close_port] {
+    if (led && Leader() != id) probes_.Hit(Probe::k_stop_handed_over);
+    process.archive ? process.archive->archiver.Drain(close_port) : close_port();
   }));
+}
+
+void Cluster::CloseRaftPort(NodeId id, std::function<void()> then) {
+  Find(id)->Stop();
+  At(id).process.peers->Drain([this, id, then = std::move(then)] {
+    Soon(id, [this, id, then] {
+      world_.Paused(id) ? Kill(id) : Stop(id);
+      then();
+    });
+  });
 }
 
 void Cluster::TakeDown(Machine& machine) {
   Process& process = machine.process;
-  JudgesOf(machine.id).OnDied(machine.id, machine.hardware->disk().IssuedLog().ToContents());
+  JudgesOf(machine.id).OnFailed(machine.id);
   // The node answers its requests when it is destroyed. The clients must not get these answers.
-  const std::unique_ptr<ApiPort> port = std::exchange(process.api, nullptr);
+  std::unique_ptr<ApiPort> port = std::exchange(process.api, nullptr);
   if (port) port->Close();
-  const std::unique_ptr<node::Node> remains = std::exchange(process.node, nullptr);
+  std::unique_ptr<PeerPort> peers = std::exchange(process.peers, nullptr);
+  if (peers) peers->Close();
+  std::unique_ptr<node::Node> remains = std::exchange(process.node, nullptr);
   process.is_ready = process.is_stopping = false;
   machine.down_since = world_.now();
   if (on_down_) on_down_(machine.id, Incarnation(machine.id));
+  process.archive.reset();
+  remains.reset();
+  peers.reset();
+  port.reset();
+  process.charged_store.reset();
+  machine.storage->Close();
+  JudgesOf(machine.id).OnDied(machine.id, machine.storage->IssuedLog().ToContents());
 }
 
 // --- Observation and requests
@@ -336,7 +355,12 @@ std::optional<NodeId> Cluster::Leader() const {
   return leader;
 }
 
-LogIndex Cluster::ReadableEnd(NodeId id) const { return EndOf(At(id).process.state_store->last_applied()); }
+io::Transport& Cluster::transport(NodeId id) {
+  const auto& peers = At(id).process.peers;
+  return peers ? peers->transport() : machine(id).transport();
+}
+
+LogIndex Cluster::ReadableEnd(NodeId id) const { return EndOf(At(id).storage->state().last_applied()); }
 
 void Cluster::Write(NodeId id, pb::Command command, std::function<void(const node::Outcome&)> done) {
   CHECK(Running(id));

@@ -9,13 +9,14 @@
 #include "io/sim/sim_machine.h"
 #include "io/sim/trace_ring.h"
 #include "node/node.h"
+#include "sim/archive/archive_site.h"
 #include "sim/checkers/invariants/node_view.h"
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/api_port.h"
-#include "sim/cluster/charged_state_store.h"
-#include "sim/cluster/observed_log_store.h"
-#include "sim/cluster/observed_state_store.h"
+#include "sim/cluster/peers/peer_port.h"
 #include "sim/model/fault_model.h"
+#include "sim/storage/charged_state_store.h"
+#include "sim/storage/storage.h"
 #include "sim/world/options.h"
 #include "sim/world/probes.h"
 
@@ -23,12 +24,6 @@ namespace metasrv::sim {
 
 class Judges;
 struct Restored;
-
-inline constexpr Property kRestartable = {
-    "every disk opens", "A node can be started from whatever a crash left on its disk.", "docs/STORAGE.md"};
-
-inline constexpr Property kDamageStops = {
-    "a damaged log is not used", "A node whose log can not be read says so and does not start.", "docs/STORAGE.md, K7"};
 
 // Configures processes and reacts to their exits.
 class Supervisor {
@@ -76,7 +71,7 @@ class Cluster : private io::NetworkObserver {
   void SetDownListener(DownListener listener) { on_down_ = std::move(listener); }
   // Told of every trace event, inside the node's step.
   void SetTraceListener(io::SimTrace::Observer listener) { on_trace_ = std::move(listener); }
-  using DiskListener = std::function<void(NodeId id, io::DiskStep step)>;
+  using DiskListener = std::function<void(NodeId id, DiskStep step)>;
   void SetDiskListener(DiskListener listener) { on_disk_step_ = std::move(listener); }
 
   // --- Directories. All but Copy, Delete and Rot require that the machine is down. ---
@@ -86,7 +81,7 @@ class Cluster : private io::NetworkObserver {
   void ReturnOldDisk(NodeId id);
   [[nodiscard]] bool HasOldDisk(NodeId id) const { return At(id).old_disk.has_value(); }
   // The disk is as it was when `image` was taken of it.
-  void PutBack(NodeId id, io::DiskImage image);
+  void PutBack(NodeId id, const Storage::Volume& image);
   // The directory gets a new address.
   void Move(NodeId id);
   // Gives what is durable on `id` to a new machine at a new address, which is down. Returns that machine.
@@ -117,6 +112,7 @@ class Cluster : private io::NetworkObserver {
   // The number of entries that its state contains, as the rows say. Requires: Running(id).
   [[nodiscard]] LogIndex ReadableEnd(NodeId id) const;
   [[nodiscard]] io::SimMachine& machine(NodeId id) { return *At(id).hardware; }
+  [[nodiscard]] Storage& storage(NodeId id) { return *At(id).storage; }
   [[nodiscard]] const Endpoint& EndpointOf(NodeId id) const { return At(id).hardware->endpoint(); }
   [[nodiscard]] Directory DirectoryOf(NodeId id) const;
   // For the fault model; without the removals, which the operator knows.
@@ -127,9 +123,14 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] std::optional<NodeId> Leader() const;
   [[nodiscard]] Histories& histories() const { return histories_; }
   [[nodiscard]] io::SimNetwork& network() { return network_; }
-  // Connections with the nodes' client ports, when RunOptions::api is set.
+  // Connections with the nodes' raft ports, when RunOptions::peer_streams is set.
+  [[nodiscard]] PeerNetwork& peers() { return peers_; }
+  // What the node sends with. Requires: Running(id).
+  [[nodiscard]] io::Transport& transport(NodeId id);
+  // Connections with the nodes' client ports.
   [[nodiscard]] io::SimStreams& streams() { return streams_; }
   [[nodiscard]] ApiLedger& api_ledger() { return api_ledger_; }
+  [[nodiscard]] ArchiveSite& archive() { return archive_; }
 
   // --- Requests, as if they came in over the node's client port. Answered only while that incarnation lives. ---
   void Write(NodeId id, pb::Command command, std::function<void(const node::Outcome&)> done);
@@ -149,12 +150,12 @@ class Cluster : private io::NetworkObserver {
   };
   struct Process {
     std::unique_ptr<Trace> trace;
-    std::unique_ptr<ObservedLogStore> log_store;
-    std::unique_ptr<ObservedStateStore> state_store;
     std::unique_ptr<ChargedStateStore> charged_store;
     std::unique_ptr<io::SimAside> aside;
     std::unique_ptr<io::SimAside> background;
+    std::unique_ptr<PeerPort> peers;
     std::unique_ptr<node::Node> node;
+    std::unique_ptr<ArchiveProcess> archive;
     std::unique_ptr<ApiPort> api;
     bool is_ready = false;
     bool is_stopping = false;
@@ -168,13 +169,14 @@ class Cluster : private io::NetworkObserver {
     std::optional<LogIndex> frozen_end{};             // of the committed entries when it stopped following
   };
   struct OldDisk {
-    io::DiskImage image;
+    Storage::Volume image;
     Volume volume;
     Endpoint address;
   };
   struct Machine {
     NodeId id;
     std::unique_ptr<io::SimMachine> hardware;
+    std::unique_ptr<Storage> storage;
     Volume volume;
     Process process;
     std::optional<OldDisk> old_disk;
@@ -190,9 +192,7 @@ class Cluster : private io::NetworkObserver {
   // cluster.cc
   Machine& AddMachine(NodeId id, NodeId node);
   void Launch(Machine& machine, const node::NodeOptions& options);
-  // A store that opens makes what it finds durable first: waits until what the last life issued has reached the disk.
-  [[nodiscard]] bool DiskSettled(Machine& machine);
-  void OpenDisk(Machine& machine);
+  [[nodiscard]] bool OpenStores(Machine& machine);
   void CreateNode(Machine& machine, const node::NodeOptions& options);
   void OnStarted(Machine& machine);
   void OnExit(NodeId id, const node::Exit& exit);
@@ -200,12 +200,16 @@ class Cluster : private io::NetworkObserver {
   // Runs `task` in an event of its own, if the present process of `id` still runs then.
   void Soon(NodeId id, std::function<void()> task);
   void CountCrash(NodeId id);
+  // The last step of a graceful stop.
+  void CloseRaftPort(NodeId id, std::function<void()> then);
   void TakeDown(Machine& machine);
 
   // cluster_directories.cc
   // Every node starts with the same entry, as after an import: all are members and no disk is recorded.
   void Import(Machine& machine);
   void Freeze(Volume& volume);
+  // What the checkers and the fault model must know of a directory that is about to be emptied.
+  void NoteEmptied(Machine& machine);
   [[nodiscard]] bool IsEmpty(const Machine& machine) const;
   [[nodiscard]] Health HealthOf(const Machine& machine) const;
 
@@ -224,9 +228,12 @@ class Cluster : private io::NetworkObserver {
   Probes& probes_;
   const bool is_imported_;
   Supervisor* supervisor_ = nullptr;
+  io::SimEngineImages engine_images_;
   io::SimNetwork network_;
   io::SimStreams streams_;
+  PeerNetwork peers_;
   ApiLedger api_ledger_;
+  ArchiveSite archive_;
   io::SimTrace trace_;
   NodeSet nodes_;
   NodeSet ids_;

@@ -14,6 +14,8 @@ namespace metasrv::sim {
 namespace {
 
 constexpr std::uint64_t kFirstCopy = 100;  // above every node id
+constexpr io::DrawKind kCopyIsSynced("copy.is_synced");
+constexpr std::uint32_t kCopyIsSyncedPpm = 300'000;
 // A leader may still act on the last request of a deleted copy.
 constexpr Duration kRequestLifeMax = Duration::Seconds(5);
 
@@ -42,7 +44,7 @@ void Cluster::Import(Machine& machine) {
   NodeSet voters;
   NodeSet learners;
   for (const NodeId id : nodes_) (LearnsOnly(id) ? learners : voters).push_back(id);
-  io::DiskImage disk;
+  DiskImage disk;
   io::LogBatch batch;
   batch.node_id = machine.id;
   batch.append = {Entry::OfMembership({Term(0), NodeId(1), LogIndex(0)}, UniformMembership(voters, learners))};
@@ -52,7 +54,7 @@ void Cluster::Import(Machine& machine) {
   }
   histories_.main().judges.OnImported(machine.id, batch.append);
   disk.log.Apply(batch);
-  machine.hardware->ReplaceDisk(std::move(disk));
+  machine.storage->Import(disk);
 }
 
 void Cluster::Freeze(Volume& volume) {
@@ -61,15 +63,19 @@ void Cluster::Freeze(Volume& volume) {
 
 void Cluster::WipeDisk(NodeId id) {
   CHECK(!Running(id));
-  Machine& machine = At(id);
+  NoteEmptied(At(id));
+  storage(id).Wipe();
+}
+
+void Cluster::NoteEmptied(Machine& machine) {
+  const NodeId id = machine.id;
   Freeze(machine.volume);
   machine.old_disk.reset();
   if (HealthOf(machine) == Health::kSound && histories_.InMain(id)) {
     auto& partner = machine.volume.directory.partner;
     if (!partner) partner = PartnerOf(NodeOf(id), histories_.main().judges.Memberships());
-    machine.old_disk = {machine.hardware->disk().Image(), machine.volume, EndpointOf(id)};
+    machine.old_disk = {machine.storage->TakeVolume(), machine.volume, EndpointOf(id)};
   }
-  machine.hardware->Wipe();
   machine.volume = {.directory = {.machine = id, .node = NodeOf(id)}};
   JudgesOf(id).OnDiskReplaced(id);
   histories_.Assign(id, histories_.main());
@@ -79,7 +85,7 @@ void Cluster::ReturnOldDisk(NodeId id) {
   CHECK(!Running(id));
   Machine& machine = At(id);
   OldDisk old = std::exchange(machine.old_disk, std::nullopt).value();
-  machine.hardware->ReplaceDisk(std::move(old.image));
+  machine.storage->Load(old.image, true);
   machine.volume = std::move(old.volume);
   machine.volume.has_served = false;
   if (old.address != EndpointOf(id)) machine.volume.directory.is_moved = true;
@@ -87,11 +93,11 @@ void Cluster::ReturnOldDisk(NodeId id) {
   histories_.Assign(id, histories_.main());
 }
 
-void Cluster::PutBack(NodeId id, io::DiskImage image) {
+void Cluster::PutBack(NodeId id, const Storage::Volume& image) {
   CHECK(!Running(id));
   Machine& machine = At(id);
-  machine.volume.forgotten_end = machine.hardware->disk().IssuedLog().end();
-  machine.hardware->ReplaceDisk(std::move(image));
+  machine.volume.forgotten_end = machine.storage->IssuedLog().end();
+  machine.storage->Load(image, true);
   JudgesOf(id).OnDiskWentBack(id);
 }
 
@@ -111,12 +117,11 @@ NodeId Cluster::Copy(NodeId id) {
   probes_.Hit(Probe::k_copy_made);
   Machine& copy = AddMachine(NodeId(kFirstCopy + copy_count()), NodeOf(id));
   world_.Note(Name(id) + " is copied to " + EndpointOf(copy.id).host);
-  io::DiskImage image = machine(id).disk().Image();
+  copy.storage->Load(storage(id).TakeVolume(), world_.draws().Chance(kCopyIsSynced, io::ActorOf(id), kCopyIsSyncedPpm));
   copy.volume.directory.is_moved = copy.volume.directory.is_copy = true;
-  copy.volume.inherited = image.log.incarnation;
+  copy.volume.inherited = copy.storage->IssuedLog().incarnation;
   copy.volume.frozen_end = At(id).volume.frozen_end;
   Freeze(copy.volume);
-  copy.hardware->ReplaceDisk(std::move(image));
   Judges& judges = JudgesOf(copy.id);
   judges.OnCopied(copy.id, NodeOf(id), copy.volume.inherited.value_or(metasrv::Incarnation()));
   if (JudgesOf(id).Rotten(id)) judges.OnRotted(copy.id);
@@ -133,34 +138,32 @@ void Cluster::Delete(NodeId id) {
 bool Cluster::Rot(NodeId id, std::uint64_t which) {
   // What is being applied beside the loop would write the record as it was before.
   if (Running(id) && Find(id)->raft().emitted_end() > ReadableEnd(id)) return false;
-  io::SimDisk& disk = machine(id).disk();
-  std::vector<std::string> rows;
-  for (auto row = disk.IssuedState().LowerBound(sm::RecordRow("")); row.Valid(); row.Next()) {
-    if (row.row().first[0] != sm::kRecordTable) break;
-    rows.push_back(row.row().first);
+  std::vector<sm::Row> rows;
+  const std::string table = sm::RecordRow("");
+  for (auto row = storage(id).IssuedState().Scan(table, sm::PrefixEnd(table)); row->Valid(); row->Next()) {
+    rows.emplace_back(row->key(), row->value());
   }
   if (rows.empty()) return false;
-  disk.RotState(rows[which % rows.size()], [node = NodeOf(id)](const std::string& value) {
-    meta::SeqV record;
-    CHECK(record.ParseFromString(value));
-    // Two nodes with the same corruption would outvote a healthy one.
-    record.set_data(record.data() + static_cast<char>('A' + (node.value() % 26)));
-    return record.SerializeAsString();
-  });
+  const auto& [key, value] = rows[which % rows.size()];
+  meta::SeqV record;
+  CHECK(record.ParseFromString(value));
+  // Two nodes with the same corruption would outvote a healthy one.
+  record.set_data(record.data() + static_cast<char>('A' + (NodeOf(id).value() % 26)));
+  if (!storage(id).RotState(key, record.SerializeAsString())) return false;
   JudgesOf(id).OnRotted(id);
   return true;
 }
 
 bool Cluster::IsEmpty(const Machine& machine) const {
-  const io::SimDisk& disk = machine.hardware->disk();
-  return !disk.IssuedLog().last() && !sm::ReadLastApplied(sm::MapReader(disk.IssuedState()));
+  const Storage& disk = *machine.storage;
+  return !disk.IssuedLog().last() && !sm::ReadLastApplied(disk.IssuedState());
 }
 
 Health Cluster::HealthOf(const Machine& machine) const {
-  const io::SimDisk& disk = machine.hardware->disk();
+  const Storage& disk = *machine.storage;
   if (histories_.Of(machine.id).judges.Rotten(machine.id)) return Health::kCorruptState;
   if (disk.is_corrupt()) return Health::kCorruptLog;
-  if (!Contains(ids_, machine.id) || disk.DurableLogEnd() < machine.volume.forgotten_end) return Health::kLost;
+  if (!Contains(ids_, machine.id) || disk.DurableLog().end() < machine.volume.forgotten_end) return Health::kLost;
   return IsEmpty(machine) ? Health::kEmpty : Health::kSound;
 }
 

@@ -18,6 +18,7 @@ constexpr io::DrawKind kNode("drill.node");
 constexpr Duration kPatience = Duration::Seconds(5);
 // `join` may name removed nodes first, and each is asked three times.
 constexpr Duration kSearchMax = Duration::Seconds(30);
+constexpr Duration kArchiveTimeout = Duration::Seconds(30);
 
 }  // namespace
 
@@ -76,16 +77,21 @@ void Drill::TakeSnapshot() {
   world_.Note("the operator asks " + Name(*node) + " for a snapshot");
   probes_.Hit(Probe::k_drill_snapshot);
   const LogIndex applied = cluster_.ReadableEnd(*node);
-  const io::SimDisk& disk = cluster_.machine(*node).disk();
+  const Storage& disk = cluster_.storage(*node);
   cluster_.Find(*node)->TriggerSnapshot();
-  const auto is_durable = [&] { return EndOf(sm::ReadLastApplied(sm::MapReader(disk.DurableState()))) >= applied; };
+  const auto is_durable = [&] { return EndOf(sm::ReadLastApplied(disk.DurableState())) >= applied; };
   if (!await_(is_durable, kPatience, Name(*node) + " does not make its state durable")) return;
   if (options_.keep_for_peers_bytes != 0) return;
+  // The last archived entry stays, and a follower learns of it only from its next listing.
+  const LogIndex held =
+      options_.archive != 0 ? cluster_.archive().check().LastWrite(cluster_.Find(*node)->cluster()) : applied;
   const auto is_purged = [&] {
     const auto& entries = disk.DurableLog().entries;
-    return entries.empty() || entries.front().id.index.value() + options_.keep_logs >= applied.value();
+    return entries.empty() || entries.front().id.index >= held ||
+           entries.front().id.index.value() + options_.keep_logs >= applied.value();
   };
-  await_(is_purged, kPatience, Name(*node) + " does not purge its log behind the snapshot");
+  await_(is_purged, options_.archive != 0 ? kArchiveTimeout : kPatience,
+         Name(*node) + " does not purge its log behind the snapshot");
 }
 
 void Drill::MakeRoom() {

@@ -17,7 +17,7 @@ inline constexpr Property kOrdersSucceed = {
     "Once a cluster has recovered, a transfer, a stop, a snapshot, a removal, a join, a move of all nodes and the loss "
     "of a directory each succeed at the first try, "
     "and a node uses room that was made on its disk.",
-    "operations.md §2.2, §2.4, §2.5"};
+    "administration.md §2.2, §2.4, §2.5"};
 
 // An operator who gives orders to a healed cluster, and waits for their effect.
 class Drill {

@@ -23,7 +23,7 @@ constexpr io::DrawKind kRetire("operator.retire");
 // from its first entry arrives at other rows.
 bool HasWholeImportedLog(Cluster& cluster) {
   return std::ranges::any_of(cluster.nodes(), [&](NodeId id) {
-    return cluster.DirectoryOf(id).is_imported && cluster.machine(id).disk().DurableLog().Find(LogIndex(0)) != nullptr;
+    return cluster.DirectoryOf(id).is_imported && cluster.storage(id).DurableLog().Find(LogIndex(0)) != nullptr;
   });
 }
 
@@ -54,12 +54,12 @@ bool IsReplacedInPair(Cluster& cluster, const Directory& directory, const std::v
 // The directory has pledged to one that has counted it for a fork, or may still do so.
 bool HasLivePledge(Cluster& cluster, NodeId machine, const std::vector<Membership>& memberships) {
   const auto record_of = [&](NodeId id) {
-    return cluster.machine(id).disk().IssuedLog().record.value_or(io::DirectoryRecord());
+    return cluster.storage(id).IssuedLog().record.value_or(io::DirectoryRecord());
   };
   const Incarnation pledge = record_of(machine).pledge;
   const auto may_count = [&](NodeId id) {
     return record_of(id).former == pledge && cluster.DirectoryOf(id).is_moved &&
-           cluster.machine(id).disk().IssuedLog().incarnation != pledge;
+           cluster.storage(id).IssuedLog().incarnation != pledge;
   };
   const auto has_counted = [&](const Membership& membership) {
     return membership.identity.fork && membership.identity.cluster != cluster.Find(machine)->cluster() &&
@@ -153,7 +153,7 @@ std::vector<Endpoint> Operator::JoinOf(NodeId machine) const {
 node::NodeOptions Operator::Configure(NodeId machine) {
   const NodeId node = cluster_.NodeOf(machine);
   // An empty directory replaces the old one only at the address that the cluster has for the node.
-  if (IsMember(machine) && !cluster_.machine(machine).disk().IssuedLog().incarnation) {
+  if (IsMember(machine) && !cluster_.storage(machine).IssuedLog().incarnation) {
     FollowExchanges();
     const auto recorded = RecordedAddress(node);
     const bool is_new = cluster_.DirectoryOf(machine).health == Health::kEmpty;
@@ -203,7 +203,7 @@ void Operator::OnExit(NodeId machine, ExitReason reason) {
 
 void Operator::OnCorruptLog(NodeId machine) {
   world_.After(kReplacePause, [this, machine] {
-    if (cluster_.machine(machine).disk().is_corrupt()) Replace(machine);
+    if (cluster_.storage(machine).is_corrupt()) Replace(machine);
   });
 }
 

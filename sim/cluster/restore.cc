@@ -20,46 +20,11 @@ namespace {
 
 using Lines = std::vector<std::string>;
 
-// An import into a disk that no machine has yet.
-class ImageSink final : public backup::ImportSink {
- public:
-  explicit ImageSink(io::DiskImage& image) : image_(image) {}
-  std::expected<void, std::string> WriteLog(io::LogBatch batch) override {
-    image_.log.Apply(batch);
-    return {};
-  }
-  std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override {
-    for (auto& [key, value] : rows) image_.state.rows.Put(std::move(key), std::move(value));
-    return {};
-  }
-  bool HasRow(std::string_view key) const override { return image_.state.rows.Find(key) != nullptr; }
-
- private:
-  io::DiskImage& image_;
-};
-
-std::expected<io::DiskImage, std::string> Import(const Lines& lines, const std::optional<backup::NewCluster>& cluster) {
-  io::DiskImage image;
-  ImageSink sink(image);
-  backup::Importer importer(sink);
-  for (const std::string& line : lines) {
-    if (const auto added = importer.Add(line); !added) return std::unexpected(ToString(added.error()));
-  }
-  if (const auto report = importer.Finish(cluster); !report) return std::unexpected(ToString(report.error()));
-  return image;
-}
-
 Lines Produce(backup::Source source) {
   backup::Exporter exporter(std::move(source));
   Lines lines;
   for (std::string line; exporter.Next(&line);) lines.push_back(line);
   return lines;
-}
-
-Lines ExportLines(const io::DiskImage& image) {
-  const io::LogContents log = image.log.ToContents();
-  return Produce({log.node_id.value(), log.hard_state, log.committed, log.purged,
-                  std::make_unique<io::VectorCursor>(log.entries), std::make_shared<sm::MapReader>(image.state.rows)});
 }
 
 // One finding each. A node that joins, or has just bootstrapped the cluster, is a member before the state has its
@@ -82,8 +47,8 @@ void JudgeByItself(const Lines& lines, Verdict& verdict) {
   verdict.Broken(kBackupIsSound, findings);
 }
 
-void JudgeRecords(const io::DiskImage& image, History& history, Verdict& verdict) {
-  const sm::MapReader state(image.state.rows);
+void JudgeRecords(const DiskImage& image, History& history, Verdict& verdict) {
+  const sm::MapReader state(image.state);
   const auto applied = sm::ReadLastApplied(state);
   if (applied) history.AdvanceTo(*applied);
   if (verdict.failed()) return;
@@ -110,7 +75,7 @@ std::vector<std::string> ExportLines(const node::Node& node) {
 void JudgeBackup(const std::vector<std::string>& lines, History& history, Verdict& verdict) {
   JudgeByItself(lines, verdict);
   if (verdict.failed()) return;
-  const auto image = Import(lines, {});
+  const auto image = ImportLines(lines);
   if (!image) return verdict.Broken(kBackupIsSound, image.error());
   JudgeRecords(*image, history, verdict);
   const Lines again = ExportLines(*image);
@@ -130,12 +95,15 @@ Restored Restore(const std::vector<std::string>& lines, NodeId first, std::uint6
   restored.membership = cluster.MembershipOf();
   for (const auto& [id, endpoint] : cluster.members) {
     cluster.self = id;
-    auto image = Import(lines, cluster);
+    auto image = ImportLines(lines, cluster);
     CHECK(image.has_value());
     restored.disks[id] = *std::move(image);
   }
-  const io::DiskImage& one = restored.disks.begin()->second;
-  restored.applied = sm::ReadLastApplied(sm::MapReader(one.state.rows));
+  const DiskImage& one = restored.disks.begin()->second;
+  for (const Entry& entry : one.log.entries) {  // the import has chosen the cluster id
+    if (entry.kind == EntryKind::kMembership) restored.membership.identity.cluster = entry.membership->identity.cluster;
+  }
+  restored.applied = sm::ReadLastApplied(sm::MapReader(one.state));
   const LogId purged = one.log.purged.value_or(restored.applied.value_or(LogId()));
   const auto end = [](const std::optional<LogId>& last) { return last ? last->index.Next() : LogIndex(0); };
   for (LogIndex index; index < std::max(end(restored.applied), end(one.log.committed)); index = index.Next()) {

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "io/sim/sim_disk.h"
 #include "node/node.h"
 #include "sim/checkers/verdict.h"
+#include "sim/storage/disk_image.h"
 
 namespace metasrv::sim {
 
@@ -25,7 +25,7 @@ inline constexpr Property kBackupIsFixedPoint = {
 
 // A cluster as an operator finds or makes it: the members' disks, and what is known of them.
 struct Restored {
-  std::map<NodeId, io::DiskImage> disks;
+  std::map<NodeId, DiskImage> disks;
   std::optional<LogId> applied;     // what the state stands for, which is the same on all
   std::vector<LeaderId> committed;  // of the entries that a leader is known to have committed, by index
   Membership membership;

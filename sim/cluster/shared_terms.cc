@@ -40,9 +40,9 @@ class OldCluster {
     if (2 * voters.size() > members_.size()) Lead(self);
   }
 
-  [[nodiscard]] io::DiskImage DiskOf(NodeId id) const {
+  [[nodiscard]] DiskImage DiskOf(NodeId id) const {
     const Member& member = members_.at(id);
-    io::DiskImage disk;
+    DiskImage disk;
     io::LogBatch batch;
     batch.node_id = id;
     batch.hard_state = backup::HardStateOf(member.vote);

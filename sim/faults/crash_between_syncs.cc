@@ -6,8 +6,8 @@ namespace {
 class CrashBetweenSyncs final : public Fault {
  public:
   using Fault::Fault;
-  void OnDiskStep(NodeId node, io::DiskStep step) override {
-    if (step != io::DiskStep::kLogDurable || cluster_.machine(node).disk().PendingLogWrites() == 0) return;
+  void OnDiskStep(NodeId node, DiskStep step) override {
+    if (step != DiskStep::kLogDurable || cluster_.storage(node).PendingLogWrites() == 0) return;
     tools_.Perhaps(node, [this](NodeId n) { tools_.TakeDown(n); });
   }
 };

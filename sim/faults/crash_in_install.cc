@@ -9,8 +9,8 @@ class CrashInInstall final : public Fault {
   void OnTrace(NodeId node, const TraceEvent& event) override {
     if (event.kind == TraceKind::kSnapshotSendStarted || event.kind == TraceKind::kSnapshotInstalled) Perhaps(node);
   }
-  void OnDiskStep(NodeId node, io::DiskStep step) override {
-    if (step == io::DiskStep::kInstalled) Perhaps(node);
+  void OnDiskStep(NodeId node, DiskStep step) override {
+    if (step == DiskStep::kInstalled) Perhaps(node);
   }
 
  private:

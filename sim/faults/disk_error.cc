@@ -11,7 +11,7 @@ class DiskError final : public Fault {
     if (!cluster_.Running(node)) return;
     tools_.Hit();
     io::SimDisk& disk = cluster_.machine(node).disk();
-    tools_.Draw("how", 0, 2) == 0 ? disk.FailNextStateSync() : disk.FailNextLogSync();
+    tools_.Draw("how", 0, 2) == 0 ? disk.FailNext(io::DiskPart::kState) : disk.FailNext(io::DiskPart::kLog);
   }
 };
 

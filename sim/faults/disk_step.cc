@@ -3,25 +3,25 @@
 namespace metasrv::sim {
 namespace {
 
-class DiskStep final : public Fault {
+class FaultAtStep final : public Fault {
  public:
   using Fault::Fault;
-  void OnDiskStep(NodeId node, io::DiskStep step) override {
+  void OnDiskStep(NodeId node, DiskStep step) override {
     if (!IsOccasion(step) || !tools_.Chance("chance", node, tools_.Rate())) return;
     tools_.Hit();
     io::SimDisk& disk = cluster_.machine(node).disk();
     switch (tools_.Draw("how", 0, 3)) {
-      case 0: return disk.FailNextStateSync();
-      case 1: return disk.FailNextLogSync();
+      case 0: return disk.FailNext(io::DiskPart::kState);
+      case 1: return disk.FailNext(io::DiskPart::kLog);
       case 2: disk.SetFreeBytes(0); return tools_.Later(tools_.DrawCut(), [&disk] { disk.SetFreeBytes(UINT64_MAX); });
       default: disk.SetStalled(true); return tools_.Later(tools_.DrawCut(), [&disk] { disk.SetStalled(false); });
     }
   }
 
  private:
-  static bool IsOccasion(io::DiskStep step) {
-    return step == io::DiskStep::kFirstWrite || step == io::DiskStep::kPurge || step == io::DiskStep::kStaged ||
-           step == io::DiskStep::kFlushBegun || step == io::DiskStep::kInstallBegun;
+  static bool IsOccasion(DiskStep step) {
+    return step == DiskStep::kFirstWrite || step == DiskStep::kPurge || step == DiskStep::kStaged ||
+           step == DiskStep::kFlushBegun || step == DiskStep::kInstallBegun;
   }
 };
 
@@ -35,7 +35,7 @@ extern const FaultKind k_disk_step = {
         "disk is written for the first time; a node that stops is started again",
     .options = {AtEach("disk_step_ppm", 200'000, 5'000, 200'000)},
     .themes = {Theme::kSnapshots, Theme::kDisks},
-    .make = Make<DiskStep>,
+    .make = Make<FaultAtStep>,
 };
 
 }  // namespace metasrv::sim

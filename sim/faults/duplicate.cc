@@ -17,6 +17,7 @@ extern const FaultKind k_duplicate = {
     .line = "messages between nodes arrive twice, the copy up to seconds late",
     .options = {kRate, kDelay},
     .themes = {Theme::kSnapshots},
+    .needs = Carrier::kPackets,
     .prepare =
         [](OptionDraws&, RunOptions& o) {
           // Then a whole snapshot arrives again, long after its time.

@@ -63,6 +63,7 @@ extern const FaultKind k_echo = {
         "log, membership or state",
     .options = {AtEach("echo_ppm", 120'000, 5'000, 200'000)},
     .themes = {Theme::kSnapshots, Theme::kMemberships, Theme::kDisks},
+    .needs = Carrier::kPackets,
     .sees_messages = true,
     .make = Make<Echo>,
 };

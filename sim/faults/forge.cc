@@ -14,6 +14,7 @@ class Forge final : public Fault {
     const NodeId from = tools_.DrawNode("from");
     const NodeId to = tools_.DrawNode("to");
     if (from == to || !cluster_.Running(from) || world_.Paused(from) || !cluster_.Running(to)) return;
+    if (options_.peer_streams != 0 && cluster_.Stopping(from)) return;  // its transport may have stopped
     tools_.Hit();
     pb::PeerMessage message;
     message.set_from(cluster_.NodeOf(from).value());
@@ -24,7 +25,7 @@ class Forge final : public Fault {
     message.set_cluster_id(kForeignClusterId);
     const Term term = cluster_.Find(to)->raft().core().hard_state().term;
     message.mutable_append_response()->set_term(term.value() + tools_.Draw("term", 1, 3));
-    cluster_.machine(from).transport().Send(cluster_.EndpointOf(to), message.SerializeAsString());
+    cluster_.transport(from).Send(cluster_.EndpointOf(to), message.SerializeAsString());
   }
 };
 

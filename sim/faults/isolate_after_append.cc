@@ -6,8 +6,8 @@ namespace {
 class IsolateAfterAppend final : public Fault {
  public:
   using Fault::Fault;
-  void OnDiskStep(NodeId node, io::DiskStep step) override {
-    if (step != io::DiskStep::kLogIssued || !tools_.Leads(node)) return;
+  void OnDiskStep(NodeId node, DiskStep step) override {
+    if (step != DiskStep::kLogIssued || !tools_.Leads(node)) return;
     tools_.Perhaps(node, [this](NodeId n) { tools_.Isolate(n); });
   }
 };

@@ -45,6 +45,7 @@ extern const FaultKind k_late_join = {
     .line = "a request to join arrives when its node has started again, perhaps with another disk",
     .options = {EveryMs("late_join_every_ms", 150'000, 200, 1500)},
     .themes = {Theme::kDisks},
+    .needs = Carrier::kPackets,
     .sees_messages = true,
     .make = Make<LateJoin>,
 };

@@ -14,12 +14,11 @@ class OldImage final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    const io::SimDisk& disk = cluster_.machine(node).disk();
     if (cluster_.DirectoryOf(node).health == Health::kCorruptState)
       return;  // an image of a wrong state would bring it back after it was mended
     const auto image = images_.find(node);
-    if (image == images_.end() || !IsForgotten(node, image->second.log)) {
-      images_.insert_or_assign(node, disk.Image());
+    if (image == images_.end() || !IsForgotten(node, image->second.ledger.acknowledged())) {
+      images_.insert_or_assign(node, cluster_.storage(node).TakeVolume());
       return;
     }
     tools_.Hit();
@@ -30,8 +29,8 @@ class OldImage final : public Fault {
   }
 
  private:
-  [[nodiscard]] bool IsForgotten(NodeId node, const io::LogImage& old) const {
-    const io::LogImage& now = cluster_.machine(node).disk().IssuedLog();
+  [[nodiscard]] bool IsForgotten(NodeId node, const LogImage& old) const {
+    const LogImage& now = cluster_.storage(node).IssuedLog();
     const auto leader = cluster_.Leader();
     // No answer of the node is on its way that could still commit something.
     if (!leader || cluster_.Find(*leader)->raft().core().commit_end() < now.end()) return false;
@@ -43,13 +42,13 @@ class OldImage final : public Fault {
     const std::optional<LogId> membership = cluster_.Find(*leader)->raft().core().membership().current_id();
     if (membership && membership->index >= old.end()) return false;
     return std::ranges::all_of(operator_.Members(), [&](NodeId other) {
-      const io::LogImage& log = cluster_.machine(other).disk().DurableLog();
+      const LogImage& log = cluster_.storage(other).DurableLog();
       const Entry* entry = log.Find(now.last()->index);
       return other == node || (entry != nullptr && entry->id == *now.last());
     });
   }
 
-  std::map<NodeId, io::DiskImage> images_;
+  std::map<NodeId, Storage::Volume> images_;
 };
 
 }  // namespace

@@ -15,14 +15,14 @@ class OvertakeApply final : public Fault {
     const std::optional<NodeId> leader = cluster_.Leader();
     if (!leader || leader == node || world_.Paused(*leader) || held_until_.contains(node)) return;
     tools_.Hit();
-    held_until_[node] = tools_.Draw("until", 0, 2) == 0 ? io::DiskStep::kInstalled : io::DiskStep::kInstallBegun;
-    cluster_.machine(node).disk().SetReadsHeld(true);
+    held_until_[node] = tools_.Draw("until", 0, 2) == 0 ? DiskStep::kInstalled : DiskStep::kInstallBegun;
+    cluster_.machine(node).disk().SetStalled(true, io::DiskPart::kLogReads);
     tools_.Write(*leader);
     // By then the node has asked for that entry.
     tools_.Later(tools_.DrawSpan("asked", options_.election_max_ms), [this, node] { LeaveBehind(node); });
     tools_.Later(tools_.LongCut() * 3, [this, node] { Release(node); });
   }
-  void OnDiskStep(NodeId node, io::DiskStep step) override {
+  void OnDiskStep(NodeId node, DiskStep step) override {
     const auto held = held_until_.find(node);
     if (held == held_until_.end() || held->second != step) return;
     tools_.Hit("apply_overtaken");
@@ -40,10 +40,10 @@ class OvertakeApply final : public Fault {
     });
   }
   void Release(NodeId node) {
-    if (held_until_.erase(node) > 0) cluster_.machine(node).disk().SetReadsHeld(false);
+    if (held_until_.erase(node) > 0) cluster_.machine(node).disk().SetStalled(false, io::DiskPart::kLogReads);
   }
 
-  std::map<NodeId, io::DiskStep> held_until_;
+  std::map<NodeId, DiskStep> held_until_;
 };
 
 }  // namespace

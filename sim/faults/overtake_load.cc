@@ -11,9 +11,9 @@ class OvertakeLoad final : public Fault {
     if (!tools_.Chance("chance", node, tools_.Rate())) return;
     tools_.Hit();
     io::SimDisk& disk = cluster_.machine(node).disk();
-    disk.SetReadsHeld(true);
+    disk.SetStalled(true, io::DiskPart::kLogReads);
     tools_.Later(Duration(), [this, node] { tools_.Isolate(node, tools_.LongCut()); });
-    tools_.Later(tools_.LongCut() * 2, [&disk] { disk.SetReadsHeld(false); });
+    tools_.Later(tools_.LongCut() * 2, [&disk] { disk.SetStalled(false, io::DiskPart::kLogReads); });
   }
 };
 

@@ -19,8 +19,8 @@ class OvertakeTerm final : public Fault {
     static_cast<void>(cluster_.Find(*leader)->TransferLeadership(std::nullopt));
     tools_.Later(tools_.LongCut() * 2, [this, node] { Release(node); });
   }
-  void OnDiskStep(NodeId node, io::DiskStep step) override {
-    if (node != stalled_ || step != io::DiskStep::kInstalled) return;
+  void OnDiskStep(NodeId node, DiskStep step) override {
+    if (node != stalled_ || step != DiskStep::kInstalled) return;
     tools_.Later(Duration(), [this, node] {
       tools_.Hit("term_overtaken");
       tools_.Crash(node, tools_.DrawDown());

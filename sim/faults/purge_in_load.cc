@@ -10,11 +10,11 @@ class PurgeInLoad final : public Fault {
     if (event.kind != TraceKind::kLoadAsked || !tools_.Chance("chance", node, tools_.Rate())) return;
     tools_.Hit();
     io::SimDisk& disk = cluster_.machine(node).disk();
-    disk.SetReadsHeld(true);
+    disk.SetStalled(true, io::DiskPart::kLogReads);
     tools_.Later(Duration(), [this, node] {
       if (cluster_.Running(node) && !world_.Paused(node)) cluster_.Find(node)->TriggerSnapshot();
     });
-    tools_.Later(disk.faults().flush_max * 2, [&disk] { disk.SetReadsHeld(false); });
+    tools_.Later(disk.faults().flush_max * 2, [&disk] { disk.SetStalled(false, io::DiskPart::kLogReads); });
   }
 };
 

@@ -10,7 +10,7 @@ class ReadError final : public Fault {
     const bool reads = event.kind == TraceKind::kLoadAsked || event.kind == TraceKind::kLoadedToApply;
     if (!reads || !tools_.Chance("chance", node, tools_.Rate())) return;
     tools_.Hit();
-    cluster_.machine(node).disk().FailNextLogRead();
+    cluster_.machine(node).disk().FailNext(io::DiskPart::kLogReads);
   }
 };
 

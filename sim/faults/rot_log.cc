@@ -10,16 +10,16 @@ class RotLog final : public Fault {
     const NodeId node = tools_.DrawNode();
     if (!cluster_.Running(node) || !operator_.Tolerates(Hazard::kCorruptLog, {node})) return;
     tools_.Hit();
-    cluster_.machine(node).disk().CorruptLog();
+    cluster_.storage(node).CorruptLog();
     // Who reads nothing back notices it at the next start.
     tools_.Later(tools_.DrawCut(), [this, node] {
-      if (cluster_.machine(node).disk().is_corrupt()) tools_.Crash(node, tools_.DrawDown());
+      if (cluster_.storage(node).is_corrupt()) tools_.Crash(node, tools_.DrawDown());
     });
   }
   // Whoever has to live on must not count on such a disk.
   void End() override {
     for (const NodeId id : cluster_.ids()) {
-      if (!cluster_.machine(id).disk().is_corrupt()) continue;
+      if (!cluster_.storage(id).is_corrupt()) continue;
       cluster_.Crash(id);
       cluster_.WipeDisk(id);
     }

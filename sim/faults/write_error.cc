@@ -9,7 +9,7 @@ class WriteError final : public Fault {
   void OnTrace(NodeId node, const TraceEvent& event) override {
     if (event.kind != TraceKind::kCommitted || !tools_.Chance("chance", node, tools_.Rate())) return;
     tools_.Hit();
-    cluster_.machine(node).disk().FailNextStateWrite();
+    cluster_.storage(node).state().RefuseNextWrite();
   }
 };
 

@@ -3,12 +3,13 @@
 #include "auth.pb.h"
 #include "meta.pb.h"
 #include "net/text.h"
-#include "sim/cluster/api_port.h"
+#include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {
 namespace {
 
 constexpr const char* kService = "/meta.MetaService/";
+constexpr const char* kRaftService = "/meta.RaftService/";
 constexpr std::uint64_t kProtocolVersion = 260304000000;
 
 std::string LoginRequest() {
@@ -23,6 +24,17 @@ std::string LoginRequest() {
 const net::CallEnd kNotLoggedIn{{net::Code::kUnavailable, "no connection, or no login"}, false};
 
 }  // namespace
+
+void MakeImpatient(ApiCall& call, const RunOptions& options, Prng& prng) {
+  if (!prng.Chance(static_cast<std::uint32_t>(options.api_impatient_ppm))) return;
+  const std::uint64_t micros_max = std::uint64_t{1} << prng.Between(6, 17);
+  const Duration limit = Duration::Micros(static_cast<std::int64_t>(prng.Below(micros_max)));
+  if (prng.Below(3) == 0) {
+    call.headers.emplace_back("grpc-timeout", net::TimeoutText(limit));
+  } else {
+    call.cancel_after = limit;
+  }
+}
 
 class ApiClients::Login final : public net::AnswerHandler {
  public:
@@ -57,6 +69,17 @@ class ApiClients::Answer final : public net::AnswerHandler {
   std::vector<std::string> messages_;
 };
 
+ApiClients::ApiClients(io::World& world, io::SimStreams& streams, const RunOptions& options)
+    : world_(world),
+      clock_(world),
+      streams_(streams),
+      http2_(WithWindow(net::Http2Options(), options.api_window_bytes)) {}
+
+ApiClients::ApiClients(io::World& world, const RunOptions& options, Cluster& cluster)
+    : ApiClients(world, cluster.peers().streams(), options) {
+  raft_ports_of_ = &cluster;
+}
+
 ApiClients::~ApiClients() {
   life_.reset();
   channels_.clear();
@@ -74,9 +97,10 @@ void ApiClients::Connect(NodeId node) {
                                              [this, node] {
                                                if (life_ != nullptr) channels_[node].ending.reset();
                                              }};
-  const Endpoint to = ApiEndpointOf(node);
-  channel.connection =
-      std::make_unique<rpc::ClientConnection>(ToString(to), streams_.Dial(to, io::Actor::Harness()), clock_, events);
+  const Endpoint to = raft_ports_of_ != nullptr ? raft_ports_of_->EndpointOf(node) : ApiEndpointOf(node);
+  if (raft_ports_of_ != nullptr) channel.token = kRaftSecret;
+  channel.connection = std::make_unique<rpc::ClientConnection>(ToString(to), streams_.Dial(to, io::Actor::Harness()),
+                                                               clock_, events, http2_);
 }
 
 void ApiClients::LogIn(NodeId node) {
@@ -93,20 +117,29 @@ void ApiClients::OnLoggedIn(NodeId node) {
   for (const auto& begin : std::exchange(channel.waiting, {})) begin(!channel.token.empty());
 }
 
+void ApiClients::Begin(Channel& channel, const ApiCall& call, std::shared_ptr<net::AnswerHandler> answer,
+                       const Begun& begun) {
+  const bool is_tool = raft_ports_of_ != nullptr;
+  const std::string operation = std::to_string(call.operation);
+  const std::string credential = call.credential.value_or(channel.token);
+  std::vector<net::Field> headers = {
+      {is_tool ? server::access::kSecretHeader : server::access::kTokenHeader, credential},
+      {kOperationHeader, operation}};
+  for (const auto& [name, value] : call.headers) headers.push_back({name, value});
+  const std::string path = (is_tool ? kRaftService : kService) + call.method;
+  const auto made = channel.connection->session().Open(path, headers, std::move(answer));
+  if (begun) begun(made);
+  if (call.cancel_after) world_.After(*call.cancel_after, [made] { made->Cancel(); });
+  if (call.pause > Duration{}) {
+    return SendSlowly(made, std::make_shared<const std::vector<std::string>>(call.messages), 0, call.pause);
+  }
+  for (const std::string& message : call.messages) made->Send(message);
+  made->EndRequest();
+}
+
 void ApiClients::Open(NodeId node, ApiCall call, std::shared_ptr<net::AnswerHandler> answer, Begun begun) {
   auto begin = [this, node, call = std::move(call), answer = std::move(answer), begun = std::move(begun)](bool is_in) {
-    if (!is_in) return answer->OnEnd(kNotLoggedIn);
-    Channel& channel = channels_[node];
-    const std::string operation = std::to_string(call.operation);
-    std::vector<net::Field> headers = {{"auth-token-bin", channel.token}, {kOperationHeader, operation}};
-    for (const auto& [name, value] : call.headers) headers.push_back({name, value});
-    const auto made = channel.connection->session().Open(kService + call.method, headers, answer);
-    if (begun) begun(made);
-    if (call.pause > Duration{}) {
-      return SendSlowly(made, std::make_shared<const std::vector<std::string>>(call.messages), 0, call.pause);
-    }
-    for (const std::string& message : call.messages) made->Send(message);
-    made->EndRequest();
+    is_in ? Begin(channels_[node], call, answer, begun) : answer->OnEnd(kNotLoggedIn);
   };
   if (channels_[node].connection == nullptr) Connect(node);
   Channel& channel = channels_[node];

@@ -4,32 +4,44 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/prng.h"
 #include "io/sim/sim_clock.h"
 #include "io/sim/sim_streams.h"
 #include "io/sim/world.h"
 #include "net/client_session.h"
 #include "rpc/client_connection.h"
+#include "sim/world/options.h"
 
 namespace metasrv::sim {
+
+class Cluster;
 
 // One call as a program makes it.
 struct ApiCall {
   std::uint64_t operation = 0;  // names it to the judges
-  std::string method = {};      // of meta.MetaService
+  std::string method = {};      // of meta.MetaService, or on the raft port of meta.RaftService
   std::vector<std::string> messages = {};
   std::vector<std::pair<std::string, std::string>> headers = {};
   Duration pause = {};  // before each message; 0: all at once
+  std::optional<Duration> cancel_after = {};
+  std::optional<std::string> credential = {};  // instead of the right token or raft secret
 };
+
+// With the run's probability the client cancels `call` soon, or gives it a short deadline.
+void MakeImpatient(ApiCall& call, const RunOptions& options, Prng& prng);
 
 // Programs that speak gRPC with the nodes: one connection to each, with a login, made again when it breaks.
 class ApiClients {
  public:
-  // Both outlive this.
-  ApiClients(io::World& world, io::SimStreams& streams) : world_(world), clock_(world), streams_(streams) {}
+  // Clients of the client ports. Everything borrowed outlives this.
+  ApiClients(io::World& world, io::SimStreams& streams, const RunOptions& options);
+  // Tools that call the raft ports with the raft secret.
+  ApiClients(io::World& world, const RunOptions& options, Cluster& cluster);
   // Nobody is told anything any more.
   ~ApiClients();
   ApiClients(const ApiClients&) = delete;
@@ -57,6 +69,7 @@ class ApiClients {
   using Messages = std::shared_ptr<const std::vector<std::string>>;
   // Sends what begins at `next`, and then ends the request.
   void SendSlowly(std::shared_ptr<net::ClientCall> call, Messages messages, std::size_t next, Duration pause);
+  void Begin(Channel& channel, const ApiCall& call, std::shared_ptr<net::AnswerHandler> answer, const Begun& begun);
   void Connect(NodeId node);
   void LogIn(NodeId node);
   void OnLoggedIn(NodeId node);
@@ -64,6 +77,8 @@ class ApiClients {
   io::World& world_;
   const io::SimClock clock_;
   io::SimStreams& streams_;
+  const net::Http2Options http2_;
+  const Cluster* raft_ports_of_ = nullptr;  // null: it calls client ports
   std::map<NodeId, Channel> channels_;
   std::shared_ptr<char> life_ = std::make_shared<char>('\0');  // for those who may be called later
 };

@@ -2,9 +2,12 @@
 
 #include <utility>
 
+#include "backup/encode.h"
+#include "backup/reply_json.h"
 #include "backup/request_json.h"
 #include "common/check.h"
 #include "meta.pb.h"
+#include "sim/checkers/expected_json.h"
 
 namespace metasrv::sim {
 namespace {
@@ -13,6 +16,25 @@ std::string RaftRequest(const std::string& json) {
   meta::RaftRequest request;
   request.set_data(json);
   return request.SerializeAsString();
+}
+
+std::string ForwardRequest(const std::string& body) {
+  return RaftRequest(R"({"forward_to_leader":1,"body":)" + body + "}");
+}
+
+// The raft port numbers the branches of a transaction: its own, then `if_then`, then `else_then` (grpc-api.md §5.4).
+pb::AppliedState AsBranches(const meta::TxnRequest& txn, const meta::TxnReply& reply) {
+  pb::AppliedState state;
+  *state.mutable_kv_transaction()->mutable_responses() = reply.responses();
+  std::vector<std::string> paths;
+  paths.reserve(txn.operations().size());
+  for (int i = 0; i < txn.operations_size(); ++i) paths.push_back("operation:" + std::to_string(i));
+  paths.emplace_back("then");
+  if (txn.else_then_size() > 0) paths.emplace_back("else");
+  for (std::uint32_t i = 0; i < paths.size(); ++i) {
+    if (paths[i] == reply.execution_path()) state.mutable_kv_transaction()->set_executed_branch(i);
+  }
+  return state;
 }
 
 template <class Message>
@@ -89,24 +111,51 @@ std::optional<ApiCall> ToCall(std::uint64_t operation, const pb::Command& comman
   return call;
 }
 
-node::Outcome ToResult(const pb::Command& command, const net::CallEnd& end, const std::vector<std::string>& messages) {
-  node::Outcome result;
-  if (!end.status.ok() || messages.empty()) {
-    result.reply.set_error(ErrorOf(end));
-    result.reply.set_detail(end.status.text);
-    return result;
-  }
-  if (command.has_transaction()) {
-    *result.reply.mutable_applied()->mutable_transaction() = Parsed<meta::TxnReply>(messages.front());
-  }
-  if (command.has_kv_transaction()) {
-    *result.reply.mutable_applied()->mutable_kv_transaction() = Parsed<meta::KvTransactionReply>(messages.front());
-  }
-  return result;
+std::optional<ApiCall> ToToolCall(std::uint64_t operation, const pb::Command& command) {
+  std::string json;
+  backup::JsonWriter writer(&json);
+  backup::WriteCommand(writer, command);
+  return ApiCall{
+      .operation = operation, .method = "Forward", .messages = {ForwardRequest(R"({"Write":)" + json + "}")}};
 }
 
-std::string UpsertText(const std::vector<std::string>& messages) {
-  return Parsed<meta::RaftReply>(messages.front()).data();
+ApiCall ToToolCall(ApiCall read) {
+  read.messages = {ForwardRequest(Parsed<meta::RaftRequest>(read.messages.front()).data())};
+  if (read.operation % 4 < 2) read.method = "Forward";
+  return read;
+}
+
+ApiWriteEnd ToWriteEnd(const pb::Command& command, bool is_of_tool, const net::CallEnd& end,
+                       const std::vector<std::string>& messages) {
+  ApiWriteEnd ended{.is_of_tool = is_of_tool};
+  pb::ForwardReply& reply = ended.result.reply;
+  if (!end.status.ok()) {
+    reply.set_error(ErrorOf(end));
+    reply.set_detail(end.status.text);
+    return ended;
+  }
+  CHECK_EQ(messages.size(), std::size_t{1});
+  if (is_of_tool || command.has_upsert_kv()) {
+    const auto text = Parsed<meta::RaftReply>(messages.front());
+    if (text.error().empty()) {
+      ended.json = text.data();
+    } else {
+      reply.set_error(text.error().contains("unknown outcome") ? pb::FORWARD_UNKNOWN : pb::FORWARD_REFUSED);
+      reply.set_detail(text.error());
+    }
+  } else if (command.has_transaction()) {
+    *reply.mutable_applied()->mutable_transaction() = Parsed<meta::TxnReply>(messages.front());
+  } else {
+    *reply.mutable_applied()->mutable_kv_transaction() = Parsed<meta::KvTransactionReply>(messages.front());
+  }
+  return ended;
+}
+
+std::string ExpectedReplyText(const pb::Command& command, bool is_of_tool, const pb::AppliedState& reply) {
+  if (!is_of_tool) return ExpectedJson(reply.kv());
+  if (reply.has_kv()) return R"({"AppliedState":{"KV":)" + ExpectedJson(reply.kv()) + "}}";
+  return backup::AppliedStateJson(reply.has_transaction() ? AsBranches(command.transaction(), reply.transaction())
+                                                          : reply);
 }
 
 ReadPlan FirstOf(const ReadPlan& plan) {
@@ -135,6 +184,7 @@ ReadSeen ToSeen(const ReadPlan& plan, const ApiLedger::View& view, const std::ve
   seen.applied_end = view.applied_end;
   seen.now = view.now;
   seen.last_applied = view.last_applied;
+  seen.asked_keys = plan.keys;
   for (const ReadPlan::List& list : plan.lists) seen.lists.push_back({list.prefix, list.limit, {}});
   for (const std::string& message : messages) {
     const auto item = Parsed<meta::StreamItem>(message);

@@ -18,11 +18,21 @@ namespace metasrv::sim {
 
 // None: no call of the API is made for it alone.
 [[nodiscard]] std::optional<ApiCall> ToCall(std::uint64_t operation, const pb::Command& command);
-// What became of the write. The reply of an upsert is left out: it is text, see UpsertText.
-[[nodiscard]] node::Outcome ToResult(const pb::Command& command, const net::CallEnd& end,
+// The same as `Forward` of the raft port, which takes no request id.
+[[nodiscard]] std::optional<ApiCall> ToToolCall(std::uint64_t operation, const pb::Command& command);
+// A `KvReadV1` of the client port as `KvReadV1` or `Forward` of the raft port.
+[[nodiscard]] ApiCall ToToolCall(ApiCall read);
+
+// What became of a write.
+struct ApiWriteEnd {
+  node::Outcome result = {};
+  std::optional<std::string> json = {};  // the reply, if it came as text; then `result` lacks it
+  bool is_of_tool = false;
+};
+[[nodiscard]] ApiWriteEnd ToWriteEnd(const pb::Command& command, bool is_of_tool, const net::CallEnd& end,
                                      const std::vector<std::string>& messages);
-// What an upsert was answered with.
-[[nodiscard]] std::string UpsertText(const std::vector<std::string>& messages);
+// ApiWriteEnd::json of a write whose entry answers `reply`.
+[[nodiscard]] std::string ExpectedReplyText(const pb::Command& command, bool is_of_tool, const pb::AppliedState& reply);
 
 // The part of a plan that one call can read: its keys, or else its first list. Requires: it has one.
 [[nodiscard]] ReadPlan FirstOf(const ReadPlan& plan);

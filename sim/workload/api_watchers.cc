@@ -6,6 +6,7 @@
 #include "common/prng.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/invariants/watch_history.h"
+#include "sim/checkers/port_check.h"
 #include "sim/workload/watchers.h"
 
 namespace metasrv::sim {
@@ -40,7 +41,10 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
     dropped_ = true;
     if (const auto call = std::exchange(call_, nullptr)) call->Cancel();
   }
-  void SetCall(std::shared_ptr<net::ClientCall> call) { call_ = std::move(call); }
+  void SetCall(std::shared_ptr<net::ClientCall> call) {
+    call_ = std::move(call);
+    if (dropped_) ++owner_.forgotten_;
+  }
   void BeginRest() {
     if (owner_.cluster_.Running(node_)) rest_end_ = owner_.cluster_.ReadableEnd(node_);
   }
@@ -70,6 +74,9 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   }
   void OnEnd(const net::CallEnd& end) override {
     if (dropped_) return;
+    if (owner_.forgotten_ == 0 && end.status.text.contains("streams_per_connection_max")) {
+      owner_.verdict_.Broken(kPortsKeepBudgets, plan_.who + " is refused: " + end.status.text);
+    }
     if (end.was_told) owner_.probes_.Hit(Probe::k_api_watch_ended);
     owner_.clients_[client_].watch.reset();
     owner_.Pause(client_);
@@ -101,7 +108,7 @@ ApiWatchers::ApiWatchers(io::World& world, const RunOptions& options, Cluster& c
       verdict_(verdict),
       probes_(probes),
       clients_(options.api == 0 ? 0 : options.watchers),
-      api_(world, cluster.streams()) {}
+      api_(world, cluster.streams(), options) {}
 
 ApiWatchers::~ApiWatchers() {
   for (const Client& client : clients_) {
@@ -166,6 +173,13 @@ void ApiWatchers::BeginRest() {
 void ApiWatchers::JudgeAtRest() {
   for (const Client& client : clients_) {
     if (client.watch && !verdict_.failed()) client.watch->JudgeDrained();
+  }
+  for (const NodeId id : cluster_.ids()) {
+    if (clients_.empty() || !cluster_.Running(id)) continue;
+    // One more may be an odd call.
+    const std::uint64_t open = cluster_.Find(id)->status().watches.open;
+    if (open <= clients_.size() + forgotten_ + 1) continue;
+    verdict_.Broken(kPortsKeepBudgets, Name(id) + " keeps " + std::to_string(open) + " watches for fewer clients");
   }
 }
 

@@ -54,6 +54,7 @@ class ApiWatchers {
   Verdict& verdict_;
   Probes& probes_;
   std::vector<Client> clients_;
+  std::uint64_t forgotten_ = 0;  // watches that were given up during the login: they begin, and are never cancelled
   bool stopped_ = false;
   ApiClients api_;  // last: whoever waits is told nothing when this goes
 };

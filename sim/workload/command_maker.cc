@@ -18,6 +18,12 @@ void Retoken(meta::TxnOp& operation, std::uint64_t from, std::uint64_t to) {
 
 }  // namespace
 
+std::string RandomBytes(Prng& prng, std::size_t count) {
+  std::string bytes(count, '\0');
+  for (char& byte : bytes) byte = static_cast<char>(prng.Next());
+  return bytes;
+}
+
 std::uint64_t TokenOf(const pb::Command& command) {
   if (command.has_upsert_kv()) {
     const pb::UpsertKv& upsert = command.upsert_kv();
@@ -92,7 +98,18 @@ void CommandMaker::Learn(const std::string& key, const std::optional<meta::SeqV>
 }
 
 std::string CommandMaker::Key(Prng& prng) const {
-  return std::string(kKeys) + std::to_string(prng.Below(options_.keys));
+  constexpr std::array<std::string_view, 6> kOddEnds = {
+      "",          "/long enough\"to be\\scanned", "/\b\t\n\f\r", std::string_view("\0", 1),
+      "/é€𝄞/\x7f", "/in\x1f the\x01 middle"};
+  const std::uint64_t number = prng.Below(options_.keys);
+  const std::string key = std::string(kKeys) + std::to_string(number);
+  return options_.odd_keys != 0 ? key + std::string(kOddEnds[number % kOddEnds.size()]) : key;
+}
+
+std::string CommandMaker::Value(const Draft& draft) const {
+  constexpr std::uint64_t kValuesPerLongOne = 8;
+  if (options_.value_bytes_max == 0 || draft.prng.Below(kValuesPerLongOne) != 0) return TokenValue(draft.token);
+  return TokenValue(draft.token) + RandomBytes(draft.prng, draft.prng.Between(1, options_.value_bytes_max));
 }
 
 std::string CommandMaker::Counter(Prng& prng) const {
@@ -185,7 +202,7 @@ void CommandMaker::FillUpsert(const Draft& draft, Kind kind, pb::UpsertKv& upser
     if (kind == Kind::kTtl) spec.set_ttl_ms(prng.Below(kShortLifeMs));
     return;
   }
-  upsert.mutable_value()->set_update(TokenValue(draft.token));
+  upsert.mutable_value()->set_update(Value(draft));
   if (kind != Kind::kTtl) {
     if (prng.Below(2) == 0) upsert.clear_value_meta();
     return;

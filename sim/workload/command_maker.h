@@ -66,6 +66,7 @@ class CommandMaker {
 
   [[nodiscard]] Kind DrawKind(Prng& prng) const;
   [[nodiscard]] std::string Key(Prng& prng) const;
+  [[nodiscard]] std::string Value(const Draft& draft) const;
   [[nodiscard]] std::string AnyKey(Prng& prng) const;
   [[nodiscard]] std::string Counter(Prng& prng) const;
   [[nodiscard]] const Seen& SeenOf(const std::string& key) const;
@@ -92,6 +93,8 @@ class CommandMaker {
   const RunOptions& options_;
   std::map<std::string, Seen> seen_;
 };
+
+[[nodiscard]] std::string RandomBytes(Prng& prng, std::size_t count);
 
 // The token of a client's command; 0 for commands of the nodes themselves.
 [[nodiscard]] std::uint64_t TokenOf(const pb::Command& command);

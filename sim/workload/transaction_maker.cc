@@ -53,7 +53,7 @@ std::string CommandMaker::Prefix(Prng& prng) const {
 void CommandMaker::FillPut(const Draft& draft, meta::TxnPutRequest& put) const {
   Prng& prng = draft.prng;
   put.set_key(Key(prng));
-  put.set_value(TokenValue(draft.token));
+  put.set_value(Value(draft));
   if (prng.Below(4) == 0) put.set_match_seq(SeenOf(put.key()).seq);
   if (prng.Below(4) != 0) return;
   const Expiry expiry = DrawExpiry(draft);

@@ -28,7 +28,8 @@ Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster
       probes_(probes),
       maker_(options),
       clients_(options.clients) {
-  if (options.api != 0) api_.emplace(world, cluster.streams());
+  if (options.api != 0) api_.emplace(world, cluster.streams(), options);
+  if (options.api != 0 && options.peer_streams != 0) tools_.emplace(world, options, cluster);
 }
 
 void Workload::Start() {
@@ -286,6 +287,16 @@ void Workload::WriteOnce(NodeId node, std::function<void()> done) {
   Prng prng(world_.draws().RawAt(kOperation, kExtraClient, extra_operations_++));
   const Oracle::Token token = Begin(true, node);
   SendWrite(node, MakeWrite(prng, token, node), token, [done = std::move(done)](bool served) {
+    if (served) done();
+  });
+}
+
+void Workload::TransactOnce(NodeId node, const meta::TxnOp& operation, std::function<void()> done) {
+  const Oracle::Token token = Begin(true, node);
+  pb::Command command;
+  SetToken(token, *command.mutable_transaction()->add_if_then());
+  *command.mutable_transaction()->add_if_then() = operation;
+  SendWrite(node, std::move(command), token, [done = std::move(done)](bool served) {
     if (served) done();
   });
 }

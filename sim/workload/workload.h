@@ -16,6 +16,8 @@
 
 namespace metasrv::sim {
 
+struct ApiWriteEnd;
+
 // Closed-loop clients: each asks one thing at a time, of any node, and gives up after a while. A write that it named is
 // then tried again under that name, of any node, however the attempt before ended or will end; anything else never is.
 // What becomes of a request is still judged when it is answered later.
@@ -33,6 +35,7 @@ class Workload {
   // One request outside of the clients' loop, for the liveness check. `done` runs when it was served; not when it
   // failed.
   void WriteOnce(NodeId node, std::function<void()> done);
+  void TransactOnce(NodeId node, const meta::TxnOp& operation, std::function<void()> done);
   void ReadOnce(NodeId node, const ReadPlan& plan, std::function<void()> done);
 
   void OnNodeDown(NodeId node, std::uint32_t incarnation);
@@ -84,6 +87,12 @@ class Workload {
   // As the two above, over a connection. False: there is no such call.
   bool WriteOverApi(NodeId node, const pb::Command& command, Oracle::Token token, std::function<void(bool)> done);
   bool ReadOverApi(NodeId node, const ReadPlan& plan, Oracle::Token token, std::function<void(bool)> done);
+  // Sends `call` to the raft port or the client port; the client may be impatient.
+  void Call(NodeId node, ApiCall call, bool as_tool, ApiClients::Answered done);
+  [[nodiscard]] bool GoesAsTool(Oracle::Token token);
+  void EndApiWrite(Branch& branch, Oracle::Token token, const pb::Command& command, const ApiWriteEnd& end);
+  // False: the answer proves nothing. `is_text`: it is the JSON of `Forward`.
+  bool FinishApiRead(Oracle::Token token, const ReadPlan& plan, bool is_text, const std::vector<std::string>& messages);
   void GoOn(Branch& branch, Oracle::Token token, const std::function<void(bool)>& done);
   void FinishRead(Branch& branch, Oracle::Token token, const ReadPlan& plan, const ReadSeen& seen);
   // For an end that says nothing about any history.
@@ -106,7 +115,8 @@ class Workload {
   Lull lull_;
   std::set<std::string> switched_on_;  // features
   bool stopped_ = false;
-  std::optional<ApiClients> api_;  // last: whoever waits is told nothing when this goes
+  std::optional<ApiClients> tools_;  // of the raft ports
+  std::optional<ApiClients> api_;    // last: whoever waits is told nothing when this goes
 };
 
 }  // namespace metasrv::sim

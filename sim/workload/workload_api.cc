@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/check.h"
 #include "sim/checkers/histories.h"
 #include "sim/workload/api_requests.h"
 #include "sim/workload/workload.h"
@@ -9,51 +10,94 @@
 
 namespace metasrv::sim {
 
+namespace {
+
+constexpr io::DrawKind kImpatience("client.impatience");
+constexpr io::DrawKind kAsTool("client.as_tool");
+
+}  // namespace
+
+bool Workload::GoesAsTool(Oracle::Token token) {
+  return tools_ && world_.draws().ChanceAt(kAsTool, 0, token, static_cast<std::uint32_t>(options_.api_tool_ppm));
+}
+
+void Workload::Call(NodeId node, ApiCall call, bool as_tool, ApiClients::Answered done) {
+  pending_[call.operation].over_api = true;
+  Prng prng(world_.draws().RawAt(kImpatience, 0, call.operation));
+  if (!stopped_) MakeImpatient(call, options_, prng);
+  probes_.Hit(Probe::k_api_tool_call, as_tool ? 1 : 0);
+  (as_tool ? tools_ : api_)
+      ->Ask(node, std::move(call), [this, done = std::move(done)](const auto& end, const auto& messages) {
+        if (end.status.code == net::Code::kCancelled) probes_.Hit(Probe::k_api_cancelled);
+        if (end.status.code == net::Code::kDeadlineExceeded) probes_.Hit(Probe::k_api_deadline_exceeded);
+        done(end, messages);
+      });
+}
+
 bool Workload::WriteOverApi(NodeId node, const pb::Command& command, Oracle::Token token,
                             std::function<void(bool)> done) {
   if (!api_) return false;
-  auto call = ToCall(token, command);
+  const bool as_tool = command.request_id().empty() && GoesAsTool(token);
+  auto call = as_tool ? ToToolCall(token, command) : ToCall(token, command);
   if (!call) return false;
-  pending_[token].over_api = true;
-  api_->Ask(node, *std::move(call),
-            [this, node, epoch = histories_.Epoch(node), token, command, done = std::move(done)](const auto& end,
-                                                                                                 const auto& messages) {
-              pending_.erase(token);
-              const node::Outcome result = ToResult(command, end, messages);
-              Branch& branch = histories_.OfWrite(token, node, epoch);
-              Oracle& oracle = histories_.End(token, branch);
-              const bool trusted = !branch.judges.EverRotten();
-              const bool is_applied = result.ok();
-              oracle.OnWriteDone(token, result, trusted && !command.has_upsert_kv());
-              if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(result));
-              if (is_applied && trusted && command.has_upsert_kv()) oracle.OnUpsertText(token, UpsertText(messages));
-              probes_.Hit(Probe::k_api_write, is_applied ? 1 : 0);
-              probes_.Hit(Probe::k_api_unknown, result.reply.error() == pb::FORWARD_UNKNOWN ? 1 : 0);
-              probes_.Hit(Probe::k_api_not_reached, end.was_taken ? 0 : 1);
-              CountWrite(result);
-              LearnFrom(result);
-              done(is_applied);
-            });
+  Call(node, *std::move(call), as_tool,
+       [this, node, epoch = histories_.Epoch(node), token, command, as_tool, done = std::move(done)](
+           const auto& end, const auto& messages) {
+         pending_.erase(token);
+         const ApiWriteEnd ended = ToWriteEnd(command, as_tool, end, messages);
+         probes_.Hit(Probe::k_api_not_reached, end.was_taken ? 0 : 1);
+         EndApiWrite(histories_.OfWrite(token, node, epoch), token, command, ended);
+         done(ended.result.ok());
+       });
   return true;
+}
+
+void Workload::EndApiWrite(Branch& branch, Oracle::Token token, const pb::Command& command, const ApiWriteEnd& end) {
+  Oracle& oracle = histories_.End(token, branch);
+  const bool trusted = !branch.judges.EverRotten();
+  oracle.OnWriteDone(token, end.result, trusted && !end.json);
+  if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(end.result));
+  if (trusted && end.json) {
+    oracle.OnReplyText(token, *end.json, [&](const pb::AppliedState& reply) {
+      return ExpectedReplyText(command, end.is_of_tool, reply);
+    });
+  }
+  probes_.Hit(Probe::k_api_write, end.result.ok() ? 1 : 0);
+  probes_.Hit(Probe::k_api_unknown, end.result.reply.error() == pb::FORWARD_UNKNOWN ? 1 : 0);
+  CountWrite(end.result);
+  LearnFrom(end.result);
 }
 
 bool Workload::ReadOverApi(NodeId node, const ReadPlan& plan, Oracle::Token token, std::function<void(bool)> done) {
   if (!api_) return false;
   const ReadPlan first = FirstOf(plan);
-  pending_[token].over_api = true;
-  api_->Ask(node, ToCall(token, first),
-            [this, token, first, done = std::move(done)](const auto& end, const auto& messages) {
-              pending_.erase(token);
-              const auto served = cluster_.api_ledger().reads.extract(token);
-              const bool is_whole = end.status.ok() && !served.empty() && served.mapped().is_trusted;
-              probes_.Hit(is_whole ? Probe::k_api_read : Probe::k_api_read_failed);
-              if (is_whole) {
-                FinishRead(*served.mapped().branch, token, first, ToSeen(first, served.mapped(), messages));
-              } else {
-                EndWithoutAnswer(token).OnReadFailed(token);
-              }
-              done(is_whole);
-            });
+  ApiCall call = ToCall(token, first);
+  const bool as_tool = call.method == "KvReadV1" && GoesAsTool(token);
+  if (as_tool) call = ToToolCall(std::move(call));
+  const bool is_text = call.method == "Forward";
+  Call(node, std::move(call), as_tool,
+       [this, token, first, is_text, done = std::move(done)](const auto& end, const auto& messages) {
+         pending_.erase(token);
+         const bool is_whole = end.status.ok() && FinishApiRead(token, first, is_text, messages);
+         probes_.Hit(is_whole ? Probe::k_api_read : Probe::k_api_read_failed);
+         if (!is_whole) EndWithoutAnswer(token).OnReadFailed(token);
+         done(is_whole);
+       });
+  return true;
+}
+
+bool Workload::FinishApiRead(Oracle::Token token, const ReadPlan& plan, bool is_text,
+                             const std::vector<std::string>& messages) {
+  const auto served = cluster_.api_ledger().reads.extract(token);
+  if (served.empty() || !served.mapped().is_trusted) return false;
+  Branch& branch = *served.mapped().branch;
+  ReadSeen seen = ToSeen(plan, served.mapped(), is_text ? std::vector<std::string>() : messages);
+  if (is_text) {
+    meta::RaftReply reply;
+    CHECK(messages.size() == 1 && reply.ParseFromString(messages.front()));
+    branch.oracle.OnReadText(token, reply.data(), seen);
+  }
+  FinishRead(branch, token, plan, seen);
   return true;
 }
 

@@ -26,17 +26,17 @@ std::string Text(const Membership& membership) {
 std::optional<NodeState> StateOf(Cluster& cluster, NodeId id) {
   if (!cluster.Running(id)) return std::nullopt;
   const RaftStatus status = cluster.Find(id)->raft().status();
-  const io::SimDisk& disk = cluster.machine(id).disk();
+  const Storage& disk = cluster.storage(id);
   return NodeState{.role = status.role,
                    .term = status.hard_state.term,
                    .voted_for = status.hard_state.voted_for,
                    .leader = status.leader,
                    .purged_end = EndOf(status.purged),
                    .log_end = EndOf(status.last),
-                   .synced_end = disk.DurableLogEnd(),
+                   .synced_end = disk.DurableLog().end(),
                    .commit_end = status.commit_end,
                    .applied_end = cluster.ReadableEnd(id),
-                   .flushed_end = EndOf(sm::ReadLastApplied(sm::MapReader(disk.DurableState()))),
+                   .flushed_end = EndOf(sm::ReadLastApplied(disk.DurableState())),
                    .members = Text(status.membership)};
 }
 

@@ -25,6 +25,7 @@ constexpr std::array kFields = {
     FIELD(restore),
     FIELD(restore_after_ms),
     FIELD(restore_lag_ms),
+    FIELD(restore_offline),
     FIELD(restore_nodes),
     FIELD(heartbeat_ms),
     FIELD(election_min_ms),
@@ -45,6 +46,15 @@ constexpr std::array kFields = {
     FIELD(keep_logs),
     FIELD(keep_log_bytes),
     FIELD(keep_for_peers_bytes),
+    FIELD(archive),
+    FIELD(archive_keys),
+    FIELD(archive_upload_ms),
+    FIELD(archive_survey_ms),
+    FIELD(archive_full_ms),
+    FIELD(archive_full_entries),
+    FIELD(archive_retention_ms),
+    FIELD(archive_keep_bytes),
+    FIELD(archive_object_bytes),
     FIELD(snapshot_chunk_bytes),
     FIELD(mixed_chunks),
     FIELD(snapshot_rate_bytes),
@@ -63,12 +73,20 @@ constexpr std::array kFields = {
     FIELD(power_cut),
     FIELD(delay_min_us),
     FIELD(delay_max_us),
+    FIELD(peer_streams),
+    FIELD(peer_secret),
+    FIELD(peer_piece_bytes),
+    FIELD(peer_buffer_bytes),
+    FIELD(peer_window_bytes),
+    FIELD(peer_queue_bytes),
+    FIELD(peer_calls_max),
     FIELD(sync_min_us),
     FIELD(sync_max_us),
     FIELD(flush_max_us),
     FIELD(row_cost_us),
     FIELD(cold_ppm),
-    FIELD(backlog_writes),
+    FIELD(segment_bytes),
+    FIELD(table_bytes),
     FIELD(theme),
     FIELD(down_max_ms),
     FIELD(cut_max_ms),
@@ -90,6 +108,8 @@ constexpr std::array kFields = {
     FIELD(weight_delete_prefix),
     FIELD(mass_keys),
     FIELD(extremes),
+    FIELD(odd_keys),
+    FIELD(value_bytes_max),
     FIELD(weight_get),
     FIELD(weight_list),
     FIELD(watchers),
@@ -104,6 +124,11 @@ constexpr std::array kFields = {
     FIELD(api_buffer_bytes),
     FIELD(api_answers_bytes),
     FIELD(api_room_bytes),
+    FIELD(api_window_bytes),
+    FIELD(api_memory_bytes),
+    FIELD(api_value_bytes),
+    FIELD(api_impatient_ppm),
+    FIELD(api_tool_ppm),
     FIELD(quiet_tail_ms),
 };
 #undef FIELD
@@ -194,6 +219,7 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.max_applied_log_to_keep = keep_logs;
   result.keep_log_bytes = keep_log_bytes;
   result.keep_for_peers_bytes = keep_for_peers_bytes;
+  result.keep_for_archive_bytes = archive != 0 ? archive_keep_bytes : 0;
   result.snapshot_chunk_bytes = snapshot_chunk_bytes * (mixed_chunks != 0 && id.value() % 2 == 0 ? 2 : 1);
   result.checkpoint_interval = checkpoint_interval;
   result.state_scrub_interval = Duration::Millis(static_cast<std::int64_t>(scrub_ms));

@@ -41,6 +41,7 @@ struct RunOptions {
   std::uint64_t restore = 0;  // 1: an operator restores the cluster from a backup and it goes through all again
   std::uint64_t restore_after_ms = 1000;  // of faults, then somebody takes a backup
   std::uint64_t restore_lag_ms = 500;     // what the cluster does afterwards is lost
+  std::uint64_t restore_offline = 0;      // 1: the backup is read from the node's stores, not through `Export`
   std::uint64_t restore_nodes = 0;        // of the restored cluster, with other ids; 0: as before
   std::uint64_t heartbeat_ms = 50;
   std::uint64_t election_min_ms = 200;
@@ -74,6 +75,17 @@ struct RunOptions {
   std::uint64_t lease = 0;                // 1: leaders answer reads under a lease
   std::uint64_t lease_drift_ppm = 10000;  // the drift bound that nodes believe in; at least drift_max_ppm when drawn
 
+  // The archive.
+  std::uint64_t archive = 0;       // 1: all nodes have `[backup]` with one bucket
+  std::uint64_t archive_keys = 0;  // 0: plain text; 1: one key; 2: every second node has another one
+  std::uint64_t archive_upload_ms = 300;
+  std::uint64_t archive_survey_ms = 1000;
+  std::uint64_t archive_full_ms = 2000;
+  std::uint64_t archive_full_entries = 10'000'000;
+  std::uint64_t archive_retention_ms = 4000;
+  std::uint64_t archive_keep_bytes = 1 << 30;    // of the log, while the archive lacks them
+  std::uint64_t archive_object_bytes = 8 << 20;  // of entries in one object, and of one step of a full backup
+
   // Phases.
   std::uint64_t fault_ms = 8000;
   std::uint64_t heal_ms = 8000;
@@ -84,14 +96,22 @@ struct RunOptions {
   // The network.
   std::uint64_t delay_min_us = 200;
   std::uint64_t delay_max_us = 2000;
+  std::uint64_t peer_streams = 0;                // 1: nodes use production's transport over connections; 0: packets
+  std::uint64_t peer_secret = 0;                 // 1: the raft port demands the raft secret
+  std::uint64_t peer_piece_bytes = 65536;        // that arrive at once, at most
+  std::uint64_t peer_buffer_bytes = 262'144;     // of a connection, on the way in one direction
+  std::uint64_t peer_window_bytes = 0;           // of HTTP/2 streams to the raft port; 0: as in production
+  std::uint64_t peer_queue_bytes = 64 << 20;     // PeerTransportOptions::queue_bytes_max
+  std::uint64_t peer_calls_max = 1'000'000'000;  // on one connection
 
   // Disks.
   std::uint64_t sync_min_us = 100;
   std::uint64_t sync_max_us = 2000;
   std::uint64_t flush_max_us = 5000;
-  std::uint64_t row_cost_us = 0;     // of a row of the state that a node touches on its loop
-  std::uint64_t cold_ppm = 0;        // rows that are not in memory
-  std::uint64_t backlog_writes = 0;  // writes to the state, not durable yet, that cause backpressure; 0: none do
+  std::uint64_t row_cost_us = 0;          // of a row of the state that a node touches on its loop
+  std::uint64_t cold_ppm = 0;             // rows that are not in memory
+  std::uint64_t segment_bytes = 131'072;  // of a file of the log
+  std::uint64_t table_bytes = 65536;      // of the state's rows in memory
 
   // Faults. How rare and how strong each of them is, its own file in sim/faults says.
   std::uint64_t theme = 0;                    // the Theme whose faults are likely
@@ -116,8 +136,10 @@ struct RunOptions {
   std::uint64_t weight_counter = 2;
   std::uint64_t weight_sequential = 1;
   std::uint64_t weight_delete_prefix = 1;
-  std::uint64_t mass_keys = 0;  // that some transactions write at once, to expire or be deleted together
-  std::uint64_t extremes = 0;   // 1: some expiries and times to live are near 2^64
+  std::uint64_t mass_keys = 0;        // that some transactions write at once, to expire or be deleted together
+  std::uint64_t extremes = 0;         // 1: some expiries and times to live are near 2^64
+  std::uint64_t odd_keys = 0;         // 1: keys contain characters that JSON must escape
+  std::uint64_t value_bytes_max = 0;  // some values get up to so many more bytes, of any kind
   std::uint64_t weight_get = 5;
   std::uint64_t weight_list = 2;
   std::uint64_t watchers = 2;              // clients that watch
@@ -132,6 +154,11 @@ struct RunOptions {
   std::uint64_t api_buffer_bytes = 262'144;    // of a connection, on the way in one direction
   std::uint64_t api_answers_bytes = 64 << 20;  // that a client may leave unread before its next requests wait
   std::uint64_t api_room_bytes = 65536;        // of an answer that is not read, beyond which no more of it is made
+  std::uint64_t api_window_bytes = 0;          // of HTTP/2 streams, in both directions; 0: as in production
+  std::uint64_t api_memory_bytes = 0;          // of each budget of the client port; 0: more than a run needs
+  std::uint64_t api_value_bytes = 8000;        // `grpc_limits.value_bytes_max`
+  std::uint64_t api_impatient_ppm = 0;         // calls that the client cancels, or sends with a short deadline
+  std::uint64_t api_tool_ppm = 0;              // requests that go to the raft port as JSON; needs `peer_streams`
   std::uint64_t quiet_tail_ms = 0;             // clients rest for this long before the faults end
 
   // What a person does to the cluster besides; never drawn. Each is an assignment of its own: "do=crash:1:2000000:500".

@@ -19,6 +19,7 @@ void DeriveCluster(OptionDraws& draw, RunOptions& o) {
   o.restore = draw.Maybe("restore", 60'000, 1, 1);
   o.restore_after_ms = draw.Pick("restore_after_ms", std::array<std::uint64_t, 5>{0, 100, 500, 1500, 4000});
   o.restore_lag_ms = draw.Pick("restore_lag_ms", std::array<std::uint64_t, 3>{0, 200, 1000});
+  o.restore_offline = draw.Maybe("restore_offline", 100'000, 1, 1);
   o.restore_nodes = draw.Pick("restore_nodes", std::array<std::uint64_t, 7>{0, 0, 0, 1, 2, 3, 5});
   o.heartbeat_ms = draw.Between("heartbeat_ms", 40, 80);
   o.election_min_ms = o.heartbeat_ms * draw.Between("election_min_ms", 3, 5);
@@ -64,10 +65,30 @@ void DeriveNetwork(OptionDraws& draw, RunOptions& o) {
       o.delay_min_us + draw.Pick("delay_max_us", std::array<std::uint64_t, 5>{200, 1000, 3000, 8000, 20000});
 }
 
+void DerivePeers(OptionDraws& draw, RunOptions& o) {
+  o.peer_streams = draw.Maybe("peer_streams", 350'000, 1, 1);
+  if (o.peer_streams == 0) return;
+  o.fault_ms = draw.Between("fault_ms", 3000, 7000);  // a second costs half as much again as with packets
+  o.peer_piece_bytes =
+      draw.Pick("peer_piece_bytes", std::array<std::uint64_t, 6>{300, 1500, 65536, 65536, 65536, 65536});
+  o.peer_secret = draw.Maybe("peer_secret", 200'000, 1, 1);
+  o.peer_buffer_bytes = draw.Pick("peer_buffer_bytes", std::array<std::uint64_t, 3>{2000, 262'144, 262'144});
+  o.peer_window_bytes = draw.Take("peer_window_bytes", SometimesWide(400'000, 1000, 30'000));
+  // Messages wait in the queue only behind a closed window.
+  if (o.peer_window_bytes != 0 && draw.Chance("peer_queue_bytes", 600'000)) {
+    o.peer_queue_bytes = draw.Take("peer_queue_bytes.small", SometimesWide(1'000'000, 1000, 10'000));
+  }
+  if (draw.Chance("peer_calls_max", 200'000)) o.peer_calls_max = draw.Between("peer_calls_max", 3, 30);
+}
+
 void DeriveDiskAndClock(OptionDraws& draw, RunOptions& o) {
   o.sync_min_us = draw.Between("sync_min_us", 20, 500);
   o.sync_max_us = o.sync_min_us + draw.Pick("sync_max_us", std::array<std::uint64_t, 4>{100, 1000, 5000, 20000});
   o.flush_max_us = draw.Between("flush_max_us", 1000, 30000);
+  // A write takes at least 4 KiB, so a file holds 2 to 64 of them.
+  o.segment_bytes =
+      draw.Pick("segment_bytes", std::array<std::uint64_t, 5>{8 << 10, 32 << 10, 64 << 10, 128 << 10, 256 << 10});
+  o.table_bytes = draw.Pick("table_bytes", std::array<std::uint64_t, 4>{4 << 10, 16 << 10, 64 << 10, 256 << 10});
   o.lease = draw.Maybe("lease", 400'000, 1, 1);
 }
 
@@ -141,12 +162,19 @@ void DeriveClients(OptionDraws& draw, RunOptions& o) {
   o.weight_sequential = draw.Between("weight_sequential", 0, 2);
   o.weight_delete_prefix = draw.Between("weight_delete_prefix", 0, 1);
   o.weight_export = draw.Maybe("weight_export", 300'000, 1, 3);
+  o.odd_keys = draw.Maybe("odd_keys", 150'000, 1, 1);
+  o.value_bytes_max = draw.Take("value_bytes_max", SometimesWide(100'000, 20, 7000));
   o.quiet_tail_ms = draw.Maybe("quiet_tail_ms", 200'000, 500, 3000);
 }
 
 void DeriveApi(OptionDraws& draw, RunOptions& o) {
   o.api = draw.Maybe("api", 200'000, 1, 1);
+  // Backups and odd calls use the client port in every run.
+  o.api_window_bytes = draw.Take("api_window_bytes", SometimesWide(500'000, 100, 10'000));
+  o.api_impatient_ppm = draw.Take("api_impatient_ppm", SometimesWide(500'000, 20'000, 300'000));
   if (o.api == 0) return;
+  o.api_memory_bytes = draw.Take("api_memory_bytes", SometimesWide(250'000, 3000, 30'000));
+  o.api_tool_ppm = o.peer_streams != 0 ? draw.Maybe("api_tool_ppm", 700'000, 100'000, 500'000) : 0;
   o.api_piece_bytes = draw.Pick("api_piece_bytes", std::array<std::uint64_t, 4>{1, 30, 1000, 65536});
   // A run with single bytes takes as long as ten others.
   if (o.api_piece_bytes == 1 && draw.Chance("api_piece_bytes.more", 800'000)) o.api_piece_bytes = 12;
@@ -175,7 +203,6 @@ void DeriveWatchers(OptionDraws& draw, RunOptions& o) {
 void DeriveWork(OptionDraws& draw, RunOptions& o) {
   o.row_cost_us = draw.Pick("row_cost_us", std::array<std::uint64_t, 3>{1, 5, 20});
   o.cold_ppm = draw.Take("cold_ppm", SometimesWide(200'000, 5'000, 300'000));
-  o.backlog_writes = draw.Maybe("backlog_writes", 100'000, 3, 30);
   o.extremes = draw.Maybe("extremes", 200'000, 1, 1);
   if (draw.Chance("keep_log_bytes", 100'000)) o.keep_log_bytes = draw.Between("keep_log_bytes", 0, 5000);
   if (!draw.Chance("small_work", 200'000)) return;
@@ -184,12 +211,35 @@ void DeriveWork(OptionDraws& draw, RunOptions& o) {
   o.mass_keys = draw.Maybe("mass_keys", 300'000, 60, 120);
 }
 
+// The faults of the bucket switch the archive on, too.
+void DeriveArchive(OptionDraws& draw, RunOptions& o) {
+  o.archive = draw.Maybe("archive", 80'000, 1, 1);
+  o.archive_keys = draw.Pick("archive_keys", std::array<std::uint64_t, 6>{0, 0, 0, 1, 1, 2});
+  o.archive_upload_ms = draw.Pick("archive_upload_ms", std::array<std::uint64_t, 3>{200, 400, 1000});
+  o.archive_survey_ms = o.archive_upload_ms * draw.Between("archive_survey_ms", 2, 8);
+  o.archive_full_ms = draw.Between("archive_full_ms", 700, 5000);
+  o.archive_retention_ms = o.archive_full_ms + draw.Between("archive_retention_ms", 0, 5000);
+  if (draw.Chance("archive_full_entries", 200'000))
+    o.archive_full_entries = draw.Between("archive_full_entries", 20, 200);
+  if (draw.Chance("archive_keep_bytes", 250'000)) o.archive_keep_bytes = draw.Between("archive_keep_bytes", 1, 20'000);
+  if (draw.Chance("archive_object_bytes", 400'000)) {
+    o.archive_object_bytes = draw.Between("archive_object_bytes", 200, 4000);
+  }
+}
+
 // Some runs are dull, because some bugs hide behind chaos.
 void Calm(OptionDraws& draw, RunOptions& o) {
   constexpr std::uint64_t kAll = static_cast<std::uint64_t>(FaultGroup::kCount);
   const std::uint64_t calm = draw.Between("calm", 0, 3 * kAll);
   for (std::uint64_t group = 0; group < kAll; ++group) {
     if (calm == group || calm == kAll) o.faults.SwitchOff(static_cast<FaultGroup>(group));
+  }
+}
+
+void SwitchOffOtherCarrier(RunOptions& o) {
+  const Carrier other = o.peer_streams != 0 ? Carrier::kPackets : Carrier::kStreams;
+  for (const FaultKind* kind : AllFaults()) {
+    if (kind->needs == other) o.faults.Set(kind->rate().name, 0);
   }
 }
 
@@ -210,6 +260,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   options.healing = draw.Between("healing", 0, static_cast<std::uint64_t>(Healing::kCount) - 1);
   options.drill_orders = draw.Between("drill_orders", 0, 3);
   DeriveNetwork(draw, options);
+  DerivePeers(draw, options);
   DeriveDiskAndClock(draw, options);
   DeriveTheme(draw, options);
   DeriveFaults(draw, options);
@@ -217,7 +268,9 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   DeriveApi(draw, options);
   DeriveWatchers(draw, options);
   DeriveWork(draw, options);
+  DeriveArchive(draw, options);
   Calm(draw, options);
+  SwitchOffOtherCarrier(options);
   Prepare(draw, options);
   return options;
 }

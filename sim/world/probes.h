@@ -42,7 +42,12 @@ namespace metasrv::sim {
   X(bootstrap_superseded) X(write_in_other_cluster) X(clone_served) X(disconnect_seen) X(reset_by_leader) \
   X(answer_of_other_disk) X(disks_recorded) X(disk_replaced_in_pair) X(foreign_cluster) \
   X(drill_transfer) X(drill_stop) X(drill_snapshot) X(drill_room) X(drill_remove_dead) X(drill_rejoin) \
-  X(bulk_entry) X(drill_move_all) X(drill_wipe)
+  X(peer_dialled) X(peer_message) X(peer_call_answered) X(peer_call_not_sent) X(peer_call_unanswered) \
+  X(peer_sender_rejected) X(api_cancelled) X(api_deadline_exceeded) X(api_tool_call) X(backup_compared) \
+  X(imported) X(taken_over) X(start_killed) X(start_failed) X(power_cut_after_start) X(bulk_entry) \
+  X(drill_move_all) X(drill_wipe) \
+  X(archive_log_object) X(archive_full) X(archive_overlap) X(archive_gap) X(archive_rekey) X(archive_expired) \
+  X(archive_restored) X(archive_restored_to_time) X(archive_caught_up)
 // clang-format on
 
 enum class Probe : std::uint16_t {

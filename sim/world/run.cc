@@ -15,6 +15,7 @@
 #include "sim/cluster/shared_terms.h"
 #include "sim/faults/framework/nemesis.h"
 #include "sim/workload/api_watchers.h"
+#include "sim/workload/backups.h"
 #include "sim/workload/watchers.h"
 #include "sim/workload/workload.h"
 #include "sim/world/story.h"
@@ -23,7 +24,7 @@ namespace metasrv::sim {
 namespace {
 
 constexpr Property kForms = {"a cluster forms", "Without faults every node joins within a bounded time.",
-                             "operations.md §2.2"};
+                             "administration.md §2.2"};
 constexpr Duration kFeedPatience = Duration::Seconds(300);
 constexpr Property kFeedsDrain = {"watch feeds drain", "A watcher that reads gets all changes of a large entry.",
                                   "decision 0041"};
@@ -31,6 +32,7 @@ constexpr Property kBounded = {"bounded work", "A run does not take more events 
                                "docs/SIMULATION.md, One run"};
 
 constexpr Duration kFormingMax = Duration::Seconds(40);
+constexpr Duration kArchivePatience = Duration::Seconds(120);
 constexpr Duration kQuietCheck = Duration::Seconds(1);
 constexpr std::uint64_t kEventsMax = 1'500'000;
 constexpr std::size_t kMarksMax = std::size_t{1} << 20U;
@@ -42,6 +44,7 @@ Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::
 
 constexpr std::uint64_t kOtherIds = 11;  // where the ids of a restored cluster start that are not those of the old one
 constexpr Duration kBackupRetry = Duration::Millis(20);
+constexpr Duration kBackupTimeout = Duration::Seconds(3);
 constexpr int kBackupAttempts = 200;
 constexpr io::DrawKind kBackupFrom("restore.from");
 
@@ -65,7 +68,8 @@ class Experiment {
       : options_(options),
         extras_(extras),
         world_(options.seed),
-        histories_(world_, TokenOf, verdict_, probes_),
+        histories_(
+            world_, [](const pb::Command& command) { return TokenOf(command); }, verdict_, probes_),
         judges_(histories_.main().judges),
         oracle_(histories_.main().oracle),
         restored_(FirstDisks(options_, backup)),
@@ -74,6 +78,7 @@ class Experiment {
         workload_(world_, options_, cluster_, probes_),
         watchers_(world_, options_, cluster_, judges_, workload_, verdict_, probes_),
         api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
+        backups_(world_, options_, cluster_, verdict_, probes_, BackupClient::User::kRestore),
         nemesis_(world_, options_, cluster_, operator_, workload_, verdict_, probes_),
         liveness_(world_, options_, cluster_, operator_, workload_, verdict_, probes_) {
     cluster_.SetDownListener([this](NodeId node, std::uint32_t incarnation) {
@@ -98,6 +103,7 @@ class Experiment {
     Recover();
     BeQuiet();
     Obey();
+    CheckArchive();
     CountRestored();
     return Result();
   }
@@ -112,13 +118,15 @@ class Experiment {
     api_watchers_.Start();
     nemesis_.Start();
     RunFor(Millis(options_.restore_after_ms));
-    std::optional<NodeId> from;
-    for (int attempt = 0; attempt < kBackupAttempts && !from && !Over(); ++attempt) {
+    std::optional<std::vector<std::string>> lines;
+    const Instant give_up = world_.now() + kBackupRetry * kBackupAttempts;
+    for (int attempt = 0; world_.now() < give_up && !lines && !Over(); ++attempt) {
       RunFor(kBackupRetry);
-      from = WhoCanBeExported();
+      if (const auto from = WhoCanBeExported(attempt)) lines = TakeBackup(*from);
     }
-    if (!from || Over()) return std::nullopt;
-    Backup backup = TakeBackup(*from);
+    if (!lines || Over()) return std::nullopt;
+    probes_.Hit(Probe::k_backup_taken);
+    Backup backup{*std::move(lines)};
     RunFor(Millis(options_.restore_lag_ms));
     if (Over()) return std::nullopt;
     backup.operations = oracle_.begun();
@@ -154,24 +162,31 @@ class Experiment {
 
  private:
   // Somebody who runs and whose state is right.
-  std::optional<NodeId> WhoCanBeExported() {
+  std::optional<NodeId> WhoCanBeExported(int attempt) {
     std::vector<NodeId> able;
     for (const NodeId id : cluster_.ids()) {
       if (cluster_.Running(id) && histories_.InMain(id) && !judges_.Rotten(id)) able.push_back(id);
     }
     if (able.empty()) return std::nullopt;
-    return able[world_.draws().RawAt(kBackupFrom, 0, 0) % able.size()];
+    return able[world_.draws().RawAt(kBackupFrom, 0, static_cast<std::uint64_t>(attempt)) % able.size()];
   }
 
-  Backup TakeBackup(NodeId from) {
-    probes_.Hit(Probe::k_backup_taken);
+  // None when the call fails, or the node has left the main history meanwhile.
+  std::optional<std::vector<std::string>> TakeBackup(NodeId from) {
     if (cluster_.Leader() == from) probes_.Hit(Probe::k_backup_of_leader);
     const RaftCore& core = cluster_.Find(from)->raft().core();
     if (core.commit_end() < core.log().end()) probes_.Hit(Probe::k_backup_with_uncommitted);
-    Backup backup;
-    backup.lines = ExportLines(*cluster_.Find(from));
-    JudgeBackup(backup.lines, judges_.history(), verdict_);
-    return backup;
+    if (options_.restore_offline != 0) {
+      std::vector<std::string> lines = ExportLines(*cluster_.Find(from));
+      JudgeBackup(lines, judges_.history(), verdict_);
+      ExpectedBackup(cluster_.Find(from)->Export(), judges_.history()).Check(lines, verdict_);
+      return lines;
+    }
+    const std::size_t epoch = histories_.Epoch(from);
+    const auto ended = std::make_shared<std::optional<std::optional<std::vector<std::string>>>>();
+    backups_.Take(from, [ended](auto lines) { ended->emplace(std::move(lines)); });
+    RunUntil(world_.now() + kBackupTimeout, [&] { return ended->has_value(); });
+    return histories_.Epoch(from) == epoch ? ended->value_or(std::nullopt) : std::nullopt;
   }
 
   void CountRestored() {
@@ -232,6 +247,10 @@ class Experiment {
     }
     if (options_.join_under_faults != 0) return;
     RunUntil(world_.now() + kFormingMax, [this] { return AllReady(); });
+    if (Over() || AllReady()) return;
+    // Slow disks are faults too. The log's one reader can be too slow for several joiners to catch up in time.
+    for (const NodeId id : cluster_.ids()) cluster_.machine(id).disk().Mend();
+    RunUntil(world_.now() + kFormingMax, [this] { return AllReady(); });
     if (!Over() && !AllReady()) verdict_.NotLive(kForms, "after " + std::to_string(kFormingMax.millis()) + " ms");
   }
 
@@ -251,6 +270,7 @@ class Experiment {
   void Recover() {
     if (Over()) return;
     world_.Note("the faults end");
+    cluster_.archive().check().RestoreDrawnPoints();
     nemesis_.EndAll();
     liveness_.Heal();
     const Instant began = world_.now();
@@ -323,6 +343,24 @@ class Experiment {
     }
   }
 
+  // With a healthy bucket the archive reaches the end of the history, and any point of it can be restored.
+  void CheckArchive() {
+    if (Over() || options_.archive == 0) return;
+    ArchiveCheck& check = cluster_.archive().check();
+    std::string missing;
+    const auto has_caught_up = [&] {
+      const auto leader = cluster_.Leader();
+      missing = leader ? check.WhatIsMissing(cluster_.Find(*leader)->cluster()) : "there is no leader";
+      return missing.empty();
+    };
+    const Instant give_up = world_.now() + kArchivePatience;
+    while (!Over() && !has_caught_up() && world_.now() < give_up) RunFor(Millis(options_.archive_upload_ms));
+    if (Over()) return;
+    if (!missing.empty()) return verdict_.NotLive(kArchiveCatchesUp, missing);
+    probes_.Hit(Probe::k_archive_caught_up);
+    check.RestoreDrawnPoints();
+  }
+
   void DemandService() {
     if (Over()) return;
     liveness_.AskForService([this] { api_watchers_.OpenAnew(); });
@@ -344,6 +382,7 @@ class Experiment {
   Workload workload_;
   WatchClients watchers_;
   ApiWatchers api_watchers_;
+  BackupClient backups_;
   Nemesis nemesis_;
   Liveness liveness_;
   Duration recovery_;

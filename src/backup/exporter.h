@@ -33,6 +33,8 @@ class Exporter {
   // Replaces `line` by the text of the next record, without "\n"; false at the end. `line` keeps its capacity, so reuse
   // it.
   [[nodiscard]] bool Next(std::string* line);
+  // The record of the line that Next gave last.
+  [[nodiscard]] const Record& record() const { return record_; }
 
  private:
   // The lines before the log entries, the entries, the whole-state scalars, then one table of rows after the other.

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "backup/version.h"
+#include "common/check.h"
 #include "sm/layout.h"
 
 namespace metasrv::backup {
@@ -12,6 +13,9 @@ namespace {
 
 // How much is collected before it is handed to the sink.
 constexpr std::size_t kBatchBytes = 1024 * 1024;
+
+// Leaves room for every later write, also for clients that keep a seq in a signed integer.
+constexpr std::uint64_t kBumpedSeqMax = std::uint64_t{1} << 62U;
 
 constexpr std::string_view kStateTreePrefix = "state_machine/";
 
@@ -33,8 +37,9 @@ std::string Describe(std::string_view row) {
 
 // One name on all machines that make the same cluster of the same backup, and another one for every other cluster: a
 // member that was forgotten keeps the log of the old one, whose entries may have the ids of new ones.
-ClusterId NameOf(const NewCluster& cluster, const std::optional<LogId>& base, std::uint64_t state_hash) {
-  std::string members;
+ClusterId NameOf(const NewCluster& cluster, const std::optional<LogId>& base, std::uint64_t state_hash,
+                 std::uint64_t seq_bump) {
+  std::string members = seq_bump == 0 ? "" : "+" + Text(seq_bump) + " ";
   for (const auto& [id, endpoint] : cluster.members) members += Text(id.value()) + "=" + ToString(endpoint) + " ";
   return ClusterId(sm::RowHash(members, (base ? ToString(*base) : "") + " " + Text(state_hash)) | 1);
 }
@@ -276,10 +281,14 @@ Importer::Status Importer::FlushRows() {
   return sink_.WriteState(std::exchange(rows_, {}));
 }
 
-std::expected<ImportReport, ImportError> Importer::Finish(const std::optional<NewCluster>& new_cluster) {
+std::expected<ImportReport, ImportError> Importer::Finish(const std::optional<NewCluster>& new_cluster,
+                                                          std::uint64_t seq_bump) {
+  CHECK(seq_bump == 0 || new_cluster.has_value());
   if (line_number_ == 0) return std::unexpected(ImportError{.reason = "no data found"});
+  Status status = seq_bump > 0 ? BumpSeq(seq_bump) : Status();
   report_.last_applied = state_.last_applied;
-  Status status = new_cluster.has_value() ? Recluster(*new_cluster) : Status();
+  report_.last_seq = state_.last_seq;
+  if (status && new_cluster.has_value()) status = Recluster(*new_cluster, seq_bump);
   report_.lost = WhatIsLost(log_.Before(), report_.last_applied);
   report_.may_be_incomplete = !log_.purged && !committed_ && !new_cluster;
   if (!status && !report_.lost.empty()) status = std::unexpected(report_.lost);  // the cause
@@ -289,11 +298,46 @@ std::expected<ImportReport, ImportError> Importer::Finish(const std::optional<Ne
   return report_;
 }
 
-Importer::Status Importer::Recluster(NewCluster new_cluster) {
+// No entry stands for the bump, so the log of the backup goes: a node that replayed it would reach another seq.
+Importer::Status Importer::BumpSeq(std::uint64_t bump) {
+  if (std::string lost = WhatIsLost(log_.Before(), state_.last_applied); !lost.empty()) return std::unexpected(lost);
+  if (log_.last && (!state_.last_applied || state_.last_applied->index < log_.last->index)) {
+    if (report_.last_command > state_.last_applied) {
+      if (Status status = ApplyLog(); !status) return status;
+    }
+    state_.last_applied = log_.last;
+  }
+  if (state_.last_seq > kBumpedSeqMax || bump > kBumpedSeqMax - state_.last_seq) {
+    return std::unexpected("a bump of " + Text(bump) + " takes the seq " + Text(state_.last_seq) + " above " +
+                           Text(kBumpedSeqMax) + ": choose a smaller --bump-seq");
+  }
+  state_.last_seq += bump;
+  const LogId base = state_.last_applied.value_or(LogId{});
+  state_.last_applied = committed_ = base;
+  return ResetLog(base);
+}
+
+Importer::Status Importer::ApplyLog() {
+  const std::uint64_t hash = state_hash_.value() + sm::SeqHash(state_.last_seq);
+  rows_.emplace_back(sm::kLastSeqRow, Text(state_.last_seq));
+  rows_.emplace_back(sm::kStateHashRow, Text(hash));
+  rows_.emplace_back(sm::kRowCountsRow, sm::RowCountsText(state_hash_.counts(), hash));
+  if (Status status = FlushRows(); !status) return status;
+  if (Status status = FlushLog(); !status) return status;
+  const LogIndex begin = state_.last_applied ? state_.last_applied->index.Next() : LogIndex(0);
+  const auto totals = sink_.ApplyLog(begin, log_.last->index.Next());
+  if (!totals) return std::unexpected(totals.error());
+  state_.last_seq = totals->last_seq;
+  state_hash_ = sm::RowsHash(totals->hash - sm::SeqHash(totals->last_seq));
+  applied_counts_ = totals->counts;
+  return {};
+}
+
+Importer::Status Importer::Recluster(NewCluster new_cluster, std::uint64_t seq_bump) {
   const std::optional<LogId>& applied = state_.last_applied;
   std::optional<LogId> base = report_.max_log_id;
   if (applied.has_value() && (!base.has_value() || *base < *applied)) base = applied;
-  new_cluster.name = NameOf(new_cluster, base, state_hash_.value());
+  new_cluster.name = NameOf(new_cluster, base, state_hash_.value(), seq_bump);
 
   node_id_ = new_cluster.self;
   state_.nodes = new_cluster.Nodes();
@@ -335,7 +379,8 @@ Importer::Status Importer::FinishState() {
   report_.state_hash = state_hash_.value();
   status = PutRow(std::string(sm::kStateHashRow), Text(report_.state_hash));
   if (!status) return status;
-  status = PutRow(std::string(sm::kRowCountsRow), sm::RowCountsText(state_hash_.counts(), report_.state_hash));
+  const sm::RowCounts counts = applied_counts_.value_or(state_hash_.counts());
+  status = PutRow(std::string(sm::kRowCountsRow), sm::RowCountsText(counts, report_.state_hash));
   return status ? FlushRows() : status;
 }
 

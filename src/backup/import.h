@@ -19,16 +19,28 @@
 
 namespace metasrv::backup {
 
+// What a state amounts to.
+struct StateTotals {
+  std::uint64_t last_seq = 0;
+  std::uint64_t hash = 0;
+  sm::RowCounts counts;
+};
+
 // Where an import goes: an empty log store and an empty state. Errors are texts for the operator and end the import.
 class ImportSink {
  public:
   virtual ~ImportSink() = default;
   // The next change of the log, in order. Entries come in batches of bounded size.
   [[nodiscard]] virtual std::expected<void, std::string> WriteLog(io::LogBatch batch) = 0;
-  // More rows of the state (sm/layout.h), in bounded batches; no row twice.
+  // More rows of the state (sm/layout.h), in bounded batches; no row twice, except for scalars after ApplyLog.
   [[nodiscard]] virtual std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) = 0;
   // Whether an earlier WriteState brought this row. Only asked for documents whose records are not in order.
   [[nodiscard]] virtual bool HasRow(std::string_view key) const = 0;
+  // Applies the entries [begin, end) of the log to the records, not to members and nodes. Only asked for a seq bump of
+  // a backup whose state is behind its log.
+  [[nodiscard]] virtual std::expected<StateTotals, std::string> ApplyLog(LogIndex /*begin*/, LogIndex /*end*/) {
+    return std::unexpected("the state of the backup is behind its log, and this target cannot apply entries");
+  }
 };
 
 // Sees every line that could be read, before the import judges it.
@@ -56,6 +68,7 @@ struct ImportReport {
   std::optional<LogId> last_applied;
   std::optional<LogId> last_command;  // of the imported entries
   std::uint64_t state_hash = 0;       // sm/state_hash.h
+  std::uint64_t last_seq = 0;
   std::string lost;  // what neither the state nor the log has, so that no node starts on them; empty: nothing
   bool may_be_incomplete = false;  // nothing of the log was purged or committed, so that it may begin anywhere (§11.4)
 
@@ -80,7 +93,9 @@ class Importer {
   [[nodiscard]] std::expected<void, ImportError> Add(Record record);
 
   // Hands over the rest and the scalars; with `new_cluster` rewrites the cluster first (§12.2). Called once, last.
-  [[nodiscard]] std::expected<ImportReport, ImportError> Finish(const std::optional<NewCluster>& new_cluster = {});
+  // A `seq_bump` above 0 takes effect after all entries of the backup (§12.3), and requires `new_cluster`.
+  [[nodiscard]] std::expected<ImportReport, ImportError> Finish(const std::optional<NewCluster>& new_cluster = {},
+                                                                std::uint64_t seq_bump = 0);
 
  private:
   using Status = std::expected<void, std::string>;
@@ -127,7 +142,9 @@ class Importer {
   Status FlushLog(io::LogBatch batch = {});
   Status FlushRows();
 
-  Status Recluster(NewCluster new_cluster);
+  Status BumpSeq(std::uint64_t bump);
+  Status ApplyLog();
+  Status Recluster(NewCluster new_cluster, std::uint64_t seq_bump);
   Status FinishState();
   Status FinishLog();
 
@@ -147,6 +164,7 @@ class Importer {
   std::size_t row_bytes_ = 0;
   std::map<char, std::string> greatest_row_;  // by table
   sm::RowsHash state_hash_;
+  std::optional<sm::RowCounts> applied_counts_;  // after ApplyLog, in the place of those of `state_hash_`
 };
 
 }  // namespace metasrv::backup

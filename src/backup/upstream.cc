@@ -8,12 +8,13 @@
 
 namespace metasrv::backup {
 
-std::expected<UpstreamData, io::Error> ReadUpstream(const io::StoredFolder& log, const io::StoredFolder& snapshots) {
+std::expected<UpstreamData, io::Error> ReadUpstream(const io::StoredFolder& log, const io::StoredFolder& snapshots,
+                                                    const OnReadFailure& on_failure) {
   const auto read = UpstreamLog::Open(log);
   if (!read) return std::unexpected(read.error());
   UpstreamData data;
   data.log = (*read)->facts();
-  data.entries = (*read)->Scan();
+  data.entries = (*read)->Scan(on_failure);
   data.count = (*read)->entry_count();
   data.bytes = (*read)->bytes();
   data.unfinished = (*read)->unfinished();
@@ -27,7 +28,7 @@ std::expected<UpstreamData, io::Error> ReadUpstream(const io::StoredFolder& log,
   auto file = snapshots.Open(*newest);
   if (!file) return std::unexpected(file.error());
   data.bytes += (*file)->size();
-  const auto state = UpstreamSnapshot::Open(*newest, *std::move(file));
+  const auto state = UpstreamSnapshot::Open(*newest, *std::move(file), on_failure);
   if (!state) return std::unexpected(state.error());
   data.count += (*state)->row_count();
   data.state = *state;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "backup/read_failure.h"
 #include "io/log_store.h"
 #include "io/stored_files.h"
 #include "sm/store.h"
@@ -24,6 +25,7 @@ struct UpstreamData {
 // Reads all of it, so that what comes later can be relied on. `log` and `snapshots` are the two directories of its
 // files. Errors: kIo; kCorrupt and kIncompatible with file, place and reason.
 [[nodiscard]] std::expected<UpstreamData, io::Error> ReadUpstream(const io::StoredFolder& log,
-                                                                  const io::StoredFolder& snapshots);
+                                                                  const io::StoredFolder& snapshots,
+                                                                  const OnReadFailure& on_failure);
 
 }  // namespace metasrv::backup

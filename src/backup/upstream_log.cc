@@ -107,7 +107,8 @@ class UpstreamLog::Walk {
 // Goes through all records again and gives out the entries that were neither removed nor purged later.
 class UpstreamLog::Cursor final : public io::EntryCursor {
  public:
-  explicit Cursor(std::shared_ptr<const UpstreamLog> log) : log_(std::move(log)), walk_(*log_) {
+  Cursor(std::shared_ptr<const UpstreamLog> log, OnReadFailure on_failure)
+      : log_(std::move(log)), on_failure_(std::move(on_failure)), walk_(*log_) {
     LogIndex end = log_->end_;
     for (auto cut = log_->cuts_.rbegin(); cut != log_->cuts_.rend(); ++cut) {
       end = std::min(end, cut->end);
@@ -130,13 +131,13 @@ class UpstreamLog::Cursor final : public io::EntryCursor {
 
   std::optional<Entry> Next() override {
     auto entry = Take();
-    // Open has read all of it.
-    if (!entry) CheckFailed(__FILE__, __LINE__, "a log that was read before", entry.error().detail);
-    return *std::move(entry);
+    if (!entry) on_failure_(entry.error());
+    return std::move(entry).value_or(std::nullopt);
   }
 
  private:
   const std::shared_ptr<const UpstreamLog> log_;
+  const OnReadFailure on_failure_;
   Walk walk_;
   std::vector<Cut> ends_;  // the next one last: of all entries before it, those before `end` are left
 };
@@ -145,14 +146,16 @@ std::expected<std::shared_ptr<const UpstreamLog>, io::Error> UpstreamLog::Open(c
   auto log = std::make_shared<UpstreamLog>();
   if (auto found = log->FindFiles(folder); !found) return std::unexpected(found.error());
   if (auto read = log->ReadAll(); !read) return std::unexpected(read.error());
-  for (Cursor entries(log);;) {
+  for (Cursor entries(log, {});;) {
     const auto entry = entries.Take();
     if (!entry) return std::unexpected(entry.error());
     if (!*entry) return log;
   }
 }
 
-std::unique_ptr<io::EntryCursor> UpstreamLog::Scan() const { return std::make_unique<Cursor>(shared_from_this()); }
+std::unique_ptr<io::EntryCursor> UpstreamLog::Scan(OnReadFailure on_failure) const {
+  return std::make_unique<Cursor>(shared_from_this(), std::move(on_failure));
+}
 
 std::uint64_t UpstreamLog::bytes() const {
   return std::accumulate(files_.begin(), files_.end(), std::uint64_t{0},

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "backup/read_failure.h"
 #include "backup/upstream_record.h"
 #include "io/log_store.h"
 #include "io/stored_files.h"
@@ -31,7 +32,7 @@ class UpstreamLog : public std::enable_shared_from_this<UpstreamLog> {
   [[nodiscard]] const std::string& unfinished() const { return unfinished_; }
 
   // The entries that are in the log.
-  [[nodiscard]] std::unique_ptr<io::EntryCursor> Scan() const;
+  [[nodiscard]] std::unique_ptr<io::EntryCursor> Scan(OnReadFailure on_failure) const;
 
  private:
   struct File {

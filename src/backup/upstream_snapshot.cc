@@ -241,7 +241,7 @@ class UpstreamSnapshot::FileRows {
     }
     ++number_;
     if (auto checked = CheckPart(*snapshot_->file_, begin, kBlockHead + bytes); !checked) {
-      return snapshot_->Damaged("block " + std::to_string(number) + " " + checked.error().detail);
+      return snapshot_->Damaged("block " + std::to_string(number), checked.error());
     }
     reader_.Skip(kBlockHead);
     block_end_ = reader_.at() + bytes;
@@ -339,7 +339,10 @@ class UpstreamSnapshot::FileRows {
 class UpstreamSnapshot::MergedRows final : public sm::Iterator {
  public:
   MergedRows(std::shared_ptr<const UpstreamSnapshot> snapshot, std::string_view lower, std::string_view upper)
-      : upper_(upper), others_(sm::ScanOf(snapshot->others_, lower, upper)), file_(std::move(snapshot)) {
+      : upper_(upper),
+        on_failure_(snapshot->on_failure_),
+        others_(sm::ScanOf(snapshot->others_, lower, upper)),
+        file_(std::move(snapshot)) {
     do {
       NextOfFile();
     } while (in_file_ && file_.key() < lower);
@@ -353,20 +356,21 @@ class UpstreamSnapshot::MergedRows final : public sm::Iterator {
   [[nodiscard]] bool IsOfFile() const { return in_file_ && (!others_->Valid() || file_.key() < others_->key()); }
   void NextOfFile() {
     const auto next = file_.Next();
-    // Open has read all of it.
-    if (!next) CheckFailed(__FILE__, __LINE__, "a snapshot that was read before", next.error().detail);
-    in_file_ = *next && (upper_.empty() || file_.key() < upper_);
+    if (!next) on_failure_(next.error());
+    in_file_ = next.value_or(false) && (upper_.empty() || file_.key() < upper_);
   }
 
   const std::string upper_;
+  const OnReadFailure on_failure_;
   const std::unique_ptr<sm::Iterator> others_;
   FileRows file_;
   bool in_file_ = false;
 };
 
 std::expected<std::shared_ptr<const UpstreamSnapshot>, io::Error> UpstreamSnapshot::Open(
-    const std::string& name, std::shared_ptr<const io::StoredFile> file) {
+    const std::string& name, std::shared_ptr<const io::StoredFile> file, OnReadFailure on_failure) {
   auto snapshot = std::make_shared<UpstreamSnapshot>();
+  snapshot->on_failure_ = std::move(on_failure);
   snapshot->name_ = name;
   snapshot->file_ = std::move(file);
   if (auto read = snapshot->ReadLayout(); !read) return std::unexpected(read.error());
@@ -385,6 +389,10 @@ std::unique_ptr<sm::Iterator> UpstreamSnapshot::Scan(std::string_view lower, std
 
 std::unexpected<io::Error> UpstreamSnapshot::Damaged(const std::string& why) const {
   return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "databend-meta's snapshot " + name_ + ": " + why});
+}
+
+std::unexpected<io::Error> UpstreamSnapshot::Damaged(const std::string& part, const io::Error& error) const {
+  return error.kind == io::ErrorKind::kCorrupt ? Damaged(part + " " + error.detail) : std::unexpected(error);
 }
 
 UpstreamSnapshot::Status UpstreamSnapshot::ReadLayout() {
@@ -408,7 +416,7 @@ UpstreamSnapshot::Status UpstreamSnapshot::ReadLayout() {
   }
   blocks_end_ = parts[0][0];
   if (auto checked = CheckPart(*file_, blocks_end_, parts[0][1] - kChecksumBytes); !checked) {
-    return Damaged("its index " + checked.error().detail);
+    return Damaged("its index", checked.error());
   }
   if (auto read = ReadSystemData(parts[1][0], parts[1][1]); !read) return read;
   return ReadStatistics(parts[2][0]);
@@ -417,7 +425,7 @@ UpstreamSnapshot::Status UpstreamSnapshot::ReadLayout() {
 UpstreamSnapshot::Status UpstreamSnapshot::ReadSystemData(std::uint64_t begin, std::uint64_t bytes) {
   constexpr std::size_t kTextBegin = kHeadBytes + kNumberBytes + kChecksumBytes;
   if (auto checked = CheckPart(*file_, begin, bytes - kChecksumBytes); !checked) {
-    return Damaged("its system data " + checked.error().detail);
+    return Damaged("its system data", checked.error());
   }
   const auto section = file_->Read(begin, bytes);
   if (!section) return std::unexpected(section.error());

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "backup/read_failure.h"
 #include "io/stored_files.h"
 #include "sm/mem_store.h"
 #include "sm/store.h"
@@ -20,7 +21,7 @@ class UpstreamSnapshot final : public sm::Reader, public std::enable_shared_from
  public:
   // Reads all of it. Errors: kIo; kCorrupt, kIncompatible with file, place and reason.
   [[nodiscard]] static std::expected<std::shared_ptr<const UpstreamSnapshot>, io::Error> Open(
-      const std::string& name, std::shared_ptr<const io::StoredFile> file);
+      const std::string& name, std::shared_ptr<const io::StoredFile> file, OnReadFailure on_failure);
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override;
@@ -38,9 +39,12 @@ class UpstreamSnapshot final : public sm::Reader, public std::enable_shared_from
   Status ReadStatistics(std::uint64_t begin);
   Status CheckRows();
   [[nodiscard]] std::unexpected<io::Error> Damaged(const std::string& why) const;
+  // A failed read is no damage, and stays as it is.
+  [[nodiscard]] std::unexpected<io::Error> Damaged(const std::string& part, const io::Error& error) const;
 
   std::string name_;
   std::shared_ptr<const io::StoredFile> file_;
+  OnReadFailure on_failure_;
   std::uint64_t blocks_end_ = 0;
   std::uint64_t announced_rows_ = 0;
   std::uint64_t row_count_ = 0;

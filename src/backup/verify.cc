@@ -22,6 +22,7 @@ void Verifier::Look::Find(std::uint64_t line, std::string text) {
 
 void Verifier::Look::See(std::uint64_t number, const Line& line) {
   const Record& record = line.record;
+  outline_.See(record);
   if (const auto* kv = std::get_if<KvLine>(&record)) {
     See(number, *kv);
   } else if (const auto* expire = std::get_if<ExpireLine>(&record)) {
@@ -189,9 +190,13 @@ std::expected<VerifyReport, ImportError> Verifier::Finish(bool ends_within_a_lin
   if (!import) return std::unexpected(import.error());
   VerifyReport report = look_.Take(*std::move(import));
   report.may_repeat_keys = sink_.was_asked();
-  if (ends_within_a_line) {
+  report.is_blank = look_.outline().IsBlank();
+  const std::string why = look_.outline().WhyCutShort(ends_within_a_line);
+  report.is_cut_short = !why.empty();
+  // A missing line is usually a finding already.
+  if (report.is_cut_short && (ends_within_a_line || report.findings.empty())) {
     ++report.findings_total;
-    report.findings.insert(report.findings.begin(), {0, "the last line has no end: the backup may be cut short"});
+    report.findings.insert(report.findings.begin(), {0, why + ": the backup may be cut short"});
   }
   return report;
 }

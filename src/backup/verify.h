@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "backup/import.h"
+#include "backup/outline.h"
 #include "backup/pairing.h"
 
 namespace metasrv::backup {
@@ -37,6 +38,8 @@ struct VerifyReport {
   std::uint64_t records = 0;
   std::vector<Finding> findings;  // the first kFindingsMax
   std::uint64_t findings_total = 0;
+  bool is_cut_short = false;     // Outline::WhyCutShort
+  bool is_blank = false;         // Outline::IsBlank
   bool may_repeat_keys = false;  // only an import, which keeps the rows, can tell
 };
 
@@ -77,6 +80,7 @@ class Verifier {
    public:
     void See(std::uint64_t number, const Line& line) override;
     [[nodiscard]] VerifyReport Take(ImportReport import);
+    [[nodiscard]] const Outline& outline() const { return outline_; }
 
    private:
     void See(std::uint64_t number, const ExpireLine& line);
@@ -95,6 +99,7 @@ class Verifier {
 
     VerifyReport report_;
     std::map<LogIndex, LogId> terms_;  // the first entry of each leader, by its index
+    Outline outline_;
     Pairing pairing_;
     std::optional<Expiry> last_expiry_;
     std::optional<std::string> last_key_;

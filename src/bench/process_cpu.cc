@@ -3,18 +3,18 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include <fstream>
 #include <sstream>
 #include <string>
+
+#include "client/read_file.h"
 
 namespace metasrv::bench {
 
 std::optional<Duration> CpuTimeOf(pid_t pid) {
-  std::ifstream file("/proc/" + std::to_string(pid) + "/stat");
-  std::string line;
-  if (!std::getline(file, line)) return std::nullopt;
+  const auto line = client::ReadFile("/proc/" + std::to_string(pid) + "/stat");
+  if (!line) return std::nullopt;
   // The second field is the program's name in parentheses and may hold anything; utime and stime are fields 14 and 15.
-  std::istringstream rest(line.substr(line.rfind(')') + 1));
+  std::istringstream rest(line->substr(line->rfind(')') + 1));
   std::string skipped;
   for (int field = 3; field < 14; ++field) rest >> skipped;
   std::int64_t user = 0;

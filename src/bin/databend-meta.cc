@@ -14,6 +14,7 @@
 #include <system_error>
 #include <thread>
 
+#include "bin/archive_service.h"
 #include "bin/large_pages.h"
 #include "bin/meta_process.h"
 #include "bin/node_ports.h"
@@ -41,7 +42,7 @@ namespace server = metasrv::server;
 constexpr int kFailure = 1;
 constexpr int kUsageError = 2;
 constexpr std::chrono::seconds kClosingMax{10};
-// No node starts with fewer file descriptors, and an event loop that gets none aborts.
+// No node starts with fewer file descriptors.
 constexpr std::size_t kFilesMin = 16;
 
 void PrintLine(const std::string& line) { std::cout << line << '\n' << std::flush; }
@@ -88,10 +89,14 @@ void DieWithLog(int signal) {
 
 // A process that ends must not wait for a disk that hangs, nor for who no longer reads its output.
 void ExitAtLatestAfter(std::chrono::seconds patience, int exit_code) {
-  std::thread([patience, exit_code] {
-    std::this_thread::sleep_for(patience);
-    _exit(exit_code);
-  }).detach();
+  try {
+    std::thread([patience, exit_code] {
+      std::this_thread::sleep_for(patience);
+      _exit(exit_code);
+    }).detach();
+  } catch (const std::system_error&) {
+    alarm(patience.count());  // without a thread, SIGALRM ends the process
+  }
 }
 
 void ReportShutdown() {
@@ -205,15 +210,15 @@ int StopInOrder(MetaProcess& process, AdminPort& admin_port) {
 
 // Why the node ended; none after a stop request.
 std::optional<node::Exit> RunUntilEnd(MetaProcess& process, AdminPort& admin_port, Waiter& waiter) {
-  const auto started =
-      process.Start({PrintLine, [&] { waiter.Started(); }, [&](const node::Exit& exit) { waiter.Failed(exit); }});
+  const auto started = process.Start({[&](const std::string& line) { waiter.Progress(line); },
+                                      [&] { waiter.Started(); }, [&](const node::Exit& exit) { waiter.Failed(exit); }});
   waiter.BeginWaiting();
   if (!started) {
     server::LogError("Failed to start MetaNode: " + started.error());
     return node::Exit{ExitReason::kStopped, started.error()};
   }
   process.JoinAndRegister();
-  if (waiter.WaitStarted()) {
+  if (waiter.WaitStarted(PrintLine)) {
     metasrv::EndLargePages();
     admin_port.SetPhase(server::Phase::kServing);
     PrintLine("");
@@ -305,6 +310,7 @@ int LeaveCluster(server::Config config) {
 int Run(const server::Config& config) {
   if (auto valid = ValidateLogFormats(config); !valid) return Fail(valid.error());
   if (auto valid = ValidateAddresses(config); !valid) return Fail(valid.error());
+  if (auto valid = metasrv::CheckArchiveUrl(config); !valid) return Fail(valid.error());
   if (!config.cmd.empty()) {
     const auto done = server::RunCommand(config);
     return done ? 0 : Fail(done.error());

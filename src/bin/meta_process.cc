@@ -9,19 +9,16 @@
 #include <thread>
 #include <utility>
 
-#include "bin/large_pages.h"
+#include "bin/archive_service.h"
 #include "bin/node_figures.h"
 #include "bin/node_options.h"
 #include "bin/node_ports.h"
 #include "bin/peer_dialers.h"
-#include "bin/upstream_data.h"
+#include "bin/server_backend.h"
 #include "io/posix/epoll_loop.h"
+#include "io/posix/loop_watchdog.h"
 #include "io/posix/os_clock.h"
-#include "io/real/data_dir.h"
-#include "io/real/old_log.h"
-#include "io/real/raft_log.h"
-#include "io/real/rocks_state_store.h"
-#include "io/real/snapshot_mark.h"
+#include "io/posix/thread_aside.h"
 #include "io/snapshot_id.h"
 #include "node/node.h"
 #include "rpc/peer_transport.h"
@@ -37,7 +34,8 @@
 #include "server/security/settings.h"
 #include "server/self_report.h"
 #include "server/start_check.h"
-#include "server/thread_aside.h"
+#include "server/top/service.h"
+#include "stores/node_stores.h"
 
 namespace metasrv {
 namespace {
@@ -97,8 +95,10 @@ struct MetaProcess::Impl {
   server::PeerFigures AskForPeers();
   server::access::GateOptions GateOptions();
   server::access::Report AccessReport() const;
+  std::optional<server::ArchiveReport> ArchiveReport() const;
+  server::access::Report StatusReport() const;
+  void StartWatchdog();
   void WarnOfOtherId() const;
-  void MarkDurableState() const;
   // `exit`, with what the state store knows of it: the node hears only that something failed.
   node::Exit WithCause(node::Exit exit) const;
 
@@ -113,73 +113,57 @@ struct MetaProcess::Impl {
   server::TraceMetrics trace{server::MakeLogTraceSink()};
   server::AuditTrail audit{metrics, clock};
   server::access::Gate gate{GateOptions(), clock, audit};
-  std::unique_ptr<io::DataDir> dir;
   io::EpollLoop loop{clock};
   server::SelfReport self_report{metrics, loop, clock, [this] { return AccessReport(); }};
   io::Sockets sockets{loop, clock};
   NodePorts ports{sockets, [this](const std::function<void()>& task) { RunOnLoop(task); }, memory.connections};
-  std::unique_ptr<io::LogStore> log_store;
-  std::unique_ptr<io::RocksStateStore> state_store;
+  std::unique_ptr<stores::NodeStores> storage;
   std::unique_ptr<PeerDialers> dialers;
   node::Timer tls_address_timer{loop};
   std::unique_ptr<rpc::PeerTransport> transport;
   std::unique_ptr<node::Node> node;
-  std::unique_ptr<server::ThreadAside> applying;
-  std::unique_ptr<server::ThreadAside> background;
-  std::unique_ptr<server::ThreadAside> lists;
-  std::unique_ptr<server::ThreadAside> exports;
+  std::unique_ptr<io::ThreadAside> applying;
+  std::unique_ptr<io::ThreadAside> background;
+  std::unique_ptr<io::ThreadAside> lists;
+  std::unique_ptr<io::ThreadAside> exports;
   std::unique_ptr<server::PacedAside> paced_exports;
-  std::unique_ptr<server::ThreadAside> pages;
+  std::unique_ptr<io::ThreadAside> pages;
+  std::unique_ptr<ArchiveService> archive;  // null while it is off
   std::unique_ptr<server::ApiContext> api;
   std::unique_ptr<server::RaftApi> raft_api;
+  std::unique_ptr<server::top::Service> top;
   std::unique_ptr<server::MetaApi> meta_api;
   std::unique_ptr<server::Reflection> reflection;
   std::unique_ptr<server::NodeHandle> handle;
   std::unique_ptr<server::AdminContext> admin;
   std::unique_ptr<GrpcPort> raft_port;
   std::thread loop_thread;
+  std::optional<io::LoopWatchdog> watchdog;
   HttpPort admin_pages;
   HttpPort metric_port;
   std::unique_ptr<GrpcPort> client_port;
   bool initialised = false;
+  bool is_graceful_stop = false;
   bool closed = false;
 };
 
 Status MetaProcess::Impl::OpenStores() {
-  auto opened = io::DataDir::Open(config.raft.raft_dir, io::DataDir::Missing::kCreate);
-  if (!opened) return Unusable(opened.error());
-  dir = std::move(*opened);
-  if (dir->is_upstream()) {
-    admin_port.SetPhase(server::Phase::kConvertingUpstreamData);
-    const auto info = [](const std::string& line) { server::LogInfo(line); };
-    const auto warn = [](const std::string& line) { server::LogWarn(line); };
-    const auto converted = ConvertUpstreamData(*dir, NodeId(config.raft.id), {info, warn});
-    if (!converted) return Unusable(converted.error());
-  }
-  if (io::ReleaseReserve(config.raft.raft_dir, io::FreeDiskBytes(config.raft.raft_dir))) {
-    server::LogWarn("disk of raft_dir full: the reserve was given up for this start; add space");
-  }
-  const auto on_progress = [](std::uint64_t entries) {
-    server::LogInfo("Converting the raft log of an earlier version: " + std::to_string(entries) + " entries");
+  stores::NodeStoresOptions options{.raft_dir = config.raft.raft_dir, .id = NodeId(config.raft.id)};
+  options.messages = {[](const std::string& line) { server::LogInfo(line); },
+                      [](const std::string& line) { server::LogWarn(line); }};
+  options.on_takeover = [this](bool is_running) {
+    admin_port.SetPhase(is_running ? server::Phase::kConvertingUpstreamData : server::Phase::kRecovering);
   };
+  options.on_log_write = [this] { loop.NoteDiskWrite(); };
+  options.on_durable = [this] { storage->MarkSnapshot(io::SnapshotId(node->status().snapshot, clock.WallNow())); };
   if (config.raft.busy_poll) loop.AllowBusyPoll();
-  admin_port.SetPhase(io::IsOldLog(dir->paths().log) ? server::Phase::kConvertingLog : server::Phase::kRecovering);
-  auto log = io::OpenRaftLog({.directory = dir->paths().log, .epoll = &loop, .on_progress = on_progress}, loop);
-  if (!log) return Unusable(log.error());
-  log_store = std::move(*log);
   admin_port.SetPhase(server::Phase::kRecovering);
-  auto state = io::RocksStateStore::Open({.directory = dir->paths().state,
-                                          .block_cache_bytes = memory.block_cache,
-                                          .table_bytes = memory.row_table,
-                                          .on_durable = [this] { MarkDurableState(); },
-                                          .allocate_block = AllocateCacheBlock},
-                                         loop);
-  if (!state) return Unusable(state.error());
-  state_store = std::move(*state);
-  io::KeepReserve(config.raft.raft_dir);
-  const auto facts = log_store->Visit(nullptr);
+  auto opened = stores::NodeStores::Open(ServerBackend(memory, admin_port), std::move(options), loop);
+  if (!opened) return Unusable(opened.error());
+  storage = *std::move(opened);
+  const auto facts = storage->log().Visit(nullptr);
   if (!facts) return Unusable(facts.error());
-  initialised = HoldsNode(*facts, log_store->Stats().entry_count > 0, *state_store);
+  initialised = HoldsNode(*facts, storage->log().Stats().entry_count > 0, storage->state());
   if (!initialised) server::LogInfo("Initialize on-disk data at " + config.raft.raft_dir);
   return {};
 }
@@ -204,6 +188,18 @@ server::access::Report MetaProcess::Impl::AccessReport() const {
     report.warnings.push_back(
         {problem, "The last good files stay in use, but a restart would fail: correct the files."});
   }
+  return report;
+}
+
+// On the loop.
+std::optional<server::ArchiveReport> MetaProcess::Impl::ArchiveReport() const {
+  return archive ? std::optional(archive->Report()) : std::nullopt;
+}
+
+// On the loop. `databend-metactl status` prints all its warnings as findings.
+server::access::Report MetaProcess::Impl::StatusReport() const {
+  server::access::Report report = AccessReport();
+  if (archive) std::ranges::copy(archive->Report().warnings, std::back_inserter(report.warnings));
   return report;
 }
 
@@ -234,27 +230,39 @@ Status MetaProcess::Impl::StartNode() {
   const node::NodeOptions options = ToNodeOptions(config, memory);
   if (auto started = StartTransport(); !started) return started;
   server::LogInfo("Starting MetaNode, is-single: " + std::string(config.raft.single ? "true" : "false"));
-  applying = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "apply"});
-  background = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "background"});
-  auto created = node::Node::Create(
-      options, {clock, loop, *transport, *log_store, *state_store, trace, RandomSeed(),
-                [this](const node::Exit& exit) { events.fatal(WithCause(exit)); },
-                [this] { return self_report.Json(node->status()); }, applying.get(), background.get()});
+  applying = std::make_unique<io::ThreadAside>(loop, io::ThreadOptions{.name = "apply"});
+  background = std::make_unique<io::ThreadAside>(loop, io::ThreadOptions{.name = "background"});
+  auto created =
+      node::Node::Create(options, {clock, loop, *transport, storage->log(), storage->state(), trace, RandomSeed(),
+                                   [this](const node::Exit& exit) { events.fatal(WithCause(exit)); },
+                                   [this] { return self_report.Json(*node, admin_port.phase(), ArchiveReport()); },
+                                   applying.get(), background.get()});
   if (!created) return std::unexpected(created.error().detail);
   node = std::move(*created);
   if (auto valid = ValidateForPeers(config); !valid && HasPeers(node->status())) return valid;
   handle = std::make_unique<server::NodeHandle>(loop, *node);
-  lists = std::make_unique<server::ThreadAside>(loop,
-                                                server::AsideOptions{.name = "lists", .undelivered_max = kListsAhead});
-  exports = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "exports", .in_background = true});
+  lists = std::make_unique<io::ThreadAside>(loop, io::ThreadOptions{.name = "lists"}, kListsAhead);
+  exports = std::make_unique<io::ThreadAside>(loop, io::ThreadOptions{.name = "exports", .in_background = true});
   const auto writes = [this] { return node->status().last_applied.value_or(LogId()).index.value(); };
   paced_exports = std::make_unique<server::PacedAside>(*exports, loop, clock, writes);
   api = std::make_unique<server::ApiContext>(
       server::ApiContext{*node, gate, recorder, clock, *lists, *paced_exports, *applying});
   api->reply_bytes_max = options.reply_bytes_max;
-  api->access = [this] { return AccessReport(); };
+  api->access = [this] { return StatusReport(); };
+  auto opened = ArchiveService::Open(config, memory, {*node, clock, loop, trace, writes, RandomSeed()});
+  if (!opened) return std::unexpected(opened.error());
+  archive = *std::move(opened);
   WarnOfOtherId();
   return {};
+}
+
+void MetaProcess::Impl::StartWatchdog() {
+  const auto seconds = static_cast<int>(node::NodeOptions().disk_exit_after.millis() / 1000);
+  watchdog.emplace(loop, Duration::Seconds(1), seconds, [this, seconds] {
+    events.fatal(
+        {ExitReason::kDiskStalled, "the event loop has not run for " + std::to_string(seconds) +
+                                       " s; check the disks of raft_dir, of this program and of the swap space"});
+  });
 }
 
 void MetaProcess::Impl::WarnOfOtherId() const {
@@ -264,15 +272,8 @@ void MetaProcess::Impl::WarnOfOtherId() const {
 }
 
 node::Exit MetaProcess::Impl::WithCause(node::Exit exit) const {
-  if (const auto failure = state_store->failure()) exit.text += ": " + failure->detail;
+  if (const auto failure = storage->state().failure()) exit.text += ": " + failure->detail;
   return exit;
-}
-
-void MetaProcess::Impl::MarkDurableState() const {
-  const std::string id = io::SnapshotId(node->status().snapshot, clock.WallNow());
-  if (const auto marked = io::MarkSnapshot(dir->paths().snapshot, id); !marked) {
-    server::LogWarn("the snapshot " + id + " is complete, but has no name: " + marked.error().detail);
-  }
 }
 
 Status MetaProcess::Impl::StartRaftPort() {
@@ -280,6 +281,8 @@ Status MetaProcess::Impl::StartRaftPort() {
   raft_port = std::make_unique<GrpcPort>(config.raft.raft_grpc_max_message_size, memory.calls, memory);
   transport->AddTo(raft_port->methods);
   raft_api->AddTo(raft_port->methods);
+  top = std::make_unique<server::top::Service>(recorder.tracker(), *node, *transport, loop, clock);
+  top->AddTo(raft_port->methods);
   gate.Guard(server::access::Port::kRaft, raft_port->methods);
   PortPlan plan{.host = config.raft.raft_listen_host, .port = config.raft.raft_api_port};
   plan.setting = NameOf(config, "raft_config.raft_listen_host") + " and " + NameOf(config, "raft_config.raft_api_port");
@@ -315,11 +318,13 @@ Status MetaProcess::Impl::StartRaftTlsPort() {
 
 // An old key must never keep a node from starting (config-and-cli.md §2.4), so that `metric_api_address` only warns.
 Status MetaProcess::Impl::StartAdminPort() {
-  pages = std::make_unique<server::ThreadAside>(loop, server::AsideOptions{.name = "admin", .threads_max = 16});
+  pages = std::make_unique<io::ThreadAside>(loop, io::ThreadOptions{.name = "admin", .threads_max = 16});
   admin = std::make_unique<server::AdminContext>(server::AdminContext{
-      *handle, metrics, trace, [this] { return AskForPeers(); }, [this] { return ToFigures(state_store->FileStats()); },
-      [this] { return ToFigures(loop.turns()); }, ShowConfig(config), [this] { return node->UpstreamMembers(); },
-      server::WhyNoOrdersForOthers(config), [this] { return admin_port.phase(); }});
+      *handle, metrics, trace, [this] { return AskForPeers(); },
+      [this] { return ToFigures(storage->state().FileStats()); }, [this] { return ToFigures(loop.turns()); },
+      ShowConfig(config), [this] { return node->UpstreamMembers(); }, server::WhyNoOrdersForOthers(config),
+      [this] { return admin_port.phase(); }, [this] { return ArchiveReport(); },
+      [this](auto done) { top->AskMembers(std::move(done)); }, server::GateOptionsOf(config).setup});
   admin_pages.handler = gate.Guard(ServeRoutes(AdminRoutes(*admin), *pages));
   const auto bound = admin_port.Bind();
   if (const Status opened = bound ? ports.Open(**bound, admin_pages) : std::unexpected(bound.error()); !opened) {
@@ -402,10 +407,13 @@ std::expected<void, std::string> MetaProcess::Start(Events events) {
   if (auto done = impl_->StartRaftPort(); !done) return done;
   impl_->loop.Post([this] {
     impl_->node->Start();
+    if (impl_->archive) impl_->archive->Start();
     impl_->self_report.Start();
+    impl_->top->Start();
     impl_->FollowTlsAddresses();
   });
   impl_->loop_thread = std::thread([this] { impl_->loop.Run(); });
+  impl_->StartWatchdog();
   if (auto done = impl_->StartAdminPort(); !done) return done;
   return impl_->StartClientPort();
 }
@@ -422,6 +430,7 @@ void MetaProcess::JoinAndRegister() {
 
 void MetaProcess::HandOver() {
   if (!impl_->loop_thread.joinable()) return;
+  impl_->is_graceful_stop = true;
   std::promise<void> done;
   impl_->loop.Post([&] { impl_->node->HandOver([&done] { done.set_value(); }); });
   done.get_future().wait();
@@ -429,14 +438,15 @@ void MetaProcess::HandOver() {
 
 bool MetaProcess::Close() {
   if (!CloseNode()) return false;
-  impl_->dir.reset();
+  impl_->storage.reset();
   return true;
 }
 
 std::expected<void, std::string> MetaProcess::CloseAndDiscard() {
-  if (!CloseNode()) return std::unexpected("a request to the admin port is still running; start the node again");
-  if (const auto emptied = impl_->dir->Discard(); !emptied) return Unusable(emptied.error());
-  impl_->dir.reset();
+  if (!CloseNode())
+    return std::unexpected("a request to the admin port or to the archive is still running; start the node again");
+  if (const auto emptied = impl_->storage->Discard(); !emptied) return Unusable(emptied.error());
+  impl_->storage.reset();
   return {};
 }
 
@@ -448,26 +458,30 @@ bool MetaProcess::CloseNode() {
     p.RunOnLoop([&p] { p.node->StopWatches(); });
     // The node still runs: calls that wait for it can end.
     if (p.client_port) p.ports.Close(*p.client_port, kCallGrace);
+    // After the last client's write, which a single node accepts until here.
+    if (p.archive && p.is_graceful_stop) p.archive->Drain();
+    if (p.archive) p.RunOnLoop([&p] { p.archive->Stop(); });
     p.RunOnLoop([&p] { p.node->Stop(); });
     p.RunOnLoop([&p] { p.transport->Stop(); });
     p.ports.Close(*p.raft_port, kCallGrace);
     p.admin_port.ResumeStandby();
     for (auto* port : {&p.admin_pages, &p.metric_port}) p.ports.Close(port->port, Duration());
+    p.watchdog.reset();
     p.loop.Stop();
     p.loop_thread.join();
   }
-  if (p.pages && !p.pages->WaitIdle(kPagePatience)) {
-    static_cast<void>(impl_.release());  // somebody still waits for a page
+  if ((p.pages && !p.pages->WaitIdle(kPagePatience)) || (p.archive && !p.archive->WaitIdle())) {
+    static_cast<void>(impl_.release());  // a thread still uses it
     return false;
   }
+  p.archive.reset();
   for (auto* aside : {&p.applying, &p.background, &p.lists, &p.exports, &p.pages}) aside->reset();
   p.client_port.reset();
   p.raft_port.reset();
   p.node.reset();
   p.transport.reset();
   p.dialers.reset();
-  p.state_store.reset();
-  p.log_store.reset();
+  if (p.storage) p.storage->Close();
   return true;
 }
 

@@ -47,7 +47,8 @@ class MetaProcess {
   void HandOver();
 
   // Closes the ports, lets running calls end, stops the node and closes the stores. Idempotent.
-  // Returns false when idle connections still hold threads: the process must then end without cleaning up.
+  // Returns false when idle connections or a hanging archive still hold threads: the process must then end without
+  // cleaning up.
   bool Close();
 
   // Closes, and empties the data directory before it gives up its lock. Errors: text for the operator; the process must

@@ -2,7 +2,7 @@
 
 #include "bin/peer_dialers.h"
 #include "io/posix/turn_times.h"
-#include "io/real/rocks_state_store.h"
+#include "io/real/rocks/rocks_engine.h"
 #include "rpc/peer_transport.h"
 #include "server/metrics.h"
 

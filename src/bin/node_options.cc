@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/archive/settings.h"
 #include "server/raft_tls.h"
 
 namespace metasrv {
@@ -62,6 +63,7 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
   options.pending_bytes_max = memory.pending_writes;
   options.raft.uncommitted_bytes_max = std::min<std::size_t>(options.raft.uncommitted_bytes_max, memory.decoded);
   options.keep_log_bytes = raft.max_applied_log_bytes_to_keep.value_or(options.keep_log_bytes);
+  options.keep_for_archive_bytes = server::LogKeepBytes(config.backup);
   options.reply_bytes_max =
       std::max({options.reply_bytes_max, message_bytes, config.grpc_api_max_message_size.value_or(0)});
   return options;

@@ -25,6 +25,16 @@ net::ServerOptions OptionsOf(std::optional<std::uint64_t> message_bytes_max, std
   return options;
 }
 
+// Every port spares this many files for the state, as a part of its `files_to_spare`.
+constexpr std::size_t kStateFilesMin = 128;
+// From this share on, about 15 GiB of state, the state keeps all its files open, which makes reads faster.
+constexpr std::size_t kStateFilesAmple = 2048;
+constexpr std::size_t kStateFilesMax = 8192;
+
+std::size_t StateShareOf(std::size_t files_max) { return std::clamp(files_max / 8, kStateFilesMin, kStateFilesMax); }
+
+std::size_t WithoutStateShare(std::size_t files_max) { return files_max - (StateShareOf(files_max) - kStateFilesMin); }
+
 }  // namespace
 
 GrpcPort::GrpcPort(std::optional<std::uint64_t> message_bytes_max, std::uint64_t streams_max,
@@ -41,10 +51,15 @@ std::size_t RaiseFileLimit() {
   return setrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur : before;
 }
 
+std::optional<int> FilesForState(std::size_t files_max) {
+  const std::size_t share = StateShareOf(files_max);
+  return share < kStateFilesAmple ? std::optional(static_cast<int>(share)) : std::nullopt;
+}
+
 NodePorts::NodePorts(io::Sockets& sockets, RunOnLoop run_on_loop, std::size_t connections_max)
     : sockets_(sockets),
       run_on_loop_(std::move(run_on_loop)),
-      files_max_(std::min(RaiseFileLimit(), connections_max + kFilesForClients)) {}
+      files_max_(std::min(WithoutStateShare(RaiseFileLimit()), connections_max + kFilesForClients)) {}
 
 std::expected<void, std::string> NodePorts::Open(const PortPlan& plan, GrpcPort& port) {
   const auto bound = BoundPort::Bind(plan, "h2");

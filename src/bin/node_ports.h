@@ -47,6 +47,10 @@ struct HttpPort {
 // Raises the limit of open files as far as the system allows, and returns it. Idempotent.
 std::size_t RaiseFileLimit();
 
+// How many descriptors the state may keep open in a process that may have `files_max`; the ports leave them free.
+// None: no limit.
+[[nodiscard]] std::optional<int> FilesForState(std::size_t files_max);
+
 // Opens the ports of a process on its event loop, and closes them.
 class NodePorts {
  public:

@@ -2,9 +2,11 @@
 
 #include <utility>
 
-#include "bin/real_stores.h"
-#include "bin/upstream_data.h"
+#include "bin/real_backend.h"
 #include "io/real/data_dir.h"
+#include "stores/new_content.h"
+#include "stores/offline_stores.h"
+#include "stores/takeover.h"
 
 namespace metasrv {
 namespace {
@@ -13,25 +15,25 @@ using Status = std::expected<void, io::Error>;
 
 class RealReplacement final : public ctl::Replacement {
  public:
-  explicit RealReplacement(std::unique_ptr<NewContent> content) : content_(std::move(content)) {}
-  backup::ImportSink& sink() override { return content_->sink(); }
+  explicit RealReplacement(std::unique_ptr<stores::NewContent> content) : content_(std::move(content)) {}
+  backup::ImportSink& sink() override { return *content_; }
   Status Commit(const std::string& snapshot_id) override { return content_->Commit(snapshot_id); }
 
  private:
-  std::unique_ptr<NewContent> content_;
+  std::unique_ptr<stores::NewContent> content_;
 };
 
 class RealDirectory final : public ctl::OfflineDirectory {
  public:
   explicit RealDirectory(std::unique_ptr<io::DataDir> dir) : dir_(std::move(dir)) {}
 
-  bool IsEmpty() const override { return dir_->IsEmpty(); }
+  bool IsEmpty() const override { return dir_->found().IsEmpty(); }
 
   // Writes nothing where there is something to read, so that data can be saved from a disk that is full or read-only.
   std::expected<Content, io::Error> Load() override {
     if (dir_->is_upstream()) return LoadUpstream();
     if (auto created = CreateMissing(); !created) return std::unexpected(created.error());
-    auto stores = RealStores::Open(dir_->paths(), RealStores::Use::kRead);
+    auto stores = stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kRead);
     if (!stores) return std::unexpected(stores.error());
     stores_ = std::move(*stores);
     LogIndex begin;
@@ -41,13 +43,14 @@ class RealDirectory final : public ctl::OfflineDirectory {
       end = entry.id.index.Next();
     });
     if (!log) return std::unexpected(log.error());
-    const std::uint64_t rows = end.value() - begin.value() + stores_->state_files().rows;
+    const std::uint64_t rows = end.value() - begin.value() + stores_->state().FileStats().rows;
     return Content{std::move(*log), stores_->log().Scan(begin, end), stores_->state().NewSnapshot(), rows};
   }
 
   Status SetNodeId(NodeId id) override {
     if (dir_->is_upstream()) return {};  // its conversion does that
-    auto stores = RealStores::Open(dir_->paths(), RealStores::Use::kWrite);
+    if (auto synced = dir_->SyncFound(); !synced) return synced;
+    auto stores = stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kWrite);
     if (!stores) return std::unexpected(stores.error());
     io::LogBatch identity;
     identity.node_id = id;
@@ -61,33 +64,35 @@ class RealDirectory final : public ctl::OfflineDirectory {
                     "the directory holds the data of databend-meta, which was not converted yet: start this program's "
                     "databend-meta on it, which keeps them, or import into another directory"});
     }
-    auto content = NewContent::Begin(*dir_);
+    if (auto synced = dir_->SyncFound(); !synced) return std::unexpected(synced.error());
+    auto content = stores::NewContent::Begin(backend_, *dir_);
     if (!content) return std::unexpected(content.error());
     return std::make_unique<RealReplacement>(std::move(*content));
   }
 
  private:
   std::expected<Content, io::Error> LoadUpstream() {
-    auto data = ReadUpstreamData(*dir_);
+    auto data = stores::ReadUpstreamData(*dir_, io::DieOfFailedRead);
     if (!data) return std::unexpected(data.error());
     return Content{std::move(data->log), std::move(data->entries), data->state, data->count,
                    std::move(data->unfinished)};
   }
 
   Status CreateMissing() {
-    if (dir_->HasStores()) return {};
-    auto stores = RealStores::Open(dir_->paths(), RealStores::Use::kWrite);
+    if (dir_->found().HasStores()) return {};
+    auto stores = stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kWrite);
     return stores ? Status() : std::unexpected(stores.error());
   }
 
+  const stores::Backend backend_ = RealBackend();
   std::unique_ptr<io::DataDir> dir_;
-  std::unique_ptr<RealStores> stores_;
+  std::unique_ptr<stores::OfflineStores> stores_;
 };
 
 }  // namespace
 
 std::expected<std::unique_ptr<ctl::OfflineDirectory>, io::Error> OpenRealDirectory(const std::string& raft_dir) {
-  auto dir = io::DataDir::Open(raft_dir, io::DataDir::Missing::kCreate);
+  auto dir = io::DataDir::Open(RealBackend().files, raft_dir, io::DataDir::Missing::kCreate);
   if (!dir) {
     io::Error error = dir.error();
     if (error.kind == io::ErrorKind::kLocked) {

@@ -5,9 +5,12 @@
 
 #include <array>
 #include <chrono>
+#include <condition_variable>
 #include <ctime>
 #include <filesystem>
+#include <mutex>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "client/read_file.h"
@@ -17,7 +20,11 @@
 namespace metasrv {
 namespace {
 
+using SteadyClock = std::chrono::steady_clock;
+
 constexpr std::chrono::seconds kPause{2};
+// How long new connections, and the end of the process, wait for a reload.
+constexpr std::chrono::milliseconds kReloadPatience{250};
 constexpr std::chrono::hours kPauseOfWarnings{24};
 
 // An empty text would mean that no such file is configured.
@@ -36,121 +43,158 @@ std::expected<io::TlsPems, std::string> Read(const server::TlsFiles& files) {
 
 }  // namespace
 
-TlsWatch::TlsWatch(server::TlsFiles files, Side side, std::string protocol, Check check)
-    : files_(std::move(files)),
-      side_(side),
-      protocol_(std::move(protocol)),
-      check_(std::move(check)),
-      news_(inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {
-  // Files are replaced by renaming, or are links into a directory that is: Kubernetes does that.
-  for (const std::string* file : {&files_.cert, &files_.key, &files_.ca}) {
-    if (file->empty()) continue;
-    const std::string directory = std::filesystem::absolute(*file).parent_path();
-    inotify_add_watch(news_, directory.c_str(), IN_CLOSE_WRITE | IN_MOVED_TO | IN_CREATE);
+struct TlsWatch::Shared {
+  Shared(server::TlsFiles watched, Side of_side, std::string spoken, Check with_check);
+  ~Shared() {
+    if (inotify >= 0) close(inotify);
   }
+  Shared(const Shared&) = delete;
+  Shared& operator=(const Shared&) = delete;
+
+  [[nodiscard]] std::expected<Credentials, std::string> Make(const io::TlsPems& pems) const;
+  // Whether inotify has reported a change in the directories of the files since the last call.
+  [[nodiscard]] bool HasNews() const;
+  // Once for each port: callers use the files of one.
+  void WarnOfExpiry() const;
+  // Reloads on request, and also periodically: inotify may be unavailable, and misses changes on network file systems.
+  void Run();
+  // Uses the files as they are, if they pass the checks. Errors: why they do not.
+  std::expected<void, std::string> Reload();
+
+  const server::TlsFiles files;
+  const Side side;
+  const std::string protocol;
+  const Check check;
+  const int inotify = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+  io::TlsPems used;  // the thread's
+
+  std::mutex mutex;
+  std::condition_variable changed;
+  Credentials credentials;
+  std::string problem;                                  // empty: none
+  std::optional<SteadyClock::time_point> requested_at;  // of the reload that has not ended yet
+  bool has_deferred = false;                            // the last call of Now returned null
+  bool stopping = false;
+  bool ended = false;
+};
+
+TlsWatch::Shared::Shared(server::TlsFiles watched, Side of_side, std::string spoken, Check with_check)
+    : files(std::move(watched)), side(of_side), protocol(std::move(spoken)), check(std::move(with_check)) {
+  // Files are replaced by renaming, or are links into a directory that is: Kubernetes does that.
+  for (const std::string* file : {&files.cert, &files.key, &files.ca}) {
+    if (file->empty()) continue;
+    const std::string directory = std::filesystem::path(*file).replace_filename(".");
+    inotify_add_watch(inotify, directory.c_str(), IN_CLOSE_WRITE | IN_MOVED_TO | IN_CREATE);
+  }
+}
+
+TlsWatch::TlsWatch(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) {
+  std::thread([shared = shared_] { shared->Run(); }).detach();
 }
 
 TlsWatch::~TlsWatch() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.notify_one();
-  if (thread_.joinable()) thread_.join();
-  if (news_ >= 0) close(news_);
+  std::unique_lock lock(shared_->mutex);
+  shared_->stopping = true;
+  shared_->changed.notify_all();
+  shared_->changed.wait_for(lock, kReloadPatience, [this] { return shared_->ended; });
 }
 
-std::expected<TlsWatch::Credentials, std::string> TlsWatch::Make(const io::TlsPems& pems) const {
-  return side_ == Side::kServer ? io::TlsCredentials::ForServer(pems, protocol_)
-                                : io::TlsCredentials::ForClient(pems, protocol_);
+std::expected<TlsWatch::Credentials, std::string> TlsWatch::Shared::Make(const io::TlsPems& pems) const {
+  return side == Side::kServer ? io::TlsCredentials::ForServer(pems, protocol)
+                               : io::TlsCredentials::ForClient(pems, protocol);
 }
 
 std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const server::TlsFiles& files, Side side,
                                                                       const std::string& protocol, Check check) {
-  std::unique_ptr<TlsWatch> watch(new TlsWatch(files, side, protocol, std::move(check)));
+  const auto watch = std::make_shared<Shared>(files, side, protocol, std::move(check));
   auto pems = Read(files);
   if (!pems) return std::unexpected("TLS: " + pems.error());
   auto credentials = watch->Make(*pems);
   if (!credentials) return std::unexpected("TLS: " + credentials.error());
-  watch->used_ = std::move(*pems);
-  watch->credentials_ = std::move(*credentials);
+  watch->used = std::move(*pems);
+  watch->credentials = std::move(*credentials);
   watch->WarnOfExpiry();
-  watch->thread_ = std::thread([raw = watch.get()] { raw->Run(); });
-  return watch;
+  return std::unique_ptr<TlsWatch>(new TlsWatch(watch));
 }
 
 TlsWatch::Credentials TlsWatch::Now() {
-  if (HasNews()) {
-    // Who looks already may have to wait for a disk, and nobody else should.
-    const std::unique_lock looking(looking_, std::try_to_lock);
-    if (looking) static_cast<void>(Look());
+  Shared& watch = *shared_;
+  const std::lock_guard lock(watch.mutex);
+  // Connections that have waited for one reload do not wait for the next, so a busy directory cannot starve them.
+  if (!watch.requested_at && !watch.has_deferred && watch.HasNews()) {
+    watch.requested_at = SteadyClock::now();
+    watch.changed.notify_all();
   }
-  const std::lock_guard lock(mutex_);
-  return credentials_;
+  watch.has_deferred =
+      watch.side == Side::kServer && watch.requested_at && SteadyClock::now() < *watch.requested_at + kReloadPatience;
+  return watch.has_deferred ? nullptr : watch.credentials;
 }
 
 std::optional<std::string> TlsWatch::problem() {
-  const std::lock_guard lock(mutex_);
-  return problem_.empty() ? std::nullopt : std::optional(problem_);
+  const std::lock_guard lock(shared_->mutex);
+  return shared_->problem.empty() ? std::nullopt : std::optional(shared_->problem);
 }
 
-void TlsWatch::WarnOfExpiry() const {
-  if (side_ == Side::kClient) return;
-  if (const auto warning = server::WarningOfExpiry(files_, std::time(nullptr))) server::LogWarn("TLS: " + *warning);
+void TlsWatch::Shared::WarnOfExpiry() const {
+  if (side == Side::kClient) return;
+  if (const auto warning = server::WarningOfExpiry(files, std::time(nullptr))) server::LogWarn("TLS: " + *warning);
 }
 
-bool TlsWatch::HasNews() const {
+bool TlsWatch::Shared::HasNews() const {
   std::array<char, 4096> news;
   bool has_news = false;
-  while (read(news_, news.data(), news.size()) > 0) has_news = true;
+  while (read(inotify, news.data(), news.size()) > 0) has_news = true;
   return has_news;
 }
 
-void TlsWatch::Run() {
+void TlsWatch::Shared::Run() {
   io::NameThisThread("tls-files");
-  // Certificate and key are replaced one after the other: what does not fit for longer is a mistake, and told once.
-  std::string problem;
-  std::string told;
-  auto warned = std::chrono::steady_clock::now();
-  std::unique_lock lock(mutex_);
-  while (!wake_.wait_for(lock, kPause, [this] { return stopping_; })) {
+  std::string last_error;
+  auto warned = SteadyClock::now();
+  auto next_check = warned + kPause;
+  std::unique_lock lock(mutex);
+  while (true) {
+    const bool is_requested = changed.wait_until(lock, next_check, [this] { return stopping || requested_at; });
+    if (stopping) break;
     lock.unlock();
-    if (const auto now = std::chrono::steady_clock::now(); now - warned >= kPauseOfWarnings) {
+    const auto reloaded = Reload();
+    const std::string error = reloaded ? "" : reloaded.error();
+    const auto now = SteadyClock::now();
+    if (now - warned >= kPauseOfWarnings) {
       WarnOfExpiry();
       warned = now;
     }
-    {
-      const std::lock_guard looking(looking_);
-      const auto looked = Look();
-      const std::string last = std::exchange(problem, looked ? "" : looked.error());
-      if (problem == last && problem != told) {
-        if (!problem.empty()) server::LogWarn("TLS: " + problem + "; the ones before go on being used");
-        told = problem;
-      }
-    }
     lock.lock();
-    problem_ = told;
+    if (is_requested) requested_at.reset();
+    if (now < next_check) continue;
+    next_check = now + kPause;
+    // Certificate and key are replaced one after the other, so only an error that lasts for two checks is reported.
+    if (std::exchange(last_error, error) != error || problem == error) continue;
+    problem = error;
+    if (!error.empty()) server::LogWarn("TLS: " + error + "; the ones before go on being used");
   }
+  ended = true;
+  changed.notify_all();
 }
 
-std::expected<void, std::string> TlsWatch::Look() {
-  const std::string names = files_.cert.empty() ? files_.ca : files_.cert + " and " + files_.key;
+std::expected<void, std::string> TlsWatch::Shared::Reload() {
+  const std::string names = files.cert.empty() ? files.ca : files.cert + " and " + files.key;
   const auto refuse = [&names](const std::string& reason) {
     return std::unexpected(names + " were changed and do not work together: " + reason);
   };
-  auto pems = Read(files_);
+  auto pems = Read(files);
   if (!pems) return refuse(pems.error());
-  if (*pems == used_) return {};
-  if (auto checked = check_(); !checked) return refuse(checked.error());
+  if (*pems == used) return {};
+  if (auto checked = check(); !checked) return refuse(checked.error());
   // The check has read the files itself.
-  if (Read(files_) != pems) return refuse("they are being written");
-  auto credentials = Make(*pems);
-  if (!credentials) return refuse(credentials.error());
-  server::LogInfo("TLS: " + (files_.cert.empty() ? files_.ca : files_.cert) + " was replaced and is used from now on");
+  if (Read(files) != pems) return refuse("they are being written");
+  auto made = Make(*pems);
+  if (!made) return refuse(made.error());
+  server::LogInfo("TLS: " + (files.cert.empty() ? files.ca : files.cert) + " was replaced and is used from now on");
   WarnOfExpiry();
-  used_ = std::move(*pems);
-  const std::lock_guard lock(mutex_);
-  credentials_ = std::move(*credentials);
+  used = std::move(*pems);
+  const std::lock_guard lock(mutex);
+  credentials = std::move(*made);
   return {};
 }
 

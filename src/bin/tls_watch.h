@@ -1,13 +1,10 @@
 #pragma once
 
-#include <condition_variable>
 #include <expected>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 
 #include "io/posix/tls.h"
 #include "server/tls_files.h"
@@ -15,7 +12,7 @@
 namespace metasrv {
 
 // The certificate files of a port, which may be replaced at any time: credentials of the last files that passed the
-// checks of a start.
+// checks of a start. After Start only a thread of its own reads the files, so a disk that hangs delays no caller.
 class TlsWatch {
  public:
   enum class Side : unsigned char { kServer, kClient };
@@ -33,36 +30,17 @@ class TlsWatch {
   TlsWatch(const TlsWatch&) = delete;
   TlsWatch& operator=(const TlsWatch&) = delete;
 
-  // For a connection that begins now: of the files as they are. Thread-safe.
+  // For connections that begin now. Never waits. On the server side it returns null for up to 250 ms after the files
+  // have changed, so that the next connection gets the new certificate. Thread-safe.
   [[nodiscard]] Credentials Now();
   // Why the present files have not been used for some seconds; none when they are. Thread-safe.
   [[nodiscard]] std::optional<std::string> problem();
 
  private:
-  TlsWatch(server::TlsFiles files, Side side, std::string protocol, Check check);
-  [[nodiscard]] std::expected<Credentials, std::string> Make(const io::TlsPems& pems) const;
-  // The system says that something has happened beside the files since it was asked last.
-  [[nodiscard]] bool HasNews() const;
-  // Once for each port: callers use the files of one.
-  void WarnOfExpiry() const;
-  // Looks now and then: not every file system tells what happens.
-  void Run();
-  // Uses the files as they are, if they pass the checks. Errors: why they do not. Requires: looking_.
-  std::expected<void, std::string> Look();
+  struct Shared;
+  explicit TlsWatch(std::shared_ptr<Shared> shared);
 
-  const server::TlsFiles files_;
-  const Side side_;
-  const std::string protocol_;
-  const Check check_;
-  const int news_;
-  std::mutex looking_;
-  io::TlsPems used_;  // under looking_
-  std::mutex mutex_;
-  Credentials credentials_;
-  std::string problem_;  // empty: none
-  bool stopping_ = false;
-  std::condition_variable wake_;
-  std::thread thread_;
+  const std::shared_ptr<Shared> shared_;  // with the thread, which a disk may keep for longer than this lives
 };
 
 }  // namespace metasrv

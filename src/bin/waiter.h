@@ -1,8 +1,12 @@
 #pragma once
 
 #include <condition_variable>
+#include <functional>
 #include <mutex>
 #include <optional>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "node/exit.h"
 
@@ -12,6 +16,13 @@ namespace metasrv {
 // failure and a stop request decides how the process exits.
 class Waiter {
  public:
+  // The main thread prints `line`: standard output may block, and the event loop must not.
+  void Progress(std::string line) {
+    const std::lock_guard lock(mutex_);
+    lines_.push_back(std::move(line));
+    changed_.notify_all();
+  }
+
   void Started() {
     const std::lock_guard lock(mutex_);
     started_ = true;
@@ -39,11 +50,17 @@ class Waiter {
     is_waiting_ = true;
   }
 
-  // False: the node failed or was asked to stop first.
-  [[nodiscard]] bool WaitStarted() {
+  // Prints the progress meanwhile. False: the node failed or was asked to stop first.
+  [[nodiscard]] bool WaitStarted(const std::function<void(const std::string& line)>& print) {
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return started_ || has_ended(); });
-    return !has_ended();
+    while (true) {
+      changed_.wait(lock, [this] { return !lines_.empty() || started_ || has_ended(); });
+      if (lines_.empty()) return !has_ended();
+      const std::vector<std::string> lines = std::exchange(lines_, {});
+      lock.unlock();
+      for (const std::string& line : lines) print(line);
+      lock.lock();
+    }
   }
 
   // The failure; none after a stop request.
@@ -60,6 +77,7 @@ class Waiter {
     is_waiting_ = false;
     started_ = false;
     failure_.reset();
+    lines_.clear();
     return true;
   }
 
@@ -72,6 +90,7 @@ class Waiter {
   bool started_ = false;
   bool stop_requested_ = false;
   std::optional<node::Exit> failure_;
+  std::vector<std::string> lines_;
 };
 
 }  // namespace metasrv

@@ -88,8 +88,11 @@ SystemMemory ReadSystemMemory() {
   const long pages = sysconf(_SC_PHYS_PAGES);
   memory.ram_bytes =
       pages > 0 ? static_cast<std::uint64_t>(pages) * static_cast<std::uint64_t>(getpagesize()) : UINT64_MAX;
-  memory.limit = CgroupMemoryLimit([](const std::string& path) {
+  memory.limit = CgroupMemoryLimit([&memory](const std::string& path) {
     auto text = ReadFile(path);
+    if (!text && text.error() != std::errc::no_such_file_or_directory) {
+      memory.error = "cannot read " + path + ": " + text.error().message();
+    }
     return text ? std::optional(*std::move(text)) : std::nullopt;
   });
   for (const auto& [resource, name] : {std::pair(RLIMIT_AS, "RLIMIT_AS"), std::pair(RLIMIT_DATA, "RLIMIT_DATA")}) {

@@ -17,6 +17,7 @@ struct MemoryLimit {
 struct SystemMemory {
   std::uint64_t ram_bytes = 0;
   std::optional<MemoryLimit> limit;  // the smallest of the cgroup limits, RLIMIT_AS and RLIMIT_DATA, if below the RAM
+  std::string error = {};            // why `limit` may lack a cgroup limit; empty: all files were read or absent
 };
 
 [[nodiscard]] SystemMemory ReadSystemMemory();

@@ -1,29 +1,29 @@
 #include "client/read_file.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <array>
 #include <cerrno>
 
+#include "io/posix/posix_file_system.h"
+
 namespace metasrv::client {
 
-std::expected<std::string, std::error_code> ReadFile(const std::string& path) {
-  const auto failed = [] { return std::unexpected(std::error_code(errno, std::generic_category())); };
-  const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return failed();
+std::expected<std::string, std::error_code> ReadFile(io::FileSystem& files, const std::string& path) {
+  const auto failed = [](int code) { return std::unexpected(std::error_code(code, std::generic_category())); };
+  const auto file = files.Open(path, {.sequential = true});
+  if (!file) return failed(file.error().code);
   std::string text;
   std::array<char, 16384> piece{};
-  ssize_t count = 0;
-  do {
-    count = read(file, piece.data(), piece.size());
-    if (count > 0) text.append(piece.data(), static_cast<std::size_t>(count));
-  } while ((count > 0 && text.size() <= kFileBytesMax) || (count < 0 && errno == EINTR));
-  if (count == 0) return close(file), text;
-  if (count > 0) errno = EFBIG;
-  auto error = failed();
-  close(file);
-  return error;
+  while (text.size() <= kFileBytesMax) {
+    const auto count = (*file)->ReadSome(text.size(), piece);
+    if (!count) return failed(count.error().code);
+    if (*count == 0) return text;
+    text.append(piece.data(), *count);
+  }
+  return failed(EFBIG);
+}
+
+std::expected<std::string, std::error_code> ReadFile(const std::string& path) {
+  return ReadFile(io::PosixFileSystem(), path);
 }
 
 }  // namespace metasrv::client

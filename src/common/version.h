@@ -4,7 +4,7 @@
 
 namespace metasrv {
 
-// Two versions, as upstream has them (operations.md §7.4): the product's, for people and the admin API, and the
+// Two versions, as upstream has them (administration.md §7.4): the product's, for people and the admin API, and the
 // protocol's, which clients and servers compare.
 inline constexpr const char* kProductVersion = "1.2.934-cpp";
 inline constexpr const char* kProtocolVersion = "260304.0.0";

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/invariants.h"
 
 namespace metasrv {
@@ -39,9 +38,7 @@ RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now,
   }
   SetCommitEnd(recovered.committed_end);
   ResetElectionTimer();
-  if (!MutantOn(Mutant::kQ04) && MayOweLoyalty()) {
-    election_.BeLoyalAfterStartUntil(now + options_.election_timeout_min);
-  }
+  if (MayOweLoyalty()) election_.BeLoyalAfterStartUntil(now + options_.election_timeout_min);
   // A single voter has nobody to wait for.
   if (MayCampaign() && IsOnlyVoter()) election_.CampaignAt(now);
 }
@@ -181,7 +178,7 @@ bool RaftCore::MayBeElected() const {
     return membership.IsVoter(options_.id) && Counts(membership.identity.Recorded(options_.id), disk_.name());
   };
   if (membership_.current().IsVoter(options_.id)) return votes_in(membership_.current());
-  return !MutantOn(Mutant::kM16) && membership_.AnyInEffectFrom(commit_.end(), votes_in);
+  return membership_.AnyInEffectFrom(commit_.end(), votes_in);
 }
 
 bool RaftCore::IsOnlyVoter() const { return membership_.current().Voters() == NodeSet{options_.id}; }
@@ -286,7 +283,7 @@ Output RaftCore::Finish() {
 // Hands out what is committed and also durable here, so that the state never runs ahead of its own log.
 void RaftCore::EmitCommitted() {
   if (!commit_.CanEmitNow()) return;
-  const LogIndex end = MutantOn(Mutant::kD05) ? commit_.end() : std::min(commit_.end(), durability_.durable_end());
+  const LogIndex end = std::min(commit_.end(), durability_.durable_end());
   if (commit_.emitted_end() < end && commit_.emitted_end() < log_.cached_begin()) return LoadToApply(end);
   for (LogIndex i = commit_.emitted_end(); i < end; i = i.Next()) step_.out.committed.push_back(log_.At(i));
   commit_.Emitted(end);

@@ -3,13 +3,12 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/mutant.h"
 
 namespace metasrv {
 
 PersistSeq Durability::Issue(std::optional<LogIndex> cut, LogIndex end, bool has_hard_state) {
   if (cut) {
-    for (Write& write : in_flight_) write.end = MutantOn(Mutant::kD03) ? write.end : std::min(write.end, *cut);
+    for (Write& write : in_flight_) write.end = std::min(write.end, *cut);
     durable_end_ = std::min(durable_end_, *cut);
   }
   issued_ = next();

@@ -1,8 +1,5 @@
 // Elections: thesis §3.4 (votes), §3.6.1 (up-to-date rule), §4.2.3 (stickiness), §9.6 (pre-vote).
-#include <tuple>
-
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/core.h"
 
 namespace metasrv {
@@ -36,7 +33,7 @@ void RaftCore::StartElection(bool transfer) {
   const VoteRequest request{.term = hard_state_.term, .pre_vote = false, .last = log_.last(), .transfer = transfer};
   for (NodeId voter : membership_.current().Voters()) {
     if (voter == options_.id) continue;
-    MutantOn(Mutant::kE04) ? SendNow(voter, request) : SendDurable(voter, request);
+    SendDurable(voter, request);
   }
 }
 
@@ -48,21 +45,16 @@ void RaftCore::CountOwnVote() {
   if (candidate->votes.Won(membership_.current())) BecomeLeader();
 }
 
-bool RaftCore::LeaderIsFresh() const {
-  return std::holds_alternative<Leader>(role_) || (election_.IsLoyal(step_.now) && !MutantOn(Mutant::kE06));
-}
+bool RaftCore::LeaderIsFresh() const { return std::holds_alternative<Leader>(role_) || election_.IsLoyal(step_.now); }
 
 // Whether a leader may count on an answer that this node gave in an earlier life, or gave before its clock went wrong.
 // Before it answers anybody, a node has made a term durable; and who is the only voter answers to nobody.
 bool RaftCore::MayOweLoyalty() const { return hard_state_.term > Term(0) && !IsOnlyVoter(); }
 
 bool RaftCore::IsUpToDate(const std::optional<LogId>& last) const {
-  if (MutantOn(Mutant::kE07)) return true;
   const std::optional<LogId> own = log_.last();
   if (!own) return true;
   if (!last) return false;
-  if (MutantOn(Mutant::kE08)) return last->term >= own->term && last->index >= own->index;
-  if (MutantOn(Mutant::kE13)) return std::tie(last->term, last->index) >= std::tie(own->term, own->index);
   return *last >= *own;
 }
 
@@ -73,11 +65,8 @@ bool RaftCore::IsUpToDate(const VoteRequest& request) const {
 }
 
 void RaftCore::OnMessage(NodeId from, const VoteRequest& request) {
-  if (MutantOn(Mutant::kE16) && !membership_.current().Contains(from)) return;
-  if (MutantOn(Mutant::kE17) && !membership_.current().IsVoter(options_.id)) return;
   if (request.pre_vote) {
-    const bool granted = request.term > hard_state_.term && (!LeaderIsFresh() || MutantOn(Mutant::kE15)) &&
-                         IsUpToDate(request) && MayVote(request);
+    const bool granted = request.term > hard_state_.term && !LeaderIsFresh() && IsUpToDate(request) && MayVote(request);
     if (!granted && election_.HasJustStarted(step_.now)) {
       Trace(TraceKind::kVoteRefusedAfterStart, request.term.value(), from.value());
     }
@@ -88,9 +77,8 @@ void RaftCore::OnMessage(NodeId from, const VoteRequest& request) {
   CHECK_LE(request.term, hard_state_.term);
   // Also in a term that this node was told of while it still owes loyalty to the leader of an earlier one.
   const bool loyal = LeaderIsFresh() && !request.transfer;
-  const bool free = hard_state_.voted_for ? *hard_state_.voted_for == from || MutantOn(Mutant::kE02) : !loyal;
-  const bool up_to_date = IsUpToDate(request) || (request.transfer && MutantOn(Mutant::kE12));
-  const bool granted = request.term == hard_state_.term && free && up_to_date && MayVote(request);
+  const bool free = hard_state_.voted_for ? *hard_state_.voted_for == from : !loyal;
+  const bool granted = request.term == hard_state_.term && free && IsUpToDate(request) && MayVote(request);
   const VoteResponse response{.term = hard_state_.term, .pre_vote = false, .granted = granted};
   if (!granted) {
     SendDurable(from, response);
@@ -101,11 +89,7 @@ void RaftCore::OnMessage(NodeId from, const VoteRequest& request) {
     Trace(TraceKind::kVoteGranted, hard_state_.term.value(), from.value());
   }
   ResetElectionTimer();
-  if (MutantOn(Mutant::kE01)) {
-    SendNow(from, response);
-  } else {
-    SendDurable(from, response);
-  }
+  SendDurable(from, response);
 }
 
 void RaftCore::OnMessage(NodeId from, const VoteResponse& response) {

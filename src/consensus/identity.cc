@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/core.h"
 
 namespace metasrv {
@@ -50,7 +49,7 @@ bool RaftCore::IsIndispensable() const {
 
 // A vote is a promise about a log, so only the disk that made the log's promises may give it.
 bool RaftCore::MayVote(const VoteRequest& request) {
-  if (MutantOn(Mutant::kI01) || request.indispensable || Counts(request.recorded, disk_.name())) return true;
+  if (request.indispensable || Counts(request.recorded, disk_.name())) return true;
   Trace(TraceKind::kWipedVoterRefused, request.term.value(), request.recorded.value());
   return false;
 }
@@ -58,7 +57,7 @@ bool RaftCore::MayVote(const VoteRequest& request) {
 // A vote goes from one disk to one disk. A late one for another disk of this node was given for that disk's log.
 bool RaftCore::AdmitVote(const Received& received, const VoteResponse& vote) {
   if (vote.candidate != Incarnation() && vote.candidate != disk_.name()) return false;
-  if (MutantOn(Mutant::kI01) || IsIndispensable() || CountsDisk(received.from, received.incarnation)) return true;
+  if (IsIndispensable() || CountsDisk(received.from, received.incarnation)) return true;
   Trace(TraceKind::kForeignDisk, received.from.value(), received.incarnation.value());
   return false;
 }
@@ -113,7 +112,7 @@ bool RaftCore::AdmitAnswer(const Received& received) {
   if (const auto* request = std::get_if<VoteRequest>(&received.message)) {
     // An old disk of a pair still takes itself for indispensable. A newer log that has replaced it knows better.
     const bool overrules_log = IsUpToDate(*request) && !IsUpToDate(request->last);
-    if (!overrules_log || MutantOn(Mutant::kI03)) return true;
+    if (!overrules_log) return true;
     return membership_.current().IsVoter(received.from) && CountsDisk(received.from, received.incarnation);
   }
   if (const auto* request = std::get_if<AppendRequest>(&received.message)) NoteRecordedDisk(*request);
@@ -125,7 +124,7 @@ bool RaftCore::AdmitProgress(NodeId from, Incarnation disk, const AppendResponse
   auto* leader = std::get_if<Leader>(&role_);
   Progress* progress = leader ? leader->tracker.Find(from) : nullptr;
   if (progress == nullptr) return true;
-  if (membership_.current().IsVoter(from) && !CountsDisk(from, disk) && !MutantOn(Mutant::kI02)) {
+  if (membership_.current().IsVoter(from) && !CountsDisk(from, disk)) {
     const bool late = response != nullptr && response->round <= progress->round();
     if (!late && !progress->NoteStranger(disk)) Trace(TraceKind::kForeignDisk, from.value(), disk.value());
     // While nobody else can be elected, anything that is alive keeps this node in office, so that it can repair.
@@ -134,9 +133,9 @@ bool RaftCore::AdmitProgress(NodeId from, Incarnation disk, const AppendResponse
   }
   progress->ForgetStranger();
   if (response != nullptr && response->round < progress->trusted_round()) return false;
-  if (progress->incarnation() == Incarnation() || MutantOn(Mutant::kI02)) {
+  if (progress->incarnation() == Incarnation()) {
     // Nothing was acknowledged by nobody; disks without a name are for tests that do not care.
-    if (disk != Incarnation() && !MutantOn(Mutant::kI02)) CHECK_EQ(progress->match_end(), LogIndex(0));
+    if (disk != Incarnation()) CHECK_EQ(progress->match_end(), LogIndex(0));
     progress->SetIncarnation(disk);
   } else if (progress->incarnation() != disk) {
     // A late answer of the disk before this one: each disk that comes next answers to newer rounds.
@@ -204,7 +203,7 @@ void RaftCore::RecordKnownDisks() {
   const Membership& now = membership_.current();
   if (!MembershipIsSettled() || !leader.changes.empty() || IsTransferring() || now.configs.empty()) return;
   const NodeSet voters = now.Voters();
-  if (voters.size() < 2) return;
+  if (voters.size() < 2 && !(options_.needs_cluster_id && now.identity.cluster == ClusterId())) return;
   const auto recorded = [&](NodeId id) { return now.identity.Recorded(id) != Incarnation(); };
   const auto known = [&](NodeId id) { return recorded(id) || DiskOf(id) != Incarnation(); };
   if (std::ranges::none_of(voters, [&](NodeId id) { return !recorded(id) && known(id); })) return;
@@ -215,7 +214,7 @@ void RaftCore::RecordKnownDisks() {
   Trace(TraceKind::kDisksRecorded, membership_.current_id()->index.value());
 }
 
-// --- a replaced disk asks to be counted again (operations.md §2.7, "same id, same address, empty directory")
+// --- a replaced disk asks to be counted again (administration.md §2.7, "same id, same address, empty directory")
 
 // None: the change is not about a voter's disk. A request may be late: only the disk that answers for the node now may
 // take the place of the one that counts, which otherwise lives.
@@ -225,7 +224,7 @@ std::optional<MembershipResult> RaftCore::AnswerDisk(const ChangeMembership& cha
   if (!asks || leader == nullptr || !membership_.current().IsVoter(change.node)) return std::nullopt;
   if (CountsDisk(change.node, change.disk)) return std::nullopt;
   const Progress* progress = leader->tracker.Find(change.node);
-  const bool answers = (progress != nullptr && progress->stranger() == change.disk) || MutantOn(Mutant::kI04);
+  const bool answers = progress != nullptr && progress->stranger() == change.disk;
   return answers ? MembershipResult::kOtherDisk : MembershipResult::kSilentDisk;
 }
 

@@ -1,7 +1,6 @@
 #include "consensus/invariants.h"
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/core.h"
 
 namespace metasrv {
@@ -62,7 +61,7 @@ void CheckState(const RaftCore& core) {
     if (now.IsVoter(core.options().id)) CHECK(core.CountsDisk(core.options().id, core.incarnation()));
     for (const auto& [id, progress] : leader->tracker.peers()) {
       const bool counted = now.IsVoter(id) && progress.match_end() > LogIndex(0);
-      if (counted) CHECK(MutantOn(Mutant::kI02) || core.CountsDisk(id, progress.incarnation()));
+      if (counted) CHECK(core.CountsDisk(id, progress.incarnation()));
     }
   }
   if (std::holds_alternative<Candidate>(core.role())) CHECK(core.hard_state().voted_for == core.options().id);

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/mutant.h"
 
 namespace metasrv {
 
@@ -19,7 +18,7 @@ void Lease::Sent(std::uint64_t round, Instant now) {
 
 void Lease::Confirmed(std::uint64_t round, Instant now) {
   while (!rounds_.empty() && rounds_.front().number <= round) {
-    const Instant since = MutantOn(Mutant::kQ02) ? now : rounds_.front().sent_at;
+    const Instant since = rounds_.front().sent_at;
     CHECK_LE(since, now);
     until_ = std::max(until_, since + span_);
     rounds_.pop_front();

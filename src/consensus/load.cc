@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/core.h"
 
 namespace metasrv {
@@ -22,7 +21,6 @@ void RaftCore::Handle(EntriesLoaded loaded) {
 
 // The entries from `from` on that still stand where they were read.
 std::vector<Entry> RaftCore::StillInLog(std::vector<Entry> entries, LogIndex from) const {
-  if (MutantOn(Mutant::kL01)) return entries;
   std::erase_if(entries, [from](const Entry& entry) { return entry.id.index < from; });
   std::size_t count = 0;
   while (count < entries.size() && entries[count].id.index.value() == from.value() + count &&

@@ -1,10 +1,9 @@
-// Membership: joint consensus as the only way to change voters, learner first (thesis §4.2.1, §4.3; operations.md
+// Membership: joint consensus as the only way to change voters, learner first (thesis §4.2.1, §4.3; administration.md
 // §2.2).
 #include <algorithm>
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/core.h"
 #include "consensus/quorum.h"
 
@@ -34,7 +33,7 @@ void RaftCore::Handle(const ChangeMembership& change) {
 bool RaftCore::MembershipIsSettled() const {
   const auto& leader = std::get<Leader>(role_);
   const std::optional<LogId> current = membership_.current_id();
-  return commit_.end() > leader.term_start && (!current || current->index < commit_.end() || MutantOn(Mutant::kM05)) &&
+  return commit_.end() > leader.term_start && (!current || current->index < commit_.end()) &&
          !membership_.current().IsJoint();
 }
 
@@ -78,12 +77,10 @@ void RaftCore::LeaveJointWhenCommitted() {
   auto& leader = std::get<Leader>(role_);
   const Membership& joint = membership_.current();
   if (!joint.IsJoint() || commit_.end() <= leader.term_start || IsTransferring()) return;
-  if (membership_.current_id()->index >= commit_.end() && !MutantOn(Mutant::kM02)) return;
+  if (membership_.current_id()->index >= commit_.end()) return;
   Change* change = leader.changes.InJoint();
-  if (change == nullptr && MutantOn(Mutant::kM10)) return;
   Trace(TraceKind::kJointLeft, membership_.current_id()->index.value(), change == nullptr ? 1 : 0);
-  const NodeSet learners = MutantOn(Mutant::kM11) ? NodeSet() : joint.Learners();
-  const LogIndex end = ProposeMembership(UniformMembership(joint.configs.back(), learners));
+  const LogIndex end = ProposeMembership(UniformMembership(joint.configs.back(), joint.Learners()));
   if (change == nullptr) return;
   change->stage = ChangeStage::kFinal;
   change->entry_end = end;
@@ -139,14 +136,14 @@ std::optional<MembershipResult> RaftCore::StartRemoval(Change& change) {
   if (now.Voters().size() == 1) return MembershipResult::kRefused;
   NodeSet rest = Without(now.configs.front(), change.request.node);
   const auto reachable = [this](NodeId id) { return IsReachable(id); };
-  const Membership remaining = MutantOn(Mutant::kM14) ? now : UniformMembership(rest);
+  const Membership remaining = UniformMembership(rest);
   if (!HasQuorum(remaining, reachable)) return MembershipResult::kNoQuorum;
   // A new leader misses nobody yet. The removal waits until enough voters have answered it, or are missed.
   const Tracker& tracker = std::get<Leader>(role_).tracker;
   const auto answers = [&](NodeId id) {
     return id == options_.id || (IsReachable(id) && tracker.Find(id)->has_answered());
   };
-  if (HasQuorum(remaining, answers) || MutantOn(Mutant::kM15)) ProposeJoint(change, std::move(rest));
+  if (HasQuorum(remaining, answers)) ProposeJoint(change, std::move(rest));
   return std::nullopt;
 }
 
@@ -254,7 +251,7 @@ void RaftCore::DropChanges() {
 // A leader that is not a member leads only until the configuration without it is committed; the others have been told,
 // as far as messages of this step tell them, and are able to elect one of them anyhow (thesis §4.2.2).
 void RaftCore::StepDownWhenRemoved() {
-  if (!MembershipIsSettled() || membership_.current().IsVoter(options_.id) || MutantOn(Mutant::kM07)) return;
+  if (!MembershipIsSettled() || membership_.current().IsVoter(options_.id)) return;
   Trace(TraceKind::kLeaderRemoved, hard_state_.term.value());
   BecomeFollower(hard_state_.term, std::nullopt);
 }

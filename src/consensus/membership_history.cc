@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 
 namespace metasrv {
 
@@ -59,7 +58,6 @@ void MembershipHistory::TruncateFrom(LogIndex index) {
 void MembershipHistory::Rebase(LogIndex last, std::optional<LogId> base_id, const Membership& base) {
   base_id_ = base_id;
   base_ = base;
-  if (MutantOn(Mutant::kM12)) base_.identity = {};
   std::erase_if(items_, [last](const Item& item) { return item.id.index <= last; });
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/mutant.h"
 
 namespace metasrv {
 
@@ -48,7 +47,7 @@ void Progress::WaitForSpace() {
 
 void Progress::AllowProbe() {
   probe_sent_ = false;
-  if (load_ == Load::kFutile && !MutantOn(Mutant::kL02)) load_ = Load::kNone;
+  if (load_ == Load::kFutile) load_ = Load::kNone;
 }
 
 void Progress::Restart(Incarnation disk, LogIndex next) {

@@ -4,13 +4,11 @@
 #include <vector>
 
 #include "common/check.h"
-#include "common/mutant.h"
 
 namespace metasrv {
 
 std::size_t MajorityOf(std::size_t voter_count) {
   CHECK_GT(voter_count, 0U);
-  if (MutantOn(Mutant::kE11)) return std::max<std::size_t>(1, voter_count / 2);
   return voter_count / 2 + 1;
 }
 
@@ -19,7 +17,6 @@ bool HasQuorum(const Membership& membership, const std::function<bool(NodeId)>& 
   const auto is_majority = [&](const NodeSet& config) {
     return static_cast<std::size_t>(std::count_if(config.begin(), config.end(), has)) >= MajorityOf(config.size());
   };
-  if (MutantOn(Mutant::kM06)) return std::any_of(membership.configs.begin(), membership.configs.end(), is_majority);
   return std::all_of(membership.configs.begin(), membership.configs.end(), is_majority);
 }
 
@@ -31,8 +28,7 @@ std::uint64_t QuorumValue(const Membership& membership, const std::function<std:
     values.reserve(config.size());
     for (NodeId id : config) values.push_back(reached(id));
     std::sort(values.begin(), values.end(), std::greater<>());
-    const std::uint64_t value = values[MajorityOf(config.size()) - 1];
-    least = MutantOn(Mutant::kC04) ? value : std::min(least, value);
+    least = std::min(least, values[MajorityOf(config.size()) - 1]);
   }
   return least;
 }

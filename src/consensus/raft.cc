@@ -51,11 +51,6 @@ Instant Raft::next_deadline() const { return core_->next_deadline(); }
 
 RaftStatus Raft::status() const { return core_->status(); }
 
-std::optional<Term> Raft::TermAt(LogIndex index) const {
-  auto id = core_->log().IdAt(index);
-  return id ? std::optional(id->term) : std::nullopt;
-}
-
 Term Raft::term() const { return core_->hard_state().term; }
 bool Raft::leads() const { return std::holds_alternative<Leader>(core_->role()); }
 std::optional<NodeId> Raft::leader() const {

@@ -79,9 +79,6 @@ class Raft {
 
   [[nodiscard]] RaftStatus status() const;
 
-  // The term of entry `index`, if the log still knows it.
-  [[nodiscard]] std::optional<Term> TermAt(LogIndex index) const;
-
   // What a driver asks between steps, at no cost.
 
   [[nodiscard]] Term term() const;

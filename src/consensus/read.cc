@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/core.h"
 
 namespace metasrv {
@@ -37,9 +36,7 @@ void RaftCore::AddRead(ReadQueue::Item item) {
   CHECK(std::holds_alternative<Leader>(role_));
   CHECK_LE(item.end, commit_.end());
   auto& leader = std::get<Leader>(role_);
-  if (MutantOn(Mutant::kQ01)) {
-    AnswerRead(item, commit_.end());
-  } else if (commit_.end() <= leader.term_start && !MutantOn(Mutant::kQ07)) {
+  if (commit_.end() <= leader.term_start) {
     // Before an own entry is committed this leader may not know what its predecessors committed.
     leader.reads.AddEarly(item);
   } else if (leader.lease.Holds(step_.now)) {
@@ -94,10 +91,10 @@ void RaftCore::DropLease(LeaseEnd why) {
 // pause cannot: `now` was read after it.
 void RaftCore::Handle(const ClockJumped& jump) {
   if (std::holds_alternative<Leader>(role_)) {
-    if (!MutantOn(Mutant::kQ03)) DropLease(LeaseEnd::kClockJump);
+    DropLease(LeaseEnd::kClockJump);
     return;
   }
-  if (jump.kind == ClockJumped::Kind::kPause || !MayOweLoyalty() || MutantOn(Mutant::kQ10)) return;
+  if (jump.kind == ClockJumped::Kind::kPause || !MayOweLoyalty()) return;
   election_.BeLoyalUntil(step_.now + options_.election_timeout_min);
   election_.SetLeased(true);
   if (std::holds_alternative<Follower>(role_)) {

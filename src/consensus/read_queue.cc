@@ -3,14 +3,15 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/mutant.h"
 
 namespace metasrv {
+
+void ReadQueue::Add(Item item) { waiting_.push_back(item); }
 
 void ReadQueue::AdmitEarly(LogIndex commit_end) {
   CHECK(sent_.empty());  // no round confirms anything before
   for (Item& item : early_) {
-    if (!MutantOn(Mutant::kQ08)) item.end = std::max(item.end, commit_end);
+    item.end = std::max(item.end, commit_end);
     waiting_.push_back(item);
   }
   early_.clear();

@@ -6,7 +6,6 @@
 #include <optional>
 #include <vector>
 
-#include "common/mutant.h"
 #include "consensus/types.h"
 
 namespace metasrv {
@@ -22,10 +21,7 @@ class ReadQueue {
   };
 
   // Requires: the leader has committed an entry of its term.
-  void Add(Item item) {
-    if (MutantOn(Mutant::kQ09) && !sent_.empty()) return static_cast<void>(sent_.push_back({sent_.back().round, item}));
-    waiting_.push_back(item);
-  }
+  void Add(Item item);
   // Reads that arrived before that.
   void AddEarly(Item item) { early_.push_back(item); }
   // The first entry of the term is committed, at `commit_end`.

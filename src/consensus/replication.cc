@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/core.h"
 
 namespace metasrv {
@@ -47,14 +46,11 @@ void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
   if (disk_.space() == SpaceLevel::kCritical) response.no_space = DropUnknown(request);
   response.end = LogIndex(EndOf(request.prev).value() + request.entries.size());
   StoreEntries(request);
-  if (MutantOn(Mutant::kR04)) response.end = log_.end();
-  // Entries beyond response.end are not known to be the leader's (mutant C03 forgets that).
-  SetCommitEnd(std::min(request.commit_end, MutantOn(Mutant::kC03) ? log_.end() : response.end));
-  if (MutantOn(Mutant::kD01)) {
-    SendNow(from, response);
-  } else if (request.entries.empty() && HardStateIsDurable()) {
+  // Entries beyond response.end are not known to be the leader's.
+  SetCommitEnd(std::min(request.commit_end, response.end));
+  if (request.entries.empty() && HardStateIsDurable()) {
     // A sign of life does not wait for the disk; it proves what is durable already.
-    if (!MutantOn(Mutant::kD04)) response.end = std::min(response.end, durability_.durable_end());
+    response.end = std::min(response.end, durability_.durable_end());
     SendNow(from, response);
   } else {
     SendDurable(from, response);
@@ -68,10 +64,8 @@ std::optional<AppendResponse> RaftCore::RefuseAppend(const AppendRequest& reques
   if (prev_end <= commit_.end()) return std::nullopt;
   LogIndex hint = log_.end();
   if (prev_end <= log_.end()) {
-    if (MutantOn(Mutant::kR02)) return std::nullopt;
-    const LogId own = *log_.IdAt(prev_end.Prev());
     // A log that databend-meta has left may hold entries of several leaders of one term.
-    if (own == *request.prev || (MutantOn(Mutant::kR05) && own.term == request.prev->term)) return std::nullopt;
+    if (log_.IdAt(prev_end.Prev()) == request.prev) return std::nullopt;
     hint = log_.LastEndNotAfter(prev_end.Prev(), request.prev->term);
   }
   hint = std::max(hint, commit_.end());
@@ -88,22 +82,19 @@ std::optional<AppendResponse> RaftCore::RefuseAppend(const AppendRequest& reques
 
 // Appends what is new. A late or repeated request changes nothing: only an entry that differs cuts the log.
 void RaftCore::StoreEntries(AppendRequest& request) {
-  LogIndex cut = EndOf(request.prev);
   std::size_t known = 0;
-  if (!MutantOn(Mutant::kR01)) {
-    for (const Entry& entry : request.entries) {
-      // Ids decide: one id never stands for two contents.
-      const bool same = entry.id.index < log_.begin() || log_.IdAt(entry.id.index) == entry.id;
-      if (!same) break;
-      ++known;
-    }
-    if (known == request.entries.size()) return;
-    cut = request.entries[known].id.index;
+  for (const Entry& entry : request.entries) {
+    // Ids decide: one id never stands for two contents.
+    const bool same = entry.id.index < log_.begin() || log_.IdAt(entry.id.index) == entry.id;
+    if (!same) break;
+    ++known;
   }
+  if (known == request.entries.size()) return;
+  const LogIndex cut = request.entries[known].id.index;
   if (cut < log_.end()) {
     CHECK_GE(cut, commit_.end());
     log_.TruncateFrom(cut);
-    if (!MutantOn(Mutant::kM04)) membership_.TruncateFrom(cut);
+    membership_.TruncateFrom(cut);
     step_.Write().truncate_from = cut;
     Trace(TraceKind::kLogTruncated, cut.value());
   }
@@ -143,12 +134,11 @@ void RaftCore::OnMessage(NodeId from, const AppendResponse& response) {
 
 void RaftCore::AdvanceCommit() {
   auto& leader = std::get<Leader>(role_);
-  const LogIndex own = MutantOn(Mutant::kD02) ? log_.end() : durability_.durable_end();
-  const LogIndex end = leader.tracker.QuorumEnd(membership_.current(), own);
+  const LogIndex end = leader.tracker.QuorumEnd(membership_.current(), durability_.durable_end());
   if (end <= commit_.end()) return;
   CHECK_LE(end, log_.end());
   // Only an entry of the own term commits by counting; it takes the older ones along (thesis §3.6.2).
-  if (!MutantOn(Mutant::kC01) && log_.IdAt(end.Prev())->term != hard_state_.term) return;
+  if (log_.IdAt(end.Prev())->term != hard_state_.term) return;
   const bool first_of_term = commit_.end() <= leader.term_start && end > leader.term_start;
   SetCommitEnd(end);
   if (first_of_term) leader.reads.AdmitEarly(commit_.end());
@@ -204,7 +194,7 @@ void RaftCore::Replicate(NodeId to, Progress& progress) {
   // waits for the first commit of the term: an earlier leader may have begun to promote it.
   const auto& leader = std::get<Leader>(role_);
   if (leader.tracker.IsHeldBack(to, commit_.end())) return;
-  if (commit_.end() <= leader.term_start && membership_.current().IsLearner(to) && !MutantOn(Mutant::kM17)) return;
+  if (commit_.end() <= leader.term_start && membership_.current().IsLearner(to)) return;
   const bool reachable_by_log =
       progress.next() >= log_.begin() && (progress.next() == LogIndex(0) || log_.IdBefore(progress.next()).has_value());
   if (!reachable_by_log) {
@@ -237,7 +227,7 @@ void RaftCore::SendHeartbeat(NodeId to, Progress& progress) {
   SendNow(to, AppendRequest{.term = hard_state_.term,
                             .prev = std::nullopt,
                             .entries = {},
-                            .commit_end = MutantOn(Mutant::kC03) ? commit_.end() : LogIndex(0),
+                            .commit_end = LogIndex(0),
                             .round = leader.round});
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/core.h"
 
 namespace metasrv {
@@ -12,12 +11,9 @@ void RaftCore::Handle(const SnapshotSent& sent) {
   auto* leader = std::get_if<Leader>(&role_);
   Progress* progress = leader ? leader->tracker.Find(sent.to) : nullptr;
   if (progress == nullptr || progress->mode() != Progress::Mode::kSnapshot) return;
-  if (MutantOn(Mutant::kS13) && !sent.delivered) return;
-  const bool counts =
-      sent.delivered && sent.last && (MutantOn(Mutant::kS07) || AdmitProgress(sent.to, sent.incarnation, nullptr));
+  const bool counts = sent.delivered && sent.last && AdmitProgress(sent.to, sent.incarnation, nullptr);
   if (progress->mode() != Progress::Mode::kSnapshot) return;  // another disk than the one it was sent to
-  const LogIndex end = MutantOn(Mutant::kS12) ? log_.end() : sent.last.value_or(LogId{}).index.Next();
-  progress->EndSnapshot(counts ? end : LogIndex(0), leader->round);
+  progress->EndSnapshot(counts ? sent.last->index.Next() : LogIndex(0), leader->round);
   AdvanceCommit();
   AdvanceChanges();
 }
@@ -30,7 +26,7 @@ void RaftCore::Handle(const SnapshotReceived& received) {
   // What is committed here already is never replaced by something older; a wrong state by nothing that was applied
   // earlier, and the log brings the rest.
   const LogIndex needed = commit_.is_quarantined() ? commit_.emitted_end() : LogIndex(commit_.end().value() + 1);
-  if (!received.meta.last || (received.meta.last->index.Next() < needed && !MutantOn(Mutant::kS05))) return;
+  if (!received.meta.last || received.meta.last->index.Next() < needed) return;
   commit_.BeginInstall(received.meta);
   step_.out.install_snapshot = received.meta;
 }
@@ -39,19 +35,16 @@ void RaftCore::Handle(const SnapshotInstalled& installed) {
   commit_.EndInstall(installed.meta);
   const LogId last = *installed.meta.last;
   // Entries behind a matching one may have been acknowledged and must stay; anything else was never committed.
-  const std::optional<LogId> own = log_.IdAt(last.index);
-  const bool keeps_suffix = own && (*own == last || MutantOn(Mutant::kS04));
+  const bool keeps_suffix = log_.IdAt(last.index) == last;
   if (!keeps_suffix) {
     log_.Reset(last);
-    if (!MutantOn(Mutant::kM13)) membership_.TruncateFrom(LogIndex(0));
+    membership_.TruncateFrom(LogIndex(0));
     step_.Write().reset_to = last;
   } else if (last.index >= log_.begin()) {
     log_.PurgeTo(last);
     step_.Write().purge_to = last;
   }
-  if (!MutantOn(Mutant::kM08)) {
-    membership_.Rebase(last.index, installed.meta.membership_id, installed.meta.membership);
-  }
+  membership_.Rebase(last.index, installed.meta.membership_id, installed.meta.membership);
   // A refusal may be older than this membership. The next append repeats it if it still holds.
   static_cast<void>(disk_.NoteRecorded(Incarnation()));
   SetCommitEnd(std::max(commit_.end(), last.index.Next()));

@@ -1,7 +1,6 @@
 #include "consensus/tracker.h"
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/quorum.h"
 
 namespace metasrv {
@@ -60,11 +59,6 @@ const Progress* Tracker::Find(NodeId id) const {
 }
 
 LogIndex Tracker::QuorumEnd(const Membership& membership, LogIndex own_durable_end) const {
-  if (MutantOn(Mutant::kM03) && !membership.configs.empty() && !Contains(membership.configs.back(), self_)) {
-    Membership wrong = membership;
-    wrong.configs.back() = With(wrong.configs.back(), self_);
-    return QuorumEnd(wrong, own_durable_end);
-  }
   return LogIndex(QuorumValue(membership, [&](NodeId id) {
     if (id == self_) return own_durable_end.value();
     const Progress* progress = Find(id);

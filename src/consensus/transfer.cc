@@ -2,7 +2,6 @@
 #include <tuple>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/core.h"
 
 namespace metasrv {
@@ -41,10 +40,8 @@ void RaftCore::Handle(const TransferLeadership& transfer) {
     step_.out.transfer_done.push_back({transfer.id, *refused, to});
     return;
   }
-  std::get<Leader>(role_).transfer = RunningTransfer{
-      .id = transfer.id,
-      .to = *to,
-      .deadline = MutantOn(Mutant::kT01) ? Instant::Never() : step_.now + options_.election_timeout_min};
+  std::get<Leader>(role_).transfer =
+      RunningTransfer{.id = transfer.id, .to = *to, .deadline = step_.now + options_.election_timeout_min};
   Trace(TraceKind::kTransferStarted, hard_state_.term.value(), to->value());
   AdvanceTransfer();
 }
@@ -93,7 +90,7 @@ void RaftCore::AdvanceTransfer() {
   if (progress->match_end() < log_.end()) return;
   // From now on the target's election may begin at any time: no promise to this leader holds any more.
   leader.sent_timeout_now = true;
-  if (!MutantOn(Mutant::kQ05)) DropLease(LeaseEnd::kTransfer);
+  DropLease(LeaseEnd::kTransfer);
   leader.transfer->told = true;
   SendNow(leader.transfer->to, TimeoutNow{.term = hard_state_.term});
 }

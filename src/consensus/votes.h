@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <map>
 
 #include "consensus/membership.h"
@@ -18,7 +17,6 @@ class Votes {
  private:
   friend class StateDigest;  // names every member, for the exhaustive test
   std::map<NodeId, bool> answers_;
-  std::size_t grant_count_ = 0;
 };
 
 }  // namespace metasrv

@@ -1,28 +1,21 @@
 #include "ctl/backup_file.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
-#include <filesystem>
-#include <fstream>
 #include <utility>
 #include <vector>
 
 #include "common/space_text.h"
 #include "ctl/packing.h"
 #include "ctl/text_encoding.h"
+#include "io/files.h"
 
 namespace metasrv::ctl {
-namespace fs = std::filesystem;
 namespace {
 
 using Status = std::expected<void, std::string>;
+using OpenedSink = std::expected<std::unique_ptr<ByteSink>, std::string>;
 
 constexpr std::size_t kBlockBytes = std::size_t{256} * 1024;
 // After a line larger than this the room for it is given back.
@@ -33,20 +26,21 @@ constexpr std::uint64_t kMemoryPerObject = 256;
 // The program and its stores.
 constexpr std::uint64_t kMemoryBesideALine = std::uint64_t{256} << 20U;
 constexpr std::string_view kBlanks = " \t\r";
+constexpr const char* kDraftSuffix = ".partial";
+// Linux follows no longer chain of symbolic links.
+constexpr int kLinksMax = 40;
 
-std::unexpected<std::string> Errno(const std::string& what) {
-  return std::unexpected("can not " + what + ": " + std::strerror(errno));
+std::unexpected<std::string> CanNot(const std::string& what, const io::Error& error) {
+  return std::unexpected("can not " + what + ": " + std::strerror(error.code));
 }
 
-// After a write of `bytes` to the file `name`, which is called `shown`, has failed.
-std::unexpected<std::string> NotWritten(const std::string& shown, const std::string& name, std::size_t bytes) {
-  const int reason = errno;
-  std::string text = "can not write to " + shown + (reason != 0 ? std::string(": ") + std::strerror(reason) : "");
-  if (reason != ENOSPC && reason != EDQUOT) return std::unexpected(std::move(text));
-  std::error_code unknown;
-  const fs::space_info space = fs::space(name, unknown);
-  return std::unexpected(text + "; " +
-                         DescribeFullDisk(name, unknown ? std::nullopt : std::optional(space.available), bytes) +
+// After a write of `bytes` to the file `name`, which is called `shown`, has failed with the errno `code`.
+std::unexpected<std::string> NotWritten(io::FileSystem& files, int code, const std::string& shown,
+                                        const std::string& name, std::size_t bytes) {
+  std::string text = "can not write to " + shown + (code != 0 ? std::string(": ") + std::strerror(code) : "");
+  if (code != ENOSPC && code != EDQUOT) return std::unexpected(std::move(text));
+  const auto free = files.FreeBytes(name);
+  return std::unexpected(text + "; " + DescribeFullDisk(name, free ? std::optional(*free) : std::nullopt, bytes) +
                          ", or export to another disk");
 }
 
@@ -56,19 +50,35 @@ std::uint64_t MemoryForALine(const client::MemoryLimit& limit) {
 
 class StreamSource final : public ByteSource {
  public:
-  StreamSource(std::istream* stream, std::unique_ptr<std::istream> owned, std::string name,
-               std::shared_ptr<std::uint64_t> bytes_read)
-      : stream_(stream), owned_(std::move(owned)), name_(std::move(name)), bytes_read_(std::move(bytes_read)) {}
+  StreamSource(std::istream& stream, std::string name, std::shared_ptr<std::uint64_t> bytes_read)
+      : stream_(stream), name_(std::move(name)), bytes_read_(std::move(bytes_read)) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
-    const auto count = ReadSome(*stream_, to, name_);
+    const auto count = ReadSome(stream_, to, name_);
     *bytes_read_ += count.value_or(0);
     return count;
   }
 
  private:
-  std::istream* stream_;
-  std::unique_ptr<std::istream> owned_;
+  std::istream& stream_;
+  std::string name_;
+  std::shared_ptr<std::uint64_t> bytes_read_;
+};
+
+class FileSource final : public ByteSource {
+ public:
+  FileSource(std::unique_ptr<io::File> file, std::string name, std::shared_ptr<std::uint64_t> bytes_read)
+      : file_(std::move(file)), name_(std::move(name)), bytes_read_(std::move(bytes_read)) {}
+
+  std::expected<std::size_t, std::string> Read(std::span<char> to) override {
+    const auto count = file_->ReadSome(*bytes_read_, to);
+    if (!count) return CanNot("read " + name_, count.error());
+    *bytes_read_ += *count;
+    return *count;
+  }
+
+ private:
+  std::unique_ptr<io::File> file_;
   std::string name_;
   std::shared_ptr<std::uint64_t> bytes_read_;
 };
@@ -95,7 +105,7 @@ class RewoundSource final : public ByteSource {
 
 class StreamSink final : public ByteSink {
  public:
-  explicit StreamSink(std::ostream& stream) : stream_(stream) {}
+  StreamSink(io::FileSystem& files, std::ostream& stream) : files_(files), stream_(stream) {}
   Status Write(std::string_view bytes) override {
     errno = 0;
     stream_.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
@@ -109,172 +119,178 @@ class StreamSink final : public ByteSink {
 
  private:
   [[nodiscard]] Status Outcome(std::size_t bytes) const {
-    return stream_ ? Status() : NotWritten("standard output", "/dev/stdout", bytes);
+    return stream_ ? Status() : NotWritten(files_, errno, "standard output", "/dev/stdout", bytes);
   }
 
+  io::FileSystem& files_;
   std::ostream& stream_;
 };
 
-Status WriteAll(int fd, std::string_view bytes, const std::string& name) {
-  while (!bytes.empty()) {
-    const ssize_t written = write(fd, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return NotWritten(name, name, bytes.size());
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return {};
-}
-
-// What is there, written as it is.
+// Writes to an open file, pipe or device.
 class DirectSink final : public ByteSink {
  public:
-  DirectSink(int fd, std::string name) : fd_(fd), name_(std::move(name)) {}
-  ~DirectSink() override { close(fd_); }
-  DirectSink(const DirectSink&) = delete;
-  DirectSink& operator=(const DirectSink&) = delete;
+  DirectSink(io::FileSystem& files, std::unique_ptr<io::File> file, std::string name)
+      : files_(files), file_(std::move(file)), name_(std::move(name)) {}
 
-  Status Write(std::string_view bytes) override { return WriteAll(fd_, bytes, name_); }
+  Status Write(std::string_view bytes) override {
+    const auto written = io::WriteAll(*file_, size_, bytes);
+    if (!written) return NotWritten(files_, written.error().code, name_, name_, bytes.size());
+    size_ += bytes.size();
+    return {};
+  }
   Status Finish() override {
-    const bool is_durable = fsync(fd_) == 0 || errno == EINVAL || errno == EROFS;  // pipes and devices have no disk
-    return is_durable ? Status() : NotWritten(name_, name_, 1);
+    const auto synced = file_->Sync();
+    if (synced || synced.error().code == EINVAL || synced.error().code == EROFS) return {};  // a pipe or a device
+    return NotWritten(files_, synced.error().code, name_, name_, 1);
   }
 
- private:
-  int fd_;
-  std::string name_;
-};
+  [[nodiscard]] io::File& file() { return *file_; }
 
-// Whether no other export has the file, and none has given it another name since it was opened.
-bool IsMine(int fd, const std::string& name) {
-  if (flock(fd, LOCK_EX | LOCK_NB) != 0) return false;
-  struct stat opened {};
-  struct stat named {};
-  return fstat(fd, &opened) == 0 && stat(name.c_str(), &named) == 0 && opened.st_ino == named.st_ino;
-}
+ private:
+  io::FileSystem& files_;
+  const std::unique_ptr<io::File> file_;
+  const std::string name_;
+  std::uint64_t size_ = 0;
+};
 
 std::unexpected<std::string> Busy(const std::string& db) {
   return std::unexpected("another export is writing to " + db);
 }
 
-// Opens an existing file to write it anew, or a pipe or device.
-std::expected<std::unique_ptr<ByteSink>, std::string> OpenDirectly(const std::string& name) {
-  const int fd = open(name.c_str(), O_WRONLY | O_CLOEXEC);
-  if (fd < 0) return Errno("write to " + name);
-  auto sink = std::make_unique<DirectSink>(fd, name);
-  std::error_code unknown;
-  if (!fs::is_regular_file(name, unknown)) return sink;
-  if (!IsMine(fd, name)) return Busy(name);
-  if (ftruncate(fd, 0) != 0) return Errno("write to " + name);
-  return sink;
+// Locks `file` against other exports to `db`. Fails also when one of them has renamed it since it was opened as `name`.
+Status Claim(io::File& file, const std::string& name, const std::string& db) {
+  auto is_mine = file.TryLock(io::LockKind::kOpenFile);
+  if (is_mine.value_or(false)) is_mine = file.IsAt(name);
+  if (!is_mine) return CanNot("lock " + name, is_mine.error());
+  return *is_mine ? Status() : Busy(db);
+}
+
+OpenedSink OpenDevice(io::FileSystem& files, const std::string& name) {
+  auto file = files.Open(name, {.write = true, .sequential = true});
+  if (!file) return CanNot("write to " + name, file.error());
+  return std::make_unique<DirectSink>(files, *std::move(file), name);
+}
+
+// Empties an existing file, but only once it is locked.
+OpenedSink OpenInPlace(io::FileSystem& files, const std::string& name) {
+  auto file = files.Open(name, {.write = true, .sequential = true});
+  if (!file) return CanNot("write to " + name, file.error());
+  if (auto claimed = Claim(**file, name, name); !claimed) return std::unexpected(claimed.error());
+  const auto emptied = files.Open(name, {.write = true, .truncate = true, .sequential = true});
+  if (!emptied) return CanNot("write to " + name, emptied.error());
+  return std::make_unique<DirectSink>(files, *std::move(file), name);
+}
+
+// Errors of rename(2) that say that the target cannot be replaced: it is a mount of its own in a container, or it
+// belongs to another user in /tmp, or the file system has no rename. After any other error the old file stays.
+bool ForbidsReplacing(int code) {
+  return code == EBUSY || code == EXDEV || code == EPERM || code == EACCES || code == EEXIST || code == ENOSYS ||
+         code == EOPNOTSUPP;
 }
 
 // A file under a provisional name until it is complete.
-class FileSink final : public ByteSink {
+class DraftSink final : public ByteSink {
  public:
-  FileSink(int fd, std::string draft, std::string name) : fd_(fd), draft_(std::move(draft)), name_(std::move(name)) {}
-  ~FileSink() override { close(fd_); }
-  FileSink(const FileSink&) = delete;
-  FileSink& operator=(const FileSink&) = delete;
+  DraftSink(io::FileSystem& files, std::unique_ptr<io::File> file, std::string draft, std::string name)
+      : files_(files), sink_(files, std::move(file), draft), draft_(std::move(draft)), name_(std::move(name)) {}
 
-  Status Write(std::string_view bytes) override { return WriteAll(fd_, bytes, draft_); }
+  Status Write(std::string_view bytes) override { return sink_.Write(bytes); }
   Status Finish() override {
-    if (fsync(fd_) != 0) return NotWritten(draft_, draft_, 1);
-    if (std::rename(draft_.c_str(), name_.c_str()) != 0) return CopyOver();
-    const fs::path parent = fs::path(name_).parent_path();
-    const int directory = open(parent.empty() ? "." : parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (directory < 0) return Errno("open " + parent.string());
-    const bool synced = fsync(directory) == 0;
-    close(directory);
-    return synced ? Status() : Errno("write to " + parent.string());
+    if (const auto synced = sink_.file().Sync(); !synced)
+      return NotWritten(files_, synced.error().code, draft_, draft_, 1);
+    const auto renamed = files_.Rename(draft_, name_);
+    if (renamed) {
+      const auto synced = io::SyncPath(files_, parent_);
+      return synced ? Status() : CanNot("write to " + parent_, synced.error());
+    }
+    const Status copied =
+        ForbidsReplacing(renamed.error().code) ? CopyOver() : CanNot("replace " + name_, renamed.error());
+    if (!copied) return std::unexpected(copied.error() + "; the complete backup is in " + draft_);
+    const auto removed = files_.Remove(draft_);
+    return removed ? Status() : CanNot("remove " + draft_, removed.error());
   }
 
  private:
-  // For a file that nothing may replace: a container has it as a mount of its own, or it is somebody else's in /tmp.
+  // The draft is the only whole backup while the target is overwritten, so its name is made durable first. A directory
+  // that this user may not read cannot be synced.
   Status CopyOver() {
-    const auto failed = [this](const std::string& why) {
-      return std::unexpected(why + "; the complete backup is in " + draft_);
-    };
-    auto target = OpenDirectly(name_);
-    if (!target) return failed(target.error());
-    std::vector<char> piece(kBlockBytes);
-    off_t offset = 0;
-    while (const ssize_t count = pread(fd_, piece.data(), piece.size(), offset)) {
-      if (count < 0) return failed("can not read the draft: " + std::string(std::strerror(errno)));
-      const std::string_view bytes(piece.data(), static_cast<std::size_t>(count));
-      if (auto written = (*target)->Write(bytes); !written) return failed(written.error());
-      offset += count;
+    if (const auto synced = io::SyncPath(files_, parent_); !synced && synced.error().code != EACCES) {
+      return CanNot("write to " + parent_, synced.error());
     }
-    if (auto finished = (*target)->Finish(); !finished) return failed(finished.error());
-    return std::remove(draft_.c_str()) == 0 ? Status() : Errno("remove " + draft_);
+    const auto target = OpenInPlace(files_, name_);
+    if (!target) return std::unexpected(target.error());
+    std::vector<char> block(kBlockBytes);
+    for (std::uint64_t offset = 0;;) {
+      const auto count = sink_.file().ReadSome(offset, block);
+      if (!count) return CanNot("read the draft", count.error());
+      if (*count == 0) return (*target)->Finish();
+      if (auto written = (*target)->Write({block.data(), *count}); !written) return written;
+      offset += *count;
+    }
   }
 
-  int fd_;
-  std::string draft_;
-  std::string name_;
+  io::FileSystem& files_;
+  DirectSink sink_;
+  const std::string draft_;
+  const std::string name_;
+  const std::string parent_ = io::ParentOf(name_);
 };
 
 // Where a name leads to when it is a link, so that the link stays, also one to a file that does not exist yet.
-// Requires: the links do not lead in a circle.
-std::string Resolved(fs::path name) {
-  std::error_code error;
-  while (fs::is_symlink(name, error)) name = name.parent_path() / fs::read_symlink(name, error);
-  return name.string();
-}
-
-// Whether files can get and change their names beside `name`.
-bool CanHaveDrafts(const std::string& name) {
-  const std::string directory = fs::path(name).parent_path().string();
-  return faccessat(AT_FDCWD, directory.empty() ? "." : directory.c_str(), W_OK | X_OK, AT_EACCESS) == 0;
-}
-
-// Removes what a failed export left: whoever may read that, or has it open, is not to read the next one.
-Status RemoveLeftover(const std::string& draft, const std::string& db) {
-  const int fd = open(draft.c_str(), O_WRONLY | O_CLOEXEC);
-  if (fd < 0) return errno == ENOENT ? Status() : Errno("write to " + draft);
-  const bool is_mine = IsMine(fd, draft);
-  const bool removed = is_mine && unlink(draft.c_str()) == 0;
-  close(fd);
-  if (!is_mine) return Busy(db);
-  return removed ? Status() : Errno("remove " + draft);
-}
-
-// Gives a file the mode, and where the user may set them the group and the owner, of the one that it will replace.
-Status TakeAccessOf(const struct stat& old, int fd, const std::string& draft) {
-  constexpr auto kSame = static_cast<uid_t>(-1);
-  mode_t mode = old.st_mode & (S_IRWXU | S_IRWXG | S_IRWXO);
-  const bool has_group = fchown(fd, old.st_uid, old.st_gid) == 0 || fchown(fd, kSame, old.st_gid) == 0;
-  // Another group gets what everybody has.
-  if (!has_group) mode &= S_IRWXU | S_IRWXO | (mode & S_IRWXO) << 3U;
-  return fchmod(fd, mode) == 0 ? Status() : Errno("set the mode of " + draft);
-}
-
-std::expected<std::unique_ptr<ByteSink>, std::string> OpenSink(const std::string& db, std::string* partial_name) {
-  std::error_code error;
-  const fs::file_status status = fs::status(db, error);
-  if (!fs::status_known(status)) return std::unexpected("can not write to " + db + ": " + error.message());
-  if (fs::exists(status) && !fs::is_regular_file(status)) return OpenDirectly(db);
-  const std::string name = Resolved(db);
-  if (fs::exists(status) && !CanHaveDrafts(name)) {
-    *partial_name = name;
-    return OpenDirectly(name);
+io::Result<std::string> Resolve(io::FileSystem& files, std::string name) {
+  for (int links = 0; links <= kLinksMax; ++links) {
+    const auto info = files.Stat(name, io::Links::kDoNotFollow);
+    if (!info) return std::unexpected(info.error());
+    if (info->kind != io::FileKind::kLink) return name;
+    const auto target = files.ReadLink(name);
+    if (!target) return target;
+    name = (target->starts_with('/') ? "" : name.substr(0, name.rfind('/') + 1)) + *target;
   }
-  *partial_name = name + ".partial";
-  if (auto removed = RemoveLeftover(*partial_name, db); !removed) return std::unexpected(removed.error());
-  struct stat old {};
-  const bool replaces = stat(name.c_str(), &old) == 0;
-  const int fd = open(partial_name->c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, replaces ? 0600 : 0666);
-  if (fd < 0 && errno == EEXIST) return Busy(db);
-  if (fd < 0) return NotWritten(*partial_name, fs::path(name).parent_path().string(), kBlockBytes);
-  auto sink = std::make_unique<FileSink>(fd, *partial_name, name);
-  if (!IsMine(fd, *partial_name)) return Busy(db);
-  if (!replaces) return sink;
-  if (auto taken = TakeAccessOf(old, fd, *partial_name); !taken) return std::unexpected(taken.error());
-  return sink;
+  return io::FailedCall(ELOOP, "resolve", name);
+}
+
+// Removes what a failed export left: a user who may read that file, or has it open, must not read the next backup.
+Status RemoveLeftover(io::FileSystem& files, const std::string& draft, const std::string& db) {
+  const auto file = files.Open(draft, {.write = true, .sequential = true});
+  if (!file)
+    return file.error().kind == io::ErrorKind::kNotFound ? Status() : CanNot("write to " + draft, file.error());
+  if (auto claimed = Claim(**file, draft, db); !claimed) return claimed;
+  const auto removed = files.Remove(draft);
+  return removed ? Status() : CanNot("remove " + draft, removed.error());
+}
+
+// `name`: where `db` leads to. `replaces`: a file is there.
+OpenedSink OpenDraft(io::FileSystem& files, const std::string& db, const std::string& name, bool replaces) {
+  const std::string draft = name + kDraftSuffix;
+  if (auto removed = RemoveLeftover(files, draft, db); !removed) return std::unexpected(removed.error());
+  auto file =
+      files.Open(draft, {.write = true, .create = true, .exclusive = true, .permissions = replaces ? 0600U : 0666U});
+  if (!file && file.error().code == EEXIST) return Busy(db);
+  if (!file) return NotWritten(files, file.error().code, draft, io::ParentOf(name), kBlockBytes);
+  if (auto claimed = Claim(**file, draft, db); !claimed) return std::unexpected(claimed.error());
+  if (replaces) {
+    if (auto copied = (*file)->CopyAccessFrom(name); !copied) return CanNot("set the mode of " + draft, copied.error());
+  }
+  return std::make_unique<DraftSink>(files, *std::move(file), draft, name);
+}
+
+OpenedSink OpenSink(io::FileSystem& files, const std::string& db, std::string* partial_name) {
+  const auto info = files.Stat(db, io::Links::kFollow);
+  if (!info) return CanNot("write to " + db, info.error());
+  const bool replaces = info->kind == io::FileKind::kFile;
+  if (!replaces && info->kind != io::FileKind::kAbsent) return OpenDevice(files, db);
+  const auto name = Resolve(files, db);
+  if (!name) return CanNot("write to " + db, name.error());
+  const auto has_draft = replaces ? files.MayCreateIn(io::ParentOf(*name)) : true;
+  if (!has_draft) return CanNot("write to " + db, has_draft.error());
+  *partial_name = *has_draft ? *name + kDraftSuffix : *name;
+  return *has_draft ? OpenDraft(files, db, *name, replaces) : OpenInPlace(files, *name);
 }
 
 }  // namespace
 
-std::expected<std::unique_ptr<BackupReader>, std::string> BackupReader::Open(const std::string& db,
+std::expected<std::unique_ptr<BackupReader>, std::string> BackupReader::Open(io::FileSystem& files,
+                                                                             const std::string& db,
                                                                              std::istream& otherwise,
                                                                              std::size_t line_bytes_max,
                                                                              const client::SystemMemory& memory) {
@@ -282,17 +298,17 @@ std::expected<std::unique_ptr<BackupReader>, std::string> BackupReader::Open(con
   reader->name_ = db.empty() ? "<stdin>" : db;
   reader->line_bytes_max_ = line_bytes_max;
   reader->memory_ = memory.limit.value_or(client::MemoryLimit{memory.ram_bytes, "RAM"});
-  std::unique_ptr<std::istream> file;
-  if (!db.empty()) {
-    file = std::make_unique<std::ifstream>(db, std::ios::binary);
-    if (!*file) return Errno("open " + db);
-    std::error_code unknown;
-    const std::uint64_t size = fs::file_size(db, unknown);
-    if (!unknown) reader->bytes_total_ = size;
+  std::unique_ptr<ByteSource> source;
+  if (db.empty()) {
+    source = std::make_unique<StreamSource>(otherwise, reader->name_, reader->bytes_read_);
+  } else {
+    auto file = files.Open(db, {.sequential = true});
+    if (!file) return CanNot("open " + db, file.error());
+    // Only the progress display uses the size.
+    const auto info = files.Stat(db, io::Links::kFollow);
+    if (info && info->kind == io::FileKind::kFile) reader->bytes_total_ = info->size;
+    source = std::make_unique<FileSource>(*std::move(file), db, reader->bytes_read_);
   }
-  std::istream* stream = file ? file.get() : &otherwise;
-  std::unique_ptr<ByteSource> source =
-      std::make_unique<StreamSource>(stream, std::move(file), reader->name_, reader->bytes_read_);
   auto first = ReadFirst(*source, kMagicBytes);
   if (!first) return std::unexpected(first.error());
   const Packing packing = PackingOfContent(*first);
@@ -396,17 +412,27 @@ std::expected<std::optional<std::string_view>, std::string> BackupReader::NextLi
   }
 }
 
-std::expected<std::unique_ptr<BackupWriter>, std::string> BackupWriter::Open(const std::string& db,
+std::expected<std::unique_ptr<BackupWriter>, std::string> BackupWriter::Open(io::FileSystem& files,
+                                                                             const std::string& db,
                                                                              std::ostream& otherwise) {
   std::unique_ptr<BackupWriter> writer(new BackupWriter);
   if (db.empty()) {
-    writer->sink_ = std::make_unique<StreamSink>(otherwise);
+    writer->sink_ = std::make_unique<StreamSink>(files, otherwise);
     return writer;
   }
-  auto sink = OpenSink(db, &writer->partial_name_);
+  auto sink = OpenSink(files, db, &writer->partial_name_);
   if (!sink) return std::unexpected(sink.error());
   writer->sink_ = Pack(PackingOfName(db), *std::move(sink));
   return writer;
+}
+
+// Open reports the errors.
+bool BackupWriter::EmptiesAtOnce(io::FileSystem& files, const std::string& db) {
+  if (db.empty()) return false;
+  const auto info = files.Stat(db, io::Links::kFollow);
+  if (!info || info->kind != io::FileKind::kFile) return false;
+  const auto name = Resolve(files, db);
+  return name && !files.MayCreateIn(io::ParentOf(*name)).value_or(true);
 }
 
 BackupWriter::~BackupWriter() {

@@ -14,6 +14,7 @@
 #include "backup/parse.h"
 #include "client/memory_limit.h"
 #include "ctl/byte_stream.h"
+#include "io/file_system.h"
 
 namespace metasrv::ctl {
 
@@ -22,11 +23,12 @@ namespace metasrv::ctl {
 // none. Holds one line and one block at a time.
 class BackupReader {
  public:
-  // `db`: the file; empty: `otherwise`, which must outlive the reader. A line whose decoding would not
+  // `db`: the file; empty: `otherwise`. It and `files` outlive the reader. A line whose decoding would not
   // fit into `memory` is refused while it is read.
   // Errors: it can not be opened or read; a file named ".zst" or ".gz" holds something else.
   [[nodiscard]] static std::expected<std::unique_ptr<BackupReader>, std::string> Open(
-      const std::string& db, std::istream& otherwise, std::size_t line_bytes_max = backup::kLineBytesMax,
+      io::FileSystem& files, const std::string& db, std::istream& otherwise,
+      std::size_t line_bytes_max = backup::kLineBytesMax,
       const client::SystemMemory& memory = client::ReadSystemMemory());
 
   // The next line without "\n", valid until the next call; none at the end.
@@ -76,9 +78,12 @@ class BackupReader {
 // directory takes no other.
 class BackupWriter {
  public:
-  // `db`: the file; empty: `otherwise`, which gets plain text and must outlive the writer.
-  [[nodiscard]] static std::expected<std::unique_ptr<BackupWriter>, std::string> Open(const std::string& db,
+  // `db`: the file; empty: `otherwise`, which gets plain text. It and `files` outlive the writer.
+  [[nodiscard]] static std::expected<std::unique_ptr<BackupWriter>, std::string> Open(io::FileSystem& files,
+                                                                                      const std::string& db,
                                                                                       std::ostream& otherwise);
+  // Whether Open would empty the file `db`, because its directory takes no other.
+  [[nodiscard]] static bool EmptiesAtOnce(io::FileSystem& files, const std::string& db);
   // Without Finish(): hands over the lines so far.
   ~BackupWriter();
   BackupWriter(const BackupWriter&) = delete;

@@ -65,6 +65,34 @@ CommandResult Execute(const UpsertCommand& command, const Terminal& terminal) {
   return {};
 }
 
+CommandResult Execute(const ListCommand& command, const Terminal& terminal) {
+  auto client = Announce(command.grpc_address, terminal);
+  if (!client) return std::unexpected(client.error());
+  return (*client)->List(command.prefix, [&](const meta::StreamItem& item) -> CommandResult {
+    std::optional<std::string> text;
+    if (command.decode) text = ReadableValueText(item.key(), item.value().data());
+    terminal.out << (command.json ? ListItemJson(item, text) : item.key() + "\n");
+    if (text && !command.json) terminal.out << "    value: " << *text << "\n";
+    if (!terminal.out) return std::unexpected("can not write to standard output");
+    return {};
+  });
+}
+
+CommandResult Execute(const DeleteCommand& command, const Terminal& terminal) {
+  auto client = Announce(command.grpc_address, terminal);
+  if (!client) return std::unexpected(client.error());
+  const auto previous = (*client)->Delete(command.key);
+  if (!previous) return std::unexpected(previous.error());
+  if (command.json) {
+    terminal.out << DeleteJson(*previous);
+  } else if (*previous) {
+    terminal.out << "deleted " << QuotedText(command.key) << " (seq " << (*previous)->seq() << ")\n";
+  } else {
+    terminal.out << "nothing deleted: " << QuotedText(command.key) << " does not exist\n";
+  }
+  return {};
+}
+
 CommandResult Execute(const WatchCommand& command, const Terminal& terminal) {
   auto client = Announce(command.grpc_address, terminal);
   if (!client) return std::unexpected(client.error());

@@ -18,12 +18,18 @@ namespace {
 constexpr const char* kGrpcDefault = "127.0.0.1:9191";
 constexpr const char* kAdminDefault = "127.0.0.1:28002";
 constexpr const char* kInputFile = "File to read, also .zst and .gz; standard input when empty";
+constexpr const char* kArchiveUrl = "URL of the archive, as in backup.url: s3://bucket/prefix or file:///directory";
+const std::string kPointHelp = ": a log index, or a time such as '2026-12-24 13:05' or '10m ago'";
+constexpr const char* kSeqBumpDefault = "1000000000000";
 constexpr const char* kSnapshotAdminDefault = "127.0.0.1:28101";  // differs upstream, too (metactl.md §2)
 
 // What ends up in a field that holds text only. Values and names of files may be any bytes.
 std::string TextOnly(const std::string& text) {
   return IsUtf8(text) ? "" : "this is not UTF-8; is the terminal set to another encoding?";
 }
+
+// An unset shell variable must not select another source.
+std::string NotEmpty(const std::string& text) { return text.empty() ? "the value is empty" : ""; }
 
 std::string VersionLine() {
   return std::string("databend-metactl v") + kProductVersion + "-" + kGitSha + "-simd(" + kCompiler + "-" + kBuildTime +
@@ -52,6 +58,8 @@ class Parser {
     DeclareGlobalOptions();
     DeclareClientCommands();
     DeclareBackupCommands();
+    DeclareArchiveCommands();
+    DeclareHistoryCommands();
     DeclareAdminCommands();
     DeclareTools();
   }
@@ -105,10 +113,19 @@ class Parser {
     AddGrpcAddress(get);
     get->app->add_option("--key", get->command.key, "Key to read")->required()->check(TextOnly);
     get->app->add_flag("--decode", get->command.decode, "Print what Databend has stored there as text");
+    auto* at = get->app->add_option("--at", get->command.at, "Read the past" + kPointHelp);
+    for (CLI::Option* option : AddTimeline(get->app, get->command.source)) option->needs(at);
     auto* upsert = Subcommand("upsert", "Write one key", UpsertCommand{});
     AddGrpcAddress(upsert);
     upsert->app->add_option("--key", upsert->command.key, "Key to write")->required()->check(TextOnly);
     upsert->app->add_option("--value", upsert->command.value, "Value, as text")->required();
+    auto* list = Subcommand("list", "Print the keys that begin with a prefix", ListCommand{});
+    AddGrpcAddress(list);
+    list->app->add_option("--prefix", list->command.prefix, "Beginning of the keys")->required()->check(TextOnly);
+    list->app->add_flag("--decode", list->command.decode, "Also print what Databend stores as text");
+    auto* remove = Subcommand("delete", "Delete one key", DeleteCommand{});
+    AddGrpcAddress(remove);
+    remove->app->add_option("--key", remove->command.key, "Key to delete")->required()->check(TextOnly);
     auto* watch = Subcommand("watch", "Print the changes below a prefix as they happen", WatchCommand{});
     AddGrpcAddress(watch);
     watch->app->add_option("--prefix", watch->command.prefix, "Directory to watch")->required()->check(TextOnly);
@@ -120,7 +137,8 @@ class Parser {
   }
 
   void DeclareBackupCommands() {
-    auto* backup = Subcommand("export", "Write a backup of a running node or of a directory", ExportCommand{});
+    auto* backup = Subcommand("export", "Write a backup of a running node, a directory, or a point of an archive",
+                              ExportCommand{});
     AddGrpcAddress(backup);
     backup->app->add_option("--raft-dir", backup->command.raft_dir, "Data directory of a stopped node");
     backup->app->add_option("--chunk-size", backup->command.chunk_size, "Lines per message from a running node")
@@ -129,6 +147,16 @@ class Parser {
                             "File to write, packed when named .zst or .gz; standard output when empty");
     backup->app->add_option("--id", backup->command.id, "Node id for a directory that has none")
         ->transform(usage::Decimal());
+    auto* strict = backup->app->add_flag("--require-confirmed", backup->command.require_confirmed,
+                                         "Fail unless a leader confirms that the node has every acknowledged write");
+    strict->excludes("--raft-dir");
+    backup->app
+        ->add_flag("--allow-stale", backup->command.allow_stale,
+                   "Export a node that is in no cluster, and replace a newer backup")
+        ->excludes(strict);
+    auto* from = AddArchivePoint(backup->app, backup->command.from, "the directory of --db, $TMPDIR or /var/tmp");
+    from->excludes("--grpc-api-address", "--raft-dir", "--chunk-size", "--id", "--require-confirmed", "--allow-stale");
+    backup->app->get_option("--output")->needs(from);
     auto* import = Subcommand("import", "Replace a data directory by a backup", ImportCommand{});
     import->app->add_option("--raft-dir", import->command.raft_dir, "Data directory to replace")->required();
     import->app->add_option("--db", import->command.db, kInputFile);
@@ -145,8 +173,8 @@ class Parser {
   }
 
   void DeclareRestore() {
-    auto* restore =
-        Subcommand("restore", "Make a new cluster of a backup: its members' data directories", RestoreCommand{});
+    auto* restore = Subcommand("restore", "Make a new cluster of a backup or an archive: its members' data directories",
+                               RestoreCommand{});
     restore->app->add_option("--db", restore->command.db, kInputFile);
     AddPeers(restore->app->add_option("--initial-cluster", restore->command.initial_cluster)->required());
     auto* places = restore->app->add_option_group("directories");
@@ -158,6 +186,100 @@ class Parser {
                        "Where every member gets a directory, meta<id>");
     places->require_option(1);
     restore->app->add_flag("--overwrite", restore->command.overwrite, "Replace the data that is in the directories");
+    restore->app->add_flag("--allow-incomplete", restore->command.allow_incomplete,
+                           "Restore a backup that is cut short or holds nothing");
+    restore->app
+        ->add_option("--bump-seq", restore->command.bump_seq,
+                     "Continue the seq this far above the backup's, so that new tables get unused ids")
+        ->expected(0, 1)
+        ->default_str(kSeqBumpDefault)
+        ->transform(usage::Decimal());
+    AddArchivePoint(restore->app, restore->command.from, "the directory of the first member")
+        ->excludes("--db", "--allow-incomplete");
+    AddOutput(restore);
+  }
+
+  void DeclareArchiveCommands() {
+    CLI::App* group = app_.add_subcommand("backup", "Inspect the archive that a cluster writes")->require_subcommand(1);
+    auto* status =
+        Subcommand("status", "Print what can be restored; needs no cluster and no key", BackupStatusCommand{}, group);
+    status->app->add_option("URL", status->command.url, kArchiveUrl)->required();
+    AddOutput(status);
+    auto* verify =
+        Subcommand("verify", "Replay the archive and compare its state hashes", BackupVerifyCommand{}, group);
+    verify->app->add_option("URL", verify->command.from.url, kArchiveUrl)->required();
+    AddReplayOptions(verify->app, verify->command.from, "$TMPDIR or /var/tmp");
+    AddOutput(verify);
+  }
+
+  void DeclareHistoryCommands() {
+    auto* history = Subcommand("history", "Print each change of a key or a prefix, with its origin", HistoryCommand{});
+    auto* keys = history->app->add_option_group("keys")->require_option(1);
+    keys->add_option("KEY,--key", history->command.key, "Key to follow")->check(TextOnly);
+    keys->add_option("--prefix", history->command.prefix, "Follow all keys that begin with this")->check(TextOnly);
+    history->app->add_option("--since", history->command.since, "First entry" + kPointHelp);
+    history->app->add_option("--until", history->command.until, "Last entry" + kPointHelp);
+    AddTimeline(history->app, history->command.source);
+    AddOutput(history);
+    auto* diff = Subcommand("diff", "Print the keys that differ between two points of the past", DiffCommand{});
+    diff->app->add_option("--from", diff->command.from, "The old state" + kPointHelp)->required();
+    diff->app->add_option("--to", diff->command.to, "The new state, likewise; by default the end");
+    diff->app->add_option("--prefix", diff->command.prefix, "Only keys that begin with this")->check(TextOnly);
+    AddTimeline(diff->app, diff->command.source);
+    AddOutput(diff);
+    DeclareUndo();
+  }
+
+  void DeclareUndo() {
+    auto* undo = Subcommand("undo", "Revert one log entry in the live cluster", UndoCommand{});
+    undo->app->add_option("INDEX", undo->command.index, "Log index, as `history` prints it")
+        ->required()
+        ->transform(usage::Decimal());
+    undo->app->add_flag("--apply", undo->command.apply, "Carry the plan out; without it, only print it");
+    undo->app->add_flag("--in-steps", undo->command.in_steps, "Use several transactions; can be resumed, not atomic");
+    undo->app->add_flag("--any-cluster", undo->command.any_cluster, "Do not check that the history is this cluster's");
+    AddTimeline(undo->app, undo->command.source);
+    AddGrpcAddress(undo);
+  }
+
+  static std::vector<CLI::Option*> AddTimeline(CLI::App* app, TimelineSource& source) {
+    auto* archive = app->add_option("--archive", source.archive.url, kArchiveUrl)->check(NotEmpty);
+    auto* db = app->add_option("--db", source.db, "Backup file to read instead, as far as its log reaches");
+    db->check(NotEmpty)->excludes(archive);
+    std::vector<CLI::Option*> options = AddReplayOptions(app, source.archive, "$TMPDIR or /var/tmp");
+    options.insert(options.end(),
+                   {archive, db, AddIgnoreStateHash(app, source.archive),
+                    app->add_flag("--show-secrets", source.show_secrets, "Also print the stored bytes of each value")});
+    return options;
+  }
+
+  static CLI::Option* AddIgnoreStateHash(CLI::App* app, ArchiveSource& source) {
+    return app->add_flag("--ignore-state-hash", source.ignore_state_hash,
+                         "Accept a replay that misses the last recorded hash");
+  }
+
+  // Returns --from.
+  static CLI::Option* AddArchivePoint(CLI::App* app, ArchiveSource& source, const std::string& temp_dir) {
+    auto* from = app->add_option("--from", source.url, kArchiveUrl)->check(NotEmpty);
+    auto* time = app->add_option("--to-time", source.to_time,
+                                 "Replay up to this time: RFC 3339, '2026-12-24 13:05' (local time), or '10m ago'");
+    time->check(NotEmpty)->needs(from);
+    app->add_option("--to-index", source.to_index, "Replay up to this log entry; without a target, to the end")
+        ->transform(usage::Decimal())
+        ->needs(from)
+        ->excludes(time);
+    for (CLI::Option* option : AddReplayOptions(app, source, temp_dir)) option->needs(from);
+    AddIgnoreStateHash(app, source)->needs(from);
+    return from;
+  }
+
+  static std::vector<CLI::Option*> AddReplayOptions(CLI::App* app, ArchiveSource& source, const std::string& temp_dir) {
+    return {app->add_option("--history", source.history, "Read only this history, as `backup status` names it")
+                ->check(NotEmpty),
+            app->add_option("--key-file", source.key_file, "Key of an encrypted archive, as in backup.key_file")
+                ->check(NotEmpty),
+            app->add_option("--temp-dir", source.temp_dir, "Directory for the temporary state; by default " + temp_dir)
+                ->check(NotEmpty)};
   }
 
   void DeclareFilter() {
@@ -202,6 +324,10 @@ class Parser {
     AddAdminAddress(Subcommand("list-features", "Print the features and which are on", ListFeaturesCommand{}),
                     kAdminDefault);
     AddAdminAddress(Subcommand("metrics", "Print the metrics of a node", MetricsCommand{}), kAdminDefault);
+    auto* top =
+        Subcommand("top", "Show the cluster's busiest calls, keys and clients of the last minute", TopCommand{});
+    AddAdminAddress(top, kAdminDefault);
+    top->app->add_flag("--once", top->command.once, "Print one report, also in a terminal");
   }
 
   void DeclareConfirmMove() {
@@ -250,8 +376,10 @@ class Parser {
 
   // The returned object lives as long as the parser.
   template <class T>
-  Declared<T>* Subcommand(const std::string& name, const std::string& description, T defaults) {
-    auto declared = std::make_shared<Declared<T>>(app_.add_subcommand(name, description), std::move(defaults));
+  Declared<T>* Subcommand(const std::string& name, const std::string& description, T defaults,
+                          CLI::App* group = nullptr) {
+    CLI::App& parent = group != nullptr ? *group : app_;
+    auto declared = std::make_shared<Declared<T>>(parent.add_subcommand(name, description), std::move(defaults));
     constexpr bool kCallsNodes = std::is_same_v<T, LuaCommand> || requires { &T::grpc_address; }
     || requires { &T::admin_address; };
     if (kCallsNodes) access_.DeclareOn(*declared->app);

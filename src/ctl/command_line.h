@@ -15,6 +15,24 @@ namespace metasrv::ctl {
 enum class Unmarked : std::uint8_t { kFail, kDrop, kKeep };
 enum class Missing : std::uint8_t { kFail, kWarn };
 
+// An archive, and the point of it to read (metactl.md §4.20).
+struct ArchiveSource {
+  std::string url = {};  // empty: none
+  std::optional<std::string> to_time = {};
+  std::optional<std::uint64_t> to_index = {};
+  std::optional<std::string> history = {};
+  std::optional<std::string> key_file = {};
+  std::optional<std::string> temp_dir = {};
+  bool ignore_state_hash = false;
+};
+
+// Where the commands over a cluster's past read it, and what they show (history.md).
+struct TimelineSource {
+  ArchiveSource archive = {};  // without a point
+  std::string db = {};         // a backup file; empty: none
+  bool show_secrets = false;
+};
+
 // One struct per subcommand (metactl.md §2). An address is "host:port"; of several, separated by commas, the first that
 // answers serves. `json`: results are written as result_json.h says.
 
@@ -27,11 +45,24 @@ struct GetCommand {
   std::string key;
   bool decode = false;  // the value as text instead of the record
   bool json = false;
+  std::optional<std::string> at = {};  // set: from `source` instead of a node
+  TimelineSource source = {};
 };
 struct UpsertCommand {
   std::string grpc_address;
   std::string key;
   std::string value;
+  bool json = false;
+};
+struct ListCommand {
+  std::string grpc_address;
+  std::string prefix;
+  bool decode = false;  // each value as text, too
+  bool json = false;
+};
+struct DeleteCommand {
+  std::string grpc_address;
+  std::string key;
   bool json = false;
 };
 struct WatchCommand {
@@ -55,6 +86,10 @@ struct ExportCommand {
   std::optional<std::uint64_t> chunk_size;
   std::string db;  // file to write; empty: standard output
   std::uint64_t id = 0;
+  bool require_confirmed = false;
+  bool allow_stale = false;
+  ArchiveSource from = {};
+  bool json = false;
 };
 struct ImportCommand {
   std::string raft_dir;
@@ -68,6 +103,42 @@ struct RestoreCommand {
   std::vector<std::string> raft_dirs;        // "<id>=<directory>" of each node to prepare, or ...
   std::optional<std::string> raft_dir_root;  // ... below which every member gets "meta<id>"
   bool overwrite = false;
+  bool allow_incomplete = false;
+  std::optional<std::uint64_t> bump_seq;
+  ArchiveSource from = {};
+  bool json = false;
+};
+struct BackupStatusCommand {
+  std::string url;
+  bool json = false;
+};
+struct BackupVerifyCommand {
+  ArchiveSource from;
+  bool json = false;
+};
+struct HistoryCommand {
+  TimelineSource source;
+  std::optional<std::string> key;  // none: all keys with `prefix`
+  std::string prefix;
+  std::optional<std::string> since;
+  std::optional<std::string> until;
+  bool json = false;
+};
+struct DiffCommand {
+  TimelineSource source;
+  std::string from;
+  std::optional<std::string> to;
+  std::string prefix;
+  bool json = false;
+};
+struct UndoCommand {
+  std::string grpc_address;
+  TimelineSource source;
+  std::uint64_t index = 0;
+  bool apply = false;
+  bool in_steps = false;
+  bool any_cluster = false;
+  bool json = false;
 };
 struct VerifyCommand {
   std::string db;                         // file to read; empty: standard input
@@ -109,6 +180,11 @@ struct MetricsCommand {
   std::string admin_address;
   bool json = false;
 };
+struct TopCommand {
+  std::string admin_address;
+  bool once = false;  // no live view, even in a terminal
+  bool json = false;
+};
 struct BenchConnectionsCommand {
   std::string grpc_address;
   std::uint64_t count = 10'000;
@@ -128,10 +204,11 @@ struct DumpLogCommand {
 };
 
 using Command =
-    std::variant<StatusCommand, GetCommand, UpsertCommand, WatchCommand, MemberListCommand, KeysLayoutCommand,
-                 ExportCommand, ImportCommand, RestoreCommand, VerifyCommand, FilterTenantCommand,
-                 TransferLeaderCommand, TriggerSnapshotCommand, ConfirmMoveCommand, SetFeatureCommand,
-                 ListFeaturesCommand, MetricsCommand, BenchConnectionsCommand, LuaCommand, DumpLogCommand>;
+    std::variant<StatusCommand, ListCommand, DeleteCommand, TopCommand, GetCommand, UpsertCommand, WatchCommand,
+                 MemberListCommand, KeysLayoutCommand, ExportCommand, ImportCommand, RestoreCommand, VerifyCommand,
+                 FilterTenantCommand, TransferLeaderCommand, TriggerSnapshotCommand, ConfirmMoveCommand,
+                 SetFeatureCommand, ListFeaturesCommand, MetricsCommand, BenchConnectionsCommand, LuaCommand,
+                 DumpLogCommand, BackupStatusCommand, BackupVerifyCommand, HistoryCommand, DiffCommand, UndoCommand>;
 
 // The command line asked for a text instead of an action: help, version or a usage error.
 struct Message {

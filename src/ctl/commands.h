@@ -15,6 +15,8 @@ using CommandResult = std::expected<void, std::string>;
 [[nodiscard]] CommandResult Execute(const StatusCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const GetCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const UpsertCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const ListCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const DeleteCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const WatchCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const MemberListCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal);
@@ -25,6 +27,7 @@ using CommandResult = std::expected<void, std::string>;
 [[nodiscard]] CommandResult Execute(const SetFeatureCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const ListFeaturesCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const MetricsCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const TopCommand& command, const Terminal& terminal);
 
 [[nodiscard]] CommandResult Execute(const BenchConnectionsCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const LuaCommand& command, const Terminal& terminal);
@@ -34,7 +37,7 @@ using CommandResult = std::expected<void, std::string>;
 [[nodiscard]] CommandResult Execute(const VerifyCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const FilterTenantCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult RestoreCluster(const RestoreCommand& command, const OpenDirectory& open_directory,
-                                           const Terminal& terminal);
+                                           const ArchiveBackend& archives, const Terminal& terminal);
 [[nodiscard]] CommandResult ExportFromServer(const ExportCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult ExportFromDirectory(const ExportCommand& command, const OpenDirectory& open_directory,
                                                 const Terminal& terminal);

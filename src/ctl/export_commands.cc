@@ -1,17 +1,18 @@
-#include <malloc.h>
 #include <sys/resource.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "backup/coverage.h"
 #include "backup/exporter.h"
 #include "backup/parse.h"
-#include "ctl/backup_file.h"
 #include "ctl/backup_texts.h"
 #include "ctl/commands.h"
+#include "ctl/export_target.h"
 #include "ctl/meta_client.h"
 #include "ctl/probe.h"
 #include "ctl/progress.h"
+#include "sm/mem_store.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::ctl {
@@ -46,6 +47,8 @@ struct DirectorySource {
   std::uint64_t lines_estimate = 0;
 };
 
+DirectorySource EmptySource() { return {{NodeId(0), {}, {}, {}, nullptr, std::make_shared<sm::MemStore>()}}; }
+
 std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory, const ExportCommand& command,
                                                      const Terminal& terminal) {
   auto content = directory.Load();
@@ -62,10 +65,28 @@ std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory
       content->rows_estimate};
 }
 
-// `error`, and where the lines so far are.
-std::unexpected<std::string> Failed(std::string error, const BackupWriter& target) {
-  if (!target.partial_name().empty()) error += "\n\nThe lines so far are in " + target.partial_name() + ".";
-  return std::unexpected(std::move(error));
+// Whether a node ever stored something in `path`. Opening the directory to find out would create it.
+std::expected<bool, std::string> IsDataDirectory(io::FileSystem& files, const std::string& path) {
+  const auto names = files.List(path);
+  if (!names && names.error().kind == io::ErrorKind::kNotFound) return false;
+  if (!names) return std::unexpected(names.error().detail);
+  return std::ranges::any_of(*names, [](const std::string& name) { return name.contains("df_meta"); });
+}
+
+// Null for a directory without data, which stays as it is unless `--id` asks for an id to be stored in it.
+std::expected<std::unique_ptr<OfflineDirectory>, std::string> OpenSource(const ExportCommand& command,
+                                                                         const OpenDirectory& open_directory,
+                                                                         const Terminal& terminal) {
+  const std::string& path = *command.raft_dir;
+  const auto has_data = IsDataDirectory(terminal.files, path);
+  if (!has_data) return std::unexpected(has_data.error());
+  if (!*has_data && !command.db.empty() && !terminal.files.List(path)) {
+    return std::unexpected("the directory '" + path + "' does not exist: is the path right? Nothing was written");
+  }
+  if (!*has_data && command.id == 0) return nullptr;
+  auto directory = open_directory(path);
+  if (!directory) return std::unexpected(directory.error().detail);
+  return *std::move(directory);
 }
 
 void SayOnlineExport(const ExportCommand& command, const Terminal& terminal) {
@@ -80,25 +101,41 @@ void SayOnlineExport(const ExportCommand& command, const Terminal& terminal) {
 void GiveWay() {
   constexpr int kNice = 19;
   static_cast<void>(setpriority(PRIO_PROCESS, 0, kNice));
-  // Each chunk would take its memory from the system and give it back: a third of the processor time that it costs.
-  constexpr int kKeptBytes = 32 << 20;
-  mallopt(M_MMAP_THRESHOLD, kKeptBytes);
-  mallopt(M_TRIM_THRESHOLD, 2 * kKeptBytes);
+}
+
+// Refuses an export that may lack acknowledged writes, or warns of it.
+CommandResult JudgeCoverage(std::string_view coverage, const ExportCommand& command, ExportTarget& target,
+                            const Terminal& terminal) {
+  if (coverage == backup::kCoverageConfirmed) return {};
+  const bool is_outside = coverage == backup::kCoverageNotAMember;
+  const char* why = is_outside         ? " is not a member of a cluster: it is not filled yet, has left, or was removed"
+                    : coverage.empty() ? " runs a version that does not confirm exports"
+                                       : " could not confirm with a leader that it is up to date";
+  const std::string doubt = "the node at " + command.grpc_address + why + ". Its export may lack acknowledged writes";
+  if (command.require_confirmed) return std::unexpected(doubt + ". Export from another node");
+  if (is_outside && !command.allow_stale) {
+    return std::unexpected(doubt + ". Export from another node, or add --allow-stale to take what this one has");
+  }
+  terminal.err << "WARN: " << doubt << "; --require-confirmed makes this an error" << std::endl;
+  target.MarkUnconfirmed();
+  return {};
 }
 
 // Checks each line before it is written.
-CommandResult ReceiveLines(MetaClient& client, const ExportCommand& command, BackupWriter& target,
+CommandResult ReceiveLines(MetaClient& client, const ExportCommand& command, ExportTarget& target,
                            const Terminal& terminal) {
   backup::LineParser parser;
   Progress progress(terminal.watched());
-  return client.Export(command.chunk_size, [&](const std::string& line) -> CommandResult {
-    if (const auto parsed = parser.Parse(line); !parsed) {
+  const auto judge = [&](std::string_view coverage) { return JudgeCoverage(coverage, command, target, terminal); };
+  return client.Export(command.chunk_size, judge, [&](const std::string& line) -> CommandResult {
+    const auto parsed = parser.Parse(line);
+    if (!parsed) {
       terminal.err << "Invalid json string: " << Quoted(line) << "\n              Error: " << parsed.error().reason
                    << std::endl;
       return std::unexpected(parsed.error().reason);
     }
     progress.Advance([] { return std::nullopt; });
-    return target.Write(line);
+    return target.Write(parsed->record, line);
   });
 }
 
@@ -113,43 +150,29 @@ CommandResult ExportFromServer(const ExportCommand& command, const Terminal& ter
   if (!alive) return alive;
   auto client = MetaClient::Connect(command.grpc_address, std::nullopt);
   if (!client) return std::unexpected(client.error());
-  auto target = BackupWriter::Open(command.db, terminal.out);
-  if (!target) return std::unexpected(target.error());
-  if (auto received = ReceiveLines(**client, command, **target, terminal); !received) {
-    return Failed(received.error(), **target);
+  ExportTarget target(command, terminal);
+  if (auto opened = target.Open(); !opened) return opened;
+  if (auto received = ReceiveLines(**client, command, target, terminal); !received) {
+    return target.Failed(received.error());
   }
-  return (*target)->Finish();
+  return target.Finish();
 }
 
 CommandResult ExportFromDirectory(const ExportCommand& command, const OpenDirectory& open_directory,
                                   const Terminal& terminal) {
-  auto directory = open_directory(*command.raft_dir);
-  if (!directory) return std::unexpected(directory.error().detail);
-  if ((*directory)->IsEmpty()) {
-    terminal.err << "WARN: '" << *command.raft_dir << "' holds no data, and so does this backup: is the path right?"
-                 << std::endl;
-  }
+  const auto directory = OpenSource(command, open_directory, terminal);
+  if (!directory) return std::unexpected(directory.error());
   SayUpgradeCheck(terminal);
   terminal.err << "\nExport:\n    From: " << *command.raft_dir
                << "\n    To:   " << (command.db.empty() ? "<stdout>" : "File: " + command.db) << std::endl;
-  auto from = SourceOf(**directory, command, terminal);
+  auto from = *directory ? SourceOf(**directory, command, terminal) : EmptySource();
   if (!from) return std::unexpected(from.error());
-  auto target = BackupWriter::Open(command.db, terminal.out);
-  if (!target) return std::unexpected(target.error());
-  const std::uint64_t estimate = from->lines_estimate;
-  backup::Exporter exporter(std::move(from->source));
-  std::uint64_t count = 0;
-  {
-    Progress progress(terminal.watched());
-    for (std::string line; exporter.Next(&line); ++count) {
-      if (auto written = (*target)->Write(line); !written) return Failed(written.error(), **target);
-      progress.Advance([&]() -> std::optional<double> {
-        return static_cast<double>(count) / static_cast<double>(std::max(estimate, count + 1));
-      });
-    }
-  }
-  if (auto finished = (*target)->Finish(); !finished) return finished;
-  terminal.err << "Exported " << count << " records" << std::endl;
+  ExportTarget target(command, terminal);
+  if (auto opened = target.Open(); !opened) return opened;
+  const auto count = target.WriteAll(std::move(from->source), from->lines_estimate);
+  if (!count) return std::unexpected(count.error());
+  if (auto finished = target.Finish(); !finished) return finished;
+  terminal.err << "Exported " << *count << " records" << std::endl;
   return {};
 }
 

@@ -1,9 +1,7 @@
-#include <unistd.h>
-
 #include <array>
 #include <cstdlib>
-#include <filesystem>
-#include <fstream>
+#include <cstring>
+#include <random>
 
 #include "backup/replay.h"
 #include "ctl/backup_file.h"
@@ -11,54 +9,60 @@
 #include "ctl/commands.h"
 #include "ctl/progress.h"
 #include "ctl/tenant_filter.h"
+#include "io/files.h"
 
 namespace metasrv::ctl {
 namespace {
 
-namespace fs = std::filesystem;
+std::unexpected<std::string> NotKept(const std::string& name, const io::Error& error) {
+  return std::unexpected("can not keep standard input in " + name + ": " +
+                         (error.kind == io::ErrorKind::kNoSpace ? "is its disk full?" : std::strerror(error.code)));
+}
 
-// Copies everything from standard input to a new file.
-CommandResult Keep(std::istream& in, const std::string& name) {
-  std::ofstream copy(name, std::ios::binary);
+// Copies everything from standard input to `file`.
+CommandResult Keep(std::istream& in, io::File& file, const std::string& name) {
   std::array<char, 65536> piece{};
-  while (copy) {
+  for (std::uint64_t size = 0;;) {
     const auto count = ReadSome(in, piece, "<stdin>");
     if (!count) return std::unexpected(count.error());
     if (*count == 0) break;
-    copy.write(piece.data(), static_cast<std::streamsize>(*count));
+    if (auto written = io::WriteAll(file, size, {piece.data(), *count}); !written)
+      return NotKept(name, written.error());
+    size += *count;
   }
-  copy.close();
-  return copy ? CommandResult() : std::unexpected("can not keep standard input in " + name + ": is its disk full?");
+  // A network file system may report a failed write only now.
+  const auto synced = file.Sync();
+  return synced ? CommandResult() : NotKept(name, synced.error());
 }
 
 // A backup that is read twice. What comes from standard input is kept in a file meanwhile, beside the output.
 class TwiceReadable {
  public:
-  static std::expected<TwiceReadable, std::string> Open(const FilterTenantCommand& command, std::istream& in) {
-    if (!command.input.empty()) return TwiceReadable(command.input, false);
+  static std::expected<TwiceReadable, std::string> Open(const FilterTenantCommand& command, const Terminal& terminal) {
+    if (!command.input.empty()) return TwiceReadable(command.input, nullptr);
     const char* const temporary = std::getenv("TMPDIR");
     std::string name = command.output.empty()
                            ? std::string(temporary == nullptr ? "/tmp" : temporary) + "/filter-tenant"
                            : command.output;
-    name += ".input-XXXXXX";
-    const int file = mkstemp(name.data());
-    if (file < 0) return std::unexpected("can not keep standard input in " + name);
-    close(file);
-    TwiceReadable kept(name, true);
-    if (auto done = Keep(in, name); !done) return std::unexpected(done.error());
+    std::random_device random;
+    name += ".input-" + std::to_string(random()) + std::to_string(random());
+    const auto file =
+        terminal.files.Open(name, {.write = true, .create = true, .exclusive = true, .permissions = 0600});
+    if (!file) return NotKept(name, file.error());
+    TwiceReadable kept(name, &terminal.files);
+    if (auto done = Keep(terminal.in, **file, name); !done) return std::unexpected(done.error());
     return kept;
   }
   ~TwiceReadable() {
-    std::error_code ignored;
-    if (is_own_) fs::remove(name_, ignored);
+    if (remove_from_ != nullptr) static_cast<void>(remove_from_->Remove(name_));
   }
   TwiceReadable(TwiceReadable&& other) noexcept
-      : name_(std::move(other.name_)), is_own_(std::exchange(other.is_own_, false)) {}
+      : name_(std::move(other.name_)), remove_from_(std::exchange(other.remove_from_, nullptr)) {}
   TwiceReadable& operator=(TwiceReadable&&) = delete;
 
   // Hands every line to `take(number, line)`, without its end.
   std::expected<void, std::string> Read(const Terminal& terminal, const auto& take) const {
-    auto lines = BackupReader::Open(name_, terminal.in);
+    auto lines = BackupReader::Open(terminal.files, name_, terminal.in);
     if (!lines) return std::unexpected(lines.error());
     Progress progress(terminal.watched());
     for (std::uint64_t number = 1;; ++number) {
@@ -77,10 +81,10 @@ class TwiceReadable {
   }
 
  private:
-  TwiceReadable(std::string name, bool is_own) : name_(std::move(name)), is_own_(is_own) {}
+  TwiceReadable(std::string name, io::FileSystem* remove_from) : name_(std::move(name)), remove_from_(remove_from) {}
 
   std::string name_;
-  bool is_own_;
+  io::FileSystem* remove_from_;  // null: the file is the user's
 };
 
 // A backup with the state to which its log leads.
@@ -117,7 +121,7 @@ CommandResult AddAll(const auto& input, TenantFilter& filter, const Terminal& te
 
 CommandResult WriteKept(const auto& input, const TenantFilter& filter, const FilterTenantCommand& command,
                         const Terminal& terminal) {
-  auto output = BackupWriter::Open(command.output, terminal.out);
+  auto output = BackupWriter::Open(terminal.files, command.output, terminal.out);
   if (!output) return std::unexpected(output.error());
   for (const std::string& header : filter.headers()) {
     if (auto written = (*output)->Write(header); !written) return written;
@@ -149,7 +153,7 @@ CommandResult Cut(const auto& input, TenantFilter& filter, const FilterTenantCom
 }  // namespace
 
 CommandResult Execute(const FilterTenantCommand& command, const Terminal& terminal) {
-  const auto input = TwiceReadable::Open(command, terminal.in);
+  const auto input = TwiceReadable::Open(command, terminal);
   if (!input) return std::unexpected(input.error());
   const TenantFilterOptions options{command.tenant, command.unmarked, command.missing};
   TenantFilter filter(options);

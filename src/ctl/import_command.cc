@@ -57,7 +57,7 @@ std::expected<Imported, std::string> Import(BackupReader& lines, const ImportCom
   if (!directory) return text(directory.error());
   auto replacement = (*directory)->Replace();
   if (!replacement) return text(replacement.error());
-  ThreadedSink sink((*replacement)->sink());
+  ThreadedSink sink((*replacement)->sink(), terminal.workers);
   const auto refused = [&](const std::string& error) {
     return std::unexpected(RefusedBackup(error, sink, command.db, "The data in '" + command.raft_dir + "' is"));
   };
@@ -92,7 +92,7 @@ CommandResult ImportIntoDirectory(const ImportCommand& command, const OpenDirect
     cluster = std::move(*parsed);
     SayNewCluster(*cluster, terminal);
   }
-  auto lines = BackupReader::Open(command.db, terminal.in);
+  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in);
   if (!lines) return std::unexpected(lines.error());
   terminal.err << "    From: " << (*lines)->name() << std::endl;
   const auto imported = Import(**lines, command, cluster, open_directory, terminal);

@@ -1,4 +1,4 @@
-#include <filesystem>
+#include <cerrno>
 
 #include "backup/encode.h"
 #include "ctl/commands.h"
@@ -72,8 +72,9 @@ void PrintJson(const io::LogContents& log, io::EntryCursor& entries, const Termi
 }  // namespace
 
 CommandResult DumpLog(const DumpLogCommand& command, const OpenDirectory& open_directory, const Terminal& terminal) {
-  std::error_code ignored;
-  if (!std::filesystem::is_directory(command.raft_dir + "/df_meta", ignored)) {
+  const auto info = terminal.files.Stat(command.raft_dir + "/df_meta", io::Links::kFollow);
+  if (!info && info.error().code != ENOTDIR) return std::unexpected(info.error().detail);
+  if (!info || info->kind != io::FileKind::kDirectory) {
     return std::unexpected("'" + command.raft_dir + "' is not the data directory of a node: it has no df_meta");
   }
   auto directory = open_directory(command.raft_dir);

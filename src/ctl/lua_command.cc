@@ -18,8 +18,8 @@ std::expected<std::string, std::string> Decoded(std::string_view bytes, const st
   return text;
 }
 
-std::expected<std::string, std::string> ReadScript(const std::string& path) {
-  const auto code = client::ReadFile(path);
+std::expected<std::string, std::string> ReadScript(io::FileSystem& files, const std::string& path) {
+  const auto code = client::ReadFile(files, path);
   if (!code) return std::unexpected("Failed to read Lua script file '" + path + "': " + code.error().message());
   return Decoded(*code, path);
 }
@@ -55,7 +55,7 @@ CommandResult Execute(const LuaCommand& command, const Terminal& terminal) {
   for (const auto& source : command.sources) {
     CommandResult done;
     if (source.is_file) {
-      const auto code = ReadScript(source.text);
+      const auto code = ReadScript(terminal.files, source.text);
       if (!code) return std::unexpected(code.error());
       done = lua.Run(*code, "@" + source.text);
     } else {

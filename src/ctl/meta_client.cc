@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "backup/coverage.h"
 #include "backup/request_json.h"
 #include "client/session.h"
 #include "ctl/grpc_error.h"
@@ -11,6 +12,12 @@ namespace {
 
 // Servers below do not know ExportV1 (metactl.md §4.11).
 constexpr std::uint64_t kFirstWithExportV1 = 1'002'315;
+
+std::string_view CoverageIn(const grpc::ClientContext& context) {
+  const auto& headers = context.GetServerInitialMetadata();
+  const auto found = headers.find(backup::kCoverageHeader);
+  return found == headers.end() ? std::string_view() : std::string_view(found->second.data(), found->second.size());
+}
 
 }  // namespace
 
@@ -38,9 +45,10 @@ class MetaClient::Impl {
   // One unary call with token and time-out.
   template <class Request, class Reply>
   Result<Reply> Call(grpc::Status (meta::MetaService::Stub::*method)(grpc::ClientContext*, const Request&, Reply*),
-                     const Request& request) {
+                     const Request& request, const std::string& query_id = {}) {
     grpc::ClientContext context;
     PrepareUnary(context);
+    if (!query_id.empty()) context.AddMetadata("queryid", query_id);
     Reply reply;
     if (const auto status = (*stub.*method)(&context, request, &reply); !status.ok())
       return std::unexpected(ErrorText(status));
@@ -124,6 +132,24 @@ MetaClient::Result<meta::TxnPutResponse> MetaClient::Upsert(const std::string& k
   return UpsertReply(*reply);
 }
 
+MetaClient::Result<std::optional<meta::SeqV>> MetaClient::Delete(const std::string& key) {
+  meta::TxnRequest request;
+  auto* remove = request.add_if_then()->mutable_delete_();
+  remove->set_key(key);
+  remove->set_prev_value(true);
+  const auto reply = impl_->Call(&meta::MetaService::Stub::Transaction, request);
+  if (!reply) return std::unexpected(reply.error());
+  if (reply->responses_size() != 1 || !reply->responses(0).has_delete_()) {
+    return std::unexpected("unexpected answer to a delete: " + reply->ShortDebugString());
+  }
+  const meta::TxnDeleteResponse& deleted = reply->responses(0).delete_();
+  return deleted.has_prev_value() ? std::optional(deleted.prev_value()) : std::nullopt;
+}
+
+MetaClient::Result<meta::TxnReply> MetaClient::Transact(const meta::TxnRequest& request, const std::string& query_id) {
+  return impl_->Call(&meta::MetaService::Stub::Transaction, request, query_id);
+}
+
 MetaClient::Result<std::vector<std::string>> MetaClient::MemberList() {
   auto reply = impl_->Call(&meta::MetaService::Stub::MemberList, meta::MemberListRequest{});
   if (!reply) return std::unexpected(reply.error());
@@ -139,11 +165,25 @@ MetaClient::Done MetaClient::List(const std::string& prefix,
   return Impl::Drain(context, *impl_->stub->KvList(&context, request), on_item);
 }
 
+MetaClient::Done MetaClient::GetMany(std::vector<std::string> keys,
+                                     const std::function<Done(const meta::StreamItem&)>& on_item) {
+  grpc::ClientContext context;
+  impl_->PrepareUnary(context);
+  meta::RaftRequest request;
+  request.set_data(backup::ReadRequestJson(backup::MGetKv{std::move(keys)}));
+  return Impl::Drain(context, *impl_->stub->KvReadV1(&context, request), on_item);
+}
+
 MetaClient::Done MetaClient::Export(std::optional<std::uint64_t> chunk_size,
+                                    const std::function<Done(std::string_view coverage)>& on_coverage,
                                     const std::function<Done(const std::string& line)>& on_item) {
   grpc::ClientContext context;
   impl_->session.Authorize(context);
-  const auto each_line = [&on_item](const meta::ExportedChunk& chunk) -> Done {
+  bool is_first = true;
+  const auto each_line = [&](const meta::ExportedChunk& chunk) -> Done {
+    if (std::exchange(is_first, false)) {
+      if (auto taken = on_coverage(CoverageIn(context)); !taken) return taken;
+    }
     for (const auto& line : chunk.data()) {
       if (auto taken = on_item(line); !taken) return taken;
     }

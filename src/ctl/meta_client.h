@@ -38,13 +38,22 @@ class MetaClient {
   [[nodiscard]] Result<std::optional<meta::SeqV>> Get(const std::string& key);
   // Writes unconditionally; the reply tells the record before and after.
   [[nodiscard]] Result<meta::TxnPutResponse> Upsert(const std::string& key, const std::string& value);
+  // Returns the deleted record; none: the key did not exist.
+  [[nodiscard]] Result<std::optional<meta::SeqV>> Delete(const std::string& key);
+  // `query_id`: for the origin of the log entry.
+  [[nodiscard]] Result<meta::TxnReply> Transact(const meta::TxnRequest& request, const std::string& query_id);
   [[nodiscard]] Result<std::vector<std::string>> MemberList();
 
   // Each of these calls `on_item` for everything the stream brings until it ends or `on_item` returns an error, which
   // becomes the result.
   using Done = Result<void>;
   [[nodiscard]] Done List(const std::string& prefix, const std::function<Done(const meta::StreamItem&)>& on_item);
+  // One item for each key, in order.
+  [[nodiscard]] Done GetMany(std::vector<std::string> keys,
+                             const std::function<Done(const meta::StreamItem&)>& on_item);
+  // `on_coverage` comes before the first line, with a value of backup/coverage.h; empty from a server that sends none.
   [[nodiscard]] Done Export(std::optional<std::uint64_t> chunk_size,
+                            const std::function<Done(std::string_view coverage)>& on_coverage,
                             const std::function<Done(const std::string& line)>& on_item);
   [[nodiscard]] Done Watch(const meta::WatchRequest& request,
                            const std::function<Done(const meta::WatchResponse&)>& on_item);

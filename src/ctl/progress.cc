@@ -14,9 +14,9 @@ std::string Grouped(std::uint64_t number) {
 
 }  // namespace
 
-std::string ProgressText(std::uint64_t lines, double seconds, std::optional<double> done) {
+std::string ProgressText(std::uint64_t lines, double seconds, std::optional<double> done, const std::string& unit) {
   const double rate = seconds > 0 ? static_cast<double>(lines) / seconds : 0;
-  std::string text = Grouped(lines) + " lines, " + Grouped(static_cast<std::uint64_t>(rate)) + " lines/s";
+  std::string text = Grouped(lines) + " " + unit + ", " + Grouped(static_cast<std::uint64_t>(rate)) + " " + unit + "/s";
   if (!done || *done <= 0 || *done > 1) return text;
   const double left = seconds * (1 - *done) / *done;
   return text + ", " + std::to_string(static_cast<int>(*done * 100)) + " % done, " +
@@ -28,11 +28,15 @@ void Progress::Show(std::optional<double> done) {
   next_ = now + kPeriod;
   shown_ = true;
   const double seconds = std::chrono::duration<double>(now - begin_).count();
-  *terminal_ << kWipeLine << "    " << ProgressText(lines_, seconds, done) << std::flush;
+  *terminal_ << kWipeLine << "    " << stage_ << ProgressText(lines_, seconds, done, unit_) << std::flush;
+}
+
+void WipeProgress(std::ostream* terminal) {
+  if (terminal != nullptr) *terminal << kWipeLine << std::flush;
 }
 
 Progress::~Progress() {
-  if (shown_) *terminal_ << kWipeLine << std::flush;
+  if (shown_) WipeProgress(terminal_);
 }
 
 }  // namespace metasrv::ctl

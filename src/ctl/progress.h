@@ -9,14 +9,19 @@
 namespace metasrv::ctl {
 
 // "12,000 lines, 4,000 lines/s, 40 % done, 5 s left". `done`: the part of the work that is done, 0 to 1, when known.
-[[nodiscard]] std::string ProgressText(std::uint64_t lines, double seconds, std::optional<double> done);
+[[nodiscard]] std::string ProgressText(std::uint64_t lines, double seconds, std::optional<double> done,
+                                       const std::string& unit = "lines");
+
+// Makes way for other output while a Progress is shown. `terminal` may be null.
+void WipeProgress(std::ostream* terminal);
 
 // Tells a person at a terminal twice a second how far a long piece of work is, in one line that is wiped at the end;
 // says nothing to a file.
 class Progress {
  public:
-  // `terminal`: null when nobody watches; must outlive the object.
-  explicit Progress(std::ostream* terminal) : terminal_(terminal), begin_(Clock::now()), next_(begin_ + kPeriod) {}
+  // `terminal`: null when nobody watches; must outlive the object. `stage` begins the line.
+  explicit Progress(std::ostream* terminal, const char* stage = "", const char* unit = "lines")
+      : terminal_(terminal), stage_(stage), unit_(unit), begin_(Clock::now()), next_(begin_ + kPeriod) {}
   ~Progress();
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
@@ -36,6 +41,8 @@ class Progress {
   void Show(std::optional<double> done);
 
   std::ostream* terminal_;
+  const char* stage_;
+  const char* unit_;
   Clock::time_point begin_;
   Clock::time_point next_;
   std::uint64_t lines_ = 0;

@@ -1,16 +1,19 @@
 #include <algorithm>
 #include <charconv>
 #include <map>
+#include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "backup/encode.h"
 #include "backup/import.h"
 #include "backup/recluster.h"
-#include "ctl/backup_file.h"
+#include "ctl/archive/commands.h"
+#include "ctl/archive/texts.h"
 #include "ctl/backup_texts.h"
 #include "ctl/commands.h"
-#include "ctl/feed.h"
+#include "ctl/restore_source.h"
 #include "ctl/threaded_sink.h"
 
 namespace metasrv::ctl {
@@ -106,6 +109,14 @@ class ManySinks final : public backup::ImportSink {
     }
     return {};
   }
+  std::expected<backup::StateTotals, std::string> ApplyLog(LogIndex begin, LogIndex end) override {
+    std::expected<backup::StateTotals, std::string> totals;
+    for (const Target& target : targets_) {
+      totals = target.replacement->sink().ApplyLog(begin, end);
+      if (!totals) break;
+    }
+    return totals;
+  }
   bool HasRow(std::string_view key) const override { return targets_.front().replacement->sink().HasRow(key); }
 
  private:
@@ -148,20 +159,12 @@ Status CommitAll(std::vector<Target>& targets, const std::string& snapshot_id) {
   return {};
 }
 
-std::expected<backup::ImportReport, std::string> Restore(BackupReader& lines, const RestoreCommand& command,
-                                                         const backup::NewCluster& cluster,
-                                                         std::vector<Target>& targets, const Terminal& terminal) {
+std::expected<backup::ImportReport, std::string> Restore(RestoreSource& source, const backup::NewCluster& cluster,
+                                                         std::vector<Target>& targets, io::Workers& workers) {
   ManySinks sinks(targets);
-  ThreadedSink sink(sinks);
-  const auto refused = [&](const std::string& error) {
-    return std::unexpected(RefusedBackup(error, sink, command.db, "All directories are"));
-  };
-  backup::Importer importer(sink);
-  const auto fed = FeedLines(lines, terminal, [&](std::string_view line) { return importer.Add(line); });
-  if (!fed) return refused(fed.error());
-  auto report = importer.Finish(cluster);
-  if (!report) return refused(ToString(report.error()));
-  if (!report->IsUsable()) return refused(report->lost);
+  ThreadedSink sink(sinks, workers);
+  const auto report = source.Import(sink, cluster, targets.front().path);
+  if (!report) return report;
   if (auto written = sink.Drain(); !written) return std::unexpected(written.error());
   const std::string snapshot_id = NewSnapshotId(report->last_applied);
   if (auto committed = CommitAll(targets, snapshot_id); !committed) return std::unexpected(committed.error());
@@ -177,25 +180,48 @@ std::string ShellWord(const std::string& text) {
   return word + "'";
 }
 
-void SayElsewhere(const backup::NewCluster& cluster, const Directories& directories, const RestoreCommand& command,
-                  std::ostream& out) {
+// The commands that restore the members which have no directory here.
+std::vector<std::string> CommandsElsewhere(const backup::NewCluster& cluster, const Directories& directories,
+                                           const RestoreCommand& command, const RestoreSource& source) {
+  std::string common = "databend-metactl restore";
+  for (const auto& argument : source.SourceArguments()) common += " " + ShellWord(argument);
+  for (const auto& peer : command.initial_cluster) common += " --initial-cluster " + ShellWord(peer);
+  for (const auto& argument : source.OtherArguments()) common += " " + ShellWord(argument);
+  std::vector<std::string> commands;
   for (const auto& [id, endpoint] : cluster.members) {
-    if (directories.contains(id)) continue;
-    out << "  databend-metactl restore" << (command.db.empty() ? "" : " --db " + ShellWord(command.db));
-    for (const auto& peer : command.initial_cluster) out << " --initial-cluster " << ShellWord(peer);
-    out << " --raft-dir " << id.value() << "=<directory of node " << id.value() << ">\n";
+    const std::string node = std::to_string(id.value());
+    if (!directories.contains(id))
+      commands.push_back(common + " --raft-dir " + node + "=<directory of node " + node + ">");
   }
+  return commands;
+}
+
+nlohmann::ordered_json RestoreJson(const backup::ImportReport& report, const Directories& directories,
+                                   const std::vector<std::string>& elsewhere, const RestoreSource& source) {
+  using Value = nlohmann::ordered_json;
+  Value restored = Value::array();
+  for (const auto& [id, path] : directories) restored.push_back({{"id", id.value()}, {"raft_dir", path}});
+  Value result = {
+      {"restored", std::move(restored)},
+      {"records", report.record_count},
+      {"last_applied", report.last_applied ? Value::parse(backup::ToJson(*report.last_applied)) : Value(nullptr)},
+      {"last_seq", report.last_seq},
+      {"state_hash", StateHashText(report.state_hash)},
+      {"other_members", elsewhere}};
+  source.AddResult(result);
+  return result;
 }
 
 void SayNextSteps(const backup::ImportReport& report, const backup::NewCluster& cluster, const Directories& directories,
-                  const RestoreCommand& command, std::ostream& out) {
+                  const std::vector<std::string>& elsewhere, const RestoreSource& source, std::ostream& out) {
   for (const auto& [id, path] : directories) out << "Restored: id=" << id.value() << " raft-dir=" << path << "\n";
   out << "Records: " << report.record_count
       << "\nLastApplied: " << (report.last_applied ? ToString(*report.last_applied) : "None")
       << "\nStateHash: " << StateHashText(report.state_hash) << "\n";
-  if (directories.size() < cluster.members.size()) {
+  out << source.ResultText(report);
+  if (!elsewhere.empty()) {
     out << "\nRestore the other members from the same backup, where they are:\n";
-    SayElsewhere(cluster, directories, command, out);
+    for (const std::string& line : elsewhere) out << "  " << line << "\n";
   }
   out << "\nStart every node with its own configuration, without --single and --join; it must say the same as:\n";
   for (const auto& [id, path] : directories) {
@@ -215,15 +241,16 @@ void SayNextSteps(const backup::ImportReport& report, const backup::NewCluster& 
 }  // namespace
 
 CommandResult RestoreCluster(const RestoreCommand& command, const OpenDirectory& open_directory,
-                             const Terminal& terminal) {
+                             const ArchiveBackend& archives, const Terminal& terminal) {
   auto peers = MembersOf(command.initial_cluster);
   if (!peers) return std::unexpected(peers.error());
   const auto directories = DirectoriesOf(command, *peers);
   if (!directories) return std::unexpected(directories.error());
   const backup::NewCluster cluster{directories->begin()->first, *std::move(peers)};
-  auto lines = BackupReader::Open(command.db, terminal.in);
-  if (!lines) return std::unexpected(lines.error());
-  terminal.err << "\nRestore:\n    From: " << (*lines)->name() << "\n";
+  const auto source =
+      command.from.url.empty() ? OpenFileSource(command, terminal) : OpenArchiveSource(command, archives, terminal);
+  if (!source) return std::unexpected(source.error());
+  terminal.err << "\nRestore:\n" << (*source)->Preamble();
   for (const auto& [id, path] : *directories) {
     terminal.err << "    Into: id=" << id.value() << " raft=" << ToString(cluster.members.at(id)) << " '" << path
                  << "'\n";
@@ -231,9 +258,15 @@ CommandResult RestoreCluster(const RestoreCommand& command, const OpenDirectory&
   terminal.err << std::flush;
   auto targets = OpenTargets(*directories, command.overwrite, open_directory);
   if (!targets) return std::unexpected(targets.error());
-  const auto report = Restore(**lines, command, cluster, *targets, terminal);
+  const auto report = Restore(**source, cluster, *targets, terminal.workers);
   if (!report) return std::unexpected(report.error());
-  SayNextSteps(*report, cluster, *directories, command, terminal.out);
+  const auto elsewhere = CommandsElsewhere(cluster, *directories, command, **source);
+  if (command.json) {
+    terminal.out << JsonLine(RestoreJson(*report, *directories, elsewhere, **source));
+  } else {
+    SayNextSteps(*report, cluster, *directories, elsewhere, **source, terminal.out);
+  }
+  if (const std::string note = (*source)->Note(); !note.empty()) terminal.err << "NOTE: " << note << std::endl;
   return {};
 }
 

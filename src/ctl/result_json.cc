@@ -127,6 +127,16 @@ std::string RecordJson(const std::optional<meta::SeqV>& record, const std::optio
   return Line(json);
 }
 
+std::string ListItemJson(const meta::StreamItem& item, const std::optional<std::string>& text) {
+  Json json = {{"key", item.key()}, {"record", RecordOrNull(item.has_value(), item.value())}};
+  if (text) json["text"] = *text;
+  return Line(json);
+}
+
+std::string DeleteJson(const std::optional<meta::SeqV>& previous) {
+  return Line({{"previous", RecordOrNull(previous.has_value(), previous.value_or(meta::SeqV()))}});
+}
+
 std::string WatchJson(const meta::WatchResponse& event, const std::optional<std::string>& text) {
   if (!event.has_event()) return Line({{"kind", "initialized"}});
   const auto& change = event.event();

@@ -9,8 +9,10 @@
 #include <variant>
 
 #include "ctl/admin_client.h"
+#include "ctl/archive/commands.h"
 #include "ctl/commands.h"
 #include "ctl/endpoints.h"
+#include "ctl/history/commands.h"
 #include "ctl/meta_client.h"
 
 namespace metasrv::ctl {
@@ -44,12 +46,17 @@ CommandResult ChooseServer(T& command) {
   return {};
 }
 
-CommandResult Dispatch(Command command, const OpenDirectory& open_directory, const Terminal& terminal) {
+CommandResult Dispatch(Command command, const OpenDirectory& open_directory, const ArchiveBackend& archives,
+                       const Terminal& terminal) {
   return std::visit(
       [&](auto& one) -> CommandResult {
         using T = std::decay_t<decltype(one)>;
         if constexpr (std::is_same_v<T, ExportCommand>) {
+          if (!one.from.url.empty()) return ExportFromArchive(one, archives, terminal);
           if (one.raft_dir) return ExportFromDirectory(one, open_directory, terminal);
+        }
+        if constexpr (std::is_same_v<T, GetCommand>) {
+          if (one.at) return GetAt(one, archives, terminal);
         }
         if (auto chosen = ChooseServer(one); !chosen) return chosen;
         if constexpr (std::is_same_v<T, ExportCommand>) {
@@ -59,7 +66,13 @@ CommandResult Dispatch(Command command, const OpenDirectory& open_directory, con
         } else if constexpr (std::is_same_v<T, DumpLogCommand>) {
           return DumpLog(one, open_directory, terminal);
         } else if constexpr (std::is_same_v<T, RestoreCommand>) {
-          return RestoreCluster(one, open_directory, terminal);
+          return RestoreCluster(one, open_directory, archives, terminal);
+        } else if constexpr (std::is_same_v<T, BackupStatusCommand>) {
+          return ShowArchive(one, archives, terminal);
+        } else if constexpr (std::is_same_v<T, BackupVerifyCommand>) {
+          return VerifyArchive(one, archives, terminal);
+        } else if constexpr (requires { Execute(one, archives, terminal); }) {
+          return Execute(one, archives, terminal);
         } else {
           return Execute(one, terminal);
         }
@@ -75,7 +88,7 @@ void LogFromProtobuf(google::protobuf::LogLevel level, const char* /*file*/, int
 }  // namespace
 
 int Run(std::vector<std::string> arguments, const std::optional<std::string>& address_from_environment,
-        const OpenDirectory& open_directory, const Terminal& terminal) {
+        const OpenDirectory& open_directory, const ArchiveBackend& archives, const Terminal& terminal) {
   google::protobuf::SetLogHandler(LogFromProtobuf);
   client::AccessFlags access;
   const auto command = ParseCommandLine(std::move(arguments), address_from_environment, &access);
@@ -88,7 +101,7 @@ int Run(std::vector<std::string> arguments, const std::optional<std::string>& ad
     // Backups and data directories hold secrets. The files of a Lua script are its own matter.
     if (!std::holds_alternative<LuaCommand>(*command)) umask(S_IRWXG | S_IRWXO);
     result = access.Apply();
-    if (result) result = Dispatch(*command, open_directory, terminal);
+    if (result) result = Dispatch(*command, open_directory, archives, terminal);
   } else {
     terminal.out << command.error().text;
   }

@@ -1,51 +1,41 @@
 #pragma once
 
-#include <condition_variable>
-#include <deque>
+#include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
-#include <variant>
 #include <vector>
 
 #include "backup/import.h"
+#include "io/worker.h"
 
 namespace metasrv::ctl {
 
-// Writes on a thread of its own, so that reading lines and writing them take two cores. Holds a few batches at most;
-// whoever brings more waits. An error of the target is told with a later call, at the latest by Drain().
+// Writes on a background thread, so that parsing and writing use two cores. The caller blocks while a few batches are
+// queued. An error of the target is returned by a later call, at the latest by Drain().
 class ThreadedSink final : public backup::ImportSink {
  public:
   // `target` must outlive the sink, and belongs to it until Drain() has returned.
-  explicit ThreadedSink(backup::ImportSink& target) : target_(target), thread_([this] { Run(); }) {}
-  // Forgets what is not written yet.
-  ~ThreadedSink() override;
-  ThreadedSink(const ThreadedSink&) = delete;
-  ThreadedSink& operator=(const ThreadedSink&) = delete;
+  ThreadedSink(backup::ImportSink& target, io::Workers& workers) : target_(target), worker_(workers.Start("import")) {}
 
-  std::expected<void, std::string> WriteLog(io::LogBatch batch) override { return Add(std::move(batch)); }
-  std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override { return Add(std::move(rows)); }
+  std::expected<void, std::string> WriteLog(io::LogBatch batch) override;
+  std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override;
+  std::expected<backup::StateTotals, std::string> ApplyLog(LogIndex begin, LogIndex end) override;
   bool HasRow(std::string_view key) const override;
 
   // Waits until everything is written.
   [[nodiscard]] std::expected<void, std::string> Drain() const;
 
  private:
-  using Batch = std::variant<io::LogBatch, std::vector<sm::Row>>;
+  using Status = std::expected<void, std::string>;
 
-  std::expected<void, std::string> Add(Batch batch);
-  void Run();
+  Status Add(std::move_only_function<Status()> write);
+  [[nodiscard]] Status status() const;
 
   backup::ImportSink& target_;
   mutable std::mutex mutex_;
-  mutable std::condition_variable changed_;
-  std::deque<Batch> batches_;
-  bool writing_ = false;
-  bool stopping_ = false;
-  std::optional<std::string> error_;
-  std::thread thread_;  // last: it uses the rest
+  Status status_;                             // the first error
+  const std::unique_ptr<io::Worker> worker_;  // last: its jobs use the rest
 };
 
 }  // namespace metasrv::ctl

@@ -59,15 +59,25 @@ CommandResult Judge(const backup::VerifyReport& report, const VerifyCommand& com
     return std::unexpected("the state hash is " + hash + ", not " + *command.state_hash +
                            ": the backup does not hold the state that was asked for");
   }
-  if (report.findings_total == 0) return {};
+  if (report.is_blank && !report.is_cut_short) {
+    return std::unexpected(
+        "the backup holds nothing: it is cut short, or its source was an empty directory or a node that was not filled "
+        "yet. Use another backup.");
+  }
+  if (report.findings_total == 0) {
+    if (report.records == 0 && !report.import.IsStateBehind()) terminal.err << "WARN: the backup has no records\n";
+    return {};
+  }
   return std::unexpected("the backup contradicts itself, findings: " + std::to_string(report.findings_total) + ". " +
-                         std::string(WhatImportDoes(report)) + "; prefer another backup.");
+                         std::string(WhatImportDoes(report)) +
+                         (report.is_cut_short ? "; it may be cut short, so `restore` refuses it" : "") +
+                         "; prefer another backup.");
 }
 
 }  // namespace
 
 CommandResult Execute(const VerifyCommand& command, const Terminal& terminal) {
-  auto lines = BackupReader::Open(command.db, terminal.in);
+  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in);
   if (!lines) return std::unexpected(lines.error());
   terminal.err << "\nVerify:\n    From: " << (*lines)->name() << std::endl;
   backup::Verifier verifier;

@@ -1,6 +1,18 @@
 #include "io/error.h"
 
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
 namespace metasrv::io {
+
+std::unexpected<Error> FailedCall(int code, std::string_view what, std::string_view path) {
+  ErrorKind kind = ErrorKind::kIo;
+  if (code == ENOENT) kind = ErrorKind::kNotFound;
+  if (code == ENOSPC || code == EDQUOT) kind = ErrorKind::kNoSpace;
+  return std::unexpected(Error{kind, std::string(what) + " " + std::string(path) + ": " + std::strerror(code), code});
+}
 
 const char* ToString(ErrorKind kind) {
   switch (kind) {
@@ -13,6 +25,11 @@ const char* ToString(ErrorKind kind) {
     case ErrorKind::kIncompatible: return "incompatible data directory";
   }
   return "?";
+}
+
+void DieOfFailedRead(const Error& error) {
+  std::fprintf(stderr, "fatal: %s: %s\n", ToString(error.kind), error.detail.c_str());
+  std::_Exit(EXIT_FAILURE);
 }
 
 }  // namespace metasrv::io

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
+#include <string_view>
 
 namespace metasrv::io {
 
@@ -19,8 +21,19 @@ enum class ErrorKind : std::uint8_t {
 struct Error {
   ErrorKind kind{};
   std::string detail;  // names the file and the reason, for the operator
+  int code = 0;        // errno, if a system call has failed
 };
 
+template <class T>
+using Result = std::expected<T, Error>;
+
+// The error of the system call `what` on `path`, which has failed with the errno `code`.
+[[nodiscard]] std::unexpected<Error> FailedCall(int code, std::string_view what, std::string_view path);
+
 [[nodiscard]] const char* ToString(ErrorKind kind);
+
+// For reads that cannot return an error: a replica that cannot read its own data must not answer. Prints the reason,
+// and exits with 1.
+[[noreturn]] void DieOfFailedRead(const Error& error);
 
 }  // namespace metasrv::io

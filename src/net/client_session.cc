@@ -128,7 +128,7 @@ void ClientCall::End(const CallEnd& end) {
 // --- ClientSession
 
 ClientSession::ClientSession(const ClientOptions& options, SessionOwner& owner)
-    : options_(options), owner_(owner), http2_({}, nullptr) {}
+    : options_(options), owner_(owner), http2_(options.http2, nullptr) {}
 
 ClientSession::~ClientSession() { Disconnect({{Code::kUnavailable, "the connection was closed"}}); }
 

@@ -102,6 +102,7 @@ class ClientCall final : private Http2Stream, public std::enable_shared_from_thi
 struct ClientOptions {
   std::string authority = {};                    // the server's name as HTTP wants it
   std::size_t message_bytes_max = SIZE_MAX / 2;  // of an answer
+  Http2Options http2 = {};
 };
 
 // The asking side of one gRPC connection.
@@ -126,6 +127,8 @@ class ClientSession final : public Session {
 
   // The other side does not speak HTTP/2.
   [[nodiscard]] bool is_broken() const { return http2_.is_broken(); }
+  // A valid frame has arrived. Requests are sent only after that.
+  [[nodiscard]] bool has_received_frame() const { return http2_.has_received_frame(); }
 
   void Receive(std::string_view bytes, Instant now) override;
   void Produce(std::size_t bytes_max, std::string& out) override;

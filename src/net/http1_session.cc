@@ -17,8 +17,12 @@ constexpr std::size_t kUnsentMax = std::size_t{64} << 10U;
 }  // namespace
 
 struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
-  Impl(const HttpHandler& with, Backlog& backlog, SessionOwner& who, Instant begin, std::string address)
-      : handler(with), owner(who), peer(std::move(address)), account(backlog, [this] { Abort(); }), now(begin) {}
+  Impl(const HttpHandler& with, Backlog& backlog, SessionOwner& who, Instant now, std::string address)
+      : handler(with),
+        owner(who),
+        peer(std::move(address)),
+        account(backlog, [this] { Abort(); }),
+        give_up(now + kPatience) {}
 
   void Parse();
   void Count();
@@ -47,8 +51,7 @@ struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
   bool is_parsing = false;
   bool is_alive = true;  // there is a session
   std::string out;
-  Instant now;
-  Instant give_up = now + kPatience;
+  std::optional<Instant> give_up;  // none: an answer was made since the session was last told the time
 };
 
 void Http1Session::Impl::Parse() {
@@ -93,7 +96,7 @@ void Http1Session::Impl::Begin() {
 void Http1Session::Impl::Answer(const HttpReply& reply) {
   is_answering = false;
   Write(reply);
-  give_up = now + kPatience;
+  give_up.reset();
   Parse();
 }
 
@@ -119,11 +122,10 @@ Http1Session::Http1Session(const HttpHandler& handler, Backlog& backlog, Session
 Http1Session::~Http1Session() { impl_->is_alive = false; }
 
 void Http1Session::Receive(std::string_view bytes, Instant now) {
-  impl_->now = now;
-  impl_->give_up = now + kPatience;
   if (impl_->closes || impl_->account.aborted()) return;
   impl_->in.append(bytes);
   impl_->Parse();
+  impl_->give_up = now + kPatience;
   // Too many requests wait behind one that is being answered.
   if (impl_->in.size() > Http1Reader::kBodyBytesMax) impl_->closes = true;
 }
@@ -152,10 +154,13 @@ bool Http1Session::over() const {
 
 bool Http1Session::idle() const { return !impl_->is_answering && impl_->out.empty(); }
 
-Instant Http1Session::next_timeout() const { return impl_->is_answering ? Instant::Never() : impl_->give_up; }
+Instant Http1Session::next_timeout() const {
+  return impl_->is_answering ? Instant::Never() : impl_->give_up.value_or(Instant());
+}
 
 void Http1Session::OnTime(Instant now) {
-  if (idle() && now >= impl_->give_up) impl_->closes = true;
+  if (!impl_->give_up) impl_->give_up = now + kPatience;
+  if (idle() && now >= *impl_->give_up) impl_->closes = true;
 }
 
 void Http1Session::SayGoodbye(bool /*is_final*/) {

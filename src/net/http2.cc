@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "common/check.h"
-#include "common/mutant.h"
 
 namespace metasrv::net {
 namespace {
@@ -295,6 +294,8 @@ bool Http2::is_broken() const {
   return impl_->broken || (!impl_->heard && nghttp2_session_want_read(impl_->session) == 0);
 }
 
+bool Http2::has_received_frame() const { return impl_->heard; }
+
 void Http2::SendKeepalivePing() { nghttp2_submit_ping(impl_->session, NGHTTP2_FLAG_NONE, kKeepaliveData.data()); }
 
 bool Http2::got_keepalive_ping() const { return impl_->got_keepalive_ping; }
@@ -340,8 +341,7 @@ void Http2::SayGoodbye(bool is_final) {
     return;
   }
   impl_->said_last_goodbye = true;
-  std::int32_t last = nghttp2_session_get_last_proc_stream_id(impl_->session);
-  if (MutantOn(Mutant::kA08)) last = std::max(last - 2, 0);
+  const std::int32_t last = nghttp2_session_get_last_proc_stream_id(impl_->session);
   nghttp2_submit_goaway(impl_->session, NGHTTP2_FLAG_NONE, last, NGHTTP2_NO_ERROR, nullptr, 0);
 }
 

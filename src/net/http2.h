@@ -92,6 +92,7 @@ class Http2 {
   [[nodiscard]] bool over() const;
   // What came made no sense.
   [[nodiscard]] bool is_broken() const;
+  [[nodiscard]] bool has_received_frame() const;
 
   // Answers a request; `body` follows the fields unless it is null.
   void Answer(std::int32_t stream, std::span<const Field> fields, Http2Stream* body);

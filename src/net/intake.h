@@ -52,6 +52,8 @@ class Intake {
   // What requests may spend on optimisations: the unused part of the first half of the limit.
   [[nodiscard]] std::size_t spare_bytes() const { return bytes_max_ / 2 - std::min(bytes_, bytes_max_ / 2); }
   [[nodiscard]] const Backlog& backlog() const { return backlog_; }
+  [[nodiscard]] std::size_t calls() const { return calls_; }
+  [[nodiscard]] std::size_t decoded_bytes() const { return *decoded_bytes_; }
 
  private:
   friend class ServerCall;

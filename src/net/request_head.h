@@ -25,6 +25,7 @@ class RequestHead {
   [[nodiscard]] const char* http_refusal() const;
   // Why a gRPC request can not be served. Requires: there is no http_refusal().
   [[nodiscard]] std::optional<Status> Refusal() const;
+  [[nodiscard]] bool is_compressed() const { return !encoding_.empty(); }
   // Null: it is unknown.
   [[nodiscard]] const Method* method() const { return method_; }
   [[nodiscard]] const std::optional<Duration>& timeout() const { return timeout_; }

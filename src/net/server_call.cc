@@ -14,15 +14,24 @@ constexpr Field kGrpc{"content-type", "application/grpc", true};
 constexpr Field kStatusOk{"grpc-status", "0", true};
 // A status text is for people, and headers have an end.
 constexpr std::size_t kStatusTextMax = 4096;
+// gRPC clients accept 8 KiB of headers in all.
+constexpr std::size_t kEncodedStatusTextMax = 6144;
 // A decoded request up to this size is bounded by the limit on calls alone.
 constexpr std::size_t kSmallRequestBytes = 4096;
 
-std::string_view CutStatusText(std::string_view text) {
-  if (text.size() <= kStatusTextMax) return text;
+std::string_view CutStatusText(std::string_view text, std::size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
   const auto continues = [](char c) { return (static_cast<unsigned char>(c) & 0xc0U) == 0x80U; };
-  std::size_t end = kStatusTextMax;
+  std::size_t end = bytes_max;
   while (end > 0 && continues(text[end])) --end;  // not inside a character
   return text.substr(0, end);
+}
+
+std::string EncodeStatusText(std::string_view text) {
+  constexpr std::size_t kEncodedBytesPerByte = 3;
+  std::string encoded = EncodePercent(CutStatusText(text, kStatusTextMax));
+  if (encoded.size() <= kEncodedStatusTextMax) return encoded;
+  return EncodePercent(CutStatusText(text, kEncodedStatusTextMax / kEncodedBytesPerByte));
 }
 
 }  // namespace
@@ -57,6 +66,7 @@ void ServerCall::OnFieldsEnd() {
     return session_->owner_.WantSend();
   }
   if (const auto refusal = is_over_limit_ ? session_->TooManyCalls() : head_.Refusal()) {
+    if (head_.is_compressed()) AddHeader("grpc-accept-encoding", "identity");
     DropRequest();
     return End(*refusal);
   }
@@ -266,7 +276,7 @@ void ServerCall::FillTrailers(const Status& status) {
   trailer_count_ = 1;
   if (status.ok()) return static_cast<void>(trailers_[0] = kStatusOk);
   status_number_ = std::to_string(static_cast<int>(status.code));
-  status_text_ = EncodePercent(CutStatusText(status.text));
+  status_text_ = EncodeStatusText(status.text);
   trailers_[0] = {"grpc-status", status_number_};
   if (!status_text_.empty()) trailers_[trailer_count_++] = {"grpc-message", status_text_};
 }

@@ -34,7 +34,8 @@ void ServerSession::Receive(std::string_view bytes, Instant now) {
   now_ = now;
   if (backlog_.aborted()) return;
   if (!http2_) {
-    http2_.emplace(Http2Options{.streams_max = options_.streams_max}, static_cast<Http2Server*>(this));
+    const Http2Options http2{options_.streams_max, options_.stream_window, options_.connection_window};
+    http2_.emplace(http2, static_cast<Http2Server*>(this));
     if (said_goodbye_) http2_->SayGoodbye(false);
   }
   if (is_cut_off_) {

@@ -36,6 +36,8 @@ struct ServerOptions {
   std::size_t resets_max = 10'000;
   // Short answers that it does not read, such as refusals, besides those of open calls. With more than that, likewise.
   std::size_t frames_max = 10'000;
+  std::uint32_t stream_window = Http2Options().stream_window;
+  std::uint32_t connection_window = Http2Options().connection_window;
 };
 
 // The answering side of one gRPC connection.
@@ -56,6 +58,10 @@ class ServerSession final : public Session, private Http2Server, private Request
   [[nodiscard]] Instant next_timeout() const override { return std::min(next_deadline_, next_ping_); }
   void OnTime(Instant now) override;
   void SayGoodbye(bool is_final) override;
+
+  // What counts against `answers_bytes_max`: answers that wait to be sent, and those that are being made.
+  [[nodiscard]] std::size_t unread_bytes() const { return answers_bytes_; }
+  [[nodiscard]] std::size_t expected_bytes() const { return expected_bytes_; }
 
  private:
   friend class ServerCall;

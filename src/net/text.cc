@@ -42,9 +42,10 @@ constexpr auto kBase64Digits = MakeBase64Digits();
 std::string EncodePercent(std::string_view text) {
   std::string encoded;
   encoded.reserve(text.size());
-  for (const char c : text) {
+  for (const char& c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x20 && byte <= 0x7e && c != '%') {
+    const bool is_outer_blank = c == ' ' && (&c == &text.front() || &c == &text.back());
+    if (byte >= 0x20 && byte <= 0x7e && c != '%' && !is_outer_blank) {
       encoded += c;
     } else {
       encoded += {'%', kHex[byte >> 4U], kHex[byte & 15U]};

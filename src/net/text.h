@@ -10,7 +10,8 @@ namespace metasrv::net {
 
 // How gRPC and HTTP write what is no plain text.
 
-// `grpc-message`: every byte that is not printable ASCII, and '%', as %XX.
+// `grpc-message`: every byte that is not printable ASCII, and '%', as %XX. So is a blank at either end, which
+// no field may have (RFC 9113 §8.2.1).
 [[nodiscard]] std::string EncodePercent(std::string_view text);
 // A '%' that no two digits follow stays as it is.
 [[nodiscard]] std::string DecodePercent(std::string_view text);

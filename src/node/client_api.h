@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -50,6 +51,8 @@ struct ReadResult {
   std::optional<NodeId> leader;               // as known to this node
 };
 
+using EntriesDone = std::move_only_function<void(std::vector<Entry>)>;
+
 // How many rows of each kind a state has, as upstream counts a snapshot's keys.
 using sm::RowCounts;
 
@@ -63,7 +66,8 @@ struct SnapshotFigures {
   std::uint64_t received_bytes = 0;
 };
 
-// What became of an operator's wish that another node lead (operations.md §2.5). kStarted does not say that it does.
+// What became of an operator's wish that another node lead (administration.md §2.5). kStarted does not say that it
+// does.
 enum class TransferStatus : std::uint8_t { kStarted, kNotLeader, kNotVoter, kInProgress };
 
 struct TransferReply {
@@ -99,6 +103,7 @@ struct NodeStatus {
   bool flushing = false;           // the state is being made durable
   std::uint64_t flushed_rows = 0;  // changes of rows that flushes of this process made durable
   std::uint64_t last_seq = 0;
+  WallMillis log_time;  // no applied entry has a later one
   Membership applied_membership;
   std::optional<LogId> applied_membership_id;
   std::map<NodeId, meta::Node> nodes;  // the replicated node table

@@ -4,7 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "common/mutant.h"
 #include "sm/bulk/change_log.h"
 
 namespace metasrv::node {
@@ -62,7 +61,6 @@ void Compaction::OnFlushed(bool ok, std::optional<LogId> covers, const RowCounts
   flushing_ = false;
   if (!ok) return pump_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
   flushed_rows_ += changes;
-  if (MutantOn(Mutant::kS10)) covers = machine_.last_applied();
   if (covers && (!durable_ || durable_->index < covers->index)) {
     durable_ = covers;
     durable_rows_ = rows;
@@ -74,7 +72,8 @@ void Compaction::OnFlushed(bool ok, std::optional<LogId> covers, const RowCounts
 void Compaction::Purge() {
   if (!durable_) return;
   kept_for_transfer_ = sender_.oldest_live_end();
-  const LogIndex begin = FirstToKeep(MutantOn(Mutant::kS09) ? pump_.applied_end() : durable_->index.Next());
+  const LogIndex begin = FirstToKeep(durable_->index.Next());
+  kept_for_archive_ = held_for_archive_ <= begin ? std::optional(held_for_archive_) : std::nullopt;
   while (!segments_.empty() && segments_.front().end <= begin) segments_.pop_front();
   pump_.Feed(Compact{begin});
 }
@@ -87,7 +86,8 @@ void Compaction::OnFreeSpace(std::uint64_t free_bytes) {
   const std::uint64_t usable = flushed + bytes_ + std::min(free_bytes, UINT64_MAX - flushed - bytes_);
   room_ = usable - std::min(usable, spare);
   const bool has_transfer_ended = kept_for_transfer_ && kept_for_transfer_ != sender_.oldest_live_end();
-  if (flushed > room_ || has_transfer_ended) Purge();
+  const bool has_archive_advanced = kept_for_archive_ && kept_for_archive_ != held_for_archive_;
+  if (flushed > room_ || has_transfer_ended || has_archive_advanced) Purge();
   if (!flushing_ && bytes_ > std::max(room_, context_.options.flush_bytes / kEarlyFlushShare)) Trigger();
 }
 
@@ -99,6 +99,9 @@ LogIndex Compaction::FirstToKeep(LogIndex end) const {
   if (const auto pinned = sender_.oldest_end()) needed = std::min(needed.value_or(*pinned), *pinned);
   if (needed && *needed < begin) {
     begin = std::min(begin, std::max(*needed, FirstWithin(context_.options.keep_for_peers_bytes, end)));
+  }
+  if (const std::uint64_t bytes_max = context_.options.keep_for_archive_bytes; bytes_max > 0) {
+    begin = std::min(begin, std::max(held_for_archive_, FirstWithin(bytes_max, end)));
   }
   // Without the entries behind its snapshot a peer needs another one, and under load for ever.
   begin = std::min(begin, kept_for_transfer_.value_or(begin));

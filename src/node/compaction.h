@@ -14,7 +14,8 @@ namespace metasrv::node {
 // Makes the state durable every snapshot_logs_since_last entries, but at most once per snapshot_pause, or when there
 // are flush_bytes of them, and lets consensus forget the log behind it, but for max_applied_log_to_keep entries, what a
 // running transfer needs and, up to a cap, what peers that are alive and lag behind need: to be sent entries is cheaper
-// for them than to be sent the state. What is kept has a limit in bytes, and gives way when the disk is short of space.
+// for them than to be sent the state. Up to another cap it keeps what the archive lacks. What is kept has a limit in
+// bytes, and gives way when the disk is short of space.
 class Compaction {
  public:
   Compaction(Context& context, Pump& pump, const sm::Machine& machine, const SnapshotSender& sender);
@@ -25,6 +26,8 @@ class Compaction {
   void Trigger();
   // Called regularly: the disk has so many bytes free.
   void OnFreeSpace(std::uint64_t free_bytes);
+  // The archive needs the entries from `first` on.
+  void HoldForArchive(LogIndex first) { held_for_archive_ = first; }
   // The state was replaced by a durable one.
   void OnInstalled(const SnapshotMeta& meta);
 
@@ -63,8 +66,10 @@ class Compaction {
   std::deque<Segment> segments_;               // ascending, those that are not purged
   std::uint64_t room_ = UINT64_MAX;            // for applied entries on the disk
   std::optional<LogIndex> kept_for_transfer_;  // by the last purge
-  Instant pause_end_;                          // entries alone cause no flush before
-  Timer timer_;                                // ends the pause
+  LogIndex held_for_archive_;
+  std::optional<LogIndex> kept_for_archive_;  // the hold, if it may have limited the last purge
+  Instant pause_end_;                         // entries alone cause no flush before
+  Timer timer_;                               // ends the pause
   bool flushing_ = false;
   bool again_ = false;
 };

@@ -9,7 +9,7 @@
 
 namespace metasrv::node {
 
-// Text for operators, in the shapes of config-and-cli.md §5.3 and operations.md §5.2.
+// Text for operators, in the shapes of config-and-cli.md §5.3 and administration.md §5.2.
 
 // "id=1, Leader, term=1, last_log=Some(3), last_applied=Some(T1-N1.3), membership={log_id:…, {voters:[…],
 // learners:[…]}}"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/mutant.h"
 #include "sm/growth.h"
 #include "sm/later_operations.h"
 #include "sm/validate.h"
@@ -268,7 +267,7 @@ void Forwarder::Retry(JobPtr job) {
 void Forwarder::Finish(JobPtr job, Outcome outcome) {
   const bool is_write = job->request.has_write();
   --(is_write ? pending_writes_ : pending_changes_);
-  if (outcome.ok() || !MutantOn(Mutant::kP02)) pending_bytes_ -= job->bytes;
+  pending_bytes_ -= job->bytes;
   if (is_write && !outcome.ok()) ++failed_writes_;
   job->done(std::move(outcome));
 }

@@ -17,7 +17,7 @@ class HandOver {
   // `pending_writes`: writes that this node has accepted and not answered yet.
   HandOver(Context& context, Pump& pump, std::function<std::size_t()> pending_writes);
 
-  // Starts a transfer to `to`, or to the voter that follows this node in ascending id order (operations.md §2.5).
+  // Starts a transfer to `to`, or to the voter that follows this node in ascending id order (administration.md §2.5).
   [[nodiscard]] TransferReply Trigger(std::optional<NodeId> to);
 
   // Calls `done` once this node may stop without being missed: another node leads and everything that was accepted is

@@ -3,12 +3,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/mutant.h"
 #include "node/describe.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::node {
 namespace {
+
+// The archive's objects are named by the cluster id.
+RaftOptions RaftOptionsOf(const NodeOptions& options) {
+  RaftOptions raft = options.raft;
+  raft.needs_cluster_id = options.keep_for_archive_bytes > 0;
+  return raft;
+}
 
 constexpr Duration kSilence = Duration::Seconds(1);  // a living peer answers several times as often
 
@@ -53,7 +59,7 @@ Node::Impl::Impl(NodeOptions options, const Environment& environment, Findings f
                 Send(to, std::move(parts));
               }),
       pump_(context_,
-            Raft(context_.options.raft, std::move(findings.disk.recovered), context_.Now(),
+            Raft(RaftOptionsOf(context_.options), std::move(findings.disk.recovered), context_.Now(),
                  Prng(environment.random_seed).Fork("raft")),
             machine_, *this, findings.stored, findings.disk.log_time),
       space_(
@@ -81,8 +87,7 @@ Node::Impl::Impl(NodeOptions options, const Environment& environment, Findings f
       receiver_(
           context_, pump_, machine_,
           [this](NodeId to, pb::SnapshotAck ack) { SendBytes(to, encoder_.Encode(to, std::move(ack))); },
-          [this](const SnapshotMeta& meta) { OnInstalled(meta); },
-          [this] { return space_.critical() && !MutantOn(Mutant::kS16); }),
+          [this](const SnapshotMeta& meta) { OnInstalled(meta); }, [this] { return space_.critical(); }),
       compaction_(context_, pump_, machine_, sender_),
       quarantine_(context_, pump_, machine_,
                   [this](NodeId leader) {
@@ -255,7 +260,7 @@ void Node::Impl::OnBatchApplied() {
 }
 
 void Node::Impl::OnWrongState(const std::string& reason) {
-  if (MutantOn(Mutant::kV01) || stopped_ || receiver_.installing() || quarantine_.active()) return;
+  if (stopped_ || receiver_.installing() || quarantine_.active()) return;
   Bar(true);
   audit_.Forget();
   quarantine_.Enter(reason);
@@ -423,6 +428,7 @@ NodeStatus Node::Impl::status() const {
   status.flushing = compaction_.flushing();
   status.flushed_rows = compaction_.flushed_rows();
   status.last_seq = machine_.last_seq().value();
+  status.log_time = machine_.log_time();
   if (auto applied = FromStored(machine_.last_applied(), machine_.last_membership())) {
     status.applied_membership = std::move(applied->membership);
     status.applied_membership_id = applied->membership_id;

@@ -66,11 +66,14 @@ class Node::Impl final : public PumpListener {
   [[nodiscard]] Watchers& watchers() { return watchers_; }
   [[nodiscard]] const OperatorCalls& operator_calls() const { return operator_calls_; }
   [[nodiscard]] NodeStatus status() const;
+  [[nodiscard]] const Addresses& addresses() const { return addresses_; }
   [[nodiscard]] NodeSet UpstreamMembers() const;
   [[nodiscard]] ExportSource Export() const;
+  void HoldLog(LogIndex first) { compaction_.HoldForArchive(first); }
   [[nodiscard]] std::shared_ptr<const sm::Snapshot> LocalState() const {
     return context_.env.state_store.NewSnapshot();
   }
+  [[nodiscard]] Pump& pump() { return pump_; }
   [[nodiscard]] const Pump& pump() const { return pump_; }
   [[nodiscard]] NodeId id() const { return context_.id(); }
   [[nodiscard]] ClusterId cluster() const { return context_.cluster; }

@@ -18,7 +18,7 @@
 
 namespace metasrv::node {
 
-// Join and leave, as the leader serves them (operations.md §2.2, §2.4): a record in the node table and a membership
+// Join and leave, as the leader serves them (administration.md §2.2, §2.4): a record in the node table and a membership
 // change. Requests for different nodes run side by side, consensus puts their changes in order; those for one node
 // follow one another, and a repeated request joins the one that is there.
 class Members {

@@ -92,7 +92,12 @@ void Node::Forward(pb::ForwardRequest request, std::function<void(pb::ForwardRep
 NodeSet Node::UpstreamMembers() const { return impl_->UpstreamMembers(); }
 NodeStatus Node::status() const { return impl_->status(); }
 std::optional<NodeId> Node::leader() const { return impl_->pump().view().leader; }
+const std::map<NodeId, meta::Node>& Node::nodes() const { return impl_->addresses().table(); }
 ExportSource Node::Export() const { return impl_->Export(); }
+void Node::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {
+  impl_->pump().ReadApplied(begin, count_max, bytes_max, std::move(done));
+}
+void Node::HoldLog(LogIndex first) { impl_->HoldLog(first); }
 TransferReply Node::TransferLeadership(std::optional<NodeId> to) { return impl_->TransferLeadership(to); }
 void Node::HandOver(std::function<void()> done) { impl_->PrepareStop(std::move(done)); }
 std::shared_ptr<const sm::Snapshot> Node::LocalState() const { return impl_->LocalState(); }

@@ -85,18 +85,28 @@ class Node {
   void StopWatches();
 
   // Serves Join, Leave and Write that came from another node or from the control tool; passes them on at most
-  // `request.hops()` times (operations.md §2.2, §2.4).
+  // `request.hops()` times (administration.md §2.2, §2.4).
   void Forward(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done);
 
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] std::optional<NodeId> leader() const;
+  // The replicated node table, from memory.
+  [[nodiscard]] const std::map<NodeId, meta::Node>& nodes() const;
   // Members that still run databend-meta: this node waits until enough of them run this program.
   [[nodiscard]] NodeSet UpstreamMembers() const;
 
   // Frozen view of log and state together.
   [[nodiscard]] ExportSource Export() const;
 
-  // Asks this leader to hand over to `to`, or to the voter that follows it in ascending id order (operations.md §2.5).
+  // Applied entries from `begin` on: at most `count_max`, and no more than `bytes_max` unless one entry alone is
+  // larger. None when `begin` is purged or not applied. `done` may run inside the call, and is dropped when the node
+  // stops, as it does after a failed read.
+  void ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done);
+  // Keeps the entries from `first` on, within NodeOptions::keep_for_archive_bytes. Before the first call: all entries.
+  void HoldLog(LogIndex first);
+
+  // Asks this leader to hand over to `to`, or to the voter that follows it in ascending id order (administration.md
+  // §2.5).
   [[nodiscard]] TransferReply TransferLeadership(std::optional<NodeId> to);
 
   // Prepares a graceful stop: a leader hands over to the best follower, and what was accepted is answered. Calls `done`

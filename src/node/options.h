@@ -62,6 +62,8 @@ struct NodeOptions {
   std::uint64_t keep_log_bytes = std::uint64_t{1} << 30U;
   // A leader keeps more of them for peers that answer and lag behind, up to this many bytes.
   std::uint64_t keep_for_peers_bytes = 256 * 1024 * 1024;
+  // Every node keeps the entries that the archive lacks (Node::HoldLog), up to this many bytes. 0: no archive.
+  std::uint64_t keep_for_archive_bytes = 0;
   std::size_t snapshot_chunk_bytes = 1024 * 1024;
   std::uint64_t snapshot_rate_bytes = 0;            // per second, of outgoing transfers; 0: no limit
   Duration snapshot_stall = Duration::Seconds(20);  // a transfer without progress for so long is given up

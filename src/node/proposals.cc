@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "sm/growth.h"
 #include "sm/row_codec.h"
 
@@ -82,7 +81,7 @@ Outcome Proposals::OutcomeOf(sm::Applied& applied) const {
 void Proposals::OnApplied(sm::Applied& applied) {
   const Place place{applied.id.index, applied.id.term};
   while (auto waiter = waiting_.TakeUpTo(LastAt(applied.id.index))) {
-    if (waiter->first == place || MutantOn(Mutant::kP01)) {
+    if (waiter->first == place) {
       context_.Measure(Stage::kCommit, waiter->second.since);
       waiter->second.done(OutcomeOf(applied));
     } else {

@@ -244,6 +244,21 @@ void Pump::OnLoaded(const LoadEntries& load, std::expected<std::vector<Entry>, i
   Feed(EntriesLoaded{load.peer, load.begin, std::move(*result)});
 }
 
+void Pump::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {
+  if (stopped_) return;
+  const Log& log = raft_.log();
+  const LogIndex end = std::min({applied_end(), log.end(), LogIndex(begin.value() + count_max)});
+  if (begin < log.begin() || begin >= end) return done({});
+  if (begin >= log.cached_begin()) return done(log.Slice(begin, end.value() - begin.value(), bytes_max));
+  auto on_read = [this, done = std::move(done)](io::Result<std::vector<Entry>> entries) mutable {
+    if (stopped_) return;
+    if (!entries) return FailLog(entries.error());
+    done(std::exchange(*entries, {}));
+  };
+  context_.env.log_store.Read(begin, std::min(end, log.cached_begin()), bytes_max,
+                              context_.lifetime.Guard(std::move(on_read)));
+}
+
 // Only a node whose name and disk are written down speaks: nobody may count on a disk that a crash makes unknown.
 void Pump::OnFirstWrite() {
   CHECK_GT(first_writes_, 0U);

@@ -94,6 +94,9 @@ class Pump {
   // The state was replaced by one that ends with `last`.
   void NoteInstalled(const LogId& last);
 
+  // See Node::ReadApplied.
+  void ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done);
+
   [[nodiscard]] RequestId NextRequestId() { return RequestId(++last_request_id_); }
 
   [[nodiscard]] const Raft& raft() const { return raft_; }

@@ -6,7 +6,6 @@
 #include <list>
 #include <utility>
 
-#include "common/mutant.h"
 #include "node/pump.h"
 #include "node/wire.h"
 
@@ -137,7 +136,7 @@ void Pump::DropUnapplied() {
   unapplied_.clear();
   if (!aside_) return;
   std::exchange(aside_, nullptr)->cancelled = true;
-  if (!MutantOn(Mutant::kS15)) Feed(StateBusy{false});
+  Feed(StateBusy{false});
 }
 
 // Entries that the draft had no room for wait again.

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "sm/read.h"
 
 namespace metasrv::node {
@@ -19,7 +18,7 @@ Quarantine::Quarantine(Context& context, Pump& pump, sm::Machine& machine, AskLe
       machine_(machine),
       ask_leader_(std::move(ask_leader)),
       ask_again_(context.env.loop),
-      active_(sm::ReadQuarantine(context.env.state_store).has_value() && !MutantOn(Mutant::kV03)) {}
+      active_(sm::ReadQuarantine(context.env.state_store).has_value()) {}
 
 void Quarantine::Start() {
   if (active_) Apply(*sm::ReadQuarantine(context_.env.state_store) + " (found before the restart)", true);

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/mutant.h"
 
 namespace metasrv::node {
 namespace {
@@ -56,7 +55,7 @@ RangeIndex::Link RangeIndex::Insert(Link tree, Link fresh) {
   }
   Link& child = Before(fresh->range, tree->range) ? tree->left : tree->right;
   child = Insert(std::move(child), std::move(fresh));
-  if (!MutantOn(Mutant::kW04)) Refresh(*tree);
+  Refresh(*tree);
   return tree;
 }
 

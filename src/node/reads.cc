@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/mutant.h"
-
 namespace metasrv::node {
 namespace {
 
@@ -83,7 +81,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
   }
   batch->end = ready.end;
   context_.Measure(Stage::kConfirmRead, batch->since);
-  if (pump_.applied_end() >= *ready.end || MutantOn(Mutant::kQ06)) return End(*std::move(batch), ReadStatus::kReady);
+  if (pump_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
   // A leader answered; from here on it is a matter of catching up.
   batch->give_up = context_.Now() + context_.options.write_timeout;
   AwaitEntries(*std::move(batch));

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/mutant.h"
 #include "node/wire.h"
 #include "sm/read.h"
 
@@ -51,9 +50,7 @@ RecoveredDisk Reset(HardState hard_state, SnapshotMeta state, bool imported) {
 
 // No entry is newer than the term it was written in: what the disk says of an earlier term is over.
 HardState HardStateOf(const io::LogContents& contents, const Log& log, const SnapshotMeta& state) {
-  HardState hard_state = contents.hard_state.value_or(HardState{});
-  if (MutantOn(Mutant::kE09)) hard_state = {hard_state.term, std::nullopt, false};
-  if (MutantOn(Mutant::kE10)) hard_state = {};
+  const HardState hard_state = contents.hard_state.value_or(HardState{});
   Term newest = state.last ? state.last->term : Term(0);
   newest = std::max(newest, log.last_term().value_or(Term(0)));
   return newest > hard_state.term ? HardState{newest, std::nullopt, false} : hard_state;
@@ -69,7 +66,7 @@ void StoredLog::Add(Entry entry) {
   if (has_gap_) return;
   if (entry.kind == EntryKind::kNormal) time_ = std::max(time_, PeekTime(*entry.payload).value_or(0));
   if (entry.id.index >= applied_end_) {
-    if (entry.kind == EntryKind::kMembership && !MutantOn(Mutant::kM09)) memberships_.push_back(entry);
+    if (entry.kind == EntryKind::kMembership) memberships_.push_back(entry);
     on_unapplied_(entry);
   }
   log_.Append(std::move(entry));
@@ -93,9 +90,7 @@ std::expected<RecoveredDisk, io::Error> Recover(const io::LogContents& contents,
 
   if (state.last && !Knows(contents, log.log(), *state.last) && EndOf(contents.purged) <= state.last->index) {
     const bool covered_gap = !log.empty() && state.last->index < log.log().begin();
-    if (!covered_gap && !MutantOn(Mutant::kD06)) {
-      return Reset(hard_state, std::move(state), log.empty() && !contents.purged);
-    }
+    if (!covered_gap) return Reset(hard_state, std::move(state), log.empty() && !contents.purged);
   }
   const std::optional<LogId> before = EntryBefore(contents, log.log(), state);
   if (EndOf(before) > EndOf(state.last)) {
@@ -103,7 +98,7 @@ std::expected<RecoveredDisk, io::Error> Recover(const io::LogContents& contents,
                    Describe(state.last));
   }
   RecoveredDisk out;
-  out.log_time = MutantOn(Mutant::kN02) ? 0 : log.time();
+  out.log_time = log.time();
   out.recovered = {hard_state, log.TakeLog(before), log.TakeMemberships(), std::move(state)};
   const std::optional<LogId>& committed = contents.committed;
   if (committed && out.recovered.log.IdAt(committed->index) == committed) {

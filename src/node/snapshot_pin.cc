@@ -4,7 +4,6 @@
 
 #include "common/check.h"
 #include "common/crc32c.h"
-#include "common/mutant.h"
 #include "common/prng.h"
 #include "node/transfer/piece_rows.h"
 #include "node/wire.h"
@@ -94,7 +93,6 @@ void SnapshotPin::SetShortHash(bool short_hash) {
 bool SnapshotPin::Seek(std::uint64_t number) {
   if (number >= places_.size()) return false;
   rows_ = state_->Scan(places_[number].row, {});
-  if (MutantOn(Mutant::kS01) && number > 0 && rows_->Valid()) rows_->Next();
   next_ = number;
   hash_ = places_[number].hash;
   at_end_ = false;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "node/snapshot_pin.h"
 #include "node/transfer/background.h"
 #include "node/wire.h"
@@ -53,7 +52,7 @@ bool SnapshotReceiver::TooOld(const LogId& last) const {
 
 // What is committed and durable here is in the log or in the state, which is as good as the snapshot.
 bool SnapshotReceiver::Contains(const LogId& last) const {
-  if (pump_.raft().quarantined() || MutantOn(Mutant::kS05)) return false;
+  if (pump_.raft().quarantined()) return false;
   const RaftStatus status = pump_.raft().status();
   return status.commit_end > last.index && status.durable_end > last.index;
 }
@@ -90,7 +89,7 @@ void SnapshotReceiver::Open(NodeId from, const pb::SnapshotOffer& offer) {
   transfer.term = Term(offer.term());
   transfer.number = offer.transfer();
   auto staged = ParseStaging(store.Staged());
-  const bool is_same = staged && (SameId(staged->snapshot(), offer.snapshot()) || MutantOn(Mutant::kS03));
+  const bool is_same = staged && SameId(staged->snapshot(), offer.snapshot());
   if (is_same && !offer.afresh() && (offer.short_hash() || !staged->short_hash())) {
     transfer.installer = store.ResumeInstaller();
     transfer.place = std::move(*staged);
@@ -174,7 +173,6 @@ void SnapshotReceiver::FlushNowAndThen(std::uint64_t bytes) {
 
 bool SnapshotReceiver::IsWhole(const pb::SnapshotDone& done, const std::optional<SnapshotMeta>& meta) const {
   if (!meta || !meta->last) return false;
-  if (MutantOn(Mutant::kS02)) return true;
   const pb::SnapshotStaging& place = transfer_->place;
   return *meta->last == FromProto(place.snapshot().last()) && done.rows_hash() == place.rows_hash() &&
          place.state_hash() == place.snapshot().state_hash();
@@ -192,8 +190,7 @@ void SnapshotReceiver::Complete(const pb::SnapshotDone& done) {
   pump_.Feed(SnapshotReceived{transfer_->from, transfer_->term, transfer_->meta});
   if (stopped_ || transfer_->stage != Stage::kCollecting) return;
   // Consensus does not want it: the log may contain all of it, which is as good once it is durable.
-  const bool is_contained = Contains(*transfer_->meta.last) || MutantOn(Mutant::kS06);
-  Discard(is_contained ? Stage::kInstalled : Stage::kUseless);
+  Discard(Contains(*transfer_->meta.last) ? Stage::kInstalled : Stage::kUseless);
 }
 
 void SnapshotReceiver::EmitEnd(bool arrived) const {
@@ -210,10 +207,6 @@ void SnapshotReceiver::Discard(Stage stage) {
 void SnapshotReceiver::Install(const SnapshotMeta& meta) {
   CHECK(transfer_ && transfer_->stage == Stage::kCollecting);
   CHECK(transfer_->meta == meta);
-  if (MutantOn(Mutant::kS11)) {
-    transfer_->stage = Stage::kInstalled;
-    Ack();
-  }
   transfer_->stage = Stage::kInstalling;
   forget_.Cancel();
   transfer_->installer->Commit(context_.lifetime.Guard([this](bool ok) { OnCommitted(ok); }));
@@ -222,7 +215,7 @@ void SnapshotReceiver::Install(const SnapshotMeta& meta) {
 void SnapshotReceiver::OnCommitted(bool ok) {
   if (!ok) return pump_.Fail({ExitReason::kStateFailed, "state store: installing a snapshot failed"});
   if (stopped_) return;
-  if (!MutantOn(Mutant::kS08)) machine_.Reload();
+  machine_.Reload();
   // The installer is kept: this may run inside its Commit.
   transfer_->stage = Stage::kInstalled;
   EmitEnd(true);

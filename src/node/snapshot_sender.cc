@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "node/transfer/background.h"
 
 namespace metasrv::node {
@@ -315,7 +314,7 @@ void SnapshotSender::OnTimer() {
 }
 
 void SnapshotSender::OnAck(NodeId from, Incarnation disk, const pb::SnapshotAck& ack) {
-  const bool is_late = transfer_ && transfer_->number != ack.transfer() && !MutantOn(Mutant::kS14);
+  const bool is_late = transfer_ && transfer_->number != ack.transfer();
   if (!transfer_ || transfer_->to != from || is_late || !transfer_->pin) return;
   if (ack.installed()) return End(true, disk, transfer_->pin->meta().last);
   if (transfer_->stage == Stage::kRefused) return;

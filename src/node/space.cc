@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "common/mutant.h"
 #include "common/space_text.h"
 #include "sm/growth.h"
 
@@ -35,10 +34,7 @@ void Space::Look() {
   Announce();
   if (!critical()) return Tell();
   // There may be more room again by the time that nobody was found.
-  make_way_([this] {
-    Tell();
-    if (MutantOn(Mutant::kD09)) told_ = SpaceLevel::kCritical;
-  });
+  make_way_([this] { Tell(); });
 }
 
 void Space::Tell() {

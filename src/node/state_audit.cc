@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/mutant.h"
 #include "consensus/quorum.h"
 
 namespace metasrv::node {
@@ -114,8 +113,6 @@ void StateAudit::Dispute(LogIndex index) {
                 " and no majority agrees: nobody can tell which is right. Export every node's data and compare");
 }
 
-void StateAudit::Forget() {
-  if (!MutantOn(Mutant::kV02)) own_.clear();
-}
+void StateAudit::Forget() { own_.clear(); }
 
 }  // namespace metasrv::node

@@ -2,13 +2,10 @@
 
 #include <utility>
 
-#include "common/mutant.h"
-
 namespace metasrv::node {
 
 bool WatchQueue::Push(SharedWatchMessage message, Instant now) {
   if (end_) return true;
-  if (MutantOn(Mutant::kW01) && !messages_.empty() && bytes_ + message->cost() > bytes_max_) return true;
   bytes_ += message->cost();
   messages_.push_back(std::move(message));
   if (bytes_ <= bytes_max_) return true;

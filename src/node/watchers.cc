@@ -4,7 +4,6 @@
 #include <span>
 #include <utility>
 
-#include "common/mutant.h"
 #include "common/prng.h"
 #include "sm/bulk/change_log.h"
 #include "sm/read.h"
@@ -52,8 +51,7 @@ std::expected<WatchStart, WatchRefusal> Watchers::Begin(const WatchSpec& spec, s
   const auto last = sm::ReadLastApplied(*state);
   const LogIndex from = last ? last->index.Next() : LogIndex(0);
   const auto added = watches_.try_emplace(id, Watch{spec, std::move(watcher), from}).first;
-  index_.Add(spec.range,
-             {id, &added->second.spec, MutantOn(Mutant::kW02) ? LogIndex(0) : from, added->second.watcher.get()});
+  index_.Add(spec.range, {id, &added->second.spec, from, added->second.watcher.get()});
   return WatchStart{id, std::move(state), from, limits.buffer_bytes};
 }
 
@@ -156,7 +154,6 @@ bool Watchers::IsOutOfTouch() const {
 }
 
 void Watchers::EndAll(WatchEnd reason) {
-  if (reason == WatchEnd::kStateReplaced && MutantOn(Mutant::kW03)) return;
   while (!watches_.empty()) End(watches_.begin(), reason);
 }
 

@@ -1,5 +1,5 @@
 # metasrv_proto: the messages, without gRPC. metasrv_grpc: the services on top of them.
-set(protos meta auth log peer profile reflection)
+set(protos meta archive auth log peer profile reflection)
 set(generated "${CMAKE_CURRENT_BINARY_DIR}")
 foreach(name ${protos})
   add_custom_command(

@@ -18,8 +18,11 @@ std::string WhatElse(char first_byte) {
 }  // namespace
 
 ClientConnection::ClientConnection(const std::string& authority, std::unique_ptr<io::Stream> stream,
-                                   const io::Clock& clock, Events events)
-    : clock_(clock), events_(std::move(events)), stream_(std::move(stream)), session_({.authority = authority}, *this) {
+                                   const io::Clock& clock, Events events, const net::Http2Options& http2)
+    : clock_(clock),
+      events_(std::move(events)),
+      stream_(std::move(stream)),
+      session_({.authority = authority, .http2 = http2}, *this) {
   stream_->Start(*this);
 }
 
@@ -54,6 +57,7 @@ void ClientConnection::OnRoom(std::string& out) {
 void ClientConnection::OnClosed(io::StreamEnd end, const std::string& reason) {
   const std::string why = session_.is_broken() ? WhatElse(first_byte_) : reason;
   if (end != io::StreamEnd::kNobody && !has_stood()) end = io::StreamEnd::kNotReached;
+  was_refused_ = end == io::StreamEnd::kNobody;
   events_.on_end(end, why);
   session_.Disconnect({{net::Code::kUnavailable, why}, has_stood()});
   const auto on_closed = events_.on_closed;  // outlives this

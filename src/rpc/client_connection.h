@@ -25,7 +25,7 @@ class ClientConnection final : private io::StreamHandler, private net::SessionOw
 
   // `clock` outlives this.
   ClientConnection(const std::string& authority, std::unique_ptr<io::Stream> stream, const io::Clock& clock,
-                   Events events);
+                   Events events, const net::Http2Options& http2 = {});
   ~ClientConnection();
   ClientConnection(const ClientConnection&) = delete;
   ClientConnection& operator=(const ClientConnection&) = delete;
@@ -38,7 +38,11 @@ class ClientConnection final : private io::StreamHandler, private net::SessionOw
   [[nodiscard]] const std::string& address() const { return stream_->peer(); }
   [[nodiscard]] net::ClientSession& session() { return session_; }
   // The server has answered; requests may have been sent to it.
-  [[nodiscard]] bool has_stood() const { return was_heard_ && !session_.is_broken(); }
+  [[nodiscard]] bool has_stood() const {
+    return session_.has_received_frame() || (was_heard_ && !session_.is_broken());
+  }
+  // The dial has ended as io::StreamEnd::kNobody.
+  [[nodiscard]] bool was_refused() const { return was_refused_; }
 
  private:
   // net::SessionOwner
@@ -58,6 +62,7 @@ class ClientConnection final : private io::StreamHandler, private net::SessionOw
   io::EventLoop* keepalive_loop_ = nullptr;  // null: keepalive is off
   io::TimerId keepalive_timer_ = 0;
   bool was_heard_ = false;
+  bool was_refused_ = false;
   char first_byte_ = 0;
 };
 

@@ -77,9 +77,9 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
     if (end.status.ok() && reply_) return done_(io::CallEnd::kAnswered, *std::move(reply_));
     // Who gave up while the connection was still being made has asked nobody.
     const bool was_taken = end.was_taken && (end.status.code != net::Code::kCancelled || connection_.has_stood());
-    const io::CallEnd how = was_taken                              ? io::CallEnd::kUnanswered
-                            : link_.end_ == io::StreamEnd::kNobody ? io::CallEnd::kNobody
-                                                                   : io::CallEnd::kNotReached;
+    const io::CallEnd how = was_taken                   ? io::CallEnd::kUnanswered
+                            : connection_.was_refused() ? io::CallEnd::kNobody
+                                                        : io::CallEnd::kNotReached;
     if (timed_out_) return done_(how, "the call timed out");
     done_(how, link_.options_.explain ? link_.options_.explain(end.status.text) : end.status.text);
   }

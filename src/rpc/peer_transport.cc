@@ -26,10 +26,11 @@ const net::Status kWrongNode{kMisrouted, "the address leads to another node or a
 // The messages of one peer.
 class PeerTransport::Receiver final : public net::CallHandler {
  public:
-  Receiver(PeerTransport& transport, CallRef call) : transport_(transport), call_(std::move(call)) {
-    transport_.receivers_.insert(this);
+  Receiver(PeerTransport& transport, CallRef call)
+      : transport_(transport), number_(++transport.last_receiver_), call_(std::move(call)) {
+    transport_.receivers_.emplace(number_, this);
   }
-  ~Receiver() override { transport_.receivers_.erase(this); }
+  ~Receiver() override { transport_.receivers_.erase(number_); }
   Receiver(const Receiver&) = delete;
   Receiver& operator=(const Receiver&) = delete;
 
@@ -49,6 +50,7 @@ class PeerTransport::Receiver final : public net::CallHandler {
     call_->End();
   }
   PeerTransport& transport_;
+  const std::uint64_t number_;
   const CallRef call_;
 };
 
@@ -142,7 +144,7 @@ TransportStats PeerTransport::Stats() const {
 
 void PeerTransport::Stop() {
   on_message_ = nullptr;
-  for (Receiver* receiver : std::exchange(receivers_, {})) receiver->End();
+  for (const auto& [number, receiver] : std::exchange(receivers_, {})) receiver->End();
   links_.clear();
 }
 

@@ -6,7 +6,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -26,7 +25,7 @@ struct PeerTransportOptions {
   std::size_t queue_bytes_max = std::size_t{64} << 20U;
   // Calls on one connection. HTTP/2 has numbers for 2^30; the next call goes on a new connection.
   std::uint64_t calls_max = 1'000'000'000;
-  Duration reconnect_min = Duration::Millis(50);  // grows by half after each failure (operations.md §6.2)
+  Duration reconnect_min = Duration::Millis(50);  // grows by half after each failure (administration.md §6.2)
   Duration reconnect_max = Duration::Seconds(1);
   std::string secret = {};  // sent with every stream and call unless empty
   // Adds to the reason for a failure what an operator should know.
@@ -103,8 +102,9 @@ class PeerTransport final : public io::Transport {
   MessageHandler on_message_;  // both empty: not started
   CallHandler on_call_;
   DisconnectHandler on_disconnect_;
-  bool is_rejected_ = false;  // the message that is being delivered
-  std::set<Receiver*> receivers_;
+  bool is_rejected_ = false;                      // the message that is being delivered
+  std::map<std::uint64_t, Receiver*> receivers_;  // in the order of their streams, so that Stop is deterministic
+  std::uint64_t last_receiver_ = 0;
   std::map<Endpoint, std::unique_ptr<PeerLink>> links_;
   std::uint64_t received_messages_ = 0;
   std::uint64_t received_bytes_ = 0;

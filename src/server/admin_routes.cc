@@ -9,10 +9,12 @@
 #include <nlohmann/json.hpp>
 
 #include "server/api/status_text.h"
+#include "server/archive/render.h"
 #include "server/cluster_page.h"
 #include "server/log.h"
 #include "server/overview.h"
 #include "server/profiler.h"
+#include "server/top/render.h"
 #include "sm/later_operations.h"
 #include "sm/read.h"
 
@@ -39,13 +41,6 @@ HttpReply FromStatus(const AdminContext& context, const char* what, std::string 
   return JsonReply(render(*status));
 }
 
-HttpReply MetricsPage(const AdminContext& context) {
-  auto status = context.node.WaitForStatus();
-  if (!status) return Failed("Failed to get metrics: MetaNodeStopped");
-  return {200, context.metrics.Render({std::move(*status), context.peers(), context.state(), context.loop()},
-                                      context.events)};
-}
-
 // Runs `task` on the node's loop and waits for what it sets; none when the node is gone meanwhile.
 template <class T>
 std::optional<T> Ask(NodeHandle& handle, std::function<void(node::Node&, std::shared_ptr<std::promise<T>>)> task) {
@@ -59,6 +54,31 @@ std::optional<T> Ask(NodeHandle& handle, std::function<void(node::Node&, std::sh
   }
 }
 
+using NodeAndArchive = std::pair<node::NodeStatus, std::optional<ArchiveReport>>;
+
+std::optional<NodeAndArchive> AskWithArchive(const AdminContext& context) {
+  return Ask<NodeAndArchive>(context.node, [&context](node::Node& node, const auto& promise) {
+    promise->set_value({node.status(), context.archive()});
+  });
+}
+
+HttpReply MetricsPage(const AdminContext& context) {
+  auto status = AskWithArchive(context);
+  if (!status) return Failed("Failed to get metrics: MetaNodeStopped");
+  return {200, context.metrics.Render({std::move(status->first), context.peers(), context.state(), context.loop(),
+                                       std::move(status->second)},
+                                      context.events)};
+}
+
+HttpReply StatusPage(const AdminContext& context) {
+  const auto status = AskWithArchive(context);
+  if (!status) return Failed("Failed to get status: MetaNodeStopped");
+  if (!status->second) return JsonReply(StatusJson(status->first));
+  Json json = Json::parse(StatusJson(status->first));
+  json["archive"] = ArchiveJson(*status->second);
+  return JsonReply(json.dump(-1, ' ', false, Json::error_handler_t::replace));
+}
+
 std::optional<std::vector<node::MemberReport>> AskMembers(const AdminContext& context) {
   using Reports = std::vector<node::MemberReport>;
   return Ask<Reports>(context.node, [](node::Node& node, const auto& promise) {
@@ -67,11 +87,12 @@ std::optional<std::vector<node::MemberReport>> AskMembers(const AdminContext& co
 }
 
 HttpReply ListFeatures(const AdminContext& context) {
-  const auto enabled = Ask<std::vector<std::string>>(context.node, [](node::Node& node, const auto& promise) {
-    promise->set_value(sm::ReadFeatures(*node.LocalState()));
-  });
-  if (!enabled) return Failed("MetaNodeStopped");
-  return JsonReply(Json{{"features", Features()}, {"enabled", *enabled}}.dump());
+  using State = std::shared_ptr<const sm::Snapshot>;
+  const auto state =
+      Ask<State>(context.node, [](node::Node& node, const auto& promise) { promise->set_value(node.LocalState()); });
+  if (!state) return Failed("MetaNodeStopped");
+  // Read here and not on the loop, because the rows may be on disk.
+  return JsonReply(Json{{"features", Features()}, {"enabled", sm::ReadFeatures(**state)}}.dump());
 }
 
 std::optional<std::string> Find(const HttpQuery& query, const char* name) {
@@ -115,7 +136,7 @@ std::string NotLeaderText(const AdminContext& context) {
          "; current_leader=" + RustOption(status ? status->raft.leader : std::nullopt);
 }
 
-// The lines that runbooks look for (operations.md §5.2).
+// The lines that runbooks look for (administration.md §5.2).
 void LogSetFeature(const AdminContext& context, const std::string& feature, const std::string& enable) {
   const auto status = context.node.WaitForStatus();
   const std::string node = "id=" + std::to_string(status ? status->raft.id.value() : 0) + " ";
@@ -179,7 +200,7 @@ HttpReply ToHttp(const node::TransferReply& reply) {
   return JsonReply(Json{{"from", reply.from.value()}, {"to", reply.to->value()}, {"voter_ids", voters}}.dump());
 }
 
-// The lines that runbooks look for (operations.md §5.2).
+// The lines that runbooks look for (administration.md §5.2).
 void LogTransfer(const node::TransferReply& reply, const std::optional<NodeId>& asked, const HttpReply& http) {
   const std::string node = "id=" + std::to_string(reply.from.value()) + " ";
   LogInfo(node + "Received trigger_transfer_leader request: to=" + RustOption(asked));
@@ -192,7 +213,7 @@ void LogTransfer(const node::TransferReply& reply, const std::optional<NodeId>& 
   }
 }
 
-// Answers when the hand-over has begun, not when it is done (operations.md §2.5).
+// Answers when the hand-over has begun, not when it is done (administration.md §2.5).
 HttpReply TransferLeader(const AdminContext& context, const HttpQuery& query) {
   const std::optional<NodeId> to = IdIn(query, "to");
   if (const auto text = Find(query, "to"); text && !to) {
@@ -216,6 +237,15 @@ HttpReply Overview(const AdminContext& context) {
   const auto reports = AskMembers(context);
   if (!status || !reports) return Failed("MetaNodeStopped");
   return JsonReply(OverviewJson(status->raft.id, *reports, context.orders_refused));
+}
+
+HttpReply Top(const AdminContext& context, top::KeyNames names) {
+  using Summaries = std::vector<top::MemberSummary>;
+  const auto members = Ask<Summaries>(context.node, [&context](node::Node& /*node*/, const auto& promise) {
+    context.top([promise](Summaries summaries) { promise->set_value(std::move(summaries)); });
+  });
+  if (!members) return Failed("MetaNodeStopped");
+  return JsonReply(top::ClusterJson(*members, names, context.setup));
 }
 
 // What the buttons of the page do: member `id` takes a snapshot, or becomes the leader.
@@ -303,10 +333,12 @@ HttpRoutes AdminRoutes(const AdminContext& context) {
   routes.blocking = {
       {"/v1/ready", [admin](const HttpQuery&) { return CheckReadiness(admin->phase(), admin->node); }},
       {"/v1/cluster/nodes", [admin](const HttpQuery&) { return FromStatus(*admin, "nodes", NodesJson); }},
-      {"/v1/cluster/status", [admin](const HttpQuery&) { return FromStatus(*admin, "status", StatusJson); }},
+      {"/v1/cluster/status", [admin](const HttpQuery&) { return StatusPage(*admin); }},
       {"/v1/cluster/state", [admin](const HttpQuery&) { return FromStatus(*admin, "state", StateJson); }},
       {"/v1/cluster/state_hash", [admin](const HttpQuery&) { return FromStatus(*admin, "state hash", StateHashJson); }},
       {"/v1/cluster/overview", [admin](const HttpQuery&) { return Overview(*admin); }},
+      {"/v1/cluster/top", [admin](const HttpQuery&) { return Top(*admin, top::KeyNames::kHidden); }},
+      {"/v1/cluster/top/keys", [admin](const HttpQuery&) { return Top(*admin, top::KeyNames::kShown); }},
       {"/v1/ctrl/member", [admin](const HttpQuery& query) { return OrderMember(*admin, query); }},
       {"/v1/metrics", [admin](const HttpQuery&) { return MetricsPage(*admin); }},
       {"/v1/ctrl/trigger_snapshot", [admin](const HttpQuery&) { return TriggerSnapshot(*admin); }},

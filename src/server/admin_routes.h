@@ -3,10 +3,12 @@
 #include <functional>
 #include <string>
 
+#include "server/access/policy.h"
 #include "server/http_routes.h"
 #include "server/metrics.h"
 #include "server/node_handle.h"
 #include "server/probes.h"
+#include "server/top/summary.h"
 
 namespace metasrv::server {
 
@@ -25,9 +27,14 @@ struct AdminContext {
   std::string orders_refused = {};
   // Thread-safe.
   std::function<Phase()> phase = [] { return Phase::kServing; };
+  // Called on the loop. None: the archive is off.
+  std::function<std::optional<ArchiveReport>()> archive = [] { return std::nullopt; };
+  // Called on the loop, as top::Service::AskMembers.
+  std::function<void(top::SummariesDone)> top = {};
+  access::Setup setup = {};
 };
 
-// The admin API (operations.md §3.2). `context` must outlive the server.
+// The admin API (administration.md §3.2). `context` must outlive the server.
 [[nodiscard]] HttpRoutes AdminRoutes(const AdminContext& context);
 
 // Only `/metrics`, for the old separate listener.

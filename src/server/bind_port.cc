@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -52,18 +53,37 @@ std::expected<AddressList, std::string> AddressesOf(const std::string& host, std
   return AddressList(found, &freeaddrinfo);
 }
 
-// Errors: the system's number.
-std::expected<int, int> Bind(const addrinfo& address) {
-  const int socket_fd = socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+bool SetOption(int socket_fd, int level, int name, int value) {
+  return setsockopt(socket_fd, level, name, &value, sizeof value) == 0;
+}
+
+// Accepted connections inherit these options. A client may be silent for any time, but the kernel probes it after a
+// minute. Errors are ignored: sandboxes lack some of the options, and the port works without them.
+void TuneConnections(int socket_fd) {
+  SetOption(socket_fd, IPPROTO_TCP, TCP_NODELAY, 1);
+  SetOption(socket_fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+  SetOption(socket_fd, IPPROTO_TCP, TCP_KEEPIDLE, 60);
+  SetOption(socket_fd, IPPROTO_TCP, TCP_KEEPINTVL, 10);
+  SetOption(socket_fd, IPPROTO_TCP, TCP_KEEPCNT, 6);
+}
+
+// Errors: the system's number. With SO_REUSEADDR two processes can bind one address, and only listen(2) refuses one.
+std::expected<int, int> Listen(const addrinfo& address) {
+  const int socket_fd = socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (socket_fd < 0) return std::unexpected(errno);
-  const int on = 1;
-  const int off = 0;
-  setsockopt(socket_fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (address.ai_family == AF_INET6) setsockopt(socket_fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
-  if (bind(socket_fd, address.ai_addr, address.ai_addrlen) == 0) return socket_fd;
+  TuneConnections(socket_fd);
+  const bool listens = SetOption(socket_fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
+                       (address.ai_family != AF_INET6 || SetOption(socket_fd, IPPROTO_IPV6, IPV6_V6ONLY, 0)) &&
+                       bind(socket_fd, address.ai_addr, address.ai_addrlen) == 0 && listen(socket_fd, SOMAXCONN) == 0;
+  if (listens) return socket_fd;
   const int error = errno;
   close(socket_fd);
   return std::unexpected(error);
+}
+
+// A name may have addresses that this machine lacks. These errors say that the machine has the address, or may have it.
+bool FailsWholePort(int error) {
+  return error == EADDRINUSE || error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }
 
 bool IsSame(const addrinfo& a, const addrinfo& b) {
@@ -85,21 +105,13 @@ std::expected<std::vector<int>, std::string> BindPort(const std::string& host, s
   int failure = 0;
   for (const addrinfo* address = addresses->get(); address != nullptr; address = address->ai_next) {
     if (IsRepeated(addresses->get(), address)) continue;
-    const auto one = Bind(*address);
+    const auto one = Listen(*address);
     if (one) bound.push_back(*one);
-    // A name may also have addresses that this machine lacks, but none on which somebody else would answer.
-    if (!one && failure != EADDRINUSE) failure = one.error();
+    if (!one && !FailsWholePort(failure)) failure = one.error();
   }
-  if (!bound.empty() && failure != EADDRINUSE) return bound;
+  if (!bound.empty() && !FailsWholePort(failure)) return bound;
   std::ranges::for_each(bound, close);
   return std::unexpected(Explain(failure));
-}
-
-std::expected<void, std::string> CheckPortIsFree(const std::string& host, std::uint16_t port) {
-  const auto bound = BindPort(host, port);
-  if (!bound) return std::unexpected(bound.error());
-  std::ranges::for_each(*bound, close);
-  return {};
 }
 
 }  // namespace metasrv::server

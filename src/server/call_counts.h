@@ -43,7 +43,8 @@ class DelayTally {
   Tally micros_;
 };
 
-// The calls of clients since the process began (operations.md §4.5). Counted on the node's loop, read by any thread.
+// The calls of clients since the process began (administration.md §4.5). Counted on the node's loop, read by any
+// thread.
 class CallCounts {
  public:
   void CallStarted(std::size_t request_bytes);

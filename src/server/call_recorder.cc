@@ -1,16 +1,41 @@
 #include "server/call_recorder.h"
 
+#include "server/api/origin.h"
 #include "server/request_log.h"
 
 namespace metasrv::server {
 
-void CallRecorder::CallEnded(const CallOutcome& outcome) {
-  calls_.CallEnded(outcome);
-  if (!outcome.is_stream) LogIfSlow(outcome.kind, outcome.took);
+CallId CallRecorder::CallStarted(const CallStart& start) {
+  calls_.CallStarted(start.request_bytes);
+  const std::string_view query_id = start.call.head().Find(kQueryIdHeader).value_or("").substr(0, kQueryIdBytesMax);
+  return tracker_.Start(start.name, {start.login, start.call.peer(), query_id}, start.request_bytes);
 }
 
-void CallRecorder::WriteBegan(const pb::Command& command) { LogWrite(command); }
+void CallRecorder::KeysRead(CallId id, CallName name, std::span<const std::string> keys) {
+  tracker_.Read(id, name, keys);
+}
 
-void CallRecorder::WriteEnded(const node::Outcome& result) { LogWriteResult(result); }
+void CallRecorder::CallEnded(const CallOutcome& outcome) {
+  calls_.CallEnded(outcome);
+  // Every read is a stream. Other streams, such as exports, are expected to take long.
+  const bool is_logged = !outcome.is_stream || outcome.kind == CallKind::kRead;
+  if (is_logged && outcome.took >= kSlowCall) LogSlowCall(outcome.kind, tracker_.Describe(outcome));
+  tracker_.End(outcome);
+}
+
+void CallRecorder::Sent(CallId id, std::size_t reply_bytes) {
+  calls_.Sent(reply_bytes);
+  tracker_.Sent(id, reply_bytes);
+}
+
+void CallRecorder::WriteBegan(CallId id, const pb::Command& command) {
+  tracker_.Write(id, command);
+  LogWrite(command);
+}
+
+void CallRecorder::WriteEnded(CallId id, const node::Outcome& result) {
+  if (result.ok()) tracker_.Applied(id, result.reply.applied());
+  LogWriteResult(result);
+}
 
 }  // namespace metasrv::server

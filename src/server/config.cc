@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "client/read_file.h"
+#include "server/archive/settings.h"
 #include "server/config_rules.h"
 #include "server/security/validate.h"
 
@@ -148,6 +149,7 @@ std::expected<Config, std::string> LoadConfig(const CommandLine& command_line, c
   if (auto done = ApplyFlags(command_line.flags, config); !done) return std::unexpected(done.error());
   if (auto done = ReadSecretFiles(config); !done) return std::unexpected(done.error());
   if (auto done = NormaliseValues(config); !done) return std::unexpected(done.error());
+  if (auto done = CheckBackupKeys(config); !done) return std::unexpected(done.error());
   ApplyLogShorthands(config);
   return config;
 }
@@ -155,7 +157,7 @@ std::expected<Config, std::string> LoadConfig(const CommandLine& command_line, c
 std::optional<std::string> GrpcAdvertiseAddress(const Config& config) {
   const auto listen = SplitHostPort(config.grpc_api_address);
   if (!config.grpc_api_advertise_host || !listen) return std::nullopt;
-  return ToString({*config.grpc_api_advertise_host, listen->port});
+  return ToString(Endpoint{*config.grpc_api_advertise_host, listen->port});
 }
 
 std::string AdminAddressForTools(const Config& config) {

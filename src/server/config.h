@@ -119,6 +119,18 @@ struct WatchConfig {
   std::uint64_t memory_bytes = 256ULL * 1024 * 1024;  // that may wait for all of them
 };
 
+// The continuous backup; this server's own keys. server/archive/settings.h has their defaults.
+struct BackupConfig {
+  std::string url;
+  std::optional<std::string> retention;
+  std::optional<std::string> full_interval;
+  std::optional<std::string> upload_interval;
+  std::optional<std::string> log_keep;
+  std::optional<std::string> key_file;
+
+  [[nodiscard]] bool is_on() const { return !url.empty(); }
+};
+
 // Arguments of `--cmd kvapi::<op>` (config-and-cli.md §6.7); flags only.
 struct KvApiArguments {
   std::vector<std::string> key;
@@ -161,6 +173,7 @@ struct Config {
   LogStorageConfig log_storage;
   RaftConfig raft;
   WatchConfig watch;
+  BackupConfig backup;
   KvApiArguments kvapi;
 
   bool id_was_given = false;                   // `id` came from somewhere else than the default
@@ -188,6 +201,10 @@ enum class FlagShape : std::uint8_t {
 using TextRule = std::expected<std::string, std::string> (*)(const std::string& text);
 // A text that is never shown. Errors: as above.
 struct SecretRule {
+  TextRule rule;
+};
+// A number with a unit. In the file it may be an integer, which the rule gets as text.
+struct QuantityRule {
   TextRule rule;
 };
 // What becomes of a text that breaks its rule even after its repair.
@@ -220,7 +237,7 @@ struct Ceiling {
   std::uint64_t max;
 };
 // What a value must be like to be of use where it goes; without a rule every value of the field's type is.
-using Rule = std::variant<std::monostate, TextRule, SecretRule, LenientRule, Bounds, Range, Ceiling>;
+using Rule = std::variant<std::monostate, TextRule, SecretRule, QuantityRule, LenientRule, Bounds, Range, Ceiling>;
 
 // One key of the configuration, with its names in every source.
 struct Setting {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/utf8.h"
+#include "server/config_units.h"
 
 namespace metasrv::server {
 namespace {
@@ -50,7 +51,8 @@ class ValueCheck {
   Result Text(std::string& text) const {
     if (const auto* lenient = std::get_if<LenientRule>(&setting_.rule)) return LenientText(*lenient, text);
     const auto* secret = std::get_if<SecretRule>(&setting_.rule);
-    const auto* open = std::get_if<TextRule>(&setting_.rule);
+    const auto* quantity = std::get_if<QuantityRule>(&setting_.rule);
+    const auto* open = quantity != nullptr ? &quantity->rule : std::get_if<TextRule>(&setting_.rule);
     if (secret == nullptr && open == nullptr) return {};
     auto normal = secret != nullptr ? secret->rule(text) : (*open)(text);
     if (!normal) return std::unexpected(NameAndValue(text, secret != nullptr) + ": " + normal.error());
@@ -189,6 +191,16 @@ JudgedText DataDirectoryText(const std::string& text) {
   std::error_code error;
   if (!text.contains('\0') && std::filesystem::is_directory(text, error)) return text;
   return LineText(text);
+}
+
+JudgedText DurationText(const std::string& text) {
+  if (const auto duration = ParseDuration(text); !duration) return std::unexpected(duration.error());
+  return text;
+}
+
+JudgedText SizeText(const std::string& text) {
+  if (const auto size = ParseSize(text); !size) return std::unexpected(size.error());
+  return text;
 }
 
 std::string NameOf(const Config& config, std::string_view key) {

@@ -33,6 +33,10 @@ using JudgedText = std::expected<std::string, std::string>;
 // A line, or the name of a directory that exists: a release may have created it with the line end in its name.
 [[nodiscard]] JudgedText DataDirectoryText(const std::string& text);
 
+// As config_units.h reads them.
+[[nodiscard]] JudgedText DurationText(const std::string& text);
+[[nodiscard]] JudgedText SizeText(const std::string& text);
+
 inline constexpr LenientRule kLine{LineText, FirstLine, Unusable::kRefused};
 inline constexpr LenientRule kAdminAddress{NormalListenAddress, RepairAddress, Unusable::kRefused};
 inline constexpr LenientRule kMetricAddress{NormalListenAddress, RepairAddress, Unusable::kKept};

@@ -160,6 +160,21 @@ void AddWatch(WatchConfig& w, std::vector<Setting>& out) {
                          {"watch.memory_bytes", nullptr, kNone, &w.memory_bytes, ""}});
 }
 
+void AddBackup(BackupConfig& b, std::vector<Setting>& out) {
+  out.insert(out.end(), {{"backup.url", "METASRV_BACKUP_URL", kValue, &b.url,
+                          "Archive for continuous backup: s3://BUCKET/PREFIX or file:///PATH", SecretRule{LineText}},
+                         {"backup.retention", "METASRV_BACKUP_RETENTION", kValue, &b.retention,
+                          "How far back a restore can go; default: 7d", QuantityRule{DurationText}},
+                         {"backup.full_interval", "METASRV_BACKUP_FULL_INTERVAL", kValue, &b.full_interval,
+                          "Time between full backups; default: 6h", QuantityRule{DurationText}},
+                         {"backup.upload_interval", "METASRV_BACKUP_UPLOAD_INTERVAL", kValue, &b.upload_interval,
+                          "Time between uploads of the log; default: 2s", QuantityRule{DurationText}},
+                         {"backup.log_keep", "METASRV_BACKUP_LOG_KEEP", kValue, &b.log_keep,
+                          "Log kept on disk while the archive is unreachable; default: 1GiB", QuantityRule{SizeText}},
+                         {"backup.key_file", "METASRV_BACKUP_KEY_FILE", kValue, &b.key_file,
+                          "File with the key that encrypts the archive", LineText}});
+}
+
 // Flag-only: their "keys" are never looked up in a file, see Setting::key.
 void AddKvApi(KvApiArguments& k, std::vector<Setting>& out) {
   out.insert(out.end(),
@@ -196,6 +211,7 @@ std::vector<Setting> SettingsOf(Config& config) {
   AddRaftSecurity(config.raft, settings);
   AddTunables(config.raft, settings);
   AddWatch(config.watch, settings);
+  AddBackup(config.backup, settings);
   AddKvApi(config.kvapi, settings);
   return settings;
 }

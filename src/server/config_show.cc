@@ -2,7 +2,9 @@
 #include <sstream>
 
 #include "server/api/version.h"
+#include "server/archive/settings.h"
 #include "server/config.h"
+#include "server/config_units.h"
 
 namespace metasrv::server {
 namespace {
@@ -115,6 +117,16 @@ Json RaftJson(const RaftConfig& r) {
   return json;
 }
 
+Json BackupJson(const BackupConfig& backup) {
+  const archive::ArchiverOptions options = ArchiverOptionsOf(backup);
+  return {{"url", backup.url},
+          {"retention", FormatDuration(options.retention)},
+          {"full_interval", FormatDuration(options.full_interval)},
+          {"upload_interval", FormatDuration(options.upload_interval)},
+          {"log_keep", LogKeepBytes(backup)},
+          {"key_file", OrNull(backup.key_file)}};
+}
+
 const char* Bool(bool value) { return value ? "true" : "false"; }
 
 std::string TopologyText(const RaftConfig& raft) {
@@ -156,6 +168,7 @@ std::string ShowConfig(const Config& config) {
   AddIfSet(json["admin"], "login", config.admin_api_login.value_or(""));
   json["service"] = {{"grpc", GrpcJson(config)}, {"raft_config", RaftJson(config.raft)}};
   if (config.memory_budget) json["memory_budget"] = *config.memory_budget;
+  if (config.backup.is_on()) json["backup"] = BackupJson(config.backup);
   return json.dump(2, ' ', false, Json::error_handler_t::replace);
 }
 
@@ -179,6 +192,9 @@ std::string BannerConfig(const Config& config) {
   out << "Raft  Id: " << raft.id << "; Cluster: " << raft.cluster_name << "\n"
       << "      Dir: " << raft.raft_dir << "\n"
       << "      Status: " << TopologyText(raft) << "\n\n";
+  if (config.backup.is_on()) {
+    out << "Archive: " << config.backup.url << (config.backup.key_file ? ", encrypted" : ", not encrypted") << "\n\n";
+  }
   AppendAddressBanner(config, out);
   return out.str();
 }

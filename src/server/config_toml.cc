@@ -74,8 +74,8 @@ struct NodeAssigner {
   }
 };
 
-constexpr std::array<std::string_view, 8> kTables{"log",         "log.file", "log.stderr",  "log.storage",
-                                                  "raft_config", "watch",    "grpc_limits", "grpc_auth"};
+constexpr std::array<std::string_view, 9> kTables{"log",   "log.file",    "log.stderr", "log.storage", "raft_config",
+                                                  "watch", "grpc_limits", "grpc_auth",  "backup"};
 constexpr const char* kCredentials = "grpc_auth.credentials";
 
 // Sub-tables are demanded to be tables even when no key of them is read.
@@ -188,6 +188,13 @@ Result CheckSize(std::string_view text) {
   return {};
 }
 
+Result ApplyValue(const Setting& setting, const toml::node& node) {
+  if (node.is_integer() && std::holds_alternative<QuantityRule>(setting.rule)) {
+    return AssignText(setting.field, std::to_string(node.as_integer()->get()));
+  }
+  return std::visit(NodeAssigner{setting.key, node}, setting.field);
+}
+
 Result ApplyTable(const toml::table& root, Config& config) {
   if (auto done = CheckTables(root); !done) return done;
   std::set<std::string> known{"config_file", "log.storage.params", kCredentials};
@@ -196,7 +203,7 @@ Result ApplyTable(const toml::table& root, Config& config) {
     known.insert(setting.key);
     const auto node = root.at_path(setting.key);
     if (!node) continue;
-    if (auto done = std::visit(NodeAssigner{setting.key, *node.node()}, setting.field); !done) return done;
+    if (auto done = ApplyValue(setting, *node.node()); !done) return done;
     if (setting.key == std::string_view("raft_config.id")) config.id_was_given = true;
     config.sources[setting.key] = "file " + config.config_file;
   }

@@ -76,7 +76,9 @@ class Judge {
         JudgeMember(member, informed->entries);
       }
     }
-    JudgeAccess();
+    JudgeWarnings(&MemberView::access_warnings);
+    JudgeWarnings(&MemberView::archive_warnings);
+    JudgeArchiveSettings();
     JudgeVersions();
     JudgeClocks();
     std::ranges::stable_sort(findings_, std::greater(), &Finding::is_urgent);
@@ -145,11 +147,11 @@ class Judge {
     return std::ranges::any_of(members_, [&](const MemberView& member) { return IsStray(member, cluster_); });
   }
 
-  // Members that are configured alike share one finding.
-  void JudgeAccess() {
+  // Members with the same warning share one finding.
+  void JudgeWarnings(std::vector<access::Warning> MemberView::*warnings) {
     std::map<std::pair<std::string, std::string>, std::string> ids;
     for (const MemberView& member : members_) {
-      for (const access::Warning& warning : member.access_warnings) {
+      for (const access::Warning& warning : member.*warnings) {
         std::string& list = ids[{warning.text, warning.remedy}];
         list += (list.empty() ? "" : ", ") + std::to_string(member.id);
       }
@@ -157,6 +159,25 @@ class Judge {
     for (const auto& [warning, list] : ids) {
       Add(false, (list.contains(',') ? "Nodes " : "Node ") + list + ": " + warning.first + ".", warning.second);
     }
+  }
+
+  void JudgeArchiveSettings() {
+    std::map<std::string, std::string> ids;
+    for (const MemberView& member : members_) {
+      if (!IsWellKnown(member)) continue;
+      const std::string key = member.archive_key_id.empty() ? " without a key" : " with key " + member.archive_key_id;
+      std::string& list = ids[member.archive_url.empty() ? "off" : member.archive_url + key];
+      list += (list.empty() ? "" : ", ") + std::to_string(member.id);
+    }
+    if (ids.size() < 2) return;
+    std::string text;
+    for (const auto& [setting, list] : ids) {
+      text.append(text.empty() ? "" : "; ").append(setting).append(list.contains(',') ? " on nodes " : " on node ");
+      text += list;
+    }
+    Add(false, "The members' archives differ: " + text + ".",
+        "Give every member the same [backup] table and key. Only the leader uploads, so a leader change would "
+        "interrupt the archive.");
   }
 
   void JudgeVersions() {

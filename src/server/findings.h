@@ -31,6 +31,9 @@ struct MemberView {
   bool installing = false;
   std::uint64_t clock_ms = 0;  // its wall clock when it was asked, in ms since 1970; 0: not told
   std::vector<access::Warning> access_warnings;
+  std::string archive_url;     // empty: the archive is off
+  std::string archive_key_id;  // empty: it is not encrypted
+  std::vector<access::Warning> archive_warnings;
 };
 
 // What is not well, in a sentence, and what to do about it.

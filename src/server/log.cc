@@ -10,6 +10,7 @@
 #include <chrono>
 #include <ctime>
 #include <mutex>
+#include <utility>
 #include <vector>
 
 #include "server/directory_help.h"
@@ -94,10 +95,23 @@ struct Loggers {
   std::unique_ptr<spdlog::logger> engine;
 };
 
-// Replaced as a whole; a record that is being written keeps the old one alive.
-std::atomic<std::shared_ptr<Loggers>> loggers;
+// Replaced as a whole; a record that is being written keeps the old one alive. Under a mutex, because
+// std::atomic<std::shared_ptr> of libstdc++ 12 races on aarch64.
+std::shared_ptr<Loggers> loggers;
+std::mutex loggers_mutex;
 // The least severe level that one of them takes from this program.
 std::atomic<LogLevel> taken{LogLevel::kOff};
+
+std::shared_ptr<Loggers> CurrentLoggers() {
+  const std::lock_guard lock(loggers_mutex);
+  return loggers;
+}
+
+// Returns the previous ones.
+std::shared_ptr<Loggers> ReplaceLoggers(std::shared_ptr<Loggers> next) {
+  const std::lock_guard lock(loggers_mutex);
+  return std::exchange(loggers, std::move(next));
+}
 
 std::unique_ptr<spdlog::logger> MakeLogger(const char* name, const std::vector<std::shared_ptr<Sink>>& sinks) {
   auto logger = std::make_unique<spdlog::logger>(name, sinks.begin(), sinks.end());
@@ -115,7 +129,7 @@ void WarnOfBadItems(const char* key, const std::string& expression) {
 class LogTraceSink final : public TraceSink {
  public:
   void Emit(NodeId node, const TraceEvent& event) override {
-    const auto current = loggers.load();
+    const auto current = CurrentLoggers();
     if (current == nullptr) return;
     std::string text = "id=" + std::to_string(node.value()) + " ";
     if (event.kind == TraceKind::kInfo || event.kind == TraceKind::kWarning) {
@@ -174,21 +188,21 @@ std::expected<void, std::string> OpenLog(const Config& config) {
   if (config.log_file.on) least = std::min(least, LogFilter(config.log_file.level).LevelOf(kOwnSource));
   if (config.log_stderr.on) least = std::min(least, LogFilter(config.log_stderr.level).LevelOf(kOwnSource));
   taken = least;
-  loggers.store(std::move(opened));
+  ReplaceLoggers(std::move(opened));
   WarnOfBadItems("log.file.level", config.log_file.level);
   WarnOfBadItems("log.stderr.level", config.log_stderr.level);
   return {};
 }
 
 void ReopenLog() {
-  const auto current = loggers.load();
+  const auto current = CurrentLoggers();
   if (current == nullptr) return;
   for (const auto& sink : current->sinks) sink->writer().Reopen(std::time(nullptr));
 }
 
 void CloseLog() {
   taken = LogLevel::kOff;
-  const auto current = loggers.exchange(nullptr);
+  const auto current = ReplaceLoggers(nullptr);
   if (current == nullptr) return;
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
   for (const auto& sink : current->sinks) sink->writer().Close(deadline);
@@ -199,7 +213,7 @@ void AwaitLog() { LogWriter::WaitForAll(kPatience); }
 bool LogTakes(LogLevel level) { return level >= taken.load(std::memory_order_relaxed); }
 
 void Log(LogLevel level, std::string_view message, std::source_location where) {
-  const auto current = loggers.load();
+  const auto current = CurrentLoggers();
   if (current == nullptr) return;
   const spdlog::source_loc location(where.file_name(), static_cast<int>(where.line()), where.function_name());
   current->own->log(location, ToSpdlog(level), spdlog::string_view_t(message.data(), message.size()));

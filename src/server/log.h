@@ -44,7 +44,7 @@ inline void LogError(std::string_view message, std::source_location where = std:
 // Writes what happens inside the node to the log, as its consensus engine's records.
 [[nodiscard]] std::unique_ptr<TraceSink> MakeLogTraceSink();
 
-// One line of a log without its end (operations.md §5.1). `seconds` and `micros` are wall time.
+// One line of a log without its end (administration.md §5.1). `seconds` and `micros` are wall time.
 struct LogRecord {
   LogLevel level{};
   std::string_view source;

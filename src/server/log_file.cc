@@ -73,7 +73,7 @@ std::expected<void, std::string> LogFile::OpenFile(std::time_t now) {
   std::error_code error;
   fs::create_directories(options_.dir, error);
   if (error) return std::unexpected("cannot create log directory " + options_.dir + ": " + error.message());
-  if (!fs::exists(path_, error)) DeleteOldest();
+  if (!fs::exists(path_, error) && !error) DeleteOldest();
   file_.reset(std::fopen(path_.c_str(), "ae"));
   if (file_ == nullptr) return std::unexpected("cannot open log file " + path_ + ": " + std::strerror(errno));
   // What is buffered for a disk or pipe that hangs would hold up the end of the process.
@@ -90,7 +90,8 @@ void LogFile::DeleteOldest() const {
   std::error_code error;
   for (const auto& entry : EntriesOf(options_.dir)) {
     if (!entry.is_regular_file(error) || !entry.path().filename().string().starts_with(prefix)) continue;
-    files.emplace_back(entry.last_write_time(error), entry.path());
+    // A file of unknown age must not count as the oldest.
+    if (const auto written = entry.last_write_time(error); !error) files.emplace_back(written, entry.path());
   }
   std::ranges::sort(files);
   // One more file is about to be made.

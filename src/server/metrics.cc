@@ -13,6 +13,7 @@
 #include "node/addresses.h"
 #include "server/api/status_text.h"
 #include "server/api/version.h"
+#include "server/archive/render.h"
 #include "server/open_metrics.h"
 
 namespace metasrv::server {
@@ -38,7 +39,7 @@ MetricFamily VersionFamily() {
   return family;
 }
 
-// The gauges of operations.md §4.2.
+// The gauges of administration.md §4.2.
 void AppendServerFamilies(const node::NodeStatus& status, std::vector<MetricFamily>& out) {
   const auto add = [&out](MetricType type, const char* name, const char* help, double value) {
     out.push_back(Single(type, std::string("metasrv_server_") + name, help, value));
@@ -101,7 +102,7 @@ std::vector<prometheus::ClientMetric::Label> PeerLabels(const node::NodeStatus& 
   return {{"id", id}, {"addr", ToString(peer)}};
 }
 
-// The families of operations.md §4.3 that have a counterpart here.
+// The families of administration.md §4.3 that have a counterpart here.
 void AppendPeerFamilies(const node::NodeStatus& status, const PeerFigures& peers, std::vector<MetricFamily>& out) {
   MetricFamily active{"metasrv_raft_network_active_peers", "Open connections to peers", MetricType::Gauge, {}};
   MetricFamily unconnected{"metasrv_raft_network_fail_connect_to_peer", "Failed connects", MetricType::Gauge, {}};
@@ -184,7 +185,7 @@ void AppendLoopFamily(const LoopFigures& loop, std::vector<MetricFamily>& out) {
   out.push_back(std::move(family));
 }
 
-// Node and trace know peers by their ids; operations.md §4.3 wants to see where they are.
+// Node and trace know peers by their ids; administration.md §4.3 wants to see where they are.
 void NameSenders(const std::map<NodeId, meta::Node>& nodes, std::vector<MetricFamily>& families) {
   for (MetricFamily& family : families) {
     for (auto& metric : family.metric) {
@@ -258,6 +259,7 @@ std::string Metrics::Render(const NodeFigures& figures, const TraceMetrics& even
   AppendReplicationFamilies(figures.status, families);
   AppendTransferFamilies(figures.status.transfers, families);
   AppendLoopFamily(figures.loop, families);
+  if (figures.archive) AppendArchiveFamilies(*figures.archive, families);
   std::ranges::move(events.Collect(), std::back_inserter(families));
   NameSenders(figures.status.nodes, families);
   impl_->calls.Collect(families);

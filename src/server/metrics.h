@@ -11,6 +11,7 @@
 #include "common/ids.h"
 #include "node/client_api.h"
 #include "server/access/exposure.h"
+#include "server/archive/monitor.h"
 #include "server/call_counts.h"
 #include "server/trace_metrics.h"
 
@@ -54,11 +55,12 @@ struct NodeFigures {
   PeerFigures peers;
   StateFigures state;
   LoopFigures loop = {};
+  std::optional<ArchiveReport> archive = {};  // none: it is off
 };
 
 enum class AccessCounter : std::uint8_t { kAuthenticated, kPasswordWaived, kSecretWaived, kSecretRefused, kRefused };
 
-// The counters of this process and their exposition (operations.md §4). Thread-safe.
+// The counters of this process and their exposition (administration.md §4). Thread-safe.
 class Metrics {
  public:
   Metrics();

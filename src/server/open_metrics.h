@@ -7,7 +7,7 @@
 
 namespace metasrv::server {
 
-// The text form of operations.md §4.1, with its final "# EOF". Counter families are named without "_total".
+// The text form of administration.md §4.1, with its final "# EOF". Counter families are named without "_total".
 [[nodiscard]] std::string ToOpenMetrics(const std::vector<prometheus::MetricFamily>& families);
 
 }  // namespace metasrv::server

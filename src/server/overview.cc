@@ -29,6 +29,16 @@ std::set<std::uint64_t> VotersOf(const Json& report) {
   return voters;
 }
 
+std::vector<access::Warning> WarningsOf(const Json& report, const char* name) {
+  std::vector<access::Warning> warnings;
+  const auto found = report.find(name);
+  if (found == report.end()) return warnings;
+  for (const Json& warning : *found) {
+    warnings.push_back({Get<std::string>(warning, "text"), Get<std::string>(warning, "remedy")});
+  }
+  return warnings;
+}
+
 MemberView ViewOf(const node::MemberReport& member, const Json& report) {
   MemberView view;
   view.id = member.id.value();
@@ -51,9 +61,11 @@ MemberView ViewOf(const node::MemberReport& member, const Json& report) {
   view.disputes = Get<std::uint64_t>(report, "disputes");
   view.installing = Get<bool>(report, "installing");
   view.clock_ms = Get<std::uint64_t>(report, "clock_ms");
-  for (const Json& warning : report.value("access_warnings", Json::array())) {
-    view.access_warnings.push_back({Get<std::string>(warning, "text"), Get<std::string>(warning, "remedy")});
-  }
+  view.access_warnings = WarningsOf(report, "access_warnings");
+  const Json archive = report.value("archive", Json());
+  view.archive_url = Get<std::string>(archive, "url");
+  view.archive_key_id = Get<std::string>(archive, "key_id");
+  view.archive_warnings = WarningsOf(archive, "warnings");
   return view;
 }
 

@@ -17,6 +17,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr int kUnavailable = 503;
 constexpr std::chrono::milliseconds kReadTimeout{750};
+constexpr Duration kReadValidity = Duration::Seconds(5);
 
 const char* Describe(Phase phase) {
   switch (phase) {
@@ -48,6 +49,21 @@ HttpReply ToReply(const Json& failed) {
   return reply;
 }
 
+std::string ReadTimeoutText() {
+  return "a linearizable read did not complete within " + std::to_string(kReadTimeout.count()) +
+         " ms: no quorum answers, or this node lags";
+}
+
+std::optional<std::string> ReadError(node::ReadStatus status) {
+  switch (status) {
+    case node::ReadStatus::kReady: break;
+    case node::ReadStatus::kNoLeader: return "no leader confirms a linearizable read";
+    case node::ReadStatus::kBusy: return "too many reads are waiting";
+    case node::ReadStatus::kStopped: return "the node has stopped";
+  }
+  return std::nullopt;
+}
+
 // Why a linearizable read fails now; none when it succeeds.
 std::optional<std::string> TryRead(NodeHandle& handle) {
   // Shared with this frame, so that a dropped task is a timeout and no broken promise.
@@ -56,17 +72,8 @@ std::optional<std::string> TryRead(NodeHandle& handle) {
   handle.Run([promise](node::Node& node) {
     node.Read([promise](const node::ReadResult& result) { promise->set_value(result.status); });
   });
-  if (outcome.wait_for(kReadTimeout) != std::future_status::ready) {
-    return "a linearizable read did not complete within " + std::to_string(kReadTimeout.count()) +
-           " ms: no quorum answers, or this node lags";
-  }
-  switch (outcome.get()) {
-    case node::ReadStatus::kReady: break;
-    case node::ReadStatus::kNoLeader: return "no leader confirms a linearizable read";
-    case node::ReadStatus::kBusy: return "too many reads are waiting";
-    case node::ReadStatus::kStopped: return "the node has stopped";
-  }
-  return std::nullopt;
+  if (outcome.wait_for(kReadTimeout) != std::future_status::ready) return ReadTimeoutText();
+  return ReadError(outcome.get());
 }
 
 // A successful read proves that the node has applied every earlier commit, so lag counts only when the read failed.
@@ -80,21 +87,50 @@ void CheckCaughtUp(const node::NodeStatus& status, Json& failed) {
   }
 }
 
+// `try_read` returns why a read fails.
+Json FailedChecks(Phase phase, const node::NodeStatus& status, const auto& try_read) {
+  Json failed = CheckPhase(phase);
+  if (!status.waiting.empty()) failed["member"] = status.waiting;
+  if (status.quarantined) failed["state"] = "the state is corrupt and quarantined until a snapshot replaces it";
+  if (!status.raft.leader) {
+    failed["read"] = "this node knows no leader";
+  } else if (const auto reason = try_read()) {
+    failed["read"] = *reason;
+  }
+  CheckCaughtUp(status, failed);
+  return failed;
+}
+
 }  // namespace
 
 HttpReply CheckReadiness(Phase phase, NodeHandle& node) {
-  Json failed = CheckPhase(phase);
   const auto status = node.WaitForStatus();
   if (!status) return ToReply(CheckPhase(Phase::kStopping));
-  if (!status->waiting.empty()) failed["member"] = status->waiting;
-  if (status->quarantined) failed["state"] = "the state is corrupt and quarantined until a snapshot replaces it";
-  if (!status->raft.leader) {
-    failed["read"] = "this node knows no leader";
-  } else if (const auto reason = TryRead(node)) {
-    failed["read"] = *reason;
+  return ToReply(FailedChecks(phase, *status, [&node] { return TryRead(node); }));
+}
+
+std::optional<ReadinessMonitor::Failed> ReadinessMonitor::Check(Phase phase, node::Node& node) {
+  const Instant now = clock_.Now();
+  if (reading_since_ && now - *reading_since_ > Duration::Millis(kReadTimeout.count())) {
+    read_at_ = now;
+    read_error_ = ReadTimeoutText();
   }
-  CheckCaughtUp(*status, failed);
-  return ToReply(failed);
+  const bool is_recent = read_at_ && now - *read_at_ <= kReadValidity;
+  const Json failed = FailedChecks(phase, node.status(), [&] { return is_recent ? read_error_ : std::nullopt; });
+  // In a turn of its own, because the node is the caller.
+  if (!reading_since_) timer_.SetAtLatest(now, [this, &node] { StartRead(node); });
+  if (failed.empty() && !is_recent) return std::nullopt;
+  return failed.get<Failed>();
+}
+
+void ReadinessMonitor::StartRead(node::Node& node) {
+  reading_since_ = clock_.Now();
+  node.Read([this](const node::ReadResult& result) {
+    read_at_ = clock_.Now();
+    const bool is_late = *read_at_ - *reading_since_ > Duration::Millis(kReadTimeout.count());
+    read_error_ = is_late ? ReadTimeoutText() : ReadError(result.status);
+    reading_since_.reset();
+  });
 }
 
 HttpReply AnswerWithoutNode(Phase phase, const net::HttpRequest& request) {

@@ -2,6 +2,8 @@
 
 #include <atomic>
 #include <chrono>
+#include <iomanip>
+#include <sstream>
 #include <string>
 
 #include "server/log.h"
@@ -11,7 +13,6 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr Duration kSlow = Duration::Seconds(1);
 constexpr auto kPause = std::chrono::seconds(1);
 
 // What a command is, without the data in it.
@@ -41,6 +42,14 @@ std::string Describe(const node::Outcome& result) {
   return "raft.client_write res ok: forwarded to node " + leader;
 }
 
+// A client's texts are quoted, so that they cannot pass for another field.
+std::string Describe(const top::SlowCall& call) {
+  std::ostringstream out;
+  out << "call=" << call.name << " key=" << std::quoted(call.key) << " user=" << std::quoted(call.login)
+      << " address=" << call.address << " query_id=" << std::quoted(call.query_id);
+  return out.str();
+}
+
 const char* NameOf(CallKind kind) {
   return kind == CallKind::kRead ? "read" : kind == CallKind::kWrite ? "write" : "other";
 }
@@ -55,18 +64,17 @@ void LogWriteResult(const node::Outcome& result) {
   if (LogTakes(LogLevel::kDebug)) Log(LogLevel::kDebug, Describe(result));
 }
 
-bool LogIfSlow(CallKind kind, Duration took) {
+bool LogSlowCall(CallKind kind, const top::SlowCall& call) {
   static std::atomic<steady_clock::rep> next{0};
   static std::atomic<std::uint64_t> untold{0};
-  if (took < kSlow) return false;
   const auto now = steady_clock::now().time_since_epoch();
   auto expected = next.load();
   if (now.count() < expected || !next.compare_exchange_strong(expected, (now + kPause).count())) {
     ++untold;
     return false;
   }
-  LogInfo("Elapsed: total: " + std::to_string(took.millis()) + "ms; " + NameOf(kind) +
-          "; others since the last such line: " + std::to_string(untold.exchange(0)));
+  LogInfo("Elapsed: total: " + std::to_string(call.took.millis()) + "ms; " + NameOf(kind) +
+          "; others since the last such line: " + std::to_string(untold.exchange(0)) + "; " + Describe(call));
   return true;
 }
 

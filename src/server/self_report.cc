@@ -6,6 +6,7 @@
 
 #include "server/api/status_text.h"
 #include "server/api/version.h"
+#include "server/archive/render.h"
 #include "sm/later_operations.h"
 
 namespace metasrv::server {
@@ -60,7 +61,7 @@ Json HistoryJson(const CallHistory& history) {
 
 SelfReport::SelfReport(const Metrics& metrics, io::EventLoop& loop, const io::Clock& clock,
                        std::function<access::Report()> access)
-    : metrics_(metrics), clock_(clock), access_(std::move(access)), timer_(loop) {}
+    : metrics_(metrics), clock_(clock), access_(std::move(access)), timer_(loop), readiness_(loop, clock) {}
 
 void SelfReport::Start() {
   const Instant now = clock_.Now();
@@ -69,7 +70,8 @@ void SelfReport::Start() {
   timer_.Set(now + kStep, [this] { Start(); });
 }
 
-std::string SelfReport::Json(const node::NodeStatus& status) const {
+std::string SelfReport::Json(node::Node& node, Phase phase, const std::optional<ArchiveReport>& archive) {
+  const node::NodeStatus status = node.status();
   nlohmann::ordered_json json = {{"version", kProductVersion},
                                  {"clock_ms", clock_.WallNow().value()},
                                  {"state", StateText(status)},
@@ -97,9 +99,15 @@ std::string SelfReport::Json(const node::NodeStatus& status) const {
                                  {"history", HistoryJson(history_)}};
   const access::Report access = access_();
   json["access"] = access.ports;
+  json["open"] = nlohmann::ordered_json::object();
+  for (const access::Exposure& exposure : access.exposures) {
+    if (exposure.is_open) json["open"][exposure.port].push_back(exposure.ability);
+  }
+  if (const auto failed = readiness_.Check(phase, node)) json["failed_checks"] = *failed;
   for (const access::Warning& warning : access.warnings) {
     json["access_warnings"].push_back({{"text", warning.text}, {"remedy", warning.remedy}});
   }
+  if (archive) json["archive"] = ArchiveJson(*archive);
   if (!status.waiting.empty()) json["waiting"] = status.waiting;
   return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }

@@ -9,6 +9,7 @@
 #include "node/context.h"
 #include "server/call_history.h"
 #include "server/metrics.h"
+#include "server/probes.h"
 
 namespace metasrv::server {
 
@@ -23,7 +24,7 @@ class SelfReport {
   // Counts calls from now on.
   void Start();
   // As JSON; server/overview.h reads it.
-  [[nodiscard]] std::string Json(const node::NodeStatus& status) const;
+  [[nodiscard]] std::string Json(node::Node& node, Phase phase, const std::optional<ArchiveReport>& archive);
 
  private:
   const Metrics& metrics_;
@@ -32,6 +33,7 @@ class SelfReport {
   node::Timer timer_;
   Instant counted_at_;
   CallHistory history_;
+  ReadinessMonitor readiness_;
 };
 
 }  // namespace metasrv::server

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "server/archive/settings.h"
 #include "server/raft_tls.h"
 
 namespace metasrv::server {
@@ -37,6 +38,7 @@ TlsFiles AdminTlsFiles(const Config& config) {
 Checked CheckStart(const Config& config, bool has_data) {
   if (auto valid = ValidateRaft(config, has_data); !valid) return valid;
   if (!config.raft.leave_via.empty()) return {};  // it opens no port
+  if (auto key = ReadArchiveKey(config); !key) return std::unexpected(key.error());
   if (auto valid = CheckRaftDialling(config.raft); !valid) return valid;
   if (auto valid = CheckPort(RaftTlsPortFiles(config.raft), "bind raft service"); !valid) return valid;
   if (auto valid = CheckPort(AdminTlsFiles(config), "Failed to start http server"); !valid) return valid;

@@ -27,7 +27,7 @@ Buckets Doubling(double first, int count) {
   return buckets;
 }
 
-// The bounds of operations.md §4.3.
+// The bounds of administration.md §4.3.
 const Buckets kAppendSeconds = Doubling(0.001, 20);
 const Buckets kSnapshotSeconds = Doubling(1, 10);
 // From 50 us, which a stage needs on a fast disk, to 26 s, which is a stall.

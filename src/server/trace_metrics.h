@@ -9,9 +9,9 @@
 
 namespace metasrv::server {
 
-// Counts and times what happens inside the node (operations.md §4.3, §4.4; the families named `metasrv_raft_stage_…`
-// and `metasrv_raft_events` are ours) and passes every event on. Emit and Measure are called on the node's loop,
-// Collect anywhere.
+// Counts and times what happens inside the node (administration.md §4.3, §4.4; the families named
+// `metasrv_raft_stage_…` and `metasrv_raft_events` are ours) and passes every event on. Emit and Measure are called on
+// the node's loop, Collect anywhere.
 class TraceMetrics final : public TraceSink {
  public:
   explicit TraceMetrics(std::unique_ptr<TraceSink> next);

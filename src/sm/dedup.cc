@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "sm/layout.h"
 #include "sm/row_codec.h"
 
@@ -13,8 +12,7 @@ namespace {
 
 bool OutOfDate(std::uint64_t written_ms, std::uint64_t log_time_ms) {
   CHECK_LE(written_ms, log_time_ms);
-  constexpr std::uint64_t kTooShort = 1000;
-  return log_time_ms - written_ms >= (MutantOn(Mutant::kN01) ? kTooShort : kRequestMemoryMs);
+  return log_time_ms - written_ms >= kRequestMemoryMs;
 }
 
 }  // namespace

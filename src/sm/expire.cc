@@ -2,7 +2,6 @@
 
 #include <optional>
 
-#include "common/mutant.h"
 #include "sm/layout.h"
 
 namespace metasrv::sm {
@@ -17,9 +16,8 @@ bool Names(const ExpireEntry& row, const SharedRecord& record) {
 }  // namespace
 
 void SweepExpired(const EntryContext& entry) {
-  const std::uint64_t now = entry.time_ms + (MutantOn(Mutant::kX01) ? 1 : 0);
-  entry.state.SweepInBulk(now);
-  while (const std::optional<ExpireEntry> row = entry.state.FirstExpiring(now)) {
+  entry.state.SweepInBulk(entry.time_ms);
+  while (const std::optional<ExpireEntry> row = entry.state.FirstExpiring(entry.time_ms)) {
     if (Names(*row, entry.state.FindRecord(row->key))) {
       entry.state.ReplaceRecord(row->key, nullptr);
     } else {

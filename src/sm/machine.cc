@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "sm/bulk/bulk_entry.h"
 #include "sm/cluster_commands.h"
 #include "sm/expire.h"
@@ -60,11 +59,9 @@ void ApplyCommand(const EntryContext& entry, pb::Command& command, std::uint64_t
   if (command.request_id().empty()) return RunCommand(entry, command, reply);
   if (auto first = known_requests.Find(entry.state, command.request_id(), log_time_ms)) {
     reply = std::move(*first);
-    if (MutantOn(Mutant::kX02)) static_cast<void>(entry.state.TakeRecordChanges());
     return;
   }
   RunCommand(entry, command, reply);
-  if (MutantOn(Mutant::kX04) && reply.has_transaction() && !reply.transaction().success()) return;
   if (entry.room.exceeds_default() && !reply.has_kv()) {
     return known_requests.Remember(entry.state, command.request_id(), log_time_ms, WithoutResponses(reply));
   }
@@ -161,7 +158,7 @@ void Machine::Draft::ApplyInBulk(const LogEntry& entry, WorkLimit limit, const s
 std::optional<std::vector<Applied>> Machine::Adopt(Draft draft) {
   facts_ = std::move(draft.outcome_.facts);
   const bool is_written = draft.needs_commit() || store_.Write(std::move(draft.outcome_.changes));
-  if (!is_written && !MutantOn(Mutant::kD07)) return std::nullopt;
+  if (!is_written) return std::nullopt;
   return std::move(draft.outcome_.applied);
 }
 
@@ -196,8 +193,7 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, p
   facts.log_time_ms = std::max<std::uint64_t>(facts.log_time_ms, command.time_ms());
   // The reply to a named write is kept, whether or not a client waits for it now.
   const bool is_kept = !command.request_id().empty();
-  ReplyRoom room(entry.is_awaited || (is_kept && !MutantOn(Mutant::kN03)),
-                 entry.is_awaited ? entry.reply_bytes_max : kReplyBytesMax);
+  ReplyRoom room(entry.is_awaited || is_kept, entry.is_awaited ? entry.reply_bytes_max : kReplyBytesMax);
   ApplyCommand({state, command.time_ms(), room}, command, facts.log_time_ms, facts.known_requests, applied.reply);
   applied.changes = state.TakeRecordChanges();
   // It may be large, and a batch may have many.

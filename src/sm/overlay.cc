@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "log.pb.h"
 #include "sm/bulk/bulk_entry.h"
 #include "sm/layout.h"
@@ -195,7 +194,7 @@ std::optional<ExpireEntry> Overlay::FirstExpiring(std::uint64_t before_ms) {
 void Overlay::AddExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::string key) {
   removed_expiries_.erase({time_ms, seq});
   added_expiries_.insert_or_assign({time_ms, seq}, std::move(key));
-  if (!MutantOn(Mutant::kX03)) expire_floor_ms_ = std::min(expire_floor_ms_, time_ms);
+  expire_floor_ms_ = std::min(expire_floor_ms_, time_ms);
 }
 
 void Overlay::DropExpireRow(std::uint64_t time_ms, std::uint64_t seq) {

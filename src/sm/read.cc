@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/prng.h"
 #include "sm/layout.h"
 #include "sm/record_head.h"
 #include "sm/row_codec.h"
@@ -122,13 +121,5 @@ std::vector<std::string> ReadFeatures(const Reader& state) {
 }
 
 std::optional<std::string> ReadQuarantine(const Reader& state) { return state.Get(kQuarantinedRow); }
-
-std::uint64_t HashState(const Reader& state) {
-  std::uint64_t hash = 0;
-  for (auto rows = state.Scan("", ""); rows->Valid(); rows->Next()) {
-    hash = Hash64(rows->value(), Hash64(rows->key(), hash));
-  }
-  return hash;
-}
 
 }  // namespace metasrv::sm

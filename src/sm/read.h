@@ -58,7 +58,4 @@ class PrefixScan {
 // Why this state is known to be wrong; none: it is not.
 [[nodiscard]] std::optional<std::string> ReadQuarantine(const Reader& state);
 
-// A hash of every row in order: equal states have equal hashes, on every replica and every implementation of Reader.
-[[nodiscard]] std::uint64_t HashState(const Reader& state);
-
 }  // namespace metasrv::sm

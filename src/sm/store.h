@@ -87,8 +87,8 @@ class BulkWrite {
 };
 
 // The storage of the state machine: an ordered map with snapshots and atomic batches, owned by `sm` and implemented by
-// io/real (RocksDB) and io/sim (over the simulated disk). After a crash it holds the effect of a prefix of the batches,
-// at least those covered by the last completed Flush (docs/STORAGE.md K3, K4, K10). Used from the node's event loop.
+// io::StateStore, also in the simulator. After a crash it holds the effect of a prefix of the batches, at least those
+// covered by the last completed Flush (docs/STORAGE.md K3, K4, K10). Used from the node's event loop.
 class Store : public Reader {
  public:
   // Applies the batch. Visible at once, durable at the latest with the next Flush.
@@ -98,7 +98,8 @@ class Store : public Reader {
   // Requires: no other one is being committed when this one is.
   [[nodiscard]] virtual std::unique_ptr<BulkWrite> NewBulkWrite() = 0;
 
-  // Too much was written that is not durable yet, and a further Write may block. A completed Flush ends that.
+  // Too much was written that is not durable yet. A node's Write never waits for the disk, so the caller bounds the
+  // memory: it writes no more until a Flush has completed.
   [[nodiscard]] virtual bool IsBacklogged() const { return false; }
 
   // Makes every earlier Write durable, then calls `done(true)`; `done(false)` after a disk error.

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string_view>
 
 #include "usage/description.h"
@@ -86,52 +87,95 @@ std::string FishOptions(const Command& program, const Command& command, const st
   return text;
 }
 
+// The `_arguments` call of a command, and those of its own commands. Each line begins with `indent`.
+std::string ZshArguments(const Command& command, const std::string& indent) {
+  if (command.commands.empty()) {
+    std::string operands;
+    for (const Operand& operand : command.operands) operands += " " + Quoted(":" + operand.name + ": ");
+    return indent + "_arguments" + ZshOptions(command) + operands + "\n";
+  }
+  std::string text = indent + "choices=(";
+  for (const Command& below : command.commands) text += " " + Quoted(below.name + ":" + below.help);
+  text += ")\n" + indent + "state=\n" + indent + "_arguments -C" + ZshOptions(command) +
+          " '1:command:->command' '*::argument:->argument'\n" + indent + "case $state in\n" + indent +
+          "  command) _describe command choices ;;\n" + indent + "  argument) case $line[1] in\n";
+  for (const Command& below : command.commands) {
+    text += indent + "    " + below.name + ")\n" + ZshArguments(below, indent + "      ") + indent + "      ;;\n";
+  }
+  return text + indent + "  esac ;;\n" + indent + "esac\n";
+}
+
+// Fish only tells whether a word was seen, so `status` must be told from `backup status`.
+std::string FishCondition(const Command& parent, const Command& command) {
+  std::string condition = "__fish_seen_subcommand_from " + command.name;
+  for (const Command& other : parent.commands) {
+    if (&other != &command && std::ranges::count(other.commands, command.name, &Command::name) > 0) {
+      condition += "; and not __fish_seen_subcommand_from " + other.name;
+    }
+  }
+  return condition;
+}
+
+// `within`: the condition under which `parent` is on the line; empty for the program.
+std::string FishCommands(const Command& program, const Command& parent, const std::string& within) {
+  const std::string unchosen =
+      within.empty()
+          ? "__fish_use_subcommand"
+          : Quoted(within + "; and not __fish_seen_subcommand_from " + Joined(NamesOf(parent.commands), " "));
+  std::string text;
+  for (const Command& command : parent.commands) {
+    const std::string chosen = (within.empty() ? "" : within + "; and ") + FishCondition(parent, command);
+    text += "complete -c " + program.name + " -f -n " + unchosen + " -a " + command.name + " -d " +
+            Quoted(command.help) + "\n" + FishOptions(program, command, " -n " + Quoted(chosen)) +
+            FishCommands(program, command, chosen);
+  }
+  return text;
+}
+
+// `$command` is then empty, or the words of a command.
+std::string BashFindCommand(const std::vector<Command>& commands) {
+  std::vector<std::string> patterns;
+  for (const Command& command : commands) patterns.push_back(Quoted(command.name));
+  return "  for ((i = 1; i < COMP_CWORD; ++i)); do\n    words=${command:+$command }${COMP_WORDS[i]}\n    case $words "
+         "in\n      " +
+         Joined(patterns, "|") + ") command=$words ;;\n    esac\n  done\n";
+}
+
+std::string BashWords(const Command& command, const std::string& name) {
+  return "    " + Quoted(name) +
+         ") words=" + Quoted(Joined(NamesOf(command.commands), " ") + " " + Joined(NamesOf(command.options), " ")) +
+         (command.commands.empty() ? "" : " has_commands=1") + " ;;\n";
+}
+
 }  // namespace
 
 // An option's value is completed as the name of a file, unless its choices are known.
 std::string BashCompletion(const Command& program) {
   const std::string function = FunctionOf(program);
-  std::string text = function + "() {\n  local word=${COMP_WORDS[COMP_CWORD]} command= words i\n  COMPREPLY=()\n";
-  if (!program.commands.empty()) {
-    text += "  for ((i = 1; i < COMP_CWORD; ++i)); do\n    case ${COMP_WORDS[i]} in\n      " +
-            Joined(NamesOf(program.commands), "|") + ") command=${COMP_WORDS[i]}; break ;;\n    esac\n  done\n";
-  }
+  const std::vector<Command> commands = AllCommands(program);
+  std::string text =
+      function + "() {\n  local word=${COMP_WORDS[COMP_CWORD]} command= has_commands= words i\n  COMPREPLY=()\n";
+  if (!commands.empty()) text += BashFindCommand(commands);
   text += "  case \"$command ${COMP_WORDS[COMP_CWORD-1]}\" in\n" + BashChoices(program, "");
-  for (const Command& command : program.commands) text += BashChoices(command, command.name);
-  text += "  esac\n  case $command in\n    '') words=" +
-          Quoted(Joined(NamesOf(program.commands), " ") + " " + Joined(NamesOf(program.options), " ")) + " ;;\n";
-  for (const Command& command : program.commands) {
-    text += "    " + command.name + ") words=" + Quoted(Joined(NamesOf(command.options), " ")) + " ;;\n";
-  }
-  const std::string condition = program.commands.empty() ? "$word == -*" : "$word == -* || -z $command";
-  return text + "  esac\n  if [[ " + condition +
-         " ]]; then COMPREPLY=($(compgen -W \"$words\" -- \"$word\")); fi\n}\n" + "complete -o default -F " + function +
-         " " + program.name + "\n";
+  for (const Command& command : commands) text += BashChoices(command, command.name);
+  text += "  esac\n  case $command in\n" + BashWords(program, "");
+  for (const Command& command : commands) text += BashWords(command, command.name);
+  return text +
+         "  esac\n  if [[ $word == -* || -n $has_commands ]]; then COMPREPLY=($(compgen -W \"$words\" -- \"$word\")); "
+         "fi\n}\n" +
+         "complete -o default -F " + function + " " + program.name + "\n";
 }
 
 std::string ZshCompletion(const Command& program) {
   const std::string function = FunctionOf(program);
-  std::string text = "#compdef " + program.name + "\n" + function + "() {\n";
-  if (program.commands.empty()) return text + "  _arguments" + ZshOptions(program) + "\n}\n" + function + " \"$@\"\n";
-  text += "  local state line\n  local -a commands=(";
-  for (const Command& command : program.commands) text += " " + Quoted(command.name + ":" + command.help);
-  text += ")\n  _arguments -C" + ZshOptions(program) + " '1:command:->command' '*::argument:->argument'\n" +
-          "  case $state in\n    command) _describe command commands ;;\n    argument) case $line[1] in\n";
-  for (const Command& command : program.commands) {
-    text += "      " + command.name + ") _arguments" + ZshOptions(command) + " ;;\n";
-  }
-  return text + "    esac ;;\n  esac\n}\n" + function + " \"$@\"\n";
+  const char* locals = program.commands.empty() ? "" : "  local state line\n  local -a choices\n";
+  return "#compdef " + program.name + "\n" + function + "() {\n" + locals + ZshArguments(program, "  ") + "}\n" +
+         function + " \"$@\"\n";
 }
 
 std::string FishCompletion(const Command& program) {
-  const bool has_commands = !program.commands.empty();
-  std::string text = FishOptions(program, program, has_commands ? " -n __fish_use_subcommand" : "");
-  for (const Command& command : program.commands) {
-    text += "complete -c " + program.name + " -f -n __fish_use_subcommand -a " + command.name + " -d " +
-            Quoted(command.help) + "\n" +
-            FishOptions(program, command, " -n '__fish_seen_subcommand_from " + command.name + "'");
-  }
-  return text;
+  return FishOptions(program, program, program.commands.empty() ? "" : " -n __fish_use_subcommand") +
+         FishCommands(program, program, "");
 }
 
 }  // namespace metasrv::usage

@@ -1,6 +1,7 @@
 #include "usage/description.h"
 
 #include <CLI/CLI.hpp>
+#include <utility>
 
 namespace metasrv::usage {
 namespace {
@@ -31,7 +32,11 @@ Option DescribeOption(const CLI::Option& option) {
 void AddTo(Command& command, const CLI::App& app) {
   const bool is_group = app.get_name().empty();  // of options
   for (const CLI::Option* option : app.get_options()) {
-    if (!is_group || option != app.get_help_ptr()) command.options.push_back(DescribeOption(*option));
+    if (option->get_positional()) {
+      command.operands.push_back({option->get_name(), option->get_description()});
+    } else if (!is_group || option != app.get_help_ptr()) {
+      command.options.push_back(DescribeOption(*option));
+    }
   }
   for (const CLI::App* below : app.get_subcommands([](const CLI::App*) { return true; })) {
     below->get_name().empty() ? AddTo(command, *below) : command.commands.push_back(Describe(*below));
@@ -44,6 +49,18 @@ Command Describe(const CLI::App& app) {
   Command command{app.get_name(), app.get_description()};
   AddTo(command, app);
   return command;
+}
+
+std::vector<Command> AllCommands(const Command& program) {
+  std::vector<Command> all;
+  for (const Command& command : program.commands) {
+    all.push_back(command);
+    for (Command& below : AllCommands(command)) {
+      below.name = command.name + " " + below.name;
+      all.push_back(std::move(below));
+    }
+  }
+  return all;
 }
 
 }  // namespace metasrv::usage

@@ -17,15 +17,25 @@ struct Option {
   std::vector<std::string> choices = {};  // the only values, if there are few
 };
 
+// An argument that is known by its position.
+struct Operand {
+  std::string name = {};
+  std::string help = {};
+};
+
 // A program, or one of its commands.
 struct Command {
   std::string name = {};
   std::string help = {};
   std::vector<Option> options = {};
+  std::vector<Operand> operands = {};
   std::vector<Command> commands = {};
 };
 
 [[nodiscard]] Command Describe(const CLI::App& app);
+
+// The commands of `program` at every level, each before its own, and named by all their words: "backup status".
+[[nodiscard]] std::vector<Command> AllCommands(const Command& program);
 
 // In the language of manual pages. `version` of the program.
 [[nodiscard]] std::string ManPage(const Command& program, const std::string& version);

@@ -32,6 +32,9 @@ std::string OptionText(const Option& option) {
 
 std::string OptionsText(const Command& command) {
   std::string text;
+  for (const Operand& operand : command.operands) {
+    text += ".TP\n\\fI" + Plain(operand.name) + "\\fR\n" + Plain(operand.help) + ".\n";
+  }
   for (const Option& option : command.options) text += OptionText(option);
   return text;
 }
@@ -48,7 +51,7 @@ std::string ManPage(const Command& program, const std::string& version) {
                      "\n[options]" + (has_commands ? " [command [options]]" : "") + "\n.SH OPTIONS\n" +
                      OptionsText(program);
   if (has_commands) text += ".SH COMMANDS\n";
-  for (const Command& command : program.commands) {
+  for (const Command& command : AllCommands(program)) {
     text += ".SS " + Plain(command.name) + "\n" + Plain(command.help) + ".\n" + OptionsText(command);
   }
   return text;

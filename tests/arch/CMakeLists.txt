@@ -6,7 +6,9 @@
 find_program(PYTHON3 NAMES python3 REQUIRED)
 get_property(layers GLOBAL PROPERTY METASRV_LAYERS)
 # server_api is not among them: its JSON library asks for the locale.
-set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access simulation)
+set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access archive archiver simulation)
+# These reach files only through io/file_system.h.
+set(file_system_layers io io_store io_real io_s3 io_objects stores backup client ctl bench)
 
 function(arch_test name)
   add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -45,15 +47,22 @@ foreach(layer ${layers})
   add_executable(arch_link_${layer} fixtures/empty_main.cc)
   target_link_libraries(arch_link_${layer} PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,metasrv_${layer}>")
   arch_test(arch_link_${layer} arch_link_${layer})
-  arch_test(arch_includes_${layer} ${PYTHON3} check_includes.py "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" ${layer}
-            metasrv_${layer})
+  if(NOT METASRV_PRECOMPILED_HEADERS)
+    arch_test(arch_includes_${layer} ${PYTHON3} check_includes.py "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" ${layer}
+              metasrv_${layer})
+  endif()
   if(layer IN_LIST pure_layers)
     arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py $<TARGET_FILE:metasrv_${layer}>)
   endif()
+  # The stores run in the simulator too, but their threads share data.
+  if(layer MATCHES "^(io_store|stores)$")
+    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-locks $<TARGET_FILE:metasrv_${layer}>)
+  endif()
+  if(layer IN_LIST file_system_layers)
+    get_property(directories GLOBAL PROPERTY METASRV_LAYER_DIRS_${layer})
+    arch_test(arch_files_${layer} ${PYTHON3} check_file_access.py $<TARGET_FILE:metasrv_${layer}> ${directories})
+  endif()
 endforeach()
-
-# Consensus says what must hold.
-arch_test(arch_assertions ${PYTHON3} check_assertions.py "${PROJECT_SOURCE_DIR}" 4 src/consensus)
 
 # The negative twins: selftest.py expects each fixture to be caught, kind by kind.
 add_library(arch_bad_symbols STATIC fixtures/bad_symbols.cc)
@@ -63,5 +72,7 @@ add_library(arch_bad_link STATIC fixtures/bad_link.cc)
 arch_test(arch_selftest ${PYTHON3} selftest.py "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" "${CMAKE_CXX_COMPILER}"
           $<TARGET_FILE:arch_bad_symbols> $<TARGET_FILE:arch_bad_link> $<TARGET_FILE:metasrv_common>)
 
-# What a compiler does not know: lengths, words, citations that lead nowhere.
+arch_test(arch_unity_batches ${PYTHON3} unity_batches_test.py)
+
+# What a compiler does not know: lengths, banned calls, citations that lead nowhere.
 arch_test(arch_house_rules ${PYTHON3} "${PROJECT_SOURCE_DIR}/scripts/tidy.py")

@@ -31,7 +31,8 @@ def offence(path, source_dir, build_dir, allowed, families):
     for root in (build_dir, source_dir):
         if path.startswith(root + os.sep):
             own = os.path.relpath(path, root)
-            if own.endswith(".cc") or any(re.match(pattern, own) for pattern in allowed):
+            # Sources, and the unity batches that include them.
+            if own.endswith((".cc", ".cxx")) or any(re.match(pattern, own) for pattern in allowed):
                 return None
             return f"header of another layer: {own}"
     for family, pattern in layers.THIRD_PARTY.items():

@@ -1,4 +1,4 @@
-"""Symbol test: what the object code of a pure layer asks of the outside. check_symbols.py ARCHIVE..."""
+"""Symbol test: what the object code of a pure layer asks of the outside. check_symbols.py [--with-locks] ARCHIVE..."""
 
 import re
 import subprocess
@@ -29,7 +29,9 @@ def offences(archive):
 
 
 def main(archives):
-    found = [f"{archive}: reaches for a {what}: {name}" for archive in archives for name, what in offences(archive)]
+    allowed = "lock" if archives[0] == "--with-locks" else None
+    found = [f"{archive}: reaches for a {what}: {name}" for archive in archives[1 if allowed else 0:]
+             for name, what in offences(archive) if what != allowed]
     print("\n".join(found))
     return 1 if found else 0
 

@@ -18,6 +18,8 @@ THIRD_PARTY = {
     "prometheus": r"/prometheus/",
     "lua": r"/lua5\.4/",
     "openssl": r"/openssl/",
+    "curl": r"/curl/",
+    "pugixml": r"/pugi(xml|config)\.hpp$",
     "nghttp2": r"/nghttp2/",
     "beast": r"/boost/beast/",
     "zstd": r"/zstd(_errors)?\.h$",
@@ -29,13 +31,16 @@ THIRD_PARTY = {
 VALUES_OF_CONSENSUS = r"src/consensus/(types|message|membership|identity)\.h"
 MESSAGES = r"src/proto/\w+\.pb\.h"
 SERVICES = r"src/proto/\w+\.grpc\.pb\.h"
+ARCHIVE = r"src/archive/\w+\.h"  # without the archiver
+STORES = r"src/io/real/((directory|log|objects|state)/)?\w+\.h"  # without RocksDB
 
 # layer -> (own headers it may see, third-party families it may see). A layer always sees its own directory.
 LAYERS = {
     "common": ([r"src/common/"], set()),
     "consensus": ([r"src/common/", r"src/consensus/"], set()),
     "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast"}),
-    "client": ([r"src/common/", r"src/client/", MESSAGES, SERVICES], {"protobuf", "grpc", "absl", "openssl"}),
+    "client": ([r"src/common/", r"src/client/", r"src/io/(error|file_system|posix/posix_file_system)\.h", MESSAGES, SERVICES],
+               {"protobuf", "grpc", "absl", "openssl"}),
     "usage": ([r"src/common/", r"src/usage/"], {"cli11"}),
     "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], set()),
     "sm": ([r"src/common/", r"src/sm/", MESSAGES], {"protobuf"}),
@@ -44,29 +49,41 @@ LAYERS = {
     "node": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", MESSAGES], {"protobuf"}),
     "backup": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", MESSAGES],
                {"protobuf", "simdjson", "nlohmann", "msgpack", "zlib"}),
-    "io_sim": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/sim/", VALUES_OF_CONSENSUS, MESSAGES],
-               {"protobuf"}),
+    "archive": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", ARCHIVE, MESSAGES],
+                {"protobuf", "zstd", "openssl"}),
+    "archiver": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
+                  r"src/archive/", MESSAGES], {"protobuf"}),
+    "io_sim": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/sim/", r"src/io/real/state/",
+                VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
+    "io_store": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", STORES, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
+    "stores": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", VALUES_OF_CONSENSUS,
+                MESSAGES], {"protobuf"}),
     "io_posix": ([r"src/common/", r"src/io/\w+\.h", r"src/io/posix/", VALUES_OF_CONSENSUS], {"openssl"}),
     "io_real": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/posix/", r"src/io/real/",
                  VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "rocksdb"}),
+    "io_s3": ([r"src/common/", r"src/io/\w+\.h", r"src/io/s3/"], {"curl", "openssl", "pugixml"}),
+    "io_objects": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(objects|real/objects|s3)/"], set()),
     "server_access": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/server/access/"], {"openssl"}),
     "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
                     r"src/net/", r"src/server/(access|api)/", MESSAGES], {"protobuf", "nlohmann"}),
     "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
-                r"src/net/", r"src/client/", r"src/usage/", r"src/server/", MESSAGES, SERVICES],
+                r"src/net/", r"src/client/", r"src/usage/", r"src/server/", ARCHIVE,
+                r"src/archive/archiver/(options|status)\.h", MESSAGES, SERVICES],
                {"protobuf", "grpc", "absl", "spdlog", "toml", "cli11", "prometheus", "openssl", "nlohmann", "zlib"}),
     "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", r"src/client/",
-             r"src/usage/", r"src/ctl/", MESSAGES, SERVICES],
+             r"src/usage/", r"src/ctl/", ARCHIVE, MESSAGES, SERVICES],
             {"protobuf", "grpc", "absl", "cli11", "httplib", "lua", "openssl", "simdjson", "nlohmann", "zstd", "zlib"}),
     "bench": ([r"src/common/", r"src/backup/", r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, SERVICES],
               {"protobuf", "grpc", "absl", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
-                    r"src/backup/", r"src/net/", r"src/rpc/", r"src/server/(access|api)/", r"sim/", MESSAGES], {"protobuf"}),
+                    r"src/backup/", r"src/net/", r"src/rpc/", r"src/server/(access|api)/", STORES, r"src/stores/",
+                    r"src/archive/", r"sim/", MESSAGES], {"protobuf"}),
 }
 
 # Layers that run the same in both worlds, or are the virtual one: time, randomness, threads and the outside are arguments.
-PURE = ["common", "consensus", "net", "sm", "rpc", "lifecycle", "node", "io_sim", "server_access", "server_api", "simulation"]
+PURE = ["common", "consensus", "net", "sm", "rpc", "lifecycle", "node", "io_sim", "server_access", "server_api", "archive",
+        "archiver", "simulation"]
 
 # Standard and system headers that a pure layer's own files must not name.
 IMPURE_HEADERS = re.compile(
@@ -79,8 +96,8 @@ IMPURE_SYMBOLS = [
               r"|^(clock_gettime|gettimeofday|time|ftime|clock|timespec_get|localtime(_r)?|gmtime(_r)?|mktime)$"),
     ("sleep", r"^(sleep|usleep|nanosleep|clock_nanosleep)$|^std::this_thread::"),
     ("random device", r"^std::random_device::|^(rand|srand|random|srandom|drand48|rand_r|getrandom|getentropy|arc4random)$"),
-    ("thread", r"^std::thread::|^std::jthread|^(pthread_create|thrd_create|fork|vfork|clone|posix_spawnp?|system|popen)$"
-               r"|^std::condition_variable::|^pthread_(mutex|cond|rwlock)_"),
+    ("thread", r"^std::thread::|^std::jthread|^(pthread_create|thrd_create|fork|vfork|clone|posix_spawnp?|system|popen)$"),
+    ("lock", r"^std::condition_variable::|^pthread_(mutex|cond|rwlock)_"),
     ("socket", r"^(socket|connect|bind|listen|accept4?|send|sendto|sendmsg|recv|recvfrom|recvmsg|getaddrinfo|poll|epoll_\w+"
                r"|select|gethostname)$"),
     ("file", r"^(open|open64|openat|creat|fopen|fopen64|freopen|unlink|rename|mkdir|rmdir|opendir|read|write|pread|pwrite"

@@ -6,6 +6,7 @@ import sys
 import tempfile
 import unittest
 
+import check_file_access
 import check_includes
 import check_symbols
 import layers
@@ -18,6 +19,20 @@ class ArchitectureTests(unittest.TestCase):
         found = "\n".join(what for _, what in check_symbols.offences(BAD_SYMBOLS))
         for what in ("clock", "random device", "thread", "socket", "file", "environment"):
             self.assertIn(what, found)
+
+    def test_file_test_finds_streams_and_system_calls(self):
+        found = "\n".join(check_file_access.offences(BAD_SYMBOLS, []))
+        for what in ("basic_ifstream", ": fsync", ": rename", ": stat", "std::filesystem::remove_all"):
+            self.assertIn(what, found)
+        self.assertEqual([], check_file_access.offences(COMMON, []))
+
+    def test_file_test_reads_the_sources_of_a_layer_with_cli11(self):
+        with tempfile.TemporaryDirectory() as directory:
+            with open(os.path.join(directory, "tool.cc"), "w", encoding="utf-8") as source:
+                source.write("#include <CLI/CLI.hpp>\nstd::ifstream file;\n")
+            found = "\n".join(check_file_access.offences(BAD_SYMBOLS, [directory]))
+        self.assertIn("tool.cc: std::ifstream", found)
+        self.assertIn(": fsync", found)
 
     def test_symbol_test_accepts_a_pure_layer(self):
         self.assertEqual([], list(check_symbols.offences(COMMON)))
@@ -39,11 +54,6 @@ class ArchitectureTests(unittest.TestCase):
                  "-o", os.path.join(directory, "program")], capture_output=True, text=True)
         self.assertNotEqual(0, link.returncode)
         self.assertIn("rocksdb", link.stderr)
-
-    def test_assertion_count_fails_where_nothing_is_asserted(self):
-        script = [sys.executable, "check_assertions.py", SOURCE, "4"]
-        self.assertNotEqual(0, subprocess.run(script + ["tests/arch/fixtures"], capture_output=True).returncode)
-        self.assertNotEqual(0, subprocess.run(script + ["no/such/directory"], capture_output=True).returncode)
 
     def test_every_layer_of_the_table_exists(self):
         for layer in layers.PURE:

@@ -11,7 +11,7 @@ metasrv_test(
   READS_SOURCES document.cc
   DEPS metasrv_backup_directory metasrv_upstream_writer nlohmann_json::nlohmann_json)
 metasrv_test(
-  NAME backup_property_test
+  NAME backup_property_test OPTIMIZED
   SOURCES document.cc history_test.cc old_document.cc random_records.cc round_trip_test.cc upstream_property_test.cc
           ../sm/random_commands.cc
   READS_SOURCES document.cc

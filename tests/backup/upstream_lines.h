@@ -5,21 +5,21 @@
 
 #include "backup/exporter.h"
 #include "backup/upstream.h"
+#include "sim/upstream/upstream_writer.h"
 #include "tests/backup/directory.h"
-#include "tests/support/upstream_writer.h"
 
 namespace metasrv::backup {
 
 // Why a directory of databend-meta can not be read; empty: it can.
-inline std::string ErrorOf(const test::UpstreamFiles& files) {
-  const auto data = ReadUpstream(test::MemFolder(files.log), test::MemFolder(files.snapshots));
+inline std::string ErrorOf(const sim::UpstreamFiles& files) {
+  const auto data = ReadUpstream(sim::MemFolder(files.log), sim::MemFolder(files.snapshots), io::DieOfFailedRead);
   return data ? "" : data.error().detail;
 }
 
 // The backup of a directory of databend-meta; no lines when it can not be read.
-inline Lines LinesOf(const test::UpstreamFiles& files) {
+inline Lines LinesOf(const sim::UpstreamFiles& files) {
   Lines lines;
-  auto data = ReadUpstream(test::MemFolder(files.log), test::MemFolder(files.snapshots));
+  auto data = ReadUpstream(sim::MemFolder(files.log), sim::MemFolder(files.snapshots), io::DieOfFailedRead);
   if (!data) return lines;
   Exporter exporter({data->log.node_id.value_or(NodeId()), data->log.hard_state, data->log.committed, data->log.purged,
                      std::move(data->entries), data->state});

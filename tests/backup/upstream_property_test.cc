@@ -10,10 +10,10 @@ namespace {
 
 RC_GTEST_PROP(Upstream, EveryBackupSurvivesADirectoryOfDatabendMeta, ()) {
   const Lines backup = AnyDocument();
-  const test::UpstreamShape shape{.records_per_file = 1 + static_cast<std::size_t>(Below(12)),
-                                  .rows_per_block = 1 + static_cast<std::size_t>(Below(12)),
-                                  .removed_entries = static_cast<std::size_t>(Below(3))};
-  const test::UpstreamFiles files = test::UpstreamDirectoryOf(backup, shape);
+  const sim::UpstreamShape shape{.records_per_file = 1 + static_cast<std::size_t>(Below(12)),
+                                 .rows_per_block = 1 + static_cast<std::size_t>(Below(12)),
+                                 .removed_entries = static_cast<std::size_t>(Below(3))};
+  const sim::UpstreamFiles files = sim::UpstreamDirectoryOf(backup, shape);
   RC_ASSERT(ErrorOf(files) == "");
   RC_ASSERT(LinesOf(files) == backup);
 }

@@ -10,15 +10,15 @@
 #include "backup/upstream.h"
 #include "backup/upstream_log.h"
 #include "backup/upstream_snapshot.h"
+#include "sim/upstream/upstream_writer.h"
 #include "tests/backup/document.h"
 #include "tests/backup/upstream_lines.h"
-#include "tests/support/upstream_writer.h"
 
 namespace metasrv::backup {
 namespace {
 
-using test::UpstreamFiles;
-using test::UpstreamRecord;
+using sim::UpstreamFiles;
+using sim::UpstreamRecord;
 
 std::string Id(int term, int node, int index) {
   return R"({"leader_id":{"term":)" + std::to_string(term) + R"(,"node_id":)" + std::to_string(node) + R"(},"index":)" +
@@ -43,14 +43,14 @@ Lines SmallBackup() {
 }
 
 UpstreamFiles SmallDirectory() {
-  return test::UpstreamDirectoryOf(SmallBackup(), {.records_per_file = 3, .rows_per_block = 2});
+  return sim::UpstreamDirectoryOf(SmallBackup(), {.records_per_file = 3, .rows_per_block = 2});
 }
 
 // The name of the last file of the log.
 std::string LastOf(const std::map<std::string, std::string>& files) { return files.rbegin()->first; }
 
 std::string UnfinishedOf(const UpstreamFiles& files) {
-  const auto data = ReadUpstream(test::MemFolder(files.log), test::MemFolder(files.snapshots));
+  const auto data = ReadUpstream(sim::MemFolder(files.log), sim::MemFolder(files.snapshots), io::DieOfFailedRead);
   return data ? data->unfinished : "";
 }
 
@@ -65,7 +65,7 @@ TEST(Upstream, AnEmptyDirectoryHasNothing) { EXPECT_EQ(LinesOf({}).size(), 5U); 
 
 TEST(Upstream, EntriesThatWereRemovedDoNotComeBack) {
   for (const std::size_t removed : {1, 2, 5}) {
-    EXPECT_EQ(LinesOf(test::UpstreamDirectoryOf(SmallBackup(), {.records_per_file = 4, .removed_entries = removed})),
+    EXPECT_EQ(LinesOf(sim::UpstreamDirectoryOf(SmallBackup(), {.records_per_file = 4, .removed_entries = removed})),
               SmallBackup());
   }
 }
@@ -110,7 +110,7 @@ TEST(Upstream, DamageIsFoundAtEveryByte) {
 }
 
 TEST(Upstream, ARecordThatOnlySeemsToReachBehindTheEndIsDamage) {
-  UpstreamFiles files = test::UpstreamDirectoryOf(SmallBackup(), {});
+  UpstreamFiles files = sim::UpstreamDirectoryOf(SmallBackup(), {});
   std::string& log = files.log.begin()->second;
   const std::size_t payload = log.find(
       "\xa5"
@@ -127,7 +127,7 @@ TEST(Upstream, FilesMustFollowEachOther) {
 }
 
 TEST(Upstream, TheOldestFilesMayBeGone) {
-  UpstreamFiles files = test::UpstreamDirectoryOf(SmallBackup(), {.records_per_file = 1});
+  UpstreamFiles files = sim::UpstreamDirectoryOf(SmallBackup(), {.records_per_file = 1});
   // The first one says who the node is, the next three the vote, the commit point and the purge.
   for (int i = 0; i < 4; ++i) files.log.erase(files.log.begin());
   EXPECT_EQ(LinesOf(files), SmallBackup());
@@ -149,7 +149,7 @@ TEST(Upstream, OldShapesOfCommandsAreRead) {
   payload[payload.find("Xetch")] = 'F';
   const std::string id = "\x82\xa9leader_id\x82\xa4term\x01\xa7node_id\x01\xa5index\x00";
   UpstreamFiles files;
-  files.log[test::UpstreamLogName(0)] = UpstreamRecord(1, std::string(id.data(), id.size()) + '\0' + payload);
+  files.log[sim::UpstreamLogName(0)] = UpstreamRecord(1, std::string(id.data(), id.size()) + '\0' + payload);
   const Lines lines = LinesOf(files);
   ASSERT_GT(lines.size(), 5U) << ErrorOf(files);
   EXPECT_NE(lines[5].find(R"({"FetchIncreaseU64":{"key":"c","match_seq":null,"delta":-2,"max_value":0}})"),

@@ -11,6 +11,7 @@ if(TARGET databend-meta AND TARGET databend-metactl)
   target_link_libraries(conformance_orders PUBLIC protobuf::libprotobuf)
   add_executable(conformance-client cpp_client/main.cc cpp_client/client.cc cpp_client/call.cc)
   target_link_libraries(conformance-client PRIVATE metasrv_warnings conformance_orders gRPC::grpc++)
+  target_compile_options(conformance-client PRIVATE -O0)
 
   find_program(NODEJS NAMES node nodejs REQUIRED)
   set(packages "${CMAKE_BINARY_DIR}/conformance")

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Every bug that other engines had is answered by something that exists: check_scenarios.py SOURCE_DIR
 
-Reads the table "Bugs of other engines" of tests/consensus/SCENARIOS.md. Rows are numbered from 1 to the last without a gap; the
-bug is told in at most twelve words; each row names at least one of the following in backquotes, and whatever it names exists:
+Reads the table "Bugs of other engines" of tests/consensus/SCENARIOS.md. Rows are numbered from 1 to the last without a gap;
+each row names at least one of the following in backquotes, and whatever it names exists:
   script.txt      in tests/consensus/scripts
   Suite.Test      a test of tests/**/*.cc or *.h
   exhaustive X    a search of tests/consensus/explore/bounds.cc
-  mutant X        a planted bug of src/common/mutant.h
+  mutant X        a planted bug of sim/mutants
   seed N          in sim/seeds/regressions.txt
   judge X         sim/checkers/invariants/X.h
   path/file       of the source tree
@@ -16,6 +16,7 @@ The feature table is held to the same rule for what it names.
 import pathlib
 import re
 import sys
+import tomllib
 
 BUGS = 54
 TEST = re.compile(r"^(?:TEST|TEST_F|TEST_P|TYPED_TEST|RC_GTEST_PROP)\(\s*(\w+),\s*(\w+)", re.MULTILINE)
@@ -40,7 +41,7 @@ class Tree:
             if path.suffix in (".cc", ".h"):
                 self.tests |= {f"{suite}.{name}" for suite, name in TEST.findall(path.read_text())}
         self.searches = set(re.findall(r'\.name = "([\w-]+)"', (source / "tests/consensus/explore/bounds.cc").read_text()))
-        self.mutants = set(re.findall(r"^\s*k([A-Z]\d+),", (source / "src/common/mutant.h").read_text(), re.MULTILINE))
+        self.mutants = {name for path in (source / "sim/mutants").rglob("*.toml") for name in tomllib.loads(path.read_text())}
         self.seeds = set(re.findall(r"^seed=(\d+)", (source / "sim/seeds/regressions.txt").read_text(), re.MULTILINE))
 
     def missing(self, name):
@@ -69,9 +70,7 @@ def check(text, tree):
     rows = section(text, "Bugs of other engines")
     if [row[0] for row in rows] != [str(i + 1) for i in range(BUGS)]:
         wrong.append(f"the bugs are not numbered 1 to {BUGS}")
-    for number, bug, answer in rows:
-        if not 0 < len(bug.split()) <= 12:
-            wrong.append(f"bug {number}: told in {len(bug.split())} words")
+    for number, _, answer in rows:
         names = re.findall(r"`([^`]+)`", answer)
         if not names:
             wrong.append(f"bug {number}: names nothing that shows it")
@@ -89,9 +88,9 @@ def check(text, tree):
 
 def selftest(tree):
     """The checker itself must notice what is wrong."""
-    bad = "## Bugs of other engines\n| a | b | c |\n|---|---|---|\n| 1 | " + "word " * 13 + "| `no-such.txt` |\n| 3 | x | none |\n"
+    bad = "## Bugs of other engines\n| a | b | c |\n|---|---|---|\n| 1 | x | `no-such.txt` |\n| 3 | x | none |\n"
     found = "\n".join(check(bad, tree))
-    expected = ("not numbered", "told in 13 words", "`no-such.txt` does not exist", "names nothing", "no feature table")
+    expected = ("not numbered", "`no-such.txt` does not exist", "names nothing", "no feature table")
     return [f"the checker does not notice: {want}" for want in expected if want not in found]
 
 

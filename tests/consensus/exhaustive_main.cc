@@ -1,5 +1,5 @@
 // Visits every state of small clusters within bounds: tests/consensus/SCENARIOS.md.
-//   consensus_exhaustive [--large] [--bounds NAME] [--set EVENT=COUNT]... [--states-max N] [--mutant ID]
+//   consensus_exhaustive [--large] [--bounds NAME] [--set EVENT=COUNT]... [--states-max N] [--mutant NAME]
 //                        [--plant impatient|forgetful]
 // Exit codes: 0 no property is broken and everything was visited; 1 a property is broken; 2 not everything was visited
 // or reached; 64 usage.

@@ -8,11 +8,13 @@
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+#include <thread>
 #include <tuple>
 
 #include "common/prng.h"
 #include "ctl/packing.h"
 #include "ctl/progress.h"
+#include "io/posix/posix_file_system.h"
 #include "tests/support/temp_dir.h"
 
 namespace metasrv::ctl {
@@ -34,7 +36,7 @@ void WriteContent(const std::string& path, const std::string& content) {
 }
 
 std::expected<Lines, std::string> Read(const std::string& db, std::istream& otherwise) {
-  auto reader = BackupReader::Open(db, otherwise);
+  auto reader = BackupReader::Open(io::PosixFileSystem(), db, otherwise);
   if (!reader) return std::unexpected(reader.error());
   Lines lines;
   while (true) {
@@ -57,7 +59,7 @@ std::expected<Lines, std::string> ReadStream(const std::string& text) {
 
 void WriteFile(const std::string& db, const Lines& lines) {
   std::ostringstream none;
-  auto writer = BackupWriter::Open(db, none);
+  auto writer = BackupWriter::Open(io::PosixFileSystem(), db, none);
   ASSERT_TRUE(writer.has_value()) << writer.error();
   for (const std::string& line : lines) ASSERT_TRUE((*writer)->Write(line).has_value());
   const auto finished = (*writer)->Finish();
@@ -135,7 +137,7 @@ INSTANTIATE_TEST_SUITE_P(Ending, Packed, testing::Values("", ".zst", ".gz"));
 TEST(BackupReader, KnowsWhetherTheLastLineEnds) {
   for (const bool ends : {true, false}) {
     std::istringstream stream(ends ? "a\nb\n" : "a\nb");
-    auto reader = BackupReader::Open("", stream);
+    auto reader = BackupReader::Open(io::PosixFileSystem(), "", stream);
     ASSERT_TRUE(reader.has_value());
     for (int i = 0; i < 2; ++i) EXPECT_TRUE((*reader)->Next().value().has_value());
     EXPECT_EQ((*reader)->Next().value(), std::nullopt);
@@ -207,7 +209,7 @@ TEST(BackupReader, SkipsFramesWithoutDataAndZerosBehindTheLast) {
 
 TEST(BackupReader, RefusesALineThatWouldFillTheMemory) {
   std::istringstream stream("short\n" + std::string(3'000'000, 'x') + "\n");
-  auto reader = BackupReader::Open("", stream, 1'000'000);
+  auto reader = BackupReader::Open(io::PosixFileSystem(), "", stream, 1'000'000);
   EXPECT_EQ((*reader)->Next().value(), "short");
   EXPECT_EQ((*reader)->Next().error(),
             "<stdin>: line 2 is longer than 1000000 bytes: no meta service writes such a line");
@@ -216,14 +218,14 @@ TEST(BackupReader, RefusesALineThatWouldFillTheMemory) {
 TEST(BackupReader, RefusesALineWhoseDecodingWouldExceedTheMemoryLimitBeforeItHasReadIt) {
   const client::SystemMemory memory{.ram_bytes = 1U << 30U, .limit = client::MemoryLimit{20U << 20U, "RLIMIT_AS"}};
   std::istringstream long_line(std::string(9'000'000, 'x'));
-  auto reader = BackupReader::Open("", long_line, backup::kLineBytesMax, memory);
+  auto reader = BackupReader::Open(io::PosixFileSystem(), "", long_line, backup::kLineBytesMax, memory);
   EXPECT_EQ((*reader)->Next().error(),
             "<stdin>: line 1 is longer than 1048576 bytes, which is the limit with the 20 MiB of RLIMIT_AS: check that "
             "the file is a backup, or give this command more memory");
   EXPECT_LT((*reader)->bytes_read(), 2'000'000U);
   for (const char* end : {"", "\n"}) {
     std::istringstream objects(std::string(30'000, '{') + end);
-    reader = BackupReader::Open("", objects, backup::kLineBytesMax, memory);
+    reader = BackupReader::Open(io::PosixFileSystem(), "", objects, backup::kLineBytesMax, memory);
     EXPECT_TRUE((*reader)->Next().error().contains("line 1 has more than 20480 objects"));
   }
 }
@@ -238,7 +240,7 @@ TEST(BackupReader, RefusesAFileThatDoesNotHoldWhatItsNameSays) {
 
 TEST(BackupWriter, WritesPlainTextToStandardOutput) {
   std::ostringstream out;
-  auto writer = BackupWriter::Open("", out);
+  auto writer = BackupWriter::Open(io::PosixFileSystem(), "", out);
   ASSERT_TRUE((*writer)->Write("a").has_value());
   ASSERT_TRUE((*writer)->Finish().has_value());
   EXPECT_EQ(out.str(), "a\n");
@@ -250,9 +252,9 @@ TEST(BackupWriter, KeepsTheOldFileUntilTheNewOneIsComplete) {
   WriteFile(db, {"old"});
   std::ostringstream none;
   {
-    auto writer = BackupWriter::Open(db, none);
+    auto writer = BackupWriter::Open(io::PosixFileSystem(), db, none);
     ASSERT_TRUE((*writer)->Write("new").has_value());
-    EXPECT_EQ(BackupWriter::Open(db, none).error(), "another export is writing to " + db);
+    EXPECT_EQ(BackupWriter::Open(io::PosixFileSystem(), db, none).error(), "another export is writing to " + db);
   }
   EXPECT_EQ(Content(db), "old\n");
   EXPECT_EQ(Content(db + ".partial"), "new\n") << "what was written stays";
@@ -281,7 +283,7 @@ TEST(BackupWriter, GivesNobodyMoreAccessThanTheOldFileDidNotEvenBeforeTheEnd) {
   }
   const auto access = AccessOf(db);
   std::ostringstream none;
-  auto writer = BackupWriter::Open(db, none);
+  auto writer = BackupWriter::Open(io::PosixFileSystem(), db, none);
   ASSERT_TRUE(writer.has_value()) << writer.error();
   EXPECT_EQ(AccessOf(db + ".partial"), access);
   ASSERT_TRUE((*writer)->Write("new").has_value() && (*writer)->Finish().has_value());
@@ -305,12 +307,22 @@ TEST(BackupWriter, LeavesLinksAndDevicesWhatTheyAre) {
   EXPECT_TRUE(fs::is_character_file("/dev/null"));
 }
 
+TEST_P(Packed, LinesPassThroughANamedPipe) {
+  ASSERT_EQ(mkfifo(db_.c_str(), 0600), 0);
+  const Lines lines = RandomLines(5);
+  const std::jthread writer([&] { WriteFile(db_, lines); });
+  EXPECT_EQ(ReadFile(db_), lines);
+  EXPECT_TRUE(fs::is_fifo(db_));
+}
+
 TEST(BackupWriter, SaysWhyAFileCanNotBeWritten) {
   std::ostringstream none;
-  EXPECT_THAT(BackupWriter::Open("/proc/none/backup", none).error(), HasSubstr("can not write to /proc/none/backup"));
+  EXPECT_THAT(BackupWriter::Open(io::PosixFileSystem(), "/proc/none/backup", none).error(),
+              HasSubstr("can not write to /proc/none/backup"));
   const test::TempDir dir;
   fs::create_symlink("circle", dir / "circle");
-  EXPECT_THAT(BackupWriter::Open(dir / "circle", none).error(), HasSubstr("Too many levels of symbolic links"));
+  EXPECT_THAT(BackupWriter::Open(io::PosixFileSystem(), dir / "circle", none).error(),
+              HasSubstr("Too many levels of symbolic links"));
 }
 
 TEST(Progress, SaysHowFarHowFastAndHowLong) {

@@ -220,5 +220,25 @@ TEST(CommandLine, AGlobalAddressServesTheSubcommandButTheEnvironmentDoesNot) {
   EXPECT_EQ("env:1", Parsed<ExportCommand>({"--export"}, "env:1").grpc_address);
 }
 
+TEST(CommandLine, TheCommandsOfBackupAreNotThoseOfTheSameName) {
+  EXPECT_EQ("file:///a", Parsed<BackupStatusCommand>({"backup", "status", "file:///a"}).url);
+  EXPECT_EQ("k", Parsed<BackupVerifyCommand>({"backup", "verify", "file:///a", "--key-file", "k"}).from.key_file);
+  EXPECT_EQ(2, Refused({"backup"}).exit_code);
+  EXPECT_THAT(Refused({"backup", "status"}).text, StartsWith("error: URL is required"));
+  EXPECT_THAT(Refused({"help", "backup", "verify"}).text, HasSubstr("--temp-dir"));
+}
+
+TEST(CommandLine, APointOfAnArchiveIsNeverIgnoredOrAmbiguous) {
+  EXPECT_EQ(7U, Parsed<ExportCommand>({"export", "--from", "u", "--to-index", "7"}).from.to_index);
+  EXPECT_THAT(Refused({"export", "--to-time", "now"}).text, StartsWith("error: --to-time requires --from"));
+  EXPECT_EQ(2, Refused({"export", "--from", ""}).exit_code);
+  EXPECT_EQ(2, Refused({"export", "--from", "u", "--to-time", ""}).exit_code);
+  EXPECT_EQ(2, Refused({"export", "--from", "u", "--to-index", ""}).exit_code);
+  EXPECT_EQ(2, Refused({"export", "--from", "u", "--to-time", "now", "--to-index", "7"}).exit_code);
+  EXPECT_EQ(2, Refused({"export", "--from", "u", "--raft-dir", "d"}).exit_code);
+  EXPECT_THAT(Refused({"restore", "--from", "u", "--db", "f", "--initial-cluster", "1=a:1", "--raft-dir", "1=d"}).text,
+              StartsWith("error: --db excludes --from"));
+}
+
 }  // namespace
 }  // namespace metasrv::ctl

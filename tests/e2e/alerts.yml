@@ -22,3 +22,52 @@ tests:
       - expr: 'ALERTS{alertname="MetaNoLeader"}'
         eval_time: 1m
         exp_samples: [{labels: 'ALERTS{alertname="MetaNoLeader", alertstate="firing", severity="critical"}', value: 1}]
+  - name: one failed request to the archive, then an outage that ends with a gap
+    interval: 1m
+    input_series:
+      - {series: 'metasrv_archive_upload_interval_seconds{job="databend-meta", instance="meta-1"}', values: '2x120'}
+      - {series: 'metasrv_archive_lag_seconds{job="databend-meta", instance="meta-1"}', values: '17x20 60+60x19 2x80'}
+      - {series: 'metasrv_archive_failures_total{job="databend-meta", instance="meta-1"}', values: '0 1x19 30+30x19 600x80'}
+      - {series: 'metasrv_archive_gaps_total{job="databend-meta", instance="meta-1"}', values: '0x40 1x80'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertname=~"MetaArchive.*", alertstate="firing"})'
+        eval_time: 12m
+        exp_samples: []
+      - expr: 'count by (alertname) (ALERTS{alertname=~"MetaArchive.*", alertstate="firing"})'
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="MetaArchiveBehind"}', value: 1}]
+      - expr: 'count by (alertname) (ALERTS{alertname=~"MetaArchive.*", alertstate="firing"})'
+        eval_time: 35m
+        exp_samples: [{labels: '{alertname="MetaArchiveBehind"}', value: 1}, {labels: '{alertname="MetaArchiveFails"}', value: 1}]
+      - expr: 'count by (alertname) (ALERTS{alertname=~"MetaArchive.*", alertstate="firing"})'
+        eval_time: 50m
+        exp_samples: [{labels: '{alertname="MetaArchiveGap"}', value: 1}]
+      - expr: 'count by (alertname) (ALERTS{alertname=~"MetaArchive.*", alertstate="firing"})'
+        eval_time: 110m
+        exp_samples: []
+  - name: full backups that stop, while a follower has an older listing
+    interval: 1m
+    input_series:
+      - {series: 'metasrv_archive_full_interval_seconds{job="databend-meta", instance="meta-1"}', values: '600x40'}
+      - {series: 'metasrv_archive_full_backup_age_seconds{job="databend-meta", instance="meta-1"}', values: '0+60x40'}
+      - {series: 'metasrv_archive_full_backup_age_seconds{job="databend-meta", instance="meta-2"}', values: '3000+60x40'}
+      - {series: 'metasrv_archive_has_full_backup{job="databend-meta", instance="meta-1"}', values: '1x40'}
+      - {series: 'metasrv_archive_has_full_backup{job="databend-meta", instance="meta-3"}', values: '0x40'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertname=~"MetaArchive.*", alertstate="firing"})'
+        eval_time: 20m
+        exp_samples: []
+      - expr: 'count by (alertname) (ALERTS{alertname=~"MetaArchive.*", alertstate="firing"})'
+        eval_time: 35m
+        exp_samples: [{labels: '{alertname="MetaArchiveFullBackupOld"}', value: 1}]
+  - name: a first full backup that never ends
+    interval: 1m
+    input_series:
+      - {series: 'metasrv_archive_has_full_backup{job="databend-meta", instance="meta-1"}', values: '0x40'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertname=~"MetaArchive.*", alertstate="firing"})'
+        eval_time: 20m
+        exp_samples: []
+      - expr: 'count by (alertname) (ALERTS{alertname=~"MetaArchive.*", alertstate="firing"})'
+        eval_time: 35m
+        exp_samples: [{labels: '{alertname="MetaArchiveWithoutFullBackup"}', value: 1}]

@@ -12,6 +12,7 @@ from harness import free_port, wait_for
 ARGUMENTS = ["--headless=new", "--disable-gpu", "--disable-dev-shm-usage", "--window-size=1200,900", "--no-first-run", "--disable-quic",
              "--disable-background-networking", "--disable-component-update", "--disable-sync"]
 
+
 class Browser:
     """One page. Use it with `with`, or through `browser()`."""
 

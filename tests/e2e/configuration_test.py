@@ -62,8 +62,8 @@ class Mistakes(ClusterTest):
         flags = given if isinstance(given, tuple) else ()
         environment = {**os.environb, **{os.fsencode(key): os.fsencode(value) for key, value in given.items()}} if isinstance(given, dict) else None
         ended = subprocess.run([os.path.join(BIN, "databend-meta"), "-c", config, *flags], capture_output=True, cwd=self.directory, user=user,
-                               group=user, extra_groups=None if user is None else [], env=environment, stdin=subprocess.DEVNULL, timeout=PATIENCE_SECONDS,
-                               preexec_fn=limit and (lambda: resource.setrlimit(limit[0], (limit[1], limit[1]))))
+                               group=user, extra_groups=None if user is None else [], env=environment, stdin=subprocess.DEVNULL,
+                               timeout=PATIENCE_SECONDS, preexec_fn=limit and (lambda: resource.setrlimit(limit[0], (limit[1], limit[1]))))
         _, *errors = ended.stderr.decode(errors="backslashreplace").split("Error: ")
         self.assertEqual((1, 1), (ended.returncode, len(errors)), (given, ended.stderr[-2000:]))
         return errors[0]

@@ -9,6 +9,7 @@ import unittest
 from harness import BIN, ClusterTest, read, write
 
 PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "scripts", "package")
+POSTRM = os.path.join(os.path.dirname(PACKAGE), "..", "packaging", "debian", "postrm")
 VERSION = subprocess.run([os.path.join(BIN, "databend-meta"), "--help-as", "man"], capture_output=True, text=True,
                          check=True).stdout.partition("databend\\-meta ")[2].partition('"')[0].replace("\\-", "-")
 
@@ -22,7 +23,8 @@ NAMESPACE = """
     mount --rbind /dev "$1/root/dev"
     mount -t tmpfs tmpfs "$1/root/run"
     mkdir "$1/root/packages"
-    cp "$2"/*.deb "$1/root/packages"
+    find "$2" -maxdepth 1 -name '*.deb' -exec cp {} "$1/root/packages" ';'
+    cp "$3" "$1/root/packages"
     ip link set lo up 2>/dev/null || python3 -c 'import fcntl, socket, struct
 fcntl.ioctl(socket.socket(), 0x8914, struct.pack("16sH14x", b"lo", 0x41))'
     exec chroot "$1/root" /bin/bash -e "/script"
@@ -35,7 +37,8 @@ MAY_COPY = subprocess.run(["unshare", "--mount", "--net", "true"], capture_outpu
 @unittest.skipUnless(MAY_COPY, "a copy of the system is made by root, and not in a container that forbids it")
 class DebTest(ClusterTest):
     def package(self):
-        made = subprocess.run([PACKAGE, "--no-build", "--deb", self.directory], capture_output=True, text=True)
+        made = subprocess.run([PACKAGE, "--no-build", "--deb", self.directory], capture_output=True, text=True,
+                              env={**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"})  # xz's fastest level
         self.assertEqual(0, made.returncode, made.stderr)
         return made.stdout.strip()
 
@@ -45,7 +48,7 @@ class DebTest(ClusterTest):
         subprocess.run(["dpkg-deb", "--raw-extract", package, content], check=True)
         control = os.path.join(content, "DEBIAN", "control")
         write(control, read(control).replace(f"Version: {VERSION}", f"Version: {VERSION}+next"))
-        subprocess.run(["dpkg-deb", "-Zgzip", "--root-owner-group", "--build", content, later], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(["dpkg-deb", "-Znone", "--root-owner-group", "--build", content, later], check=True, stdout=subprocess.DEVNULL)
         return later
 
     def run_in_copy(self, script):
@@ -54,7 +57,7 @@ class DebTest(ClusterTest):
         write(self.path("script"), textwrap.dedent(script))
         outside = NAMESPACE.replace('exec chroot', f'cp "{self.path("script")}" "$1/root/script"; exec chroot')
         done = subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "bash", "-c", outside, "bash",
-                               self.path("copy"), self.directory], capture_output=True, text=True, timeout=300)
+                               self.path("copy"), self.directory, POSTRM], capture_output=True, text=True, timeout=300)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         return done.stdout
 
@@ -93,6 +96,29 @@ class DebTest(ClusterTest):
         self.assertIn("after the purge: \n", output)
 
         self.check_content()
+
+    def test_a_purge_leaves_the_files_of_other_programs(self):
+        foreign = ["/etc/databend/databend-query.toml", "/var/lib/databend/data/1/block.parquet", "/var/lib/databend/raft/backup.jsonl",
+                   "/var/lib/databend/raft/df_meta.databend-meta/VERSION", "/var/log/databend/databend-query.log"]
+        own = ["/var/lib/databend/raft/df_meta/VERSION", "/var/lib/databend/raft/df_meta.importing/VERSION",
+               "/var/log/databend/databend-meta-0@foo_cluster.2026-01-01-00.0.log"]
+        output = self.run_in_copy(f"""
+            for file in {" ".join(foreign + own)}; do install -D /dev/null $file; done
+            sh /packages/postrm purge
+            find /etc/databend /var/lib/databend /var/log/databend -type f
+        """)
+        self.assertEqual(foreign, sorted(output.split()))
+
+    def test_a_purge_leaves_an_empty_directory_of_another_package(self):
+        output = self.run_in_copy("""
+            mkdir -p /query/DEBIAN /query/var/log/databend /var/lib/databend/raft
+            printf '%s\\n' 'Package: databend-query' 'Version: 1' 'Architecture: all' 'Maintainer: x' 'Description: x' >/query/DEBIAN/control
+            dpkg-deb --build /query /query.deb >/dev/null
+            dpkg --install /query.deb >/dev/null
+            sh /packages/postrm purge
+            find /var/lib /var/log -maxdepth 1 -name databend
+        """)
+        self.assertEqual(["/var/log/databend"], output.split())
 
     def check_content(self):
         """Pages and completions are there, and the configuration is marked as such."""

@@ -1,4 +1,4 @@
-"""operations.md §9, groups A, B and D, row by row: the commands of the operators' guides with the ports replaced."""
+"""administration.md §9, groups A, B and D, row by row: the commands of the operators' guides with the ports replaced."""
 
 import glob
 import json

@@ -44,8 +44,8 @@ def message(content: bytes) -> bytes:
 class Connection:
     """A connection to a gRPC port. Settings of the client's side: pairs of numbers."""
 
-    def __init__(self, port: int, *settings: tuple[int, int]) -> None:
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_SECONDS)
+    def __init__(self, port: int, *settings: tuple[int, int], source: str = "") -> None:
+        self.socket = socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_SECONDS, source_address=(source, 0) if source else None)
         self.streams = itertools.count(1, 2)
         self.socket.sendall(PREFACE + frame(SETTINGS, 0, 0, b"".join(struct.pack(">HI", *pair) for pair in settings)))
 
@@ -55,12 +55,20 @@ class Connection:
     def __exit__(self, *_: object) -> None:
         self.socket.close()
 
-    def ask(self, method: str, content: bytes, token: bytes = b"") -> int:
+    def ask(self, method: str, content: bytes, token: bytes = b"", **headers: bytes) -> int:
         """Sends a whole request; its stream."""
         stream = next(self.streams)
-        self.socket.sendall(frame(HEADERS, END_HEADERS, stream, head(f"/meta.MetaService/{method}", token)) +
+        self.socket.sendall(frame(HEADERS, END_HEADERS, stream, head(f"/meta.MetaService/{method}", token, **headers)) +
                             frame(DATA, END_STREAM, stream, message(content)))
         return stream
+
+    def wait_for_ends(self, calls: int) -> None:
+        """Reads until that many calls have ended. Their messages must fit into the initial window."""
+        with self.socket.makefile("rb") as frames:
+            while calls:
+                start = frames.read(9)
+                frames.read(int.from_bytes(start[:3], "big"))
+                calls -= start[3] == HEADERS and start[4] & END_STREAM
 
     def first_message(self) -> bytes | None:
         """Of the only call; None when that ends without one."""

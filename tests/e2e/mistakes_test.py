@@ -155,9 +155,11 @@ class MistakesTest(ClusterTest):
                 self.assertIn(self.filled(reason), single.stdout + single.stderr)
 
     def test_an_export_of_an_empty_directory_warns_that_the_path_may_be_wrong(self):
-        exported = metactl("export", "--raft-dir", self.path("typo"), "--db", self.path("backup"))
-        self.assertEqual((0, 5), (exported.returncode, len(read(self.path("backup")).splitlines())))
-        self.assertIn("is the path right?", exported.stderr)
+        for arguments, status, lines in (([], 0, 5), (["--db", self.path("backup")], 1, 0)):
+            exported = metactl("export", "--raft-dir", self.path("typo"), *arguments)
+            self.assertEqual((status, lines), (exported.returncode, len(exported.stdout.splitlines())))
+            self.assertIn("is the path right?", exported.stderr)
+        self.assertFalse(os.path.exists(self.path("typo")) or os.path.exists(self.path("backup")))
 
     def test_a_node_that_founded_a_cluster_says_that_it_does_not_join_another(self):
         founder = self.node(2, single=True).start().wait_started()

@@ -3,11 +3,10 @@
 import json
 import os
 import re
-import shutil
 import subprocess
 import unittest
 
-from harness import ClusterTest, read
+from harness import ClusterTest, read, wait_for
 
 MONITORING = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "packaging", "monitoring")
 RULES = os.path.join(MONITORING, "rules.yml")
@@ -15,8 +14,10 @@ RULES = os.path.join(MONITORING, "rules.yml")
 
 class MonitoringTest(ClusterTest):
     def test_every_metric_in_the_dashboard_and_the_rules_is_exported(self):
-        node = self.node(1, single=True).start().wait_started()
+        node = self.node(1, single=True).start("--backup-url", self.path("archive")).wait_started()
         node.put("k", "v")
+        ages = ("last_entry_age_seconds", "full_backup_age_seconds")
+        wait_for("the archive", lambda: all(node.cluster_status()["archive"][age] is not None for age in ages))
         exported = set(re.findall(r"^(metasrv_\w+)", node.http("/v1/metrics")[1], re.MULTILINE))
         dashboard = json.loads(read(os.path.join(MONITORING, "grafana.json")))
         queries = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
@@ -30,13 +31,11 @@ class MonitoringTest(ClusterTest):
             with self.subTest(alert.partition("\n")[0]):
                 self.assertRegex(alert, r"summary: '[^\n]{10,}'\n +action: '[^\n]{10,}'")
 
-    @unittest.skipUnless(shutil.which("promtool"), "Prometheus is not installed")
     def test_prometheus_takes_the_rules(self):
         checked = subprocess.run(["promtool", "check", "rules", RULES], capture_output=True, text=True)
         self.assertEqual(0, checked.returncode, checked.stdout + checked.stderr)
 
-    @unittest.skipUnless(shutil.which("promtool"), "Prometheus is not installed")
-    def test_a_cluster_that_is_down_as_a_whole_is_a_critical_alert(self):
+    def test_alerts_fire_for_a_cluster_without_a_leader_and_for_a_broken_archive(self):
         tested = subprocess.run(["promtool", "test", "rules", "alerts.yml"], capture_output=True, text=True,
                                 cwd=os.path.dirname(os.path.abspath(__file__)))
         self.assertEqual(0, tested.returncode, tested.stdout + tested.stderr)

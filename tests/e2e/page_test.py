@@ -38,10 +38,13 @@ class PageTest(ClusterTest):
         wait_for(f"the question about `{text}`", is_asked)
 
     def test_it_shows_a_killed_leader_within_two_seconds(self):
-        leader, watched, _ = self.start_cluster()
+        leader, watched, third = self.start_cluster()
         browser = self.open_page(watched)
         wait_for("the cluster on the page", lambda: self.states(browser) == ["Leader", "Follower", "Follower"])
-        self.assertEqual("All is well", self.health(browser))
+        self.assertEqual("Healthy", self.health(browser))
+        facts = "return [...document.querySelectorAll('.member dl')].map(list => list.textContent)"
+        wait_for("readiness", lambda: all(text.startswith("Readyyes") for text in browser.run(facts)))
+        self.assertIn("ArchiveoffOpen without loginclient, raft, admin", browser.run(facts)[0])
         leader.kill()
         killed = time.monotonic()
         wait_for("the page to show it", lambda: self.states(browser)[0] == "No answer")
@@ -50,19 +53,21 @@ class PageTest(ClusterTest):
         findings = browser.run("return document.getElementById('findings').textContent")
         self.assertIn("Only 2 of 3 voters answer", findings)
         self.assertIn("Node 1 at localhost:", findings)
+        third.kill()
+        wait_for("the last node to be not ready", lambda: browser.run(facts)[0].startswith("Readyno: "))
 
     def test_an_order_is_asked_about_first_and_reaches_another_node(self):
         leader, watched, third = self.start_cluster()
         browser = self.open_page(watched)
         wait_for("the cluster on the page", lambda: "Leader" in self.states(browser))
-        self.order(browser, watched, "Make it the leader")
-        browser.click("Leave it")
+        self.order(browser, watched, "Transfer leadership here")
+        browser.click("Cancel")
         self.assertEqual(leader.id, watched.leader_id())
-        self.order(browser, watched, "Make it the leader")
-        browser.click("Do it")
+        self.order(browser, watched, "Transfer leadership here")
+        browser.click("Confirm")
         wait_for("node 2 to lead", lambda: third.leader_id() == watched.id)
         self.order(browser, leader, "Take a snapshot")
-        browser.click("Do it")
+        browser.click("Confirm")
         wait_for("a snapshot of node 1", lambda: re.search("^SnapshotLastLogID", leader.ctl("status").stdout, re.MULTILINE))
 
     def test_a_button_that_somebody_is_about_to_press_stays_while_numbers_and_roles_change(self):
@@ -77,6 +82,17 @@ class PageTest(ClusterTest):
         leader.http(f"/v1/ctrl/trigger_transfer_leader?to={watched.id}")
         wait_for("another role", lambda: self.states(browser)[0] == "Follower")
         self.assertTrue(browser.run("return window.button.isConnected && document.activeElement === window.button"))
+
+    def test_it_shows_the_ages_of_the_archive_and_the_hottest_key(self):
+        node = self.node(1, single=True).start("--backup-url", self.path("archive")).wait_started()
+        browser = self.open_page(node)
+        row = "return document.getElementById('archive').textContent"
+        wait_for("both ages", lambda: re.search(r"Newest archived entry\d+ s ago.*Last full backup\d+ s ago", browser.run(row)))
+        self.assertIn(self.path("archive"), browser.run(row))
+        wait_for("the uploading member", lambda: "Archiveuploading" in browser.run("return document.getElementById('members').textContent"))
+        node.put("<b>hot</b>", "value")
+        keys = "return document.getElementById('top-keys')?.textContent ?? ''"
+        wait_for("the key and its client", lambda: re.search(r"<b>hot</b>.*root@127.0.0.1 \(100 %\)", browser.run(keys)))
 
     def test_the_first_id_of_all_is_a_member_like_others(self):
         node = self.node(0, single=True)
@@ -93,7 +109,7 @@ class PageTest(ClusterTest):
         browser = self.open_page(node)
         wait_for("the page", lambda: self.states(browser) == ["Leader"])
         self.assertEqual([True, True], browser.run("return [...document.querySelectorAll('.member button')].map(button => button.disabled)"))
-        self.assertIn("Orders are off", browser.run("return document.getElementById('footer').textContent"))
+        self.assertIn("Actions are disabled", browser.run("return document.getElementById('footer').textContent"))
 
 
 if __name__ == "__main__":

@@ -131,8 +131,8 @@ class Ports(ClusterTest):
                                http2.frame(http2.RESET, 0, stream, struct.pack(">I", 8)) for stream in range(1, 2 * many, 2)),
             "pings": http2.frame(http2.PING, 0, 0, bytes(8)) * many,
             "settings": http2.frame(http2.SETTINGS, 0, 0) * many,
-            "half of a request's headers": http2.frame(http2.HEADERS, 0, 1, request) +
-                                           http2.frame(http2.CONTINUATION, 0, 1, b"\0\1a\1b" * 1000) * many,
+            "half of a request's headers": (http2.frame(http2.HEADERS, 0, 1, request) +
+                                            http2.frame(http2.CONTINUATION, 0, 1, b"\0\1a\1b" * 1000) * many),
             "half-sent requests": b"".join(http2.frame(http2.HEADERS, http2.END_HEADERS, stream, request) +
                                            http2.frame(http2.DATA, 0, stream, bytes(3)) for stream in range(1, 2 * many, 2)),
             "empty pieces": http2.frame(http2.HEADERS, http2.END_HEADERS, 1, request) + http2.frame(http2.DATA, 0, 1) * many,

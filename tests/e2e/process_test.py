@@ -1,4 +1,4 @@
-"""config-and-cli.md and operations.md §3, §5 on the real server: command line, sources, logs, signals, admin port."""
+"""config-and-cli.md and administration.md §3, §5 on the real server: command line, sources, logs, signals, admin port."""
 
 import contextlib
 import glob

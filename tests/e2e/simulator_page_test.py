@@ -52,7 +52,8 @@ class SimulatorPageTest(unittest.TestCase):
     def test_a_granted_vote_leads_back_over_its_sync_to_the_request(self):
         self.open_seed(3)
         self.browser.run("pick(story.marks.findIndex(mark => mark[KIND] === 'arrived' && sentence(mark).includes('vote: granted, term')))")
-        for cause in (r"n\d+ sends n\d+ vote: granted", r"n\d+ has synced its log", r"n\d+ gets from n\d+ vote: asks for one, term \d+, its log ends with T"):
+        for cause in (r"n\d+ sends n\d+ vote: granted", r"n\d+ has synced its log",
+                      r"n\d+ gets from n\d+ vote: asks for one, term \d+, its log ends with T"):
             self.browser.click("What led to this")
             self.assertRegex(self.text("#events .picked"), cause)
         self.assertRegex(self.text("#events"), r"n\d+ votes for n\d+ in term \d+")

@@ -149,7 +149,6 @@ class Running(SpaceTest):
                 node.start().wait_started()
                 self.expect_keys(node, dict(writer.acknowledged))
 
-
     def test_a_node_whose_disk_fills_in_one_step_serves_again_when_there_is_room(self):
         volume = self.volume()
         node = self.node_on(volume, single=True).start().wait_started()

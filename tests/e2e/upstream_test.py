@@ -9,7 +9,7 @@ import tarfile
 import time
 import unittest
 
-from harness import BIN, DATA, PATIENCE_SECONDS, ClusterTest, free_port, metactl, read, wait_for, write
+from harness import BIN, DATA, PATIENCE_SECONDS, ClusterTest, metactl, read, wait_for, write
 
 UPSTREAM_FILES = os.path.join(BIN, "..", "..", "tests", "support", "upstream-files")
 DIRECTORIES = (("log-only", 1), ("torn-end", 1), ("three-nodes", 1), ("three-nodes", 2), ("three-nodes", 3))

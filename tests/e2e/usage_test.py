@@ -38,10 +38,17 @@ class UsageTest(unittest.TestCase):
 
     def test_bash_completes_commands_their_options_and_known_values(self):
         self.assertEqual(["trigger-snapshot"], complete("databend-metactl", "tri"))
-        self.assertEqual(["--key"], complete("databend-metactl", "get", "--k"))
+        self.assertEqual(["--key", "--key-file"], complete("databend-metactl", "get", "--k"))
         self.assertEqual(["true", "false"], complete("databend-metactl", "set-feature", "--feature", "x", "--enable", ""))
         self.assertEqual(["--raft-dir"], complete("databend-meta", "--raft-di"))
         self.assertEqual([], complete("databend-metactl", "get", "--key", "x"))
+
+    def test_the_commands_of_a_command_are_completed_and_in_the_manual_page(self):
+        self.assertEqual(["status", "verify"], complete("databend-metactl", "backup", "")[:2])
+        self.assertEqual(["--key-file"], complete("databend-metactl", "backup", "verify", "file:///a", "--k"))
+        self.assertEqual([], complete("databend-metactl", "verify", "--k"))
+        self.assertEqual(["json"], complete("databend-metactl", "backup", "status", "--output", "j"))
+        self.assertRegex(help_as("databend-metactl", "man"), r"\.SS backup verify\n.*\n\.TP\n\\fIURL")
 
     def test_the_shells_can_read_their_scripts(self):
         for shell in ("bash", "zsh", "fish"):

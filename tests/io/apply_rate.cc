@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/check.h"
-#include "io/real/rocks_state_store.h"
+#include "io/real/rocks/rocks_engine.h"
 #include "sm/layout.h"
 #include "sm/machine.h"
 #include "sm/state_hash.h"
@@ -66,7 +66,7 @@ double HashSeconds(const sm::Reader& store, bool expires) {
 void Measure(bool expires) {
   const TempDir dir;
   PumpLoop loop;
-  auto store = io::RocksStateStore::Open({.directory = dir / "state"}, loop);
+  auto store = io::OpenRocksState({.directory = dir / "state", .writes_may_block = true}, loop);
   CHECK(store.has_value());
   sm::Machine machine(**store);
   std::vector<std::string> payloads;

@@ -1,4 +1,4 @@
-#include "io/real/state/compaction_plan.h"
+#include "io/real/rocks/compaction_plan.h"
 
 #include <gtest/gtest.h>
 

@@ -13,6 +13,10 @@
 #include <string>
 #include <vector>
 
+#include "io/posix/posix_file_system.h"
+#include "io/real/directory/reserve.h"
+#include "io/real/disk_space.h"
+#include "tests/support/faulty_files.h"
 #include "tests/support/temp_dir.h"
 
 namespace metasrv::test {
@@ -93,7 +97,7 @@ class Removals {
 class DataDirTest : public testing::Test {
  protected:
   std::expected<std::unique_ptr<DataDir>, io::Error> Open(DataDir::Missing missing = DataDir::Missing::kCreate) {
-    return DataDir::Open(raft_dir_, missing);
+    return DataDir::Open(files_, raft_dir_, missing);
   }
   void ExpectRefused(const std::string& reason, const std::string& remedy = "export it") {
     const auto opened = Open();
@@ -105,6 +109,7 @@ class DataDirTest : public testing::Test {
   // The text that a test put into the log directory of the data that is in force.
   [[nodiscard]] std::string Marker() const { return ReadFile(raft_dir_ + "/df_meta/V004/log/marker"); }
 
+  FaultyFiles files_{io::PosixFileSystem()};
   TempDir dir_;
   std::string raft_dir_ = dir_ / "raft";
 };
@@ -324,20 +329,24 @@ TEST_F(DataDirTest, OldDataIsRemovedUnderANameThatTheNextStartRemovesWhateverIsL
 TEST_F(DataDirTest, TheReserveTakesUpRoomUntilADiskIsFull) {
   ASSERT_TRUE(Open(DataDir::Missing::kCreate).has_value());
   const std::string reserve = raft_dir_ + "/df_meta/reserve";
-  EXPECT_FALSE(io::ReleaseReserve(raft_dir_, 0)) << "there is none yet";
-  io::KeepReserve(raft_dir_);
+  const auto release_with = [this](std::uint64_t free_bytes) {
+    files_.SetFreeBytes(free_bytes);
+    const bool released = io::ReleaseReserve(files_, raft_dir_ + "/df_meta");
+    files_.SetFreeBytes(std::nullopt);
+    return released;
+  };
+  EXPECT_FALSE(release_with(0)) << "there is none yet";
+  io::KeepReserve(files_, raft_dir_ + "/df_meta");
   EXPECT_EQ(fs::file_size(reserve), io::kReserveBytes);
-  EXPECT_FALSE(io::ReleaseReserve(raft_dir_, std::nullopt));
-  EXPECT_FALSE(io::ReleaseReserve(raft_dir_, io::kReserveBytes));
-  io::KeepReserve(raft_dir_);
-  EXPECT_TRUE(io::ReleaseReserve(raft_dir_, io::kReserveBytes - 1));
+  EXPECT_FALSE(release_with(io::kReserveBytes));
+  EXPECT_TRUE(release_with(io::kReserveBytes - 1));
   EXPECT_FALSE(fs::exists(reserve));
   ASSERT_TRUE(Open(DataDir::Missing::kFail).has_value());
 }
 
 TEST_F(DataDirTest, FreeSpaceIsKnownForADirectoryAndNotForNothing) {
-  EXPECT_GT(io::FreeDiskBytes(dir_.path()).value_or(0), 0U);
-  EXPECT_EQ(io::FreeDiskBytes(raft_dir_ + "/nowhere"), std::nullopt);
+  EXPECT_GT(io::FreeDiskBytes(files_, dir_.path()).value_or(0), 0U);
+  EXPECT_EQ(io::FreeDiskBytes(files_, raft_dir_ + "/nowhere"), std::nullopt);
 }
 
 }  // namespace

@@ -84,7 +84,7 @@ class Event final : public io::FileHandler {
  public:
   Event(io::EpollLoop& loop, unsigned value, std::function<void()> on_ready)
       : loop_(loop), file_(eventfd(value, EFD_NONBLOCK)), on_ready_(std::move(on_ready)) {
-    watched_ = loop_.Watch(file_, EPOLLIN, *this);
+    watched_ = loop_.Watch(file_, EPOLLIN, *this).value();
   }
   ~Event() {
     Forget();
@@ -96,7 +96,7 @@ class Event final : public io::FileHandler {
   void Forget() {
     if (watched_ != 0) loop_.Forget(std::exchange(watched_, 0));
   }
-  void WatchFor(std::uint32_t events) { loop_.Change(watched_, events); }
+  void WatchFor(std::uint32_t events) { EXPECT_TRUE(loop_.Change(watched_, events)); }
 
  private:
   void OnReady(std::uint32_t events) override {

@@ -11,12 +11,13 @@
 #include "backup/exporter.h"
 #include "backup/import.h"
 #include "backup/store_sink.h"
-#include "io/real/rocks_state_store.h"
-#include "io/real/segment_log.h"
+#include "io/real/log/segment_log.h"
+#include "io/real/rocks/rocks_engine.h"
+#include "io/sim/disk/inline_workers.h"
+#include "tests/support/faulty_files.h"
 #include "tests/support/lying_fs.h"
 #include "tests/support/pump_loop.h"
 #include "tests/support/temp_dir.h"
-#include "tests/support/torn_disk.h"
 
 namespace metasrv::test {
 namespace {
@@ -52,7 +53,7 @@ Lines Document() {
 // One import, and what a power cut leaves of it.
 class ImportRun {
  public:
-  TornDisk& log_disk() { return *log_disk_; }
+  io::SimFileSystem& log_disk() { return log_disk_; }
   LyingFs& state_disk() { return *state_disk_; }
 
   // Whether everything was reported durable.
@@ -69,8 +70,9 @@ class ImportRun {
   }
 
   void PowerCut(LyingFs::Keep keep) {
-    log_disk_->PowerOff();
-    log_disk_->PowerOn();
+    log_disk_.CutPower();
+    log_disk_.SetInterceptor({});
+    log_disk_.Restart();
     state_disk_->PowerOff();
     state_disk_->PowerOn(prng_, keep);
   }
@@ -90,14 +92,14 @@ class ImportRun {
 
  private:
   bool Open() {
-    auto log = io::OpenSegmentLog({}, log_disk_, loop_);
+    auto log = io::OpenSegmentLog({.directory = "/log"}, {log_disk_, workers_, loop_.clock(), loop_, prng_.Next()});
     if (!log) return false;
     log_ = *std::move(log);
     io::RocksStateOptions options;
     options.directory = dir_ / "state";
     options.table_bytes = std::size_t{16} << 10U;
     options.env = state_env_.get();
-    auto state = io::RocksStateStore::Open(options, loop_);
+    auto state = io::OpenRocksState(options, loop_);
     if (!state) Close();
     if (!state) return false;
     state_ = *std::move(state);
@@ -122,9 +124,10 @@ class ImportRun {
   std::shared_ptr<LyingFs> state_disk_ = std::make_shared<LyingFs>(dir_ / "state-graveyard");
   std::unique_ptr<rocksdb::Env> state_env_ = NewEnvOver(state_disk_);
   PumpLoop loop_;
-  std::shared_ptr<TornDisk> log_disk_ = std::make_shared<TornDisk>(1, loop_);
+  io::InlineWorkers workers_;
+  io::SimFileSystem log_disk_{1};
   std::unique_ptr<io::LogStore> log_;
-  std::unique_ptr<io::RocksStateStore> state_;
+  std::unique_ptr<io::StateStore> state_;
 };
 
 TEST(ImportCrash, WhatWasReportedDurableOutlivesAPowerCut) {
@@ -140,8 +143,12 @@ TEST(ImportCrash, WhatWasReportedDurableOutlivesAPowerCut) {
 TEST(ImportCrash, APowerCutAtAnyCallIsReportedUnlessEverythingIsThere) {
   const Lines lines = Document();
   ImportRun whole;
+  std::uint64_t log_calls = 0;
+  whole.log_disk().SetInterceptor([&log_calls](io::FileCall, const std::string&) {
+    ++log_calls;
+    return io::CallFault();
+  });
   ASSERT_TRUE(whole.Import(lines));
-  const std::uint64_t log_calls = whole.log_disk().calls();
   const std::uint64_t state_calls = whole.state_disk().calls();
   std::uint64_t cut = 0;
   const auto check = [&](ImportRun& run) {
@@ -154,7 +161,8 @@ TEST(ImportCrash, APowerCutAtAnyCallIsReportedUnlessEverythingIsThere) {
   };
   for (std::uint64_t call = 1; call <= log_calls; ++call) {
     ImportRun run;
-    run.log_disk().PowerOffAtCall(call);
+    bool has_struck = false;
+    run.log_disk().SetInterceptor(AtCall(call - 1, {.halts = true}, has_struck));
     check(run);
   }
   for (std::uint64_t call = 1; call <= state_calls; ++call) {

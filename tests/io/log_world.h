@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/prng.h"
+#include "io/file_system.h"
 #include "io/log_store.h"
 
 // What the contract tests of io::LogStore need: a disk with faults, short forms and a model.
@@ -152,9 +153,11 @@ inline io::LogBatch RandomBatch(Prng& prng, const LogModel& model) {
   return batch;
 }
 
-// RocksLogStore on a file system that loses what was not synced.
+void FlipLastBitOfEachFile(io::FileSystem& files, const std::string& directory);
+
+// The log on real files and threads.
 [[nodiscard]] std::unique_ptr<LogWorld> MakeSegmentLogWorld(std::uint64_t seed);
-// SimLogStore on a simulated disk.
+// The log on a simulated disk.
 [[nodiscard]] std::unique_ptr<LogWorld> MakeSimLogWorld(std::uint64_t seed);
 
 }  // namespace metasrv::test

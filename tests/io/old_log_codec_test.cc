@@ -1,4 +1,4 @@
-#include "io/real/old_log_codec.h"
+#include "io/real/legacy/old_log_codec.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "io/real/log_facts.h"
+#include "io/real/log/log_facts.h"
 #include "tests/io/log_world.h"
 #include "tests/support/old_log_writer.h"
 

@@ -10,12 +10,15 @@
 #include <string>
 #include <vector>
 
-#include "io/real/log_conversion.h"
-#include "io/real/log_directory.h"
-#include "io/real/old_log.h"
-#include "io/real/old_log_tail.h"
-#include "io/real/raft_log.h"
+#include "io/posix/posix_file_system.h"
+#include "io/posix/thread_workers.h"
+#include "io/real/legacy/log_conversion.h"
+#include "io/real/legacy/old_log.h"
+#include "io/real/legacy/old_log_tail.h"
+#include "io/real/legacy/raft_log.h"
+#include "io/real/log/log_directory.h"
 #include "tests/io/log_world.h"
+#include "tests/support/faulty_files.h"
 #include "tests/support/old_log_writer.h"
 #include "tests/support/pump_loop.h"
 #include "tests/support/temp_dir.h"
@@ -156,42 +159,6 @@ TEST_F(WalTail, AMissingBlockIsDamageIfARecordFollowsInALaterBlock) {
 
 // --- Conversion ---
 
-// The directory of a log, in which everything fails from some change on.
-class DyingDisk final : public io::LogDisk {
- public:
-  DyingDisk(std::shared_ptr<io::LogDisk> below, std::uint64_t changes) : below_(std::move(below)), left_(changes) {}
-  [[nodiscard]] std::expected<std::vector<std::string>, io::Error> List() const override { return below_->List(); }
-  [[nodiscard]] std::expected<std::shared_ptr<io::LogFile>, io::Error> Open(const std::string& name) override {
-    return below_->Open(name);
-  }
-  [[nodiscard]] std::expected<std::shared_ptr<io::LogFile>, io::Error> Create(const std::string& name,
-                                                                              std::uint64_t bytes) override {
-    if (!Lives()) return Dead();
-    return below_->Create(name, bytes);
-  }
-  [[nodiscard]] Result Remove(const std::string& name) override {
-    if (!Lives()) return Dead();
-    return below_->Remove(name);
-  }
-  [[nodiscard]] std::optional<std::uint64_t> FreeBytes() const override { return below_->FreeBytes(); }
-  [[nodiscard]] bool BeginWrite(io::LogFile&, std::uint64_t, std::string_view, Written&) override { return false; }
-  [[nodiscard]] Result FinishWrite() override { return {}; }
-
-  [[nodiscard]] bool has_failed() const { return has_failed_; }
-
- private:
-  bool Lives() {
-    has_failed_ = left_ == 0;
-    left_ -= has_failed_ ? 0 : 1;
-    return !has_failed_;
-  }
-  static std::unexpected<io::Error> Dead() { return std::unexpected(io::Error{io::ErrorKind::kIo, "killed"}); }
-
-  const std::shared_ptr<io::LogDisk> below_;
-  std::uint64_t left_;
-  bool has_failed_ = false;
-};
-
 class Conversion : public testing::Test {
  protected:
   Conversion() {
@@ -204,8 +171,12 @@ class Conversion : public testing::Test {
       if (i == 150) old.Flush();
     }
   }
+  io::Result<std::unique_ptr<io::LogStore>> Open(io::LogUse use) {
+    return io::OpenRaftLog({.directory = directory_, .use = use},
+                           {files_, io::ThreadWorkers(), loop_.clock(), loop_, ++openings_});
+  }
   std::string Found() {
-    const auto log = io::OpenRaftLog({.directory = directory_}, loop_);
+    const auto log = Open(io::LogUse::kWrite);
     if (!log) return log.error().detail;
     const auto contents = (*log)->Load();
     return contents ? Show(*contents) : contents.error().detail;
@@ -222,15 +193,17 @@ class Conversion : public testing::Test {
   const std::string directory_ = dir_ / "log";
   LogModel model_;
   PumpLoop loop_;
+  FaultyFiles files_{io::PosixFileSystem()};
+  std::uint64_t openings_ = 0;
 };
 
 TEST_F(Conversion, AnOldLogIsReadAsItIsAndOpensAsTheSameInTheNewFormat) {
-  const auto old = io::OpenRaftLogToRead(directory_, loop_);
+  const auto old = Open(io::LogUse::kRead);
   ASSERT_TRUE(old.has_value()) << old.error().detail;
   EXPECT_EQ(Show((*old)->Load().value()), model_.text());
-  EXPECT_TRUE(io::IsOldLog(directory_));
+  EXPECT_TRUE(io::IsOldLog(files_, directory_).value());
   EXPECT_EQ(Found(), model_.text());
-  EXPECT_FALSE(io::IsOldLog(directory_));
+  EXPECT_FALSE(io::IsOldLog(files_, directory_).value());
   EXPECT_EQ(Found(), model_.text());
   ExpectNothingOfTheOldLog();
 }
@@ -248,16 +221,14 @@ TEST_F(Conversion, WhatOthersKeepBesideTheLogStaysThereAndDoesNotKeepItFromOpeni
 
 TEST_F(Conversion, ItCanBeCutShortAnywhereAndIsThenBegunAgainOrFinished) {
   bool finished = false;
-  for (std::uint64_t changes = 0; !finished; ++changes) {
-    SCOPED_TRACE("killed after " + std::to_string(changes) + " changes");
-    {
-      auto disk = io::OpenLogDirectory(directory_, io::LogUse::kWrite, nullptr);
-      ASSERT_TRUE(disk.has_value()) << disk.error().detail;
-      DyingDisk dying(*std::move(disk), changes);
-      static_cast<void>(io::ConvertOldLog(directory_, dying, nullptr));
-      finished = !dying.has_failed();
-    }
-    const auto log = io::OpenRaftLogToRead(directory_, loop_);
+  for (std::uint64_t calls = 0; !finished; ++calls) {
+    SCOPED_TRACE("killed after " + std::to_string(calls) + " calls");
+    bool has_struck = false;
+    files_.SetInterceptor(AtCall(calls, {.halts = true}, has_struck));
+    static_cast<void>(Open(io::LogUse::kWrite));
+    files_.SetInterceptor({});
+    finished = !has_struck;
+    const auto log = Open(io::LogUse::kRead);
     ASSERT_TRUE(log.has_value()) << log.error().detail;
     EXPECT_EQ(Show((*log)->Load().value()), model_.text());
   }

@@ -11,7 +11,9 @@
 #include <cstdio>
 #include <string>
 
-#include "io/real/raft_log.h"
+#include "io/posix/posix_file_system.h"
+#include "io/posix/thread_workers.h"
+#include "io/real/log/segment_log.h"
 #include "tests/io/log_kill_workload.h"
 #include "tests/support/pump_loop.h"
 #include "tests/support/temp_dir.h"
@@ -58,7 +60,8 @@ TEST(RaftLogKill, AKilledProcessLosesNothingThatItAcknowledged) {
     ASSERT_GE(acknowledged, count);
 
     PumpLoop loop;
-    const auto store = io::OpenRaftLog({.directory = dir / "log"}, loop);
+    const auto store = io::OpenSegmentLog({.directory = dir / "log"},
+                                          {io::PosixFileSystem(), io::ThreadWorkers(), loop.clock(), loop, 0});
     ASSERT_TRUE(store.has_value()) << store.error().detail;
     const auto log = (*store)->Load();
     ASSERT_TRUE(log.has_value()) << log.error().detail;

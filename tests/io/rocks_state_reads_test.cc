@@ -1,4 +1,4 @@
-// What RocksStateStore reads from the disk to answer a scan or a get.
+// What StateStore reads from the disk to answer a scan or a get.
 
 #include <gtest/gtest.h>
 #include <rocksdb/perf_context.h>
@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "common/prng.h"
-#include "io/real/rocks_state_store.h"
+#include "io/real/rocks/rocks_engine.h"
 #include "tests/io/state_world.h"
 #include "tests/support/lying_fs.h"
 #include "tests/support/pump_loop.h"
@@ -48,7 +48,7 @@ class ScanOfFiles : public testing::Test {
   void Open() {
     io::RocksStateOptions options;
     options.directory = dir_ / "state";
-    auto opened = io::RocksStateStore::Open(options, loop_);
+    auto opened = io::OpenRocksState(options, loop_);
     ASSERT_TRUE(opened.has_value());
     store_ = *std::move(opened);
   }
@@ -65,7 +65,7 @@ class ScanOfFiles : public testing::Test {
  private:
   TempDir dir_;
   PumpLoop loop_;
-  std::unique_ptr<io::RocksStateStore> store_;
+  std::unique_ptr<io::StateStore> store_;
 };
 
 TEST_F(ScanOfFiles, DoesNotReadALargeRowBehindItsEnd) {
@@ -89,9 +89,9 @@ TEST(GetFromFiles, ReadsALargeIndexOnce) {
   const auto key = [](int number) { return std::to_string(number) + std::string(2000, 'k'); };
   sm::WriteBatch batch;
   for (int i = 0; i < 2000; ++i) batch.Put(key(i), kSmallValue);
-  ASSERT_TRUE(io::RocksStateStore::Open(options, loop).value()->Write(std::move(batch)));
+  ASSERT_TRUE(io::OpenRocksState(options, loop).value()->Write(std::move(batch)));
   loop.Clear();
-  const auto store = io::RocksStateStore::Open(options, loop).value();
+  const auto store = io::OpenRocksState(options, loop).value();
   rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
   rocksdb::get_perf_context()->Reset();
   for (int i = 0; i < 100; ++i) EXPECT_EQ(store->Get(key(i)), kSmallValue);
@@ -106,14 +106,14 @@ TEST(GetFromFiles, ReadsLittleOfIndexesThatOutgrowTheCache) {
       .directory = dir / "state", .block_cache_bytes = 256 << 10, .table_bytes = 1 << 20};
   const auto key = [](std::uint64_t number) { return Numbered("k", number) + std::string(100, 'k'); };
   const std::string value(3000, 'v');  // a block for each row
-  auto store = io::RocksStateStore::Open(options, loop).value();
+  auto store = io::OpenRocksState(options, loop).value();
   for (std::uint64_t i = 0; i < 20'000; ++i) {
     ASSERT_TRUE(store->Write(Putting(key(i), value)));
     loop.RunUntil([&store] { return !store->IsBacklogged(); });
   }
   store.reset();
   loop.Clear();
-  store = io::RocksStateStore::Open(options, loop).value();
+  store = io::OpenRocksState(options, loop).value();
   rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
   rocksdb::get_perf_context()->Reset();
   Prng prng(1);
@@ -130,7 +130,7 @@ class NonBlockingReads : public testing::Test {
   void Reopen(rocksdb::Env* env = nullptr) {
     store_.reset();
     loop_.Clear();
-    store_ = io::RocksStateStore::Open({.directory = dir_ / "state", .env = env}, loop_).value();
+    store_ = io::OpenRocksState({.directory = dir_ / "state", .env = env}, loop_).value();
   }
   void Change(const std::string& prefix, std::uint64_t count, const std::optional<std::string>& value) {
     sm::WriteBatch batch;
@@ -149,7 +149,7 @@ class NonBlockingReads : public testing::Test {
   std::shared_ptr<LyingFs> disk_ = std::make_shared<LyingFs>(dir_ / "graveyard");
   std::unique_ptr<rocksdb::Env> uncached_env_ = NewEnvOver(disk_);  // has no page cache
   PumpLoop loop_;
-  std::unique_ptr<io::RocksStateStore> store_;
+  std::unique_ptr<io::StateStore> store_;
 };
 
 TEST_F(NonBlockingReads, NeverWaitForTheDiskAndAreServedOnceTheRowsAreCached) {

@@ -1,4 +1,4 @@
-// The disk space and the memory that RocksStateStore keeps.
+// The disk space and the memory that StateStore keeps.
 
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -6,12 +6,13 @@
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "io/real/rocks_state_store.h"
+#include "io/real/rocks/rocks_engine.h"
 #include "tests/io/state_world.h"
 #include "tests/support/lying_fs.h"
 #include "tests/support/pump_loop.h"
@@ -38,7 +39,7 @@ class StateSpace : public testing::Test {
                                         .table_bytes = table_bytes,
                                         .env = env_.get(),
                                         .reclaim_interval = reclaim_interval};
-    store_ = io::RocksStateStore::Open(options, loop_).value();
+    store_ = io::OpenRocksState(options, loop_).value();
   }
 
   // Values that do not compress.
@@ -95,7 +96,7 @@ class StateSpace : public testing::Test {
   std::shared_ptr<LyingFs> disk_ = std::make_shared<LyingFs>(dir_ / "graveyard");
   std::unique_ptr<rocksdb::Env> env_ = NewEnvOver(disk_);
   PumpLoop loop_;
-  std::unique_ptr<io::RocksStateStore> store_;
+  std::unique_ptr<io::StateStore> store_;
 };
 
 TEST_F(StateSpace, ReturnsAfterDeletionsWithNoWriteOrFlushBehindThem) {
@@ -206,6 +207,17 @@ TEST_F(StateSpace, WritesAreBackloggedUntilTheLoopHearsOfTheirFlush) {
   EXPECT_TRUE(store_->IsBacklogged());
   Flush();
   EXPECT_FALSE(store_->IsBacklogged());
+}
+
+TEST_F(StateSpace, AWriteNeverWaitsForADiskThatHangs) {
+  Reopen(kNever, 16 * kKiB);
+  std::promise<void> thaw;
+  // An ingestion reads its file.
+  disk_->AtNextRead([thawed = thaw.get_future().share()] { thawed.wait(); });
+  for (std::uint64_t i = 0; i < 100; ++i) EXPECT_TRUE(store_->Write(Putting(Numbered("k", i), std::string(kKiB, 'v'))));
+  EXPECT_TRUE(store_->IsBacklogged());
+  thaw.set_value();
+  Flush();
 }
 
 TEST_F(StateSpace, AnyNumberOfIdleSnapshotsKeepsNoRowTables) {

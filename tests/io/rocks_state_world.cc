@@ -1,5 +1,5 @@
 #include "common/check.h"
-#include "io/real/rocks_state_store.h"
+#include "io/real/rocks/rocks_engine.h"
 #include "tests/io/state_world.h"
 #include "tests/support/lying_fs.h"
 #include "tests/support/pump_loop.h"
@@ -23,7 +23,7 @@ class RocksStateWorld final : public StateWorld {
     options.env = env_.get();
     options.table_bytes = std::size_t{16} << 10U;              // small, so that tables become files by themselves, too
     options.reclaim_interval = std::chrono::milliseconds(20);  // so that compactions run beside the tests
-    auto opened = io::RocksStateStore::Open(options, loop_);
+    auto opened = io::OpenRocksState(options, loop_);
     if (!opened) return std::unexpected(opened.error());
     store_ = *std::move(opened);
     return {};
@@ -49,7 +49,7 @@ class RocksStateWorld final : public StateWorld {
   std::shared_ptr<LyingFs> disk_;
   std::unique_ptr<rocksdb::Env> env_;
   PumpLoop loop_;
-  std::unique_ptr<io::RocksStateStore> store_;
+  std::unique_ptr<io::StateStore> store_;
 };
 
 }  // namespace

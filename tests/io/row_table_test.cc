@@ -1,4 +1,4 @@
-#include "io/real/row_table.h"
+#include "io/real/state/row_table.h"
 
 #include <gtest/gtest.h>
 

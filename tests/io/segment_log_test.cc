@@ -1,21 +1,26 @@
 // Logs in segments, on a disk that tears what it was writing when the power went, and on which anything may rot.
 
-#include "io/real/segment_log.h"
+#include "io/real/log/segment_log.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "io/real/log_directory.h"
-#include "io/real/log_sectors.h"
+#include "io/files.h"
+#include "io/posix/posix_file_system.h"
+#include "io/posix/thread_workers.h"
+#include "io/real/log/log_sectors.h"
+#include "io/sim/disk/inline_workers.h"
 #include "tests/io/log_world.h"
+#include "tests/support/faulty_files.h"
 #include "tests/support/pump_loop.h"
 #include "tests/support/temp_dir.h"
-#include "tests/support/torn_disk.h"
 
 namespace metasrv::test {
 namespace {
@@ -26,10 +31,12 @@ class SegmentLogTest : public testing::Test {
  protected:
   using Files = std::map<std::string, std::string>;
 
+  io::Result<std::unique_ptr<io::LogStore>> TryOpen(io::LogUse use, std::uint64_t blocks = 8) {
+    return io::OpenSegmentLog({.directory = "/log", .use = use, .segment_bytes = blocks * io::kBlockBytes},
+                              {*disk_, workers_, loop_.clock(), loop_, ++openings_});
+  }
   void Open() {
-    io::SegmentLogOptions options;
-    options.segment_bytes = std::uint64_t{8} * io::kBlockBytes;
-    auto opened = io::OpenSegmentLog(options, disk_, loop_);
+    auto opened = TryOpen(io::LogUse::kWrite);
     ASSERT_TRUE(opened.has_value()) << opened.error().detail;
     log_ = *std::move(opened);
   }
@@ -45,16 +52,25 @@ class SegmentLogTest : public testing::Test {
     log_.reset();
     loop_.Clear();
   }
-  Files Image() { return disk_->Image(); }
+  Files Image() {
+    Files files;
+    const std::vector<std::string> names = io::ListIfPresent(*disk_, "/log").value();
+    for (const std::string& name : names) {
+      const std::string path = "/log/" + name;
+      if (name.ends_with(".wal")) files[name] = io::ReadFile(*disk_, path, disk_->Stat(path, {})->size).value();
+    }
+    return files;
+  }
   void Restore(const Files& files) {
-    disk_->files().clear();
-    for (const auto& [name, bytes] : files) disk_->files()[name] = std::make_shared<std::string>(bytes);
+    disk_->Load(nullptr);
+    ASSERT_TRUE(io::CreateDirectories(*disk_, "/log").has_value());
+    for (const auto& [name, bytes] : files) ASSERT_TRUE(io::ReplaceFile(*disk_, "/log/" + name, bytes).has_value());
   }
 
   // What a log finds on the disk, or what it says.
   std::string Found(const Files& files) {
     Restore(files);
-    auto opened = io::OpenSegmentLog({.read_only = true}, disk_, loop_);
+    auto opened = TryOpen(io::LogUse::kRead);
     if (!opened) {
       EXPECT_EQ(opened.error().kind, io::ErrorKind::kCorrupt) << opened.error().detail;
       return "corrupt";
@@ -77,7 +93,9 @@ class SegmentLogTest : public testing::Test {
   }
 
   PumpLoop loop_;
-  std::shared_ptr<TornDisk> disk_ = std::make_shared<TornDisk>(1, loop_);
+  io::InlineWorkers workers_;
+  std::uint64_t openings_ = 0;
+  std::unique_ptr<io::SimFileSystem> disk_ = std::make_unique<io::SimFileSystem>(1);
   std::unique_ptr<io::LogStore> log_;
 };
 
@@ -213,8 +231,8 @@ TEST_F(SegmentLogPurgeTest, AnEmptyLogKeepsOneSpareFile) { EXPECT_EQ(FilesAfterP
 
 TEST_F(SegmentLogPurgeTest, AFullDiskGetsAllPurgedFilesBackButOne) {
   Close();  // the spare file is made before the disk is full
+  disk_->SetFreeBytes(0);
   Open();
-  disk_->SetFull(true);
   EXPECT_EQ(FilesAfterPurgeTo(19), 10U + 1 + 1);
 }
 
@@ -282,17 +300,21 @@ TEST_F(SegmentLogTest, AFileWithDamageWhereNothingLiesIsNotUsedAgain) {
 
 TEST_F(SegmentLogTest, WhatIsIssuedWhileAWriteIsUnderWaySharesTheNextOne) {
   Open();
-  const std::uint64_t before = disk_->calls();
+  std::size_t writes = 0;
+  disk_->SetInterceptor([&writes](io::FileCall call, const std::string& path) {
+    writes += call == io::FileCall::kWrite && path.ends_with(".wal") ? 1 : 0;
+    return io::CallFault();
+  });
   std::size_t answered = 0;
   const auto issue = [&](std::uint64_t index) {
     log_->Write(Appending({TextEntry(1, index, "x")}), [&](const Outcome&) { ++answered; });
   };
   issue(0);
-  loop_.RunUntil([&] { return disk_->calls() > before; });
+  loop_.RunUntil([&] { return writes > 0; });
   for (std::uint64_t i = 1; i <= 50; ++i) issue(i);
   loop_.RunUntil([&] { return answered == 51; });
-  // One file, the first write, and all the others.
-  EXPECT_LE(disk_->calls() - before, 4U);
+  EXPECT_EQ(writes, 2U);
+  disk_->SetInterceptor({});
 }
 
 TEST_F(SegmentLogTest, AWriteThatIsBegunNowDoesNotWaitForTheRestOfTheTurn) {
@@ -360,8 +382,9 @@ TEST_F(SegmentLogTest, LargeWritesToReservedFilesOfARealDiskAreReadBack) {
   const TempDir directory;
   const auto open = [&] {
     log_.reset();
-    const auto disk = io::OpenLogDirectory(directory.path(), io::LogUse::kWrite, nullptr);
-    log_ = io::OpenSegmentLog({.segment_bytes = std::uint64_t{1} << 20U}, disk.value(), loop_).value();
+    log_ = io::OpenSegmentLog({.directory = directory.path(), .segment_bytes = std::uint64_t{1} << 20U},
+                              {io::PosixFileSystem(), io::ThreadWorkers(), loop_.clock(), loop_, ++openings_})
+               .value();
   };
   open();
   std::vector<Entry> entries;
@@ -374,22 +397,65 @@ TEST_F(SegmentLogTest, LargeWritesToReservedFilesOfARealDiskAreReadBack) {
   Close();
 }
 
+TEST_F(SegmentLogTest, WritesFallBackToThePageCacheWhereDirectIoIsMissingOrNeedsLargerBlocks) {
+  for (const std::uint64_t alignment : {0U, 65536U}) {
+    disk_ = std::make_unique<io::SimFileSystem>(1, io::FileSystemTraits{alignment, false});
+    Open();
+    Write(Appending({TextEntry(1, 0, "small"), TextEntry(1, 1, std::string(200'000, 'x'))}));
+    Write(Appending({TextEntry(1, 2, "small")}));
+    disk_->CutPower();
+    Close();
+    disk_->Restart();
+    EXPECT_EQ(TryOpen(io::LogUse::kRead).value()->Load().value().entries.size(), 3U);
+  }
+}
+
+TEST_F(SegmentLogTest, ARemovedFileDoesNotComeBackAfterAPowerCut) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    disk_ = std::make_unique<io::SimFileSystem>(seed);
+    Restore({{"1.wal", "x"}});
+    ASSERT_TRUE(io::LogDirectory::Open(*disk_, "/log", io::LogUse::kWrite).value()->Remove("1.wal"));
+    disk_->CutPower();
+    disk_->Restart();
+    EXPECT_TRUE(Image().empty()) << "seed " << seed;
+  }
+}
+
+// Without direct I/O the page cache keeps the bytes of a failed write.
+TEST_F(SegmentLogTest, AStartDoesNotTakeAFailedWriteForDurable) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    disk_ = std::make_unique<io::SimFileSystem>(seed, io::FileSystemTraits{.direct_alignment = 0});
+    Open();
+    Write(Appending(TextEntries(1, 0, 1)));
+    bool has_failed = false;
+    disk_->SetInterceptor(AtCall(0, {.error = EIO}, has_failed));
+    log_->Write(Appending(TextEntries(1, 1, 1)), nullptr);
+    Close();
+    ASSERT_TRUE(has_failed);
+    disk_->SetInterceptor({});
+    Open();
+    const std::string shown = Show(log_->Load().value());
+    disk_->CutPower();
+    Close();
+    disk_->Restart();
+    EXPECT_EQ(Show(TryOpen(io::LogUse::kRead).value()->Load().value()), shown) << "seed " << seed;
+  }
+}
+
 // One life after the other on one disk; the power goes in the middle of any call that changes it, also while a log is
 // being opened.
 TEST_F(SegmentLogTest, APowerCutAtAnyCallLeavesAPrefixWithEverythingThatWasAcknowledged) {
   for (std::uint64_t seed = 1; seed <= 400; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Prng prng(seed);
-    disk_ = std::make_shared<TornDisk>(seed, loop_);
+    disk_ = std::make_unique<io::SimFileSystem>(seed);
     LogModel model;
     for (int life = 0; life < 6; ++life) {
-      disk_->PowerOffAtCall(1 + prng.Below(25));
+      bool has_struck = false;
+      disk_->SetInterceptor(AtCall(prng.Below(100), {.halts = true}, has_struck));
       std::vector<LogModel> states = {model};
       std::size_t acknowledged = 0;
-      io::SegmentLogOptions options;
-      options.segment_bytes = std::uint64_t{4} * io::kBlockBytes;
-      options.write_aside_bytes = prng.Below(200);
-      if (auto opened = io::OpenSegmentLog(options, disk_, loop_)) {
+      if (auto opened = TryOpen(io::LogUse::kWrite, 4)) {
         log_ = *std::move(opened);
         bool failed = false;
         while (!failed && states.size() < 60) {
@@ -408,10 +474,11 @@ TEST_F(SegmentLogTest, APowerCutAtAnyCallLeavesAPrefixWithEverythingThatWasAckno
           loop_.RunUntil([&] { return answered; });
         }
       }
-      disk_->PowerOff();
+      disk_->CutPower();
       Close();
-      disk_->PowerOn();
-      auto opened = io::OpenSegmentLog({.read_only = true}, disk_, loop_);
+      disk_->SetInterceptor({});
+      disk_->Restart();
+      auto opened = TryOpen(io::LogUse::kRead);
       ASSERT_TRUE(opened.has_value()) << opened.error().detail;
       const auto found = (*opened)->Load();
       ASSERT_TRUE(found.has_value()) << found.error().detail;

@@ -1,23 +1,30 @@
+#include <cerrno>
+#include <thread>
+
 #include "common/check.h"
-#include "io/real/segment_log.h"
+#include "io/files.h"
+#include "io/posix/posix_file_system.h"
+#include "io/posix/thread_workers.h"
+#include "io/real/log/segment_log.h"
 #include "tests/io/log_world.h"
+#include "tests/support/faulty_files.h"
 #include "tests/support/pump_loop.h"
-#include "tests/support/torn_disk.h"
+#include "tests/support/temp_dir.h"
 
 namespace metasrv::test {
 namespace {
 
+// Real files and threads. A crash is the death of the process: the page cache survives it.
 class SegmentLogWorld final : public LogWorld {
  public:
-  explicit SegmentLogWorld(std::uint64_t seed)
-      : prng_(seed), disk_(std::make_shared<TornDisk>(seed, loop_)), segment_bytes_(prng_.Between(2, 16) << 12U) {}
+  explicit SegmentLogWorld(std::uint64_t seed) : prng_(seed), segment_bytes_(prng_.Between(2, 16) << 12U) {}
 
   std::expected<void, io::Error> Open() override {
     CHECK(store_ == nullptr);
-    io::SegmentLogOptions options;
-    options.segment_bytes = segment_bytes_;  // small, so that files are used again and again
-    options.write_aside_bytes = prng_.Below(2000);
-    auto opened = io::OpenSegmentLog(options, disk_, loop_);
+    files_.SetInterceptor({});
+    // Small files, so that they are used again and again.
+    auto opened = io::OpenSegmentLog({.directory = dir_.path(), .segment_bytes = segment_bytes_},
+                                     {files_, io::ThreadWorkers(), loop_.clock(), loop_, prng_.Next()});
     if (!opened) return std::unexpected(opened.error());
     store_ = *std::move(opened);
     return {};
@@ -28,30 +35,43 @@ class SegmentLogWorld final : public LogWorld {
     loop_.Clear();
   }
   void Crash() override {
-    disk_->PowerOff();
+    files_.SetInterceptor([](io::FileCall, const std::string&) { return io::CallFault{.halts = true}; });
     Close();
-    disk_->PowerOn();
   }
   void RunUntil(const std::function<bool()>& done) override { loop_.RunUntil(done); }
 
-  void FailNextSync() override { disk_->FailNextWrite(); }
-  void SetFull(bool full) override { disk_->SetFull(full); }
-  // Flips one bit of the last record of each file.
-  void Damage() override {
-    for (const auto& [name, bytes] : disk_->files()) {
-      if (const std::size_t last = bytes->find_last_not_of('\0'); last != std::string::npos) (*bytes)[last] ^= 4;
-    }
+  void FailNextSync() override {
+    files_.SetInterceptor([has_struck = false](io::FileCall call, const std::string& path) mutable {
+      const bool strikes = call == io::FileCall::kWrite && path.ends_with(".wal") && !std::exchange(has_struck, true);
+      return io::CallFault{.error = strikes ? EIO : 0};
+    });
   }
+  void SetFull(bool full) override {
+    files_.SetFreeBytes(full ? std::optional<std::uint64_t>(0) : std::nullopt);
+    while ((store_->FreeBytes() == 0) != full) std::this_thread::yield();
+  }
+  void Damage() override { FlipLastBitOfEachFile(io::PosixFileSystem(), dir_.path()); }
 
  private:
+  TempDir dir_;
   Prng prng_;
-  PumpLoop loop_;
-  std::shared_ptr<TornDisk> disk_;
   std::uint64_t segment_bytes_;
+  PumpLoop loop_;
+  FaultyFiles files_{io::PosixFileSystem()};
   std::unique_ptr<io::LogStore> store_;
 };
 
 }  // namespace
+
+void FlipLastBitOfEachFile(io::FileSystem& files, const std::string& directory) {
+  const std::vector<std::string> names = files.List(directory).value();
+  for (const std::string& name : names) {
+    const std::string path = io::JoinPath(directory, name);
+    std::string bytes = io::ReadFile(files, path, std::size_t{1} << 20U).value();
+    if (const std::size_t last = bytes.find_last_not_of('\0'); last != std::string::npos) bytes[last] ^= 4;
+    CHECK(io::ReplaceFile(files, path, bytes).has_value());
+  }
+}
 
 std::unique_ptr<LogWorld> MakeSegmentLogWorld(std::uint64_t seed) { return std::make_unique<SegmentLogWorld>(seed); }
 

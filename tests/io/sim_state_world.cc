@@ -1,4 +1,6 @@
 #include "common/check.h"
+#include "io/real/state/state_store.h"
+#include "io/sim/disk/sim_engine.h"
 #include "io/sim/sim_machine.h"
 #include "tests/io/state_world.h"
 
@@ -12,25 +14,36 @@ class SimStateWorld final : public StateWorld {
 
   std::expected<void, io::Error> Open() override {
     machine_.PowerOn();
+    io::SimFileSystem& files = machine_.disk().files();
+    auto engine = io::SimEngine::Open({.directory = "/state", .seed = world_.event_count()}, images_, files);
+    if (!engine) return std::unexpected(engine.error());
+    auto opened = io::StateStore::Open({.table_bytes = std::size_t{16} << 10U}, *std::move(engine),
+                                       {files, machine_.disk(), machine_.clock(), machine_.loop(), 0});
+    if (!opened) return std::unexpected(opened.error());
+    store_ = *std::move(opened);
     return {};
   }
-  sm::Store& store() override { return machine_.state_store(); }
+  sm::Store& store() override { return *store_; }
   void Close() override {
     machine_.Shutdown();
-    // What was issued reaches the disk without the process.
-    world_.RunFor(Duration::Seconds(10));
+    store_.reset();
   }
-  void Crash() override { machine_.Crash(); }
+  void Crash() override {
+    machine_.Crash();
+    store_.reset();
+  }
   void RunUntil(const std::function<bool()>& done) override {
     while (!done()) CHECK(world_.StepOne());
   }
-  void FailNextSync() override { machine_.disk().FailNextStateSync(); }
+  void FailNextSync() override { machine_.disk().FailNext(io::DiskPart::kState); }
   void DuringNextScan(std::function<void()> then) override { then(); }
 
  private:
   io::World world_;
   io::SimNetwork network_;
   io::SimMachine machine_;
+  io::SimEngineImages images_;
+  std::unique_ptr<io::StateStore> store_;
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "io/posix/socket_dialer.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -132,6 +133,18 @@ TEST_F(SocketDialerTest, AnAddressThatRefusesKeepsItsPlace) {
   EXPECT_EQ(Dial(dialer_), first_.text());
   restarting.Listen();
   EXPECT_EQ(Dial(dialer_), restarting.text());
+}
+
+TEST(LookUp, ANameIsNotUnknownBecauseTheProcessLacksDescriptors) {
+  ASSERT_TRUE(io::LookUp("localhost", 1).has_value());
+  rlimit before{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
+  const rlimit none{0, before.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+  const auto found = io::LookUp("localhost", 1);
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
+  // Some resolvers know this name without a file.
+  EXPECT_TRUE(found || (!found.error().is_unknown && found.error().reason.contains("Too many open files")));
 }
 
 TEST_F(SocketDialerTest, AnUnansweredTlsHandshakeTimesOut) {

@@ -377,6 +377,20 @@ TEST_P(StateStoreContract, K9AnInterruptedInstallIsAllOrNothing) {
   }
 }
 
+TEST_P(StateStoreContract, K15FlushesAndInstallsAreAnsweredInTheOrderOfIssue) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    NewWorld(seed);
+    std::string order;
+    Put("a", "1");
+    const auto installer = store().NewInstaller();
+    for (std::uint64_t i = 0; i < 20; ++i) installer->Add({{Numbered("n", i), "2"}});
+    store().Flush([&order](bool) { order += "before "; });
+    installer->Commit([&order](bool) { order += "install "; });
+    ASSERT_TRUE(Flush());
+    EXPECT_EQ(order, "before install ");
+  }
+}
+
 TEST_P(StateStoreContract, K9AnEmptyStateCanBeInstalled) {
   Put("a", "1");
   ASSERT_TRUE(Install({}));

@@ -6,6 +6,7 @@
 namespace metasrv::test {
 
 INSTANTIATE_TEST_SUITE_P(RocksDb, StateStoreContract, testing::Values(&MakeRocksStateWorld));
+INSTANTIATE_TEST_SUITE_P(Shuffled, StateStoreContract, testing::Values(&MakeShuffledStateWorld));
 INSTANTIATE_TEST_SUITE_P(Simulated, StateStoreContract, testing::Values(&MakeSimStateWorld));
 
 }  // namespace metasrv::test

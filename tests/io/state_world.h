@@ -36,9 +36,11 @@ class StateWorld {
 
 using MakeStateWorld = std::unique_ptr<StateWorld> (*)(std::uint64_t seed);
 
-// RocksStateStore on a file system that loses what was not synced.
+// StateStore on a file system that loses what was not synced.
 [[nodiscard]] std::unique_ptr<StateWorld> MakeRocksStateWorld(std::uint64_t seed);
-// SimStateStore on a simulated disk.
+// StateStore on a SimEngine, with its jobs and completions in a drawn order.
+[[nodiscard]] std::unique_ptr<StateWorld> MakeShuffledStateWorld(std::uint64_t seed);
+// StateStore on a simulated disk.
 [[nodiscard]] std::unique_ptr<StateWorld> MakeSimStateWorld(std::uint64_t seed);
 
 // Rows of a reader in the order in which it gives them: "a=1 b=2".

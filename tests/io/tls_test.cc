@@ -50,6 +50,17 @@ TEST(TlsLayer, RecordsMayArriveInPiecesOfAnySize) {
   }
 }
 
+TEST(TlsLayer, AClientWithoutAnExpectedNameTrustsNoServer) {
+  const PeerSecurity security = MutualTls();
+  const auto client = io::TlsLayer::Connect(security.client.credentials(), "");
+  const auto server = io::TlsLayer::Accept(security.server.credentials());
+  Deliver(*client, *server);
+  std::string wire;
+  server->TakeOutput(wire);
+  std::string plain;
+  EXPECT_FALSE(client->Receive(wire, plain).has_value());
+}
+
 TEST(TlsLayer, AnIdleConnectionKeepsNoBufferOfALargeMessage) {
   constexpr std::size_t kPairs = 10;
   const PeerSecurity security = MutualTls();

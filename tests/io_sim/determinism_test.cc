@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "io/real/log/segment_log.h"
 #include "io/sim/sim_machine.h"
 
 namespace metasrv::io {
@@ -11,7 +12,7 @@ namespace {
 
 constexpr std::uint64_t kNodes = 3;
 
-// A toy node: writes what it hears to its log, passes it on once that is durable, and flushes now and then.
+// A toy node: writes what it hears to its log, and passes it on once that is durable.
 class Relay {
  public:
   Relay(World& world, SimNetwork& network, std::uint64_t id, const Faults& faults)
@@ -21,7 +22,11 @@ class Relay {
 
   void PowerOn() {
     machine_.PowerOn();
-    next_ = machine_.disk().IssuedLog().end().value();
+    log_ = OpenSegmentLog(
+               {.directory = "/log", .segment_bytes = 8 * kBlockBytes},
+               {machine_.disk().files(), machine_.disk(), machine_.clock(), machine_.loop(), world_.event_count()})
+               .value();
+    next_ = log_->Stats().entry_count;
     machine_.transport().Start([this](std::string_view bytes) { Hear(std::string(bytes)); },
                                [](std::string, Transport::Responder) {});
     Tick();
@@ -30,6 +35,7 @@ class Relay {
   void Bounce() {
     if (machine_.running()) {
       machine_.Crash();
+      log_.reset();
     } else {
       PowerOn();
     }
@@ -45,12 +51,9 @@ class Relay {
   void Hear(std::string bytes) {
     LogBatch batch;
     batch.append.push_back(Entry::Normal({Term(1), machine_.node(), LogIndex(next_++)}, bytes));
-    machine_.log_store().Write(std::move(batch), [this, bytes](std::expected<void, Error> result) {
+    log_->Write(std::move(batch), [this, bytes](std::expected<void, Error> result) {
       if (result && bytes.size() < 12) PassOn(bytes + ".");
     });
-    sm::WriteBatch row;
-    row.Put(bytes, std::to_string(next_));
-    if (machine_.state_store().Write(std::move(row)) && next_ % 16 == 0) machine_.state_store().Flush([](bool) {});
   }
   void PassOn(const std::string& bytes) {
     const std::uint64_t to = machine_.node().value() % kNodes + 1;
@@ -59,6 +62,7 @@ class Relay {
 
   World& world_;
   SimMachine machine_;
+  std::unique_ptr<LogStore> log_;
   std::uint64_t next_ = 0;
 };
 
@@ -69,7 +73,7 @@ Faults Rough() {
   faults.network.reorder_ppm = 100'000;
   faults.network.tail_ppm = 10'000;
   faults.disk.slow_ppm = 20'000;
-  faults.disk.torn_writes = true;
+  faults.disk.short_ppm = 20'000;
   faults.clock.drift_ppm = 150;
   return faults;
 }
@@ -123,7 +127,7 @@ TEST(Determinism, OneOverriddenDecisionChangesTheRun) {
 }
 
 // Golden: this number must not depend on the compiler, the library or the machine.
-TEST(Determinism, TheDigestOfASmallRunIsTheSameEverywhere) { EXPECT_EQ(RunSeed(7).digest, 6691380190202724806ULL); }
+TEST(Determinism, TheDigestOfASmallRunIsTheSameEverywhere) { EXPECT_EQ(RunSeed(7).digest, 14011333668182364008ULL); }
 
 }  // namespace
 }  // namespace metasrv::io

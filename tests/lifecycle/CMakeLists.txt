@@ -7,7 +7,7 @@ add_test(NAME lifecycle_exhaustive COMMAND lifecycle_exhaustive)
 set_tests_properties(lifecycle_exhaustive PROPERTIES LABELS lifecycle TIMEOUT 900)
 
 if(METASRV_MUTANTS)
-  add_test(NAME lifecycle_exhaustive_kills_I05 COMMAND lifecycle_exhaustive --bounds cold-clone --mutant I05)
-  set_tests_properties(lifecycle_exhaustive_kills_I05 PROPERTIES LABELS lifecycle TIMEOUT 900
+  add_test(NAME lifecycle_exhaustive_kills_cold_clone COMMAND lifecycle_exhaustive --bounds cold-clone --mutant cold-clone-takes-former-id)
+  set_tests_properties(lifecycle_exhaustive_kills_cold_clone PROPERTIES LABELS lifecycle TIMEOUT 900
                        PASS_REGULAR_EXPRESSION "violation: two live processes count as one voter")
 endif()

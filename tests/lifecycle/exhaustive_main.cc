@@ -1,5 +1,5 @@
 // Places faults at every durable write of small clusters of Raft and Lifecycle: README.md.
-//   lifecycle_exhaustive [--large] [--bounds NAME] [--mutant ID]
+//   lifecycle_exhaustive [--large] [--bounds NAME] [--mutant NAME]
 // Exit status: 0 every property holds; 1 a property is broken; 2 a search missed its goal; 64 usage.
 #include <array>
 #include <cstdio>
@@ -129,7 +129,7 @@ int Main(const std::vector<std::string_view>& arguments) {
     } else if (arguments[i] == "--bounds" && has_value) {
       only = arguments[++i];
     } else if (arguments[i] != "--mutant" || !has_value || !sim::ActivateMutant(arguments[++i])) {
-      std::fprintf(stderr, "usage: lifecycle_exhaustive [--large] [--bounds NAME] [--mutant ID]\n");
+      std::fprintf(stderr, "usage: lifecycle_exhaustive [--large] [--bounds NAME] [--mutant NAME]\n");
       return 64;
     }
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "net/text.h"
 #include "tests/net/call_world.h"
 
 namespace metasrv::test {
@@ -110,6 +111,31 @@ TEST_P(CallTest, AFailureThatComesFirstIsTheWholeAnswer) {
     EXPECT_EQ(made.answer->status().text, "naïve 100%\n");
     EXPECT_EQ(made.call->header("x-hint"), "elsewhere");
   }
+}
+
+TEST_P(CallTest, AStatusTextFitsIntoTheHeadersThatGrpcClientsAccept) {
+  std::string text;
+  for (int i = 0; i < 3000; ++i) text += "€";
+  const MadeCall made = connection_.Call("/t.T/Keep", "");
+  Settle();
+  kept_.front()->End({Code::kInternal, text});
+  Settle();
+  const std::string& told = made.answer->status().text;
+  EXPECT_LT(net::EncodePercent(told).size(), std::size_t{7} << 10U);
+  EXPECT_GT(told.size(), 1000U);
+  EXPECT_TRUE(text.starts_with(told) && told.ends_with("€"));
+}
+
+TEST(StatusText, NeitherBeginsNorEndsWithABlankOnTheWire) {
+  EXPECT_EQ(net::EncodePercent(" a b  "), "%20a b %20");
+  EXPECT_EQ(net::EncodePercent(" "), "%20");
+}
+
+TEST_P(CallTest, ARefusedCompressionIsAnsweredWithTheAcceptedEncodings) {
+  const MadeCall made = connection_.Call("/t.T/Echo", "", {{"grpc-encoding", "gzip"}});
+  Settle();
+  EXPECT_EQ(made.answer->status().code, Code::kUnimplemented);
+  EXPECT_EQ(made.call->header("grpc-accept-encoding"), "identity");
 }
 
 TEST_P(CallTest, MessagesGoBothWaysOnOneCall) {

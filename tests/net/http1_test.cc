@@ -67,6 +67,17 @@ TEST_F(Http1Test, AChunkedBodyIsNeverReadAndEndsTheConnection) {
   EXPECT_TRUE(session_->over());
 }
 
+TEST_F(Http1Test, TheIdleTimeBeginsWithASlowAnswerAndNotWithItsRequest) {
+  EXPECT_EQ(Ask("GET /wait HTTP/1.1\r\n\r\n"), "");
+  now_ = now_ + Duration::Seconds(30);
+  waiting_.front()({200, "at last"});
+  EXPECT_EQ(Read(), Ok("at last"));
+  ASSERT_LE(session_->next_timeout(), now_);
+  session_->OnTime(now_);
+  EXPECT_FALSE(session_->over());
+  EXPECT_EQ(session_->next_timeout(), now_ + Duration::Seconds(20));
+}
+
 TEST_F(Http1Test, TheNextRequestWaitsForTheAnswerOfTheOneBefore) {
   EXPECT_EQ(Ask("GET /wait HTTP/1.1\r\n\r\nGET /b HTTP/1.1\r\n\r\n"), "");
   EXPECT_FALSE(session_->idle());

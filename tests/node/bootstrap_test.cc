@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/support/node_world.h"
+#include "tests/support/sweep_stride.h"
 
 namespace metasrv::node {
 namespace {
@@ -81,7 +82,7 @@ TEST(EmptySingleNode, ThatIsBackBeforeTheNextHeartbeatIsClaimedInTime) {
 }
 
 TEST(EmptySingleNode, JoinsWheneverItsPowerFailsMeanwhile) {
-  for (int millis = 0; millis < 1500; millis += 7) {
+  for (int millis = 0; millis < 1500; millis += 7 * test::SweepStride()) {
     NodeWorld world;
     GrowAndLoseTheFirstNode(world, 3);
     StartEmptyWithSingle(world);
@@ -117,7 +118,7 @@ TEST(EmptySingleNode, ThatIsClaimedAfterAWriteStopsServingForGood) {
   EXPECT_EQ(world.Get(1, "lost"), "?");
 }
 
-TEST(SingleNode, IgnoresAClusterThatReachesItUnderAnotherMembersName) {
+TEST(Bootstrap, IgnoresAClusterThatReachesItUnderAnotherMembersName) {
   NodeWorld world;
   GrowAndLoseTheFirstNode(world, 3);
   Machine& other = world.Add(9);

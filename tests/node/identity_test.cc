@@ -1,4 +1,4 @@
-// Emptied and exchanged data directories, strangers' messages (docs/decisions/0013; operations.md §2.7).
+// Emptied and exchanged data directories, strangers' messages (docs/decisions/0013; administration.md §2.7).
 #include <gtest/gtest.h>
 
 #include "consensus/core.h"

@@ -4,6 +4,7 @@
 
 #include "consensus/core.h"
 #include "tests/support/node_world.h"
+#include "tests/support/sweep_stride.h"
 
 namespace metasrv::node {
 namespace {
@@ -163,7 +164,7 @@ TEST(CopyOfAMember, ThatAdvertisesTheAddressOfTheOriginalEndsWithAnError) {
 
 // The leader takes out the old disk and then takes in the new one. The power may fail between any two of these steps.
 TEST(MovedVoter, WithoutJoinInItsFileVotesAgainWheneverThePowerFails) {
-  for (int millis = 0; millis < 40; ++millis) {
+  for (int millis = 0; millis < 40; millis += test::SweepStride()) {
     NodeWorld world;
     GrowWithData(world, 3);
     CopyOf(world, 3);
@@ -258,7 +259,7 @@ TEST(MovedMajority, KeepsAWriteThatOnlyOneOfItsDirectoriesHas) {
 }
 
 TEST(MovedMajority, FormsOneClusterWheneverThePowerFails) {
-  for (int millis = 0; millis < 700; millis += 3) {
+  for (int millis = 0; millis < 700; millis += 3 * test::SweepStride()) {
     NodeWorld world;
     GrowWithData(world, 3);
     StopAndCopy(world, 3);

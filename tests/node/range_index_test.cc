@@ -1,5 +1,6 @@
 // Which ranges contain a key, against the obvious way to find out.
 #include "node/range_index.h"
+#include "tests/support/sweep_stride.h"
 
 #include <gtest/gtest.h>
 
@@ -50,7 +51,7 @@ class RangeIndexTest : public testing::Test {
 
 TEST_F(RangeIndexTest, FindsExactlyTheRangesThatContainAKeyWhileRangesComeAndGo) {
   Prng prng(7);
-  for (int step = 0; step < 20'000; ++step) {
+  for (int step = 0; step < 20'000; step += test::SweepStride()) {
     if (ranges_.size() < 40 || (ranges_.size() < 200 && prng.Chance(500'000))) {
       Add(DrawRange(prng));
     } else {

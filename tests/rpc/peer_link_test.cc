@@ -1,6 +1,7 @@
 // How a node keeps a peer reachable over days, in virtual time.
 #include <gtest/gtest.h>
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -142,6 +143,76 @@ TEST_F(PeerLinkTest, ACallThatWasTakenIsUnansweredAlsoWhenNoOtherConnectionCanBe
   EXPECT_EQ(next->how, io::CallEnd::kNobody);
   world_.RunFor(Duration::Seconds(30));
   EXPECT_EQ(slow->how, io::CallEnd::kUnanswered);
+}
+
+TEST_F(PeerLinkTest, AnEarlierRefusalSaysNothingAboutALaterConnection) {
+  const auto node = MakeNode({});
+  here_.way.is_open = false;
+  const auto refused = Ask(*node, "x");
+  world_.RunFor(Duration::Seconds(1));
+  EXPECT_EQ(refused->how, io::CallEnd::kNobody);
+  here_.way.is_open = true;
+  world_.Pause(NodeId(2));
+  const auto waited = Ask(*node, "x");
+  world_.RunFor(Duration::Seconds(30));
+  EXPECT_EQ(waited->how, io::CallEnd::kNotReached);
+}
+
+// Accepts the HTTP/2 connection, and answers the request "poison" with more pings than nghttp2 queues answers for.
+class PingFlooder final : public io::StreamHandler {
+ public:
+  explicit PingFlooder(std::unique_ptr<io::Stream> stream) : stream_(std::move(stream)) { stream_->Start(*this); }
+  void OnReceived(std::string_view bytes) override {
+    received += bytes;
+    stream_->WantSend();
+  }
+  void OnRoom(std::string& out) override {
+    if (!std::exchange(has_sent_settings_, true)) out.append("\0\0\0\4\0\0\0\0\0", 9);
+    if (!received.contains("poison") || std::exchange(has_flooded_, true)) return;
+    for (int i = 0; i < 20'000; ++i) out.append("\0\0\x08\6\0\0\0\0\0ppppPPPP", 17);
+  }
+  void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override {}
+
+  std::string received;
+
+ private:
+  const std::unique_ptr<io::Stream> stream_;
+  bool has_sent_settings_ = false;
+  bool has_flooded_ = false;
+};
+
+TEST_F(PeerLinkTest, ACallThatWasSentIsUnansweredAlsoWhenThePeerBreaksTheProtocol) {
+  port_.reset();
+  std::optional<PingFlooder> flooder;
+  const auto listener = streams_.Listen(kPort, there_.actor);
+  listener->Start([&](std::unique_ptr<io::Stream> stream) { flooder.emplace(std::move(stream)); },
+                  [] { return false; });
+  const auto node = MakeNode({});
+  const auto ended = Ask(*node, "poison");
+  world_.RunFor(Duration::Seconds(10));
+  ASSERT_TRUE(flooder.value().received.contains("poison"));
+  EXPECT_EQ(ended->how, io::CallEnd::kUnanswered) << ended->text;
+}
+
+TEST_F(PeerLinkTest, AStopEndsTheStreamsOfPeersInTheOrderInWhichTheyBegan) {
+  streams_.SetFaults({.delay_min = Duration::Millis(1), .delay_max = Duration::Millis(1)});
+  std::vector<int> began;
+  std::vector<int> ended;
+  std::map<int, std::unique_ptr<rpc::PeerTransport>> nodes;
+  for (int i = 0; i < 40; ++i) {
+    nodes[i] = MakeNode({.on_unreachable = [&ended, i](const auto&, const auto&) { ended.push_back(i); }});
+    nodes[i]->Send(kPort, "hello");
+    began.push_back(i);
+    // Later streams reuse the memory of this one.
+    if (i % 3 == 2) {
+      nodes.erase(i - 2);
+      std::erase(began, i - 2);
+    }
+    world_.RunFor(Duration::Millis(20));
+  }
+  peer_.Stop();
+  world_.RunFor(Duration::Millis(20));
+  EXPECT_EQ(ended, began);
 }
 
 TEST_F(PeerLinkTest, ACallThatTimesOutSaysSo) {

@@ -44,7 +44,7 @@ std::vector<NodeSetup> AllSetups() {
   std::vector<NodeSetup> setups;
   for (const auto& [has_logins, checks] : {std::pair{false, false}, {true, false}, {true, true}}) {
     for (const AdminLogin admin : {AdminLogin::kNone, AdminLogin::kOrders, AdminLogin::kAll}) {
-      for (const int raft : {0, 1, 2, 3}) setups.push_back({has_logins, checks, admin, raft % 2 == 1, raft >= 2});
+      for (const int raft : {0, 1, 2, 3}) setups.push_back({has_logins, checks, admin, raft % 2 == 1, raft >= 2, true});
     }
   }
   return setups;
@@ -111,10 +111,26 @@ TEST(Policy, AllowsEverythingToACallerThatHasProvedEverything) {
 
 TEST(Policy, LetsAReadOnlyLoginReadAndChangeNothingThatAStrangerCannot) {
   ForAll([](const NodeSetup& setup, const Rule& rule) {
-    const bool only_reads = rule.action == Action::kRead || rule.action == Action::kStatus;
+    const bool only_reads =
+        rule.action == Action::kRead || rule.action == Action::kKeyNames || rule.action == Action::kStatus;
     const bool reaches_port = rule.port != Port::kRaft || !setup.demands_secret;
     EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadOnly}), (only_reads && reaches_port) || Allows(setup, rule, {}));
   });
+}
+
+TEST(Policy, ShowsKeyNamesOnlyToCallersThatCouldReadKeysThroughTheClientPort) {
+  const Rule& names = *FindRule(Port::kAdmin, "/v1/cluster/top/keys");
+  const Rule& status = *FindRule(Port::kAdmin, "/v1/cluster/top");
+  const Rule& read = *FindRule(Port::kClient, "/meta.MetaService/Watch");
+  for (NodeSetup setup : AllSetups()) {
+    for (const Role role : {Role::kNone, Role::kReadOnly, Role::kReadWrite}) {
+      const Proof proof{.login = role};
+      setup.admin_callers_reach_clients = true;
+      EXPECT_EQ(Allows(setup, names, proof), Allows(setup, read, proof) && Allows(setup, status, proof));
+      setup.admin_callers_reach_clients = false;
+      EXPECT_FALSE(Allows(setup, names, proof));
+    }
+  }
 }
 
 TEST(Policy, NeverTakesALoginForANode) {
@@ -127,7 +143,7 @@ TEST(Policy, NeverTakesALoginForANode) {
 
 TEST(Policy, RefusesOrdersByHeadOrFromAnotherSiteAndKeepsProbesOpen) {
   ForAll([](const NodeSetup& setup, const Rule& rule) {
-    if (rule.port != Port::kAdmin) return;
+    if (rule.port != Port::kAdmin || rule.action == Action::kKeyNames) return;
     const bool is_order = rule.path.starts_with("/v1/ctrl/") || rule.path == "/v1/features/set";
     const bool is_probe = rule.path == "/v1/health" || rule.path == "/v1/ready";
     EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadWrite, .is_head = true}), !is_order);

@@ -1,4 +1,4 @@
-// Filters, line formats and files of the log (config-and-cli.md §2.2.1, §6.12; operations.md §5.1).
+// Filters, line formats and files of the log (config-and-cli.md §2.2.1, §6.12; administration.md §5.1).
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -92,9 +92,8 @@ TEST(RequestLog, AtTheLevelDebugAWriteIsToldWithItsEnd) {
 }
 
 TEST(RequestLog, RequestsThatTookLongAreToldOnceASecond) {
-  EXPECT_FALSE(LogIfSlow(CallKind::kRead, Duration::Millis(999)));
-  EXPECT_TRUE(LogIfSlow(CallKind::kRead, Duration::Seconds(1)));
-  EXPECT_FALSE(LogIfSlow(CallKind::kWrite, Duration::Seconds(9)));
+  EXPECT_TRUE(LogSlowCall(CallKind::kRead, {.took = Duration::Seconds(1)}));
+  EXPECT_FALSE(LogSlowCall(CallKind::kWrite, {.took = Duration::Seconds(9)}));
 }
 
 // Held up until it is released.

@@ -80,6 +80,17 @@ TEST(Findings, EachTroubleHasItsSentence) {
          m[2].clock_ms = 1'700'000'061'000;
        },
        "- Node 3's clock is 61 s ahead of that of node 2: keys with a time to live end early there.\n"},
+      {[](auto& m) {
+         m[0].archive_warnings = m[2].archive_warnings = {{"the archive is away", "Repair it."}};
+       },
+       "- Nodes 1, 3: the archive is away.\n"},
+      {[](auto& m) { m[0].archive_url = m[1].archive_url = "/a"; },
+       "- The members' archives differ: /a without a key on nodes 1, 2; off on node 3.\n"},
+      {[](auto& m) {
+         for (auto& member : m) member.archive_url = "/a";
+         m[1].archive_key_id = "0a";
+       },
+       "- The members' archives differ: /a with key 0a on node 2; /a without a key on nodes 1, 3.\n"},
       {[](auto& m) { m[2].version = "2.0"; }, "- The nodes run different versions: 1.0, 2.0.\n"},
       {[](auto& m) { m[2].is_known = false; }, "- Node 3 runs an earlier version, which does not tell how it is.\n"},
       {[](auto& m) {

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <latch>
 
 #include "server/api/call_error.h"
 #include "server/api/keys_layout.h"
@@ -11,7 +10,6 @@
 #include "server/api/status_text.h"
 #include "server/log.h"
 #include "server/metrics.h"
-#include "server/thread_aside.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"
 #include "tests/server/test_node.h"
@@ -47,40 +45,6 @@ TEST(StatusText, TheStateHashHasSixteenDigits) {
   status.last_seq = 7;
   EXPECT_EQ(StateHashJson(status), R"({"last_applied":{"leader_id":{"term":1,"node_id":1},"index":4},)"
                                    R"("last_seq":7,"state_hash":"0000000000000abc"})");
-}
-
-TEST(ThreadAside, DoesAllWorkOffTheLoopAndOneThreadDoesItInOrder) {
-  const io::OsClock clock;
-  io::EpollLoop loop(clock);
-  std::vector<int> worked;
-  std::vector<int> told;
-  {
-    ThreadAside aside(loop, {});
-    for (int i = 0; i < 100; ++i) {
-      aside.Run([&worked, i] { worked.push_back(i); },
-                [&, i] {
-                  told.push_back(i);
-                  if (i == 99) loop.Stop();
-                });
-    }
-    EXPECT_TRUE(aside.WaitIdle(Duration::Seconds(100)));
-    EXPECT_TRUE(told.empty());
-  }
-  loop.Run();
-  ASSERT_EQ(worked.size(), 100U);
-  EXPECT_TRUE(std::ranges::is_sorted(worked));
-  EXPECT_EQ(told, worked);
-}
-
-TEST(ThreadAside, SeveralThreadsWorkAtATimeAndAllOfItIsDoneBeforeTheyEnd) {
-  const io::OsClock clock;
-  io::EpollLoop loop(clock);
-  std::latch together(3);
-  {
-    ThreadAside aside(loop, {.threads_max = 3});
-    for (int i = 0; i < 3; ++i) aside.Run([&together] { together.arrive_and_wait(); }, [] {});
-  }
-  EXPECT_TRUE(together.try_wait());
 }
 
 TEST(Status, JsonHasThePublishedOrder) {
@@ -157,7 +121,7 @@ TEST(Exposition, HasTheRequiredSamplesAndEnds) {
   EXPECT_TRUE(text.ends_with("\n# EOF\n"));
 }
 
-// Scripts and other scrapers compare the text: bounds and sums are fractions, everything else counts (operations.md
+// Scripts and other scrapers compare the text: bounds and sums are fractions, everything else counts (administration.md
 // §4).
 TEST(Exposition, WritesEveryKindOfNumberAsPublished) {
   Metrics metrics;

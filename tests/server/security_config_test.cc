@@ -54,6 +54,24 @@ TEST(SecurityKeys, ThatCannotWorkAreRefusedByName) {
   EXPECT_EQ(ErrorOf(kMeta), "");
 }
 
+TEST(SecurityKeys, LetAdminCallersCountAsClientsOnlyIfAddressesAndCertificatesProveIt) {
+  const auto reaches = [](const std::string& admin, const std::string& client, const std::string& more = "") {
+    const std::string ports = "admin_api_address = '" + admin + ":1'\ngrpc_api_address = '" + client + ":2'\n";
+    return GateOptionsOf(ConfigOf(ports + more)).setup.admin_callers_reach_clients;
+  };
+  EXPECT_TRUE(reaches("127.0.0.1", "10.0.0.1"));
+  EXPECT_TRUE(reaches("10.0.0.1", "10.0.0.1"));
+  EXPECT_TRUE(reaches("10.0.0.1", "0.0.0.0"));
+  EXPECT_FALSE(reaches("0.0.0.0", "10.0.0.1"));
+  EXPECT_FALSE(reaches("10.0.0.1", "127.0.0.1"));
+  EXPECT_FALSE(reaches("[::]", "0.0.0.0"));
+  const std::string client = "grpc_tls_server_cert = 'c'\ngrpc_tls_server_key = 'k'\ngrpc_tls_client_ca = 'a'\n";
+  const std::string admin = "admin_tls_server_cert = 'c'\nadmin_tls_server_key = 'k'\n";
+  EXPECT_FALSE(reaches("127.0.0.1", "0.0.0.0", client));
+  EXPECT_FALSE(reaches("0.0.0.0", "0.0.0.0", client + admin + "admin_tls_client_ca = 'b'"));
+  EXPECT_TRUE(reaches("0.0.0.0", "0.0.0.0", client + admin + "admin_tls_client_ca = 'a'"));
+}
+
 TEST(SecurityKeys, ThatAreIgnoredAreNamedWithTheirPlace) {
   const std::pair<std::string, const char*> rows[] = {
       {"[raft_config]\ngrpc_api_password = 'x'", "`grpc_api_password` belongs at the top of the file"},

@@ -11,12 +11,12 @@
 #include "io/posix/epoll_loop.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/socket.h"
+#include "io/posix/thread_aside.h"
 #include "node/node.h"
 #include "server/api/context.h"
 #include "server/call_recorder.h"
 #include "server/metrics.h"
 #include "server/node_handle.h"
-#include "server/thread_aside.h"
 #include "sm/mem_store.h"
 
 namespace metasrv::server {
@@ -135,8 +135,8 @@ class TestNode {
   access::Gate gate_{{}, clock_, no_audit_};
   Metrics metrics_;
   CallRecorder recorder_{metrics_};
-  ThreadAside lists_{loop_, {.name = "lists"}};
-  ThreadAside exports_{loop_, {.name = "exports"}};
+  io::ThreadAside lists_{loop_, {.name = "lists"}};
+  io::ThreadAside exports_{loop_, {.name = "exports"}};
   std::unique_ptr<node::Node> node_;
   std::unique_ptr<NodeHandle> handle_;
   std::unique_ptr<ApiContext> api_;

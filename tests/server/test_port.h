@@ -29,8 +29,12 @@ class TestPort {
   TestPort(const TestPort&) = delete;
   TestPort& operator=(const TestPort&) = delete;
 
+  // The receive window is fixed. By default gRPC widens it with the measured round-trip time, so that a slow machine
+  // would decide how much a client takes in without reading.
   [[nodiscard]] std::shared_ptr<grpc::Channel> Connect() const {
-    return grpc::CreateChannel(ToString(port_->endpoint()), grpc::InsecureChannelCredentials());
+    grpc::ChannelArguments arguments;
+    arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
+    return grpc::CreateCustomChannel(ToString(port_->endpoint()), grpc::InsecureChannelCredentials(), arguments);
   }
 
  private:

@@ -17,17 +17,17 @@ const Membership kOne = UniformMembership({NodeId(1)});
 const Membership kWithLearner = UniformMembership({NodeId(1)}, {NodeId(2)});
 const Membership kWithLearners = UniformMembership({NodeId(1)}, {NodeId(2), NodeId(3)});
 
-io::LogImage ImageOf(const std::vector<io::LogBatch>& batches) {
-  io::LogImage image;
+LogImage ImageOf(const std::vector<io::LogBatch>& batches) {
+  LogImage image;
   for (const io::LogBatch& batch : batches) image.Apply(batch);
   return image;
 }
 
-sm::PersistentMap StateAt(const LogId& last) {
+sm::MapReader StateAt(const LogId& last) {
   sm::PersistentMap state;
   state.Put(std::string(sm::kLastAppliedRow), sm::ToProto(last).SerializeAsString());
   state.Put(std::string(sm::kLastMembershipRow), node::ToStored({last, last, kOne}).SerializeAsString());
-  return state;
+  return sm::MapReader(state);
 }
 
 // The node has voted for nobody in `term`.
@@ -52,7 +52,7 @@ TEST(DiskTruth, AcceptsAStateThatIsAheadOfAnEmptyLogAndItsTerm) {
 std::string JudgeMemberships(const std::vector<Entry>& believed, const std::vector<Entry>& stored) {
   MembershipHistory known(Id(1, 0), kOne);
   for (const Entry& entry : believed) known.Append(entry);
-  io::LogImage image;
+  LogImage image;
   image.entries.assign(stored.begin(), stored.end());
   const Log log = LogOf({1, 1, 1});
   Verdict verdict;

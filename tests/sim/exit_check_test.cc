@@ -19,7 +19,7 @@ class AnExit : public testing::Test {
 };
 
 TEST_F(AnExit, BlamesTheLogOnlyAfterADiskError) {
-  EXPECT_EQ(Check(ExitReason::kLogFailed), "");
+  EXPECT_EQ(Check(ExitReason::kLogFailed), kStopsHaveCause.name);
   EXPECT_EQ(Check(ExitReason::kLogFailed, io::ErrorKind::kCorrupt), kStopsHaveCause.name);
   facts_.has_disk_error = true;
   EXPECT_EQ(Check(ExitReason::kLogFailed, io::ErrorKind::kCorrupt), "");

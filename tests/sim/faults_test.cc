@@ -44,12 +44,14 @@ TEST_P(EveryFault, IsOnInSomeRunsAndOffInOthers) {
 
 // A fault reaches the options of the nodes only through `prepare`.
 TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
-  const std::set<std::string> of_the_harness = {"nodes", "join_under_faults", "fault_ms", "think_max_ms",
-                                                "api",   "api_piece_bytes"};
-  // As log_cache_max_items, snapshot_logs_since_last, max_applied_log_to_keep, snapshot_chunk_size and
-  // clock_drift_bound_ppm.
+  const std::set<std::string> of_the_harness = {
+      "nodes",           "join_under_faults", "fault_ms",         "think_max_ms",     "api",
+      "api_piece_bytes", "api_buffer_bytes",  "peer_piece_bytes", "peer_buffer_bytes"};
+  // As log_cache_max_items, snapshot_logs_since_last, max_applied_log_to_keep, snapshot_chunk_size,
+  // clock_drift_bound_ppm, grpc_limits.value_bytes_max and backup.url.
   const std::set<std::string> configurable = {"log_cache_items",      "snapshot_logs", "keep_logs",
-                                              "snapshot_chunk_bytes", "mixed_chunks",  "lease_drift_ppm"};
+                                              "snapshot_chunk_bytes", "mixed_chunks",  "lease_drift_ppm",
+                                              "api_value_bytes",      "archive"};
   const FaultKind& kind = *GetParam();
   for (std::uint64_t seed = 1; seed <= 50 && kind.prepare != nullptr; ++seed) {
     RunOptions options;
@@ -72,6 +74,7 @@ TEST_P(EveryFault, StrikesWhenItIsSwitchedOn) {
   for (std::uint64_t seed = 1; seed <= 60 && hits == 0; ++seed) {
     RunOptions options = DeriveOptions(seed);
     if (options.restore != 0 || options.nodes < 3) continue;
+    if (kind.needs == (options.peer_streams != 0 ? Carrier::kPackets : Carrier::kStreams)) continue;
     SwitchOn(kind, options);
     OptionDraws draw(seed);
     if (kind.prepare != nullptr) kind.prepare(draw, options);

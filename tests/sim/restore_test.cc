@@ -4,8 +4,11 @@
 
 #include <algorithm>
 
+#include "sim/checkers/expected_backup.h"
 #include "sim/checkers/history.h"
+#include "sim/checkers/import_check.h"
 #include "sim/world/run.h"
+#include "sm/mem_store.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
@@ -94,6 +97,72 @@ TEST(JudgeBackup, FindsLinesThatAnImportWouldChange) {
   EXPECT_EQ(VerdictOn(lines), kBackupIsFixedPoint.name);
 }
 
+// The node that gave BackupLines(), and a history that has gone on to the end of its log.
+class BackupOfANode : public testing::Test {
+ protected:
+  BackupOfANode() {
+    const Restored restored = Restore(BackupLines(), NodeId(1), 1);
+    const DiskImage& disk = restored.disks.begin()->second;
+    entries_.assign(disk.log.entries.begin(), disk.log.entries.begin() + 4);
+    std::optional<LeaderId> before;
+    for (const Entry& entry : entries_) {
+      stored_.OnStored(NodeId(1), before, entry);
+      before = entry.id.leader_id();
+    }
+    history_.AdvanceTo(entries_.back().id);
+    sm::WriteBatch rows;
+    const sm::MapReader reader(disk.state);
+    for (auto row = reader.Scan("", ""); row->Valid(); row->Next()) {
+      rows.Put(std::string(row->key()), std::string(row->value()));
+    }
+    EXPECT_TRUE(state_.Write(std::move(rows)));
+    // The restore has recorded the membership at the applied entry.
+    lines_[11].replace(lines_[11].find(R"("index":0)"), 9, R"("index":2)");
+  }
+  bool IsComplete(const Lines& lines) {
+    Verdict verdict;
+    const node::ExportSource source{NodeId(1),    HardState{Term(1), NodeId(1), true},          entries_[2].id,
+                                    std::nullopt, std::make_unique<io::VectorCursor>(entries_), state_.NewSnapshot()};
+    ExpectedBackup(source, history_).Check(lines, verdict);
+    return !verdict.failed();
+  }
+
+  Lines lines_ = BackupLines();
+  Verdict verdict_;
+  LogMatching stored_{verdict_};
+  History history_{stored_, [](const pb::Command&) { return 0; }, verdict_};
+  std::vector<Entry> entries_;
+  sm::MemStore state_;
+  Prng prng_{1};
+};
+
+TEST_F(BackupOfANode, IsCompleteOnlyWithEachOfItsLines) {
+  EXPECT_TRUE(IsComplete(lines_));
+  for (auto missing = 0; missing < std::ssize(lines_); ++missing) {
+    Lines fewer = lines_;
+    fewer.erase(fewer.begin() + missing);
+    EXPECT_FALSE(IsComplete(fewer)) << missing;
+  }
+}
+
+TEST_F(BackupOfANode, IsWrongWithAnotherCommandInAnEntry) {
+  lines_[8] = PutEntry(3, "d");
+  EXPECT_FALSE(IsComplete(lines_));
+}
+
+TEST_F(BackupOfANode, IsReplayedToTheHistorysRecordsOnlyWithTheHistorysCommands) {
+  CheckReplay(lines_, history_, prng_, verdict_);
+  EXPECT_FALSE(verdict_.failed());
+  lines_[8] = PutEntry(3, "d");
+  CheckReplay(lines_, history_, prng_, verdict_);
+  EXPECT_STREQ(verdict_.failure().value().property.name, kReplayIsHistory.name);
+}
+
+TEST_F(BackupOfANode, IsRefusedWhenItIsDamaged) {
+  for (int i = 0; i < 20; ++i) CheckDamageIsNoticed(lines_, prng_, verdict_);
+  EXPECT_FALSE(verdict_.failed());
+}
+
 TEST(Restore, GivesEveryMemberTheSameDiskButForItsId) {
   const Restored restored = Restore(BackupLines(), NodeId(11), 3);
   ASSERT_EQ(restored.disks.size(), 3U);
@@ -102,7 +171,7 @@ TEST(Restore, GivesEveryMemberTheSameDiskButForItsId) {
   for (const auto& [id, disk] : restored.disks) {
     EXPECT_EQ(disk.log.node_id, id);
     EXPECT_EQ(disk.log.end(), LogIndex(8));  // four entries, the membership and three addresses
-    EXPECT_EQ(sm::ReadNodes(sm::MapReader(disk.state.rows)).size(), 3U);
+    EXPECT_EQ(sm::ReadNodes(sm::MapReader(disk.state)).size(), 3U);
   }
 }
 

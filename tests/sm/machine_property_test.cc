@@ -17,6 +17,7 @@
 #include "sm/txn_convert.h"
 #include "tests/sm/notation.h"
 #include "tests/sm/random_commands.h"
+#include "tests/sm/rows_hash.h"
 
 namespace metasrv::testing {
 namespace {
@@ -240,7 +241,7 @@ RC_GTEST_PROP(MachineAndModel, AgreeOnNamedWritesAcrossBatchesAndRestarts, ()) {
   RC_ASSERT(SameState(StateOf(batched), model.state()));
   sm::MemStore one_by_one;
   ApplyInBatches(one_by_one, history.Entries(), [] { return true; });
-  RC_ASSERT(sm::HashState(one_by_one) == sm::HashState(batched));
+  RC_ASSERT(HashOfRows(one_by_one) == HashOfRows(batched));
 }
 
 RC_GTEST_PROP(Batches, SplitAnywhereGiveTheSameRows, ()) {
@@ -250,7 +251,7 @@ RC_GTEST_PROP(Batches, SplitAnywhereGiveTheSameRows, ()) {
   sm::MemStore batched = one_by_one;
   const auto singles = ApplyInBatches(one_by_one, history.Entries(), [] { return true; });
   const auto groups = ApplyInBatches(batched, history.Entries(), [] { return *rc::gen::inRange(0, 3) == 0; });
-  RC_ASSERT(sm::HashState(one_by_one) == sm::HashState(batched));
+  RC_ASSERT(HashOfRows(one_by_one) == HashOfRows(batched));
   RC_ASSERT(singles.size() == groups.size());
   for (std::size_t i = 0; i < singles.size(); ++i) {
     RC_ASSERT(singles[i].id == groups[i].id);

@@ -1,4 +1,5 @@
 #include "sm/machine.h"
+#include "tests/sm/rows_hash.h"
 
 #include <gtest/gtest.h>
 
@@ -165,11 +166,11 @@ TEST(Machine, ACommandThatCanNotBeReadCountsAsAppliedAndDoesNothing) {
     EXPECT_EQ("none", Print(applied->at(1).changes));
     sm::MemStore apart;
     for (const sm::LogEntry& entry : log) ASSERT_TRUE(sm::Machine(apart).Apply(std::span(&entry, 1)).has_value());
-    EXPECT_EQ(sm::HashState(together), sm::HashState(apart)) << "however the entries are cut into batches";
+    EXPECT_EQ(HashOfRows(together), HashOfRows(apart)) << "however the entries are cut into batches";
     sm::MemStore without;
     sm::Machine blank(without);
     ASSERT_TRUE(blank.Apply(std::vector<sm::LogEntry>{log[0], {log[1].id, {}}, log[2]}).has_value());
-    EXPECT_EQ(sm::HashState(together), sm::HashState(without)) << "as if it were blank";
+    EXPECT_EQ(HashOfRows(together), HashOfRows(without)) << "as if it were blank";
     EXPECT_EQ(at_once.log_time(), WallMillis(kT0 + 1));
   }
 }
@@ -245,7 +246,7 @@ TEST(Sweep, ANewRecordTakesOverALeftoverIndexRow) {
   Driver driver(apart);
   driver.Apply({put});
   EXPECT_EQ(Print(driver.Apply({"T0+6: Txn"})[0].changes), "k: #10=\"v\"^T0+5→∅");
-  EXPECT_EQ(sm::HashState(together), sm::HashState(apart));
+  EXPECT_EQ(HashOfRows(together), HashOfRows(apart));
 }
 
 // A leader whose log was replaced by a state must not propose an earlier time than that state has seen.

@@ -11,6 +11,7 @@
 #include "sm/mem_store.h"
 #include "sm/persistent_map.h"
 #include "sm/read.h"
+#include "tests/sm/rows_hash.h"
 
 namespace metasrv::testing {
 namespace {
@@ -107,7 +108,7 @@ TEST(MemStore, SnapshotsAndOpenIteratorsDoNotSeeLaterWrites) {
   first.Put("b", "2");
   ASSERT_TRUE(store.Write(std::move(first)));
   const auto snapshot = store.NewSnapshot();
-  const std::uint64_t hash = sm::HashState(*snapshot);
+  const std::uint64_t hash = HashOfRows(*snapshot);
   const auto rows = store.Scan("", "");
   sm::WriteBatch second;
   second.Delete("b");
@@ -115,8 +116,8 @@ TEST(MemStore, SnapshotsAndOpenIteratorsDoNotSeeLaterWrites) {
   ASSERT_TRUE(store.Write(std::move(second)));
   EXPECT_EQ(snapshot->Get("a"), "1");
   EXPECT_EQ(snapshot->Get("b"), "2");
-  EXPECT_EQ(sm::HashState(*snapshot), hash);
-  EXPECT_NE(sm::HashState(store), hash);
+  EXPECT_EQ(HashOfRows(*snapshot), hash);
+  EXPECT_NE(HashOfRows(store), hash);
   EXPECT_EQ(rows->value(), "1");
   EXPECT_EQ(store.Get("b"), std::nullopt);
 }
@@ -162,9 +163,9 @@ TEST(HashState, DependsOnContentAndNotOnTheOrderOfWrites) {
   sm::PersistentMap backward;
   for (int i = 0; i < 100; ++i) forward.Put(std::to_string(i), "v");
   for (int i = 99; i >= 0; --i) backward.Put(std::to_string(i), "v");
-  EXPECT_EQ(sm::HashState(sm::MapReader(forward)), sm::HashState(sm::MapReader(backward)));
+  EXPECT_EQ(HashOfRows(sm::MapReader(forward)), HashOfRows(sm::MapReader(backward)));
   backward.Put("7", "w");
-  EXPECT_NE(sm::HashState(sm::MapReader(forward)), sm::HashState(sm::MapReader(backward)));
+  EXPECT_NE(HashOfRows(sm::MapReader(forward)), HashOfRows(sm::MapReader(backward)));
 }
 
 }  // namespace

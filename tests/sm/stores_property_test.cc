@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/real/rocks_state_store.h"
+#include "io/real/rocks/rocks_engine.h"
 #include "sm/layout.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
@@ -22,6 +22,7 @@
 #include "sm/state_hash.h"
 #include "tests/sm/notation.h"
 #include "tests/sm/random_commands.h"
+#include "tests/sm/rows_hash.h"
 #include "tests/support/pump_loop.h"
 #include "tests/support/temp_dir.h"
 
@@ -132,14 +133,14 @@ class Rocks {
     io::RocksStateOptions options;
     options.directory = *directory_ / "state";
     options.table_bytes = std::size_t{16} << 10U;  // small, so that tables become files by themselves, too
-    auto opened = io::RocksStateStore::Open(options, loop_);
+    auto opened = io::OpenRocksState(options, loop_);
     RC_ASSERT(opened.has_value());
     store_ = *std::move(opened);
   }
 
   test::PumpLoop loop_;
   std::optional<test::TempDir> directory_;
-  std::unique_ptr<io::RocksStateStore> store_;
+  std::unique_ptr<io::StateStore> store_;
   int cases_ = 0;
 };
 
@@ -198,7 +199,7 @@ void RunAnySteps(Rocks& database) {
       if (step.restarts) subject.machine.emplace(subject.store);
       subject.view = subject.store.NewSnapshot();
     }
-    RC_ASSERT(sm::HashState(mem) == sm::HashState(rocks));
+    RC_ASSERT(HashOfRows(mem) == HashOfRows(rocks));
     if (step.flushes) database.Flush();
     earlier = model;
     read_earlier = step;

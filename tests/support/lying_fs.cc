@@ -73,7 +73,23 @@ class LyingFs::ReadFile final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   IOStatus Read(std::uint64_t offset, std::size_t size, const IOOptions& options, rocksdb::Slice* result, char* scratch,
                 IODebugContext* debug) const override {
     if (const auto then = owner_.TakeNextRead()) then();
+    if (IOStatus admitted = owner_.AdmitQuery(); !admitted.ok()) return admitted;
     return target()->Read(offset, size, options, result, scratch, debug);
+  }
+
+ private:
+  LyingFs& owner_;
+};
+
+class LyingFs::SequentialFile final : public rocksdb::FSSequentialFileOwnerWrapper {
+ public:
+  SequentialFile(std::unique_ptr<rocksdb::FSSequentialFile> target, LyingFs& owner)
+      : FSSequentialFileOwnerWrapper(std::move(target)), owner_(owner) {}
+
+  IOStatus Read(std::size_t size, const IOOptions& options, rocksdb::Slice* result, char* scratch,
+                IODebugContext* debug) override {
+    if (IOStatus admitted = owner_.AdmitQuery(); !admitted.ok()) return admitted;
+    return target()->Read(size, options, result, scratch, debug);
   }
 
  private:
@@ -125,7 +141,7 @@ void LyingFs::PowerOn(Prng& prng, Keep keep) {
   files_.clear();
   off_ = fail_for_ever_ = false;
   free_ = kPlenty;
-  off_at_ = fail_at_ = 0;
+  off_at_ = fail_at_ = fail_at_query_ = 0;
   fail_sync_of_.clear();
 }
 
@@ -139,6 +155,22 @@ void LyingFs::FailAtCall(std::uint64_t number, IOStatus error, bool for_ever) {
   fail_at_ = calls_ + number;
   fail_for_ever_ = for_ever;
   failure_ = std::move(error);
+}
+
+void LyingFs::FailAtQuery(std::uint64_t number, IOStatus error) {
+  const std::lock_guard lock(mutex_);
+  fail_at_query_ = queries_ + number;
+  failure_ = std::move(error);
+}
+
+void LyingFs::SpareReadsOf(std::string name_part) {
+  const std::lock_guard lock(mutex_);
+  spared_ = std::move(name_part);
+}
+
+void LyingFs::RefuseLinks() {
+  const std::lock_guard lock(mutex_);
+  refuses_links_ = true;
 }
 
 void LyingFs::FailNextSync(std::string suffix) {
@@ -161,7 +193,22 @@ std::uint64_t LyingFs::calls() const {
   return calls_;
 }
 
+std::uint64_t LyingFs::queries() const {
+  const std::lock_guard lock(mutex_);
+  return queries_;
+}
+
+bool LyingFs::WasSynced(const std::string& name) const {
+  const std::lock_guard lock(mutex_);
+  return ever_synced_.contains(name);
+}
+
 // --- Bookkeeping ---
+
+IOStatus LyingFs::AdmitQuery() {
+  const std::lock_guard lock(mutex_);
+  return ++queries_ == fail_at_query_ ? failure_ : IOStatus::OK();
+}
 
 IOStatus LyingFs::Admit() {
   const std::lock_guard lock(mutex_);
@@ -199,6 +246,7 @@ void LyingFs::MarkSynced(const std::string& name) {
   const std::lock_guard lock(mutex_);
   FileState& state = files_[name];
   if (state.lost) return;
+  ever_synced_.insert(name);
   state.synced = state.written;
   state.reserved = fs::file_size(name);
   state.cut.clear();
@@ -285,8 +333,51 @@ void LyingFs::Track(const std::string& name, std::unique_ptr<rocksdb::FSWritable
 
 IOStatus LyingFs::NewRandomAccessFile(const std::string& name, const rocksdb::FileOptions& options,
                                       std::unique_ptr<rocksdb::FSRandomAccessFile>* file, IODebugContext* debug) {
+  if (IOStatus admitted = AdmitQuery(); !admitted.ok()) return admitted;
   IOStatus status = target()->NewRandomAccessFile(name, options, file, debug);
-  if (status.ok()) *file = std::make_unique<ReadFile>(std::move(*file), *this);
+  const std::lock_guard lock(mutex_);
+  const bool is_spared = !spared_.empty() && name.contains(spared_);
+  if (status.ok() && !is_spared) *file = std::make_unique<ReadFile>(std::move(*file), *this);
+  return status;
+}
+
+IOStatus LyingFs::NewSequentialFile(const std::string& name, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSSequentialFile>* file, IODebugContext* debug) {
+  if (IOStatus admitted = AdmitQuery(); !admitted.ok()) return admitted;
+  IOStatus status = target()->NewSequentialFile(name, options, file, debug);
+  if (status.ok()) *file = std::make_unique<SequentialFile>(std::move(*file), *this);
+  return status;
+}
+
+IOStatus LyingFs::FileExists(const std::string& name, const IOOptions& options, IODebugContext* debug) {
+  const IOStatus admitted = AdmitQuery();
+  return admitted.ok() ? target()->FileExists(name, options, debug) : admitted;
+}
+
+IOStatus LyingFs::GetChildren(const std::string& name, const IOOptions& options, std::vector<std::string>* names,
+                              IODebugContext* debug) {
+  const IOStatus admitted = AdmitQuery();
+  return admitted.ok() ? target()->GetChildren(name, options, names, debug) : admitted;
+}
+
+IOStatus LyingFs::GetFileSize(const std::string& name, const IOOptions& options, std::uint64_t* size,
+                              IODebugContext* debug) {
+  const IOStatus admitted = AdmitQuery();
+  return admitted.ok() ? target()->GetFileSize(name, options, size, debug) : admitted;
+}
+
+IOStatus LyingFs::CreateDirIfMissing(const std::string& name, const IOOptions& options, IODebugContext* debug) {
+  const IOStatus admitted = Admit();
+  return admitted.ok() ? target()->CreateDirIfMissing(name, options, debug) : admitted;
+}
+
+IOStatus LyingFs::LinkFile(const std::string& from, const std::string& to, const IOOptions& options,
+                           IODebugContext* debug) {
+  if (IOStatus admitted = Admit(); !admitted.ok()) return admitted;
+  const std::lock_guard lock(mutex_);
+  if (refuses_links_) return IOStatus::IOError("while link file to " + to, "Operation not permitted");
+  IOStatus status = target()->LinkFile(from, to, options, debug);
+  if (status.ok()) changes_.push_back({.name = to, .source = "", .buried = ""});
   return status;
 }
 
@@ -319,6 +410,7 @@ IOStatus LyingFs::ReuseWritableFile(const std::string&, const std::string&, cons
 
 IOStatus LyingFs::NewDirectory(const std::string& name, const IOOptions& options,
                                std::unique_ptr<rocksdb::FSDirectory>* directory, IODebugContext* debug) {
+  if (IOStatus admitted = AdmitQuery(); !admitted.ok()) return admitted;
   IOStatus status = target()->NewDirectory(name, options, directory, debug);
   if (status.ok()) *directory = std::make_unique<Directory>(std::move(*directory), *this);
   return status;

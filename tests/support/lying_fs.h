@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,12 @@ class LyingFs final : public rocksdb::FileSystemWrapper {
   void PowerOffAtCall(std::uint64_t number);
   // That call alone, or it and all later ones, fail with `error`.
   void FailAtCall(std::uint64_t number, rocksdb::IOStatus error, bool for_ever);
+  // The `number`-th query from now fails with `error`. Queries change nothing: opens for reading, reads, stats, lists.
+  void FailAtQuery(std::uint64_t number, rocksdb::IOStatus error);
+  // Reads of the files that are opened from now on, and have `name_part` in their name, are no queries.
+  void SpareReadsOf(std::string name_part);
+  // Hard links fail with EPERM from now on.
+  void RefuseLinks();
   // The next sync of a file whose name ends in `suffix` fails. As on Linux, what it covered never becomes durable, even
   // if a later sync of the file succeeds.
   void FailNextSync(std::string suffix);
@@ -48,12 +55,28 @@ class LyingFs final : public rocksdb::FileSystemWrapper {
   // What the file system says when it is asked; what is written has room all the same.
   void SetFreeSpace(std::uint64_t bytes);
   [[nodiscard]] std::uint64_t calls() const;
+  [[nodiscard]] std::uint64_t queries() const;
+  // Whether a file of this name was synced, at any time.
+  [[nodiscard]] bool WasSynced(const std::string& name) const;
 
   // --- What RocksDB calls ---
   [[nodiscard]] const char* Name() const override { return "LyingFs"; }
   rocksdb::IOStatus NewRandomAccessFile(const std::string& name, const rocksdb::FileOptions& options,
                                         std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
                                         rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus NewSequentialFile(const std::string& name, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* file,
+                                      rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus FileExists(const std::string& name, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus GetChildren(const std::string& name, const rocksdb::IOOptions& options,
+                                std::vector<std::string>* names, rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus GetFileSize(const std::string& name, const rocksdb::IOOptions& options, std::uint64_t* size,
+                                rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus CreateDirIfMissing(const std::string& name, const rocksdb::IOOptions& options,
+                                       rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus LinkFile(const std::string& from, const std::string& to, const rocksdb::IOOptions& options,
+                             rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
                                     rocksdb::IODebugContext* debug) override;
@@ -79,6 +102,7 @@ class LyingFs final : public rocksdb::FileSystemWrapper {
  private:
   class File;
   class ReadFile;
+  class SequentialFile;
   class Directory;
 
   static constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40U;
@@ -99,6 +123,7 @@ class LyingFs final : public rocksdb::FileSystemWrapper {
   };
   // Counts the call and says what becomes of it.
   rocksdb::IOStatus Admit();
+  rocksdb::IOStatus AdmitQuery();
   std::function<void()> TakeNextRead();
   rocksdb::IOStatus Grow(const std::string& name, std::uint64_t bytes);
   rocksdb::IOStatus AdmitSync(const std::string& name);
@@ -119,7 +144,12 @@ class LyingFs final : public rocksdb::FileSystemWrapper {
   std::uint64_t fail_at_ = 0;
   bool fail_for_ever_ = false;
   rocksdb::IOStatus failure_;
+  std::uint64_t queries_ = 0;
+  std::uint64_t fail_at_query_ = 0;
+  bool refuses_links_ = false;
+  std::string spared_;
   std::string fail_sync_of_;
+  std::set<std::string> ever_synced_;
   std::function<void()> at_next_read_;
   std::uint64_t buried_ = 0;
   std::map<std::string, FileState> files_;

@@ -9,7 +9,7 @@
 
 #include "common/check.h"
 #include "common/prng.h"
-#include "io/real/log_record.h"
+#include "io/real/log/log_record.h"
 
 namespace metasrv::test {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "io/real/log_facts.h"
-#include "io/real/old_log_codec.h"
+#include "io/real/legacy/old_log_codec.h"
+#include "io/real/log/log_facts.h"
 
 // Writes raft logs as they were stored before they had files of their own, for tests of what reads and converts them.
 namespace metasrv::test {

@@ -4,10 +4,10 @@
 #include <fstream>
 #include <iostream>
 
-#include "tests/support/upstream_writer.h"
+#include "sim/upstream/upstream_writer.h"
 
 int main(int argc, char** argv) {
-  using metasrv::test::UpstreamShape;
+  using metasrv::sim::UpstreamShape;
   constexpr std::size_t kRecordsPerFile = 100'000;  // as databend-meta's defaults are
   constexpr std::size_t kRowsPerBlock = 8000;
   if (argc < 3) {
@@ -18,7 +18,7 @@ int main(int argc, char** argv) {
   std::vector<std::string> lines;
   for (std::string line; std::getline(backup, line);) lines.push_back(line);
   const UpstreamShape shape{kRecordsPerFile, kRowsPerBlock, argc > 3 ? std::stoul(argv[3]) : 0};
-  const auto files = metasrv::test::UpstreamDirectoryOf(lines, shape);
+  const auto files = metasrv::sim::UpstreamDirectoryOf(lines, shape);
   const std::filesystem::path meta = std::filesystem::path(argv[2]) / "df_meta";
   const auto write = [&](const std::filesystem::path& path, const std::string& bytes) {
     std::filesystem::create_directories(path.parent_path());

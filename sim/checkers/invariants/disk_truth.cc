@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "node/wire.h"
-#include "sm/mem_store.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
@@ -36,7 +35,7 @@ std::string Text(const std::vector<Membership>& memberships, bool with_disks) {
 }
 
 // From the newest one back to the one that is committed.
-std::vector<Membership> StoredMemberships(const io::LogImage& log, const sm::Reader& state, LogIndex commit_end) {
+std::vector<Membership> StoredMemberships(const LogImage& log, const sm::Reader& state, LogIndex commit_end) {
   std::vector<Membership> stored;
   const std::optional<LogId> applied = sm::ReadLastApplied(state);
   for (auto entry = log.entries.rbegin(); entry != log.entries.rend(); ++entry) {
@@ -51,7 +50,7 @@ std::vector<Membership> StoredMemberships(const io::LogImage& log, const sm::Rea
 
 }  // namespace
 
-void DiskTruth::OnView(const NodeView& view, const io::LogImage& log) {
+void DiskTruth::OnView(const NodeView& view, const LogImage& log) {
   // An imported log stays empty, behind its state, until it gets its first entry.
   const bool is_untouched = !log.last() && view.log->begin() == view.log->end();
   if (!is_untouched && view.log->last() != log.last()) {
@@ -66,22 +65,22 @@ void DiskTruth::OnView(const NodeView& view, const io::LogImage& log) {
                   Name(view.id) + " is in " + Text(view.hard_state) + "; its disk holds " + Text(stored));
 }
 
-void DiskTruth::OnMemberships(const NodeView& view, const MembershipHistory& known, const io::LogImage& log,
-                              const sm::PersistentMap& state) {
+void DiskTruth::OnMemberships(const NodeView& view, const MembershipHistory& known, const LogImage& log,
+                              const sm::Reader& state) {
   std::vector<Membership> believed;
   static_cast<void>(known.AnyInEffectFrom(view.commit_end, [&](const Membership& membership) {
     believed.push_back(membership);
     return false;
   }));
-  const std::vector<Membership> stored = StoredMemberships(log, sm::MapReader(state), view.commit_end);
+  const std::vector<Membership> stored = StoredMemberships(log, state, view.commit_end);
   const bool same_members = believed == stored;
   if (same_members && std::ranges::equal(believed, stored, {}, &Membership::identity, &Membership::identity)) return;
   verdict_.Broken(kMembershipOfLog, Name(view.id) + " counts on " + Text(believed, same_members) + "; its disk holds " +
                                         Text(stored, same_members));
 }
 
-void DiskTruth::OnPurge(NodeId node, const LogId& last, const sm::PersistentMap& durable_state) {
-  const std::optional<LogId> applied = sm::ReadLastApplied(sm::MapReader(durable_state));
+void DiskTruth::OnPurge(NodeId node, const LogId& last, const sm::Reader& durable_state) {
+  const std::optional<LogId> applied = sm::ReadLastApplied(durable_state);
   if (applied && applied->index >= last.index) return;
   verdict_.Broken(kPurgeFollowsState,
                   Name(node) + " purges up to " + ToString(last) + "; its durable state ends with " + Text(applied));

@@ -5,10 +5,10 @@
 #include <map>
 
 #include "consensus/membership_history.h"
-#include "io/sim/log_image.h"
 #include "sim/checkers/invariants/node_view.h"
 #include "sim/checkers/verdict.h"
-#include "sm/persistent_map.h"
+#include "sim/storage/log_image.h"
+#include "sm/store.h"
 
 namespace metasrv::sim {
 
@@ -36,13 +36,13 @@ class DiskTruth {
   explicit DiskTruth(Verdict& verdict) : verdict_(verdict) {}
 
   // Judges term, vote and last entry, in constant time.
-  void OnView(const NodeView& view, const io::LogImage& log);
+  void OnView(const NodeView& view, const LogImage& log);
   // Judges the membership in effect, and those that a truncation can bring back. Reads all entries that are not
   // applied.
-  void OnMemberships(const NodeView& view, const MembershipHistory& known, const io::LogImage& log,
-                     const sm::PersistentMap& state);
+  void OnMemberships(const NodeView& view, const MembershipHistory& known, const LogImage& log,
+                     const sm::Reader& state);
   // `node` drops the entries up to and including `last`.
-  void OnPurge(NodeId node, const LogId& last, const sm::PersistentMap& durable_state);
+  void OnPurge(NodeId node, const LogId& last, const sm::Reader& durable_state);
   // The node has `staged_rows` of a snapshot. Requires: a call whenever `is_full` changes.
   void OnSpace(const NodeView& view, bool is_full, std::size_t staged_rows);
 

@@ -2,7 +2,7 @@
 
 namespace metasrv::sim {
 
-void JudgeDurableEnd(const NodeView& view, LogIndex durable_end, const io::LogImage& synced, Verdict& verdict) {
+void JudgeDurableEnd(const NodeView& view, LogIndex durable_end, const LogImage& synced, Verdict& verdict) {
   if (durable_end <= view.log->begin()) return;  // the state holds these
   if (!synced.last() && durable_end == LogIndex(1))
     return;  // a founder says nothing until its first write, with the first entry, is synced

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "io/sim/log_image.h"
 #include "sim/checkers/invariants/node_view.h"
 #include "sim/checkers/verdict.h"
+#include "sim/storage/log_image.h"
 
 namespace metasrv::sim {
 
@@ -11,6 +11,6 @@ inline constexpr Property kDurableIsSynced = {"durable means synced",
                                               "docs/STORAGE.md, K2"};
 
 // The node takes the entries before `durable_end` for durable, and its disk has synced `synced`.
-void JudgeDurableEnd(const NodeView& view, LogIndex durable_end, const io::LogImage& synced, Verdict& verdict);
+void JudgeDurableEnd(const NodeView& view, LogIndex durable_end, const LogImage& synced, Verdict& verdict);
 
 }  // namespace metasrv::sim

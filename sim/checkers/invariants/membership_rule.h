@@ -15,7 +15,7 @@ inline constexpr Property kLegalSteps = {
     "memberships change by legal steps",
     "A committed membership follows the one before it by one learner more or less, by entering a joint configuration "
     "that adds or removes one voter, or by leaving it. A fork keeps a majority of the voters.",
-    "Ongaro's thesis, §4.3; operations.md §2.2, §2.4"};
+    "Ongaro's thesis, §4.3; administration.md §2.2, §2.4"};
 
 inline constexpr Property kOneChange = {
     "one membership change at a time",

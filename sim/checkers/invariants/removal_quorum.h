@@ -11,7 +11,7 @@ namespace metasrv::sim {
 inline constexpr Property kRemovalsLeaveAQuorum = {
     "removals leave a quorum",
     "A leader begins to remove a voter only while it hears a majority of the voters that remain.",
-    "operations.md §2.4"};
+    "administration.md §2.4"};
 
 // Remembers when leaders heard of their members. All moments are by the leader's own clock, which may have been frozen.
 class RemovalQuorum {

@@ -139,7 +139,7 @@ class Fault {
   virtual void Strike() {}
   // Inside a node's step: whatever happens to the node happens later.
   virtual void OnTrace(NodeId /*node*/, const TraceEvent& /*event*/) {}
-  virtual void OnDiskStep(NodeId /*node*/, io::DiskStep /*step*/) {}
+  virtual void OnDiskStep(NodeId /*node*/, DiskStep /*step*/) {}
   // A piece of a snapshot is on its way, as `bytes` that may be changed.
   virtual void OnPiece(const io::Packet& /*packet*/, std::string& /*bytes*/) {}
   // A message arrives, with the bytes that it was sent with.

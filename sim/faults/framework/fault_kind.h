@@ -57,6 +57,9 @@ enum class Theme : std::uint8_t {
 };
 [[nodiscard]] std::string_view ToString(Theme theme);
 
+// What must carry the messages between nodes for a fault to make sense (RunOptions::peer_streams).
+enum class Carrier : std::uint8_t { kAny, kPackets, kStreams };
+
 // The options of all faults of one run.
 class FaultValues {
  public:
@@ -96,6 +99,7 @@ struct FaultKind {
 
   std::array<Theme, 3> themes{};
 
+  Carrier needs = Carrier::kAny;
   bool sees_pieces = false;    // of snapshots, on their way
   bool sees_messages = false;  // all that arrive at nodes, and the requests of calls
 

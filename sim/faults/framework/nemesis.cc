@@ -21,7 +21,7 @@ Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, 
   }
   if (!options.orders.empty()) faults_.push_back({&kOrderedFaults, Make<OrderedFaults>(kOrderedFaults, context)});
   cluster_.SetTraceListener([this](NodeId node, const TraceEvent& event) { OnTrace(node, event); });
-  cluster_.SetDiskListener([this](NodeId node, io::DiskStep step) { OnDiskStep(node, step); });
+  cluster_.SetDiskListener([this](NodeId node, DiskStep step) { OnDiskStep(node, step); });
 }
 
 // Nodes and disks outlive the faults, and have something to tell when they end.
@@ -62,7 +62,7 @@ void Nemesis::OnTrace(NodeId node, const TraceEvent& event) {
   for (const Running& running : faults_) running.fault->OnTrace(node, event);
 }
 
-void Nemesis::OnDiskStep(NodeId node, io::DiskStep step) {
+void Nemesis::OnDiskStep(NodeId node, DiskStep step) {
   if (!active_) return;
   for (const Running& running : faults_) running.fault->OnDiskStep(node, step);
 }

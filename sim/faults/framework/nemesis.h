@@ -31,7 +31,7 @@ class Nemesis {
 
   void OnTrace(NodeId node, const TraceEvent& event);
   void OnPacket(const io::Packet& packet, std::string& bytes);
-  void OnDiskStep(NodeId node, io::DiskStep step);
+  void OnDiskStep(NodeId node, DiskStep step);
 
   io::World& world_;
   const RunOptions& options_;

@@ -18,7 +18,8 @@ namespace {
 
 constexpr std::int64_t kMicrosPerSecond = 1'000'000;
 constexpr std::int64_t kNanosPerMicro = 1'000;
-constexpr Duration kLongestWait = Duration::Seconds(3600);
+// Bounds the delay after a wake-up that failed.
+constexpr Duration kLongestWait = Duration::Seconds(1);
 constexpr std::size_t kEventsPerTurn = 256;
 
 // With the precision of the clock where the kernel has that (Linux 5.11), else in whole milliseconds. Older container
@@ -29,22 +30,31 @@ int Wait(int epoll, std::span<epoll_event> events, Duration patience) {
   if (has_precision) {
     const timespec time{patience.micros() / kMicrosPerSecond, patience.micros() % kMicrosPerSecond * kNanosPerMicro};
     const int ready = epoll_pwait2(epoll, events.data(), count, &time, nullptr);
-    if (ready >= 0 || (errno != ENOSYS && errno != EPERM)) return ready;
-    has_precision = false;
+    if (ready >= 0 || errno == EINTR) return ready;
+    if (errno == ENOSYS || errno == EPERM) has_precision = false;
   }
   return epoll_wait(epoll, events.data(), count, static_cast<int>((patience.micros() + 999) / 1000));
 }
 
+std::expected<void, std::error_code> Control(int epoll, int operation, int file, std::uint32_t events, WatchedFile id) {
+  epoll_event event{};
+  event.events = events;
+  event.data.u64 = id;
+  if (epoll_ctl(epoll, operation, file, &event) == 0) return {};
+  return std::unexpected(std::error_code(errno, std::generic_category()));
+}
+
 }  // namespace
 
-EpollLoop::EpollLoop(const Clock& clock)
-    : clock_(clock), epoll_(epoll_create1(EPOLL_CLOEXEC)), event_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
-  CHECK_GE(epoll_, 0);
-  CHECK_GE(event_, 0);
-  epoll_event event{};
-  event.events = EPOLLIN | EPOLLET;  // each wake-up is an edge, so that nobody has to read it
-  event.data.u64 = 0;
-  CHECK_EQ(epoll_ctl(epoll_, EPOLL_CTL_ADD, event_, &event), 0);
+EpollLoop::EpollLoop(const Clock& clock) : clock_(clock), epoll_(epoll_create1(EPOLL_CLOEXEC)) {
+  if (epoll_ >= 0) event_ = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+  // Each wake-up is an edge, so the loop never has to read the counter.
+  if (event_ >= 0 && Control(epoll_, EPOLL_CTL_ADD, event_, EPOLLIN | EPOLLET, 0)) return;
+  const int error = errno;
+  if (event_ >= 0) close(event_);
+  if (epoll_ >= 0) close(epoll_);
+  throw std::system_error(error, std::generic_category(),
+                          "cannot create an event loop (check the limit of open files and fs.epoll.max_user_watches)");
 }
 
 EpollLoop::~EpollLoop() {
@@ -66,8 +76,11 @@ void EpollLoop::Run() {
 void EpollLoop::Stop() {
   const std::lock_guard lock(mutex_);
   stopped_ = true;
-  CHECK_EQ(eventfd_write(event_, 1), 0);
+  Wake();
 }
+
+// After an error the loop wakes by itself, within kLongestWait.
+void EpollLoop::Wake() const { static_cast<void>(eventfd_write(event_, 1)); }
 
 void EpollLoop::Post(Task task) {
   // A dropped task is destroyed by the caller's frame, after the lock: its destructor may post again.
@@ -78,7 +91,7 @@ void EpollLoop::Post(Task task) {
     mailbox_.push_back(std::move(task));
     wake = std::exchange(sleeping_, false);
   }
-  if (wake) CHECK_EQ(eventfd_write(event_, 1), 0);
+  if (wake) Wake();
 }
 
 // --- Timers
@@ -99,36 +112,34 @@ void EpollLoop::Cancel(TimerId timer) {
 
 // --- Files
 
-WatchedFile EpollLoop::Watch(int file, std::uint32_t events, FileHandler& handler) {
+std::expected<WatchedFile, std::error_code> EpollLoop::Watch(int file, std::uint32_t events, FileHandler& handler) {
   if (free_files_.empty()) {
     free_files_.push_back(static_cast<std::uint32_t>(files_.size()));
     files_.emplace_back();
   }
   const std::uint32_t place = free_files_.back();
-  free_files_.pop_back();
   Watched& watched = files_[place];
+  const WatchedFile id = std::uint64_t{++watched.uses} << 32U | place;
+  auto added = Control(epoll_, EPOLL_CTL_ADD, file, events, id);
+  // A failed Forget has left its registration behind.
+  if (!added && added.error() == std::errc::file_exists) added = Control(epoll_, EPOLL_CTL_MOD, file, events, id);
+  if (!added) return std::unexpected(added.error());
+  free_files_.pop_back();
   watched.handler = &handler;
   watched.file = file;
-  ++watched.uses;
-  epoll_event event{};
-  event.events = events;
-  event.data.u64 = std::uint64_t{watched.uses} << 32U | place;
-  CHECK_EQ(epoll_ctl(epoll_, EPOLL_CTL_ADD, file, &event), 0);
-  return event.data.u64;
+  return id;
 }
 
-void EpollLoop::Change(WatchedFile file, std::uint32_t events) {
-  epoll_event event{};
-  event.events = events;
-  event.data.u64 = file;
-  CHECK_EQ(epoll_ctl(epoll_, EPOLL_CTL_MOD, files_[file & UINT32_MAX].file, &event), 0);
+std::expected<void, std::error_code> EpollLoop::Change(WatchedFile file, std::uint32_t events) {
+  return Control(epoll_, EPOLL_CTL_MOD, files_[file & UINT32_MAX].file, events, file);
 }
 
 void EpollLoop::Forget(WatchedFile file) {
   const auto place = static_cast<std::uint32_t>(file);
   Watched& watched = files_[place];
   CHECK_EQ(watched.uses, static_cast<std::uint32_t>(file >> 32U));
-  CHECK_EQ(epoll_ctl(epoll_, EPOLL_CTL_DEL, watched.file, nullptr), 0);
+  // After an error WaitForWork ignores the events of the file, and closing the file ends its registration.
+  static_cast<void>(Control(epoll_, EPOLL_CTL_DEL, watched.file, 0, file));
   watched.handler = nullptr;
   free_files_.push_back(place);
 }

@@ -3,11 +3,13 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
 #include <span>
+#include <system_error>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -41,7 +43,7 @@ using WatchedFile = std::uint64_t;
 // before Run().
 class EpollLoop final : public EventLoop {
  public:
-  // `clock` must outlive the loop.
+  // `clock` must outlive the loop. Throws std::system_error when the kernel refuses a descriptor, as std::thread does.
   explicit EpollLoop(const Clock& clock);
   ~EpollLoop();
   EpollLoop(const EpollLoop&) = delete;
@@ -57,8 +59,10 @@ class EpollLoop final : public EventLoop {
   void Cancel(TimerId timer) override;
 
   // Calls `handler` as long as one of `events` holds, until Forget. Requires: Forget comes before the file is closed.
-  [[nodiscard]] WatchedFile Watch(int file, std::uint32_t events, FileHandler& handler);
-  void Change(WatchedFile file, std::uint32_t events);
+  // Errors: those of epoll_ctl(2), such as ENOSPC at fs.epoll.max_user_watches.
+  [[nodiscard]] std::expected<WatchedFile, std::error_code> Watch(int file, std::uint32_t events, FileHandler& handler);
+  // After an error the old events stay in effect.
+  [[nodiscard]] std::expected<void, std::error_code> Change(WatchedFile file, std::uint32_t events);
   void Forget(WatchedFile file);
 
   // `task` runs at the end of every turn. True: there is more to do, so that the next turn does not wait. Not removed.
@@ -80,6 +84,7 @@ class EpollLoop final : public EventLoop {
     std::uint32_t uses = 0;  // tells the files apart that had this place
   };
 
+  void Wake() const;
   // Calls the handlers of files that are ready.
   void WaitForWork();
   [[nodiscard]] Duration Patience();
@@ -91,8 +96,8 @@ class EpollLoop final : public EventLoop {
   void DropEverything();
 
   const Clock& clock_;
-  const int epoll_;
-  const int event_;  // wakes the loop
+  int epoll_ = -1;
+  int event_ = -1;  // wakes the loop
 
   std::mutex mutex_;
   std::vector<Task> mailbox_;

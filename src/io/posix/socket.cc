@@ -80,18 +80,24 @@ bool Sockets::SendAll() {
 
 Socket::~Socket() { CloseFile(); }
 
-void Socket::Open(int file, Speech speech, std::shared_ptr<Complaints> complaints) {
+std::expected<void, std::error_code> Socket::Open(int file, Speech speech, std::shared_ptr<Complaints> complaints) {
   CHECK_EQ(file_, -1);
+  const auto watched = shared_.loop_.Watch(file, EPOLLIN, *this);
+  if (!watched) {
+    close(file);
+    return std::unexpected(watched.error());
+  }
   file_ = file;
+  ++shared_.open_count_;
   speech_ = std::move(speech);
   complaints_ = std::move(complaints);
   state_ = State::kOpen;
   events_ = EPOLLIN;
-  watched_ = shared_.loop_.Watch(file, events_, *this);
+  watched_ = *watched;
   SendSoon();  // TLS may begin the talk
-  if (!speech_->ready()) return;
-  stood_ = true;
-  if (handler_ != nullptr) handler_->OnConnected();
+  stood_ = speech_->ready();
+  if (stood_ && handler_ != nullptr) handler_->OnConnected();
+  return {};
 }
 
 void Socket::OpenDialled(int file, Speech speech, std::string address, Duration handshake_timeout) {
@@ -102,7 +108,9 @@ void Socket::OpenDialled(int file, Speech speech, std::string address, Duration 
       if (!self->stood_) self->Close(StreamEnd::kNotReached, "the TLS handshake timed out");
     });
   }
-  Open(file, std::move(speech));
+  if (const auto opened = Open(file, std::move(speech)); !opened) {
+    Close(StreamEnd::kNotReached, "epoll_ctl: " + opened.error().message());
+  }
 }
 
 void Socket::OnReady(std::uint32_t events) {
@@ -178,6 +186,7 @@ void Socket::CloseFile() {
   if (file_ < 0) return;
   shared_.loop_.Forget(watched_);
   close(std::exchange(file_, -1));
+  --shared_.open_count_;
 }
 
 // --- Sending, at the end of a turn
@@ -199,7 +208,7 @@ void Socket::Send() {
   }
   if (file_ < 0) return;
   WatchFor(unsent_.empty() ? events_ & ~EPOLLOUT : events_ | EPOLLOUT);
-  if (!unsent_.empty()) return;
+  if (file_ < 0 || !unsent_.empty()) return;
   if (state_ == State::kFinishing && patience_ == 0) SayLast();
   if (wants_room_ && speech_->ready()) SendSoon();
 }
@@ -240,7 +249,8 @@ void Socket::SayLast() {
 }
 
 void Socket::WatchFor(std::uint32_t events) {
-  if (std::exchange(events_, events) != events) shared_.loop_.Change(watched_, events);
+  if (file_ < 0 || std::exchange(events_, events) == events) return;
+  if (const auto changed = shared_.loop_.Change(watched_, events); !changed) CloseAfterError(changed.error().value());
 }
 
 }  // namespace metasrv::io

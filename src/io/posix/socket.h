@@ -1,10 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <vector>
 
 #include "io/posix/complaints.h"
@@ -26,6 +29,8 @@ class Sockets {
 
   [[nodiscard]] EpollLoop& loop() { return loop_; }
   [[nodiscard]] const Clock& clock() const { return clock_; }
+  // The number of connections that hold a file descriptor.
+  [[nodiscard]] std::size_t open_count() const { return open_count_; }
 
  private:
   friend class Socket;
@@ -40,6 +45,7 @@ class Sockets {
   std::vector<std::shared_ptr<Socket>> senders_;  // that have something to say at the end of this turn ...
   std::vector<std::shared_ptr<Socket>> turn_;     // ... whose turn it is
   int handshakes_ = 0;                            // steps of TLS in this turn
+  std::size_t open_count_ = 0;
 };
 
 // One connection of the operating system, written to once in a turn. Lives as long as somebody has its stream, or it is
@@ -53,7 +59,9 @@ class Socket final : public FileHandler, public std::enable_shared_from_this<Soc
   Socket& operator=(const Socket&) = delete;
 
   // Takes over a connection that stands. `complaints` hears when the other side makes no sense, unless it is null.
-  void Open(int file, Speech speech, std::shared_ptr<Complaints> complaints = nullptr);
+  // Errors: the loop cannot watch `file`, which is closed then; the handler is not called.
+  [[nodiscard]] std::expected<void, std::error_code> Open(int file, Speech speech,
+                                                          std::shared_ptr<Complaints> complaints = nullptr);
   // As Open, for a connection that was dialled and has reached `address`. Closes it unless the TLS handshake completes
   // within `handshake_timeout`.
   void OpenDialled(int file, Speech speech, std::string address, Duration handshake_timeout);

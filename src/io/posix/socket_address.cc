@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 
 #include <array>
+#include <cerrno>
 #include <cstring>
 #include <memory>
 
@@ -37,16 +38,16 @@ std::string AddressText(const sockaddr_storage& address) {
   if (address.ss_family == AF_INET) {
     const auto& ipv4 = reinterpret_cast<const sockaddr_in&>(address);
     inet_ntop(AF_INET, &ipv4.sin_addr, text.data(), text.size());
-    return ToString({text.data(), ntohs(ipv4.sin_port)});
+    return metasrv::ToString({text.data(), ntohs(ipv4.sin_port)});
   }
   const auto& ipv6 = reinterpret_cast<const sockaddr_in6&>(address);
   const std::uint16_t port = ntohs(ipv6.sin6_port);
   if (IN6_IS_ADDR_V4MAPPED(&ipv6.sin6_addr)) {
     inet_ntop(AF_INET, &ipv6.sin6_addr.s6_addr[12], text.data(), text.size());
-    return ToString({text.data(), port});
+    return metasrv::ToString({text.data(), port});
   }
   inet_ntop(AF_INET6, &ipv6.sin6_addr, text.data(), text.size());
-  return ToString({text.data(), port});
+  return metasrv::ToString({text.data(), port});
 }
 
 socklen_t SizeOf(const sockaddr_storage& address) {
@@ -55,8 +56,13 @@ socklen_t SizeOf(const sockaddr_storage& address) {
 
 std::expected<Addresses, LookupError> LookUp(const std::string& host, std::uint16_t port) {
   Addresses addresses;
+  errno = 0;
   const int error = Resolve(host, port, 0, addresses);
   if (error == 0) return addresses;
+  // glibc reports an unknown name also when it could not open /etc/hosts or a socket.
+  if (error == EAI_SYSTEM || errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == EIO) {
+    return std::unexpected(LookupError{false, "DNS resolution failed: " + std::string(std::strerror(errno))});
+  }
   if (error == EAI_NONAME || error == EAI_NODATA) {
     return std::unexpected(LookupError{true, "Domain name not found: " + host});
   }

@@ -18,7 +18,8 @@
 namespace metasrv::io {
 namespace {
 
-// The system gives up a connection over which nothing is heard for so long.
+// The system gives up a connection over which nothing is heard for so long. Errors are ignored: sandboxes lack some of
+// these options, and the connection works without them.
 void NoticeDeadLink(int file) {
   const auto set = [file](int level, int name, int value) { setsockopt(file, level, name, &value, sizeof value); };
   set(IPPROTO_TCP, TCP_NODELAY, 1);
@@ -60,7 +61,13 @@ class Attempt final : public FileHandler, public std::enable_shared_from_this<At
       close(file_);
       return false;
     }
-    watched_ = shared_.loop().Watch(file_, EPOLLOUT, *this);
+    const auto watched = shared_.loop().Watch(file_, EPOLLOUT, *this);
+    if (!watched) {
+      if (!refused_) reason_ = "epoll_ctl: " + watched.error().message();
+      close(file_);
+      return false;
+    }
+    watched_ = *watched;
     self_ = shared_from_this();
     timeout_ = shared_.loop().RunAt(shared_.clock().Now() + options_.connect_timeout, [this] { End(ETIMEDOUT); });
     return true;
@@ -69,7 +76,7 @@ class Attempt final : public FileHandler, public std::enable_shared_from_this<At
   void OnReady(std::uint32_t /*events*/) override {
     int error = 0;
     socklen_t size = sizeof error;
-    getsockopt(file_, SOL_SOCKET, SO_ERROR, &error, &size);
+    if (getsockopt(file_, SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
     shared_.loop().Cancel(timeout_);
     End(error);
   }

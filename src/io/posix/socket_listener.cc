@@ -1,17 +1,16 @@
 #include "io/posix/socket_listener.h"
 
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
+#include "io/posix/descriptors.h"
 #include "io/posix/socket_address.h"
 
 namespace metasrv::io {
@@ -21,25 +20,17 @@ constexpr int kAcceptsPerTurn = 64;
 constexpr Duration kPause = Duration::Millis(200);
 // After one pause there is often room again, as connections become idle.
 constexpr int kPausesToTell = 2;
+constexpr Duration kReloadPause = Duration::Millis(2);
+constexpr std::size_t kSpareDescriptors = 128;
+constexpr Duration kSpareCheckInterval = Duration::Millis(500);
 
-// Clients may be silent for as long as they like, but not dead: the system asks after a minute.
-void SetOptions(int listener) {
-  fcntl(listener, F_SETFL, O_NONBLOCK);
-  const auto set = [listener](int level, int name, int value) {
-    setsockopt(listener, level, name, &value, sizeof value);  // those that are accepted have it, too
-  };
-  set(IPPROTO_TCP, TCP_NODELAY, 1);
-  set(SOL_SOCKET, SO_KEEPALIVE, 1);
-  set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
-  set(IPPROTO_TCP, TCP_KEEPINTVL, 10);
-  set(IPPROTO_TCP, TCP_KEEPCNT, 6);
-}
+// Errors of accept(2) that concern one connection, which is gone.
+constexpr std::array kConnectionErrors = {ECONNABORTED, ECONNRESET,  EHOSTDOWN,  EHOSTUNREACH, EINTR,  ENETDOWN, ENONET,
+                                          ENETUNREACH,  ENOPROTOOPT, EOPNOTSUPP, EPERM,        EPROTO, ETIMEDOUT};
+// Errors that closing another connection can end.
+constexpr std::array kShortageErrors = {EMFILE, ENFILE, ENOBUFS, ENOMEM};
 
-// Of the connection, which is gone, not of the listener.
-bool IsOfOne(int error) {
-  return error == ECONNABORTED || error == EINTR || error == EPROTO || error == EPERM || error == ENETDOWN ||
-         error == EHOSTUNREACH || error == ENETUNREACH || error == ETIMEDOUT;
-}
+bool IsAmong(int error, const auto& errors) { return std::ranges::find(errors, error) != errors.end(); }
 
 }  // namespace
 
@@ -51,7 +42,8 @@ SocketListener::SocketListener(Sockets& shared, std::vector<int> bound, SocketSe
       complaints_(std::make_shared<Complaints>(shared.clock(), log_)) {}
 
 SocketListener::~SocketListener() {
-  if (pause_ != 0) shared_.loop().Cancel(pause_);
+  shared_.loop().Cancel(pause_);
+  shared_.loop().Cancel(spare_check_);
   for (const WatchedFile file : watched_) shared_.loop().Forget(file);
   std::ranges::for_each(bound_, close);
 }
@@ -59,44 +51,82 @@ SocketListener::~SocketListener() {
 void SocketListener::Start(Take take, MakeRoom make_room) {
   take_ = std::move(take);
   make_room_ = std::move(make_room);
-  for (const int listener : bound_) {
-    SetOptions(listener);
-    listen(listener, SOMAXCONN);
-    watched_.push_back(shared_.loop().Watch(listener, EPOLLIN, *this));
-  }
+  Resume();
+  spare_check_ = shared_.loop().RunAt(shared_.clock().Now() + kSpareCheckInterval, [this] { CloseIdleWhileShort(); });
 }
 
 void SocketListener::OnReady(std::uint32_t /*events*/) {
+  const SocketSecurity::Credentials credentials = security_.credentials ? security_.credentials() : nullptr;
+  if (security_.credentials && credentials == nullptr) return StopAcceptingFor(kReloadPause);
+  if (!LeavesSpareDescriptors() && !make_room_()) {
+    return Pause("the remaining file descriptors are kept for the stores; raise the limit of open files");
+  }
   for (const int listener : bound_) {
-    for (int i = 0; i < kAcceptsPerTurn && pause_ == 0 && Accept(listener); ++i) {
+    for (int i = 0; i < kAcceptsPerTurn && pause_ == 0 && Accept(listener, credentials); ++i) {
+      if (!LeavesSpareDescriptors()) break;
     }
   }
 }
 
-bool SocketListener::Accept(int listener) {
+bool SocketListener::Accept(int listener, const SocketSecurity::Credentials& credentials) {
   sockaddr_storage address{};
   socklen_t size = sizeof address;
   const int file = accept4(listener, reinterpret_cast<sockaddr*>(&address), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
-  if (file < 0) {
-    if (errno == EAGAIN) return false;
-    if (IsOfOne(errno) || make_room_()) return true;
-    Pause(std::strerror(errno));
-    return false;
-  }
+  if (file < 0) return errno != EAGAIN && HandleAcceptError(errno);
+  failures_ = 0;
   if (std::exchange(pauses_, 0) >= kPausesToTell) log_("accepts connections again");
   const auto socket = std::make_shared<Socket>(shared_, AddressText(address));
-  socket->Open(file, Speech(security_), complaints_);
-  take_(MakeStream(socket));
+  if (const auto opened = socket->Open(file, Speech(credentials, security_.plain_text_too), complaints_)) {
+    take_(MakeStream(socket));
+  } else {
+    complaints_->Add("dropped the connection of " + socket->peer() + ": epoll_ctl: " + opened.error().message() +
+                     "; raise fs.epoll.max_user_watches or the memory limit");
+  }
   return true;
+}
+
+// An error that repeats without end is not that of one connection: a security policy may deny every accept.
+bool SocketListener::HandleAcceptError(int error) {
+  failures_ = std::min(failures_ + 1, kAcceptsPerTurn);
+  if (failures_ < kAcceptsPerTurn) {
+    if (IsAmong(error, kConnectionErrors) || (IsAmong(error, kShortageErrors) && make_room_())) return true;
+  }
+  Pause(std::strerror(error));
+  return false;
+}
+
+// Under a low limit the connections get half of what the stores leave, so that the node stays reachable.
+bool SocketListener::LeavesSpareDescriptors() const {
+  return HasFreeDescriptors(std::min(kSpareDescriptors, shared_.open_count()));
+}
+
+void SocketListener::CloseIdleWhileShort() {
+  for (int i = 0; i < kAcceptsPerTurn; ++i) {
+    if (LeavesSpareDescriptors() || !make_room_()) break;
+  }
+  spare_check_ = shared_.loop().RunAt(shared_.clock().Now() + kSpareCheckInterval, [this] { CloseIdleWhileShort(); });
 }
 
 void SocketListener::Pause(const std::string& reason) {
   if (++pauses_ == kPausesToTell) log_("accepts no connection for the moment: " + reason);
-  for (const WatchedFile file : watched_) shared_.loop().Change(file, 0);
-  pause_ = shared_.loop().RunAt(shared_.clock().Now() + kPause, [this] {
-    pause_ = 0;
-    for (const WatchedFile file : watched_) shared_.loop().Change(file, EPOLLIN);
-  });
+  StopAcceptingFor(kPause);
+}
+
+void SocketListener::StopAcceptingFor(Duration time) {
+  for (const WatchedFile file : std::exchange(watched_, {})) shared_.loop().Forget(file);
+  pause_ = shared_.loop().RunAt(shared_.clock().Now() + time, [this] { Resume(); });
+}
+
+void SocketListener::Resume() {
+  pause_ = 0;
+  failures_ = 0;
+  for (const int listener : bound_) {
+    const auto watched = shared_.loop().Watch(listener, EPOLLIN, *this);
+    if (!watched) {
+      return Pause("epoll_ctl: " + watched.error().message() + "; raise fs.epoll.max_user_watches or the memory limit");
+    }
+    watched_.push_back(*watched);
+  }
 }
 
 }  // namespace metasrv::io

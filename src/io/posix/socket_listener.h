@@ -11,12 +11,12 @@
 namespace metasrv::io {
 
 // Accepts the connections of a port. When the system gives no further one, it says so once, pauses for a moment, and
-// goes on by itself.
+// goes on by itself. It leaves file descriptors to the stores, and closes idle connections when the stores grow.
 class SocketListener final : public Listener, private FileHandler {
  public:
   using Log = Complaints::Log;
 
-  // `shared` outlives the listener and its streams. `bound`: sockets that are bound; owned from now on.
+  // `shared` outlives the listener and its streams. `bound`: non-blocking sockets that listen; owned from now on.
   SocketListener(Sockets& shared, std::vector<int> bound, SocketSecurity security, Log log);
   ~SocketListener() override;
   SocketListener(const SocketListener&) = delete;
@@ -26,9 +26,16 @@ class SocketListener final : public Listener, private FileHandler {
 
  private:
   void OnReady(std::uint32_t events) override;
-  // False: nobody waits, or accepting fails.
-  bool Accept(int listener);
+  // False: no client waits, or accepting fails.
+  bool Accept(int listener, const SocketSecurity::Credentials& credentials);
+  // False: the listener has paused.
+  bool HandleAcceptError(int error);
+  [[nodiscard]] bool LeavesSpareDescriptors() const;
+  void CloseIdleWhileShort();
   void Pause(const std::string& reason);
+  // Connections wait in the kernel's queue meanwhile.
+  void StopAcceptingFor(Duration time);
+  void Resume();
 
   Sockets& shared_;
   const std::vector<int> bound_;
@@ -39,7 +46,10 @@ class SocketListener final : public Listener, private FileHandler {
   MakeRoom make_room_;
   std::vector<WatchedFile> watched_;
   TimerId pause_ = 0;
-  int pauses_ = 0;  // since the last connection that was accepted
+  TimerId spare_check_ = 0;
+  // Since the last connection that was accepted.
+  int pauses_ = 0;
+  int failures_ = 0;
 };
 
 }  // namespace metasrv::io

@@ -12,10 +12,9 @@ constexpr char kHandshakeRecord = 0x16;
 
 }  // namespace
 
-Speech::Speech(const SocketSecurity& security) {
-  if (!security.credentials) return;
-  credentials_ = security.credentials();
-  is_undecided_ = security.plain_text_too;
+Speech::Speech(SocketSecurity::Credentials credentials, bool plain_text_too) : credentials_(std::move(credentials)) {
+  if (credentials_ == nullptr) return;
+  is_undecided_ = plain_text_too;
   if (!is_undecided_) tls_ = TlsLayer::Accept(credentials_);
 }
 

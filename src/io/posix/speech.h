@@ -13,16 +13,18 @@ namespace metasrv::io {
 // How the two sides of a connection are told apart and hidden from others.
 struct SocketSecurity {
   using Credentials = std::shared_ptr<const TlsCredentials>;
-  std::function<Credentials()> credentials = {};  // asked for every connection; none: plain text
-  bool plain_text_too = false;                    // who connects may speak either
-  std::string server_name = {};                   // expected when dialling; empty: the host that was dialled
+  // Asked before new connections; none: plain text. For a listener it may return null while it reloads certificates,
+  // and the listener asks again shortly.
+  std::function<Credentials()> credentials = {};
+  bool plain_text_too = false;   // who connects may speak either
+  std::string server_name = {};  // expected when dialling; empty: the host that was dialled
 };
 
 // What one connection speaks, plain text or TLS, between its socket and its user.
 class Speech {
  public:
-  // For a connection that came in. The first byte tells when both are allowed.
-  explicit Speech(const SocketSecurity& security);
+  // For a connection that came in. Null `credentials`: plain text. The first byte tells when both are allowed.
+  Speech(SocketSecurity::Credentials credentials, bool plain_text_too);
   // For one that was dialled, to `host`.
   Speech(const SocketSecurity& security, const std::string& host);
 

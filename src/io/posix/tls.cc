@@ -7,9 +7,8 @@
 #include <algorithm>
 #include <array>
 #include <limits>
+#include <new>
 #include <utility>
-
-#include "common/check.h"
 
 namespace metasrv::io {
 namespace {
@@ -39,6 +38,10 @@ std::string ReasonOf() {
   ERR_error_string_n(error, text.data(), text.size());
   ERR_clear_error();
   return text.data();
+}
+
+std::unexpected<std::string> NoContext() {
+  return std::unexpected("OpenSSL does not start; check its configuration (openssl.cnf, OPENSSL_CONF): " + ReasonOf());
 }
 
 Certificate ReadCertificate(BIO* source) { return Certificate(PEM_read_bio_X509(source, nullptr, nullptr, nullptr)); }
@@ -89,6 +92,12 @@ bool IsAddress(const std::string& name) {
   return address != nullptr;
 }
 
+bool ExpectName(SSL* ssl, const std::string& name) {
+  if (IsAddress(name)) return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), name.c_str()) == 1;
+  SSL_set_tlsext_host_name(ssl, name.c_str());
+  return !name.empty() && SSL_set1_host(ssl, name.c_str()) == 1;
+}
+
 }  // namespace
 
 struct TlsCredentials::Impl {
@@ -113,6 +122,7 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
     const TlsPems& pems, const std::string& protocol) {
   auto impl = std::make_unique<Impl>();
   impl->context.reset(SSL_CTX_new(TLS_server_method()));
+  if (impl->context == nullptr) return NoContext();
   impl->protocol = static_cast<char>(protocol.size()) + protocol;
   SSL_CTX* const context = impl->context.get();
   DemandTls12(context);
@@ -133,6 +143,7 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
     const TlsPems& pems, const std::string& protocol) {
   auto impl = std::make_unique<Impl>();
   impl->context.reset(SSL_CTX_new(TLS_client_method()));
+  if (impl->context == nullptr) return NoContext();
   impl->protocol = static_cast<char>(protocol.size()) + protocol;
   SSL_CTX* const context = impl->context.get();
   DemandTls12(context);
@@ -155,7 +166,7 @@ struct TlsLayer::Impl {
   Impl(std::shared_ptr<const TlsCredentials> with, SSL_CTX* context)
       : credentials(std::move(with)), ssl(SSL_new(context)) {
     BIO* const bio = BIO_new(Method());
-    CHECK(ssl != nullptr && bio != nullptr);
+    if (ssl == nullptr || bio == nullptr) throw std::bad_alloc();
     BIO_set_data(bio, this);
     BIO_set_init(bio, 1);
     SSL_set_bio(ssl.get(), bio, bio);  // owns it from now on
@@ -180,7 +191,7 @@ struct TlsLayer::Impl {
   static const BIO_METHOD* Method() {
     static BIO_METHOD* const method = [] {
       BIO_METHOD* const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "metasrv");
-      CHECK(made != nullptr);
+      if (made == nullptr) throw std::bad_alloc();
       BIO_meth_set_read_ex(made, Read);
       BIO_meth_set_write_ex(made, Write);
       BIO_meth_set_ctrl(made, [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
@@ -239,12 +250,8 @@ std::unique_ptr<TlsLayer> TlsLayer::Connect(std::shared_ptr<const TlsCredentials
   SSL_CTX* const context = credentials->impl_->context.get();
   auto impl = std::make_unique<Impl>(std::move(credentials), context);
   SSL* const ssl = impl->ssl.get();
-  if (IsAddress(name)) {
-    X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), name.c_str());
-  } else {
-    SSL_set1_host(ssl, name.c_str());
-    SSL_set_tlsext_host_name(ssl, name.c_str());
-  }
+  // Without an expected name OpenSSL would accept every certificate of the authority.
+  if (!ExpectName(ssl, name)) SSL_set_verify(ssl, SSL_VERIFY_PEER, [](int, X509_STORE_CTX*) { return 0; });
   SSL_set_connect_state(ssl);
   SSL_do_handshake(ssl);  // writes the first message
   return std::unique_ptr<TlsLayer>(new TlsLayer(std::move(impl)));

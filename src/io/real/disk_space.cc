@@ -1,21 +1,17 @@
 #include "io/real/disk_space.h"
 
-#include <filesystem>
-#include <utility>
-
 #include "common/space_text.h"
 
 namespace metasrv::io {
 
-std::optional<std::uint64_t> FreeDiskBytes(const std::string& path) {
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(path, error);
-  if (error) return std::nullopt;
-  return space.available;
+std::optional<std::uint64_t> FreeDiskBytes(FileSystem& files, const std::string& path) {
+  const auto free = files.FreeBytes(path);
+  return free ? std::optional(*free) : std::nullopt;
 }
 
-Error ExplainSpace(Error error, const std::string& path, std::uint64_t needed) {
-  if (error.kind == ErrorKind::kNoSpace) error.detail += "; " + DescribeFullDisk(path, FreeDiskBytes(path), needed);
+Error ExplainSpace(FileSystem& files, Error error, const std::string& path, std::uint64_t needed) {
+  if (error.kind != ErrorKind::kNoSpace) return error;
+  error.detail += "; " + DescribeFullDisk(path, FreeDiskBytes(files, path), needed);
   return error;
 }
 

@@ -1,30 +1,21 @@
 #include "io/real/snapshot_mark.h"
 
-#include <cerrno>
-#include <cstring>
-#include <filesystem>
-#include <fstream>
-#include <vector>
+#include "io/files.h"
 
 namespace metasrv::io {
-namespace fs = std::filesystem;
 
-std::expected<void, Error> MarkSnapshot(const std::string& directory, const std::string& id) {
-  const fs::path mark = fs::path(directory) / (id + ".snap");
-  std::ofstream file(mark);
-  file << "The state of this snapshot is in ../state; `databend-metactl export` reads it.\n";
-  file.close();
-  if (!file) {
-    const ErrorKind kind = errno == ENOSPC || errno == EDQUOT ? ErrorKind::kNoSpace : ErrorKind::kIo;
-    return std::unexpected(Error{kind, "write " + mark.string() + ": " + std::strerror(errno)});
+Result<void> MarkSnapshot(FileSystem& files, const std::string& directory, const std::string& id) {
+  const std::string mark = id + ".snap";
+  const auto file = files.Open(JoinPath(directory, mark), {.write = true, .create = true, .truncate = true});
+  if (!file) return std::unexpected(file.error());
+  auto result = WriteAll(**file, 0, "The state of this snapshot is in ../state; `databend-metactl export` reads it.\n");
+  if (!result) return result;
+  const auto names = ListIfPresent(files, directory);
+  if (!names) return std::unexpected(names.error());
+  for (const std::string& name : *names) {
+    if (result && name.ends_with(".snap") && name != mark) result = RemoveIfPresent(files, JoinPath(directory, name));
   }
-  std::error_code ignored;
-  std::vector<fs::path> older;
-  for (fs::directory_iterator it(directory, ignored), end; !ignored && it != end; it.increment(ignored)) {
-    if (it->path().extension() == ".snap" && it->path() != mark) older.push_back(it->path());
-  }
-  for (const fs::path& path : older) fs::remove(path, ignored);
-  return {};
+  return result;
 }
 
 }  // namespace metasrv::io

@@ -1,23 +1,29 @@
 #pragma once
 
-#include <expected>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "io/file_system.h"
 #include "io/stored_files.h"
 
 namespace metasrv::io {
 
-// A directory on a real file system, to be read. One that does not exist has no files.
+// A directory to be read. One that does not exist has no files.
 class RealFolder final : public StoredFolder {
  public:
-  explicit RealFolder(std::string path) : path_(std::move(path)) {}
-  [[nodiscard]] std::expected<std::vector<std::string>, Error> List() const override;
-  [[nodiscard]] std::expected<std::shared_ptr<const StoredFile>, Error> Open(const std::string& name) const override;
+  RealFolder(FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
+  [[nodiscard]] Result<std::vector<std::string>> List() const override;
+  [[nodiscard]] Result<std::shared_ptr<const StoredFile>> Open(const std::string& name) const override;
 
  private:
+  FileSystem& files_;
   std::string path_;
 };
+
+// The first `size` bytes of an open file.
+[[nodiscard]] std::shared_ptr<const StoredFile> AsStoredFile(std::unique_ptr<File> file, std::string path,
+                                                             std::uint64_t size);
 
 }  // namespace metasrv::io

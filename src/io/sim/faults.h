@@ -4,6 +4,7 @@
 #include <string>
 
 #include "common/time.h"
+#include "io/sim/disk/sim_file_system.h"
 
 namespace metasrv::io {
 
@@ -19,7 +20,7 @@ struct NetworkFaults {
   Duration tail_max = Duration::Millis(200);
 };
 
-// What becomes of connections with clients. Rates are in parts per million of the pieces in which bytes arrive.
+// What becomes of connections. Rates are in parts per million of the pieces in which bytes arrive.
 struct StreamFaults {
   Duration delay_min = Duration::Micros(100);
   Duration delay_max = Duration::Micros(1000);
@@ -28,25 +29,25 @@ struct StreamFaults {
   std::uint32_t cut_ppm = 0;                  // pieces in the middle of which the connection breaks
   std::uint32_t stall_ppm = 0;                // pieces before which the other side reads nothing for a while ...
   Duration stall_max = Duration::Seconds(1);  // ... of at most this length
+  std::uint64_t read_bytes_per_second = 0;    // at which clients read; 0: no limit
   std::uint32_t no_files_ppm = 0;             // of the connections: the system has no file for them
 };
 
-// What a disk does. Rates are in parts per million of the syncs.
+// What a disk does. Rates are in parts per million of the jobs, unless a member says otherwise.
 struct DiskFaults {
   Duration sync_min = Duration::Micros(100);
   Duration sync_max = Duration::Micros(1000);
-  Duration flush_min = Duration::Micros(500);  // flush of the state store
+  Duration flush_min = Duration::Micros(500);  // the long jobs of the state store
   Duration flush_max = Duration::Millis(5);
-  Duration install_min = Duration::Millis(1);  // commit of a state installer
-  Duration install_max = Duration::Millis(20);
   Duration read_min = Duration::Micros(50);  // reading entries of the log back
   Duration read_max = Duration::Micros(500);
   std::uint32_t read_slow_ppm = 0;  // reads that take up to `read_slow_max` longer
   Duration read_slow_max = Duration::Millis(100);
   std::uint32_t slow_ppm = 0;  // operations that take `slow_factor` times as long
   std::uint32_t slow_factor = 20;
-  std::uint32_t sync_error_ppm = 0;  // syncs that fail and poison their store
-  bool torn_writes = false;          // a crash may leave one torn record behind the kept ones
+  std::uint32_t short_ppm = 0;        // of the reads and writes
+  std::uint32_t interrupted_ppm = 0;  // of the starts, imports and takeovers: one of their calls fails, or never ends
+  FileSystemTraits traits;
 };
 
 // How wrong a node's clocks are.

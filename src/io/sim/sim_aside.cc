@@ -1,6 +1,7 @@
 #include "io/sim/sim_aside.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 namespace metasrv::io {
@@ -21,9 +22,15 @@ void SimAside::Run(Task work, Task then) {
   const Duration longest = draws.Chance(kIsSlow, owner_.node, kSlowPpm) ? kLongestSlow : kLongest;
   free_at_ = begin + Duration::Micros(static_cast<std::int64_t>(
                          draws.Between(kTook, owner_.node, 1, static_cast<std::uint64_t>(longest.micros()))));
-  world_.At(begin, owner_, EventKind::kTask, 0,
-            [&world = world_, work = std::move(work)]() mutable { world.OffLoop(work); });
-  world_.At(free_at_, owner_, EventKind::kTask, 0, std::move(then));
+  const auto done_at = std::make_shared<Instant>();
+  world_.At(begin, owner_, EventKind::kTask, 0, [this, done_at, work = std::move(work)]() mutable {
+    *done_at = world_.now() + world_.RunJob(std::move(work));
+    free_at_ = std::max(free_at_, *done_at);
+  });
+  world_.At(free_at_, owner_, EventKind::kTask, 0, [this, done_at, then = std::move(then)]() mutable {
+    if (world_.now() >= *done_at) return then();
+    world_.At(*done_at, owner_, EventKind::kTask, 0, std::move(then));  // the work has blocked
+  });
 }
 
 }  // namespace metasrv::io

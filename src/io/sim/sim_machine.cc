@@ -33,22 +33,22 @@ void SimMachine::PowerOn() {
   running_ = true;
   loop_.emplace(world_, clock_, world_.StartLife(node_));
   transport_.emplace(network_, *loop_, node_);
-  log_store_.emplace(disk_, *loop_);
-  state_store_.emplace(disk_, *loop_);
+  disk_.BeginProcess(loop_->actor());
 }
 
 void SimMachine::Crash() {
   CHECK(running_);
   running_ = false;
   world_.Kill(node_);
-  disk_.Crash();
+  disk_.KillProcess();
+  disk_.files().CutPower();
 }
 
 void SimMachine::KillProcess() {
   CHECK(running_);
   running_ = false;
   world_.Kill(node_);
-  disk_.LoseProcess();
+  disk_.KillProcess();
   network_.CloseConnections(node_);
 }
 
@@ -59,18 +59,6 @@ void SimMachine::Shutdown() {
   network_.CloseConnections(node_);
 }
 
-void SimMachine::Wipe() {
-  CHECK(!running_);
-  DropHandles();
-  disk_.Wipe();
-}
-
-void SimMachine::ReplaceDisk(DiskImage image) {
-  CHECK(!running_);
-  DropHandles();
-  disk_.Replace(std::move(image));
-}
-
 void SimMachine::MoveTo(const Endpoint& endpoint) {
   CHECK(!running_);
   endpoint_ = endpoint;
@@ -78,8 +66,6 @@ void SimMachine::MoveTo(const Endpoint& endpoint) {
 }
 
 void SimMachine::DropHandles() {
-  state_store_.reset();
-  log_store_.reset();
   transport_.reset();
   loop_.reset();
 }

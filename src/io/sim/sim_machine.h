@@ -3,19 +3,17 @@
 #include <cstdint>
 #include <optional>
 
+#include "io/sim/disk/sim_disk.h"
 #include "io/sim/faults.h"
 #include "io/sim/sim_clock.h"
-#include "io/sim/sim_disk.h"
-#include "io/sim/sim_log_store.h"
 #include "io/sim/sim_loop.h"
 #include "io/sim/sim_network.h"
-#include "io/sim/sim_state_store.h"
 #include "io/sim/sim_transport.h"
 
 namespace metasrv::io {
 
-// One computer: what survives a crash (clock, disk, address) and what one incarnation of a node gets (loop, transport,
-// stores). The order is always: PowerOn, make the node; Crash or Shutdown, destroy the node; PowerOn again.
+// One computer: what survives a crash (clock, disk, address) and what one incarnation of a node gets (loop,
+// transport). The order is always: PowerOn, make the node; Crash or Shutdown, destroy the node; PowerOn again.
 class SimMachine {
  public:
   // World and network outlive the machine. `origin` of the clock is derived from the node id.
@@ -29,17 +27,13 @@ class SimMachine {
   // Kills the incarnation at once: nothing of it runs any more and the disk loses what was not durable. The handles
   // stay, inert, until the next PowerOn, so that the node can be destroyed. Requires: running.
   void Crash();
-  // Kills the process, not the machine: as Crash, but the log keeps every issued write, and the peers see their
+  // Kills the process, not the machine: as Crash, but the page cache lives on, and the peers see their
   // connections close. Requires: running.
   void KillProcess();
-  // Ends the incarnation in good order, after Node::Stop: its events are dropped, issued writes of log and state
-  // still reach the disk, and its connections close.
+  // Ends the incarnation in good order, after Node::Stop: its events are dropped, its stores can still use
+  // the disk while they close, and its connections close.
   // Requires: running.
   void Shutdown();
-  // Gives the machine an empty disk. Requires: not running.
-  void Wipe();
-  // Puts another disk into the machine. Requires: not running.
-  void ReplaceDisk(DiskImage image);
   // From now on nobody listens at the old address. Requires: not running.
   void MoveTo(const Endpoint& endpoint);
 
@@ -53,8 +47,6 @@ class SimMachine {
   // Of the present incarnation. Requires: PowerOn was called.
   [[nodiscard]] SimLoop& loop() { return *loop_; }
   [[nodiscard]] SimTransport& transport() { return *transport_; }
-  [[nodiscard]] SimLogStore& log_store() { return *log_store_; }
-  [[nodiscard]] SimStateStore& state_store() { return *state_store_; }
 
  private:
   void DropHandles();
@@ -68,8 +60,6 @@ class SimMachine {
   bool running_ = false;
   std::optional<SimLoop> loop_;
   std::optional<SimTransport> transport_;
-  std::optional<SimLogStore> log_store_;
-  std::optional<SimStateStore> state_store_;
 };
 
 }  // namespace metasrv::io

@@ -45,6 +45,15 @@ std::uint32_t SimNetwork::Find(const Endpoint& endpoint) const {
   return found == by_endpoint_.end() ? kUnknown : found->second;
 }
 
+std::optional<NodeId> SimNetwork::MachineAt(const Endpoint& endpoint) const {
+  const std::uint32_t position = Find(endpoint);
+  return position == kUnknown ? std::nullopt : std::optional(stations_[position].id);
+}
+
+bool SimNetwork::IsOff(NodeId node) const {
+  return !world_.Alive(node) && stations_[PositionOf(node)].closed_life != world_.Incarnation(node);
+}
+
 std::uint32_t SimNetwork::PositionOf(NodeId node) const {
   for (std::uint32_t i = 0; i < stations_.size(); ++i) {
     if (stations_[i].id == node) return i;
@@ -114,6 +123,7 @@ void SimNetwork::SetClogged(Link& link, NodeId from, NodeId to, bool clogged) {
   const bool changes = std::exchange(link.clogged, clogged) != clogged;
   if (changes) world_.Remark(clogged ? MarkKind::kClogged : MarkKind::kFlowing, from, to);
   if (clogged) return;
+  for (Task& task : std::exchange(link.after_clog, {})) task();
   for (const std::uint32_t slot : std::exchange(link.held, {})) {
     world_.At(world_.now(), Actor::AnyLife(to), EventKind::kArrival, flights_[slot].id, [this, slot] { Arrive(slot); });
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -108,6 +109,27 @@ class SimNetwork {
   };
   [[nodiscard]] const Counts& counts() const { return counts_; }
 
+  // --- For connections between machines (sim_pipe.h) ---
+  [[nodiscard]] std::optional<NodeId> MachineAt(const Endpoint& endpoint) const;
+  // The machine has lost power and has not started again: its kernel answers nothing.
+  [[nodiscard]] bool IsOff(NodeId node) const;
+  [[nodiscard]] bool IsClogged(NodeId from, NodeId to) { return LinkOf(from, to).clogged; }
+  // Runs `task` once, when the clog of the link ends.
+  void AfterClog(NodeId from, NodeId to, Task task) { LinkOf(from, to).after_clog.push_back(std::move(task)); }
+  // The delay of the link's next TCP segment. A lost segment arrives with its retransmission.
+  [[nodiscard]] Duration DrawSegmentDelay(NodeId from, NodeId to);
+  // Counts for LastArrival.
+  void ExpectArrival(Instant when) { last_arrival_ = std::max(last_arrival_, when); }
+  // ResetConnection calls `handler` too.
+  void SetResetHandler(std::function<void(NodeId from, NodeId to)> handler) { on_reset_ = std::move(handler); }
+
+  // --- For a transport over such connections: observer, mangler, counts and story treat its messages as packets ---
+  // Gives the packet its id.
+  void ReportSent(Packet& packet);
+  // `bytes` are those of the packet. The mangler may change them.
+  void ReportArrived(const Packet& packet, std::string& bytes);
+  void ReportDisconnect(NodeId node, NodeId peer);
+
  private:
   friend class SimTransport;
 
@@ -128,12 +150,14 @@ class SimNetwork {
     std::uint32_t connected = 0;  // the incarnation of the sender that has a connection; 0: none
     Instant last_arrival;
     std::vector<std::uint32_t> held;  // flights waiting for a clog to end
+    std::vector<Task> after_clog;
     std::unique_ptr<NetworkFaults> faults;
   };
   struct Station {
     NodeId id;
     Endpoint endpoint;
     SimTransport* transport = nullptr;  // of the living process, once started
+    std::uint32_t closed_life = 0;      // the last incarnation that ended while the machine ran on
   };
 
   static constexpr std::uint32_t kUnknown = 0xffffffff;
@@ -158,7 +182,9 @@ class SimNetwork {
   void Nobody(Flight flight);
   void SetCut(Link& link, NodeId from, NodeId to, bool cut);
   void SetClogged(Link& link, NodeId from, NodeId to, bool clogged);
-  void Record(MarkKind kind, const Flight& flight);
+  void Record(MarkKind kind, const Packet& packet);
+  void Record(MarkKind kind, const Flight& flight) { Record(kind, PacketOf(flight)); }
+  void ResetPacketConnection(NodeId from, NodeId to);
   [[nodiscard]] DrawActor ActorFor(const Flight& flight) const;
   [[nodiscard]] Packet PacketOf(const Flight& flight) const;
   [[nodiscard]] bool IsGhost(const Flight& flight) const;
@@ -168,6 +194,7 @@ class SimNetwork {
   NetworkObserver* observer_ = nullptr;
   Mangler mangler_;
   Describer describer_;
+  std::function<void(NodeId from, NodeId to)> on_reset_;
   Counts counts_;
   Instant last_arrival_;
   std::uint64_t next_call_ = 1;

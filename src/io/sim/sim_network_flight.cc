@@ -18,6 +18,10 @@ constexpr DrawKind kTailDelay("net.tail_delay");
 constexpr DrawKind kDuplicate("net.duplicate");
 constexpr DrawKind kDuplicateDelay("net.duplicate_delay");
 constexpr DrawKind kResetDelay("net.reset_delay");
+constexpr DrawKind kRetransmit("net.retransmit");
+// From a fast retransmit to Linux's minimum retransmission timeout.
+constexpr Duration kRetransmitMin = Duration::Millis(2);
+constexpr Duration kRetransmitMax = Duration::Millis(200);
 
 }  // namespace
 
@@ -30,12 +34,11 @@ Packet SimNetwork::PacketOf(const Flight& flight) const {
           flight.bytes};
 }
 
-void SimNetwork::Record(MarkKind kind, const Flight& flight) {
-  const NodeId from = stations_[flight.from].id;
-  const NodeId to = stations_[flight.to].id;
+void SimNetwork::Record(MarkKind kind, const Packet& packet) {
   const bool arrived = kind == MarkKind::kArrived;
-  world_.Note(kind, arrived ? to : from, arrived ? from : to, flight.id, flight.bytes.size());
-  if (world_.trace().detailed() && describer_ && !arrived) world_.trace().Describe(describer_(PacketOf(flight)));
+  world_.Note(kind, arrived ? packet.to : packet.from, arrived ? packet.from : packet.to, packet.id,
+              packet.bytes.size());
+  if (world_.trace().detailed() && describer_ && !arrived) world_.trace().Describe(describer_(packet));
 }
 
 // --- Departure ---
@@ -176,6 +179,11 @@ void SimNetwork::Nobody(Flight flight) {
 // --- Connections ---
 
 void SimNetwork::ResetConnection(NodeId from, NodeId to) {
+  if (on_reset_) on_reset_(from, to);
+  ResetPacketConnection(from, to);
+}
+
+void SimNetwork::ResetPacketConnection(NodeId from, NodeId to) {
   const std::uint32_t life = std::exchange(LinkOf(from, to).connected, 0);
   const Link& back = LinkOf(to, from);
   if (life == 0 || back.cut || back.clogged) return;
@@ -194,7 +202,43 @@ void SimNetwork::ResetConnection(NodeId from, NodeId to) {
 }
 
 void SimNetwork::CloseConnections(NodeId node) {
-  for (const Station& other : stations_) ResetConnection(other.id, node);
+  stations_[PositionOf(node)].closed_life = world_.Incarnation(node);
+  for (const Station& other : stations_) ResetPacketConnection(other.id, node);
+}
+
+// --- Transports over streams ---
+
+Duration SimNetwork::DrawSegmentDelay(NodeId from, NodeId to) {
+  Link& link = LinkOf(from, to);
+  const NetworkFaults& faults = link.faults ? *link.faults : faults_;
+  const std::uint64_t number = link.packets++;
+  const DrawActor actor = ActorOf(from, to);
+  Draws& draws = world_.draws();
+  Duration delay = draws.BetweenAt(kDelay, actor, number, faults.delay_min, faults.delay_max);
+  if (draws.ChanceAt(kTail, actor, number, faults.tail_ppm)) {
+    delay = delay + draws.BetweenAt(kTailDelay, actor, number, Duration(), faults.tail_max);
+  }
+  if (!draws.ChanceAt(kLoss, actor, number, faults.loss_ppm)) return delay;
+  return delay + draws.BetweenAt(kRetransmit, actor, number, kRetransmitMin, kRetransmitMax);
+}
+
+void SimNetwork::ReportSent(Packet& packet) {
+  packet.id = ++counts_.sent;
+  if (observer_ != nullptr) observer_->OnLeave(packet);
+  Record(MarkKind::kSent, packet);
+}
+
+void SimNetwork::ReportArrived(const Packet& packet, std::string& bytes) {
+  ++counts_.arrived;
+  if (!world_.Alive(packet.from) || packet.from_incarnation != world_.Incarnation(packet.from)) ++counts_.ghosts;
+  Record(MarkKind::kArrived, packet);
+  if (observer_ != nullptr) observer_->OnArrive(packet);
+  if (mangler_ && packet.kind != PacketKind::kReply) mangler_(packet, bytes);
+}
+
+void SimNetwork::ReportDisconnect(NodeId node, NodeId peer) {
+  world_.Note("n" + std::to_string(node.value()) + " loses its connection to n" + std::to_string(peer.value()));
+  if (observer_ != nullptr) observer_->OnDisconnect(node, peer);
 }
 
 }  // namespace metasrv::io

@@ -9,12 +9,9 @@
 namespace metasrv::io {
 namespace {
 
-constexpr DrawKind kDelay("stream.delay");
 constexpr DrawKind kPiece("stream.piece");
 constexpr DrawKind kCut("stream.cut");
 constexpr DrawKind kCutAt("stream.cut_at");
-constexpr DrawKind kStall("stream.stall");
-constexpr DrawKind kStallFor("stream.stall_for");
 // Who was told the last word has so long to close.
 constexpr Duration kPatience = Duration::Seconds(2);
 
@@ -55,19 +52,6 @@ void SimPipe::Accept(Actor acceptor) {
 
 void SimPipe::Refuse() {
   Tell(kAcceptor, 0, [this] { Close(kDialler, StreamEnd::kNobody, "connection refused"); });
-}
-
-void SimPipe::Tell(Side from, std::uint64_t payload, Task event) {
-  End& end = ends_[from];
-  const std::uint64_t number = end.draws++;
-  Draws& draws = world_.draws();
-  Instant when = world_.now() + draws.BetweenAt(kDelay, ActorOf(from), number, faults_.delay_min, faults_.delay_max);
-  if (draws.ChanceAt(kStall, ActorOf(from), number, faults_.stall_ppm)) {
-    when = when + draws.BetweenAt(kStallFor, ActorOf(from), number, Duration(), faults_.stall_max);
-  }
-  end.last_arrival = std::max(end.last_arrival, when);
-  world_.At(end.last_arrival, ends_[Other(from)].owner, EventKind::kArrival, payload,
-            [self = shared_from_this(), event = std::move(event)]() mutable { event(); });
 }
 
 void SimPipe::Connected() {
@@ -122,6 +106,7 @@ void SimPipe::Send(Side side, const std::string& bytes) {
     end.on_way += piece.size();
     world_.Mix(Hash64(piece));
     const std::uint64_t payload = piece.size();
+    if (is_silent_) end.on_way -= payload;
     Tell(side, payload, [this, to = Other(side), piece = std::move(piece)] { Arrive(to, piece); });
   }
 }
@@ -159,7 +144,6 @@ void SimPipe::ArriveLast(Side to) {
   Close(to, StreamEnd::kClosed, "the other side closed the connection");
 }
 
-// What is on its way does not arrive, and each side notices in its own time.
 void SimPipe::Break() {
   broken_ = true;
   for (const Side side : {kDialler, kAcceptor}) {

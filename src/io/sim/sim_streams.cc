@@ -78,6 +78,27 @@ std::unique_ptr<Stream> SimStreams::Dial(const Endpoint& to, Actor owner, bool r
   return pipe->MakeStream(SimPipe::kDialler);
 }
 
+std::unique_ptr<Stream> SimStreams::DialOver(SimNetwork& network, const Endpoint& to, Actor owner) {
+  const std::optional<NodeId> machine = network.MachineAt(to);
+  if (!machine) return Dial(to, owner);  // the name does not resolve
+  const auto pipe = std::make_shared<SimPipe>(world_, faults_, ++last_pipe_, owner, ToString(to), true);
+  pipe->Route(network, *machine, [this, to, syn = pipe.get()] { Reach(to, syn->shared_from_this()); });
+  auto& pipes = routed_[{NodeId(owner.node), *machine}];
+  std::erase_if(pipes, [](const auto& other) { return other.expired(); });
+  pipes.push_back(pipe);
+  return pipe->MakeStream(SimPipe::kDialler);
+}
+
+std::vector<std::shared_ptr<SimPipe>> SimStreams::Between(NodeId from, NodeId to) const {
+  std::vector<std::shared_ptr<SimPipe>> open;
+  const auto found = routed_.find({from, to});
+  if (found == routed_.end()) return open;
+  for (const auto& known : found->second) {
+    if (auto pipe = known.lock(); pipe && pipe->is_open()) open.push_back(std::move(pipe));
+  }
+  return open;
+}
+
 void SimStreams::Reach(const Endpoint& to, const std::shared_ptr<SimPipe>& pipe) {
   const auto found = listeners_.find(to);
   found != listeners_.end() && found->second->Listens() ? found->second->Add(pipe) : pipe->Refuse();

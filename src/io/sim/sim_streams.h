@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "common/ids.h"
 #include "io/sim/faults.h"
@@ -12,9 +13,11 @@
 namespace metasrv::io {
 
 class SimListener;
+class SimNetwork;
 class SimPipe;
 
-// The connections of a world, between clients and the ports of nodes. Faults are drawn under the names "stream.*".
+// The connections of a world, from clients or machines to the ports of nodes. Faults are drawn under the names
+// "stream.*".
 class SimStreams {
  public:
   // `world` outlives this.
@@ -25,10 +28,16 @@ class SimStreams {
   // Counts for connections that stand, too.
   void SetFaults(const StreamFaults& faults) { faults_ = faults; }
 
+  [[nodiscard]] const StreamFaults& faults() const { return faults_; }
+
   // A port of `owner`, whose life its connections share. This outlives the listener.
   [[nodiscard]] std::unique_ptr<Listener> Listen(const Endpoint& at, Actor owner);
   // A connection that `owner` makes. Without `reads` it never takes what the other side sends.
   [[nodiscard]] std::unique_ptr<Stream> Dial(const Endpoint& to, Actor owner, bool reads = true);
+  // A connection from the machine of `owner` over `network`, which outlives this.
+  [[nodiscard]] std::unique_ptr<Stream> DialOver(SimNetwork& network, const Endpoint& to, Actor owner);
+  // Those that `from` has dialled to `to` in this way, and still uses.
+  [[nodiscard]] std::vector<std::shared_ptr<SimPipe>> Between(NodeId from, NodeId to) const;
 
  private:
   friend class SimListener;
@@ -37,6 +46,7 @@ class SimStreams {
   World& world_;
   StreamFaults faults_;
   std::map<Endpoint, SimListener*> listeners_;
+  std::map<std::pair<NodeId, NodeId>, std::vector<std::weak_ptr<SimPipe>>> routed_;
   std::uint64_t last_pipe_ = 0;
 };
 

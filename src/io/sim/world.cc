@@ -80,7 +80,7 @@ EventId World::Add(Instant when, Slot slot) {
   slot.generation = slots_[position].generation;
   slot.used = true;
   slots_[position] = std::move(slot);
-  Push(std::max(when, now_), position);
+  Push(std::max(when, now_) + blocked_.value_or(Duration()), position);
   return IdOf(position, slots_[position].generation);
 }
 
@@ -156,6 +156,16 @@ void World::Spend(Duration work) {
   CHECK_LT(turn_of_, lives_.size());
   Instant& busy_until = lives_[turn_of_].busy_until;
   busy_until = std::max(busy_until, now_) + work;
+}
+
+Duration World::RunJob(Task job) {
+  const std::optional<Duration> outer = std::exchange(blocked_, Duration());
+  OffLoop([&job] { std::exchange(job, nullptr)(); });
+  return std::exchange(blocked_, outer).value_or(Duration());
+}
+
+void World::Block(Duration span) {
+  if (blocked_) blocked_ = *blocked_ + span;
 }
 
 // The item at the time when its node's loop is free again; none when it need not wait.

@@ -100,6 +100,11 @@ class World {
     std::forward<Work>(work)();
     turn_of_ = turn_of;
   }
+  // The same for a job of a worker. Returns how long the job has blocked.
+  Duration RunJob(Task job);
+  // The running job blocks for `span`: the events that it makes from now on come that much later, and so does the next
+  // job of its worker. Outside a job this does nothing.
+  void Block(Duration span);
 
   // --- Proof of determinism ---
   // Rolling hash over every event so far: time, kind, actor, payload, and everything given to Mix.
@@ -168,6 +173,7 @@ class World {
   Draws draws_;
   TraceRing trace_;
   std::uint32_t turn_of_ = Actor::kHarnessNode;
+  std::optional<Duration> blocked_;  // of the running job
   std::uint64_t sequence_ = 0;
   std::uint64_t digest_;
   std::uint64_t event_count_ = 0;

@@ -14,7 +14,7 @@ std::optional<JoinRefusal> RefuseMove(const JoinRequest& request, const RaftStat
   return is_needed ? std::optional(JoinRefusal::kNeededForQuorum) : std::nullopt;
 }
 
-// A second machine with a wrong id must not displace a voter (operations.md §2.7).
+// A second machine with a wrong id must not displace a voter (administration.md §2.7).
 std::optional<JoinRefusal> RefuseJoin(const JoinRequest& request, const RaftStatus& status, const Raft& raft,
                                       const JoinFacts& facts) {
   if (!status.membership.IsVoter(request.node)) {
@@ -34,7 +34,7 @@ JoinPlan StepsFor(const JoinRequest& request, const Raft& raft) {
   JoinPlan plan{.uses_address = !(is_pair && request.has_moved), .steps = {}};
   if (replaces) plan.steps.push_back(JoinStep::kReplace);
   if (replaces && !is_pair) plan.steps.push_back(JoinStep::kEvict);
-  // A voter that has not moved keeps its record (operations.md §2.2).
+  // A voter that has not moved keeps its record (administration.md §2.2).
   if (request.has_moved || !raft.membership().IsVoter(request.node)) plan.steps.push_back(JoinStep::kRecord);
   plan.steps.push_back(JoinStep::kAdmit);
   return plan;

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/mutant.h"
 #include "consensus/quorum.h"
 #include "node/lifecycle/lifecycle.h"
 
@@ -80,7 +79,7 @@ void Lifecycle::Advance(Moved& moved, const View& view) {
   } else if (fork) {
     wait_ = *fork;
   } else if (has_waited) {
-    MutantOn(Mutant::kI05) ? TakeFormerId() : Gather(moved, view);
+    Gather(moved, view);
   }
 }
 

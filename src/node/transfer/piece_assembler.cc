@@ -2,7 +2,6 @@
 
 #include <cstdint>
 
-#include "common/mutant.h"
 #include "node/snapshot_pin.h"
 #include "node/transfer/piece_rows.h"
 #include "sm/state_hash.h"
@@ -11,7 +10,7 @@ namespace metasrv::node {
 
 PieceAssembler::Result PieceAssembler::Take(pb::SnapshotChunk chunk) {
   Result result;
-  result.damaged = !MutantOn(Mutant::kS02) && chunk.crc() != ChecksumOf(chunk);
+  result.damaged = chunk.crc() != ChecksumOf(chunk);
   if (!result.damaged && chunk.number() == place_.next() && chunk.begin() == part_.size()) {
     if (part_.empty()) {
       part_.swap(*chunk.mutable_rows());

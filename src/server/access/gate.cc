@@ -39,6 +39,7 @@ net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::st
 
 net::HttpReply ReplyOf(Verdict verdict, const std::string& user, const std::string& why_no_login) {
   if (verdict == Verdict::kReadOnly) return {403, ReadOnlyText(user)};
+  if (verdict == Verdict::kNeedsClientPort) return {403, kNeedsClientPortText};
   if (verdict == Verdict::kHead) return {.status = 405, .body = "HEAD gives no order", .header = "Allow: GET"};
   if (verdict == Verdict::kCrossSite) {
     return {403, "a browser may have sent this order for another site: use this node's page, curl or databend-metactl"};
@@ -168,6 +169,7 @@ bool Gate::Admit(const Rule& rule, net::ServerCall& call, std::size_t request_by
     const bool lacks_secret = is_raft && !evidence.proof.has_secret && !options_.accepted_secrets.empty();
     if (lacks_secret) observer_.SecretWaived(caller, SecretProblem(call));
     if (rule.is_audited) observer_.Audit(caller, rule.path);
+    admitted_user_ = evidence.proof.login == Role::kNone ? std::string() : std::move(evidence.user);
     return true;
   }
   const net::Status status = StatusOf(verdict, call, evidence.user, std::move(evidence.why_no_login));
@@ -176,11 +178,6 @@ bool Gate::Admit(const Rule& rule, net::ServerCall& call, std::size_t request_by
   observer_.CallRefused(request_bytes);
   call.End(status);
   return false;
-}
-
-std::string Gate::UserOf(const net::ServerCall& call) const {
-  Evidence evidence = OfPassword(call.head().Find(kAuthorizationHeader));
-  return evidence.proof.login == Role::kNone ? "" : std::move(evidence.user);
 }
 
 // --- HTTP

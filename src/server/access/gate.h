@@ -74,8 +74,8 @@ class Gate {
   [[nodiscard]] std::expected<std::string, net::Status> LogIn(std::string_view user, std::string_view password,
                                                               std::string_view address);
 
-  // The login that a call to the raft port has proved; empty: none. Requires: the method of `call` is running.
-  [[nodiscard]] std::string UserOf(const net::ServerCall& call) const;
+  // The login that the call whose method is running has proved; empty: none.
+  [[nodiscard]] const std::string& admitted_user() const { return admitted_user_; }
   // For what only a handler can recognise, such as a change of the membership.
   void Audit(const net::ServerCall& call, std::string_view user, std::string_view what) {
     observer_.Audit({user, call.peer()}, what);
@@ -108,6 +108,7 @@ class Gate {
   const Logins logins_;
   std::vector<Digest> secrets_;
   std::array<KnownToken, 256> known_tokens_;  // a direct-mapped cache
+  std::string admitted_user_;
   const io::Clock& clock_;
   GateObserver& observer_;
 };

@@ -46,6 +46,8 @@ constexpr std::array kRules{
     Admin("/v1/cluster/state", Action::kStatus),
     Admin("/v1/cluster/state_hash", Action::kStatus),
     Admin("/v1/cluster/overview", Action::kStatus),
+    Admin("/v1/cluster/top", Action::kStatus),
+    Admin("/v1/cluster/top/keys", Action::kKeyNames),
     Admin("/v1/features/list", Action::kStatus),
     Admin("/v1/metrics", Action::kStatus),
     Admin("/metrics", Action::kStatus),
@@ -61,7 +63,7 @@ constexpr std::array kRules{
 
 Verdict ByLogin(Action action, Role role) {
   if (role == Role::kNone) return Verdict::kNeedsLogin;
-  const bool only_reads = action == Action::kStatus || action == Action::kRead;
+  const bool only_reads = action == Action::kStatus || action == Action::kKeyNames || action == Action::kRead;
   return only_reads || role == Role::kReadWrite ? Verdict::kAllowed : Verdict::kReadOnly;
 }
 
@@ -80,6 +82,11 @@ Verdict OnRaftPort(const Setup& setup, const Rule& rule, const Proof& proof) {
 }
 
 Verdict OnAdminPort(const Setup& setup, const Rule& rule, const Proof& proof) {
+  // Only a caller that could read keys through the client port sees their names.
+  if (rule.action == Action::kKeyNames) {
+    if (!setup.admin_callers_reach_clients) return Verdict::kNeedsClientPort;
+    if (setup.has_logins) return ByLogin(rule.action, proof.login);
+  }
   const bool is_order = rule.action == Action::kOrder;
   if (is_order && proof.is_head) return Verdict::kHead;
   if (is_order && proof.is_cross_site) return Verdict::kCrossSite;

@@ -13,6 +13,7 @@ enum class Port : std::uint8_t { kClient, kRaft, kAdmin };
 enum class Action : std::uint8_t {
   kProbe,      // nothing that needs protection
   kStatus,     // facts about the cluster, but no keys
+  kKeyNames,   // names of keys, but no values
   kRead,       // keys and values
   kWrite,      // changes of keys, whose replies have values too
   kOrder,      // changes of leadership, membership or features
@@ -39,6 +40,8 @@ struct Setup {
   AdminLogin admin_login = AdminLogin::kNone;
   bool demands_secret = false;             // `raft_secret_strict`
   bool demands_node_certificates = false;  // the raft port speaks only mutual TLS
+  // Every caller that can connect to the admin port can connect to the client port, too.
+  bool admin_callers_reach_clients = false;
 };
 
 enum class Role : std::uint8_t { kNone, kReadOnly, kReadWrite };
@@ -57,10 +60,17 @@ enum class Verdict : std::uint8_t {
   kNeedsLogin,
   kNeedsSecret,
   kNeedsNodeCertificate,
-  kReadOnly,   // the login may not write or give orders
-  kHead,       // HEAD of an order
-  kCrossSite,  // an order that a browser may have sent on behalf of another site
+  kNeedsClientPort,  // the caller may be unable to connect to the client port
+  kReadOnly,         // the login may not write or give orders
+  kHead,             // HEAD of an order
+  kCrossSite,        // an order that a browser may have sent on behalf of another site
 };
+
+// Explains kNeedsClientPort.
+inline constexpr const char* kNeedsClientPortText =
+    "key names are hidden, because the admin port admits callers that the client port does not: listen on 127.0.0.1 or "
+    "on the host of `grpc_api_address`, and set `admin_tls_client_ca` to the file of `grpc_tls_client_ca` if that is "
+    "set";
 
 [[nodiscard]] std::span<const Rule> Rules();
 // Null when the table has no such row. Nothing without a row may be served.

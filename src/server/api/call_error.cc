@@ -1,7 +1,5 @@
 #include "server/api/call_error.h"
 
-#include "common/mutant.h"
-
 namespace metasrv::server {
 namespace {
 
@@ -40,7 +38,6 @@ net::Status ErrorOfWrite(const node::Outcome& result, Routing routing) {
     case pb::FORWARD_REFUSED:
       return {net::Code::kResourceExhausted, WithDetail("the write can not be replicated", detail)};
     default:
-      if (MutantOn(Mutant::kA05) && routing == Routing::kRedirect) return NoLeader(routing);
       return {net::Code::kUnavailable, WithDetail("unknown outcome: the write may or may not take effect", detail)};
   }
 }

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "common/mutant.h"
 #include "server/api/read_items.h"
 
 namespace metasrv::server {
@@ -18,11 +17,12 @@ GetManyCall::GetManyCall(const ApiContext& context, CallRef call, const CallMete
 void GetManyCall::OnMessage(std::string_view message) {
   meta::KvGetManyRequest request;
   if (auto parsed = Parse(message, request); !parsed) return EndWith(parsed.error());
-  if (MutantOn(Mutant::kA04)) view_.state = context_.node.LocalState();
+  context_.observer.KeysRead(meter_.id(), CallName::kMGet, {&request.key(), 1});
   // Also for a key that has to wait, since it prefetches the row.
   Batch batch;
   const bool is_read = KeyItems(view_, {request.key()}).TryFirst(context_.batch_bytes, batch);
-  if (is_read && !maker_ && waiting_.empty()) return SendBatch(context_, *call_, ItemKind::kMGet, std::move(batch));
+  if (is_read && !maker_ && waiting_.empty())
+    return SendBatch(context_, *call_, meter_.id(), ItemKind::kMGet, std::move(batch));
   waiting_bytes_ += request.key().size() + kWaitingKeyCharge;
   waiting_.push_back(std::move(*request.mutable_key()));
   MakeNext();
@@ -51,7 +51,7 @@ void GetManyCall::MakeNext() {
 void GetManyCall::Take(Batch batch, bool is_last) {
   is_making_ = false;
   if (is_last) maker_.reset();
-  SendBatch(context_, *call_, ItemKind::kMGet, std::move(batch));
+  SendBatch(context_, *call_, meter_.id(), ItemKind::kMGet, std::move(batch));
   MakeNext();
   call_->ResumeMessages();
 }

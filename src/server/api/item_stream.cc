@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "common/mutant.h"
 #include "net/messages.h"
 
 namespace metasrv::server {
@@ -25,9 +24,9 @@ void Batch::Add(const std::string& serialized) {
   ++count;
 }
 
-void SendBatch(const ApiContext& context, net::ServerCall& call, ItemKind kind, Batch batch) {
+void SendBatch(const ApiContext& context, net::ServerCall& call, CallId id, ItemKind kind, Batch batch) {
   if (kind != ItemKind::kNone) context.observer.ItemsSent(kind, batch.count);
-  context.observer.Sent(batch.bytes.size());
+  context.observer.Sent(id, batch.bytes.size());
   call.SendFramed(std::move(batch.bytes));
 }
 
@@ -44,7 +43,6 @@ void BatchMaker::Next(Done done) {
   aside_.Run(
       [work = work_, batch_bytes = batch_bytes_] {
         while (!work->is_last && work->batch.bytes.size() < batch_bytes) work->is_last = !work->make(work->batch);
-        if (Batch lost; MutantOn(Mutant::kA07) && !work->is_last) work->is_last = !work->make(lost);
       },
       [work = work_, done = std::move(done)]() mutable { done(std::exchange(work->batch, {}), work->is_last); });
 }
@@ -59,7 +57,7 @@ ItemStream::ItemStream(const ApiContext& context, CallRef call, const CallMeter&
 
 void ItemStream::Begin(Batch first) {
   call_->SendHead();
-  if (first.count > 0) SendBatch(context_, *call_, kind_, std::move(first));
+  if (first.count > 0) SendBatch(context_, *call_, meter_.id(), kind_, std::move(first));
   is_making_ = true;  // whoever finds room meanwhile need not ask
   call_->SetHandler(shared_from_this());
   is_making_ = false;
@@ -73,7 +71,7 @@ void ItemStream::MakeNext() {
 
 void ItemStream::Take(Batch batch, bool is_last) {
   is_making_ = false;
-  SendBatch(context_, *call_, kind_, std::move(batch));
+  SendBatch(context_, *call_, meter_.id(), kind_, std::move(batch));
   if (is_last) return call_->End();
   if (call_->has_room()) MakeNext();
 }

@@ -21,7 +21,7 @@ struct Batch {
   void Add(const std::string& serialized);
 };
 
-void SendBatch(const ApiContext& context, net::ServerCall& call, ItemKind kind, Batch batch);
+void SendBatch(const ApiContext& context, net::ServerCall& call, CallId id, ItemKind kind, Batch batch);
 
 // Makes the messages of a long answer off the loop, a batch at a time. Lives on the loop, but for what `make` does.
 class BatchMaker {

@@ -5,8 +5,6 @@
 #include <cstdint>
 #include <string_view>
 
-#include "sm/layout.h"
-
 namespace metasrv::server {
 namespace {
 
@@ -30,11 +28,9 @@ std::optional<std::string> LeaderHint(const node::Node& node) {
 }
 
 std::optional<std::string> LeaderHint(const node::Node& node, NodeId leader) {
-  const auto row = node.LocalState()->Get(sm::NodeRow(leader));
-  meta::Node record;
-  if (!row || !record.ParseFromString(*row)) return std::nullopt;
-  if (!IsUsableHint(record.grpc_api_advertise_address())) return std::nullopt;
-  return record.grpc_api_advertise_address();
+  const auto found = node.nodes().find(leader);
+  if (found == node.nodes().end() || !IsUsableHint(found->second.grpc_api_advertise_address())) return std::nullopt;
+  return found->second.grpc_api_advertise_address();
 }
 
 }  // namespace metasrv::server

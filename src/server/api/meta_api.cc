@@ -1,9 +1,12 @@
 #include "server/api/meta_api.h"
 
+#include "server/api/origin.h"
+
 namespace metasrv::server {
 
 void MetaApi::AddTo(net::Methods& methods) {
   methods.KeepHeader(kRequestIdHeader);
+  methods.KeepHeader(kQueryIdHeader);
   const auto one = [&](const char* name, Answer answer, bool streams_promptly = false) {
     methods.Add(
         std::string("/meta.MetaService/") + name,

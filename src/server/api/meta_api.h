@@ -55,7 +55,7 @@ class MetaApi {
   // meta_api_export.cc
   void Export(const CallRef& call, std::string_view bytes);
   void ExportV1(const CallRef& call, std::string_view bytes);
-  void StartExport(const CallRef& call, const CallMeter& meter, std::uint64_t chunk_lines);
+  void StartExport(const CallRef& call, const Reply& reply, std::uint64_t chunk_lines);
   void SnapshotKeysLayout(const CallRef& call, std::string_view bytes);
 
   // watch_call.cc
@@ -69,9 +69,9 @@ class MetaApi {
   void AdmitTransaction(const Reply& reply, net::ServerCall& call, std::string_view bytes,
                         const google::protobuf::Descriptor* type, Decoded<pb::Command> (*decode)(std::string_view),
                         Write write) const;
-  // Why a write is not taken on: the name that it carries, or its size.
-  [[nodiscard]] std::expected<void, net::Status> AdmitWrite(Decoded<std::string> request_id,
-                                                            pb::Command& command) const;
+  // Completes `command`. Errors: its request id is invalid, or it is too large.
+  [[nodiscard]] std::expected<void, net::Status> AdmitWrite(CallId id, Decoded<std::string> request_id,
+                                                            pb::Origin origin, pb::Command& command) const;
 
   const ApiContext& context_;
   const ClientLimits limits_;

@@ -5,7 +5,6 @@
 #include "server/api/handshake.h"
 #include "server/api/meta_api.h"
 #include "server/api/status_text.h"
-#include "sm/read.h"
 
 namespace metasrv::server {
 namespace {
@@ -14,7 +13,7 @@ namespace {
 class HandshakeCall final : public net::CallHandler {
  public:
   HandshakeCall(const ApiContext& context, CallRef call)
-      : context_(context), call_(std::move(call)), meter_(context, CallKind::kOther, 0) {}
+      : context_(context), call_(std::move(call)), meter_(context, *call_, CallName::kHandshake, 0) {}
 
  private:
   void OnMessage(std::string_view message) override {
@@ -40,18 +39,18 @@ class HandshakeCall final : public net::CallHandler {
 void MetaApi::Handshake(const CallRef& call) { call->SetHandler(std::make_shared<HandshakeCall>(context_, call)); }
 
 void MetaApi::MemberList(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kOther, bytes.size());
+  const Reply reply(context_, call, CallName::kOther, bytes.size());
   meta::MemberListRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   meta::MemberListReply members;
-  for (const auto& [id, record] : sm::ReadNodes(*context_.node.LocalState())) {
+  for (const auto& [id, record] : context_.node.nodes()) {
     members.add_data(record.grpc_api_advertise_address());
   }
   reply.Succeed(members);
 }
 
 void MetaApi::GetClusterStatus(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kOther, bytes.size());
+  const Reply reply(context_, call, CallName::kOther, bytes.size());
   meta::Empty request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   meta::ClusterStatus status = MakeClusterStatus(context_.node.status());
@@ -63,7 +62,7 @@ void MetaApi::GetClusterStatus(const CallRef& call, std::string_view bytes) {
 }
 
 void MetaApi::GetClientInfo(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kOther, bytes.size());
+  const Reply reply(context_, call, CallName::kOther, bytes.size());
   meta::Empty request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   meta::ClientInfo info;

@@ -1,6 +1,7 @@
 #include <memory>
 #include <utility>
 
+#include "backup/coverage.h"
 #include "backup/exporter.h"
 #include "server/api/item_stream.h"
 #include "server/api/keys_layout.h"
@@ -23,9 +24,11 @@ backup::Source ToSource(node::ExportSource source) {
 class Chunks {
  public:
   Chunks(node::ExportSource source, std::uint64_t chunk_lines)
-      : exporter_(std::make_unique<backup::Exporter>(ToSource(std::move(source)))), chunk_lines_(chunk_lines) {}
+      : source_(std::move(source)), chunk_lines_(chunk_lines) {}
 
   bool operator()(Batch& batch) {
+    // Not in the constructor, which runs on the loop: an Exporter reads from the disk when it is made.
+    if (!exporter_) exporter_ = std::make_unique<backup::Exporter>(ToSource(std::move(source_)));
     meta::ExportedChunk chunk;
     std::size_t bytes = 0;
     for (std::uint64_t i = 0; i < chunk_lines_ && bytes < kChunkBytesMax && exporter_->Next(&line_); ++i) {
@@ -38,10 +41,28 @@ class Chunks {
   }
 
  private:
+  node::ExportSource source_;  // until `exporter_` has it
   std::unique_ptr<backup::Exporter> exporter_;
   std::uint64_t chunk_lines_;
   std::string line_;
 };
+
+std::string_view CoverageOf(const node::Node& node, node::ReadStatus read) {
+  if (read == node::ReadStatus::kReady) return backup::kCoverageConfirmed;
+  const bool is_member = Contains(node.status().raft.membership.nodes, node.id());
+  return is_member ? backup::kCoverageUnconfirmed : backup::kCoverageNotAMember;
+}
+
+void SendExport(const ApiContext& context, const CallRef& call, const CallMeter& meter, std::uint64_t chunk_lines,
+                node::ReadStatus read) {
+  if (!call->listening()) return meter.EndStream(false);
+  const std::string_view coverage = CoverageOf(context.node, read);
+  context.observer.ExportBegan(*call, coverage == backup::kCoverageConfirmed);
+  call->AddHeader(backup::kCoverageHeader, std::string(coverage));
+  std::make_shared<ItemStream>(context, call, meter, ItemKind::kNone, context.exports,
+                               Chunks(context.node.Export(), chunk_lines))
+      ->Begin();
+}
 
 BatchMaker::Make MakeLayout(std::shared_ptr<const sm::Reader> state, std::optional<std::uint32_t> depth) {
   return [layout = std::make_unique<KeysLayout>(std::move(state), depth)](Batch& batch) {
@@ -54,27 +75,31 @@ BatchMaker::Make MakeLayout(std::shared_ptr<const sm::Reader> state, std::option
 }  // namespace
 
 void MetaApi::Export(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kOther, bytes.size());
+  const Reply reply(context_, call, CallName::kExport, bytes.size());
   meta::Empty request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
-  StartExport(call, reply.meter(), kDefaultChunkLines);
+  StartExport(call, reply, kDefaultChunkLines);
 }
 
 void MetaApi::ExportV1(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kOther, bytes.size());
+  const Reply reply(context_, call, CallName::kExport, bytes.size());
   meta::ExportRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
-  StartExport(call, reply.meter(), request.chunk_size() == 0 ? kDefaultChunkLines : request.chunk_size());
+  StartExport(call, reply, request.chunk_size() == 0 ? kDefaultChunkLines : request.chunk_size());
 }
 
-void MetaApi::StartExport(const CallRef& call, const CallMeter& meter, std::uint64_t chunk_lines) {
-  std::make_shared<ItemStream>(context_, call, meter, ItemKind::kNone, context_.exports,
-                               Chunks(context_.node.Export(), chunk_lines))
-      ->Begin();
+// After a confirmed read the state has every acknowledged write. A node whose read fails still exports what it has.
+void MetaApi::StartExport(const CallRef& call, const Reply& reply, std::uint64_t chunk_lines) {
+  context_.node.Read([&context = context_, call, reply, chunk_lines](const node::ReadResult& view) {
+    if (view.status == node::ReadStatus::kStopped) return reply.Fail(ErrorOfRead(view.status));
+    // In a turn of its own: a read ends in the middle of the node's work, when log and state need not agree.
+    context.lists.Run([] {}, [&context, call, meter = reply.meter(), chunk_lines,
+                              read = view.status] { SendExport(context, call, meter, chunk_lines, read); });
+  });
 }
 
 void MetaApi::SnapshotKeysLayout(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kOther, bytes.size());
+  const Reply reply(context_, call, CallName::kOther, bytes.size());
   meta::KeysLayoutRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   const auto depth = request.has_depth() ? std::optional(request.depth()) : std::nullopt;

@@ -22,7 +22,7 @@ void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter&
     const auto stream = std::make_shared<ItemStream>(context, call, meter, kind, context.lists, std::move(items));
     return stream->Begin(std::move(first));
   }
-  SendBatch(context, *call, kind, std::move(first));
+  SendBatch(context, *call, meter.id(), kind, std::move(first));
   const bool is_answered = call->listening();
   call->End();
   meter.EndStream(is_answered);
@@ -47,6 +47,15 @@ struct Answer {
   }
 };
 
+struct ReportKeys {
+  CallObserver& observer;
+  CallId id;
+
+  void operator()(const backup::GetKv& get) const { observer.KeysRead(id, CallName::kGet, {&get.key, 1}); }
+  void operator()(const backup::MGetKv& mget) const { observer.KeysRead(id, CallName::kMGet, mget.keys); }
+  void operator()(const backup::ListKv& list) const { observer.KeysRead(id, CallName::kList, {&list.prefix, 1}); }
+};
+
 }  // namespace
 
 void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter& meter, const node::ReadResult& view,
@@ -61,10 +70,11 @@ void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter&
 }
 
 void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kRead, bytes.size());
+  const Reply reply(context_, call, CallName::kGet, bytes.size());
   if (auto allowed = Admit(*call, bytes, read_request_); !allowed) return reply.Fail(allowed.error());
   const auto serve = [this, reply, call](Decoded<backup::ReadRequest> request) {
     if (!request) return reply.Fail(request.error());
+    std::visit(ReportKeys{context_.observer, reply.id()}, *request);
     context_.node.Read([this, reply, call, read = *std::move(request)](const node::ReadResult& view) mutable {
       if (view.status == node::ReadStatus::kReady) {
         return AnswerRead(context_, call, reply.meter(), view, std::move(read));
@@ -83,9 +93,10 @@ void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
 }
 
 void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kRead, bytes.size());
+  const Reply reply(context_, call, CallName::kList, bytes.size());
   meta::KvListRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
+  context_.observer.KeysRead(reply.id(), CallName::kList, {&request.prefix(), 1});
   context_.node.Read([this, reply, call, request = std::move(request)](const node::ReadResult& view) {
     if (view.status != node::ReadStatus::kReady) {
       context_.observer.ReadFailed();
@@ -102,7 +113,7 @@ void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
 }
 
 void MetaApi::KvGetMany(const CallRef& call) {
-  const Reply reply(context_, call, CallKind::kRead, 0);
+  const Reply reply(context_, call, CallName::kMGet, 0);
   context_.node.Read([this, reply, call](const node::ReadResult& view) {
     if (view.status != node::ReadStatus::kReady) {
       context_.observer.ReadFailed();

@@ -1,8 +1,8 @@
 #include "backup/reply_json.h"
 #include "backup/request_json.h"
-#include "common/mutant.h"
 #include "server/api/leader_hint.h"
 #include "server/api/meta_api.h"
+#include "server/api/origin.h"
 #include "sm/dedup.h"
 #include "sm/reply_room.h"
 #include "sm/txn_convert.h"
@@ -48,14 +48,16 @@ Decoded<pb::Command> DecodeKvTransaction(std::string_view bytes) {
 
 }  // namespace
 
-std::expected<void, net::Status> MetaApi::AdmitWrite(Decoded<std::string> request_id, pb::Command& command) const {
+std::expected<void, net::Status> MetaApi::AdmitWrite(CallId id, Decoded<std::string> request_id, pb::Origin origin,
+                                                     pb::Command& command) const {
   if (!request_id) return std::unexpected(request_id.error());
-  if (!MutantOn(Mutant::kA03)) command.set_request_id(*std::move(request_id));
+  command.set_request_id(*std::move(request_id));
+  *command.mutable_origin() = std::move(origin);
   // Not retryable: it would fail the same way for ever.
   if (auto reason = WhyTooLarge(command, limits_.requests)) {
     return std::unexpected(net::Status{net::Code::kInvalidArgument, *std::move(reason)});
   }
-  context_.observer.WriteBegan(command);
+  context_.observer.WriteBegan(id, command);
   return {};
 }
 
@@ -66,9 +68,11 @@ void MetaApi::AdmitTransaction(const Reply& reply, net::ServerCall& call, std::s
   const auto cost = Measure(bytes, type, limits_.requests);
   if (!cost) return reply.Fail(cost.error());
   if (auto reserved = Reserve(call, cost->bytes); !reserved) return reply.Fail(reserved.error());
-  auto then = [this, reply, id = RequestIdOf(call), write = std::move(write)](Decoded<pb::Command> command) mutable {
+  auto then = [this, reply, id = RequestIdOf(call), origin = OriginOf(context_.gate, call),
+               write = std::move(write)](Decoded<pb::Command> command) mutable {
     if (!command) return reply.Fail(command.error());
-    if (auto allowed = AdmitWrite(std::move(id), *command); !allowed) return reply.Fail(allowed.error());
+    if (auto allowed = AdmitWrite(reply.id(), std::move(id), std::move(origin), *command); !allowed)
+      return reply.Fail(allowed.error());
     write(reply, *std::move(command));
   };
   if (!cost->is_slow) return then(decode(bytes));
@@ -77,16 +81,18 @@ void MetaApi::AdmitTransaction(const Reply& reply, net::ServerCall& call, std::s
 }
 
 void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kWrite, bytes.size());
+  const Reply reply(context_, call, CallName::kUpsert, bytes.size());
   meta::RaftRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
-  auto write = [this, reply, id = RequestIdOf(*call)](Decoded<pb::UpsertKv> upsert) mutable {
+  auto write = [this, reply, id = RequestIdOf(*call),
+                origin = OriginOf(context_.gate, *call)](Decoded<pb::UpsertKv> upsert) mutable {
     if (!upsert) return reply.Fail(upsert.error());
     pb::Command command;
     *command.mutable_upsert_kv() = std::move(*upsert);
-    if (auto allowed = AdmitWrite(std::move(id), command); !allowed) return reply.Fail(allowed.error());
+    if (auto allowed = AdmitWrite(reply.id(), std::move(id), std::move(origin), command); !allowed)
+      return reply.Fail(allowed.error());
     context_.node.Write(std::move(command), [this, reply](node::Outcome result) {
-      context_.observer.WriteEnded(result);
+      context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
       if (!result.reply.applied().has_kv()) return reply.Fail(IdOfAnotherWrite());
       reply.SucceedWithJson(std::move(result.reply), limits_.requests.request_bytes_max,
@@ -101,7 +107,7 @@ void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
 void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
   const auto write = [this](const Reply& reply, pb::Command command) {
     context_.node.Write(std::move(command), [this, reply](node::Outcome result) {
-      context_.observer.WriteEnded(result);
+      context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
       if (!result.reply.applied().has_transaction()) return reply.Fail(IdOfAnotherWrite());
       if (sm::IsLeftOut(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
@@ -109,21 +115,21 @@ void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
                         result.forwarded_to ? LeaderHint(context_.node, *result.forwarded_to) : std::nullopt);
     });
   };
-  AdmitTransaction(Reply(context_, call, CallKind::kWrite, bytes.size()), *call, bytes, meta::TxnRequest::descriptor(),
-                   DecodeTransaction, write);
+  AdmitTransaction(Reply(context_, call, CallName::kTransaction, bytes.size()), *call, bytes,
+                   meta::TxnRequest::descriptor(), DecodeTransaction, write);
 }
 
 void MetaApi::KvTransaction(const CallRef& call, std::string_view bytes) {
   const auto write = [this](const Reply& reply, pb::Command command) {
     context_.node.WriteHere(std::move(command), [this, reply](node::Outcome result) {
-      context_.observer.WriteEnded(result);
+      context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kRedirect), LeaderHint(context_.node));
       if (!result.reply.applied().has_kv_transaction()) return reply.Fail(IdOfAnotherWrite());
       if (sm::IsLeftOut(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
       reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_kv_transaction()));
     });
   };
-  AdmitTransaction(Reply(context_, call, CallKind::kWrite, bytes.size()), *call, bytes,
+  AdmitTransaction(Reply(context_, call, CallName::kTransaction, bytes.size()), *call, bytes,
                    meta::KvTransactionRequest::descriptor(), DecodeKvTransaction, write);
 }
 

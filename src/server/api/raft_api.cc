@@ -9,6 +9,7 @@
 #include "backup/request_json.h"
 #include "server/api/cluster_change.h"
 #include "server/api/meta_api.h"
+#include "server/api/origin.h"
 #include "sm/read.h"
 #include "sm/reply_room.h"
 
@@ -169,16 +170,18 @@ void RaftApi::Admit(const Reply& reply, net::ServerCall& call, std::string_view 
 }
 
 void RaftApi::Forward(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kOther, bytes.size());
-  Admit(reply, *call, bytes, [this, reply, call, user = context_.gate.UserOf(*call)](backup::ForwardRequest request) {
-    if (const auto change = ClusterChangeIn(request)) context_.gate.Audit(*call, user, *change);
-    const auto hops = static_cast<std::uint32_t>(std::min<std::uint64_t>(request.hops, 1));
-    std::visit([&](auto& body) { Serve(reply, hops, std::move(body)); }, request.body);
-  });
+  const Reply reply(context_, call, CallName::kOther, bytes.size());
+  Admit(reply, *call, bytes,
+        [this, reply, call, origin = OriginOf(context_.gate, *call)](backup::ForwardRequest request) {
+          if (const auto change = ClusterChangeIn(request)) context_.gate.Audit(*call, origin.login(), *change);
+          if (auto* command = std::get_if<pb::Command>(&request.body)) *command->mutable_origin() = origin;
+          const auto hops = static_cast<std::uint32_t>(std::min<std::uint64_t>(request.hops, 1));
+          std::visit([&](auto& body) { Serve(reply, hops, std::move(body)); }, request.body);
+        });
 }
 
 void RaftApi::KvReadV1(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kOther, bytes.size());
+  const Reply reply(context_, call, CallName::kOther, bytes.size());
   Admit(reply, *call, bytes, [this, reply, call](backup::ForwardRequest request) {
     auto* read = std::get_if<backup::ReadRequest>(&request.body);
     if (read == nullptr) return reply.Fail({net::Code::kInvalidArgument, "the body is not a read"});
@@ -202,6 +205,7 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, backup::ReadRequ
       answer->set_error(backup::CanNotForwardJson({std::nullopt, ErrorOfRead(view.status).text}));
       return reply.Succeed(*answer);
     }
+    context_.observer.ReadServed(reply.call(), view);
     // A list may take a while: not on the loop.
     context_.lists.Run(
         [answer, view, read = std::move(read)] {

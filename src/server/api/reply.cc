@@ -70,7 +70,7 @@ void Reply::SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_m
 }
 
 void Reply::EndWell(std::size_t sent_bytes) const {
-  context_->observer.Sent(sent_bytes);
+  context_->observer.Sent(id(), sent_bytes);
   call_->End();
   meter_.End(true);
 }

@@ -34,20 +34,24 @@ void SendMessage(net::ServerCall& call, const google::protobuf::MessageLite& mes
 // Measures one call for the observer.
 class CallMeter {
  public:
-  CallMeter(const ApiContext& context, CallKind kind, std::size_t request_bytes)
-      : context_(&context), kind_(kind), start_(context.clock.Now()) {
-    context.observer.CallStarted(request_bytes);
-  }
+  // Requires: the method of `call` is running.
+  CallMeter(const ApiContext& context, const net::ServerCall& call, CallName name, std::size_t request_bytes)
+      : context_(&context),
+        id_(context.observer.CallStarted({name, call, context.gate.admitted_user(), request_bytes})),
+        start_(context.clock.Now()) {}
+
+  [[nodiscard]] CallId id() const { return id_; }
   void End(bool ok) const { Tell(ok, false); }
   void EndStream(bool ok) const { Tell(ok, true); }
 
  private:
   void Tell(bool ok, bool is_stream) const {
-    context_->observer.CallEnded({kind_, ok, is_stream, context_->clock.Now() - start_});
+    const Instant now = context_->clock.Now();
+    context_->observer.CallEnded({KindOf(id_.name), ok, is_stream, now - start_, now, id_});
   }
 
   const ApiContext* context_;
-  CallKind kind_;
+  CallId id_;
   Instant start_;
 };
 
@@ -55,8 +59,8 @@ class CallMeter {
 // be used, once.
 class Reply {
  public:
-  Reply(const ApiContext& context, CallRef call, CallKind kind, std::size_t request_bytes)
-      : context_(&context), call_(std::move(call)), meter_(context, kind, request_bytes) {}
+  Reply(const ApiContext& context, CallRef call, CallName name, std::size_t request_bytes)
+      : context_(&context), call_(std::move(call)), meter_(context, *call_, name, request_bytes) {}
 
   // A hint goes into the head (rule R3).
   void Succeed(const google::protobuf::MessageLite& message, std::optional<std::string> leader_hint = {}) const;
@@ -73,6 +77,8 @@ class Reply {
   void Fail(const net::Status& error, std::optional<std::string> leader_hint = {}) const;
   // For an answer that is more than one message: it ends the measuring instead.
   [[nodiscard]] const CallMeter& meter() const { return meter_; }
+  [[nodiscard]] CallId id() const { return meter_.id(); }
+  [[nodiscard]] const net::ServerCall& call() const { return *call_; }
 
  private:
   static constexpr std::size_t kLargeAnswerBytes = std::size_t{1} << 20U;

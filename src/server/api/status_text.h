@@ -19,7 +19,7 @@ namespace metasrv::server {
 // Answer of GetClusterStatus (grpc-api.md §8.1).
 [[nodiscard]] meta::ClusterStatus MakeClusterStatus(const node::NodeStatus& status);
 
-// Bodies of the admin API, compact, members in the published order (operations.md §3.3).
+// Bodies of the admin API, compact, members in the published order (administration.md §3.3).
 [[nodiscard]] std::string StatusJson(const node::NodeStatus& status);
 // `{"last_applied":..,"last_seq":..,"state_hash":"<16 hexadecimal digits>"}`: the hash of the state of that entry, in
 // the form of `databend-metactl verify`.

@@ -4,7 +4,6 @@
 #include <limits>
 #include <utility>
 
-#include "common/mutant.h"
 #include "server/api/meta_api.h"
 
 namespace metasrv::server {
@@ -50,12 +49,11 @@ bool WatchCall::Push(const node::SharedWatchMessage& message) {
 
 void WatchCall::End(node::WatchEnd reason) {
   queue_.End(reason);
-  if (MutantOn(Mutant::kW05) && records_) return;
   call_->End(ErrorOfWatchEnd(reason));
 }
 
 void WatchCall::SendMore() {
-  if (records_ && !MutantOn(Mutant::kA01)) {
+  if (records_) {
     if (!call_->has_room() || std::exchange(is_making_, true)) return;
     return records_->Next(
         [self = shared_from_this()](Batch batch, bool is_last) { self->TakeRecords(std::move(batch), is_last); });
@@ -65,21 +63,20 @@ void WatchCall::SendMore() {
     if (message == nullptr) return;
     Send(message);
   }
-  if (MutantOn(Mutant::kA02)) static_cast<void>(queue_.Pop());
 }
 
 bool WatchCall::CanSend() const { return call_->listening() && call_->has_room(); }
 
 void WatchCall::Send(const node::SharedWatchMessage& message) {
   context_.observer.ItemsSent(ItemKind::kWatchChange, 1);
-  context_.observer.Sent(message->bytes().size());
+  context_.observer.Sent({CallName::kWatch}, message->bytes().size());
   call_->SendShared({message, &message->bytes()});
 }
 
 void WatchCall::TakeRecords(Batch batch, bool is_last) {
   is_making_ = false;
   context_.observer.ItemsSent(ItemKind::kWatchInitial, batch.count - (is_last ? 1 : 0));
-  context_.observer.Sent(batch.bytes.size());
+  context_.observer.Sent({CallName::kWatch}, batch.bytes.size());
   call_->SendFramed(std::move(batch.bytes));
   if (is_last) {
     records_.reset();
@@ -95,9 +92,10 @@ void WatchCall::OnOver(bool /*was_answered*/) {
 }
 
 void MetaApi::Watch(const CallRef& call, std::string_view bytes) {
-  const Reply reply(context_, call, CallKind::kOther, bytes.size());
+  const Reply reply(context_, call, CallName::kWatch, bytes.size());
   meta::WatchRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
+  context_.observer.KeysRead(reply.id(), CallName::kWatch, {&request.key(), 1});
   const node::WatchSpec spec = node::ToWatchSpec(request);
   if (spec.range.empty()) return reply.Fail({net::Code::kInvalidArgument, "empty range"});
   std::size_t& open = watches_[call->peer()];

@@ -23,6 +23,14 @@ client::MemoryLimit BudgetOf(const Config& config, const client::SystemMemory& s
   return {share, "the default share of " + std::to_string(system.ram_bytes / kMiB) + " MiB of RAM"};
 }
 
+// A log object is in memory four times: as entries, encoded, compressed and encrypted. A full backup holds one part of
+// a multipart upload (8 MiB) and two copies of a step, which is no larger than a log object. Each has a compressor.
+void PlanArchive(MemoryPlan& plan) {
+  plan.archive_object = std::clamp(plan.budget / 512, 64 * kKiB, 8 * kMiB);
+  plan.archive = 4 * plan.archive_object + 2 * std::min(plan.archive_object, kMiB) + 10 * kMiB;
+  plan.block_cache -= std::min(plan.archive, plan.block_cache / 8 * 7);
+}
+
 }  // namespace
 
 MemoryPlan DivideMemory(std::uint64_t budget) {
@@ -53,6 +61,10 @@ MemoryPlan PlanMemory(const Config& config, const client::SystemMemory& system) 
   client::MemoryLimit budget = BudgetOf(config, system);
   MemoryPlan plan = DivideMemory(budget.bytes);
   plan.source = std::move(budget.source);
+  if (!config.memory_budget && !system.error.empty()) {
+    plan.source += " (" + system.error + "; set `memory_budget` if a cgroup limits this process)";
+  }
+  if (config.backup.is_on()) PlanArchive(plan);
   const auto is_set = [&config](const char* key) { return config.sources.contains(key); };
   if (is_set("raft_config.snapshot_db_block_cache_size")) plan.block_cache = config.raft.snapshot_db_block_cache_size;
   if (is_set("raft_config.log_cache_capacity")) plan.log_cache = config.raft.log_cache_capacity;
@@ -65,7 +77,8 @@ std::string ToString(const MemoryPlan& plan) {
   return "Memory budget: " + mib(plan.budget) + ", from " + plan.source + "; block cache " + mib(plan.block_cache) +
          ", log cache " + mib(plan.log_cache) + ", watches " + mib(plan.watches) + ", pending writes " +
          mib(plan.pending_writes) + ", unread answers " + mib(plan.answers) + ", " + std::to_string(plan.calls) +
-         " calls, " + std::to_string(plan.connections) + " connections";
+         " calls, " + std::to_string(plan.connections) + " connections" +
+         (plan.archive > 0 ? ", archive " + mib(plan.archive) : "");
 }
 
 RequestLimits RequestLimitsOf(const Config& config, const MemoryPlan& plan) {

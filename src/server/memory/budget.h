@@ -19,6 +19,9 @@ struct MemoryPlan {
   std::uint64_t watches = 0;
   std::uint64_t pending_writes = 0;
   std::uint64_t peer_queue = 0;  // for each peer
+  // 0 while the archive is off:
+  std::uint64_t archive = 0;         // all its buffers
+  std::uint64_t archive_object = 0;  // the entries of one log object
   // For each gRPC port:
   std::uint64_t intake = 0;   // requests that are arriving
   std::uint64_t decoded = 0;  // large requests that are being served
@@ -33,7 +36,7 @@ struct MemoryPlan {
 [[nodiscard]] MemoryPlan DivideMemory(std::uint64_t budget);
 
 // The budget is `memory_budget`, or else the smaller of the system's limit and a quarter of the RAM. Keys that the
-// operator has set replace their shares.
+// operator has set replace their shares. The archive takes its share from the block cache.
 [[nodiscard]] MemoryPlan PlanMemory(const Config& config, const client::SystemMemory& system);
 
 // One line for the log.

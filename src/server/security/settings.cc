@@ -27,6 +27,18 @@ access::AdminLogin AdminLoginOf(const Config& config, bool checks_passwords) {
   return for_orders ? access::AdminLogin::kOrders : access::AdminLogin::kNone;
 }
 
+// False in case of doubt. Firewalls are unknown here.
+bool AdminCallersReachClients(const Config& config) {
+  const auto admin = SplitHostPort(config.admin_api_address);
+  const auto client = SplitHostPort(config.grpc_api_address);
+  if (!admin || !client) return false;
+  const bool listens_on_all = client->host == "[::]" || (client->host == "0.0.0.0" && !admin->host.starts_with('['));
+  if (!IsLoopback(admin->host) && !listens_on_all && admin->host != client->host) return false;
+  const TlsFiles admin_tls = AdminTlsFiles(config);
+  const TlsFiles client_tls = ClientTlsFiles(config);
+  return !client_tls.enabled() || client_tls.ca.empty() || (admin_tls.enabled() && admin_tls.ca == client_tls.ca);
+}
+
 access::Setup SetupOf(const Config& config) {
   const std::vector<access::Login> logins = LoginsOf(config);
   const auto is_lenient = [](const access::Login& login) {
@@ -37,7 +49,8 @@ access::Setup SetupOf(const Config& config) {
           .checks_passwords = checks_passwords,
           .admin_login = AdminLoginOf(config, checks_passwords),
           .demands_secret = config.raft.raft_secret_strict.value_or(false),
-          .demands_node_certificates = DemandsNodeCertificates(config.raft)};
+          .demands_node_certificates = DemandsNodeCertificates(config.raft),
+          .admin_callers_reach_clients = AdminCallersReachClients(config)};
 }
 
 }  // namespace

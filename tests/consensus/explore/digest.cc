@@ -180,8 +180,8 @@ void StateDigest::Add(const Tracker::Farewell& farewell) {
 }
 
 void StateDigest::Add(const Votes& votes) {
-  const auto& [answers, grant_count] = votes;
-  Each(answers, grant_count);
+  const auto& [answers] = votes;
+  Each(answers);
 }
 
 void StateDigest::Add(const ReadQueue& reads) {

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "io/real/worker.h"
+#include "io/worker.h"
 
 namespace metasrv::io {
 
@@ -14,16 +14,15 @@ class Cleanup {
   explicit Cleanup(const std::shared_ptr<Worker>& worker) : worker_(worker) {}
 
   // Requires: `job` does not use a Cleanup itself.
-  void Run(Worker::Job job) const {
+  void Run(Task job) const {
     if (const auto worker = worker_.lock()) return worker->Add(std::move(job));
     job();
   }
 
-  // Like std::make_shared, but the cleanup thread destroys the object.
-  template <class T, class... Arguments>
-  [[nodiscard]] std::shared_ptr<T> MakeShared(Arguments&&... arguments) const {
-    return {new T(std::forward<Arguments>(arguments)...),
-            [cleanup = *this](T* object) { cleanup.Run([object] { delete object; }); }};
+  // Shares `object`, which the cleanup thread destroys.
+  template <class T>
+  [[nodiscard]] std::shared_ptr<T> Share(std::unique_ptr<T> object) const {
+    return {object.release(), [cleanup = *this](T* last) { cleanup.Run([owned = std::unique_ptr<T>(last)] {}); }};
   }
 
  private:

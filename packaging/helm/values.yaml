@@ -1,0 +1,98 @@
+# 1, 3 or 5. Change it with `helm upgrade`, never with `kubectl scale`.
+replicaCount: 3
+
+# Required: no public registry has the image.
+image:
+  repository: ""
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# True only for the upgrade that replaces upstream's chart: readiness then does not wait for a quorum.
+takeover: false
+# False if the release came from upstream's chart and its Service has a cluster IP, which Kubernetes cannot remove.
+headless: true
+
+persistence:
+  size: 10Gi
+  storageClass: ""
+
+# The memory limit is the node's memory budget. Give it at least 512Mi.
+resources:
+  requests: {cpu: 500m, memory: 2Gi}
+  limits: {memory: 2Gi}
+
+auth:
+  # Turns on logins and the raft secret. The Secret has the key `raft-secret`, and each user's password under the user's name.
+  secretName: ""
+  # The chart's scripts log in as the first user, which must not be `readOnly`.
+  users:
+    - {name: root, readOnly: false}
+  # False still admits callers without credentials, while you close a running cluster.
+  strict: true
+
+tls:
+  # Turns on mutual TLS between nodes. The Secret has `tls.crt`, `tls.key` and `ca.crt`; the certificate is for server and client use.
+  secretName: ""
+  # A DNS name in the certificate.
+  domain: databend-meta
+  # False lets nodes speak plain text too, while you close a running cluster.
+  strict: true
+  # The client port and the admin port also use the certificate.
+  clients: true
+
+backup:
+  # Turns on continuous backup: s3://BUCKET/PREFIX, or file:///archive/DIRECTORY with `claimName`.
+  url: ""
+  # Empty values leave the node's defaults.
+  retention: ""
+  fullInterval: ""
+  uploadInterval: ""
+  logKeep: ""
+  # A Secret whose key `key` encrypts the archive.
+  keySecretName: ""
+  # A Secret whose key `credentials` is an AWS credentials file.
+  credentialsSecretName: ""
+  # A ReadWriteMany claim, which every pod mounts at /archive.
+  claimName: ""
+
+monitoring:
+  # A PodMonitor and a PrometheusRule; they need the Prometheus Operator.
+  enabled: false
+  # A ConfigMap for Grafana's dashboard sidecar.
+  dashboard: false
+  # The labels by which your Prometheus selects monitors and rules.
+  labels: {}
+
+logLevel: Warn,databend_=Info,openraft=Info
+# Further variables of the container, such as KVSRV_HEARTBEAT_INTERVAL.
+env: []
+
+clusterDomain: cluster.local
+# "[::]" for IPv6.
+listenHost: 0.0.0.0
+# The pause of a rolling update after each pod. DNS caches must learn the pod's new address before the next pod stops.
+minReadySeconds: 30
+
+nameOverride: ""
+fullnameOverride: ""
+serviceAccountName: default
+podAnnotations: {}
+podLabels: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  readOnlyRootFilesystem: true
+  allowPrivilegeEscalation: false
+  capabilities: {drop: [ALL]}
+# Empty: the pods prefer different machines.
+affinity: {}
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+priorityClassName: ""

@@ -1,0 +1,227 @@
+#include "sim/archive/archive_check.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "archive/full_upload.h"
+#include "archive/replay.h"
+#include "common/check.h"
+#include "io/sim/sim_clock.h"
+#include "sim/checkers/histories.h"
+#include "sim/cluster/restore.h"
+#include "sm/mem_store.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kArchivePoint("archive.point");
+constexpr std::size_t kRestoresMax = 3;
+// More than the log of any run.
+constexpr std::uint64_t kAmpleKeepBytes = std::uint64_t{1} << 30U;
+
+std::vector<const archive::Interval*> IntervalsOf(const archive::Catalog& catalog) {
+  std::vector<const archive::Interval*> intervals;
+  for (const archive::History& history : catalog.histories) {
+    for (const archive::Interval& interval : history.intervals) intervals.push_back(&interval);
+  }
+  return intervals;
+}
+
+std::string Describe(const archive::Interval& interval) {
+  return "history " + ShortName(interval.history()) + ", entries " + std::to_string(interval.from().index.value()) +
+         " to " + std::to_string(interval.to.index.value());
+}
+
+std::vector<std::string> LinesOf(const sm::MemStore& state) {
+  backup::Exporter exporter(archive::BackupOfState(state.NewSnapshot()));
+  std::vector<std::string> lines;
+  for (std::string line; exporter.Next(&line);) lines.push_back(line);
+  return lines;
+}
+
+// The last entry of the interval that `target` includes, by the oracle's own times.
+LogIndex ExpectedIndex(const History& history, const archive::Interval& interval, const archive::Target& target) {
+  if (!target.time) return target.index.value_or(interval.to.index);
+  LogIndex index = interval.from().index;
+  while (index < interval.to.index && history.At(index.Next()).log_time <= target.time->value()) index = index.Next();
+  return index;
+}
+
+}  // namespace
+
+ArchiveCheck::ArchiveCheck(io::World& world, const RunOptions& options, io::SimBucket& bucket,
+                           const std::vector<archive::Key>& keys, Histories& histories, Verdict& verdict,
+                           Probes& probes)
+    : world_(world),
+      options_(options),
+      keys_(keys),
+      histories_(histories),
+      verdict_(verdict),
+      probes_(probes),
+      store_(bucket.Connect()) {
+  bucket.SetObserver({[this](const std::string& name, std::string_view bytes) { OnPut(name, bytes); },
+                      [this](const std::string& name) { OnDelete(name); }});
+}
+
+archive::Bucket ArchiveCheck::BucketOf(const archive::HistoryId& history) const {
+  const auto key = std::ranges::find_if(keys_, [&](const archive::Key& one) { return one.id() == history.key_id; });
+  return {*store_, key == keys_.end() ? std::nullopt : std::optional(*key)};
+}
+
+// --- Uploads
+
+void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
+  CheckDeletions();
+  CHECK(names_store_->Put(name, "").has_value());
+  const auto [known, is_new] = content_hashes_.emplace(name, Hash64(bytes));
+  if (!is_new) {
+    if (known->second != Hash64(bytes)) verdict_.Broken(kArchivedIsCommitted, name + " was replaced");
+    return;
+  }
+  world_.Note("the bucket gets " + name);
+  const auto history = archive::ParseHistory(name);
+  if (!history || histories_.Find(history->cluster) == nullptr) {
+    return verdict_.Broken(kArchivedIsCommitted, name + " belongs to no cluster");
+  }
+  CheckReason(*history);
+  if (const auto log = archive::ParseLogName(name)) CheckLogObject(*log);
+  if (const auto full = archive::ParseFullName(name)) {
+    probes_.Hit(Probe::k_archive_full);
+    full_ends_[*history] = std::max(full_ends_[*history], full->at.index.Next());
+  }
+}
+
+void ArchiveCheck::CheckLogObject(const archive::LogObject& log) {
+  probes_.Hit(Probe::k_archive_log_object);
+  const Judges& judges = histories_.Find(log.history.cluster)->judges;
+  const auto content = archive::ReadLog(BucketOf(log.history), log);
+  if (!content) return verdict_.Broken(kArchivedIsCommitted, content.error().detail);
+  for (const auto& [entry, time] : content->entries) {
+    const LogIndex index = entry.id.index;
+    if (index >= std::min(judges.committed_end(), judges.history().end()) ||
+        judges.history().At(index).id != entry.id) {
+      return verdict_.Broken(kArchivedIsCommitted, ToString(entry.id) + " in " + NameOf(log));
+    }
+  }
+  const auto [end, is_first] = log_ends_.emplace(log.history, log.first);
+  // A late object can land before or after its successor's, but a leader goes on only from one that has landed.
+  if (log.first > end->second && log.first > full_ends_[log.history]) {
+    verdict_.Broken(kNoNeedlessGap, "entries are missing before " + NameOf(log));
+  }
+  if (!is_first && log.first < end->second) probes_.Hit(Probe::k_archive_overlap);
+  end->second = std::max(end->second, log.last.index.Next());
+}
+
+// No fault rolls all disks back, so no cluster ever diverges from its archive.
+void ArchiveCheck::CheckReason(const archive::HistoryId& history) {
+  if (history.reason == archive::Reason::kRekey) probes_.Hit(Probe::k_archive_rekey);
+  if (history.reason == archive::Reason::kGap) probes_.Hit(Probe::k_archive_gap);
+  // A leader reports its full disk only after it has tried to transfer the leadership.
+  const bool was_disk_full =
+      probes_[Probe::k_space_low] > 0 || probes_[Probe::k_space_critical] > 0 || probes_[Probe::k_space_hand_over] > 0;
+  const bool may_lack_entries =
+      options_.archive_keep_bytes < kAmpleKeepBytes || probes_[Probe::k_snapshot_installed] > 0 || was_disk_full;
+  if (history.reason == archive::Reason::kDiverged || (history.reason == archive::Reason::kGap && !may_lack_entries)) {
+    verdict_.Broken(kNoNeedlessGap, "a leader has begun " + PrefixOf(history));
+  }
+}
+
+// --- Deletions
+
+void ArchiveCheck::OnDelete(const std::string& name) {
+  probes_.Hit(Probe::k_archive_expired);
+  world_.Note("the bucket loses " + name);
+  if (deleted_.empty()) world_.After(Duration(), [this] { CheckDeletions(); });
+  deleted_.push_back(name);
+}
+
+void ArchiveCheck::CheckDeletions() {
+  if (deleted_.empty()) return;
+  const archive::Catalog before = archive::ReadCatalog(*names_store_).value();
+  for (const std::string& name : std::exchange(deleted_, {})) CHECK(names_store_->Delete(name).has_value());
+  const archive::Catalog after = archive::ReadCatalog(*names_store_).value();
+  const auto true_now =
+      io::SimClock::kWallEpochMillis + static_cast<std::uint64_t>((world_.now() - Instant()).millis());
+  const WallMillis cutoff(true_now - options_.archive_retention_ms);
+  const auto intervals = IntervalsOf(before);
+  for (auto at = intervals.begin(); at != intervals.end(); ++at) {
+    const archive::Interval& was = **at;
+    const bool is_newest = at + 1 == intervals.end() || at[1]->history().cluster != was.history().cluster;
+    const auto keeps = [&](const archive::Interval* is) {
+      return is->history() == was.history() && is->to.index >= was.to.index &&
+             is->from().time <= std::max(was.from().time, cutoff);
+    };
+    if ((is_newest || was.to.time >= cutoff) && std::ranges::none_of(IntervalsOf(after), keeps)) {
+      verdict_.Broken(kRetentionKeeps, Describe(was) + ", with the cutoff at " + std::to_string(cutoff.value()));
+    }
+  }
+}
+
+// --- Restores
+
+LogIndex ArchiveCheck::LastWrite(ClusterId cluster) const {
+  const Branch* branch = histories_.Find(cluster);
+  if (branch == nullptr) return {};
+  const History& history = branch->judges.history();
+  for (LogIndex end = history.end(); end > history.begin(); end = end.Prev()) {
+    if (history.At(end.Prev()).reply.ByteSizeLong() > 0) return end.Prev();
+  }
+  return {};
+}
+
+std::string ArchiveCheck::WhatIsMissing(ClusterId cluster) {
+  if (histories_.Find(cluster) == nullptr) return "the leader has no cluster id";
+  const archive::Catalog catalog = archive::ReadCatalog(*store_).value();
+  const archive::Interval* newest = nullptr;
+  for (const archive::Interval* interval : IntervalsOf(catalog)) {
+    if (interval->history().cluster == cluster) newest = interval;
+  }
+  if (newest == nullptr) return "the cluster has no full backup";
+  const LogIndex last = LastWrite(cluster);
+  return last > newest->to.index ? "entry " + std::to_string(last.value()) + " is not in " + Describe(*newest) : "";
+}
+
+void ArchiveCheck::RestoreDrawnPoints() {
+  const archive::Catalog catalog = archive::ReadCatalog(*store_).value();
+  auto intervals = IntervalsOf(catalog);
+  if (intervals.empty()) return;
+  Restore(*intervals.back(), {});
+  for (std::size_t i = 0; i < kRestoresMax && !verdict_.failed(); ++i) {
+    const archive::Interval& interval = *intervals[world_.draws().Between(kArchivePoint, 0, 0, intervals.size() - 1)];
+    Restore(interval, DrawTarget(interval));
+  }
+}
+
+archive::Target ArchiveCheck::DrawTarget(const archive::Interval& interval) {
+  const auto between = [this](std::uint64_t low, std::uint64_t high) {
+    return world_.draws().Between(kArchivePoint, 0, low, high);
+  };
+  const LogIndex index(between(interval.from().index.value(), interval.to.index.value()));
+  if (between(0, 2) == 0) return {.index = index};
+  // At an entry's millisecond or next to it, where an off-by-one shows.
+  const History& history = histories_.Find(interval.history().cluster)->judges.history();
+  const WallMillis time(history.At(index).log_time + between(0, 2) - 1);
+  return {.time = std::clamp(time, interval.from().time, interval.to.time)};
+}
+
+void ArchiveCheck::Restore(const archive::Interval& interval, const archive::Target& target) {
+  Judges& judges = histories_.Find(interval.history().cluster)->judges;
+  const auto bases = archive::BasesFor(interval, target);
+  const archive::FullBackup& base = bases[world_.draws().Between(kArchivePoint, 0, 0, bases.size() - 1)];
+  const auto broken = [&](const std::string& what) { verdict_.Broken(kArchiveRestores, NameOf(base) + ": " + what); };
+  sm::MemStore store;
+  archive::ScratchState state(store, [](const auto& is_done) { CHECK(is_done()); });
+  const auto replayed = archive::Replay(BucketOf(base.history), archive::PlanFrom(interval, base, target), state);
+  if (!replayed) return broken(replayed.error().detail);
+  // A leader with a rotten state records its wrong hash. The replay is right all the same, as the records show.
+  if (!replayed->mismatches.empty() && !judges.EverRotten()) return broken("hash of " + replayed->mismatches.front());
+  const LogIndex expected = ExpectedIndex(judges.history(), interval, target);
+  if (replayed->index != expected) {
+    return broken("ends at " + std::to_string(replayed->index.value()) + ", not " + std::to_string(expected.value()));
+  }
+  if (replayed->seq > interval.to.seq) return broken("has used a seq that the names do not show");
+  JudgeBackup(LinesOf(store), judges.history(), verdict_);
+  probes_.Hit(target.time ? Probe::k_archive_restored_to_time : Probe::k_archive_restored);
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,79 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "archive/bucket.h"
+#include "archive/catalog.h"
+#include "io/sim/bucket/sim_bucket.h"
+#include "sim/checkers/verdict.h"
+#include "sim/world/options.h"
+#include "sim/world/probes.h"
+
+namespace metasrv::sim {
+
+class Histories;
+
+inline constexpr Property kArchivedIsCommitted = {
+    "only committed entries are archived",
+    "Every entry in the bucket is the committed entry of its cluster at that index, and no name gets two contents.",
+    "docs/decisions/0043"};
+inline constexpr Property kArchiveRestores = {
+    "the archive restores the history",
+    "A restore to any time or index that the catalog offers gives the records that the cluster had there.",
+    "docs/decisions/0043"};
+inline constexpr Property kRetentionKeeps = {
+    "retention keeps its promise",
+    "Deletions leave every time within the retention period, and the newest chain, restorable.", "docs/decisions/0043"};
+inline constexpr Property kNoNeedlessGap = {
+    "the archive has no needless gap", "A history ends only when a limit, a full disk or a snapshot has cost entries.",
+    "docs/decisions/0043"};
+inline constexpr Property kArchiveCatchesUp = {
+    "the archive catches up", "With a leader and a healthy bucket the last command becomes restorable.",
+    "docs/decisions/0043"};
+
+// Checks every change of the bucket as it happens, and restores from it on request.
+class ArchiveCheck {
+ public:
+  // Everything borrowed outlives this.
+  ArchiveCheck(io::World& world, const RunOptions& options, io::SimBucket& bucket,
+               const std::vector<archive::Key>& keys, Histories& histories, Verdict& verdict, Probes& probes);
+  ArchiveCheck(const ArchiveCheck&) = delete;
+  ArchiveCheck& operator=(const ArchiveCheck&) = delete;
+
+  // Restores a drawn point of some intervals, and the end of the last one.
+  void RestoreDrawnPoints();
+  // Why the last command of `cluster` cannot be restored; empty if it can.
+  [[nodiscard]] std::string WhatIsMissing(ClusterId cluster);
+  // The index of that command; 0 if there is none.
+  [[nodiscard]] LogIndex LastWrite(ClusterId cluster) const;
+
+ private:
+  void OnPut(const std::string& name, std::string_view bytes);
+  void CheckLogObject(const archive::LogObject& log);
+  void CheckReason(const archive::HistoryId& history);
+  void OnDelete(const std::string& name);
+  void CheckDeletions();
+  [[nodiscard]] archive::Target DrawTarget(const archive::Interval& interval);
+  void Restore(const archive::Interval& interval, const archive::Target& target);
+  [[nodiscard]] archive::Bucket BucketOf(const archive::HistoryId& history) const;
+
+  io::World& world_;
+  const RunOptions& options_;
+  const std::vector<archive::Key>& keys_;
+  Histories& histories_;
+  Verdict& verdict_;
+  Probes& probes_;
+  const std::unique_ptr<io::ObjectStore> store_;
+  std::map<std::string, std::uint64_t> content_hashes_;  // of all objects that ever existed
+  std::map<archive::HistoryId, LogIndex> log_ends_;      // of the histories that ever had a log object
+  std::map<archive::HistoryId, LogIndex> full_ends_;
+  // The names in the bucket, but for the deletions that are not checked yet.
+  io::SimBucket names_;
+  const std::unique_ptr<io::ObjectStore> names_store_ = names_.Connect();
+  std::vector<std::string> deleted_;
+};
+
+}  // namespace metasrv::sim

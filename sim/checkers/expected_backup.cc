@@ -1,0 +1,157 @@
+#include "sim/checkers/expected_backup.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "backup/parse.h"
+#include "sim/checkers/expected_json.h"
+#include "sm/layout.h"
+#include "sm/read.h"
+#include "sm/row_codec.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr std::size_t kScalarLines = 5;
+
+// --- What a backup does not tell of a command (export-format.md §7, §8)
+
+void Normalize(google::protobuf::RepeatedPtrField<meta::TxnOp>& operations) {
+  for (meta::TxnOp& operation : operations) {
+    if (operation.has_put()) operation.mutable_put()->clear_prev_value();
+    if (operation.has_delete_()) operation.mutable_delete_()->clear_prev_value();
+  }
+}
+
+void Normalize(pb::Predicate& predicate) {
+  if (!predicate.has_leaf()) {
+    pb::PredicateList& list = predicate.has_any() ? *predicate.mutable_any() : *predicate.mutable_all();
+    for (pb::Predicate& child : *list.mutable_children()) Normalize(child);
+  } else if (predicate.leaf().target_case() == meta::TxnCondition::TARGET_NOT_SET) {
+    predicate.mutable_leaf()->set_expected(meta::TxnCondition::LT);
+    predicate.mutable_leaf()->set_seq(0);
+  }
+}
+
+pb::Command Normalized(const Entry& entry) {
+  pb::Command command;
+  if (entry.kind != EntryKind::kNormal || !sm::ParseCommand(*entry.payload, command)) return {};
+  command.clear_request_id();
+  command.clear_origin();
+  if (command.has_transaction()) {
+    meta::TxnRequest& txn = *command.mutable_transaction();
+    Normalize(*txn.mutable_if_then());
+    Normalize(*txn.mutable_else_then());
+    for (meta::ConditionalOperation& branch : *txn.mutable_operations()) Normalize(*branch.mutable_operations());
+  } else if (command.has_kv_transaction()) {
+    for (pb::KvTxnBranch& branch : *command.mutable_kv_transaction()->mutable_branches()) {
+      Normalize(*branch.mutable_predicate());
+      Normalize(*branch.mutable_operations());
+    }
+  }
+  return command;
+}
+
+bool HoldsCommand(const std::string& line, const pb::Command& command, backup::LineParser& parser) {
+  const auto parsed = parser.Parse(line);
+  const auto* entry = parsed ? std::get_if<backup::EntryLine>(&parsed->record) : nullptr;
+  return entry != nullptr && Normalized(entry->entry).SerializeAsString() == command.SerializeAsString();
+}
+
+std::string LogLine(const char* kind, const std::string& value) {
+  return std::string(R"(["raft_log",{")") + kind + R"(":)" + value + "}]";
+}
+
+std::string VoteJson(const std::optional<HardState>& state, NodeId self) {
+  if (!state) return "null";
+  return R"({"leader_id":{"term":)" + std::to_string(state->term.value()) + R"(,"node_id":)" +
+         std::to_string(state->voted_for.value_or(self).value()) + R"(},"committed":)" +
+         (state->leader_established ? "true}" : "false}");
+}
+
+std::string StoredMembershipJson(const pb::StoredMembership& stored) {
+  Membership membership;
+  const auto set_of = [](const auto& ids) {
+    NodeSet set(ids.begin(), ids.end());
+    std::ranges::sort(set);
+    return set;
+  };
+  for (const meta::VoterGroup& voters : stored.membership().configs()) {
+    membership.configs.push_back(set_of(voters.node_ids()));
+  }
+  membership.nodes = set_of(stored.membership().nodes());
+  const auto id = stored.has_log_id() ? std::optional(sm::FromProto(stored.log_id())) : std::nullopt;
+  return R"({"Membership":{"log_id":)" + ExpectedJson(id) + R"(,"membership":)" + ExpectedJson(membership) + "}}";
+}
+
+}  // namespace
+
+ExpectedBackup::ExpectedBackup(const node::ExportSource& source, const History& history) {
+  AddLog(source);
+  const bool is_empty = lines_.size() == kScalarLines && !source.purged && !source.state->Scan("", "")->Valid();
+  if (!is_empty) AddState(*source.state, history);
+}
+
+void ExpectedBackup::AddLog(const node::ExportSource& source) {
+  lines_ = {{R"(["header",{"DataHeader":{"key":"header","value":{"version":"V004"}}}])"},
+            {LogLine("NodeId", std::to_string(source.node_id.value()))},
+            {LogLine("Vote", VoteJson(source.hard_state, source.node_id))},
+            {LogLine("Committed", ExpectedJson(source.committed))},
+            {LogLine("Purged", ExpectedJson(source.purged))}};
+  while (const std::optional<Entry> entry = source.log->Next()) AddEntry(*entry);
+}
+
+void ExpectedBackup::AddEntry(const Entry& entry) {
+  const std::string begin = R"(["raft_log",{"LogEntry":{"log_id":)" + ExpectedJson(entry.id) + R"(,"payload":)";
+  switch (entry.kind) {
+    case EntryKind::kBlank: lines_.push_back({begin + R"("Blank"}}])"}); break;
+    case EntryKind::kMembership:
+      lines_.push_back({begin + R"({"Membership":)" + ExpectedJson(*entry.membership) + "}}}]"});
+      break;
+    case EntryKind::kNormal: lines_.push_back({begin + R"({"Normal":{)", Normalized(entry)}); break;
+  }
+}
+
+void ExpectedBackup::AddStateLine(const char* kind, const std::string& key, const std::string& value) {
+  lines_.push_back(
+      {std::string(R"(["state_machine/0",{")") + kind + R"(":{"key":)" + key + R"(,"value":)" + value + "}}]"});
+}
+
+void ExpectedBackup::AddState(const sm::Reader& state, const History& history) {
+  const std::optional<LogId> applied = sm::ReadLastApplied(state);
+  AddStateLine("Sequences", R"("generic-kv")", std::to_string(sm::ReadLastSeq(state)));
+  if (applied) AddStateLine("StateMachineMeta", R"("LastApplied")", R"({"LogId":)" + ExpectedJson(applied) + "}");
+  AddStateLine("StateMachineMeta", R"("LastMembership")", StoredMembershipJson(sm::ReadLastMembership(state)));
+  for (const auto& [id, node] : sm::ReadNodes(state))
+    AddStateLine("Nodes", std::to_string(id.value()), ExpectedJson(node));
+  const auto records = history.ListAt("", applied ? applied->index.Next() : LogIndex(0));
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> expiries;
+  for (const auto& [key, record] : records) {
+    if (record.meta().has_expire_at()) expiries[{sm::ExpireMillis(record.meta().expire_at()), record.seq()}] = key;
+  }
+  for (const auto& [when, key] : expiries) {
+    const std::string seq = R"("seq":)" + std::to_string(when.second);
+    AddStateLine("Expire", R"({"time_ms":)" + std::to_string(when.first) + "," + seq + "}",
+                 "{" + seq + R"(,"key":)" + ExpectedJson(key) + "}");
+  }
+  for (const auto& [key, record] : records) AddStateLine("GenericKV", ExpectedJson(key), ExpectedJson(record));
+}
+
+void ExpectedBackup::Check(const std::vector<std::string>& lines, Verdict& verdict) const {
+  constexpr std::size_t kShownBytes = 1000;
+  backup::LineParser parser;
+  for (std::size_t i = 0; i < std::min(lines.size(), lines_.size()); ++i) {
+    const auto& [text, command] = lines_[i];
+    if (command ? lines[i].starts_with(text) && HoldsCommand(lines[i], *command, parser) : lines[i] == text) continue;
+    const std::string expected = command ? text + command->ShortDebugString() : text;
+    return verdict.Broken(kBackupIsComplete, "line " + std::to_string(i + 1) + " is " +
+                                                 lines[i].substr(0, kShownBytes) + " instead of " +
+                                                 expected.substr(0, kShownBytes));
+  }
+  if (lines.size() == lines_.size()) return;
+  verdict.Broken(kBackupIsComplete,
+                 std::to_string(lines.size()) + " lines instead of " + std::to_string(lines_.size()));
+}
+
+}  // namespace metasrv::sim

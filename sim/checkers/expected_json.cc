@@ -1,0 +1,79 @@
+#include "sim/checkers/expected_json.h"
+
+namespace metasrv::sim {
+namespace {
+
+// `text_of` each of `items`, with commas between them.
+std::string CommaList(const auto& items, const auto& text_of) {
+  std::string list;
+  for (const auto& item : items) list.append(text_of(item)).push_back(',');
+  if (!list.empty()) list.pop_back();
+  return list;
+}
+
+std::string IdJson(NodeId id) { return std::to_string(id.value()); }
+
+std::string MetaJson(const meta::KVMeta& meta) {
+  std::string members;
+  if (meta.has_expire_at()) members = R"("expire_at":)" + std::to_string(meta.expire_at());
+  if (meta.has_expire_at() && meta.has_proposed_at_ms()) members += ',';
+  if (meta.has_proposed_at_ms()) members += R"("proposed_at_ms":)" + std::to_string(meta.proposed_at_ms());
+  return "{" + members + "}";
+}
+
+}  // namespace
+
+std::string ExpectedJson(std::string_view text) {
+  constexpr std::string_view kEscaped = "\"\\\b\t\n\f\r";
+  constexpr std::string_view kLetters = "\"\\btnfr";
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
+  std::string json = "\"";
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (const std::size_t at = kEscaped.find(c); at != std::string_view::npos) {
+      json += {'\\', kLetters[at]};
+    } else if (byte < 0x20) {
+      json += {'\\', 'u', '0', '0', kHexDigits[byte / 16], kHexDigits[byte % 16]};
+    } else {
+      json += c;
+    }
+  }
+  return json + '"';
+}
+
+std::string ExpectedJson(const std::optional<LogId>& id) {
+  if (!id) return "null";
+  return R"({"leader_id":{"term":)" + std::to_string(id->term.value()) + R"(,"node_id":)" + IdJson(id->leader) +
+         R"(},"index":)" + std::to_string(id->index.value()) + "}";
+}
+
+std::string ExpectedJson(const Membership& membership) {
+  const auto config = [](const NodeSet& voters) { return "[" + CommaList(voters, IdJson) + "]"; };
+  const auto node = [](NodeId id) { return '"' + IdJson(id) + R"(":{})"; };
+  return R"({"configs":[)" + CommaList(membership.configs, config) + R"(],"nodes":{)" +
+         CommaList(membership.nodes, node) + "}}";
+}
+
+std::string ExpectedJson(const meta::Node& node) {
+  std::string json = R"({"name":)" + ExpectedJson(node.name()) + R"(,"endpoint":{"addr":)" + ExpectedJson(node.addr()) +
+                     R"(,"port":)" + std::to_string(node.port()) + R"(},"grpc_api_advertise_address":)";
+  json += node.has_grpc_api_advertise_address() ? ExpectedJson(node.grpc_api_advertise_address()) : "null";
+  if (node.has_raft_tls_advertise_address()) {
+    json += R"(,"raft_tls_advertise_address":)" + ExpectedJson(node.raft_tls_advertise_address());
+  }
+  return json + "}";
+}
+
+std::string ExpectedJson(const meta::SeqV& record) {
+  const auto number = [](char byte) { return std::to_string(static_cast<unsigned char>(byte)); };
+  return R"({"seq":)" + std::to_string(record.seq()) + R"(,"meta":)" +
+         (record.has_meta() ? MetaJson(record.meta()) : "null") + R"(,"data":[)" + CommaList(record.data(), number) +
+         "]}";
+}
+
+std::string ExpectedJson(const pb::UpsertReply& reply) {
+  return R"({"ident":null,"prev":)" + (reply.has_prev() ? ExpectedJson(reply.prev()) : "null") + R"(,"result":)" +
+         (reply.has_result() ? ExpectedJson(reply.result()) : "null") + "}";
+}
+
+}  // namespace metasrv::sim

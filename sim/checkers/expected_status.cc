@@ -1,0 +1,44 @@
+#include "sim/checkers/expected_status.h"
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+
+#include "sm/layout.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+
+std::vector<std::string> ExpectedMemberList(const sm::Reader& state) {
+  meta::MemberListReply reply;
+  for (const auto& [id, node] : sm::ReadNodes(state)) reply.add_data(node.grpc_api_advertise_address());
+  return {reply.SerializeAsString()};
+}
+
+std::vector<std::string> ExpectedKeysLayout(const sm::Reader& state, const meta::KeysLayoutRequest& request) {
+  // No key has this byte, so a directory that ends with it sorts behind everything in it.
+  constexpr char kBehindAll = '\xff';
+  std::map<std::string, meta::KeysCount> directories;
+  const auto count = [&](std::string_view path, std::string_view order) {
+    meta::KeysCount& directory = directories[std::string(order) + kBehindAll];
+    directory.set_prefix(std::string(path));
+    directory.set_count(directory.count() + 1);
+  };
+  directories[{kBehindAll}];
+  const std::string table = sm::RecordRow("");
+  for (auto row = state.Scan(table, sm::PrefixEnd(table)); row->Valid(); row->Next()) {
+    const std::string_view key = sm::KeyOfRecordRow(row->key());
+    count("", "");
+    std::uint32_t depth = 0;
+    for (std::size_t end = 0; end < key.size(); ++end) {
+      if (key[end] != '/' || (request.has_depth() && ++depth > request.depth())) continue;
+      count(key.substr(0, end), key.substr(0, end + 1));
+    }
+  }
+  std::vector<std::string> messages;
+  messages.reserve(directories.size());
+  for (const auto& [order, directory] : directories) messages.push_back(directory.SerializeAsString());
+  return messages;
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "meta.pb.h"
+#include "sm/store.h"
+
+namespace metasrv::sim {
+
+// The serialized messages with which a node with this state answers (grpc-api.md §8).
+
+[[nodiscard]] std::vector<std::string> ExpectedMemberList(const sm::Reader& state);
+[[nodiscard]] std::vector<std::string> ExpectedKeysLayout(const sm::Reader& state,
+                                                          const meta::KeysLayoutRequest& request);
+
+}  // namespace metasrv::sim

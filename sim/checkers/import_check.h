@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/prng.h"
+#include "sim/checkers/history.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kDamagedBackupsAreNoticed = {
+    "a damaged backup is noticed",
+    "An import refuses a backup with a gap in its log or with a record twice, and `verify` finds a missing expiry.",
+    "export-format.md §11"};
+inline constexpr Property kReplayIsHistory = {
+    "a replayed backup is the history's state",
+    "A backup whose log is applied to its state has the records of the history at the end of that log, in whatever "
+    "order its records came.",
+    "export-format.md §11"};
+
+// Damages a sound backup in one drawn way, and gives it to import or `verify`.
+void CheckDamageIsNoticed(std::vector<std::string> lines, Prng& prng, Verdict& verdict);
+
+// Does nothing unless the history has the last entry of the backup. Requires: no write was repeated under a request
+// id, which a backup does not keep.
+void CheckReplay(std::vector<std::string> lines, const History& history, Prng& prng, Verdict& verdict);
+
+}  // namespace metasrv::sim

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+
+#include "net/intake.h"
+#include "net/server_session.h"
+#include "rpc/connections.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kPortsKeepBudgets = {
+    "a port keeps its budgets",
+    "A port holds no more than its limits allow, and counts nothing once its connections and calls are gone.",
+    "src/net/README.md"};
+
+// Backpressure keeps each open call within `call_bytes_max` of unread answers. `intake` is that of the session's port.
+void CheckUnreadAnswers(const net::ServerSession& session, const net::Intake& intake, std::size_t call_bytes_max,
+                        Verdict& verdict);
+
+// Requires: the port is closed, and its node is destroyed.
+void CheckPortReleased(const std::string& port, const net::Intake& intake, const rpc::Connections& connections,
+                       Verdict& verdict);
+
+}  // namespace metasrv::sim

@@ -1,0 +1,170 @@
+#include "sim/cluster/peers/observed_connections.h"
+
+#include <algorithm>
+#include <ranges>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "common/check.h"
+#include "sim/checkers/invariants/node_view.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr Duration kConnectionTick = Duration::Seconds(1);
+// Keepalive allows five ticks of its own, which need not coincide with these.
+constexpr int kSilentTicksMax = 7;
+// A connection that sends no more than this in a tick only exchanges pings.
+constexpr std::size_t kIdleTickBytes = 60;
+// The frame of a keepalive ping, not of its acknowledgement.
+constexpr std::string_view kKeepalivePing("\0\0\x08\x06\0\0\0\0\0metasrv1", 17);
+
+}  // namespace
+
+class ObservedConnections::Connection final : public io::Stream, private io::StreamHandler {
+ public:
+  // `to`: none for an accepted connection.
+  Connection(ObservedConnections& all, std::unique_ptr<io::Stream> stream, std::optional<Endpoint> to)
+      : all_(all),
+        number_(++all.last_connection_),
+        stream_(std::move(stream)),
+        to_(std::move(to)),
+        dial_(to_ ? all.addresses_[*to_].dials : 0) {
+    all_.open_[number_] = this;
+  }
+  ~Connection() override { all_.open_.erase(number_); }
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+  void Start(io::StreamHandler& handler) override {
+    handler_ = &handler;
+    stream_->Start(*this);
+  }
+  void WantSend() override { stream_->WantSend(); }
+  void Finish() override {
+    all_.open_.erase(number_);
+    stream_->Finish();
+  }
+  [[nodiscard]] const std::string& peer() const override { return stream_->peer(); }
+
+  // Why the connection should have been closed by now; null: it may stay.
+  [[nodiscard]] const char* Tick() {
+    if (has_keepalive && ++silent_ticks_ > kSilentTicksMax) return "silent";
+    if (!to_ || IsNewest()) return nullptr;
+    // The peer's keepalive ends a connection whose last bytes are held up.
+    const bool is_idle = std::exchange(sent_bytes_, 0) <= kIdleTickBytes && silent_ticks_ <= 1 &&
+                         std::ranges::count(all_.addresses_[*to_].open_calls | std::views::values, dial_) == 0;
+    replaced_ticks_ = is_idle && has_keepalive ? replaced_ticks_ + 1 : 0;
+    return replaced_ticks_ > kSilentTicksMax ? "replaced" : nullptr;
+  }
+
+  TransportContract::Stream stream = 0;  // the last one that the dialler has opened for messages
+  bool has_keepalive = false;            // this side is known to have had a ping
+
+ private:
+  [[nodiscard]] bool IsNewest() const { return to_ && all_.addresses_[*to_].dials == dial_; }
+
+  // The handler may destroy this when it receives, and when it is closed.
+  void OnConnected() override { handler_->OnConnected(); }
+  void OnReceived(std::string_view bytes) override {
+    silent_ticks_ = 0;
+    if (to_ && !has_keepalive) has_keepalive = bytes.contains(kKeepalivePing);
+    ObservedConnections& all = all_;
+    all.receiving_ = this;
+    handler_->OnReceived(bytes);
+    all.receiving_ = nullptr;
+  }
+  [[nodiscard]] bool OnReceivedEnd() override { return handler_->OnReceivedEnd(); }
+  void OnRoom(std::string& out) override {
+    handler_->OnRoom(out);
+    sent_bytes_ += out.size();
+  }
+  void OnClosed(io::StreamEnd end, const std::string& reason) override {
+    ObservedConnections& all = all_;
+    if (IsNewest() && end == io::StreamEnd::kClosed) all.disconnecting_ = to_;
+    if (IsNewest() && end == io::StreamEnd::kNobody) {
+      ++all.addresses_[*to_].refusals;
+      all.addresses_[*to_].is_refused = true;
+    }
+    handler_->OnClosed(end, reason);
+    all.disconnecting_.reset();
+  }
+
+  ObservedConnections& all_;
+  const std::uint64_t number_;
+  const std::unique_ptr<io::Stream> stream_;
+  const std::optional<Endpoint> to_;
+  const std::uint64_t dial_;
+  io::StreamHandler* handler_ = nullptr;
+  int silent_ticks_ = 0;
+  int replaced_ticks_ = 0;
+  std::size_t sent_bytes_ = 0;  // since the last tick as a replaced connection
+};
+
+class ObservedConnections::Listener final : public io::Listener {
+ public:
+  Listener(ObservedConnections& all, std::unique_ptr<io::Listener> listener)
+      : all_(all), listener_(std::move(listener)) {}
+
+  void Start(Take take, MakeRoom make_room) override {
+    listener_->Start(
+        [this, take = std::move(take)](std::unique_ptr<io::Stream> stream) {
+          take(std::make_unique<Connection>(all_, std::move(stream), std::nullopt));
+        },
+        std::move(make_room));
+  }
+
+ private:
+  ObservedConnections& all_;
+  const std::unique_ptr<io::Listener> listener_;
+};
+
+ObservedConnections::ObservedConnections(PeerNetwork& peers, io::SimMachine& machine)
+    : peers_(peers), machine_(machine) {
+  Tick();
+}
+
+ObservedConnections::~ObservedConnections() { peers_.world_.Cancel(timer_); }
+
+std::unique_ptr<io::Stream> ObservedConnections::Dial(const Endpoint& to) {
+  peers_.probes_.Hit(Probe::k_peer_dialled);
+  Address& address = addresses_[to];
+  const Instant now = machine_.clock().Now();
+  const Duration pause = now - std::exchange(address.dialled_at, now);
+  if (std::exchange(address.is_refused, false) && pause < kDialPauseMin) {
+    peers_.verdict_.Broken(kDialsBackOff, Name(machine_.node()) + " dials " + ToString(to) + " again after " +
+                                              std::to_string(pause.micros()) + " us");
+  }
+  ++address.dials;
+  return std::make_unique<Connection>(*this, peers_.streams_.DialOver(peers_.network_, to, machine_.loop().actor()),
+                                      to);
+}
+
+std::unique_ptr<io::Listener> ObservedConnections::Listen() {
+  return std::make_unique<Listener>(*this, peers_.streams_.Listen(machine_.endpoint(), machine_.loop().actor()));
+}
+
+void ObservedConnections::OnStreamOpened() {
+  CHECK(receiving_ != nullptr);
+  receiving_->stream = ++peers_.last_stream_;
+}
+
+// The dialler's first ping precedes its first message.
+TransportContract::Stream ObservedConnections::OnMessage() {
+  CHECK(receiving_ != nullptr);
+  receiving_->has_keepalive = true;
+  return receiving_->stream;
+}
+
+void ObservedConnections::Tick() {
+  for (const auto& [number, connection] : open_) {
+    const char* const why = connection->Tick();
+    if (why == nullptr) continue;
+    peers_.verdict_.NotLive(kConnectionsEnd,
+                            Name(machine_.node()) + " keeps a " + why + " connection with " + connection->peer());
+  }
+  timer_ = machine_.loop().RunAt(machine_.clock().Now() + kConnectionTick, [this] { Tick(); });
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,193 @@
+#include "sim/cluster/peers/observed_transport.h"
+
+#include <utility>
+
+#include "common/prng.h"
+#include "sim/checkers/invariants/node_view.h"
+
+namespace metasrv::sim {
+namespace {
+
+// The raft port scans requests as protobuf, so id and padding are unknown fields: 2000 is fixed64, 2001 has a length.
+constexpr std::string_view kIdTag = "\x81\x7d";
+constexpr std::string_view kPaddingTag = "\x8a\x7d";
+constexpr std::size_t kIdFieldBytes = kIdTag.size() + 8;
+// The transport's own timer comes first, also when the speed of the clock changes meanwhile.
+constexpr Duration kTimeoutSlack = Duration::Millis(50);
+
+std::string IdField(std::uint64_t id) {
+  std::string field(kIdTag);
+  for (int shift = 0; shift < 64; shift += 8) field += static_cast<char>(id >> shift);
+  return field;
+}
+
+// 0 when the bytes are too few.
+std::uint64_t IdIn(std::string_view bytes) {
+  std::uint64_t id = 0;
+  if (bytes.size() < kIdFieldBytes) return id;
+  for (std::size_t at = kIdFieldBytes; at-- > kIdTag.size();) id = id << 8U | static_cast<unsigned char>(bytes[at]);
+  return id;
+}
+
+}  // namespace
+
+ObservedTransport::ObservedTransport(PeerNetwork& peers, io::SimMachine& machine, ObservedConnections& connections,
+                                     io::Transport& transport)
+    : peers_(peers),
+      machine_(machine),
+      actor_(machine.loop().actor()),
+      connections_(connections),
+      transport_(transport) {}
+
+ObservedTransport::Link& ObservedTransport::LinkTo(const Endpoint& to) {
+  const auto [link, is_new] = links_.try_emplace(to);
+  if (is_new) link->second.id = peers_.contract_.AddLink();
+  if (const auto machine = peers_.network_.MachineAt(to)) link->second.machine = machine;
+  return link->second;
+}
+
+// The bytes differ from place to place, so that a part that is repeated or moved changes them.
+void ObservedTransport::Pad(std::string& bytes) {
+  const std::size_t size = peers_.padding_ ? peers_.padding_(machine_.node()) : 0;
+  if (size == 0) return;
+  bytes += kPaddingTag;
+  std::size_t length = size;
+  for (; length >= 0x80; length >>= 7U) bytes += static_cast<char>(length | 0x80U);
+  bytes += static_cast<char>(length);
+  constexpr std::size_t kPeriod = 251;
+  std::string pattern;
+  for (Prng prng(size); pattern.size() < kPeriod;) pattern += static_cast<char>(prng.Next());
+  for (std::size_t at = 0; at < size; at += kPeriod) bytes.append(pattern, 0, size - at);
+}
+
+std::string ObservedTransport::Wrap(io::PacketKind kind, const Link& link, std::string_view bytes) {
+  io::Packet packet{0, kind, machine_.node(), link.machine.value_or(NodeId()), actor_.incarnation, bytes};
+  if (link.machine) peers_.network_.ReportSent(packet);
+  packet.bytes = {};
+  peers_.parcels_.push_back({packet, bytes.size()});
+  std::string wrapped = IdField(peers_.contract_.next_id());
+  wrapped += bytes;
+  Pad(wrapped);
+  return wrapped;
+}
+
+std::string ObservedTransport::Unwrap(Id id, std::string_view bytes) {
+  io::Packet packet = peers_.parcels_[id - 1].packet;
+  packet.to = machine_.node();
+  packet.bytes = bytes.substr(kIdFieldBytes, peers_.parcels_[id - 1].size);
+  std::string content(packet.bytes);
+  peers_.network_.ReportArrived(packet, content);
+  return content;
+}
+
+// --- Receiving
+
+void ObservedTransport::Start(MessageHandler on_message, CallHandler on_call) {
+  transport_.Start(
+      [this, on_message = std::move(on_message)](std::string_view bytes) {
+        const Id id = IdIn(bytes);
+        if (!peers_.contract_.OnMessageArrived(id, bytes, connections_.OnMessage())) return;
+        peers_.probes_.Hit(Probe::k_peer_message);
+        on_message(Unwrap(id, bytes));
+      },
+      [this, on_call = std::move(on_call)](const std::string& request, Responder respond) {
+        const Id id = IdIn(request);
+        if (!IsAlive() || !peers_.contract_.OnRequestArrived(id, request)) return;
+        on_call(Unwrap(id, request), [this, id, respond = std::move(respond)](std::string reply) mutable {
+          if (IsAlive()) Respond(id, std::move(reply), respond);
+        });
+      });
+}
+
+void ObservedTransport::Respond(Id id, std::string reply, Responder& respond) {
+  const NodeId caller = peers_.parcels_[id - 1].packet.from;
+  io::Packet packet{0, io::PacketKind::kReply, machine_.node(), caller, actor_.incarnation, reply};
+  peers_.network_.ReportSent(packet);
+  packet.bytes = {};
+  peers_.parcels_[id - 1].reply = packet;
+  peers_.parcels_[id - 1].reply_size = reply.size();
+  Pad(reply);
+  peers_.contract_.OnReplySent(id, reply);
+  respond(std::move(reply));
+}
+
+void ObservedTransport::RejectSender() {
+  peers_.probes_.Hit(Probe::k_peer_sender_rejected);
+  transport_.RejectSender();
+}
+
+void ObservedTransport::SetDisconnectHandler(DisconnectHandler on_disconnect) {
+  transport_.SetDisconnectHandler([this, on_disconnect = std::move(on_disconnect)](const Endpoint& peer) {
+    if (!connections_.IsDisconnecting(peer)) {
+      return peers_.verdict_.Broken(kTransportReportsTruly,
+                                    Name(machine_.node()) + " gets a disconnect hint for " + ToString(peer));
+    }
+    peers_.network_.ReportDisconnect(machine_.node(), links_.at(peer).machine.value());
+    on_disconnect(peer);
+  });
+}
+
+// --- Sending
+
+void ObservedTransport::Send(const Endpoint& to, std::string bytes) {
+  if (!IsAlive()) return;
+  const Link& link = LinkTo(to);
+  std::string wrapped = Wrap(io::PacketKind::kMessage, link, bytes);
+  peers_.contract_.OnMessageSent(link.id, wrapped);
+  const bool is_padded = wrapped.size() > kIdFieldBytes + bytes.size();
+  if (!is_padded || wrapped.size() % 2 == 0) return transport_.Send(to, std::move(wrapped));
+  // A node shares only large messages, which it seldom has here.
+  transport_.SendShared(to, wrapped.substr(0, kIdFieldBytes),
+                        std::make_shared<const std::string>(wrapped, kIdFieldBytes));
+}
+
+void ObservedTransport::SendShared(const Endpoint& to, std::string head, std::shared_ptr<const std::string> rest) {
+  if (!IsAlive()) return;
+  const Link& link = LinkTo(to);
+  const std::size_t head_size = kIdFieldBytes + head.size();
+  const std::string wrapped = Wrap(io::PacketKind::kMessage, link, head += *rest);
+  peers_.contract_.OnMessageSent(link.id, wrapped);
+  if (wrapped.size() > head_size + rest->size()) rest = std::make_shared<const std::string>(wrapped, head_size);
+  transport_.SendShared(to, wrapped.substr(0, head_size), std::move(rest));
+}
+
+void ObservedTransport::Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) {
+  if (!IsAlive()) return;
+  const Id id = peers_.contract_.next_id();
+  std::string wrapped = Wrap(io::PacketKind::kRequest, LinkTo(to), request);
+  peers_.contract_.OnCallSent(wrapped);
+  const io::TimerId timer = machine_.loop().RunAt(machine_.clock().Now() + timeout + kTimeoutSlack, [this, id] {
+    if (!is_stopping_) peers_.contract_.OnCallDue(id);
+  });
+  ObservedConnections::Address& address = connections_.AddressOf(to);
+  // A link that backs off answers with the refusal of its last dial.
+  const bool backs_off = address.is_refused && machine_.clock().Now() - address.dialled_at < kDialPauseMin;
+  const std::uint64_t old_refusals = address.refusals - (backs_off ? 1 : 0);
+  transport_.Call(
+      to, std::move(wrapped), timeout,
+      [this, id, timer, &address, old_refusals, done = std::move(done)](io::CallEnd end, std::string text) mutable {
+        peers_.world_.Cancel(timer);
+        address.open_calls.erase(id);
+        if (end == io::CallEnd::kNobody && address.refusals == old_refusals) {
+          peers_.verdict_.Broken(kTransportReportsTruly, "no dial was refused for call " + std::to_string(id));
+        }
+        EndCall(id, end, std::move(text), done);
+      });
+  address.open_calls[id] = address.dials;
+}
+
+void ObservedTransport::EndCall(Id id, io::CallEnd end, std::string text, CallDone& done) {
+  if (!IsAlive() || !peers_.contract_.OnCallEnded(id, end, text)) return;
+  if (end != io::CallEnd::kAnswered) {
+    peers_.probes_.Hit(end == io::CallEnd::kUnanswered ? Probe::k_peer_call_unanswered : Probe::k_peer_call_not_sent);
+    return done(end, std::move(text));
+  }
+  peers_.probes_.Hit(Probe::k_peer_call_answered);
+  io::Packet packet = peers_.parcels_[id - 1].reply;
+  text.resize(peers_.parcels_[id - 1].reply_size);
+  packet.bytes = text;
+  peers_.network_.ReportArrived(packet, text);
+  done(end, std::move(text));
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,67 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "io/sim/sim_machine.h"
+#include "io/transport.h"
+#include "sim/cluster/peers/observed_connections.h"
+#include "sim/cluster/peers/peer_network.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kTransportReportsTruly = {
+    "the transport reports what it has seen",
+    "A disconnect hint follows a connection that the peer closed or reset, and \"nothing listens\" a refused dial.",
+    "src/io/transport.h"};
+
+// Stands between a node and production's transport. Reports what crosses the boundary to the checkers and faults, as
+// the packet network does, and to the TransportContract. Messages and requests travel with their id in front.
+class ObservedTransport final : public io::Transport {
+ public:
+  // Everything borrowed outlives this.
+  ObservedTransport(PeerNetwork& peers, io::SimMachine& machine, ObservedConnections& connections,
+                    io::Transport& transport);
+
+  void Start(MessageHandler on_message, CallHandler on_call) override;
+  void Send(const Endpoint& to, std::string bytes) override;
+  void SendShared(const Endpoint& to, std::string head, std::shared_ptr<const std::string> rest) override;
+  void Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) override;
+  void SetDisconnectHandler(DisconnectHandler on_disconnect) override;
+  void RejectSender() override;
+  void Reconnect(const Endpoint& to) override { transport_.Reconnect(to); }
+  [[nodiscard]] bool IsUpstream(const Endpoint& to) const override { return transport_.IsUpstream(to); }
+
+  // The transport is about to stop, and will not end its open calls.
+  void OnStopping() { is_stopping_ = true; }
+
+ private:
+  using Id = TransportContract::Id;
+  struct Link {
+    TransportContract::Link id = 0;
+    std::optional<NodeId> machine = {};  // that had the address last
+  };
+
+  [[nodiscard]] bool IsAlive() const { return peers_.world_.Alive(actor_); }
+  Link& LinkTo(const Endpoint& to);
+  // Reports `bytes` as sent, and returns them with id and padding.
+  [[nodiscard]] std::string Wrap(io::PacketKind kind, const Link& link, std::string_view bytes);
+  // Reports a parcel as arrived, and returns it without id and padding.
+  [[nodiscard]] std::string Unwrap(Id id, std::string_view bytes);
+  void Pad(std::string& bytes);
+  void Respond(Id id, std::string reply, Responder& respond);
+  void EndCall(Id id, io::CallEnd end, std::string text, CallDone& done);
+
+  PeerNetwork& peers_;
+  io::SimMachine& machine_;
+  const io::Actor actor_;
+  ObservedConnections& connections_;
+  io::Transport& transport_;
+  std::map<Endpoint, Link> links_;
+  bool is_stopping_ = false;
+};
+
+}  // namespace metasrv::sim

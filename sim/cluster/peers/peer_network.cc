@@ -1,0 +1,35 @@
+#include "sim/cluster/peers/peer_network.h"
+
+#include <algorithm>
+
+#include "io/sim/sim_pipe.h"
+#include "net/http2.h"
+
+namespace metasrv::sim {
+
+PeerNetwork::PeerNetwork(io::World& world, io::SimNetwork& network, const RunOptions& options, Verdict& verdict,
+                         Probes& probes)
+    : world_(world),
+      network_(network),
+      options_(options),
+      verdict_(verdict),
+      probes_(probes),
+      streams_(world, {.piece_bytes_max = options.peer_piece_bytes, .buffer_bytes = options.peer_buffer_bytes}),
+      contract_(options.peer_queue_bytes,
+                options.peer_window_bytes != 0 ? options.peer_window_bytes : net::Http2Options().stream_window,
+                verdict) {
+  network_.SetResetHandler([this](NodeId from, NodeId to) {
+    for (const auto& pipe : streams_.Between(from, to)) pipe->Break();
+  });
+}
+
+bool PeerNetwork::HasSilentConnection(const std::vector<NodeId>& machines) const {
+  for (const NodeId from : machines) {
+    for (const NodeId to : machines) {
+      if (std::ranges::any_of(streams_.Between(from, to), &io::SimPipe::is_silent)) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace metasrv::sim

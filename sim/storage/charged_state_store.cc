@@ -1,0 +1,131 @@
+#include "sim/storage/charged_state_store.h"
+
+#include <utility>
+
+#include "common/prng.h"
+#include "sm/layout.h"
+
+namespace metasrv::sim {
+namespace {
+
+// A row stays cold or warm for so long.
+constexpr Duration kCacheEpoch = Duration::Millis(50);
+
+// The other tables are small, whatever clients do. The empty row begins a scan of all tables.
+bool GrowsWithClients(std::string_view row) {
+  return row.empty() || row[0] == sm::kRecordTable || row[0] == sm::kExpireTable || row[0] == sm::kRequestTable ||
+         row[0] == sm::kRequestPlaceTable;
+}
+
+}  // namespace
+
+class ChargedStateStore::Account {
+ public:
+  Account(NodeId node, const WorkCosts& costs, io::World& world, Verdict& verdict)
+      : node_(node), costs_(costs), world_(world), verdict_(verdict) {}
+
+  void Charge(std::uint64_t rows) {
+    if (!world_.IsTurnOf(node_)) return;
+    world_.Spend(costs_.per_row * static_cast<std::int64_t>(rows));
+    if (std::exchange(turn_, world_.event_count()) != turn_) rows_ = 0;
+    rows_ += rows;
+    if (rows_ <= costs_.turn_rows_max) return;
+    verdict_.NotLive(kTurnBounded, Name() + " touches more than " + std::to_string(costs_.turn_rows_max) + " rows");
+  }
+
+  void ChargeBlocking(std::string_view row) {
+    Charge(1);
+    if (world_.IsTurnOf(node_) && GrowsWithClients(row)) {
+      verdict_.NotLive(kLoopNeverBlocks, Name() + " may wait for the table '" + std::string(row.substr(0, 1)) + "'");
+    }
+  }
+
+  [[nodiscard]] bool IsCold(std::string_view row) const {
+    if (costs_.cold_ppm == 0) return false;
+    const auto epoch = static_cast<std::uint64_t>(world_.now().micros() / kCacheEpoch.micros());
+    return Hash64(row, MixHash(node_.value(), epoch)) % 1'000'000 < costs_.cold_ppm;
+  }
+
+ private:
+  [[nodiscard]] std::string Name() const { return "n" + std::to_string(node_.value()); }
+
+  const NodeId node_;
+  const WorkCosts costs_;
+  io::World& world_;
+  Verdict& verdict_;
+  std::uint64_t turn_ = 0;
+  std::uint64_t rows_ = 0;  // in that turn
+};
+
+class ChargedStateStore::ChargedIterator final : public sm::Iterator {
+ public:
+  ChargedIterator(std::unique_ptr<sm::Iterator> rows, std::shared_ptr<Account> account, bool may_block)
+      : rows_(std::move(rows)), account_(std::move(account)), may_block_(may_block) {
+    is_blocked_ = !may_block_ && rows_->Valid() && account_->IsCold(rows_->key());
+  }
+
+  [[nodiscard]] bool Valid() const override { return !is_blocked_ && rows_->Valid(); }
+  void Next() override {
+    may_block_ ? account_->ChargeBlocking(rows_->key()) : account_->Charge(1);
+    rows_->Next();
+    is_blocked_ = !may_block_ && rows_->Valid() && account_->IsCold(rows_->key());
+  }
+  [[nodiscard]] std::string_view key() const override { return rows_->key(); }
+  [[nodiscard]] std::string_view value() const override { return rows_->value(); }
+  [[nodiscard]] bool blocked() const override { return is_blocked_ || rows_->blocked(); }
+
+ private:
+  const std::unique_ptr<sm::Iterator> rows_;
+  const std::shared_ptr<Account> account_;
+  const bool may_block_;
+  bool is_blocked_;
+};
+
+class ChargedStateStore::ChargedReader final : public sm::Reader {
+ public:
+  ChargedReader(std::shared_ptr<const sm::Reader> rows, std::shared_ptr<Account> account)
+      : rows_(std::move(rows)), account_(std::move(account)) {}
+
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override {
+    account_->ChargeBlocking(key);
+    return rows_->Get(key);
+  }
+  [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override {
+    account_->ChargeBlocking(lower);
+    return std::make_unique<ChargedIterator>(rows_->Scan(lower, upper), account_, true);
+  }
+  [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override {
+    account_->Charge(1);
+    if (account_->IsCold(key)) return std::unexpected(sm::WouldBlock());
+    return rows_->TryGet(key);
+  }
+  [[nodiscard]] std::unique_ptr<sm::Iterator> TryScan(std::string_view lower, std::string_view upper) const override {
+    account_->Charge(1);
+    return std::make_unique<ChargedIterator>(rows_->TryScan(lower, upper), account_, false);
+  }
+  void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override {
+    for (const std::string& key : keys) account_->ChargeBlocking(key);
+    rows_->GetMany(keys, visit);
+  }
+
+ private:
+  const std::shared_ptr<const sm::Reader> rows_;
+  const std::shared_ptr<Account> account_;
+};
+
+ChargedStateStore::ChargedStateStore(sm::Store& inner, NodeId node, const WorkCosts& costs, io::World& world,
+                                     Verdict& verdict)
+    : inner_(inner),
+      account_(std::make_shared<Account>(node, costs, world, verdict)),
+      rows_(std::make_unique<ChargedReader>(std::shared_ptr<const sm::Reader>(account_, &inner), account_)) {}
+
+bool ChargedStateStore::Write(sm::WriteBatch batch) {
+  account_->Charge(batch.changes.size());
+  return inner_.Write(std::move(batch));
+}
+
+std::shared_ptr<const sm::Snapshot> ChargedStateStore::NewSnapshot() const {
+  return std::make_shared<const ChargedReader>(inner_.NewSnapshot(), account_);
+}
+
+}  // namespace metasrv::sim

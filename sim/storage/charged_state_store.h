@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "io/sim/world.h"
+#include "sim/checkers/verdict.h"
+#include "sm/store.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kTurnBounded = {
+    "a turn is bounded", "One turn of a node's loop touches a bounded number of rows, however large the state is.",
+    "decision 0041"};
+inline constexpr Property kLoopNeverBlocks = {
+    "the loop does not block", "A node's loop reads records only with calls that cannot wait for the disk.",
+    "decision 0041"};
+
+// What work with the state costs one node.
+struct WorkCosts {
+  Duration per_row;                 // on the loop
+  std::uint32_t cold_ppm = 0;       // of the rows are not in memory at any moment
+  std::uint64_t turn_rows_max = 0;  // that the checker allows
+};
+
+// A node's view of its state store. It charges the node's loop virtual time for each row, lets non-blocking reads miss
+// the cache, and checks that turns are bounded.
+class ChargedStateStore final : public sm::Store {
+ public:
+  // `inner`, `world` and `verdict` outlive this, and the last two its snapshots.
+  ChargedStateStore(sm::Store& inner, NodeId node, const WorkCosts& costs, io::World& world, Verdict& verdict);
+
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override { return rows_->Get(key); }
+  [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override {
+    return rows_->Scan(lower, upper);
+  }
+  [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override {
+    return rows_->TryGet(key);
+  }
+  [[nodiscard]] std::unique_ptr<sm::Iterator> TryScan(std::string_view lower, std::string_view upper) const override {
+    return rows_->TryScan(lower, upper);
+  }
+  void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override {
+    rows_->GetMany(keys, visit);
+  }
+  [[nodiscard]] bool Write(sm::WriteBatch batch) override;
+  [[nodiscard]] std::unique_ptr<sm::BulkWrite> NewBulkWrite() override { return inner_.NewBulkWrite(); }
+  [[nodiscard]] bool IsBacklogged() const override { return inner_.IsBacklogged(); }
+  void Flush(std::move_only_function<void(bool ok)> done) override { inner_.Flush(std::move(done)); }
+  [[nodiscard]] std::shared_ptr<const sm::Snapshot> NewSnapshot() const override;
+  [[nodiscard]] std::unique_ptr<sm::Installer> NewInstaller() override { return inner_.NewInstaller(); }
+  [[nodiscard]] std::optional<std::string> Staged() const override { return inner_.Staged(); }
+  [[nodiscard]] std::unique_ptr<sm::Installer> ResumeInstaller() override { return inner_.ResumeInstaller(); }
+
+ private:
+  class Account;
+  class ChargedReader;
+  class ChargedIterator;
+
+  sm::Store& inner_;
+  const std::shared_ptr<Account> account_;
+  const std::unique_ptr<const sm::Reader> rows_;
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,63 @@
+#include "sim/storage/disk_image.h"
+
+#include <memory>
+#include <utility>
+
+#include "backup/exporter.h"
+#include "backup/import.h"
+#include "sm/mem_store.h"
+
+namespace metasrv::sim {
+namespace {
+
+class ImageSink final : public backup::ImportSink {
+ public:
+  explicit ImageSink(DiskImage& image) : image_(image) {}
+  std::expected<void, std::string> WriteLog(io::LogBatch batch) override {
+    image_.log.Apply(batch);
+    return {};
+  }
+  std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override {
+    for (auto& [key, value] : rows) image_.state.Put(std::move(key), std::move(value));
+    return {};
+  }
+  [[nodiscard]] bool HasRow(std::string_view key) const override { return image_.state.Find(key) != nullptr; }
+
+ private:
+  DiskImage& image_;
+};
+
+}  // namespace
+
+bool HasSameContent(const DiskImage& one, const DiskImage& other) {
+  if (one.log != other.log || one.state.size() != other.state.size()) return false;
+  for (auto row = one.state.LowerBound(""); row.Valid(); row.Next()) {
+    const std::string* value = other.state.Find(row.row().first);
+    if (value == nullptr || *value != row.row().second) return false;
+  }
+  return true;
+}
+
+std::vector<std::string> ExportLines(const DiskImage& image) {
+  io::LogContents log = image.log.ToContents();
+  backup::Exporter exporter({log.node_id.value_or(NodeId()), log.hard_state, log.committed, log.purged,
+                             std::make_unique<io::VectorCursor>(std::move(log.entries)),
+                             std::make_shared<sm::MapReader>(image.state)});
+  std::vector<std::string> lines;
+  for (std::string line; exporter.Next(&line);) lines.push_back(line);
+  return lines;
+}
+
+std::expected<DiskImage, std::string> ImportLines(const std::vector<std::string>& lines,
+                                                  const std::optional<backup::NewCluster>& cluster) {
+  DiskImage image;
+  ImageSink sink(image);
+  backup::Importer importer(sink);
+  for (const std::string& line : lines) {
+    if (const auto added = importer.Add(line); !added) return std::unexpected(ToString(added.error()));
+  }
+  if (const auto report = importer.Finish(cluster); !report) return std::unexpected(ToString(report.error()));
+  return image;
+}
+
+}  // namespace metasrv::sim

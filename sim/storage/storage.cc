@@ -1,0 +1,243 @@
+// The stores of a machine's processes, and the check of what each process leaves.
+#include "sim/storage/storage.h"
+
+#include <utility>
+
+#include "common/check.h"
+#include "sim/checkers/invariants/node_view.h"
+#include "sim/storage/log_damage.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kStorageSeed("storage.seed");
+constexpr std::uint64_t kStartCallsMax = 120;
+constexpr std::uint32_t kCutAfterStartPpm = 500'000;
+
+std::string Summary(const std::optional<LogId>& id) { return id ? ToString(*id) : "no entry"; }
+
+std::string Summary(const LogImage& log) {
+  return std::to_string(log.entries.size()) + " entries up to " + Summary(log.last()) + " in term " +
+         std::to_string(log.hard_state.value_or(HardState()).term.value());
+}
+
+}  // namespace
+
+Storage::Storage(const StorageContext& context, io::SimMachine& machine, Listener listener)
+    : context_(context),
+      machine_(machine),
+      disk_(machine.disk()),
+      listener_(std::move(listener)),
+      random_(context.world.draws().RawAt(kStorageSeed, io::ActorOf(machine.node()), 0)) {
+  Found({});
+  disk_.SetListener({[this](io::DiskPart part) {
+                       if (part == io::DiskPart::kLog || part == io::DiskPart::kState) {
+                         listener_.on_step(DiskStep::kJobBegun);
+                       }
+                     },
+                     [this](io::FileCall call, const std::string& path) {
+                       Broken(kLoopAvoidsFiles, std::string(ToString(call)) + " " + path);
+                     }});
+}
+
+void Storage::Broken(const Property& property, const std::string& detail) {
+  context_.verdict.Broken(property, Name(machine_.node()) + ": " + detail);
+}
+
+// --- Processes
+
+bool Storage::Open() {
+  if (!Start()) return false;
+  // After a failed write the page cache may show more than the disk holds, and only a power cut tells them apart.
+  if (std::exchange(follows_failed_call_, false) && random_.Chance(kCutAfterStartPpm)) {
+    context_.probes.Hit(Probe::k_power_cut_after_start);
+    disk_.files().CutPower();
+    stores_.reset();
+    Recover();
+    if (!Start()) return false;
+  }
+  Observe();
+  return true;
+}
+
+bool Storage::Start() {
+  const auto opened = UnderFaults(
+      kStartCallsMax, [this] { return OpenStores(); },
+      [this] {
+        stores_.reset();
+        Recover();
+      });
+  if (opened && is_corrupt_) Broken(kDamageStops, "it starts");
+  if (!opened && !is_corrupt_) Broken(kRestartable, opened.error().detail);
+  if (!opened || context_.verdict.failed()) {
+    stores_.reset();
+    return false;
+  }
+  unsynced_copy_ = nullptr;
+  // What a start has read counts as durable: the node acts on it.
+  if (!ledger_.Permits(found_.log)) Broken(kLogKeepsAcknowledged, "a start finds " + Summary(found_.log));
+  ledger_.Reset(found_.log);
+  return true;
+}
+
+io::Result<void> Storage::OpenStores() {
+  durable_generation_.reset();
+  const io::SimEngineOptions engine{.on_synced = [this](auto number) { OnEngineSynced(number); }};
+  const auto ignore = [](const std::string&) {};
+  stores::NodeStoresOptions options{.raft_dir = kRaftDir, .messages = {ignore, ignore}};
+  options.on_durable = [this] { stores_->MarkSnapshot(std::to_string(context_.world.event_count())); };
+  auto opened = stores::NodeStores::Open(
+      MakeBackend(context_.shape, disk_.files(), disk_, machine_.clock(), random_, engine), options, machine_.loop());
+  if (!opened) return std::unexpected(opened.error());
+  stores_ = *std::move(opened);
+  auto contents = stores_->log().Load();
+  if (!contents) return std::unexpected(contents.error());
+  found_.log = LogImage::Of(*std::move(contents));
+  return {};
+}
+
+void Storage::Observe() {
+  const auto issued = [this](const io::LogBatch& batch) {
+    context_.world.Mix(DigestOf(batch));
+    listener_.log.issued(batch);
+    ledger_.Issue(batch);
+    listener_.on_step(DiskStep::kLogIssued);
+    if (batch.incarnation) listener_.on_step(DiskStep::kFirstWrite);
+    if (batch.purge_to) listener_.on_step(DiskStep::kPurge);
+  };
+  const auto durable = [this] {
+    ledger_.Complete();
+    context_.world.Note(io::MarkKind::kDurable, machine_.node(), {}, 1, ledger_.acknowledged().end().value());
+    listener_.log.durable();
+    listener_.on_step(DiskStep::kLogDurable);
+  };
+  log_ = std::make_unique<ObservedLogStore>(stores_->log(),
+                                            ObservedLogStore::Listener{issued, durable, listener_.log.failed});
+  const auto install_begun = [this] {
+    promised_state_.reset();  // the repair of a corrupt state may go back
+    listener_.on_step(DiskStep::kInstallBegun);
+  };
+  state_ = std::make_unique<ObservedStateStore>(
+      stores_->state(),
+      ObservedStateStore::Listener{.changed = listener_.on_state,
+                                   .promised = [this](const auto& last) { OnStatePromised(last); },
+                                   .flush_begun = [this] { listener_.on_step(DiskStep::kFlushBegun); },
+                                   .staged = [this] { listener_.on_step(DiskStep::kStaged); },
+                                   .install_begun = install_begun});
+  OnStatePromised(state_->last_applied());
+}
+
+void Storage::OnEngineSynced(io::SimEngineImages::Number number) {
+  const io::SimEngineImage& image = context_.shape.images.At(number);
+  durable_state_.emplace(image.CurrentRows());
+  const io::Generation generation = image.CurrentGeneration();
+  const bool is_install = std::exchange(durable_generation_, generation).value_or(generation) != generation;
+  if (state_ == nullptr || !machine_.running()) return;
+  context_.world.Note(io::MarkKind::kFlushed, machine_.node(), {}, image.CurrentRows().size(), is_install ? 1 : 0);
+  if (is_install) listener_.on_step(DiskStep::kInstalled);
+}
+
+void Storage::OnStatePromised(const std::optional<LogId>& last) {
+  const std::optional<LogId> durable = sm::ReadLastApplied(DurableState());
+  if (EndOf(durable) < EndOf(last)) {
+    Broken(kStateKeepsFlushed, Summary(last) + " is promised, but the engine has synced " + Summary(durable));
+  }
+  promised_state_ = last;
+}
+
+void Storage::Close() {
+  if (stores_ == nullptr) return;
+  state_.reset();
+  log_.reset();
+  stores_.reset();
+  disk_.files().Halt();
+  follows_failed_call_ = disk_.has_failed();
+  if (is_corrupt_) return Damage();
+  Recover();
+}
+
+// --- What the files hold
+
+// On a copy, so that the next start still has to finish an interrupted import.
+io::Result<DiskImage> Storage::ReadBack() {
+  io::SimFileSystem copy(0);
+  copy.Load(disk_.files());
+  return ReadDirectory(ToolBackend(copy), context_.shape.images);
+}
+
+void Storage::Recover() {
+  if (is_corrupt_) return;
+  auto image = ReadBack();
+  if (!image) return Broken(kRestartable, image.error().detail);
+  if (!ledger_.Permits(image->log)) {
+    Broken(kLogKeepsAcknowledged,
+           "it has acknowledged " + Summary(ledger_.acknowledged()) + ", and its files hold " + Summary(image->log));
+  }
+  Found(*std::move(image));
+  const std::optional<LogId> applied = sm::ReadLastApplied(DurableState());
+  if (EndOf(applied) < EndOf(promised_state_)) {
+    Broken(kStateKeepsFlushed, Summary(promised_state_) + " was promised, and its files hold " + Summary(applied));
+  }
+}
+
+void Storage::Found(DiskImage image) {
+  found_ = std::move(image);
+  durable_state_.emplace(found_.state);
+}
+
+const sm::Reader& Storage::IssuedState() const { return stores_ ? stores_->state() : DurableState(); }
+
+// While the process runs, its files are not damaged yet.
+Storage::Volume Storage::TakeVolume() const { return {disk_.files().TakeImage(), ledger_, is_corrupt_ && !stores_}; }
+
+void Storage::Load(const Volume& volume, bool is_synced) {
+  CHECK(stores_ == nullptr);
+  disk_.files().Load(volume.files, is_synced);
+  unsynced_copy_ = is_synced ? nullptr : volume.files;
+  is_corrupt_ = volume.is_corrupt;
+  ledger_ = volume.ledger;
+  promised_state_.reset();
+  Found({ledger_.acknowledged(), {}});
+  Recover();
+}
+
+// --- Faults
+
+void Storage::CorruptLog() {
+  is_corrupt_ = true;
+  disk_.FailNext(io::DiskPart::kLogReads);
+}
+
+void Storage::Damage() {
+  const auto whole = ReadBack();
+  if (!whole) return Broken(kRestartable, whole.error().detail);
+  Found(*whole);
+  io::SimFileSystem damaged(0);
+  damaged.Load(disk_.files());
+  DamageLogSomewhere(damaged, random_);
+  const auto read = ReadDirectory(ToolBackend(damaged), context_.shape.images);
+  if (read && read->log != whole->log) {
+    Broken(kDamageStops, "its log had " + Summary(whole->log) + ", and opens with " + Summary(read->log));
+  }
+  if (read) DamageLogForCertain(damaged);
+  disk_.files().Load(damaged);
+}
+
+bool Storage::RotState(const std::string& key, std::string value) {
+  sm::WriteBatch batch;
+  batch.Put(key, std::move(value));
+  if (stores_) return !state_->is_installing() && stores_->state().Write(std::move(batch));
+  if (is_corrupt_) return false;
+  io::SimFileSystem rotten(0);
+  rotten.Load(disk_.files());
+  if (const auto written = StartAndStop(ToolBackend(rotten), std::move(batch)); !written) {
+    Broken(kRestartable, written.error().detail);
+  }
+  disk_.files().Load(rotten);
+  unsynced_copy_ = nullptr;
+  Recover();
+  return true;
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,165 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "io/sim/sim_machine.h"
+#include "sim/checkers/verdict.h"
+#include "sim/storage/log_ledger.h"
+#include "sim/storage/observed_log_store.h"
+#include "sim/storage/observed_state_store.h"
+#include "sim/storage/offline.h"
+#include "sim/world/probes.h"
+#include "sm/mem_store.h"
+#include "stores/node_stores.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kRestartable = {
+    "every disk opens", "A node can be started from whatever a crash left on its disk.", "docs/STORAGE.md"};
+inline constexpr Property kDamageStops = {
+    "a damaged log is not used", "A node whose log can not be read says so and does not start.", "docs/STORAGE.md, K7"};
+inline constexpr Property kLogKeepsAcknowledged = {
+    "a log keeps what it acknowledged",
+    "After a crash the files of a log hold every acknowledged batch, and a prefix of the later ones.",
+    "docs/STORAGE.md, K3"};
+inline constexpr Property kStateKeepsFlushed = {"a state keeps what it flushed",
+                                                "A flush or an install completes only when a crash cannot undo it.",
+                                                "docs/STORAGE.md, K2 and K9"};
+inline constexpr Property kImportIsAtomic = {
+    "an import is atomic",
+    "An import, a takeover or a discard leaves the old content or the new one, and the new one once it has succeeded.",
+    "docs/STORAGE.md, K13"};
+inline constexpr Property kErrorIsNamed = {"a failed call is reported as such",
+                                           "A failed file system call is never reported as corruption or as absence.",
+                                           "docs/STORAGE.md, K7"};
+inline constexpr Property kLoopAvoidsFiles = {"the loop makes no file system call",
+                                              "Only threads beside a node's loop call the file system.",
+                                              "docs/STORAGE.md, Threads"};
+
+// What just happened on a disk, for faults that follow the protocol's durable steps.
+enum class DiskStep : std::uint8_t {
+  kLogIssued,
+  kFirstWrite,  // issued: the disk gets its name
+  kPurge,       // issued
+  kLogDurable,
+  kStaged,  // issued: a piece of the next state
+  kFlushBegun,
+  kInstallBegun,
+  kInstalled,  // durably; the node may not know it yet
+  kJobBegun,   // by a thread of the log or the state that writes
+};
+
+// All of it outlives the storage.
+struct StorageContext {
+  io::World& world;
+  StorageShape shape;
+  Verdict& verdict;
+  Probes& probes;
+};
+
+// The data directory of one machine: production's stores on its simulated disk, and what they have promised. After
+// every crash it reads the files back and checks these promises.
+class Storage {
+ public:
+  // Everything on a disk, to be put into this machine or another one.
+  struct Volume {
+    io::SimFileSystem::Image files;
+    LogLedger ledger;
+    bool is_corrupt = false;
+  };
+  struct Listener {
+    std::function<void(DiskStep step)> on_step;  // must not kill the node at once, but may schedule events
+    ObservedLogStore::Listener log;
+    ObservedStateStore::Changed on_state;
+  };
+
+  Storage(const StorageContext& context, io::SimMachine& machine, Listener listener);
+
+  // --- While no process runs ---
+  // Fills an empty directory by an import, or by a takeover of files that databend-meta could have left.
+  void Import(const DiskImage& image);
+  // Empties the directory as a node does that gives up its bootstrap.
+  void Discard();
+  // An empty disk.
+  void Wipe() { Load({}, true); }
+  // Without `is_synced` the volume is a copy that is still in the page cache.
+  void Load(const Volume& volume, bool is_synced);
+
+  // --- Processes. Starts that fail under a fault are repeated at once. ---
+  // False when the log is corrupt, or the verdict has failed. Requires: the machine was just powered on.
+  [[nodiscard]] bool Open();
+  // Requires: the machine has ended its process, and the node is destroyed.
+  void Close();
+  [[nodiscard]] io::LogStore& log() { return *log_; }
+  [[nodiscard]] ObservedStateStore& state() { return *state_; }
+  [[nodiscard]] const ObservedStateStore& state() const { return *state_; }
+
+  // --- Faults ---
+  // Reads of the log fail from now on, and its files are damaged when the process has ended. Requires: it runs.
+  void CorruptLog();
+  [[nodiscard]] bool is_corrupt() const { return is_corrupt_; }
+  // Changes a row behind the node's back. False while a state is being installed.
+  bool RotState(const std::string& key, std::string value);
+
+  // --- What there is ---
+  [[nodiscard]] const io::SimDisk& disk() const { return disk_; }
+  [[nodiscard]] Volume TakeVolume() const;
+  // While no process runs, these four tell what a start would find.
+  [[nodiscard]] const LogImage& IssuedLog() const { return stores_ ? ledger_.issued() : found_.log; }
+  [[nodiscard]] const LogImage& DurableLog() const { return stores_ ? ledger_.acknowledged() : found_.log; }
+  [[nodiscard]] const sm::Reader& IssuedState() const;
+  [[nodiscard]] const sm::Reader& DurableState() const { return *durable_state_; }
+  [[nodiscard]] std::size_t PendingLogWrites() const { return stores_ ? ledger_.pending_count() : 0; }
+
+ private:
+  using Attempt = std::function<io::Result<void>()>;
+
+  // storage.cc
+  [[nodiscard]] bool Start();
+  [[nodiscard]] io::Result<void> OpenStores();
+  void Observe();
+  void OnEngineSynced(io::SimEngineImages::Number number);
+  void OnStatePromised(const std::optional<LogId>& last);
+  [[nodiscard]] io::Result<DiskImage> ReadBack();
+  // Reads the files back, and checks them against the promises.
+  void Recover();
+  void Found(DiskImage image);
+  void Damage();
+
+  // storage_attempts.cc
+  [[nodiscard]] stores::Backend ToolBackend(io::FileSystem& files);
+  // Repeats `attempt` until no fault has struck it; `after_failure` checks what a failed one has left. The fault
+  // strikes one of the first `calls_max` calls.
+  io::Result<void> UnderFaults(std::uint64_t calls_max, const Attempt& attempt,
+                               const std::function<void()>& after_failure);
+  void Replace(const DiskImage& next, const Attempt& attempt);
+  [[nodiscard]] bool TakeOver(const DiskImage& image);
+
+  void Broken(const Property& property, const std::string& detail);
+
+  const StorageContext context_;
+  io::SimMachine& machine_;
+  io::SimDisk& disk_;
+  const Listener listener_;
+  Prng random_;
+  io::InlineWorkers tool_workers_;
+
+  LogLedger ledger_;
+  std::optional<LogId> promised_state_;  // the last applied entry that no crash may lose
+  DiskImage found_;                      // by the last look at the files
+  std::optional<sm::MapReader> durable_state_;
+  std::optional<io::Generation> durable_generation_;
+  bool is_corrupt_ = false;
+  bool follows_failed_call_ = false;        // the last process met an injected error
+  io::SimFileSystem::Image unsynced_copy_;  // until a start has synced it
+
+  std::unique_ptr<stores::NodeStores> stores_;
+  std::unique_ptr<ObservedLogStore> log_;
+  std::unique_ptr<ObservedStateStore> state_;
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,107 @@
+// Starts, imports and takeovers take no virtual time. Faults strike between their file system calls.
+#include <array>
+#include <cerrno>
+#include <utility>
+
+#include "io/files.h"
+#include "sim/storage/storage.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kIsInterrupted("storage.interrupted");
+constexpr std::uint32_t kHalfChance = 500'000;
+constexpr std::uint64_t kImportCallsMax = 250;
+constexpr std::uint64_t kRenamesMax = 8;
+constexpr std::uint64_t kCallsAfterRenameMax = 6;
+
+io::CallFault DrawCallFault(Prng& random) {
+  constexpr std::array kErrors = {EIO, EIO, ENOSPC, EMFILE, ENOMEM, ESTALE};
+  if (random.Chance(kHalfChance)) return {.halts = true};
+  return {.error = kErrors[random.Below(kErrors.size())]};
+}
+
+}  // namespace
+
+stores::Backend Storage::ToolBackend(io::FileSystem& files) {
+  return MakeBackend(context_.shape, files, tool_workers_, machine_.clock(), random_);
+}
+
+io::Result<void> Storage::UnderFaults(std::uint64_t calls_max, const Attempt& attempt,
+                                      const std::function<void()>& after_failure) {
+  io::SimFileSystem& files = disk_.files();
+  for (;;) {
+    files.Restart();
+    if (context_.world.draws().Chance(kIsInterrupted, io::ActorOf(machine_.node()), disk_.faults().interrupted_ppm)) {
+      // Renames are the steps that commit, so every third fault follows one closely.
+      const std::uint64_t renames = random_.Below(3) == 0 ? random_.Between(1, kRenamesMax) : 0;
+      const std::uint64_t calls = random_.Below(renames > 0 ? kCallsAfterRenameMax : calls_max);
+      disk_.FailCall(calls, DrawCallFault(random_), renames);
+    }
+    io::Result<void> result = attempt();
+    const bool was_struck = disk_.EndFailCall();
+    if (!was_struck || (result && !files.is_halted()) || context_.verdict.failed()) return result;
+    const bool is_named = result || result.error().kind == io::ErrorKind::kIo ||
+                          result.error().kind == io::ErrorKind::kNoSpace || is_corrupt_;
+    if (!is_named) Broken(kErrorIsNamed, std::string(ToString(result.error().kind)) + ": " + result.error().detail);
+    context_.probes.Hit(files.is_halted() ? Probe::k_start_killed : Probe::k_start_failed);
+    files.Halt();
+    if (random_.Chance(kHalfChance)) files.CutPower();
+    // A power cut or a failed fsync destroys a copy that no start has synced yet, so the operator copies again.
+    if (unsynced_copy_) files.Load(unsynced_copy_, false);
+    after_failure();
+  }
+}
+
+void Storage::Replace(const DiskImage& next, const Attempt& attempt) {
+  const auto check = [&](bool may_be_old) {
+    const auto image = ReadBack();
+    if (!image && may_be_old && is_corrupt_) return;
+    if (!image) return Broken(kImportIsAtomic, image.error().detail);
+    const bool is_old = ledger_.Permits(image->log) && image->state.size() == found_.state.size();
+    if (!HasSameContent(*image, next) && !(may_be_old && is_old)) Broken(kImportIsAtomic, "it has other content");
+  };
+  if (const auto done = UnderFaults(kImportCallsMax, attempt, [&] { check(true); }); !done) {
+    Broken(kImportIsAtomic, done.error().detail);
+  }
+  disk_.files().CutPower();
+  check(false);
+  ledger_.Reset(next.log);
+  promised_state_.reset();
+  unsynced_copy_ = nullptr;
+  is_corrupt_ = false;
+  Found(next);
+}
+
+void Storage::Import(const DiskImage& image) {
+  if (random_.Chance(kHalfChance) && TakeOver(image)) return;
+  context_.probes.Hit(Probe::k_imported);
+  // Data that an interrupted import must not lose.
+  DiskImage earlier;
+  earlier.log.node_id = machine_.node();
+  if (random_.Chance(kHalfChance)) Replace(earlier, [&] { return ImportImage(ToolBackend(disk_.files()), earlier); });
+  Replace(image, [&] { return ImportImage(ToolBackend(disk_.files()), image); });
+}
+
+// False when databend-meta's files cannot hold all of `image`.
+bool Storage::TakeOver(const DiskImage& image) {
+  const std::vector<std::string> backup = ExportLines(image);
+  const auto converted = ImportLines(backup);
+  if (!converted || converted->log != image.log) return false;
+  context_.probes.Hit(Probe::k_taken_over);
+  io::SimFileSystem upstream(0);
+  if (const auto written = WriteUpstreamDirectory(upstream, backup, random_); !written) return false;
+  disk_.files().Load(upstream);
+  Replace(*converted, [this] { return StartAndStop(ToolBackend(disk_.files())); });
+  upstream.Load(disk_.files());
+  const io::DataPaths kept(io::JoinPath(kRaftDir, "df_meta.databend-meta"));
+  const auto survey = io::DataSurvey::Of(upstream, kept);
+  if (!survey || !survey->IsUpstream()) Broken(kImportIsAtomic, "the files of databend-meta are gone");
+  return true;
+}
+
+void Storage::Discard() {
+  Replace({}, [this] { return DiscardDirectory(ToolBackend(disk_.files())); });
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include "archive/archiver/options.h"
+#include "archive/bucket.h"
+#include "node/context.h"
+
+namespace metasrv::archive {
+
+// Everything borrowed outlives the archiver, and the bucket's store outlives the jobs of both threads.
+struct ArchiverEnvironment {
+  node::Node& node;
+  const io::Clock& clock;
+  io::EventLoop& loop;
+  TraceSink& trace;
+  Bucket bucket;
+  // Calls to the bucket block. Full backups have their own thread, so that they never delay the log.
+  io::Aside& log_thread;
+  io::Aside& full_thread;
+  std::uint64_t random_seed = 0;  // different at every start
+};
+
+// What the parts of an archiver share.
+struct ArchiverContext {
+  const ArchiverOptions options;
+  const ArchiverEnvironment env;
+  Prng random{env.random_seed};
+  node::Lifetime lifetime = {};
+  std::uint64_t failures = 0;
+  std::uint64_t uploaded_bytes = 0;
+
+  void Log(TraceKind level, const std::string& text) const {
+    env.trace.Emit(env.node.id(), {level, 0, 0, "archive: " + text});
+  }
+
+  // Runs `work(bucket)` on `thread`, and then, if the archiver still lives, `then(result)` on the loop.
+  template <class Work, class Then>
+  void Run(io::Aside& thread, Work work, Then then) const {
+    const auto result = std::make_shared<std::optional<std::invoke_result_t<Work, const Bucket&>>>();
+    thread.Run([result, bucket = env.bucket, work = std::move(work)]() mutable { result->emplace(work(bucket)); },
+               lifetime.Guard([result, then = std::move(then)]() mutable { then(std::move(**result)); }));
+  }
+};
+
+// The health of one kind of work: logs when it begins to fail and when it recovers, and spaces the retries.
+class Retries {
+ public:
+  // `activity`: a literal. The pause doubles from `first_pause` to `pause_max`.
+  Retries(ArchiverContext& context, const char* activity, Duration first_pause, Duration pause_max)
+      : context_(context), activity_(activity), first_pause_(first_pause), pause_max_(pause_max) {}
+
+  void Fail(const io::Error& error);
+  void Succeed();
+
+  [[nodiscard]] bool may_try() const { return context_.env.clock.Now() >= retry_at_; }
+  // Empty after a success.
+  [[nodiscard]] const std::string& error() const { return error_; }
+
+ private:
+  ArchiverContext& context_;
+  const char* activity_;
+  const Duration first_pause_;
+  const Duration pause_max_;
+  Duration pause_;
+  Instant retry_at_;
+  Instant warn_at_;
+  std::string error_;
+};
+
+}  // namespace metasrv::archive

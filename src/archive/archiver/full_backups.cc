@@ -1,0 +1,119 @@
+#include "archive/archiver/full_backups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "archive/archiver/retention.h"
+
+namespace metasrv::archive {
+namespace {
+
+// A failed attempt may have read the whole state, so the pauses grow long.
+constexpr std::int64_t kPauseMaxInUploadIntervals = 32;
+
+Retries RetriesFor(ArchiverContext& context, const char* activity) {
+  const Duration interval = context.options.upload_interval;
+  return {context, activity, interval, interval * kPauseMaxInUploadIntervals};
+}
+
+WallMillis NowOf(const ArchiverContext& context, const node::NodeStatus& status) {
+  return std::max(context.env.clock.WallNow(), status.log_time);
+}
+
+}  // namespace
+
+FullBackups::FullBackups(ArchiverContext& context)
+    : context_(context),
+      upload_retries_(RetriesFor(context, "the full backup")),
+      expiry_retries_(RetriesFor(context, "deleting expired objects")),
+      cleanup_retries_(RetriesFor(context, "aborting unfinished uploads")) {}
+
+void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& newest) {
+  if (std::exchange(history_, history) == history) return;
+  newest_ = newest;
+  must_expire_ = newest.has_value();
+  if (!newest) return;
+  const std::uint64_t now = NowOf(context_, context_.env.node.status()).value();
+  const std::int64_t interval = context_.options.full_interval.millis();
+  const std::uint64_t age = std::min(now - std::min(now, newest->time.value()), static_cast<std::uint64_t>(interval));
+  due_at_ = context_.env.clock.Now() + Duration::Millis(interval - static_cast<std::int64_t>(age));
+}
+
+bool FullBackups::Poll(const node::NodeStatus& status) {
+  if (!history_ || running_ || is_expiring_) return false;
+  if (IsDue(status) && upload_retries_.may_try()) {
+    Begin(status);
+    return true;
+  }
+  if (must_expire_ && expiry_retries_.may_try()) Expire();
+  return false;
+}
+
+const std::string& FullBackups::error() const {
+  for (const Retries* retries : {&upload_retries_, &expiry_retries_}) {
+    if (!retries->error().empty()) return retries->error();
+  }
+  return cleanup_retries_.error();
+}
+
+bool FullBackups::IsDue(const node::NodeStatus& status) const {
+  if (!newest_ || context_.env.clock.Now() >= due_at_) return true;
+  const std::uint64_t entries_max = std::max(context_.options.full_after_entries, status.snapshot_rows.total());
+  return EndOf(status.last_applied).value() > newest_->index.value() + entries_max;
+}
+
+void FullBackups::Begin(const node::NodeStatus& status) {
+  running_ = history_;
+  due_at_ = context_.env.clock.Now();
+  const auto begin = [history = *history_, state = context_.env.node.LocalState(), time = NowOf(context_, status),
+                      tag = context_.random.Next()](const Bucket& bucket) {
+    // Uploads of crashed leaders take space that no listing shows.
+    return std::pair(bucket.store.AbortUploads(FullPrefixOf(history)),
+                     std::make_shared<FullUpload>(bucket, history, state, time, tag));
+  };
+  context_.Run(context_.env.full_thread, begin, [this](const std::pair<io::Result<void>, Upload>& result) {
+    result.first ? cleanup_retries_.Succeed() : cleanup_retries_.Fail(result.first.error());
+    Continue(result.second);
+  });
+}
+
+void FullBackups::Continue(const Upload& upload) {
+  if (history_ != running_) return Abort(upload);
+  const auto step = [upload, bytes = context_.options.full_step_bytes](const Bucket&) { return upload->Step(bytes); };
+  context_.Run(context_.env.full_thread, step,
+               [this, upload, before = upload->uploaded_bytes()](const io::Result<bool>& is_complete) {
+                 context_.uploaded_bytes += upload->uploaded_bytes() - before;
+                 if (is_complete) return *is_complete ? OnComplete(upload->full()) : Continue(upload);
+                 upload_retries_.Fail(is_complete.error());
+                 Abort(upload);
+               });
+}
+
+// If this fails, the next backup of the history aborts the upload.
+void FullBackups::Abort(const Upload& upload) {
+  context_.Run(
+      context_.env.full_thread, [upload](const Bucket&) { return upload->Abort(); },
+      [this](const io::Result<void>& /*aborted*/) { running_.reset(); });
+}
+
+void FullBackups::OnComplete(const FullBackup& full) {
+  upload_retries_.Succeed();
+  context_.Log(TraceKind::kInfo, "wrote the full backup " + NameOf(full));
+  if (std::exchange(running_, std::nullopt) != history_) return;
+  newest_ = full.at;
+  due_at_ = due_at_ + context_.options.full_interval;
+  must_expire_ = true;
+}
+
+void FullBackups::Expire() {
+  is_expiring_ = true;
+  const auto expire = [history = *history_, now = context_.env.clock.WallNow(), options = context_.options](
+                          const Bucket& bucket) { return ExpireSome(bucket.store, history, now, options); };
+  context_.Run(context_.env.full_thread, expire, [this](const io::Result<bool>& has_more) {
+    is_expiring_ = false;
+    has_more ? expiry_retries_.Succeed() : expiry_retries_.Fail(has_more.error());
+    must_expire_ = has_more.value_or(true);
+  });
+}
+
+}  // namespace metasrv::archive

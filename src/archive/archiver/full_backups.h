@@ -1,0 +1,53 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "archive/archiver/context.h"
+#include "archive/full_upload.h"
+
+namespace metasrv::archive {
+
+// A leader's full backups: takes one when it is due, and then applies the retention. One job at a time.
+class FullBackups {
+ public:
+  explicit FullBackups(ArchiverContext& context);
+
+  // This node writes `history` from now on, whose newest full backup is `newest`. Requires: no backup of another
+  // history is running.
+  void Follow(const HistoryId& history, const std::optional<Mark>& newest);
+  // It writes none any more. A running backup is aborted.
+  void Resign() { history_.reset(); }
+  // The bucket has no full backup of the history, contrary to newest().
+  void OnLost() { newest_.reset(); }
+  // Begins a backup if one is due. True: it has begun.
+  bool Poll(const node::NodeStatus& status);
+
+  // The history of the backup that is running.
+  [[nodiscard]] const std::optional<HistoryId>& running() const { return running_; }
+  [[nodiscard]] const std::optional<Mark>& newest() const { return newest_; }
+  [[nodiscard]] const std::string& error() const;
+
+ private:
+  using Upload = std::shared_ptr<FullUpload>;
+
+  [[nodiscard]] bool IsDue(const node::NodeStatus& status) const;
+  void Begin(const node::NodeStatus& status);
+  void Continue(const Upload& upload);
+  void Abort(const Upload& upload);
+  void OnComplete(const FullBackup& full);
+  void Expire();
+
+  ArchiverContext& context_;
+  Retries upload_retries_;
+  Retries expiry_retries_;
+  Retries cleanup_retries_;
+  std::optional<HistoryId> history_;
+  std::optional<Mark> newest_;
+  Instant due_at_;
+  std::optional<HistoryId> running_;
+  bool must_expire_ = false;
+  bool is_expiring_ = false;
+};
+
+}  // namespace metasrv::archive

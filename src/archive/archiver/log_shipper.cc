@@ -1,0 +1,109 @@
+#include "archive/archiver/log_shipper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/wire.h"
+
+namespace metasrv::archive {
+namespace {
+
+WallMillis TimeOf(const Entry& entry) {
+  return WallMillis(entry.kind == EntryKind::kNormal ? node::PeekTime(*entry.payload).value_or(0) : 0);
+}
+
+// Why this node cannot continue `head`. `own`: its entry at the head's tail, unless that is purged.
+std::optional<Reason> WhyNotContinue(const Head& head, const std::vector<Entry>& own,
+                                     const std::optional<LogId>& purged) {
+  const Mark tail = head.tail().value();
+  if (own.empty() && (!purged || purged->index != tail.index)) return Reason::kGap;
+  if ((own.empty() ? purged->term : own.front().id.term) != tail.term) return Reason::kDiverged;
+  // Terms repeat when all disks are rolled back; the milliseconds of commands do not.
+  const WallMillis time = own.empty() ? WallMillis() : TimeOf(own.front());
+  if (head.log_end && time != WallMillis() && time != tail.time) return Reason::kDiverged;
+  return std::nullopt;
+}
+
+}  // namespace
+
+// After a confirmed read this node has applied all that any leader had archived when `head` was listed. A deposed
+// leader fails the read, instead of taking its successor's entries for a divergence.
+void LogShipper::Attach(ClusterId cluster, const std::optional<Head>& head, Attached done) {
+  context_.env.node.Read(
+      context_.lifetime.Guard([this, cluster, head, done = std::move(done)](const node::ReadResult& read) {
+        read.status == node::ReadStatus::kReady ? AttachConfirmed(cluster, head, done) : done(std::nullopt);
+      }));
+}
+
+void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done) {
+  const node::NodeStatus status = context_.env.node.status();
+  if (!status.last_applied) return done(std::nullopt);
+  if (!head) return done(NewHistory(cluster, head, Reason::kFirst));
+  const auto tail = head->tail();
+  if (!tail) return done(NewHistory(cluster, head, head->history.reason));
+  if (tail->index > status.last_applied->index) return done(NewHistory(cluster, head, Reason::kDiverged));
+  const auto decide = [this, cluster, head, purged = status.raft.purged, done](const std::vector<Entry>& own) {
+    if (const auto reason = WhyNotContinue(*head, own, purged)) return done(NewHistory(cluster, head, *reason));
+    if (head->history.key_id != context_.env.bucket.key_id()) return done(NewHistory(cluster, head, Reason::kRekey));
+    Cursor cursor{head->history, head->tail().value(), head->log_end.has_value()};
+    if (!cursor.is_log_object) cursor.last.time = WallMillis();
+    done(cursor);
+  };
+  context_.env.node.ReadApplied(tail->index, 1, 1, context_.lifetime.Guard(decide));
+}
+
+Cursor LogShipper::NewHistory(ClusterId cluster, const std::optional<Head>& head, Reason reason) {
+  const LogId last = context_.env.node.status().last_applied.value();
+  const HistoryId history{cluster, head ? head->history.ordinal + 1 : 1,
+                          static_cast<std::uint32_t>(context_.random.Next()), reason, context_.env.bucket.key_id()};
+  return {history, {last.index, last.term, WallMillis(), 0}, false};
+}
+
+void LogShipper::Ship(const Cursor& from, LogIndex needed, std::function<void(io::Result<Shipped>)> done) {
+  node::NodeStatus status = context_.env.node.status();
+  if (EndOf(status.last_applied) <= from.last.index.Next()) return done(Shipped{from, false});
+  auto on_read = [this, from, needed, status = std::move(status),
+                  done = std::move(done)](std::vector<Entry> entries) mutable {
+    if (entries.empty()) return done(Shipped{std::nullopt, false});
+    const bool has_more = entries.back().id != status.last_applied;
+    while (!has_more && !entries.empty() && entries.back().kind != EntryKind::kNormal &&
+           entries.back().id.index > needed) {
+      entries.pop_back();
+    }
+    if (entries.empty()) return done(Shipped{from, false});
+    Upload(from, std::move(entries), status, has_more, std::move(done));
+  };
+  context_.env.node.ReadApplied(from.last.index.Next(), kLogObjectEntriesMax, context_.options.log_object_bytes,
+                                context_.lifetime.Guard(std::move(on_read)));
+}
+
+// `status`: as of the read. Without `has_more` no command follows `entries` in it, so its state hash is theirs.
+void LogShipper::Upload(const Cursor& from, std::vector<Entry> entries, const node::NodeStatus& status, bool has_more,
+                        std::function<void(io::Result<Shipped>)> done) {
+  const LogId last = entries.back().id;
+  LogObject log{from.history,
+                entries.front().id.index,
+                {last.index, last.term, from.last.time, status.last_seq},
+                context_.random.Next()};
+  LogContent content{from.last.term, from.last.time, {}, std::nullopt};
+  if (!has_more && !status.quarantined) content.state_hash = status.state_hash;
+  using Uploaded = io::Result<std::pair<Mark, std::size_t>>;
+  auto upload = [log, content = std::move(content), entries = std::move(entries)](const Bucket& bucket) mutable {
+    for (Entry& entry : entries) {
+      const WallMillis time = TimeOf(entry);
+      log.last.time = std::max(log.last.time, time);
+      content.entries.push_back({std::move(entry), time});
+    }
+    const std::string bytes = EncodeLog(bucket.key, log, std::exchange(content, {}));
+    const auto put = bucket.store.Put(NameOf(log), bytes);
+    return put ? Uploaded(std::pair(log.last, bytes.size())) : std::unexpected(put.error());
+  };
+  context_.Run(context_.env.log_thread, std::move(upload),
+               [this, history = from.history, has_more, done = std::move(done)](const Uploaded& uploaded) {
+                 if (!uploaded) return done(std::unexpected(uploaded.error()));
+                 context_.uploaded_bytes += uploaded->second;
+                 done(Shipped{Cursor{history, uploaded->first, true}, has_more});
+               });
+}
+
+}  // namespace metasrv::archive

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "archive/archiver/context.h"
+#include "archive/archiver/survey.h"
+#include "archive/log_object.h"
+
+namespace metasrv::archive {
+
+// Where a leader's next log object begins.
+struct Cursor {
+  HistoryId history;
+  Mark last;                   // its time is that of the newest command; 0: not known
+  bool is_log_object = false;  // the bucket has a log object that ends here
+};
+
+// Moves a leader's applied entries into the bucket. It keeps no state; the caller runs one operation at a time. Only
+// applied entries are read, and those are committed, so even a deposed leader never uploads a wrong one.
+class LogShipper {
+ public:
+  explicit LogShipper(ArchiverContext& context) : context_(context) {}
+
+  using Attached = std::function<void(std::optional<Cursor>)>;
+  // Decides whether this node continues the newest history or begins the next one: a history is continued only by a
+  // node that has its last entry. None: the node cannot tell now.
+  void Attach(ClusterId cluster, const std::optional<Head>& head, Attached done);
+
+  struct Shipped {
+    std::optional<Cursor> cursor;  // none: the next entry is purged
+    bool has_more = false;
+  };
+  // Uploads one object with the entries after `from`, if there are any. An object ends with a command where it can,
+  // because only a command has a time to identify it; but entries up to `needed` are never left out.
+  void Ship(const Cursor& from, LogIndex needed, std::function<void(io::Result<Shipped>)> done);
+
+ private:
+  void AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done);
+  [[nodiscard]] Cursor NewHistory(ClusterId cluster, const std::optional<Head>& head, Reason reason);
+  void Upload(const Cursor& from, std::vector<Entry> entries, const node::NodeStatus& status, bool has_more,
+              std::function<void(io::Result<Shipped>)> done);
+
+  ArchiverContext& context_;
+};
+
+}  // namespace metasrv::archive

@@ -1,0 +1,122 @@
+#include "archive/archiver/retention.h"
+
+#include <algorithm>
+#include <span>
+#include <tuple>
+#include <vector>
+
+#include "archive/archiver/survey.h"
+
+namespace metasrv::archive {
+namespace {
+
+struct FullFolder {
+  HistoryId history;
+  std::vector<io::ObjectInfo> objects;
+  std::vector<FullBackup> fulls;
+};
+
+// Oldest first, up to `current`.
+io::Result<std::vector<FullFolder>> ListFolders(io::ObjectStore& store, const HistoryId& current) {
+  const auto histories = ListHistories(store, current.cluster);
+  if (!histories) return std::unexpected(histories.error());
+  std::vector<FullFolder> folders;
+  for (const HistoryId& history : *histories) {
+    if (history > current) break;
+    const auto objects = ListFullFolder(store, history);
+    if (!objects) return std::unexpected(objects.error());
+    folders.push_back({history, *objects, CompleteFullBackups(*objects)});
+  }
+  return folders;
+}
+
+// Every time from the cutoff on must stay restorable. A clock that has leapt ahead must not expire the archive, so the
+// store's clock has to agree, and as many full backups stay as the schedule makes within the retention period.
+WallMillis CutoffOf(const std::vector<FullFolder>& folders, WallMillis now, const ArchiverOptions& options) {
+  std::vector<WallMillis> times;
+  for (const FullFolder& folder : folders) {
+    for (const FullBackup& full : folder.fulls) times.push_back(full.at.time);
+  }
+  const auto kept = static_cast<std::size_t>((options.retention.micros() - 1) / options.full_interval.micros() + 1);
+  if (times.size() <= kept) return {};
+  // A backup that is dated after a later one was taken with a wrong clock, and cannot be the base.
+  const WallMillis next = std::ranges::min(std::span(times).last(kept));
+  const auto base = std::find_if(times.rbegin() + static_cast<std::ptrdiff_t>(kept), times.rend(),
+                                 [next](WallMillis time) { return time <= next; });
+  if (base == times.rend()) return {};
+  now = std::min(now, std::ranges::max(folders.back().objects, {}, &io::ObjectInfo::modified).modified.value_or(now));
+  const auto retention = static_cast<std::uint64_t>(options.retention.millis());
+  return std::min(WallMillis(now.value() - std::min(now.value(), retention)), *base);
+}
+
+std::optional<FullBackup> FullOf(const io::ObjectInfo& object) {
+  const auto full = ParseFullName(object.name);
+  return full ? full : ParseRequestsName(object.name);
+}
+
+// The newest time in the history. An incomplete full backup counts, because a former leader may still be uploading it.
+io::Result<WallMillis> EndTimeOf(io::ObjectStore& store, const FullFolder& folder) {
+  const auto end = FindLogEnd(store, folder.history, folder.fulls.empty() ? LogIndex(0) : folder.fulls.back().at.index);
+  if (!end) return std::unexpected(end.error());
+  WallMillis time = end->value_or(Mark()).time;
+  for (const io::ObjectInfo& object : folder.objects) {
+    if (const auto full = FullOf(object)) time = std::max(time, full->at.time);
+  }
+  return time;
+}
+
+// The oldest point of the history that must stay. None: the whole history has expired.
+io::Result<std::optional<Mark>> FirstKept(io::ObjectStore& store, const FullFolder& folder, bool has_ended,
+                                          WallMillis cutoff) {
+  if (has_ended && (folder.fulls.empty() || folder.fulls.back().at.time < cutoff)) {
+    const auto end = EndTimeOf(store, folder);
+    if (!end) return std::unexpected(end.error());
+    if (*end < cutoff) return std::nullopt;
+  }
+  const auto base = std::find_if(folder.fulls.rbegin(), folder.fulls.rend(),
+                                 [cutoff](const FullBackup& full) { return full.at.time <= cutoff; });
+  return base == folder.fulls.rend() ? Mark() : base->at;
+}
+
+// Full backups come before the log, so that no full backup is left without the log that follows it.
+io::Result<void> CollectExpired(io::ObjectStore& store, const FullFolder& folder, const std::optional<Mark>& kept,
+                                std::size_t count_max, std::vector<std::string>& names) {
+  for (const io::ObjectInfo& object : folder.objects) {
+    const auto full = FullOf(object);
+    if (!full || names.size() >= count_max) continue;
+    // The full backups of an idle cluster differ in their time only.
+    if (!kept || std::tie(full->at.index, full->at.time) < std::tie(kept->index, kept->time)) {
+      names.push_back(object.name);
+    }
+  }
+  return VisitObjects(store, LogPrefixOf(folder.history), "", [&](const io::ObjectInfo& object) {
+    const auto log = ParseLogName(object.name);
+    if (!log) return true;
+    if ((kept && log->last.index >= kept->index) || names.size() >= count_max) return false;
+    names.push_back(object.name);
+    return true;
+  });
+}
+
+}  // namespace
+
+io::Result<bool> ExpireSome(io::ObjectStore& store, const HistoryId& current, WallMillis now,
+                            const ArchiverOptions& options) {
+  const auto folders = ListFolders(store, current);
+  if (!folders) return std::unexpected(folders.error());
+  if (folders->empty() || folders->back().history != current || folders->back().fulls.empty()) return false;
+  const WallMillis cutoff = CutoffOf(*folders, now, options);
+  std::vector<std::string> names;
+  for (const FullFolder& folder : *folders) {
+    const auto first_kept = FirstKept(store, folder, folder.history != current, cutoff);
+    if (!first_kept) return std::unexpected(first_kept.error());
+    const auto collected = CollectExpired(store, folder, *first_kept, options.delete_step_objects, names);
+    if (!collected) return std::unexpected(collected.error());
+  }
+  for (const std::string& name : names) {
+    if (const auto deleted = store.Delete(name); !deleted) return std::unexpected(deleted.error());
+  }
+  return names.size() == options.delete_step_objects;
+}
+
+}  // namespace metasrv::archive

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <optional>
+
+#include "archive/bucket.h"
+
+namespace metasrv::archive {
+
+// Where the newest history of a cluster ends.
+struct Head {
+  HistoryId history;
+  std::optional<Mark> log_end;
+  std::optional<Mark> first_full;
+  std::optional<Mark> last_full;
+
+  // The entry after which the log goes on. None: the history has no complete object.
+  [[nodiscard]] std::optional<Mark> tail() const { return log_end ? log_end : first_full; }
+};
+
+// None when the cluster has no history. `known`: an earlier result, which makes this take three calls. Blocks.
+[[nodiscard]] io::Result<std::optional<Head>> Survey(io::ObjectStore& store, ClusterId cluster,
+                                                     const std::optional<Head>& known);
+
+// The last log object's mark, of those that end at or after `from`.
+[[nodiscard]] io::Result<std::optional<Mark>> FindLogEnd(io::ObjectStore& store, const HistoryId& history,
+                                                         LogIndex from);
+
+}  // namespace metasrv::archive

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "archive/names.h"
+#include "io/object_store.h"
+
+namespace metasrv::archive {
+
+// A range of one history in which every point can be restored.
+struct Interval {
+  std::vector<FullBackup> fulls;  // ascending; the first one begins the interval
+  std::vector<LogObject> logs;    // ascending; each has the entry after the previous one's last
+  Mark to;
+
+  [[nodiscard]] const HistoryId& history() const { return fulls.front().history; }
+  [[nodiscard]] const Mark& from() const { return fulls.front().at; }
+};
+
+struct History {
+  HistoryId id;
+  // Ascending. None: its first full backup is not complete. More than one: log objects are missing.
+  std::vector<Interval> intervals;
+  std::optional<Mark> log_end;  // of its newest log object, also if no interval reaches that
+  std::uint64_t objects = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t seq_max = 0;  // that any of its objects records
+};
+
+// What an archive holds, from the names of its objects.
+struct Catalog {
+  std::vector<History> histories;     // by cluster, and oldest first
+  std::uint64_t foreign_objects = 0;  // whose names this version does not know
+};
+
+// `on_progress` is told the number of objects so far. Needs no key.
+[[nodiscard]] io::Result<Catalog> ReadCatalog(io::ObjectStore& store,
+                                              const std::function<void(std::uint64_t)>& on_progress = {});
+
+// The point to restore: the last entry that is not later than `time`, the entry `index`, or with neither the end.
+struct Target {
+  std::optional<WallMillis> time = std::nullopt;
+  std::optional<LogIndex> index = std::nullopt;
+  std::optional<std::uint32_t> history = std::nullopt;  // its tag; none: any
+};
+
+// The intervals that may be meant by `target`. More than one: histories that disagree hold it, and the operator must
+// choose. The result points into `catalog`.
+[[nodiscard]] std::vector<const Interval*> FindIntervals(const Catalog& catalog, const Target& target);
+
+// What a replay reads.
+struct Plan {
+  FullBackup base;
+  std::vector<LogObject> logs;
+  std::vector<FullBackup> checkpoints;  // later full backups, whose state hashes the replay must arrive at
+  Target target;
+};
+
+// The full backups from which `target` can be reached, newest first. Requires: `interval` holds `target`.
+[[nodiscard]] std::vector<FullBackup> BasesFor(const Interval& interval, const Target& target);
+// Requires: `base` is one of those.
+[[nodiscard]] Plan PlanFrom(const Interval& interval, const FullBackup& base, const Target& target);
+
+// The seq with which a cluster that is restored from this archive continues. It is beyond all that a lost history can
+// have used, unless that has used more than 10^12 after its last archived entry. It is a round number, so that it stays
+// the same for all nodes of a restore while the old cluster still writes. None: it would overflow.
+[[nodiscard]] std::optional<std::uint64_t> SeqAfterRestore(const Catalog& catalog);
+
+}  // namespace metasrv::archive

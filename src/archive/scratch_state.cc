@@ -1,0 +1,67 @@
+#include "archive/scratch_state.h"
+
+#include <algorithm>
+#include <atomic>
+#include <deque>
+#include <utility>
+
+#include "backup/record.h"
+
+namespace metasrv::archive {
+namespace {
+
+constexpr std::size_t kBatchEntries = 1024;
+// An entry that does more work than this is applied as a bulk entry (decision 0041).
+constexpr sm::WorkLimit kBatchWork{.rows = 81920, .bytes = std::size_t{16} << 20U};
+
+}  // namespace
+
+bool ScratchState::Write(sm::WriteBatch batch) { return MakeRoom() && store_.Write(std::move(batch)); }
+
+const sm::Machine& ScratchState::machine() {
+  if (!machine_) machine_.emplace(store_);
+  return *machine_;
+}
+
+bool ScratchState::Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied) {
+  while (!entries.empty()) {
+    const auto applied = MakeRoom() ? ApplySome(entries.first(std::min(entries.size(), kBatchEntries))) : std::nullopt;
+    if (!applied) return false;
+    for (std::size_t i = 0; on_applied && i < applied->size(); ++i) on_applied(entries[i], (*applied)[i]);
+    entries = entries.subspan(applied->size());
+  }
+  return true;
+}
+
+std::optional<std::vector<sm::Applied>> ScratchState::ApplySome(std::span<const TimedEntry> entries) {
+  std::deque<meta::Membership> memberships;
+  std::vector<sm::LogEntry> log;
+  for (const auto& [entry, time] : entries) {
+    sm::LogEntry& added = log.emplace_back();
+    added.id = entry.id;
+    added.is_awaited = false;
+    if (entry.kind == EntryKind::kNormal) added.command = *entry.payload;
+    if (entry.kind == EntryKind::kMembership) {
+      added.membership = &memberships.emplace_back(backup::ToProto(*entry.membership));
+    }
+  }
+  const std::atomic<bool> never_cancelled = false;
+  sm::Machine::Draft draft = machine().Begin();
+  draft.Apply(log, kBatchWork, never_cancelled);
+  if (draft.needs_commit() && !Await([&](auto done) { draft.Commit(std::move(done)); })) return std::nullopt;
+  return machine_->Adopt(std::move(draft));
+}
+
+bool ScratchState::Await(const std::function<void(std::move_only_function<void(bool)>)>& begin) {
+  std::optional<bool> result;
+  begin([&result](bool ok) { result = ok; });
+  wait_([&result] { return result.has_value(); });
+  return result.value_or(false);
+}
+
+bool ScratchState::MakeRoom() {
+  wait_([] { return true; });
+  return !store_.IsBacklogged() || Await([this](auto done) { store_.Flush(std::move(done)); });
+}
+
+}  // namespace metasrv::archive

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "archive/log_object.h"
+#include "sm/machine.h"
+
+namespace metasrv::archive {
+
+// The state that a replay builds, in a store of its own. All calls block; memory does not grow with the state.
+class ScratchState {
+ public:
+  // Runs the store's completions: those that are ready, and more until `is_done` holds.
+  using Wait = std::function<void(const std::function<bool()>& is_done)>;
+  using OnApplied = std::function<void(const TimedEntry& entry, const sm::Applied& applied)>;
+
+  // `store` is empty, and outlives this.
+  ScratchState(sm::Store& store, Wait wait) : store_(store), wait_(std::move(wait)) {}
+
+  // False after a disk error, as Apply. Requires: machine() has not been called.
+  [[nodiscard]] bool Write(sm::WriteBatch batch);
+  // Requires: the entries follow the last applied one.
+  [[nodiscard]] bool Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied);
+
+  [[nodiscard]] const sm::Store& store() const { return store_; }
+  [[nodiscard]] const sm::Machine& machine();
+
+ private:
+  [[nodiscard]] std::optional<std::vector<sm::Applied>> ApplySome(std::span<const TimedEntry> entries);
+  [[nodiscard]] bool Await(const std::function<void(std::move_only_function<void(bool)>)>& begin);
+  [[nodiscard]] bool MakeRoom();
+
+  sm::Store& store_;
+  const Wait wait_;
+  std::optional<sm::Machine> machine_;
+};
+
+}  // namespace metasrv::archive

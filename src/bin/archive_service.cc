@@ -1,0 +1,115 @@
+#include "bin/archive_service.h"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <future>
+#include <utility>
+
+#include "io/objects/open.h"
+#include "io/objects/url.h"
+#include "io/posix/posix_file_system.h"
+#include "server/archive/settings.h"
+#include "server/config_rules.h"
+#include "server/config_units.h"
+#include "server/log.h"
+
+namespace metasrv {
+namespace {
+
+constexpr std::chrono::seconds kDrainPatience{2};
+constexpr Duration kArchiveThreadPatience = Duration::Millis(500);
+
+bool IsWithin(const std::filesystem::path& inner, const std::filesystem::path& outer) {
+  const std::filesystem::path relative = inner.lexically_normal().lexically_relative(outer.lexically_normal());
+  return !relative.empty() && *relative.begin() != "..";
+}
+
+// Resolves links in `raft_dir` only: the archive's path may be on a mount that hangs.
+bool IsInRaftDir(const std::string& path, const std::string& raft_dir) {
+  std::error_code error;  // leaves an empty path, which contains nothing
+  const std::filesystem::path absolute = std::filesystem::absolute(raft_dir, error);
+  return IsWithin(path, absolute) || IsWithin(path, std::filesystem::weakly_canonical(absolute, error));
+}
+
+void LogArchive(const server::BackupConfig& backup, const archive::ArchiverOptions& options,
+                const std::optional<archive::Key>& key) {
+  server::LogInfo("Archive: " + backup.url + ", " +
+                  (key ? "encrypted with key " + archive::KeyIdText(key->id()) : "not encrypted") + "; log every " +
+                  server::FormatDuration(options.upload_interval) + ", full backup every " +
+                  server::FormatDuration(options.full_interval) + ", retention " +
+                  server::FormatDuration(options.retention));
+}
+
+}  // namespace
+
+std::expected<void, std::string> CheckArchiveUrl(const server::Config& config) {
+  if (!config.backup.is_on()) return {};
+  const std::string name = NameOf(config, "backup.url");
+  const auto location = io::ParseObjectUrl(config.backup.url);
+  if (!location) return std::unexpected(name + ": " + location.error());
+  const auto* directory = std::get_if<io::DirectoryLocation>(&*location);
+  if (directory == nullptr || !IsInRaftDir(directory->path, config.raft.raft_dir)) return {};
+  return std::unexpected(name + " is " + server::Shown(config.backup.url) + ", inside " +
+                         NameOf(config, "raft_config.raft_dir") +
+                         ", so the archive would be lost with the data: name a directory on other storage");
+}
+
+std::expected<std::unique_ptr<ArchiveService>, std::string> ArchiveService::Open(const server::Config& config,
+                                                                                 const server::MemoryPlan& memory,
+                                                                                 const Host& host) {
+  if (!config.backup.is_on()) return nullptr;
+  const auto key = server::ReadArchiveKey(config);
+  if (!key) return std::unexpected(key.error());
+  auto store = io::OpenObjectStore(config.backup.url, io::PosixFileSystem(), io::ObjectAccess::kWrite);
+  if (!store) return std::unexpected(NameOf(config, "backup.url") + ": " + store.error());
+  archive::ArchiverOptions options = server::ArchiverOptionsOf(config.backup);
+  options.log_object_bytes = memory.archive_object;
+  options.full_step_bytes = std::min(options.full_step_bytes, options.log_object_bytes);
+  LogArchive(config.backup, options, *key);
+  return std::unique_ptr<ArchiveService>(new ArchiveService(config.backup.url, options, host, *std::move(store), *key));
+}
+
+ArchiveService::ArchiveService(const std::string& url, const archive::ArchiverOptions& options, const Host& host,
+                               std::unique_ptr<io::ObjectStore> store, const std::optional<archive::Key>& key)
+    : host_(host),
+      observe_interval_(options.survey_interval),
+      store_(std::move(store)),
+      archiver_(options, {host.node, host.clock, host.loop, host.trace, archive::Bucket{*store_, key}, log_thread_,
+                          paced_full_thread_, host.random_seed}),
+      monitor_(url, archive::Bucket{*store_, key}.key_id(), options) {}
+
+void ArchiveService::Start() {
+  archiver_.Start();
+  ObserveRegularly();
+}
+
+void ArchiveService::ObserveRegularly() {
+  Report();
+  observe_timer_.Set(host_.clock.Now() + observe_interval_, [this] { ObserveRegularly(); });
+}
+
+void ArchiveService::Stop() {
+  observe_timer_.Cancel();
+  archiver_.Stop();
+  store_->Cancel();
+}
+
+server::ArchiveReport ArchiveService::Report() {
+  return monitor_.Observe(archiver_.status(), host_.clock.Now(), host_.clock.WallNow());
+}
+
+void ArchiveService::Drain() {
+  const auto done = std::make_shared<std::promise<void>>();
+  const std::future<void> drained = done->get_future();
+  host_.loop.Post([this, done] { archiver_.Drain([done] { done->set_value(); }); });
+  drained.wait_for(kDrainPatience);
+}
+
+bool ArchiveService::WaitIdle() {
+  if (log_thread_.WaitIdle(kArchiveThreadPatience) && full_thread_.WaitIdle(kArchiveThreadPatience)) return true;
+  server::LogWarn("archive: a call to its storage has not returned; stopping without it");
+  return false;
+}
+
+}  // namespace metasrv

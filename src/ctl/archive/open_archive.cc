@@ -1,0 +1,76 @@
+#include "ctl/archive/open_archive.h"
+
+#include <utility>
+#include <vector>
+
+#include "archive/object_reader.h"
+#include "client/read_file.h"
+#include "ctl/progress.h"
+
+namespace metasrv::ctl {
+namespace {
+
+std::expected<std::optional<archive::Key>, std::string> ReadKey(io::FileSystem& files,
+                                                                const std::optional<std::string>& path) {
+  if (!path) return std::nullopt;
+  const auto content = client::ReadFile(files, *path);
+  if (!content) return std::unexpected("cannot read --key-file '" + *path + "': " + content.error().message());
+  const auto key = archive::Key::Parse(*content);
+  if (!key) return std::unexpected("--key-file '" + *path + "': " + key.error());
+  return *key;
+}
+
+}  // namespace
+
+std::expected<std::unique_ptr<OpenArchive>, std::string> OpenArchive::Open(const std::string& url,
+                                                                           const std::optional<std::string>& key_file,
+                                                                           const ArchiveBackend& backend,
+                                                                           const Terminal& terminal) {
+  const auto key = ReadKey(terminal.files, key_file);
+  if (!key) return std::unexpected(key.error());
+  auto store = backend.open_store(url);
+  if (!store) return std::unexpected("invalid archive URL: " + store.error());
+  std::unique_ptr<OpenArchive> opened(new OpenArchive(*std::move(store), *key, backend, terminal));
+  if (auto listed = opened->List(url); !listed) return std::unexpected(listed.error());
+  return opened;
+}
+
+OpenArchive::OpenArchive(std::unique_ptr<io::ObjectStore> store, const std::optional<archive::Key>& key,
+                         const ArchiveBackend& backend, const Terminal& terminal)
+    : backend_(backend),
+      terminal_(terminal),
+      store_(std::move(store)),
+      prefetching_(*store_),
+      retrying_(prefetching_, terminal.err),
+      bucket_{retrying_, key} {}
+
+// Prefetches may still wait for the network.
+OpenArchive::~OpenArchive() { store_->Cancel(); }
+
+std::expected<void, std::string> OpenArchive::List(const std::string& url) {
+  Progress progress(terminal_.watched(), "Listing: ", "objects");
+  auto catalog = archive::ReadCatalog(retrying_, [&](std::uint64_t) { progress.Advance([] { return std::nullopt; }); });
+  if (!catalog) return std::unexpected("cannot list the archive: " + catalog.error().detail);
+  catalog_ = *std::move(catalog);
+  if (!catalog_.histories.empty()) return {};
+  const std::uint64_t foreign = catalog_.foreign_objects;
+  return std::unexpected(
+      "there is no archive at " + url + ": " +
+      (foreign == 0 ? "it is empty" : "none of its objects (" + std::to_string(foreign) + ") belongs to one") +
+      ". Give the URL exactly as backup.url has it in the configuration of the nodes");
+}
+
+std::expected<void, std::string> OpenArchive::CheckKey(const archive::HistoryId& history) const {
+  const auto checked = archive::CheckKey(bucket_, history);
+  if (!checked) return std::unexpected(checked.error().detail + " (--key-file)");
+  return {};
+}
+
+void OpenArchive::Prefetch(const archive::Plan& plan) {
+  std::vector<std::string> names;
+  names.reserve(plan.logs.size());
+  for (const archive::LogObject& log : plan.logs) names.push_back(NameOf(log));
+  prefetching_.Prefetch(std::move(names));
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "ctl/archive/store_decorator.h"
+
+namespace metasrv::ctl {
+
+// Fetches the objects that a reader is about to ask for, several at a time: a replay reads thousands of small ones, and
+// each takes a round trip. A failed prefetch is dropped, and the reader's own call goes to the store. For one reader.
+class PrefetchingStore final : public StoreDecorator {
+ public:
+  // It holds the first kObjectBytes of at most kWindow objects.
+  static constexpr std::size_t kWindow = 32;
+  static constexpr std::size_t kObjectBytes = std::size_t{512} << 10U;
+
+  using StoreDecorator::StoreDecorator;
+  ~PrefetchingStore() override { Stop(); }
+
+  // The reader will ask for `names` in this order, or stop early. Replaces the previous list.
+  void Prefetch(std::vector<std::string> names);
+
+  io::Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) override;
+
+ private:
+  void Stop();
+  void Work();
+  // None unless `name` is the next object and its prefetch has succeeded.
+  [[nodiscard]] std::optional<std::string> Take(const std::string& name);
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::vector<std::string> names_;
+  std::size_t taken_ = 0;
+  std::size_t started_ = 0;
+  std::map<std::size_t, io::Result<std::string>> fetched_;  // by position in `names_`
+  bool is_stopping_ = false;
+  std::vector<std::jthread> threads_;
+};
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "common/time.h"
+#include "consensus/types.h"
+#include "log.pb.h"
+#include "sm/applied.h"
+
+namespace metasrv::ctl {
+
+// One key, or all keys with a prefix.
+struct KeyFilter {
+  std::string text = {};
+  bool is_prefix = true;
+
+  [[nodiscard]] bool Matches(std::string_view key) const { return is_prefix ? key.starts_with(text) : key == text; }
+  // Whether a key can match both.
+  [[nodiscard]] bool Overlaps(const KeyFilter& other) const { return Matches(other.text) || other.Matches(text); }
+};
+
+// Visits what an entry has changed, in order. A key may come more than once.
+void VisitChanges(const sm::Applied& applied, const KeyFilter& keys,
+                  const std::function<void(const sm::Change&)>& visit);
+
+// Visits the writes that `command` asks for in any of its branches. `value`: null for a deletion, or if the command
+// does not hold the value.
+using WriteVisitor = std::function<void(const KeyFilter& target, bool is_delete, const std::string* value)>;
+void VisitRequestedWrites(const pb::Command& command, const KeyFilter& keys, const WriteVisitor& visit);
+
+[[nodiscard]] bool HasExpired(const meta::SeqV& record, WallMillis now);
+// The record had expired before the entry at `time`, which has only removed it.
+[[nodiscard]] bool IsExpiry(const sm::Change& change, WallMillis time);
+
+// Empty for an entry without one.
+[[nodiscard]] pb::Command CommandIn(const Entry& entry);
+
+}  // namespace metasrv::ctl

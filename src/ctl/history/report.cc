@@ -1,0 +1,128 @@
+#include "ctl/history/report.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <vector>
+
+#include "common/escape.h"
+#include "ctl/archive/texts.h"
+#include "ctl/history/changes.h"
+#include "ctl/progress.h"
+#include "ctl/value_text.h"
+#include "sm/layout.h"
+
+namespace metasrv::ctl {
+namespace {
+
+constexpr std::size_t kTimeWidth = 26;
+constexpr std::size_t kIndexWidth = 12;
+constexpr std::size_t kKindWidth = 9;
+
+std::string Column(std::string_view text, std::size_t width) {
+  return std::string(text).append(std::max(width, text.size() + 1) - text.size(), ' ');
+}
+
+std::string OriginText(const pb::Origin& origin) {
+  const std::string login = origin.login().empty() ? "" : origin.login() + " at ";
+  return Printable(login + origin.address() + (origin.query_id().empty() ? "" : ", query " + origin.query_id()));
+}
+
+nlohmann::ordered_json OriginJson(const std::optional<pb::Origin>& origin) {
+  using Value = nlohmann::ordered_json;
+  if (!origin) return nullptr;
+  const auto text_or_null = [](const std::string& text) { return text.empty() ? Value(nullptr) : Value(text); };
+  return {{"login", text_or_null(origin->login())},
+          {"address", origin->address()},
+          {"query_id", text_or_null(origin->query_id())}};
+}
+
+}  // namespace
+
+std::string Printable(std::string_view text) { return EscapeControls(text, LineFeeds::kEscaped); }
+
+EntryStamp EntryStamp::Of(const archive::TimedEntry& entry) {
+  const pb::Command command = CommandIn(entry.entry);
+  return {entry.entry.id.index, entry.time, command.has_origin() ? std::optional(command.origin()) : std::nullopt};
+}
+
+std::string EntryStamp::Text() const { return PointText(index, time) + (origin ? ", by " + OriginText(*origin) : ""); }
+
+std::string_view ChangeKind(const meta::SeqV* before, const meta::SeqV* after) {
+  if (after == nullptr) return "delete";
+  return before == nullptr ? "create" : "update";
+}
+
+void ChangeReport::Add(const ChangeRow& row) {
+  static const bool kIsOutputATerminal = isatty(STDOUT_FILENO) == 1;
+  std::ostream* const watched = kIsOutputATerminal ? terminal_.watched() : nullptr;
+  WipeProgress(watched);
+  if (json_) {
+    terminal_.out << JsonLine(RowJson(row));
+  } else {
+    AddText(row);
+  }
+  if (watched != nullptr) terminal_.out.flush();
+  ++rows_;
+}
+
+void ChangeReport::AddRecord(std::string_view key, const meta::SeqV* record) const {
+  if (json_) {
+    terminal_.out << JsonLine(RecordJson(key, record));
+  } else {
+    terminal_.out << (record == nullptr ? "absent" : RecordText(key, *record)) << "\n";
+  }
+}
+
+void ChangeReport::AddText(const ChangeRow& row) const {
+  std::ostream& out = terminal_.out;
+  if (rows_ == 0) {
+    if (row.entry != nullptr) out << Column("TIME", kTimeWidth) << Column("INDEX", kIndexWidth);
+    out << Column("CHANGE", kKindWidth) << "KEY\n";
+  }
+  if (row.entry != nullptr) {
+    out << Column(row.entry->time == WallMillis() ? "-" : TimeText(row.entry->time), kTimeWidth)
+        << Column(std::to_string(row.entry->index.value()), kIndexWidth);
+  }
+  out << Column(row.kind, kKindWidth) << Printable(row.key) << (row.is_prefix ? "*\n" : "\n");
+  if (row.entry != nullptr && row.entry->origin) out << "    by:  " << OriginText(*row.entry->origin) << "\n";
+  if (row.before != nullptr) out << "    old: " << RecordText(row.key, *row.before) << "\n";
+  if (row.after != nullptr) out << "    new: " << RecordText(row.key, *row.after) << "\n";
+}
+
+std::string ChangeReport::RecordText(std::string_view key, const meta::SeqV& record) const {
+  const std::string value = ReadableValueText(key, record.data());
+  std::string details = record.seq() == 0 ? "" : "seq " + std::to_string(record.seq());
+  const auto add = [&details](const std::string& text) { details += (details.empty() ? "" : ", ") + text; };
+  if (record.meta().has_expire_at())
+    add("expires " + TimeText(WallMillis(sm::ExpireMillis(record.meta().expire_at()))));
+  if (show_secrets_ && value != record.data()) add("bytes " + QuotedText(record.data()));
+  return Printable(value + (details.empty() ? "" : "  (" + details + ")"));
+}
+
+nlohmann::ordered_json ChangeReport::RecordJson(std::string_view key, const meta::SeqV* record) const {
+  using Value = nlohmann::ordered_json;
+  if (record == nullptr) return nullptr;
+  const meta::KVMeta& meta = record->meta();
+  Value json = {{"seq", record->seq() == 0 ? Value(nullptr) : Value(record->seq())},
+                {"expire_at_ms", meta.has_expire_at() ? Value(sm::ExpireMillis(meta.expire_at())) : Value(nullptr)},
+                {"text", ReadableValueText(key, record->data())}};
+  if (show_secrets_) json["data"] = std::vector<unsigned char>(record->data().begin(), record->data().end());
+  return json;
+}
+
+nlohmann::ordered_json ChangeReport::RowJson(const ChangeRow& row) const {
+  auto json = nlohmann::ordered_json::object();
+  if (row.entry != nullptr) {
+    json = PointJson(row.entry->index, row.entry->time);
+    json["origin"] = OriginJson(row.entry->origin);
+  }
+  json["change"] = row.kind;
+  json[row.is_prefix ? "prefix" : "key"] = row.key;
+  json["old"] = RecordJson(row.key, row.before);
+  json["new"] = RecordJson(row.key, row.after);
+  return json;
+}
+
+}  // namespace metasrv::ctl

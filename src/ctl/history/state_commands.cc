@@ -1,0 +1,76 @@
+#include <algorithm>
+#include <optional>
+
+#include "ctl/history/commands.h"
+#include "ctl/history/report.h"
+#include "ctl/history/timeline.h"
+#include "ctl/progress.h"
+#include "sm/read.h"
+
+namespace metasrv::ctl {
+namespace {
+
+// Two histories may have used one seq for different records.
+bool IsSameRecord(const meta::SeqV& a, const meta::SeqV& b) {
+  return a.seq() == b.seq() && a.data() == b.data() && a.meta().expire_at() == b.meta().expire_at();
+}
+
+void ReportDifferences(sm::PrefixScan& old_scan, sm::PrefixScan& new_scan, ChangeReport& report, Progress& progress) {
+  std::optional<meta::StreamItem> old_item = old_scan.Next();
+  std::optional<meta::StreamItem> new_item = new_scan.Next();
+  while (old_item || new_item) {
+    const meta::SeqV* before =
+        old_item && (!new_item || old_item->key() <= new_item->key()) ? &old_item->value() : nullptr;
+    const meta::SeqV* after =
+        new_item && (!old_item || new_item->key() <= old_item->key()) ? &new_item->value() : nullptr;
+    if (before == nullptr || after == nullptr || !IsSameRecord(*before, *after)) {
+      report.Add({ChangeKind(before, after), before != nullptr ? old_item->key() : new_item->key(), before, after});
+    }
+    if (before != nullptr) old_item = old_scan.Next();
+    if (after != nullptr) new_item = new_scan.Next();
+    progress.Advance([] { return std::nullopt; });
+  }
+}
+
+}  // namespace
+
+CommandResult GetAt(const GetCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
+  const auto point = Point::Parse(command.at, "--at");
+  if (!point) return std::unexpected(point.error());
+  const auto timeline = Timeline::Open(command.source, backend, terminal);
+  if (!timeline) return std::unexpected(timeline.error());
+  const auto past = (*timeline)->StateAt(*point);
+  if (!past) return std::unexpected(past.error());
+  const auto record = sm::GetRecord(*past->state->Snapshot(), command.key, past->now);
+  ChangeReport(command.json, command.source.show_secrets, terminal).AddRecord(command.key, record ? &*record : nullptr);
+  return {};
+}
+
+CommandResult Execute(const DiffCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
+  if (command.from.contains("://")) return std::unexpected("--from is a time here; give the URL with --archive");
+  const auto from = Point::Parse(command.from, "--from");
+  if (!from) return std::unexpected(from.error());
+  const auto to = Point::Parse(command.to, "--to");
+  if (!to) return std::unexpected(to.error());
+  const auto timeline = Timeline::Open(command.source, backend, terminal);
+  if (!timeline) return std::unexpected(timeline.error());
+  const auto before = (*timeline)->StateAt(*from);
+  if (!before) return std::unexpected(before.error());
+  const auto after = (*timeline)->StateAt(*to);
+  if (!after) return std::unexpected(after.error());
+
+  const auto old_rows = before->state->Snapshot();
+  const auto new_rows = after->state->Snapshot();
+  sm::PrefixScan old_scan(*old_rows, command.prefix, before->now);
+  sm::PrefixScan new_scan(*new_rows, command.prefix, command.to ? after->now : std::max(after->now, before->now));
+  ChangeReport report(command.json, command.source.show_secrets, terminal);
+  {
+    Progress progress(terminal.watched(), "Comparing: ", "keys");
+    ReportDifferences(old_scan, new_scan, report, progress);
+  }
+  terminal.out.flush();
+  terminal.err << "Differences: " << report.rows() << std::endl;
+  return {};
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <expected>
+#include <memory>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <vector>
+
+#include "backup/import.h"
+#include "ctl/run.h"
+#include "ctl/threaded_sink.h"
+
+namespace metasrv::ctl {
+
+// What `restore` makes a cluster of: a backup file, or a point of an archive.
+class RestoreSource {
+ public:
+  virtual ~RestoreSource() = default;
+
+  // The lines that name it in the command's preamble.
+  [[nodiscard]] virtual std::string Preamble() const = 0;
+  // Writes the content of a member of `cluster` to `sink`. `raft_dir` is one of the locked targets. Called once, before
+  // those below.
+  [[nodiscard]] virtual std::expected<backup::ImportReport, std::string> Import(ThreadedSink& sink,
+                                                                                const backup::NewCluster& cluster,
+                                                                                const std::string& raft_dir) = 0;
+
+  // The arguments with which another machine restores a member of the same cluster: those that name the source, and
+  // those that follow the members.
+  [[nodiscard]] virtual std::vector<std::string> SourceArguments() const = 0;
+  [[nodiscard]] virtual std::vector<std::string> OtherArguments() const = 0;
+  // What it adds to the result: lines, and members of the JSON object.
+  [[nodiscard]] virtual std::string ResultText(const backup::ImportReport& report) const = 0;
+  virtual void AddResult(nlohmann::ordered_json& result) const = 0;
+  // For standard error; may be empty.
+  [[nodiscard]] virtual std::string Note() const = 0;
+};
+
+// For `restore --db`. The arguments outlive the result.
+[[nodiscard]] std::expected<std::unique_ptr<RestoreSource>, std::string> OpenFileSource(const RestoreCommand& command,
+                                                                                        const Terminal& terminal);
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,108 @@
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <thread>
+
+#include "client/access.h"
+#include "common/escape.h"
+#include "ctl/admin_client.h"
+#include "ctl/commands.h"
+#include "ctl/top/report.h"
+
+namespace metasrv::ctl {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr std::chrono::seconds kRefreshPause{1};
+
+// Gets the report with key names where the node allows that. It asks first, because a refusal would be audited.
+class TopSource {
+ public:
+  explicit TopSource(std::string address) : address_(std::move(address)) {}
+
+  std::expected<Json, std::string> Fetch() {
+    if (!wants_keys_) {
+      auto top = Get("/v1/cluster/top");
+      if (!top) return top;
+      const Json access = top->value("key_access", Json());
+      wants_keys_ = access == "allowed" || (access == "login" && !client::Access::OfProcess().password.empty());
+      if (!wants_keys_) return top;
+    }
+    auto top = Get("/v1/cluster/top/keys");
+    wants_keys_ = top.has_value();
+    return top;
+  }
+
+ private:
+  [[nodiscard]] std::expected<Json, std::string> Get(const std::string& path) const {
+    const auto body = AdminGet(address_, path);
+    if (!body) {
+      const bool is_unknown = body.error().starts_with("status code: 404");
+      return std::unexpected(body.error() + (is_unknown ? " (does this node run a version without `top`?)" : ""));
+    }
+    Json json = Json::parse(*body, nullptr, /*allow_exceptions=*/false);
+    if (!json.is_object()) return std::unexpected("answer is not a JSON object: " + *body);
+    return json;
+  }
+
+  const std::string address_;
+  bool wants_keys_ = false;
+};
+
+// None: standard output is no terminal.
+std::optional<top::ScreenSize> OutputScreen() {
+  winsize size{};
+  if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0 || size.ws_row == 0) return std::nullopt;
+  return top::ScreenSize{size.ws_col, size.ws_row};
+}
+
+// Every frame leaves the terminal in its normal modes, with the cursor below it, so that any signal may end the
+// program. Line wrap is off meanwhile, for characters that are two columns wide.
+void DrawFrame(const top::Report& report, top::ScreenSize size, std::ostream& screen) {
+  --size.lines;
+  std::string frame = "\x1b[H\x1b[?7l";
+  bool is_title = false;
+  for (const std::string& line : top::LayOut(report, size)) {
+    frame.append("\x1b[2K").append(is_title ? "\x1b[1m" + line + "\x1b[m" : line).append("\n");
+    is_title = line.empty();
+  }
+  screen << frame + "\x1b[?7h\x1b[JCtrl-C quits " << std::flush;
+}
+
+// Outlasts a restart of the node.
+CommandResult ShowLive(TopSource& source, top::Report report, std::ostream& screen) {
+  screen << "\x1b[2J";
+  for (auto size = OutputScreen(); size && screen; size = OutputScreen()) {
+    DrawFrame(report, *size, screen);
+    std::this_thread::sleep_for(kRefreshPause);
+    const auto json = source.Fetch();
+    auto next = json ? top::ReportOf(*json) : std::unexpected(json.error());
+    report = next ? *std::move(next) : top::Report{{"Error: " + EscapeControls(next.error(), LineFeeds::kEscaped)}, {}};
+  }
+  return std::unexpected("can not write to the terminal");
+}
+
+}  // namespace
+
+CommandResult Execute(const TopCommand& command, const Terminal& terminal) {
+  TopSource source(command.admin_address);
+  const auto json = source.Fetch();
+  if (!json) return std::unexpected(json.error());
+  if (command.json) {
+    terminal.out << json->dump() << '\n';
+    return {};
+  }
+  const auto report = top::ReportOf(*json);
+  if (!report) return std::unexpected(report.error());
+  // Standard output escapes control sequences, so the frames reach the terminal through standard error.
+  if (!command.once && terminal.watched() != nullptr && OutputScreen()) {
+    return ShowLive(source, *report, *terminal.watched());
+  }
+  for (const std::string& line : top::LayOut(*report, std::nullopt)) terminal.out << line << '\n';
+  return {};
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,35 @@
+#include "io/objects/open.h"
+
+#include <cstdlib>
+
+#include "io/objects/url.h"
+#include "io/real/objects/directory_store.h"
+#include "io/s3/s3_store.h"
+
+namespace metasrv::io {
+namespace {
+
+std::string ProcessVariable(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+}  // namespace
+
+std::expected<std::unique_ptr<ObjectStore>, std::string> OpenObjectStore(std::string_view url, FileSystem& files,
+                                                                         ObjectAccess access) {
+  const auto location = ParseObjectUrl(url);
+  if (!location) return std::unexpected(location.error());
+  if (const auto* directory = std::get_if<DirectoryLocation>(&*location)) {
+    return OpenDirectoryStore(files, directory->path, access, s3::RandomNumber());
+  }
+  return s3::OpenStore(files, std::get<s3::Location>(*location), access, ProcessVariable);
+}
+
+std::expected<void, std::string> CheckObjectUrl(std::string_view url) {
+  const auto location = ParseObjectUrl(url);
+  if (!location) return std::unexpected(location.error());
+  return {};
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <expected>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "io/s3/location.h"
+
+namespace metasrv::io {
+
+struct DirectoryLocation {
+  std::string path;  // absolute, without a trailing slash
+};
+using ObjectLocation = std::variant<DirectoryLocation, s3::Location>;
+
+// Errors: as CheckObjectUrl.
+[[nodiscard]] std::expected<ObjectLocation, std::string> ParseObjectUrl(std::string_view url);
+
+}  // namespace metasrv::io

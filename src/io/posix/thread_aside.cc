@@ -1,0 +1,43 @@
+#include "io/posix/thread_aside.h"
+
+#include <utility>
+
+namespace metasrv::io {
+
+ThreadAside::~ThreadAside() {
+  const std::lock_guard lock(mutex_);
+  stopping_ = true;
+  delivered_.notify_all();
+}
+
+void ThreadAside::Run(Task work, Task then) {
+  worker_.Add([this, work = std::move(work), then = std::move(then)]() mutable {
+    WaitForLoop();
+    const auto began = std::chrono::steady_clock::now();
+    work();
+    work = nullptr;
+    Deliver(std::move(then), std::chrono::steady_clock::now() - began);
+  });
+}
+
+void ThreadAside::WaitForLoop() {
+  std::unique_lock lock(mutex_);
+  delivered_.wait(lock, [this] { return stopping_ || !IsAhead(); });
+}
+
+void ThreadAside::Deliver(Task then, std::chrono::nanoseconds work_time) {
+  if (!undelivered_max_) return loop_.Post(std::move(then));
+  {
+    const std::lock_guard lock(mutex_);
+    undelivered_ += work_time;
+  }
+  loop_.Post([this, then = std::move(then), work_time]() mutable {
+    then();
+    const std::lock_guard lock(mutex_);
+    const bool was_ahead = IsAhead();
+    undelivered_ -= work_time;
+    if (was_ahead && !IsAhead()) delivered_.notify_all();
+  });
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,123 @@
+#include "io/posix/thread_workers.h"
+
+#include <sched.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdint>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "io/posix/thread_name.h"
+
+namespace metasrv::io {
+namespace {
+
+// About a seventieth of what a thread with normal priority gets when both want a core.
+constexpr int kBackgroundNice = 19;
+
+constexpr std::uint64_t kShortTimeSliceNs = 100'000;
+
+// The first version of the kernel's struct sched_attr, which this glibc lacks.
+struct SchedulingAttributes {
+  std::uint32_t size;
+  std::uint32_t policy;
+  std::uint64_t flags;
+  std::int32_t nice;
+  std::uint32_t priority;
+  std::uint64_t runtime_ns;
+  std::uint64_t deadline_ns;
+  std::uint64_t period_ns;
+};
+
+// Since Linux 6.12 a thread with a short time slice preempts the others when it wakes, without getting a larger share.
+// Older kernels ignore the request, and after an error the thread keeps its default.
+void RequestShortTimeSlice() {
+  SchedulingAttributes attributes{};
+  if (syscall(SYS_sched_getattr, 0, &attributes, sizeof(attributes), 0) != 0) return;
+  if (attributes.policy != SCHED_OTHER) return;
+  attributes.runtime_ns = kShortTimeSliceNs;
+  static_cast<void>(syscall(SYS_sched_setattr, 0, &attributes, 0));
+}
+
+class ThreadStarter final : public Workers {
+ public:
+  std::unique_ptr<Worker> Start(const char* name) override {
+    auto worker = std::make_unique<ThreadWorker>(ThreadOptions{.name = name});
+    // Every commit waits for this thread, which wakes three times for each write.
+    if (name == std::string_view("raft-log")) worker->Add(RequestShortTimeSlice);
+    return worker;
+  }
+};
+
+}  // namespace
+
+ThreadWorker::ThreadWorker(const ThreadOptions& options) : options_(options) {
+  threads_.emplace_back([this] { Run(); });
+}
+
+ThreadWorker::~ThreadWorker() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  wake_.notify_all();
+  for (std::thread& thread : threads_) thread.join();
+}
+
+void ThreadWorker::Add(Task job) {
+  {
+    const std::lock_guard lock(mutex_);
+    jobs_.push_back(std::move(job));
+    ++unfinished_;
+    if (!stopping_ && unfinished_ > threads_.size() && threads_.size() < options_.threads_max) TryAddThread();
+  }
+  wake_.notify_one();
+}
+
+void ThreadWorker::TryAddThread() {
+  try {
+    threads_.emplace_back([this] { Run(); });
+  } catch (const std::system_error&) {
+    return;  // the job waits for one of the threads that exist
+  }
+}
+
+void ThreadWorker::WaitForJobs(std::size_t jobs_max) {
+  std::unique_lock lock(mutex_);
+  finished_.wait(lock, [this, jobs_max] { return unfinished_ <= jobs_max; });
+}
+
+bool ThreadWorker::WaitIdle(Duration timeout) {
+  std::unique_lock lock(mutex_);
+  return finished_.wait_for(lock, std::chrono::microseconds(timeout.micros()), [this] { return unfinished_ == 0; });
+}
+
+void ThreadWorker::Run() {
+  NameThisThread(options_.name);
+  // On Linux this affects only the calling thread. If it fails, the jobs merely keep the normal priority.
+  if (options_.in_background) static_cast<void>(setpriority(PRIO_PROCESS, 0, kBackgroundNice));
+  std::unique_lock lock(mutex_);
+  for (;;) {
+    wake_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
+    if (jobs_.empty()) return;
+    Task job = std::move(jobs_.front());
+    jobs_.pop_front();
+    lock.unlock();
+    job();
+    job = nullptr;
+    lock.lock();
+    --unfinished_;
+    finished_.notify_all();
+  }
+}
+
+Workers& ThreadWorkers() {
+  static ThreadStarter workers;
+  return workers;
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "common/time.h"
+#include "io/worker.h"
+
+namespace metasrv::io {
+
+struct ThreadOptions {
+  const char* name = "worker";  // at most 15 characters
+  std::size_t threads_max = 1;  // all but the first start on demand; only a single thread keeps the order of the jobs
+  bool in_background = false;   // runs at the lowest CPU priority
+};
+
+// A queue of jobs, and the threads of the operating system that run them.
+class ThreadWorker final : public Worker {
+ public:
+  // Starts the first thread, so that a running node never depends on getting a new one.
+  explicit ThreadWorker(const ThreadOptions& options);
+  ~ThreadWorker() override;
+  ThreadWorker(const ThreadWorker&) = delete;
+  ThreadWorker& operator=(const ThreadWorker&) = delete;
+
+  void Add(Task job) override;
+  void WaitForJobs(std::size_t jobs_max) override;
+  // Whether all jobs finish within `timeout`.
+  [[nodiscard]] bool WaitIdle(Duration timeout);
+
+ private:
+  void TryAddThread();
+  void Run();
+
+  const ThreadOptions options_;
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  std::condition_variable finished_;
+  std::deque<Task> jobs_;
+  std::size_t unfinished_ = 0;
+  bool stopping_ = false;
+  std::vector<std::thread> threads_;
+};
+
+// Starts a ThreadWorker with one thread for each name.
+[[nodiscard]] Workers& ThreadWorkers();
+
+}  // namespace metasrv::io

@@ -1,0 +1,113 @@
+#include "io/real/directory/layout.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "io/files.h"
+#include "io/real/log/log_directory.h"
+
+namespace metasrv::io {
+namespace {
+
+constexpr std::string_view kVersion = "V004";
+constexpr std::string_view kVersionMarker = R"({"version":"V004"})";
+constexpr std::size_t kMarkerBytesMax = 4096;
+
+bool HasName(const std::vector<std::string>& names, std::string_view name) {
+  return std::ranges::find(names, name) != names.end();
+}
+
+bool HasNameLike(const std::vector<std::string>& names, std::string_view prefix, std::string_view suffix) {
+  return std::ranges::any_of(
+      names, [&](const std::string& name) { return name.starts_with(prefix) && name.ends_with(suffix); });
+}
+
+std::unexpected<Error> Foreign(const std::string& raft_dir, const std::string& why) {
+  return std::unexpected(
+      Error{ErrorKind::kIncompatible,
+            "'" + raft_dir + "' was written by another program or version (" + why +
+                "): export it with the databend-metactl that belongs to it, then import the backup here"});
+}
+
+std::unexpected<Error> ToBeConverted(const std::string& raft_dir, const std::string& what) {
+  return std::unexpected(
+      Error{ErrorKind::kIncompatible, "'" + raft_dir + "' " + what +
+                                          ": start a databend-meta from 1.2.655 (November 2024) on with it once, which "
+                                          "converts it to version V004, stop that, and then start this program"});
+}
+
+// A name in `parent_names` that cannot be listed is an error, also when it is a link to nothing.
+Result<void> ListStore(FileSystem& files, const std::vector<std::string>& parent_names, const std::string& path,
+                       std::vector<std::string>& names) {
+  if (!HasName(parent_names, path.substr(path.rfind('/') + 1))) return {};
+  auto listed = files.List(path);
+  if (!listed) return std::unexpected(ExplainDanglingLink(files, listed.error(), path));
+  names = *std::move(listed);
+  std::erase(names, "lost+found");
+  return {};
+}
+
+}  // namespace
+
+DataPaths::DataPaths(const std::string& meta_dir)
+    : meta(meta_dir),
+      stores(JoinPath(meta, kVersion)),
+      log(JoinPath(stores, "log")),
+      state(JoinPath(stores, "state")),
+      snapshot(JoinPath(stores, "snapshot")) {}
+
+Result<DataSurvey> DataSurvey::Of(FileSystem& files, const DataPaths& paths) {
+  DataSurvey survey;
+  auto names = ListIfPresent(files, paths.meta);
+  if (!names) return std::unexpected(names.error());
+  survey.meta = *std::move(names);
+  Result<void> listed = ListStore(files, survey.meta, paths.stores, survey.stores);
+  if (listed) listed = ListStore(files, survey.stores, paths.log, survey.log);
+  if (listed) listed = ListStore(files, survey.stores, paths.state, survey.state);
+  if (listed) listed = ListStore(files, survey.stores, paths.snapshot, survey.snapshot);
+  if (!listed) return std::unexpected(listed.error());
+  if (!HasName(survey.meta, "VERSION")) return survey;
+  auto version = ReadFile(files, JoinPath(paths.meta, "VERSION"), kMarkerBytesMax);
+  if (!version) return std::unexpected(version.error());
+  survey.version = *std::move(version);
+  std::erase_if(survey.version, [](char c) { return std::string_view(" \t\n\v\f\r").contains(c); });
+  return survey;
+}
+
+bool DataSurvey::IsUpstream() const {
+  return (HasNameLike(log, "r-", ".wal") || HasNameLike(snapshot, "", ".snap")) && !HasName(stores, "state");
+}
+
+// RocksDB writes the file CURRENT last when it creates a database, as the log was before it had files of its own.
+bool DataSurvey::HasStores() const {
+  return (HasNameLike(log, "", kSegmentSuffix) || HasName(log, "CURRENT")) && HasName(state, "CURRENT");
+}
+
+Result<void> DataSurvey::CheckWriter(const std::string& raft_dir) const {
+  if (version.contains("\"upgrading\"")) {
+    return ToBeConverted(raft_dir, "holds an upgrade of databend-meta that did not end (" + version + ")");
+  }
+  for (const std::string older : {"V0", "V001", "V002", "V003"}) {
+    if (version.contains("\"" + older + "\"") || (version.empty() && HasName(meta, older))) {
+      return ToBeConverted(raft_dir, "holds data of databend-meta in version " + older);
+    }
+  }
+  if (!version.empty() && version != kVersionMarker) return Foreign(raft_dir, "its VERSION is " + version);
+  if (IsUpstream()) return {};
+  if (HasNameLike(log, "r-", ".wal")) {
+    return Foreign(raft_dir, "databend-meta was started on it after its conversion, and left r-*.wal files");
+  }
+  // A process that died before it wrote the marker has left nothing but empty directories.
+  if (version.empty() && HasName(stores, "state") && !IsEmpty())
+    return Foreign(raft_dir, "its VERSION file is missing");
+  return {};
+}
+
+Result<void> CreateLayout(FileSystem& files, const DataPaths& paths) {
+  for (const std::string& path : {paths.log, paths.state, paths.snapshot}) {
+    if (auto created = CreateDirectories(files, path); !created) return created;
+  }
+  return ReplaceFile(files, JoinPath(paths.meta, "VERSION"), kVersionMarker);
+}
+
+}  // namespace metasrv::io

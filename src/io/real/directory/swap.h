@@ -1,0 +1,43 @@
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "io/real/directory/layout.h"
+
+namespace metasrv::io {
+
+// Replaces df_meta by a folder that was built beside it, with two renames (docs/STORAGE.md, "The data directory").
+// Where df_meta is a symbolic link, all of that happens at its target, and the link stays. Errors, of all: kIo,
+// kNoSpace.
+class DataSwap {
+ public:
+  [[nodiscard]] static Result<DataSwap> In(FileSystem& files, const std::string& raft_dir);
+
+  // Being built or removed: worthless after a crash.
+  [[nodiscard]] DataPaths importing() const { return DataPaths(current_ + ".importing"); }
+  // Exists only while a finished import is swapped in.
+  [[nodiscard]] DataPaths replaced() const { return DataPaths(current_ + ".replaced"); }
+  // An unused name for the files of databend-meta, after their conversion.
+  [[nodiscard]] Result<std::string> PlaceForUpstream() const;
+
+  // Brings the directory back to one df_meta after a crash. Every step may be cut short and repeated (K13).
+  [[nodiscard]] Result<void> Recover() const;
+  // Creates an empty importing(). Errors: also kIncompatible, if the swap would drop a link or a mount point.
+  [[nodiscard]] Result<void> Begin() const;
+  // Requires: the stores in importing() have synced their files.
+  [[nodiscard]] Result<void> Commit() const;
+  // After Commit: removes what was replaced, unless databend-meta wrote it. That is the way back to it.
+  [[nodiscard]] Result<void> Retire() const;
+
+ private:
+  DataSwap(FileSystem& files, std::string current) : files_(files), current_(std::move(current)) {}
+  [[nodiscard]] Result<void> RenameDurably(const std::string& from, const std::string& to) const;
+  [[nodiscard]] Result<void> CheckSwappable() const;
+  [[nodiscard]] Result<void> FinishCommit() const;
+
+  FileSystem& files_;
+  std::string current_;  // df_meta, or the target of that link
+};
+
+}  // namespace metasrv::io

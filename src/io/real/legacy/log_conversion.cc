@@ -1,0 +1,117 @@
+#include "io/real/legacy/log_conversion.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/check.h"
+#include "io/real/legacy/old_log.h"
+#include "io/real/log/log_facts.h"
+#include "io/real/log/log_tail.h"
+#include "io/real/log/segment_log.h"
+
+namespace metasrv::io {
+namespace {
+
+constexpr std::size_t kGroupBytes = std::size_t{4} << 20U;
+constexpr std::uint64_t kEntriesPerReport = 100'000;
+
+// RocksDB's file CURRENT makes a directory its own. While it is there the log is the old one, and new files are worth
+// nothing; without it the others of RocksDB are worth nothing.
+constexpr std::string_view kOldMark = "CURRENT";
+
+// A file that can not go does not keep the others.
+Result<void> RemoveAll(const LogDirectory& directory, auto which) {
+  const auto names = directory.List();
+  if (!names) return std::unexpected(names.error());
+  Result<void> result;
+  for (const std::string& name : *names) {
+    if (!which(name)) continue;
+    if (auto removed = directory.Remove(name); !removed) result = removed;
+  }
+  return result;
+}
+
+bool IsNew(std::string_view name) { return name.ends_with(kSegmentSuffix); }
+
+// Whether RocksDB gives such a name to a file, other than CURRENT and the lock.
+bool IsOld(std::string_view name) {
+  const std::size_t digits = std::min(name.find_first_not_of("0123456789"), name.size());
+  const std::string_view rest = name.substr(digits);
+  if (digits > 0) return rest == ".log" || rest == ".sst" || rest == ".dbtmp";
+  return name == "IDENTITY" || name == "LOG" || name.starts_with("LOG.old.") || name.starts_with("MANIFEST-") ||
+         name.starts_with("OPTIONS-");
+}
+
+// Writes a log from its begin, waiting for each write.
+class Copy {
+ public:
+  Copy(LogDirectory& directory, const StorageEnv& env, const ConversionProgress& on_progress)
+      : on_progress_(on_progress),
+        tail_(StoredLog(), directory, {SegmentLogOptions().segment_bytes, static_cast<std::uint32_t>(~env.seed)},
+              env.workers.Start("log-files")) {}
+
+  void Add(Entry entry) {
+    bytes_ += entry.ByteSize();
+    batch_.append.push_back(std::move(entry));
+    if (++entries_ % kEntriesPerReport == 0 && on_progress_) on_progress_(entries_);
+    if (bytes_ >= kGroupBytes) Write();
+  }
+
+  // What the log holds besides its entries.
+  Result<void> Finish(const LogContents& contents) {
+    Write();
+    batch_ = BatchOf(contents);
+    Write();
+    return result_;
+  }
+
+ private:
+  void Write() {
+    std::vector<LogChange> changes(1);
+    changes.front().batch = std::exchange(batch_, {});
+    bytes_ = 0;
+    CHECK(facts_.Apply(changes.front().batch));
+    changes.front().after = facts_.extent;
+    if (!result_) return;
+    result_ = tail_.Write(changes);
+    if (result_) tail_.Follow(changes, std::nullopt);
+  }
+
+  const ConversionProgress& on_progress_;
+  LogTail tail_;
+  LogBatch batch_;
+  std::size_t bytes_ = 0;
+  std::uint64_t entries_ = 0;
+  LogFacts facts_;
+  Result<void> result_;
+};
+
+Result<void> CopyAll(const std::string& path, LogDirectory& directory, const StorageEnv& env,
+                     const ConversionProgress& on_progress) {
+  if (auto removed = RemoveAll(directory, IsNew); !removed) return removed;
+  const auto old = OpenOldLog(path);
+  if (!old) return std::unexpected(old.error());
+  Copy copy(directory, env, on_progress);
+  const auto contents = (*old)->Visit([&copy](Entry entry) { copy.Add(std::move(entry)); });
+  if (!contents) return std::unexpected(contents.error());
+  return copy.Finish(*contents);
+}
+
+}  // namespace
+
+Result<void> ConvertOldLog(const std::string& path, LogDirectory& directory, const StorageEnv& env,
+                           const ConversionProgress& on_progress) {
+  const auto is_old = IsOldLog(env.files, path);
+  if (!is_old) return std::unexpected(is_old.error());
+  if (*is_old) {
+    if (auto copied = CopyAll(path, directory, env, on_progress); !copied) return copied;
+    if (auto removed = directory.Remove(std::string(kOldMark)); !removed) return removed;
+  }
+  // Every start looks for it, as a crash may have come before. What can not go takes up room and does no harm.
+  static_cast<void>(RemoveAll(directory, IsOld));
+  return {};
+}
+
+}  // namespace metasrv::io

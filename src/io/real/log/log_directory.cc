@@ -1,0 +1,134 @@
+#include "io/real/log/log_directory.h"
+
+#include <algorithm>
+#include <cerrno>
+
+#include "io/files.h"
+#include "io/real/disk_space.h"
+#include "io/real/log/log_sectors.h"
+#include "io/real/stored_folder.h"
+
+namespace metasrv::io {
+namespace {
+
+// Ends the name of a file while it is being made.
+constexpr const char* kDraftSuffix = ".new";
+
+// Direct I/O is an optimization: without it, writes go through the page cache and are as durable.
+void PreferDirect(File& file) { static_cast<void>(file.SetDirect(true)); }
+
+// A device with blocks larger than ours accepts direct I/O, and then refuses the write.
+Result<void> WriteBlocks(File& file, std::uint64_t at, std::string_view bytes) {
+  auto written = WriteAll(file, at, bytes);
+  if (written || written.error().code != EINVAL || !file.SetDirect(false)) return written;
+  return WriteAll(file, at, bytes);
+}
+
+Result<void> WriteZeros(File& file, std::uint64_t bytes) {
+  constexpr std::uint64_t kChunkBlocks = 256;
+  const std::vector<Block> blocks(std::min(kChunkBlocks, bytes / kBlockBytes + 1));
+  const std::string_view zeros(reinterpret_cast<const char*>(blocks.data()), blocks.size() * kBlockBytes);
+  PreferDirect(file);  // later direct writes would only have to evict the zeros from the page cache
+  for (std::uint64_t at = 0; at < bytes; at += zeros.size()) {
+    if (auto written = WriteBlocks(file, at, zeros.substr(0, bytes - at)); !written) return written;
+  }
+  return {};
+}
+
+// The page cache may hold a copy that was never synced, or a write that has failed: Linux keeps such pages, as clean.
+Result<void> ReadOnlyWhatIsDurable(File& file) {
+  if (auto synced = file.Sync(); !synced) return synced;
+  auto dropped = file.DropCache();
+  return dropped || dropped.error().code == ENOSYS ? Result<void>() : dropped;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<LogDirectory>> LogDirectory::Open(FileSystem& files, const std::string& path, LogUse use) {
+  std::unique_ptr<LogDirectory> directory(new LogDirectory(files, path));
+  if (use == LogUse::kRead) return directory;
+  if (auto taken = directory->TakeForWriting(); !taken) return directory->Explained(taken.error(), kOpenBytes);
+  return directory;
+}
+
+Result<void> LogDirectory::TakeForWriting() {
+  if (auto created = CreateDirectories(files_, path_); !created) return created;
+  if (auto locked = lock_.Take(files_, path_, LogLock::Missing::kCreate); !locked) return locked;
+  const auto names = List();
+  if (!names) return std::unexpected(names.error());
+  for (const std::string& name : *names) {
+    if (!name.ends_with(kDraftSuffix)) continue;
+    if (auto removed = RemoveIfPresent(files_, JoinPath(path_, name)); !removed) return removed;
+  }
+  return SyncPath(files_, path_);
+}
+
+// A directory that was just locked exists, so its absence must not pass for an empty log.
+Result<std::vector<std::string>> LogDirectory::List() const {
+  auto names = lock_.held() ? files_.List(path_) : ListIfPresent(files_, path_);
+  if (names) std::ranges::sort(*names);
+  return names;
+}
+
+Result<std::shared_ptr<const StoredFile>> LogDirectory::OpenFile(const std::string& name) const {
+  const std::string path = JoinPath(path_, name);
+  // Write access, so that a start finds out about wrong permissions before the node serves.
+  auto file = files_.Open(path, {.write = lock_.held()});
+  if (!file) return std::unexpected(file.error());
+  if (lock_.held()) {
+    if (auto durable = ReadOnlyWhatIsDurable(**file); !durable) return Explained(durable.error(), kOpenBytes);
+  }
+  const auto size = (*file)->Size();
+  if (!size) return std::unexpected(size.error());
+  return AsStoredFile(*std::move(file), path, *size / kBlockBytes * kBlockBytes);
+}
+
+// A failed allocation falls back to writing, which reports the error if it persists.
+Result<void> LogDirectory::MakeZeros(const std::string& path, std::uint64_t bytes, Blocks blocks) const {
+  const auto file = files_.Open(path, {.write = true, .create = true, .truncate = true});
+  if (!file) return std::unexpected(file.error());
+  if (blocks == Blocks::kWritten || !(*file)->Allocate(bytes)) {
+    if (auto written = WriteZeros(**file, bytes); !written) return written;
+  }
+  return (*file)->Sync();
+}
+
+Result<std::shared_ptr<const StoredFile>> LogDirectory::Create(const std::string& name, std::uint64_t bytes,
+                                                               Blocks blocks) const {
+  const std::string path = JoinPath(path_, name);
+  const std::string draft = path + kDraftSuffix;
+  Result<void> made = MakeZeros(draft, bytes, blocks);
+  if (made) made = files_.Rename(draft, path);
+  if (made) made = SyncPath(files_, path_);
+  if (!made) {
+    static_cast<void>(files_.Remove(draft));  // or else the next start does it
+    return Explained(made.error(), bytes);
+  }
+  auto file = files_.Open(path, {});
+  if (!file) return std::unexpected(file.error());
+  return AsStoredFile(*std::move(file), path, bytes);
+}
+
+Result<void> LogDirectory::Remove(const std::string& name) const {
+  if (auto removed = RemoveIfPresent(files_, JoinPath(path_, name)); !removed) return removed;
+  return SyncPath(files_, path_);
+}
+
+Result<void> LogDirectory::Write(const std::string& name, std::uint64_t at, std::string_view bytes) {
+  if (written_ == nullptr || name != written_name_) {
+    written_.reset();
+    auto file = files_.Open(JoinPath(path_, name), {.write = true, .sync_writes = true});
+    if (!file) return std::unexpected(file.error());
+    written_ = *std::move(file);
+    written_name_ = name;
+    PreferDirect(*written_);
+  }
+  auto written = WriteBlocks(*written_, at, bytes);
+  return written ? written : Explained(written.error(), kOpenBytes);
+}
+
+std::unexpected<Error> LogDirectory::Explained(Error error, std::uint64_t needed) const {
+  return std::unexpected(ExplainSpace(files_, std::move(error), path_, needed));
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,200 @@
+#include "io/real/log/log_record.h"
+
+#include <concepts>
+#include <cstring>
+#include <ranges>
+#include <utility>
+
+namespace metasrv::io {
+namespace {
+
+// Which members of a batch there are.
+enum Part : std::uint32_t {
+  kNodeId = 1,
+  kHardState = 2,
+  kVoted = 4,
+  kEstablished = 8,
+  kCommitted = 16,
+  kResetTo = 32,
+  kTruncateFrom = 64,
+  kPurgeTo = 128,
+  kIncarnation = 256,
+  kAnchored = 512,
+  kDirectoryRecord = 1024,
+};
+
+// In the place of an EntryKind: a membership that is followed by its fork.
+constexpr std::uint8_t kForkedMembership = 3;
+
+// Leaves room to count on from any index that is read.
+constexpr std::uint64_t kIndexMax = std::uint64_t{1} << 62U;
+
+// What is stored of each type, in its order. `code` is a Writer, which puts the members, or a Reader, which takes them.
+template <class Type, class Plain>
+concept Is = std::same_as<std::remove_const_t<Type>, Plain>;
+
+void Members(auto& code, Is<RecordHead> auto& head) { code(head.bytes, head.needed_from); }
+void Members(auto& code, Is<LogId> auto& id) { code(id.term, id.leader, id.index); }
+void Members(auto& code, Is<LogExtent> auto& extent) { code(extent.first, extent.end); }
+void Members(auto& code, Is<RecordedDisk> auto& recorded) { code(recorded.node, recorded.disk); }
+void Members(auto& code, Is<Endpoint> auto& endpoint) { code(endpoint.host, endpoint.port); }
+void Members(auto& code, Is<FormerAddress> auto& former) { code(former.node, former.address); }
+void Members(auto& code, Is<Fork> auto& fork) { code(fork.parent, fork.entry, fork.former); }
+void Members(auto& code, Is<DirectoryRecord> auto& record) {
+  code(record.home, record.former, record.pledge, record.follows, record.bootstrapped, record.is_superseded);
+}
+void Members(auto& code, Is<Membership> auto& membership) {
+  code(membership.configs, membership.nodes, membership.identity.cluster, membership.identity.disks);
+}
+// `code` is also told which part of a batch a member is.
+void Parts(Is<LogBatch> auto& batch, auto code) {
+  code(kNodeId, batch.node_id);
+  code(kHardState, batch.hard_state);
+  code(kCommitted, batch.committed);
+  code(kResetTo, batch.reset_to);
+  code(kTruncateFrom, batch.truncate_from);
+  code(kPurgeTo, batch.purge_to);
+  code(kIncarnation, batch.incarnation);
+  code(kDirectoryRecord, batch.record);
+}
+
+struct Writer {
+  std::string bytes;
+
+  void operator()(const auto&... values) { (Put(values), ...); }
+  void Put(const HardState& state) { (*this)(state.term, state.voted_for.value_or(NodeId())); }
+  void Put(const Entry& entry) {
+    const bool is_forked = entry.kind == EntryKind::kMembership && entry.membership->identity.fork;
+    (*this)(is_forked ? kForkedMembership : static_cast<std::uint8_t>(entry.kind), entry.id);
+    if (entry.kind == EntryKind::kMembership) Put(*entry.membership);
+    if (is_forked) Put(*entry.membership->identity.fork);
+    if (entry.kind == EntryKind::kNormal) Put(*entry.payload);
+  }
+  void Put(const std::string& text) {
+    Put(static_cast<std::uint32_t>(text.size()));
+    bytes += text;
+  }
+  void Put(const LogChange& change) {
+    const std::optional<HardState>& state = change.batch.hard_state;
+    std::uint32_t parts = change.after.anchored ? kAnchored : 0U;
+    if (state && state->voted_for) parts |= kVoted;
+    if (state && state->leader_established) parts |= kEstablished;
+    Parts(change.batch, [&](Part part, const auto& member) { parts |= member ? part : 0U; });
+    (*this)(parts, change.after);
+    Parts(change.batch, [&](Part, const auto& member) {
+      if (member) Put(*member);
+    });
+    Put(change.batch.append);
+  }
+  template <class Type>
+  void Put(const Type& value) {
+    if constexpr (std::unsigned_integral<Type>) {
+      bytes.append(reinterpret_cast<const char*>(&value), sizeof value);
+    } else if constexpr (std::ranges::range<Type>) {
+      Put(static_cast<std::uint32_t>(value.size()));
+      for (const auto& item : value) Put(item);
+    } else if constexpr (requires { value.value(); }) {
+      Put(value.value());
+    } else {
+      Members(*this, value);
+    }
+  }
+};
+
+// Reads what Writer wrote.
+struct Reader {
+  std::string_view rest;
+  Payloads payloads;
+  bool ok = true;  // nothing was missing or wrong so far
+
+  void operator()(auto&... values) { (Take(values), ...); }
+  std::string_view TakeBytes(std::size_t count) {
+    ok &= count <= rest.size();
+    return ok ? std::exchange(rest, rest.substr(count)).substr(0, count) : "";
+  }
+  template <class Type>
+  Type Take() {
+    Type value{};
+    Take(value);
+    return value;
+  }
+  void Take(HardState& state) { (*this)(state.term, state.voted_for.emplace()); }
+  void Take(std::string& text) { text = TakeBytes(Take<std::uint32_t>()); }
+  void Take(bool& flag) { flag = Take<std::uint8_t>() != 0; }
+  void Take(Entry& entry) {
+    const auto kind = Take<std::uint8_t>();
+    entry.kind = kind == kForkedMembership ? EntryKind::kMembership : static_cast<EntryKind>(kind);
+    Take(entry.id);
+    if (entry.kind == EntryKind::kMembership) {
+      auto membership = Take<Membership>();
+      if (kind == kForkedMembership) Take(membership.identity.fork.emplace());
+      entry = Entry::OfMembership(entry.id, std::move(membership));
+    } else if (entry.kind == EntryKind::kNormal) {
+      const std::string_view payload = TakeBytes(Take<std::uint32_t>());
+      if (payloads == Payloads::kRead) entry = Entry::Normal(entry.id, std::string(payload));
+    } else {
+      ok &= entry.kind == EntryKind::kBlank;
+    }
+  }
+  void Take(LogChange& change) {
+    const auto parts = Take<std::uint32_t>();
+    Take(change.after);
+    ok &= change.after.first <= change.after.end;
+    change.after.anchored = (parts & kAnchored) != 0;
+    Parts(change.batch, [&](Part part, auto& member) {
+      if ((parts & part) != 0) Take(member.emplace());
+    });
+    if (std::optional<HardState>& state = change.batch.hard_state) {
+      if ((parts & kVoted) == 0) state->voted_for.reset();
+      state->leader_established = (parts & kEstablished) != 0;
+    }
+    Take(change.batch.append);
+  }
+  template <class Type>
+  void Take(Type& value) {
+    if constexpr (std::unsigned_integral<Type>) {
+      TakeBytes(sizeof value).copy(reinterpret_cast<char*>(&value), sizeof value);
+    } else if constexpr (std::ranges::range<Type>) {
+      for (auto left = Take<std::uint32_t>(); left > 0 && ok; --left) Take(value.emplace_back());
+    } else if constexpr (requires { value.value(); }) {
+      value = Type(Take<std::uint64_t>());
+      ok &= !std::same_as<Type, LogIndex> || value.value() <= kIndexMax;
+    } else {
+      Members(*this, value);
+    }
+  }
+};
+
+}  // namespace
+
+void LogChange::ApplyTo(std::deque<Entry>& entries) const {
+  while (!entries.empty() && entries.back().id.index >= begin()) entries.pop_back();
+  entries.insert(entries.end(), batch.append.begin(), batch.append.end());
+  while (!entries.empty() && entries.front().id.index < after.first) entries.pop_front();
+}
+
+std::string EncodeRecord(std::uint64_t needed_from, const std::vector<LogChange>& changes) {
+  constexpr std::size_t kFieldBytes = 128;  // an estimate, for a change or an entry without its payload
+  std::size_t estimate = 0;
+  for (const LogChange& change : changes) {
+    estimate += kFieldBytes;
+    for (const Entry& entry : change.batch.append) estimate += kFieldBytes + entry.ByteSize();
+  }
+  Writer out;
+  out.bytes.reserve(estimate);
+  out(RecordHead{0, needed_from});
+  for (const LogChange& change : changes) out(change);
+  const auto size = static_cast<std::uint32_t>(out.bytes.size());
+  std::memcpy(out.bytes.data(), &size, sizeof size);
+  return std::move(out.bytes);
+}
+
+std::optional<LogRecord> DecodeRecord(std::string_view bytes, Payloads payloads) {
+  Reader in{bytes, payloads};
+  LogRecord record{in.Take<RecordHead>(), {}};
+  while (in.ok && !in.rest.empty()) in(record.changes.emplace_back());
+  if (!in.ok || record.changes.empty()) return std::nullopt;
+  return record;
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,112 @@
+#include "io/real/log/log_tail.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "common/check.h"
+
+namespace metasrv::io {
+namespace {
+
+// For writes of this size a commit of the file system's journal costs less than filling their blocks with zeros first.
+constexpr std::uint64_t kReserveFromBytes = std::uint64_t{128} << 10U;
+
+}  // namespace
+
+LogTail::LogTail(StoredLog log, LogDirectory& directory, LogTailOptions options, std::unique_ptr<Worker> file_worker)
+    : log_(std::move(log)), directory_(directory), options_(options), file_worker_(std::move(file_worker)) {
+  const auto note = [this](const SharedSegment& file) {
+    last_name_ = std::max<std::uint64_t>(last_name_, std::strtoull(file->name.c_str(), nullptr, 10));
+  };
+  std::ranges::for_each(log_.free, note);
+  std::ranges::for_each(log_.segments, note);
+}
+
+std::string LogTail::Encode(const std::vector<LogChange>& changes, std::uint64_t own_first) {
+  const LogIndex first = changes.back().after.first;
+  const bool is_stored = log_.facts.extent.first <= first && first < log_.facts.extent.end;
+  head_.needed_from = is_stored ? log_.Find(first)->segment->first_write : own_first;
+  std::string record = EncodeRecord(head_.needed_from, changes);
+  head_.bytes = static_cast<std::uint32_t>(record.size());
+  return record;
+}
+
+std::vector<Block> LogTail::Lay(const std::vector<LogChange>& changes) {
+  file_ = log_.segments.empty() ? nullptr : log_.segments.back();
+  sector_ = log_.next_sector;
+  std::string record = file_ != nullptr ? Encode(changes, file_->first_write) : "";
+  if (file_ == nullptr || sector_ + SectorsFor(record.size()) > file_->sectors()) {
+    // Files before the new one may be gone when the log is read again.
+    std::vector<LogChange> all = {{BatchOf(log_.facts.rest), log_.facts.extent}};
+    all.insert(all.end(), changes.begin(), changes.end());
+    record = Encode(all, log_.last_write + 1);
+    file_ = nullptr;
+    sector_ = 0;
+  }
+  return Seal(record, log_.last_write + 1, options_.opening, sector_);
+}
+
+Result<void> LogTail::Write(const std::vector<LogChange>& changes) {
+  const std::vector<Block> blocks = Lay(changes);
+  const std::string_view bytes(reinterpret_cast<const char*>(blocks.data()), blocks.size() * kBlockBytes);
+  if (file_ == nullptr) {
+    auto file = NextFile(bytes.size());
+    if (!file) return std::unexpected(file.error());
+    file_ = *std::move(file);
+  }
+  return directory_.Write(file_->name, sector_ * kSectorBytes, bytes);
+}
+
+Result<SharedSegment> LogTail::NextFile(std::uint64_t bytes) {
+  TakeSpare();
+  const auto found = std::ranges::find_if(
+      log_.free, [bytes](const SharedSegment& file) { return file->file->size() >= bytes && file.use_count() == 1; });
+  if (found == log_.free.end()) return Make(++last_name_, std::max(options_.segment_bytes, bytes), bytes);
+  SharedSegment file = std::move(*found);
+  log_.free.erase(found);
+  return file;
+}
+
+Result<SharedSegment> LogTail::Make(std::uint64_t number, std::uint64_t bytes, std::uint64_t write_bytes) const {
+  constexpr std::uint64_t kTenDigits = 10'000'000'000;
+  const std::string name = std::to_string(kTenDigits + number).substr(1) + std::string(kSegmentSuffix);
+  auto file = directory_.Create(name, bytes, write_bytes >= kReserveFromBytes ? Blocks::kReserved : Blocks::kWritten);
+  if (!file) return std::unexpected(file.error());
+  return std::make_shared<LogSegment>(LogSegment{name, *std::move(file)});
+}
+
+void LogTail::Follow(const std::vector<LogChange>& changes, std::optional<std::uint64_t> free_bytes) {
+  if (sector_ == 0) file_->first_write = log_.last_write + 1;
+  CHECK(log_.Apply(std::exchange(file_, nullptr), head_, changes));
+  TakeSpare();
+  for (SharedSegment& file : log_.TakeWaste(options_.segment_bytes, free_bytes)) {
+    // The worker also closes the file, which can block. The next start finds a file that stays.
+    file_worker_->Add([this, file = std::move(file)] { static_cast<void>(directory_.Remove(file->name)); });
+  }
+  const bool is_half_full = log_.next_sector * kSectorBytes > options_.segment_bytes / 2;
+  if (log_.free.empty() && !awaits_spare_ && is_half_full) MakeSpare();
+}
+
+void LogTail::MakeSpare() {
+  const std::uint64_t writes = log_.last_write + 1 - log_.segments.back()->first_write;
+  const std::uint64_t mean_bytes = log_.next_sector * kSectorBytes / writes;
+  awaits_spare_ = true;
+  file_worker_->Add([this, number = ++last_name_, mean_bytes] {
+    auto made = Make(number, options_.segment_bytes, mean_bytes);
+    const std::lock_guard lock(spare_mutex_);
+    spare_ = std::move(made);
+  });
+}
+
+// A spare file that could not be made is no error: the write that needs one tries again.
+void LogTail::TakeSpare() {
+  if (!awaits_spare_) return;
+  const std::lock_guard lock(spare_mutex_);
+  if (!spare_) return;
+  if (*spare_) log_.free.push_back(**std::move(spare_));
+  spare_.reset();
+  awaits_spare_ = false;
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,151 @@
+#include "io/real/objects/directory_listing.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <functional>
+#include <iterator>
+#include <optional>
+#include <string_view>
+
+#include "io/files.h"
+
+namespace metasrv::io {
+namespace {
+
+constexpr std::string_view kDraftSuffix = ".upload";
+constexpr std::size_t kLargeFolderEntries = 4096;
+constexpr std::size_t kReadAheadGrowth = 4;
+constexpr std::size_t kReadAheadMax = 65'536;
+
+// The last component of the object whose temporary file is `entry`.
+std::optional<std::string_view> TargetOfDraft(std::string_view entry) {
+  if (!entry.starts_with('.') || !entry.ends_with(kDraftSuffix)) return std::nullopt;
+  entry.remove_suffix(kDraftSuffix.size());
+  const std::size_t dot = entry.find_last_not_of("0123456789");
+  if (dot == std::string_view::npos || dot == 0 || dot + 1 == entry.size() || entry[dot] != '.') return std::nullopt;
+  return entry.substr(1, dot - 1);
+}
+
+// Visits the folders that can hold names with `prefix` beyond `after`. A folder's name is empty or ends with "/".
+class FolderWalk {
+ public:
+  FolderWalk(FileSystem& files, const std::string& root, const std::string& prefix, const std::string& after)
+      : files_(files), root_(root), prefix_(prefix), after_(after) {}
+
+  // Appends objects in byte order until `found` has `count`.
+  Result<void> FindObjects(const std::string& folder, std::size_t count, std::deque<ObjectInfo>& found) {
+    auto heap = Entries(folder);
+    if (!heap) return std::unexpected(heap.error());
+    for (std::string& entry : *heap) entry.insert(0, folder);
+    std::erase_if(*heap, [&](const std::string& name) {
+      return IsForeign(folder, name) || !(Matches(name) || MayHold(name + "/"));
+    });
+    std::ranges::make_heap(*heap, std::greater());
+    while (!heap->empty() && found.size() < count) {
+      std::ranges::pop_heap(*heap, std::greater());
+      std::string name = std::move(heap->back());
+      heap->pop_back();
+      if (name.ends_with('/')) {
+        if (auto walked = FindObjects(name, count, found); !walked) return walked;
+        continue;
+      }
+      const auto info = files_.Stat(JoinPath(root_, name), Links::kFollow);
+      if (!info) return std::unexpected(info.error());
+      if (info->kind == FileKind::kDirectory && MayHold(name + "/")) {
+        // The file "a-b" comes before the content of the folder "a".
+        heap->push_back(name + "/");
+        std::ranges::push_heap(*heap, std::greater());
+      } else if (info->kind == FileKind::kFile && Matches(name)) {
+        found.push_back({std::move(name), info->size, std::nullopt});
+      }
+    }
+    return {};
+  }
+
+  Result<void> FindDrafts(const std::string& folder, std::vector<std::string>& found) {
+    const auto entries = Entries(folder);
+    if (!entries) return std::unexpected(entries.error());
+    for (const std::string& entry : *entries) {
+      const std::string name = folder + entry;
+      if (const auto target = TargetOfDraft(entry)) {
+        if (Matches(folder + std::string(*target))) found.push_back(name);
+      } else if (!IsForeign(folder, name) && MayHold(name + "/")) {
+        if (auto walked = FindDrafts(name + "/", found); !walked) return walked;
+      }
+    }
+    return {};
+  }
+
+  [[nodiscard]] bool has_met_large_folder() const { return has_met_large_folder_; }
+
+ private:
+  // None if the folder has been removed meanwhile, or is a file.
+  Result<std::vector<std::string>> Entries(const std::string& folder) {
+    auto entries = files_.List(JoinPath(root_, folder));
+    if (entries) has_met_large_folder_ |= entries->size() >= kLargeFolderEntries;
+    if (entries || (entries.error().code != ENOENT && entries.error().code != ENOTDIR)) return entries;
+    return std::vector<std::string>();
+  }
+
+  // Temporary files, and what file systems keep for themselves (.nfs0001, .snapshot, lost+found).
+  static bool IsForeign(const std::string& folder, const std::string& name) {
+    return name[folder.size()] == '.' || name == "lost+found";
+  }
+  [[nodiscard]] bool Matches(const std::string& name) const { return name.starts_with(prefix_) && name > after_; }
+  [[nodiscard]] bool MayHold(const std::string& folder) const {
+    return (folder.starts_with(prefix_) || prefix_.starts_with(folder)) &&
+           (folder > after_ || after_.starts_with(folder));
+  }
+
+  FileSystem& files_;
+  const std::string& root_;
+  const std::string& prefix_;
+  const std::string& after_;
+  bool has_met_large_folder_ = false;
+};
+
+}  // namespace
+
+std::string DraftName(const std::string& name, std::uint64_t number) {
+  const std::size_t leaf = name.rfind('/') + 1;  // 0 without a folder
+  return name.substr(0, leaf) + "." + name.substr(leaf) + "." + std::to_string(number) + std::string(kDraftSuffix);
+}
+
+Result<std::vector<std::string>> FindDrafts(FileSystem& files, const std::string& root, const std::string& prefix) {
+  const std::string from_the_start;
+  std::vector<std::string> found;
+  const auto walked = FolderWalk(files, root, prefix, from_the_start).FindDrafts("", found);
+  if (!walked) return std::unexpected(walked.error());
+  return found;
+}
+
+Result<std::vector<ObjectInfo>> DirectoryListing::Page(const std::string& prefix, const std::string& after,
+                                                       std::size_t count) {
+  Cursor cursor = Exchange({});
+  if (cursor.prefix != prefix || cursor.after != after) cursor = {};
+  // Only a new walk can tell that there are no more objects.
+  if (cursor.ahead.size() < count) {
+    const std::size_t batch =
+        std::max(count, std::min(cursor.batch, kReadAheadMax / kReadAheadGrowth) * kReadAheadGrowth);
+    FolderWalk walk(files_, root_, prefix, after);
+    cursor.ahead.clear();
+    if (auto walked = walk.FindObjects("", batch, cursor.ahead); !walked) return std::unexpected(walked.error());
+    cursor.batch = walk.has_met_large_folder() ? batch : 0;
+  }
+  const auto end = cursor.ahead.begin() + static_cast<std::ptrdiff_t>(std::min(count, cursor.ahead.size()));
+  std::vector<ObjectInfo> page(std::make_move_iterator(cursor.ahead.begin()), std::make_move_iterator(end));
+  cursor.ahead.erase(cursor.ahead.begin(), end);
+  if (cursor.batch > 0 && count > 0 && page.size() == count) {
+    cursor.prefix = prefix;
+    cursor.after = page.back().name;
+    Exchange(std::move(cursor));
+  }
+  return page;
+}
+
+DirectoryListing::Cursor DirectoryListing::Exchange(Cursor cursor) {
+  const std::scoped_lock lock(mutex_);
+  return std::exchange(cursor_, std::move(cursor));
+}
+
+}  // namespace metasrv::io

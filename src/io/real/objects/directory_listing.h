@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/file_system.h"
+#include "io/object_store.h"
+
+// Finds the files of a directory store. Names are relative to its root.
+namespace metasrv::io {
+
+// The temporary file of an upload: "a/b" becomes "a/.b.NUMBER.upload".
+[[nodiscard]] std::string DraftName(const std::string& name, std::uint64_t number);
+// The temporary files of the objects whose names begin with `prefix`.
+[[nodiscard]] Result<std::vector<std::string>> FindDrafts(FileSystem& files, const std::string& root,
+                                                          const std::string& prefix);
+
+// ObjectStore::List. A folder can only be read whole, so a listing that pages through a large one reads ahead.
+// Thread-safe.
+class DirectoryListing {
+ public:
+  DirectoryListing(FileSystem& files, std::string root) : files_(files), root_(std::move(root)) {}
+
+  [[nodiscard]] Result<std::vector<ObjectInfo>> Page(const std::string& prefix, const std::string& after,
+                                                     std::size_t count);
+
+ private:
+  // Where the last page of a large folder has ended.
+  struct Cursor {
+    std::string prefix;
+    std::string after;
+    std::deque<ObjectInfo> ahead;
+    std::size_t batch = 0;  // how many objects the last walk was asked for; 0: there is no cursor
+  };
+
+  Cursor Exchange(Cursor cursor);
+
+  FileSystem& files_;
+  const std::string root_;
+  std::mutex mutex_;
+  Cursor cursor_;
+};
+
+}  // namespace metasrv::io

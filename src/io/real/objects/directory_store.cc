@@ -1,0 +1,217 @@
+#include "io/real/objects/directory_store.h"
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <utility>
+
+#include "common/prng.h"
+#include "io/files.h"
+#include "io/real/objects/directory_listing.h"
+
+namespace metasrv::io {
+namespace {
+
+constexpr OpenMode kNewDraft = {.write = true, .create = true, .exclusive = true, .permissions = 0600};
+// A Delete may remove an empty folder between its creation and the creation of a file in it.
+constexpr int kDraftAttemptsMax = 16;
+
+// kNotFound is only for an object that a read does not find.
+std::unexpected<Error> WriteFailure(Error error) {
+  if (error.kind == ErrorKind::kNotFound) error.kind = ErrorKind::kIo;
+  return std::unexpected(std::move(error));
+}
+
+bool IsAbsence(const Error& error) { return error.code == ENOENT || error.code == ENOTDIR; }
+
+class DirectoryStore final : public ObjectStore {
+ public:
+  DirectoryStore(FileSystem& files, std::string root, ObjectAccess access, std::uint64_t seed)
+      : files_(files), root_(std::move(root)), access_(access), seed_(seed), listing_(files, root_) {}
+
+  Result<void> Put(const std::string& name, std::string_view bytes) override {
+    const auto upload = BeginUpload(name);
+    if (!upload) return std::unexpected(upload.error());
+    auto written = (*upload)->Append(bytes);
+    if (written) written = (*upload)->Complete();
+    if (!written) {
+      if (auto aborted = (*upload)->Abort(); !aborted) written.error().detail += "; " + aborted.error().detail;
+    }
+    return written;
+  }
+
+  Result<std::unique_ptr<ObjectUpload>> BeginUpload(const std::string& name) override;
+
+  Result<void> AbortUploads(const std::string& prefix) override {
+    if (auto allowed = CheckWritable(); !allowed) return allowed;
+    const auto drafts = FindDrafts(files_, root_, prefix);
+    if (!drafts) return WriteFailure(drafts.error());
+    for (const std::string& draft : *drafts) {
+      if (auto removed = Remove(draft); !removed) return removed;
+    }
+    return {};
+  }
+
+  Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) override {
+    if (auto valid = CheckObjectName(name); !valid) return std::unexpected(valid.error());
+    const std::string path = JoinPath(root_, name);
+    const auto present = IsOfKind(path, FileKind::kFile, Links::kFollow);
+    if (!present) return std::unexpected(present.error());
+    if (!*present) {
+      if (auto root = CheckRoot(); !root) return std::unexpected(root.error());
+      return FailedCall(ENOENT, "open", path);
+    }
+    const auto file = files_.Open(path, {});
+    if (!file) return std::unexpected(file.error());
+    const auto size = (*file)->Size();
+    if (!size) return std::unexpected(size.error());
+    return ReadExactly(**file, path, offset, std::min<std::uint64_t>(bytes, *size - std::min(*size, offset)));
+  }
+
+  Result<std::vector<ObjectInfo>> List(const std::string& prefix, const std::string& after,
+                                       std::size_t count) override {
+    if (auto root = CheckRoot(); !root) return std::unexpected(root.error());
+    return listing_.Page(prefix, after, count);
+  }
+
+  Result<void> Delete(const std::string& name) override {
+    if (auto allowed = CheckWritable(); !allowed) return allowed;
+    if (auto valid = CheckObjectName(name); !valid) return valid;
+    const auto is_folder = IsOfKind(JoinPath(root_, name), FileKind::kDirectory, Links::kFollow);
+    if (!is_folder) return WriteFailure(is_folder.error());
+    return *is_folder ? Result<void>() : Remove(name);
+  }
+
+  void Cancel() override { is_cancelled_ = true; }
+
+  [[nodiscard]] Result<void> CheckWritable() const {
+    if (access_ == ObjectAccess::kWrite && !is_cancelled_) return {};
+    const char* cause = is_cancelled_ ? ": cancelled" : ": it is open for reading only";
+    return std::unexpected(Error{ErrorKind::kIo, "write to " + root_ + cause});
+  }
+
+  Result<void> Publish(const std::string& draft, const std::string& name) {
+    if (auto renamed = files_.Rename(JoinPath(root_, draft), JoinPath(root_, name)); !renamed) {
+      if (IsAbsence(renamed.error())) renamed.error().detail += "; the upload of " + name + " was aborted";
+      return renamed;
+    }
+    if (auto synced = SyncFolders(name); !synced) return synced;
+    return SyncAboveRoot();
+  }
+
+  // Also removes the folders that become empty. That is safe: rmdir fails once a writer has created its file.
+  Result<void> Remove(const std::string& name) {
+    const auto removed = files_.Remove(JoinPath(root_, name));
+    if (!removed && !IsAbsence(removed.error())) return removed;
+    for (std::string folder = ParentOf(name); folder != "."; folder = ParentOf(folder)) {
+      const std::string path = JoinPath(root_, folder);
+      if (!IsOfKind(path, FileKind::kDirectory, Links::kDoNotFollow).value_or(false) || !files_.Remove(path)) break;
+    }
+    return SyncFolders(name);
+  }
+
+ private:
+  Result<bool> IsOfKind(const std::string& path, FileKind kind, Links links) {
+    const auto info = files_.Stat(path, links);
+    if (!info && !IsAbsence(info.error())) return std::unexpected(info.error());
+    return info && info->kind == kind;
+  }
+
+  Result<void> CheckRoot() {
+    const auto info = files_.Stat(root_, Links::kFollow);
+    if (!info) return std::unexpected(info.error());
+    const bool is_absent = info->kind == FileKind::kAbsent;
+    if (info->kind == FileKind::kDirectory || (is_absent && access_ == ObjectAccess::kWrite)) return {};
+    const char* cause = is_absent ? " does not exist: check the path, and that its volume is mounted"
+                                  : " is not a directory: give the directory of the archive";
+    return std::unexpected(Error{ErrorKind::kIo, root_ + cause});
+  }
+
+  // All folders up to the root: another process may have created one, and died before its fsync.
+  Result<void> SyncFolders(std::string name) {
+    while (name != ".") {
+      name = ParentOf(name);
+      const auto synced = SyncPath(files_, name == "." ? root_ : JoinPath(root_, name));
+      if (!synced && !IsAbsence(synced.error())) return synced;
+    }
+    return {};
+  }
+
+  // The same for the root itself. No writer has created a directory in one that is unreadable or read-only.
+  Result<void> SyncAboveRoot() {
+    if (is_root_durable_) return {};
+    for (std::string path = root_; ParentOf(path) != path; path = ParentOf(path)) {
+      const auto synced = SyncPath(files_, ParentOf(path));
+      const int code = synced ? 0 : synced.error().code;
+      if (!synced && code != EACCES && code != EROFS && code != EINVAL) return synced;
+    }
+    is_root_durable_ = true;
+    return {};
+  }
+
+  FileSystem& files_;
+  const std::string root_;
+  const ObjectAccess access_;
+  const std::uint64_t seed_;
+  DirectoryListing listing_;
+  std::atomic<std::uint64_t> draft_count_ = 0;
+  std::atomic<bool> is_root_durable_ = false;
+  std::atomic<bool> is_cancelled_ = false;
+};
+
+class DirectoryUpload final : public ObjectUpload {
+ public:
+  DirectoryUpload(DirectoryStore& store, std::string name, std::string draft, std::unique_ptr<File> file)
+      : store_(store), name_(std::move(name)), draft_(std::move(draft)), file_(std::move(file)) {}
+
+  Result<void> Append(std::string_view bytes) override {
+    const std::uint64_t at = std::exchange(size_, size_ + bytes.size());
+    if (auto allowed = store_.CheckWritable(); !allowed) return allowed;
+    const auto written = WriteAll(*file_, at, bytes);
+    return written ? written : WriteFailure(written.error());
+  }
+
+  Result<void> Complete() override {
+    if (auto synced = file_->Sync(); !synced) return synced;
+    const auto published = store_.Publish(draft_, name_);
+    return published ? published : WriteFailure(published.error());
+  }
+
+  Result<void> Abort() override {
+    file_.reset();  // NFS keeps an open file under another name, and with it its folder
+    return store_.Remove(draft_);
+  }
+
+ private:
+  DirectoryStore& store_;
+  const std::string name_;
+  const std::string draft_;
+  std::unique_ptr<File> file_;
+  std::uint64_t size_ = 0;
+};
+
+Result<std::unique_ptr<ObjectUpload>> DirectoryStore::BeginUpload(const std::string& name) {
+  if (auto allowed = CheckWritable(); !allowed) return std::unexpected(allowed.error());
+  if (auto valid = CheckObjectName(name); !valid) {
+    return std::unexpected(valid.error());
+  }
+  // A name is never used twice: the writer of an aborted upload would rename the next writer's unfinished file.
+  const std::string draft = DraftName(name, MixHash(MixHash(0, seed_), draft_count_++));
+  const std::string path = JoinPath(root_, draft);
+  for (int attempt = 1;; ++attempt) {
+    const auto folder = CreateDirectories(files_, ParentOf(path));
+    auto file = folder ? files_.Open(path, kNewDraft) : std::unexpected(folder.error());
+    if (file) return std::make_unique<DirectoryUpload>(*this, name, draft, std::move(*file));
+    const bool may_be_race = file.error().code == ENOENT || file.error().code == EEXIST;
+    if (!may_be_race || attempt == kDraftAttemptsMax) return WriteFailure(file.error());
+  }
+}
+
+}  // namespace
+
+std::unique_ptr<ObjectStore> OpenDirectoryStore(FileSystem& files, std::string root, ObjectAccess access,
+                                                std::uint64_t seed) {
+  return std::make_unique<DirectoryStore>(files, std::move(root), access, seed);
+}
+
+}  // namespace metasrv::io

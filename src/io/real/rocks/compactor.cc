@@ -1,0 +1,195 @@
+#include "io/real/rocks/compactor.h"
+
+#include <rocksdb/convenience.h>
+#include <rocksdb/file_system.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "io/posix/thread_name.h"
+#include "io/real/rocks/rocks_status.h"
+
+namespace metasrv::io {
+namespace {
+
+// Flushes wait when level 0 has the files for this many runs.
+constexpr std::size_t kLevel0RunsMax = 4;
+// This many flushes between two rounds are about one row table.
+constexpr std::size_t kBusyFlushes = 4;
+// Requests get nine tenths of a contended core. Writers cannot starve compaction: they wait for it in WaitForBacklog.
+constexpr int kNice = 10;
+
+std::size_t Level0Files(rocksdb::DB& db) {
+  std::string count;
+  return db.GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &count) ? std::stoul(count) : 0;
+}
+
+std::string Fingerprint(const CompactionInput& input) {
+  std::string text = std::to_string(input.oldest_snapshot) + (input.is_busy ? " busy " : " quiet ");
+  // Near a full disk, a change of the free space may allow a step.
+  text += std::to_string(std::min(input.free_bytes, kTightDiskBytes) >> 24U);
+  for (const SstFile& file : input.files) text += file.name;
+  return text;
+}
+
+}  // namespace
+
+Compactor::Compactor(StateDatabase& database, Generation generation, Options options)
+    : database_(database),
+      options_(std::move(options)),
+      generation_(generation),
+      warmer_(*database.db, database.block_cache->bytes_max(), options_.table_bytes),
+      next_round_(Clock::now() + options_.reclaim_interval),
+      thread_([this] { Run(); }) {}
+
+Compactor::~Compactor() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.notify_all();
+  rocksdb::CancelAllBackgroundWork(database_.db.get(), /*wait=*/false);
+  thread_.join();
+}
+
+void Compactor::OnFlushed() {
+  const std::lock_guard lock(mutex_);
+  ++flushes_;
+  has_new_files_ = true;
+  changed_.notify_all();
+}
+
+void Compactor::ReclaimNow() {
+  const std::lock_guard lock(mutex_);
+  next_round_ = Clock::now();
+  changed_.notify_all();
+}
+
+void Compactor::WaitForBacklog() {
+  std::unique_lock lock(mutex_);
+  while (holds_flushes_ && is_working_) {
+    const std::size_t seen = steps_;
+    lock.unlock();
+    if (Level0Files(*database_.db) < kLevel0RunsMax * level0_files_per_run_) return;
+    lock.lock();
+    changed_.wait(lock, [this, seen] { return !holds_flushes_ || !is_working_ || steps_ != seen; });
+  }
+}
+
+void Compactor::ReleaseWaiters() {
+  const std::lock_guard lock(mutex_);
+  holds_flushes_ = false;
+  changed_.notify_all();
+}
+
+void Compactor::Run() {
+  NameThisThread("state-compact");
+  // Applies to this thread only. After a failure it runs at the normal priority.
+  static_cast<void>(setpriority(PRIO_PROCESS, 0, std::max(getpriority(PRIO_PROCESS, 0), kNice)));
+  std::unique_lock lock(mutex_);
+  rocksdb::Status status;
+  while (status.ok() && !stopping_) {
+    const bool is_round_due = Clock::now() >= next_round_;
+    if (!is_round_due && !has_new_files_) {
+      changed_.wait_until(lock, Clock::time_point(next_round_));
+      continue;
+    }
+    if (!is_round_due) has_new_files_ = false;
+    is_working_ = true;
+    const bool is_busy = flushes_ >= kBusyFlushes;
+    if (is_round_due) {
+      flushes_ = 0;
+      next_round_ = Clock::now() + options_.reclaim_interval;
+    }
+    lock.unlock();
+    status = is_round_due ? Reclaim(is_busy) : RunSteps({.is_busy = true}, {});
+    lock.lock();
+    is_working_ = false;
+    changed_.notify_all();
+  }
+  if (stopping_) return;
+  lock.unlock();
+  options_.hooks.on_failure(ToError(status));
+}
+
+bool Compactor::Pause(Clock::duration duration) {
+  std::unique_lock lock(mutex_);
+  return !changed_.wait_for(lock, duration, [this] { return stopping_; });
+}
+
+rocksdb::Status Compactor::Reclaim(bool is_busy) {
+  CompactionInput input{.is_busy = is_busy, .hints = database_.hints.Take()};
+  const std::uint64_t sequence = database_.db->GetLatestSequenceNumber();
+  options_.hooks.before_round(!input.hints.empty(), std::exchange(round_sequence_, sequence) != sequence);
+  database_.spare_cursor.Drop();
+  // Lets that flush finish and short-lived snapshots end. What takes longer is left to the next round.
+  if (!Pause(options_.reclaim_interval / 32)) return {};
+  // A start deletes the rows of an interrupted install through the memtable.
+  rocksdb::Status status = database_.db->Flush(rocksdb::FlushOptions());
+  if (status.ok()) status = Observe(input, {});
+  if (!status.ok()) return status;
+  const std::string seen = Fingerprint(input);
+  if (std::exchange(last_round_, seen) == seen && input.hints.empty()) return {};
+  const auto survey = SurveyGarbage(*database_.db);
+  return survey ? RunSteps(std::move(input), *survey) : survey.error();
+}
+
+rocksdb::Status Compactor::RunSteps(CompactionInput input, const GarbageSurvey& survey) {
+  // A round begins with a step for space, which may remove in one pass what a step for reads would first sort.
+  for (bool space_first = !survey.empty();; space_first = false) {
+    if (rocksdb::Status observed = Observe(input, survey); !observed.ok()) return observed;
+    std::optional<Compaction> step = space_first ? PlanForSpace(input) : std::nullopt;
+    if (!step) step = PlanForReads(input);
+    if (!step && !survey.empty()) step = PlanForSpace(input);
+    if (!step && !warmer_.LoadNext(input, generation_)) return {};
+    rocksdb::Status status = step ? Compact(*std::move(step)) : rocksdb::Status::OK();
+    // An installer has deleted an input file meanwhile. The next flush or round plans again.
+    if (status.IsAborted() || status.IsInvalidArgument()) return {};
+    if (!status.ok()) return status;
+    const std::lock_guard lock(mutex_);
+    ++steps_;
+    changed_.notify_all();
+    // Under constant writes there is always another step for reads. Those go on after the round.
+    if (stopping_ || (survey.empty() && Clock::now() >= next_round_)) {
+      has_new_files_ = true;
+      return {};
+    }
+  }
+}
+
+rocksdb::Status Compactor::Observe(CompactionInput& input, const GarbageSurvey& survey) {
+  rocksdb::DB& db = *database_.db;
+  auto files = ListFiles(db, survey);
+  if (!files) return files.error();
+  input.files = *std::move(files);
+  level0_files_per_run_ = Level0FilesPerRun(input);
+  std::uint64_t metadata_bytes = 0;
+  for (const SstFile& file : input.files) metadata_bytes += file.metadata_bytes;
+  std::uint64_t raw_bytes = 0;
+  for (const SstFile& file : input.files) raw_bytes += std::min(file.raw_bytes, file.entries * kCachedRowBytesMax);
+  database_.block_cache->FitTo(raw_bytes);
+  database_.index_layout->SetMetadataBytes(metadata_bytes);
+  input.table_bytes = options_.table_bytes;
+  // The store always has a snapshot.
+  db.GetIntProperty(rocksdb::DB::Properties::kOldestSnapshotSequence, &input.oldest_snapshot);
+  // A file system that does not tell its free space is taken to have enough.
+  if (!db.GetFileSystem()->GetFreeSpace(db.GetName(), {}, &input.free_bytes, nullptr).ok()) {
+    input.free_bytes = UINT64_MAX;
+  }
+  return {};
+}
+
+// In RocksDB 7.8 a manual compaction into level 0 can misorder files beside ingestion (its pull request 10922). No step
+// has level 0 as its output.
+rocksdb::Status Compactor::Compact(Compaction step) {
+  database_.cutter->CutBefore(std::move(step.cuts));
+  rocksdb::CompactionOptions how;
+  how.compression = step.compresses ? database_.options.compression : rocksdb::kNoCompression;
+  how.output_file_size_limit = step.file_bytes;
+  rocksdb::Status status = database_.db->CompactFiles(how, step.files, step.output_level);
+  database_.spare_cursor.Drop();
+  return status;
+}
+
+}  // namespace metasrv::io

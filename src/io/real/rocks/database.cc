@@ -1,0 +1,110 @@
+#include "io/real/rocks/database.h"
+
+#include <rocksdb/statistics.h>
+
+#include <utility>
+
+#include "io/real/rocks/file_samples.h"
+#include "io/real/rocks/frozen_env.h"
+#include "io/real/rocks/ingestion_guard.h"
+#include "io/real/rocks/manifest_guard.h"
+#include "io/real/rocks/read_limit.h"
+#include "io/real/rocks/rocks_db.h"
+#include "io/real/rocks/rocks_status.h"
+
+namespace metasrv::io {
+namespace {
+
+rocksdb::Options DbOptions(const RocksStateOptions& options, const StateDatabase& database) {
+  rocksdb::Options db = BaseOptions(database.env.get());
+  db.table_factory = database.index_layout;
+  db.table_properties_collector_factories.push_back(NewFileSampler());
+  db.sst_partitioner_factory = database.cutter;
+  db.compression = rocksdb::kLZ4Compression;
+  db.write_buffer_size = options.table_bytes;
+  db.statistics = rocksdb::CreateDBStatistics();
+  db.statistics->set_stats_level(rocksdb::StatsLevel::kExceptHistogramOrTimers);
+  // The reader that releases a replaced file last may be the event loop.
+  db.avoid_unnecessary_blocking_io = true;
+  // Limits writeback in flight: an fsync of the Raft log on the same disk waits behind all of it.
+  db.bytes_per_sync = std::uint64_t{1} << 20U;
+  db.strict_bytes_per_sync = true;
+  // The Compactor picks all compactions.
+  db.disable_auto_compactions = true;
+  db.compaction_readahead_size = std::size_t{128} << 10U;
+  // With these two, ingestion never puts a file into an empty level above the highest run, which is the Compactor's.
+  db.level_compaction_dynamic_level_bytes = true;
+  db.max_bytes_for_level_base = std::uint64_t{1} << 50U;
+  db.max_open_files = options.open_files_max.value_or(-1);
+  // Each shard of the table cache rounds its share of that limit up.
+  if (options.open_files_max) db.table_cache_numshardbits = 0;
+  return db;
+}
+
+// The environment of a database that is written.
+class GuardedEnv final : public rocksdb::EnvWrapper {
+ public:
+  GuardedEnv(rocksdb::Env& base, const StateDatabase& database) : EnvWrapper(&base) {
+    const auto fail_read = [&database](const rocksdb::Status& status) { database.FailRead(status); };
+    file_system_ = NewManifestGuard(NewIngestionGuard(base.GetFileSystem(), fail_read));
+    system_clock_ = base.GetSystemClock();
+  }
+};
+
+std::shared_ptr<rocksdb::Env> MakeEnv(const RocksStateOptions& options, const StateDatabase& database) {
+  std::shared_ptr<rocksdb::Env> env = NewReadLimitEnv(options.env != nullptr ? *options.env : *rocksdb::Env::Default());
+  const auto delete_before_base = [env](rocksdb::Env* outer) { delete outer; };
+  if (options.read_only) return {new FrozenEnv(*env, std::nullopt), delete_before_base};
+  return {new GuardedEnv(*env, database), delete_before_base};
+}
+
+// RocksDB's open reports some failed calls as an invalid argument, without their cause.
+Error WithCause(const Error& error, const ReadFailureWatch& reads) {
+  if (error.kind != ErrorKind::kIncompatible || reads.status().ok()) return error;
+  return ToError(reads.status(), error.detail + "; the last failed call");
+}
+
+}  // namespace
+
+std::expected<std::shared_ptr<StateDatabase>, Error> StateDatabase::Open(const RocksStateOptions& options) {
+  auto database = std::make_shared<StateDatabase>();
+  database->env = MakeEnv(options, *database);
+  database->on_bad_read = options.on_bad_read;
+  database->cutter = std::make_shared<FileCutter>();
+  database->block_cache = std::make_unique<BlockCache>(options.block_cache_bytes, options.allocate_block);
+  database->index_layout = std::make_shared<IndexLayout>(*database->block_cache);
+  database->options = DbOptions(options, *database);
+  const ReadFailureWatch reads;
+  auto db = options.read_only ? OpenDbToRead(database->options, options.directory)
+                              : OpenDb(database->options, options.directory);
+  if (!db) return std::unexpected(WithCause(db.error(), reads));
+  database->db = {db->release(), [env = database->env](rocksdb::DB* closing) { delete closing; }};
+  return database;
+}
+
+void StateDatabase::FailRead(const rocksdb::Status& status) const {
+  const std::string what = "read state in " + db->GetName();
+  if (on_bad_read) on_bad_read(ToError(status, what));
+  DieOfBadRead(status, what);
+}
+
+SpareCursor::Loan SpareCursor::Take(std::uint64_t owner) {
+  const std::lock_guard lock(mutex_);
+  return {owner == owner_ ? std::move(cursor_) : nullptr, epoch_};
+}
+
+void SpareCursor::Return(std::uint64_t owner, Loan loan) {
+  const std::lock_guard lock(mutex_);
+  if (loan.epoch != epoch_ || loan.cursor->blocked()) return;
+  cursor_.swap(loan.cursor);
+  owner_ = owner;
+}
+
+void SpareCursor::Drop() {
+  std::unique_ptr<DbCursor> dropped;  // destroyed after the unlock
+  const std::lock_guard lock(mutex_);
+  dropped.swap(cursor_);
+  ++epoch_;
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <rocksdb/db.h>
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "io/real/rocks/read_limit.h"
+#include "io/real/state/engine.h"
+
+namespace metasrv::io {
+
+struct StateDatabase;
+
+// Iterates over one generation of a RocksDB snapshot. Keys have no generation prefix. A failed read ends the process.
+// While it lives, it keeps files that compaction has replaced. In ReadMode::kNonBlocking it stops at the caller's
+// ReadLimit.
+class DbCursor final : public RowCursor {
+ public:
+  // `database` outlives the cursor. `snapshot` outlives every call but the destructor.
+  DbCursor(StateDatabase& database, const rocksdb::Snapshot& snapshot, Generation generation, ReadMode mode);
+
+  void Seek(std::string_view lower, std::string_view upper) override;
+  void Next() override;
+
+  [[nodiscard]] bool Valid() const override { return valid_; }
+  [[nodiscard]] std::string_view key() const override { return key_; }
+  [[nodiscard]] std::string_view value() const override { return rows_->value().ToStringView(); }
+  [[nodiscard]] bool blocked() const override { return blocked_; }
+  // Set when tombstones blocked the cursor: the step found no row below this key.
+  [[nodiscard]] const std::optional<std::string>& skipped_to() const { return skipped_to_; }
+
+ private:
+  void Settle(const ReadFailureWatch& reads);
+  [[nodiscard]] std::string LastSkippedRowKey() const;
+
+  StateDatabase& database_;
+  const Generation generation_;
+  const ReadMode mode_;
+  std::string target_;
+  std::string end_;
+  rocksdb::Slice end_slice_;
+  rocksdb::ReadOptions options_;
+  std::unique_ptr<rocksdb::Iterator> rows_;
+  bool valid_ = false;
+  bool blocked_ = false;
+  std::string_view key_;
+  std::optional<std::string> skipped_to_;
+};
+
+}  // namespace metasrv::io

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <rocksdb/db.h>
+
+#include <cstdint>
+#include <expected>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "io/real/rocks/database.h"
+#include "io/real/rocks/db_cursor.h"
+#include "io/real/state/engine.h"
+
+namespace metasrv::io {
+
+// A RocksDB snapshot of one generation.
+class DbSnapshot final : public FrozenRows {
+ public:
+  DbSnapshot(std::shared_ptr<StateDatabase> database, Generation generation);
+  ~DbSnapshot() override;
+
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
+  [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override;
+  [[nodiscard]] std::unique_ptr<RowCursor> Scan(std::string_view lower, std::string_view upper,
+                                                ReadMode mode) const override;
+  void HintTombstones(std::string_view key) const override { database_->hints.Add(RowKey(generation(), key)); }
+
+ private:
+  class BorrowedCursor;
+
+  // No row has lower <= key < upper.
+  struct Gap {
+    std::string lower;
+    std::string upper;
+  };
+
+  [[nodiscard]] rocksdb::Status Read(std::string_view key, std::string& value) const;
+  [[nodiscard]] std::unique_ptr<DbCursor> NewCursor(ReadMode mode) const;
+  [[nodiscard]] std::unique_ptr<RowCursor> TryScan(std::string_view lower, std::string_view upper) const;
+  void RememberGap(Gap gap, bool look_ahead, DbCursor& cursor) const;
+
+  const std::shared_ptr<StateDatabase> database_;
+  const rocksdb::Snapshot* const snapshot_;
+  const std::uint64_t id_;  // unique in the process
+
+  // The last empty range that a non-blocking scan found, by the first byte of its keys. The state machine asks for the
+  // next slice of its expiry index with most writes.
+  mutable std::mutex mutex_;
+  mutable std::map<char, Gap> gaps_;
+};
+
+}  // namespace metasrv::io

@@ -1,0 +1,154 @@
+#include "io/real/rocks/file_survey.h"
+
+#include <rocksdb/snapshot.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "io/real/rocks/file_samples.h"
+#include "io/real/rocks/read_limit.h"
+
+namespace metasrv::io {
+namespace {
+
+// Large values stay unread. A lookup that would need one has found that the row is still large.
+constexpr std::size_t kLookupBytesMax = std::size_t{64} << 10U;
+// With fewer samples, a file may have many live rows although no sample has one.
+constexpr std::size_t kConclusiveSamples = 16;
+
+struct LiveFile {
+  rocksdb::LiveFileMetaData meta;
+  std::shared_ptr<const rocksdb::TableProperties> properties;
+};
+
+// Leaves out a file that an installer deletes meanwhile.
+std::expected<std::vector<LiveFile>, rocksdb::Status> LiveFiles(rocksdb::DB& db) {
+  std::vector<rocksdb::LiveFileMetaData> metas;
+  db.GetLiveFilesMetaData(&metas);
+  rocksdb::TablePropertiesCollection by_path;
+  if (rocksdb::Status status = db.GetPropertiesOfAllTables(&by_path); !status.ok()) return std::unexpected(status);
+  std::vector<LiveFile> files;
+  for (rocksdb::LiveFileMetaData& meta : metas) {
+    const auto found = by_path.find(meta.directory + "/" + meta.relative_filename);
+    if (found != by_path.end()) files.push_back({std::move(meta), found->second});
+  }
+  return files;
+}
+
+// A flat index has a whole key for each block, and a delta of another.
+std::uint64_t MetadataBytes(const rocksdb::TableProperties& file) {
+  const std::uint64_t key_bytes = file.raw_key_size / std::max<std::uint64_t>(file.num_entries, 1);
+  return file.num_data_blocks * (key_bytes + key_bytes / 2) + file.filter_size;
+}
+
+std::uint64_t LargestRowBytes(const rocksdb::TableProperties& file) {
+  const auto samples = ReadFileSamples(file);
+  if (!samples || samples->rows.empty()) return file.raw_value_size / std::max<std::uint64_t>(file.num_entries, 1);
+  return std::ranges::max(samples->rows, {}, &FileSamples::Row::bytes).bytes;
+}
+
+// Reads the filters and indexes that a lookup of `key` needs, but not its value.
+void CacheMetadata(rocksdb::DB& db, const std::string& key) {
+  const std::string behind = key + '\0';
+  const std::string end = behind + '\0';
+  std::string unused;
+  db.Get({}, behind, &unused).PermitUncheckedError();  // the lookup meets the same error
+  const rocksdb::Slice bound(end);
+  rocksdb::ReadOptions options;
+  options.iterate_upper_bound = &bound;
+  std::unique_ptr<rocksdb::Iterator>(db.NewIterator(options))->Seek(behind);
+}
+
+// Whether the row was deleted, or replaced by a much smaller one. The size of the newer files accounts for other
+// overwrites.
+std::expected<bool, rocksdb::Status> IsGone(rocksdb::DB& db, const rocksdb::ReadOptions& options,
+                                            const FileSamples::Row& row) {
+  if (row.key.empty()) return false;
+  for (const bool is_retry : {false, true}) {
+    if (is_retry) CacheMetadata(db, row.key);
+    const ReadLimit limit(ReadLimit::Source::kDisk, kLookupBytesMax);
+    rocksdb::PinnableSlice value;
+    const rocksdb::Status status = db.Get(options, db.DefaultColumnFamily(), row.key, &value);
+    if (ReadLimit::WasHit()) continue;
+    if (!status.ok() && !status.IsNotFound()) return std::unexpected(status);
+    return status.IsNotFound() || 2 * (row.key.size() + value.size()) < row.bytes;
+  }
+  return false;
+}
+
+// A file of an earlier release has no samples: its first and last key stand in.
+FileSamples SamplesOf(const LiveFile& file) {
+  if (auto samples = ReadFileSamples(*file.properties)) return *std::move(samples);
+  const std::uint64_t tombstones = file.properties->num_deletions;
+  return {.obsolete_bytes = tombstones,
+          .sampled_bytes = file.properties->num_entries - tombstones,
+          .rows = {{file.meta.smallestkey, 0}, {file.meta.largestkey, 0}}};
+}
+
+std::expected<Garbage, rocksdb::Status> GarbageOf(rocksdb::DB& db, const rocksdb::ReadOptions& options,
+                                                  const LiveFile& file, bool is_range_deleted) {
+  const FileSamples samples = SamplesOf(file);
+  std::size_t gone = 0;
+  for (const FileSamples::Row& row : samples.rows) {
+    const auto is_gone = IsGone(db, options, row);
+    if (!is_gone) return std::unexpected(is_gone.error());
+    if (*is_gone) ++gone;
+  }
+  const std::uint64_t gone_bytes = samples.sampled_bytes * gone / std::max<std::size_t>(samples.rows.size(), 1);
+  const double share = static_cast<double>(samples.obsolete_bytes + gone_bytes) /
+                       static_cast<double>(std::max<std::uint64_t>(samples.obsolete_bytes + samples.sampled_bytes, 1));
+  const bool is_conclusive = samples.rows.empty() || samples.rows.size() >= kConclusiveSamples || is_range_deleted;
+  return Garbage{.bytes = static_cast<std::uint64_t>(share * static_cast<double>(file.meta.size)),
+                 .is_all = is_conclusive && gone == samples.rows.size(),
+                 .is_in_itself = samples.obsolete_bytes > 0};
+}
+
+}  // namespace
+
+std::expected<GarbageSurvey, rocksdb::Status> SurveyGarbage(rocksdb::DB& db) {
+  // Tombstones that arrive during the survey are in none of its files, and must not count.
+  rocksdb::ManagedSnapshot snapshot(&db);
+  rocksdb::ReadOptions options;
+  options.snapshot = snapshot.snapshot();
+  options.fill_cache = false;
+  const auto files = LiveFiles(db);
+  if (!files) return std::unexpected(files.error());
+  GarbageSurvey survey;
+  for (const LiveFile& file : *files) {
+    const bool is_range_deleted = std::ranges::any_of(*files, [&file](const LiveFile& other) {
+      return other.properties->num_range_deletions > 0 && other.meta.smallestkey <= file.meta.smallestkey &&
+             file.meta.largestkey <= other.meta.largestkey;
+    });
+    const auto garbage = GarbageOf(db, options, file, is_range_deleted);
+    if (!garbage) return std::unexpected(garbage.error());
+    survey.emplace(file.meta.name, *garbage);
+  }
+  return survey;
+}
+
+std::expected<std::vector<SstFile>, rocksdb::Status> ListFiles(rocksdb::DB& db, const GarbageSurvey& survey) {
+  auto live = LiveFiles(db);
+  if (!live) return std::unexpected(live.error());
+  std::vector<SstFile> files;
+  for (auto& [meta, properties] : *live) {
+    const auto garbage = survey.find(meta.name);
+    files.push_back({.name = meta.name,
+                     .level = meta.level,
+                     .smallest = std::move(meta.smallestkey),
+                     .largest = std::move(meta.largestkey),
+                     .bytes = meta.size,
+                     .raw_bytes = properties->raw_key_size + properties->raw_value_size,
+                     .metadata_bytes = MetadataBytes(*properties),
+                     .largest_row_bytes = LargestRowBytes(*properties),
+                     .entries = properties->num_entries,
+                     .tombstones = properties->num_deletions,
+                     .has_range_tombstone = properties->num_range_deletions > 0,
+                     .smallest_sequence = meta.smallest_seqno,
+                     .largest_sequence = meta.largest_seqno,
+                     .garbage = garbage == survey.end() ? std::nullopt : std::optional(garbage->second)});
+  }
+  return files;
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,39 @@
+#include "io/real/rocks/index_layout.h"
+
+#include <rocksdb/filter_policy.h>
+
+#include <utility>
+
+namespace metasrv::io {
+IndexLayout::IndexLayout(const BlockCache& cache) : block_cache_bytes_(cache.bytes_max()) {
+  rocksdb::BlockBasedTableOptions table;
+  table.block_cache = cache.blocks();
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  // A record may be as large as thousands of blocks. It shares none with its neighbours.
+  table.block_size_deviation = 99;
+  table.index_type = rocksdb::BlockBasedTableOptions::kBinarySearchWithFirstKey;
+  table.index_shortening = rocksdb::BlockBasedTableOptions::IndexShorteningMode::kNoShortening;
+  table.index_block_restart_interval = 4;  // stores most last keys as deltas
+  // Indexes and filters count against the cache, so that memory stays bounded however large the state grows.
+  table.cache_index_and_filter_blocks = true;
+  table.pin_l0_filter_and_index_blocks_in_cache = true;
+  flat_.reset(rocksdb::NewBlockBasedTableFactory(table));
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  table.partition_filters = true;
+  partitioned_.reset(rocksdb::NewBlockBasedTableFactory(table));
+}
+
+rocksdb::Status IndexLayout::NewTableReader(const rocksdb::ReadOptions& read_options,
+                                            const rocksdb::TableReaderOptions& options,
+                                            std::unique_ptr<rocksdb::RandomAccessFileReader>&& file,
+                                            std::uint64_t file_size, std::unique_ptr<rocksdb::TableReader>* reader,
+                                            bool prefetch_metadata) const {
+  return flat_->NewTableReader(read_options, options, std::move(file), file_size, reader, prefetch_metadata);
+}
+
+rocksdb::TableBuilder* IndexLayout::NewTableBuilder(const rocksdb::TableBuilderOptions& options,
+                                                    rocksdb::WritableFileWriter* file) const {
+  return (is_partitioned_ ? partitioned_ : flat_)->NewTableBuilder(options, file);
+}
+
+}  // namespace metasrv::io

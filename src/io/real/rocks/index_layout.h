@@ -1,0 +1,43 @@
+#pragma once
+
+#include <rocksdb/table.h>
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+#include "io/real/rocks/block_cache.h"
+
+namespace metasrv::io {
+
+// RocksDB's block-based tables, with one of two layouts for the index and the filter of each new file. Thread-safe.
+//
+// A flat index has the first and the last key of each block, so a read beside a large row never loads that row. But
+// it is cached as one block, and a cache miss reads a megabyte. A partitioned index lacks the first keys, and a miss
+// reads 4 KiB. New files get that one while flat indexes would crowd the block cache.
+class IndexLayout final : public rocksdb::TableFactory {
+ public:
+  explicit IndexLayout(const BlockCache& cache);
+
+  // `bytes`: of flat indexes and filters for the whole state.
+  void SetMetadataBytes(std::uint64_t bytes) { is_partitioned_ = bytes > block_cache_bytes_ / 3; }
+
+  [[nodiscard]] const char* Name() const override { return "IndexLayout"; }
+  [[nodiscard]] const rocksdb::Customizable* Inner() const override { return flat_.get(); }
+  [[nodiscard]] bool IsDeleteRangeSupported() const override { return true; }
+  using rocksdb::TableFactory::NewTableReader;
+  rocksdb::Status NewTableReader(const rocksdb::ReadOptions& read_options, const rocksdb::TableReaderOptions& options,
+                                 std::unique_ptr<rocksdb::RandomAccessFileReader>&& file, std::uint64_t file_size,
+                                 std::unique_ptr<rocksdb::TableReader>* reader, bool prefetch_metadata) const override;
+  rocksdb::TableBuilder* NewTableBuilder(const rocksdb::TableBuilderOptions& options,
+                                         rocksdb::WritableFileWriter* file) const override;
+
+ private:
+  const std::size_t block_cache_bytes_;
+  std::unique_ptr<rocksdb::TableFactory> flat_;  // reads both layouts
+  std::unique_ptr<rocksdb::TableFactory> partitioned_;
+  std::atomic<bool> is_partitioned_ = false;
+};
+
+}  // namespace metasrv::io

@@ -1,0 +1,159 @@
+#include "io/real/rocks/rocks_engine.h"
+
+#include <rocksdb/convenience.h>
+#include <rocksdb/db.h>
+#include <rocksdb/statistics.h>
+
+#include <cstdlib>
+#include <map>
+#include <utility>
+
+#include "io/posix/os_clock.h"
+#include "io/posix/posix_file_system.h"
+#include "io/posix/thread_workers.h"
+#include "io/real/rocks/compactor.h"
+#include "io/real/rocks/database.h"
+#include "io/real/rocks/db_snapshot.h"
+#include "io/real/rocks/external_file.h"
+#include "io/real/rocks/read_limit.h"
+#include "io/real/rocks/rocks_status.h"
+#include "io/real/rocks/sst_batch.h"
+
+namespace metasrv::io {
+namespace {
+
+// Never read. RocksDB 7.8 fails an assertion on a disk error in a compaction that has nothing but a range tombstone.
+constexpr std::string_view kDroppedRow = "dropped";
+
+// Write and Drop go to RocksDB's memtable, without a write-ahead log.
+class RocksEngine final : public StateEngine {
+ public:
+  RocksEngine(std::shared_ptr<StateDatabase> database, const RocksStateOptions& options)
+      : database_(std::move(database)),
+        db_(*database_->db),
+        table_bytes_(options.table_bytes),
+        reclaim_interval_(options.reclaim_interval) {}
+
+  Result<std::optional<std::string>> Get(Generation generation, std::string_view key) override {
+    std::string value;
+    const rocksdb::Status status = db_.Get({}, RowKey(generation, key), &value);
+    if (status.IsNotFound()) return std::nullopt;
+    if (!status.ok()) return std::unexpected(ToError(status));
+    return value;
+  }
+
+  std::unique_ptr<const FrozenRows> Freeze(Generation generation) override {
+    return std::make_unique<DbSnapshot>(database_, generation);
+  }
+
+  std::unique_ptr<SortedFiles> NewFiles(FileUse use) override { return std::make_unique<SstBatch>(*database_, use); }
+
+  Result<void> Write(Generation generation, std::span<const RowChange> changes) override {
+    rocksdb::WriteBatch batch;
+    std::string key = GenerationPrefix(generation);
+    for (const RowChange& change : changes) {
+      key.replace(sizeof(Generation), std::string::npos, change.key);
+      const rocksdb::Status status = change.value ? batch.Put(key, *change.value) : batch.Delete(key);
+      if (!status.ok()) return ToResult(status);
+    }
+    return WriteToMemtable(batch);
+  }
+
+  // Writes nothing when there are no such rows. The compactor flushes the tombstone and reclaims the space.
+  Result<void> Drop(Generation first, Generation end) override {
+    if (first >= end) return {};
+    const std::string lower = GenerationPrefix(first);
+    const std::string upper = GenerationPrefix(end);
+    const rocksdb::Slice bound(upper);
+    rocksdb::ReadOptions options;
+    options.iterate_upper_bound = &bound;
+    const ReadFailureWatch reads;
+    const std::unique_ptr<rocksdb::Iterator> found(db_.NewIterator(options));
+    found->Seek(lower);
+    if (!reads.status().ok()) return ToResult(reads.status());
+    if (!found->Valid()) return ToResult(found->status());
+    rocksdb::WriteBatch batch;
+    rocksdb::Status status = batch.Put(RowKey(kNoGeneration, kDroppedRow), lower);
+    if (status.ok()) status = batch.DeleteRange(lower, upper);
+    return status.ok() ? WriteToMemtable(batch) : ToResult(status);
+  }
+
+  // Deleting files ignores snapshots. The tombstone covers the rows in other files.
+  Result<void> DropUnread(Generation generation) override {
+    const std::string lower = GenerationPrefix(generation);
+    const std::string upper = GenerationPrefix(generation + 1);
+    const rocksdb::Slice begin(lower);
+    const rocksdb::Slice end(upper);
+    const rocksdb::Status status =
+        rocksdb::DeleteFilesInRange(&db_, db_.DefaultColumnFamily(), &begin, &end, /*include_end=*/false);
+    return status.ok() ? Drop(generation, generation + 1) : ToResult(status);
+  }
+
+  Result<void> Flush() override { return ToResult(db_.Flush(rocksdb::FlushOptions())); }
+
+  std::unique_ptr<BackgroundCompaction> StartCompaction(Generation generation, CompactionHooks hooks) override {
+    return std::make_unique<Compactor>(*database_, generation,
+                                       Compactor::Options{table_bytes_, reclaim_interval_, std::move(hooks)});
+  }
+
+  [[nodiscard]] StateFileStats FileStats() const override {
+    std::map<std::string, std::string> found;
+    if (!db_.GetMapProperty(rocksdb::DB::Properties::kAggregatedTableProperties, &found)) return {};
+    const auto number = [&found](const char* name) -> std::uint64_t {
+      const auto value = found.find(name);
+      return value == found.end() ? 0 : std::strtoull(value->second.c_str(), nullptr, 10);
+    };
+    const rocksdb::Statistics& counts = *database_->options.statistics;
+    return {number("data_size"),
+            number("index_size"),
+            number("num_data_blocks"),
+            number("num_entries"),
+            counts.getTickerCount(rocksdb::BLOCK_CACHE_DATA_HIT),
+            counts.getTickerCount(rocksdb::BLOCK_CACHE_DATA_MISS)};
+  }
+
+  [[nodiscard]] const std::string& directory() const override { return db_.GetName(); }
+
+ private:
+  Result<void> WriteToMemtable(rocksdb::WriteBatch& batch) {
+    rocksdb::WriteOptions without_wal;
+    without_wal.disableWAL = true;
+    return ToResult(db_.Write(without_wal, &batch));
+  }
+
+  const std::shared_ptr<StateDatabase> database_;
+  rocksdb::DB& db_;
+  const std::size_t table_bytes_;
+  const std::chrono::milliseconds reclaim_interval_;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<StateEngine>> OpenRocksEngine(const RocksStateOptions& options) {
+  auto database = StateDatabase::Open(options);
+  if (!database) return std::unexpected(database.error());
+  if (!options.read_only) {
+    const rocksdb::Status status = DeleteExternalFiles(*(*database)->db);
+    if (!status.ok()) return std::unexpected(ToError(status, "clean up state"));
+  }
+  return std::make_shared<RocksEngine>(*std::move(database), options);
+}
+
+EngineOpener RocksEngineOpener() {
+  return [](const std::string& directory, bool read_only) {
+    return OpenRocksEngine({.directory = directory, .read_only = read_only});
+  };
+}
+
+Result<std::unique_ptr<StateStore>> OpenRocksState(const RocksStateOptions& options, EventLoop& loop) {
+  static const OsClock kClock;
+  auto engine = OpenRocksEngine(options);
+  if (!engine) return std::unexpected(engine.error());
+  return StateStore::Open({.table_bytes = options.table_bytes,
+                           .read_only = options.read_only,
+                           .writes_may_block = options.writes_may_block,
+                           .on_durable = options.on_durable},
+                          *std::move(engine), {PosixFileSystem(), ThreadWorkers(), kClock, loop, /*seed=*/0});
+}
+
+}  // namespace metasrv::io

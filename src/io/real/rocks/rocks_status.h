@@ -1,0 +1,37 @@
+#pragma once
+
+#include <rocksdb/status.h>
+
+#include <string>
+
+#include "io/error.h"
+
+namespace metasrv::io {
+
+// Turns RocksDB's answer into ours: the only place that does.
+// Requires: !status.ok().
+[[nodiscard]] inline Error ToError(const rocksdb::Status& status) {
+  const auto kind = [&status] {
+    // A file that the database lists and the disk does not have is damage, not absence (K7).
+    if (status.IsCorruption() || status.IsPathNotFound()) return ErrorKind::kCorrupt;
+    if (status.IsNoSpace() || status.ToString().contains("Disk quota exceeded")) return ErrorKind::kNoSpace;
+    if (status.IsNotFound()) return ErrorKind::kNotFound;
+    if (status.IsInvalidArgument() || status.IsNotSupported()) return ErrorKind::kIncompatible;
+    return ErrorKind::kIo;
+  };
+  return Error{kind(), status.ToString()};
+}
+
+// `what` says what was tried, for the operator.
+[[nodiscard]] inline Error ToError(const rocksdb::Status& status, const std::string& what) {
+  Error error = ToError(status);
+  error.detail = what + ": " + error.detail;
+  return error;
+}
+
+[[nodiscard]] inline Result<void> ToResult(const rocksdb::Status& status) {
+  if (status.ok()) return {};
+  return std::unexpected(ToError(status));
+}
+
+}  // namespace metasrv::io

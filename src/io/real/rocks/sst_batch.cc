@@ -1,0 +1,70 @@
+#include "io/real/rocks/sst_batch.h"
+
+#include <rocksdb/file_system.h>
+
+#include <utility>
+
+namespace metasrv::io {
+namespace {
+
+// A smaller file says little about the next ones.
+constexpr std::uint64_t kSampleBytesMin = std::uint64_t{1} << 20U;
+constexpr int kUncompressedFiles = 3;
+
+}  // namespace
+
+SstBatch::SstBatch(const StateDatabase& database, FileUse use)
+    : db_(*database.db),
+      env_(database.env),
+      directory_(db_.GetName()),
+      use_(use),
+      compression_(database.options.compression),
+      options_(database.options) {}
+
+void SstBatch::Add(Generation generation, std::string_view key, std::optional<std::string_view> value) {
+  // A file has rows of one generation: one that spanned others would be compacted with them.
+  if (file_ && (generation != generation_ || key <= file_->last_key())) FinishFile();
+  if (!status_.ok()) return;
+  if (!file_) paths_.push_back(file_.emplace(options_, directory_, generation).path());
+  file_->Add(key, value);
+  generation_ = generation;
+  bytes_ += key.size() + value.value_or(std::string_view()).size();
+}
+
+void SstBatch::FinishFile() {
+  if (!file_) return;
+  status_ = file_->Finish();
+  file_.reset();
+  if (status_.ok() && use_ == FileUse::kWholeState && bytes_ >= kSampleBytesMin) ChooseCompression(paths_.back());
+  bytes_ = 0;
+}
+
+// Failed attempts to compress take a third of this thread's time. After a file that has hardly shrunk, a few skip them.
+void SstBatch::ChooseCompression(const std::string& path) {
+  if (uncompressed_files_ > 0) {
+    --uncompressed_files_;
+  } else {
+    std::uint64_t file_bytes = 0;
+    status_ = options_.env->GetFileSize(path, &file_bytes);
+    if (file_bytes > bytes_ - bytes_ / 8) uncompressed_files_ = kUncompressedFiles;
+  }
+  options_.compression = uncompressed_files_ > 0 ? rocksdb::kNoCompression : compression_;
+}
+
+void SstBatch::Ingest() {
+  FinishFile();
+  if (status_.ok()) status_ = IngestFiles(db_, paths_);
+  // RocksDB ignores a failure to remove the old name of a linked file, which would keep its space.
+  Discard();
+}
+
+void SstBatch::Discard() {
+  file_.reset();
+  bytes_ = 0;
+  // The next start deletes a file that stays.
+  for (const std::string& path : std::exchange(paths_, {})) {
+    env_->GetFileSystem()->DeleteFile(path, {}, nullptr).PermitUncheckedError();
+  }
+}
+
+}  // namespace metasrv::io

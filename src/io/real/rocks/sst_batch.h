@@ -1,0 +1,52 @@
+#pragma once
+
+#include <rocksdb/db.h>
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "io/real/rocks/database.h"
+#include "io/real/rocks/external_file.h"
+#include "io/real/rocks/rocks_status.h"
+#include "io/real/state/engine.h"
+
+namespace metasrv::io {
+
+// Writes rows straight into SST files and has the database ingest several files as one durable change. Ascending rows
+// reach the bottom level without a memtable or a compaction.
+class SstBatch final : public SortedFiles {
+ public:
+  SstBatch(const StateDatabase& database, FileUse use);
+  ~SstBatch() override { Discard(); }
+  SstBatch(const SstBatch&) = delete;
+  SstBatch& operator=(const SstBatch&) = delete;
+
+  void Add(Generation generation, std::string_view key, std::optional<std::string_view> value) override;
+  void FinishFile() override;
+  void Ingest() override;
+  void Discard() override;
+  [[nodiscard]] Result<void> status() const override { return ToResult(status_); }
+
+ private:
+  void ChooseCompression(const std::string& path);
+
+  rocksdb::DB& db_;  // for Ingest only: this may outlive it
+  const std::shared_ptr<rocksdb::Env> env_;
+  const std::string directory_;
+  const FileUse use_;
+  const rocksdb::CompressionType compression_;  // of the database
+  rocksdb::Options options_;                    // of the next file
+  int uncompressed_files_ = 0;                  // still to be written
+  rocksdb::Status status_;
+  std::vector<std::string> paths_;  // not ingested yet
+
+  std::optional<ExternalFile> file_;
+  Generation generation_ = 0;  // of `file_`
+  std::uint64_t bytes_ = 0;    // of the rows in `file_`
+};
+
+}  // namespace metasrv::io

@@ -1,0 +1,218 @@
+#include "io/real/state/row_table.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstring>
+#include <functional>
+#include <memory>
+#include <new>
+#include <utility>
+
+#include "common/check.h"
+
+namespace metasrv::io {
+
+// One value that a row had. Changes of a row form a list, the newest first.
+struct RowTable::Change {
+  static constexpr std::uint32_t kNotLarge = UINT32_MAX;
+
+  std::atomic<Version> version = 0;  // changes while others look for an older one
+  const Change* older = nullptr;
+  char* bytes = nullptr;
+  std::size_t size = 0;
+  std::uint32_t room = 0;           // behind this change
+  std::uint32_t large = kNotLarge;  // its place in large_
+  bool deletes = false;
+
+  [[nodiscard]] Value value() const { return deletes ? Value() : Value({bytes, size}); }
+
+  // The newest one that counts at `upto`, or null.
+  [[nodiscard]] const Change* At(Version upto) const {
+    const Change* change = this;
+    while (change != nullptr && change->version.load(std::memory_order_relaxed) > upto) change = change->older;
+    return change;
+  }
+};
+
+// A row is one piece of memory: this, `height` links to the rows behind it, and its key. The order is a skip list: the
+// lowest links lead through all rows, each higher one through about a quarter of those below.
+struct RowTable::Row {
+  std::atomic<const Change*> newest;
+  Row* same_bucket;
+  std::size_t hash;
+  std::uint32_t key_size;
+  std::uint32_t height;
+
+  [[nodiscard]] static std::size_t Bytes(std::size_t height, std::size_t key_size) {
+    return sizeof(Row) + height * sizeof(Link) + key_size;
+  }
+  [[nodiscard]] Link& next(std::size_t level) { return reinterpret_cast<Link*>(this + 1)[level]; }
+  [[nodiscard]] const Link& next(std::size_t level) const { return reinterpret_cast<const Link*>(this + 1)[level]; }
+  [[nodiscard]] std::string_view key() const { return {reinterpret_cast<const char*>(&next(height)), key_size}; }
+};
+
+namespace {
+
+constexpr std::size_t kBytesPerBucket = 512;
+constexpr std::size_t kBucketsMin = 64;
+constexpr std::size_t kBlockBytesMin = std::size_t{16} << 10U;
+// Blocks of this size lie in large pages (src/bin/large_pages.cc), in which a search finds its rows sooner.
+constexpr std::size_t kBlockBytesMax = std::size_t{8} << 20U;
+constexpr std::size_t kLineBytes = 64;
+constexpr std::size_t kFetchedBytes = 5 * kLineBytes;
+
+// The low bits of a hash choose the bucket.
+std::uint64_t FilterBit(std::size_t hash) { return std::uint64_t{1} << (std::rotl(hash, 6) & 63U); }
+
+}  // namespace
+
+RowTable::RowTable(std::size_t bytes)
+    : block_bytes_(std::clamp(bytes / 4, kBlockBytesMin, kBlockBytesMax)),
+      bucket_count_(std::bit_ceil(std::max(bytes / kBytesPerBucket, kBucketsMin))),
+      heights_(bytes),
+      buckets_(static_cast<Bucket*>(Allocate(bucket_count_ * sizeof(Bucket)))) {
+  std::uninitialized_value_construct_n(buckets_, bucket_count_);
+  bytes_ = 0;  // of rows
+}
+
+RowTable::~RowTable() { CHECK_EQ(holds_.load(std::memory_order_acquire), 0U); }
+
+std::size_t RowTable::Hash(std::string_view key) { return std::hash<std::string_view>()(key); }
+
+void* RowTable::Allocate(std::size_t bytes) {
+  bytes = (bytes + alignof(Row) - 1) / alignof(Row) * alignof(Row);
+  bytes_ += bytes;
+  if (bytes > free_bytes_) {
+    free_bytes_ = std::max(bytes, block_bytes_);
+    free_ = blocks_.emplace_back(std::make_unique_for_overwrite<std::byte[]>(free_bytes_)).get();
+  }
+  free_bytes_ -= bytes;
+  return std::exchange(free_, free_ + bytes);
+}
+
+RowTable::Row* RowTable::FindRow(std::string_view key, std::size_t hash) const {
+  const Bucket& bucket = BucketOf(hash);
+  if ((bucket.filter.load(std::memory_order_relaxed) & FilterBit(hash)) == 0) return nullptr;
+  Row* row = bucket.first.load(std::memory_order_acquire);
+  while (row != nullptr) {
+    // The key and the first value lie behind the row: what is read next arrives together with it.
+    for (std::size_t at = kLineBytes; at <= kFetchedBytes; at += kLineBytes) {
+      __builtin_prefetch(reinterpret_cast<const char*>(row) + at);
+    }
+    if (row->hash == hash && row->key() == key) break;
+    row = row->same_bucket;
+  }
+  return row;
+}
+
+RowTable::Row* RowTable::LowerBound(std::string_view key, std::array<Link*, kHeightMax>* before) const {
+  Row* found = nullptr;
+  Row* smaller = nullptr;
+  for (std::size_t level = kHeightMax; level-- > 0;) {
+    Link* link = smaller == nullptr ? &first_[level] : &smaller->next(level);
+    Row* next = link->load(std::memory_order_acquire);
+    // What a higher level has found is known not to be smaller.
+    while (next != nullptr && next != found && next->key() < key) {
+      smaller = next;
+      link = &smaller->next(level);
+      next = link->load(std::memory_order_acquire);
+    }
+    found = next;
+    if (before != nullptr) (*before)[level] = link;
+  }
+  return found;
+}
+
+RowTable::Change* RowTable::NewChange(std::optional<std::string> value, Version version) {
+  const std::size_t size = value ? value->size() : 0;
+  const bool is_large = size > kCopiedBytesMax;
+  const std::size_t room = is_large ? 0 : size;
+  auto* change = new (Allocate(sizeof(Change) + room)) Change;
+  change->version = version;
+  change->size = size;
+  change->deletes = !value;
+  if (is_large) {
+    bytes_ += size;
+    change->large = static_cast<std::uint32_t>(large_.size());
+    change->bytes = large_.emplace_back(std::make_unique<std::string>(*std::move(value)))->data();
+  } else {
+    change->room = static_cast<std::uint32_t>(room);
+    change->bytes = reinterpret_cast<char*>(change + 1);
+    if (value) std::memcpy(change->bytes, value->data(), size);
+  }
+  return change;
+}
+
+bool RowTable::Overwrite(Change& change, const std::optional<std::string>& value, Version version) {
+  if (change.large != Change::kNotLarge) {
+    bytes_ -= std::exchange(large_[change.large], nullptr)->size();
+    return false;
+  }
+  if (value && value->size() > change.room) return false;
+  change.version = version;
+  change.deletes = !value;
+  change.size = value ? value->size() : 0;
+  if (value) std::memcpy(change.bytes, value->data(), value->size());
+  return true;
+}
+
+void RowTable::Put(std::string_view key, std::optional<std::string> value, Version version) {
+  CHECK_LE(last_, version);
+  last_ = version;
+  const std::size_t hash = Hash(key);
+  Row* row = FindRow(key, hash);
+  if (row == nullptr) return AddRow(key, hash, std::move(value), version);
+  auto* newest = const_cast<Change*>(row->newest.load(std::memory_order_relaxed));
+  // Only the writer makes holds, so that there is none until this returns if there is none now.
+  const bool is_held = newest->version <= held_ && holds_.load(std::memory_order_acquire) > 0;
+  if (!is_held && Overwrite(*newest, value, version)) return;
+  Change* change = NewChange(std::move(value), version);
+  change->older = is_held ? newest : newest->older;
+  row->newest.store(change, std::memory_order_release);
+}
+
+void RowTable::AddRow(std::string_view key, std::size_t hash, std::optional<std::string> value, Version version) {
+  std::array<Link*, kHeightMax> before;
+  static_cast<void>(LowerBound(key, &before));
+  std::size_t height = 1;
+  for (std::uint64_t draw = heights_.Next(); height < kHeightMax && (draw & 3U) == 0; draw >>= 2U) ++height;
+  void* const place = Allocate(Row::Bytes(height, key.size()));
+  const Change* const change = NewChange(std::move(value), version);  // right behind it
+  Bucket& bucket = BucketOf(hash);
+  Row* row = new (place) Row{change, bucket.first.load(std::memory_order_relaxed), hash,
+                             static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(height)};
+  for (std::size_t level = 0; level < height; ++level) {
+    new (&row->next(level)) Link(before[level]->load(std::memory_order_relaxed));
+  }
+  std::memcpy(reinterpret_cast<char*>(&row->next(height)), key.data(), key.size());
+  // The row is complete: readers may find it from here on.
+  for (std::size_t level = 0; level < height; ++level) before[level]->store(row, std::memory_order_release);
+  bucket.filter.store(bucket.filter.load(std::memory_order_relaxed) | FilterBit(hash), std::memory_order_relaxed);
+  bucket.first.store(row, std::memory_order_release);
+}
+
+std::optional<RowTable::Value> RowTable::Find(std::string_view key, Version version) const {
+  const Row* row = FindRow(key, Hash(key));
+  if (row == nullptr) return std::nullopt;
+  const Change* change = row->newest.load(std::memory_order_acquire)->At(version);
+  if (change == nullptr) return std::nullopt;
+  return change->value();
+}
+
+void RowTable::Cursor::Next() { row_ = row_->next(0).load(std::memory_order_acquire); }
+
+std::string_view RowTable::Cursor::key() const { return row_->key(); }
+
+std::optional<RowTable::Value> RowTable::Cursor::Find(Version after, Version upto) const {
+  const Change* change = row_->newest.load(std::memory_order_acquire)->At(upto);
+  if (change == nullptr || change->version <= after) return std::nullopt;
+  return change->value();
+}
+
+std::optional<RowTable::Version> RowTable::Cursor::LastVersion(Version after, Version upto) const {
+  const Change* change = row_->newest.load(std::memory_order_acquire)->At(upto);
+  if (change == nullptr || change->version <= after) return std::nullopt;
+  return change->version.load();
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,191 @@
+#include "io/real/state/state_layers.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace metasrv::io {
+namespace {
+
+// Each row of a non-blocking chunk may lie behind many tombstones.
+constexpr std::size_t kNonBlockingRowsMax = 64;
+
+std::optional<RowTable::Value> FindInTables(const StateLayers& layers, std::string_view key,
+                                            RowTable::Version version) {
+  for (const auto& table : layers.tables) {
+    if (const auto found = table->Find(key, version)) return found;
+  }
+  return std::nullopt;
+}
+
+// Walks all layers at once: at each key, the value of the topmost one that has it.
+class MergedWalk {
+ public:
+  MergedWalk(const StateLayers& layers, RowTable::Version version, std::string_view lower, std::string_view upper,
+             ReadMode mode)
+      : base_(*layers.base), version_(version), mode_(mode), upper_(upper), below_(base_.Scan(lower, upper, mode)) {
+    for (const auto& table : layers.tables) {
+      const RowTable::Cursor rows(*table, lower);
+      if (rows.Valid() && (upper.empty() || rows.key() < upper)) above_.push_back(rows);
+    }
+    Settle();
+  }
+
+  [[nodiscard]] bool Valid() const { return valid_; }
+  [[nodiscard]] bool blocked() const { return blocked_; }
+  [[nodiscard]] std::string_view key() const { return key_; }
+  [[nodiscard]] std::string_view value() const { return value_; }
+  void Next() {
+    Leave();
+    Settle();
+  }
+
+ private:
+  [[nodiscard]] bool HasBelow() const { return below_ && below_->Valid(); }
+
+  // Every layer steps over the present key.
+  void Leave() {
+    for (RowTable::Cursor& rows : above_) {
+      if (rows.Valid() && rows.key() == key_) rows.Next();
+    }
+    if (is_below_) below_->Next();
+  }
+
+  // Finds the next row that is there: not deleted, and not newer than the version.
+  void Settle() {
+    for (std::size_t skipped = 0;; ++skipped, Leave()) {
+      blocked_ = (below_ && below_->blocked()) || (mode_ == ReadMode::kNonBlocking && skipped > kNonBlockingSkipsMax);
+      valid_ = !blocked_ && FindKey();
+      if (!valid_ || FindValue()) return;
+      if (skipped == kSkipsWithoutHintMax) base_.HintTombstones(key_);
+    }
+  }
+
+  bool FindKey() {
+    bool found = is_below_ = HasBelow();
+    if (found) key_ = below_->key();
+    for (const RowTable::Cursor& rows : above_) {
+      if (!rows.Valid() || (found && rows.key() >= key_)) continue;
+      key_ = rows.key();
+      found = true;
+      is_below_ = false;
+    }
+    return is_below_ || (found && (upper_.empty() || key_ < upper_));
+  }
+
+  bool FindValue() {
+    for (const RowTable::Cursor& rows : above_) {
+      if (!rows.Valid() || rows.key() != key_) continue;
+      const auto found = rows.Find(0, version_);
+      if (!found) continue;
+      if (*found) value_ = **found;
+      return found->has_value();
+    }
+    if (is_below_) value_ = below_->value();
+    return is_below_;
+  }
+
+  const FrozenRows& base_;
+  const RowTable::Version version_;
+  const ReadMode mode_;
+  const std::string_view upper_;
+  std::vector<RowTable::Cursor> above_;
+  const std::unique_ptr<RowCursor> below_;
+  bool valid_ = false;
+  bool blocked_ = false;
+  bool is_below_ = false;  // the engine has the present key
+  std::string_view key_;
+  std::string_view value_;
+};
+
+// Looks up ascending keys with one cursor. It steps to a key that is near, and seeks one that is far.
+class AscendingLookup {
+ public:
+  // `last`: the greatest key that will be asked for.
+  AscendingLookup(const FrozenRows& base, const std::string& last) : base_(base), end_(last + '\0') {}
+
+  [[nodiscard]] RowTable::Value Find(std::string_view key) {
+    if (!cursor_) cursor_ = base_.Scan(key, end_, ReadMode::kUncached);
+    if (!cursor_) return std::nullopt;
+    for (std::size_t step = 0; step < steps_ && IsBefore(key); ++step) cursor_->Next();
+    if (IsBefore(key)) {
+      cursor_->Seek(key, end_);
+      steps_ = ++seeks_ % kSeeksPerProbe == 0 ? kStepsMax : 1;
+    } else {
+      steps_ = kStepsMax;
+    }
+    return cursor_->Valid() && cursor_->key() == key ? RowTable::Value(cursor_->value()) : std::nullopt;
+  }
+
+ private:
+  // A seek costs about as much as this many steps.
+  static constexpr std::size_t kStepsMax = 12;
+  static constexpr std::size_t kSeeksPerProbe = 16;
+
+  [[nodiscard]] bool IsBefore(std::string_view key) const { return cursor_->Valid() && cursor_->key() < key; }
+
+  const FrozenRows& base_;
+  const std::string end_;
+  std::unique_ptr<RowCursor> cursor_;
+  std::size_t steps_ = kStepsMax;
+  std::size_t seeks_ = 0;
+};
+
+}  // namespace
+
+std::optional<std::string> StateLayers::Get(std::string_view key, RowTable::Version version) const {
+  const auto found = FindInTables(*this, key, version);
+  return found ? std::optional<std::string>(*found) : base->Get(key);
+}
+
+std::expected<std::optional<std::string>, sm::WouldBlock> StateLayers::TryGet(std::string_view key,
+                                                                              RowTable::Version version) const {
+  if (const auto found = FindInTables(*this, key, version)) return std::optional<std::string>(*found);
+  return base->TryGet(key);
+}
+
+void StateLayers::GetMany(std::span<const std::string> keys, RowTable::Version version,
+                          const sm::Reader::RowVisitor& visit) const {
+  if (keys.empty()) return;
+  AscendingLookup below(*base, keys.back());
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const auto above = FindInTables(*this, keys[i], version);
+    if (const RowTable::Value value = above ? *above : below.Find(keys[i])) visit(i, *value);
+  }
+}
+
+void StateChunk::Load(const StateLayers& layers, RowTable::Version version, std::string_view lower,
+                      std::string_view upper, std::size_t bytes, ReadMode mode) {
+  if (bytes_.capacity() > 4 * bytes) std::string().swap(bytes_);  // of a large row
+  bytes_.clear();
+  places_.clear();
+  next_.reset();
+  MergedWalk rows(layers, version, lower, upper, mode);
+  for (; rows.Valid(); rows.Next()) {
+    if (bytes_.size() >= bytes || (mode == ReadMode::kNonBlocking && count() == kNonBlockingRowsMax)) {
+      next_ = rows.key();
+      break;
+    }
+    if (places_.empty()) bytes_.reserve(bytes + bytes / 4);
+    Add(rows.key(), rows.value());
+  }
+  blocked_ = rows.blocked();
+}
+
+void StateChunk::Add(std::string_view key, std::string_view value) {
+  Place& place = places_.emplace_back();
+  place.key = bytes_.size();
+  bytes_ += key;
+  place.value = bytes_.size();
+  bytes_ += value;
+  place.end = bytes_.size();
+}
+
+std::string_view StateChunk::key(std::size_t row) const {
+  return std::string_view(bytes_).substr(places_[row].key, places_[row].value - places_[row].key);
+}
+
+std::string_view StateChunk::value(std::size_t row) const {
+  return std::string_view(bytes_).substr(places_[row].value, places_[row].end - places_[row].value);
+}
+
+}  // namespace metasrv::io

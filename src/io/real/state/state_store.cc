@@ -1,0 +1,276 @@
+#include "io/real/state/state_store.h"
+
+#include <algorithm>
+#include <atomic>
+#include <mutex>
+#include <utility>
+
+#include "common/check.h"
+#include "io/real/disk_space.h"
+#include "io/real/state/flush_queue.h"
+#include "io/real/state/generations.h"
+#include "io/real/state/state_rows.h"
+#include "io/real/state/table_files.h"
+
+namespace metasrv::io {
+namespace {
+
+// See StateOptions::writes_may_block.
+constexpr std::size_t kUnfinishedFlushesMax = 4;
+
+}  // namespace
+
+class StateStore::Impl final : public InstallHost {
+ public:
+  Impl(const StateOptions& options, std::shared_ptr<StateEngine> engine, const StorageEnv& env,
+       StoredGenerations stored)
+      : options_(options),
+        file_system_(env.files),
+        loop_(env.loop),
+        engine_(std::move(engine)),
+        cleaner_(env.workers.Start("state-cleanup")),
+        files_(*engine_, views_, cleanup_),
+        rows_(options.table_bytes, files_.Freeze(stored.current), views_, cleanup_),
+        compaction_(options.read_only ? nullptr : StartCompaction()),
+        generations_(*this, *engine_, env.workers.Start("state-install"), std::move(stored)),
+        flushes_(env.workers.Start("state-flush")) {}
+  // What was written becomes durable while `flushes_` ends.
+  ~Impl() override {
+    alive_.reset();
+    if (compaction_) compaction_->ReleaseWaiters();
+    generations_.WaitForJobs();
+    if (options_.read_only || failure()) return;
+    FlushRows();
+    flushes_.Add([this] { FlushEngine(); });
+  }
+
+  [[nodiscard]] StateEngine& engine() const { return *engine_; }
+  [[nodiscard]] const StateRows& rows() const { return rows_; }
+  [[nodiscard]] Generations& generations() { return generations_; }
+
+  // One atomic change of the current generation. False once anything failed (K6).
+  bool Change(sm::WriteBatch batch) {
+    if (!IsWritable()) return false;
+    const bool waits = options_.writes_may_block && rows_.is_backlogged();
+    rows_.Write(std::move(batch));
+    is_written_.store(true, std::memory_order_relaxed);
+    if (!rows_.is_due()) return true;
+    if (waits) flushes_.WaitForJobs(kUnfinishedFlushesMax);
+    QueueFlush(rows_.TakeChanges());
+    return true;
+  }
+
+  [[nodiscard]] std::shared_ptr<SortedFiles> NewBulkFiles() const {
+    return cleanup_.Share(engine_->NewFiles(FileUse::kChanges));
+  }
+
+  void CommitBulk(std::shared_ptr<SortedFiles> parts, Generation generation, Done done) {
+    if (!IsWritable() || generation != rows_.generation()) return Flush(std::move(done));
+    QueueFlush(rows_.BeginBulk());
+    flushes_.Add([this, parts = std::move(parts), generation, done = std::move(done)]() mutable {
+      IngestBulk(*parts, generation, std::move(done));
+    });
+  }
+
+  void Flush(Done done) {
+    FlushRows();
+    flushes_.Add([this, done = std::move(done)]() mutable {
+      FlushEngine();
+      Report(std::move(done), !failure());
+    });
+  }
+
+  [[nodiscard]] std::shared_ptr<const FrozenRows> Freeze(Generation generation) const override {
+    return files_.Freeze(generation);
+  }
+
+  void ShowGeneration(std::shared_ptr<const FrozenRows> base) override {
+    FlushRows();
+    rows_.SwitchTo(std::move(base));
+    if (compaction_) compaction_->OnSwitched(rows_.generation());
+  }
+
+  [[nodiscard]] FlushQueue& flushes() override { return flushes_; }
+
+  void Report(Done done, bool ok) override {
+    loop_.Post([this, alive = is_alive_, done = std::move(done), ok]() mutable {
+      if (!alive.expired() && done) done(ok);
+      if (!alive.expired() && ok && options_.on_durable) options_.on_durable();
+    });
+  }
+
+  // The file system is asked outside the lock, which the loop takes for every write.
+  void Poison(Error error, std::string_view what) override {
+    error.detail = std::string(what) + " in " + engine_->directory() + ": " + error.detail;
+    error = ExplainSpace(file_system_, std::move(error), engine_->directory(), kFreeBytesMin);
+    const std::lock_guard lock(mutex_);
+    if (!failure_) failure_ = std::move(error);
+  }
+
+  [[nodiscard]] std::optional<Error> failure() const override {
+    const std::lock_guard lock(mutex_);
+    return failure_;
+  }
+
+ private:
+  [[nodiscard]] bool IsWritable() {
+    if (options_.read_only) {
+      Poison({ErrorKind::kIncompatible, "Not implemented: it was opened to be read"}, "write state");
+    }
+    return !failure();
+  }
+
+  [[nodiscard]] std::unique_ptr<BackgroundCompaction> StartCompaction() {
+    return engine_->StartCompaction(
+        rows_.generation(),
+        {.before_round = [this](bool is_hinted, bool has_changed) { PrepareRound(is_hinted, has_changed); },
+         .on_failure = [this](Error error) { Poison(std::move(error), "compact state"); }});
+  }
+
+  // On any thread. Compaction sees only what is flushed, and keeps what the store's own snapshot reads. So the loop
+  // flushes and renews that snapshot, also when the last change was an installer's.
+  void PrepareRound(bool is_hinted, bool has_changed) {
+    const bool is_written = is_written_.exchange(false, std::memory_order_relaxed);
+    if (!has_changed && !is_written && !is_hinted) return;
+    loop_.Post([this, alive = is_alive_, is_hinted] {
+      if (alive.expired()) return;
+      QueueFlush(is_hinted || rows_.has_many_tombstones() ? rows_.TakeChangesAndEvict() : rows_.TakeChanges());
+    });
+  }
+
+  // Begins to make a file of what was written since the last call.
+  void FlushRows() {
+    if (rows_.has_changes()) QueueFlush(rows_.TakeChanges());
+  }
+
+  void QueueFlush(NewChanges changes) {
+    flushes_.Add([this, changes = std::move(changes)] { MakeFile(changes); });
+  }
+
+  void MakeFile(const NewChanges& changes) {
+    if (failure()) return;
+    const bool has_rows = changes.after < changes.upto;
+    if (has_rows) compaction_->WaitForBacklog();
+    auto base = files_.Add(changes);
+    if (!base) return Poison(base.error(), "flush state");
+    loop_.Post([this, alive = is_alive_, upto = changes.upto, base = *std::move(base)] {
+      if (!alive.expired()) rows_.OnDurable(upto, base);
+    });
+    if (has_rows) compaction_->OnFlushed();
+  }
+
+  void IngestBulk(SortedFiles& parts, Generation generation, Done done) {
+    if (!failure()) parts.Ingest();
+    if (const Result<void> ingested = parts.status(); !ingested) Poison(ingested.error(), "write state");
+    const bool ok = !failure();
+    Report(
+        [this, base = files_.Freeze(generation), done = std::move(done)](bool is_ingested) mutable {
+          if (is_ingested) ShowBulk(base);
+          done(is_ingested);
+        },
+        ok);
+  }
+
+  void ShowBulk(const std::shared_ptr<const FrozenRows>& base) {
+    rows_.EndBulk(base);
+    // Replaces the small table that took the writes meanwhile.
+    QueueFlush(rows_.TakeChangesAndEvict());
+    compaction_->ReclaimNow();
+  }
+
+  void FlushEngine() {
+    if (failure()) return;
+    if (const Result<void> flushed = engine_->Flush(); !flushed) Poison(flushed.error(), "flush state");
+  }
+
+  const StateOptions options_;
+  FileSystem& file_system_;
+  EventLoop& loop_;
+  const std::shared_ptr<StateEngine> engine_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // the loop's
+  const std::weak_ptr<bool> is_alive_ = alive_;                 // for other threads to copy
+
+  mutable std::mutex mutex_;
+  std::optional<Error> failure_;
+
+  const std::shared_ptr<Worker> cleaner_;
+  const Cleanup cleanup_{cleaner_};
+  const std::shared_ptr<StateViews> views_ = std::make_shared<StateViews>();
+  TableFiles files_;  // only the flush worker adds
+  StateRows rows_;
+
+  std::atomic<bool> is_written_ = false;                    // since the last round of compaction
+  const std::unique_ptr<BackgroundCompaction> compaction_;  // null when read-only; stops after the last flush
+
+  Generations generations_;
+  FlushQueue flushes_;  // last: its jobs use the rest
+};
+
+// Each part is one file.
+class StateStore::Bulk final : public sm::BulkWrite {
+ public:
+  explicit Bulk(Impl& store) : store_(store), generation_(store.rows().generation()), parts_(store.NewBulkFiles()) {}
+
+  void Add(sm::WriteBatch part) override {
+    CHECK(parts_ != nullptr);
+    auto& changes = part.changes;
+    constexpr auto kKey = &sm::WriteBatch::Change::key;
+    if (!std::ranges::is_sorted(changes, {}, kKey)) std::ranges::stable_sort(changes, {}, kKey);
+    for (std::size_t i = 0; i < changes.size(); ++i) {
+      const bool is_replaced = i + 1 < changes.size() && changes[i + 1].key == changes[i].key;
+      if (!is_replaced) parts_->Add(generation_, changes[i].key, changes[i].value);
+    }
+    parts_->FinishFile();
+  }
+  void Commit(Impl::Done done) override {
+    CHECK(parts_ != nullptr);
+    store_.CommitBulk(std::move(parts_), generation_, std::move(done));
+  }
+
+ private:
+  Impl& store_;
+  const Generation generation_;
+  std::shared_ptr<SortedFiles> parts_;  // null after Commit
+};
+
+Result<std::unique_ptr<StateStore>> StateStore::Open(const StateOptions& options, std::shared_ptr<StateEngine> engine,
+                                                     const StorageEnv& env) {
+  auto stored = RecoverGenerations(*engine, options.read_only);
+  if (!stored) return std::unexpected(stored.error());
+  return std::unique_ptr<StateStore>(
+      new StateStore(std::make_unique<Impl>(options, std::move(engine), env, *std::move(stored))));
+}
+
+StateStore::StateStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+StateStore::~StateStore() = default;
+
+std::optional<std::string> StateStore::Get(std::string_view key) const { return impl_->rows().Get(key); }
+
+std::unique_ptr<sm::Iterator> StateStore::Scan(std::string_view lower, std::string_view upper) const {
+  return impl_->rows().View()->Scan(lower, upper);
+}
+
+std::expected<std::optional<std::string>, sm::WouldBlock> StateStore::TryGet(std::string_view key) const {
+  return impl_->rows().TryGet(key);
+}
+
+std::unique_ptr<sm::Iterator> StateStore::TryScan(std::string_view lower, std::string_view upper) const {
+  return impl_->rows().View()->TryScan(lower, upper);
+}
+
+void StateStore::GetMany(std::span<const std::string> keys, const RowVisitor& visit) const {
+  impl_->rows().View()->GetMany(keys, visit);
+}
+
+bool StateStore::Write(sm::WriteBatch batch) { return impl_->Change(std::move(batch)); }
+bool StateStore::IsBacklogged() const { return impl_->rows().is_backlogged(); }
+std::unique_ptr<sm::BulkWrite> StateStore::NewBulkWrite() { return std::make_unique<Bulk>(*impl_); }
+void StateStore::Flush(Impl::Done done) { impl_->Flush(std::move(done)); }
+std::shared_ptr<const sm::Snapshot> StateStore::NewSnapshot() const { return impl_->rows().View(); }
+std::unique_ptr<sm::Installer> StateStore::NewInstaller() { return impl_->generations().NewInstaller(); }
+std::optional<std::string> StateStore::Staged() const { return impl_->generations().Staged(); }
+std::unique_ptr<sm::Installer> StateStore::ResumeInstaller() { return impl_->generations().ResumeInstaller(); }
+StateFileStats StateStore::FileStats() const { return impl_->engine().FileStats(); }
+std::optional<Error> StateStore::failure() const { return impl_->failure(); }
+
+}  // namespace metasrv::io

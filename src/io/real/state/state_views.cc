@@ -1,0 +1,123 @@
+#include "io/real/state/state_views.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/check.h"
+
+namespace metasrv::io {
+
+class StateView::ChunkIterator final : public sm::Iterator {
+ public:
+  ChunkIterator(std::shared_ptr<const StateView> view, std::string_view lower, std::string_view upper, ReadMode mode)
+      : view_(std::move(view)), upper_(upper), mode_(mode) {
+    Load(lower);
+  }
+
+  [[nodiscard]] bool Valid() const override { return row_ < chunk_.count(); }
+  void Next() override {
+    CHECK(Valid());
+    if (++row_ < chunk_.count() || !chunk_.next()) return;
+    const std::string lower = *chunk_.next();
+    Load(lower);
+  }
+  [[nodiscard]] std::string_view key() const override { return chunk_.key(row_); }
+  [[nodiscard]] std::string_view value() const override { return chunk_.value(row_); }
+  [[nodiscard]] bool blocked() const override { return chunk_.blocked(); }
+
+ private:
+  static constexpr std::size_t kFirstChunkBytes = std::size_t{4} << 10U;
+  static constexpr std::size_t kChunkBytesMax = std::size_t{64} << 10U;
+  // A longer scan must not push everything else out of the block cache.
+  static constexpr std::size_t kCachedBytesMax = std::size_t{1} << 20U;
+
+  void Load(std::string_view lower) {
+    if (mode_ == ReadMode::kBlocking && scanned_ >= kCachedBytesMax) mode_ = ReadMode::kUncached;
+    const HeldLayers held = view_->held();
+    chunk_.Load(*held.layers, view_->version_, lower, upper_, chunk_bytes_, mode_);
+    row_ = 0;
+    scanned_ += chunk_.bytes();
+    chunk_bytes_ = std::min(2 * chunk_bytes_, kChunkBytesMax);
+  }
+
+  const std::shared_ptr<const StateView> view_;
+  const std::string upper_;
+  ReadMode mode_;
+  StateChunk chunk_;
+  std::size_t row_ = 0;
+  std::size_t chunk_bytes_ = kFirstChunkBytes;
+  std::size_t scanned_ = 0;
+};
+
+StateView::StateView(std::shared_ptr<StateViews> views, std::shared_ptr<const StateLayers> layers,
+                     RowTable::Version version, Need need)
+    : views_(std::move(views)), version_(version), need_(need) {
+  held_.hold = std::make_shared<const RowTable::Hold>(layers->tables.front());
+  held_.layers = std::move(layers);
+  const std::lock_guard lock(views_->mutex_);
+  place_ = views_->waiting_.insert(views_->waiting_.end(), this);
+}
+
+StateView::~StateView() {
+  const std::lock_guard lock(views_->mutex_);
+  if (place_) views_->waiting_.erase(*place_);
+}
+
+StateView::HeldLayers StateView::held() const {
+  const std::lock_guard lock(mutex_);
+  return held_;
+}
+
+void StateView::Rebase(std::shared_ptr<const FrozenRows> base) {
+  const std::lock_guard lock(mutex_);
+  auto tables = held_.layers->tables;
+  tables.resize(need_.kept_tables);
+  if (tables.empty()) held_.hold.reset();
+  held_.layers = std::make_shared<const StateLayers>(StateLayers{std::move(tables), std::move(base)});
+}
+
+std::optional<std::string> StateView::Get(std::string_view key) const { return held().layers->Get(key, version_); }
+
+std::expected<std::optional<std::string>, sm::WouldBlock> StateView::TryGet(std::string_view key) const {
+  return held().layers->TryGet(key, version_);
+}
+
+void StateView::GetMany(std::span<const std::string> keys, const RowVisitor& visit) const {
+  held().layers->GetMany(keys, version_, visit);
+}
+
+std::unique_ptr<sm::Iterator> StateView::Scan(std::string_view lower, std::string_view upper) const {
+  return std::make_unique<ChunkIterator>(shared_from_this(), lower, upper, ReadMode::kBlocking);
+}
+
+std::unique_ptr<sm::Iterator> StateView::TryScan(std::string_view lower, std::string_view upper) const {
+  return std::make_unique<ChunkIterator>(shared_from_this(), lower, upper, ReadMode::kNonBlocking);
+}
+
+std::vector<RowTable::Version> StateViews::Between(RowTable::Version after, RowTable::Version before) const {
+  std::vector<RowTable::Version> versions;
+  const std::lock_guard lock(mutex_);
+  for (const StateView* view : waiting_) {
+    if (view->need_.version >= before) break;
+    if (view->need_.version > after) versions.push_back(after = view->need_.version);
+  }
+  return versions;
+}
+
+void StateViews::Rebase(RowTable::Version version, const std::shared_ptr<const FrozenRows>& base) {
+  const std::lock_guard lock(mutex_);
+  for (auto place = waiting_.begin(); place != waiting_.end() && (*place)->need_.version <= version;) {
+    StateView& view = **place;
+    const bool is_match = view.need_.version == version;
+    // The base of an older version is still on its way to the loop, which rebases this view then.
+    if (!is_match && !view.need_.is_met) {
+      ++place;
+      continue;
+    }
+    view.Rebase(is_match ? base : view.held().layers->base);
+    view.place_.reset();
+    place = waiting_.erase(place);
+  }
+}
+
+}  // namespace metasrv::io

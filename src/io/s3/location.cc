@@ -1,0 +1,103 @@
+#include "io/s3/location.h"
+
+#include <charconv>
+#include <cstdint>
+#include <initializer_list>
+
+#include "io/s3/text.h"
+
+namespace metasrv::io::s3 {
+namespace {
+
+constexpr std::string_view kLabelCharacters = "abcdefghijklmnopqrstuvwxyz0123456789-";
+
+bool ConsistsOf(std::string_view text, std::string_view characters) {
+  return !text.empty() && text.find_first_not_of(characters) == std::string_view::npos;
+}
+
+bool IsName(std::string_view text, const char* more) {
+  return ConsistsOf(Lowercase(text), std::string(kLabelCharacters) + more);
+}
+
+bool IsHostAndPort(std::string_view text) {
+  const std::size_t colon = text.rfind(':');
+  if (colon != std::string_view::npos && !text.ends_with(']')) {
+    std::uint16_t port = 0;
+    if (std::from_chars(text.begin() + colon + 1, text.end(), port).ptr != text.end() || port == 0) return false;
+    text = text.substr(0, colon);
+  }
+  if (text.starts_with('[') && text.ends_with(']')) return IsName(text.substr(1, text.size() - 2), ":.");
+  return IsName(text, "._");
+}
+
+std::expected<Address, std::string> ParseEndpoint(std::string_view endpoint) {
+  if (endpoint.contains('@')) {
+    return std::unexpected(
+        "the endpoint must not hold credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add "
+        "credentials_file=/PATH to the URL");
+  }
+  const std::string lower = Lowercase(endpoint);
+  auto [scheme, host] = SplitAt(lower, ':');
+  while (host.ends_with('/')) host.remove_suffix(1);
+  if ((scheme != "http" && scheme != "https") || !host.starts_with("//") || !IsHostAndPort(host.substr(2))) {
+    return std::unexpected("the endpoint must be https://HOST[:PORT] or http://HOST[:PORT], without a path");
+  }
+  return Address{std::string(scheme), std::string(host.substr(2)), ""};
+}
+
+}  // namespace
+
+bool IsRegionName(std::string_view text) { return text.size() < 64 && IsName(text, "_"); }
+
+std::expected<void, std::string> CheckLocation(const Location& location) {
+  if (location.bucket.empty()) return std::unexpected("the URL names no bucket: use s3://BUCKET/PREFIX");
+  if (!IsName(location.bucket, "._") || location.bucket.starts_with('.')) {
+    return std::unexpected(
+        "the name of a bucket consists of letters, digits, dots and hyphens; name a server as "
+        "s3://BUCKET/PREFIX?endpoint=https://HOST:PORT");
+  }
+  if (!location.endpoint.empty()) {
+    const auto address = ParseEndpoint(location.endpoint);
+    if (!address) return std::unexpected(address.error());
+    const std::string_view host = SplitAt(address->host, ':').first;
+    if (location.addressing == "virtual" && (host.starts_with('[') || ConsistsOf(host, "0123456789."))) {
+      return std::unexpected("addressing=virtual needs an endpoint with a host name: use addressing=path");
+    }
+  }
+  if (!location.region.empty() && !IsRegionName(location.region)) {
+    return std::unexpected("the region must be a name such as eu-central-1");
+  }
+  if (!location.addressing.empty() && location.addressing != "path" && location.addressing != "virtual") {
+    return std::unexpected("addressing must be path or virtual");
+  }
+  return {};
+}
+
+std::expected<Location, std::string> WithDefaults(Location location, const Environment& environment) {
+  using Default = std::pair<std::string*, const char*>;
+  for (const auto& [field, variable] :
+       {Default{&location.endpoint, "AWS_ENDPOINT_URL_S3"}, Default{&location.endpoint, "AWS_ENDPOINT_URL"},
+        Default{&location.region, "AWS_REGION"}, Default{&location.region, "AWS_DEFAULT_REGION"},
+        Default{&location.ca_file, "AWS_CA_BUNDLE"}}) {
+    if (!field->empty()) continue;
+    *field = Trimmed(environment(variable));
+    if (auto valid = CheckLocation(location); !valid) return std::unexpected(variable + (": " + valid.error()));
+  }
+  if (location.region.empty()) location.region = "us-east-1";
+  return location;
+}
+
+Address AddressOf(const Location& location, const std::string& region) {
+  const std::string domain = region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com";
+  Address address = ParseEndpoint(location.endpoint).value_or(Address{"https", "s3." + region + domain, ""});
+  // A wildcard certificate covers one label, so a name with dots goes into the path.
+  const bool prefers_host = address.host.ends_with(domain) && ConsistsOf(location.bucket, kLabelCharacters);
+  if (location.addressing.empty() ? prefers_host : location.addressing == "virtual") {
+    address.host.insert(0, location.bucket + ".");
+  } else {
+    address.path = "/" + location.bucket;
+  }
+  return address;
+}
+
+}  // namespace metasrv::io::s3

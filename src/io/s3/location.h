@@ -1,0 +1,40 @@
+#pragma once
+
+#include <expected>
+#include <functional>
+#include <string>
+#include <string_view>
+
+namespace metasrv::io::s3 {
+
+// The parts of an s3:// URL (docs/reference/archive-storage.md). Empty: not given.
+struct Location {
+  std::string bucket;
+  std::string prefix;  // empty, or ends with "/"
+  std::string endpoint;
+  std::string region;
+  std::string addressing;
+  std::string credentials_file;
+  std::string profile;
+  std::string ca_file;
+};
+
+// The value of an environment variable; empty if it is not set.
+using Environment = std::function<std::string(const char* name)>;
+
+// Errors: the cause and the remedy.
+[[nodiscard]] std::expected<void, std::string> CheckLocation(const Location& location);
+// Takes endpoint, region and CA file from the environment where the URL has none. Errors: they name the variable.
+[[nodiscard]] std::expected<Location, std::string> WithDefaults(Location location, const Environment& environment);
+[[nodiscard]] bool IsRegionName(std::string_view text);
+
+// Where the requests for a bucket go.
+struct Address {
+  std::string scheme;
+  std::string host;  // with the port, if the endpoint has one
+  std::string path;  // of the bucket: empty, or "/BUCKET"
+};
+// Requires: CheckLocation has passed.
+[[nodiscard]] Address AddressOf(const Location& location, const std::string& region);
+
+}  // namespace metasrv::io::s3

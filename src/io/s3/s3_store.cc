@@ -1,0 +1,166 @@
+#include "io/s3/s3_store.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "io/s3/text.h"
+#include "io/s3/upload.h"
+#include "io/s3/xml.h"
+
+namespace metasrv::io::s3 {
+namespace {
+
+constexpr std::size_t kKeysPerPageMax = 1000;  // S3's limit
+// Beyond any object, and such that the end of a range fits a signed 64-bit number.
+constexpr std::uint64_t kOffsetMax = std::uint64_t{1} << 60U;
+constexpr const char* kInvalidListing = "the listing is malformed, out of order, or does not advance";
+
+// Whether the answer holds what the object has of `bytes` from `offset` on.
+bool IsWholeRange(const HttpResponse& response, std::uint64_t offset, std::uint64_t bytes) {
+  if (response.status != 206) return offset == 0 && response.body.size() <= bytes;
+  const std::string range = response.Header("content-range");  // bytes FIRST-LAST/SIZE
+  const std::string_view digits = SplitAt(range, '/').second;
+  std::uint64_t size = 0;
+  if (std::from_chars(digits.begin(), digits.end(), size).ec != std::errc() || size < offset) return false;
+  return range.starts_with("bytes " + std::to_string(offset) + "-") &&
+         response.body.size() == std::min(bytes, size - offset);
+}
+
+class S3Store final : public ObjectStore {
+ public:
+  S3Store(FileSystem& files, Location location, ObjectAccess access, const Environment& environment,
+          const Timeouts& timeouts)
+      : client_(files, std::move(location), environment, timeouts), access_(access) {}
+
+  Result<void> Put(const std::string& name, std::string_view bytes) override {
+    if (auto allowed = CheckWrite(name); !allowed) return allowed;
+    if (bytes.size() <= PartBytes(0)) return PutObject(client_, KeyOf(name), bytes);
+    MultipartUpload upload(client_, KeyOf(name));
+    auto written = upload.Append(bytes);
+    if (written) written = upload.Complete();
+    if (!written) {
+      if (auto aborted = upload.Abort(); !aborted) written.error().detail += "; " + aborted.error().detail;
+    }
+    return written;
+  }
+
+  Result<std::unique_ptr<ObjectUpload>> BeginUpload(const std::string& name) override {
+    if (auto allowed = CheckWrite(name); !allowed) return std::unexpected(allowed.error());
+    return std::make_unique<MultipartUpload>(client_, KeyOf(name));
+  }
+
+  // Lists the uploads of the whole bucket: MinIO takes a prefix for the name of one object.
+  Result<void> AbortUploads(const std::string& prefix) override {
+    if (auto allowed = CheckWritable(); !allowed) return allowed;
+    Request request{.action = "ListMultipartUploads",
+                    .method = "GET",
+                    .query = {{"uploads", ""}},
+                    .expect = Expect::kDocument,
+                    .root = "ListMultipartUploadsResult"};
+    for (UploadName marker;;) {
+      const auto answer = client_.Send(request);
+      if (!answer) return std::unexpected(answer.error().error);
+      const auto page = ParseUploadPage(answer->body);
+      if (!page || page->next == marker) return client_.ErrorOf(request, kInvalidListing);
+      for (const UploadName& upload : page->uploads) {
+        if (!upload.key.starts_with(KeyOf(prefix))) continue;
+        if (auto aborted = AbortUpload(client_, upload); !aborted) return aborted;
+      }
+      if (!page->next) return {};
+      marker = *page->next;
+      request.query["key-marker"] = marker.key;
+      request.query["upload-id-marker"] = marker.id;
+    }
+  }
+
+  Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) override {
+    if (auto valid = CheckObjectName(name); !valid) return std::unexpected(valid.error());
+    offset = std::min(offset, kOffsetMax);
+    const std::uint64_t asked = std::clamp<std::uint64_t>(bytes, 1, kOffsetMax);  // no range is empty
+    const Request request{
+        .action = "GetObject",
+        .method = "GET",
+        .key = KeyOf(name),
+        .headers = {{"range", "bytes=" + std::to_string(offset) + "-" + std::to_string(offset + asked - 1)}},
+        .expect = Expect::kObject,
+        .object_bytes = asked,
+        .retries_timeout = true};
+    auto answer = client_.Send(request);
+    if (!answer && answer.error().status == 416) return "";
+    if (!answer) return std::unexpected(answer.error().error);
+    if (!IsWholeRange(*answer, offset, asked)) {
+      return client_.ErrorOf(request, "the answer is not the requested range; check that no proxy drops Range headers");
+    }
+    return bytes == 0 ? "" : std::move(answer->body);
+  }
+
+  Result<std::vector<ObjectInfo>> List(const std::string& prefix, const std::string& after,
+                                       std::size_t count) override {
+    std::vector<ObjectInfo> listed;
+    if (after > prefix && !after.starts_with(prefix)) return listed;
+    Request request{.action = "ListObjectsV2",
+                    .method = "GET",
+                    .query = {{"list-type", "2"}, {"encoding-type", "url"}, {"prefix", KeyOf(prefix)}},
+                    .expect = Expect::kDocument,
+                    .root = "ListBucketResult"};
+    std::string last_key = after.empty() || after < prefix ? "" : KeyOf(after);
+    if (!last_key.empty()) request.query["start-after"] = last_key;
+    for (std::string token; listed.size() < count; request.query["continuation-token"] = token) {
+      request.query["max-keys"] = std::to_string(std::min(count - listed.size(), kKeysPerPageMax));
+      const auto answer = client_.Send(request);
+      if (!answer) return std::unexpected(answer.error().error);
+      auto page = ParseObjectPage(answer->body);
+      if (!page || (!token.empty() && page->next_token == token)) return client_.ErrorOf(request, kInvalidListing);
+      for (ObjectInfo& object : page->objects) {
+        if (object.name <= last_key || !object.name.starts_with(KeyOf(prefix))) {
+          return client_.ErrorOf(request, kInvalidListing);
+        }
+        last_key = object.name;
+        object.name.erase(0, client_.prefix().size());
+        // Consoles create an empty object "a/" for a folder.
+        if (listed.size() < count && CheckObjectName(object.name)) listed.push_back(std::move(object));
+      }
+      token = page->next_token;
+      if (token.empty()) break;
+    }
+    return listed;
+  }
+
+  Result<void> Delete(const std::string& name) override {
+    if (auto allowed = CheckWrite(name); !allowed) return allowed;
+    const auto answer = client_.Send({.action = "DeleteObject", .method = "DELETE", .key = KeyOf(name)});
+    if (!answer && answer.error().code != "NoSuchKey") return std::unexpected(answer.error().error);
+    return {};
+  }
+
+  void Cancel() override { client_.Cancel(); }
+
+ private:
+  [[nodiscard]] std::string KeyOf(const std::string& name) const { return client_.prefix() + name; }
+
+  [[nodiscard]] Result<void> CheckWritable() const {
+    if (access_ == ObjectAccess::kWrite) return {};
+    return client_.ErrorOf({.action = "write to"}, "it is open for reading only");
+  }
+
+  [[nodiscard]] Result<void> CheckWrite(const std::string& name) const {
+    if (auto allowed = CheckWritable(); !allowed) return allowed;
+    return CheckObjectName(name);
+  }
+
+  Client client_;
+  const ObjectAccess access_;
+};
+
+}  // namespace
+
+std::expected<std::unique_ptr<ObjectStore>, std::string> OpenStore(FileSystem& files, const Location& location,
+                                                                   ObjectAccess access, const Environment& environment,
+                                                                   const Timeouts& timeouts) {
+  auto complete = WithDefaults(location, environment);
+  if (!complete) return std::unexpected(complete.error());
+  return std::make_unique<S3Store>(files, *std::move(complete), access, environment, timeouts);
+}
+
+}  // namespace metasrv::io::s3

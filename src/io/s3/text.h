@@ -1,0 +1,20 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace metasrv::io::s3 {
+
+[[nodiscard]] std::string Lowercase(std::string_view text);
+[[nodiscard]] std::string_view Trimmed(std::string_view text);
+// What is before the first `separator`, and what is after it. Without one: everything, and nothing.
+[[nodiscard]] std::pair<std::string_view, std::string_view> SplitAt(std::string_view text, char separator);
+
+// Encodes all but RFC 3986's unreserved characters and those of `kept`, as Signature Version 4 requires.
+[[nodiscard]] std::string PercentEncode(std::string_view text, std::string_view kept = "");
+// nullopt: a % without two hexadecimal digits.
+[[nodiscard]] std::optional<std::string> PercentDecode(std::string_view text);
+
+}  // namespace metasrv::io::s3

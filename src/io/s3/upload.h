@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "io/object_store.h"
+#include "io/s3/client.h"
+#include "io/s3/xml.h"
+
+namespace metasrv::io::s3 {
+
+inline constexpr std::size_t kPartsMax = 10'000;  // S3's limit
+// The size of the part after `parts_before` others: 8 MiB, doubled every 2,000 parts. Together they hold 484 GiB.
+[[nodiscard]] constexpr std::size_t PartBytes(std::size_t parts_before) {
+  return (std::size_t{8} << 20U) << (parts_before / 2000);
+}
+
+[[nodiscard]] Result<void> PutObject(Client& client, const std::string& key, std::string_view bytes);
+// An upload that is gone is no error.
+[[nodiscard]] Result<void> AbortUpload(Client& client, const UploadName& upload);
+
+// Buffers one part. An object that fits into the first one is written by PutObject.
+class MultipartUpload final : public ObjectUpload {
+ public:
+  MultipartUpload(Client& client, std::string key) : client_(client), name_{std::move(key), ""} {}
+
+  [[nodiscard]] Result<void> Append(std::string_view bytes) override;
+  [[nodiscard]] Result<void> Complete() override;
+  [[nodiscard]] Result<void> Abort() override;
+
+ private:
+  [[nodiscard]] Result<void> Create();
+  [[nodiscard]] Result<void> SendPart();
+  [[nodiscard]] bool HasCompleted();
+
+  Client& client_;
+  UploadName name_;                                           // without an id before the first part
+  const std::string token_ = std::to_string(RandomNumber());  // in the object's metadata
+  std::string buffer_;
+  std::vector<std::string> etags_;
+};
+
+}  // namespace metasrv::io::s3

@@ -1,0 +1,55 @@
+#include "io/sim/bucket/sim_bucket.h"
+
+#include "common/check.h"
+#include "io/sim/bucket/sim_bucket_connection.h"
+#include "io/sim/sim_clock.h"
+
+namespace metasrv::io {
+
+SimBucket::~SimBucket() {
+  for (const auto& [id, event] : delayed_) world_->Cancel(event);
+}
+
+std::unique_ptr<ObjectStore> SimBucket::Connect() { return std::make_unique<SimBucketConnection>(*this, std::nullopt); }
+
+std::unique_ptr<ObjectStore> SimBucket::Connect(NodeId node, const SimFileSystem& files) {
+  CHECK(world_ != nullptr);
+  return std::make_unique<SimBucketConnection>(*this,
+                                               SimBucketConnection::Process{node, world_->Incarnation(node), &files});
+}
+
+void SimBucket::Mend() {
+  faults_ = {.latency_min = faults_.latency_min, .latency_max = faults_.latency_max};
+  node_faults_.clear();
+}
+
+const BucketFaults& SimBucket::FaultsOf(NodeId node) const {
+  const auto found = node_faults_.find(node);
+  if (found == node_faults_.end()) return faults_;
+  const std::optional<BucketFaults>& own = found->second;
+  return own ? *own : faults_;
+}
+
+void SimBucket::Store(const std::string& name, std::string bytes) {
+  Object& object = objects_[name];
+  object.bytes = std::move(bytes);
+  if (world_ != nullptr) {
+    const auto elapsed = static_cast<std::uint64_t>(world_->now().micros() / 1000);
+    object.modified = WallMillis(SimClock::kWallEpochMillis + elapsed);
+  }
+  if (observer_.on_put) observer_.on_put(name, object.bytes);
+}
+
+void SimBucket::Erase(const std::string& name) {
+  if (objects_.erase(name) > 0 && observer_.on_delete) observer_.on_delete(name);
+}
+
+void SimBucket::Delay(Duration delay, std::function<void()> effect) {
+  const std::uint64_t id = ++last_id_;
+  delayed_[id] = world_->After(delay, [this, id, effect = std::move(effect)] {
+    delayed_.erase(id);
+    effect();
+  });
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "io/sim/bucket/sim_bucket.h"
+
+namespace metasrv::io {
+
+// What SimBucket::Connect returns.
+class SimBucketConnection final : public ObjectStore {
+ public:
+  struct Process {
+    NodeId node;
+    std::uint32_t incarnation = 0;
+    const SimFileSystem* files = nullptr;
+  };
+
+  // Without a process there are no faults.
+  SimBucketConnection(SimBucket& bucket, std::optional<Process> process) : bucket_(bucket), process_(process) {}
+
+  [[nodiscard]] Result<void> Put(const std::string& name, std::string_view bytes) override;
+  [[nodiscard]] Result<std::unique_ptr<ObjectUpload>> BeginUpload(const std::string& name) override;
+  [[nodiscard]] Result<void> AbortUploads(const std::string& prefix) override;
+  [[nodiscard]] Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) override;
+  [[nodiscard]] Result<std::vector<ObjectInfo>> List(const std::string& prefix, const std::string& after,
+                                                     std::size_t count) override;
+  [[nodiscard]] Result<void> Delete(const std::string& name) override;
+  void Cancel() override { is_closed_ = true; }
+
+ private:
+  friend class SimBucketUpload;
+  // What the call does to the bucket; empty for a read. It may run after the connection is gone.
+  using Effect = std::function<void()>;
+
+  // One request, with its latency and its faults.
+  [[nodiscard]] Result<void> Call(const std::string& what, const Effect& effect = {});
+  // The cause of the failure; empty if the call succeeds.
+  [[nodiscard]] std::string_view CallWithFaults(const Process& process, const Effect& effect);
+
+  SimBucket& bucket_;
+  const std::optional<Process> process_;
+  bool is_closed_ = false;  // cancelled, or its process has died
+};
+
+}  // namespace metasrv::io

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <utility>
+
+#include "io/worker.h"
+
+namespace metasrv::io {
+
+// Workers for a simulated tool, which takes no virtual time: Add runs the job. A job that a job adds to its own worker
+// runs behind it.
+class InlineWorkers final : public Workers {
+ public:
+  [[nodiscard]] std::unique_ptr<Worker> Start(const char* /*name*/) override { return std::make_unique<Inline>(); }
+
+ private:
+  class Inline final : public Worker {
+   public:
+    void Add(Task job) override {
+      jobs_.push_back(std::move(job));
+      if (jobs_.size() > 1) return;
+      for (; !jobs_.empty(); jobs_.pop_front()) std::exchange(jobs_.front(), nullptr)();
+    }
+    void WaitForJobs(std::size_t /*jobs_max*/) override {}
+
+   private:
+    std::deque<Task> jobs_;  // the first one runs
+  };
+};
+
+}  // namespace metasrv::io

@@ -1,0 +1,248 @@
+#include "io/sim/disk/sim_engine.h"
+
+#include <utility>
+#include <vector>
+
+#include "common/check.h"
+#include "io/files.h"
+
+namespace metasrv::io {
+namespace {
+
+class SimFrozenRows final : public FrozenRows {
+ public:
+  SimFrozenRows(Generation generation, sm::PersistentMap rows, std::uint32_t would_block_ppm, std::uint64_t seed)
+      : FrozenRows(generation), rows_(std::move(rows)), would_block_ppm_(would_block_ppm), prng_(seed) {}
+
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override {
+    const std::string* value = rows_.Find(key);
+    return value == nullptr ? std::nullopt : std::optional(*value);
+  }
+  [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override {
+    if (DrawBlock()) return std::unexpected(sm::WouldBlock());
+    return Get(key);
+  }
+  [[nodiscard]] std::unique_ptr<RowCursor> Scan(std::string_view lower, std::string_view upper,
+                                                ReadMode mode) const override {
+    auto cursor = std::make_unique<Cursor>(*this, mode);
+    cursor->Seek(lower, upper);
+    return cursor;
+  }
+  // A map has no tombstones.
+  void HintTombstones(std::string_view /*key*/) const override {}
+
+ private:
+  class Cursor final : public RowCursor {
+   public:
+    Cursor(const SimFrozenRows& owner, ReadMode mode) : owner_(owner), mode_(mode) {}
+
+    void Seek(std::string_view lower, std::string_view upper) override {
+      CHECK(!blocked_);
+      upper_ = upper;
+      at_ = owner_.rows_.LowerBound(lower);
+      Settle();
+    }
+    void Next() override {
+      CHECK(valid_);
+      at_.Next();
+      Settle();
+    }
+    [[nodiscard]] bool Valid() const override { return valid_; }
+    [[nodiscard]] std::string_view key() const override { return at_.row().first; }
+    [[nodiscard]] std::string_view value() const override { return at_.row().second; }
+    [[nodiscard]] bool blocked() const override { return blocked_; }
+
+   private:
+    void Settle() {
+      const bool has_row = at_.Valid() && (upper_.empty() || key() < upper_);
+      blocked_ = has_row && mode_ == ReadMode::kNonBlocking && owner_.DrawBlock();
+      valid_ = has_row && !blocked_;
+    }
+
+    const SimFrozenRows& owner_;
+    const ReadMode mode_;
+    std::string upper_;
+    sm::PersistentMap::Cursor at_;
+    bool valid_ = false;
+    bool blocked_ = false;
+  };
+
+  [[nodiscard]] bool DrawBlock() const { return would_block_ppm_ > 0 && prng_.Chance(would_block_ppm_); }
+
+  const sm::PersistentMap rows_;
+  const std::uint32_t would_block_ppm_;
+  mutable Prng prng_;
+};
+
+Result<SimEngineImages::Number> CreateEmptyEngine(SimEngineImages& images, FileSystem& files,
+                                                  const std::string& directory) {
+  const SimEngineImages::Number number = images.Add({});
+  Result<void> created = CreateDirectories(files, directory);
+  if (created) created = ReplaceFile(files, SimEngineImages::PathIn(directory), SimEngineImages::Encode(number));
+  if (!created) return std::unexpected(created.error());
+  return number;
+}
+
+}  // namespace
+
+// Rows stay in memory until they are ingested.
+class SimEngine::Files final : public SortedFiles {
+ public:
+  explicit Files(SimEngine& engine) : engine_(engine) {}
+
+  void Add(Generation generation, std::string_view key, std::optional<std::string_view> value) override {
+    if (status_) rows_.push_back({generation, std::string(key), std::optional<std::string>(value)});
+  }
+  void FinishFile() override {}
+  void Ingest() override {
+    if (rows_.empty()) return;
+    SimEngineImage next = engine_.live_;
+    for (Row& row : std::exchange(rows_, {})) {
+      sm::PersistentMap& rows = next.generations[row.generation];
+      row.value ? rows.Put(std::move(row.key), *std::move(row.value)) : rows.Erase(row.key);
+    }
+    status_ = engine_.Change(std::move(next), /*is_synced=*/true);
+  }
+  void Discard() override { rows_.clear(); }
+  [[nodiscard]] Result<void> status() const override { return status_; }
+
+ private:
+  struct Row {
+    Generation generation;
+    std::string key;
+    std::optional<std::string> value;
+  };
+
+  SimEngine& engine_;
+  std::vector<Row> rows_;
+  Result<void> status_;
+};
+
+// Maps need no compaction. The store still hears of rounds, since it flushes for them.
+class SimEngine::Rounds final : public BackgroundCompaction {
+ public:
+  explicit Rounds(SimEngine& engine) : engine_(engine) {}
+  ~Rounds() override {
+    engine_.hooks_ = {};
+    engine_.status_ = std::unexpected(Error{ErrorKind::kIo, "the engine is shut down"});
+  }
+  Rounds(const Rounds&) = delete;
+  Rounds& operator=(const Rounds&) = delete;
+
+  void OnFlushed() override {}
+  void OnSwitched(Generation /*generation*/) override {}
+  void ReclaimNow() override { engine_.StartRound(/*is_hinted=*/false); }
+  void WaitForBacklog() override {}
+  void ReleaseWaiters() override {}
+
+ private:
+  SimEngine& engine_;
+};
+
+// What a start reads may be in the page cache only, also after a failed fsync. So it is written again.
+Result<std::shared_ptr<SimEngine>> SimEngine::Open(SimEngineOptions options, SimEngineImages& images,
+                                                   FileSystem& files) {
+  const std::string directory = options.directory;
+  auto number = images.Read(files, directory);
+  if (!number && number.error().kind == ErrorKind::kNotFound && !options.read_only) {
+    number = CreateEmptyEngine(images, files, directory);
+  }
+  if (!number) return std::unexpected(number.error());
+  std::shared_ptr<SimEngine> engine(new SimEngine(std::move(options), images, *number));
+  if (engine->options_.read_only) return engine;
+  auto file = files.Open(SimEngineImages::PathIn(directory), {.write = true});
+  if (!file) return std::unexpected(file.error());
+  engine->file_ = *std::move(file);
+  Result<void> synced = SyncPath(files, directory);
+  if (synced) synced = engine->Persist(*number);
+  if (!synced) return std::unexpected(synced.error());
+  return engine;
+}
+
+SimEngine::SimEngine(SimEngineOptions options, SimEngineImages& images, SimEngineImages::Number durable)
+    : options_(std::move(options)),
+      images_(images),
+      prng_(options_.seed),
+      live_(images.At(durable)),
+      durable_(durable) {
+  if (options_.read_only) status_ = std::unexpected(Error{ErrorKind::kIncompatible, "opened for reading only"});
+}
+
+Result<std::optional<std::string>> SimEngine::Get(Generation generation, std::string_view key) {
+  const std::string* value = live_.RowsOf(generation).Find(key);
+  return value == nullptr ? std::nullopt : std::optional(*value);
+}
+
+std::unique_ptr<const FrozenRows> SimEngine::Freeze(Generation generation) {
+  return std::make_unique<SimFrozenRows>(generation, live_.RowsOf(generation), options_.would_block_ppm, prng_.Next());
+}
+
+std::unique_ptr<SortedFiles> SimEngine::NewFiles(FileUse /*use*/) { return std::make_unique<Files>(*this); }
+
+Result<void> SimEngine::Write(Generation generation, std::span<const RowChange> changes) {
+  SimEngineImage next = live_;
+  sm::PersistentMap& rows = next.generations[generation];
+  for (const auto& [key, value] : changes) value ? rows.Put(std::string(key), std::string(*value)) : rows.Erase(key);
+  return Change(std::move(next), prng_.Chance(options_.early_flush_ppm));
+}
+
+Result<void> SimEngine::Drop(Generation first, Generation end) {
+  SimEngineImage next = live_;
+  const auto is_dropped = [first, end](const auto& entry) { return first <= entry.first && entry.first < end; };
+  if (std::erase_if(next.generations, is_dropped) == 0) return status_;
+  return Change(std::move(next), prng_.Chance(options_.early_flush_ppm));
+}
+
+// As in RocksDB, some of the rows are gone from the disk before the earlier changes are on it.
+Result<void> SimEngine::DropUnread(Generation generation) {
+  SimEngineImage durable = images_.At(durable_);
+  if (const auto found = durable.generations.find(generation); status_ && found != durable.generations.end()) {
+    for (auto row = found->second.LowerBound({}); row.Valid(); row.Next()) {
+      if (prng_.Below(2) == 0) found->second.Erase(row.row().first);
+    }
+    if (auto persisted = Persist(images_.Add(std::move(durable))); !persisted) return persisted;
+  }
+  return Drop(generation, generation + 1);
+}
+
+Result<void> SimEngine::Flush() { return has_unsynced_ ? Change(live_, /*is_synced=*/true) : status_; }
+
+std::unique_ptr<BackgroundCompaction> SimEngine::StartCompaction(Generation /*generation*/, CompactionHooks hooks) {
+  hooks_ = std::move(hooks);
+  return std::make_unique<Rounds>(*this);
+}
+
+Result<void> SimEngine::Change(SimEngineImage next, bool is_synced) {
+  if (!status_) return status_;
+  if (is_synced && !Persist(images_.Add(next))) return status_;
+  live_ = std::move(next);
+  has_unsynced_ = !is_synced;
+  has_changed_ = true;
+  if (is_synced && prng_.Chance(options_.round_ppm)) StartRound(/*is_hinted=*/prng_.Below(2) == 0);
+  return {};
+}
+
+Result<void> SimEngine::Persist(SimEngineImages::Number number) {
+  status_ = WriteAll(*file_, 0, SimEngineImages::Encode(number));
+  if (status_) status_ = file_->Sync();
+  if (!status_) return status_;
+  durable_ = number;
+  if (options_.on_synced) options_.on_synced(number);
+  return {};
+}
+
+void SimEngine::StartRound(bool is_hinted) {
+  if (hooks_.before_round) hooks_.before_round(is_hinted, std::exchange(has_changed_, false));
+}
+
+EngineOpener SimEngineOpener(SimEngineOptions options, SimEngineImages& images, FileSystem& files) {
+  return [options = std::move(options), &images, &files](const std::string& directory,
+                                                         bool read_only) -> Result<std::shared_ptr<StateEngine>> {
+    SimEngineOptions own = options;
+    own.directory = directory;
+    own.read_only = read_only;
+    return SimEngine::Open(std::move(own), images, files);
+  };
+}
+
+}  // namespace metasrv::io

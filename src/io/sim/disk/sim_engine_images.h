@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+
+#include "io/file_system.h"
+#include "io/real/state/row_key.h"
+#include "sm/persistent_map.h"
+
+namespace metasrv::io {
+
+// All rows of a SimEngine at one moment. A copy is cheap and does not change with the original.
+struct SimEngineImage {
+  std::map<Generation, sm::PersistentMap> generations;
+
+  [[nodiscard]] const sm::PersistentMap& RowsOf(Generation generation) const;
+  [[nodiscard]] Generation CurrentGeneration() const;
+  // The state that a store opened on this image shows.
+  [[nodiscard]] const sm::PersistentMap& CurrentRows() const { return RowsOf(CurrentGeneration()); }
+};
+
+// The images of all engines of one simulated world, by number. A state directory has one file, CURRENT, with such a
+// number. So the file system decides what a power cut leaves, and a renamed or copied directory keeps its state.
+class SimEngineImages {
+ public:
+  using Number = std::uint64_t;
+
+  [[nodiscard]] Number Add(SimEngineImage image);
+  // Valid as long as this. Requires: Add has returned `number`.
+  [[nodiscard]] const SimEngineImage& At(Number number) const;
+
+  [[nodiscard]] static std::string PathIn(const std::string& directory);
+  // The content of CURRENT. Overwriting it is atomic, also with short writes.
+  [[nodiscard]] static std::string Encode(Number number);
+  // The number in the CURRENT of `directory`. Errors: kNotFound, kCorrupt, kIo.
+  [[nodiscard]] Result<Number> Read(FileSystem& files, const std::string& directory) const;
+
+ private:
+  std::deque<SimEngineImage> images_;
+};
+
+}  // namespace metasrv::io

@@ -1,0 +1,228 @@
+#include "io/sim/disk/sim_file_system.h"
+
+#include <algorithm>
+#include <cerrno>
+
+#include "common/check.h"
+#include "io/sim/disk/sim_file.h"
+
+namespace metasrv::io {
+namespace {
+
+constexpr int kLinksMax = 40;
+
+std::shared_ptr<SimInode> NewInode(FileKind kind) {
+  auto inode = std::make_shared<SimInode>();
+  inode->kind = kind;
+  return inode;
+}
+
+// Removes the first component from `path`, and returns it; empty at the end.
+std::string_view TakeComponent(std::string_view& path) {
+  path.remove_prefix(std::min(path.find_first_not_of('/'), path.size()));
+  const std::string_view name = path.substr(0, path.find('/'));
+  path.remove_prefix(name.size());
+  return name;
+}
+
+// The errno for giving up the name of `inode`, or 0.
+int WhyNameStays(const SimInode& inode) {
+  if (inode.is_mount_point) return EBUSY;
+  return inode.entries.empty() ? 0 : ENOTEMPTY;
+}
+
+}  // namespace
+
+const char* ToString(FileCall call) {
+  switch (call) {
+    case FileCall::kOpen: return "open";
+    case FileCall::kStat:
+    case FileCall::kSize: return "stat";
+    case FileCall::kList: return "list";
+    case FileCall::kReadLink: return "read the link";
+    case FileCall::kFreeBytes: return "get the free space of";
+    case FileCall::kCreateDirectory: return "create";
+    case FileCall::kRename: return "rename";
+    case FileCall::kRemove: return "remove";
+    case FileCall::kRead: return "read";
+    case FileCall::kWrite: return "write";
+    case FileCall::kSync: return "sync";
+    case FileCall::kDropCache: return "evict from the page cache";
+    case FileCall::kAllocate: return "allocate";
+    case FileCall::kSetDirect: return "set direct I/O for";
+    case FileCall::kLock: return "lock";
+  }
+  return "?";
+}
+
+SimFileSystem::SimFileSystem(std::uint64_t seed, FileSystemTraits traits) : prng_(seed), traits_(traits) {
+  Load(nullptr);
+}
+
+void SimFileSystem::Restart() {
+  is_halted_ = false;
+  ++epoch_;
+}
+
+void SimFileSystem::CutPower() {
+  Halt();
+  root_->CutPower(prng_);
+}
+
+void SimFileSystem::Load(const Image& image, bool is_synced) {
+  root_ = image ? image->Copy(is_synced) : NewInode(FileKind::kDirectory);
+  root_->is_mount_point = true;
+  Restart();
+}
+
+void SimFileSystem::CreateLink(const std::string& path, std::string target) {
+  const auto place = Resolve(path, Links::kDoNotFollow);
+  CHECK(place.has_value() && place->inode == nullptr);
+  const auto link = NewInode(FileKind::kLink);
+  link->target = std::move(target);
+  place->parent->entries[place->name] = place->parent->durable_entries[place->name] = link;
+}
+
+void SimFileSystem::Mount(const std::string& path) {
+  const auto place = Resolve(path, Links::kFollow);
+  CHECK(place.has_value() && place->inode != nullptr);
+  place->inode->is_mount_point = true;
+}
+
+CallFault SimFileSystem::Intercept(FileCall call, const std::string& path, std::uint64_t epoch) {
+  if (is_halted_ || epoch != epoch_) return {.error = EIO};
+  CallFault fault = interceptor_ ? interceptor_(call, path) : CallFault();
+  if (fault.halts) {
+    Halt();
+    fault.error = EIO;
+  }
+  return fault;
+}
+
+std::expected<SimFileSystem::Place, int> SimFileSystem::Resolve(std::string_view path, Links links) const {
+  if (path.empty()) return std::unexpected(ENOENT);
+  std::vector<const std::shared_ptr<SimInode>*> walked = {&root_};
+  std::string expanded;  // the rest of the path after a link
+  std::string_view last;
+  for (int followed = 0; path.find_first_not_of('/') != std::string_view::npos;) {
+    SimInode& directory = **walked.back();
+    if (directory.kind != FileKind::kDirectory) return std::unexpected(ENOTDIR);
+    last = TakeComponent(path);
+    const bool is_last = path.find_first_not_of('/') == std::string_view::npos;
+    if (last == ".." && walked.size() > 1) walked.pop_back();
+    if (last == "." || last == "..") continue;
+    const auto entry = directory.entries.find(last);
+    if (entry == directory.entries.end() && is_last) return Place{&directory, std::string(last), nullptr};
+    if (entry == directory.entries.end()) return std::unexpected(ENOENT);
+    if (entry->second->kind != FileKind::kLink || (is_last && links == Links::kDoNotFollow)) {
+      walked.push_back(&entry->second);
+      continue;
+    }
+    if (++followed > kLinksMax) return std::unexpected(ELOOP);
+    if (entry->second->target.starts_with('/')) walked.resize(1);
+    expanded = entry->second->target + std::string(path);
+    path = expanded;
+    last = {};
+  }
+  return Place{walked.size() > 1 ? walked.end()[-2]->get() : nullptr, std::string(last), *walked.back()};
+}
+
+Result<SimFileSystem::Place> SimFileSystem::Find(FileCall call, const std::string& path, Links links) {
+  if (const int error = Intercept(call, path, epoch_).error; error != 0) return FailedCall(error, ToString(call), path);
+  auto place = Resolve(path, links);
+  if (!place) return FailedCall(place.error(), ToString(call), path);
+  return *std::move(place);
+}
+
+Result<SimFileSystem::Place> SimFileSystem::FindPresent(FileCall call, const std::string& path, Links links) {
+  auto place = Find(call, path, links);
+  if (place && place->inode == nullptr) return FailedCall(ENOENT, ToString(call), path);
+  return place;
+}
+
+Result<std::unique_ptr<File>> SimFileSystem::Open(const std::string& path, OpenMode mode) {
+  const Links links = mode.exclusive ? Links::kDoNotFollow : Links::kFollow;
+  auto place = mode.create ? Find(FileCall::kOpen, path, links) : FindPresent(FileCall::kOpen, path, links);
+  if (!place) return std::unexpected(place.error());
+  if (mode.exclusive && place->inode != nullptr) return FailedCall(EEXIST, "create", path);
+  if (place->inode == nullptr) {
+    place->inode = NewInode(FileKind::kFile);
+    place->parent->ChangeEntries({.to = place->name, .inode = place->inode});
+  }
+  if (place->inode->kind == FileKind::kDirectory && (mode.write || mode.create))
+    return FailedCall(EISDIR, "open", path);
+  if (mode.truncate) place->inode->data.Truncate();
+  return std::make_unique<SimFile>(*this, place->inode, path, mode);
+}
+
+Result<FileInfo> SimFileSystem::Stat(const std::string& path, Links links) {
+  const auto place = FindPresent(FileCall::kStat, path, links);
+  if (!place && place.error().code == ENOENT) return FileInfo();
+  if (!place) return std::unexpected(place.error());
+  return FileInfo{place->inode->kind, place->inode->data.size(), place->inode->is_mount_point};
+}
+
+Result<std::vector<std::string>> SimFileSystem::List(const std::string& path) {
+  const auto place = FindPresent(FileCall::kList, path, Links::kFollow);
+  if (!place) return std::unexpected(place.error());
+  if (place->inode->kind != FileKind::kDirectory) return FailedCall(ENOTDIR, "list", path);
+  std::vector<std::string> names;
+  for (const auto& [name, inode] : place->inode->entries) names.push_back(name);
+  for (std::size_t left = names.size(); left > 1; --left) std::swap(names[left - 1], names[prng_.Below(left)]);
+  return names;
+}
+
+Result<std::string> SimFileSystem::ReadLink(const std::string& path) {
+  const auto place = FindPresent(FileCall::kReadLink, path, Links::kDoNotFollow);
+  if (!place) return std::unexpected(place.error());
+  if (place->inode->kind != FileKind::kLink) return FailedCall(EINVAL, "read the link", path);
+  return place->inode->target;
+}
+
+Result<std::uint64_t> SimFileSystem::FreeBytes(const std::string& path) {
+  const auto place = FindPresent(FileCall::kFreeBytes, path, Links::kFollow);
+  if (!place) return std::unexpected(place.error());
+  return free_bytes_;
+}
+
+Result<bool> SimFileSystem::MayCreateIn(const std::string& path) {
+  const auto place = FindPresent(FileCall::kStat, path, Links::kFollow);
+  if (!place) return std::unexpected(place.error());
+  return true;
+}
+
+Result<void> SimFileSystem::CreateDirectory(const std::string& path) {
+  const auto place = Find(FileCall::kCreateDirectory, path, Links::kDoNotFollow);
+  if (!place) return std::unexpected(place.error());
+  if (place->inode != nullptr) return FailedCall(EEXIST, "create", path);
+  place->parent->ChangeEntries({.to = place->name, .inode = NewInode(FileKind::kDirectory)});
+  return {};
+}
+
+Result<void> SimFileSystem::Rename(const std::string& from, const std::string& to) {
+  const auto source = FindPresent(FileCall::kRename, from, Links::kDoNotFollow);
+  if (!source) return std::unexpected(source.error());
+  const auto target = Resolve(to, Links::kDoNotFollow);
+  if (!target) return FailedCall(target.error(), "rename", from);
+  CHECK(source->parent == target->parent);
+  if (source->inode == target->inode) return {};
+  int error = source->inode->is_mount_point ? EBUSY : 0;
+  if (error == 0 && target->inode != nullptr) {
+    const bool is_directory = source->inode->kind == FileKind::kDirectory;
+    const int mismatch = is_directory ? ENOTDIR : EISDIR;
+    error = is_directory != (target->inode->kind == FileKind::kDirectory) ? mismatch : WhyNameStays(*target->inode);
+  }
+  if (error != 0) return FailedCall(error, "rename", from);
+  source->parent->ChangeEntries({source->name, target->name, source->inode});
+  return {};
+}
+
+Result<void> SimFileSystem::Remove(const std::string& path) {
+  const auto place = FindPresent(FileCall::kRemove, path, Links::kDoNotFollow);
+  if (!place) return std::unexpected(place.error());
+  if (const int error = WhyNameStays(*place->inode); error != 0) return FailedCall(error, "remove", path);
+  place->parent->ChangeEntries({.from = place->name, .inode = place->inode});
+  return {};
+}
+
+}  // namespace metasrv::io

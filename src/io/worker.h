@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+
+#include "io/event_loop.h"
+
+namespace metasrv::io {
+
+// One background thread, for calls that may block. Runs its jobs in the order they were added. Thread-safe.
+// A job must not wait for another job or for the loop: the simulator runs each job to its end, on one thread.
+class Worker {
+ public:
+  // Runs the jobs that are left, and those that they add.
+  virtual ~Worker() = default;
+  // Never blocks.
+  virtual void Add(Task job) = 0;
+  // Blocks until at most `jobs_max` jobs are unfinished. For tools and for shutdown, not for a running loop or a job.
+  virtual void WaitForJobs(std::size_t jobs_max) = 0;
+};
+
+class Workers {
+ public:
+  virtual ~Workers() = default;
+  // `name`: of the thread, for operators; a literal.
+  [[nodiscard]] virtual std::unique_ptr<Worker> Start(const char* name) = 0;
+};
+
+}  // namespace metasrv::io

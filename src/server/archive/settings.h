@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+
+#include "archive/archiver/options.h"
+#include "archive/cipher.h"
+#include "server/config.h"
+
+namespace metasrv::server {
+
+// What the table [backup] means, with its defaults. Requires of each function: NormaliseValues has accepted `backup`.
+
+// Without the sizes of buffers, which the memory plan sets.
+[[nodiscard]] archive::ArchiverOptions ArchiverOptionsOf(const BackupConfig& backup);
+// 0 while the archive is off.
+[[nodiscard]] std::uint64_t LogKeepBytes(const BackupConfig& backup);
+
+// Checks the keys against each other. An empty `url` turns the archive off, with a warning.
+[[nodiscard]] std::expected<void, std::string> CheckBackupKeys(Config& config);
+
+// None: the archive is off or not encrypted. Errors: text for the operator.
+[[nodiscard]] std::expected<std::optional<archive::Key>, std::string> ReadArchiveKey(const Config& config);
+
+}  // namespace metasrv::server

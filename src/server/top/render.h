@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "server/access/policy.h"
+#include "server/top/summary.h"
+
+namespace metasrv::server::top {
+
+enum class KeyNames : std::uint8_t { kHidden, kShown };
+
+// The body of /v1/cluster/top and /v1/cluster/top/keys (docs/reference/top.md): the sum of `members`. The gate has
+// admitted the caller; `setup` only serves to tell it how to get the key names.
+[[nodiscard]] std::string ClusterJson(const std::vector<MemberSummary>& members, KeyNames names,
+                                      const access::Setup& setup);
+
+}  // namespace metasrv::server::top

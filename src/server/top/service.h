@@ -1,0 +1,37 @@
+#pragma once
+
+#include "io/clock.h"
+#include "io/event_loop.h"
+#include "io/transport.h"
+#include "net/methods.h"
+#include "node/context.h"
+#include "node/node.h"
+#include "server/top/tracker.h"
+
+namespace metasrv::server::top {
+
+// Drives the tracker's clock, and exchanges summaries with the other members. Lives on the node's loop.
+class Service {
+ public:
+  // The arguments outlive the running loop.
+  Service(Tracker& tracker, const node::Node& node, io::Transport& transport, io::EventLoop& loop,
+          const io::Clock& clock)
+      : tracker_(tracker), node_(node), transport_(transport), clock_(clock), timer_(loop) {}
+
+  // Answers other members. Requires: `methods` have PeerService.Call, and are guarded afterwards.
+  void AddTo(net::Methods& methods);
+  void Start();
+  // Calls `done` within a second, with this node and every other member.
+  void AskMembers(SummariesDone done) const;
+
+ private:
+  [[nodiscard]] Summary OwnSummary() const { return tracker_.Summarize(clock_.Now(), clock_.WallNow()); }
+
+  Tracker& tracker_;
+  const node::Node& node_;
+  io::Transport& transport_;
+  const io::Clock& clock_;
+  node::Timer timer_;
+};
+
+}  // namespace metasrv::server::top

@@ -1,0 +1,79 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/api/observer.h"
+#include "server/top/call_keys.h"
+#include "server/top/sampler.h"
+#include "server/top/window.h"
+
+namespace metasrv::server::top {
+
+struct Caller {
+  std::string_view login;
+  std::string_view address;
+  std::string_view query_id;
+};
+
+// Follows the calls of one node from start to end, and keeps those of the last minute in windows. Every call costs a
+// copy of its caller and first key into a reused slot; only sampled calls reach the tables. Lives on the node's loop.
+class Tracker {
+ public:
+  // Further concurrent calls are counted by their name only.
+  static constexpr std::size_t kOpenCallsMax = 4096;
+  static constexpr std::size_t kWindows = 6;
+  static constexpr Duration kWindowSpan = Duration::Seconds(10);
+
+  Tracker() : windows_(kWindows) {}
+
+  // Call it once a second, and before the first call.
+  void Tick(Instant now);
+  [[nodiscard]] Summary Summarize(Instant now, WallMillis wall_now) const;
+
+  // The events of CallObserver.
+  [[nodiscard]] CallId Start(CallName name, const Caller& caller, std::size_t request_bytes);
+  void Read(CallId id, CallName name, std::span<const std::string> keys);
+  void Write(CallId id, const pb::Command& command);
+  void Applied(CallId id, const pb::AppliedState& reply);
+  void Sent(CallId id, std::size_t bytes);
+  void End(const CallOutcome& outcome);
+
+  // Without the time of its end. Call it before End.
+  [[nodiscard]] SlowCall Describe(const CallOutcome& outcome) const;
+
+ private:
+  struct OpenCall {
+    std::uint32_t generation = 0;  // 0: the slot is free
+    std::uint32_t weight = 0;      // as Sampler::Draw
+    CallName name{};
+    std::uint64_t received_bytes = 0;
+    std::uint64_t sent_bytes = 0;
+    std::string login;
+    std::string address;
+    std::string query_id;
+    CallKeys keys;
+  };
+
+  [[nodiscard]] bool IsOpen(CallId id) const {
+    return id.generation != 0 && open_[id.slot].generation == id.generation;
+  }
+  [[nodiscard]] Window& window() { return windows_[current_]; }
+  [[nodiscard]] Window::CallTotal& TotalOf(CallId id);
+  void AddSample(const OpenCall& call, const CallOutcome& outcome);
+
+  std::vector<OpenCall> open_;
+  std::vector<std::uint16_t> free_slots_;
+  std::uint32_t generation_ = 0;
+  Sampler sampler_;
+  std::string client_;           // a buffer for AddSample
+  std::vector<Window> windows_;  // a ring
+  std::size_t current_ = 0;
+  std::size_t windows_used_ = 0;
+};
+
+}  // namespace metasrv::server::top

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "server/api/observer.h"
+#include "server/top/space_saving.h"
+#include "server/top/summary.h"
+
+namespace metasrv::server::top {
+
+[[nodiscard]] const char* CallText(CallName name);
+
+// The calls that ended within a few seconds, in fixed memory.
+struct Window {
+  static constexpr std::size_t kSlowestMax = 20;
+
+  struct CallTotal {
+    std::uint64_t count = 0;
+    Stats stats;
+  };
+  struct KeyStats {
+    Stats stats;
+    SpaceSaving<4> clients;
+
+    void Clear() {
+      stats.Clear();
+      clients.Clear();
+    }
+  };
+  struct TimedCall {
+    Instant ended;
+    SlowCall call;
+  };
+
+  Instant begin;
+  bool is_sampled = false;
+  std::array<CallTotal, std::to_underlying(CallName::kOther) + 1> calls{};  // by CallName; never sampled
+  SpaceSaving<256, Stats> clients;
+  SpaceSaving<128, KeyStats> prefixes;
+  SpaceSaving<256, KeyStats> keys;
+  SpaceSaving<128, KeyStats> failed_conditions;
+  std::vector<TimedCall> slowest;  // the slowest first; never sampled
+
+  void Reset(Instant now);
+  [[nodiscard]] bool IsAmongSlowest(Duration took) const {
+    return slowest.size() < kSlowestMax || took > slowest.back().call.took;
+  }
+  // Requires: IsAmongSlowest.
+  void AddSlow(TimedCall slow);
+};
+
+// Adds up `windows`, which end `now`.
+[[nodiscard]] Summary Summarize(std::span<const Window* const> windows, Instant now, WallMillis wall_now);
+
+}  // namespace metasrv::server::top

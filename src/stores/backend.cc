@@ -1,0 +1,25 @@
+#include "stores/backend.h"
+
+#include <utility>
+
+namespace metasrv::stores {
+
+io::Result<std::unique_ptr<io::LogStore>> Backend::OpenLog(const io::DataPaths& paths, io::LogUse use,
+                                                           io::EventLoop& loop, std::function<void()> on_write) const {
+  return open_log({.directory = paths.log,
+                   .state_directory = paths.state,
+                   .use = use,
+                   .segment_bytes = segment_bytes,
+                   .on_write = std::move(on_write)},
+                  {files, workers, clock, loop, random()});
+}
+
+io::Result<std::unique_ptr<io::StateStore>> Backend::OpenState(const io::DataPaths& paths, io::StateOptions options,
+                                                               io::EventLoop& loop) const {
+  auto engine = open_engine(paths.state, options.read_only);
+  if (!engine) return std::unexpected(engine.error());
+  options.table_bytes = table_bytes;
+  return io::StateStore::Open(options, *std::move(engine), {files, workers, clock, loop, random()});
+}
+
+}  // namespace metasrv::stores

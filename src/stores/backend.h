@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "io/real/directory/layout.h"
+#include "io/real/log/segment_log.h"
+#include "io/real/state/state_store.h"
+
+namespace metasrv::stores {
+
+using LogOpener =
+    std::function<io::Result<std::unique_ptr<io::LogStore>>(const io::SegmentLogOptions&, const io::StorageEnv&)>;
+
+// What differs between the stores of a program and those of the simulator. The references outlive all stores.
+struct Backend {
+  // Errors: kLocked, kCorrupt, kIo, kNoSpace, kIncompatible.
+  [[nodiscard]] io::Result<std::unique_ptr<io::LogStore>> OpenLog(const io::DataPaths& paths, io::LogUse use,
+                                                                  io::EventLoop& loop,
+                                                                  std::function<void()> on_write = {}) const;
+  // Sets `table_bytes` of `options`. Errors: kCorrupt, kIo, kNoSpace, kIncompatible.
+  [[nodiscard]] io::Result<std::unique_ptr<io::StateStore>> OpenState(const io::DataPaths& paths,
+                                                                      io::StateOptions options,
+                                                                      io::EventLoop& loop) const;
+
+  io::FileSystem& files;
+  io::Workers& workers;
+  const io::Clock& clock;
+  std::function<std::uint64_t()> random;
+  LogOpener open_log;
+  io::EngineOpener open_engine;
+  std::uint64_t segment_bytes = io::SegmentLogOptions().segment_bytes;
+  std::size_t table_bytes = io::StateOptions().table_bytes;
+};
+
+}  // namespace metasrv::stores

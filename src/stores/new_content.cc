@@ -1,0 +1,78 @@
+#include "stores/new_content.h"
+
+#include <utility>
+
+#include "io/real/snapshot_mark.h"
+#include "sm/machine.h"
+#include "sm/row_codec.h"
+#include "stores/offline_stores.h"
+
+namespace metasrv::stores {
+namespace {
+
+// Log writes that an import has under way at most, a batch each.
+constexpr std::size_t kLogWritesMax = 8;
+
+}  // namespace
+
+io::Result<std::unique_ptr<NewContent>> NewContent::Begin(const Backend& backend, io::DataDir& directory) {
+  auto import = directory.BeginImport();
+  if (!import) return std::unexpected(import.error());
+  auto stores = OfflineStores::Open(backend, (*import)->paths(), io::LogUse::kWrite);
+  if (!stores) return std::unexpected(stores.error());
+  return std::unique_ptr<NewContent>(new NewContent(backend.files, std::move(*import), std::move(*stores)));
+}
+
+NewContent::NewContent(io::FileSystem& files, std::unique_ptr<io::DataImport> import,
+                       std::unique_ptr<OfflineStores> stores)
+    : files_(files), import_(std::move(import)), stores_(std::move(stores)), sink_(stores_->log(), stores_->state()) {}
+
+NewContent::~NewContent() = default;
+
+std::expected<void, std::string> NewContent::WriteLog(io::LogBatch batch) {
+  stores_->loop().WaitUntil([this] { return sink_.log_writes_pending() < kLogWritesMax; });
+  return sink_.WriteLog(std::move(batch));
+}
+
+std::expected<void, std::string> NewContent::WriteState(std::vector<sm::Row> rows) {
+  // The store hears only so that rows have become durable, and lets go of them.
+  stores_->loop().RunReady();
+  auto written = sink_.WriteState(std::move(rows));
+  if (!written) return std::unexpected(stores_->state_failure().detail);
+  return written;
+}
+
+std::expected<backup::StateTotals, std::string> NewContent::ApplyLog(LogIndex begin, LogIndex end) {
+  const auto synced = stores_->WriteAndSync({});
+  if (const auto error = failure()) return std::unexpected(error->detail);
+  if (!synced) return std::unexpected(synced.error().detail);
+  sm::Machine machine(stores_->state());
+  const auto entries = stores_->log().Scan(begin, end);
+  pb::Command command;
+  while (const std::optional<Entry> entry = entries->Next()) {
+    sm::LogEntry next{.id = entry->id, .command = {}, .is_awaited = false};
+    // The import writes the node table of the new cluster.
+    if (entry->kind == EntryKind::kNormal && sm::ParseCommand(*entry->payload, command) && !command.has_add_node()) {
+      next.command = *entry->payload;
+    }
+    stores_->loop().RunReady();
+    if (!machine.Apply({&next, 1})) return std::unexpected(stores_->state_failure().detail);
+  }
+  return backup::StateTotals{machine.last_seq().value(), machine.state_hash(), machine.row_counts()};
+}
+
+std::optional<io::Error> NewContent::failure() const {
+  return sink_.log_error() ? sink_.log_error() : stores_->state().failure();
+}
+
+io::Result<void> NewContent::Commit(const std::string& snapshot_id) {
+  auto synced = stores_->WriteAndSync({});
+  // The first error has the reason.
+  if (const auto error = failure()) return std::unexpected(*error);
+  if (!synced) return synced;
+  stores_.reset();
+  if (auto marked = io::MarkSnapshot(files_, import_->paths().snapshot, snapshot_id); !marked) return marked;
+  return import_->Commit();
+}
+
+}  // namespace metasrv::stores

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <memory>
+
+#include "stores/backend.h"
+#include "stores/waiting_loop.h"
+
+namespace metasrv::stores {
+
+// Both stores of a node that does not run, and a loop for their completions that runs on the caller's thread while it
+// waits.
+class OfflineStores {
+ public:
+  // Errors: those of the stores.
+  [[nodiscard]] static io::Result<std::unique_ptr<OfflineStores>> Open(const Backend& backend,
+                                                                       const io::DataPaths& paths, io::LogUse use);
+
+  [[nodiscard]] io::LogStore& log() { return *log_; }
+  [[nodiscard]] io::StateStore& state() { return *state_; }
+  // Requires: the state store has failed.
+  [[nodiscard]] io::Error state_failure() const { return state_->failure().value_or(io::Error{}); }
+  [[nodiscard]] WaitingLoop& loop() { return loop_; }
+
+  // Requires: opened for writing. Writes `last` and waits until it and everything before it are durable, in both
+  // stores.
+  [[nodiscard]] io::Result<void> WriteAndSync(io::LogBatch last);
+
+ private:
+  WaitingLoop loop_;
+  std::unique_ptr<io::LogStore> log_;
+  std::unique_ptr<io::StateStore> state_;
+};
+
+}  // namespace metasrv::stores

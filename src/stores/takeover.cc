@@ -1,0 +1,78 @@
+#include "stores/takeover.h"
+
+#include <utility>
+
+#include "backup/exporter.h"
+#include "backup/import.h"
+#include "io/real/disk_space.h"
+#include "io/real/stored_folder.h"
+#include "io/snapshot_id.h"
+#include "stores/new_content.h"
+
+namespace metasrv::stores {
+namespace {
+
+using Status = std::expected<void, io::Error>;
+
+constexpr std::uint64_t kRecordsPerReport = 100'000;
+
+// The new files take less than the old ones, of which only the newest snapshot counts.
+Status CheckSpace(io::FileSystem& files, const std::string& path, std::uint64_t bytes) {
+  const std::uint64_t needed = bytes + io::kFreeBytesMin;
+  if (io::FreeDiskBytes(files, path).value_or(needed) >= needed) return {};
+  return std::unexpected(io::ExplainSpace(
+      files, {io::ErrorKind::kNoSpace, "the data of databend-meta in " + path + " was not converted"}, path, needed));
+}
+
+std::expected<backup::ImportReport, io::Error> Copy(backup::Exporter from, backup::ImportSink& to, std::uint64_t count,
+                                                    const Messages& messages) {
+  backup::Importer importer(to);
+  const auto failed = [](const backup::ImportError& error) {
+    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "the data of databend-meta: " + ToString(error)});
+  };
+  std::uint64_t copied = 0;
+  while (auto record = from.NextRecord()) {
+    if (auto added = importer.Add(*std::move(record)); !added) return failed(added.error());
+    if (++copied % kRecordsPerReport == 0) {
+      messages.info("Converting the data of databend-meta: " + std::to_string(copied) + " of " + std::to_string(count) +
+                    " records");
+    }
+  }
+  auto report = importer.Finish();
+  if (!report) return failed(report.error());
+  return *std::move(report);
+}
+
+}  // namespace
+
+std::expected<backup::UpstreamData, io::Error> ReadUpstreamData(const io::DataDir& directory,
+                                                                const backup::OnReadFailure& on_failure) {
+  return backup::ReadUpstream(io::RealFolder(directory.files(), directory.paths().log),
+                              io::RealFolder(directory.files(), directory.paths().snapshot), on_failure);
+}
+
+Status ConvertUpstreamData(const Backend& backend, io::DataDir& directory, NodeId id, const Messages& messages) {
+  std::optional<io::Error> read_failure;
+  auto data = ReadUpstreamData(directory, [&read_failure](const io::Error& error) { read_failure = error; });
+  if (!data) return std::unexpected(data.error());
+  if (!data->unfinished.empty()) messages.warn("databend-meta's log: " + data->unfinished);
+  if (auto checked = CheckSpace(backend.files, directory.paths().log, data->bytes); !checked) return checked;
+  messages.info("Converting the data of databend-meta: " + std::to_string(data->count) + " records");
+  auto content = NewContent::Begin(backend, directory);
+  if (!content) return std::unexpected(content.error());
+  const io::LogContents& log = data->log;
+  backup::Exporter from(
+      {log.node_id.value_or(id), log.hard_state, log.committed, log.purged, std::move(data->entries), data->state});
+  const auto report = Copy(std::move(from), **content, data->count, messages);
+  if (read_failure) return std::unexpected(*read_failure);
+  if (!report) return std::unexpected((*content)->failure().value_or(report.error()));
+  if (auto done = (*content)->Commit(io::SnapshotId(report->last_applied, backend.clock.WallNow())); !done) return done;
+  messages.info(
+      "Converted the data of databend-meta. Its own files are in " + directory.upstream_files() +
+      ", untouched. As long as nothing was written since, the way back is to stop this node, remove df_meta "
+      "and give that folder its name; later it is an export and an import. Delete the folder when every member "
+      "runs this program and you do not want to go back");
+  return {};
+}
+
+}  // namespace metasrv::stores

@@ -1,0 +1,87 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "archive/replay.h"
+#include "io/sim/bucket/sim_bucket.h"
+#include "log.pb.h"
+#include "sm/mem_store.h"
+
+namespace metasrv::archive {
+
+// Its 64 hexadecimal digits are all `digit`.
+[[nodiscard]] Key KeyOfDigit(char digit);
+[[nodiscard]] HistoryId HistoryNumber(std::uint32_t ordinal, Reason reason = Reason::kFirst, std::uint64_t cluster = 1);
+[[nodiscard]] pb::Command PutAt(std::uint64_t time_ms, const std::string& key, const std::string& value);
+
+// An archive in memory.
+struct TestArchive {
+  explicit TestArchive(const std::optional<Key>& key = std::nullopt);
+
+  void Put(const std::string& name, const std::string& bytes = "") const;
+  // Empty objects, for the code that reads only names. The seq is the index unless it is given.
+  LogObject NameLog(const HistoryId& id, std::uint64_t first, std::uint64_t last, std::uint64_t time_ms,
+                    std::optional<std::uint64_t> seq = std::nullopt) const;
+  FullBackup NameFull(const HistoryId& id, std::uint64_t index, std::uint64_t time_ms,
+                      std::optional<std::uint64_t> seq = std::nullopt) const;
+
+  [[nodiscard]] std::vector<std::string> Names() const;
+  [[nodiscard]] Catalog List() const { return ReadCatalog(*store).value(); }
+  // From the oldest full backup of the one interval that `target` means.
+  [[nodiscard]] io::Result<Replayed> Restore(const Target& target, sm::MemStore& state) const;
+  [[nodiscard]] io::Result<Replayed> Restore(const Plan& plan, sm::MemStore& state) const;
+
+  io::SimBucket objects;
+  const std::unique_ptr<io::ObjectStore> store = objects.Connect();
+  const Bucket bucket;
+  HistoryId history = HistoryNumber(1);  // with the key's id
+};
+
+// The log of a cluster of one node, and its state after each entry. Entries 0 and 1 found the cluster.
+class Recording {
+ public:
+  // `rows`: what the state holds before the first entry.
+  explicit Recording(sm::WriteBatch rows = {});
+
+  void Add(const pb::Command& command);
+  void AddMembership(std::vector<NodeId> nodes);
+  // Adds the blank entry of a new term.
+  void Elect();
+
+  [[nodiscard]] std::size_t last() const { return entries_.size() - 1; }
+  [[nodiscard]] const std::vector<TimedEntry>& entries() const { return entries_; }
+  [[nodiscard]] const sm::MemStore& StateAt(std::size_t index) const { return states_.at(index); }
+  [[nodiscard]] Mark MarkAt(std::size_t index) const;
+  [[nodiscard]] LogContent ContentOf(std::size_t first, std::size_t last) const;
+
+  // Both write to the archive's `history`.
+  LogObject WriteLog(const TestArchive& archive, std::size_t first, std::size_t last) const;
+  FullBackup WriteFull(const TestArchive& archive, std::size_t index, std::size_t step_bytes = 4096) const;
+
+ private:
+  [[nodiscard]] LogId NextId() const { return {term_, NodeId(1), LogIndex(entries_.size())}; }
+  void Apply(TimedEntry timed);
+
+  sm::MemStore store_;
+  std::optional<sm::Machine> machine_;
+  Term term_{1};
+  std::vector<TimedEntry> entries_;
+  std::vector<sm::MemStore> states_;
+};
+
+// All rows that a replay must reproduce. It lacks the features, and numbers the known requests anew.
+[[nodiscard]] std::vector<std::string> ReplayedRows(const sm::Reader& state);
+
+// The error's text, or "" after a success.
+template <class T>
+[[nodiscard]] std::string ErrorOf(const io::Result<T>& result, io::ErrorKind kind) {
+  if (result) return "";
+  return result.error().kind == kind ? result.error().detail : "an error of another kind";
+}
+
+}  // namespace metasrv::archive

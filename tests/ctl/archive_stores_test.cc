@@ -1,0 +1,142 @@
+// The decorators through which the commands read an archive.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cerrno>
+#include <condition_variable>
+#include <mutex>
+#include <sstream>
+
+#include "ctl/archive/prefetching_store.h"
+#include "ctl/archive/retrying_store.h"
+#include "io/sim/bucket/sim_bucket.h"
+
+namespace metasrv::ctl {
+namespace {
+
+constexpr std::size_t kWhole = std::size_t{4} << 20U;
+
+// Counts reads, and fails as many as it is told to.
+class WatchedStore final : public StoreDecorator {
+ public:
+  using StoreDecorator::StoreDecorator;
+
+  io::Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) override {
+    const std::scoped_lock lock(mutex_);
+    ++gets_;
+    changed_.notify_all();
+    if (failures_ == 0) return StoreDecorator::Get(name, offset, bytes);
+    --failures_;
+    return std::unexpected(error_);
+  }
+
+  void Fail(std::size_t count, io::Error error = {io::ErrorKind::kIo, "connection refused"}) {
+    const std::scoped_lock lock(mutex_);
+    failures_ = count;
+    error_ = std::move(error);
+  }
+  std::size_t WaitForGets(std::size_t count) {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [&] { return gets_ >= count; });
+    return gets_;
+  }
+  std::size_t gets() { return WaitForGets(0); }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::size_t gets_ = 0;
+  std::size_t failures_ = 0;
+  io::Error error_;
+};
+
+class ArchiveStores : public testing::Test {
+ protected:
+  // Each holds its name.
+  std::vector<std::string> PutObjects(std::size_t count) {
+    std::vector<std::string> names;
+    for (std::size_t i = 0; i < count; ++i) {
+      names.push_back("object" + std::to_string(i));
+      EXPECT_TRUE(watched_.Put(names.back(), names.back()));
+    }
+    return names;
+  }
+
+  io::SimBucket bucket_;
+  std::unique_ptr<io::ObjectStore> connection_ = bucket_.Connect();
+  WatchedStore watched_{*connection_};
+  std::ostringstream warnings_;
+  std::chrono::milliseconds slept_{0};
+  RetryingStore retrying_{watched_,
+                          warnings_,
+                          {[this] { return std::chrono::steady_clock::time_point(slept_); },
+                           [this](std::chrono::milliseconds time) { slept_ += time; }}};
+};
+
+TEST_F(ArchiveStores, PrefetchingFetchesEachObjectOnce) {
+  const auto names = PutObjects(200);
+  PrefetchingStore store(watched_);
+  store.Prefetch(names);
+  for (const std::string& name : names) EXPECT_EQ(name, store.Get(name, 0, kWhole).value());
+  EXPECT_EQ(names.size(), watched_.gets());
+}
+
+TEST_F(ArchiveStores, PrefetchingRunsOneWindowAheadOfTheReader) {
+  const auto names = PutObjects(200);
+  PrefetchingStore store(watched_);
+  store.Prefetch(names);
+  watched_.WaitForGets(PrefetchingStore::kWindow);
+  EXPECT_TRUE(store.Get(names[0], 0, kWhole));
+  watched_.WaitForGets(PrefetchingStore::kWindow + 1);
+  store.Prefetch({});
+  EXPECT_EQ(PrefetchingStore::kWindow + 1, watched_.gets());
+}
+
+TEST_F(ArchiveStores, AnObjectAroundThePrefetchedSizeArrivesWhole) {
+  for (const std::size_t size : {PrefetchingStore::kObjectBytes - 1, PrefetchingStore::kObjectBytes,
+                                 PrefetchingStore::kObjectBytes + 1, kWhole + 1}) {
+    const std::string content = "<" + std::string(size - 2, 'x') + ">";
+    ASSERT_TRUE(watched_.Put("large", content));
+    PrefetchingStore store(watched_);
+    store.Prefetch({"large"});
+    EXPECT_TRUE(content.substr(0, kWhole) == store.Get("large", 0, kWhole).value()) << size;
+  }
+}
+
+TEST_F(ArchiveStores, AFailedPrefetchAndAnObjectOutOfTurnGoToTheStore) {
+  const auto names = PutObjects(2);
+  PrefetchingStore store(watched_);
+  watched_.Fail(1);
+  store.Prefetch({names[0]});
+  watched_.WaitForGets(1);
+  EXPECT_EQ(names[1], store.Get(names[1], 0, kWhole).value());
+  EXPECT_EQ(names[0], store.Get(names[0], 0, kWhole).value());
+}
+
+TEST_F(ArchiveStores, AnOutageIsRetriedOnlyAfterTheStoreHasAnswered) {
+  const std::string name = PutObjects(1).front();
+  watched_.Fail(1);
+  EXPECT_FALSE(retrying_.Get(name, 0, kWhole));
+  EXPECT_TRUE(retrying_.List("", "", 1));
+  watched_.Fail(10);
+  EXPECT_EQ(name, retrying_.Get(name, 0, kWhole).value());
+  EXPECT_EQ("WARN: connection refused; retrying for 60 s\n", warnings_.str());
+}
+
+TEST_F(ArchiveStores, AStoreThatStaysAwayCostsOneMinuteInAll) {
+  EXPECT_TRUE(retrying_.List("", "", 1));
+  watched_.Fail(1000);
+  for (int i = 0; i < 3; ++i) EXPECT_FALSE(retrying_.Get("a", 0, kWhole));
+  EXPECT_THAT(slept_.count(), testing::AllOf(testing::Ge(60'000), testing::Le(64'000)));
+}
+
+TEST_F(ArchiveStores, AnAbsentOrForbiddenObjectIsNotRetried) {
+  EXPECT_TRUE(retrying_.List("", "", 1));
+  EXPECT_EQ(io::ErrorKind::kNotFound, retrying_.Get("absent", 0, kWhole).error().kind);
+  watched_.Fail(1, {io::ErrorKind::kIo, "permission denied", EACCES});
+  EXPECT_FALSE(retrying_.Get("a", 0, kWhole));
+  EXPECT_EQ(2U, watched_.gets());
+}
+
+}  // namespace
+}  // namespace metasrv::ctl

@@ -1,0 +1,160 @@
+// A backup file on the simulated file system: the power fails in each call of an export, or the call itself fails.
+#include <gtest/gtest.h>
+
+#include <cerrno>
+#include <cstring>
+#include <sstream>
+#include <string>
+
+#include "ctl/backup_file.h"
+#include "io/files.h"
+#include "io/sim/disk/sim_file_system.h"
+
+namespace metasrv::ctl {
+namespace {
+
+constexpr const char* kBackupPath = "/backups/meta.jsonl";
+constexpr const char* kDraftPath = "/backups/meta.jsonl.partial";
+constexpr std::uint64_t kPowerCutSeeds = 12;
+constexpr const char* kOldBackup = "old\n";
+constexpr const char* kNoFile = "(absent)";
+
+// What an export finds.
+enum class Target : std::uint8_t {
+  kAbsent,
+  kOlderBackup,
+  kOlderBackupAndDraft,
+  kLinkToOlderBackup,
+  kMountedFile,  // as in a container: rename fails, and the export copies over it
+};
+
+// Longer than a block of the writer.
+const std::string& NewLine() {
+  static const std::string line(300'000, 'n');
+  return line;
+}
+
+std::string NewBackup() { return NewLine() + "\nend\n"; }
+
+// One export, whose call number `faulty_call` meets `fault`.
+class FaultyExport {
+ public:
+  FaultyExport(Target target, std::uint64_t seed, std::size_t faulty_call, io::CallFault fault)
+      : target_(target), files_(seed) {
+    Prepare();
+    files_.SetInterceptor([&](io::FileCall /*call*/, const std::string& /*path*/) {
+      was_hit_ |= calls_ == faulty_call;
+      return calls_++ == faulty_call ? fault : io::CallFault();
+    });
+    result_ = Write(target == Target::kLinkToOlderBackup ? "/latest" : kBackupPath);
+    files_.SetInterceptor(nullptr);
+  }
+
+  // False: the export makes fewer calls.
+  [[nodiscard]] bool was_hit() const { return was_hit_; }
+  [[nodiscard]] const std::expected<void, std::string>& result() const { return result_; }
+
+  void CutPower() {
+    files_.CutPower();
+    files_.Restart();
+  }
+
+  [[nodiscard]] testing::AssertionResult HasAWholeBackup() {
+    const std::string found = Content(kBackupPath);
+    if (found == NewBackup()) return testing::AssertionSuccess();
+    if (result_) return testing::AssertionFailure() << "the export succeeded, but the file is not the new backup";
+    if (found == (target_ == Target::kAbsent ? kNoFile : kOldBackup)) return testing::AssertionSuccess();
+    if (target_ == Target::kMountedFile && Content(kDraftPath) == NewBackup()) return testing::AssertionSuccess();
+    return testing::AssertionFailure() << "neither backup is whole: the file has " << found.size() << " bytes";
+  }
+
+ private:
+  void Prepare() {
+    ASSERT_TRUE(io::CreateDirectories(files_, "/backups"));
+    if (target_ == Target::kAbsent) return;
+    ASSERT_TRUE(io::ReplaceFile(files_, kBackupPath, kOldBackup));
+    if (target_ == Target::kLinkToOlderBackup) files_.CreateLink("/latest", "backups/meta.jsonl");
+    if (target_ == Target::kMountedFile) files_.Mount(kBackupPath);
+    if (target_ != Target::kOlderBackupAndDraft) return;
+    ASSERT_TRUE(io::ReplaceFile(files_, kDraftPath, "of a failed export\n"));
+  }
+
+  std::expected<void, std::string> Write(const std::string& db) {
+    std::ostringstream none;
+    const auto writer = BackupWriter::Open(files_, db, none);
+    if (!writer) return std::unexpected(writer.error());
+    if (auto written = (*writer)->Write(NewLine()); !written) return written;
+    if (auto written = (*writer)->Write("end"); !written) return written;
+    return (*writer)->Finish();
+  }
+
+  std::string Content(const std::string& path) { return io::ReadFile(files_, path, 1U << 20U).value_or(kNoFile); }
+
+  const Target target_;
+  io::SimFileSystem files_;
+  std::size_t calls_ = 0;
+  bool was_hit_ = false;
+  std::expected<void, std::string> result_;
+};
+
+class BackupCrash : public testing::TestWithParam<Target> {
+ protected:
+  // Calls `check` for each call of an export, and once for an export without a fault.
+  static void ForEachCall(io::CallFault fault, std::uint64_t seeds, const auto& check) {
+    bool was_hit = true;
+    for (std::size_t call = 0; was_hit && !HasFailure(); ++call) {
+      for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+        SCOPED_TRACE("call " + std::to_string(call) + ", seed " + std::to_string(seed));
+        FaultyExport run(GetParam(), seed, call, fault);
+        was_hit = run.was_hit();
+        EXPECT_TRUE(was_hit || run.result());
+        check(run);
+      }
+    }
+  }
+};
+
+TEST_P(BackupCrash, APowerCutInAnyCallOrAfterTheLastLeavesAWholeBackup) {
+  ForEachCall({.halts = true}, kPowerCutSeeds, [](FaultyExport& run) {
+    run.CutPower();
+    EXPECT_TRUE(run.HasAWholeBackup());
+  });
+}
+
+TEST_P(BackupCrash, AnyFailingCallIsNamedAndLeavesAWholeBackup) {
+  for (const int code : {EIO, ENOSPC}) {
+    ForEachCall({.error = code}, 3, [code](FaultyExport& run) {
+      const std::string error = run.result() ? "" : run.result().error();
+      EXPECT_EQ(error.contains(std::strerror(code)), run.was_hit()) << error;
+      EXPECT_TRUE(run.HasAWholeBackup());
+      run.CutPower();
+      EXPECT_TRUE(run.HasAWholeBackup());
+    });
+  }
+}
+
+TEST_P(BackupCrash, ShortReadsAndWritesChangeNothing) {
+  ForEachCall({.is_short = true}, 1, [](FaultyExport& run) {
+    EXPECT_TRUE(run.result());
+    EXPECT_TRUE(run.HasAWholeBackup());
+  });
+}
+
+INSTANTIATE_TEST_SUITE_P(Over, BackupCrash,
+                         testing::Values(Target::kAbsent, Target::kOlderBackup, Target::kOlderBackupAndDraft,
+                                         Target::kLinkToOlderBackup, Target::kMountedFile));
+
+TEST(BackupReader, AFailedReadIsNotTheEndOfTheFile) {
+  io::SimFileSystem files(1);
+  ASSERT_TRUE(io::ReplaceFile(files, "/backup", "first line\nsecond line\n"));
+  std::istringstream none;
+  const auto reader = BackupReader::Open(files, "/backup", none);
+  ASSERT_TRUE(reader) << reader.error();
+  files.Halt();
+  const auto line = (*reader)->Next();
+  ASSERT_FALSE(line);
+  EXPECT_TRUE(line.error().contains("can not read /backup: Input/output error")) << line.error();
+}
+
+}  // namespace
+}  // namespace metasrv::ctl

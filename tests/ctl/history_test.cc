@@ -1,0 +1,300 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <rapidcheck.h>
+#include <rapidcheck/gtest.h>
+
+#include <fstream>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "backup/exporter.h"
+#include "ctl/history/undo_plan.h"
+#include "ctl/run.h"
+#include "io/posix/posix_file_system.h"
+#include "io/posix/thread_workers.h"
+#include "sim/model/model.h"
+#include "tests/archive/recording.h"
+#include "tests/sm/random_commands.h"
+#include "tests/sm/scanner.h"
+#include "tests/support/temp_dir.h"
+
+namespace metasrv::ctl {
+namespace {
+
+using ::testing::HasSubstr;
+using Arguments = std::vector<std::string>;
+using Lines = std::vector<nlohmann::json>;
+using Records = std::map<std::string, meta::SeqV>;
+
+class MemoryScratch final : public ScratchStore {
+ public:
+  sm::Store& store() override { return store_; }
+  void WaitUntil(const std::function<bool()>& is_done) override { CHECK(is_done()); }
+  io::Error failure() const override { return {}; }
+
+ private:
+  sm::MemStore store_;
+};
+
+std::size_t Between(std::size_t low, std::size_t high) {
+  return *rc::gen::resize(100, rc::gen::inRange(low, high + 1));
+}
+
+// A cluster's past in the state machine and in the reference model, and the tool that reads it.
+class Past {
+ public:
+  struct Step {
+    sim::Model model;
+    std::vector<sim::ModelChange> changes = {};
+    std::uint64_t time_ms = 0;
+  };
+
+  Past() { source_.archive.temp_dir = directory_.path(); }
+
+  void Add(const pb::Command& command) {
+    recording_.Add(command);
+    Step step{steps_.back().model, {}, command.time_ms()};
+    step.changes = step.model.Apply(command).changes;
+    steps_.push_back(std::move(step));
+  }
+
+  void AddAnyCommands() {
+    std::uint64_t time_ms = testing::kT0 - 50;
+    for (std::size_t count = Between(1, 25); count > 0; --count) {
+      pb::Command command = *testing::AnyCommand();
+      command.set_time_ms(time_ms += Between(0, 2) * 8);
+      Add(command);
+    }
+  }
+
+  void WriteAnySource() { Between(0, 2) == 0 ? WriteBackup(0, Between(1, last())) : WriteAnyArchive(); }
+
+  void WriteAnyArchive() {
+    recording_.WriteFull(archive_, 1);
+    for (std::size_t count = Between(0, 2); count > 0; --count) recording_.WriteFull(archive_, Between(1, last()));
+    for (std::size_t end = 1; end < last();) {
+      const std::size_t first = std::exchange(end, Between(end + 1, last())) + 1;
+      recording_.WriteLog(archive_, first, end);
+    }
+    source_.archive.url = "memory";
+  }
+
+  void WriteBackup(std::size_t first_entry, std::size_t state) {
+    std::vector<Entry> entries;
+    for (std::size_t index = first_entry; index <= last(); ++index)
+      entries.push_back(recording_.entries()[index].entry);
+    const auto purged = first_entry == 0 ? std::nullopt : std::optional(recording_.entries()[first_entry - 1].entry.id);
+    backup::Exporter exporter({NodeId(1), std::nullopt, entries.back().id, purged,
+                               std::make_unique<io::VectorCursor>(entries), recording_.StateAt(state).NewSnapshot()});
+    source_.db = directory_ / "backup";
+    std::ofstream file(source_.db);
+    for (std::string line; exporter.Next(&line);) file << line << "\n";
+  }
+
+  // None after an error, which errors() has.
+  std::optional<Lines> Run(Arguments arguments) {
+    const bool is_file = !source_.db.empty();
+    arguments.insert(arguments.end(), {is_file ? "--db" : "--archive", is_file ? source_.db : source_.archive.url,
+                                       "--temp-dir", directory_.path(), "--output", "json", "--show-secrets"});
+    std::stringstream out;
+    const Terminal terminal{io::PosixFileSystem(), io::ThreadWorkers(), in_, out, err_};
+    if (ctl::Run(std::move(arguments), std::nullopt, {}, backend_, terminal) != 0) return std::nullopt;
+    Lines lines;
+    for (std::string line; std::getline(out, line);) lines.push_back(nlohmann::json::parse(line));
+    return lines;
+  }
+
+  std::expected<UndoPlan, std::string> PlanUndo(std::size_t index, std::uint64_t now_ms = 0) {
+    const Terminal terminal{io::PosixFileSystem(), io::ThreadWorkers(), in_, err_, err_};
+    return UndoPlan::Make(*Timeline::Open(source_, backend_, terminal).value(), LogIndex(index), WallMillis(now_ms));
+  }
+
+  // A point as the operator gives it, and the records that the model shows there.
+  [[nodiscard]] std::pair<std::string, Records> AnyPoint() const {
+    std::size_t index = Between(2, last());
+    if (Between(0, 1) == 0) return {std::to_string(index), RecordsAt(index, steps_[index].time_ms)};
+    const std::uint64_t time_ms = steps_[index].time_ms + Between(0, 20);
+    while (index < last() && steps_[index + 1].time_ms <= time_ms) ++index;
+    const std::string fraction = std::to_string(1000 + time_ms % 1000).substr(1);
+    return {"@" + std::to_string(time_ms / 1000) + "." + fraction, RecordsAt(index, time_ms)};
+  }
+
+  [[nodiscard]] Records RecordsAt(std::size_t index, std::uint64_t now_ms) const {
+    Records records;
+    for (const meta::StreamItem& item : steps_[index].model.List("", now_ms)) records[item.key()] = item.value();
+    return records;
+  }
+
+  [[nodiscard]] std::size_t last() const { return steps_.size() - 1; }
+  [[nodiscard]] const Step& step(std::size_t index) const { return steps_[index]; }
+  [[nodiscard]] std::string errors() const { return err_.str(); }
+
+ private:
+  test::TempDir directory_;
+  archive::Recording recording_;
+  archive::TestArchive archive_;
+  std::vector<Step> steps_{2};  // by log index
+  TimelineSource source_;
+  const ArchiveBackend backend_{.open_store = [this](const std::string&) { return archive_.objects.Connect(); },
+                                .open_scratch = [](const std::string&) { return std::make_unique<MemoryScratch>(); }};
+  std::istringstream in_;
+  std::ostringstream err_;
+};
+
+std::optional<meta::SeqV> Find(const Records& records, const std::string& key) {
+  return records.contains(key) ? std::optional(records.at(key)) : std::nullopt;
+}
+
+std::string Describe(const std::optional<meta::SeqV>& record) {
+  return record ? std::to_string(record->seq()) + ":" + record->data() : "absent";
+}
+
+std::string DescribeJson(const nlohmann::json& record) {
+  if (record.is_null()) return "absent";
+  const auto bytes = record["data"].get<std::vector<unsigned char>>();
+  return record["seq"].dump() + ":" + std::string(bytes.begin(), bytes.end());
+}
+
+std::vector<std::string> DescribeRows(const Lines& rows) {
+  std::vector<std::string> texts;
+  for (const nlohmann::json& row : rows) {
+    texts.push_back((row.contains("index") ? row["index"].dump() + " " : "") + row["key"].get<std::string>() + " " +
+                    DescribeJson(row["old"]) + " " + DescribeJson(row["new"]));
+  }
+  return texts;
+}
+
+RC_GTEST_PROP(AnyPast, GetAtEqualsTheModel, ()) {
+  Past past;
+  past.AddAnyCommands();
+  past.WriteAnySource();
+  const auto [point, records] = past.AnyPoint();
+  const std::string key = *testing::AnyKey();
+  const auto lines = past.Run({"get", "--key", key, "--at", point});
+  RC_LOG() << past.errors();
+  RC_ASSERT(DescribeJson(lines.value().at(0)) == Describe(Find(records, key)));
+}
+
+RC_GTEST_PROP(AnyPast, DiffEqualsTheModel, ()) {
+  Past past;
+  past.AddAnyCommands();
+  past.WriteAnySource();
+  const auto [from, before] = past.AnyPoint();
+  const auto [to, after] = past.AnyPoint();
+  const std::string prefix = *testing::AnyPrefix();
+  Records all = before;
+  all.insert(after.begin(), after.end());
+  std::vector<std::string> expected;
+  for (const auto& [key, record] : all) {
+    if (!key.starts_with(prefix) || sim::SameRecord(Find(before, key), Find(after, key))) continue;
+    expected.push_back(key + " " + Describe(Find(before, key)) + " " + Describe(Find(after, key)));
+  }
+  const auto lines = past.Run({"diff", "--from", from, "--to", to, "--prefix", prefix});
+  RC_LOG() << past.errors();
+  RC_ASSERT(DescribeRows(lines.value()) == expected);
+}
+
+RC_GTEST_PROP(AnyPast, HistoryListsTheChangesOfTheModel, ()) {
+  Past past;
+  past.AddAnyCommands();
+  past.WriteAnySource();
+  const std::size_t since = Between(0, past.last());
+  const std::size_t until = Between(std::max<std::size_t>(since, 1), past.last());
+  const std::string prefix = *testing::AnyPrefix();
+  std::vector<std::string> expected;
+  for (std::size_t index = since; index <= until; ++index) {
+    for (const auto& [key, before, after] : past.step(index).changes) {
+      if (!key.starts_with(prefix)) continue;
+      expected.push_back(std::to_string(index) + " " + key + " " + Describe(before) + " " + Describe(after));
+    }
+  }
+  const auto lines =
+      past.Run({"history", "--prefix", prefix, "--since", std::to_string(since), "--until", std::to_string(until)});
+  RC_LOG() << past.errors();
+  RC_ASSERT(DescribeRows(lines.value()) == expected);
+}
+
+std::map<std::string, std::pair<std::string, std::uint64_t>> ValuesAndExpiries(const sim::Model& model,
+                                                                               std::uint64_t now_ms) {
+  std::map<std::string, std::pair<std::string, std::uint64_t>> values;
+  for (const meta::StreamItem& item : model.List("", now_ms)) {
+    values[item.key()] = {item.value().data(), sim::ModelExpiryMillis(item.value())};
+  }
+  return values;
+}
+
+RC_GTEST_PROP(AnyPast, UndoOfTheLastEntryRestoresEveryValue, ()) {
+  Past past;
+  past.AddAnyCommands();
+  past.WriteAnySource();
+  const std::uint64_t now_ms = past.step(past.last()).time_ms + Between(0, 70);
+  sim::Model live = past.step(past.last()).model;
+  if (const auto plan = past.PlanUndo(past.last(), now_ms)) {
+    pb::Command undo;
+    undo.set_time_ms(now_ms);
+    for (const auto& [key, one] : plan->keys) {
+      const auto record = live.Get(key, now_ms);
+      RC_ASSERT(one.StatusIn(record, WallMillis(now_ms)) == KeyUndo::Status::kPending);
+      const bool has_effect = one.old == nullptr ? record.has_value() : sim::ModelVisible(*one.old, now_ms);
+      RC_ASSERT(has_effect);
+      one.AddTo(*undo.mutable_transaction(), key, record ? record->seq() : 0);
+    }
+    RC_ASSERT(live.Apply(undo).reply.transaction().success());
+  } else {
+    RC_ASSERT(plan.error().contains("has changed no key"));
+  }
+  RC_ASSERT(ValuesAndExpiries(live, now_ms) == ValuesAndExpiries(past.step(past.last() - 1).model, now_ms));
+}
+
+pb::Command DeleteAt(std::uint64_t time_ms, const std::string& key) {
+  pb::Command command;
+  command.set_time_ms(time_ms);
+  command.mutable_transaction()->add_if_then()->mutable_delete_()->set_key(key);
+  return command;
+}
+
+TEST(Undo, SeesThatADeletedKeyWasWrittenAndDeletedAgain) {
+  Past past;
+  for (const std::uint64_t time_ms : {1000, 2000}) {
+    past.Add(archive::PutAt(time_ms, "k", std::to_string(time_ms)));
+    past.Add(DeleteAt(time_ms, "k"));
+  }
+  past.WriteBackup(0, past.last());
+  const UndoPlan plan = past.PlanUndo(3).value();
+  EXPECT_EQ(plan.keys.at("k").StatusIn(std::nullopt, WallMillis(3000)), KeyUndo::Status::kConflict);
+  EXPECT_EQ(plan.keys.at("k").later, LogIndex(4));
+  EXPECT_EQ(plan.later_count, 2U);
+}
+
+TEST(Undo, DoesNotTakeTheSameSeqOfAnotherClusterForItsOwnWrite) {
+  Past past;
+  past.Add(archive::PutAt(1000, "k", "mistake"));
+  past.WriteBackup(0, past.last());
+  const KeyUndo undo = past.PlanUndo(2).value().keys.at("k");
+  meta::SeqV live = *undo.written;
+  EXPECT_EQ(undo.StatusIn(live, WallMillis(2000)), KeyUndo::Status::kPending);
+  live.set_data("precious");
+  EXPECT_EQ(undo.StatusIn(live, WallMillis(2000)), KeyUndo::Status::kConflict);
+}
+
+TEST(PurgedBackup, HasRequestsBeforeItsStateAndChangesAfterIt) {
+  Past past;
+  past.Add(archive::PutAt(1000, "k", "purged"));
+  past.Add(archive::PutAt(2000, "k", "in the state"));
+  past.Add(DeleteAt(3000, "k"));
+  past.WriteBackup(3, 3);
+  const Lines rows = past.Run({"history", "k"}).value();
+  EXPECT_THAT(DescribeRows(rows), ::testing::ElementsAre("3 k absent null:in the state", "4 k 2:in the state absent"));
+  EXPECT_EQ(rows.at(0)["change"], "put?");
+  EXPECT_EQ(DescribeJson(past.Run({"get", "--key", "k", "--at", "@2.5"}).value().at(0)), "2:in the state");
+  EXPECT_FALSE(past.Run({"get", "--key", "k", "--at", "@1.5"}));
+  EXPECT_THAT(past.errors(), HasSubstr("the backup has no state at"));
+  EXPECT_THAT(past.PlanUndo(3).error(), HasSubstr("the backup has no state at entry 2"));
+  EXPECT_EQ(past.PlanUndo(4).value().keys.at("k").old->data(), "in the state");
+}
+
+}  // namespace
+}  // namespace metasrv::ctl

@@ -1,0 +1,289 @@
+"""A cluster under writes loses leaders, its bucket, keys and then all disks, and comes back from its archive.
+
+  archive_test.py [InDirectory | InS3 | RolledBack]
+"""
+
+import contextlib
+import itertools
+import os
+import secrets
+import shutil
+import sys
+import threading
+import time
+import unittest
+from unittest import mock
+
+import archives
+import large_state
+import s3_server
+from harness import ClusterTest, keys_of, metactl, wait_for, write
+
+OUTAGE_SECONDS = 20
+LOSS_SECONDS_MAX = 5
+WRITE_PAUSE_SECONDS = 0.02
+STALL_MS = 100  # a longer wait for a write means that the machine has stalled
+
+
+def now_ms():
+    return time.time_ns() // 1_000_000
+
+
+class TimedWriter(threading.Thread):
+    """Writes new keys through the nodes in turn, every other one under the prefix that will be deleted."""
+
+    def __init__(self, nodes):
+        super().__init__()
+        self.nodes = nodes
+        self.begun = {}  # key -> time
+        self.acknowledged = []  # (key, time)
+        self.stopping = threading.Event()
+
+    def run(self):
+        for count, node in enumerate(itertools.cycle(self.nodes)):
+            if self.stopping.wait(WRITE_PAUSE_SECONDS):
+                return
+            key = f"{large_state.PREFIX if count % 2 else 'kept/'}{count}"
+            self.begun[key] = now_ms()
+            with contextlib.suppress(OSError, AssertionError, IndexError):  # the node is down
+                if large_state.transact(node, large_state.put(key)) is not None:
+                    self.acknowledged.append((key, now_ms()))
+
+    def stop(self):
+        self.stopping.set()
+        self.join()
+
+    def wait_past(self, moment):
+        wait_for("an acknowledged write", lambda: self.acknowledged and self.acknowledged[-1][1] > moment)
+
+    def acknowledged_before(self, moment):
+        return {key for key, at in self.acknowledged if at < moment}
+
+    def served_for(self, milliseconds, since):
+        """The acknowledged keys after which the cluster has served for that long, if they were acknowledged after `since`.
+        A stall of the machine delays the archiver as it delays the writes, so it does not count."""
+        writes = [one for one in self.acknowledged if one[1] > since]
+        while len(writes) > 1 and milliseconds > 0:
+            milliseconds -= min(writes.pop()[1] - writes[-1][1], STALL_MS)
+        return {key for key, _ in writes} if milliseconds <= 0 else set()
+
+    def begun_after(self, moment):
+        return {key for key, at in self.begun.items() if at > moment}
+
+
+class Archived:
+    """Three nodes with an archive. A subclass has `url`, the other `settings` of [backup], and `key_flags`."""
+
+    def start_cluster(self):
+        template = archives.template(url=self.url, **self.settings)
+        first = self.node(1, single=True, template=template).start().wait_started()
+        for node_id in (2, 3):
+            self.node(node_id, join=[f"localhost:{first.raft}"], template=template).start().wait_started()
+        wait_for("three voters", lambda: len(first.cluster_status().get("voters", [])) == 3)
+        wait_for("the first full backup", lambda: archives.status(self.url))
+
+    def start_all(self):
+        for node in self.nodes:
+            node.start()
+        for node in self.nodes:
+            node.wait_ready()
+
+    def destroy_disks(self):
+        for node in self.nodes:
+            node.kill()
+        for node in self.nodes:
+            shutil.rmtree(node.raft_dir)
+
+    def restored_keys(self, name, *target):
+        """The result of a restore of one node, and its records."""
+        result = archives.result_of("restore", "--from", self.url, *self.key_flags, *target, "--initial-cluster", "1=localhost:1",
+                                    "--raft-dir", f"1={self.path(name)}")
+        return result, keys_of(metactl("export", "--raft-dir", self.path(name)).stdout)
+
+
+class Disaster(Archived):
+    """The story. A subclass has `outage()` and `check_objects()`."""
+
+    def kill_leader(self, writer):
+        leader = self.wait_for_leader(self.nodes)
+        leader.kill()
+        self.wait_for_leader([node for node in self.nodes if node is not leader], not_id=leader.id)
+        writer.wait_past(now_ms() + 500)
+        leader.start().wait_started()
+
+    def suffer(self, writer):
+        """Returns the times just before the delete and just after it."""
+        writer.wait_past(now_ms() + 1000)
+        self.kill_leader(writer)
+        with self.outage():
+            away = now_ms()
+            writer.wait_past(away + 5000)
+            self.kill_leader(writer)  # with entries that it could not upload
+            writer.wait_past(away + OUTAGE_SECONDS * 1000)
+        back = now_ms()
+        wait_for("the archive to catch up", lambda: archives.end_of(self.url)["time_ms"] > back)
+        before = now_ms()
+        writer.wait_past(before + 200)
+        wait_for("the delete", lambda: large_state.transact(self.nodes[0], large_state.delete_by_prefix()) is not None)
+        deleted = now_ms()
+        wait_for("writes that a restore must have", lambda: len(writer.served_for(LOSS_SECONDS_MAX * 1000, deleted)) > 10)
+        self.destroy_disks()
+        writer.stop()
+        return before, deleted
+
+    def restore_cluster(self, *target):
+        """As on three machines: the first restore prints the commands for the others."""
+        first, *others = self.nodes
+        done = metactl("restore", "--from", self.url, *self.key_flags, *target, *archives.members(self.nodes),
+                       "--raft-dir", f"1={first.raft_dir}")
+        self.assertEqual(0, done.returncode, done.stderr)
+        for node in others:
+            other = metactl(*archives.printed_command(done.stdout, node))
+            self.assertEqual(0, other.returncode, other.stderr)
+        self.start_all()
+
+    def test_a_restore_has_every_write_until_the_moment_before_a_delete_or_all_but_the_last_seconds(self):
+        self.start_cluster()
+        writer = TimedWriter(self.nodes)
+        writer.start()
+        self.addCleanup(writer.stop)
+        before, deleted = self.suffer(writer)
+        _, at_end = self.restored_keys("end")
+        doomed = {key for key in writer.begun if key.startswith(large_state.PREFIX)}
+        due = writer.served_for(LOSS_SECONDS_MAX * 1000, 0)
+        self.assertTrue(due & writer.begun_after(deleted))
+        self.assertEqual(set(), due - (doomed - writer.begun_after(deleted)) - set(at_end))
+        self.assertEqual(set(), doomed & writer.acknowledged_before(before) & set(at_end))
+
+        old, = archives.histories_of(self.url)
+        self.assertEqual(([], 1), (old["gaps"], len(old["intervals"])))
+        self.check_objects(old)
+
+        moment = ("--to-time", f"@{before // 1000}.{before % 1000:03}")
+        self.restore_cluster(*moment)
+        restored = keys_of(self.nodes[2].export())
+        self.assertTrue(doomed & set(restored))
+        self.assertEqual(set(), writer.acknowledged_before(before) - set(restored))
+        self.assertEqual(set(), writer.begun_after(before) & set(restored))
+
+        new = archives.result_of("upsert", "--grpc-api-address", self.nodes[1].grpc_address, "--key", "new", "--value", "v")["result"]
+        self.assertGreater(new["seq"], max(seq for seq, _ in at_end.values()) + len(writer.begun))
+        wait_for("the new history", lambda: archives.end_of(self.url)["time_ms"] >= new["meta"]["proposed_at_ms"])
+        self.destroy_disks()
+        first, *_, second = archives.histories_of(self.url)
+        self.assertEqual((old["history"], old["objects"], "first"), (first["history"], first["objects"], second["reason"]))
+        result, keys = self.restored_keys("second")
+        self.assertEqual((second["history"], {**restored, "new": (new["seq"], b"v")}), (result["archive"]["history"], keys))
+        self.assertGreater(result["last_seq"], new["seq"] + 10**11)
+        result, keys = self.restored_keys("again", *moment)
+        self.assertEqual((old["history"], restored), (result["archive"]["history"], keys))
+        verified = archives.result_of("backup", "verify", self.url, *self.key_flags, "--temp-dir", self.directory)
+        self.assertLessEqual({old["history"], second["history"]}, {one["history"] for one in verified["restorable"]})
+
+
+class InDirectory(Disaster, ClusterTest):
+    """With encryption."""
+
+    def setUp(self):
+        super().setUp()
+        os.mkdir(self.path("volume"))
+        self.mount("volume")
+        self.url = f"file://{self.path('mount')}/meta"
+        write(self.path("key"), secrets.token_hex(32))
+        os.chmod(self.path("key"), 0o600)
+        self.settings, self.key_flags = {"key_file": self.path("key")}, ("--key-file", self.path("key"))
+
+    def mount(self, target):
+        os.symlink(target, self.path("next"))
+        os.replace(self.path("next"), self.path("mount"))
+
+    @contextlib.contextmanager
+    def outage(self):
+        self.mount("key")  # no directory can be made in a file
+        yield
+        self.mount("volume")
+
+    def check_objects(self, history):
+        self.assertIsNotNone(history["key_id"])
+        full = os.path.join(self.path("volume/meta"), history["intervals"][0]["full_backups"][0]["object"])
+        self.assertEqual(1, metactl("verify", "--db", full).returncode)
+        refused = metactl("export", "--from", self.url)
+        self.assertEqual((1, ""), (refused.returncode, refused.stdout))
+        self.assertRegex(refused.stderr, f"is encrypted with the key {history['key_id']}.*--key-file")
+
+
+class RolledBack(Archived, ClusterTest):
+    key_flags = ()
+
+    def setUp(self):
+        super().setUp()
+        self.url, self.settings = f"file://{self.path('archive')}", {"upload_interval": "100ms"}
+
+    def restart_after(self, change_disk):
+        for node in self.nodes:
+            node.kill()
+        for node in self.nodes:
+            change_disk(node.raft_dir)
+        self.start_all()
+
+    def test_a_cluster_on_old_copies_of_its_disks_begins_a_history_and_both_can_be_restored(self):
+        self.start_cluster()
+        archives.archived_write(self.nodes, self.url, "common")
+        self.restart_after(lambda disk: shutil.copytree(disk, disk + ".copy"))
+        for _ in range(5):
+            archives.acknowledged_write(self.nodes[0], "lost")
+        lost = archives.archived_write(self.nodes, self.url, "lost")
+        self.restart_after(lambda disk: (shutil.rmtree(disk), os.rename(disk + ".copy", disk)))
+        archives.acknowledged_write(self.nodes[0], "new")
+        applied = archives.last_applied(self.nodes)
+
+        def diverged():
+            return [one for one in archives.histories_of(self.url)[1:] if one["intervals"] and one["intervals"][0]["to"]["index"] >= applied]
+
+        wait_for("the new history", diverged)
+        self.destroy_disks()
+        old, new = archives.histories_of(self.url)[0], diverged()[-1]
+        self.assertEqual((lost["history"], "diverged"), (old["history"], archives.histories_of(self.url)[1]["reason"]))
+        self.assertIn("WARN: a restore needs more than the URL", metactl("backup", "status", self.url).stderr)
+        refused = metactl("export", "--from", self.url)
+        self.assertEqual((1, ""), (refused.returncode, refused.stdout))
+        self.assertRegex(refused.stderr, f"(?s)ambiguous.*{old['history']}.*{new['history']}.*--history")
+        self.assertEqual(["common", "lost"], list(self.restored_keys("old", "--to-time", lost["time"])[1]))
+        result, keys = self.restored_keys("new", "--history", new["history"])
+        self.assertEqual(["common", "new"], list(keys))
+        self.assertGreater(result["last_seq"], 10**12)
+        archives.result_of("backup", "verify", self.url, "--temp-dir", self.directory)
+
+
+class InS3(Disaster, ClusterTest):
+    settings, key_flags = {}, ()
+
+    def setUp(self):
+        self.server = self.enterContext(s3_server.S3Server())
+        super().setUp()
+        self.server.make_bucket("backups")
+        self.url = self.server.url("backups", "meta")
+        self.enterContext(mock.patch.dict(os.environ, self.server.environment(), clear=True))
+
+    @contextlib.contextmanager
+    def outage(self):
+        self.server.stop()
+        yield
+        self.server.start()
+
+    def check_objects(self, history):
+        listed = [line.split()[2:] for line in self.server.aws("s3", "ls", "--recursive", "s3://backups/meta/").decode().splitlines()]
+        self.assertEqual((history["objects"], history["bytes"]), (len(listed), sum(int(size) for size, _ in listed)))
+        full = history["intervals"][0]["full_backups"][0]
+        self.server.aws("s3", "cp", f"s3://backups/meta/{full['object']}", self.path("full.jsonl.zst"))
+        verified = metactl("verify", "--db", self.path("full.jsonl.zst"), "--state-hash", full["state_hash"])
+        self.assertEqual(0, verified.returncode, verified.stderr)
+
+
+if __name__ == "__main__":
+    if sys.argv[1:] in ([], ["InS3"]) and not s3_server.is_available():
+        print(f"left out: {s3_server.MISSING}")
+        if sys.argv[1:]:
+            sys.exit(77)
+        sys.argv += ["InDirectory", "RolledBack"]
+    unittest.main()

@@ -1,0 +1,208 @@
+"""history, get --at, diff and undo, over the archive of a cluster that began with a real backup of Databend."""
+
+import json
+import os
+import re
+import subprocess
+import unittest
+
+import archives
+import large_state
+from archive_guide_test import blocks_of
+from harness import BIN, PATIENCE_SECONDS, ClusterTest, Writer, keys_of, metactl, wait_for
+from http2 import Connection, field, log_in
+
+BACKUP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "data", "databend-export-v004.jsonl")
+ROLE = "__fd_roles/test_tenant/analyst"
+VERSIONS = b"\xa0\x06\x18\xa8\x06\x18"  # of the writer, and of the oldest reader
+QUERY_ID = "7c0e5e0a-drop"
+
+
+def put(key, value):
+    return field(2, field(2, field(1, key.encode()) + field(2, value)))
+
+
+def delete(key):
+    return field(2, field(3, field(1, key.encode())))
+
+
+def records_of(node):
+    return {key: data for key, (_, data) in keys_of(node.export(), lasting=True).items()}
+
+
+class HistoryTest(ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.url = f"file://{self.path('archive')}"
+
+    def add_nodes(self, count):
+        return [self.node(node_id, template=archives.template(url=self.url, upload_interval="100ms")) for node_id in range(1, count + 1)]
+
+    def start_all(self):
+        for node in self.nodes:
+            node.start()
+        for node in self.nodes:
+            node.wait_ready()
+        wait_for("the first full backup", lambda: archives.status(self.url))
+
+    def start_from_backup(self, count):
+        nodes = self.add_nodes(count)
+        directories = [argument for node in nodes for argument in ("--raft-dir", f"{node.id}={node.raft_dir}")]
+        archives.result_of("restore", "--db", BACKUP, *directories, *archives.members(nodes))
+        self.start_all()
+        self.transact(put(ROLE, field(1, b"analyst") + field(2, VERSIONS) + VERSIONS))
+
+    def transact(self, request, node=None):
+        port = (node or self.nodes[0]).grpc
+        with Connection(port) as connection:
+            connection.ask("Transaction", request, log_in(port), queryid=QUERY_ID.encode())
+            self.assertIsNotNone(connection.first_message())
+        self.wait_archived()
+
+    def wait_archived(self):
+        index = archives.last_applied(self.nodes)
+        wait_for("the archive", lambda: archives.end_of(self.url)["index"] >= index)
+
+    def past(self, *arguments):
+        return metactl(*arguments, "--archive", self.url, "--temp-dir", self.directory)
+
+    def rows(self, *arguments):
+        done = self.past(*arguments, "--output", "json")
+        self.assertEqual(0, done.returncode, done.stderr)
+        return [json.loads(line) for line in done.stdout.splitlines()]
+
+    def undo(self, index, *flags, node=None):
+        return self.past("undo", str(index), "--grpc-api-address", (node or self.nodes[0]).grpc_address, *flags)
+
+    def expect_refusal(self, done, pattern):
+        self.assertEqual(1, done.returncode, done.stdout)
+        self.assertRegex(done.stderr, re.compile(pattern, re.DOTALL))
+
+
+class Undo(HistoryTest):
+    def test_a_dropped_table_and_role_come_back_and_later_writes_remain(self):
+        self.start_from_backup(3)
+        leader = self.wait_for_leader(self.nodes)
+        follower = next(node for node in self.nodes if node is not leader)
+        before = records_of(leader)
+        table = before["__fd_table/42/books"].decode()
+        dropped = ["__fd_table/42/books", "__fd_table_id_list/42/books", f"__fd_table_by_id/{table}", ROLE]
+        writer = Writer(*self.nodes)
+        writer.start()
+        self.addCleanup(writer.join)
+        self.addCleanup(writer.stopping.set)
+        wait_for("a write of another client", lambda: writer.acknowledged)
+        self.transact(b"".join(map(delete, dropped)) + put("__fd_table_count/test_tenant", b"12"), follower)
+
+        created, deleted = self.rows("history", ROLE)
+        self.assertEqual(("create", "delete", created["new"], None), (created["change"], deleted["change"], deleted["old"], deleted["new"]))
+        self.assertIn('RoleInfo { name: "analyst"', deleted["old"]["text"])
+        self.assertEqual(("root", QUERY_ID), (deleted["origin"]["login"], deleted["origin"]["query_id"]))
+        self.assertRegex(deleted["origin"]["address"], r"^127\.0\.0\.1:\d+$")
+        self.assertNotIn(QUERY_ID, leader.export())
+
+        self.assertIn("Nothing was changed", self.undo(deleted["index"]).stdout)
+        self.assertIsNone(leader.get(ROLE))
+        self.assertIn("Reverted 5 keys", self.undo(deleted["index"], "--apply", node=follower).stdout)
+        writer.stopping.set()
+        writer.join()
+        self.assertEqual([], writer.failures)
+        self.assertEqual({**before, **dict(writer.acknowledged)}, records_of(leader))
+        self.assertIn("Nothing to do", self.undo(deleted["index"], "--apply").stdout)
+
+    def test_a_later_write_to_one_key_makes_it_refuse(self):
+        self.start_from_backup(1)
+        self.transact(delete(ROLE) + delete("__fd_table/42/books"))
+        self.transact(put("__fd_table/42/books", b"200"))
+        deleted, later = self.rows("history", "__fd_table/42/books")
+        before = records_of(self.nodes[0])
+        self.expect_refusal(self.undo(deleted["index"], "--apply"),
+                            rf"__fd_table/42/books: by entry {later['index']}\n.*\(entry {later['index']}\), by root at .*{QUERY_ID}")
+        self.assertEqual(before, records_of(self.nodes[0]))
+
+    def test_another_cluster_is_refused(self):
+        self.start_from_backup(1)
+        self.transact(delete(ROLE))
+        other = self.node(9, single=True)
+        other.start().wait_ready()
+        index = self.rows("history", ROLE)[-1]["index"]
+        self.expect_refusal(self.undo(index, "--apply", node=other), "may be another one")
+        self.assertIsNone(other.get(ROLE))
+        self.assertIn("Reverted 1 key", self.undo(index, "--apply", "--any-cluster", node=other).stdout)
+
+    def test_without_other_records_the_node_identifies_the_cluster(self):
+        self.node(1, single=True, template=archives.template(url=self.url, upload_interval="100ms"))
+        self.start_all()
+        self.transact(put("only", b"v"))
+        self.transact(delete("only"))
+        other = self.node(9, single=True)
+        other.start().wait_ready()
+        index = self.rows("history", "only")[-1]["index"]
+        self.expect_refusal(self.undo(index, "--apply", node=other), "may be another one")
+        self.assertIn("Reverted 1 key", self.undo(index, "--apply").stdout)
+
+    def test_a_large_undo_needs_steps_and_can_be_resumed(self):
+        count = 45_000
+        node, = self.add_nodes(1)
+        large_state.restore([node], count)
+        self.start_all()
+        before = records_of(node)
+        first = min(key for key in before if key.startswith(large_state.PREFIX))
+        self.transact(large_state.delete_by_prefix())
+        deleted, = self.rows("history", first)
+        self.expect_refusal(self.undo(deleted["index"], "--apply"), "too large for one transaction.*--in-steps")
+        self.transact(put(first, before[first]))  # as an interrupted undo leaves it
+        self.expect_refusal(self.undo(deleted["index"], "--apply"), "have their old values again")
+        *_, summary = self.rows("undo", str(deleted["index"]), "--grpc-api-address", node.grpc_address, "--apply", "--in-steps")
+        self.assertEqual((count - 1, 0), (summary["reverted"], summary["pending"]))
+        self.assertGreater(summary["transactions"], 20)
+        self.assertEqual(before, records_of(node))
+
+
+class Reading(HistoryTest):
+    def test_secrets_are_shown_only_when_asked_for(self):
+        self.start_from_backup(1)
+        key = "__fd_connection/test_tenant/s3"
+        self.transact(put(key, field(1, b"s3") + field(3, field(1, b"secret_access_key") + field(2, b"hunter2")) + VERSIONS))
+        index = self.rows("history", key)[0]["index"]
+        undo = ("undo", str(index), "--grpc-api-address", self.nodes[0].grpc_address)
+        for command in (("history", key), ("get", "--key", key, "--at", "now"), ("diff", "--from", str(index - 1)), undo):
+            with self.subTest(command[0]):
+                hidden = self.past(*command).stdout + self.past(*command, "--output", "json").stdout
+                self.assertIn('"secret_access_key": "***"', hidden)
+                self.assertNotRegex(hidden, 'hunter2|"data"')
+                self.assertIn("hunter2", self.past(*command, "--show-secrets").stdout)
+
+    def test_a_backup_file_serves_as_far_as_its_log_reaches(self):
+        done = metactl("history", "--prefix", "__fd_table/42/", "--db", BACKUP, "--temp-dir", self.directory)
+        self.assertRegex(done.stdout, r"^TIME +INDEX +CHANGE +KEY\n2022-\S+ +\d+ +\S+ +__fd_table/42/books\n")
+
+    def test_mistakes_name_their_remedy(self):
+        self.start_from_backup(1)
+        self.expect_refusal(metactl("history", ROLE), "--archive URL")
+        self.expect_refusal(self.past("history", ROLE, "--since", "soon"), "--since: .*soon")
+        self.expect_refusal(self.past("history", ROLE, "--since", "now", "--until", "1h ago"), "--since is after --until")
+        self.expect_refusal(self.past("get", "--key", ROLE, "--at", "1h ago"), "before the oldest full backup.*Choose --at")
+        self.expect_refusal(self.past("diff", "--from", self.url), "give the URL with --archive")
+        self.expect_refusal(self.undo(10**6), "after the last archived entry")
+
+
+class Manual(HistoryTest):
+    def test_undo_a_mistake_works_as_written(self):
+        self.start_from_backup(1)
+        role = self.nodes[0].get(ROLE)
+        self.transact(delete(ROLE))
+        find, _, undo = blocks_of("Undo a mistake")
+        index = self.rows("history", ROLE)[-1]["index"]
+        names = {"file:///mnt/backups/meta": self.url, "meta-1:9191": self.nodes[0].grpc_address, "default": "test_tenant",
+                 "--key-file /etc/databend/backup.key": f"--temp-dir {self.directory}", "48213": str(index), "48212": str(index - 1)}
+        script = re.sub("|".join(map(re.escape, names)), lambda found: names[found[0]], find + undo)
+        done = subprocess.run(["bash", "-ec", script], capture_output=True, text=True, timeout=PATIENCE_SECONDS,
+                              env={**os.environ, "PATH": BIN + os.pathsep + os.environ["PATH"]})
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertRegex(done.stdout, rf"delete +{ROLE}\n    by:  root at ")
+        self.assertEqual(role, self.nodes[0].get(ROLE))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,41 @@
+"""Private namespaces with a bridge, for tests that run pods. As a program, it exits with status 1 if it cannot make them."""
+
+import os
+import subprocess
+import sys
+
+ISOLATED = "METASRV_OWN_PODS"
+MISSING = "they need root, iproute2, and the right to make network, mount and PID namespaces"
+# The test is process 1 of its namespaces: no pod outlives it, and none has a route to the machine's network.
+UNSHARE = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
+GATEWAY = "10.9.0.1"
+# Without a MAC address of its own, a bridge changes it as pods come and go, and their ARP caches become stale.
+BRIDGE = ("ip link set lo up && ip link add name pods address 02:00:00:00:00:01 type bridge && "
+          f"ip address add {GATEWAY}/24 dev pods && ip link set pods up")
+
+
+def connect(number: int) -> str:
+    """The shell command that connects a new network namespace to the bridge, as 10.9.0.NUMBER."""
+    return (f"ip link add name eth0 type veth peer name pod{number} netns 1 && nsenter --target 1 --net ip link set pod{number} master pods up && "
+            f"ip address add 10.9.0.{number}/24 dev eth0 && ip link set eth0 up && ip link set lo up")
+
+
+def is_possible() -> bool:
+    """Tries each privileged step of a pod."""
+    pod = f"{connect(2)} && mount -Br /etc /etc && mount --rbind /dev /dev && chroot --userspec=65532:65532 --groups=65532 / true"
+    return subprocess.run([*UNSHARE, "sh", "-c", f"{BRIDGE} && unshare --net --mount sh -c '{pod}'; exit $?"], capture_output=True).returncode == 0
+
+
+def enter() -> None:
+    """Replaces this program by itself in the namespaces, where the call returns. Exits with status 77 if they cannot be made."""
+    if ISOLATED in os.environ:
+        return
+    if not is_possible():
+        print(f"cannot run pods: {MISSING}")
+        sys.exit(77)
+    command = [*UNSHARE, "sh", "-c", f'{BRIDGE} && exec "$@"', "sh", sys.executable, *sys.argv]
+    os.execvpe(command[0], command, {**os.environ, ISOLATED: "yes"})
+
+
+if __name__ == "__main__":
+    sys.exit(0 if is_possible() else f"test: left out the pods of the Helm chart: {MISSING}")

@@ -1,0 +1,113 @@
+"""A real S3 server (MinIO) on loopback, which checks signatures."""
+
+import http.client
+import os
+import secrets
+import shutil
+import signal
+import subprocess
+import tempfile
+
+from harness import PATIENCE_SECONDS, free_port, wait_for
+
+MISSING = "minio is not on the PATH; `scripts/install-conda build/conda minio-server` installs it"
+
+
+def is_available():
+    """Whether S3Server can start. With METASRV_REQUIRE_S3=1 a missing server is a failure."""
+    if shutil.which("minio"):
+        return True
+    if os.environ.get("METASRV_REQUIRE_S3") == "1":
+        raise AssertionError(f"METASRV_REQUIRE_S3=1, but {MISSING}")
+    return False
+
+
+class S3Server:
+    """`with S3Server() as server` starts it, and afterwards stops it and removes its data. It also answers as BUCKET.localhost."""
+
+    def __init__(self, region="us-east-1"):
+        self.region = region
+        self.access_key = "test" + secrets.token_hex(4)
+        self.secret_key = secrets.token_hex(8) + "/+"
+        self.port = free_port()
+        self.endpoint = f"http://127.0.0.1:{self.port}"
+        self._console_port = free_port()
+        self._directory = tempfile.TemporaryDirectory(prefix="metasrv-s3-")
+        self._process = None
+
+    def __enter__(self):
+        try:
+            self.start()
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        self.close()
+
+    def start(self):
+        """Returns when it serves. After stop() it has the same port and data."""
+        home = self._directory.name
+        environment = {"PATH": os.environ["PATH"], "HOME": home, "MINIO_ROOT_USER": self.access_key,
+                       "MINIO_ROOT_PASSWORD": self.secret_key, "MINIO_SITE_REGION": self.region, "MINIO_DOMAIN": "localhost",
+                       "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", "MINIO_CALLHOME_ENABLE": "off"}
+        with open(os.path.join(home, "log"), "ab") as log:
+            self._process = subprocess.Popen(
+                ["minio", "server", "--quiet", "--address", f"127.0.0.1:{self.port}", "--console-address",
+                 f"127.0.0.1:{self._console_port}", os.path.join(home, "data")],
+                env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        wait_for("the S3 server", self._is_ready)
+
+    def stop(self):
+        """Kills it: connections are refused."""
+        if self._process:
+            self._process.kill()
+            self._process.wait()
+            self._process = None
+
+    def pause(self):
+        """Freezes it: requests get no answer until resume()."""
+        self._process.send_signal(signal.SIGSTOP)
+
+    def resume(self):
+        self._process.send_signal(signal.SIGCONT)
+
+    def close(self):
+        self.stop()
+        self._directory.cleanup()
+
+    def make_bucket(self, bucket):
+        # curl starts much faster than awscli.
+        subprocess.run(["curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--request", "PUT", "--aws-sigv4",
+                        f"aws:amz:{self.region}:s3", "--user", f"{self.access_key}:{self.secret_key}", "--header",
+                        "x-amz-content-sha256: UNSIGNED-PAYLOAD", f"{self.endpoint}/{bucket}"], check=True, timeout=PATIENCE_SECONDS)
+
+    def url(self, bucket, prefix=""):
+        return f"s3://{bucket}/{prefix}?endpoint={self.endpoint}&region={self.region}"
+
+    def environment(self):
+        """The environment for a client: this process's, with the server's credentials instead of the user's AWS settings."""
+        absent = os.path.join(self._directory.name, "absent")
+        return {**{name: value for name, value in os.environ.items() if not name.startswith("AWS_")},
+                "AWS_ACCESS_KEY_ID": self.access_key, "AWS_SECRET_ACCESS_KEY": self.secret_key, "AWS_ENDPOINT_URL": self.endpoint,
+                "AWS_CONFIG_FILE": absent, "AWS_SHARED_CREDENTIALS_FILE": absent, "AWS_EC2_METADATA_DISABLED": "true",
+                "AWS_PAGER": "", "no_proxy": "*"}
+
+    def aws(self, *arguments):
+        """Runs awscli against the server, and returns its output as bytes."""
+        return subprocess.run(["aws", "--endpoint-url", self.endpoint, "--region", self.region, *arguments], env=self.environment(),
+                              stdout=subprocess.PIPE, check=True, timeout=PATIENCE_SECONDS).stdout
+
+    def _is_ready(self):
+        if self._process.poll() is not None:
+            with open(os.path.join(self._directory.name, "log"), errors="replace") as log:
+                raise AssertionError(f"minio has exited with status {self._process.returncode}: {log.read()}")
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=5)
+        try:
+            connection.request("GET", "/minio/health/cluster")
+            return connection.getresponse().status == 200
+        except (OSError, http.client.HTTPException):
+            return False
+        finally:
+            connection.close()

@@ -1,0 +1,82 @@
+// A data directory on the simulated file system: symbolic links, mount points and power cuts.
+#include <gtest/gtest.h>
+
+#include "io/files.h"
+#include "io/real/data_dir.h"
+#include "io/sim/disk/sim_file_system.h"
+
+namespace metasrv::io {
+namespace {
+
+class LinkedDataDir : public testing::Test {
+ protected:
+  LinkedDataDir() { EXPECT_TRUE(CreateDirectories(files_, "/raft") && CreateDirectories(files_, "/volume/data")); }
+  Result<std::unique_ptr<DataDir>> Open() { return DataDir::Open(files_, "/raft", DataDir::Missing::kCreate); }
+  void ExpectImportRefused(const std::string& cause) {
+    const auto directory = Open().value();
+    ASSERT_TRUE(ReplaceFile(files_, directory->paths().log + "/marker", "old"));
+    const auto import = directory->BeginImport();
+    ASSERT_FALSE(import);
+    EXPECT_TRUE(import.error().detail.contains(cause)) << import.error().detail;
+    EXPECT_EQ(ReadFile(files_, directory->paths().log + "/marker", 10), "old");
+  }
+
+  SimFileSystem files_{1};
+};
+
+TEST_F(LinkedDataDir, AnImportKeepsALinkedFolderOnItsVolume) {
+  files_.CreateLink("/raft/df_meta", "../volume/data/");
+  const auto directory = Open().value();
+  const auto import = directory->BeginImport().value();
+  ASSERT_TRUE(ReplaceFile(files_, import->paths().log + "/marker", "new"));
+  ASSERT_TRUE(import->Commit());
+  EXPECT_EQ(files_.Stat("/raft/df_meta", Links::kDoNotFollow)->kind, FileKind::kLink);
+  EXPECT_EQ(ReadFile(files_, "/volume/data/V004/log/marker", 10), "new");
+  EXPECT_EQ(ListIfPresent(files_, "/volume"), std::vector<std::string>{"data"});
+}
+
+TEST_F(LinkedDataDir, AnImportRefusesToDropALinkToAStore) {
+  ASSERT_TRUE(CreateDirectories(files_, "/raft/df_meta/V004"));
+  files_.CreateLink("/raft/df_meta/V004/log", "/volume/data");
+  ExpectImportRefused("'/raft/df_meta/V004/log' is a symbolic link");
+}
+
+TEST_F(LinkedDataDir, ANewVolumeForAStoreIsUsedButNotEmptiedByAnImport) {
+  ASSERT_TRUE(CreateDirectories(files_, "/raft/df_meta/V004/state/lost+found"));
+  files_.Mount("/raft/df_meta/V004/state");
+  ExpectImportRefused("'/raft/df_meta/V004/state' is a mount point");
+}
+
+TEST_F(LinkedDataDir, ALinkToAMissingVolumeIsNotTakenForAnEmptyStore) {
+  ASSERT_TRUE(Open());
+  ASSERT_TRUE(files_.Remove("/raft/df_meta/V004/log"));
+  files_.CreateLink("/raft/df_meta/V004/log", "/unmounted/log");
+  const auto opened = Open();
+  ASSERT_FALSE(opened);
+  EXPECT_TRUE(opened.error().detail.contains("link to /unmounted/log, which does not exist")) << opened.error().detail;
+}
+
+// The first process dies between the second rename of an import and its fsync, the second one at a later rename.
+TEST(DataDirRecovery, SyncsTheRenameThatItFindsBeforeItRetiresTheOldData) {
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    SimFileSystem files(seed);
+    const auto die_after_renames = [&files](int count) {
+      files.Restart();
+      files.SetInterceptor([count](FileCall call, const std::string& path) mutable {
+        const bool halts = count == 0;
+        count -= call == FileCall::kRename && !path.ends_with(".tmp") ? 1 : 0;
+        return CallFault{.halts = halts};
+      });
+    };
+    die_after_renames(2);
+    EXPECT_FALSE(DataDir::Open(files, "/raft", DataDir::Missing::kCreate).value()->Discard());
+    die_after_renames(1);
+    EXPECT_FALSE(DataDir::Open(files, "/raft", DataDir::Missing::kFail));
+    files.CutPower();
+    die_after_renames(100);
+    EXPECT_TRUE(DataDir::Open(files, "/raft", DataDir::Missing::kFail)) << "seed " << seed;
+  }
+}
+
+}  // namespace
+}  // namespace metasrv::io

@@ -1,0 +1,160 @@
+// URLs, variables, credentials and signatures. Nothing here opens a connection.
+#include <map>
+
+#include "io/files.h"
+#include "io/objects/open.h"
+#include "io/objects/url.h"
+#include "io/s3/signature.h"
+#include "io/s3/text.h"
+#include "io/s3/upload.h"
+#include "io/sim/disk/sim_file_system.h"
+#include "tests/io/object_store_contract.h"
+
+namespace metasrv::io::s3 {
+namespace {
+
+using Variables = std::map<std::string, std::string>;
+
+Environment EnvironmentOf(Variables variables) {
+  return [variables](const char* name) mutable { return variables[name]; };
+}
+
+Location LocationOf(std::string_view url) { return std::get<Location>(ParseObjectUrl(url).value()); }
+
+std::string Resolved(std::string_view url, const Variables& variables = {}) {
+  const auto location = WithDefaults(LocationOf(url), EnvironmentOf(variables));
+  if (!location) return location.error();
+  const Address address = AddressOf(*location, location->region);
+  return address.scheme + "://" + address.host + address.path + "/" + location->prefix;
+}
+
+TEST(ObjectUrl, ADirectoryHasManySpellings) {
+  for (const char* url :
+       {"/mnt/a b", "/mnt/a b//", "file:///mnt/a%20b/", "FILE:/mnt/a b", "file://localhost/mnt/a b"}) {
+    EXPECT_EQ(std::get<DirectoryLocation>(ParseObjectUrl(url).value()).path, "/mnt/a b") << url;
+  }
+  EXPECT_EQ(std::get<DirectoryLocation>(ParseObjectUrl("/100%?").value()).path, "/100%?");
+}
+
+TEST(ObjectUrl, OpeningMakesNoCallAndTheStoreIsAtThePath) {
+  SimFileSystem files(1);
+  int calls = 0;
+  files.SetInterceptor([&](FileCall, const std::string&) { return ++calls, CallFault(); });
+  ASSERT_TRUE(OpenObjectStore("s3://b?endpoint=http://127.0.0.1:1&region=r&profile=p", files, ObjectAccess::kWrite));
+  const auto store = OpenObjectStore("file:///archive", files, ObjectAccess::kWrite).value();
+  EXPECT_EQ(calls, 0);
+  ASSERT_TRUE(Succeeds(store->Put("a", "x")));
+  EXPECT_EQ(ReadFile(files, "/archive/a", 10), "x");
+}
+
+TEST(ObjectUrl, TheAddressFollowsBucketRegionAndEndpoint) {
+  EXPECT_EQ(Resolved("s3://b"), "https://b.s3.us-east-1.amazonaws.com/");
+  EXPECT_EQ(Resolved("S3://b//p%20q/r/?region=cn-north-1&"), "https://b.s3.cn-north-1.amazonaws.com.cn/p q/r/");
+  EXPECT_EQ(Resolved("s3://a.b/p"), "https://s3.us-east-1.amazonaws.com/a.b/p/");
+  EXPECT_EQ(Resolved("s3://b?addressing=path"), "https://s3.us-east-1.amazonaws.com/b/");
+  EXPECT_EQ(Resolved("s3://b?endpoint=HTTP%3A%2F%2Fhost:9000/"), "http://host:9000/b/");
+  EXPECT_EQ(Resolved("s3://b?endpoint=https://[::1]"), "https://[::1]/b/");
+  EXPECT_EQ(Resolved("s3://b?endpoint=https://host&addressing=virtual"), "https://b.host/");
+}
+
+TEST(ObjectUrl, TheUrlComesBeforeTheSpecificVariableAndThatBeforeTheGeneralOne) {
+  const Variables both = {{"AWS_ENDPOINT_URL_S3", "http://specific"}, {"AWS_ENDPOINT_URL", "http://general"}};
+  EXPECT_EQ(Resolved("s3://b?endpoint=http://url", both), "http://url/b/");
+  EXPECT_EQ(Resolved("s3://b", both), "http://specific/b/");
+  EXPECT_EQ(Resolved("s3://b", {{"AWS_ENDPOINT_URL", "http://general"}}), "http://general/b/");
+  EXPECT_EQ(Resolved("s3://b", {{"AWS_REGION", "r1"}, {"AWS_DEFAULT_REGION", "r2"}}), "https://b.s3.r1.amazonaws.com/");
+  EXPECT_EQ(Resolved("s3://b", {{"AWS_DEFAULT_REGION", "r2"}}), "https://b.s3.r2.amazonaws.com/");
+  EXPECT_TRUE(Resolved("s3://b", {{"AWS_ENDPOINT_URL", "host"}}).starts_with("AWS_ENDPOINT_URL: the endpoint must"));
+}
+
+TEST(ObjectUrl, AMistakeIsRefusedWithItsRemedyAndWithoutASecret) {
+  const Variables remedies = {{"", "is empty"},
+                              {"backups", "absolute path"},
+                              {"file://mnt/backups", "three slashes"},
+                              {"file:///a?b", "%3F"},
+                              {"file:///a%2", "%25"},
+                              {"file:///a%00", "control character"},
+                              {"gs://b", "unknown scheme 'gs'"},
+                              {"https://host/b", "?endpoint=https://"},
+                              {"s3://", "names no bucket"},
+                              {"s3://host:9000/b", "?endpoint="},
+                              {"s3://b/../p", "component"},
+                              {"s3://b/p&region=r", "begin with ?"},
+                              {"s3://b?region=r?profile=p", "with &"},
+                              {"s3://b?regoin=r", "unknown parameter 'regoin'"},
+                              {"s3://b?region=r&region=s", "twice"},
+                              {"s3://b?region=", "no value"},
+                              {"s3://b?region=a.b/", "eu-central-1"},
+                              {"s3://b?addressing=dns", "path or virtual"},
+                              {"s3://b?endpoint=host:9000", "https://HOST"},
+                              {"s3://b?endpoint=http://host:99999", "https://HOST"},
+                              {"s3://b?endpoint=http://host/b", "without a path"},
+                              {"s3://b?endpoint=http://127.0.0.1&addressing=virtual", "addressing=path"},
+                              {"s3://key:hush@b", "AWS_SECRET_ACCESS_KEY"},
+                              {"s3://key:hush/hush@b", "AWS_SECRET_ACCESS_KEY"},
+                              {"s3://b?secret_access_key=hush", "AWS_SECRET_ACCESS_KEY"},
+                              {"s3://b?endpoint=http://key:hush@host", "AWS_SECRET_ACCESS_KEY"}};
+  for (const auto& [url, remedy] : remedies) {
+    const auto checked = CheckObjectUrl(url);
+    ASSERT_FALSE(checked) << url;
+    EXPECT_TRUE(checked.error().contains(remedy) && !checked.error().contains("hush"))
+        << url << ": " << checked.error();
+  }
+}
+
+TEST(S3Credentials, TheUrlComesBeforeTheVariablesAndTheyBeforeTheSharedFile) {
+  SimFileSystem files(1);
+  ASSERT_TRUE(CreateDirectories(files, "/home/.aws"));
+  ASSERT_TRUE(ReplaceFile(
+      files, "/home/.aws/credentials",
+      "\xef\xbb\xbf[default]\r\naws_access_key_id=d\r\n#aws_access_key_id=x\r\naws_secret_access_key = e\r\n"
+      "[ other ]\nAWS_ACCESS_KEY_ID = o\naws_secret_access_key = p\naws_session_token = q==\n[half]\n"));
+  const auto load = [&](std::string_view url, Variables variables) {
+    variables["HOME"] = "/home";
+    const auto keys = CredentialSource(files, LocationOf(url), EnvironmentOf(variables)).Load();
+    return keys ? keys->access_key + keys->secret_key + keys->session_token : keys.error();
+  };
+  const Variables keys = {{"AWS_ACCESS_KEY_ID", "a"}, {"AWS_SECRET_ACCESS_KEY", "b\n"}, {"AWS_SESSION_TOKEN", "c"}};
+  EXPECT_EQ(load("s3://b", keys), "abc");
+  EXPECT_EQ(load("s3://b?profile=other", keys), "opq==");
+  EXPECT_EQ(load("s3://b?credentials_file=~/.aws/credentials", keys), "de");
+  EXPECT_EQ(load("s3://b", {}), "de");
+  EXPECT_EQ(load("s3://b", {{"AWS_PROFILE", "other"}}), "opq==");
+  EXPECT_TRUE(load("s3://b", {{"AWS_SHARED_CREDENTIALS_FILE", "/absent"}}).starts_with("no credentials (open /absent"));
+  EXPECT_TRUE(load("s3://b", {{"AWS_ACCESS_KEY_ID", "a"}}).starts_with("AWS_SECRET_ACCESS_KEY is missing"));
+  EXPECT_TRUE(
+      load("s3://b", {{"AWS_ACCESS_KEY_ID", "a\nb"}, {"AWS_SECRET_ACCESS_KEY", "c"}}).contains("not printable"));
+  EXPECT_TRUE(load("s3://b?profile=half", {}).starts_with("aws_access_key_id is missing in the profile [half]"));
+  EXPECT_TRUE(load("s3://b?profile=absent", {}).contains("has no profile [absent]"));
+}
+
+// The four examples of "Signature Calculations for the Authorization Header" in the S3 API reference.
+TEST(S3Signature, EqualsTheExamplesOfTheDocumentation) {
+  const auto sign = [](const char* method, const char* path, const Query& query, Headers headers, const char* body) {
+    headers["host"] = "examplebucket.s3.amazonaws.com";
+    const Credentials keys{"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", ""};
+    const std::string value =
+        Sign({method, PercentEncode(path, "/"), CanonicalQuery(query), body, "us-east-1", 1'369'353'600}, headers, keys)
+            .value()["authorization"];
+    return value.substr(value.rfind('=') + 1);
+  };
+  EXPECT_EQ(sign("GET", "/test.txt", {}, {{"range", "bytes=0-9"}}, ""),
+            "f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41");
+  EXPECT_EQ(sign("PUT", "/test$file.text", {},
+                 {{"date", "Fri, 24 May 2013 00:00:00 GMT"}, {"x-amz-storage-class", "REDUCED_REDUNDANCY"}},
+                 "Welcome to Amazon S3."),
+            "98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd");
+  EXPECT_EQ(sign("GET", "/", {{"lifecycle", ""}}, {}, ""),
+            "fea454ca298b7da1c68078a5d1bdbfbbe0d65c699e0f91ac7a200a0136783543");
+  EXPECT_EQ(sign("GET", "/", {{"prefix", "J"}, {"max-keys", "2"}}, {}, ""),
+            "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
+}
+
+TEST(S3Upload, ThePartsHoldTheDocumentedLimit) {
+  std::uint64_t bytes = 0;
+  for (std::size_t part = 0; part < kPartsMax; ++part) bytes += PartBytes(part);
+  EXPECT_EQ(bytes >> 30U, 484U);
+}
+
+}  // namespace
+}  // namespace metasrv::io::s3

@@ -1,0 +1,123 @@
+#include <algorithm>
+#include <cerrno>
+#include <deque>
+#include <utility>
+#include <vector>
+
+#include "common/check.h"
+#include "io/posix/os_clock.h"
+#include "io/real/state/state_store.h"
+#include "io/sim/disk/sim_engine.h"
+#include "io/sim/disk/sim_file_system.h"
+#include "tests/io/state_world.h"
+
+namespace metasrv::test {
+namespace {
+
+// A loop and workers on the test's thread. Each step runs the next task of a drawn one of them.
+class Shuffler final : public io::EventLoop, public io::Workers {
+ public:
+  explicit Shuffler(std::uint64_t seed) : prng_(seed) {}
+
+  void Post(io::Task task) override { posted_.push_back(std::move(task)); }
+  io::TimerId RunAt(Instant /*at*/, io::Task /*task*/) override { CheckFailed(__FILE__, __LINE__, "no timers", ""); }
+  void Cancel(io::TimerId /*timer*/) override {}
+  std::unique_ptr<io::Worker> Start(const char* /*name*/) override { return std::make_unique<Queue>(*this); }
+
+  // Requires: there is a task.
+  void Step() {
+    std::vector<Tasks*> ready = queues_;
+    std::erase_if(ready, [](const Tasks* tasks) { return tasks->empty(); });
+    CHECK(!ready.empty());
+    RunFirst(*ready[prng_.Below(ready.size())]);
+  }
+  void DropPosted() { posted_.clear(); }
+
+ private:
+  using Tasks = std::deque<io::Task>;
+
+  class Queue final : public io::Worker {
+   public:
+    explicit Queue(Shuffler& owner) : owner_(owner) { owner_.queues_.push_back(&jobs_); }
+    ~Queue() override {
+      WaitForJobs(0);
+      std::erase(owner_.queues_, &jobs_);
+    }
+    Queue(const Queue&) = delete;
+    Queue& operator=(const Queue&) = delete;
+
+    void Add(io::Task job) override { jobs_.push_back(std::move(job)); }
+    void WaitForJobs(std::size_t jobs_max) override {
+      while (jobs_.size() > jobs_max) RunFirst(jobs_);
+    }
+
+   private:
+    Shuffler& owner_;
+    Tasks jobs_;
+  };
+
+  static void RunFirst(Tasks& tasks) {
+    io::Task task = std::move(tasks.front());
+    tasks.pop_front();
+    task();
+  }
+
+  Prng prng_;
+  Tasks posted_;
+  std::vector<Tasks*> queues_ = {&posted_};
+};
+
+class ShuffledStateWorld final : public StateWorld {
+ public:
+  explicit ShuffledStateWorld(std::uint64_t seed) : prng_(seed), files_(seed), tasks_(seed) {
+    files_.SetInterceptor([this](io::FileCall call, const std::string&) {
+      return io::CallFault{.error = call == io::FileCall::kSync && std::exchange(fails_sync_, false) ? EIO : 0};
+    });
+  }
+
+  std::expected<void, io::Error> Open() override {
+    auto engine =
+        io::SimEngine::Open({.directory = "/state", .seed = prng_.Next(), .would_block_ppm = 5'000}, images_, files_);
+    if (!engine) return std::unexpected(engine.error());
+    auto opened = io::StateStore::Open({.table_bytes = 2048}, *std::move(engine), {files_, tasks_, clock_, tasks_, 0});
+    if (!opened) return std::unexpected(opened.error());
+    store_ = *std::move(opened);
+    return {};
+  }
+  sm::Store& store() override { return *store_; }
+  void Close() override {
+    store_.reset();
+    tasks_.DropPosted();
+  }
+  // The power lasts for a drawn number of the calls that the remaining jobs make.
+  void Crash() override {
+    auto usual = files_.SetInterceptor(
+        [this](io::FileCall, const std::string&) { return io::CallFault{.halts = prng_.Below(3) == 0}; });
+    Close();
+    files_.SetInterceptor(std::move(usual));
+    files_.CutPower();
+    files_.Restart();
+  }
+  void RunUntil(const std::function<bool()>& done) override {
+    while (!done()) tasks_.Step();
+  }
+  void FailNextSync() override { fails_sync_ = true; }
+  void DuringNextScan(std::function<void()> then) override { then(); }
+
+ private:
+  Prng prng_;
+  io::SimEngineImages images_;
+  io::SimFileSystem files_;
+  io::OsClock clock_;
+  Shuffler tasks_;
+  bool fails_sync_ = false;
+  std::unique_ptr<io::StateStore> store_;
+};
+
+}  // namespace
+
+std::unique_ptr<StateWorld> MakeShuffledStateWorld(std::uint64_t seed) {
+  return std::make_unique<ShuffledStateWorld>(seed);
+}
+
+}  // namespace metasrv::test

@@ -1,0 +1,50 @@
+#include "sim/checkers/port_check.h"
+
+#include <gtest/gtest.h>
+
+#include <optional>
+
+#include "tests/net/call_world.h"
+
+namespace metasrv::sim {
+namespace {
+
+// A connection with one call whose answer of 1000 bytes has not left.
+class PortCheck : public testing::Test {
+ protected:
+  PortCheck() {
+    methods_.Add("/t.T/Get",
+                 {.answer = [](const auto& call, std::string_view) { call->Send(std::string(1000, 'x')); }});
+    connection_.emplace(options_, methods_, intake_);
+    connection_->ToServer();
+    connection_->ToClient();
+    connection_->Call("/t.T/Get", "");
+    connection_->ToServer();
+  }
+
+  net::Methods methods_;
+  const net::ServerOptions options_;
+  net::Intake intake_{1 << 20};
+  const rpc::Connections connections_;
+  std::optional<test::Connection> connection_;
+  Verdict verdict_;
+};
+
+TEST_F(PortCheck, AClosedPortMustCountNothing) {
+  CheckPortReleased("the port", intake_, connections_, verdict_);
+  EXPECT_TRUE(verdict_.failed());
+  connection_.reset();
+  Verdict later;
+  CheckPortReleased("the port", intake_, connections_, later);
+  EXPECT_FALSE(later.failed());
+}
+
+TEST_F(PortCheck, UnreadAnswersMustFitTheOpenCalls) {
+  CheckUnreadAnswers(connection_->server, intake_, 1005, verdict_);
+  EXPECT_FALSE(verdict_.failed());
+  CheckUnreadAnswers(connection_->server, intake_, 1004, verdict_);
+  EXPECT_TRUE(verdict_.failed());
+}
+
+}  // namespace
+}  // namespace metasrv::sim
