@@ -24,6 +24,7 @@ struct Change {
   Instant deadline;            // queued: its turn has to come before
   LogIndex entry_end;          // number of entries up to the last one that this change appended
   bool added_learner = false;  // by this change: taken back when the learner does not keep up
+  std::uint64_t round = 0;     // that the remaining voters must confirm before a removal; 0: not sent yet
   CatchUp catch_up;
 };
 

@@ -138,12 +138,14 @@ std::optional<MembershipResult> RaftCore::StartRemoval(Change& change) {
   const auto reachable = [this](NodeId id) { return IsReachable(id); };
   const Membership remaining = UniformMembership(rest);
   if (!HasQuorum(remaining, reachable)) return MembershipResult::kNoQuorum;
-  // A new leader misses nobody yet. The removal waits until enough voters have answered it, or are missed.
-  const Tracker& tracker = std::get<Leader>(role_).tracker;
-  const auto answers = [&](NodeId id) {
-    return id == options_.id || (IsReachable(id) && tracker.Find(id)->has_answered());
-  };
-  if (HasQuorum(remaining, answers)) ProposeJoint(change, std::move(rest));
+  // A voter that has just died still counts as reachable. So the removal waits until the remaining voters have
+  // confirmed a new round, or count as unreachable.
+  const auto& leader = std::get<Leader>(role_);
+  if (change.round == 0) {
+    SendRound();
+    change.round = leader.round;
+  }
+  if (leader.tracker.QuorumRound(remaining, leader.round) >= change.round) ProposeJoint(change, std::move(rest));
   return std::nullopt;
 }
 

@@ -27,8 +27,6 @@ class Progress {
   [[nodiscard]] LogIndex next() const { return next_; }            // first entry to send
   [[nodiscard]] Instant last_heard() const { return last_heard_; }
   [[nodiscard]] std::uint64_t round() const { return round_; }  // highest confirmation round answered
-  // Until then last_heard() may only be the moment at which the leader began to follow the member.
-  [[nodiscard]] bool has_answered() const { return round_ > 0 || match_end_ > LogIndex(0); }
 
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }  // of the disk that answers; 0: none has yet
 

@@ -326,7 +326,7 @@ TEST(OldDisk, IsNotElectedByLateVotesForTheDiskThatReplacedIt) {
   cluster.Replay();  // the hand-over, and then the votes
   cluster.Deliver(to_three);
   EXPECT_EQ(cluster.raft(kThree).status().role, RoleName::kCandidate);
-  LetTimePass(cluster);
+  LetTimePass(cluster, 100);  // the coarse clock makes split votes likely
   EXPECT_NE(cluster.leader().value_or(kThree), kThree);
   EXPECT_EQ(cluster.applied(kTwo), (std::vector<std::string>{"a"}));
 }

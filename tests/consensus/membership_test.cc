@@ -314,8 +314,9 @@ TEST(Leave, TheSurvivorOfTwoCanLeadAfterTheLeaderRemovedItselfEvenWhenItWasNotTo
 TEST(Leave, ALeaderThatInheritsItsOwnRemovalFinishesItAndStepsDown) {
   RaftCluster cluster = ThreeWithLeaderOne();
   cluster.Step(kOne, Change(1, kTwo, MembershipGoal::kAbsent));
-  cluster.Deliver([](NodeId, NodeId) { return true; });  // the joint entry reaches the others
-  ASSERT_TRUE(cluster.raft(kTwo).status().membership.IsJoint());
+  while (!cluster.raft(kTwo).status().membership.IsJoint()) {
+    ASSERT_FALSE(cluster.Deliver([](NodeId, NodeId) { return true; }).empty());
+  }
   cluster.Crash(kOne);
   cluster.Drop([](NodeId, NodeId) { return true; });
   cluster.Restart(kOne);
@@ -350,6 +351,16 @@ TEST(Leave, ARemovalThatWouldLeaveTooFewReachableVotersIsRefusedAndNamesThem) {
   cluster.Step(kOne, Change(2, kOne, MembershipGoal::kAbsent));
   EXPECT_EQ(cluster.TakeAnswers(), (std::vector<std::string>{"1: change 1 no quorum, not reached: 3",
                                                              "1: change 2 no quorum, not reached: 3"}));
+  EXPECT_EQ(cluster.raft(kOne).status().last, last);
+}
+
+TEST(Leave, ALeaderDoesNotCountOnAVoterThatDiedJustBeforeTheRequest) {
+  RaftCluster cluster = ThreeWithLeaderOne();
+  cluster.Crash(kThree);
+  const auto last = cluster.raft(kOne).status().last;
+  cluster.Step(kOne, Change(1, kTwo, MembershipGoal::kAbsent));
+  Settle(cluster);
+  EXPECT_EQ(cluster.TakeAnswers(), std::vector<std::string>{"1: change 1 no quorum, not reached: 3"});
   EXPECT_EQ(cluster.raft(kOne).status().last, last);
 }
 

@@ -232,8 +232,8 @@ void StateDigest::Add(const ChangeMembership& request) {
 }
 
 void StateDigest::Add(const Change& change) {
-  const auto& [request, stage, deadline, entry_end, added_learner, catch_up] = change;
-  Each(request, stage, deadline, entry_end, added_learner, catch_up);
+  const auto& [request, stage, deadline, entry_end, added_learner, round, catch_up] = change;
+  Each(request, stage, deadline, entry_end, added_learner, round, catch_up);
 }
 
 void StateDigest::Add(const ChangeQueue& changes) {
