@@ -1,6 +1,8 @@
 // An empty node with `single`: the first node of a cluster, or a member that has lost its volume.
 #include <gtest/gtest.h>
 
+#include "node/wire.h"
+#include "sm/layout.h"
 #include "tests/support/node_world.h"
 #include "tests/support/sweep_stride.h"
 
@@ -36,6 +38,21 @@ Machine& BootstrapInAPartition(NodeWorld& world) {
   world.network.cut_off = {world[1].endpoint};
   Machine& machine = StartEmptyWithSingle(world);
   EXPECT_TRUE(Started(world, 1));
+  return machine;
+}
+
+// Node 3 with an imported backup of the voters 1 to 3, whose last entry is `applied`. Its `join` names node 1.
+Machine& StartImportedThird(NodeWorld& world, const LogId& applied) {
+  Machine& machine = world.Add(3);
+  machine.options.join = {world[1].endpoint};
+  pb::StoredMembership membership;
+  *membership.mutable_membership() = ToProto(UniformMembership({NodeId(1), NodeId(2), NodeId(3)}));
+  sm::WriteBatch rows;
+  rows.Put(std::string(sm::kLastAppliedRow), ToProto(applied).SerializeAsString());
+  rows.Put(std::string(sm::kLastMembershipRow), membership.SerializeAsString());
+  EXPECT_TRUE(machine.state.Write(std::move(rows)));
+  machine.log.contents.node_id = NodeId(3);
+  world.Start(3);
   return machine;
 }
 
@@ -129,6 +146,23 @@ TEST(Bootstrap, IgnoresAClusterThatReachesItUnderAnotherMembersName) {
   world.network.aliases[world[1].endpoint] = other.endpoint;
   world.loop.RunFor(Duration::Seconds(30));
   EXPECT_FALSE(other.exit);
+}
+
+TEST(Bootstrap, DoesNotTakeInAnImportedMemberOfAnotherCluster) {
+  NodeWorld world;
+  world.GrowTo(1);
+  const Machine& imported = StartImportedThird(world, {Term(1), NodeId(2), LogIndex(40)});
+  const auto has_joined = [&] { return world.node(1).raft().membership().Contains(NodeId(3)); };
+  ASSERT_TRUE(world.RunUntil([&] { return imported.started || has_joined(); }, Duration::Seconds(300)));
+  ASSERT_FALSE(has_joined());
+  EXPECT_TRUE(imported.exit->text.contains("does not list this node")) << imported.exit->text;
+}
+
+TEST(Bootstrap, TakesInANodeThatWasRestoredFromItsOwnBackup) {
+  NodeWorld world;
+  world.GrowTo(1);
+  StartImportedThird(world, *world.node(1).status().last_applied);
+  EXPECT_TRUE(world.RunUntil([&] { return world.node(1).raft().membership().IsVoter(NodeId(3)); }));
 }
 
 }  // namespace

@@ -112,12 +112,14 @@ class Lifecycle {
   void Advance(Registering& registering, const View& view);
   void Advance(Serving& serving, const View& view);
   [[nodiscard]] bool NeedsJoin(const Raft& raft) const;
+  [[nodiscard]] bool EndangersImport(const Sighting& sighting, const Raft& raft) const;
   [[nodiscard]] std::vector<Endpoint> JoinTargets(const View& view) const;
   void AskToJoin(const View& view);
   [[nodiscard]] bool OwnsFormerAddress() const;
   [[nodiscard]] JoinRequest RequestFor(const Raft& raft) const;
   [[nodiscard]] bool IsHopeless(const Joining& joining, const View& view) const;
-  [[nodiscard]] std::vector<std::string> JoinErrors(const Joining& joining) const;
+  [[nodiscard]] std::vector<std::string> ImportErrors(const Raft& raft) const;
+  [[nodiscard]] std::vector<std::string> JoinErrors(const Joining& joining, const Raft& raft) const;
   [[nodiscard]] bool ChooseFork(const Raft& raft);
   [[nodiscard]] bool IsLeftBehind(const View& view);
   [[nodiscard]] bool IsLonely() const { return now_ >= leader_seen_at_ + setup_.grace; }

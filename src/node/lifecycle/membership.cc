@@ -26,7 +26,19 @@ bool Lifecycle::NeedsJoin(const Raft& raft) const {
   return !IsMember(raft) || raft.disk_refused() || (wants_vote_ && !raft.membership().IsVoter(setup_.node));
 }
 
-// The configured addresses come first. An unbound directory asks others only if they claim it.
+// An imported directory is unbound until an entry with the cluster id is committed, and any cluster would accept it and
+// replace its data. So it needs evidence that a bound peer is of its own cluster. A restored backup has only the
+// operator's `join` and its committed entries for that.
+bool Lifecycle::EndangersImport(const Sighting& sighting, const Raft& raft) const {
+  const Profile& peer = sighting.profile();
+  const bool is_import = cluster(raft) == ClusterId() && raft.log().last();
+  if (!is_import || peer.cluster == ClusterId() || peer.standing == Standing::kUnknown || sighting.claims) return false;
+  const ClusterId uncommitted = raft.membership().identity.cluster;
+  if (uncommitted != ClusterId()) return uncommitted != peer.cluster;
+  return !IsIn(setup_.join, sighting.address) || !sighting.answer.holds_end;
+}
+
+// The configured addresses come first. An empty directory asks others only if they claim it.
 std::vector<Endpoint> Lifecycle::JoinTargets(const View& view) const {
   const Raft& raft = view.raft;
   const auto* joining = std::get_if<Joining>(&state_);
@@ -38,6 +50,7 @@ std::vector<Endpoint> Lifecycle::JoinTargets(const View& view) const {
     const Profile& peer = sighting.profile();
     if (!peer.has_leader && peer.standing != Standing::kUnknown) continue;
     if (joining != nullptr && joining->refusals.contains(sighting.address)) continue;
+    if (EndangersImport(sighting, raft)) continue;
     const bool is_ours = IsOurs(peer, raft);
     if (IsIn(setup_.join, sighting.address) && (is_ours || asks_any)) {
       configured.push_back(sighting.address);
@@ -120,8 +133,19 @@ bool Lifecycle::IsHopeless(const Joining& joining, const View& view) const {
          std::ranges::none_of(Sightings(), is_ours);
 }
 
-std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining) const {
+std::vector<std::string> Lifecycle::ImportErrors(const Raft& raft) const {
   std::vector<std::string> errors;
+  for (const Sighting& sighting : Sightings()) {
+    if (!sighting.profile().has_leader || !EndangersImport(sighting, raft)) continue;
+    errors.push_back("the cluster of " + ToString(sighting.address) +
+                     " does not list this node, and may not be the one that its imported data is from. Start the other "
+                     "members of its own cluster, or empty raft_dir to join that one");
+  }
+  return errors;
+}
+
+std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining, const Raft& raft) const {
+  std::vector<std::string> errors = ImportErrors(raft);
   for (const auto& [address, refusal] : joining.refusals) errors.push_back(refusal);
   for (const Endpoint& address : setup_.join) {
     const Survey::Peer* peer = survey_.Find(address);
@@ -140,7 +164,7 @@ void Lifecycle::Advance(Joining& joining, const View& view) {
   }
   if (std::exchange(progress_, view.progress) != view.progress || !view.upstream.empty()) ExtendDeadline();
   if (raft.log().last() ? IsLeftBehind(view) : ChooseFork(raft)) return;
-  const std::vector<std::string> errors = JoinErrors(joining);
+  const std::vector<std::string> errors = JoinErrors(joining, raft);
   const bool is_hopeless = IsHopeless(joining, view);
   joining.hopeless_since = is_hopeless ? std::optional(joining.hopeless_since.value_or(now_)) : std::nullopt;
   const Duration attempts = joining.refusals.empty() ? kAttemptsPerAddress * std::ssize(setup_.join) : Duration();
@@ -186,7 +210,7 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
   if (IsLeftBehind(view)) return;
   if (now_ >= deadline_) {
     const bool has_error = registering.error && raft.leader();
-    return Fail({ExitReason::kTimeout, {}, has_error ? std::vector{*registering.error} : std::vector<std::string>()});
+    return Fail({ExitReason::kTimeout, {}, has_error ? std::vector{*registering.error} : ImportErrors(raft)});
   }
   if (!HasLeader(raft)) {
     // The rival may have stopped since its last message, so a survey must find it too.
