@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "sm/message_fields.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::archive {
@@ -21,10 +22,20 @@ bool HasUnknownOperation(std::string_view payload) {
   return later.ByteSizeLong() != size;
 }
 
+// Most entries are, and parsing them here as well would take a fifth of a replay's CPU time.
+bool IsPlainTransaction(std::string_view payload) {
+  bool has_transaction = false;
+  const auto is_plain = [&](int field, std::string_view /*bytes*/) {
+    has_transaction |= field == pb::Command::kTransactionFieldNumber || field == pb::Command::kKvTransactionFieldNumber;
+    return field != pb::Command::kUpsertKvFieldNumber && field != pb::LaterCommand::kCommandFieldNumber;
+  };
+  return sm::ReadFields(payload, is_plain) && has_transaction;
+}
+
 // The state machine would stop the process at such a command, or skip its unknown operation.
 bool IsUnknownCommand(const Entry& entry) {
+  if (entry.kind != EntryKind::kNormal || entry.payload->empty() || IsPlainTransaction(*entry.payload)) return false;
   pb::Command command;
-  if (entry.kind != EntryKind::kNormal || entry.payload->empty()) return false;
   if (!sm::ParseCommand(*entry.payload, command)) return false;
   return command.cmd_case() == pb::Command::CMD_NOT_SET || HasUnknownOperation(*entry.payload) ||
          (command.has_upsert_kv() && command.upsert_kv().value().kind_case() == pb::Operation::KIND_NOT_SET);
