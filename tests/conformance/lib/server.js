@@ -1,7 +1,7 @@
 'use strict';
 // Starts the real programs on free ports and ends only what it started.
 
-const {execFile, spawn} = require('node:child_process');
+const {execFile, spawn, spawnSync} = require('node:child_process');
 const crypto = require('node:crypto');
 const fs = require('node:fs');
 const net = require('node:net');
@@ -92,6 +92,16 @@ ${raftSettings}
 
   alive() {
     return this.process.exitCode === null && this.process.signalCode === null;
+  }
+
+  // Tells a node that hangs from a client that hangs: the health check runs in another process.
+  diagnose() {
+    if (!this.alive()) return `node ${this.id} has exited`;
+    const health = spawnSync('curl', ['-sS', '--noproxy', '*', '-m', '5', `http://127.0.0.1:${this.admin}/v1/health`]);
+    const threads = spawnSync('ps', ['-L', '-o', 'comm=,state=,wchan:20=', '-p', this.process.pid]);
+    const busy = `${threads.stdout}`.split('\n').filter((line) => line && !/ S +futex/.test(line));
+    return `node ${this.id}: health ${health.stdout}${health.stderr}; threads ${busy.join(', ')}`.replace(/\s+/g, ' ') +
+      `\n${this.output().slice(-2000)}`;
   }
 
   async start() {

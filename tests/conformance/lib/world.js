@@ -1,9 +1,11 @@
 'use strict';
 // What the cases get: the node under test and clients of it.
 
-const {after, before, describe} = require('node:test');
+const {after, afterEach, before, beforeEach, describe} = require('node:test');
 const {connect} = require('./client');
 const {Cluster, waitFor} = require('./server');
+
+const STUCK_MS = 60_000;
 
 // Runs `cases` against every member of a cluster of `size`: first the leader, then the followers.
 function everyMember(size, cases, options = {}) {
@@ -16,9 +18,18 @@ function everyMember(size, cases, options = {}) {
       const world = {role, leads: index === 0, size};
       before(() => enter(world, cluster, index));
       after(() => leave(world));
+      diagnoseStuckTests(world);
       for (const [title, register] of Object.entries(cases)) describe(title, () => register(world));
     });
   }
+}
+
+function diagnoseStuckTests(world) {
+  let began;
+  beforeEach(() => { began = Date.now(); });
+  afterEach(() => {
+    if (Date.now() - began >= STUCK_MS) console.log(`ERROR: a test was stuck; ${world.node.diagnose()}`);
+  });
 }
 
 async function enter(world, cluster, index) {
