@@ -3,13 +3,15 @@
 #   target property METASRV_UNITY_BATCH_SIZE    the average number of files in a batch; 1 compiles each file alone
 #   source property SKIP_UNITY_BUILD_INCLUSION  compiles this file alone
 option(METASRV_UNITY "Compile the sources of each target in batches" ON)
-set(METASRV_UNITY_BATCH_SIZE 10)
+set(METASRV_UNITY_BATCH_SIZE 10 CACHE STRING "The average number of files in a batch")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC takes an included .cc file for a header, and warns when its classes use its anonymous namespace.
   set(METASRV_UNITY_WARNINGS -Wno-subobject-linkage)
   # These have false positives that depend on inlining (GCC bug 105329), so a new file could break another one of its batch.
   list(APPEND METASRV_UNITY_WARNINGS -Wno-restrict -Wno-error=array-bounds -Wno-error=free-nonheap-object
        -Wno-error=maybe-uninitialized -Wno-error=stringop-overflow -Wno-error=stringop-overread)
+  # GCC collects garbage from 128 MiB on, which costs a batch a tenth of its time.
+  add_compile_options(--param=ggc-min-heapsize=786432)
 endif()
 
 function(metasrv_targets_below directory result)

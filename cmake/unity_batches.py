@@ -3,8 +3,8 @@
 Each input line is `TARGET;BATCH_SIZE;SOURCE;...`. The output is CMake code, one call of metasrv_unity_batch for each batch.
 
 A hash of its path chooses the batch of a file, so a new file usually changes one batch and the compiler cache serves the rest.
-Two files never share a batch if a file-local name of one is also a name of the other or of its headers: the batch would not
-compile, or would choose another overload.
+Two files never share a batch if a file-local name of one is also local to the other, or hides a name that the other uses from
+its headers: the batch would not compile, or would choose another overload.
 """
 
 import functools
@@ -20,7 +20,11 @@ ANONYMOUS_NAMESPACE = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.MU
 TYPE = re.compile(r"^(?:struct|class|union|enum(?: class)?) (\w+)", re.MULTILINE)
 OTHER = re.compile(r"^(?!TEST|RC_GTEST|INSTANTIATE|template |static_assert|struct |class |enum |using ::|using [\w:]+;)"
                    r"[A-Za-z\[](?:[^(={;<\n]|<[^={;\n]*?>)*?[ *&](\w+)(?:\[\w*\])?(?:\(| =|\{|;)", re.MULTILINE)
+ALIAS = re.compile(r"^(?:using|namespace) (\w+) = (.+);", re.MULTILINE)
 MACRO = re.compile(r"^#define (\w+)", re.MULTILINE)
+NAMESPACE = re.compile(r"^namespace ([\w:]+) \{", re.MULTILINE)
+# Comments, strings, members and qualified names match too, but leave the group empty.
+UNQUALIFIED_NAME = re.compile(r'//.*|"(?:[^"\\\n]|\\.)*"|(?:\.|->|::)\w+|(\w+)')
 INCLUDE = re.compile(r'^#include "(.+)"', re.MULTILINE)
 
 
@@ -28,10 +32,13 @@ INCLUDE = re.compile(r'^#include "(.+)"', re.MULTILINE)
 class Source:
     path: str
     local: set[str]  # its macros, and what its anonymous namespaces declare
+    aliases: set[tuple[str, str]]  # local names and their types; two files may declare the same one
     included: set[str]  # what the project's headers declare for it
+    used: set[str]  # without qualification, by it or by a header that sees its local names
 
     def hides(self, other: "Source") -> bool:
-        return not self.local.isdisjoint(other.local) or not self.local.isdisjoint(other.included)
+        shared = {name for name, _ in self.aliases & other.aliases}
+        return not (self.local - shared).isdisjoint(other.local | (other.included & other.used))
 
 
 @functools.cache
@@ -43,6 +50,18 @@ def read(path: str) -> str:
 @functools.cache
 def declared(text: str) -> set[str]:
     return {*TYPE.findall(text), *OTHER.findall(text)}
+
+
+@functools.cache
+def unqualified_names(path: str) -> set[str]:
+    return set(UNQUALIFIED_NAME.findall(read(path)))
+
+
+@functools.cache
+def namespace_of(path: str) -> str:
+    """The first one that the file opens, as a prefix."""
+    found = NAMESPACE.search(read(path))
+    return f"{found[1]}::" if found else ""
 
 
 @functools.cache
@@ -58,8 +77,12 @@ def scan(root: str, path: str) -> Source:
         found = set(direct_includes(root, pending.pop())) - headers
         headers |= found
         pending += found
-    local = declared("".join(ANONYMOUS_NAMESPACE.findall(read(path)))) | set(MACRO.findall(read(path)))
-    return Source(path, local, set().union(*(declared(read(header)) for header in headers)))
+    anonymous = "".join(ANONYMOUS_NAMESPACE.findall(read(path)))
+    own = namespace_of(path)
+    related = [header for header in headers if namespace_of(header).startswith(own) or own.startswith(namespace_of(header))]
+    return Source(path, local=declared(anonymous) | set(MACRO.findall(read(path))), aliases=set(ALIAS.findall(anonymous)),
+                  included=set().union(*(declared(read(header)) for header in headers)),
+                  used=unqualified_names(path).union(*map(unqualified_names, related)))
 
 
 def divide(root: str, paths: list[str], size: int) -> list[list[Source]]:

@@ -29,7 +29,7 @@ INCLUDE = re.compile(r"^#include .+", re.MULTILINE)
 ERROR = re.compile(r"^(\S+):\d+:\d+: error: (.*)", re.MULTILINE)
 # The flags are GCC's; clang does not know all of its warnings.
 CLANG_TIDY = ["clang-tidy-19", "--quiet", f"--config-file={ROOT}/.clang-tidy", "--extra-arg=-Wno-unknown-warning-option",
-              "--extra-arg=-Wno-deprecated-declarations"]
+              "--extra-arg=-Wno-deprecated-declarations", "--extra-arg=-Qunused-arguments"]
 
 Flags = tuple[str, ...]
 Source = unity_batches.Source

@@ -78,7 +78,7 @@ class Fields {
   bool is_folder_end_ = false;
 };
 
-FullBackup ReadFull(std::string_view name) {
+FullBackup FullBackupOf(std::string_view name) {
   Fields fields(name);
   FullBackup full;
   full.history = fields.History();
@@ -138,12 +138,12 @@ std::optional<LogObject> ParseLogName(std::string_view name) {
 }
 
 std::optional<FullBackup> ParseFullName(std::string_view name) {
-  const FullBackup full = ReadFull(name);
+  const FullBackup full = FullBackupOf(name);
   return IsUsable(full.at.index) && NameOf(full) == name ? std::optional(full) : std::nullopt;
 }
 
 std::optional<FullBackup> ParseRequestsName(std::string_view name) {
-  const FullBackup full = ReadFull(name);
+  const FullBackup full = FullBackupOf(name);
   return RequestsNameOf(full) == name ? std::optional(full) : std::nullopt;
 }
 

@@ -72,15 +72,15 @@ class ToJsonVisitor : public msgpack::null_visitor {
 };
 
 // What follows the first byte of a value: bytes that belong to it, or to its length, and values inside of it.
-struct Shape {
+struct MsgpackShape {
   std::uint8_t bytes = 0;
   std::uint8_t length_bytes = 0;      // a number follows ...
   std::uint8_t values_per_count = 0;  // ... that counts bytes (0), elements (1) or pairs (2)
   bool is_known = true;
 };
 
-constexpr std::array<Shape, 32> kShapes = [] {  // of the first bytes c0 to df
-  std::array<Shape, 32> shapes{};
+constexpr std::array<MsgpackShape, 32> kShapes = [] {  // of the first bytes c0 to df
+  std::array<MsgpackShape, 32> shapes{};
   for (const int unknown : {0x01, 0x07, 0x08, 0x09, 0x0a, 0x0b, 0x14, 0x15, 0x16, 0x17, 0x18}) {
     shapes[static_cast<std::size_t>(unknown)].is_known = false;
   }
@@ -112,7 +112,7 @@ ValueLength LengthOfValue(std::string_view bytes) {
     } else if (first < 0xc0) {
       at += first & 0x1fU;
     } else {
-      const Shape& shape = kShapes[first - 0xc0U];
+      const MsgpackShape& shape = kShapes[first - 0xc0U];
       if (!shape.is_known) return std::unexpected(kUnknown);
       if (bytes.size() < at + shape.length_bytes) return std::nullopt;
       const std::uint64_t count = BigEndian(bytes.substr(at, shape.length_bytes));

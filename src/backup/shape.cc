@@ -111,7 +111,7 @@ std::string Capitalized(std::string_view words) {
   return name;
 }
 
-std::string NameOf(const FieldDescriptor* alternative) {
+std::string NameOfAlternative(const FieldDescriptor* alternative) {
   const auto* own =
       std::ranges::find(kNames, alternative->full_name(), &std::pair<std::string_view, std::string_view>::first);
   return own == std::end(kNames) ? Capitalized(alternative->name()) : std::string(own->second);
@@ -243,7 +243,7 @@ void ShapeTree::MakeChoice(const OneofDescriptor* choice, Dialect dialect, std::
   shape.choice = choice;
   for (int i = 0; i < choice->field_count(); ++i) {
     shape.parts.push_back(PartOf(choice->field(i), dialect));
-    shape.parts.back().name = NameOf(choice->field(i));
+    shape.parts.back().name = NameOfAlternative(choice->field(i));
     if (choice->field(i)->name() == otherwise) shape.otherwise = static_cast<std::size_t>(i);
   }
   for (auto [field, name, pattern] : kFormerNames) {

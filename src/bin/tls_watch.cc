@@ -28,7 +28,7 @@ constexpr std::chrono::milliseconds kReloadPatience{250};
 constexpr std::chrono::hours kPauseOfWarnings{24};
 
 // An empty text would mean that no such file is configured.
-std::expected<io::TlsPems, std::string> Read(const server::TlsFiles& files) {
+std::expected<io::TlsPems, std::string> ReadPems(const server::TlsFiles& files) {
   io::TlsPems pems;
   for (const auto& [path, text] :
        {std::pair{&files.cert, &pems.cert}, {&files.key, &pems.key}, {&files.ca, &pems.ca}}) {
@@ -107,7 +107,7 @@ std::expected<TlsWatch::Credentials, std::string> TlsWatch::Shared::Make(const i
 std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const server::TlsFiles& files, Side side,
                                                                       const std::string& protocol, Check check) {
   const auto watch = std::make_shared<Shared>(files, side, protocol, std::move(check));
-  auto pems = Read(files);
+  auto pems = ReadPems(files);
   if (!pems) return std::unexpected("TLS: " + pems.error());
   auto credentials = watch->Make(*pems);
   if (!credentials) return std::unexpected("TLS: " + credentials.error());
@@ -182,12 +182,12 @@ std::expected<void, std::string> TlsWatch::Shared::Reload() {
   const auto refuse = [&names](const std::string& reason) {
     return std::unexpected(names + " were changed and do not work together: " + reason);
   };
-  auto pems = Read(files);
+  auto pems = ReadPems(files);
   if (!pems) return refuse(pems.error());
   if (*pems == used) return {};
   if (auto checked = check(); !checked) return refuse(checked.error());
   // The check has read the files itself.
-  if (Read(files) != pems) return refuse("they are being written");
+  if (ReadPems(files) != pems) return refuse("they are being written");
   auto made = Make(*pems);
   if (!made) return refuse(made.error());
   server::LogInfo("TLS: " + (files.cert.empty() ? files.ca : files.cert) + " was replaced and is used from now on");

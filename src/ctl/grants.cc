@@ -13,7 +13,7 @@
 namespace metasrv::ctl {
 namespace {
 
-using Json = nlohmann::json;
+using SortedJson = nlohmann::json;
 
 // The kinds of objects, by the field of GrantObject that is set. Their names come first, then their ids.
 struct Kind {
@@ -58,15 +58,15 @@ std::optional<Grant> ReadEntry(std::string_view bytes) {
   return grant;
 }
 
-std::optional<Grant> OfJson(const Json& entry) {
-  const Json& object = entry.at("object");
+std::optional<Grant> OfJson(const SortedJson& entry) {
+  const SortedJson& object = entry.at("object");
   const std::string name = object.is_string() ? object.get<std::string>() : object.items().begin().key();
   const auto kind = std::ranges::find(kKinds, name, &Kind::object);
   if (kind == kKinds.end()) return std::nullopt;
   Grant grant{kind->object, {}, {}, entry.value("privileges", std::uint64_t{0})};
   if (object.is_string()) return grant;
-  const Json& content = object.items().begin().value();
-  for (const Json& value : content.is_array() ? content : Json::array({content})) {
+  const SortedJson& content = object.items().begin().value();
+  for (const SortedJson& value : content.is_array() ? content : SortedJson::array({content})) {
     value.is_string() ? grant.names.push_back(value) : grant.ids.push_back(value);
   }
   const bool is_whole = std::cmp_equal(grant.names.size(), kind->names) && std::cmp_equal(grant.ids.size(), kind->ids);
@@ -75,15 +75,16 @@ std::optional<Grant> OfJson(const Json& entry) {
 
 std::optional<Grants> OfJson(std::string_view value) {
   try {
-    const Json json = Json::parse(value);
+    const SortedJson json = SortedJson::parse(value);
     Grants grants;
-    const Json found = json.value("grants", Json::object());
-    for (const Json& entry : found.value("entries", Json::array())) {
+    const SortedJson found = json.value("grants", SortedJson::object());
+    for (const SortedJson& entry : found.value("entries", SortedJson::array())) {
       if (auto grant = OfJson(entry)) grants.entries.push_back(*std::move(grant));
     }
-    for (const Json& role : found.value("roles", Json::array())) grants.roles.insert(role.get<std::string>());
+    for (const SortedJson& role : found.value("roles", SortedJson::array()))
+      grants.roles.insert(role.get<std::string>());
     return grants;
-  } catch (const Json::exception&) {
+  } catch (const SortedJson::exception&) {
     return std::nullopt;
   }
 }

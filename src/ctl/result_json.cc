@@ -12,7 +12,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-std::string Line(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"; }
+std::string AsLine(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"; }
 
 Json RecordOrNull(bool present, const meta::SeqV& record) {
   return present ? Json::parse(backup::ToJson(record)) : Json(nullptr);
@@ -113,45 +113,45 @@ std::string StatusJson(const meta::ClusterStatus& status, const std::vector<std:
   json["non_voters"] = TextList(status.non_voters());
   if (!status.access().empty()) json["access"] = TextList(status.access());
   json["findings"] = TextList(findings);
-  return Line(json);
+  return AsLine(json);
 }
 
 std::string UpsertJson(const meta::TxnPutResponse& reply) {
-  return Line({{"previous", RecordOrNull(reply.has_prev_value(), reply.prev_value())},
-               {"result", RecordOrNull(reply.has_current(), reply.current())}});
+  return AsLine({{"previous", RecordOrNull(reply.has_prev_value(), reply.prev_value())},
+                 {"result", RecordOrNull(reply.has_current(), reply.current())}});
 }
 
 std::string RecordJson(const std::optional<meta::SeqV>& record, const std::optional<std::string>& text) {
   Json json = RecordOrNull(record.has_value(), record.value_or(meta::SeqV()));
   if (text) json["text"] = *text;
-  return Line(json);
+  return AsLine(json);
 }
 
 std::string ListItemJson(const meta::StreamItem& item, const std::optional<std::string>& text) {
   Json json = {{"key", item.key()}, {"record", RecordOrNull(item.has_value(), item.value())}};
   if (text) json["text"] = *text;
-  return Line(json);
+  return AsLine(json);
 }
 
 std::string DeleteJson(const std::optional<meta::SeqV>& previous) {
-  return Line({{"previous", RecordOrNull(previous.has_value(), previous.value_or(meta::SeqV()))}});
+  return AsLine({{"previous", RecordOrNull(previous.has_value(), previous.value_or(meta::SeqV()))}});
 }
 
 std::string WatchJson(const meta::WatchResponse& event, const std::optional<std::string>& text) {
-  if (!event.has_event()) return Line({{"kind", "initialized"}});
+  if (!event.has_event()) return AsLine({{"kind", "initialized"}});
   const auto& change = event.event();
   Json json = {{"kind", event.is_initialization() ? "initial" : "change"},
                {"key", change.key()},
                {"previous", RecordOrNull(change.has_prev(), change.prev())},
                {"current", RecordOrNull(change.has_current(), change.current())}};
   if (text) json["text"] = *text;
-  return Line(json);
+  return AsLine(json);
 }
 
-std::string ListJson(const std::vector<std::string>& texts) { return Line(TextList(texts)); }
+std::string ListJson(const std::vector<std::string>& texts) { return AsLine(TextList(texts)); }
 
 std::string KeysCountJson(const meta::KeysCount& item) {
-  return Line({{"prefix", item.prefix()}, {"count", item.count()}});
+  return AsLine({{"prefix", item.prefix()}, {"count", item.count()}});
 }
 
 std::string VerifyJson(const backup::VerifyReport& report) {
@@ -173,7 +173,7 @@ std::string VerifyJson(const backup::VerifyReport& report) {
   for (const backup::Finding& finding : report.findings) {
     json["findings"].push_back({{"line", finding.line}, {"text", finding.text}});
   }
-  return Line(json);
+  return AsLine(json);
 }
 
 std::string MetricsJson(const std::string& text) {
@@ -184,7 +184,7 @@ std::string MetricsJson(const std::string& text) {
     if (!line.empty() && line.front() != '#') samples.push_back(SampleJson(line));
     begin = end + 1;
   }
-  return Line(samples);
+  return AsLine(samples);
 }
 
 }  // namespace metasrv::ctl

@@ -14,7 +14,7 @@ std::string At(std::uint64_t line, std::string_view key) {
   return "line " + std::to_string(line) + ": " + std::string(key);
 }
 
-std::string_view NameOf(Mark mark) { return mark == Mark::kKeep ? "kept" : "dropped"; }
+std::string_view MarkText(Mark mark) { return mark == Mark::kKeep ? "kept" : "dropped"; }
 
 std::string Because(std::string_view cause) {
   return cause.empty() ? "by its own key" : "because of " + std::string(cause);
@@ -89,8 +89,8 @@ void TenantFilter::Set(Records::iterator record, Mark mark, std::string_view cau
   auto& [key, found] = *record;
   if (found.mark == mark) return;
   if (found.mark != Mark::kNone) {
-    problems_.push_back(At(found.line, key) + " belongs to two tenants: it is " + std::string(NameOf(found.mark)) +
-                        " " + Because(found.cause) + ", and " + std::string(NameOf(mark)) + " " + Because(cause));
+    problems_.push_back(At(found.line, key) + " belongs to two tenants: it is " + std::string(MarkText(found.mark)) +
+                        " " + Because(found.cause) + ", and " + std::string(MarkText(mark)) + " " + Because(cause));
     return;
   }
   found.mark = mark;

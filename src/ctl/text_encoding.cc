@@ -9,12 +9,12 @@
 namespace metasrv::ctl {
 namespace {
 
-constexpr std::size_t kBlockBytes = std::size_t{64} * 1024;
+constexpr std::size_t kDecodeBlockBytes = std::size_t{64} * 1024;
 
 class Utf16Source final : public ByteSource {
  public:
   Utf16Source(TextBeginning::Encoding encoding, std::string_view first, std::unique_ptr<ByteSource> rest)
-      : decoder_(encoding), rest_(std::move(rest)), block_(kBlockBytes) {
+      : decoder_(encoding), rest_(std::move(rest)), block_(kDecodeBlockBytes) {
     decoded_ = decoder_.Add(first, &text_);
   }
 
@@ -46,9 +46,9 @@ class Utf16Source final : public ByteSource {
 };
 
 // Looks at the beginning with the first Read.
-class TextSource final : public ByteSource {
+class DecodingSource final : public ByteSource {
  public:
-  explicit TextSource(std::unique_ptr<ByteSource> bytes) : bytes_(std::move(bytes)) {}
+  explicit DecodingSource(std::unique_ptr<ByteSource> bytes) : bytes_(std::move(bytes)) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
     if (!begun_) {
@@ -82,7 +82,7 @@ class TextSource final : public ByteSource {
 }  // namespace
 
 std::unique_ptr<ByteSource> DecodeSource(std::unique_ptr<ByteSource> bytes) {
-  return std::make_unique<TextSource>(std::move(bytes));
+  return std::make_unique<DecodingSource>(std::move(bytes));
 }
 
 }  // namespace metasrv::ctl

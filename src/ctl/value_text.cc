@@ -22,14 +22,14 @@ namespace {
 using Text = std::expected<std::string, std::string>;
 
 template <class Number>
-std::optional<Number> NumberOf(std::string_view text) {
+std::optional<Number> NumberIn(std::string_view text) {
   Number number{};
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
 // The part before `end`, which goes from `text` with it; all of it when `end` is not there.
-std::string_view Cut(std::string_view& text, char end) {
+std::string_view TakeUntil(std::string_view& text, char end) {
   const std::size_t at = std::min(text.find(end), text.size());
   const std::string_view part = text.substr(0, at);
   text.remove_prefix(std::min(at + 1, text.size()));
@@ -45,21 +45,21 @@ std::string Joined(const std::vector<std::string>& parts, std::string_view open,
 // --- Times
 
 // "+08:00" as minutes.
-std::optional<int> OffsetOf(std::string_view text) {
+std::optional<int> ZoneOffsetOf(std::string_view text) {
   if (text == "Z" || text == "z" || text == " UTC") return 0;
   if (text.size() != 6 || (text[0] != '+' && text[0] != '-') || text[3] != ':') return std::nullopt;
-  const auto hours = NumberOf<int>(text.substr(1, 2));
-  const auto minutes = NumberOf<int>(text.substr(4));
+  const auto hours = NumberIn<int>(text.substr(1, 2));
+  const auto minutes = NumberIn<int>(text.substr(4));
   if (!hours || !minutes) return std::nullopt;
   return (text[0] == '-' ? -1 : 1) * (60 * *hours + *minutes);
 }
 
 // "2024-01-01 00:00:00 UTC", with or without a fraction, or RFC 3339.
-Text TimeText(std::string_view stored) {
+Text StoredTimeText(std::string_view stored) {
   constexpr std::size_t kSecondsEnd = 19;
   const auto bad = std::unexpected("`" + std::string(stored) + "` is no time");
   if (stored.size() <= kSecondsEnd) return bad;
-  const auto part = [stored](std::size_t at, std::size_t size) { return NumberOf<int>(stored.substr(at, size)); };
+  const auto part = [stored](std::size_t at, std::size_t size) { return NumberIn<int>(stored.substr(at, size)); };
   const auto year = part(0, 4), month = part(5, 2), day = part(8, 2), hour = part(11, 2), minute = part(14, 2),
              second = part(17, 2);
   if (!year || !month || !day || !hour || !minute || !second) return bad;
@@ -70,7 +70,7 @@ Text TimeText(std::string_view stored) {
     fraction = rest.substr(1, end - 1);
     rest.remove_prefix(end);
   }
-  const auto offset = OffsetOf(rest);
+  const auto offset = ZoneOffsetOf(rest);
   const std::chrono::year_month_day date(std::chrono::year(*year), std::chrono::month(static_cast<unsigned>(*month)),
                                          std::chrono::day(static_cast<unsigned>(*day)));
   if (!offset || !date.ok()) return bad;
@@ -91,7 +91,7 @@ Text TimeText(std::string_view stored) {
 
 // --- Members
 
-struct Member {
+struct MemberSpec {
   std::string_view name;
   int field = 0;
   char type = 's';
@@ -102,16 +102,16 @@ struct Member {
 };
 
 // "name:20t?", "type:2e(1=A)".
-Member ParseMember(std::string_view text) {
-  Member member;
-  member.name = Cut(text, ':');
+MemberSpec ParseMember(std::string_view text) {
+  MemberSpec member;
+  member.name = TakeUntil(text, ':');
   const std::size_t digits = text.find_first_not_of("0123456789");
-  member.field = NumberOf<int>(text.substr(0, digits)).value_or(0);
+  member.field = NumberIn<int>(text.substr(0, digits)).value_or(0);
   member.type = text[digits];
   text.remove_prefix(digits + 1);
   if (text.starts_with('(')) {
     text.remove_prefix(1);
-    member.of = Cut(text, ')');
+    member.of = TakeUntil(text, ')');
   }
   member.is_optional = text == "?";
   member.is_list = text == "[]";
@@ -129,8 +129,8 @@ Text NamedText(std::string_view name, std::string_view bytes) {
 
 Text EnumText(std::uint64_t value, std::string_view names) {
   while (!names.empty()) {
-    std::string_view name = Cut(names, ',');
-    if (NumberOf<std::uint64_t>(Cut(name, '=')) == value) return std::string(name);
+    std::string_view name = TakeUntil(names, ',');
+    if (NumberIn<std::uint64_t>(TakeUntil(name, '=')) == value) return std::string(name);
   }
   return std::unexpected(std::to_string(value) + " is no value of that enumeration");
 }
@@ -143,7 +143,7 @@ std::map<std::string, std::string> MapOf(const WireFields& message, int field) {
   return map;
 }
 
-std::string MapText(const WireFields& message, const Member& member) {
+std::string MapText(const WireFields& message, const MemberSpec& member) {
   std::vector<std::string> parts;
   for (const auto& [key, value] : MapOf(message, member.field)) {
     parts.push_back(QuotedText(key) + ": " + QuotedText(member.type == 'x' ? "***" : value));
@@ -151,7 +151,7 @@ std::string MapText(const WireFields& message, const Member& member) {
   return Joined(parts, "{", "}");
 }
 
-std::string PairsText(const WireFields& message, const Member& member) {
+std::string PairsText(const WireFields& message, const MemberSpec& member) {
   std::vector<std::string> parts;
   const auto add = [&parts](const std::string& a, const std::string& b) {
     parts.push_back("(" + QuotedText(a) + ", " + QuotedText(b) + ")");
@@ -160,7 +160,7 @@ std::string PairsText(const WireFields& message, const Member& member) {
     if (const auto pair = WireFields::Parse(bytes)) add(pair->Text(1), pair->Text(2));
   }
   if (parts.empty()) {
-    for (const auto& [a, b] : MapOf(message, NumberOf<int>(member.of).value_or(0))) add(a, b);
+    for (const auto& [a, b] : MapOf(message, NumberIn<int>(member.of).value_or(0))) add(a, b);
   }
   return Joined(parts, "[", "]");
 }
@@ -182,11 +182,11 @@ Text TaskMessageText(int field, std::string_view name, const std::string& bytes)
   return content ? Text(std::string(name) + "(" + *content + ")") : content;
 }
 
-Text OneOfText(const WireFields& message, const Member& member) {
+Text OneOfText(const WireFields& message, const MemberSpec& member) {
   std::string_view alternatives = FindNamedType(member.of);
   while (!alternatives.empty()) {
-    std::string_view name = Cut(alternatives, ' ');
-    const int field = NumberOf<int>(Cut(name, '=')).value_or(0);
+    std::string_view name = TakeUntil(alternatives, ' ');
+    const int field = NumberIn<int>(TakeUntil(name, '=')).value_or(0);
     if (!message.Has(field)) continue;
     return member.of == "TaskMessage" ? TaskMessageText(field, name, message.Text(field))
                                       : NamedText(name, message.Text(field));
@@ -200,7 +200,7 @@ std::string PlainText(char type, std::uint64_t number) {
   return type == 'i' ? std::to_string(static_cast<std::int64_t>(number)) : std::to_string(number);
 }
 
-std::string ManyText(const WireFields& message, const Member& member) {
+std::string ManyText(const WireFields& message, const MemberSpec& member) {
   std::vector<std::string> parts;
   if (member.type == 's') {
     for (const std::string& text : message.Texts(member.field)) parts.push_back(QuotedText(text));
@@ -216,12 +216,12 @@ std::string ManyText(const WireFields& message, const Member& member) {
 }
 
 // Requires: not a list, and there if it is optional.
-Text OneText(const WireFields& message, const Member& member) {
+Text OneText(const WireFields& message, const MemberSpec& member) {
   switch (member.type) {
     case 's': return QuotedText(message.Text(member.field));
     case 't': {
       const std::string time = message.Text(member.field);
-      return time.empty() ? std::unexpected(std::string(member.name) + " is missing") : TimeText(time);
+      return time.empty() ? std::unexpected(std::string(member.name) + " is missing") : StoredTimeText(time);
     }
     case 'm':
     case 'x': return MapText(message, member);
@@ -238,7 +238,7 @@ Text OneText(const WireFields& message, const Member& member) {
   }
 }
 
-Text MemberText(const WireFields& message, const Member& member) {
+Text MemberText(const WireFields& message, const MemberSpec& member) {
   if (member.is_list || member.is_set) return ManyText(message, member);
   const bool is_there = message.Has(member.field);
   if (member.type == 'N') {
@@ -258,7 +258,7 @@ Text MemberText(const WireFields& message, const Member& member) {
 Text MessageText(std::string_view name, std::string_view members, const WireFields& message) {
   std::vector<std::string> parts;
   while (!members.empty()) {
-    const Member member = ParseMember(Cut(members, ' '));
+    const MemberSpec member = ParseMember(TakeUntil(members, ' '));
     const auto text = MemberText(message, member);
     if (!text || name.empty()) return text;
     parts.push_back(std::string(member.name) + ": " + *text);

@@ -7,7 +7,7 @@
 namespace metasrv::ctl {
 namespace {
 
-constexpr std::string_view kPrefix = "__fd_";
+constexpr std::string_view kKeyPrefix = "__fd_";
 constexpr std::string_view kTask =
     "task_id:1u task_name:2s query_text:4s comment:5s? owner:6s status:12e(0=Suspended,1=Started) created_at:14t "
     "updated_at:15t after:17s[]";
@@ -101,8 +101,8 @@ constexpr auto kNamedTypes = std::to_array<std::pair<std::string_view, std::stri
 
 const StoredType* FindStoredType(std::string_view key) {
   const std::size_t slash = key.find('/');
-  if (!key.starts_with(kPrefix) || slash == key.npos) return nullptr;
-  const std::string_view segment = key.substr(kPrefix.size(), slash - kPrefix.size());
+  if (!key.starts_with(kKeyPrefix) || slash == key.npos) return nullptr;
+  const std::string_view segment = key.substr(kKeyPrefix.size(), slash - kKeyPrefix.size());
   const auto found = std::ranges::find(kStoredTypes, segment, &StoredType::segment);
   return found == kStoredTypes.end() ? nullptr : &*found;
 }

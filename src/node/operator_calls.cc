@@ -8,7 +8,7 @@ namespace metasrv::node {
 namespace {
 
 // People wait for it, and a member that hangs is as good as one that is gone.
-constexpr Duration kPatience = Duration::Seconds(1);
+constexpr Duration kCallTimeout = Duration::Seconds(1);
 
 std::expected<void, std::string> ResultOf(const pb::ForwardReply& reply) {
   if (reply.error() == pb::FORWARD_OK) return {};
@@ -39,7 +39,7 @@ void OperatorCalls::Ask(NodeId member, const pb::ForwardRequest& request, std::f
   const auto there = addresses_.Find(member);
   if (!there) return done(std::unexpected("its address is not known"));
   context_.env.transport.Call(
-      *there, request.SerializeAsString(), kPatience,
+      *there, request.SerializeAsString(), kCallTimeout,
       context_.lifetime.Guard([done = std::move(done)](io::CallEnd end, const std::string& bytes) {
         pb::ForwardReply reply;
         if (end != io::CallEnd::kAnswered) return done(std::unexpected(bytes.empty() ? "no answer" : bytes));

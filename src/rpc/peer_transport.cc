@@ -10,7 +10,7 @@
 namespace metasrv::rpc {
 namespace {
 
-void SendFrame(net::ServerCall& call, std::string bytes) {
+void AnswerWithFrame(net::ServerCall& call, std::string bytes) {
   pb::PeerFrame frame;
   frame.set_data(std::move(bytes));
   call.Send(frame.ByteSizeLong(),
@@ -46,7 +46,7 @@ class PeerTransport::Receiver final : public net::CallHandler {
     call_->DrainConnection();  // earlier releases do not know the status, but dial again after GOAWAY
   }
   void OnRequestEnd() override {
-    SendFrame(*call_, {});
+    AnswerWithFrame(*call_, {});
     call_->End();
   }
   PeerTransport& transport_;
@@ -94,7 +94,7 @@ void PeerTransport::Answer(const CallRef& call, std::string_view bytes) {
   if (!Admit(*call)) return;
   if (!frame.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return call->End(kNoFrame);
   on_call_(std::move(*frame.mutable_data()), [call](std::string reply) {
-    SendFrame(*call, std::move(reply));
+    AnswerWithFrame(*call, std::move(reply));
     call->End();
   });
 }

@@ -10,9 +10,9 @@
 namespace metasrv::server {
 namespace {
 
-using Text = std::expected<std::string, std::string>;
+using TextOrError = std::expected<std::string, std::string>;
 
-constexpr std::size_t kNameMax = 253;  // of a domain name
+constexpr std::size_t kDomainNameMax = 253;  // of a domain name
 
 bool IsIpv4(const std::string& host) {
   in_addr parsed{};
@@ -45,7 +45,7 @@ std::optional<Endpoint> SplitHostPort(std::string_view address) {
   return result;
 }
 
-Text NormalHost(const std::string& text) {
+TextOrError NormalHost(const std::string& text) {
   if (text.empty()) return std::unexpected("a host is missing; write its name or IP address, or remove the setting");
   if (!std::ranges::all_of(text, IsVisible)) {
     return std::unexpected(
@@ -60,11 +60,11 @@ Text NormalHost(const std::string& text) {
   if (text.find_first_of("[]/?#@%\\,\"") != std::string::npos) {
     return std::unexpected("this is no host; write its name or IP address, and nothing else");
   }
-  if (text.size() > kNameMax) return std::unexpected("a host name has at most 253 characters");
+  if (text.size() > kDomainNameMax) return std::unexpected("a host name has at most 253 characters");
   return text;
 }
 
-Text NormalTarget(const std::string& text) {
+TextOrError NormalTarget(const std::string& text) {
   const auto parts = SplitHostPort(text);
   if (!parts || parts->port == 0) {
     return std::unexpected("write <host>:<port>, an IPv6 address in brackets: meta-1:28004 or [fd00::1]:28004");
@@ -74,7 +74,7 @@ Text NormalTarget(const std::string& text) {
   return ToString({*host, parts->port});
 }
 
-Text NormalListenAddress(const std::string& text) {
+TextOrError NormalListenAddress(const std::string& text) {
   const auto parts = SplitHostPort(text);
   const auto ipv6 = parts ? NormalIpv6(std::string(WithoutBrackets(parts->host))) : std::nullopt;
   if (ipv6) return ToString({*ipv6, parts->port});

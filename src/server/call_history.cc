@@ -7,7 +7,7 @@ namespace {
 
 constexpr double kSlowShare = 0.99;
 
-CallHistory::Kind KindOf(const CallTotals& before, const CallTotals& now, Duration passed) {
+CallHistory::Kind KindOfStep(const CallTotals& before, const CallTotals& now, Duration passed) {
   CallHistory::Kind kind;
   const std::uint64_t count = now.count - before.count;
   if (count == 0 || passed <= Duration()) return kind;
@@ -25,7 +25,7 @@ CallHistory::Kind KindOf(const CallTotals& before, const CallTotals& now, Durati
 }  // namespace
 
 void CallHistory::Add(CallTotals reads, CallTotals writes, Duration passed) {
-  if (began_) steps_.push_back({KindOf(reads_, reads, passed), KindOf(writes_, writes, passed)});
+  if (began_) steps_.push_back({KindOfStep(reads_, reads, passed), KindOfStep(writes_, writes, passed)});
   if (steps_.size() > kStepsMax) steps_.pop_front();
   began_ = true;
   reads_ = std::move(reads);

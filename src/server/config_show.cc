@@ -153,8 +153,8 @@ void AppendAddressBanner(const Config& c, std::ostringstream& out) {
   const std::uint64_t message_bytes = raft.raft_grpc_max_message_size.value_or(32ULL * 1024 * 1024);
   out << "HTTP API listen at: " << c.admin_api_address << "\n"
       << "gRPC API listen at: " << c.grpc_api_address << " advertise: " << GrpcAdvertiseAddress(c).value_or("-") << "\n"
-      << "Raft API listen at: " << ToString({raft.raft_listen_host, raft.raft_api_port})
-      << " advertise: " << ToString({raft.raft_advertise_host, raft.raft_api_port}) << "\n"
+      << "Raft API listen at: " << ToString(Endpoint{raft.raft_listen_host, raft.raft_api_port})
+      << " advertise: " << ToString(Endpoint{raft.raft_advertise_host, raft.raft_api_port}) << "\n"
       << "Raft API max message: " << message_bytes / (1024 * 1024) << "MB\n";
 }
 

@@ -72,7 +72,7 @@ std::string RemedyOfOwner(const std::string& dir, const fs::path& nearest) {
 
 bool Says(const std::string& text, int error) { return text.find(std::strerror(error)) != std::string::npos; }
 
-std::string RemedyOf(const std::string& dir, const std::string& reason) {
+std::string DirectoryRemedy(const std::string& dir, const std::string& reason) {
   if (dir.empty()) return "it is empty: name a directory, or remove the setting";
   std::error_code error;
   if (fs::is_symlink(dir, error) && !fs::exists(dir, error)) {
@@ -96,7 +96,7 @@ std::string RemedyOf(const std::string& dir, const std::string& reason) {
 }  // namespace
 
 std::string ExplainDirectory(const std::string& setting, const std::string& dir, const std::string& error) {
-  const std::string remedy = RemedyOf(dir, error);
+  const std::string remedy = DirectoryRemedy(dir, error);
   return setting + ": " + error + (remedy.empty() ? "" : "; " + remedy);
 }
 

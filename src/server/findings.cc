@@ -17,7 +17,7 @@ constexpr const char* kHowToReturn =
     "Stop it and back up what only it has. Then remove its df_meta, name a member in its `join`, instead of `single`, "
     "and start it again.";
 
-std::string NameOf(const MemberView& member) { return "Node " + std::to_string(member.id); }
+std::string MemberName(const MemberView& member) { return "Node " + std::to_string(member.id); }
 
 bool IsWellKnown(const MemberView& member) { return member.silence.empty() && member.is_known; }
 
@@ -59,17 +59,18 @@ class Judge {
     if (informed != nullptr) JudgeQuorum(*informed);
     for (const MemberView& member : members_) {
       if (!member.silence.empty()) {
-        Add(false, NameOf(member) + " at " + member.address + " does not answer: " + member.silence + ".",
+        Add(false, MemberName(member) + " at " + member.address + " does not answer: " + member.silence + ".",
             "Start it, or look at the network and its log. If it is gone for good, let it leave: databend-meta "
             "--leave-id " +
                 std::to_string(member.id) + " --leave-via <raft address of another node>.");
       } else if (!member.is_known) {
-        Add(false, NameOf(member) + " runs an earlier version, which does not tell how it is.", "Finish the upgrade.");
+        Add(false, MemberName(member) + " runs an earlier version, which does not tell how it is.",
+            "Finish the upgrade.");
       } else if (!member.waiting.empty()) {
-        Add(true, NameOf(member) + " does not count as a member yet.", member.waiting);
+        Add(true, MemberName(member) + " does not count as a member yet.", member.waiting);
       } else if (IsStray(member, cluster_)) {
         Add(true,
-            NameOf(member) + " at " + member.address +
+            MemberName(member) + " at " + member.address +
                 " runs as another cluster: it does not have this one's data, and has no vote here.",
             kHowToReturn);
       } else {
@@ -115,7 +116,7 @@ class Judge {
   }
 
   void JudgeMember(const MemberView& member, std::uint64_t entries) {
-    const std::string name = NameOf(member);
+    const std::string name = MemberName(member);
     if (!member.rival.empty() && !HasStrays()) {
       Add(true, name + " runs as another cluster than " + member.rival + ", which has it as a member.", kHowToReturn);
     }
@@ -201,7 +202,7 @@ class Judge {
     const std::uint64_t apart = ahead->clock_ms - behind->clock_ms;
     if (apart < kClocksApartMs) return;
     Add(false,
-        NameOf(*ahead) + "'s clock is " + std::to_string(apart / 1000) + " s ahead of that of node " +
+        MemberName(*ahead) + "'s clock is " + std::to_string(apart / 1000) + " s ahead of that of node " +
             std::to_string(behind->id) + ": keys with a time to live end early there.",
         "Synchronise the clocks of all machines.");
   }

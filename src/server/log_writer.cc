@@ -17,9 +17,9 @@ namespace {
 std::atomic<std::size_t> waiting{0};
 
 // After it has written: to wake the thread for each of many lines would cost those who log.
-constexpr std::chrono::milliseconds kPause{1};
+constexpr std::chrono::milliseconds kWriterPause{1};
 
-struct Line {
+struct QueuedLine {
   std::string text;
   std::time_t time;
 };
@@ -28,7 +28,7 @@ struct Line {
 
 struct LogWriter::Work {
   std::optional<std::time_t> reopen;
-  std::vector<Line> lines;
+  std::vector<QueuedLine> lines;
   std::size_t bytes = 0;
   std::uint64_t lost = 0;  // after these lines
 
@@ -60,7 +60,7 @@ void LogWriter::Shared::Run() {
     lock.unlock();
     lost = WriteOut(std::move(todo), lost);
     lock.lock();
-    changed.wait_for(lock, kPause, [this] { return closing; });
+    changed.wait_for(lock, kWriterPause, [this] { return closing; });
   }
   lock.unlock();
   target.reset();
@@ -71,7 +71,7 @@ void LogWriter::Shared::Run() {
 
 std::uint64_t LogWriter::Shared::WriteOut(Work todo, std::uint64_t lost) const {
   if (todo.reopen) target->Reopen(*todo.reopen);
-  for (const Line& line : todo.lines) {
+  for (const QueuedLine& line : todo.lines) {
     if (!target->Write(line.text, line.time)) ++lost;
     --waiting;
   }
@@ -96,7 +96,7 @@ void LogWriter::Add(std::string line, std::time_t now) {
     ++work.lost;
     return;
   }
-  work.bytes += sizeof(Line) + line.size();
+  work.bytes += sizeof(QueuedLine) + line.size();
   work.lines.push_back({std::move(line), now});
   ++waiting;
   if (work.lines.size() == 1) shared_->changed.notify_all();

@@ -11,7 +11,7 @@ using Json = nlohmann::ordered_json;
 
 // Of a report of any version: what is missing or of another type counts as not told.
 template <class T>
-T Get(const Json& report, const char* name) {
+T FieldOf(const Json& report, const char* name) {
   const auto found = report.find(name);
   if (found == report.end()) return {};
   if constexpr (std::is_same_v<T, std::string>) return found->is_string() ? found->get<T>() : T();
@@ -34,7 +34,7 @@ std::vector<access::Warning> WarningsOf(const Json& report, const char* name) {
   const auto found = report.find(name);
   if (found == report.end()) return warnings;
   for (const Json& warning : *found) {
-    warnings.push_back({Get<std::string>(warning, "text"), Get<std::string>(warning, "remedy")});
+    warnings.push_back({FieldOf<std::string>(warning, "text"), FieldOf<std::string>(warning, "remedy")});
   }
   return warnings;
 }
@@ -46,25 +46,25 @@ MemberView ViewOf(const node::MemberReport& member, const Json& report) {
   if (!member.report) view.silence = member.report.error();
   view.is_known = report.is_object();
   if (!view.is_known) return view;
-  view.version = Get<std::string>(report, "version");
-  view.state = Get<std::string>(report, "state");
-  view.term = Get<std::uint64_t>(report, "term");
+  view.version = FieldOf<std::string>(report, "version");
+  view.state = FieldOf<std::string>(report, "state");
+  view.term = FieldOf<std::uint64_t>(report, "term");
   view.voters = VotersOf(report);
-  view.cluster = Get<std::string>(report, "cluster");
-  view.rival = Get<std::string>(report, "rival");
-  view.waiting = Get<std::string>(report, "waiting");
-  view.entries = Get<std::uint64_t>(report, "entries");
-  view.applied = Get<std::uint64_t>(report, "applied");
-  view.disk = Get<std::string>(report, "disk");
-  view.shortage = Get<std::string>(report, "shortage");
-  view.quarantined = Get<bool>(report, "quarantined");
-  view.disputes = Get<std::uint64_t>(report, "disputes");
-  view.installing = Get<bool>(report, "installing");
-  view.clock_ms = Get<std::uint64_t>(report, "clock_ms");
+  view.cluster = FieldOf<std::string>(report, "cluster");
+  view.rival = FieldOf<std::string>(report, "rival");
+  view.waiting = FieldOf<std::string>(report, "waiting");
+  view.entries = FieldOf<std::uint64_t>(report, "entries");
+  view.applied = FieldOf<std::uint64_t>(report, "applied");
+  view.disk = FieldOf<std::string>(report, "disk");
+  view.shortage = FieldOf<std::string>(report, "shortage");
+  view.quarantined = FieldOf<bool>(report, "quarantined");
+  view.disputes = FieldOf<std::uint64_t>(report, "disputes");
+  view.installing = FieldOf<bool>(report, "installing");
+  view.clock_ms = FieldOf<std::uint64_t>(report, "clock_ms");
   view.access_warnings = WarningsOf(report, "access_warnings");
   const Json archive = report.value("archive", Json());
-  view.archive_url = Get<std::string>(archive, "url");
-  view.archive_key_id = Get<std::string>(archive, "key_id");
+  view.archive_url = FieldOf<std::string>(archive, "url");
+  view.archive_key_id = FieldOf<std::string>(archive, "key_id");
   view.archive_warnings = WarningsOf(archive, "warnings");
   return view;
 }

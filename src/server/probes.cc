@@ -19,7 +19,7 @@ constexpr int kUnavailable = 503;
 constexpr std::chrono::milliseconds kReadTimeout{750};
 constexpr Duration kReadValidity = Duration::Seconds(5);
 
-const char* Describe(Phase phase) {
+const char* PhaseText(Phase phase) {
   switch (phase) {
     case Phase::kOpening: return "opening the data directory";
     case Phase::kConvertingUpstreamData: return "converting the data of databend-meta";
@@ -37,7 +37,7 @@ const char* Describe(Phase phase) {
 Json CheckPhase(Phase phase) {
   Json failed = Json::object();
   if (phase == Phase::kServing) return failed;
-  failed[phase == Phase::kStopping ? "running" : "started"] = std::string("the process is ") + Describe(phase);
+  failed[phase == Phase::kStopping ? "running" : "started"] = std::string("the process is ") + PhaseText(phase);
   return failed;
 }
 
@@ -137,7 +137,7 @@ HttpReply AnswerWithoutNode(Phase phase, const net::HttpRequest& request) {
   if (request.method != "GET" && request.method != "HEAD") return {405, "method not allowed"};
   if (request.path == "/v1/health") return JsonReply(HealthJson({}));
   if (request.path == "/v1/ready") return ToReply(CheckPhase(phase));
-  return {kUnavailable, std::string("the node does not run at the moment: the process is ") + Describe(phase)};
+  return {kUnavailable, std::string("the node does not run at the moment: the process is ") + PhaseText(phase)};
 }
 
 }  // namespace metasrv::server

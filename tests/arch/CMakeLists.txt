@@ -16,6 +16,7 @@ function(arch_test name)
 endfunction()
 
 # Headers without a .cc of their own are compiled alone; for the others the include test sees that x.cc reads x.h first.
+# A unity batch defeats the second, so only the presets without batches pay for the first.
 function(arch_lone_headers layer)
   get_property(directories GLOBAL PROPERTY METASRV_LAYER_DIRS_${layer})
   set(lone)
@@ -39,7 +40,9 @@ function(arch_lone_headers layer)
 endfunction()
 
 foreach(layer ${layers})
-  arch_lone_headers(${layer})
+  if(NOT METASRV_UNITY)
+    arch_lone_headers(${layer})
+  endif()
   get_target_property(type metasrv_${layer} TYPE)
   if(NOT type STREQUAL "STATIC_LIBRARY")
     continue()

@@ -36,6 +36,17 @@ class UnityBatchesTest(unittest.TestCase):
         files = {"a.cc": local("void Name(int) {}"), "b.cc": '#include "b.h"\n', "b.h": '#include "c.h"\n', "c.h": "void Name(long);\n"}
         self.assertEqual([{"a.cc"}, {"b.cc"}], batches(files))
 
+    def test_a_name_of_another_namespace_is_hidden_only_where_it_is_used_without_qualification(self):
+        for call, expected in (("lower::Name(1)", [{"a.cc", "b.cc"}]), ("Name(lower::Argument())", [{"a.cc"}, {"b.cc"}])):
+            files = {"a.cc": "namespace upper {\n" + local("void Name(int) {}"), "b.h": "namespace lower {\nvoid Name(long);\n",
+                     "b.cc": f'#include "b.h"\nnamespace upper {{\nvoid Call() {{ {call}; }}\n'}
+            with self.subTest(call):
+                self.assertEqual(expected, batches(files))
+
+    def test_files_share_a_batch_if_their_aliases_of_one_name_mean_the_same(self):
+        for other, expected in (("int", [{"a.cc", "b.cc"}]), ("long", [{"a.cc"}, {"b.cc"}])):
+            self.assertEqual(expected, batches({"a.cc": local("using Name = int;"), "b.cc": local(f"using Name = {other};")}))
+
     def test_a_new_file_changes_one_batch(self):
         files = {f"file{number}.cc": "" for number in range(35)}
         before, after = batches(files), batches({**files, "a.cc": ""})

@@ -20,7 +20,7 @@ constexpr std::size_t kTimeWidth = 26;
 constexpr std::size_t kIndexWidth = 12;
 constexpr std::size_t kKindWidth = 9;
 
-std::string Column(std::string_view text, std::size_t width) {
+std::string Padded(std::string_view text, std::size_t width) {
   return std::string(text).append(std::max(width, text.size() + 1) - text.size(), ' ');
 }
 
@@ -78,14 +78,14 @@ void ChangeReport::AddRecord(std::string_view key, const meta::SeqV* record) con
 void ChangeReport::AddText(const ChangeRow& row) const {
   std::ostream& out = terminal_.out;
   if (rows_ == 0) {
-    if (row.entry != nullptr) out << Column("TIME", kTimeWidth) << Column("INDEX", kIndexWidth);
-    out << Column("CHANGE", kKindWidth) << "KEY\n";
+    if (row.entry != nullptr) out << Padded("TIME", kTimeWidth) << Padded("INDEX", kIndexWidth);
+    out << Padded("CHANGE", kKindWidth) << "KEY\n";
   }
   if (row.entry != nullptr) {
-    out << Column(row.entry->time == WallMillis() ? "-" : TimeText(row.entry->time), kTimeWidth)
-        << Column(std::to_string(row.entry->index.value()), kIndexWidth);
+    out << Padded(row.entry->time == WallMillis() ? "-" : TimeText(row.entry->time), kTimeWidth)
+        << Padded(std::to_string(row.entry->index.value()), kIndexWidth);
   }
-  out << Column(row.kind, kKindWidth) << Printable(row.key) << (row.is_prefix ? "*\n" : "\n");
+  out << Padded(row.kind, kKindWidth) << Printable(row.key) << (row.is_prefix ? "*\n" : "\n");
   if (row.entry != nullptr && row.entry->origin) out << "    by:  " << OriginText(*row.entry->origin) << "\n";
   if (row.before != nullptr) out << "    old: " << RecordText(row.key, *row.before) << "\n";
   if (row.after != nullptr) out << "    new: " << RecordText(row.key, *row.after) << "\n";

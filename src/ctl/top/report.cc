@@ -21,11 +21,11 @@ struct Column {
 };
 
 // Clients choose keys and query ids.
-std::string Printable(const std::string& text) {
+std::string PrintableName(const std::string& text) {
   return text.empty() ? "-" : absl::StrReplaceAll(EscapeControls(text, LineFeeds::kEscaped), {{"\t", "\\t"}});
 }
 
-std::string Field(const Json& row, const char* name) { return Printable(row.at(name).get<std::string>()); }
+std::string Field(const Json& row, const char* name) { return PrintableName(row.at(name).get<std::string>()); }
 std::string Count(const Json& row, const char* name) { return std::to_string(row.at(name).get<std::uint64_t>()); }
 
 std::string Decimal(double number) { return absl::StrFormat("%.*f", number >= 100 ? 0 : number >= 1 ? 1 : 2, number); }
@@ -46,7 +46,7 @@ std::string TopClient(const Json& row) {
 
 std::string Caller(const Json& call) {
   const auto login = call.at("login").get<std::string>();
-  return Printable((login.empty() ? "" : login + "@") + call.at("address").get<std::string>());
+  return PrintableName((login.empty() ? "" : login + "@") + call.at("address").get<std::string>());
 }
 
 std::string TimeOfDay(const Json& call) {

@@ -23,7 +23,7 @@ auto Uninterrupted(auto call) {
   return result;
 }
 
-Result<void> Checked(int result, const char* what, const std::string& path) {
+Result<void> ResultOfCall(int result, const char* what, const std::string& path) {
   return result < 0 ? FailedCall(errno, what, path) : Result<void>();
 }
 
@@ -75,7 +75,7 @@ class PosixFile final : public File {
   }
 
   Result<void> Sync() override {
-    return Checked(Uninterrupted([this] { return fsync(descriptor_); }), "sync", path_);
+    return ResultOfCall(Uninterrupted([this] { return fsync(descriptor_); }), "sync", path_);
   }
 
   Result<void> DropCache() override {
@@ -85,11 +85,11 @@ class PosixFile final : public File {
 
   Result<void> Allocate(std::uint64_t bytes) override {
     const int result = Uninterrupted([&] { return fallocate(descriptor_, 0, 0, static_cast<off_t>(bytes)); });
-    return Checked(result, "allocate", path_);
+    return ResultOfCall(result, "allocate", path_);
   }
 
   Result<void> SetDirect(bool direct) override {
-    return Checked(fcntl(descriptor_, F_SETFL, direct ? O_DIRECT : 0), "set direct I/O for", path_);
+    return ResultOfCall(fcntl(descriptor_, F_SETFL, direct ? O_DIRECT : 0), "set direct I/O for", path_);
   }
 
   Result<bool> IsAt(const std::string& path) const override {
@@ -108,7 +108,7 @@ class PosixFile final : public File {
     const bool has_group =
         fchown(descriptor_, model.st_uid, model.st_gid) == 0 || fchown(descriptor_, kSameOwner, model.st_gid) == 0;
     if (!has_group) mode &= S_IRWXU | S_IRWXO | (mode & S_IRWXO) << 3U;
-    return Checked(fchmod(descriptor_, mode), "set the mode of", path_);
+    return ResultOfCall(fchmod(descriptor_, mode), "set the mode of", path_);
   }
 
   Result<bool> TryLock(LockKind kind) override {
@@ -191,14 +191,16 @@ class PosixFiles final : public FileSystem {
   }
 
   Result<void> CreateDirectory(const std::string& path) override {
-    return Checked(mkdir(path.c_str(), S_IRWXU | S_IRWXG | S_IRWXO), "create", path);
+    return ResultOfCall(mkdir(path.c_str(), S_IRWXU | S_IRWXG | S_IRWXO), "create", path);
   }
 
   Result<void> Rename(const std::string& from, const std::string& to) override {
-    return Checked(std::rename(from.c_str(), to.c_str()), "rename", from);
+    return ResultOfCall(std::rename(from.c_str(), to.c_str()), "rename", from);
   }
 
-  Result<void> Remove(const std::string& path) override { return Checked(std::remove(path.c_str()), "remove", path); }
+  Result<void> Remove(const std::string& path) override {
+    return ResultOfCall(std::remove(path.c_str()), "remove", path);
+  }
 };
 
 }  // namespace

@@ -44,24 +44,26 @@ std::size_t OnHeader(char* data, std::size_t /*one*/, std::size_t size, void* co
   return size;
 }
 
-std::unexpected<HttpFailure> Failure(FailureKind kind, std::string cause) {
+std::unexpected<HttpFailure> HttpFailed(FailureKind kind, std::string cause) {
   return std::unexpected(HttpFailure{kind, std::move(cause)});
 }
 
 std::unexpected<HttpFailure> FailureOf(CURLcode code, const Transfer& transfer) {
   const std::string cause = transfer.error[0] != '\0' ? transfer.error.data() : curl_easy_strerror(code);
   switch (code) {
-    case CURLE_WRITE_ERROR: return Failure(FailureKind::kPermanent, "the answer is longer than the request allows");
+    case CURLE_WRITE_ERROR: return HttpFailed(FailureKind::kPermanent, "the answer is longer than the request allows");
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_CACERT_BADFILE:
-      return Failure(FailureKind::kPermanent, cause + "; give the server's CA certificate as ca_file=/PATH in the URL");
+      return HttpFailed(FailureKind::kPermanent,
+                        cause + "; give the server's CA certificate as ca_file=/PATH in the URL");
     case CURLE_SSL_CONNECT_ERROR:
-      return Failure(FailureKind::kTransient, cause + "; if the server has no TLS, begin the endpoint with http://");
+      return HttpFailed(FailureKind::kTransient, cause + "; if the server has no TLS, begin the endpoint with http://");
     case CURLE_COULDNT_RESOLVE_HOST:
-    case CURLE_COULDNT_CONNECT: return Failure(FailureKind::kTransient, cause + "; check the endpoint and the network");
+    case CURLE_COULDNT_CONNECT:
+      return HttpFailed(FailureKind::kTransient, cause + "; check the endpoint and the network");
     case CURLE_OPERATION_TIMEDOUT:
-      return Failure(FailureKind::kTimeout, cause + "; check the endpoint and the network");
-    default: return Failure(FailureKind::kTransient, cause);
+      return HttpFailed(FailureKind::kTimeout, cause + "; check the endpoint and the network");
+    default: return HttpFailed(FailureKind::kTransient, cause);
   }
 }
 
@@ -140,7 +142,7 @@ class HttpClient::Session {
 
  private:
   static std::unexpected<HttpFailure> FailureOfMulti(CURLMcode code) {
-    return Failure(FailureKind::kPermanent, std::string("libcurl: ") + curl_multi_strerror(code));
+    return HttpFailed(FailureKind::kPermanent, std::string("libcurl: ") + curl_multi_strerror(code));
   }
 
   std::expected<CURLcode, HttpFailure> Run(CURL* easy, const HttpRequest& request,
@@ -154,16 +156,16 @@ class HttpClient::Session {
       const auto now = steady_clock::now();
       if (const curl_off_t bytes = BytesMoved(easy); std::exchange(moved, bytes) != bytes) last_progress = now;
       if (now - last_progress > request.stall_timeout) {
-        return Failure(FailureKind::kTimeout,
-                       "timeout: no progress for " + std::to_string(request.stall_timeout.count()) + " ms");
+        return HttpFailed(FailureKind::kTimeout,
+                          "timeout: no progress for " + std::to_string(request.stall_timeout.count()) + " ms");
       }
       if (now - start > request.timeout + std::chrono::seconds(moved / kBytesPerSecondMin)) {
-        return Failure(FailureKind::kTimeout, "timeout: the transfer is slower than 32 KiB/s");
+        return HttpFailed(FailureKind::kTimeout, "timeout: the transfer is slower than 32 KiB/s");
       }
       const auto wait = static_cast<int>(kCancelCheckInterval.count());
       if (const CURLMcode code = curl_multi_poll(multi_.get(), nullptr, 0, wait, nullptr)) return FailureOfMulti(code);
     }
-    return Failure(FailureKind::kPermanent, "cancelled");
+    return HttpFailed(FailureKind::kPermanent, "cancelled");
   }
 
   const std::unique_ptr<CURLM, decltype(&curl_multi_cleanup)> multi_{curl_multi_init(), curl_multi_cleanup};
@@ -180,7 +182,7 @@ HttpClient::~HttpClient() = default;
 std::expected<HttpResponse, HttpFailure> HttpClient::Send(const HttpRequest& request) {
   static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
   if (initialized != CURLE_OK) {
-    return Failure(FailureKind::kPermanent, std::string("libcurl: ") + curl_easy_strerror(initialized));
+    return HttpFailed(FailureKind::kPermanent, std::string("libcurl: ") + curl_easy_strerror(initialized));
   }
   std::unique_lock lock(mutex_);
   if (idle_.empty()) idle_.push_back(std::make_unique<Session>());

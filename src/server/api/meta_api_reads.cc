@@ -28,7 +28,7 @@ void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter&
   meter.EndStream(is_answered);
 }
 
-struct Answer {
+struct AnswerWithItems {
   const ApiContext& context;
   const CallRef& call;
   const CallMeter& meter;
@@ -61,11 +61,11 @@ struct ReportKeys {
 void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter& meter, const node::ReadResult& view,
                 backup::ReadRequest request) {
   context.observer.ReadServed(*call, view);
-  if (call->may_answer()) return std::visit(Answer{context, call, meter, view}, std::move(request));
+  if (call->may_answer()) return std::visit(AnswerWithItems{context, call, meter, view}, std::move(request));
   // Values may be large, and many may be asked for at once.
   call->Postpone([&context, call, meter, view, request = std::move(request)]() mutable {
     if (!call->listening()) return meter.EndStream(false);
-    std::visit(Answer{context, call, meter, view}, std::move(request));
+    std::visit(AnswerWithItems{context, call, meter, view}, std::move(request));
   });
 }
 

@@ -11,7 +11,7 @@ namespace {
 
 using WireJson = nlohmann::json;
 
-constexpr std::array<std::pair<const char*, Table Summary::*>, 5> kTables = {
+constexpr std::array<std::pair<const char*, Table Summary::*>, 5> kSummaryTables = {
     {{"calls", &Summary::calls},
      {"clients", &Summary::clients},
      {"prefixes", &Summary::prefixes},
@@ -75,7 +75,7 @@ Summary DecodeSummary(const WireJson& json) {
   Summary summary;
   summary.span = Duration::Micros(json.at("span_us").get<std::int64_t>());
   json.at("is_sampled").get_to(summary.is_sampled);
-  for (const auto& [name, table] : kTables) {
+  for (const auto& [name, table] : kSummaryTables) {
     for (const WireJson& row : json.at(name))
       (summary.*table).emplace(row.at("name").get<std::string>(), DecodeRow(row));
   }
@@ -97,7 +97,7 @@ std::string SummaryReply(ClusterId cluster, NodeId node, const Summary& summary)
                    {"span_us", summary.span.micros()},
                    {"is_sampled", summary.is_sampled},
                    {"slowest", WireJson::array()}};
-  for (const auto& [table_name, table] : kTables) {
+  for (const auto& [table_name, table] : kSummaryTables) {
     WireJson& rows = json[table_name] = WireJson::array();
     for (const auto& [name, row] : summary.*table) rows.push_back(Encode(name, row));
   }

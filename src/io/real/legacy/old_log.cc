@@ -19,7 +19,7 @@
 namespace metasrv::io {
 namespace {
 
-rocksdb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
+rocksdb::Slice ToSlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 std::string_view ViewOf(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
 
 // The newest batch in the database, and what the log holds after it.
@@ -28,7 +28,7 @@ struct LogHead {
   LogExtent extent;
 };
 
-std::unexpected<Error> Corrupt(const std::string& why) {
+std::unexpected<Error> CorruptOldLog(const std::string& why) {
   return std::unexpected(Error{ErrorKind::kCorrupt, "raft log: " + why});
 }
 
@@ -54,7 +54,7 @@ std::expected<void, Error> VisitTable(rocksdb::DB& db, char table, Visit visit) 
 template <class T, class Decode>
 std::expected<std::optional<T>, Error> ReadScalar(rocksdb::DB& db, std::string_view key, Decode decode) {
   std::string value;
-  const rocksdb::Status status = db.Get({}, SliceOf(key), &value);
+  const rocksdb::Status status = db.Get({}, ToSlice(key), &value);
   if (status.IsNotFound()) return std::optional<T>();
   if (!status.ok()) return std::unexpected(ToError(status, "read raft log"));
   std::expected<T, Error> decoded = decode(value);
@@ -87,11 +87,11 @@ std::expected<void, Error> ReadScalars(rocksdb::DB& db, LogContents& contents) {
 
 std::expected<void, Error> CheckComplete(const LogExtent& promised, const LogContents& found, std::uint64_t count) {
   if (count < promised.Count()) {
-    return Corrupt("entry " + std::to_string(promised.first.value() + count) + " is missing");
+    return CorruptOldLog("entry " + std::to_string(promised.first.value() + count) + " is missing");
   }
-  if (promised.anchored != found.purged.has_value()) return Corrupt("the purged log id is missing");
+  if (promised.anchored != found.purged.has_value()) return CorruptOldLog("the purged log id is missing");
   if (found.purged && promised.first != found.purged->index.Next()) {
-    return Corrupt("entry " + std::to_string(found.purged->index.value() + 1) + " should be the first one");
+    return CorruptOldLog("entry " + std::to_string(found.purged->index.value() + 1) + " should be the first one");
   }
   return {};
 }
@@ -159,7 +159,7 @@ std::expected<LogHead, Error> ReadHead(rocksdb::DB& db) {
     if (!extent) return std::expected<void, Error>(std::unexpected(extent.error()));
     if (!number || head.number != 0) {
       return std::expected<void, Error>(
-          Corrupt("the write after batch " + std::to_string(head.number) + " is missing, later ones are there"));
+          CorruptOldLog("the write after batch " + std::to_string(head.number) + " is missing, later ones are there"));
     }
     head = {*number, *extent};
     return std::expected<void, Error>();
@@ -179,8 +179,9 @@ std::expected<LogContents, Error> ReadLog(rocksdb::DB& db, const LogStore::Visit
     auto entry = DecodeEntry(key, value);
     if (!entry) return std::expected<void, Error>(std::unexpected(entry.error()));
     if (entry->id.index != next || next >= head->extent.end) {
-      return std::expected<void, Error>(Corrupt("entry " + std::to_string(next.value()) + " is missing or entry " +
-                                                std::to_string(entry->id.index.value()) + " is too much"));
+      return std::expected<void, Error>(CorruptOldLog("entry " + std::to_string(next.value()) +
+                                                      " is missing or entry " +
+                                                      std::to_string(entry->id.index.value()) + " is too much"));
     }
     next = next.Next();
     visit(*std::move(entry));

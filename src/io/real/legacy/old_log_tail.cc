@@ -20,9 +20,9 @@ namespace {
 // RocksDB's format ("Write Ahead Log File Format" of its wiki): blocks of 32 KiB, in each of them fragments of records.
 // A fragment has a header of masked checksum (4 bytes), length (2) and kind (1), little-endian, and never crosses
 // blocks.
-constexpr std::size_t kBlockBytes = std::size_t{32} << 10U;
+constexpr std::size_t kWalBlockBytes = std::size_t{32} << 10U;
 constexpr std::size_t kHeaderBytes = 7;
-constexpr std::size_t kSectorBytes = 512;
+constexpr std::size_t kWalSectorBytes = 512;
 enum : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
 
 struct Fragment {
@@ -86,9 +86,9 @@ class TailScan {
   void Break(std::string_view block, std::uint64_t offset, std::size_t at) {
     broken_ = offset + at;
     const std::size_t end = at + ClaimedBytes(block.substr(at));
-    torn_ = end > block.size() && block.size() < kBlockBytes;
+    torn_ = end > block.size() && block.size() < kWalBlockBytes;
     for (std::size_t begin = at; begin < std::min(end, block.size());) {
-      const std::size_t next = std::min({(begin / kSectorBytes + 1) * kSectorBytes, end, block.size()});
+      const std::size_t next = std::min({(begin / kWalSectorBytes + 1) * kWalSectorBytes, end, block.size()});
       torn_ = torn_ || IsZero(block.substr(begin, next - begin));
       begin = next;
     }
@@ -130,15 +130,15 @@ std::expected<TailScan, Error> Scan(rocksdb::FileSystem& files, const std::strin
   std::unique_ptr<rocksdb::FSSequentialFile> file;
   rocksdb::IOStatus status = files.NewSequentialFile(path, {}, &file, nullptr);
   TailScan scan;
-  std::vector<char> buffer(kBlockBytes);
+  std::vector<char> buffer(kWalBlockBytes);
   rocksdb::Slice block;
   std::uint64_t offset = 0;
   do {
-    if (status.ok()) status = file->Read(kBlockBytes, {}, &block, buffer.data(), nullptr);
+    if (status.ok()) status = file->Read(kWalBlockBytes, {}, &block, buffer.data(), nullptr);
     if (!status.ok()) return Failed(status, "read", path);
     scan.Add({block.data(), block.size()}, offset);
     offset += block.size();
-  } while (block.size() == kBlockBytes);
+  } while (block.size() == kWalBlockBytes);
   return scan;
 }
 

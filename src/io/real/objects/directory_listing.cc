@@ -12,15 +12,15 @@
 namespace metasrv::io {
 namespace {
 
-constexpr std::string_view kDraftSuffix = ".upload";
+constexpr std::string_view kUploadSuffix = ".upload";
 constexpr std::size_t kLargeFolderEntries = 4096;
 constexpr std::size_t kReadAheadGrowth = 4;
 constexpr std::size_t kReadAheadMax = 65'536;
 
 // The last component of the object whose temporary file is `entry`.
 std::optional<std::string_view> TargetOfDraft(std::string_view entry) {
-  if (!entry.starts_with('.') || !entry.ends_with(kDraftSuffix)) return std::nullopt;
-  entry.remove_suffix(kDraftSuffix.size());
+  if (!entry.starts_with('.') || !entry.ends_with(kUploadSuffix)) return std::nullopt;
+  entry.remove_suffix(kUploadSuffix.size());
   const std::size_t dot = entry.find_last_not_of("0123456789");
   if (dot == std::string_view::npos || dot == 0 || dot + 1 == entry.size() || entry[dot] != '.') return std::nullopt;
   return entry.substr(1, dot - 1);
@@ -108,7 +108,7 @@ class FolderWalk {
 
 std::string DraftName(const std::string& name, std::uint64_t number) {
   const std::size_t leaf = name.rfind('/') + 1;  // 0 without a folder
-  return name.substr(0, leaf) + "." + name.substr(leaf) + "." + std::to_string(number) + std::string(kDraftSuffix);
+  return name.substr(0, leaf) + "." + name.substr(leaf) + "." + std::to_string(number) + std::string(kUploadSuffix);
 }
 
 Result<std::vector<std::string>> FindDrafts(FileSystem& files, const std::string& root, const std::string& prefix) {
