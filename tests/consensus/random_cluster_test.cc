@@ -66,6 +66,7 @@ class Walk {
       case 13: Feed(id, TransferLeadership{RequestId(++request_), std::nullopt}); break;
       case 14: Feed(id, DiskHealth{static_cast<DiskLevel>(prng_.Below(3))}); break;
       case 19: Feed(cluster_.leader().value_or(id), Change(other, prng_.Below(3))); break;
+      case 20: cluster_.Stabilize(); break;  // a change needs three round trips
       default: cluster_.Deliver([&](NodeId from, NodeId to) { return from == id || to == other; }); break;
     }
   }
