@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "consensus/core.h"
 #include "node/addresses.h"
 #include "sim/checkers/exit_check.h"
 #include "sim/checkers/histories.h"
@@ -69,6 +70,17 @@ bool HasLivePledge(Cluster& cluster, NodeId machine, const std::vector<Membershi
          (std::ranges::any_of(cluster.ids(), may_count) || std::ranges::any_of(memberships, has_counted));
 }
 
+// The voters whose removal a leader is confirming. It counts the answers of directories that are lost afterwards.
+NodeSet RemovalsInConfirmation(const Raft& raft) {
+  NodeSet nodes;
+  const auto* leader = std::get_if<Leader>(&raft.core().role());
+  if (leader == nullptr) return nodes;
+  for (const Change& change : leader->changes.changes()) {
+    if (change.round != 0) nodes = With(nodes, change.request.node);
+  }
+  return nodes;
+}
+
 }  // namespace
 
 Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, Probes& probes)
@@ -92,6 +104,10 @@ Situation Operator::situation() const {
   Situation situation = cluster_.SituationOf(cluster_.histories().main());
   for (const auto& [node, member] : members_) {
     if (member.removal != Removal::kNone) situation.leaving.push_back(node);
+  }
+  for (const NodeId machine : Members()) {
+    if (!cluster_.Running(machine) || !cluster_.histories().InMain(machine)) continue;
+    situation.leaving = Union(situation.leaving, RemovalsInConfirmation(cluster_.Find(machine)->raft()));
   }
   return situation;
 }
