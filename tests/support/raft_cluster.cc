@@ -81,7 +81,15 @@ void RaftCluster::Restart(NodeId id) {
   CHECK(!IsUp(id));
   RaftOptions options = options_;
   options.id = id;
-  const Disk& disk = disks_.at(id);
+  Disk& disk = disks_.at(id);
+  // As node/recovery.cc does after a crash between the installation of a snapshot and the reset of the log.
+  if (const auto& last = disk.state.last) {
+    if (Log(disk.purged, disk.log).IdAt(last->index) != last) {
+      disk.log.clear();
+      disk.purged = last;
+    }
+    if (last->term > disk.hard_state.term) disk.hard_state = {last->term, std::nullopt, false};
+  }
   Recovered recovered{.hard_state = disk.hard_state,
                       .log = Log(disk.purged, disk.log),
                       .memberships = {},
