@@ -39,7 +39,7 @@ if(METASRV_SANITIZE STREQUAL "address,undefined")
     target_compile_options(metasrv_${target} PRIVATE -O0)
   endforeach()
   target_compile_options(metasim PRIVATE -O0)
-elseif(NOT METASRV_SANITIZE)
+elseif(METASRV_UNITY AND NOT METASRV_SANITIZE)
   # Command lines, configuration, JSON reports and clients are half of the code, and no hot path.
   foreach(target metasrv_client metasrv_ctl metasrv_grpc metasrv_io_s3 metasrv_server metasrv_usage databend-meta databend-metactl metasim)
     target_compile_options(${target} PRIVATE -O1)
