@@ -116,7 +116,7 @@ class Workload {
   std::set<std::string> switched_on_;  // features
   bool stopped_ = false;
   std::optional<ApiClients> tools_;  // of the raft ports
-  std::optional<ApiClients> api_;    // last: whoever waits is told nothing when this goes
+  std::optional<ApiClients> api_;    // last: no callback runs once this is gone
 };
 
 }  // namespace metasrv::sim
