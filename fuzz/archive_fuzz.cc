@@ -19,6 +19,7 @@
 #include "backup/verify.h"
 #include "common/check.h"
 #include "io/sim/bucket/sim_bucket.h"
+#include "io/sim/disk/inline_workers.h"
 #include "sm/mem_store.h"
 
 namespace metasrv::archive {
@@ -89,7 +90,7 @@ void Fill(io::ObjectStore& store, std::string_view input) {
 void CheckReplay(const Bucket& bucket, const Interval& interval, const FullBackup& base, const Target& target) {
   sm::MemStore store;
   ScratchState state(store, [](const auto& is_done) { CHECK(is_done()); });
-  const auto replayed = Replay(bucket, PlanFrom(interval, base, target), state);
+  const auto replayed = Replay(bucket, PlanFrom(interval, base, target), state, *io::InlineWorkers().Start("read"));
   if (!replayed) {
     CHECK(replayed.error().kind == io::ErrorKind::kCorrupt || replayed.error().kind == io::ErrorKind::kIncompatible);
     return;

@@ -6,6 +6,7 @@
 #include "archive/full_upload.h"
 #include "archive/replay.h"
 #include "common/check.h"
+#include "io/sim/disk/inline_workers.h"
 #include "io/sim/sim_clock.h"
 #include "sim/checkers/histories.h"
 #include "sim/cluster/restore.h"
@@ -211,7 +212,8 @@ void ArchiveCheck::Restore(const archive::Interval& interval, const archive::Tar
   const auto broken = [&](const std::string& what) { verdict_.Broken(kArchiveRestores, NameOf(base) + ": " + what); };
   sm::MemStore store;
   archive::ScratchState state(store, [](const auto& is_done) { CHECK(is_done()); });
-  const auto replayed = archive::Replay(BucketOf(base.history), archive::PlanFrom(interval, base, target), state);
+  const auto reader = io::InlineWorkers().Start("archive-read");
+  const auto replayed = archive::Replay(BucketOf(base.history), archive::PlanFrom(interval, base, target), state, *reader);
   if (!replayed) return broken(replayed.error().detail);
   // A leader with a rotten state records its wrong hash. The replay is right all the same, as the records show.
   if (!replayed->mismatches.empty() && !judges.EverRotten()) return broken("hash of " + replayed->mismatches.front());

@@ -1,6 +1,7 @@
 #include "archive/full_reader.h"
 
 #include <utility>
+#include <vector>
 
 #include "archive/object_reader.h"
 #include "archive/requests.h"
@@ -9,38 +10,86 @@
 namespace metasrv::archive {
 namespace {
 
+constexpr std::size_t kParsedBatchBytes = std::size_t{1} << 20U;
+
+using ParsedLines = std::vector<std::expected<backup::Line, backup::ParseError>>;
+
+// Parses the lines of an object in batches, one ahead of the caller.
+class LineReader {
+ public:
+  LineReader(ObjectReader& object, io::Worker& worker) : object_(object), worker_(worker) { ParseAhead(); }
+  ~LineReader() { worker_.WaitForJobs(0); }
+  LineReader(const LineReader&) = delete;
+  LineReader& operator=(const LineReader&) = delete;
+
+  // Replaces `lines` by the next ones; none at the end.
+  [[nodiscard]] io::Result<void> Next(ParsedLines& lines) {
+    worker_.WaitForJobs(0);
+    if (!status_) return status_;
+    lines.swap(ahead_);
+    ParseAhead();
+    return {};
+  }
+
+ private:
+  void ParseAhead() {
+    worker_.Add([this] { status_ = Parse(); });
+  }
+
+  io::Result<void> Parse() {
+    ahead_.clear();
+    for (std::size_t bytes = 0; bytes < kParsedBatchBytes;) {
+      const auto text = object_.NextLine();
+      if (!text) return std::unexpected(text.error());
+      if (!*text) break;
+      bytes += sizeof(backup::Line) + (*text)->size();
+      ahead_.push_back(parser_.Parse(**text));
+    }
+    return {};
+  }
+
+  ObjectReader& object_;
+  io::Worker& worker_;
+  backup::LineParser parser_;
+  ParsedLines ahead_;
+  io::Result<void> status_;
+};
+
 // Returns the state hash of the lines.
-io::Result<std::uint64_t> ReadLines(const Bucket& bucket, const FullBackup& full, StateSink& sink,
-                                    const OnLine& on_line) {
-  ObjectReader reader(bucket, full.history, NameOf(full));
+io::Result<std::uint64_t> ReadLines(const Bucket& bucket, const FullBackup& full, StateSink& sink, io::Worker& worker,
+                                    const std::function<void()>& on_line) {
+  ObjectReader object(bucket, full.history, NameOf(full));
+  LineReader reader(object, worker);
   backup::Importer importer(sink);
   const auto refused = [&](const backup::ImportError& error) {
-    return sink.has_failed() ? ScratchFailed() : Corrupt(reader.name(), ToString(error));
+    return sink.has_failed() ? ScratchFailed() : Corrupt(object.name(), ToString(error));
   };
-  while (true) {
-    const auto line = reader.NextLine();
-    if (!line) return std::unexpected(line.error());
-    if (!*line) break;
-    if (const auto added = importer.Add(**line); !added) return refused(added.error());
-    if (on_line) on_line(reader.fetched_bytes());
-  }
+  ParsedLines lines;
+  do {
+    if (const auto read = reader.Next(lines); !read) return std::unexpected(read.error());
+    for (auto& line : lines) {
+      if (const auto added = importer.Add(std::move(line)); !added) return refused(added.error());
+      if (on_line) on_line();
+    }
+  } while (!lines.empty());
   const auto report = importer.Finish();
   if (!report) return refused(report.error());
   const auto& last = report->last_applied;
   if (!last || last->index != full.at.index || last->term != full.at.term) {
-    return Corrupt(reader.name(), "its last entry is not the one that its name states");
+    return Corrupt(object.name(), "its last entry is not the one that its name states");
   }
   return report->state_hash;
 }
 
 }  // namespace
 
-io::Result<void> ReadFull(const Bucket& bucket, const FullBackup& full, ScratchState* state, const OnLine& on_line) {
+io::Result<void> ReadFull(const Bucket& bucket, const FullBackup& full, ScratchState* state, io::Worker& reader,
+ const std::function<void()>& on_line) {
   StateSink sink(state);
-  const auto lines_hash = ReadLines(bucket, full, sink, on_line);
+  const auto lines_hash = ReadLines(bucket, full, sink, reader, on_line);
   if (!lines_hash) return std::unexpected(lines_hash.error());
-  ObjectReader reader(bucket, full.history, RequestsNameOf(full));
-  const auto hash = ReadRequests(reader, *lines_hash, [state](sm::WriteBatch rows) -> io::Result<void> {
+  ObjectReader requests(bucket, full.history, RequestsNameOf(full));
+  const auto hash = ReadRequests(requests, *lines_hash, [state](sm::WriteBatch rows) -> io::Result<void> {
     if (state != nullptr && !state->Write(std::move(rows))) return ScratchFailed();
     return {};
   });

@@ -35,8 +35,6 @@ class ObjectReader {
   [[nodiscard]] io::Result<bool> NextRecord(google::protobuf::MessageLite& record);
 
   [[nodiscard]] const std::string& name() const { return name_; }
-  // Of the object, as far as it was fetched.
-  [[nodiscard]] std::uint64_t fetched_bytes() const { return fetched_bytes_; }
 
  private:
   [[nodiscard]] std::string_view unread() const { return std::string_view(content_).substr(content_read_); }

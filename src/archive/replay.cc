@@ -1,92 +1,80 @@
 #include "archive/replay.h"
 
 #include <algorithm>
+#include <memory>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <utility>
 
-#include "sm/message_fields.h"
-#include "sm/row_codec.h"
+#include "archive/parsed_log.h"
 
 namespace metasrv::archive {
 namespace {
 
 constexpr std::size_t kMismatchesMax = 20;
 
-// A leader writes no field into a LaterCommand that it does not know itself.
-bool HasUnknownOperation(std::string_view payload) {
-  pb::LaterCommand later;
-  if (!sm::ParseCommand(payload, later) || !later.has_command()) return false;
-  const std::size_t size = later.ByteSizeLong();
-  later.DiscardUnknownFields();
-  return later.ByteSizeLong() != size;
-}
-
-// Most entries are, and parsing them here as well would take a fifth of a replay's CPU time.
-bool IsPlainTransaction(std::string_view payload) {
-  bool has_transaction = false;
-  const auto is_plain = [&](int field, std::string_view /*bytes*/) {
-    has_transaction |= field == pb::Command::kTransactionFieldNumber || field == pb::Command::kKvTransactionFieldNumber;
-    return field != pb::Command::kUpsertKvFieldNumber && field != pb::LaterCommand::kCommandFieldNumber;
-  };
-  return sm::ReadFields(payload, is_plain) && has_transaction;
-}
-
-// The state machine would stop the process at such a command, or skip its unknown operation.
-bool IsUnknownCommand(const Entry& entry) {
-  if (entry.kind != EntryKind::kNormal || entry.payload->empty() || IsPlainTransaction(*entry.payload)) return false;
-  pb::Command command;
-  if (!sm::ParseCommand(*entry.payload, command)) return false;
-  return command.cmd_case() == pb::Command::CMD_NOT_SET || HasUnknownOperation(*entry.payload) ||
-         (command.has_upsert_kv() && command.upsert_kv().value().kind_case() == pb::Operation::KIND_NOT_SET);
-}
-
-struct CheckedLog {
-  LogContent content;
-  std::vector<LogId> unknown_commands = {};
-};
-
-// Reads the log objects of a plan in order, one ahead of the caller if there is a worker.
+// Parses the log objects of a plan and prefetches their rows, one object ahead of the caller.
 class LogReader {
  public:
-  LogReader(const Bucket& bucket, std::span<const LogObject> logs, io::Worker* worker)
-      : bucket_(bucket), logs_(logs), worker_(worker) {
-    ReadAhead();
+  LogReader(const Bucket& bucket, std::span<const LogObject> logs, ScratchState& state, io::Worker& worker)
+      : bucket_(bucket), state_(state), worker_(worker), logs_(logs) {
+    ParseAhead();
+    PrefetchAhead({});
   }
-  ~LogReader() {
-    if (worker_ != nullptr) worker_->WaitForJobs(0);
-  }
+  ~LogReader() { worker_.WaitForJobs(0); }
   LogReader(const LogReader&) = delete;
   LogReader& operator=(const LogReader&) = delete;
 
-  // Requires: an object is left.
-  [[nodiscard]] io::Result<CheckedLog> Next() {
-    if (worker_ == nullptr) return Read();
-    worker_->WaitForJobs(0);
-    io::Result<CheckedLog> log = std::exchange(ahead_, {});
-    if (log) ReadAhead();
-    return log;
+  // Gives the object's rows to the state. The result is valid until the next call. Requires: an object is left.
+  [[nodiscard]] io::Result<ParsedLog*> Next() {
+    // On a large state the reads take longer than all else, so this thread helps with them.
+    worker_.WaitForJobs(1);
+    prefetch_->Read(*view_);
+    worker_.WaitForJobs(0);
+    view_.reset();
+    if (!ahead_) return std::unexpected(ahead_.error());
+    std::swap(current_, *ahead_);
+    PrefetchedRows rows = prefetch_->Take();
+    ParseAhead();
+    if (!state_.Cache(rows)) return ScratchFailed();
+    PrefetchAhead(std::move(rows));
+    return &current_;
   }
 
  private:
-  void ReadAhead() {
-    if (worker_ != nullptr && !logs_.empty()) worker_->Add([this] { ahead_ = Read(); });
+  void ParseAhead() {
+    worker_.Add([this] {
+      ahead_ = {};
+      if (!logs_.empty()) ahead_ = Parse(std::exchange(logs_, logs_.subspan(1)).front());
+      prefetch_.emplace(ahead_ ? KeysNamedBy(ahead_->commands) : std::vector<std::string_view>());
+    });
   }
 
-  [[nodiscard]] io::Result<CheckedLog> Read() {
-    auto content = ReadLog(bucket_, std::exchange(logs_, logs_.subspan(1)).front());
+  [[nodiscard]] io::Result<ParsedLog> Parse(const LogObject& log) const {
+    auto content = ReadLog(bucket_, log);
     if (!content) return std::unexpected(content.error());
-    CheckedLog log{*std::move(content)};
-    for (const TimedEntry& timed : log.content.entries) {
-      if (IsUnknownCommand(timed.entry)) log.unknown_commands.push_back(timed.entry.id);
-    }
-    return log;
+    return ParseCommands(*std::move(content));
+  }
+
+  // The worker frees `old_rows`, which it has allocated.
+  void PrefetchAhead(PrefetchedRows old_rows) {
+    view_ = state_.store().NewSnapshot();
+    worker_.Add([this, old_rows = std::move(old_rows)]() mutable {
+      old_rows = {};
+      prefetch_->Read(*view_);
+    });
   }
 
   const Bucket& bucket_;
+  ScratchState& state_;
+  io::Worker& worker_;
+  ParsedLog current_;
+  // The worker uses these.
   std::span<const LogObject> logs_;  // not yet read
-  io::Worker* const worker_;
-  io::Result<CheckedLog> ahead_;
+  io::Result<ParsedLog> ahead_;
+  std::optional<RowPrefetch> prefetch_;
+  std::shared_ptr<const sm::Snapshot> view_;
 };
 
 class Replayer {
@@ -95,8 +83,8 @@ class Replayer {
       : plan_(plan), state_(state), observer_(observer), checkpoints_(plan.checkpoints) {}
 
   // Applies the entries that are new and within the target. False: the target is reached.
-  io::Result<bool> Add(const LogObject& log, const CheckedLog& checked) {
-    const LogContent& content = checked.content;
+  io::Result<bool> Add(const LogObject& log, ParsedLog& parsed) {
+    const LogContent& content = parsed.content;
     const std::span<const TimedEntry> all = content.entries;
     const std::size_t known = last().index.Next().value() - log.first.value();
     if (!Continues(content, all.first(known))) {
@@ -105,14 +93,14 @@ class Replayer {
     }
     const auto fresh = all.subspan(known);
     const auto end = std::ranges::find_if(fresh, [this](const TimedEntry& entry) { return IsBeyondTarget(entry); });
-    const auto unknown = std::ranges::upper_bound(checked.unknown_commands, last().index, {}, &LogId::index);
-    if (unknown != checked.unknown_commands.end() && (end == fresh.end() || unknown->index < end->entry.id.index)) {
+    const auto unknown = std::ranges::upper_bound(parsed.unknown_commands, last().index, {}, &LogId::index);
+    if (unknown != parsed.unknown_commands.end() && (end == fresh.end() || unknown->index < end->entry.id.index)) {
       return std::unexpected(io::Error{io::ErrorKind::kIncompatible,
                                        "entry " + ToString(*unknown) + " in the object '" + NameOf(log) +
                                            "' has a command that this version does not know; use the version that "
                                            "wrote the archive, or restore to an earlier index"});
     }
-    if (!Apply({fresh.begin(), end})) return ScratchFailed();
+    if (!Apply({fresh.begin(), end}, std::span(parsed.commands).subspan(known))) return ScratchFailed();
     if (end != fresh.end()) return false;
     time_ = log.last.time;
     if (content.state_hash) Compare(*content.state_hash, NameOf(log));
@@ -145,12 +133,13 @@ class Replayer {
     return (target.time && timed.time > *target.time) || (target.index && timed.entry.id.index > *target.index);
   }
 
-  [[nodiscard]] bool Apply(std::span<const TimedEntry> entries) {
+  [[nodiscard]] bool Apply(std::span<const TimedEntry> entries, std::span<pb::Command*> commands) {
     while (!entries.empty()) {
       std::size_t count = entries.size();
       if (!checkpoints_.empty()) count = std::min(count, checkpoints_.front().at.index.value() - last().index.value());
-      if (!state_.Apply(entries.first(count), observer_.on_applied)) return false;
+      if (!state_.Apply(entries.first(count), observer_.on_applied, commands)) return false;
       entries = entries.subspan(count);
+      commands = commands.subspan(count);
       while (!checkpoints_.empty() && checkpoints_.front().at.index == last().index) {
         Compare(checkpoints_.front().state_hash, NameOf(checkpoints_.front()));
         checkpoints_ = checkpoints_.subspan(1);
@@ -175,21 +164,29 @@ class Replayer {
   Replayed result_;
 };
 
-}  // namespace
-
-io::Result<Replayed> Replay(const Bucket& bucket, const Plan& plan, ScratchState& state, const ReplayObserver& observer,
-                            io::Worker* reader) {
-  if (auto read = ReadFull(bucket, plan.base, &state, observer.on_line); !read) return std::unexpected(read.error());
-  if (observer.on_loaded) observer.on_loaded();
-  Replayer replayer(plan, state, observer);
-  LogReader logs(bucket, plan.logs, reader);
+io::Result<void> ReplayLog(const Bucket& bucket, const Plan& plan, ScratchState& state, io::Worker& reader,
+                           Replayer& replayer) {
+  LogReader logs(bucket, plan.logs, state, reader);
   for (const LogObject& log : plan.logs) {
-    const auto content = logs.Next();
-    if (!content) return std::unexpected(content.error());
-    const auto goes_on = replayer.Add(log, *content);
+    const auto parsed = logs.Next();
+    if (!parsed) return std::unexpected(parsed.error());
+    const auto goes_on = replayer.Add(log, **parsed);
     if (!goes_on) return std::unexpected(goes_on.error());
     if (!*goes_on) break;
   }
+  return {};
+}
+
+}  // namespace
+
+io::Result<Replayed> Replay(const Bucket& bucket, const Plan& plan, ScratchState& state, io::Worker& reader,
+                            const ReplayObserver& observer) {
+  if (auto read = ReadFull(bucket, plan.base, &state, reader, observer.on_line); !read) return std::unexpected(read.error());
+  if (observer.on_loaded) observer.on_loaded();
+  Replayer replayer(plan, state, observer);
+  const auto replayed = ReplayLog(bucket, plan, state, reader, replayer);
+  if (!state.WriteBack()) return ScratchFailed();
+  if (!replayed) return std::unexpected(replayed.error());
   return std::move(replayer).Result();
 }
 

@@ -15,7 +15,7 @@ namespace metasrv::archive {
 
 // Each member may be empty.
 struct ReplayObserver {
-  OnLine on_line = {};                   // of the full backup
+  std::function<void()> on_line = {};                 // of the full backup
   std::function<void()> on_loaded = {};  // the full backup is in the state
   ScratchState::OnApplied on_applied = {};
 };
@@ -36,9 +36,9 @@ struct Replayed {
 // Loads the plan's full backup into `state`, and applies the log up to the plan's target. Time comes from the entries,
 // so the result is the state that the cluster had. Errors: those of ReadFull, also for log objects; kCorrupt when a log
 // object does not continue the entries before it; kIncompatible for a command that this version does not know. After an
-// error in a log object the state is that of the entries before it; after any other it is undefined. `reader`, if there
-// is one, decodes the next log object while this thread applies the present one.
+// error in a log object the state is that of the entries before it; after any other it is undefined. `reader`
+// reads and parses ahead of this thread.
 [[nodiscard]] io::Result<Replayed> Replay(const Bucket& bucket, const Plan& plan, ScratchState& state,
-                                          const ReplayObserver& observer = {}, io::Worker* reader = nullptr);
+                                          io::Worker& reader, const ReplayObserver& observer = {});
 
 }  // namespace metasrv::archive

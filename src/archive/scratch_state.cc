@@ -5,13 +5,14 @@
 #include <deque>
 #include <utility>
 
+#include "archive/parsed_log.h"
 #include "backup/record.h"
 
 namespace metasrv::archive {
 namespace {
 
-// The records of a batch should stay in the CPU cache: 1,024 entries are a fifth slower.
-constexpr std::size_t kBatchEntries = 128;
+// The records of a batch should stay in the CPU cache: larger batches are slower.
+constexpr std::size_t kBatchEntries = 32;
 // An entry that does more work than this is applied as a bulk entry (decision 0041).
 constexpr sm::WorkLimit kBatchWork{.rows = 81920, .bytes = std::size_t{16} << 20U};
 
@@ -24,33 +25,54 @@ const sm::Machine& ScratchState::machine() {
   return *machine_;
 }
 
-bool ScratchState::Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied) {
+bool ScratchState::Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied,
+                         std::span<pb::Command*> commands) {
   while (!entries.empty()) {
-    const auto applied = MakeRoom() ? ApplySome(entries.first(std::min(entries.size(), kBatchEntries))) : std::nullopt;
+    if (!MakeRoom()) return false;
+    const auto applied = ApplySome(entries.first(std::min(entries.size(), kBatchEntries)), commands);
     if (!applied) return false;
     for (std::size_t i = 0; on_applied && i < applied->size(); ++i) on_applied(entries[i], (*applied)[i]);
     entries = entries.subspan(applied->size());
+    if (!commands.empty()) commands = commands.subspan(applied->size());
   }
   return true;
 }
 
-std::optional<std::vector<sm::Applied>> ScratchState::ApplySome(std::span<const TimedEntry> entries) {
+std::optional<std::vector<sm::Applied>> ScratchState::ApplySome(std::span<const TimedEntry> entries,
+                                                                std::span<pb::Command*> commands) {
+  if (!commands.empty()) cache_.Warm(KeysNamedBy(commands.first(entries.size())));
   std::deque<meta::Membership> memberships;
   std::vector<sm::LogEntry> log;
+  log.reserve(entries.size());
   for (const auto& [entry, time] : entries) {
     sm::LogEntry& added = log.emplace_back();
     added.id = entry.id;
     added.is_awaited = false;
     if (entry.kind == EntryKind::kNormal) added.command = *entry.payload;
+    if (!commands.empty()) added.parsed = std::exchange(commands[log.size() - 1], nullptr);
     if (entry.kind == EntryKind::kMembership) {
       added.membership = &memberships.emplace_back(backup::ToProto(*entry.membership));
     }
   }
+  sm::WorkLimit budget = kBatchWork;
+  std::optional<sm::Machine::Draft> draft = machine().TryDraft(cache_, log, budget);
+  if (!draft) draft = DraftFromStore(log);
+  if (!draft) return std::nullopt;
+  cache_.Absorb(draft->changes());
+  return machine_->Adopt(*std::move(draft));
+}
+
+// For entries that scan records, or do much work.
+std::optional<sm::Machine::Draft> ScratchState::DraftFromStore(std::span<sm::LogEntry> entries) {
+  if (!WriteBack()) return std::nullopt;
+  for (sm::LogEntry& entry : entries) entry.parsed = nullptr;
   const std::atomic<bool> never_cancelled = false;
-  sm::Machine::Draft draft = machine().Begin();
-  draft.Apply(log, kBatchWork, never_cancelled);
-  if (draft.needs_commit() && !Await([&](auto done) { draft.Commit(std::move(done)); })) return std::nullopt;
-  return machine_->Adopt(std::move(draft));
+  sm::Machine::Draft draft = machine_->Begin();
+  draft.Apply(entries, kBatchWork, never_cancelled);
+  if (!draft.needs_commit()) return draft;
+  cache_.Invalidate();
+  if (!Await([&](auto done) { draft.Commit(std::move(done)); })) return std::nullopt;
+  return draft;
 }
 
 bool ScratchState::Await(const std::function<void(std::move_only_function<void(bool)>)>& begin) {

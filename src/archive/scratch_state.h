@@ -3,10 +3,11 @@
 #include <functional>
 #include <optional>
 #include <span>
-#include <string>
+#include <utility>
 #include <vector>
 
 #include "archive/log_object.h"
+#include "archive/row_cache.h"
 #include "sm/machine.h"
 
 namespace metasrv::archive {
@@ -23,19 +24,29 @@ class ScratchState {
 
   // False after a disk error, as Apply. Requires: machine() has not been called.
   [[nodiscard]] bool Write(sm::WriteBatch batch);
-  // Requires: the entries follow the last applied one.
-  [[nodiscard]] bool Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied);
+  // Consumes `commands`, which are empty or as in ParsedLog. Requires: the entries follow the last applied one.
+  [[nodiscard]] bool Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied,
+                           std::span<pb::Command*> commands = {});
+
+  // Caches `rows` for the next entries, and leaves the previous ones in their place. From now on store() lacks changes
+  // until WriteBack. Requires: `rows` were read from a snapshot of store() that is newer than the previous call.
+  [[nodiscard]] bool Cache(PrefetchedRows& rows) { return WriteIfAny(cache_.Advance(rows)); }
+  [[nodiscard]] bool WriteBack() { return WriteIfAny(cache_.TakeDirty()); }
 
   [[nodiscard]] const sm::Store& store() const { return store_; }
   [[nodiscard]] const sm::Machine& machine();
 
  private:
-  [[nodiscard]] std::optional<std::vector<sm::Applied>> ApplySome(std::span<const TimedEntry> entries);
+  [[nodiscard]] std::optional<std::vector<sm::Applied>> ApplySome(std::span<const TimedEntry> entries,
+                                                                  std::span<pb::Command*> commands);
+  [[nodiscard]] std::optional<sm::Machine::Draft> DraftFromStore(std::span<sm::LogEntry> entries);
+  [[nodiscard]] bool WriteIfAny(sm::WriteBatch batch) { return batch.changes.empty() || Write(std::move(batch)); }
   [[nodiscard]] bool Await(const std::function<void(std::move_only_function<void(bool)>)>& begin);
   [[nodiscard]] bool MakeRoom();
 
   sm::Store& store_;
   const Wait wait_;
+  RowCache cache_{store_};
   std::optional<sm::Machine> machine_;
 };
 

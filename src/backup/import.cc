@@ -77,9 +77,8 @@ std::optional<LogId> Importer::LogEnds::Before() const {
   return LogId{leaders.front().term, leaders.front().leader, leaders.front().index.Prev()};
 }
 
-std::expected<void, ImportError> Importer::Add(std::string_view text) {
+std::expected<void, ImportError> Importer::Add(std::expected<Line, ParseError>&& line) {
   ++line_number_;
-  std::expected<Line, ParseError> line = parser_.Parse(text);
   if (!line.has_value()) {
     return std::unexpected(ImportError{line_number_, line.error().column, std::move(line.error().reason)});
   }

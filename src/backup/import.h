@@ -87,7 +87,9 @@ class Importer {
   explicit Importer(ImportSink& sink, LineObserver* observer = nullptr) : sink_(sink), observer_(observer) {}
 
   // Takes the next line, without "\n".
-  [[nodiscard]] std::expected<void, ImportError> Add(std::string_view line);
+  [[nodiscard]] std::expected<void, ImportError> Add(std::string_view line) { return Add(parser_.Parse(line)); }
+  // The same for a line that the caller has parsed.
+  [[nodiscard]] std::expected<void, ImportError> Add(std::expected<Line, ParseError>&& line);
 
   // Takes the next record, which no text stands for. The first one is the header.
   [[nodiscard]] std::expected<void, ImportError> Add(Record record);

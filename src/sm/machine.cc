@@ -113,8 +113,13 @@ std::optional<std::vector<Applied>> Machine::Apply(std::span<const LogEntry> ent
 }
 
 std::optional<Machine::Draft> Machine::TryDraft(std::span<const LogEntry> entries, WorkLimit& budget) const {
+  return TryDraft(store_, entries, budget);
+}
+
+std::optional<Machine::Draft> Machine::TryDraft(const Reader& rows, std::span<const LogEntry> entries,
+                                                WorkLimit& budget) const {
   WorkMeter meter(budget);
-  Outcome outcome = Run(MeteredReader(store_, meter, MeteredReader::Mode::kNonBlocking), facts_, entries, meter);
+  Outcome outcome = Run(MeteredReader(rows, meter, MeteredReader::Mode::kNonBlocking), facts_, entries, meter);
   budget = meter.LeftOf(budget);
   if (!meter.is_complete()) return std::nullopt;
   return Draft(std::move(outcome));
@@ -180,7 +185,7 @@ Machine::Outcome Machine::Run(const Reader& stored, const Facts& facts, std::spa
   return outcome;
 }
 
-Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, pb::Command& command) {
+Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, pb::Command& buffer) {
   if (facts.last_applied.has_value()) CHECK_EQ(entry.id.index, facts.last_applied->index.Next());
   facts.last_applied = entry.id;
   Applied applied;
@@ -188,7 +193,8 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, p
   applied.is_awaited = entry.is_awaited;
   if (entry.membership != nullptr) facts.last_membership = MembershipOf(entry);
   if (entry.command.empty()) return applied;
-  applied.unreadable = !ParseCommand(entry.command, command);
+  pb::Command& command = entry.parsed != nullptr ? *entry.parsed : buffer;
+  applied.unreadable = entry.parsed == nullptr && !ParseCommand(entry.command, command);
   if (applied.unreadable) return applied;
   facts.log_time_ms = std::max<std::uint64_t>(facts.log_time_ms, command.time_ms());
   // The reply to a named write is kept, whether or not a client waits for it now.

@@ -31,8 +31,10 @@ struct LogEntry {
   std::string_view command;
   const meta::Membership* membership = nullptr;
   const pb::MembershipIdentity* identity = nullptr;  // of the membership; none when it came from a backup
-  bool is_awaited = true;                            // somebody reads the reply; else it may lack records
+  bool is_awaited = true;                            // somebody reads the reply; else it may lack responses
   std::uint64_t reply_bytes_max = kReplyBytesMax;    // of the records in an awaited reply; no less than this default
+  // `command`, if the caller has parsed it. One attempt to apply the entry consumes it.
+  pb::Command* parsed = nullptr;
 };
 
 // The replicated state machine (kv-semantics.md §1-§9): a pure function of (state, entry). Time comes from the entries
@@ -54,6 +56,9 @@ class Machine {
   // Applies all of `entries` without blocking; none when that takes more than `budget`, or needs the disk. The work is
   // subtracted from `budget` in either case.
   [[nodiscard]] std::optional<Draft> TryDraft(std::span<const LogEntry> entries, WorkLimit& budget) const;
+  // The same with `rows`, a cache of the store, in its place.
+  [[nodiscard]] std::optional<Draft> TryDraft(const Reader& rows, std::span<const LogEntry> entries,
+                                              WorkLimit& budget) const;
   [[nodiscard]] Draft Begin() const;
   // Requires: a draft that needs a commit has had it.
   [[nodiscard]] std::optional<std::vector<Applied>> Adopt(Draft draft);
@@ -99,7 +104,7 @@ class Machine {
   // `facts` are those of `stored`. `bulk`: see Overlay.
   [[nodiscard]] static Outcome Run(const Reader& stored, const Facts& facts, std::span<const LogEntry> entries,
                                    WorkMeter& meter, BulkEntry* bulk = nullptr);
-  [[nodiscard]] static Applied RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, pb::Command& command);
+  [[nodiscard]] static Applied RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, pb::Command& buffer);
   [[nodiscard]] static WriteBatch TakeRows(Overlay& state, const Facts& before, Facts& facts);
 
   Store& store_;
@@ -113,6 +118,9 @@ class Machine::Draft {
   // entry. Blocks. After `cancelled` is set it returns soon, and the draft must be dropped.
   // Requires: made by Begin; called once; `entries` is not empty.
   void Apply(std::span<const LogEntry> entries, WorkLimit limit, const std::atomic<bool>& cancelled);
+
+  // What Adopt writes. A write-back cache takes its rows out.
+  [[nodiscard]] WriteBatch& changes() { return outcome_.changes; }
 
   // Its rows are in a BulkWrite. Commit makes them visible, so `done` must adopt the draft.
   [[nodiscard]] bool needs_commit() const { return bulk_write_ != nullptr; }

@@ -26,12 +26,16 @@ void Get(const EntryContext& entry, const std::string& key, meta::TxnGetResponse
   if (const SharedRecord& record = entry.state.FindRecord(key)) entry.Tell(*record, *response.mutable_value());
 }
 
-void Put(const EntryContext& entry, meta::TxnPutRequest& request, meta::TxnPutResponse& response) {
+UpsertResult Put(const EntryContext& entry, meta::TxnPutRequest& request) {
   RequestedExpiry expiry;
   if (request.has_expire_at()) expiry.expire_at = request.expire_at();
   if (request.has_ttl_ms()) expiry.ttl_ms = request.ttl_ms();
   const Match match = MatchOr(request, Match::AtLeast(0));
-  const UpsertResult outcome = UpdateRecord(entry, request.key(), match, std::move(*request.mutable_value()), expiry);
+  return UpdateRecord(entry, request.key(), match, std::move(*request.mutable_value()), expiry);
+}
+
+void Put(const EntryContext& entry, meta::TxnPutRequest& request, meta::TxnPutResponse& response) {
+  const UpsertResult outcome = Put(entry, request);
   FillPut(entry, std::move(*request.mutable_key()), outcome, response);
 }
 
@@ -104,6 +108,12 @@ void RunOperation(const EntryContext& entry, meta::TxnOp& operation, meta::TxnOp
     case meta::TxnOp::REQUEST_NOT_SET:  // reads as Get of the empty key
       return Get(entry, operation.get().key(), *response.mutable_get());
   }
+}
+
+void RunOperation(const EntryContext& entry, meta::TxnOp& operation) {
+  if (operation.has_put()) return static_cast<void>(Put(entry, *operation.mutable_put()));
+  meta::TxnOpResponse discarded;
+  RunOperation(entry, operation, discarded);
 }
 
 std::uint64_t ParseJsonU64(std::string_view text) {

@@ -13,6 +13,8 @@ namespace metasrv::sm {
 // (kv-semantics.md §8). Takes the value out of the request. Never fails: a match that did not hold shows in the
 // response.
 void RunOperation(const EntryContext& entry, meta::TxnOp& operation, meta::TxnOpResponse& response);
+// The same where no client reads the response.
+void RunOperation(const EntryContext& entry, meta::TxnOp& operation);
 
 // The number in a JSON document that is one unsigned 64-bit integer, else 0 (§8.4).
 [[nodiscard]] std::uint64_t ParseJsonU64(std::string_view text);

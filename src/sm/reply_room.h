@@ -31,6 +31,7 @@ class ReplyRoom {
     exceeds_default_ = exceeds_default_ || Exceeds(kReplyBytesMax);
     return !is_exceeded_;
   }
+  [[nodiscard]] bool is_awaited() const { return is_awaited_; }
   [[nodiscard]] bool is_exceeded() const { return is_exceeded_; }
   [[nodiscard]] bool exceeds_default() const { return exceeds_default_; }
 

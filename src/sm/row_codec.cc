@@ -51,8 +51,10 @@ meta::LogId ToProto(const LogId& id) {
 
 LogId FromProto(const meta::LogId& id) { return {Term(id.term()), NodeId(id.node_id()), LogIndex(id.index())}; }
 
+bool IsLaterCommand(std::string_view bytes) { return bytes.starts_with(kLaterTag); }
+
 bool ParseCommand(std::string_view bytes, pb::Command& command) {
-  if (bytes.starts_with(kLaterTag)) {
+  if (IsLaterCommand(bytes)) {
     pb::LaterCommand later;
     if (!ParseCommand(bytes, static_cast<google::protobuf::MessageLite&>(later))) return false;
     command = std::move(*later.mutable_command());

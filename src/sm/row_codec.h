@@ -38,4 +38,7 @@ template <class Message>
 // limit allows.
 [[nodiscard]] bool ParseCommand(std::string_view bytes, google::protobuf::MessageLite& message);
 
+// Whether an entry's payload is a pb::LaterCommand.
+[[nodiscard]] bool IsLaterCommand(std::string_view bytes);
+
 }  // namespace metasrv::sm

@@ -11,10 +11,11 @@ namespace {
 using Operations = google::protobuf::RepeatedPtrField<meta::TxnOp>;
 
 void RunAll(const EntryContext& entry, Operations& operations, TxnResponses& responses) {
-  responses.Reserve(operations.size());
+  const bool responds = entry.room.is_awaited();
+  if (responds) responses.Reserve(operations.size());
   for (meta::TxnOp& operation : operations) {
     if (entry.state.meter().is_exhausted()) return;
-    RunOperation(entry, operation, *responses.Add());
+    responds ? RunOperation(entry, operation, *responses.Add()) : RunOperation(entry, operation);
   }
   if (entry.room.is_exceeded()) LeaveOut(responses);
 }

@@ -66,7 +66,7 @@ io::Result<Replayed> TestArchive::Restore(const Target& target, sm::MemStore& st
 io::Result<Replayed> TestArchive::Restore(const Plan& plan, sm::MemStore& state) const {
   io::InlineWorkers workers;
   ScratchState scratch(state, [](const auto& is_done) { CHECK(is_done()); });
-  return Replay(bucket, plan, scratch, {}, workers.Start("read").get());
+  return Replay(bucket, plan, scratch, *workers.Start("read"));
 }
 
 Recording::Recording(sm::WriteBatch rows) {

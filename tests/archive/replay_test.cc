@@ -10,6 +10,7 @@
 #include "archive.pb.h"
 #include "archive/full_upload.h"
 #include "backup/verify.h"
+#include "io/sim/disk/inline_workers.h"
 #include "sm/dedup.h"
 #include "sm/layout.h"
 #include "sm/read.h"
@@ -201,7 +202,7 @@ TEST_F(Replays, RefuseObjectsThatDisagreeWithTheirNames) {
   for (const FullBackup& renamed : {other_hash, other_index}) {
     Put(NameOf(renamed), objects.objects().at(NameOf(full)).bytes);
     Put(RequestsNameOf(renamed), objects.objects().at(RequestsNameOf(full)).bytes);
-    EXPECT_TRUE(ErrorOf(ReadFull(bucket, renamed, nullptr, {}), ErrorKind::kCorrupt).contains("its name states"));
+    EXPECT_TRUE(ErrorOf(ReadFull(bucket, renamed, nullptr, *io::InlineWorkers().Start("read")), ErrorKind::kCorrupt).contains("its name states"));
   }
 }
 
@@ -229,7 +230,7 @@ TEST_F(Replays, RefuseMoreRequestsThanAStateKeeps) {
   row.mutable_request()->set_id("a");
   for (std::uint64_t i = 0; i <= sm::kKnownRequestsMax; ++i) AppendRecord(row, content);
   Put(RequestsNameOf(full), ObjectEncoder({}, "").Finish(content));
-  EXPECT_TRUE(ErrorOf(ReadFull(bucket, full, nullptr, {}), ErrorKind::kCorrupt).contains("more requests"));
+  EXPECT_TRUE(ErrorOf(ReadFull(bucket, full, nullptr, *io::InlineWorkers().Start("read")), ErrorKind::kCorrupt).contains("more requests"));
 }
 
 TEST_F(Replays, RefuseAnExpiryEntryThatTheStateDidNotHave) {
@@ -241,7 +242,7 @@ TEST_F(Replays, RefuseAnExpiryEntryThatTheStateDidNotHave) {
     row.mutable_expiry()->set_seq(seq);
     AppendRecord(row, content);
     Put(RequestsNameOf(full), ObjectEncoder({}, "").Finish(content));
-    EXPECT_TRUE(ErrorOf(ReadFull(bucket, full, nullptr, {}), ErrorKind::kCorrupt).contains("is corrupt")) << seq;
+    EXPECT_TRUE(ErrorOf(ReadFull(bucket, full, nullptr, *io::InlineWorkers().Start("read")), ErrorKind::kCorrupt).contains("is corrupt")) << seq;
   }
 }
 

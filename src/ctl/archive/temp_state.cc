@@ -64,7 +64,7 @@ std::expected<void, ReplayFailure> TempState::Fill(OpenArchive& from, const arch
     return std::optional(static_cast<double>(progress->lines()) / entries);
   };
   const archive::ReplayObserver observer{
-      .on_line = [&](std::uint64_t) { progress->Advance([] { return std::nullopt; }); },
+      .on_line = [&] { progress->Advance([] { return std::nullopt; }); },
       .on_loaded =
           [&] {
             is_loaded = true;
@@ -77,7 +77,7 @@ std::expected<void, ReplayFailure> TempState::Fill(OpenArchive& from, const arch
           }};
   archive::ScratchState& state = scratch();
   const auto reader = from.terminal().workers.Start("archive-read");
-  auto replayed = archive::Replay(from.bucket(), plan, state, observer, reader.get());
+  auto replayed = archive::Replay(from.bucket(), plan, state, *reader, observer);
   if (replayed) {
     replayed_ = *std::move(replayed);
     rows_ = state.machine().row_counts().total();

@@ -120,8 +120,8 @@ class ArchiveVerifier {
     io::Result<void> read;
     {
       Progress progress(archive_.terminal().watched(), "Full backup: ", "lines");
-      read = ReadFull(archive_.bucket(), full, nullptr,
-                      [&](std::uint64_t) { progress.Advance([] { return std::nullopt; }); });
+      read = ReadFull(archive_.bucket(), full, nullptr, *archive_.terminal().workers.Start("archive-read"),
+                      [&] { progress.Advance([] { return std::nullopt; }); });
     }
     if (!read) return AddFinding(read.error().detail);
     ++good_fulls_;
