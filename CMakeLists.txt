@@ -35,13 +35,13 @@ endif()
 
 if(METASRV_SANITIZE STREQUAL "address,undefined")
   # Optimization more than doubles the build time under ASan, and pays only in the code that the simulator's seeds run.
-  foreach(target client grpc io_objects io_posix io_real io_s3 server upstream_writer usage)
+  foreach(target client ctl_offline grpc io_objects io_posix io_real io_s3 server upstream_writer usage)
     target_compile_options(metasrv_${target} PRIVATE -O0)
   endforeach()
   target_compile_options(metasim PRIVATE -O0)
 elseif(METASRV_UNITY AND NOT METASRV_SANITIZE)
   # Command lines, configuration, JSON reports and clients are half of the code, and no hot path.
-  foreach(target metasrv_client metasrv_ctl metasrv_grpc metasrv_io_s3 metasrv_server metasrv_usage databend-meta databend-metactl metasim)
+  foreach(target metasrv_client metasrv_ctl metasrv_ctl_offline metasrv_grpc metasrv_io_s3 metasrv_server metasrv_usage databend-meta databend-metactl metasim)
     target_compile_options(${target} PRIVATE -O1)
   endforeach()
 endif()

@@ -1,4 +1,4 @@
-set(directories archive world cluster cluster/peers storage workload faults faults/framework checkers checkers/invariants model)
+set(directories archive world cluster cluster/peers storage tools workload faults faults/framework checkers checkers/invariants model)
 list(TRANSFORM directories PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
 list(TRANSFORM directories APPEND "/*.cc" OUTPUT_VARIABLE patterns)
 file(GLOB sources CONFIGURE_DEPENDS ${patterns})
@@ -28,7 +28,7 @@ add_library(metasrv_simulation STATIC ${sources} "${CMAKE_CURRENT_BINARY_DIR}/al
 target_include_directories(metasrv_simulation PUBLIC "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/src")
 target_link_libraries(metasrv_simulation PRIVATE metasrv_warnings PUBLIC metasrv_model metasrv_node metasrv_backup metasrv_io_sim
                                                                        metasrv_server_api metasrv_rpc metasrv_stores
-                                                                       metasrv_upstream_writer metasrv_archiver)
+                                                                       metasrv_upstream_writer metasrv_archiver metasrv_ctl_offline)
 # Most of its files are faults and invariants of a few lines.
 set_target_properties(metasrv_simulation PROPERTIES METASRV_UNITY_BATCH_SIZE 12)
 metasrv_record_layer(simulation ${directories})

@@ -35,9 +35,11 @@ file(READ server/cluster.html CLUSTER_PAGE)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/cluster.html)
 configure_file(server/cluster_page.cc.in cluster_page.cc @ONLY)
 target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/cluster_page.cc")
+metasrv_layer(NAME ctl_offline DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/offline"
+              DEPS metasrv_stores nlohmann_json::nlohmann_json zstd::zstd ZLIB::ZLIB)
 metasrv_layer(NAME ctl FOLDERS archive history top
-              DEPS metasrv_archive metasrv_backup metasrv_io metasrv_client metasrv_usage nlohmann_json::nlohmann_json CLI11::CLI11
-              absl::str_format absl::strings absl::time httplib::httplib lua::lua zstd::zstd ZLIB::ZLIB Threads::Threads)
+              DEPS metasrv_ctl_offline metasrv_archive metasrv_backup metasrv_io metasrv_client metasrv_usage nlohmann_json::nlohmann_json CLI11::CLI11
+              absl::str_format absl::strings absl::time httplib::httplib lua::lua Threads::Threads)
 metasrv_layer(NAME bench FOLDERS catalog DEPS metasrv_backup metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix
               nlohmann_json::nlohmann_json CLI11::CLI11 Threads::Threads)
 

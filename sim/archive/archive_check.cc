@@ -16,6 +16,7 @@ namespace metasrv::sim {
 namespace {
 
 constexpr io::DrawKind kArchivePoint("archive.point");
+constexpr io::DrawKind kArchiveMirror("archive.mirror");
 constexpr std::size_t kRestoresMax = 3;
 // More than the log of any run.
 constexpr std::uint64_t kAmpleKeepBytes = std::uint64_t{1} << 30U;
@@ -59,14 +60,17 @@ ArchiveCheck::ArchiveCheck(io::World& world, const RunOptions& options, io::SimB
       histories_(histories),
       verdict_(verdict),
       probes_(probes),
+      bucket_(bucket),
       store_(bucket.Connect()) {
+  Prng random(world.draws().RawAt(kArchiveMirror, 0, 0));
+  if (random.Below(4) == 0) mirror_.emplace(world, options, random.Next(), verdict);
   bucket.SetObserver({[this](const std::string& name, std::string_view bytes) { OnPut(name, bytes); },
                       [this](const std::string& name) { OnDelete(name); }});
 }
 
-archive::Bucket ArchiveCheck::BucketOf(const archive::HistoryId& history) const {
+archive::Bucket ArchiveCheck::BucketOf(io::ObjectStore& store, const archive::HistoryId& history) const {
   const auto key = std::ranges::find_if(keys_, [&](const archive::Key& one) { return one.id() == history.key_id; });
-  return {*store_, key == keys_.end() ? std::nullopt : std::optional(*key)};
+  return {store, key == keys_.end() ? std::nullopt : std::optional(*key)};
 }
 
 // --- Uploads
@@ -74,6 +78,7 @@ archive::Bucket ArchiveCheck::BucketOf(const archive::HistoryId& history) const 
 void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
   CheckDeletions();
   CHECK(names_store_->Put(name, "").has_value());
+  if (mirror_) mirror_->Put(name, bytes);
   const auto [known, is_new] = content_hashes_.emplace(name, Hash64(bytes));
   if (!is_new) {
     if (known->second != Hash64(bytes)) verdict_.Broken(kArchivedIsCommitted, name + " was replaced");
@@ -95,7 +100,7 @@ void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
 void ArchiveCheck::CheckLogObject(const archive::LogObject& log) {
   probes_.Hit(Probe::k_archive_log_object);
   const Judges& judges = histories_.Find(log.history.cluster)->judges;
-  const auto content = archive::ReadLog(BucketOf(log.history), log);
+  const auto content = archive::ReadLog(BucketOf(*store_, log.history), log);
   if (!content) return verdict_.Broken(kArchivedIsCommitted, content.error().detail);
   for (const auto& [entry, time] : content->entries) {
     const LogIndex index = entry.id.index;
@@ -134,6 +139,7 @@ void ArchiveCheck::OnDelete(const std::string& name) {
   world_.Note("the bucket loses " + name);
   if (deleted_.empty()) world_.After(Duration(), [this] { CheckDeletions(); });
   deleted_.push_back(name);
+  if (mirror_) mirror_->Delete(name);
 }
 
 void ArchiveCheck::CheckDeletions() {
@@ -183,13 +189,17 @@ std::string ArchiveCheck::WhatIsMissing(ClusterId cluster) {
 }
 
 void ArchiveCheck::RestoreDrawnPoints() {
-  const archive::Catalog catalog = archive::ReadCatalog(*store_).value();
+  if (mirror_) mirror_->CompareWith(bucket_);
+  if (verdict_.failed()) return;
+  const std::unique_ptr<io::ObjectStore> directory = mirror_ ? mirror_->Open() : nullptr;
+  io::ObjectStore& objects = directory ? *directory : *store_;
+  const archive::Catalog catalog = archive::ReadCatalog(objects).value();
   auto intervals = IntervalsOf(catalog);
   if (intervals.empty()) return;
-  Restore(*intervals.back(), {});
+  Restore(objects, *intervals.back(), {});
   for (std::size_t i = 0; i < kRestoresMax && !verdict_.failed(); ++i) {
     const archive::Interval& interval = *intervals[world_.draws().Between(kArchivePoint, 0, 0, intervals.size() - 1)];
-    Restore(interval, DrawTarget(interval));
+    Restore(objects, interval, DrawTarget(interval));
   }
 }
 
@@ -205,7 +215,7 @@ archive::Target ArchiveCheck::DrawTarget(const archive::Interval& interval) {
   return {.time = std::clamp(time, interval.from().time, interval.to.time)};
 }
 
-void ArchiveCheck::Restore(const archive::Interval& interval, const archive::Target& target) {
+void ArchiveCheck::Restore(io::ObjectStore& objects, const archive::Interval& interval, const archive::Target& target) {
   Judges& judges = histories_.Find(interval.history().cluster)->judges;
   const auto bases = archive::BasesFor(interval, target);
   const archive::FullBackup& base = bases[world_.draws().Between(kArchivePoint, 0, 0, bases.size() - 1)];
@@ -213,7 +223,8 @@ void ArchiveCheck::Restore(const archive::Interval& interval, const archive::Tar
   sm::MemStore store;
   archive::ScratchState state(store, [](const auto& is_done) { CHECK(is_done()); });
   const auto reader = io::InlineWorkers().Start("archive-read");
-  const auto replayed = archive::Replay(BucketOf(base.history), archive::PlanFrom(interval, base, target), state, *reader);
+  const auto replayed =
+      archive::Replay(BucketOf(objects, base.history), archive::PlanFrom(interval, base, target), state, *reader);
   if (!replayed) return broken(replayed.error().detail);
   // A leader with a rotten state records its wrong hash. The replay is right all the same, as the records show.
   if (!replayed->mismatches.empty() && !judges.EverRotten()) return broken("hash of " + replayed->mismatches.front());

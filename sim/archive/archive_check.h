@@ -2,12 +2,14 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "archive/bucket.h"
 #include "archive/catalog.h"
 #include "io/sim/bucket/sim_bucket.h"
+#include "sim/archive/directory_mirror.h"
 #include "sim/checkers/verdict.h"
 #include "sim/world/options.h"
 #include "sim/world/probes.h"
@@ -57,8 +59,8 @@ class ArchiveCheck {
   void OnDelete(const std::string& name);
   void CheckDeletions();
   [[nodiscard]] archive::Target DrawTarget(const archive::Interval& interval);
-  void Restore(const archive::Interval& interval, const archive::Target& target);
-  [[nodiscard]] archive::Bucket BucketOf(const archive::HistoryId& history) const;
+  void Restore(io::ObjectStore& objects, const archive::Interval& interval, const archive::Target& target);
+  [[nodiscard]] archive::Bucket BucketOf(io::ObjectStore& store, const archive::HistoryId& history) const;
 
   io::World& world_;
   const RunOptions& options_;
@@ -66,7 +68,9 @@ class ArchiveCheck {
   Histories& histories_;
   Verdict& verdict_;
   Probes& probes_;
+  const io::SimBucket& bucket_;
   const std::unique_ptr<io::ObjectStore> store_;
+  std::optional<DirectoryMirror> mirror_;                // in some runs; restores then read from it
   std::map<std::string, std::uint64_t> content_hashes_;  // of all objects that ever existed
   std::map<archive::HistoryId, LogIndex> log_ends_;      // of the histories that ever had a log object
   std::map<archive::HistoryId, LogIndex> full_ends_;

@@ -75,8 +75,9 @@ stores::Backend MakeBackend(const StorageShape& shape, io::FileSystem& files, io
           .table_bytes = shape.table_bytes};
 }
 
-io::Result<DiskImage> ReadDirectory(const stores::Backend& backend, const io::SimEngineImages& images) {
-  const auto directory = io::DataDir::Open(backend.files, kRaftDir, io::DataDir::Missing::kFail);
+io::Result<DiskImage> ReadDirectory(const stores::Backend& backend, const io::SimEngineImages& images,
+                                    const std::string& raft_dir) {
+  const auto directory = io::DataDir::Open(backend.files, raft_dir, io::DataDir::Missing::kFail);
   if (!directory && directory.error().kind == io::ErrorKind::kNotFound) return DiskImage();
   if (!directory) return std::unexpected(directory.error());
   if ((*directory)->is_upstream()) return DiskImage();

@@ -27,7 +27,8 @@ struct StorageShape {
 
 // What a start would find. Finishes an interrupted import, but writes to no store. A directory without stores, or with
 // the files of databend-meta, is empty.
-[[nodiscard]] io::Result<DiskImage> ReadDirectory(const stores::Backend& backend, const io::SimEngineImages& images);
+[[nodiscard]] io::Result<DiskImage> ReadDirectory(const stores::Backend& backend, const io::SimEngineImages& images,
+                                                  const std::string& raft_dir = kRaftDir);
 
 [[nodiscard]] io::Result<void> ImportImage(const stores::Backend& backend, const DiskImage& image);
 [[nodiscard]] io::Result<void> DiscardDirectory(const stores::Backend& backend);

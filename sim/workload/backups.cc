@@ -3,9 +3,11 @@
 #include <array>
 #include <utility>
 
+#include "io/sim/sim_clock.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/import_check.h"
 #include "sim/cluster/restore.h"
+#include "sim/tools/tool_check.h"
 
 namespace metasrv::sim {
 namespace {
@@ -69,6 +71,10 @@ std::vector<std::string> BackupClient::Check(const std::vector<std::string>& chu
   if (verdict_.failed()) return lines;
   const bool replays = options_.named_ppm == 0 && prng.Below(2) == 0;
   replays ? CheckReplay(lines, history, prng, verdict_) : CheckDamageIsNoticed(lines, prng, verdict_);
+  if (verdict_.failed()) return lines;
+  const io::SimClock clock(world_);
+  ToolMachine machine(options_, clock, prng.Next());
+  CheckTools(lines, machine, verdict_, probes_);
   return lines;
 }
 

@@ -84,7 +84,7 @@ io::Result<std::uint64_t> ReadLines(const Bucket& bucket, const FullBackup& full
 }  // namespace
 
 io::Result<void> ReadFull(const Bucket& bucket, const FullBackup& full, ScratchState* state, io::Worker& reader,
- const std::function<void()>& on_line) {
+                          const std::function<void()>& on_line) {
   StateSink sink(state);
   const auto lines_hash = ReadLines(bucket, full, sink, reader, on_line);
   if (!lines_hash) return std::unexpected(lines_hash.error());

@@ -15,7 +15,7 @@ namespace metasrv::archive {
 
 // Each member may be empty.
 struct ReplayObserver {
-  std::function<void()> on_line = {};                 // of the full backup
+  std::function<void()> on_line = {};    // of the full backup
   std::function<void()> on_loaded = {};  // the full backup is in the state
   ScratchState::OnApplied on_applied = {};
 };

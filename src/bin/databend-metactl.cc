@@ -7,12 +7,11 @@
 #include <vector>
 
 #include "bin/real_archive.h"
-#include "bin/real_directory.h"
+#include "bin/real_backend.h"
 #include "bin/standard_files.h"
 #include "client/terminal.h"
+#include "ctl/offline/data_directory.h"
 #include "ctl/run.h"
-#include "io/posix/posix_file_system.h"
-#include "io/posix/thread_workers.h"
 
 // Read by jemalloc. RLIMIT_AS counts the address space that it would retain, or reserve for further arenas.
 extern "C" {
@@ -25,9 +24,10 @@ int main(int argc, char** argv) {
   std::ios::sync_with_stdio(false);
   std::ostream* const unescaped_err = metasrv::client::EscapeTerminalOutput();
   const char* address = std::getenv("METASRV_GRPC_API_ADDRESS");
+  const metasrv::stores::Backend backend = metasrv::RealBackend();
   return metasrv::ctl::Run(std::vector<std::string>(argv + 1, argv + argc),
                            address == nullptr ? std::nullopt : std::optional<std::string>(address),
-                           metasrv::OpenRealDirectory, metasrv::RealArchiveBackend(),
-                           {metasrv::io::PosixFileSystem(), metasrv::io::ThreadWorkers(), std::cin, std::cout,
-                            std::cerr, unescaped_err != nullptr, unescaped_err});
+                           metasrv::ctl::DirectoryOpener(backend), metasrv::RealArchiveBackend(),
+                           {backend.files, backend.workers, backend.clock, metasrv::client::ReadSystemMemory(),
+                            std::cin, std::cout, std::cerr, unescaped_err != nullptr, unescaped_err});
 }

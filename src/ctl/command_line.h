@@ -8,23 +8,13 @@
 #include <vector>
 
 #include "client/access_flags.h"
+#include "ctl/offline/commands.h"
 
 namespace metasrv::ctl {
 
 // What becomes of records that no tenant claims, and of a kept record that names one which is not there.
 enum class Unmarked : std::uint8_t { kFail, kDrop, kKeep };
 enum class Missing : std::uint8_t { kFail, kWarn };
-
-// An archive, and the point of it to read (metactl.md §4.20).
-struct ArchiveSource {
-  std::string url = {};  // empty: none
-  std::optional<std::string> to_time = {};
-  std::optional<std::uint64_t> to_index = {};
-  std::optional<std::string> history = {};
-  std::optional<std::string> key_file = {};
-  std::optional<std::string> temp_dir = {};
-  bool ignore_state_hash = false;
-};
 
 // Where the commands over a cluster's past read it, and what they show (history.md).
 struct TimelineSource {
@@ -78,34 +68,6 @@ struct MemberListCommand {
 struct KeysLayoutCommand {
   std::string grpc_address;
   std::optional<std::uint32_t> depth;
-  bool json = false;
-};
-struct ExportCommand {
-  std::string grpc_address;
-  std::optional<std::string> raft_dir;  // set: from this directory instead of a running node
-  std::optional<std::uint64_t> chunk_size;
-  std::string db;  // file to write; empty: standard output
-  std::uint64_t id = 0;
-  bool require_confirmed = false;
-  bool allow_stale = false;
-  ArchiveSource from = {};
-  bool json = false;
-};
-struct ImportCommand {
-  std::string raft_dir;
-  std::string db;  // file to read; empty: standard input
-  std::vector<std::string> initial_cluster;
-  std::uint64_t id = 0;
-};
-struct RestoreCommand {
-  std::string db;  // file to read; empty: standard input
-  std::vector<std::string> initial_cluster;
-  std::vector<std::string> raft_dirs;        // "<id>=<directory>" of each node to prepare, or ...
-  std::optional<std::string> raft_dir_root;  // ... below which every member gets "meta<id>"
-  bool overwrite = false;
-  bool allow_incomplete = false;
-  std::optional<std::uint64_t> bump_seq;
-  ArchiveSource from = {};
   bool json = false;
 };
 struct BackupStatusCommand {

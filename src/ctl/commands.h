@@ -1,17 +1,12 @@
 #pragma once
 
-#include <expected>
-#include <string>
-
 #include "ctl/command_line.h"
-#include "ctl/offline.h"
+#include "ctl/offline/commands.h"
 #include "ctl/run.h"
 
 namespace metasrv::ctl {
 
-// One function per subcommand (metactl.md §4); an error is the text after "Error: ".
-using CommandResult = std::expected<void, std::string>;
-
+// One function per subcommand (metactl.md §4); offline/commands.h has the others.
 [[nodiscard]] CommandResult Execute(const StatusCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const GetCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const UpsertCommand& command, const Terminal& terminal);
@@ -36,12 +31,6 @@ using CommandResult = std::expected<void, std::string>;
 
 [[nodiscard]] CommandResult Execute(const VerifyCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const FilterTenantCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult RestoreCluster(const RestoreCommand& command, const OpenDirectory& open_directory,
-                                           const ArchiveBackend& archives, const Terminal& terminal);
 [[nodiscard]] CommandResult ExportFromServer(const ExportCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult ExportFromDirectory(const ExportCommand& command, const OpenDirectory& open_directory,
-                                                const Terminal& terminal);
-[[nodiscard]] CommandResult ImportIntoDirectory(const ImportCommand& command, const OpenDirectory& open_directory,
-                                                const Terminal& terminal);
 
 }  // namespace metasrv::ctl

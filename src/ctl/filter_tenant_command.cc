@@ -4,10 +4,10 @@
 #include <random>
 
 #include "backup/replay.h"
-#include "ctl/backup_file.h"
-#include "ctl/byte_stream.h"
 #include "ctl/commands.h"
-#include "ctl/progress.h"
+#include "ctl/offline/backup_file.h"
+#include "ctl/offline/byte_stream.h"
+#include "ctl/offline/progress.h"
 #include "ctl/tenant_filter.h"
 #include "io/files.h"
 
@@ -62,9 +62,9 @@ class TwiceReadable {
 
   // Hands every line to `take(number, line)`, without its end.
   std::expected<void, std::string> Read(const Terminal& terminal, const auto& take) const {
-    auto lines = BackupReader::Open(terminal.files, name_, terminal.in);
+    auto lines = BackupReader::Open(terminal.files, name_, terminal.in, terminal.memory);
     if (!lines) return std::unexpected(lines.error());
-    Progress progress(terminal.watched());
+    Progress progress(terminal);
     for (std::uint64_t number = 1;; ++number) {
       const auto line = (*lines)->NextLine();
       if (!line) return std::unexpected(line.error());

@@ -4,9 +4,9 @@
 
 #include "client/read_file.h"
 #include "common/text_encoding.h"
-#include "ctl/byte_stream.h"
 #include "ctl/commands.h"
 #include "ctl/lua_environment.h"
+#include "ctl/offline/byte_stream.h"
 
 namespace metasrv::ctl {
 namespace {

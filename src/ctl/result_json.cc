@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "backup/encode.h"
-#include "ctl/backup_texts.h"
+#include "ctl/offline/backup_texts.h"
 
 namespace metasrv::ctl {
 namespace {

@@ -66,7 +66,10 @@ CommandResult Dispatch(Command command, const OpenDirectory& open_directory, con
         } else if constexpr (std::is_same_v<T, DumpLogCommand>) {
           return DumpLog(one, open_directory, terminal);
         } else if constexpr (std::is_same_v<T, RestoreCommand>) {
-          return RestoreCluster(one, open_directory, archives, terminal);
+          const auto open_source = [&] {
+            return one.from.url.empty() ? OpenFileSource(one, terminal) : OpenArchiveSource(one, archives, terminal);
+          };
+          return RestoreCluster(one, open_directory, open_source, terminal);
         } else if constexpr (std::is_same_v<T, BackupStatusCommand>) {
           return ShowArchive(one, archives, terminal);
         } else if constexpr (std::is_same_v<T, BackupVerifyCommand>) {

@@ -6,7 +6,7 @@
 #include <memory>
 #include <utility>
 
-#include "ctl/packing.h"
+#include "ctl/offline/packing.h"
 
 namespace metasrv::ctl {
 namespace {

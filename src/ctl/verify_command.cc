@@ -1,9 +1,9 @@
 #include "backup/verify.h"
 
-#include "ctl/backup_file.h"
-#include "ctl/backup_texts.h"
 #include "ctl/commands.h"
-#include "ctl/feed.h"
+#include "ctl/offline/backup_file.h"
+#include "ctl/offline/backup_texts.h"
+#include "ctl/offline/feed.h"
 #include "ctl/result_json.h"
 
 namespace metasrv::ctl {
@@ -77,7 +77,7 @@ CommandResult Judge(const backup::VerifyReport& report, const VerifyCommand& com
 }  // namespace
 
 CommandResult Execute(const VerifyCommand& command, const Terminal& terminal) {
-  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in);
+  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory);
   if (!lines) return std::unexpected(lines.error());
   terminal.err << "\nVerify:\n    From: " << (*lines)->name() << std::endl;
   backup::Verifier verifier;

@@ -8,7 +8,7 @@ get_property(layers GLOBAL PROPERTY METASRV_LAYERS)
 # server_api is not among them: its JSON library asks for the locale.
 set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access archive archiver simulation)
 # These reach files only through io/file_system.h.
-set(file_system_layers io io_store io_real io_s3 io_objects stores backup client ctl bench)
+set(file_system_layers io io_store io_real io_s3 io_objects stores backup client ctl ctl_offline bench)
 
 function(arch_test name)
   add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -57,8 +57,8 @@ foreach(layer ${layers})
   if(layer IN_LIST pure_layers)
     arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py $<TARGET_FILE:metasrv_${layer}>)
   endif()
-  # The stores run in the simulator too, but their threads share data.
-  if(layer MATCHES "^(io_store|stores)$")
+  # The stores and the offline commands run in the simulator too, but their threads share data.
+  if(layer MATCHES "^(io_store|stores|ctl_offline)$")
     arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-locks $<TARGET_FILE:metasrv_${layer}>)
   endif()
   if(layer IN_LIST file_system_layers)

@@ -32,6 +32,7 @@ VALUES_OF_CONSENSUS = r"src/consensus/(types|message|membership|identity)\.h"
 MESSAGES = r"src/proto/\w+\.pb\.h"
 SERVICES = r"src/proto/\w+\.grpc\.pb\.h"
 ARCHIVE = r"src/archive/\w+\.h"  # without the archiver
+MEMORY_LIMIT = r"src/client/memory_limit\.h"  # for its structs
 STORES = r"src/io/real/((directory|log|objects|state)/)?\w+\.h"  # without RocksDB
 
 # layer -> (own headers it may see, third-party families it may see). A layer always sees its own directory.
@@ -70,15 +71,17 @@ LAYERS = {
                 r"src/net/", r"src/client/", r"src/usage/", r"src/server/", ARCHIVE,
                 r"src/archive/archiver/(options|status)\.h", MESSAGES, SERVICES],
                {"protobuf", "grpc", "absl", "spdlog", "toml", "cli11", "prometheus", "openssl", "nlohmann", "zlib"}),
+    "ctl_offline": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", MEMORY_LIMIT,
+                     r"src/ctl/offline/", VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "nlohmann", "zstd", "zlib"}),
     "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", r"src/client/",
              r"src/usage/", r"src/ctl/", ARCHIVE, MESSAGES, SERVICES],
-            {"protobuf", "grpc", "absl", "cli11", "httplib", "lua", "openssl", "simdjson", "nlohmann", "zstd", "zlib"}),
+            {"protobuf", "grpc", "absl", "cli11", "httplib", "lua", "openssl", "simdjson", "nlohmann"}),
     "bench": ([r"src/common/", r"src/backup/", r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, SERVICES],
               {"protobuf", "grpc", "absl", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
                     r"src/backup/", r"src/net/", r"src/rpc/", r"src/server/(access|api)/", STORES, r"src/stores/",
-                    r"src/archive/", r"sim/", MESSAGES], {"protobuf"}),
+                    r"src/archive/", r"src/ctl/offline/", MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),
 }
 
 # Layers that run the same in both worlds, or are the virtual one: time, randomness, threads and the outside are arguments.

@@ -5,7 +5,9 @@
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
+#include <functional>
 #include <string>
+#include <utility>
 
 #include "archive.pb.h"
 #include "archive/full_upload.h"
@@ -141,6 +143,60 @@ TEST_F(Replays, ApplyARetriedWriteOnceWhenTheFullBackupLiesBetweenItsAttempts) {
   EXPECT_EQ(RestoreTo().value().seq, recording_.MarkAt(10).seq);
 }
 
+// Each command is a log object, so the rows of one are read while the previous one is applied.
+class LargeReplays : public Replays {
+ protected:
+  // Keys and values have 1 MiB each: together more than is prefetched, and more than a batch may delete.
+  static constexpr std::size_t kKeys = 18;
+  const std::string large_ = std::string(std::size_t{1} << 20U, 'x');
+
+  LargeReplays() {
+    recording_.WriteFull(*this, recording_.last());
+    ForAllKeys([this](meta::TxnOp& operation, const std::string& key) {
+      operation.mutable_put()->set_key(key);
+      operation.mutable_put()->set_value(large_);
+    });
+  }
+
+  void Archive(pb::Command command) {
+    command.set_time_ms(100);
+    recording_.Add(command);
+    recording_.WriteLog(*this, recording_.last(), recording_.last());
+  }
+
+  void ForAllKeys(const std::function<void(meta::TxnOp&, const std::string& key)>& fill) {
+    pb::Command command;
+    for (std::size_t i = 0; i < kKeys; ++i) {
+      fill(*command.mutable_transaction()->add_if_then(), "large/" + std::to_string(i) + large_);
+    }
+    Archive(std::move(command));
+  }
+
+  void ReadAllKeys() {
+    ForAllKeys([](meta::TxnOp& operation, const std::string& key) { operation.mutable_get()->set_key(key); });
+  }
+
+  void OverwriteAllKeysAndCompare() {
+    ForAllKeys([](meta::TxnOp& operation, const std::string& key) { operation.mutable_put()->set_key(key); });
+    EXPECT_TRUE(RestoreTo().value().mismatches.empty());
+    EXPECT_TRUE(ReplayedRows(state_) == ReplayedRows(recording_.StateAt(recording_.last())));
+  }
+};
+
+TEST_F(LargeReplays, KeepChangesThatExceedTheRowCache) {
+  ReadAllKeys();
+  ReadAllKeys();
+  OverwriteAllKeysAndCompare();
+}
+
+TEST_F(LargeReplays, DropPrefetchedRowsAfterABulkDeletion) {
+  ReadAllKeys();
+  pb::Command command;
+  command.mutable_transaction()->add_if_then()->mutable_delete_by_prefix()->set_prefix("large/");
+  Archive(command);
+  OverwriteAllKeysAndCompare();
+}
+
 TEST_F(Replays, ReproduceExpiryRowsThatTheFirstReleaseHasImported) {
   meta::SeqV record;
   record.set_seq(5);
@@ -202,7 +258,8 @@ TEST_F(Replays, RefuseObjectsThatDisagreeWithTheirNames) {
   for (const FullBackup& renamed : {other_hash, other_index}) {
     Put(NameOf(renamed), objects.objects().at(NameOf(full)).bytes);
     Put(RequestsNameOf(renamed), objects.objects().at(RequestsNameOf(full)).bytes);
-    EXPECT_TRUE(ErrorOf(ReadFull(bucket, renamed, nullptr, *io::InlineWorkers().Start("read")), ErrorKind::kCorrupt).contains("its name states"));
+    EXPECT_TRUE(ErrorOf(ReadFull(bucket, renamed, nullptr, *io::InlineWorkers().Start("read")), ErrorKind::kCorrupt)
+                    .contains("its name states"));
   }
 }
 
@@ -230,7 +287,8 @@ TEST_F(Replays, RefuseMoreRequestsThanAStateKeeps) {
   row.mutable_request()->set_id("a");
   for (std::uint64_t i = 0; i <= sm::kKnownRequestsMax; ++i) AppendRecord(row, content);
   Put(RequestsNameOf(full), ObjectEncoder({}, "").Finish(content));
-  EXPECT_TRUE(ErrorOf(ReadFull(bucket, full, nullptr, *io::InlineWorkers().Start("read")), ErrorKind::kCorrupt).contains("more requests"));
+  EXPECT_TRUE(ErrorOf(ReadFull(bucket, full, nullptr, *io::InlineWorkers().Start("read")), ErrorKind::kCorrupt)
+                  .contains("more requests"));
 }
 
 TEST_F(Replays, RefuseAnExpiryEntryThatTheStateDidNotHave) {
@@ -242,7 +300,9 @@ TEST_F(Replays, RefuseAnExpiryEntryThatTheStateDidNotHave) {
     row.mutable_expiry()->set_seq(seq);
     AppendRecord(row, content);
     Put(RequestsNameOf(full), ObjectEncoder({}, "").Finish(content));
-    EXPECT_TRUE(ErrorOf(ReadFull(bucket, full, nullptr, *io::InlineWorkers().Start("read")), ErrorKind::kCorrupt).contains("is corrupt")) << seq;
+    EXPECT_TRUE(ErrorOf(ReadFull(bucket, full, nullptr, *io::InlineWorkers().Start("read")), ErrorKind::kCorrupt)
+                    .contains("is corrupt"))
+        << seq;
   }
 }
 

@@ -6,7 +6,7 @@
 #include <sstream>
 #include <string>
 
-#include "ctl/backup_file.h"
+#include "ctl/offline/backup_file.h"
 #include "io/files.h"
 #include "io/sim/disk/sim_file_system.h"
 
@@ -148,7 +148,7 @@ TEST(BackupReader, AFailedReadIsNotTheEndOfTheFile) {
   io::SimFileSystem files(1);
   ASSERT_TRUE(io::ReplaceFile(files, "/backup", "first line\nsecond line\n"));
   std::istringstream none;
-  const auto reader = BackupReader::Open(files, "/backup", none);
+  const auto reader = BackupReader::Open(files, "/backup", none, client::ReadSystemMemory());
   ASSERT_TRUE(reader) << reader.error();
   files.Halt();
   const auto line = (*reader)->Next();

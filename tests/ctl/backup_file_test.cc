@@ -1,4 +1,4 @@
-#include "ctl/backup_file.h"
+#include "ctl/offline/backup_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,9 +12,11 @@
 #include <tuple>
 
 #include "common/prng.h"
-#include "ctl/packing.h"
-#include "ctl/progress.h"
+#include "ctl/offline/packing.h"
+#include "ctl/offline/progress.h"
+#include "io/posix/os_clock.h"
 #include "io/posix/posix_file_system.h"
+#include "io/posix/thread_workers.h"
 #include "tests/support/temp_dir.h"
 
 namespace metasrv::ctl {
@@ -36,7 +38,7 @@ void WriteContent(const std::string& path, const std::string& content) {
 }
 
 std::expected<Lines, std::string> Read(const std::string& db, std::istream& otherwise) {
-  auto reader = BackupReader::Open(io::PosixFileSystem(), db, otherwise);
+  auto reader = BackupReader::Open(io::PosixFileSystem(), db, otherwise, client::ReadSystemMemory());
   if (!reader) return std::unexpected(reader.error());
   Lines lines;
   while (true) {
@@ -137,7 +139,7 @@ INSTANTIATE_TEST_SUITE_P(Ending, Packed, testing::Values("", ".zst", ".gz"));
 TEST(BackupReader, KnowsWhetherTheLastLineEnds) {
   for (const bool ends : {true, false}) {
     std::istringstream stream(ends ? "a\nb\n" : "a\nb");
-    auto reader = BackupReader::Open(io::PosixFileSystem(), "", stream);
+    auto reader = BackupReader::Open(io::PosixFileSystem(), "", stream, client::ReadSystemMemory());
     ASSERT_TRUE(reader.has_value());
     for (int i = 0; i < 2; ++i) EXPECT_TRUE((*reader)->Next().value().has_value());
     EXPECT_EQ((*reader)->Next().value(), std::nullopt);
@@ -209,7 +211,7 @@ TEST(BackupReader, SkipsFramesWithoutDataAndZerosBehindTheLast) {
 
 TEST(BackupReader, RefusesALineThatWouldFillTheMemory) {
   std::istringstream stream("short\n" + std::string(3'000'000, 'x') + "\n");
-  auto reader = BackupReader::Open(io::PosixFileSystem(), "", stream, 1'000'000);
+  auto reader = BackupReader::Open(io::PosixFileSystem(), "", stream, client::ReadSystemMemory(), 1'000'000);
   EXPECT_EQ((*reader)->Next().value(), "short");
   EXPECT_EQ((*reader)->Next().error(),
             "<stdin>: line 2 is longer than 1000000 bytes: no meta service writes such a line");
@@ -218,14 +220,14 @@ TEST(BackupReader, RefusesALineThatWouldFillTheMemory) {
 TEST(BackupReader, RefusesALineWhoseDecodingWouldExceedTheMemoryLimitBeforeItHasReadIt) {
   const client::SystemMemory memory{.ram_bytes = 1U << 30U, .limit = client::MemoryLimit{20U << 20U, "RLIMIT_AS"}};
   std::istringstream long_line(std::string(9'000'000, 'x'));
-  auto reader = BackupReader::Open(io::PosixFileSystem(), "", long_line, backup::kLineBytesMax, memory);
+  auto reader = BackupReader::Open(io::PosixFileSystem(), "", long_line, memory);
   EXPECT_EQ((*reader)->Next().error(),
             "<stdin>: line 1 is longer than 1048576 bytes, which is the limit with the 20 MiB of RLIMIT_AS: check that "
             "the file is a backup, or give this command more memory");
   EXPECT_LT((*reader)->bytes_read(), 2'000'000U);
   for (const char* end : {"", "\n"}) {
     std::istringstream objects(std::string(30'000, '{') + end);
-    reader = BackupReader::Open(io::PosixFileSystem(), "", objects, backup::kLineBytesMax, memory);
+    reader = BackupReader::Open(io::PosixFileSystem(), "", objects, memory);
     EXPECT_TRUE((*reader)->Next().error().contains("line 1 has more than 20480 objects"));
   }
 }
@@ -332,7 +334,10 @@ TEST(Progress, SaysHowFarHowFastAndHowLong) {
 }
 
 TEST(Progress, SaysNothingWhenNobodyWatches) {
-  Progress progress(nullptr);
+  std::stringstream none;
+  const io::OsClock clock;
+  const Terminal terminal{io::PosixFileSystem(), io::ThreadWorkers(), clock, {}, none, none, none};
+  Progress progress(terminal);
   for (int i = 0; i < 1000; ++i) progress.Advance([] { return std::optional<double>(); });
   EXPECT_EQ(progress.lines(), 1000u);
 }

@@ -13,6 +13,7 @@
 #include "backup/exporter.h"
 #include "ctl/history/undo_plan.h"
 #include "ctl/run.h"
+#include "io/posix/os_clock.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/thread_workers.h"
 #include "sim/model/model.h"
@@ -100,7 +101,8 @@ class Past {
     arguments.insert(arguments.end(), {is_file ? "--db" : "--archive", is_file ? source_.db : source_.archive.url,
                                        "--temp-dir", directory_.path(), "--output", "json", "--show-secrets"});
     std::stringstream out;
-    const Terminal terminal{io::PosixFileSystem(), io::ThreadWorkers(), in_, out, err_};
+    const Terminal terminal{
+        io::PosixFileSystem(), io::ThreadWorkers(), clock_, client::ReadSystemMemory(), in_, out, err_};
     if (ctl::Run(std::move(arguments), std::nullopt, {}, backend_, terminal) != 0) return std::nullopt;
     Lines lines;
     for (std::string line; std::getline(out, line);) lines.push_back(nlohmann::json::parse(line));
@@ -108,7 +110,8 @@ class Past {
   }
 
   std::expected<UndoPlan, std::string> PlanUndo(std::size_t index, std::uint64_t now_ms = 0) {
-    const Terminal terminal{io::PosixFileSystem(), io::ThreadWorkers(), in_, err_, err_};
+    const Terminal terminal{
+        io::PosixFileSystem(), io::ThreadWorkers(), clock_, client::ReadSystemMemory(), in_, err_, err_};
     return UndoPlan::Make(*Timeline::Open(source_, backend_, terminal).value(), LogIndex(index), WallMillis(now_ms));
   }
 
@@ -140,6 +143,7 @@ class Past {
   TimelineSource source_;
   const ArchiveBackend backend_{.open_store = [this](const std::string&) { return archive_.objects.Connect(); },
                                 .open_scratch = [](const std::string&) { return std::make_unique<MemoryScratch>(); }};
+  io::OsClock clock_;
   std::istringstream in_;
   std::ostringstream err_;
 };

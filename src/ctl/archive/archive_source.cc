@@ -5,7 +5,7 @@
 #include "archive/full_upload.h"
 #include "ctl/archive/commands.h"
 #include "ctl/archive/point_in_time.h"
-#include "ctl/progress.h"
+#include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -85,7 +85,7 @@ class ArchiveRestoreSource final : public RestoreSource {
                                                                 const backup::NewCluster& cluster) const {
     backup::Exporter exporter(archive::BackupOfState(state.Snapshot()));
     backup::Importer importer(sink);
-    Progress progress(terminal_.watched(), "Writing the directories: ", "records");
+    Progress progress(terminal_, "Writing the directories: ", "records");
     const auto done = [&progress, rows = static_cast<double>(state.rows() + 1)] {
       return std::optional(static_cast<double>(progress.lines()) / rows);
     };
@@ -105,9 +105,8 @@ class ArchiveRestoreSource final : public RestoreSource {
 
 }  // namespace
 
-std::expected<std::unique_ptr<RestoreSource>, std::string> OpenArchiveSource(const RestoreCommand& command,
-                                                                             const ArchiveBackend& backend,
-                                                                             const Terminal& terminal) {
+OpenedRestoreSource OpenArchiveSource(const RestoreCommand& command, const ArchiveBackend& backend,
+                                      const Terminal& terminal) {
   auto point = PointInTime::Find(command.from, backend, terminal);
   if (!point) return std::unexpected(point.error());
   return std::make_unique<ArchiveRestoreSource>(command, *std::move(point), terminal);

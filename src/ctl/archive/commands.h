@@ -1,12 +1,7 @@
 #pragma once
 
-#include <expected>
-#include <memory>
-#include <string>
-
 #include "ctl/archive/backend.h"
 #include "ctl/commands.h"
-#include "ctl/restore_source.h"
 
 // The commands that read an archive (metactl.md §4.20).
 namespace metasrv::ctl {
@@ -18,7 +13,7 @@ namespace metasrv::ctl {
 [[nodiscard]] CommandResult ExportFromArchive(const ExportCommand& command, const ArchiveBackend& backend,
                                               const Terminal& terminal);
 // For `restore --from`. The arguments outlive the result.
-[[nodiscard]] std::expected<std::unique_ptr<RestoreSource>, std::string> OpenArchiveSource(
-    const RestoreCommand& command, const ArchiveBackend& backend, const Terminal& terminal);
+[[nodiscard]] OpenedRestoreSource OpenArchiveSource(const RestoreCommand& command, const ArchiveBackend& backend,
+                                                    const Terminal& terminal);
 
 }  // namespace metasrv::ctl

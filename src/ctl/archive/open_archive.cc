@@ -5,7 +5,7 @@
 
 #include "archive/object_reader.h"
 #include "client/read_file.h"
-#include "ctl/progress.h"
+#include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -48,7 +48,7 @@ OpenArchive::OpenArchive(std::unique_ptr<io::ObjectStore> store, const std::opti
 OpenArchive::~OpenArchive() { store_->Cancel(); }
 
 std::expected<void, std::string> OpenArchive::List(const std::string& url) {
-  Progress progress(terminal_.watched(), "Listing: ", "objects");
+  Progress progress(terminal_, "Listing: ", "objects");
   auto catalog = archive::ReadCatalog(retrying_, [&](std::uint64_t) { progress.Advance([] { return std::nullopt; }); });
   if (!catalog) return std::unexpected("cannot list the archive: " + catalog.error().detail);
   catalog_ = *std::move(catalog);

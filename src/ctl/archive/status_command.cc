@@ -7,7 +7,7 @@
 #include "ctl/archive/open_archive.h"
 #include "ctl/archive/selection.h"
 #include "ctl/archive/texts.h"
-#include "ctl/backup_texts.h"
+#include "ctl/offline/backup_texts.h"
 
 namespace metasrv::ctl {
 namespace {

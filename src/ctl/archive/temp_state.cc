@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "ctl/archive/texts.h"
-#include "ctl/progress.h"
+#include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -57,24 +57,22 @@ ReplayFailure TempState::failure() const { return TempStateFailed(store_->failur
 std::expected<void, ReplayFailure> TempState::Fill(OpenArchive& from, const archive::Plan& plan,
                                                    const archive::ScratchState::OnApplied& on_applied) {
   from.Prefetch(plan);
-  std::ostream* const watched = from.terminal().watched();
-  std::optional<Progress> progress(std::in_place, watched, "Full backup: ", "lines");
+  std::optional<Progress> progress(std::in_place, from.terminal(), "Full backup: ", "lines");
   bool is_loaded = false;
   const auto done = [&progress, entries = static_cast<double>(EntriesOf(plan))] {
     return std::optional(static_cast<double>(progress->lines()) / entries);
   };
-  const archive::ReplayObserver observer{
-      .on_line = [&] { progress->Advance([] { return std::nullopt; }); },
-      .on_loaded =
-          [&] {
-            is_loaded = true;
-            progress.emplace(watched, "Replay: ", "entries");
-          },
-      .on_applied =
-          [&](const archive::TimedEntry& entry, const sm::Applied& applied) {
-            progress->Advance(done);
-            if (on_applied) on_applied(entry, applied);
-          }};
+  const archive::ReplayObserver observer{.on_line = [&] { progress->Advance([] { return std::nullopt; }); },
+                                         .on_loaded =
+                                             [&] {
+                                               is_loaded = true;
+                                               progress.emplace(from.terminal(), "Replay: ", "entries");
+                                             },
+                                         .on_applied =
+                                             [&](const archive::TimedEntry& entry, const sm::Applied& applied) {
+                                               progress->Advance(done);
+                                               if (on_applied) on_applied(entry, applied);
+                                             }};
   archive::ScratchState& state = scratch();
   const auto reader = from.terminal().workers.Start("archive-read");
   auto replayed = archive::Replay(from.bucket(), plan, state, *reader, observer);

@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <nlohmann/json.hpp>
 
-#include "ctl/backup_texts.h"
+#include "ctl/offline/backup_texts.h"
 #include "ctl/time_text.h"
 
 namespace metasrv::ctl {
@@ -52,10 +52,6 @@ std::string IntervalText(const archive::Interval& interval) {
 nlohmann::ordered_json PointJson(LogIndex index, WallMillis time) {
   if (time == WallMillis()) return {{"index", index.value()}, {"time", nullptr}, {"time_ms", nullptr}};
   return {{"index", index.value()}, {"time", TimeText(time)}, {"time_ms", time.value()}};
-}
-
-std::string JsonLine(const nlohmann::ordered_json& json) {
-  return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
 }
 
 }  // namespace metasrv::ctl

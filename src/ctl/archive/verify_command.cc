@@ -8,7 +8,8 @@
 #include "ctl/archive/selection.h"
 #include "ctl/archive/temp_state.h"
 #include "ctl/archive/texts.h"
-#include "ctl/progress.h"
+#include "ctl/offline/backup_texts.h"
+#include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -119,7 +120,7 @@ class ArchiveVerifier {
   void Read(const archive::FullBackup& full) {
     io::Result<void> read;
     {
-      Progress progress(archive_.terminal().watched(), "Full backup: ", "lines");
+      Progress progress(archive_.terminal(), "Full backup: ", "lines");
       read = ReadFull(archive_.bucket(), full, nullptr, *archive_.terminal().workers.Start("archive-read"),
                       [&] { progress.Advance([] { return std::nullopt; }); });
     }

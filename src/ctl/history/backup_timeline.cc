@@ -5,9 +5,9 @@
 #include "archive/state_sink.h"
 #include "ctl/archive/selection.h"
 #include "ctl/archive/texts.h"
-#include "ctl/feed.h"
 #include "ctl/history/changes.h"
 #include "ctl/history/timeline.h"
+#include "ctl/offline/feed.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -103,7 +103,7 @@ class BackupTimeline final : public Timeline {
   }
 
   [[nodiscard]] State Load() {
-    const auto lines = BackupReader::Open(terminal_.files, db_, terminal_.in);
+    const auto lines = BackupReader::Open(terminal_.files, db_, terminal_.in, terminal_.memory);
     if (!lines) return std::unexpected(lines.error());
     auto state = NewState();
     if (!state) return state;
@@ -126,9 +126,9 @@ class BackupTimeline final : public Timeline {
 
   // Calls `visit` for the entries in order, until it returns false. An export has them before the state.
   std::expected<void, std::string> VisitLog(const std::function<bool(TimedEntry)>& visit) const {
-    const auto lines = BackupReader::Open(terminal_.files, db_, terminal_.in);
+    const auto lines = BackupReader::Open(terminal_.files, db_, terminal_.in, terminal_.memory);
     if (!lines) return std::unexpected(lines.error());
-    Progress progress(terminal_.watched(), "Log: ", "entries");
+    Progress progress(terminal_, "Log: ", "entries");
     const auto count = static_cast<double>(log_end_.value() - log_begin_.value());
     backup::LineParser parser;
     for (LogIndex next = log_begin_; next < log_end_;) {

@@ -4,7 +4,7 @@
 #include "ctl/history/commands.h"
 #include "ctl/history/report.h"
 #include "ctl/history/timeline.h"
-#include "ctl/progress.h"
+#include "ctl/offline/progress.h"
 #include "sm/read.h"
 
 namespace metasrv::ctl {
@@ -65,7 +65,7 @@ CommandResult Execute(const DiffCommand& command, const ArchiveBackend& backend,
   sm::PrefixScan new_scan(*new_rows, command.prefix, command.to ? after->now : std::max(after->now, before->now));
   ChangeReport report(command.json, command.source.show_secrets, terminal);
   {
-    Progress progress(terminal.watched(), "Comparing: ", "keys");
+    Progress progress(terminal, "Comparing: ", "keys");
     ReportDifferences(old_scan, new_scan, report, progress);
   }
   terminal.out.flush();

@@ -9,7 +9,8 @@
 #include "ctl/history/commands.h"
 #include "ctl/history/undo_plan.h"
 #include "ctl/meta_client.h"
-#include "ctl/progress.h"
+#include "ctl/offline/backup_texts.h"
+#include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -112,7 +113,7 @@ class Undoer {
   }
 
   CommandResult ReadLiveKeys() {
-    Progress progress(terminal_.watched(), "Reading the cluster: ", "keys");
+    Progress progress(terminal_, "Reading the cluster: ", "keys");
     const auto done = [&] {
       return std::optional(static_cast<double>(progress.lines()) / static_cast<double>(plan_.keys.size()));
     };
@@ -174,7 +175,7 @@ class Undoer {
   }
 
   CommandResult Apply() {
-    Progress progress(terminal_.watched(), "Reverting: ", "keys");
+    Progress progress(terminal_, "Reverting: ", "keys");
     const auto done = [this] {
       return std::optional(static_cast<double>(reverted_) / static_cast<double>(pending_.size()));
     };

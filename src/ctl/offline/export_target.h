@@ -7,8 +7,8 @@
 
 #include "backup/exporter.h"
 #include "backup/outline.h"
-#include "ctl/backup_file.h"
-#include "ctl/commands.h"
+#include "ctl/offline/backup_file.h"
+#include "ctl/offline/commands.h"
 
 namespace metasrv::ctl {
 

@@ -1,11 +1,10 @@
-#include "ctl/export_target.h"
+#include "ctl/offline/export_target.h"
 
 #include <algorithm>
-#include <sstream>
 #include <utility>
 
 #include "backup/parse.h"
-#include "ctl/progress.h"
+#include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -14,9 +13,8 @@ namespace {
 constexpr std::size_t kHeldBytesMax = std::size_t{64} << 20U;
 
 // Reads the backup `db` up to its first record, after which its position is known.
-CommandResult ReadOutline(io::FileSystem& files, const std::string& db, backup::Outline& outline) {
-  std::istringstream no_input;
-  const auto lines = BackupReader::Open(files, db, no_input);
+CommandResult ReadOutline(const Terminal& terminal, const std::string& db, backup::Outline& outline) {
+  const auto lines = BackupReader::Open(terminal.files, db, terminal.in, terminal.memory);
   if (!lines) return std::unexpected(lines.error());
   backup::LineParser parser;
   while (true) {
@@ -59,7 +57,7 @@ CommandResult ExportTarget::Write(const backup::Record& record, std::string_view
 
 std::expected<std::uint64_t, std::string> ExportTarget::WriteAll(backup::Source source, std::uint64_t lines_estimate) {
   backup::Exporter exporter(std::move(source));
-  Progress progress(terminal_.watched());
+  Progress progress(terminal_);
   std::uint64_t count = 0;
   for (std::string line; exporter.Next(&line); ++count) {
     if (auto written = Write(exporter.record(), line); !written) return Failed(written.error());
@@ -103,7 +101,7 @@ CommandResult ExportTarget::CompareWithOldFile(bool may_be_stale) const {
   if (!info) return std::unexpected(info.error().detail);
   if (info->kind != io::FileKind::kFile || info->size == 0) return {};
   backup::Outline old;
-  const CommandResult read = ReadOutline(terminal_.files, db, old);
+  const CommandResult read = ReadOutline(terminal_, db, old);
   if (!outline_.HasRecords() && (old.HasRecords() || !read)) {
     return std::unexpected("this export has no records, and " + db +
                            (old.HasRecords() ? " has some" : " may have some (" + read.error() + ")") +

@@ -1,4 +1,4 @@
-#include "ctl/text_encoding.h"
+#include "ctl/offline/text_encoding.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "ctl/byte_stream.h"
+#include "ctl/offline/byte_stream.h"
 
 #include <cerrno>
 #include <cstring>

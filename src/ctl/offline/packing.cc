@@ -1,4 +1,4 @@
-#include "ctl/packing.h"
+#include "ctl/offline/packing.h"
 
 #include <zlib.h>
 #include <zstd.h>

@@ -1,12 +1,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
 
-#include "common/ids.h"
-#include "ctl/run.h"
+#include "ctl/offline/terminal.h"
 
 namespace metasrv::ctl {
 
@@ -21,8 +20,8 @@ namespace metasrv::ctl {
 // "0123456789abcdef", as a node shows it at /v1/cluster/state_hash.
 [[nodiscard]] std::string StateHashText(std::uint64_t hash);
 
-// The name of the snapshot that an import makes now (io/snapshot_id.h).
-[[nodiscard]] std::string NewSnapshotId(const std::optional<LogId>& last_applied);
+// One line, with its end.
+[[nodiscard]] std::string JsonLine(const nlohmann::ordered_json& json);
 
 // The three lines that precede every use of a data directory (export-format.md §11.6). There is never anything to do:
 // older directories come over by export and import.

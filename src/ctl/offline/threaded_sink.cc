@@ -1,4 +1,4 @@
-#include "ctl/threaded_sink.h"
+#include "ctl/offline/threaded_sink.h"
 
 #include <utility>
 

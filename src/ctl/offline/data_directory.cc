@@ -1,21 +1,20 @@
-#include "bin/real_directory.h"
+#include "ctl/offline/data_directory.h"
 
 #include <utility>
 
-#include "bin/real_backend.h"
 #include "io/real/data_dir.h"
 #include "stores/new_content.h"
 #include "stores/offline_stores.h"
 #include "stores/takeover.h"
 
-namespace metasrv {
+namespace metasrv::ctl {
 namespace {
 
 using Status = std::expected<void, io::Error>;
 
-class RealReplacement final : public ctl::Replacement {
+class StoresReplacement final : public Replacement {
  public:
-  explicit RealReplacement(std::unique_ptr<stores::NewContent> content) : content_(std::move(content)) {}
+  explicit StoresReplacement(std::unique_ptr<stores::NewContent> content) : content_(std::move(content)) {}
   backup::ImportSink& sink() override { return *content_; }
   Status Commit(const std::string& snapshot_id) override { return content_->Commit(snapshot_id); }
 
@@ -23,9 +22,10 @@ class RealReplacement final : public ctl::Replacement {
   std::unique_ptr<stores::NewContent> content_;
 };
 
-class RealDirectory final : public ctl::OfflineDirectory {
+class DataDirectory final : public OfflineDirectory {
  public:
-  explicit RealDirectory(std::unique_ptr<io::DataDir> dir) : dir_(std::move(dir)) {}
+  DataDirectory(stores::Backend backend, std::unique_ptr<io::DataDir> dir)
+      : backend_(std::move(backend)), dir_(std::move(dir)) {}
 
   bool IsEmpty() const override { return dir_->found().IsEmpty(); }
 
@@ -57,7 +57,7 @@ class RealDirectory final : public ctl::OfflineDirectory {
     return (*stores)->WriteAndSync(std::move(identity));
   }
 
-  std::expected<std::unique_ptr<ctl::Replacement>, io::Error> Replace() override {
+  std::expected<std::unique_ptr<Replacement>, io::Error> Replace() override {
     if (dir_->is_upstream()) {
       return std::unexpected(
           io::Error{io::ErrorKind::kIncompatible,
@@ -67,7 +67,7 @@ class RealDirectory final : public ctl::OfflineDirectory {
     if (auto synced = dir_->SyncFound(); !synced) return std::unexpected(synced.error());
     auto content = stores::NewContent::Begin(backend_, *dir_);
     if (!content) return std::unexpected(content.error());
-    return std::make_unique<RealReplacement>(std::move(*content));
+    return std::make_unique<StoresReplacement>(std::move(*content));
   }
 
  private:
@@ -84,15 +84,14 @@ class RealDirectory final : public ctl::OfflineDirectory {
     return stores ? Status() : std::unexpected(stores.error());
   }
 
-  const stores::Backend backend_ = RealBackend();
+  const stores::Backend backend_;
   std::unique_ptr<io::DataDir> dir_;
   std::unique_ptr<stores::OfflineStores> stores_;
 };
 
-}  // namespace
-
-std::expected<std::unique_ptr<ctl::OfflineDirectory>, io::Error> OpenRealDirectory(const std::string& raft_dir) {
-  auto dir = io::DataDir::Open(RealBackend().files, raft_dir, io::DataDir::Missing::kCreate);
+io::Result<std::unique_ptr<OfflineDirectory>> OpenDataDirectory(const stores::Backend& backend,
+                                                                const std::string& raft_dir) {
+  auto dir = io::DataDir::Open(backend.files, raft_dir, io::DataDir::Missing::kCreate);
   if (!dir) {
     io::Error error = dir.error();
     if (error.kind == io::ErrorKind::kLocked) {
@@ -100,7 +99,13 @@ std::expected<std::unique_ptr<ctl::OfflineDirectory>, io::Error> OpenRealDirecto
     }
     return std::unexpected(std::move(error));
   }
-  return std::make_unique<RealDirectory>(std::move(*dir));
+  return std::make_unique<DataDirectory>(backend, std::move(*dir));
 }
 
-}  // namespace metasrv
+}  // namespace
+
+OpenDirectory DirectoryOpener(stores::Backend backend) {
+  return std::bind_front(OpenDataDirectory, std::move(backend));
+}
+
+}  // namespace metasrv::ctl

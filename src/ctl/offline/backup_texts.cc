@@ -1,11 +1,10 @@
-#include "ctl/backup_texts.h"
+#include "ctl/offline/backup_texts.h"
 
 #include <array>
-#include <chrono>
 #include <cstdio>
+#include <nlohmann/json.hpp>
 
 #include "backup/version.h"
-#include "io/snapshot_id.h"
 
 namespace metasrv::ctl {
 
@@ -30,9 +29,8 @@ std::string StateHashText(std::uint64_t hash) {
   return text.data();
 }
 
-std::string NewSnapshotId(const std::optional<LogId>& last_applied) {
-  const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
-  return io::SnapshotId(last_applied, WallMillis(static_cast<std::uint64_t>(now.time_since_epoch().count())));
+std::string JsonLine(const nlohmann::ordered_json& json) {
+  return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
 }
 
 void SayUpgradeCheck(const Terminal& terminal) {

@@ -9,12 +9,11 @@
 #include "backup/encode.h"
 #include "backup/import.h"
 #include "backup/recluster.h"
-#include "ctl/archive/commands.h"
-#include "ctl/archive/texts.h"
-#include "ctl/backup_texts.h"
-#include "ctl/commands.h"
-#include "ctl/restore_source.h"
-#include "ctl/threaded_sink.h"
+#include "ctl/offline/backup_texts.h"
+#include "ctl/offline/commands.h"
+#include "ctl/offline/restore_source.h"
+#include "ctl/offline/threaded_sink.h"
+#include "io/snapshot_id.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -160,13 +159,13 @@ Status CommitAll(std::vector<Target>& targets, const std::string& snapshot_id) {
 }
 
 std::expected<backup::ImportReport, std::string> Restore(RestoreSource& source, const backup::NewCluster& cluster,
-                                                         std::vector<Target>& targets, io::Workers& workers) {
+                                                         std::vector<Target>& targets, const Terminal& terminal) {
   ManySinks sinks(targets);
-  ThreadedSink sink(sinks, workers);
+  ThreadedSink sink(sinks, terminal.workers);
   const auto report = source.Import(sink, cluster, targets.front().path);
   if (!report) return report;
   if (auto written = sink.Drain(); !written) return std::unexpected(written.error());
-  const std::string snapshot_id = NewSnapshotId(report->last_applied);
+  const std::string snapshot_id = io::SnapshotId(report->last_applied, terminal.clock.WallNow());
   if (auto committed = CommitAll(targets, snapshot_id); !committed) return std::unexpected(committed.error());
   return *report;
 }
@@ -241,14 +240,13 @@ void SayNextSteps(const backup::ImportReport& report, const backup::NewCluster& 
 }  // namespace
 
 CommandResult RestoreCluster(const RestoreCommand& command, const OpenDirectory& open_directory,
-                             const ArchiveBackend& archives, const Terminal& terminal) {
+                             const std::function<OpenedRestoreSource()>& open_source, const Terminal& terminal) {
   auto peers = MembersOf(command.initial_cluster);
   if (!peers) return std::unexpected(peers.error());
   const auto directories = DirectoriesOf(command, *peers);
   if (!directories) return std::unexpected(directories.error());
   const backup::NewCluster cluster{directories->begin()->first, *std::move(peers)};
-  const auto source =
-      command.from.url.empty() ? OpenFileSource(command, terminal) : OpenArchiveSource(command, archives, terminal);
+  const auto source = open_source();
   if (!source) return std::unexpected(source.error());
   terminal.err << "\nRestore:\n" << (*source)->Preamble();
   for (const auto& [id, path] : *directories) {
@@ -258,7 +256,7 @@ CommandResult RestoreCluster(const RestoreCommand& command, const OpenDirectory&
   terminal.err << std::flush;
   auto targets = OpenTargets(*directories, command.overwrite, open_directory);
   if (!targets) return std::unexpected(targets.error());
-  const auto report = Restore(**source, cluster, *targets, terminal.workers);
+  const auto report = Restore(**source, cluster, *targets, terminal);
   if (!report) return std::unexpected(report.error());
   const auto elsewhere = CommandsElsewhere(cluster, *directories, command, **source);
   if (command.json) {

@@ -1,10 +1,11 @@
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <ostream>
 #include <string>
+
+#include "ctl/offline/terminal.h"
 
 namespace metasrv::ctl {
 
@@ -19,9 +20,9 @@ void WipeProgress(std::ostream* terminal);
 // says nothing to a file.
 class Progress {
  public:
-  // `terminal`: null when nobody watches; must outlive the object. `stage` begins the line.
-  explicit Progress(std::ostream* terminal, const char* stage = "", const char* unit = "lines")
-      : terminal_(terminal), stage_(stage), unit_(unit), begin_(Clock::now()), next_(begin_ + kPeriod) {}
+  // `terminal` must outlive the object. `stage` begins the line.
+  explicit Progress(const Terminal& terminal, const char* stage = "", const char* unit = "lines")
+      : terminal_(terminal.watched()), clock_(terminal.clock), stage_(stage), unit_(unit) {}
   ~Progress();
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
@@ -29,22 +30,22 @@ class Progress {
   // One more line is done. `done` is only asked when it is shown.
   void Advance(const auto& done) {
     ++lines_;
-    if (terminal_ != nullptr && lines_ % kLinesBetweenLooks == 0 && Clock::now() >= next_) Show(done());
+    if (terminal_ != nullptr && lines_ % kLinesBetweenLooks == 0 && clock_.Now() >= next_) Show(done());
   }
   [[nodiscard]] std::uint64_t lines() const { return lines_; }
 
  private:
-  using Clock = std::chrono::steady_clock;
-  static constexpr std::chrono::milliseconds kPeriod{500};
+  static constexpr Duration kPeriod = Duration::Millis(500);
   static constexpr std::uint64_t kLinesBetweenLooks = 256;
 
   void Show(std::optional<double> done);
 
   std::ostream* terminal_;
+  const io::Clock& clock_;
   const char* stage_;
   const char* unit_;
-  Clock::time_point begin_;
-  Clock::time_point next_;
+  Instant begin_ = clock_.Now();
+  Instant next_ = begin_ + kPeriod;
   std::uint64_t lines_ = 0;
   bool shown_ = false;
 };

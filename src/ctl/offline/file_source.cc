@@ -1,10 +1,9 @@
-#include "ctl/restore_source.h"
-
 #include <utility>
 
 #include "backup/outline.h"
-#include "ctl/backup_file.h"
-#include "ctl/feed.h"
+#include "ctl/offline/backup_file.h"
+#include "ctl/offline/commands.h"
+#include "ctl/offline/feed.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -74,9 +73,8 @@ class FileRestoreSource final : public RestoreSource {
 
 }  // namespace
 
-std::expected<std::unique_ptr<RestoreSource>, std::string> OpenFileSource(const RestoreCommand& command,
-                                                                          const Terminal& terminal) {
-  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in);
+OpenedRestoreSource OpenFileSource(const RestoreCommand& command, const Terminal& terminal) {
+  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory);
   if (!lines) return std::unexpected(lines.error());
   return std::make_unique<FileRestoreSource>(command, *std::move(lines), terminal);
 }

@@ -1,4 +1,4 @@
-#include "ctl/progress.h"
+#include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -24,10 +24,10 @@ std::string ProgressText(std::uint64_t lines, double seconds, std::optional<doub
 }
 
 void Progress::Show(std::optional<double> done) {
-  const Clock::time_point now = Clock::now();
+  const Instant now = clock_.Now();
   next_ = now + kPeriod;
   shown_ = true;
-  const double seconds = std::chrono::duration<double>(now - begin_).count();
+  const double seconds = static_cast<double>((now - begin_).millis()) / 1000;
   *terminal_ << kWipeLine << "    " << stage_ << ProgressText(lines_, seconds, done, unit_) << std::flush;
 }
 

@@ -3,11 +3,12 @@
 #include "backup/import.h"
 #include "backup/recluster.h"
 #include "backup/version.h"
-#include "ctl/backup_file.h"
-#include "ctl/backup_texts.h"
-#include "ctl/commands.h"
-#include "ctl/feed.h"
-#include "ctl/threaded_sink.h"
+#include "ctl/offline/backup_file.h"
+#include "ctl/offline/backup_texts.h"
+#include "ctl/offline/commands.h"
+#include "ctl/offline/feed.h"
+#include "ctl/offline/threaded_sink.h"
+#include "io/snapshot_id.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -68,7 +69,7 @@ std::expected<Imported, std::string> Import(BackupReader& lines, const ImportCom
   if (!report) return refused(ToString(report.error()));
   if (!report->IsUsable()) return refused(report->lost);
   if (auto written = sink.Drain(); !written) return std::unexpected(written.error());
-  const std::string snapshot_id = NewSnapshotId(report->last_applied);
+  const std::string snapshot_id = io::SnapshotId(report->last_applied, terminal.clock.WallNow());
   if (auto done = (*replacement)->Commit(snapshot_id); !done) return text(done.error());
   return Imported{*report, snapshot_id};
 }
@@ -92,7 +93,7 @@ CommandResult ImportIntoDirectory(const ImportCommand& command, const OpenDirect
     cluster = std::move(*parsed);
     SayNewCluster(*cluster, terminal);
   }
-  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in);
+  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory);
   if (!lines) return std::unexpected(lines.error());
   terminal.err << "    From: " << (*lines)->name() << std::endl;
   const auto imported = Import(**lines, command, cluster, open_directory, terminal);

@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "ctl/byte_stream.h"
+#include "ctl/offline/byte_stream.h"
 
 namespace metasrv::ctl {
 

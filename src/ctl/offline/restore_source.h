@@ -1,14 +1,12 @@
 #pragma once
 
 #include <expected>
-#include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
 #include "backup/import.h"
-#include "ctl/run.h"
-#include "ctl/threaded_sink.h"
+#include "ctl/offline/threaded_sink.h"
 
 namespace metasrv::ctl {
 
@@ -35,9 +33,5 @@ class RestoreSource {
   // For standard error; may be empty.
   [[nodiscard]] virtual std::string Note() const = 0;
 };
-
-// For `restore --db`. The arguments outlive the result.
-[[nodiscard]] std::expected<std::unique_ptr<RestoreSource>, std::string> OpenFileSource(const RestoreCommand& command,
-                                                                                        const Terminal& terminal);
 
 }  // namespace metasrv::ctl

@@ -13,7 +13,7 @@
 
 #include "backup/parse.h"
 #include "client/memory_limit.h"
-#include "ctl/byte_stream.h"
+#include "ctl/offline/byte_stream.h"
 #include "io/file_system.h"
 
 namespace metasrv::ctl {
@@ -27,9 +27,8 @@ class BackupReader {
   // fit into `memory` is refused while it is read.
   // Errors: it can not be opened or read; a file named ".zst" or ".gz" holds something else.
   [[nodiscard]] static std::expected<std::unique_ptr<BackupReader>, std::string> Open(
-      io::FileSystem& files, const std::string& db, std::istream& otherwise,
-      std::size_t line_bytes_max = backup::kLineBytesMax,
-      const client::SystemMemory& memory = client::ReadSystemMemory());
+      io::FileSystem& files, const std::string& db, std::istream& otherwise, const client::SystemMemory& memory,
+      std::size_t line_bytes_max = backup::kLineBytesMax);
 
   // The next line without "\n", valid until the next call; none at the end.
   // Errors: it can not be read, or is damaged or cut short, or the line is too long, or more comes behind a blank one;

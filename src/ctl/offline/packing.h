@@ -4,7 +4,7 @@
 #include <memory>
 #include <string_view>
 
-#include "ctl/byte_stream.h"
+#include "ctl/offline/byte_stream.h"
 
 namespace metasrv::ctl {
 

@@ -1,4 +1,4 @@
-#include "ctl/backup_file.h"
+#include "ctl/offline/backup_file.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "common/space_text.h"
-#include "ctl/packing.h"
-#include "ctl/text_encoding.h"
+#include "ctl/offline/packing.h"
+#include "ctl/offline/text_encoding.h"
 #include "io/files.h"
 
 namespace metasrv::ctl {
@@ -292,8 +292,8 @@ OpenedSink OpenSink(io::FileSystem& files, const std::string& db, std::string* p
 std::expected<std::unique_ptr<BackupReader>, std::string> BackupReader::Open(io::FileSystem& files,
                                                                              const std::string& db,
                                                                              std::istream& otherwise,
-                                                                             std::size_t line_bytes_max,
-                                                                             const client::SystemMemory& memory) {
+                                                                             const client::SystemMemory& memory,
+                                                                             std::size_t line_bytes_max) {
   std::unique_ptr<BackupReader> reader(new BackupReader);
   reader->name_ = db.empty() ? "<stdin>" : db;
   reader->line_bytes_max_ = line_bytes_max;

@@ -25,8 +25,7 @@ class Replacement {
   [[nodiscard]] virtual std::expected<void, io::Error> Commit(const std::string& snapshot_id) = 0;
 };
 
-// The data directory of a node that does not run, locked as long as the object lives. The program implements it over
-// the real stores; this layer does not know them.
+// The data directory of a node that does not run, locked as long as the object lives.
 class OfflineDirectory {
  public:
   struct Content {

@@ -4,16 +4,16 @@
 #include <string>
 
 #include "backup/import.h"
-#include "ctl/backup_file.h"
-#include "ctl/progress.h"
-#include "ctl/run.h"
-#include "ctl/threaded_sink.h"
+#include "ctl/offline/backup_file.h"
+#include "ctl/offline/progress.h"
+#include "ctl/offline/terminal.h"
+#include "ctl/offline/threaded_sink.h"
 
 namespace metasrv::ctl {
 
 // Hands every line of the backup to `take`, showing how far it is. Errors: the first of the reader or of `take`.
 std::expected<void, std::string> FeedLines(BackupReader& lines, const Terminal& terminal, const auto& take) {
-  Progress progress(terminal.watched());
+  Progress progress(terminal);
   const auto done = [&lines]() -> std::optional<double> {
     if (!lines.bytes_total()) return std::nullopt;
     return static_cast<double>(lines.bytes_read()) / static_cast<double>(*lines.bytes_total());

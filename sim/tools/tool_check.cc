@@ -1,0 +1,209 @@
+#include "sim/tools/tool_check.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+#include "backup/parse.h"
+#include "common/check.h"
+#include "ctl/offline/backup_file.h"
+#include "ctl/offline/export_target.h"
+#include "io/files.h"
+
+namespace metasrv::sim {
+namespace {
+
+using BackupLines = std::vector<std::string>;
+// By path.
+using DirectoryImages = std::map<std::string, DiskImage>;
+
+constexpr const char* kBackupsDir = "/backups";
+constexpr std::uint64_t kExportCallsMax = 16;
+constexpr std::uint64_t kDirectoryCallsMax = 150;
+constexpr std::size_t kBackupFileBytesMax = std::size_t{1} << 30U;
+
+class ToolSession {
+ public:
+  ToolSession(const BackupLines& lines, ToolMachine& machine, Verdict& verdict, Probes& probes)
+      : lines_(lines), machine_(machine), verdict_(verdict), probes_(probes) {
+    CHECK(io::CreateDirectories(files_, kBackupsDir).has_value());
+    if (OneIn(2)) return;
+    DiskImage earlier;
+    earlier.log.node_id = NodeId(99);
+    CHECK(ImportImage(machine.backend(), earlier).has_value());
+    directories_[kRaftDir] = earlier;
+  }
+
+  void Run() {
+    Save();
+    if (!verdict_.failed() && OneIn(4)) ExportNothing();
+    if (!verdict_.failed() && !db_.ends_with(".jsonl") && OneIn(2)) ImportTruncated();
+    if (verdict_.failed()) return;
+    if (OneIn(2)) return Restore();
+    Import();
+    if (!verdict_.failed()) ExportDirectory();
+  }
+
+ private:
+  [[nodiscard]] bool OneIn(std::uint64_t count) { return machine_.random().Below(count) == 0; }
+
+  [[nodiscard]] bool HasLineWith(std::string_view text) const {
+    return std::ranges::any_of(lines_, [text](const std::string& line) { return line.contains(text); });
+  }
+
+  // --- Backup files
+
+  // None if it cannot be read.
+  [[nodiscard]] std::optional<BackupLines> ReadBackupFile() const {
+    const auto reader = ctl::BackupReader::Open(files_, db_, terminal_.in, terminal_.memory);
+    if (!reader) return std::nullopt;
+    for (BackupLines lines;;) {
+      const auto line = (*reader)->Next();
+      if (!line) return std::nullopt;
+      if (!*line) return lines;
+      lines.emplace_back(**line);
+    }
+  }
+
+  // `command` writes `expected` to a new `db_`, which may hold an older backup.
+  void Export(const BackupLines& expected, const ToolMachine::Faults& faults, const ToolMachine::Command& command) {
+    constexpr std::array kEndings = {"", "", ".zst", ".gz"};
+    db_ = io::JoinPath(kBackupsDir, std::to_string(++exports_) + ".jsonl") + kEndings[machine_.random().Below(4)];
+    std::optional<BackupLines> old;
+    if (OneIn(2)) CHECK(WriteLines(old.emplace(1, lines_.front())).has_value());
+    const auto check = [&](bool may_be_old) {
+      const auto found = ReadBackupFile();
+      const bool is_old = found == old && (old || !io::Exists(files_, db_).value_or(true));
+      if (found != expected && !(may_be_old && is_old)) verdict_.Broken(kBackupFileIsAtomic, db_ + " is incomplete");
+    };
+    if (const auto done = machine_.Run(faults, command, [&] { check(true); }); !done) {
+      return verdict_.Broken(kBackupFileIsAtomic, done.error());
+    }
+    check(false);
+    probes_.Hit(Probe::k_tool_exported);
+  }
+
+  // As `export` does with the lines of a node.
+  [[nodiscard]] ctl::CommandResult WriteLines(const BackupLines& lines) const {
+    ctl::ExportCommand command;
+    command.db = db_;
+    ctl::ExportTarget target(command, terminal_);
+    ctl::CommandResult result = target.Open();
+    backup::LineParser parser;
+    for (auto line = lines.begin(); result && line != lines.end(); ++line) {
+      result = target.Write(parser.Parse(*line).value().record, *line);
+    }
+    return result ? target.Finish() : result;
+  }
+
+  [[nodiscard]] ctl::CommandResult ExportFrom(const std::string& raft_dir) const {
+    ctl::ExportCommand command;
+    command.raft_dir = raft_dir;
+    command.db = db_;
+    return ctl::ExportFromDirectory(command, machine_.open_directory(), terminal_);
+  }
+
+  void Save() {
+    Export(lines_, {kExportCallsMax}, [this] { return WriteLines(lines_); });
+  }
+
+  void ExportDirectory() {
+    Export(ExportLines(directories_.at(kRaftDir)), {kExportCallsMax, kBackupsDir},
+           [this] { return ExportFrom(kRaftDir); });
+    CheckDirectories(directories_, false);
+  }
+
+  // The operator has mistyped the directory.
+  void ExportNothing() {
+    if (!HasLineWith(R"({"GenericKV":)")) return;
+    if (ExportFrom(kBackupsDir) || ReadBackupFile() != lines_) {
+      verdict_.Broken(kBackupFileIsAtomic, "an export without records has replaced " + db_);
+    }
+  }
+
+  // --- Data directories
+
+  void CheckDirectories(const DirectoryImages& next, bool may_be_old) {
+    for (const auto& [path, image] : next) {
+      const auto found = machine_.Read(path);
+      if (!found) return verdict_.Broken(kToolImportIsAtomic, found.error().detail);
+      if (HasSameContent(*found, image) || (may_be_old && HasSameContent(*found, directories_[path]))) continue;
+      verdict_.Broken(kToolImportIsAtomic, path + " has other content");
+    }
+  }
+
+  void Replace(DirectoryImages next, const ToolMachine::Command& command) {
+    const auto done = machine_.Run({kDirectoryCallsMax * next.size()}, command, [&] { CheckDirectories(next, true); });
+    if (!done) return verdict_.Broken(kToolImportIsAtomic, done.error());
+    CheckDirectories(next, false);
+    directories_ = std::move(next);
+  }
+
+  void Refuse(const std::string& what, const ctl::CommandResult& result) {
+    if (result) verdict_.Broken(kToolImportIsAtomic, what + " has succeeded");
+    CheckDirectories(directories_, false);
+  }
+
+  [[nodiscard]] ctl::CommandResult ImportFrom(const std::string& db) const {
+    return ctl::ImportIntoDirectory({kRaftDir, db, {}, 0}, machine_.open_directory(), terminal_);
+  }
+
+  void Import() {
+    Replace({{kRaftDir, ImportLines(lines_).value()}}, [this] { return ImportFrom(db_); });
+    probes_.Hit(Probe::k_tool_imported);
+  }
+
+  // Half of the cuts leave all lines, and lose only the end of the checksum.
+  void ImportTruncated() {
+    const std::string bytes = io::ReadFile(files_, db_, kBackupFileBytesMax).value();
+    const std::size_t lost = machine_.random().Between(1, OneIn(2) ? 4 : bytes.size());
+    const std::string truncated = io::JoinPath(kBackupsDir, "truncated");
+    CHECK(io::ReplaceFile(files_, truncated, bytes.substr(0, bytes.size() - lost)).has_value());
+    Refuse("the import of a truncated file", ImportFrom(truncated));
+  }
+
+  void Restore() {
+    ctl::RestoreCommand command;
+    command.db = db_;
+    command.allow_incomplete = !HasLineWith("LastApplied");
+    backup::NewCluster cluster;
+    for (std::uint64_t id = machine_.random().Between(1, 3); id > 0; --id) {
+      command.initial_cluster.push_back(std::to_string(id) + "=new" + std::to_string(id) + ":28004");
+    }
+    cluster.members = backup::ParsePeers(command.initial_cluster).value();
+    DirectoryImages next;
+    for (const auto& [id, endpoint] : cluster.members) {
+      const std::string path = next.empty() ? kRaftDir : "/data/" + endpoint.host;
+      command.raft_dirs.push_back(std::to_string(id.value()) + "=" + path);
+      cluster.self = id;
+      next[path] = ImportLines(lines_, cluster).value();
+    }
+    const auto restore = [&] {
+      const auto open_source = [&] { return ctl::OpenFileSource(command, terminal_); };
+      return ctl::RestoreCluster(command, machine_.open_directory(), open_source, terminal_);
+    };
+    if (!directories_.empty()) Refuse("a restore without --overwrite", restore());
+    command.overwrite = true;
+    Replace(std::move(next), restore);
+    probes_.Hit(Probe::k_tool_restored);
+  }
+
+  const BackupLines& lines_;
+  ToolMachine& machine_;
+  Verdict& verdict_;
+  Probes& probes_;
+  const ctl::Terminal& terminal_ = machine_.terminal();
+  io::FileSystem& files_ = terminal_.files;
+  std::uint64_t exports_ = 0;
+  std::string db_;               // the newest backup file
+  DirectoryImages directories_;  // what they hold
+};
+
+}  // namespace
+
+void CheckTools(const std::vector<std::string>& lines, ToolMachine& machine, Verdict& verdict, Probes& probes) {
+  ToolSession(lines, machine, verdict, probes).Run();
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/checkers/verdict.h"
+#include "sim/tools/tool_machine.h"
+#include "sim/world/probes.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kBackupFileIsAtomic = {
+    "a backup file is replaced atomically",
+    "An export leaves the old file or the whole new one, durably once it has succeeded. One without records leaves the "
+    "old file.",
+    "metactl.md §4.11"};
+inline constexpr Property kToolImportIsAtomic = {
+    "import and restore are atomic",
+    "Each directory has its old content or that of the backup, durably once the command has succeeded. A truncated "
+    "file is refused, and so is a restore over data without --overwrite.",
+    "docs/STORAGE.md, K13"};
+
+// Saves a sound backup to a file, and imports or restores that, with databend-metactl's commands under faults.
+void CheckTools(const std::vector<std::string>& lines, ToolMachine& machine, Verdict& verdict, Probes& probes);
+
+}  // namespace metasrv::sim
