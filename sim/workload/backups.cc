@@ -1,5 +1,6 @@
 #include "sim/workload/backups.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -20,6 +21,9 @@ constexpr Property kChunksHaveTheirSize = {
 constexpr io::DrawKind kBackupPlan("backup.plan");
 constexpr std::uint64_t kDefaultChunkLines = 32;
 constexpr std::size_t kFullChunkBytes = std::size_t{4} << 20U;
+// The tools get one in so many backups with such a line, which costs several times as much as the rest of a run.
+constexpr std::size_t kLargeLineBytes = std::size_t{1} << 20U;
+constexpr std::uint64_t kLargeSampleRate = 8;
 
 }  // namespace
 
@@ -71,7 +75,8 @@ std::vector<std::string> BackupClient::Check(const std::vector<std::string>& chu
   if (verdict_.failed()) return lines;
   const bool replays = options_.named_ppm == 0 && prng.Below(2) == 0;
   replays ? CheckReplay(lines, history, prng, verdict_) : CheckDamageIsNoticed(lines, prng, verdict_);
-  if (verdict_.failed()) return lines;
+  const bool is_large = std::ranges::any_of(lines, [](const auto& line) { return line.size() > kLargeLineBytes; });
+  if (verdict_.failed() || (is_large && prng.Below(kLargeSampleRate) != 0)) return lines;
   const io::SimClock clock(world_);
   ToolMachine machine(options_, clock, prng.Next());
   CheckTools(lines, machine, verdict_, probes_);
