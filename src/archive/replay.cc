@@ -181,8 +181,9 @@ io::Result<void> ReplayLog(const Bucket& bucket, const Plan& plan, ScratchState&
 
 io::Result<Replayed> Replay(const Bucket& bucket, const Plan& plan, ScratchState& state, io::Worker& reader,
                             const ReplayObserver& observer) {
-  if (auto read = ReadFull(bucket, plan.base, &state, reader, observer.on_line); !read)
+  if (auto read = ReadFull(bucket, plan.base, &state, reader, observer.on_line); !read) {
     return std::unexpected(read.error());
+  }
   if (observer.on_loaded) observer.on_loaded();
   Replayer replayer(plan, state, observer);
   const auto replayed = ReplayLog(bucket, plan, state, reader, replayer);

@@ -28,8 +28,11 @@ std::optional<std::string> RowCache::Get(std::string_view key) const {
 }
 
 bool RowCache::MayScan(std::string_view lower, std::string_view upper) const {
-  const std::string records = sm::RecordRow("");
-  return dirty_.empty() || (!upper.empty() && upper <= records) || lower >= sm::PrefixEnd(records);
+  const auto rows = cached_.rows();
+  const auto begin = std::ranges::lower_bound(rows, lower, {}, &PrefetchedRows::Row::key);
+  const auto end =
+      upper.empty() ? rows.end() : std::ranges::lower_bound(begin, rows.end(), upper, {}, &PrefetchedRows::Row::key);
+  return std::ranges::none_of(begin, end, &PrefetchedRows::Row::is_dirty);
 }
 
 std::unique_ptr<sm::Iterator> RowCache::Scan(std::string_view lower, std::string_view upper) const {

@@ -20,7 +20,7 @@ class RowCache final : public sm::Reader {
   explicit RowCache(const sm::Reader& store) : store_(store) {}
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
-  // Requires: no row is dirty, or the range has no records.
+  // Requires: no row of the range is dirty.
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override;
   // Is blocked where Scan is not allowed.
   [[nodiscard]] std::unique_ptr<sm::Iterator> TryScan(std::string_view lower, std::string_view upper) const override;

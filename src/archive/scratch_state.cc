@@ -62,7 +62,7 @@ std::optional<std::vector<sm::Applied>> ScratchState::ApplySome(std::span<const 
   return machine_->Adopt(*std::move(draft));
 }
 
-// For entries that scan records, or do much work.
+// For entries that scan dirty rows, or do much work.
 std::optional<sm::Machine::Draft> ScratchState::DraftFromStore(std::span<sm::LogEntry> entries) {
   if (!WriteBack()) return std::nullopt;
   for (sm::LogEntry& entry : entries) entry.parsed = nullptr;

@@ -6,6 +6,7 @@
 #include "ctl/commands.h"
 #include "ctl/lua_environment.h"
 #include "ctl/lua_transaction.h"
+#include "io/posix/os_clock.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/thread_workers.h"
 
@@ -26,8 +27,8 @@ Outcome RunSources(std::vector<LuaCommand::Source> sources, const std::string& i
   std::ostringstream out;
   std::ostringstream errors;
   testing::internal::CaptureStdout();
-  const auto done =
-      Execute(LuaCommand{std::move(sources)}, {io::PosixFileSystem(), io::ThreadWorkers(), in, out, errors});
+  const auto done = Execute(LuaCommand{std::move(sources)},
+                            {io::PosixFileSystem(), io::ThreadWorkers(), io::OsClock(), {}, in, out, errors});
   std::fflush(stdout);
   return {done ? "" : done.error(), testing::internal::GetCapturedStdout() + out.str(), errors.str()};
 }
