@@ -36,7 +36,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/cluster.ht
 configure_file(server/cluster_page.cc.in cluster_page.cc @ONLY)
 target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/cluster_page.cc")
 metasrv_layer(NAME ctl_offline DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/offline"
-              DEPS metasrv_stores nlohmann_json::nlohmann_json zstd::zstd ZLIB::ZLIB)
+              DEPS metasrv_stores zstd::zstd ZLIB::ZLIB)
 metasrv_layer(NAME ctl FOLDERS archive history top
               DEPS metasrv_ctl_offline metasrv_archive metasrv_backup metasrv_io metasrv_client metasrv_usage nlohmann_json::nlohmann_json CLI11::CLI11
               absl::str_format absl::strings absl::time httplib::httplib lua::lua Threads::Threads)

@@ -181,7 +181,8 @@ class ToolSession {
     }
     const auto restore = [&] {
       const auto open_source = [&] { return ctl::OpenFileSource(command, terminal_); };
-      return ctl::RestoreCluster(command, machine_.open_directory(), open_source, terminal_);
+      const auto restored = ctl::RestoreCluster(command, machine_.open_directory(), open_source, terminal_);
+      return restored ? ctl::CommandResult() : std::unexpected(restored.error());
     };
     if (!directories_.empty()) Refuse("a restore without --overwrite", restore());
     command.overwrite = true;

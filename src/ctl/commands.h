@@ -31,6 +31,8 @@ namespace metasrv::ctl {
 
 [[nodiscard]] CommandResult Execute(const VerifyCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const FilterTenantCommand& command, const Terminal& terminal);
+// What was restored, and what the operator does next.
+void ReportRestore(const RestoreCommand& command, const Restored& restored, const Terminal& terminal);
 [[nodiscard]] CommandResult ExportFromServer(const ExportCommand& command, const Terminal& terminal);
 
 }  // namespace metasrv::ctl

@@ -46,6 +46,18 @@ CommandResult ChooseServer(T& command) {
   return {};
 }
 
+CommandResult RestoreAndReport(const RestoreCommand& command, const OpenDirectory& open_directory,
+                               const ArchiveBackend& archives, const Terminal& terminal) {
+  const auto open_source = [&] {
+    return command.from.url.empty() ? OpenFileSource(command, terminal)
+                                    : OpenArchiveSource(command, archives, terminal);
+  };
+  const auto restored = RestoreCluster(command, open_directory, open_source, terminal);
+  if (!restored) return std::unexpected(restored.error());
+  ReportRestore(command, *restored, terminal);
+  return {};
+}
+
 CommandResult Dispatch(Command command, const OpenDirectory& open_directory, const ArchiveBackend& archives,
                        const Terminal& terminal) {
   return std::visit(
@@ -66,10 +78,7 @@ CommandResult Dispatch(Command command, const OpenDirectory& open_directory, con
         } else if constexpr (std::is_same_v<T, DumpLogCommand>) {
           return DumpLog(one, open_directory, terminal);
         } else if constexpr (std::is_same_v<T, RestoreCommand>) {
-          const auto open_source = [&] {
-            return one.from.url.empty() ? OpenFileSource(one, terminal) : OpenArchiveSource(one, archives, terminal);
-          };
-          return RestoreCluster(one, open_directory, open_source, terminal);
+          return RestoreAndReport(one, open_directory, archives, terminal);
         } else if constexpr (std::is_same_v<T, BackupStatusCommand>) {
           return ShowArchive(one, archives, terminal);
         } else if constexpr (std::is_same_v<T, BackupVerifyCommand>) {

@@ -75,7 +75,7 @@ LAYERS = {
                      r"src/ctl/offline/", VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "nlohmann", "zstd", "zlib"}),
     "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", r"src/client/",
              r"src/usage/", r"src/ctl/", ARCHIVE, MESSAGES, SERVICES],
-            {"protobuf", "grpc", "absl", "cli11", "httplib", "lua", "openssl", "simdjson", "nlohmann"}),
+            {"protobuf", "grpc", "absl", "cli11", "httplib", "lua", "openssl", "simdjson", "nlohmann", "zlib"}),
     "bench": ([r"src/common/", r"src/backup/", r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, SERVICES],
               {"protobuf", "grpc", "absl", "cli11", "nlohmann"}),

@@ -6,6 +6,7 @@
 #include "ctl/archive/commands.h"
 #include "ctl/archive/point_in_time.h"
 #include "ctl/offline/progress.h"
+#include "ctl/offline/threaded_sink.h"
 
 namespace metasrv::ctl {
 namespace {

@@ -4,7 +4,6 @@
 #include "ctl/archive/commands.h"
 #include "ctl/archive/point_in_time.h"
 #include "ctl/archive/texts.h"
-#include "ctl/offline/backup_texts.h"
 #include "ctl/offline/export_target.h"
 #include "io/files.h"
 

@@ -54,4 +54,8 @@ nlohmann::ordered_json PointJson(LogIndex index, WallMillis time) {
   return {{"index", index.value()}, {"time", TimeText(time)}, {"time_ms", time.value()}};
 }
 
+std::string JsonLine(const nlohmann::ordered_json& json) {
+  return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
+}
+
 }  // namespace metasrv::ctl

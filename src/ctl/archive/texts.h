@@ -27,5 +27,7 @@ namespace metasrv::ctl {
 
 // {"index", "time", "time_ms"}; the times are null when unknown.
 [[nodiscard]] nlohmann::ordered_json PointJson(LogIndex index, WallMillis time);
+// One line, with its end.
+[[nodiscard]] std::string JsonLine(const nlohmann::ordered_json& json);
 
 }  // namespace metasrv::ctl

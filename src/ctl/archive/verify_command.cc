@@ -8,7 +8,6 @@
 #include "ctl/archive/selection.h"
 #include "ctl/archive/temp_state.h"
 #include "ctl/archive/texts.h"
-#include "ctl/offline/backup_texts.h"
 #include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {

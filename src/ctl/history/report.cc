@@ -9,7 +9,6 @@
 #include "common/escape.h"
 #include "ctl/archive/texts.h"
 #include "ctl/history/changes.h"
-#include "ctl/offline/backup_texts.h"
 #include "ctl/offline/progress.h"
 #include "ctl/value_text.h"
 #include "sm/layout.h"

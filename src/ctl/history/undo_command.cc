@@ -9,7 +9,6 @@
 #include "ctl/history/commands.h"
 #include "ctl/history/undo_plan.h"
 #include "ctl/meta_client.h"
-#include "ctl/offline/backup_texts.h"
 #include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {

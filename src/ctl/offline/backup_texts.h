@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
 
@@ -19,9 +18,6 @@ namespace metasrv::ctl {
 
 // "0123456789abcdef", as a node shows it at /v1/cluster/state_hash.
 [[nodiscard]] std::string StateHashText(std::uint64_t hash);
-
-// One line, with its end.
-[[nodiscard]] std::string JsonLine(const nlohmann::ordered_json& json);
 
 // The three lines that precede every use of a data directory (export-format.md §11.6). There is never anything to do:
 // older directories come over by export and import.

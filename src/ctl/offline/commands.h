@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -60,12 +61,22 @@ using CommandResult = std::expected<void, std::string>;
 
 using OpenedRestoreSource = std::expected<std::unique_ptr<RestoreSource>, std::string>;
 
+// The directories to prepare, by node.
+using Directories = std::map<NodeId, std::string>;
+
+struct Restored {
+  backup::ImportReport report;
+  backup::NewCluster cluster;
+  Directories directories;
+  std::unique_ptr<RestoreSource> source;
+};
+
 // For `restore --db`. The arguments outlive the result.
 [[nodiscard]] OpenedRestoreSource OpenFileSource(const RestoreCommand& command, const Terminal& terminal);
 // Calls `open_source` once the command's members and directories are known to be valid.
-[[nodiscard]] CommandResult RestoreCluster(const RestoreCommand& command, const OpenDirectory& open_directory,
-                                           const std::function<OpenedRestoreSource()>& open_source,
-                                           const Terminal& terminal);
+[[nodiscard]] std::expected<Restored, std::string> RestoreCluster(
+    const RestoreCommand& command, const OpenDirectory& open_directory,
+    const std::function<OpenedRestoreSource()>& open_source, const Terminal& terminal);
 [[nodiscard]] CommandResult ExportFromDirectory(const ExportCommand& command, const OpenDirectory& open_directory,
                                                 const Terminal& terminal);
 [[nodiscard]] CommandResult ImportIntoDirectory(const ImportCommand& command, const OpenDirectory& open_directory,

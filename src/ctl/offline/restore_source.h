@@ -6,9 +6,10 @@
 #include <vector>
 
 #include "backup/import.h"
-#include "ctl/offline/threaded_sink.h"
 
 namespace metasrv::ctl {
+
+class ThreadedSink;
 
 // What `restore` makes a cluster of: a backup file, or a point of an archive.
 class RestoreSource {
