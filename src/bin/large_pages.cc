@@ -18,10 +18,11 @@
 
 // Read by jemalloc before anything else. Blocks from 8 MiB on get an arena of their own; arenas for more threads than
 // this program keeps busy would only take more memory. Without a thread of its own jemalloc gives memory back only when
-// it is asked for more, and a node that has become idle would keep what it has freed.
+// it is asked for more, and a node that has become idle would keep what it has freed. All memory comes from mmap.
 extern "C" {
 extern const char* malloc_conf;
-const char* malloc_conf = "oversize_threshold:8388608,narenas:4,background_thread:true,max_background_threads:1";
+const char* malloc_conf =
+    "oversize_threshold:8388608,narenas:4,background_thread:true,max_background_threads:1,dss:disabled";
 }
 
 namespace metasrv {
@@ -63,12 +64,23 @@ void* Allocate(extent_hooks_t* /*hooks*/, void* at, std::size_t size, std::size_
   return bytes;
 }
 
+// Adjacent mappings can always be merged, which `false` reports.
+//
+// A hook runs under a lock of its arena, so it must not allocate. Two of jemalloc's default hooks do, in a thread that
+// has only freed memory so far: they create its cache. Such a thread never reaches `alloc`, but it does reach `merge`.
+bool Merge(extent_hooks_t* /*hooks*/, void* /*first*/, std::size_t /*first_size*/, void* /*second*/,
+           std::size_t /*second_size*/, bool /*is_committed*/, unsigned /*arena*/) {
+  return false;
+}
+
 // jemalloc keeps the addresses of freed memory for ever, and each arena its own, unless it is told otherwise before its
 // first use. These limits count addresses.
 void UnmapFreedMemoryUnderAddressLimits(int /*argc*/, char** /*argv*/, char** /*envp*/) {
   for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
     if (rlimit limit{}; getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
-      malloc_conf = "oversize_threshold:8388608,narenas:4,background_thread:true,max_background_threads:1,retain:false";
+      malloc_conf =
+          "oversize_threshold:8388608,narenas:4,background_thread:true,max_background_threads:1,dss:disabled,"
+          "retain:false";
     }
   }
 }
@@ -100,6 +112,7 @@ void BeginLargePages() {
   if (mallctl("arena.0.extent_hooks", static_cast<void*>(&usual), &size, nullptr, 0) != 0) return;
   with_large_pages = *usual;
   with_large_pages.alloc = Allocate;
+  with_large_pages.merge = Merge;
   FindArenaOfLargeBlocks();
   for (unsigned arena = 0; arena <= arena_of_large_blocks; ++arena) {
     extent_hooks_t* hooks = &with_large_pages;

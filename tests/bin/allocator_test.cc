@@ -1,0 +1,37 @@
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <thread>
+
+#include "bin/large_pages.h"
+
+namespace metasrv {
+namespace {
+
+// Too large for a thread's cache, so a freed block goes straight to its arena.
+constexpr std::size_t kBlockBytes = std::size_t{1} << 20U;
+
+std::uintptr_t AddressOf(const std::unique_ptr<char[]>& block) { return reinterpret_cast<std::uintptr_t>(block.get()); }
+
+// The state's cleanup thread frees row tables before it has ever allocated.
+TEST(Allocator, MergesAdjacentBlocksThatAThreadFreesBeforeItsFirstAllocation) {
+  BeginLargePages();
+  EndLargePages();
+  std::array<std::unique_ptr<char[]>, 16> blocks;
+  for (auto& block : blocks) block = std::make_unique_for_overwrite<char[]>(kBlockBytes);
+  const std::uintptr_t lowest = AddressOf(*std::ranges::min_element(blocks, {}, AddressOf));
+  const std::uintptr_t highest = AddressOf(*std::ranges::max_element(blocks, {}, AddressOf));
+
+  std::thread([&blocks] { blocks = {}; }).join();
+
+  const auto merged = std::make_unique_for_overwrite<char[]>(2 * kBlockBytes);
+  EXPECT_GT(AddressOf(merged) + kBlockBytes, lowest);
+  EXPECT_LT(AddressOf(merged), highest);
+}
+
+}  // namespace
+}  // namespace metasrv
