@@ -1,5 +1,7 @@
 #include "bin/meta_process.h"
 
+#include <unistd.h>
+
 #include <chrono>
 #include <future>
 #include <iostream>
@@ -47,6 +49,8 @@ constexpr Duration kCallGrace = Duration::Seconds(1);
 constexpr std::chrono::milliseconds kListsAhead{10};
 constexpr Duration kPagePatience = Duration::Millis(500);
 constexpr Duration kTlsAddressPause = Duration::Millis(200);
+// What has stopped the loop may also stop the orderly exit, which takes up to 10 s. SIGALRM then ends the process.
+constexpr unsigned kStuckExitSeconds = 15;
 
 std::uint64_t RandomSeed() {
   std::random_device random;
@@ -258,7 +262,10 @@ Status MetaProcess::Impl::StartNode() {
 
 void MetaProcess::Impl::StartWatchdog() {
   const auto seconds = static_cast<int>(node::NodeOptions().disk_exit_after.millis() / 1000);
-  watchdog.emplace(loop, Duration::Seconds(1), seconds, [this, seconds] {
+  // An idle loop ends a turn every second.
+  const auto count_turns = [this] { return loop.turns().count(); };
+  watchdog.emplace(count_turns, Duration::Seconds(1), seconds, [this, seconds] {
+    alarm(kStuckExitSeconds);
     events.fatal(
         {ExitReason::kDiskStalled, "the event loop has not run for " + std::to_string(seconds) +
                                        " s; check the disks of raft_dir, of this program and of the swap space"});

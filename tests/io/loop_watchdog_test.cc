@@ -2,40 +2,26 @@
 
 #include <gtest/gtest.h>
 
-#include <atomic>
+#include <algorithm>
+#include <cstdint>
 #include <future>
 
 namespace metasrv::io {
 namespace {
 
-// Runs its first `tasks` tasks at once, and then none.
-class HangingLoop final : public EventLoop {
- public:
-  explicit HangingLoop(int tasks) : tasks_(tasks) {}
-  void Post(Task task) override {
-    if (posted++ < tasks_) task();
-  }
-  TimerId RunAt(Instant /*at*/, Task /*task*/) override { return 1; }
-  void Cancel(TimerId /*timer*/) override {}
-
-  std::atomic<int> posted = 0;
-
- private:
-  const int tasks_;
-};
-
-TEST(LoopWatchdog, ReportsALoopOnlyOnceItHasStoppedRunningTasks) {
-  HangingLoop loop(20);
-  std::promise<int> posted_when_stuck;
-  const LoopWatchdog watchdog(loop, Duration::Micros(100), 3, [&] { posted_when_stuck.set_value(loop.posted); });
-  EXPECT_EQ(posted_when_stuck.get_future().get(), 21);
+TEST(LoopWatchdog, ReportsALoopOnlyOnceItHasEndedNoTurnForAllItsTicks) {
+  // A turn ends at every second tick, until tick 20.
+  std::uint64_t next_tick = 0;
+  const auto count_turns = [&next_tick] { return std::min<std::uint64_t>(next_tick++, 20) / 2; };
+  std::promise<std::uint64_t> reported_at;
+  const LoopWatchdog watchdog(count_turns, Duration::Micros(100), 3, [&] { reported_at.set_value(next_tick - 1); });
+  EXPECT_EQ(reported_at.get_future().get(), 23U);
 }
 
 TEST(LoopWatchdog, EndsWithoutWaitingForItsTick) {
-  HangingLoop loop(0);
   bool is_stuck = false;
   {
-    const LoopWatchdog watchdog(loop, Duration::Seconds(3600), 1, [&] { is_stuck = true; });
+    const LoopWatchdog watchdog([] { return 0U; }, Duration::Seconds(3600), 1, [&] { is_stuck = true; });
   }
   EXPECT_FALSE(is_stuck);
 }

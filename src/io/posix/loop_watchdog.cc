@@ -1,18 +1,16 @@
 #include "io/posix/loop_watchdog.h"
 
-#include <atomic>
 #include <chrono>
-#include <memory>
 #include <utility>
 
 #include "io/posix/thread_name.h"
 
 namespace metasrv::io {
 
-LoopWatchdog::LoopWatchdog(EventLoop& loop, Duration tick, int ticks_max, std::function<void()> on_stuck)
-    : thread_([this, &loop, tick, ticks_max, on_stuck = std::move(on_stuck)] {
+LoopWatchdog::LoopWatchdog(CountTurns count_turns, Duration tick, int ticks_max, std::function<void()> on_stuck)
+    : thread_([this, count_turns = std::move(count_turns), tick, ticks_max, on_stuck = std::move(on_stuck)] {
         NameThisThread("watchdog");
-        if (AwaitStuckLoop(loop, tick, ticks_max)) on_stuck();
+        if (AwaitStuckLoop(count_turns, tick, ticks_max)) on_stuck();
       }) {}
 
 LoopWatchdog::~LoopWatchdog() {
@@ -24,15 +22,13 @@ LoopWatchdog::~LoopWatchdog() {
   thread_.join();
 }
 
-bool LoopWatchdog::AwaitStuckLoop(EventLoop& loop, Duration tick, int ticks_max) {
-  const auto has_run = std::make_shared<std::atomic<bool>>(true);
+bool LoopWatchdog::AwaitStuckLoop(const CountTurns& count_turns, Duration tick, int ticks_max) {
+  std::uint64_t seen = count_turns();
   std::unique_lock lock(mutex_);
-  for (int ticks = 0; ticks < ticks_max; ++ticks) {
-    if (has_run->exchange(false)) {
-      ticks = 0;
-      loop.Post([has_run] { *has_run = true; });
-    }
+  for (int silent_ticks = 0; silent_ticks < ticks_max;) {
     if (wake_.wait_for(lock, std::chrono::microseconds(tick.micros()), [this] { return is_ending_; })) return false;
+    const std::uint64_t turns = count_turns();
+    silent_ticks = std::exchange(seen, turns) == turns ? silent_ticks + 1 : 0;
   }
   return true;
 }

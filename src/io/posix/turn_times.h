@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <numeric>
 
 #include "common/time.h"
 
@@ -28,6 +29,10 @@ class TurnTimes {
     Counts counts{};
     for (std::size_t i = 0; i < counts.size(); ++i) counts[i] = counts_[i].load(std::memory_order_relaxed);
     return counts;
+  }
+  [[nodiscard]] std::uint64_t count() const {
+    const Counts by_bucket = counts();
+    return std::reduce(by_bucket.begin(), by_bucket.end());
   }
   [[nodiscard]] std::uint64_t sum_micros() const { return sum_micros_.load(std::memory_order_relaxed); }
 
