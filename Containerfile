@@ -7,11 +7,9 @@ COPY . .
 RUN FROM_SCRATCH=1 scripts/build release databend-meta databend-metactl && packaging/image/make_root.py build/release/src/bin /image
 
 # packaging/image/make_archive.py reads the settings of this stage. It has no USER: upstream's chart mounts a volume that belongs to root.
-# GRPC_DNS_RESOLVER: gRPC's own resolver waits for a DNS server even if /etc/hosts has the name. A node uses getaddrinfo, too.
 FROM scratch
 COPY --from=build /image /
 ENV PATH=/usr/local/bin:/usr/bin:/bin
-ENV GRPC_DNS_RESOLVER=native
 EXPOSE 9191/tcp 28002/tcp 28004/tcp
 ENTRYPOINT ["/usr/bin/databend-meta"]
 CMD ["--config-file", "/etc/databend/databend-meta.toml"]

@@ -20,6 +20,7 @@
 #include "bin/node_ports.h"
 #include "bin/standard_files.h"
 #include "bin/waiter.h"
+#include "client/channel.h"
 #include "client/terminal.h"
 #include "server/api/version.h"
 #include "server/commands.h"
@@ -330,6 +331,7 @@ int Run(const server::Config& config) {
 
 int main(int argc, char** argv) {
   metasrv::ReserveClosedStandardFiles();
+  metasrv::client::PreferSystemResolver();
   metasrv::BeginLargePages();
   metasrv::client::EscapeTerminalOutput();
   umask(S_IRWXG | S_IRWXO);  // the data and the logs hold secrets

@@ -8,9 +8,11 @@
 #include "bench/meta_workload.h"
 #include "bench/run.h"
 #include "bin/standard_files.h"
+#include "client/channel.h"
 
 int main(int argc, char** argv) {
   metasrv::ReserveClosedStandardFiles();
+  metasrv::client::PreferSystemResolver();
   std::ios::sync_with_stdio(false);
   const char* address = std::getenv("METASRV_GRPC_API_ADDRESS");
   return metasrv::bench::Run("databend-metabench", std::vector<std::string>(argv + 1, argv + argc),

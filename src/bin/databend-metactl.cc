@@ -9,6 +9,7 @@
 #include "bin/real_archive.h"
 #include "bin/real_backend.h"
 #include "bin/standard_files.h"
+#include "client/channel.h"
 #include "client/terminal.h"
 #include "ctl/offline/data_directory.h"
 #include "ctl/run.h"
@@ -21,6 +22,7 @@ const char* malloc_conf = "narenas:2,retain:false";
 
 int main(int argc, char** argv) {
   metasrv::ReserveClosedStandardFiles();
+  metasrv::client::PreferSystemResolver();
   std::ios::sync_with_stdio(false);
   std::ostream* const unescaped_err = metasrv::client::EscapeTerminalOutput();
   const char* address = std::getenv("METASRV_GRPC_API_ADDRESS");

@@ -5,9 +5,13 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <limits>
 
 namespace metasrv::client {
+
+// After a failure gRPC keeps its own resolver.
+void PreferSystemResolver() { static_cast<void>(setenv("GRPC_DNS_RESOLVER", "native", /*overwrite=*/0)); }
 
 grpc::ChannelArguments MakeChannelArguments(const ChannelOptions& options) {
   constexpr std::size_t kLargest = std::numeric_limits<int>::max();

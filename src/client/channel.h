@@ -22,6 +22,10 @@ struct ChannelOptions {
 // How long connecting to one address may take; gRPC has it built in.
 inline constexpr Duration kConnectTimeout = Duration::Seconds(20);
 
+// Makes gRPC resolve names with getaddrinfo, as a node does, unless GRPC_DNS_RESOLVER is set. gRPC's own resolver waits
+// for a DNS server even if /etc/hosts has the name. Requires: called before there are other threads.
+void PreferSystemResolver();
+
 // The arguments of every gRPC connection that a program of ours opens. It goes straight to its address, whatever proxy
 // the environment names; it takes answers of any size, since what was written must be readable; and it notices a dead
 // link although nothing is sent.
