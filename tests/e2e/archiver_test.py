@@ -150,6 +150,18 @@ class ArchiverTest(ClusterTest):
 
         wait_for("a stop that uploads", uploads_at_stop)
 
+    def test_a_leader_warns_only_if_it_stops_with_writes_that_are_not_archived(self):
+        warning = "archive: stopping before"
+        node = self.start()
+        self.wait_archived(node)
+        self.assertEqual(0, node.stop())
+        self.assertNotIn(warning, node.logged())
+        self.wait_archived(node.start().wait_started())
+        self.mount("no-volume")
+        self.put(node)
+        self.assertEqual(0, node.stop())
+        self.assertEqual(1, node.logged().count(warning))
+
     def test_a_server_that_never_answers_holds_up_neither_start_nor_writes_nor_stop(self):
         write(self.path("credentials"), CREDENTIALS)
         with socket.create_server(("127.0.0.1", 0)) as server:

@@ -38,6 +38,12 @@ void Archiver::Drain(std::function<void()> done) {
 }
 
 void Archiver::Stop() {
+  // A former leader does not warn, since its successor uploads the same entries.
+  if (term_ && IsBehind(context_.env.node.status())) {
+    context_.Log(TraceKind::kWarning,
+                 "stopping before the last writes are archived. Keep raft_dir until a leader has uploaded them");
+  }
+  term_.reset();
   tick_.Cancel();
   context_.lifetime.End();
   EndDrain();
