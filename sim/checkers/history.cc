@@ -42,6 +42,17 @@ std::uint64_t ChangesHash(const sm::Applied& applied) {
   return hash;
 }
 
+ModelState ModelStateOf(const sm::PersistentMap& rows) {
+  const sm::MapReader reader(rows);
+  ModelState state;
+  for (auto row = reader.Scan(sm::RecordRow(""), sm::PrefixEnd(sm::RecordRow(""))); row->Valid(); row->Next()) {
+    state.records.emplace(sm::KeyOfRecordRow(row->key()), sm::ParseRow<meta::SeqV>(row->value()));
+  }
+  for (const auto& [id, node] : sm::ReadNodes(reader)) state.nodes[id.value()] = node;
+  state.last_seq = sm::ReadLastSeq(reader);
+  return state;
+}
+
 History::History(const LogMatching& stored, TokenOf token_of, Verdict& verdict)
     : stored_(stored),
       token_of_(std::move(token_of)),
@@ -63,16 +74,8 @@ void History::StartFrom(const sm::PersistentMap& rows, const std::optional<LogId
     base.row_sum = replica_store_.row_sum();
     steps_.push_back(std::move(base));
   }
-  const sm::MapReader state(rows);
-  ModelState start;
-  for (auto row = state.Scan(sm::RecordRow(""), sm::PrefixEnd(sm::RecordRow(""))); row->Valid(); row->Next()) {
-    const std::string key(sm::KeyOfRecordRow(row->key()));
-    start.records[key] = sm::ParseRow<meta::SeqV>(row->value());
-    versions_[key].push_back({end(), start.records[key]});
-  }
-  for (const auto& [id, node] : sm::ReadNodes(state)) start.nodes[id.value()] = node;
-  start.last_seq = sm::ReadLastSeq(state);
-  model_ = Model(std::move(start));
+  model_ = Model(ModelStateOf(rows));
+  for (const auto& [key, record] : model_.state().records) versions_[key].push_back({end(), record});
 }
 
 void History::AdvanceTo(LogId last) {

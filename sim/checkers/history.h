@@ -27,6 +27,9 @@ inline constexpr Property kModelAgrees = {
 inline constexpr Property kLogTime = {"log time never goes back",
                                       "No entry carries a smaller time than an entry before it.", "kv-semantics.md §2"};
 
+// The records, seq and node table among the rows of a state.
+[[nodiscard]] ModelState ModelStateOf(const sm::PersistentMap& rows);
+
 // The one history that all nodes must share: the applied entries in log order, executed once by the reference model and
 // once, entry by entry, by a replica of the production state machine that never crashes.
 class History : public WatchReference {

@@ -10,6 +10,7 @@
 #include "ctl/offline/backup_file.h"
 #include "ctl/offline/export_target.h"
 #include "io/files.h"
+#include "sim/tools/restore_check.h"
 
 namespace metasrv::sim {
 namespace {
@@ -22,6 +23,12 @@ constexpr const char* kBackupsDir = "/backups";
 constexpr std::uint64_t kExportCallsMax = 16;
 constexpr std::uint64_t kDirectoryCallsMax = 150;
 constexpr std::size_t kBackupFileBytesMax = std::size_t{1} << 30U;
+constexpr std::uint64_t kSeqBumpMax = 1'000'000;
+
+// The first member takes the place of the machine's earlier node.
+std::string DirectoryOf(NodeId member) {
+  return member == NodeId(1) ? kRaftDir : "/data/new" + std::to_string(member.value());
+}
 
 class ToolSession {
  public:
@@ -163,31 +170,51 @@ class ToolSession {
     Refuse("the import of a truncated file", ImportFrom(truncated));
   }
 
-  void Restore() {
+  // Draws the members of a new cluster, and gives each a directory.
+  [[nodiscard]] ctl::RestoreCommand DrawRestore() {
     ctl::RestoreCommand command;
     command.db = db_;
     command.allow_incomplete = !HasLineWith("LastApplied");
-    backup::NewCluster cluster;
     for (std::uint64_t id = machine_.random().Between(1, 3); id > 0; --id) {
       command.initial_cluster.push_back(std::to_string(id) + "=new" + std::to_string(id) + ":28004");
+      command.raft_dirs.push_back(std::to_string(id) + "=" + DirectoryOf(NodeId(id)));
     }
-    cluster.members = backup::ParsePeers(command.initial_cluster).value();
-    DirectoryImages next;
-    for (const auto& [id, endpoint] : cluster.members) {
-      const std::string path = next.empty() ? kRaftDir : "/data/" + endpoint.host;
-      command.raft_dirs.push_back(std::to_string(id.value()) + "=" + path);
-      cluster.self = id;
-      next[path] = ImportLines(lines_, cluster).value();
-    }
-    const auto restore = [&] {
-      const auto open_source = [&] { return ctl::OpenFileSource(command, terminal_); };
-      const auto restored = ctl::RestoreCluster(command, machine_.open_directory(), open_source, terminal_);
-      return restored ? ctl::CommandResult() : std::unexpected(restored.error());
-    };
-    if (!directories_.empty()) Refuse("a restore without --overwrite", restore());
+    return command;
+  }
+
+  [[nodiscard]] ctl::CommandResult RestoreBy(const ctl::RestoreCommand& command) const {
+    const auto open_source = [&] { return ctl::OpenFileSource(command, terminal_); };
+    const auto restored = ctl::RestoreCluster(command, machine_.open_directory(), open_source, terminal_);
+    return restored ? ctl::CommandResult() : std::unexpected(restored.error());
+  }
+
+  void Restore() {
+    ctl::RestoreCommand command = DrawRestore();
+    const auto members = backup::ParsePeers(command.initial_cluster).value();
+    if (!directories_.empty()) Refuse("a restore without --overwrite", RestoreBy(command));
     command.overwrite = true;
-    Replace(std::move(next), restore);
+    if (OneIn(2)) command.bump_seq = machine_.random().Between(1, kSeqBumpMax);
+    command.bump_seq ? RestoreWithBump(command) : RestoreUnderFaults(command, members);
+    if (verdict_.failed()) return;
+    const DiskImage backup = ImportLines(lines_).value();
+    for (const auto& [id, endpoint] : members) {
+      const auto restored = machine_.Read(DirectoryOf(id));
+      if (!restored) return verdict_.Broken(kToolImportIsAtomic, restored.error().detail);
+      CheckRestored(*restored, backup, members, command.bump_seq.value_or(0), verdict_);
+    }
     probes_.Hit(Probe::k_tool_restored);
+  }
+
+  void RestoreUnderFaults(const ctl::RestoreCommand& command, const std::map<NodeId, Endpoint>& members) {
+    DirectoryImages next;
+    for (const auto& [id, endpoint] : members) next[DirectoryOf(id)] = ImportLines(lines_, {{id, members}}).value();
+    Replace(std::move(next), [&] { return RestoreBy(command); });
+  }
+
+  // No call fails, because this restore reads its log back, and a failed read ends the real process.
+  void RestoreWithBump(const ctl::RestoreCommand& command) {
+    const auto done = machine_.Run({}, [&] { return RestoreBy(command); }, {});
+    if (!done) verdict_.Broken(kRestoreKeepsState, done.error());
   }
 
   const BackupLines& lines_;

@@ -78,6 +78,7 @@ class CommandMaker {
   void FillTransaction(const Draft& draft, meta::TxnRequest& txn) const;
   void FillKvTransaction(const Draft& draft, pb::KvTxn& txn) const;
   void FillSpecial(const Draft& draft, Kind kind, meta::TxnRequest& txn) const;
+  void FillMassDeletion(const Draft& draft, const std::string& directory, meta::TxnRequest& txn) const;
   void FillMass(const Draft& draft, meta::TxnRequest& txn) const;
   void FillCondition(Prng& prng, meta::TxnCondition& condition) const;
   void FillExpression(Prng& prng, int depth, meta::BooleanExpression& expression) const;

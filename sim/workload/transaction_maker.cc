@@ -132,6 +132,22 @@ void CommandMaker::FillKvTransaction(const Draft& draft, pb::KvTxn& txn) const {
   }
 }
 
+// A key that the transaction has just written splits the range of the stored ones.
+void CommandMaker::FillMassDeletion(const Draft& draft, const std::string& directory, meta::TxnRequest& txn) const {
+  Prng& prng = draft.prng;
+  if (prng.Below(2) == 0) {
+    meta::TxnPutRequest& put = *txn.add_if_then()->mutable_put();
+    put.set_key(directory + std::to_string(prng.Below(options_.mass_keys)));
+    put.set_value(TokenValue(draft.token));
+  }
+  meta::TxnOp& deletion = *txn.add_if_then();
+  if (!UsesLaterOperations(options_) || prng.Below(2) == 0) {
+    return deletion.mutable_delete_by_prefix()->set_prefix(directory);
+  }
+  deletion.mutable_delete_first()->set_prefix(directory);
+  deletion.mutable_delete_first()->set_limit(static_cast<std::uint32_t>(prng.Between(1, options_.mass_keys)));
+}
+
 // Fills a directory with keys that expire together, or counts and deletes it.
 void CommandMaker::FillMass(const Draft& draft, meta::TxnRequest& txn) const {
   Prng& prng = draft.prng;
@@ -142,7 +158,7 @@ void CommandMaker::FillMass(const Draft& draft, meta::TxnRequest& txn) const {
     condition.set_key(directory);
     condition.set_expected(meta::TxnCondition::LE);
     condition.set_keys_with_prefix(options_.mass_keys);
-    return txn.add_if_then()->mutable_delete_by_prefix()->set_prefix(directory);
+    return FillMassDeletion(draft, directory, txn);
   }
   const Expiry expiry = DrawExpiry(draft);
   for (std::uint64_t i = 0; i < options_.mass_keys; ++i) {

@@ -1,0 +1,47 @@
+#include "sim/tools/restore_check.h"
+
+#include <algorithm>
+
+#include "common/check.h"
+#include "sim/checkers/history.h"
+#include "sm/read.h"
+#include "sm/row_codec.h"
+
+namespace metasrv::sim {
+namespace {
+
+// A restore skips the entries that add nodes, since it replaces the node table.
+void ApplyRestOfLog(const DiskImage& backup, Model& model) {
+  const LogIndex applied_end = EndOf(sm::ReadLastApplied(sm::MapReader(backup.state)));
+  for (const Entry& entry : backup.log.entries) {
+    if (entry.id.index < applied_end || entry.kind != EntryKind::kNormal) continue;
+    pb::Command command;
+    CHECK(sm::ParseCommand(*entry.payload, command));
+    if (!command.has_add_node()) model.Apply(command);
+  }
+}
+
+}  // namespace
+
+void CheckRestored(const DiskImage& restored, const DiskImage& backup, const std::map<NodeId, Endpoint>& members,
+                   std::uint64_t seq_bump, Verdict& verdict) {
+  Model model(ModelStateOf(backup.state));
+  if (seq_bump > 0) ApplyRestOfLog(backup, model);
+  const ModelState found = ModelStateOf(restored.state);
+  const auto is_record = [](const auto& a, const auto& b) {
+    return a.first == b.first && SameRecord(a.second, b.second);
+  };
+  const auto is_member = [](const auto& row, const auto& member) {
+    const auto& [id, node] = row;
+    return NodeId(id) == member.first && node.addr() == member.second.host && node.port() == member.second.port;
+  };
+  if (!std::ranges::equal(found.records, model.state().records, is_record)) {
+    verdict.Broken(kRestoreKeepsState, "the records differ");
+  } else if (found.last_seq != model.state().last_seq + seq_bump) {
+    verdict.Broken(kRestoreKeepsState, "the seq is " + std::to_string(found.last_seq));
+  } else if (!std::ranges::equal(found.nodes, members, is_member)) {
+    verdict.Broken(kRestoreKeepsState, "the node table differs");
+  }
+}
+
+}  // namespace metasrv::sim
