@@ -11,8 +11,11 @@
 namespace metasrv::net {
 namespace {
 
-// Of a longer message so much must be there before memory is taken for the rest.
-constexpr std::size_t kProofBytes = std::size_t{1} << 20U;
+// Memory for the rest of a message is reserved once an eighth of it has arrived, within these bounds.
+constexpr std::size_t kProofBytesMin = std::size_t{16} << 10U;
+constexpr std::size_t kProofBytesMax = std::size_t{1} << 20U;
+// The copy of a smaller message hardly delays the event loop.
+constexpr std::size_t kPrefaultBytesMin = std::size_t{2} << 20U;
 // Up to this size copying a message costs less than sharing it.
 constexpr std::size_t kCopyMax = 1024;
 // Own chunks are filled up to this size.
@@ -47,14 +50,15 @@ std::size_t MessageReader::LengthOfNext() const {
 void MessageReader::Add(std::string_view bytes, std::size_t spare_bytes) {
   Compact();
   bytes_.append(bytes);
-  if (waiting() < kProofBytes || LengthOfNext() < kProofBytes || LengthOfNext() > message_bytes_max_) return;
+  if (waiting() < kProofBytesMin || LengthOfNext() > message_bytes_max_) return;
+  if (waiting() < std::min(LengthOfNext() / 8, kProofBytesMax)) return;
   const std::size_t whole = begin_ + kMessageHead + LengthOfNext();
   if (bytes_.size() < whole && reserved_ < whole) {
     reserved_ = whole;
     std::string larger;  // reserve() on a used string may double it
-    larger.reserve(whole + kSlackBytes);
+    larger.reserve(whole + std::min(whole, kSlackBytes));
     bytes_ = std::move(larger.append(bytes_));
-    copy_bytes_ = spare_bytes / 4 >= whole ? whole : 0;
+    copy_bytes_ = whole >= kPrefaultBytesMin && spare_bytes / 4 >= whole ? whole : 0;
     room_for_copy_.reserve(copy_bytes_);
   }
   room_for_copy_.append(std::min(bytes.size(), copy_bytes_ - room_for_copy_.size()), '\0');

@@ -89,7 +89,7 @@ TEST_F(LimitsTest, WhoHoldsMostGivesWayWhenAllTogetherSendMoreThanThereIsRoomFor
   client_.Settle();
   EXPECT_LE(intake_.bytes(), 16 * kMiB);
   const auto refused = std::ranges::count_if(greedy, [](const MadeCall& made) { return made.answer->ended(); });
-  EXPECT_EQ(refused, 2);
+  EXPECT_EQ(refused, 1) << "five of them fit beside the modest one";
   EXPECT_FALSE(modest.answer->ended());
   modest.call->EndRequest();
   other_.Settle();

@@ -91,6 +91,18 @@ TEST(Messages, ThatAreLargeCountWithTheirReservation) {
   EXPECT_EQ(reader.memory(), 2 * (net::kMessageHead + kSize)) << "with the room for its copy";
 }
 
+TEST(Messages, GetTheirMemoryOnceAnEighthOfThemHasArrived) {
+  constexpr std::size_t kSize = std::size_t{256} << 10U;
+  std::string start;
+  net::AppendMessageHead(kSize, start);
+  start.resize(kSize / 8 - 1, 'x');
+  net::MessageReader reader(kSize);
+  reader.Add(start);
+  EXPECT_EQ(reader.memory(), start.size());
+  reader.Add("x");
+  EXPECT_EQ(reader.memory(), net::kMessageHead + kSize);
+}
+
 TEST(Messages, ThatCanNotBeTakenAreKnownByTheirHead) {
   net::MessageReader reader(3);
   reader.Add(std::string("\0\0\0\0", 4));
