@@ -216,10 +216,13 @@ class SegmentLogPurgeTest : public SegmentLogTest {
     Open();
     for (std::uint64_t i = 0; i < 30; ++i) Write(Appending({TextEntry(1, i, std::string(31'000, 'x'))}));
   }
-  std::size_t FilesAfterPurgeTo(std::uint64_t index) {
+  void PurgeTo(std::uint64_t index) {
     io::LogBatch batch;
     batch.purge_to = IdAt(1, index);
     Write(std::move(batch));
+  }
+  std::size_t FilesAfterPurgeTo(std::uint64_t index) {
+    PurgeTo(index);
     Close();  // waits for the removals
     return Image().size();
   }
@@ -228,6 +231,15 @@ class SegmentLogPurgeTest : public SegmentLogTest {
 TEST_F(SegmentLogPurgeTest, AtMostSixPurgedFilesAreKept) { EXPECT_LE(FilesAfterPurgeTo(19), 10U + 1 + 6); }
 
 TEST_F(SegmentLogPurgeTest, AnEmptyLogKeepsOneSpareFile) { EXPECT_EQ(FilesAfterPurgeTo(29), 2U); }
+
+TEST_F(SegmentLogPurgeTest, ABusyLogKeepsTheFilesThatItNeedsUntilTheNextPurge) {
+  PurgeTo(29);
+  for (std::uint64_t i = 30; i < 35; ++i) Write(Appending({TextEntry(1, i, std::string(31'000, 'x'))}));
+  EXPECT_GE(FilesAfterPurgeTo(34), 1U + 5);
+  Open();
+  Write(Appending({TextEntry(1, 35, "the load has ended")}));
+  EXPECT_EQ(FilesAfterPurgeTo(35), 2U);
+}
 
 TEST_F(SegmentLogPurgeTest, AFullDiskGetsAllPurgedFilesBackButOne) {
   Close();  // the spare file is made before the disk is full

@@ -12,6 +12,7 @@ bool StoredLog::Apply(const SharedSegment& segment, const RecordHead& head, cons
   }
   ++last_write;
   for (const LogChange& change : changes) {
+    if (change.after.first > facts.extent.first) segments_at_purges = {segments_at_purges[1], segments.size()};
     if (!facts.Apply(change.batch) || facts.extent != change.after) return false;
     while (!places.empty() && places.back().first >= change.begin()) places.pop_back();
     if (!change.batch.append.empty() && (places.empty() || places.back().write != last_write)) {
@@ -37,8 +38,9 @@ std::vector<SharedSegment> StoredLog::TakeWaste(std::uint64_t segment_bytes, std
   constexpr std::uint64_t kFreeFilesMax = 6;
   constexpr std::uint64_t kShareOfFreeSpace = 64;
   const std::uint64_t affordable = free_bytes.value_or(UINT64_MAX) / kShareOfFreeSpace / segment_bytes;
-  const auto kept_max =
-      std::clamp<std::uint64_t>(std::min<std::uint64_t>(affordable, segments.size()), 1, kFreeFilesMax);
+  // One large purge is no sign of a busy log, but two in a row are.
+  const std::uint64_t needed = std::max(segments.size(), std::ranges::min(segments_at_purges));
+  const auto kept_max = std::clamp<std::uint64_t>(std::min(affordable, needed), 1, kFreeFilesMax);
   std::vector<SharedSegment> waste;
   std::size_t kept = 0;
   std::erase_if(free, [&](const SharedSegment& file) {

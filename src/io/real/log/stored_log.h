@@ -1,5 +1,7 @@
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <expected>
@@ -25,6 +27,8 @@ struct StoredLog {
   std::deque<LogPlace> places;
   std::deque<SharedSegment> segments;  // files that are needed, the oldest first
   std::vector<SharedSegment> free;     // the others
+  // How many files were needed just before each of the last two purges.
+  std::array<std::size_t, 2> segments_at_purges{};
   std::uint64_t last_write = 0;
   std::uint64_t next_sector = 0;  // of the last segment, where the next write goes
 
