@@ -32,7 +32,8 @@ metasrv_test(NAME io_object_store_test SOURCES object_store_contract.cc object_s
 metasrv_test(NAME io_s3_test SOURCES object_url_test.cc s3_client_test.cc
              DEPS metasrv_io_objects metasrv_io_posix metasrv_io_sim httplib::httplib)
 metasrv_test(NAME io_tls_test NO_THREADS SOURCES tls_test.cc DEPS metasrv_io_posix)
-metasrv_test(NAME io_segment_log_test SOURCES segment_log_test.cc DEPS metasrv_io_real metasrv_faulty_files)
+metasrv_test(NAME io_segment_log_test SOURCES segment_log_test.cc segment_log_purge_test.cc
+             DEPS metasrv_io_real metasrv_faulty_files)
 metasrv_test(NAME io_raft_log_kill_test SOURCES raft_log_kill_test.cc DEPS metasrv_io_real)
 add_executable(log_crash_writer log_crash_writer.cc)
 target_include_directories(log_crash_writer PRIVATE "${PROJECT_SOURCE_DIR}")

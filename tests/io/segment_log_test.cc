@@ -16,88 +16,14 @@
 #include "io/posix/posix_file_system.h"
 #include "io/posix/thread_workers.h"
 #include "io/real/log/log_sectors.h"
-#include "io/sim/disk/inline_workers.h"
 #include "tests/io/log_world.h"
+#include "tests/io/segment_log_fixture.h"
 #include "tests/support/faulty_files.h"
 #include "tests/support/pump_loop.h"
 #include "tests/support/temp_dir.h"
 
 namespace metasrv::test {
 namespace {
-
-constexpr std::size_t kSector = io::kSectorBytes;
-
-class SegmentLogTest : public testing::Test {
- protected:
-  using Files = std::map<std::string, std::string>;
-
-  io::Result<std::unique_ptr<io::LogStore>> TryOpen(io::LogUse use, std::uint64_t blocks = 8) {
-    return io::OpenSegmentLog({.directory = "/log", .use = use, .segment_bytes = blocks * io::kBlockBytes},
-                              {*disk_, workers_, loop_.clock(), loop_, ++openings_});
-  }
-  void Open() {
-    auto opened = TryOpen(io::LogUse::kWrite);
-    ASSERT_TRUE(opened.has_value()) << opened.error().detail;
-    log_ = *std::move(opened);
-  }
-  void Write(io::LogBatch batch) {
-    bool done = false;
-    log_->Write(std::move(batch), [&](const Outcome& outcome) {
-      EXPECT_TRUE(outcome.has_value());
-      done = true;
-    });
-    loop_.RunUntil([&] { return done; });
-  }
-  void Close() {
-    log_.reset();
-    loop_.Clear();
-  }
-  Files Image() {
-    Files files;
-    const std::vector<std::string> names = io::ListIfPresent(*disk_, "/log").value();
-    for (const std::string& name : names) {
-      const std::string path = "/log/" + name;
-      if (name.ends_with(".wal")) files[name] = io::ReadFile(*disk_, path, disk_->Stat(path, {})->size).value();
-    }
-    return files;
-  }
-  void Restore(const Files& files) {
-    disk_->Load(nullptr);
-    ASSERT_TRUE(io::CreateDirectories(*disk_, "/log").has_value());
-    for (const auto& [name, bytes] : files) ASSERT_TRUE(io::ReplaceFile(*disk_, "/log/" + name, bytes).has_value());
-  }
-
-  // What a log finds on the disk, or what it says.
-  std::string Found(const Files& files) {
-    Restore(files);
-    auto opened = TryOpen(io::LogUse::kRead);
-    if (!opened) {
-      EXPECT_EQ(opened.error().kind, io::ErrorKind::kCorrupt) << opened.error().detail;
-      return "corrupt";
-    }
-    const auto log = (*opened)->Load();
-    return log ? Show(*log) : "corrupt";
-  }
-
-  // Sectors that differ between two images, by file and place.
-  static std::vector<std::pair<std::string, std::size_t>> Changed(const Files& before, const Files& after) {
-    std::vector<std::pair<std::string, std::size_t>> changed;
-    for (const auto& [name, bytes] : after) {
-      for (std::size_t at = 0; at < bytes.size(); at += kSector) {
-        if (!before.contains(name) || before.at(name).compare(at, kSector, bytes, at, kSector) != 0) {
-          changed.emplace_back(name, at);
-        }
-      }
-    }
-    return changed;
-  }
-
-  PumpLoop loop_;
-  io::InlineWorkers workers_;
-  std::uint64_t openings_ = 0;
-  std::unique_ptr<io::SimFileSystem> disk_ = std::make_unique<io::SimFileSystem>(1);
-  std::unique_ptr<io::LogStore> log_;
-};
 
 TEST_F(SegmentLogTest, AWriteOfWhichAnySectorsAreMissingIsAsIfItHadNeverBeenBegun) {
   Open();
@@ -189,63 +115,6 @@ TEST_F(SegmentLogTest, ADamagedSectorOfTheLastWriteIsNotTakenForAnUnfinishedOne)
       EXPECT_EQ(Found(wrong), "corrupt") << name << " at " << at + byte;
     }
   }
-}
-
-TEST_F(SegmentLogTest, PurgedFilesAreUsedAgainSoThatTheLogTakesNoMoreRoom) {
-  Open();
-  std::size_t most = 0;
-  for (std::uint64_t i = 0; i < 300; ++i) {
-    io::LogBatch batch = Appending({TextEntry(1, i, std::string(1000, 'x'))});
-    if (i >= 10) batch.purge_to = IdAt(1, i - 10);
-    Write(std::move(batch));
-    most = std::max(most, Image().size());
-  }
-  EXPECT_LE(most, 6U);
-  Close();
-  Open();
-  const auto log = log_->Load();
-  ASSERT_TRUE(log.has_value()) << log.error().detail;
-  EXPECT_EQ(log->entries.size(), 10U);
-  EXPECT_EQ(log->entries.front().id.index, LogIndex(290));
-}
-
-// Each entry fills a file.
-class SegmentLogPurgeTest : public SegmentLogTest {
- protected:
-  void SetUp() override {
-    Open();
-    for (std::uint64_t i = 0; i < 30; ++i) Write(Appending({TextEntry(1, i, std::string(31'000, 'x'))}));
-  }
-  void PurgeTo(std::uint64_t index) {
-    io::LogBatch batch;
-    batch.purge_to = IdAt(1, index);
-    Write(std::move(batch));
-  }
-  std::size_t FilesAfterPurgeTo(std::uint64_t index) {
-    PurgeTo(index);
-    Close();  // waits for the removals
-    return Image().size();
-  }
-};
-
-TEST_F(SegmentLogPurgeTest, AtMostSixPurgedFilesAreKept) { EXPECT_LE(FilesAfterPurgeTo(19), 10U + 1 + 6); }
-
-TEST_F(SegmentLogPurgeTest, AnEmptyLogKeepsOneSpareFile) { EXPECT_EQ(FilesAfterPurgeTo(29), 2U); }
-
-TEST_F(SegmentLogPurgeTest, ABusyLogKeepsTheFilesThatItNeedsUntilTheNextPurge) {
-  PurgeTo(29);
-  for (std::uint64_t i = 30; i < 35; ++i) Write(Appending({TextEntry(1, i, std::string(31'000, 'x'))}));
-  EXPECT_GE(FilesAfterPurgeTo(34), 1U + 5);
-  Open();
-  Write(Appending({TextEntry(1, 35, "the load has ended")}));
-  EXPECT_EQ(FilesAfterPurgeTo(35), 2U);
-}
-
-TEST_F(SegmentLogPurgeTest, AFullDiskGetsAllPurgedFilesBackButOne) {
-  Close();  // the spare file is made before the disk is full
-  disk_->SetFreeBytes(0);
-  Open();
-  EXPECT_EQ(FilesAfterPurgeTo(19), 10U + 1 + 1);
 }
 
 // Files are used again here, so that old records lie behind new ones, and free files beside those that are needed.
