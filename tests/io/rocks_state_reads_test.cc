@@ -1,8 +1,10 @@
 // What StateStore reads from the disk to answer a scan or a get.
 
 #include <gtest/gtest.h>
+#include <rocksdb/file_system.h>
 #include <rocksdb/perf_context.h>
 #include <rocksdb/perf_level.h>
+#include <sys/resource.h>
 
 #include <cstdint>
 #include <memory>
@@ -10,6 +12,8 @@
 #include <string_view>
 
 #include "common/prng.h"
+#include "io/posix/posix_file_system.h"
+#include "io/real/rocks/read_limit.h"
 #include "io/real/rocks/rocks_engine.h"
 #include "tests/io/state_world.h"
 #include "tests/support/lying_fs.h"
@@ -120,6 +124,38 @@ TEST(GetFromFiles, ReadsLittleOfIndexesThatOutgrowTheCache) {
   for (int i = 0; i < 1000; ++i) ASSERT_EQ(store->Get(key(prng.Between(10'000, 19'999))), value);
   rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
   EXPECT_LT(rocksdb::get_perf_context()->block_read_byte / 1000, 32U << 10U);
+}
+
+// What this thread has asked the disk for.
+std::uint64_t DiskBytes() {
+  constexpr std::uint64_t kSectorBytes = 512;
+  rusage usage{};
+  EXPECT_EQ(getrusage(RUSAGE_THREAD, &usage), 0);
+  return static_cast<std::uint64_t>(usage.ru_inblock) * kSectorBytes;
+}
+
+TEST(Readahead, BeginsOnlyWhenABlockOfItsRangeIsMissingFromTheBlockCache) {
+  constexpr std::size_t kRangeBytes = kLargeBytes / 8;
+  const TempDir dir;
+  const std::string path = dir / "table";
+  const auto env = io::NewReadLimitEnv(*rocksdb::Env::Default());
+  ASSERT_TRUE(rocksdb::WriteStringToFile(env.get(), LargeValue(), path, /*should_sync=*/true).ok());
+  ASSERT_TRUE(io::PosixFileSystem().Open(path, {}).value()->DropCache());
+  std::unique_ptr<rocksdb::FSRandomAccessFile> file;
+  ASSERT_TRUE(env->GetFileSystem()->NewRandomAccessFile(path, {}, &file, nullptr).ok());
+  file->Hint(rocksdb::FSRandomAccessFile::kRandom);
+  const auto read_at = [&file](std::uint64_t offset) {
+    char byte = 0;
+    rocksdb::Slice result;
+    EXPECT_TRUE(file->Read(offset, 1, {}, &result, &byte, nullptr).ok());
+  };
+  const std::uint64_t before = DiskBytes();
+  ASSERT_TRUE(file->Prefetch(0, kRangeBytes, {}, nullptr).ok());
+  read_at(kLargeBytes - 1);
+  if (DiskBytes() == before) GTEST_SKIP() << "the temporary directory is not on a disk whose reads are counted";
+  EXPECT_LT(DiskBytes() - before, kRangeBytes);
+  read_at(1);
+  EXPECT_GT(DiskBytes() - before, kRangeBytes);
 }
 
 class NonBlockingReads : public testing::Test {

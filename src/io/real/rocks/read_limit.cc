@@ -7,6 +7,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cerrno>
 #include <cstdint>
 #include <string>
@@ -22,6 +23,10 @@ namespace {
 using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
+
+// RocksDB asks for readahead only when it has used up the last one, and begins at 8 KiB with each cursor. A larger
+// range lets the disk work while the scan does.
+constexpr std::size_t kReadaheadFactor = 4;
 
 thread_local ReadLimit* current_limit = nullptr;
 thread_local std::uint64_t read_failures = 0;
@@ -43,7 +48,10 @@ class LimitedFile : public rocksdb::FSRandomAccessFile {
   IOStatus Read(std::uint64_t offset, std::size_t size, const IOOptions& /*options*/, rocksdb::Slice* result,
                 char* scratch, IODebugContext* /*debug*/) const final {
     ReadLimit* const limit = current_limit;
-    if (limit == nullptr) return NoteIfFailed(ReadBlocking(offset, size, *result, scratch));
+    if (limit == nullptr) {
+      StartReadahead(offset);
+      return NoteIfFailed(ReadBlocking(offset, size, *result, scratch));
+    }
     if (size <= limit->bytes_left_) {
       limit->bytes_left_ -= size;
       if (limit->source_ == ReadLimit::Source::kDisk) return NoteIfFailed(ReadBlocking(offset, size, *result, scratch));
@@ -64,19 +72,33 @@ class LimitedFile : public rocksdb::FSRandomAccessFile {
     return false;
   }
 
-  // RocksDB asks for readahead even when the blocks are in its cache, which would cost a short scan a system call.
+  // RocksDB asks for readahead even when the blocks are in its cache. So it begins only with a read inside the range.
   IOStatus Prefetch(std::uint64_t offset, std::size_t size, const IOOptions& /*options*/,
                     IODebugContext* /*debug*/) final {
-    if (current_limit == nullptr) StartPrefetch(offset, size);
+    if (current_limit != nullptr) return IOStatus::OK();
+    readahead_begin_.store(offset, std::memory_order_relaxed);
+    readahead_bytes_.store(size, std::memory_order_relaxed);
     return IOStatus::OK();
   }
 
  private:
+  void StartReadahead(std::uint64_t read_offset) const {
+    const std::uint64_t begin = readahead_begin_.load(std::memory_order_relaxed);
+    const std::size_t bytes = readahead_bytes_.load(std::memory_order_relaxed);
+    if (read_offset < begin || read_offset - begin >= bytes) return;
+    readahead_bytes_.store(0, std::memory_order_relaxed);
+    StartPrefetch(begin, kReadaheadFactor * bytes);
+  }
+
   virtual IOStatus ReadBlocking(std::uint64_t offset, std::size_t size, rocksdb::Slice& result,
                                 char* scratch) const = 0;
   // False unless all bytes were in memory.
   [[nodiscard]] virtual bool ReadCached(std::uint64_t offset, std::size_t size, char* scratch) const = 0;
   virtual void StartPrefetch(std::uint64_t offset, std::size_t size) const = 0;
+
+  // The last range that RocksDB asked for. Concurrent scans of a file may lose a readahead, which only slows them.
+  std::atomic<std::uint64_t> readahead_begin_ = 0;
+  mutable std::atomic<std::size_t> readahead_bytes_ = 0;
 };
 
 namespace {

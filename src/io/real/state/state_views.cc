@@ -28,6 +28,9 @@ class StateView::ChunkIterator final : public sm::Iterator {
  private:
   static constexpr std::size_t kFirstChunkBytes = std::size_t{4} << 10U;
   static constexpr std::size_t kChunkBytesMax = std::size_t{64} << 10U;
+  // Each chunk costs a seek in every sorted run, and restarts the readahead. No client's scan is without an upper
+  // bound.
+  static constexpr std::size_t kUnboundedChunkBytesMax = std::size_t{256} << 10U;
   // A longer scan must not push everything else out of the block cache.
   static constexpr std::size_t kCachedBytesMax = std::size_t{1} << 20U;
 
@@ -37,7 +40,7 @@ class StateView::ChunkIterator final : public sm::Iterator {
     chunk_.Load(*held.layers, view_->version_, lower, upper_, chunk_bytes_, mode_);
     row_ = 0;
     scanned_ += chunk_.bytes();
-    chunk_bytes_ = std::min(2 * chunk_bytes_, kChunkBytesMax);
+    chunk_bytes_ = std::min(2 * chunk_bytes_, upper_.empty() ? kUnboundedChunkBytesMax : kChunkBytesMax);
   }
 
   const std::shared_ptr<const StateView> view_;
