@@ -33,13 +33,50 @@ constexpr Tables kTables = MakeTables();
 std::uint32_t ByteAt(std::string_view bytes, std::size_t i) { return static_cast<unsigned char>(bytes[i]); }
 
 #if defined(__x86_64__) && defined(__GNUC__)
-// The processor's own instruction: five times as fast as the tables.
+constexpr std::size_t kStripeBytes = 4096;
+
+// [i]: what bit i of a checksum becomes after a stripe of zeros.
+constexpr std::array<std::uint32_t, 32> kBitsAfterStripe = [] {
+  std::array<std::uint32_t, 32> bits{};
+  for (std::size_t i = 0; i < bits.size(); ++i) {
+    std::uint32_t crc = std::uint32_t{1} << i;
+    for (std::size_t at = 0; at < kStripeBytes; at += kLanes) {
+      crc = kTables[7][crc & 0xff] ^ kTables[6][(crc >> 8) & 0xff] ^ kTables[5][(crc >> 16) & 0xff] ^
+            kTables[4][crc >> 24];
+    }
+    bits[i] = crc;
+  }
+  return bits;
+}();
+
+std::uint64_t AfterStripe(std::uint64_t crc) {
+  std::uint32_t after = 0;
+  for (std::size_t i = 0; i < kBitsAfterStripe.size(); ++i) after ^= ((crc >> i) & 1) != 0 ? kBitsAfterStripe[i] : 0;
+  return after;
+}
+
+std::uint64_t NativeWordAt(std::string_view bytes, std::size_t at) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes.data() + at, sizeof word);
+  return word;
+}
+
+// The processor's own instruction: five times as fast as the tables. It takes three cycles, and one can begin in each,
+// so long inputs go in three stripes at once.
 __attribute__((target("sse4.2"))) std::uint32_t OfWords(std::string_view& bytes, std::uint32_t crc) {
   std::uint64_t state = crc;
+  for (; bytes.size() >= 3 * kStripeBytes; bytes.remove_prefix(3 * kStripeBytes)) {
+    std::uint64_t second = 0;
+    std::uint64_t third = 0;
+    for (std::size_t at = 0; at < kStripeBytes; at += sizeof(std::uint64_t)) {
+      state = __builtin_ia32_crc32di(state, NativeWordAt(bytes, at));
+      second = __builtin_ia32_crc32di(second, NativeWordAt(bytes, kStripeBytes + at));
+      third = __builtin_ia32_crc32di(third, NativeWordAt(bytes, 2 * kStripeBytes + at));
+    }
+    state = AfterStripe(AfterStripe(state) ^ second) ^ third;
+  }
   for (; bytes.size() >= sizeof(std::uint64_t); bytes.remove_prefix(sizeof(std::uint64_t))) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, bytes.data(), sizeof word);
-    state = __builtin_ia32_crc32di(state, word);
+    state = __builtin_ia32_crc32di(state, NativeWordAt(bytes, 0));
   }
   return static_cast<std::uint32_t>(state);
 }

@@ -1,5 +1,6 @@
 #include "common/prng.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstring>
 
@@ -15,6 +16,23 @@ constexpr std::uint64_t Mix(std::uint64_t z) {
 }
 
 constexpr std::uint64_t kGamma = 0x9e3779b97f4a7c15ULL;
+
+std::uint64_t WordAt(std::string_view bytes, std::size_t at) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes.data() + at, sizeof word);
+  return std::endian::native == std::endian::big ? std::byteswap(word) : word;
+}
+
+// Finishes a hash that has taken the length, and the whole words before `bytes`.
+std::uint64_t HashRest(std::uint64_t hash, std::string_view bytes) {
+  std::size_t i = 0;
+  for (; i + 8 <= bytes.size(); i += 8) hash = MixHash(hash, WordAt(bytes, i));
+  std::uint64_t tail = 0;
+  for (std::size_t b = 0; i + b < bytes.size(); ++b) {
+    tail |= std::uint64_t{static_cast<unsigned char>(bytes[i + b])} << (8 * b);
+  }
+  return MixHash(hash, tail);
+}
 
 }  // namespace
 
@@ -41,19 +59,27 @@ bool Prng::Chance(std::uint32_t parts_per_million) { return Below(1'000'000) < p
 std::uint64_t MixHash(std::uint64_t hash, std::uint64_t value) { return Mix((hash ^ value) + kGamma); }
 
 std::uint64_t Hash64(std::string_view bytes, std::uint64_t seed) {
-  std::uint64_t hash = MixHash(seed, bytes.size());
-  std::size_t i = 0;
-  for (; i + 8 <= bytes.size(); i += 8) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, bytes.data() + i, sizeof word);
-    if constexpr (std::endian::native == std::endian::big) word = std::byteswap(word);
-    hash = MixHash(hash, word);
+  return HashRest(MixHash(seed, bytes.size()), bytes);
+}
+
+std::array<std::uint64_t, kHashLanes> Hash64Lanes(const std::array<HashInput, kHashLanes>& inputs) {
+  std::array<std::uint64_t, kHashLanes> hashes{};
+  std::size_t shortest = SIZE_MAX;
+  for (std::size_t lane = 0; lane < kHashLanes; ++lane) {
+    hashes[lane] = MixHash(inputs[lane].seed, inputs[lane].bytes.size());
+    shortest = std::min(shortest, inputs[lane].bytes.size());
   }
-  std::uint64_t tail = 0;
-  for (std::size_t b = 0; i + b < bytes.size(); ++b) {
-    tail |= std::uint64_t{static_cast<unsigned char>(bytes[i + b])} << (8 * b);
+  std::size_t done = 0;
+  for (; done + 8 <= shortest; done += 8) {
+#pragma GCC unroll 4
+    for (std::size_t lane = 0; lane < kHashLanes; ++lane) {
+      hashes[lane] = MixHash(hashes[lane], WordAt(inputs[lane].bytes, done));
+    }
   }
-  return MixHash(hash, tail);
+  for (std::size_t lane = 0; lane < kHashLanes; ++lane) {
+    hashes[lane] = HashRest(hashes[lane], inputs[lane].bytes.substr(done));
+  }
+  return hashes;
 }
 
 }  // namespace metasrv

@@ -1,5 +1,6 @@
 #include "sm/state_hash.h"
 
+#include <array>
 #include <charconv>
 #include <string>
 
@@ -33,11 +34,28 @@ std::uint64_t SeqHash(std::uint64_t last_seq) {
   return last_seq == 0 ? 0 : RowHash(kLastSeqRow, std::to_string(last_seq));
 }
 
-void RowsHash::Add(std::string_view row, std::string_view value) {
-  const bool says_nothing = row == kLastSeqRow && value == "0";
-  if (IsHashed(row) && !says_nothing) sum_ += RowHash(row, value);
+bool RowsHash::Count(std::string_view row, std::string_view value) {
   if (row.starts_with(kRecordTable)) ++counts_.records;
   if (row.starts_with(kExpireTable)) ++counts_.expiries;
+  const bool says_nothing = row == kLastSeqRow && value == "0";
+  return IsHashed(row) && !says_nothing;
+}
+
+void RowsHash::Add(std::string_view row, std::string_view value) {
+  if (Count(row, value)) sum_ += RowHash(row, value);
+}
+
+void RowsHash::Add(const RowBatch& batch) {
+  std::array<HashInput, kHashLanes> inputs;
+  std::size_t filled = 0;
+  for (const auto& [row, value] : batch.rows) {
+    if (!Count(row, value)) continue;
+    inputs[filled++] = {value, Hash64(row)};
+    if (filled < kHashLanes) continue;
+    for (const std::uint64_t hash : Hash64Lanes(inputs)) sum_ += hash;
+    filled = 0;
+  }
+  for (std::size_t i = 0; i < filled; ++i) sum_ += Hash64(inputs[i].bytes, inputs[i].seed);
 }
 
 RowsHash SumRows(const Reader& state) {

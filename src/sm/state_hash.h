@@ -40,10 +40,15 @@ class RowsHash {
   // `sum`: of the rows that were added before, which are not counted.
   explicit RowsHash(std::uint64_t sum = 0) : sum_(sum) {}
   void Add(std::string_view row, std::string_view value);
+  // Faster than an Add for each row.
+  void Add(const RowBatch& batch);
   [[nodiscard]] std::uint64_t value() const { return sum_; }
   [[nodiscard]] const RowCounts& counts() const { return counts_; }
 
  private:
+  // Counts the row, and returns whether the sum covers it.
+  bool Count(std::string_view row, std::string_view value);
+
   std::uint64_t sum_;
   RowCounts counts_;
 };

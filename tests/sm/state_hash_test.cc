@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "common/prng.h"
 #include "sm/layout.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
@@ -51,6 +52,24 @@ TEST(StateHash, LeavesOutTheRowsOfTheReplicaItself) {
   EXPECT_TRUE(sm::IsHashed(sm::kLastSeqRow));
   EXPECT_TRUE(sm::IsHashed(sm::ExpireRow(1, 2)));
   EXPECT_FALSE(sm::IsHashed(""));
+}
+
+TEST(StateHash, OfABatchIsThatOfItsRowsOneByOne) {
+  Prng random(1);
+  for (std::size_t count = 0; count < 40; ++count) {
+    std::vector<sm::Row> rows = {{std::string(sm::kLastSeqRow), std::to_string(count % 2)}};
+    while (rows.size() <= count) {
+      const std::string key = std::to_string(rows.size());
+      rows.emplace_back(random.Below(4) == 0 ? "?" + key : sm::RecordRow(key), std::string(random.Below(100), '\0'));
+      for (char& byte : rows.back().second) byte = static_cast<char>(random.Next());
+    }
+    sm::RowsHash one_by_one(count);
+    for (const auto& [row, value] : rows) one_by_one.Add(row, value);
+    sm::RowsHash at_once(count);
+    at_once.Add({{rows.begin(), rows.end()}, nullptr});
+    EXPECT_EQ(at_once.value(), one_by_one.value()) << count;
+    EXPECT_EQ(at_once.counts(), one_by_one.counts()) << count;
+  }
 }
 
 TEST(StateHash, OfNothingIsZeroAndASequenceOfZeroIsNothing) {

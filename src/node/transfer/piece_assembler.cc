@@ -28,10 +28,10 @@ std::optional<PieceAssembler::Piece> PieceAssembler::Complete(const pb::Snapshot
   if (!batch) return std::nullopt;
   std::uint64_t rows_hash = place_.rows_hash();
   sm::RowsHash state_hash(place_.state_hash());
+  state_hash.Add(*batch);
   std::uint64_t bytes = place_.bytes();
   for (const auto& [key, value] : batch->rows) {
     rows_hash = HashRow(rows_hash, key, value, place_.short_hash());
-    state_hash.Add(key, value);
     bytes += key.size() + value.size();
   }
   place_.set_rows_hash(rows_hash);
