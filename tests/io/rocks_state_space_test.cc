@@ -172,6 +172,24 @@ TEST_F(StateSpace, ReturnsAfterAnInstall) {
   EXPECT_EQ(Show(*store_), "a=1");
 }
 
+TEST_F(StateSpace, AnInstallCompressesAgainSoonAfterRowsThatDidNotCompress) {
+  Reopen(kNever);
+  const auto installer = store_->NewInstaller();
+  const auto add_file = [&, number = std::uint64_t{0}](std::uint64_t mebibytes, bool is_noise) mutable {
+    std::vector<sm::Row> rows;
+    for (std::uint64_t i = 0; i < mebibytes * kKiB; ++i) {
+      std::string value(kKiB, 'v');
+      if (is_noise) std::ranges::generate(value, [this] { return static_cast<char>(prng_.Next()); });
+      rows.emplace_back(Numbered("k", number++), std::move(value));
+    }
+    installer->Add(std::move(rows), "mark");
+    Await([&installer](auto done) { installer->Flush(std::move(done)); });
+  };
+  for (int i = 0; i < 4; ++i) add_file(1, /*is_noise=*/true);
+  add_file(16, /*is_noise=*/false);
+  EXPECT_LT(BytesOfFiles(), 6 * kMiB);
+}
+
 TEST_F(StateSpace, TheFilesOfADroppedBulkWriteAreDeleted) {
   auto bulk = store_->NewBulkWrite();
   bulk->Add(Putting("a", "1"));

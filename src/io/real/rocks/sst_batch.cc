@@ -9,6 +9,7 @@ namespace {
 
 // A smaller file says little about the next ones.
 constexpr std::uint64_t kSampleBytesMin = std::uint64_t{1} << 20U;
+constexpr std::uint64_t kProbeBytes = 4 * kSampleBytesMin;
 constexpr int kUncompressedFiles = 3;
 
 }  // namespace
@@ -29,6 +30,7 @@ void SstBatch::Add(Generation generation, std::string_view key, std::optional<st
   file_->Add(key, value);
   generation_ = generation;
   bytes_ += key.size() + value.value_or(std::string_view()).size();
+  if (is_probe_ && bytes_ >= kProbeBytes) FinishFile();
 }
 
 void SstBatch::FinishFile() {
@@ -40,7 +42,9 @@ void SstBatch::FinishFile() {
 }
 
 // Failed attempts to compress take a third of this thread's time. After a file that has hardly shrunk, a few skip them.
+// Then a small file probes whether the rows compress again.
 void SstBatch::ChooseCompression(const std::string& path) {
+  is_probe_ = uncompressed_files_ == 1;
   if (uncompressed_files_ > 0) {
     --uncompressed_files_;
   } else {

@@ -41,6 +41,7 @@ class SstBatch final : public SortedFiles {
   const rocksdb::CompressionType compression_;  // of the database
   rocksdb::Options options_;                    // of the next file
   int uncompressed_files_ = 0;                  // still to be written
+  bool is_probe_ = false;                       // the next file is compressed, after uncompressed ones
   rocksdb::Status status_;
   std::vector<std::string> paths_;  // not ingested yet
 
