@@ -1,6 +1,7 @@
 """Clusters of three nodes on this machine: ours and etcd's, for the benchmarks. Ends only what it started."""
 
 import contextlib
+import itertools
 import json
 import os
 import shutil
@@ -19,6 +20,7 @@ import etcd_package  # noqa: E402
 import harness  # noqa: E402
 
 CONNECTIONS = 16  # of the client, at most
+SEEDS = itertools.count()  # with one seed, each slice of a benchmark would repeat the keys of the first
 
 
 def build_ours(binaries, *more):
@@ -187,13 +189,14 @@ def check_archive(side: Ours) -> None:
     print(f" archived {sum(report['uploaded_bytes'] for report in reports) / 2**20:.1f} MiB ", end="", file=sys.stderr, flush=True)
 
 
-def load(side, rpc, clients, seconds=None, warm_up=1, keys=100_000, number=1_000_000_000, all_nodes=False, rate=0, value_size=256):
-    """One run of the load generator against the leader, or all nodes; its JSON as a dictionary."""
-    address = ",".join(side.addresses()) if all_nodes else side.leader_address()
+def load(side, rpc, clients, seconds=None, warm_up=1, keys=100_000, number=1_000_000_000, all_nodes=False, rate=0, value_size=256,
+         leader=None):
+    """One run of the load generator against the leader, or all nodes; its JSON as a dictionary. `leader`: its address, if known."""
+    address = ",".join(side.addresses()) if all_nodes else leader or side.leader_address()
     connections = len(side.addresses()) if all_nodes else CONNECTIONS
     command = side.client + ["--json", "--rpc", rpc, "--client", str(clients), "--client-pool-size", str(connections),
                              "--grpc-api-address", address, "--key-count", str(keys), "--number", str(number), "--rate", str(rate),
-                             "--value-size", str(value_size)]
+                             "--value-size", str(value_size), "--seed", str(next(SEEDS))]
     if seconds:
         command += ["--run-secs", str(seconds), "--warmup-secs", str(warm_up)]
     for pid in side.pids():

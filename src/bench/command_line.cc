@@ -32,6 +32,7 @@ void Declare(CLI::App& app, CommandLine& line) {
   number("--key-count", line.key_count, "Keys that put, get, txn, mixed and fill use");
   number("--key-size", line.key_size, "Bytes of these keys");
   number("--value-size", line.value_size, "Bytes of values, but for upsert_kv");
+  number("--seed", line.seed, "Runs with the same seed draw the same keys and values");
   number("--timeout-secs", line.timeout_secs, "How long one call may take");
   app.add_option("--pid", line.pids, "Process whose CPU time is to be measured; repeatable")
       ->expected(1)

@@ -22,6 +22,7 @@ struct CommandLine {
   std::string log_level = "warn,databend=info";
   // Ours.
   std::uint64_t rate = 0;
+  std::uint64_t seed = 0;
   std::uint64_t warmup_secs = 0;
   std::uint64_t threads = 1;
   std::uint64_t key_count = 10000;

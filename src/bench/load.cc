@@ -90,6 +90,7 @@ class LoadRun {
     for (std::uint64_t i = 0; i < count; ++i) {
       LoadThread& state = *threads_.emplace_back(std::make_unique<LoadThread>(workload_, measuring_, over_, security_));
       state.network.timeout = options_.timeout;
+      state.seed = options_.seed;
       if (options_.rate > 0) state.schedule = Schedule{start, options_.rate, options_.clients};
       if (options_.on_result) {
         state.on_result = [this](std::uint64_t number, const std::string& result) {

@@ -23,6 +23,7 @@ struct LoadOptions {
   std::uint64_t threads = 1;                 // that serve the connections
   std::uint64_t operations = 0;              // per worker, warm-up included
   std::uint64_t rate = 0;                    // operations per second of all workers; 0: closed loop
+  std::uint64_t seed = 0;                    // of the workers' random keys and values
   Duration warm_up;                          // what ends before is not counted
   std::optional<Duration> run;               // after the warm-up; none: until the operations are done
   Duration timeout = Duration::Seconds(60);  // of one call

@@ -40,6 +40,7 @@ LoadOptions LoadOf(const CommandLine& line, const Workload& workload) {
   options.threads = line.threads;
   options.operations = workload.operations() > 0 ? workload.operations() : line.number;
   options.rate = line.rate;
+  options.seed = line.seed;
   options.warm_up = Duration::Seconds(static_cast<std::int64_t>(line.warmup_secs));
   if (line.run_secs > 0) options.run = Duration::Seconds(static_cast<std::int64_t>(line.run_secs));
   options.timeout = Duration::Seconds(static_cast<std::int64_t>(line.timeout_secs));

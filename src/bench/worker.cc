@@ -44,7 +44,7 @@ Worker::Worker(LoadThread& thread, Connection& connection, std::uint64_t index, 
       connection_(connection),
       index_(index),
       operations_(operations),
-      random_(Prng(index).Fork("worker")) {}
+      random_(MixHash(thread.seed, index)) {}
 
 void Worker::Start() {
   ++thread_.workers_left;

@@ -26,6 +26,7 @@ struct LoadThread {
   const std::atomic<bool>& measuring;
   const std::atomic<bool>& over;     // no more operations are started
   std::optional<Schedule> schedule;  // none: closed loop
+  std::uint64_t seed = 0;
   std::function<void(std::uint64_t number, const std::string& result)> on_result;
 
   Network network;

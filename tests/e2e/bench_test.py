@@ -36,6 +36,15 @@ class Bench(ClusterTest):
             self.assertEqual((4, 2, rpc.split(":")[0]), (result["clients"], result["connections"], result["rpc"]))
         self.assertEqual(b"0-3-24", self.one.get("0-3-24"))
 
+    def test_a_run_repeats_the_keys_of_another_only_with_the_same_seed(self):
+        def keys_after(seed):
+            self.run_json("put", "--client", "1", "--number", "5", "--seed", str(seed))
+            return set(keys_of(self.one.export()))
+
+        first = keys_after(1)
+        self.assertEqual(first, keys_after(1))
+        self.assertLess(first, keys_after(2))
+
     def test_tables_that_were_created_are_found_by_name(self):
         for prefix, rpc, number in ((1, 'create_tables:{"db_size":4}', 10), (2, 'batch_create_tables:{"db_size":4,"batch":5}', 2)):
             created = self.run_json(rpc, "--prefix", str(prefix), "--client", "3", "--number", str(number))
