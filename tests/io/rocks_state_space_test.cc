@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <malloc.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <functional>
@@ -175,7 +176,8 @@ TEST_F(StateSpace, ReturnsAfterAnInstall) {
 TEST_F(StateSpace, AnInstallCompressesAgainSoonAfterRowsThatDidNotCompress) {
   Reopen(kNever);
   const auto installer = store_->NewInstaller();
-  const auto add_file = [&, number = std::uint64_t{0}](std::uint64_t mebibytes, bool is_noise) mutable {
+  std::uint64_t number = 0;
+  const auto add_file = [&](std::uint64_t mebibytes, bool is_noise) {
     std::vector<sm::Row> rows;
     for (std::uint64_t i = 0; i < mebibytes * kKiB; ++i) {
       std::string value(kKiB, 'v');
