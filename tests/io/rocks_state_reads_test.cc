@@ -152,10 +152,10 @@ TEST(Readahead, BeginsOnlyWhenABlockOfItsRangeIsMissingFromTheBlockCache) {
   const std::uint64_t before = DiskBytes();
   ASSERT_TRUE(file->Prefetch(0, kRangeBytes, {}, nullptr).ok());
   read_at(kLargeBytes - 1);
-  if (DiskBytes() == before) GTEST_SKIP() << "the temporary directory is not on a disk whose reads are counted";
+  const bool has_disk = DiskBytes() > before;  // false on tmpfs
   EXPECT_LT(DiskBytes() - before, kRangeBytes);
   read_at(1);
-  EXPECT_GT(DiskBytes() - before, kRangeBytes);
+  EXPECT_EQ(DiskBytes() - before > kRangeBytes, has_disk);
 }
 
 class NonBlockingReads : public testing::Test {
