@@ -34,8 +34,7 @@ class Prng {
 [[nodiscard]] std::uint64_t Hash64(std::string_view bytes, std::uint64_t seed = 0);
 [[nodiscard]] std::uint64_t MixHash(std::uint64_t hash, std::uint64_t value);
 
-// Hash64 of several inputs. Each step of a hash waits for the previous one, so interleaving them is three times as
-// fast.
+// Hash64 of several inputs. Each step of a hash waits for the previous one, so interleaving them is faster.
 struct HashInput {
   std::string_view bytes;
   std::uint64_t seed = 0;
