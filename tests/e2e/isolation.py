@@ -1,9 +1,13 @@
-"""Private namespaces with a bridge, for tests that run pods. As a program, it exits with status 1 if it cannot make them."""
+"""Private namespaces for tests that need fixed ports or run pods. As a program, it exits with status 1 if pods cannot run."""
 
+import fcntl
 import os
+import socket
+import struct
 import subprocess
 import sys
 
+OWN_NETWORK = "METASRV_OWN_NETWORK"  # set in a process that has the loopback interface for itself
 ISOLATED = "METASRV_OWN_PODS"
 MISSING = "they need root, iproute2, and the right to make network, mount and PID namespaces"
 # The test is process 1 of its namespaces: no pod outlives it, and none has a route to the machine's network.
@@ -12,6 +16,18 @@ GATEWAY = "10.9.0.1"
 # Without a MAC address of its own, a bridge changes it as pods come and go, and their ARP caches become stale.
 BRIDGE = ("ip link set lo up && ip link add name pods address 02:00:00:00:00:01 type bridge && "
           f"ip address add {GATEWAY}/24 dev pods && ip link set pods up")
+
+
+def enter_own_network() -> bool:
+    """Replaces this program by itself in a new network namespace, where the call returns True. Returns False if it cannot make one."""
+    if OWN_NETWORK in os.environ:
+        with socket.socket() as any_socket:  # SIOCSIFFLAGS: up
+            fcntl.ioctl(any_socket, 0x8914, struct.pack("16sh14x", b"lo", 1))
+        return True
+    for isolate in (["unshare", "--net"], ["unshare", "--net", "--map-root-user"]):
+        if subprocess.run([*isolate, "true"], capture_output=True).returncode == 0:
+            os.execvpe(isolate[0], [*isolate, sys.executable, *sys.argv], {**os.environ, OWN_NETWORK: "yes"})
+    return False
 
 
 def connect(number: int) -> str:

@@ -5,19 +5,15 @@ reads the old format, or convert it at the first start. Then record the new form
 archives that exist as they are.
 """
 
-import fcntl
 import glob
 import os
 import socket
-import struct
-import subprocess
-import sys
 import tarfile
 import unittest
 
 from harness import DATA, ClusterTest, Node, keys_of, metactl, read, wait_for
+from isolation import enter_own_network
 
-OWN_NETWORK = "METASRV_OWN_NETWORK"  # set in a process that has the loopback interface for itself
 RELEASED = sorted(os.path.basename(path).removesuffix(".tar.xz") for path in glob.glob(os.path.join(DATA, "released", "*.tar.xz")))
 
 
@@ -82,18 +78,8 @@ class Released(ClusterTest):
                     self.assertEqual(0, node.stop())
 
 
-def enter_own_network():
-    """Runs this program again where it has the loopback interface for itself: the directories name the ports of their cluster, and
-    three nodes that all moved at once would not find each other. Where nobody may do that the ports have to be free."""
-    if OWN_NETWORK in os.environ:
-        with socket.socket() as any_socket:  # SIOCSIFFLAGS: up
-            fcntl.ioctl(any_socket, 0x8914, struct.pack("16sh14x", b"lo", 1))
-        return
-    for isolate in (["unshare", "--net"], ["unshare", "--net", "--map-root-user"]):
-        if subprocess.run([*isolate, "true"], capture_output=True).returncode == 0:
-            os.execvpe(isolate[0], [*isolate, sys.executable, *sys.argv], {**os.environ, OWN_NETWORK: "yes"})
-
-
 if __name__ == "__main__":
+    # The directories name the ports of their cluster, and three nodes that all moved at once would not find each other.
+    # Without a namespace, the test waits for those ports to be free.
     enter_own_network()
     unittest.main(verbosity=2)
