@@ -1,0 +1,60 @@
+"""A restore to a time, while the engine and its caches keep running."""
+
+import shutil
+import unittest
+
+import archives
+from fixture import STABLE_LEADER, DatabendTest, EngineError, numbers
+from harness import wait_for
+
+
+def table_id(session, name):
+    return numbers(session, f"SELECT table_id FROM system.tables WHERE database = 'default' AND name = '{name}'")[0]
+
+
+class Restore(DatabendTest):
+    def log_time(self):
+        """The time of a new log entry, in milliseconds."""
+        written = archives.result_of("upsert", "--grpc-api-address", self.nodes[0].grpc_address, "--key", "clock", "--value", "v")
+        return written["result"]["meta"]["proposed_at_ms"]
+
+    def restore(self, url, time_ms):
+        for node in self.nodes:
+            node.kill()
+            shutil.rmtree(node.raft_dir)
+        directories = [argument for node in self.nodes for argument in ("--raft-dir", f"{node.id}={node.raft_dir}")]
+        archives.result_of("restore", "--from", url, "--to-time", f"@{time_ms / 1000:.3f}", *archives.members(self.nodes), *directories)
+        for node in self.nodes:
+            node.start()
+        for node in self.nodes:
+            node.wait_ready()
+
+    def test_a_running_engine_sees_the_rows_of_that_time_and_never_reuses_a_table_id(self):
+        url = self.path("archive")
+        session = self.start_engine(self.start_cluster(archives.template(url=url) + STABLE_LEADER)).Session()
+        wait_for("the first full backup", lambda: archives.status(url))
+        session.execute("CREATE TABLE changed AS SELECT number AS n FROM numbers(3)")
+        session.execute("CREATE TABLE dropped AS SELECT 7 AS n")
+        moment = self.log_time()
+        wait_for("log time to advance", lambda: self.log_time() > moment)
+
+        session.execute("UPDATE changed SET n = n + 10")
+        session.execute("DROP TABLE dropped")
+        session.execute("CREATE TABLE later AS SELECT 8 AS n")
+        self.assertEqual([10, 11, 12], numbers(session, "SELECT n FROM changed ORDER BY n"))
+        discarded_id = table_id(session, "later")
+        archives.archived_write(self.nodes, url, "end")
+        self.restore(url, moment)
+
+        self.assertEqual([0, 1, 2], numbers(session, "SELECT n FROM changed ORDER BY n"))
+        self.assertEqual([7], numbers(session, "SELECT n FROM dropped"))
+        with self.assertRaisesRegex(EngineError, "^UnknownTable"):
+            session.execute("SELECT n FROM later")
+        session.execute("CREATE TABLE later AS SELECT 9 AS n")
+        self.assertGreater(table_id(session, "later"), discarded_id)  # the id names the directory of the table's files
+        session.execute("INSERT INTO changed SELECT n FROM later")
+        self.assertEqual([0, 1, 2, 9], numbers(session, "SELECT n FROM changed ORDER BY n"))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
