@@ -32,7 +32,7 @@ data_path = "tables"
 
 
 class EngineError(Exception):
-    """Databend's message, without the Python binding's prefix."""
+    """Databend's message, without the Python binding's prefix and the note on backtraces."""
 
 
 @contextlib.contextmanager
@@ -44,7 +44,7 @@ def translated_errors() -> Iterator[None]:
         if not isinstance(error, (RuntimeError, UnicodeError)) and type(error).__name__ != "PanicException":
             raise
         message = re.sub(r"^(DataFrame collect error|Error|called `Result::unwrap.*? value): ", "", str(error))
-        raise EngineError(message.rstrip(". \n")) from None
+        raise EngineError(message.partition("<Backtrace disabled")[0].rstrip(". \n")) from None
 
 
 def start(directory: str, endpoints: Sequence[str]) -> None:

@@ -2,10 +2,12 @@
 
 import argparse
 import contextlib
+import io
 import readline  # noqa: F401 (gives input() line editing and a history)
 import signal
 import sys
 from concurrent.futures import ThreadPoolExecutor, wait
+from typing import cast
 
 import engine
 from statements import split
@@ -85,6 +87,7 @@ def main() -> int:
     parser.add_argument("directory", help="where the engine keeps the tables' files")
     parser.add_argument("endpoints", nargs="+", metavar="HOST:PORT", help="the client address of each node")
     arguments = parser.parse_args()
+    cast(io.TextIOWrapper, sys.stdin).reconfigure(errors="surrogateescape")  # an invalid byte fails only its statement
     signal.signal(signal.SIGINT, signal.SIG_DFL)
     try:
         engine.start(arguments.directory, arguments.endpoints)
