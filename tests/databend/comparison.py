@@ -12,7 +12,7 @@ STEPS = 100
 CLOCK_TOLERANCE_MS = 1000
 STARTED_MS = time.time() * 1000
 # Error texts that may differ: those of upstream's libraries for JSON, Protobuf and tokens, and the one with its oldest client version.
-OWN_TEXT = re.compile(r" at line \d+ column \d+|^failed to decode Protobuf message|^token verify failed|min-compatible")
+OWN_TEXT = re.compile(r" at line \d+ column \d+|^invalid type: |^failed to decode Protobuf message|^token verify failed|min-compatible")
 
 
 class Difference(AssertionError):
