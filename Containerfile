@@ -4,7 +4,7 @@ WORKDIR /src
 COPY scripts/install-deps scripts/
 RUN scripts/install-deps --package
 COPY . .
-RUN FROM_SCRATCH=1 scripts/build release databend-meta databend-metactl && packaging/image/make_root.py build/release/src/bin /image
+RUN scripts/build release databend-meta databend-metactl && packaging/image/make_root.py build/release/src/bin /image
 
 # packaging/image/make_archive.py reads the settings of this stage. It has no USER: upstream's chart mounts a volume that belongs to root.
 FROM scratch

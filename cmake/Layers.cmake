@@ -33,38 +33,3 @@ function(metasrv_record_layer name)
   set_property(GLOBAL APPEND PROPERTY METASRV_LAYERS ${name})
   set_property(GLOBAL PROPERTY METASRV_LAYER_DIRS_${name} ${ARGN})
 endfunction()
-
-# metasrv_test(NAME <name> SOURCES <files> DEPS <targets> [READS_SOURCES <files>] [OPTIMIZED] [NO_THREADS])
-# A test program; its label is the directory's name, so that `ctest -L consensus` runs one layer. READS_SOURCES are those of
-# SOURCES that open files of this tree; only they are told where it is, so that compiler caches serve every checkout.
-# The target tests_<label> builds all test programs of a directory.
-# Test code is compiled without optimization, which halves its build time. OPTIMIZED is for tests that compute for seconds.
-# NO_THREADS marks a program that starts no thread; the preset tsan leaves it out.
-function(metasrv_test)
-  cmake_parse_arguments(ARG "OPTIMIZED;NO_THREADS" "NAME" "SOURCES;DEPS;READS_SOURCES" ${ARGN})
-  if(ARG_NO_THREADS AND METASRV_SANITIZE STREQUAL "thread")
-    return()
-  endif()
-  add_executable(${ARG_NAME} ${ARG_SOURCES})
-  target_include_directories(${ARG_NAME} PRIVATE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/src")
-  target_link_libraries(${ARG_NAME} PRIVATE metasrv_warnings ${ARG_DEPS} GTest::gtest_main)
-  if(ARG_OPTIMIZED)
-    target_compile_options(${ARG_NAME} PRIVATE -O1)
-  else()
-    target_compile_options(${ARG_NAME} PRIVATE -O0)
-  endif()
-  if(ARG_READS_SOURCES)
-    set_source_files_properties(${ARG_READS_SOURCES} PROPERTIES
-                                COMPILE_DEFINITIONS METASRV_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-  endif()
-  add_test(NAME ${ARG_NAME} COMMAND ${ARG_NAME})
-  get_filename_component(label "${CMAKE_CURRENT_SOURCE_DIR}" NAME)
-  set_tests_properties(${ARG_NAME} PROPERTIES LABELS "${label}" TIMEOUT 600)
-  if(METASRV_SANITIZE)
-    set_tests_properties(${ARG_NAME} PROPERTIES TIMEOUT 1800)
-  endif()
-  if(NOT TARGET tests_${label})
-    add_custom_target(tests_${label})
-  endif()
-  add_dependencies(tests_${label} ${ARG_NAME})
-endfunction()

@@ -1,10 +1,8 @@
-# Precompiled headers, for the sanitizer presets, where they save a third of the build. They exclude the compiler cache, which the
-# other presets gain more from, and the include test of tests/arch would see them in every layer.
-option(METASRV_PRECOMPILED_HEADERS "Parse the standard library, protobuf and GoogleTest once; disables ccache" OFF)
-if(METASRV_PRECOMPILED_HEADERS)
-  # gRPC adds this flag to its users, and clang refuses a header that was precompiled without it.
-  add_compile_options(-pthread)
-endif()
+# Precompiled headers: the standard library, protobuf and GoogleTest are parsed once. Their users bypass the compiler cache.
+# The layers use one only in the sanitizer presets, because the include test of tests/arch would see it in every layer.
+option(METASRV_PRECOMPILE_FOR_LAYERS "Give production code a precompiled header too" OFF)
+# gRPC adds this flag to its users, and the compilers refuse a header that was precompiled without it.
+add_compile_options(-pthread)
 
 # metasrv_precompile_headers(<targets>...)
 # A precompiled header needs the flags of its users, so there is one for the layers and one for the tests and other unoptimized code.
@@ -12,11 +10,12 @@ function(metasrv_precompile_headers)
   set(headers <algorithm> <array> <chrono> <deque> <expected> <functional> <map> <memory> <optional> <ranges> <set> <span> <string>
               <unordered_map> <variant> <vector> <google/protobuf/extension_set.h> <google/protobuf/generated_message_util.h>
               <google/protobuf/map_field_inl.h> <google/protobuf/message.h>)
+  set(CMAKE_CXX_COMPILER_LAUNCHER "")
   file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/empty.cc" CONTENT "")
   add_library(precompiled_for_layers OBJECT EXCLUDE_FROM_ALL "${PROJECT_BINARY_DIR}/empty.cc")
   target_precompile_headers(precompiled_for_layers PRIVATE ${headers})
   add_library(precompiled_for_tests OBJECT EXCLUDE_FROM_ALL "${PROJECT_BINARY_DIR}/empty.cc")
-  target_precompile_headers(precompiled_for_tests PRIVATE ${headers} <gtest/gtest.h>)
+  target_precompile_headers(precompiled_for_tests PRIVATE ${headers} <filesystem> <future> <gtest/gtest.h>)
   target_compile_options(precompiled_for_tests PRIVATE -O0)
   target_link_libraries(precompiled_for_tests PRIVATE $<TARGET_NAME_IF_EXISTS:GTest::gtest>)
 
@@ -27,8 +26,12 @@ function(metasrv_precompile_headers)
       continue()
     elseif("-O0" IN_LIST options)
       target_precompile_headers(${target} REUSE_FROM precompiled_for_tests)
-    elseif(NOT options MATCHES "-fno-exceptions|-O1")
+      target_compile_definitions(${target} PRIVATE GTEST_HAS_PTHREAD=1)
+    elseif(METASRV_PRECOMPILE_FOR_LAYERS AND NOT options MATCHES "-fno-exceptions|-O1")
       target_precompile_headers(${target} REUSE_FROM precompiled_for_layers)
+    else()
+      continue()
     endif()
+    set_property(TARGET ${target} PROPERTY CXX_COMPILER_LAUNCHER "")
   endforeach()
 endfunction()

@@ -1,9 +1,7 @@
 # Unity builds: the sources of a target are compiled in batches, so that each batch parses the standard library, protobuf and
-# GoogleTest once. unity_batches.py chooses the batches.
-#   target property METASRV_UNITY_BATCH_SIZE    the average number of files in a batch; 1 compiles each file alone
-#   source property SKIP_UNITY_BUILD_INCLUSION  compiles this file alone
+# GoogleTest once. unity_batches.py chooses the batches. The source property SKIP_UNITY_BUILD_INCLUSION compiles a file alone.
 option(METASRV_UNITY "Compile the sources of each target in batches" ON)
-set(METASRV_UNITY_BATCH_SIZE 10 CACHE STRING "The average number of files in a batch")
+set(METASRV_UNITY_BATCH_SIZE 100 CACHE STRING "The average number of files in a batch")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC takes an included .cc file for a header, and warns when its classes use its anonymous namespace.
   set(METASRV_UNITY_WARNINGS -Wno-subobject-linkage)
@@ -78,12 +76,8 @@ function(metasrv_make_unity_batches)
   foreach(target ${targets})
     # CMake keeps one batch name per source, so a source of several targets is compiled alone.
     list(REMOVE_ITEM sources_${target} ${shared})
-    get_target_property(size ${target} METASRV_UNITY_BATCH_SIZE)
-    if(NOT size)
-      set(size ${METASRV_UNITY_BATCH_SIZE})
-    endif()
-    if(sources_${target} AND size GREATER 1)
-      string(APPEND listing "${target};${size};${sources_${target}}\n")
+    if(sources_${target})
+      string(APPEND listing "${target};${METASRV_UNITY_BATCH_SIZE};${sources_${target}}\n")
     endif()
   endforeach()
 

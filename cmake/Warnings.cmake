@@ -1,6 +1,7 @@
-# Warnings are errors in our own code; generated code is exempt.
+# Warnings for our own code; generated code is exempt. A newer compiler has new warnings, which must not stop a user's build.
+option(METASRV_WERROR "Treat warnings as errors; for developers and CI" OFF)
 add_library(metasrv_warnings INTERFACE)
-target_compile_options(metasrv_warnings INTERFACE -Wall -Wextra -Werror -Wnon-virtual-dtor -Wno-missing-field-initializers)
+target_compile_options(metasrv_warnings INTERFACE -Wall -Wextra $<$<BOOL:${METASRV_WERROR}>:-Werror> -Wnon-virtual-dtor -Wno-missing-field-initializers)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(metasrv_warnings INTERFACE -Wshadow=compatible-local)
 else()

@@ -1,37 +1,37 @@
 # metasrv_fuzz(NAME <name> [LINES] DEPS <targets>)
 # One target from <name>_fuzz.cc with its inputs in corpus/<name>. The fuzz preset, which instruments everything, makes
-# <name>_fuzz with libFuzzer; every other one <name>_replay and a test that runs it on the corpus. LINES: the input is
-# JSON lines, changed by line_mutator.h.
+# <name>_fuzz with libFuzzer; every other one adds the target to the program fuzz_replay, and a test that runs it on the corpus.
+# LINES: the input is JSON lines, changed by line_mutator.h.
 function(metasrv_fuzz)
   cmake_parse_arguments(ARG "LINES" "NAME" "DEPS" ${ARGN})
-  set(corpus "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${ARG_NAME}")
-  if(METASRV_SANITIZE MATCHES "fuzzer-no-link")
+  if(TARGET fuzz_replay)
+    set(program fuzz_replay)
+    target_sources(fuzz_replay PRIVATE ${ARG_NAME}_fuzz.cc)
+    set_source_files_properties(${ARG_NAME}_fuzz.cc PROPERTIES COMPILE_DEFINITIONS LLVMFuzzerTestOneInput=fuzz_target_${ARG_NAME})
+    target_link_options(fuzz_replay PRIVATE LINKER:--export-dynamic-symbol=fuzz_target_${ARG_NAME})
+    metasrv_add_test(fuzz_${ARG_NAME}_corpus COMMAND fuzz_replay ${ARG_NAME} corpus/${ARG_NAME})
+  else()
     set(program ${ARG_NAME}_fuzz)
     add_executable(${program} ${ARG_NAME}_fuzz.cc quiet_protobuf.cc $<$<BOOL:${ARG_LINES}>:line_mutator_hooks.cc>)
     target_link_options(${program} PRIVATE -fsanitize=fuzzer)
     if(ARG_LINES)
       target_link_libraries(${program} PRIVATE metasrv_line_mutator)
     endif()
-  else()
-    set(program ${ARG_NAME}_replay)
-    add_executable(${program} ${ARG_NAME}_fuzz.cc)
-    target_compile_options(${program} PRIVATE -O0)
-    target_link_libraries(${program} PRIVATE fuzz_replay_main)
-    add_test(NAME fuzz_${ARG_NAME}_corpus COMMAND ${program} "${corpus}")
-    set_tests_properties(fuzz_${ARG_NAME}_corpus PROPERTIES LABELS fuzz TIMEOUT 300)
   endif()
   target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/src")
   target_link_libraries(${program} PRIVATE metasrv_warnings ${ARG_DEPS})
 endfunction()
 
-add_library(fuzz_replay_main OBJECT quiet_protobuf.cc replay_main.cc)
-target_link_libraries(fuzz_replay_main PUBLIC protobuf::libprotobuf PRIVATE metasrv_warnings)
+if(NOT METASRV_SANITIZE MATCHES "fuzzer-no-link")
+  add_executable(fuzz_replay quiet_protobuf.cc replay_main.cc)
+  metasrv_test_code(fuzz_replay -O0 protobuf::libprotobuf ${CMAKE_DL_LIBS})
+endif()
 
 add_library(metasrv_line_mutator STATIC json_spans.cc line_mutator.cc)
 target_include_directories(metasrv_line_mutator PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(metasrv_line_mutator PUBLIC metasrv_common PRIVATE metasrv_warnings)
 
-metasrv_test(NAME fuzz_line_mutator_test SOURCES line_mutator_test.cc DEPS metasrv_line_mutator metasrv_backup)
+metasrv_unit_tests(DEPS metasrv_line_mutator metasrv_backup)
 
 metasrv_fuzz(NAME import LINES DEPS metasrv_backup_directory)
 metasrv_fuzz(NAME backup_line LINES DEPS metasrv_backup)

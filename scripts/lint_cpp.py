@@ -27,7 +27,8 @@ ENTRY_POINT = re.compile(r'^(?:extern "C" )?int (main|LLVMFuzzer\w+)\(', re.MULT
 QUALIFIED_NAME = re.compile(r"(?:\.|->|::|#define )(\w+)")
 INCLUDE = re.compile(r"^#include .+", re.MULTILINE)
 ERROR = re.compile(r"^(\S+):\d+:\d+: error: (.*)", re.MULTILINE)
-# The flags are GCC's; clang does not know all of its warnings.
+# The flags are GCC's; clang cannot read its precompiled header, and does not know all of its warnings.
+PRECOMPILED_HEADER = re.compile(r"-include \S+/cmake_pch\.hxx")
 CLANG_TIDY = ["clang-tidy-19", "--quiet", f"--config-file={ROOT}/.clang-tidy", "--extra-arg=-Wno-unknown-warning-option",
               "--extra-arg=-Wno-deprecated-declarations", "--extra-arg=-Qunused-arguments"]
 
@@ -37,7 +38,7 @@ Source = unity_batches.Source
 
 def flags_by_file(build: str) -> dict[str, Flags]:
     entries = json.loads(pathlib.Path(build, "compile_commands.json").read_text(encoding="utf-8"))
-    commands = {os.path.realpath(entry["file"]): shlex.split(entry["command"]) for entry in entries}
+    commands = {os.path.realpath(entry["file"]): shlex.split(PRECOMPILED_HEADER.sub("", entry["command"])) for entry in entries}
     return {file: tuple(words[1:words.index("-o")]) for file, words in commands.items()}
 
 
@@ -113,9 +114,10 @@ def suspects(batch: list[Source], flags: dict[str, Flags]) -> list[str]:
     return sorted(named) + (suspects(rest, flags) if rest and "[clang-diagnostic-" in done.stdout else [])
 
 
-def findings(build: str, file: str) -> str:
+def findings(build: str, file: str, flags: dict[str, Flags]) -> str:
     """Empty if the file passes."""
-    done = subprocess.run([*CLANG_TIDY, "-p", build, file], capture_output=True, text=True, check=False)
+    arguments = ["--", *flags[file]] if file in flags else ["-p", build]
+    done = subprocess.run([*CLANG_TIDY, file, *arguments], capture_output=True, text=True, check=False)
     return f"{done.stdout}{done.stderr}{file}: clang-tidy failed\n" if done.returncode != 0 else ""
 
 
@@ -125,7 +127,7 @@ def main() -> int:
     batches = make_batches(files, flags)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         alone = [file for found in pool.map(lambda batch: suspects(batch, flags), batches) for file in found]
-        failures = [text for text in pool.map(lambda file: findings(build, file), alone) if text]
+        failures = [text for text in pool.map(lambda file: findings(build, file, flags), alone) if text]
     print("".join(failures), end="")
     print(f"clang-tidy: {len(files)} files in {len(batches)} batches, {len(alone)} of them checked alone, {len(failures)} with findings")
     return 1 if failures else 0

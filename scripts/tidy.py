@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """House rules that a compiler does not know. Prints every breach; exits 1 if there is one. Reads only."""
 
+import fnmatch
 import os
 import re
 import subprocess
@@ -30,8 +31,12 @@ BANNED = [
 
 
 def tracked(*patterns):
-    listing = subprocess.run(["git", "-c", "safe.directory=*", "ls-files", "--", *patterns], cwd=ROOT, check=True, capture_output=True, text=True)
-    return [path for path in listing.stdout.splitlines() if os.path.exists(os.path.join(ROOT, path))]
+    if os.path.exists(os.path.join(ROOT, ".git")):
+        command = ["git", "-c", "safe.directory=*", "ls-files"]
+    else:  # a source archive
+        command = ["find", "-regex", r"\./\(build\|cluster\)\|.*/__pycache__", "-prune", "-o", "-type", "f", "-printf", "%P\n"]
+    paths = subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True).stdout.splitlines()
+    return [path for path in paths if any(fnmatch.fnmatch(path, pattern) for pattern in patterns) and os.path.exists(os.path.join(ROOT, path))]
 
 
 def lines_of(path):
@@ -81,19 +86,6 @@ def directories_without_readme(sources):
                 break
 
 
-def unregistered_tests():
-    for path in tracked("tests/**/*_test.cc", "tests/*_test.cc"):
-        directory = os.path.dirname(path)
-        lists = ""
-        while directory:
-            candidate = os.path.join(directory, "CMakeLists.txt")
-            if os.path.exists(os.path.join(ROOT, candidate)):
-                lists += "\n".join(lines_of(candidate))
-            directory = os.path.dirname(directory)
-        if os.path.basename(path) not in lists and "GLOB" not in lists:
-            yield f"{path}: not registered in a CMakeLists.txt"
-
-
 def dead_citations(pages):
     """Every page that a text names exists, and every section that it cites there is a heading."""
     headings = {os.path.basename(page): set(re.findall(r"^#+ (\d[\d.]*\d|\d)\.? ", "\n".join(lines_of(page)), re.MULTILINE)) for page in pages}
@@ -118,7 +110,6 @@ def main():
         breaches += long_file(path, lines)
         breaches += long_functions(path, lines)
     breaches += directories_without_readme(sources)
-    breaches += unregistered_tests()
     breaches += dead_citations(tracked("*.md"))
     print("\n".join(breaches))
     return 1 if breaches else 0

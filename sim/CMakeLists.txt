@@ -29,8 +29,6 @@ target_include_directories(metasrv_simulation PUBLIC "${PROJECT_SOURCE_DIR}" "${
 target_link_libraries(metasrv_simulation PRIVATE metasrv_warnings PUBLIC metasrv_model metasrv_node metasrv_backup metasrv_io_sim
                                                                        metasrv_server_api metasrv_rpc metasrv_stores
                                                                        metasrv_upstream_writer metasrv_archiver metasrv_ctl_offline)
-# Most of its files are faults and invariants of a few lines.
-set_target_properties(metasrv_simulation PROPERTIES METASRV_UNITY_BATCH_SIZE 12)
 metasrv_record_layer(simulation ${directories})
 
 # The program around it: flags, processes, reports. Only this part sees the real world.

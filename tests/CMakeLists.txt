@@ -5,6 +5,9 @@ foreach(list_file ${test_dirs})
   add_subdirectory("${dir}")
 endforeach()
 
-# A thousand clusters under faults, other seeds than tests/sim runs.
-add_test(NAME sim_thousand_seeds COMMAND metasim --first 1000 --seeds 1000 --ctest-summary)
-set_tests_properties(sim_thousand_seeds PROPERTIES LABELS sim TIMEOUT 1200)
+# No test file is left out: a script joins the full tier, and any other file stops the configuration.
+metasrv_other_python_tests(NEEDS databend-metabench)
+metasrv_unclaimed_test_files(forgotten *_test.cc *_test.js)
+if(forgotten)
+  message(FATAL_ERROR "No test runs ${forgotten}. Declare it in its directory's CMakeLists.txt, with a function of cmake/Tests.cmake.")
+endif()

@@ -11,8 +11,7 @@ set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access 
 set(file_system_layers io io_store io_real io_s3 io_objects stores backup client ctl ctl_offline bench)
 
 function(arch_test name)
-  add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
-  set_tests_properties(${name} PROPERTIES LABELS arch TIMEOUT 120 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
+  metasrv_add_test(${name} QUICK COMMAND ${ARGN})
 endfunction()
 
 # Headers without a .cc of their own are compiled alone; for the others the include test sees that x.cc reads x.h first.
@@ -50,20 +49,20 @@ foreach(layer ${layers})
   add_executable(arch_link_${layer} fixtures/empty_main.cc)
   target_link_libraries(arch_link_${layer} PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,metasrv_${layer}>")
   arch_test(arch_link_${layer} arch_link_${layer})
-  if(NOT METASRV_PRECOMPILED_HEADERS)
+  if(NOT METASRV_PRECOMPILE_FOR_LAYERS)
     arch_test(arch_includes_${layer} ${PYTHON3} check_includes.py "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" ${layer}
-              metasrv_${layer})
+              metasrv_${layer} NEEDS metasrv_${layer})
   endif()
   if(layer IN_LIST pure_layers)
-    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py $<TARGET_FILE:metasrv_${layer}>)
+    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
   endif()
   # The stores and the offline commands run in the simulator too, but their threads share data.
   if(layer MATCHES "^(io_store|stores|ctl_offline)$")
-    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-locks $<TARGET_FILE:metasrv_${layer}>)
+    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-locks $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
   endif()
   if(layer IN_LIST file_system_layers)
     get_property(directories GLOBAL PROPERTY METASRV_LAYER_DIRS_${layer})
-    arch_test(arch_files_${layer} ${PYTHON3} check_file_access.py $<TARGET_FILE:metasrv_${layer}> ${directories})
+    arch_test(arch_files_${layer} ${PYTHON3} check_file_access.py $<TARGET_FILE:metasrv_${layer}> ${directories} NEEDS metasrv_${layer})
   endif()
 endforeach()
 
@@ -73,7 +72,8 @@ add_library(arch_bad_include STATIC fixtures/bad_include.cc)
 target_include_directories(arch_bad_include PRIVATE "${PROJECT_SOURCE_DIR}/src")
 add_library(arch_bad_link STATIC fixtures/bad_link.cc)
 arch_test(arch_selftest ${PYTHON3} selftest.py "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" "${CMAKE_CXX_COMPILER}"
-          $<TARGET_FILE:arch_bad_symbols> $<TARGET_FILE:arch_bad_link> $<TARGET_FILE:metasrv_common>)
+          $<TARGET_FILE:arch_bad_symbols> $<TARGET_FILE:arch_bad_link> $<TARGET_FILE:metasrv_common>
+          NEEDS arch_bad_symbols arch_bad_include arch_bad_link metasrv_common)
 
 arch_test(arch_unity_batches ${PYTHON3} unity_batches_test.py)
 

@@ -1,6 +1,5 @@
-metasrv_test(
-  NAME archive_test
-  SOURCES catalog_test.cc format_test.cc names_test.cc object_test.cc recording.cc replay_test.cc retention_test.cc
-          survey_test.cc ../sm/random_commands.cc
-  READS_SOURCES format_test.cc
-  DEPS metasrv_archiver metasrv_io_sim rapidcheck rapidcheck_gtest)
+# An archive of random commands, for these tests and for tests/ctl.
+add_library(archive_test_recording STATIC recording.cc)
+metasrv_test_code(archive_test_recording -O0 metasrv_archiver metasrv_io_sim sm_test_commands GTest::gtest)
+
+metasrv_unit_tests(DEPS archive_test_recording rapidcheck_gtest)

@@ -13,20 +13,17 @@ if(TARGET databend-meta AND TARGET databend-metactl)
   target_link_libraries(conformance-client PRIVATE metasrv_warnings conformance_orders gRPC::grpc++)
   target_compile_options(conformance-client PRIVATE -O0)
 
-  find_program(NODEJS NAMES node nodejs REQUIRED)
   set(packages "${CMAKE_BINARY_DIR}/conformance")
-  add_test(NAME conformance_packages COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/install-packages" "${packages}")
-  set_tests_properties(conformance_packages PROPERTIES LABELS conformance TIMEOUT 300
-                       FIXTURES_SETUP conformance_packages)
-  set(environment "METASRV_BIN=$<TARGET_FILE_DIR:databend-meta>" "NODE_PATH=${packages}/node_modules")
-  foreach(name single cluster members partition imported large malformed secure tls)
-    foreach(client node cpp)
-      add_test(NAME conformance_${name}_${client} COMMAND ${NODEJS} --test --test-reporter=spec ${name}_test.js
-               WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
-      set_tests_properties(conformance_${name}_${client} PROPERTIES LABELS conformance TIMEOUT 600
-                           FIXTURES_REQUIRED conformance_packages ENVIRONMENT "${environment}")
-    endforeach()
-    set_property(TEST conformance_${name}_cpp APPEND PROPERTY
-                 ENVIRONMENT "METASRV_CLIENT=$<TARGET_FILE:conformance-client>")
+  metasrv_add_test(conformance_packages COMMAND ./install-packages "${packages}" PROPERTIES FIXTURES_SETUP conformance_packages)
+  file(GLOB files CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_test.js)
+  foreach(file ${files})
+    string(REGEX REPLACE "_test\\.js$" "" name conformance_${file})
+    set(arguments COMMAND node --test --test-reporter=spec ${file} PROPERTIES FIXTURES_REQUIRED conformance_packages
+                  NEEDS databend-meta databend-metactl)
+    metasrv_add_test(${name}_node ${arguments})
+    metasrv_add_test(${name}_cpp ${arguments} conformance-client)
+    set_property(TEST ${name}_node ${name}_cpp APPEND PROPERTY
+                 ENVIRONMENT "METASRV_BIN=$<TARGET_FILE_DIR:databend-meta>" "NODE_PATH=${packages}/node_modules")
+    set_property(TEST ${name}_cpp APPEND PROPERTY ENVIRONMENT "METASRV_CLIENT=$<TARGET_FILE:conformance-client>")
   endforeach()
 endif()

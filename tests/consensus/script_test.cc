@@ -1,4 +1,4 @@
-// Runs tests/consensus/scripts/*.txt. To accept changed outputs: consensus_script_test --rewrite, then review the diff.
+// Runs tests/consensus/scripts/*.txt. To accept changed outputs: consensus_test --rewrite, then review the diff.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -130,4 +130,4 @@ class DebTest(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)

@@ -228,7 +228,7 @@ if __name__ == "__main__":
         os.umask(0o022)
         unittest.main()
     if missing := [tool for tool in ("ip", "umoci") if not shutil.which(tool)]:
-        sys.exit(f"missing: {', '.join(missing)}; run scripts/install-deps")
+        sys.exit(f"missing: {', '.join(missing)}; run scripts/install-deps --e2e")
     trial = subprocess.run([*ISOLATED, "bash", "-ec", f"{NETWORK} unshare --root / --setuid {USER} true"], capture_output=True, text=True)
     if trial.returncode != 0:
         print(f"left out: the test needs root, with the right to create namespaces and network interfaces ({trial.stderr.strip()})")

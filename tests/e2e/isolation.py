@@ -1,4 +1,4 @@
-"""Private namespaces for tests that need fixed ports or run pods. As a program, it exits with status 1 if pods cannot run."""
+"""Private namespaces for tests that need fixed ports or run pods."""
 
 import fcntl
 import os
@@ -51,7 +51,3 @@ def enter() -> None:
         sys.exit(77)
     command = [*UNSHARE, "sh", "-c", f'{BRIDGE} && exec "$@"', "sh", sys.executable, *sys.argv]
     os.execvpe(command[0], command, {**os.environ, ISOLATED: "yes"})
-
-
-if __name__ == "__main__":
-    sys.exit(0 if is_possible() else f"test: left out the pods of the Helm chart: {MISSING}")

@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import shutil
 import subprocess
 import tempfile
 import unittest
@@ -52,8 +51,6 @@ class UsageTest(unittest.TestCase):
 
     def test_the_shells_can_read_their_scripts(self):
         for shell in ("bash", "zsh", "fish"):
-            if not shutil.which(shell):
-                continue  # bash is always there
             for program in PROGRAMS:
                 with self.subTest(shell=shell, program=program), tempfile.NamedTemporaryFile("w", suffix="." + shell) as script:
                     script.write(help_as(program, shell))

@@ -3,5 +3,4 @@ add_library(node_test_world STATIC "${PROJECT_SOURCE_DIR}/tests/support/node_wor
 target_include_directories(node_test_world PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(node_test_world PUBLIC metasrv_node PRIVATE metasrv_warnings)
 
-file(GLOB test_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.cc")
-metasrv_test(NAME node_test SOURCES ${test_sources} DEPS node_test_world rapidcheck rapidcheck_gtest)
+metasrv_unit_tests(DEPS node_test_world rapidcheck rapidcheck_gtest SHARDS 2)

@@ -1,2 +1,1 @@
-metasrv_test(NAME rpc_peer_transport_test SOURCES peer_transport_test.cc DEPS metasrv_rpc metasrv_io_posix metasrv_server)
-metasrv_test(NAME rpc_peer_link_test NO_THREADS SOURCES peer_link_test.cc peer_reconnect_test.cc DEPS metasrv_rpc metasrv_io_sim)
+metasrv_unit_tests(DEPS metasrv_rpc metasrv_io_posix metasrv_io_sim metasrv_server)

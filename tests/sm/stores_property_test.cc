@@ -119,7 +119,7 @@ class Rocks {
   }
 
  private:
-  static constexpr int kCasesPerDatabase = 1000;
+  static constexpr int kCasesPerDatabase = 25;  // every scan skips the tombstones of the earlier cases
 
   void Empty() {
     sm::WriteBatch batch;

@@ -1,0 +1,115 @@
+# Declares tests. docs/TESTING.md describes the tiers, and scripts/test builds what the selected tests name in NEEDS.
+
+# For properties with small cases. The sanitizers are about ten times slower, so they keep RapidCheck's default.
+if(NOT METASRV_SANITIZE)
+  set(METASRV_MANY_CASES ENVIRONMENT RC_PARAMS=max_success=1000)
+endif()
+
+# metasrv_add_test(<name> [QUICK] COMMAND <words>... [NEEDS <targets>...] [PROPERTIES <name> <value>...])
+# One CTest test, which runs in the current source directory and has that directory's name as its label. QUICK adds it to the
+# quick tier. A command that is a target needs that target.
+function(metasrv_add_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 ARG "QUICK" "" "COMMAND;NEEDS;PROPERTIES")
+  add_test(NAME ${name} COMMAND ${ARG_COMMAND} WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+  list(GET ARG_COMMAND 0 program)
+  if(TARGET ${program})
+    list(APPEND ARG_NEEDS ${program})
+  endif()
+  list(TRANSFORM ARG_NEEDS REPLACE ".+" "$<TARGET_FILE:\\0>")
+  get_filename_component(labels "${CMAKE_CURRENT_SOURCE_DIR}" NAME)
+  if(ARG_QUICK)
+    list(APPEND labels quick)
+  endif()
+  set(timeout 900)
+  if(METASRV_SANITIZE)
+    set(timeout 3600)
+  endif()
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" REQUIRED_FILES "${ARG_NEEDS}" TIMEOUT ${timeout} ${ARG_PROPERTIES})
+  set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+  foreach(word ${ARG_COMMAND})
+    if(word MATCHES "_test\\.(py|js)$")
+      metasrv_claim_test_files("${word}")
+    endif()
+  endforeach()
+endfunction()
+
+# metasrv_python_test(<name> <file> [PYTHON <interpreter>] [ARGUMENTS <words>...] <arguments of metasrv_add_test>...)
+# A unittest program that drives the real programs. It counts as skipped if it exits with status 77 or skips any case.
+function(metasrv_python_test name file)
+  cmake_parse_arguments(ARG "QUICK" "PYTHON" "ARGUMENTS;NEEDS;PROPERTIES" PYTHON "${PYTHON3}" ${ARGN})
+  set(tier)
+  if(ARG_QUICK)
+    set(tier QUICK)
+  endif()
+  metasrv_add_test(${name} ${tier} COMMAND "${ARG_PYTHON}" ${file} ${ARG_ARGUMENTS} NEEDS databend-meta databend-metactl ${ARG_NEEDS}
+                   PROPERTIES SKIP_RETURN_CODE 77 SKIP_REGULAR_EXPRESSION "\nOK .skipped=" ${ARG_PROPERTIES})
+  set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT
+               "METASRV_BIN=$<TARGET_FILE_DIR:databend-meta>" "METASRV_BUILD=${PROJECT_BINARY_DIR}" "METASRV_CMAKE=${CMAKE_COMMAND}"
+               "METASRV_FAULT_SHIM=$<TARGET_FILE:fault_shim>" "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/e2e")
+endfunction()
+
+# metasrv_test_code(<target> <-O0 or -O1> <dependencies>...)
+# Test code is compiled without optimization, which halves its build time, unless it computes for seconds.
+function(metasrv_test_code target optimization)
+  target_include_directories(${target} PUBLIC "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/src")
+  target_link_libraries(${target} PUBLIC ${ARGN} PRIVATE metasrv_warnings)
+  target_compile_options(${target} PRIVATE ${optimization})
+  target_compile_definitions(${target} PRIVATE METASRV_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+endfunction()
+
+# metasrv_unit_tests(DEPS <targets>... [SOURCES <files>...] [OPTIMIZED <files>...] [SHARDS <count>] [PROPERTIES ...])
+# The GoogleTest program <directory>_test, from every *_test.cc of the current directory and the helpers in SOURCES.
+# OPTIMIZED names the files that compute for seconds. CTest runs the cases in SHARDS processes.
+function(metasrv_unit_tests)
+  cmake_parse_arguments(ARG "" "SHARDS" "DEPS;SOURCES;OPTIMIZED;PROPERTIES" SHARDS 1 ${ARGN})
+  get_filename_component(directory "${CMAKE_CURRENT_SOURCE_DIR}" NAME)
+  set(program ${directory}_test)
+  file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_test.cc)
+  metasrv_claim_test_files(${sources})
+  list(REMOVE_ITEM sources ${ARG_OPTIMIZED})
+  add_executable(${program} ${sources} ${ARG_SOURCES})
+  metasrv_test_code(${program} -O0 ${ARG_DEPS} GTest::gtest_main)
+  if(ARG_OPTIMIZED)
+    add_library(${program}_optimized OBJECT ${ARG_OPTIMIZED})
+    metasrv_test_code(${program}_optimized -O1 ${ARG_DEPS} GTest::gtest)
+    # As external objects they are linked first, so the linker keeps their optimized copy of each inline function.
+    target_sources(${program} PRIVATE $<TARGET_OBJECTS:${program}_optimized>)
+  endif()
+  foreach(shard RANGE 1 ${ARG_SHARDS})
+    set(name ${program})
+    if(ARG_SHARDS GREATER 1)
+      set(name ${program}_${shard})
+    endif()
+    math(EXPR index "${shard} - 1")
+    metasrv_add_test(${name} QUICK COMMAND ${program} PROPERTIES WORKING_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}" ${ARG_PROPERTIES})
+    set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT GTEST_TOTAL_SHARDS=${ARG_SHARDS} GTEST_SHARD_INDEX=${index})
+  endforeach()
+endfunction()
+
+function(metasrv_claim_test_files)
+  list(TRANSFORM ARGN PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/" OUTPUT_VARIABLE paths)
+  set_property(GLOBAL APPEND PROPERTY METASRV_TEST_FILES ${paths})
+endfunction()
+
+# metasrv_unclaimed_test_files(<result> <patterns>...): the files below the current directory that no test runs yet.
+function(metasrv_unclaimed_test_files result)
+  file(GLOB_RECURSE paths CONFIGURE_DEPENDS ${ARGN})
+  get_property(claimed GLOBAL PROPERTY METASRV_TEST_FILES)
+  list(REMOVE_ITEM paths ${claimed})
+  set(files)
+  foreach(path ${paths})
+    cmake_path(RELATIVE_PATH path)
+    list(APPEND files "${path}")
+  endforeach()
+  set(${result} ${files} PARENT_SCOPE)
+endfunction()
+
+# metasrv_other_python_tests(<arguments of metasrv_python_test>...): a test <directory>_<name> for each unclaimed <name>_test.py.
+function(metasrv_other_python_tests)
+  get_filename_component(directory "${CMAKE_CURRENT_SOURCE_DIR}" NAME)
+  metasrv_unclaimed_test_files(files *_test.py)
+  foreach(file ${files})
+    string(REGEX REPLACE "_test\\.py$" "" name "${directory}_${file}")
+    metasrv_python_test(${name} ${file} ${ARGN})
+  endforeach()
+endfunction()

@@ -1,0 +1,44 @@
+#!/usr/bin/env python3
+"""Reads CTest's output from standard input, for scripts/test.
+
+  ctest_data.py targets BUILD_DIRECTORY   of --show-only=json-v1: the files to build for the selected tests
+  ctest_data.py full-tier-labels          of the same: the labels of the selected tests outside the quick tier
+  ctest_data.py skipped                   of --output-junit: each skipped test, with its reasons
+"""
+
+import json
+import os
+import re
+import sys
+from collections.abc import Iterable, Iterator
+from xml.etree import ElementTree
+
+
+def property_of_each_test(name: str) -> list[list[str]]:
+    tests = json.load(sys.stdin)["tests"]
+    if not tests:
+        sys.exit("test: no test matches these arguments; -L takes a directory of tests/, and `ctest --test-dir build/release -N` lists the names")
+    return [item["value"] for test in tests for item in test["properties"] if item["name"] == name]
+
+
+def skipped() -> Iterator[str]:
+    for case in ElementTree.parse(sys.stdin).iterfind("testcase[skipped]"):
+        output = case.findtext("system-out", "").strip()
+        for reason in re.findall(r"\.\.\. skipped (.+)", output) or [output.rpartition("\n")[2]]:
+            yield f"SKIPPED: {case.get('name')}: {reason}"
+
+
+def answer() -> Iterable[str]:
+    match sys.argv[1:]:
+        case ["targets", build]:
+            paths = (path for paths in property_of_each_test("REQUIRED_FILES") for path in paths)
+            return (os.path.relpath(os.path.realpath(path), os.path.realpath(build)) for path in paths)
+        case ["full-tier-labels"]:
+            return (label for labels in property_of_each_test("LABELS") if "quick" not in labels for label in labels)
+        case ["skipped"]:
+            return skipped()
+    sys.exit(__doc__)
+
+
+if __name__ == "__main__":
+    sys.stdout.writelines(f"{line}\n" for line in sorted(set(answer())))
