@@ -3,6 +3,9 @@
 #include <malloc.h>
 #include <rocksdb/cache.h>
 #include <rocksdb/memory_allocator.h>
+#if __has_include(<rocksdb/advanced_cache.h>)  // defines Cache since RocksDB 8
+#include <rocksdb/advanced_cache.h>
+#endif
 
 #include <algorithm>
 #include <cstddef>

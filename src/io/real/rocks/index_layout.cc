@@ -33,7 +33,7 @@ rocksdb::Status IndexLayout::NewTableReader(const rocksdb::ReadOptions& read_opt
 
 rocksdb::TableBuilder* IndexLayout::NewTableBuilder(const rocksdb::TableBuilderOptions& options,
                                                     rocksdb::WritableFileWriter* file) const {
-  return (is_partitioned_ ? partitioned_ : flat_)->NewTableBuilder(options, file);
+  return (*is_partitioned_ ? partitioned_ : flat_)->NewTableBuilder(options, file);
 }
 
 }  // namespace metasrv::io

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 
 #include <atomic>
 #include <cstddef>
@@ -21,7 +22,7 @@ class IndexLayout final : public rocksdb::TableFactory {
   explicit IndexLayout(const BlockCache& cache);
 
   // `bytes`: of flat indexes and filters for the whole state.
-  void SetMetadataBytes(std::uint64_t bytes) { is_partitioned_ = bytes > block_cache_bytes_ / 3; }
+  void SetMetadataBytes(std::uint64_t bytes) { *is_partitioned_ = bytes > block_cache_bytes_ / 3; }
 
   [[nodiscard]] const char* Name() const override { return "IndexLayout"; }
   [[nodiscard]] const rocksdb::Customizable* Inner() const override { return flat_.get(); }
@@ -32,12 +33,17 @@ class IndexLayout final : public rocksdb::TableFactory {
                                  std::unique_ptr<rocksdb::TableReader>* reader, bool prefetch_metadata) const override;
   rocksdb::TableBuilder* NewTableBuilder(const rocksdb::TableBuilderOptions& options,
                                          rocksdb::WritableFileWriter* file) const override;
+#if ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 908
+  [[nodiscard]] std::unique_ptr<rocksdb::TableFactory> Clone() const override {
+    return std::make_unique<IndexLayout>(*this);
+  }
+#endif
 
  private:
   const std::size_t block_cache_bytes_;
-  std::unique_ptr<rocksdb::TableFactory> flat_;  // reads both layouts
-  std::unique_ptr<rocksdb::TableFactory> partitioned_;
-  std::atomic<bool> is_partitioned_ = false;
+  std::shared_ptr<rocksdb::TableFactory> flat_;  // reads both layouts
+  std::shared_ptr<rocksdb::TableFactory> partitioned_;
+  std::shared_ptr<std::atomic<bool>> is_partitioned_ = std::make_shared<std::atomic<bool>>(false);  // with all clones
 };
 
 }  // namespace metasrv::io
