@@ -1,11 +1,19 @@
 add_subdirectory(proto)
 
+# A library of its own, so that a new commit relinks only the programs that report their version.
+set(version_source "${CMAKE_CURRENT_BINARY_DIR}/version.cc")
+add_custom_target(write_version BYPRODUCTS "${version_source}" COMMENT "Reading the revision" VERBATIM
+                  COMMAND "${CMAKE_COMMAND}" "-DSOURCE=${PROJECT_SOURCE_DIR}" "-DOUTPUT=${version_source}"
+                          -P "${PROJECT_SOURCE_DIR}/cmake/WriteVersion.cmake")
+add_library(metasrv_version STATIC "${version_source}")
+target_include_directories(metasrv_version PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
+
 metasrv_layer(NAME common NO_EXCEPTIONS)
 metasrv_layer(NAME consensus DEPS metasrv_common NO_EXCEPTIONS)
 metasrv_layer(NAME net DEPS metasrv_common nghttp2::nghttp2 Boost::headers)
 # The bridge from Boost's error codes to std::error_code takes a mutex, which a pure layer must not.
 set_source_files_properties(net/http1_reader.cc PROPERTIES COMPILE_DEFINITIONS BOOST_NO_CXX11_HDR_SYSTEM_ERROR)
-metasrv_layer(NAME usage DEPS metasrv_common CLI11::CLI11)
+metasrv_layer(NAME usage DEPS metasrv_common metasrv_version CLI11::CLI11)
 metasrv_layer(NAME client DEPS metasrv_common metasrv_io_posix metasrv_grpc OpenSSL::Crypto)
 metasrv_layer(NAME io DEPS metasrv_consensus)
 metasrv_layer(NAME sm FOLDERS bulk DEPS metasrv_common metasrv_proto)
@@ -27,7 +35,7 @@ metasrv_layer(NAME stores DEPS metasrv_io_store metasrv_backup)
 metasrv_layer(NAME server_access DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/access" DEPS metasrv_io metasrv_net OpenSSL::Crypto)
 metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"
               FOLDERS input
-              DEPS metasrv_node metasrv_backup metasrv_net metasrv_server_access nlohmann_json::nlohmann_json)
+              DEPS metasrv_node metasrv_backup metasrv_net metasrv_server_access metasrv_version nlohmann_json::nlohmann_json)
 metasrv_layer(NAME server FOLDERS archive memory security top
               DEPS metasrv_server_api metasrv_archive metasrv_client metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus
               CLI11::CLI11 prometheus-cpp::core OpenSSL::Crypto Threads::Threads)

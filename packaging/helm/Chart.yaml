@@ -3,5 +3,7 @@ apiVersion: v2
 name: databend-meta
 description: A replicated meta service for Databend, with 1, 3 or 5 nodes
 type: application
-version: 0.1.0
+# Both follow the file RELEASE, which tests/e2e/version_test.py checks. `scripts/package --chart` adds the revision.
+version: 0.4.0
+appVersion: 1.2.934-cpp.4
 kubeVersion: ">=1.25.0-0"

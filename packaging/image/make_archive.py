@@ -62,10 +62,10 @@ def as_json(value: object) -> bytes:
     return json.dumps(value).encode()
 
 
-def archive_files(root: Path, name: str, architecture: str) -> dict[str, bytes]:
+def archive_files(root: Path, name: str, architecture: str, labels: dict[str, str]) -> dict[str, bytes]:
     plain = layer_of(root)
     layer = gzip.compress(plain, compresslevel=3, mtime=0)
-    config = as_json({"created": CREATED, "architecture": architecture, "os": "linux", "config": settings(),
+    config = as_json({"created": CREATED, "architecture": architecture, "os": "linux", "config": settings() | {"Labels": labels},
                       "rootfs": {"type": "layers", "diff_ids": [digest(plain)]},
                       "history": [{"created": CREATED, "created_by": "scripts/package --image"}]})
     manifest = as_json({"schemaVersion": 2, "mediaType": MEDIA_TYPE + "manifest.v1+json", "config": descriptor("config.v1+json", config),
@@ -86,8 +86,9 @@ def main() -> None:
     parser.add_argument("name", help="NAME:TAG")
     parser.add_argument("architecture", help="amd64 or arm64")
     parser.add_argument("archive", type=Path, help="the file to write")
+    parser.add_argument("--label", nargs=2, action="append", default=[], metavar=("KEY", "VALUE"))
     options = parser.parse_args()
-    files = archive_files(options.root, options.name, options.architecture)
+    files = archive_files(options.root, options.name, options.architecture, dict(options.label))
     partial = f"{options.archive}.partial"
     with tarfile.open(partial, "w") as tar:
         for path, content in files.items():

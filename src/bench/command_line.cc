@@ -55,7 +55,7 @@ std::optional<std::string> WhyWrong(const CommandLine& line) {
 std::expected<CommandLine, Message> ParseCommandLine(const std::string& program, std::vector<std::string> arguments,
                                                      const std::optional<std::string>& address_from_environment) {
   CLI::App app("Generates load and measures rate, latency and CPU time", program);
-  app.set_version_flag("-V,--version", program + " v" + kProductVersion);
+  app.set_version_flag("-V,--version", program + " v" + BuildName());
   const usage::HelpAs help_as(app);
   CommandLine line;
   Declare(app, line);

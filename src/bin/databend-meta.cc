@@ -169,7 +169,7 @@ void LogAccess(const server::Config& config) {
 }
 
 void LogStart(const server::Config& config) {
-  server::LogInfo(std::string("Databend Meta version: v") + server::kProductVersion + "-" + server::kGitSha);
+  server::LogInfo("Databend Meta version: v" + metasrv::BuildName());
   server::LogInfo("Databend Meta start with config: " + OnOneLine(ShowConfig(config)));
   for (const std::string& warning : config.warnings) server::LogWarn(warning);
   for (const std::string& warning : config.value_warnings) server::LogWarn(warning);

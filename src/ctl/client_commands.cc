@@ -38,6 +38,7 @@ CommandResult Execute(const StatusCommand& command, const Terminal& terminal) {
   std::vector<std::string> findings = FindTroubles(*status);
   findings.insert(findings.end(), status->access_warnings().begin(), status->access_warnings().end());
   terminal.out << (command.json ? StatusJson(*status, findings) : StatusText(*status)) << std::flush;
+  if (!command.json && status->has_build()) terminal.err << "Build: " << status->build() << std::endl;
   for (const std::string& port : status->access()) {
     if (!command.json) terminal.err << "Access: " << port << std::endl;
   }

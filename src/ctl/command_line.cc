@@ -31,10 +31,7 @@ std::string TextOnly(const std::string& text) {
 // An unset shell variable must not select another source.
 std::string NotEmpty(const std::string& text) { return text.empty() ? "the value is empty" : ""; }
 
-std::string VersionLine() {
-  return std::string("databend-metactl v") + kProductVersion + "-" + kGitSha + "-simd(" + kCompiler + "-" + kBuildTime +
-         ")";
-}
+std::string VersionLine() { return "databend-metactl v" + BuildName() + "-simd(" + kCompiler + "-" + kBuildTime + ")"; }
 
 // Options before the subcommand; on their own they are the flag-only form (§3).
 struct GlobalOptions {

@@ -111,6 +111,7 @@ std::string StatusJson(const meta::ClusterStatus& status, const std::vector<std:
   }
   json["voters"] = TextList(status.voters());
   json["non_voters"] = TextList(status.non_voters());
+  if (status.has_build()) json["build"] = status.build();
   if (!status.access().empty()) json["access"] = TextList(status.access());
   json["findings"] = TextList(findings);
   return AsLine(json);

@@ -24,7 +24,7 @@ void PrintUsage(const std::string& command) {
 }  // namespace
 
 std::string VersionLines() {
-  return std::string("databend-meta v") + kProductVersion + "-" + kGitSha + "(" + kCompiler + "-" + kBuildTime + ")\n" +
+  return "databend-meta v" + BuildName() + "(" + kCompiler + "-" + kBuildTime + ")\n" +
          "min-compatible-client-version: " + kMinClientVersion + "\n" + "data-version: " + kDataVersionLong + "\n";
 }
 

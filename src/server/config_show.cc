@@ -175,7 +175,7 @@ std::string ShowConfig(const Config& config) {
 std::string BannerStart() {
   std::ostringstream out;
   out << "Databend Metasrv\n\n"
-      << "Version: v" << kProductVersion << "-" << kGitSha << "-simd(" << kCompiler << "-" << kBuildTime << ")\n"
+      << "Version: v" << BuildName() << "-simd(" << kCompiler << "-" << kBuildTime << ")\n"
       << "Working DataVersion: " << kDataVersionLong << "\n\n"
       << "Raft Feature set:\n"
       << "    Server Provide: { append:v0, install_snapshot:v3, install_snapshot:v4, vote:v0, vote:v1 }\n"

@@ -47,6 +47,7 @@ MemberView ViewOf(const node::MemberReport& member, const Json& report) {
   view.is_known = report.is_object();
   if (!view.is_known) return view;
   view.version = FieldOf<std::string>(report, "version");
+  if (const auto revision = FieldOf<std::string>(report, "revision"); !revision.empty()) view.version += "-" + revision;
   view.state = FieldOf<std::string>(report, "state");
   view.term = FieldOf<std::uint64_t>(report, "term");
   view.voters = VotersOf(report);

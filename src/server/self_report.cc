@@ -73,6 +73,7 @@ void SelfReport::Start() {
 std::string SelfReport::Json(node::Node& node, Phase phase, const std::optional<ArchiveReport>& archive) {
   const node::NodeStatus status = node.status();
   nlohmann::ordered_json json = {{"version", kProductVersion},
+                                 {"revision", kGitSha},
                                  {"clock_ms", clock_.WallNow().value()},
                                  {"state", StateText(status)},
                                  {"term", status.raft.hard_state.term.value()},

@@ -153,6 +153,15 @@ TEST(Overview, KeepsAReportAsItIsAndToleratesOneOfAnotherVersion) {
   EXPECT_EQ(json["findings"][0]["urgent"], true);
 }
 
+TEST(Overview, FindsDifferentVersionsByReleaseAndByRevision) {
+  const std::vector<node::MemberReport> members = {
+      {NodeId(1), "a:1", R"({"state":"Leader","version":"1.2.934-cpp"})"},
+      {NodeId(2), "b:1", R"({"state":"Follower","version":"1.2.934-cpp.4","revision":"aa"})"},
+      {NodeId(3), "c:1", R"({"state":"Follower","version":"1.2.934-cpp.4","revision":"bb"})"}};
+  const std::string json = OverviewJson(NodeId(1), members, "");
+  EXPECT_TRUE(json.contains("different versions: 1.2.934-cpp, 1.2.934-cpp.4-aa, 1.2.934-cpp.4-bb.")) << json;
+}
+
 TEST(CallHistory, TellsRatesAndTheSlowestOfAHundredCallsOfEachStep) {
   CallHistory history;
   history.Add({10, {{1, 10}, {5, 10}, {HUGE_VAL, 10}}}, {}, Duration());

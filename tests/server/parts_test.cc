@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "common/version.h"
 #include "server/api/call_error.h"
 #include "server/api/keys_layout.h"
 #include "server/api/leader_hint.h"
@@ -49,15 +50,16 @@ TEST(StatusText, TheStateHashHasSixteenDigits) {
 
 TEST(Status, JsonHasThePublishedOrder) {
   EXPECT_EQ(StatusJson(SampleStatus()),
-            R"({"id":1,"binary_version":"1.2.934-cpp","data_version":"V004","endpoint":"localhost:28103",)"
-            R"("raft_log":{"cache_items":5,"cache_used_size":900,"wal_total_size":1460,"wal_open_chunk_size":1460,)"
-            R"("wal_offset":1460,"wal_closed_chunk_count":0,"wal_closed_chunk_total_size":0,)"
-            R"("wal_closed_chunk_sizes":{}},"snapshot_key_count":0,"state":"Leader","is_leader":true,)"
-            R"("current_term":1,"last_log_index":4,"last_applied":{"leader_id":{"term":1,"node_id":1},"index":4},)"
-            R"("snapshot_last_log_id":null,"purged":null,"leader":{"name":"1","endpoint":{"addr":"localhost",)"
-            R"("port":28103},"grpc_api_advertise_address":"127.0.0.1:9191"},"replication":{"1":{"leader_id":)"
-            R"({"term":1,"node_id":1},"index":4},"2":null},"voters":[{"name":"1","endpoint":{"addr":"localhost",)"
-            R"("port":28103},"grpc_api_advertise_address":"127.0.0.1:9191"}],"non_voters":[],"last_seq":0})");
+            R"({"id":1,"binary_version":")" + std::string(kProductVersion) +
+                R"(","data_version":"V004","endpoint":"localhost:28103",)"
+                R"("raft_log":{"cache_items":5,"cache_used_size":900,"wal_total_size":1460,"wal_open_chunk_size":1460,)"
+                R"("wal_offset":1460,"wal_closed_chunk_count":0,"wal_closed_chunk_total_size":0,)"
+                R"("wal_closed_chunk_sizes":{}},"snapshot_key_count":0,"state":"Leader","is_leader":true,)"
+                R"("current_term":1,"last_log_index":4,"last_applied":{"leader_id":{"term":1,"node_id":1},"index":4},)"
+                R"("snapshot_last_log_id":null,"purged":null,"leader":{"name":"1","endpoint":{"addr":"localhost",)"
+                R"("port":28103},"grpc_api_advertise_address":"127.0.0.1:9191"},"replication":{"1":{"leader_id":)"
+                R"({"term":1,"node_id":1},"index":4},"2":null},"voters":[{"name":"1","endpoint":{"addr":"localhost",)"
+                R"("port":28103},"grpc_api_advertise_address":"127.0.0.1:9191"}],"non_voters":[],"last_seq":0})");
 }
 
 TEST(Status, CompleteLogFilesAreChunksByTheirOffset) {

@@ -24,6 +24,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- define "meta.labels" -}}
 {{ include "meta.selector" . }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 

@@ -135,6 +135,7 @@ meta::ClusterStatus MakeClusterStatus(const node::NodeStatus& status) {
   meta::ClusterStatus reply;
   reply.set_id(status.raft.id.value());
   reply.set_binary_version(kProtocolVersion);
+  reply.set_build(BuildName());
   reply.set_data_version(kDataVersion);
   if (const auto own = status.nodes.find(status.raft.id); own != status.nodes.end()) {
     reply.set_endpoint(RaftAddress(own->second));
