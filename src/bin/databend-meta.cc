@@ -211,15 +211,21 @@ int StopInOrder(MetaProcess& process, AdminPort& admin_port) {
 
 // Why the node ended; none after a stop request.
 std::optional<node::Exit> RunUntilEnd(MetaProcess& process, AdminPort& admin_port, Waiter& waiter) {
-  const auto started = process.Start({[&](const std::string& line) { waiter.Progress(line); },
-                                      [&] { waiter.Started(); }, [&](const node::Exit& exit) { waiter.Failed(exit); }});
+  using Step = Waiter::Step;
+  auto started = process.Start({.progress = [&](const std::string& line) { waiter.Progress(line); },
+                                .bootstrap_ended = [&] { waiter.Reached(Step::kBootstrapEnded); },
+                                .registered = [&] { waiter.Reached(Step::kRegistered); },
+                                .fatal = [&](const node::Exit& exit) { waiter.Failed(exit); }});
   waiter.BeginWaiting();
+  if (started) {
+    process.JoinAndRegister();
+    if (waiter.WaitFor(Step::kBootstrapEnded, PrintLine)) started = process.OpenClientPort();
+  }
   if (!started) {
     server::LogError("Failed to start MetaNode: " + started.error());
     return node::Exit{ExitReason::kStopped, started.error()};
   }
-  process.JoinAndRegister();
-  if (waiter.WaitStarted(PrintLine)) {
+  if (waiter.WaitFor(Step::kRegistered, PrintLine)) {
     metasrv::EndLargePages();
     admin_port.SetPhase(server::Phase::kServing);
     PrintLine("");

@@ -412,6 +412,7 @@ std::expected<void, std::string> MetaProcess::Start(Events events) {
   impl_->events = std::move(events);
   if (auto done = impl_->StartNode(); !done) return done;
   if (auto done = impl_->StartRaftPort(); !done) return done;
+  const bool may_bootstrap = impl_->config.raft.single && !impl_->node->status().raft.last;
   impl_->loop.Post([this] {
     impl_->node->Start();
     if (impl_->archive) impl_->archive->Start();
@@ -422,11 +423,14 @@ std::expected<void, std::string> MetaProcess::Start(Events events) {
   impl_->loop_thread = std::thread([this] { impl_->loop.Run(); });
   impl_->StartWatchdog();
   if (auto done = impl_->StartAdminPort(); !done) return done;
-  return impl_->StartClientPort();
+  return may_bootstrap ? Status() : OpenClientPort();
 }
+
+Status MetaProcess::OpenClientPort() { return impl_->client_port ? Status() : impl_->StartClientPort(); }
 
 void MetaProcess::JoinAndRegister() {
   impl_->loop.Post([&p = *impl_] {
+    p.node->AfterBootstrap(p.events.bootstrap_ended);
     p.node->JoinAndRegister(p.events.progress, [&p](const auto& result) {
       if (result) return p.events.registered();
       // The cause of a stop is reported by itself.

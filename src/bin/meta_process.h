@@ -19,6 +19,7 @@ class MetaProcess {
   // What happens while it runs, reported from other threads.
   struct Events {
     std::function<void(const std::string& line)> progress;  // for the operator's terminal
+    std::function<void()> bootstrap_ended;                  // Node::AfterBootstrap
     std::function<void()> registered;                       // at most once
     std::function<void(const node::Exit& exit)> fatal;      // the process should exit
   };
@@ -35,12 +36,16 @@ class MetaProcess {
   // The directory belongs to a node already.
   [[nodiscard]] bool initialised() const;
 
-  // Starts the node, then opens the raft, admin and client ports (config-and-cli.md §5.1, steps 12 to 16).
+  // Starts the node, then opens the raft, admin and client ports (config-and-cli.md §5.1, steps 12 to 16). A node
+  // that may bootstrap a cluster leaves the client port closed, because scripts take that port for readiness.
   // Errors: text for the operator; the process should exit.
   [[nodiscard]] std::expected<void, std::string> Start(Events events);
 
   // Joins and registers (steps 17, 18); the outcome is an event.
   void JoinAndRegister();
+
+  // Opens the client port, unless Start has. Errors: as of Start.
+  [[nodiscard]] std::expected<void, std::string> OpenClientPort();
 
   // Hands leadership over when this node leads, while everything goes on being served; returns when that is done or
   // when it can not be had in time (config-and-cli.md §6.11).

@@ -16,6 +16,9 @@ namespace metasrv {
 // failure and a stop request decides how the process exits.
 class Waiter {
  public:
+  // The steps of a start, in their order.
+  enum class Step { kNone, kBootstrapEnded, kRegistered };
+
   // The main thread prints `line`: standard output may block, and the event loop must not.
   void Progress(std::string line) {
     const std::lock_guard lock(mutex_);
@@ -23,9 +26,9 @@ class Waiter {
     changed_.notify_all();
   }
 
-  void Started() {
+  void Reached(Step step) {
     const std::lock_guard lock(mutex_);
-    started_ = true;
+    reached_ = step;
     changed_.notify_all();
   }
 
@@ -51,10 +54,10 @@ class Waiter {
   }
 
   // Prints the progress meanwhile. False: the node failed or was asked to stop first.
-  [[nodiscard]] bool WaitStarted(const std::function<void(const std::string& line)>& print) {
+  [[nodiscard]] bool WaitFor(Step step, const std::function<void(const std::string& line)>& print) {
     std::unique_lock lock(mutex_);
     while (true) {
-      changed_.wait(lock, [this] { return !lines_.empty() || started_ || has_ended(); });
+      changed_.wait(lock, [&] { return !lines_.empty() || reached_ >= step || has_ended(); });
       if (lines_.empty()) return !has_ended();
       const std::vector<std::string> lines = std::exchange(lines_, {});
       lock.unlock();
@@ -75,7 +78,7 @@ class Waiter {
     const std::lock_guard lock(mutex_);
     if (stop_requested_) return false;
     is_waiting_ = false;
-    started_ = false;
+    reached_ = Step::kNone;
     failure_.reset();
     lines_.clear();
     return true;
@@ -87,7 +90,7 @@ class Waiter {
   std::mutex mutex_;
   std::condition_variable changed_;
   bool is_waiting_ = false;
-  bool started_ = false;
+  Step reached_ = Step::kNone;
   bool stop_requested_ = false;
   std::optional<node::Exit> failure_;
   std::vector<std::string> lines_;

@@ -55,6 +55,7 @@ class Node::Impl final : public PumpListener {
   void Forward(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done);
   void JoinAndRegister(std::function<void(const std::string&)> progress,
                        std::function<void(std::expected<void, Exit>)> done);
+  void AfterBootstrap(std::function<void()> done) { startup_.AfterBootstrap(std::move(done)); }
   [[nodiscard]] std::expected<void, std::string> ConfirmMove() { return startup_.ConfirmMove(); }
   void TriggerSnapshot();
   [[nodiscard]] TransferReply TransferLeadership(std::optional<NodeId> to) { return hand_over_.Trigger(to); }

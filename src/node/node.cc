@@ -135,6 +135,8 @@ void Node::JoinAndRegister(std::function<void(const std::string& line)> progress
   impl_->JoinAndRegister(std::move(progress), std::move(done));
 }
 
+void Node::AfterBootstrap(std::function<void()> done) { impl_->AfterBootstrap(std::move(done)); }
+
 const Raft& Node::raft() const { return impl_->pump().raft(); }
 NodeId Node::id() const { return impl_->id(); }
 ClusterId Node::cluster() const { return impl_->cluster(); }

@@ -140,6 +140,9 @@ class Node {
   // exit, or nothing.
   void JoinAndRegister(std::function<void(const std::string& line)> progress,
                        std::function<void(std::expected<void, Exit>)> done);
+  // Calls `done` when the node has bootstrapped its cluster and registered, or knows that it will not bootstrap one.
+  // Until then a client's write could precede the bootstrap's entries. Not called if the start fails first.
+  void AfterBootstrap(std::function<void()> done);
 
   // Consensus internals, for the simulator's invariants.
   [[nodiscard]] const Raft& raft() const;

@@ -63,6 +63,28 @@ TEST(EmptySingleNode, WithoutAClusterServesWithinASecond) {
   EXPECT_TRUE(world.Put(1, "k", "v").ok());
 }
 
+TEST(EmptySingleNode, EndsItsBootstrapAsTheLeaderAndAfterItsRegistration) {
+  NodeWorld world;
+  StartEmptyWithSingle(world);
+  std::optional<NodeStatus> status;
+  world.node(1).AfterBootstrap([&] { status = world.node(1).status(); });
+  ASSERT_TRUE(Started(world, 1));
+  ASSERT_TRUE(status);
+  EXPECT_EQ(status->raft.leader, NodeId(1));
+  EXPECT_EQ(status->last_applied.value().index, LogIndex(4));
+}
+
+TEST(EmptySingleNode, EndsItsBootstrapBeforeTheJoinWhenAClusterClaimsIt) {
+  NodeWorld world;
+  GrowAndLoseTheFirstNode(world, 3);
+  StartEmptyWithSingle(world);
+  std::optional<NodeStatus> status;
+  world.node(1).AfterBootstrap([&] { status = world.node(1).status(); });
+  ASSERT_TRUE(Started(world, 1));
+  ASSERT_TRUE(status);
+  EXPECT_FALSE(status->last_applied);
+}
+
 TEST(EmptySingleNode, JoinsTheClusterThatHasItAsAMember) {
   for (const std::uint64_t size : {2, 3, 5}) {
     NodeWorld world;

@@ -34,6 +34,8 @@ class Lifecycle {
   // As above, for a process of `node`. A cluster that began empty has no unbound directories but those of its new
   // members.
   [[nodiscard]] bool Admits(NodeId node, ClusterId sender, bool sender_is_forked, const Raft& raft) const;
+  // An empty `single` node that has not decided yet between bootstrapping and joining.
+  [[nodiscard]] bool IsListening() const { return std::holds_alternative<Listening>(state_); }
   // The node neither takes nor sends Raft messages for now.
   [[nodiscard]] bool IsDeaf() const;
 

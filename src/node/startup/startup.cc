@@ -159,6 +159,8 @@ void Startup::CarryOut(lifecycle::Output out) {
   for (const auto& [address, question] : out.surveys) Survey(address, question);
   if (out.join) Join(out.join->first, out.join->second);
   if (out.registration != lifecycle::Registration::kNone) Register(out.registration);
+  is_bootstrapping_ = (is_bootstrapping_ || out.bootstrap) && !out.has_started;
+  if (after_bootstrap_ && !is_bootstrapping_ && !lifecycle_.IsListening()) std::exchange(after_bootstrap_, nullptr)();
   if (!out.has_started || !done_) return;
   Print({.terminal = {"    Register-node: Ok"}, .info = {"Register-node Ok"}});
   std::exchange(done_, nullptr)({});

@@ -47,6 +47,8 @@ class Startup {
   // Joins and registers. `done` is called once.
   void Run(Progress progress, Done done);
   void Stop(const Exit& exit);
+  // As Node::AfterBootstrap.
+  void AfterBootstrap(std::function<void()> done) { after_bootstrap_ = std::move(done); }
 
   // Steps with `event` once the present callback has returned.
   void Post(lifecycle::Event event);
@@ -82,6 +84,8 @@ class Startup {
   Timer tick_;
   Progress progress_;
   Done done_;
+  std::function<void()> after_bootstrap_;
+  bool is_bootstrapping_ = false;  // from its first entry until the node has registered
   std::string reported_wait_;
 };
 
