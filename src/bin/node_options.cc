@@ -61,7 +61,8 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
   options.data_directory = raft.raft_dir;
   options.watch = {config.watch.on, config.watch.streams_max, config.watch.buffer_bytes, memory.watches};
   options.pending_bytes_max = memory.pending_writes;
-  options.raft.uncommitted_bytes_max = std::min<std::size_t>(options.raft.uncommitted_bytes_max, memory.decoded);
+  options.raft.uncommitted_bytes_max =
+      std::min<std::size_t>(options.raft.uncommitted_bytes_max, memory.decoded + payload_bytes);
   options.keep_log_bytes = raft.max_applied_log_bytes_to_keep.value_or(options.keep_log_bytes);
   options.keep_for_archive_bytes = server::LogKeepBytes(config.backup);
   options.reply_bytes_max =

@@ -96,7 +96,7 @@ SystemMemory ReadSystemMemory() {
     return text ? std::optional(*std::move(text)) : std::nullopt;
   });
   for (const auto& [resource, name] : {std::pair(RLIMIT_AS, "RLIMIT_AS"), std::pair(RLIMIT_DATA, "RLIMIT_DATA")}) {
-    if (rlimit limit{}; getrlimit(resource, &limit) == 0) KeepSmaller(memory.limit, {limit.rlim_cur, name});
+    if (rlimit limit{}; getrlimit(resource, &limit) == 0) KeepSmaller(memory.limit, {limit.rlim_cur, name, true});
   }
   if (memory.limit && memory.limit->bytes >= memory.ram_bytes) memory.limit.reset();
   return memory;

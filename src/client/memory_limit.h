@@ -10,7 +10,8 @@ namespace metasrv::client {
 // A bound on the memory of this process.
 struct MemoryLimit {
   std::uint64_t bytes = 0;
-  std::string source;  // for the operator: "RLIMIT_AS", "cgroup limit /sys/fs/cgroup/memory.max"
+  std::string source;             // for the operator: "RLIMIT_AS", "cgroup limit /sys/fs/cgroup/memory.max"
+  bool counts_addresses = false;  // not only the resident pages
 };
 
 // What the system gives this process.

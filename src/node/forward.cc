@@ -46,7 +46,7 @@ void Forwarder::Route(pb::ForwardRequest request, Reach reach, OutcomeDone done)
   const Instant now = context_.Now();
   auto job = std::make_unique<Job>();
   if (request.has_write()) job->bytes = request.write().ByteSizeLong();
-  pending_bytes_ += job->bytes;
+  pending_bytes_.Add(job->bytes);
   job->request = std::move(request);
   job->reach = reach;
   job->give_up = now + context_.options.leader_wait;
@@ -75,7 +75,7 @@ std::optional<Outcome> Forwarder::Refuse(const pb::ForwardRequest& request) cons
   // What makes room still gets in when nothing else does.
   const bool grows = sm::MayGrow(request.write());
   const bool too_many = pending_writes_ >= context_.options.pending_writes_max * (grows ? 1 : 2);
-  const bool too_much = grows && pending_bytes_ > 0 && pending_bytes_ + bytes > context_.options.pending_bytes_max;
+  const bool too_much = grows && !pending_bytes_.Admits(bytes);
   if (too_many || too_much) return Failed(pb::FORWARD_BUSY, "too many writes are waiting");
   return std::nullopt;
 }
@@ -267,7 +267,7 @@ void Forwarder::Retry(JobPtr job) {
 void Forwarder::Finish(JobPtr job, Outcome outcome) {
   const bool is_write = job->request.has_write();
   --(is_write ? pending_writes_ : pending_changes_);
-  pending_bytes_ -= job->bytes;
+  pending_bytes_.Remove(job->bytes);
   if (is_write && !outcome.ok()) ++failed_writes_;
   job->done(std::move(outcome));
 }

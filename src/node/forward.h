@@ -10,6 +10,7 @@
 #include "node/addresses.h"
 #include "node/commit_delay.h"
 #include "node/outcome.h"
+#include "node/pending_bytes.h"
 #include "node/proposals.h"
 #include "node/pump.h"
 #include "node/space.h"
@@ -95,7 +96,7 @@ class Forwarder {
   Waiting<std::uint64_t, JobPtr> waiting_;  // for a leader, the next attempt or another node's answer, as they came
   std::uint64_t last_waiting_ = 0;
   std::size_t pending_writes_ = 0;
-  std::size_t pending_bytes_ = 0;
+  PendingBytes pending_bytes_{context_.options.pending_bytes_max};
   std::size_t pending_changes_ = 0;  // joins and leaves
   std::uint64_t failed_writes_ = 0;
   bool stopped_ = false;

@@ -10,11 +10,13 @@
 namespace metasrv::rpc {
 namespace {
 
+// Does not copy `bytes`: the reply to a put holds both the old and the new value.
 void AnswerWithFrame(net::ServerCall& call, std::string bytes) {
-  pb::PeerFrame frame;
-  frame.set_data(std::move(bytes));
-  call.Send(frame.ByteSizeLong(),
-            [&frame](char* to) { frame.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(to)); });
+  const std::string frame_head = bytes.empty() ? "" : FrameHead(bytes.size());
+  std::string message_head;
+  net::AppendMessageHead(frame_head.size() + bytes.size(), message_head);
+  call.SendFramed(message_head + frame_head);
+  call.SendFramed(std::move(bytes));
 }
 
 const net::Status kNoFrame{net::Code::kInternal, "the request is no valid PeerFrame"};

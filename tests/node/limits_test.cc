@@ -190,6 +190,25 @@ TEST_F(Limits, MoreBytesThanMayWaitAreBusyAndDeletionsPass) {
   EXPECT_EQ(answers, (std::vector{pb::FORWARD_BUSY, pb::FORWARD_OK, pb::FORWARD_OK}));
 }
 
+TEST_F(Limits, OneWriteAboveTheLimitIsServedAmongSmallOnes) {
+  world.Add(1).options.single = true;
+  world[1].options.pending_bytes_max = 500;
+  world.Start(1);
+  ASSERT_TRUE(world.RunUntil([&] { return world[1].started.has_value(); }));
+  world[1].log.hold = true;
+  std::vector<pb::ForwardError> answers;
+  for (const std::size_t size : {200, 1000, 200, 1000, 200}) {
+    answers.push_back(pb::FORWARD_UNKNOWN);
+    world.node(1).Write(
+        PutCommand("a", std::string(size, 'x')),
+        [&answers, at = answers.size() - 1](const Outcome& result) { answers.at(at) = result.reply.error(); });
+    world.loop.RunReady();
+  }
+  world[1].log.Release();
+  world.loop.RunReady();
+  EXPECT_EQ(answers, (std::vector{pb::FORWARD_OK, pb::FORWARD_OK, pb::FORWARD_OK, pb::FORWARD_BUSY, pb::FORWARD_BUSY}));
+}
+
 TEST_F(Limits, MoreReadsThanMayWaitAreTurnedAway) {
   world.Add(1).options.single = true;
   world[1].options.pending_reads_max = 2;

@@ -41,6 +41,18 @@ TEST(MemoryBudget, IsNeverExceededByItsSharesAndNoShareShrinksWhenItGrows) {
   }
 }
 
+TEST(MemoryBudget, AllowsARequestOfTheMessageLimitUnlessTheSystemWouldKillTheNode) {
+  const auto largest = [](const std::string& toml, const std::optional<client::MemoryLimit>& limit) {
+    return PlanMemory(ConfigOf(toml), {2 * kGiB, limit}).large_request / kMiB;
+  };
+  EXPECT_EQ(largest("", {}), 32);
+  EXPECT_EQ(largest("memory_budget = 134217728", {}), 32);
+  EXPECT_EQ(largest("grpc_api_max_message_size = 67108864", {}), 64);
+  EXPECT_EQ(largest("", {{512 * kMiB, "cgroup"}}), 32);
+  EXPECT_EQ(largest("", {{256 * kMiB, "cgroup"}}), 13);
+  EXPECT_EQ(largest("", {{512 * kMiB, "RLIMIT_AS", true}}), 12);
+}
+
 TEST(MemoryBudget, OfALargeMachineHoldsAStateOfTwoGigabytesAndTheReleasedDefaults) {
   const Config config;
   const MemoryPlan plan = PlanMemory(config, {24 * kGiB, std::nullopt});

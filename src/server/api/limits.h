@@ -20,7 +20,7 @@ struct RequestLimits {
   std::uint64_t txn_expressions_max = 50'000;
   std::uint64_t txn_branches_max = 10'000;
   std::uint64_t read_keys_max = 500'000;  // of an MGetKV
-  std::uint64_t request_bytes_max = 0;    // of a write or of JSON; follows from the memory budget
+  std::uint64_t request_bytes_max = 0;    // of a write or of JSON; follows from the memory limits
 };
 
 // Why a key or a value of a write is too long, naming limit and remedy; none when all fit. Deletions are never refused

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/server_session.h"
+
 namespace metasrv::server {
 namespace {
 
@@ -31,10 +33,30 @@ void PlanArchive(MemoryPlan& plan) {
   plan.block_cache -= std::min(plan.archive, plan.block_cache / 8 * 7);
 }
 
+std::uint64_t Unreserved(std::uint64_t budget) { return budget - std::min(kReserved, budget / 8 * 3); }
+
+// A forwarded put that replaces a value takes up to 18 times its size of the leader's address space, beside the caches.
+// The JSON parser takes less.
+std::uint64_t RequestBytesIn(std::uint64_t address_space) {
+  const std::uint64_t rest = Unreserved(address_space);
+  return (rest - std::min(rest / 3, 100 * kMiB)) / 18;
+}
+
+// One request up to the message limit may exceed the budget. It must not exceed a limit of the system, because a client
+// that retries it would crash one leader after the other. Up to 14 times its size is resident, beside the program.
+std::uint64_t LargestRequest(const Config& config, const std::optional<client::MemoryLimit>& limit) {
+  const std::uint64_t usual = net::ServerOptions().message_bytes_max;
+  const std::uint64_t message = std::max(config.grpc_api_max_message_size.value_or(usual),
+                                         config.raft.raft_grpc_max_message_size.value_or(usual));
+  if (!limit) return message;
+  const std::uint64_t resident = (limit->bytes - std::min(limit->bytes, 64 * kMiB)) / 14;
+  return std::min(message, limit->counts_addresses ? RequestBytesIn(limit->bytes) : resident);
+}
+
 }  // namespace
 
 MemoryPlan DivideMemory(std::uint64_t budget) {
-  const std::uint64_t rest = budget - std::min(kReserved, budget / 8 * 3);
+  const std::uint64_t rest = Unreserved(budget);
   const std::uint64_t port = std::min({rest / 8, 24 * kMiB + rest / 20, 512 * kMiB});
   MemoryPlan plan{.budget = budget};
   plan.row_table = std::min(rest / 32, 32 * kMiB);
@@ -47,9 +69,7 @@ MemoryPlan DivideMemory(std::uint64_t budget) {
   plan.answers = port;
   plan.calls = port / kCallBytes;
   plan.connections = rest / 8 / kConnectionBytes;
-  // A forwarded put that replaces a value takes up to 18 times its size on the leader, beside the caches. The JSON
-  // parser takes less.
-  plan.large_request = (rest - std::min(rest / 3, 100 * kMiB)) / 18;
+  plan.large_request = RequestBytesIn(budget);
   // Both ports may receive at their limit; only the client port's answers and calls reach theirs.
   const std::uint64_t ports = 2 * plan.intake + plan.decoded + plan.answers + plan.calls * kCallBytes;
   const std::uint64_t node = 2 * plan.row_table + plan.log_cache + plan.watches + plan.pending_writes;
@@ -64,6 +84,7 @@ MemoryPlan PlanMemory(const Config& config, const client::SystemMemory& system) 
   if (!config.memory_budget && !system.error.empty()) {
     plan.source += " (" + system.error + "; set `memory_budget` if a cgroup limits this process)";
   }
+  plan.large_request = std::max(plan.large_request, LargestRequest(config, system.limit));
   if (config.backup.is_on()) PlanArchive(plan);
   const auto is_set = [&config](const char* key) { return config.sources.contains(key); };
   if (is_set("raft_config.snapshot_db_block_cache_size")) plan.block_cache = config.raft.snapshot_db_block_cache_size;

@@ -43,7 +43,8 @@ std::optional<net::Status> ErrorOfLargeRequest(std::size_t bytes, const RequestL
   if (limits.request_bytes_max == 0 || bytes <= limits.request_bytes_max) return std::nullopt;
   return net::Status{net::Code::kResourceExhausted,
                      "the request has " + std::to_string(bytes) + " bytes, and this node has memory for one of " +
-                         std::to_string(limits.request_bytes_max) + ": split it, or raise `memory_budget`"};
+                         std::to_string(limits.request_bytes_max) +
+                         ": split it, or raise `memory_budget` together with the limit of the cgroup or of `ulimit`"};
 }
 
 }  // namespace metasrv::server

@@ -44,7 +44,7 @@ struct DecodeCost {
 // Errors: the port has no memory for another large request now.
 [[nodiscard]] Decoded<void> Reserve(net::ServerCall& call, std::size_t bytes);
 
-// Set when serving a request of this size takes more memory than the budget has.
+// Set when serving a request of this size takes more memory than the system allows.
 [[nodiscard]] std::optional<net::Status> ErrorOfLargeRequest(std::size_t bytes, const RequestLimits& limits);
 
 // Runs `work()`, on `aside` if it is slow, and then `then(result)` on the event loop.
