@@ -1,5 +1,6 @@
 // The server: config-and-cli.md §5.1 from top to bottom.
 #include <pthread.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -45,6 +46,8 @@ constexpr int kUsageError = 2;
 constexpr std::chrono::seconds kClosingMax{10};
 // No node starts with fewer file descriptors.
 constexpr std::size_t kFilesMin = 16;
+// No node runs in less address space, and RocksDB crashes if certain allocations fail while it opens a database.
+constexpr rlim_t kAddressSpaceMin = rlim_t{128} << 20U;
 
 void PrintLine(const std::string& line) { std::cout << line << '\n' << std::flush; }
 
@@ -290,6 +293,10 @@ int Serve(const server::Config& config) {
   if (const std::size_t files = metasrv::RaiseFileLimit(); files < kFilesMin) {
     return Fail("Too many open files: this process may have " + std::to_string(files) +
                 "; raise the limit (`LimitNOFILE` of the unit, `ulimit -n`)");
+  }
+  if (rlimit limit{}; getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur < kAddressSpaceMin) {
+    return Fail("the system gives this process no further memory than " + std::to_string(limit.rlim_cur) +
+                " bytes of address space: raise the limit to 512 MiB (`LimitAS` of the unit, `ulimit -v`)");
   }
   const server::MemoryPlan memory = PlanAndLogMemory(config);
   metasrv::FitAllocatorTo(memory.budget);
