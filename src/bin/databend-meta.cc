@@ -321,7 +321,7 @@ int LeaveCluster(server::Config config) {
   return left ? 0 : Fail(left.error());
 }
 
-int Run(const server::Config& config) {
+int Run(const server::Config& config, mode_t log_umask) {
   if (auto valid = ValidateLogFormats(config); !valid) return Fail(valid.error());
   if (auto valid = ValidateAddresses(config); !valid) return Fail(valid.error());
   if (auto valid = metasrv::CheckArchiveUrl(config); !valid) return Fail(valid.error());
@@ -330,7 +330,7 @@ int Run(const server::Config& config) {
     return done ? 0 : Fail(done.error());
   }
   if (!config.raft.leave_via.empty()) return LeaveCluster(config);
-  if (auto opened = server::OpenLog(config); !opened) return Fail(opened.error());
+  if (auto opened = server::OpenLog(config, log_umask); !opened) return Fail(opened.error());
   server::RouteLibraryLogs();
   LogStart(config);
   const bool has_data = server::MayHoldNode(config.raft.raft_dir);
@@ -347,7 +347,8 @@ int main(int argc, char** argv) {
   metasrv::client::PreferSystemResolver();
   metasrv::BeginLargePages();
   metasrv::client::EscapeTerminalOutput();
-  umask(S_IRWXG | S_IRWXO);  // the data and the logs hold secrets
+  // The data holds secrets, so new files are private. Only the log files follow the operator's umask.
+  const mode_t log_umask = umask(S_IRWXG | S_IRWXO);
   LimitThreadStacks();
   std::set_terminate(EndWithCause);
   std::signal(SIGABRT, DieWithLog);
@@ -367,5 +368,5 @@ int main(int argc, char** argv) {
   // Before any thread exists, so that all of them leave the signals to the one that waits for them.
   const sigset_t signals = HandledSignals();
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  return Run(*config);
+  return Run(*config, log_umask);
 }

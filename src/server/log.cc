@@ -93,6 +93,7 @@ struct Loggers {
   std::vector<std::shared_ptr<Sink>> sinks;
   std::unique_ptr<spdlog::logger> own;
   std::unique_ptr<spdlog::logger> engine;
+  std::unique_ptr<spdlog::logger> audit;
 };
 
 // Replaced as a whole; a record that is being written keeps the old one alive. Under a mutex, because
@@ -117,6 +118,11 @@ std::unique_ptr<spdlog::logger> MakeLogger(const char* name, const std::vector<s
   auto logger = std::make_unique<spdlog::logger>(name, sinks.begin(), sinks.end());
   logger->set_level(spdlog::level::trace);
   return logger;
+}
+
+void LogTo(spdlog::logger& logger, LogLevel level, std::string_view message, std::source_location where) {
+  const spdlog::source_loc location(where.file_name(), static_cast<int>(where.line()), where.function_name());
+  logger.log(location, ToSpdlog(level), spdlog::string_view_t(message.data(), message.size()));
 }
 
 void WarnOfBadItems(const char* key, const std::string& expression) {
@@ -162,28 +168,35 @@ class LogTraceSink final : public TraceSink {
 
 }  // namespace
 
-std::expected<void, std::string> OpenLog(const Config& config) {
+std::expected<void, std::string> OpenLog(const Config& config, unsigned umask) {
   auto opened = std::make_shared<Loggers>();
+  std::vector<std::shared_ptr<Sink>> audit_sinks;
   if (config.log_file.on) {
     const std::string name = "databend-meta-" + std::to_string(config.raft.id) + "@" + config.raft.cluster_name;
     if (name.size() > kNameMax || name.find_first_of(kNotInNames) != std::string::npos) {
       return std::unexpected(NameOf(config, "raft_config.cluster_name") +
                              " is part of the log files' names: write at most 200 bytes, none of them `/`");
     }
-    auto file =
-        LogFile::Open({config.log_file.dir, name, config.log_file.max_size, config.log_file.limit}, std::time(nullptr));
+    LogFileOptions options{config.log_file.dir, name, config.log_file.max_size, config.log_file.limit, umask};
+    auto file = LogFile::Open(options, std::time(nullptr));
     if (!file) {
       const char* key = config.log_dir == config.log_file.dir ? "log_dir" : "log.file.dir";
       return std::unexpected(ExplainDirectory(NameOf(config, key), config.log_file.dir, file.error()));
     }
     opened->sinks.push_back(std::make_shared<Sink>(config.log_file.level, config.log_file.format, std::move(*file)));
+    options.is_audit = true;
+    audit_sinks.push_back(
+        std::make_shared<Sink>(config.log_file.level, config.log_file.format, std::make_unique<LogFile>(options)));
   }
   if (config.log_stderr.on) {
     opened->sinks.push_back(
         std::make_shared<Sink>(config.log_stderr.level, config.log_stderr.format, std::make_unique<StderrTarget>()));
+    audit_sinks.push_back(opened->sinks.back());
   }
   opened->own = MakeLogger(kOwnSource, opened->sinks);
   opened->engine = MakeLogger(kEngineSource, opened->sinks);
+  opened->audit = MakeLogger(kOwnSource, audit_sinks);
+  if (config.log_file.on) opened->sinks.push_back(audit_sinks.front());  // to be reopened and closed with the others
   LogLevel least = LogLevel::kOff;
   if (config.log_file.on) least = std::min(least, LogFilter(config.log_file.level).LevelOf(kOwnSource));
   if (config.log_stderr.on) least = std::min(least, LogFilter(config.log_stderr.level).LevelOf(kOwnSource));
@@ -213,10 +226,11 @@ void AwaitLog() { LogWriter::WaitForAll(kPatience); }
 bool LogTakes(LogLevel level) { return level >= taken.load(std::memory_order_relaxed); }
 
 void Log(LogLevel level, std::string_view message, std::source_location where) {
-  const auto current = CurrentLoggers();
-  if (current == nullptr) return;
-  const spdlog::source_loc location(where.file_name(), static_cast<int>(where.line()), where.function_name());
-  current->own->log(location, ToSpdlog(level), spdlog::string_view_t(message.data(), message.size()));
+  if (const auto current = CurrentLoggers()) LogTo(*current->own, level, message, where);
+}
+
+void LogAudit(std::string_view message, std::source_location where) {
+  if (const auto current = CurrentLoggers()) LogTo(*current->audit, LogLevel::kWarn, message, where);
 }
 
 std::unique_ptr<TraceSink> MakeLogTraceSink() { return std::make_unique<LogTraceSink>(); }

@@ -13,8 +13,9 @@
 namespace metasrv::server {
 
 // Opens the sinks that the configuration asks for; until then, and after CloseLog, records are dropped.
+// New log files follow `umask`, even if that of the process is stricter.
 // Errors: the log directory or file cannot be made.
-[[nodiscard]] std::expected<void, std::string> OpenLog(const Config& config);
+[[nodiscard]] std::expected<void, std::string> OpenLog(const Config& config, unsigned umask = 077);
 
 // Has the log file opened again (SIGHUP).
 void ReopenLog();
@@ -40,6 +41,9 @@ inline void LogWarn(std::string_view message, std::source_location where = std::
 inline void LogError(std::string_view message, std::source_location where = std::source_location::current()) {
   Log(LogLevel::kError, message, where);
 }
+
+// A warning for the audit trail. It names users and their addresses, so it goes to a private file of its own.
+void LogAudit(std::string_view message, std::source_location where = std::source_location::current());
 
 // Writes what happens inside the node to the log, as its consensus engine's records.
 [[nodiscard]] std::unique_ptr<TraceSink> MakeLogTraceSink();

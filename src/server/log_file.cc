@@ -16,6 +16,7 @@ namespace fs = std::filesystem;
 
 // Between two attempts to open a file that could not be opened.
 constexpr std::time_t kPauseSeconds = 5;
+constexpr const char* kAuditEnding = ".audit.log";
 
 std::string HourOf(std::time_t now) {
   std::tm local{};
@@ -35,6 +36,24 @@ std::vector<fs::directory_entry> EntriesOf(const std::string& directory) {
   return entries;
 }
 
+// Errors are ignored: some file systems have no modes, and the node can log without them.
+void AddPermissions(const fs::path& path, unsigned mode) {
+  std::error_code ignored;
+  fs::permissions(path, static_cast<fs::perms>(mode), fs::perm_options::add, ignored);
+}
+
+// Existing directories keep their mode.
+std::error_code CreateDirectories(const fs::path& directory, unsigned mode) {
+  std::error_code error;
+  fs::path path;
+  for (const fs::path& name : directory) {
+    path /= name;
+    if (fs::create_directory(path, error)) AddPermissions(path, mode);
+  }
+  fs::create_directories(directory, error);  // names the cause if a step has failed
+  return error;
+}
+
 }  // namespace
 
 std::expected<std::unique_ptr<LogFile>, std::string> LogFile::Open(const LogFileOptions& options, std::time_t now) {
@@ -45,7 +64,8 @@ std::expected<std::unique_ptr<LogFile>, std::string> LogFile::Open(const LogFile
 }
 
 std::string LogFile::PathOf(std::uint64_t number) const {
-  return options_.dir + "/" + options_.name + "." + hour_ + "." + std::to_string(number) + ".log";
+  return options_.dir + "/" + options_.name + "." + hour_ + "." + std::to_string(number) +
+         (options_.is_audit ? kAuditEnding : ".log");
 }
 
 // Continues the last file of the hour unless it is full. The first ones may be deleted already.
@@ -58,7 +78,7 @@ void LogFile::StartHour(const std::string& hour) {
     if (!name.starts_with(prefix)) continue;
     std::uint64_t number = 0;
     std::from_chars(name.data() + prefix.size(), name.data() + name.size(), number);
-    if (name == prefix + std::to_string(number) + ".log") number_ = std::max(number_, number);
+    if (name == fs::path(PathOf(number)).filename()) number_ = std::max(number_, number);
   }
   std::error_code error;
   const auto size = fs::file_size(PathOf(number_), error);
@@ -70,12 +90,13 @@ std::expected<void, std::string> LogFile::OpenFile(std::time_t now) {
   tried_ = now;
   size_ = 0;
   path_ = PathOf(number_);
-  std::error_code error;
-  fs::create_directories(options_.dir, error);
+  std::error_code error = CreateDirectories(options_.dir, 0777U & ~options_.umask);
   if (error) return std::unexpected("cannot create log directory " + options_.dir + ": " + error.message());
-  if (!fs::exists(path_, error) && !error) DeleteOldest();
+  const bool is_new = !fs::exists(path_, error) && !error;
+  if (is_new) DeleteOldest();
   file_.reset(std::fopen(path_.c_str(), "ae"));
   if (file_ == nullptr) return std::unexpected("cannot open log file " + path_ + ": " + std::strerror(errno));
+  if (is_new && !options_.is_audit) AddPermissions(path_, 0666U & ~options_.umask);
   // What is buffered for a disk or pipe that hangs would hold up the end of the process.
   std::setvbuf(file_.get(), nullptr, _IONBF, 0);
   size_ = fs::file_size(path_, error);
@@ -90,6 +111,7 @@ void LogFile::DeleteOldest() const {
   std::error_code error;
   for (const auto& entry : EntriesOf(options_.dir)) {
     if (!entry.is_regular_file(error) || !entry.path().filename().string().starts_with(prefix)) continue;
+    if (entry.path().string().ends_with(kAuditEnding) != options_.is_audit) continue;
     // A file of unknown age must not count as the oldest.
     if (const auto written = entry.last_write_time(error); !error) files.emplace_back(written, entry.path());
   }
@@ -101,7 +123,8 @@ void LogFile::DeleteOldest() const {
 bool LogFile::Write(std::string_view line, std::time_t now) {
   const bool try_again = file_ == nullptr && std::abs(now - tried_) >= kPauseSeconds;
   if (try_again || HourOf(now) != hour_) {
-    Reopen(now);
+    StartHour(HourOf(now));
+    static_cast<void>(OpenFile(now));
   } else if (size_ >= options_.max_size) {
     ++number_;
     static_cast<void>(OpenFile(now));
@@ -113,6 +136,7 @@ bool LogFile::Write(std::string_view line, std::time_t now) {
 }
 
 void LogFile::Reopen(std::time_t now) {
+  if (path_.empty()) return;
   StartHour(HourOf(now));
   static_cast<void>(OpenFile(now));
 }

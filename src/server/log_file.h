@@ -17,6 +17,8 @@ struct LogFileOptions {
   std::string name;            // "databend-meta-<id>@<cluster>"
   std::uint64_t max_size = 0;  // bytes; a file that reached it is followed by the next one of the hour
   std::uint64_t limit = 0;     // files kept; 0 keeps all
+  unsigned umask = 077;        // of new directories and files; it can only widen what the process's umask allows
+  bool is_audit = false;       // the files end in `.audit.log`, ignore `umask`, and have a `limit` of their own
 };
 
 // Appends lines to `<dir>/<name>.<YYYY-MM-DD-HH>.<n>.log` (local time), a new file every hour and whenever one is full,
@@ -26,6 +28,9 @@ class LogFile final : public LogTarget {
   // Creates the directory and opens the file of `now`. Errors: the reason, naming the path.
   [[nodiscard]] static std::expected<std::unique_ptr<LogFile>, std::string> Open(const LogFileOptions& options,
                                                                                  std::time_t now);
+
+  // Creates nothing before the first line.
+  explicit LogFile(LogFileOptions options) : options_(std::move(options)) {}
 
   bool Write(std::string_view line, std::time_t now) override;
   void Reopen(std::time_t now) override;
@@ -37,7 +42,6 @@ class LogFile final : public LogTarget {
     void operator()(std::FILE* file) const { std::fclose(file); }
   };
 
-  explicit LogFile(LogFileOptions options) : options_(std::move(options)) {}
   // Makes the directory, too. Errors: the reason, naming the path.
   std::expected<void, std::string> OpenFile(std::time_t now);
   void StartHour(const std::string& hour);

@@ -285,13 +285,13 @@ class Texts(Access):
         self.assertIn(r"ü\x1b]0;title\x07 1".encode(), self.on_terminal("keys-layout", "--grpc-api-address", node.grpc_address))
         self.assertEqual(b"\\x1b[2J\r\n", self.on_terminal("lua", "--script", r'print("\27[2J")'))
 
-    def test_new_data_logs_and_backups_are_for_their_owner_only(self):
+    def test_new_data_and_backups_are_for_their_owner_only(self):
         self.addCleanup(os.umask, os.umask(0))
         node = self.start()
         node.ctl("export", "--db", self.path("backup"))
         metactl("import", "--raft-dir", self.path("imported"), "--db", self.path("backup"))
         paths = [self.path("backup")]
-        for top in node.raft_dir, self.path("_logs1"), self.path("imported"):
+        for top in node.raft_dir, self.path("imported"):
             paths += [top] + [os.path.join(folder, name) for folder, _, names in os.walk(top) for name in names]
         self.assertEqual([], [path for path in paths if os.stat(path).st_mode & 0o077])
 

@@ -178,6 +178,17 @@ TEST_F(LogFiles, RollWhenFullAndWithTheHour) {
   EXPECT_EQ(Count(), 3U);
 }
 
+TEST_F(LogFiles, OfTheAuditTrailBeginWithTheirFirstLineAndHaveALimitOfTheirOwn) {
+  const auto file = Open(1, 1);
+  LogFile audit({.dir = dir_, .name = "databend-meta-1@c", .max_size = 1, .limit = 1, .is_audit = true});
+  audit.Reopen(kHour);
+  EXPECT_EQ(Count(), 1U);
+  for (LogFile* target : {&audit, file.get(), file.get(), &audit}) EXPECT_TRUE(target->Write("x", kHour));
+  EXPECT_TRUE(audit.path().ends_with(".1.audit.log"));
+  EXPECT_TRUE(fs::exists(audit.path()) && fs::exists(file->path()));
+  EXPECT_EQ(Count(), 2U);
+}
+
 TEST_F(LogFiles, GoOnInTheHoursFileAfterARestart) {
   Open(10, 10)->Write("a", kHour);
   const auto file = Open(10, 10);

@@ -38,7 +38,9 @@ std::optional<std::uint64_t> LineLimiter::Admit(std::string_view address, Instan
 
 void AuditTrail::WarnRarely(LineLimiter& limiter, const access::Caller& caller, const std::string& line) {
   const auto suppressed = limiter.Admit(caller.address, clock_.Now());
-  if (suppressed) LogWarn(*suppressed == 0 ? line : line + " suppressed=" + std::to_string(*suppressed));
+  if (!suppressed) return;
+  const std::string text = *suppressed == 0 ? line : line + " suppressed=" + std::to_string(*suppressed);
+  line.starts_with("AUDIT:") ? LogAudit(text) : LogWarn(text);
 }
 
 void AuditTrail::LoggedIn(const access::Caller& caller) {
@@ -73,7 +75,7 @@ void AuditTrail::CallRefused(std::size_t request_bytes) {
 }
 
 void AuditTrail::Audit(const access::Caller& caller, std::string_view what) {
-  LogWarn("AUDIT: allowed " + Fields(caller) + " action=" + Quoted(what));
+  LogAudit("AUDIT: allowed " + Fields(caller) + " action=" + Quoted(what));
 }
 
 }  // namespace metasrv::server
