@@ -61,8 +61,7 @@ std::string Outline::WhatTheStateLacks() const {
   return lacks_nodes ? "the state ends before the last of its `Nodes` lines" : "";
 }
 
-std::string Outline::WhyCutShort(bool ends_within_a_line) const {
-  if (ends_within_a_line) return "the last line has no end";
+std::string Outline::WhyCutShort() const {
   if (!applied_ && committed_ > position_) return "the log ends before the committed entry " + ToString(*committed_);
   return WhatTheStateLacks();
 }

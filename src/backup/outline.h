@@ -26,7 +26,7 @@ class Outline final : public LineObserver {
 
   // Evidence that the end of the backup is missing; empty: none. Plain text has no end mark, so a cut between two
   // records leaves evidence only if a record that expires is lost.
-  [[nodiscard]] std::string WhyCutShort(bool ends_within_a_line) const;
+  [[nodiscard]] std::string WhyCutShort() const;
 
  private:
   void SeeEntry(const Entry& entry);

@@ -191,10 +191,11 @@ std::expected<VerifyReport, ImportError> Verifier::Finish(bool ends_within_a_lin
   VerifyReport report = look_.Take(*std::move(import));
   report.may_repeat_keys = sink_.was_asked();
   report.is_blank = look_.outline().IsBlank();
-  const std::string why = look_.outline().WhyCutShort(ends_within_a_line);
-  report.is_cut_short = !why.empty();
+  const std::string missing = look_.outline().WhyCutShort();
+  report.is_cut_short = !missing.empty();
   // A missing line is usually a finding already.
-  if (report.is_cut_short && (ends_within_a_line || report.findings.empty())) {
+  if (ends_within_a_line || (report.is_cut_short && report.findings.empty())) {
+    const std::string why = ends_within_a_line ? "the last line has no end" : missing;
     ++report.findings_total;
     report.findings.insert(report.findings.begin(), {0, why + ": the backup may be cut short"});
   }

@@ -77,11 +77,16 @@ class Guards(ClusterTest):
         lines = read(V004).splitlines(keepends=True)
         cuts = ["".join(lines[:1 + next(i for i, line in enumerate(lines) if last in line)])
                 for last in ('"LastApplied"', '"LastMembership"', '"Expire"')]
-        for number, cut in enumerate([read(V004)[:-1], *cuts]):
+        for number, cut in enumerate([*cuts, cuts[-1][:-1]]):
             with self.subTest(cut[-100:]):
                 self.ends(1, metactl("verify", stdin=cut), "cut short")
                 self.ends(1, self.restore(str(number), cut), "cut short", "--allow-incomplete")
-        self.ends(0, self.restore("0", read(V004)[:-1], "--allow-incomplete"), "WARN", "--bump-seq", "vacuum")
+        self.ends(0, self.restore("0", cuts[-1], "--allow-incomplete"), "WARN", "--bump-seq", "vacuum")
+
+    def test_restore_warns_of_a_missing_last_line_feed_and_refuses_a_partial_line(self):
+        self.ends(1, metactl("verify", stdin=read(V004)[:-1]), "the last line has no end")
+        self.ends(0, self.restore("whole", read(V004)[:-1]), "WARN: the last line")
+        self.ends(1, self.restore("partial", read(V004)[:-2]))
 
     def test_a_bump_takes_effect_after_the_log_and_reaches_a_node_that_joins(self):
         node = self.node(1, single=True).start().wait_started()

@@ -9,8 +9,8 @@ namespace metasrv::ctl {
 namespace {
 
 // Empty when the backup shows no sign of being incomplete.
-std::string WhyIncomplete(const backup::Outline& outline, const BackupReader& lines) {
-  const std::string why = outline.WhyCutShort(lines.ends_within_a_line());
+std::string WhyIncomplete(const backup::Outline& outline) {
+  const std::string why = outline.WhyCutShort();
   if (!why.empty()) return why + ": the backup may be cut short";
   return outline.IsBlank() ? "the backup holds nothing" : "";
 }
@@ -34,9 +34,15 @@ class FileRestoreSource final : public RestoreSource {
     auto report = importer.Finish(cluster, command_.bump_seq.value_or(0));
     if (!report) return refused(ToString(report.error()));
     if (!report->IsUsable()) return refused(report->lost);
-    if (const std::string why = WhyIncomplete(outline, *lines_); !why.empty()) {
+    if (const std::string why = WhyIncomplete(outline); !why.empty()) {
       if (!command_.allow_incomplete) return refused(why + ". To restore it as it is, add --allow-incomplete");
       terminal_.err << "WARN: " << why << std::endl;
+    }
+    // Editors and a shell's $(...) drop it. A cut within a line does not parse, so the import has refused that.
+    if (lines_->ends_within_a_line()) {
+      terminal_.err << "WARN: the last line of the backup is complete but has no line feed: check that no lines are "
+                       "missing after it"
+                    << std::endl;
     }
     return *std::move(report);
   }
