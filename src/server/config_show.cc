@@ -114,6 +114,11 @@ Json RaftJson(const RaftConfig& r) {
   AddIfSet(json, "raft_tls_client_domain_name", r.raft_tls_client_domain_name.value_or(""));
   if (r.raft_tls_optional) json["raft_tls_optional"] = true;
   if (r.max_applied_log_bytes_to_keep) json["max_applied_log_bytes_to_keep"] = *r.max_applied_log_bytes_to_keep;
+  if (r.read_lease) json["read_lease"] = true;
+  if (r.clock_drift_bound_ppm != RaftConfig().clock_drift_bound_ppm)
+    json["clock_drift_bound_ppm"] = r.clock_drift_bound_ppm;
+  if (!r.busy_poll) json["busy_poll"] = false;
+  if (r.snapshot_send_rate != 0) json["snapshot_send_rate"] = r.snapshot_send_rate;
   return json;
 }
 

@@ -64,23 +64,23 @@ TEST(Precedence, TheFileSetsHeartbeatAndLeaderTimeout) {
   EXPECT_EQ(config.raft.wait_leader_timeout, 70000U);
 }
 
-TEST(Precedence, LeasesAreSetInTheFileOnlyAndShownNowhere) {
+TEST(Precedence, LeasesAreSetInTheFileOnlyAndThenShown) {
   const Config off = Load("[raft_config]\nid = 1");
   EXPECT_FALSE(off.raft.read_lease);
   const Config on = Load("[raft_config]\nread_lease = true\nclock_drift_bound_ppm = 500");
   EXPECT_TRUE(on.raft.read_lease);
   EXPECT_EQ(on.raft.clock_drift_bound_ppm, 500U);
   EXPECT_TRUE(on.warnings.empty());
-  EXPECT_EQ(ShowConfig(on).find("lease"), std::string::npos);
-  EXPECT_EQ(ShowConfig(on).find("drift"), std::string::npos);
+  EXPECT_NE(ShowConfig(on).find("lease"), std::string::npos);
+  EXPECT_NE(ShowConfig(on).find("drift"), std::string::npos);
 }
 
-TEST(Precedence, PollingIsSwitchedOffInTheFileOnlyAndShownNowhere) {
+TEST(Precedence, PollingIsSwitchedOffInTheFileOnlyAndThenShown) {
   EXPECT_TRUE(Load("[raft_config]\nid = 1").raft.busy_poll);
   const Config off = Load("[raft_config]\nbusy_poll = false");
   EXPECT_FALSE(off.raft.busy_poll);
   EXPECT_TRUE(off.warnings.empty());
-  EXPECT_EQ(ShowConfig(off).find("poll"), std::string::npos);
+  EXPECT_NE(ShowConfig(off).find("poll"), std::string::npos);
 }
 
 TEST(Precedence, LimitsOfWatchesAreSetInTheFileOnlyAndShownNowhere) {
