@@ -1,0 +1,34 @@
+"""The released commits, which the file RELEASE lists, and their sources and programs below build/."""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+RELEASES = re.findall(r"^released (\S+)$", (ROOT / "RELEASE").read_text(encoding="utf-8"), re.MULTILINE)
+
+
+def source_of(commit: str) -> Path:
+    tree = ROOT / "build" / f"released-{commit}"
+    if tree.exists():
+        return tree
+    archive = subprocess.run(["git", "-C", ROOT, "archive", commit], capture_output=True, check=False)
+    if archive.returncode != 0:
+        sys.exit(f"cannot read the released commit {commit}: {archive.stderr.decode().strip()}\n"
+                 "Use a clone with the whole history: git fetch --unshallow")
+    tree.parent.mkdir(exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=tree.parent) as partial:
+        subprocess.run(["tar", "-x", "--one-top-level=source"], cwd=partial, input=archive.stdout, check=True)
+        Path(partial, "source").rename(tree)
+    return tree
+
+
+def programs_of(commit: str) -> str:
+    """Builds the release's server, and returns its directory."""
+    tree = source_of(commit)
+    # The variable gives b26aab3 large unity batches.
+    subprocess.run([tree / "scripts/build", "release", "databend-meta"], check=True, stdout=sys.stderr, env=os.environ | {"FROM_SCRATCH": "1"})
+    return str(tree / "build/release/src/bin")

@@ -1,0 +1,71 @@
+"""The archives that released versions wrote: every later version restores each point in them, and continues them."""
+
+import glob
+import os
+import sys
+import tarfile
+import unittest
+
+from archives import result_of
+from harness import DATA, ClusterTest, Node, keys_of, metactl, read, wait_for, write
+from isolation import enter_own_network
+
+BOOTSTRAP_END, LAST_PUT = 4, 64  # put number N is entry 4 + N, and sets app/(N mod 20) to "version N"
+
+
+class ReleasedArchives(ClusterTest):
+    def archives(self):
+        """Pairs of an unpacked archive's path and its key file, if it has one."""
+        write(self.path("key"), "01" * 32)
+        paths = sorted(glob.glob(os.path.join(DATA, "released", "archives", "*.tar.xz")))
+        self.assertTrue(paths)
+        for path in paths:
+            directory = self.path(os.path.basename(path))
+            with tarfile.open(path) as packed:
+                packed.extractall(directory)
+            yield from ((f"{directory}/plain", None), (f"{directory}/encrypted", self.path("key")))
+
+    def records(self, url, key, *target):
+        done = metactl("export", "--from", url, *key_flags(key), *target)
+        self.assertEqual(0, done.returncode, done.stderr)
+        return keys_of(done.stdout)
+
+    def test_every_entry_gives_the_state_of_its_time(self):
+        for url, key in self.archives():
+            self.assertEqual(keys_of(read(f"{url}-30.jsonl")), self.records(url, key, "--to-index", "30"))
+            self.assertEqual(keys_of(read(f"{url}-end.jsonl")), self.records(url, key))
+            for index in range(BOOTSTRAP_END, LAST_PUT + 1):
+                expected = {f"app/{put % 20}": (put, b"version %d" % put) for put in range(1, index - BOOTSTRAP_END + 1)}
+                self.assertEqual(expected, self.records(url, key, "--to-index", str(index)), f"{url} at {index}")
+
+    def test_a_restored_node_serves_the_last_state(self):
+        for number, (url, key) in enumerate(self.archives(), 1):
+            node = self.node(number)
+            result_of("restore", "--from", url, *key_flags(key), "--initial-cluster", f"{number}=localhost:{node.raft}",
+                      "--raft-dir", f"{number}={node.raft_dir}")
+            self.assertEqual(keys_of(read(f"{url}-end.jsonl")), keys_of(node.start().wait_started().export()))
+
+    def test_the_node_that_wrote_it_continues_it(self):
+        for url, key in self.archives():
+            config = read(f"{os.path.dirname(url)}/1.toml").replace('"data1"', f'"{url}-data"')
+            config += f'[backup]\nurl = "{url}"\nretention = "3650d"\n' + (f'key_file = "{key}"\n' if key else "")
+            write(f"{url}.toml", config)
+            node = Node.of_file(f"{url}.toml")
+            self.nodes.append(node)
+            self.assertTrue(node.start().wait_started().put("later", "1"))
+            wait_for("the write in the archive", lambda: "later" in self.records(url, key))
+            self.assertEqual(0, node.stop())
+            self.assertEqual(keys_of(read(f"{url}-end.jsonl")) | {"later": (61, b"1")}, self.records(url, key))
+            self.assertEqual(keys_of(read(f"{url}-30.jsonl")), self.records(url, key, "--to-index", "30"))
+            result_of("backup", "verify", url, *key_flags(key))
+
+
+def key_flags(key):
+    return ["--key-file", key] if key else []
+
+
+if __name__ == "__main__":
+    if not enter_own_network():
+        print("the stored nodes have fixed ports, so the test needs the right to make a network namespace")
+        sys.exit(77)
+    unittest.main(verbosity=2)
