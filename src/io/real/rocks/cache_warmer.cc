@@ -59,6 +59,9 @@ void CacheWarmer::Load(const SstFile& file) {
   const std::unique_ptr<rocksdb::Iterator> rows(db_.NewIterator(options));
   rows->Seek(file.smallest);
   while (rows->Valid()) rows->Next();
+  // A scan does not load the file's filter, and RocksDB 9 does not when it opens the database.
+  std::string unused;
+  db_.Get({}, file.smallest + '\0', &unused).PermitUncheckedError();
 }
 
 }  // namespace metasrv::io

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "io/posix/thread_name.h"
+#include "io/real/rocks/compaction_guard.h"
 #include "io/real/rocks/rocks_status.h"
 
 namespace metasrv::io {
@@ -187,7 +188,9 @@ rocksdb::Status Compactor::Compact(Compaction step) {
   rocksdb::CompactionOptions how;
   how.compression = step.compresses ? database_.options.compression : rocksdb::kNoCompression;
   how.output_file_size_limit = step.file_bytes;
-  rocksdb::Status status = database_.db->CompactFiles(how, step.files, step.output_level);
+  const auto lock = database_.compaction_lock.Acquire();
+  rocksdb::Status status =
+      RunGuardedCompaction([&] { return database_.db->CompactFiles(how, step.files, step.output_level); });
   database_.spare_cursor.Drop();
   return status;
 }

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "io/real/rocks/compaction_guard.h"
 #include "io/real/rocks/file_samples.h"
 #include "io/real/rocks/frozen_env.h"
 #include "io/real/rocks/ingestion_guard.h"
@@ -46,7 +47,7 @@ class GuardedEnv final : public rocksdb::EnvWrapper {
  public:
   GuardedEnv(rocksdb::Env& base, const StateDatabase& database) : EnvWrapper(&base) {
     const auto fail_read = [&database](const rocksdb::Status& status) { database.FailRead(status); };
-    file_system_ = NewManifestGuard(NewIngestionGuard(base.GetFileSystem(), fail_read));
+    file_system_ = NewManifestGuard(NewIngestionGuard(NewCompactionGuard(base.GetFileSystem()), fail_read));
     system_clock_ = base.GetSystemClock();
   }
 };

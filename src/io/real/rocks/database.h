@@ -10,6 +10,7 @@
 
 #include "io/error.h"
 #include "io/real/rocks/block_cache.h"
+#include "io/real/rocks/compaction_lock.h"
 #include "io/real/rocks/db_cursor.h"
 #include "io/real/rocks/file_cutter.h"
 #include "io/real/rocks/index_layout.h"
@@ -52,6 +53,7 @@ struct StateDatabase {
   std::shared_ptr<FileCutter> cutter;
   std::unique_ptr<BlockCache> block_cache;
   std::shared_ptr<IndexLayout> index_layout;
+  mutable CompactionLock compaction_lock;
   rocksdb::Options options;  // valid while `env` lives
   std::shared_ptr<rocksdb::DB> db;
   TombstoneHints hints;

@@ -16,6 +16,7 @@ constexpr int kUncompressedFiles = 3;
 
 SstBatch::SstBatch(const StateDatabase& database, FileUse use)
     : db_(*database.db),
+      compaction_lock_(database.compaction_lock),
       env_(database.env),
       directory_(db_.GetName()),
       use_(use),
@@ -57,6 +58,7 @@ void SstBatch::ChooseCompression(const std::string& path) {
 
 void SstBatch::Ingest() {
   FinishFile();
+  const auto lock = paths_.size() > 1 ? compaction_lock_.Acquire() : std::unique_lock<std::mutex>();
   if (status_.ok()) status_ = IngestFiles(db_, paths_);
   // RocksDB ignores a failure to remove the old name of a linked file, which would keep its space.
   Discard();

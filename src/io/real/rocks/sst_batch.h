@@ -34,7 +34,8 @@ class SstBatch final : public SortedFiles {
  private:
   void ChooseCompression(const std::string& path);
 
-  rocksdb::DB& db_;  // for Ingest only: this may outlive it
+  rocksdb::DB& db_;                  // for Ingest only: this may outlive it
+  CompactionLock& compaction_lock_;  // likewise
   const std::shared_ptr<rocksdb::Env> env_;
   const std::string directory_;
   const FileUse use_;
