@@ -148,7 +148,7 @@ bool Cursor::FailJson(error_code error, std::string_view expected) const {
       // The library looks only at how the text ends.
       const std::size_t rest = TrailingCharacters(context_->text);
       if (rest != std::string_view::npos) return FailAt(rest + 1, "trailing characters");
-      return FailAt(context_->text.size() + 1, simdjson::error_message(error));
+      return FailAt(context_->text.size() + 1, "JSON document ended early in the middle of an object or array.");
     }
     default: return Fail(simdjson::error_message(error));
   }

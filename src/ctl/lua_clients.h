@@ -1,6 +1,6 @@
 #pragma once
 
-#include <lua.hpp>
+#include "ctl/lua_api.h"
 
 namespace metasrv::ctl {
 

@@ -1,10 +1,10 @@
 #pragma once
 
 #include <expected>
-#include <lua.hpp>
 #include <memory>
 #include <ostream>
 #include <string>
+#include "ctl/lua_api.h"
 
 #include "ctl/lua_scheduler.h"
 

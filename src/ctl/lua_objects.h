@@ -1,10 +1,10 @@
 #pragma once
 
 #include <initializer_list>
-#include <lua.hpp>
 #include <new>
 #include <string>
 #include <utility>
+#include "ctl/lua_api.h"
 
 namespace metasrv::ctl {
 

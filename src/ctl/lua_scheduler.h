@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include <lua.hpp>
+#include "ctl/lua_api.h"
 
 #include "common/time.h"
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include <expected>
-#include <lua.hpp>
 #include <string>
+#include "ctl/lua_api.h"
 
 #include "meta.pb.h"
 

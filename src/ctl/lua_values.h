@@ -1,11 +1,11 @@
 #pragma once
 
 #include <cstdint>
-#include <lua.hpp>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
+#include "ctl/lua_api.h"
 
 #include "meta.pb.h"
 

@@ -27,7 +27,7 @@ void RaftLogLines(std::string* out, const meta::RaftLogStatus& log) {
   Line(out, "  - WALClosedChunkTotalSize", log.wal_closed_chunk_total_size());
   out->append("  - WALClosedChunkSizes:\n");
   for (const auto& [chunk, bytes] :
-       std::map(log.wal_closed_chunk_sizes().begin(), log.wal_closed_chunk_sizes().end())) {
+       std::map<std::string, std::uint64_t>(log.wal_closed_chunk_sizes().begin(), log.wal_closed_chunk_sizes().end())) {
     Line(out, "    - " + chunk, bytes);
   }
 }
@@ -35,7 +35,8 @@ void RaftLogLines(std::string* out, const meta::RaftLogStatus& log) {
 void ReplicationLines(std::string* out, const meta::ClusterStatus& status) {
   if (status.replication().empty()) return;
   out->append("Replication:\n");
-  for (const auto& [id, matched] : std::map(status.replication().begin(), status.replication().end())) {
+  for (const auto& [id, matched] :
+       std::map<std::uint64_t, std::string>(status.replication().begin(), status.replication().end())) {
     const char* lag = matched == status.last_applied() ? "" : " *";
     out->append("  - [" + std::to_string(id) + "] " + matched + lag + "\n");
   }

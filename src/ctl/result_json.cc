@@ -28,7 +28,7 @@ Json TextList(const Texts& texts) {
 Json RaftLogJson(const meta::RaftLogStatus& log) {
   Json chunks = Json::object();
   for (const auto& [chunk, bytes] :
-       std::map(log.wal_closed_chunk_sizes().begin(), log.wal_closed_chunk_sizes().end())) {
+       std::map<std::string, std::uint64_t>(log.wal_closed_chunk_sizes().begin(), log.wal_closed_chunk_sizes().end())) {
     chunks[chunk] = bytes;
   }
   return {{"cache_items", log.cache_items()},
@@ -106,7 +106,8 @@ std::string StatusJson(const meta::ClusterStatus& status, const std::vector<std:
   json["raft_log_size"] = status.raft_log_size();
   if (status.has_raft_log_status()) json["raft_log"] = RaftLogJson(status.raft_log_status());
   json["replication"] = Json::object();
-  for (const auto& [id, matched] : std::map(status.replication().begin(), status.replication().end())) {
+  for (const auto& [id, matched] :
+       std::map<std::uint64_t, std::string>(status.replication().begin(), status.replication().end())) {
     json["replication"][std::to_string(id)] = matched;
   }
   json["voters"] = TextList(status.voters());

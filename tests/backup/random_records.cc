@@ -84,12 +84,14 @@ void FillRequest(google::protobuf::Message* request, Dialect dialect) {
     const bool is_flag = field->name() == "prev_value";
     if (is_flag ? dialect == Dialect::kKvTxn : field->has_optional_keyword() && Coin()) continue;
     switch (field->cpp_type()) {
-      case field->CPPTYPE_STRING:
+      case google::protobuf::FieldDescriptor::CPPTYPE_STRING:
         reflection.SetString(request, field, field->type() == field->TYPE_BYTES ? AnyBytes() : AnyText());
         break;
-      case field->CPPTYPE_UINT64: reflection.SetUInt64(request, field, AnyU64()); break;
-      case field->CPPTYPE_UINT32: reflection.SetUInt32(request, field, static_cast<std::uint32_t>(AnyU64())); break;
-      case field->CPPTYPE_INT64: reflection.SetInt64(request, field, AnyI64()); break;
+      case google::protobuf::FieldDescriptor::CPPTYPE_UINT64: reflection.SetUInt64(request, field, AnyU64()); break;
+      case google::protobuf::FieldDescriptor::CPPTYPE_UINT32:
+        reflection.SetUInt32(request, field, static_cast<std::uint32_t>(AnyU64()));
+        break;
+      case google::protobuf::FieldDescriptor::CPPTYPE_INT64: reflection.SetInt64(request, field, AnyI64()); break;
       default: reflection.SetBool(request, field, Coin()); break;
     }
   }
