@@ -1,4 +1,4 @@
-metasrv_unit_tests(DEPS metasrv_simulation SHARDS 2)
+metasrv_unit_tests(SLOW DEPS metasrv_simulation SHARDS 2)
 
 # Whole runs, through the program: many seeds, a share of them twice in another environment, and the regression seeds.
 metasrv_add_test(sim_smoke COMMAND metasim --seeds 300 --twice --ctest-summary)
