@@ -189,7 +189,7 @@ class RandomLeader : public ExpiringArchive {
       }
       const Interval& interval = left.intervals.front();
       RC_ASSERT(interval.to.time >= cutoff);
-      RC_ASSERT(interval.fulls.size() == 1 || interval.fulls[1].at.time > cutoff);
+      if (interval.fulls.size() != 1) RC_ASSERT(interval.fulls[1].at.time > cutoff);
       const bool may_have_older_logs = interval.from().time > cutoff;
       // One log object may end at the first full backup.
       RC_ASSERT(may_have_older_logs || left.objects <= 2 * interval.fulls.size() + interval.logs.size() + 1);

@@ -132,9 +132,13 @@ void ParseFields(Scanner& line, google::protobuf::Message& request) {
     const auto* field = request.GetDescriptor()->field(i);
     if (!line.Take(field->name())) continue;
     switch (field->cpp_type()) {
-      case field->CPPTYPE_STRING: reflection.SetString(&request, field, line.Quoted()); break;
-      case field->CPPTYPE_UINT32: reflection.SetUInt32(&request, field, line.Number<std::uint32_t>()); break;
-      case field->CPPTYPE_UINT64: reflection.SetUInt64(&request, field, line.Time()); break;
+      case google::protobuf::FieldDescriptor::CPPTYPE_STRING:
+        reflection.SetString(&request, field, line.Quoted());
+        break;
+      case google::protobuf::FieldDescriptor::CPPTYPE_UINT32:
+        reflection.SetUInt32(&request, field, line.Number<std::uint32_t>());
+        break;
+      case google::protobuf::FieldDescriptor::CPPTYPE_UINT64: reflection.SetUInt64(&request, field, line.Time()); break;
       default: CHECK(false);
     }
   }

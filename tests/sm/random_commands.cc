@@ -85,14 +85,18 @@ void Fill(google::protobuf::Message& request) {
     const auto* field = request.GetDescriptor()->field(i);
     if (field->has_optional_keyword() && !OneIn(3)) continue;
     switch (field->cpp_type()) {
-      case field->CPPTYPE_STRING: {
+      case google::protobuf::FieldDescriptor::CPPTYPE_STRING: {
         const bool is_value = field->type() == field->TYPE_BYTES;
         reflection.SetString(&request, field, is_value ? Value() : field->name() == "prefix" ? *AnyPrefix() : Key());
         break;
       }
-      case field->CPPTYPE_UINT64: reflection.SetUInt64(&request, field, Number(field->name())); break;
-      case field->CPPTYPE_UINT32: reflection.SetUInt32(&request, field, static_cast<std::uint32_t>(Draw(0, 4))); break;
-      case field->CPPTYPE_INT64:
+      case google::protobuf::FieldDescriptor::CPPTYPE_UINT64:
+        reflection.SetUInt64(&request, field, Number(field->name()));
+        break;
+      case google::protobuf::FieldDescriptor::CPPTYPE_UINT32:
+        reflection.SetUInt32(&request, field, static_cast<std::uint32_t>(Draw(0, 4)));
+        break;
+      case google::protobuf::FieldDescriptor::CPPTYPE_INT64:
         reflection.SetInt64(&request, field, *gen::element<std::int64_t>(0, 1, -1, 5, -100, INT64_MAX, INT64_MIN));
         break;
       default: reflection.SetBool(&request, field, Flip()); break;
