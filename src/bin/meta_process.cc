@@ -264,7 +264,7 @@ void MetaProcess::Impl::StartWatchdog() {
   const auto seconds = static_cast<int>(node::NodeOptions().disk_exit_after.millis() / 1000);
   // An idle loop ends a turn every second.
   const auto count_turns = [this] { return loop.turns().count(); };
-  watchdog.emplace(count_turns, Duration::Seconds(1), seconds, [this, seconds] {
+  watchdog.emplace(count_turns, Duration::Seconds(1), seconds, [=, this] {
     alarm(kStuckExitSeconds);
     events.fatal(
         {ExitReason::kDiskStalled, "the event loop has not run for " + std::to_string(seconds) +
