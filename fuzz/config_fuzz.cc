@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/check.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/log_filter.h"
 
 namespace metasrv::server {

@@ -5,8 +5,8 @@
 
 #include "io/posix/thread_name.h"
 #include "net/http1_session.h"
+#include "server/config/start_check.h"
 #include "server/log.h"
-#include "server/start_check.h"
 
 namespace metasrv {
 namespace {

@@ -13,7 +13,7 @@
 #include "io/posix/socket.h"
 #include "net/backlog.h"
 #include "rpc/port.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/probes.h"
 
 namespace metasrv {

@@ -9,9 +9,9 @@
 #include "io/objects/open.h"
 #include "io/objects/url.h"
 #include "io/posix/posix_file_system.h"
-#include "server/archive/settings.h"
-#include "server/config_rules.h"
-#include "server/config_units.h"
+#include "server/config/backup.h"
+#include "server/config/rules.h"
+#include "server/config/units.h"
 #include "server/log.h"
 
 namespace metasrv {

@@ -8,7 +8,7 @@
 #include "archive/archiver/archiver.h"
 #include "io/posix/thread_aside.h"
 #include "server/archive/monitor.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/memory/budget.h"
 #include "server/paced_aside.h"
 

@@ -10,7 +10,7 @@
 #include "bin/tls_watch.h"
 #include "io/posix/socket.h"
 #include "io/stream.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/tls_files.h"
 
 namespace metasrv {

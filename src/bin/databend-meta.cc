@@ -25,12 +25,12 @@
 #include "client/terminal.h"
 #include "server/api/version.h"
 #include "server/commands.h"
-#include "server/config.h"
-#include "server/directory_help.h"
+#include "server/config/access.h"
+#include "server/config/config.h"
+#include "server/config/directory_help.h"
+#include "server/config/start_check.h"
 #include "server/library_log.h"
 #include "server/log.h"
-#include "server/security/settings.h"
-#include "server/start_check.h"
 
 namespace {
 

@@ -7,7 +7,7 @@
 
 #include "bin/admin_port.h"
 #include "node/exit.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/memory/budget.h"
 
 namespace metasrv {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/archive/settings.h"
+#include "server/config/backup.h"
 #include "server/raft_tls.h"
 
 namespace metasrv {

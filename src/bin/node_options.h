@@ -1,7 +1,7 @@
 #pragma once
 
 #include "node/options.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/memory/budget.h"
 
 namespace metasrv {

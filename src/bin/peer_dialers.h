@@ -13,7 +13,7 @@
 #include "io/posix/socket.h"
 #include "io/stream.h"
 #include "meta.pb.h"
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace metasrv {
 

@@ -4,8 +4,8 @@
 #include <iostream>
 
 #include "server/api/version.h"
-#include "server/security/settings.h"
-#include "server/start_check.h"
+#include "server/config/access.h"
+#include "server/config/start_check.h"
 
 namespace metasrv::server {
 namespace {

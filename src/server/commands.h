@@ -4,7 +4,7 @@
 #include <string>
 
 #include "client/access.h"
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace metasrv::server {
 

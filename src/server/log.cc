@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/directory_help.h"
+#include "server/config/directory_help.h"
 #include "server/log_file.h"
 #include "server/log_writer.h"
 

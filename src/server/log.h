@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "common/trace.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/log_filter.h"
 
 namespace metasrv::server {

@@ -5,7 +5,7 @@
 #include <fstream>
 #include <map>
 
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace metasrv::server {
 namespace {

@@ -1,5 +1,5 @@
 // Merging, types and validation texts of config-and-cli.md §1, §3, §6.5, §9.
-#include "server/config.h"
+#include "server/config/config.h"
 
 #include <gtest/gtest.h>
 

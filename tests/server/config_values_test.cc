@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <map>
 
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace metasrv::server {
 namespace {

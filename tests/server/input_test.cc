@@ -7,7 +7,7 @@
 #include "backup/request_json.h"
 #include "peer.pb.h"
 #include "server/api/input/decode.h"
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace metasrv::server {
 namespace {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "common/escape.h"
+#include "server/config/access.h"
+#include "server/config/validate_access.h"
 #include "server/log.h"
-#include "server/security/settings.h"
-#include "server/security/validate.h"
 
 namespace metasrv::server {
 namespace {

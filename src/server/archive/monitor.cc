@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/config_units.h"
+#include "server/config/units.h"
 
 namespace metasrv::server {
 namespace {

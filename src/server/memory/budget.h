@@ -4,7 +4,7 @@
 #include <string>
 
 #include "client/memory_limit.h"
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace metasrv::server {
 

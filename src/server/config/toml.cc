@@ -8,8 +8,8 @@
 
 #include "common/text_encoding.h"
 #include "common/utf8.h"
-#include "server/config.h"
-#include "server/security/validate.h"
+#include "server/config/config.h"
+#include "server/config/validate_access.h"
 
 namespace metasrv::server {
 namespace {

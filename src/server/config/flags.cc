@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/config.h"
+#include "server/config/config.h"
 #include "usage/help_as.h"
 
 namespace metasrv::server {

@@ -2,9 +2,9 @@
 #include <sstream>
 
 #include "server/api/version.h"
-#include "server/archive/settings.h"
-#include "server/config.h"
-#include "server/config_units.h"
+#include "server/config/backup.h"
+#include "server/config/config.h"
+#include "server/config/units.h"
 
 namespace metasrv::server {
 namespace {

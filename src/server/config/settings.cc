@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "server/config_rules.h"
+#include "server/config/rules.h"
 
 namespace metasrv::server {
 namespace {

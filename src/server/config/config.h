@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
-#include "server/address.h"
 #include "server/api/limits.h"
+#include "server/config/address.h"
 
 namespace metasrv::server {
 
@@ -119,7 +119,7 @@ struct WatchConfig {
   std::uint64_t memory_bytes = 256ULL * 1024 * 1024;  // that may wait for all of them
 };
 
-// The continuous backup; this server's own keys. server/archive/settings.h has their defaults.
+// The continuous backup; this server's own keys. server/config/backup.h has their defaults.
 struct BackupConfig {
   std::string url;
   std::optional<std::string> retention;

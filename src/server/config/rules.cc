@@ -1,4 +1,4 @@
-#include "server/config_rules.h"
+#include "server/config/rules.h"
 
 #include <algorithm>
 #include <array>
@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "common/utf8.h"
-#include "server/config_units.h"
+#include "server/config/units.h"
 
 namespace metasrv::server {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "archive/archiver/options.h"
 #include "archive/cipher.h"
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace metasrv::server {
 

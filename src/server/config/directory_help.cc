@@ -1,4 +1,4 @@
-#include "server/directory_help.h"
+#include "server/config/directory_help.h"
 
 #include <fcntl.h>
 #include <pwd.h>

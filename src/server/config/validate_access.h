@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "server/config.h"
+#include "server/config/config.h"
 
 // Reads and checks the keys of logins, secrets and the second raft port. Errors: the text for the operator.
 namespace metasrv::server {

@@ -1,7 +1,7 @@
-#include "server/config_repair.h"
+#include "server/config/repair.h"
 
 #include "common/ids.h"
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace metasrv::server {
 

@@ -6,7 +6,7 @@
 
 #include "server/access/exposure.h"
 #include "server/access/gate.h"
-#include "server/config.h"
+#include "server/config/config.h"
 
 // From the configuration to the access policy.
 namespace metasrv::server {

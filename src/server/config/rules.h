@@ -3,13 +3,13 @@
 #include <expected>
 #include <string>
 
-#include "server/config.h"
-#include "server/config_repair.h"
+#include "server/config/config.h"
+#include "server/config/repair.h"
 
 namespace metasrv::server {
 
 // What the values of the settings must be like, beside the addresses of address.h. An empty text that means "not set",
-// or that config_validate.cc refuses in published words, passes.
+// or that validate.cc refuses in published words, passes.
 
 using JudgedText = std::expected<std::string, std::string>;
 
@@ -33,7 +33,7 @@ using JudgedText = std::expected<std::string, std::string>;
 // A line, or the name of a directory that exists: a release may have created it with the line end in its name.
 [[nodiscard]] JudgedText DataDirectoryText(const std::string& text);
 
-// As config_units.h reads them.
+// As units.h reads them.
 [[nodiscard]] JudgedText DurationText(const std::string& text);
 [[nodiscard]] JudgedText SizeText(const std::string& text);
 

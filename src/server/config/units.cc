@@ -1,4 +1,4 @@
-#include "server/config_units.h"
+#include "server/config/units.h"
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
-#include "server/config.h"
-#include "server/config_repair.h"
+#include "server/config/config.h"
+#include "server/config/repair.h"
 
 namespace metasrv::server {
 

@@ -3,7 +3,7 @@
 #include <expected>
 #include <string>
 
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/tls_files.h"
 
 namespace metasrv::server {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "common/utf8.h"
-#include "server/config_rules.h"
-#include "server/security/validate.h"
+#include "server/config/rules.h"
+#include "server/config/validate_access.h"
 
 namespace metasrv::server {
 namespace {

@@ -1,10 +1,10 @@
-#include "server/archive/settings.h"
+#include "server/config/backup.h"
 
 #include <algorithm>
 
 #include "client/read_file.h"
-#include "server/config_rules.h"
-#include "server/config_units.h"
+#include "server/config/rules.h"
+#include "server/config/units.h"
 
 namespace metasrv::server {
 namespace {

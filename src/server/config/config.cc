@@ -1,4 +1,4 @@
-#include "server/config.h"
+#include "server/config/config.h"
 
 #include <unistd.h>
 
@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "client/read_file.h"
-#include "server/archive/settings.h"
-#include "server/config_rules.h"
-#include "server/security/validate.h"
+#include "server/config/backup.h"
+#include "server/config/rules.h"
+#include "server/config/validate_access.h"
 
 namespace metasrv::server {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/security/validate.h"
+#include "server/config/validate_access.h"
 
 #include <algorithm>
 #include <array>
@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "client/secret_file.h"
-#include "server/config_rules.h"
-#include "server/security/settings.h"
+#include "server/config/access.h"
+#include "server/config/rules.h"
 
 namespace metasrv::server {
 namespace {

@@ -1,9 +1,9 @@
-#include "server/start_check.h"
+#include "server/config/start_check.h"
 
 #include <filesystem>
 #include <system_error>
 
-#include "server/archive/settings.h"
+#include "server/config/backup.h"
 #include "server/raft_tls.h"
 
 namespace metasrv::server {

@@ -1,9 +1,9 @@
-#include "server/security/settings.h"
+#include "server/config/access.h"
 
 #include <algorithm>
 
+#include "server/config/start_check.h"
 #include "server/raft_tls.h"
-#include "server/start_check.h"
 
 namespace metasrv::server {
 namespace {
