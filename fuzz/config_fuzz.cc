@@ -10,7 +10,7 @@
 
 #include "common/check.h"
 #include "server/config/config.h"
-#include "server/log_filter.h"
+#include "server/logging/filter.h"
 
 namespace metasrv::server {
 namespace {

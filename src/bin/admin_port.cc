@@ -6,7 +6,7 @@
 #include "io/posix/thread_name.h"
 #include "net/http1_session.h"
 #include "server/config/start_check.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 
 namespace metasrv {
 namespace {

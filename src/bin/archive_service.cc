@@ -12,7 +12,7 @@
 #include "server/config/backup.h"
 #include "server/config/rules.h"
 #include "server/config/units.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 
 namespace metasrv {
 namespace {

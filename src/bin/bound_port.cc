@@ -11,7 +11,7 @@
 #include "common/ids.h"
 #include "io/posix/socket_listener.h"
 #include "server/bind_port.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 
 namespace metasrv {
 namespace {

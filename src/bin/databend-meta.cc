@@ -29,8 +29,8 @@
 #include "server/config/config.h"
 #include "server/config/directory_help.h"
 #include "server/config/start_check.h"
-#include "server/library_log.h"
-#include "server/log.h"
+#include "server/logging/library_log.h"
+#include "server/logging/log.h"
 
 namespace {
 

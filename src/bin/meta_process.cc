@@ -31,7 +31,7 @@
 #include "server/call_recorder.h"
 #include "server/config/access.h"
 #include "server/config/start_check.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 #include "server/paced_aside.h"
 #include "server/raft_tls.h"
 #include "server/security/audit.h"

@@ -6,7 +6,7 @@
 #include "io/real/legacy/old_log.h"
 #include "io/real/legacy/raft_log.h"
 #include "io/real/rocks/rocks_engine.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 
 namespace metasrv {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "client/read_file.h"
 #include "io/posix/thread_name.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 
 namespace metasrv {
 namespace {

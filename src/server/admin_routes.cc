@@ -11,7 +11,7 @@
 #include "server/api/status_text.h"
 #include "server/archive/render.h"
 #include "server/cluster_page.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 #include "server/overview.h"
 #include "server/profiler.h"
 #include "server/top/render.h"

@@ -9,7 +9,7 @@
 #include "net/text.h"
 #include "server/access/gate.h"
 #include "server/commands.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 #include "server/raft_tls.h"
 
 namespace metasrv::server {

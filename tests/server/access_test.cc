@@ -13,7 +13,7 @@
 #include "server/api/meta_api.h"
 #include "server/api/raft_api.h"
 #include "server/api/reflection.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 #include "server/security/audit.h"
 #include "tests/server/test_node.h"
 

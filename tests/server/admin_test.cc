@@ -7,7 +7,7 @@
 
 #include "profile.pb.h"
 #include "server/admin_routes.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 #include "server/profiler.h"
 #include "tests/server/test_node.h"
 

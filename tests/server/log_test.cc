@@ -11,11 +11,11 @@
 #include <regex>
 #include <set>
 
-#include "server/log.h"
-#include "server/log_file.h"
-#include "server/log_filter.h"
-#include "server/log_writer.h"
-#include "server/request_log.h"
+#include "server/logging/file.h"
+#include "server/logging/filter.h"
+#include "server/logging/log.h"
+#include "server/logging/request_log.h"
+#include "server/logging/writer.h"
 
 namespace metasrv::server {
 namespace {

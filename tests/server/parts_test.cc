@@ -9,7 +9,7 @@
 #include "server/api/leader_hint.h"
 #include "server/api/limits.h"
 #include "server/api/status_text.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 #include "server/metrics.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"

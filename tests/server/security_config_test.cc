@@ -6,7 +6,7 @@
 #include "common/escape.h"
 #include "server/config/access.h"
 #include "server/config/validate_access.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 
 namespace metasrv::server {
 namespace {

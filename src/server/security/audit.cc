@@ -4,7 +4,7 @@
 #include <sstream>
 #include <utility>
 
-#include "server/log.h"
+#include "server/logging/log.h"
 
 namespace metasrv::server {
 namespace {

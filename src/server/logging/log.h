@@ -8,7 +8,7 @@
 
 #include "common/trace.h"
 #include "server/config/config.h"
-#include "server/log_filter.h"
+#include "server/logging/filter.h"
 
 namespace metasrv::server {
 

@@ -1,11 +1,11 @@
-#include "server/library_log.h"
+#include "server/logging/library_log.h"
 
 #include <google/protobuf/stubs/logging.h>
 #include <grpc/support/log.h>
 
 #include <string>
 
-#include "server/log.h"
+#include "server/logging/log.h"
 
 namespace metasrv::server {
 namespace {

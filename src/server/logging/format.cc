@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/escape.h"
-#include "server/log.h"
+#include "server/logging/log.h"
 
 namespace metasrv::server {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/log_file.h"
+#include "server/logging/file.h"
 
 #include <algorithm>
 #include <array>

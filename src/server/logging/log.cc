@@ -1,4 +1,4 @@
-#include "server/log.h"
+#include "server/logging/log.h"
 
 #include <spdlog/logger.h>
 #include <spdlog/sinks/base_sink.h>
@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "server/config/directory_help.h"
-#include "server/log_file.h"
-#include "server/log_writer.h"
+#include "server/logging/file.h"
+#include "server/logging/writer.h"
 
 namespace metasrv::server {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/request_log.h"
+#include "server/logging/request_log.h"
 
 #include <atomic>
 #include <chrono>
@@ -6,7 +6,7 @@
 #include <sstream>
 #include <string>
 
-#include "server/log.h"
+#include "server/logging/log.h"
 
 namespace metasrv::server {
 namespace {

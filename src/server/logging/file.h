@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/log_writer.h"
+#include "server/logging/writer.h"
 
 namespace metasrv::server {
 

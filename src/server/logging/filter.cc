@@ -1,4 +1,4 @@
-#include "server/log_filter.h"
+#include "server/logging/filter.h"
 
 #include <algorithm>
 #include <array>

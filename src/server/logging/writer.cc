@@ -1,4 +1,4 @@
-#include "server/log_writer.h"
+#include "server/logging/writer.h"
 
 #include <pthread.h>
 
