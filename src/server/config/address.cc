@@ -71,13 +71,13 @@ TextOrError NormalTarget(const std::string& text) {
   }
   auto host = NormalHost(parts->host);
   if (!host) return host;
-  return ToString({*host, parts->port});
+  return ToString(Endpoint{*host, parts->port});
 }
 
 TextOrError NormalListenAddress(const std::string& text) {
   const auto parts = SplitHostPort(text);
   const auto ipv6 = parts ? NormalIpv6(std::string(WithoutBrackets(parts->host))) : std::nullopt;
-  if (ipv6) return ToString({*ipv6, parts->port});
+  if (ipv6) return ToString(Endpoint{*ipv6, parts->port});
   if (parts && IsIpv4(parts->host)) return text;
   return std::unexpected("invalid socket address syntax while parsing " + text +
                          "; write the IP address of an interface and a port: 127.0.0.1:28002, 0.0.0.0:28002 for all, "
