@@ -14,9 +14,9 @@ constexpr std::uint64_t kEarlyFlushShare = 4;
 
 }  // namespace
 
-Compaction::Compaction(Context& context, Pump& pump, const sm::Machine& machine, const SnapshotSender& sender)
+Compaction::Compaction(Context& context, RaftDriver& driver, const sm::Machine& machine, const SnapshotSender& sender)
     : context_(context),
-      pump_(pump),
+      driver_(driver),
       machine_(machine),
       sender_(sender),
       durable_(machine.last_applied()),
@@ -48,7 +48,7 @@ void Compaction::Trigger() {
   }
   flushing_ = true;
   applied_ = 0;
-  segments_.push_back({pump_.applied_end(), std::exchange(bytes_, 0)});
+  segments_.push_back({driver_.applied_end(), std::exchange(bytes_, 0)});
   pause_end_ = context_.Now() + context_.options.snapshot_pause;
   const auto covers = machine_.last_applied();
   context_.Info("do_build_snapshot start: last_applied=" + (covers ? ToString(*covers) : "None"));
@@ -59,7 +59,7 @@ void Compaction::Trigger() {
 
 void Compaction::OnFlushed(bool ok, std::optional<LogId> covers, const RowCounts& rows, std::uint64_t changes) {
   flushing_ = false;
-  if (!ok) return pump_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
+  if (!ok) return driver_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
   flushed_rows_ += changes;
   if (covers && (!durable_ || durable_->index < covers->index)) {
     durable_ = covers;
@@ -75,7 +75,7 @@ void Compaction::Purge() {
   const LogIndex begin = FirstToKeep(durable_->index.Next());
   kept_for_archive_ = held_for_archive_ <= begin ? std::optional(held_for_archive_) : std::nullopt;
   while (!segments_.empty() && segments_.front().end <= begin) segments_.pop_front();
-  pump_.Feed(Compact{begin});
+  driver_.Feed(Compact{begin});
 }
 
 // The log gives way well before the node refuses writes.
@@ -110,7 +110,7 @@ LogIndex Compaction::FirstToKeep(LogIndex end) const {
 
 // What the peer that lags most still misses, of those that answered lately. Only a leader knows.
 std::optional<LogIndex> Compaction::NeededByPeers() const {
-  return pump_.raft().FirstMissing(context_.Now() - context_.options.raft.election_timeout_max);
+  return driver_.raft().FirstMissing(context_.Now() - context_.options.raft.election_timeout_max);
 }
 
 // The first entry such that the ones from there to `end` have at most `bytes_max`, as far as flushes tell them apart.

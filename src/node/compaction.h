@@ -18,7 +18,7 @@ namespace metasrv::node {
 // bytes, and gives way when the disk is short of space.
 class Compaction {
  public:
-  Compaction(Context& context, Pump& pump, const sm::Machine& machine, const SnapshotSender& sender);
+  Compaction(Context& context, RaftDriver& driver, const sm::Machine& machine, const SnapshotSender& sender);
 
   // Call for every applied entry, with what it changed.
   void OnApplied(const Entry& entry, const sm::Applied& applied);
@@ -54,7 +54,7 @@ class Compaction {
   [[nodiscard]] LogIndex FirstWithin(std::uint64_t bytes_max, LogIndex end) const;
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   const sm::Machine& machine_;
   const SnapshotSender& sender_;
   std::optional<LogId> durable_;

@@ -25,10 +25,10 @@ Outcome Unanswered(NodeId asked) {
 
 }  // namespace
 
-Forwarder::Forwarder(Context& context, Pump& pump, Proposals& proposals, const Addresses& addresses, const Space& space,
-                     ServeMembers serve_members)
+Forwarder::Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, const Addresses& addresses,
+                     const Space& space, ServeMembers serve_members)
     : context_(context),
-      pump_(pump),
+      driver_(driver),
       proposals_(proposals),
       addresses_(addresses),
       space_(space),
@@ -82,14 +82,14 @@ std::optional<Outcome> Forwarder::Refuse(const pb::ForwardRequest& request) cons
 
 void Forwarder::Attempt(JobPtr job) {
   if (stopped_) return Finish(std::move(job), Stopped());
-  if (pump_.view().successor) {
+  if (driver_.view().successor) {
     // Nothing was started: it goes to whoever leads once the hand-over has ended.
     context_.Emit({TraceKind::kWriteHeld, 0, 0, {}});
     const Instant give_up = job->give_up;
     return Park(std::move(job), Failed(pb::FORWARD_NO_LEADER, "leadership is being handed over"), give_up);
   }
-  if (pump_.leads()) return RunHere(std::move(job));
-  const std::optional<NodeId> leader = pump_.view().leader;
+  if (driver_.leads()) return RunHere(std::move(job));
+  const std::optional<NodeId> leader = driver_.view().leader;
   const bool last_stop = job->request.hops() == 0 && job->reach == Reach::kAnywhere;
   if (!leader) {
     constexpr const char* kNoLeader = "can not forward any more: need to forward but no known leader";
@@ -125,7 +125,7 @@ void Forwarder::RunHere(JobPtr job) {
     return Finish(std::move(job), Failed(pb::FORWARD_NO_SPACE, std::move(*reason)));
   }
   const Instant now = context_.Now();
-  commit_delay_.OnWrite(now, !queued_.empty() || pump_.committing());
+  commit_delay_.OnWrite(now, !queued_.empty() || driver_.committing());
   if (queued_.empty()) first_queued_at_ = now;
   queued_bytes_ += job->bytes;
   queued_.push_back(std::move(job));
@@ -136,7 +136,7 @@ void Forwarder::RunHere(JobPtr job) {
 std::optional<Outcome> Forwarder::RefuseStranger(const Job& job) const {
   if (!job.request.registers()) return std::nullopt;
   const NodeId node(job.request.write().add_node().node_id());
-  if (pump_.raft().membership().Contains(node)) return std::nullopt;
+  if (driver_.raft().membership().Contains(node)) return std::nullopt;
   return Failed(pb::FORWARD_NOT_A_MEMBER, "node " + std::to_string(node.value()) + " is not a member of the cluster");
 }
 
@@ -155,26 +155,26 @@ void Forwarder::ProposeSoon() {
 // costs, its wake-ups, messages and syncs on all nodes, is better shared by many. When the disk hangs the leader makes
 // way, and what has gathered goes to the next one.
 bool Forwarder::ShouldGather() const {
-  if (!pump_.leads()) return false;
+  if (!driver_.leads()) return false;
   // More than consensus would take on must not pile up here: it refuses the rest at once.
-  if (!pump_.HasRoomFor(queued_bytes_)) return false;
-  return pump_.storing() || context_.Now() < GatherEnd();
+  if (!driver_.HasRoomFor(queued_bytes_)) return false;
+  return driver_.storing() || context_.Now() < GatherEnd();
 }
 
 Instant Forwarder::GatherEnd() const {
   if (queued_.size() == 1 && commit_delay_.is_on()) return first_queued_at_ + kGatherMax;
   const bool under_load = last_batch_ >= kBatchUnderLoad;
-  return pump_.committing() || under_load ? proposed_at_ + kGatherMax : first_queued_at_;
+  return driver_.committing() || under_load ? proposed_at_ + kGatherMax : first_queued_at_;
 }
 
 void Forwarder::ProposeOrGather() {
   if (queued_.empty()) return;
   if (!ShouldGather()) return ProposeQueued();
-  if (!pump_.storing()) gather_timer_.SetAtLatest(GatherEnd(), [this] { ProposeOrGather(); });
+  if (!driver_.storing()) gather_timer_.SetAtLatest(GatherEnd(), [this] { ProposeOrGather(); });
 }
 
 void Forwarder::OnQuiet() {
-  if (pump_.leads()) return ProposeOrGather();
+  if (driver_.leads()) return ProposeOrGather();
   if (!queued_.empty()) ProposeSoon();
 }
 
@@ -185,7 +185,7 @@ void Forwarder::ProposeQueued() {
   if (last_batch_ == 1) commit_delay_.OnSingleWrite();
   queued_bytes_ = 0;
   auto jobs = std::exchange(queued_, {});
-  if (!pump_.leads() || pump_.view().successor) {
+  if (!driver_.leads() || driver_.view().successor) {
     for (JobPtr& job : jobs) Attempt(std::move(job));
     return;
   }
@@ -233,7 +233,7 @@ void Forwarder::OnReply(std::uint64_t call, io::CallEnd end, const std::string& 
   const Instant now = context_.Now();
   if (outcome.lacks_leader() && now < job->give_up) {
     // Who was asked may have handed over meanwhile, and then it is known whom to ask instead.
-    const bool knows_better = pump_.view().leader && pump_.view().leader != asked;
+    const bool knows_better = driver_.view().leader && driver_.view().leader != asked;
     return Park(std::move(job), Failed(outcome.reply.error(), outcome.reply.detail()),
                 knows_better ? now : now + kRetryPause);
   }
@@ -247,7 +247,7 @@ void Forwarder::OnNotReached(JobPtr job, NodeId asked, const std::string& reason
   const Instant now = context_.Now();
   const Instant retry_at = now + kReconnectPause;
   if (retry_at >= job->deadline) return Finish(std::move(job), std::move(refusal));
-  const bool knows_better = pump_.view().leader != asked;
+  const bool knows_better = driver_.view().leader != asked;
   job->give_up = std::min(job->deadline, retry_at + context_.options.leader_wait);
   Park(std::move(job), std::move(refusal), knows_better ? now : retry_at);
 }
@@ -280,7 +280,7 @@ void Forwarder::OnView(const RaftView& view) {
 
 // A leader that has lost its place settles its writes within leader_wait (Proposals::OnView), unless it hangs.
 void Forwarder::EndUnanswered() {
-  const auto is_deposed = [&](const JobPtr& job, Instant) { return job->asked && job->asked != pump_.view().leader; };
+  const auto is_deposed = [&](const JobPtr& job, Instant) { return job->asked && job->asked != driver_.view().leader; };
   for (JobPtr& job : waiting_.TakeIf(is_deposed)) {
     Outcome outcome = Unanswered(*job->asked);
     Finish(std::move(job), std::move(outcome));

@@ -27,7 +27,7 @@ class Forwarder {
   // Serves a join or a leave on the leader.
   using ServeMembers = std::function<void(pb::ForwardRequest, OutcomeDone)>;
 
-  Forwarder(Context& context, Pump& pump, Proposals& proposals, const Addresses& addresses, const Space& space,
+  Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, const Addresses& addresses, const Space& space,
             ServeMembers serve_members);
 
   enum class Reach : std::uint8_t {
@@ -79,7 +79,7 @@ class Forwarder {
   void Finish(JobPtr job, Outcome outcome);
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   Proposals& proposals_;
   const Addresses& addresses_;
   const Space& space_;

@@ -17,23 +17,24 @@ NodeId Following(const NodeSet& ids, NodeId id) {
 
 }  // namespace
 
-HandOver::HandOver(Context& context, Pump& pump, std::function<std::size_t()> pending_writes)
+LeadershipTransfer::LeadershipTransfer(Context& context, RaftDriver& driver,
+                                       std::function<std::size_t()> pending_writes)
     : context_(context),
-      pump_(pump),
+      driver_(driver),
       pending_writes_(std::move(pending_writes)),
       timer_(context.env.loop),
       way_timer_(context.env.loop) {}
 
-void HandOver::Start(HandOverReason reason, std::optional<NodeId> to) {
+void LeadershipTransfer::Start(HandOverReason reason, std::optional<NodeId> to) {
   context_.Emit({TraceKind::kHandOver, static_cast<std::uint64_t>(reason), 0, {}});
-  transfer_ = pump_.NextRequestId();
-  pump_.Feed(TransferLeadership{*transfer_, to, reason == HandOverReason::kSlowDisk});
+  transfer_ = driver_.NextRequestId();
+  driver_.Feed(TransferLeadership{*transfer_, to, reason == HandOverReason::kSlowDisk});
 }
 
-TransferReply HandOver::Trigger(std::optional<NodeId> to) {
-  const RaftStatus raft = pump_.raft().status();
+TransferReply LeadershipTransfer::Trigger(std::optional<NodeId> to) {
+  const RaftStatus raft = driver_.raft().status();
   TransferReply reply{TransferStatus::kStarted, context_.id(), std::nullopt, raft.leader, raft.membership.Voters()};
-  if (!pump_.leads()) {
+  if (!driver_.leads()) {
     reply.status = TransferStatus::kNotLeader;
     return reply;
   }
@@ -42,25 +43,25 @@ TransferReply HandOver::Trigger(std::optional<NodeId> to) {
   reply.to = to;
   if (!Contains(candidates, *to)) {
     reply.status = TransferStatus::kNotVoter;
-  } else if (*to != context_.id() && pump_.view().successor && pump_.view().successor != to) {
+  } else if (*to != context_.id() && driver_.view().successor && driver_.view().successor != to) {
     reply.status = TransferStatus::kInProgress;
-  } else if (*to != context_.id() && !pump_.view().successor) {
+  } else if (*to != context_.id() && !driver_.view().successor) {
     Start(HandOverReason::kOperator, to);
   }
   return reply;
 }
 
-void HandOver::Leave(std::function<void()> done) {
-  if (!pump_.leads()) return done();
+void LeadershipTransfer::Leave(std::function<void()> done) {
+  if (!driver_.leads()) return done();
   left_ = std::move(done);
   nobody_takes_over_ = false;
   leave_deadline_ = context_.Now() + context_.options.raft.election_timeout_min * 2;
   LeaveStep();
 }
 
-void HandOver::LeaveStep() {
+void LeadershipTransfer::LeaveStep() {
   const Instant now = context_.Now();
-  const RaftView view = pump_.view();
+  const RaftView view = driver_.view();
   if (view.leads) {
     lingers_until_.reset();
     if (now >= leave_deadline_ || nobody_takes_over_) return FinishLeaving();
@@ -74,32 +75,32 @@ void HandOver::LeaveStep() {
   timer_.Set(now + kLook, [this] { LeaveStep(); });
 }
 
-void HandOver::FinishLeaving() {
+void LeadershipTransfer::FinishLeaving() {
   timer_.Cancel();
   if (auto left = std::exchange(left_, nullptr)) left();
 }
 
-void HandOver::AvoidLeading() {
+void LeadershipTransfer::AvoidLeading() {
   const Instant now = context_.Now();
-  if (!pump_.leads() || pump_.view().successor || left_) return;
+  if (!driver_.leads() || driver_.view().successor || left_) return;
   if (avoided_at_ && now < *avoided_at_ + context_.options.disk_hand_over_pause) return;
   avoided_at_ = now;
   Start(HandOverReason::kSlowDisk, std::nullopt);
 }
 
-void HandOver::MakeWay(std::function<void()> done) {
-  if (!pump_.leads()) return done();
+void LeadershipTransfer::MakeWay(std::function<void()> done) {
+  if (!driver_.leads()) return done();
   made_way_ = std::move(done);
   way_timer_.Set(context_.Now() + context_.options.raft.election_timeout_min, [this] { FinishMakingWay(); });
-  if (!pump_.view().successor) Start(HandOverReason::kFullDisk, std::nullopt);
+  if (!driver_.view().successor) Start(HandOverReason::kFullDisk, std::nullopt);
 }
 
-void HandOver::FinishMakingWay() {
+void LeadershipTransfer::FinishMakingWay() {
   way_timer_.Cancel();
   if (auto done = std::exchange(made_way_, nullptr)) done();
 }
 
-void HandOver::OnTransferDone(const TransferDone& done) {
+void LeadershipTransfer::OnTransferDone(const TransferDone& done) {
   if (done.id != transfer_) return;
   transfer_.reset();
   nobody_takes_over_ = done.result == TransferResult::kNoTarget;
@@ -108,12 +109,12 @@ void HandOver::OnTransferDone(const TransferDone& done) {
   context_.Info("hand-over of leadership to node " + std::to_string(done.to->value()) + ": " + ToString(done.result));
 }
 
-void HandOver::OnQuiet() {
-  if (made_way_ && !pump_.leads()) way_timer_.Set(context_.Now(), [this] { FinishMakingWay(); });
+void LeadershipTransfer::OnQuiet() {
+  if (made_way_ && !driver_.leads()) way_timer_.Set(context_.Now(), [this] { FinishMakingWay(); });
   if (left_ && !lingers_until_) timer_.Set(context_.Now(), [this] { LeaveStep(); });
 }
 
-void HandOver::Stop() {
+void LeadershipTransfer::Stop() {
   way_timer_.Cancel();
   made_way_ = nullptr;
   FinishLeaving();

@@ -12,10 +12,10 @@ namespace metasrv::node {
 // Gives leadership away (thesis §3.10): because an operator wants it, before the node stops, or because its disk can
 // not keep up with what a leader owes to the others or is full. Consensus does the transfer; this decides when, and to
 // whom.
-class HandOver {
+class LeadershipTransfer {
  public:
   // `pending_writes`: writes that this node has accepted and not answered yet.
-  HandOver(Context& context, Pump& pump, std::function<std::size_t()> pending_writes);
+  LeadershipTransfer(Context& context, RaftDriver& driver, std::function<std::size_t()> pending_writes);
 
   // Starts a transfer to `to`, or to the voter that follows this node in ascending id order (administration.md §2.5).
   [[nodiscard]] TransferReply Trigger(std::optional<NodeId> to);
@@ -43,7 +43,7 @@ class HandOver {
   void FinishMakingWay();
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   std::function<std::size_t()> pending_writes_;
   Timer timer_;
   std::function<void()> left_;  // set while the node is leaving

@@ -30,7 +30,7 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
     return Verdict::kMisrouted;
   }
   if (message.from == context_.id()) {
-    const bool own = message.incarnation == pump_.raft().incarnation();
+    const bool own = message.incarnation == driver_.raft().incarnation();
     if (!own) {
       WarnOnce(message.from, "a message came from another process that runs as node " +
                                  std::to_string(message.from.value()) + ", at " + ToString(message.sender) +
@@ -38,11 +38,11 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
     }
     return Verdict::kMisrouted;
   }
-  if (lifecycle.Admits(message.from, message.cluster, message.forked, pump_.raft())) return Verdict::kAdmitted;
+  if (lifecycle.Admits(message.from, message.cluster, message.forked, driver_.raft())) return Verdict::kAdmitted;
   context_.Emit({TraceKind::kForeignCluster, message.from.value(), message.cluster.value(), {}});
   // A fork and its parent have the same members, and neither has replaced the other.
-  const std::optional<Fork>& fork = pump_.raft().membership().identity.fork;
-  const bool is_parent = fork ? fork->parent == message.cluster : lifecycle.IsForked(pump_.raft());
+  const std::optional<Fork>& fork = driver_.raft().membership().identity.fork;
+  const bool is_parent = fork ? fork->parent == message.cluster : lifecycle.IsForked(driver_.raft());
   if (IsFromLeader(message) && !message.forked && !is_parent) {
     rival_ = "node " + std::to_string(message.from.value()) + " at " + ToString(message.sender);
     rival_until_ = context_.Now() + kRivalLasts;
@@ -57,7 +57,7 @@ std::string IdentityGuard::Rival() const { return context_.Now() < rival_until_ 
 
 std::optional<pb::Displaced> IdentityGuard::WhyDisplaced(const Decoded& message,
                                                          const std::optional<Endpoint>& known) const {
-  const Raft& raft = pump_.raft();
+  const Raft& raft = driver_.raft();
   const Membership& membership = raft.membership();
   const Incarnation recorded = membership.identity.Recorded(message.from);
   const auto entry = raft.membership_id();
@@ -73,7 +73,7 @@ std::optional<pb::Displaced> IdentityGuard::WhyDisplaced(const Decoded& message,
 }
 
 bool IdentityGuard::IsDisplaced(const pb::Displaced& displaced) const {
-  const Raft& raft = pump_.raft();
+  const Raft& raft = driver_.raft();
   const auto known = raft.membership_id();
   return Incarnation(displaced.incarnation()) == raft.incarnation() &&
          (!known || *known < FromProto(displaced.membership()));

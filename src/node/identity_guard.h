@@ -18,7 +18,7 @@ namespace metasrv::node {
 // The operator hears of each sender and cause once.
 class IdentityGuard {
  public:
-  IdentityGuard(const Context& context, const Pump& pump) : context_(context), pump_(pump) {}
+  IdentityGuard(const Context& context, const RaftDriver& driver) : context_(context), driver_(driver) {}
 
   enum class Verdict : std::uint8_t {
     kAdmitted,
@@ -46,7 +46,7 @@ class IdentityGuard {
   void WarnOnce(NodeId from, const std::string& cause);
 
   const Context& context_;
-  const Pump& pump_;
+  const RaftDriver& driver_;
   std::set<std::pair<NodeId, std::string>> warned_;
   std::string rival_;
   Instant rival_until_;

@@ -58,65 +58,65 @@ Node::Impl::Impl(NodeOptions options, const Environment& environment, Findings f
                 if (!IsHeard(to) || std::holds_alternative<VoteRequest>(message)) SendWhereRecorded(to, parts);
                 Send(to, std::move(parts));
               }),
-      pump_(context_,
-            Raft(RaftOptionsOf(context_.options), std::move(findings.disk.recovered), context_.Now(),
-                 Prng(environment.random_seed).Fork("raft")),
-            machine_, *this, findings.stored, findings.disk.log_time),
+      driver_(context_,
+              Raft(RaftOptionsOf(context_.options), std::move(findings.disk.recovered), context_.Now(),
+                   Prng(environment.random_seed).Fork("raft")),
+              machine_, *this, findings.stored, findings.disk.log_time),
       space_(
-          context_, pump_, [this](std::function<void()> then) { hand_over_.MakeWay(std::move(then)); },
+          context_, driver_, [this](std::function<void()> then) { hand_over_.MakeWay(std::move(then)); },
           [this](std::uint64_t free_bytes) {
             if (MayCompact()) compaction_.OnFreeSpace(free_bytes);
           }),
-      proposals_(context_, pump_),
-      members_(context_, pump_, addresses_,
+      proposals_(context_, driver_),
+      members_(context_, driver_, addresses_,
                [this](pb::Command command, OutcomeDone done) {
                  pb::ForwardRequest request;
                  *request.mutable_write() = std::move(command);
                  forwarder_.Route(std::move(request), Forwarder::Reach::kHere, std::move(done));
                }),
-      forwarder_(context_, pump_, proposals_, addresses_, space_,
+      forwarder_(context_, driver_, proposals_, addresses_, space_,
                  [this](pb::ForwardRequest request, OutcomeDone done) {
                    members_.Serve(std::move(request), std::move(done));
                  }),
-      reads_(context_, pump_),
-      watchers_(context_, pump_),
+      reads_(context_, driver_),
+      watchers_(context_, driver_),
       sender_(
-          context_, pump_, machine_, encoder_,
+          context_, driver_, machine_, encoder_,
           [this](NodeId to, MessageEncoder::Parts message) { Send(to, std::move(message)); },
           [this] { scrubber_.RunNow(); }),
       receiver_(
-          context_, pump_, machine_,
+          context_, driver_, machine_,
           [this](NodeId to, pb::SnapshotAck ack) { SendBytes(to, encoder_.Encode(to, std::move(ack))); },
           [this](const SnapshotMeta& meta) { OnInstalled(meta); }, [this] { return space_.critical(); }),
-      compaction_(context_, pump_, machine_, sender_),
-      quarantine_(context_, pump_, machine_,
+      compaction_(context_, driver_, machine_, sender_),
+      quarantine_(context_, driver_, machine_,
                   [this](NodeId leader) {
                     pb::SnapshotRequest request;
-                    request.set_term(pump_.view().term.value());
+                    request.set_term(driver_.view().term.value());
                     SendBytes(leader, encoder_.Encode(leader, request));
                   }),
       audit_(
-          context_, pump_, machine_,
+          context_, driver_, machine_,
           [this](NodeId to, const pb::CheckpointReport& report) { SendBytes(to, encoder_.Encode(to, report)); },
           [this](const std::string& reason) { OnWrongState(reason); }),
       scrubber_(context_, [this](const std::string& reason) { OnWrongState(reason); }),
-      hand_over_(context_, pump_, [this] { return forwarder_.pending(); }),
+      hand_over_(context_, driver_, [this] { return forwarder_.pending(); }),
       disk_watch_(context_,
-                  {[this](DiskLevel level) { pump_.Feed(DiskHealth{level}); }, [this] { hand_over_.AvoidLeading(); },
+                  {[this](DiskLevel level) { driver_.Feed(DiskHealth{level}); }, [this] { hand_over_.AvoidLeading(); },
                    [this](const std::string& reason) {
-                     pump_.Fail({ExitReason::kDiskStalled, reason});
+                     driver_.Fail({ExitReason::kDiskStalled, reason});
                    }}),
-      identity_(context_, pump_),
-      startup_({context_, pump_, machine_, addresses_, forwarder_, reads_, members_, identity_, last_heard_, receiver_,
-                encoder_},
+      identity_(context_, driver_),
+      startup_({context_, driver_, machine_, addresses_, forwarder_, reads_, members_, identity_, last_heard_,
+                receiver_, encoder_},
                std::move(findings.directory)),
-      operator_calls_(context_, pump_, addresses_, [this](const pb::OrderRequest& order) { return CarryOut(order); }),
+      operator_calls_(context_, driver_, addresses_, [this](const pb::OrderRequest& order) { return CarryOut(order); }),
       first_writes_(std::move(findings.first_writes)) {
   if (!findings.disk.note.empty()) context_.Warn(findings.disk.note);
 }
 
 void Node::Impl::Start() {
-  const RaftStatus raft = pump_.raft().status();
+  const RaftStatus raft = driver_.raft().status();
   const std::uint64_t begin = raft.purged ? raft.purged->index.value() + 1 : 0;
   const std::uint64_t end = raft.last ? raft.last->index.value() + 1 : 0;
   context_.Emit({TraceKind::kStarted, begin, end, {}});
@@ -124,14 +124,14 @@ void Node::Impl::Start() {
     context_.Info("Already initialized: " + DescribeMetrics(raft, machine_.last_applied()));
   }
   ListenToPeers();
-  pump_.Start(std::move(first_writes_), [this] { startup_.Start(); });
+  driver_.Start(std::move(first_writes_), [this] { startup_.Start(); });
   if (stopped_) return;
   Bar(quarantine_.active());
   quarantine_.Start();
   audit_.Start();
   scrubber_.Start();
   space_.Start();
-  pump_.Feed(Tick{});  // applies what the disk knows to be committed
+  driver_.Feed(Tick{});  // applies what the disk knows to be committed
 }
 
 // Everything that waits is answered while the parts still exist; what others report later finds nobody.
@@ -140,7 +140,7 @@ void Node::Impl::Stop(const Exit& exit) {
   stopped_ = true;
   const bool forced = exit.reason != ExitReason::kStopped;
   exit_ = forced ? exit : Exit{ExitReason::kStopped, "this node is stopping"};
-  pump_.Stop();
+  driver_.Stop();
   space_.Stop();
   context_.Emit({TraceKind::kStopped, forced ? 1U : 0U, 0, exit.text});
   outbox_.Stop();
@@ -226,7 +226,7 @@ std::expected<void, std::string> Node::Impl::CarryOut(const pb::OrderRequest& or
   return std::unexpected("leadership is being handed over already");
 }
 
-// --- the pump
+// --- the driver
 
 void Node::Impl::OnTrace(const TraceEvent& event) {
   // A directory that asks for its place is expected not to count.
@@ -256,7 +256,7 @@ void Node::Impl::OnNodeCommand(const Entry& entry) {
 
 void Node::Impl::OnBatchApplied() {
   const std::uint64_t interval = context_.options.checkpoint_interval;
-  if (interval > 0 && pump_.applied_end().value() % interval == 0 && !quarantine_.active()) audit_.OnCheckpoint();
+  if (interval > 0 && driver_.applied_end().value() % interval == 0 && !quarantine_.active()) audit_.OnCheckpoint();
 }
 
 void Node::Impl::OnWrongState(const std::string& reason) {
@@ -267,7 +267,7 @@ void Node::Impl::OnWrongState(const std::string& reason) {
 }
 
 void Node::Impl::OnInstalled(const SnapshotMeta& meta) {
-  pump_.NoteInstalled(*meta.last);
+  driver_.NoteInstalled(*meta.last);
   addresses_.Reload(context_.env.state_store);
   sender_.Forget();
   compaction_.OnInstalled(meta);
@@ -287,7 +287,7 @@ void Node::Impl::Bar(bool barred) {
 
 void Node::Impl::OnQuiet() {
   startup_.OnQuiet();
-  if (const RaftView& view = pump_.view(); std::exchange(view_, view) != view) {
+  if (const RaftView& view = driver_.view(); std::exchange(view_, view) != view) {
     proposals_.OnView(view);
     forwarder_.OnView(view);
     reads_.OnView(view);
@@ -297,7 +297,7 @@ void Node::Impl::OnQuiet() {
   reads_.OnQuiet();
   watchers_.OnQuiet();
   hand_over_.OnQuiet();
-  if (!pump_.drained()) return;  // more is coming, perhaps for the same peers
+  if (!driver_.drained()) return;  // more is coming, perhaps for the same peers
   outbox_.Flush();
   encoder_.DropCache();
 }
@@ -322,7 +322,7 @@ void Node::Impl::OnMessage(std::string_view bytes) {
   if (auto displaced = identity_.WhyDisplaced(*message, addresses_.Find(message->from))) {
     context_.env.transport.Send(message->sender, encoder_.Encode(message->from, std::move(*displaced)));
     // The leader knows best; anybody else may lag behind, and then the sender's address is the newer one.
-    if (pump_.leads()) return;
+    if (driver_.leads()) return;
   }
   addresses_.Learn(message->from, message->sender);
   received_bytes_[message->from] += bytes.size();
@@ -330,7 +330,7 @@ void Node::Impl::OnMessage(std::string_view bytes) {
   auto* raft = std::get_if<Message>(&message->body);
   if (raft == nullptr) return OnSnapshotBody(*message);
   replication_times_.OnReceive(message->from, *raft);
-  pump_.Feed(Received{message->from, std::move(*raft), message->incarnation});
+  driver_.Feed(Received{message->from, std::move(*raft), message->incarnation});
 }
 
 bool Node::Impl::Admit(const Decoded& message) {
@@ -345,11 +345,11 @@ bool Node::Impl::Admit(const Decoded& message) {
 void Node::Impl::OnDisconnect(const Endpoint& peer) {
   // Surveys begin at once: the process may be back with an empty directory before the next heartbeat.
   std::erase_if(last_heard_, [&](const auto& heard) { return addresses_.Find(heard.first) == peer; });
-  const std::optional<NodeId> leader = pump_.view().leader;
+  const std::optional<NodeId> leader = driver_.view().leader;
   if (!leader || addresses_.Find(*leader) != peer) return;
   // The leader's last messages may still wait on its own connection, and would pass for a sign of life after the hint.
   disconnect_.Set(context_.Now() + context_.options.raft.heartbeat_interval / 100,
-                  [this, node = *leader] { pump_.Feed(Disconnected{node}); });
+                  [this, node = *leader] { driver_.Feed(Disconnected{node}); });
 }
 
 void Node::Impl::OnSnapshotBody(Decoded& message) {
@@ -365,7 +365,7 @@ void Node::Impl::OnSnapshotBody(Decoded& message) {
     const Endpoint there{displaced->host(), static_cast<std::uint16_t>(displaced->port())};
     if (identity_.IsDisplaced(*displaced)) startup_.Post(lifecycle::Displaced{there});
   } else {
-    pump_.Feed(SnapshotWanted{message.from});
+    driver_.Feed(SnapshotWanted{message.from});
   }
 }
 
@@ -378,7 +378,7 @@ void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respo
   if (request.has_identify()) return respond(startup_.Answer(request.identify()).SerializeAsString());
   // A stale address or name may lead to a copy of the node that was meant, or to its successor in another cluster.
   const ClusterId sender(request.cluster_id());
-  const bool is_foreign = sender != ClusterId() && !startup_.lifecycle().Admits(sender, false, pump_.raft());
+  const bool is_foreign = sender != ClusterId() && !startup_.lifecycle().Admits(sender, false, driver_.raft());
   if (const auto reply = is_foreign ? std::nullopt : operator_calls_.Answer(request))
     return respond(reply->SerializeAsString());
   if (is_foreign || startup_.lifecycle().IsDeaf()) {
@@ -420,9 +420,9 @@ void Node::Impl::SendTo(const Endpoint& there, MessageEncoder::Parts message) {
 NodeStatus Node::Impl::status() const {
   NodeStatus status;
   status.received_bytes = received_bytes_;
-  status.raft = pump_.raft().status();
+  status.raft = driver_.raft().status();
   status.last_applied = machine_.last_applied();
-  status.committed = pump_.stored().committed;
+  status.committed = driver_.stored().committed;
   status.snapshot = compaction_.durable();
   status.snapshot_rows = compaction_.durable_rows();
   status.flushing = compaction_.flushing();
@@ -435,12 +435,12 @@ NodeStatus Node::Impl::status() const {
   }
   status.nodes = addresses_.table();
   status.log = context_.env.log_store.Stats();
-  const Log& log = pump_.raft().log();
+  const Log& log = driver_.raft().log();
   status.log_cached_items = log.end().value() - log.cached_begin().value();
   status.log_cached_bytes = log.cached_bytes();
   status.proposals_pending = forwarder_.pending();
   status.proposals_failed = forwarder_.failed();
-  status.leader_changes = pump_.leader_changes();
+  status.leader_changes = driver_.leader_changes();
   status.watches = watchers_.figures();
   status.transfers = sender_.figures();
   status.transfers.received_bytes = receiver_.received_bytes();
@@ -462,16 +462,16 @@ NodeStatus Node::Impl::status() const {
 }
 
 NodeSet Node::Impl::UpstreamMembers() const {
-  return addresses_.UpstreamMembers(pump_.raft().membership(), context_.env.transport);
+  return addresses_.UpstreamMembers(driver_.raft().membership(), context_.env.transport);
 }
 
 ExportSource Node::Impl::Export() const {
-  const StoredFacts& stored = pump_.stored();
+  const StoredFacts& stored = driver_.stored();
   return {context_.id(),
           stored.hard_state,
           stored.committed,
           stored.purged,
-          FreezeLog(pump_.raft().log(), context_.env.log_store),
+          FreezeLog(driver_.raft().log(), context_.env.log_store),
           LocalState()};
 }
 

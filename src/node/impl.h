@@ -42,8 +42,8 @@ struct Findings {
   lifecycle::Directory directory;
 };
 
-// The parts of a node, wired: events of the pump and of the transport go to the part that is responsible.
-class Node::Impl final : public PumpListener {
+// The parts of a node, wired: events of the driver and of the transport go to the part that is responsible.
+class Node::Impl final : public DriverListener {
  public:
   Impl(NodeOptions options, const Environment& environment, Findings findings);
 
@@ -74,13 +74,13 @@ class Node::Impl final : public PumpListener {
   [[nodiscard]] std::shared_ptr<const sm::Snapshot> LocalState() const {
     return context_.env.state_store.NewSnapshot();
   }
-  [[nodiscard]] Pump& pump() { return pump_; }
-  [[nodiscard]] const Pump& pump() const { return pump_; }
+  [[nodiscard]] RaftDriver& driver() { return driver_; }
+  [[nodiscard]] const RaftDriver& driver() const { return driver_; }
   [[nodiscard]] NodeId id() const { return context_.id(); }
   [[nodiscard]] ClusterId cluster() const { return context_.cluster; }
 
  private:
-  // PumpListener
+  // DriverListener
   void OnTrace(const TraceEvent& event) override;
   void OnProposed(const Proposed& proposed) override { proposals_.OnProposed(proposed); }
   void OnSend(NodeId to, const Message& message) override { outbox_.Add(to, message); }
@@ -128,7 +128,7 @@ class Node::Impl final : public PumpListener {
   ReplicationTimes replication_times_{context_};
   MessageEncoder encoder_;
   Outbox outbox_;
-  Pump pump_;
+  RaftDriver driver_;
   Space space_;
   Proposals proposals_;
   Members members_;
@@ -141,7 +141,7 @@ class Node::Impl final : public PumpListener {
   Quarantine quarantine_;
   StateAudit audit_;
   Scrubber scrubber_;
-  node::HandOver hand_over_;
+  LeadershipTransfer hand_over_;
   std::map<NodeId, std::uint64_t> received_bytes_;  // of admitted messages, by sender
   std::map<NodeId, Instant> last_heard_;            // as above
   RaftView view_;                                   // that the parts were last told

@@ -58,8 +58,12 @@ std::string WarningOfOwnAddress(const Endpoint& own) {
 
 }  // namespace
 
-Members::Members(Context& context, Pump& pump, Addresses& addresses, WriteHere write_here)
-    : context_(context), pump_(pump), addresses_(addresses), write_here_(std::move(write_here)), changes_(context) {}
+Members::Members(Context& context, RaftDriver& driver, Addresses& addresses, WriteHere write_here)
+    : context_(context),
+      driver_(driver),
+      addresses_(addresses),
+      write_here_(std::move(write_here)),
+      changes_(context) {}
 
 void Members::Serve(pb::ForwardRequest request, OutcomeDone done) {
   if (stopped_) return done(Stopped());
@@ -83,7 +87,7 @@ Members::RequestPtr Members::NextToStart() const {
     const NodeId node = NodeOf((*at)->body);
     const bool must_wait = std::any_of(requests_.begin(), at, [&](const auto& r) { return NodeOf(r->body) == node; });
     // A pair commits nothing until it counts the new disk, so an earlier request would never end.
-    const bool repairs_pair = (*at)->body.has_join() && ReplacesVoter(DecodeJoin((*at)->body), pump_.raft()) &&
+    const bool repairs_pair = (*at)->body.has_join() && ReplacesVoter(DecodeJoin((*at)->body), driver_.raft()) &&
                               Effective().Voters().size() == 2;
     if (!(*at)->started && (!must_wait || repairs_pair)) return *at;
   }
@@ -114,16 +118,16 @@ lifecycle::JoinFacts Members::FactsFor(const lifecycle::JoinRequest& join, bool 
 }
 
 void Members::StartJoin(const RequestPtr& request, bool table_is_current) {
-  if (!pump_.leads()) return Finish(request, Failed(pb::FORWARD_NO_LEADER, "this node does not lead any more"));
+  if (!driver_.leads()) return Finish(request, Failed(pb::FORWARD_NO_LEADER, "this node does not lead any more"));
   const pb::JoinRequest& body = request->body.join();
   if (body.port() == 0 || body.port() > UINT16_MAX || body.host().empty()) {
     return Finish(request, Failed(pb::FORWARD_REFUSED, "the address to join with is not usable"));
   }
   const lifecycle::JoinRequest join = DecodeJoin(request->body);
   const lifecycle::JoinFacts facts = FactsFor(join, table_is_current);
-  const auto plan = PlanJoin(join, pump_.raft(), facts);
+  const auto plan = PlanJoin(join, driver_.raft(), facts);
   if (!plan) return Finish(request, Refusal(plan.error(), join, facts));
-  if (ReplacesVoter(join, pump_.raft())) {
+  if (ReplacesVoter(join, driver_.raft())) {
     context_.Info("node " + std::to_string(join.node.value()) +
                   " asks with a new data directory: it counts again once it has caught up");
   }
@@ -197,11 +201,11 @@ void Members::RemoveRecord(NodeId node, OutcomeDone done) { write_here_(RemoveNo
 // --- the last resort
 
 void Members::ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done) {
-  const RequestId id = pump_.NextRequestId();
+  const RequestId id = driver_.NextRequestId();
   if (stopped_) return done(std::unexpected("this node is stopping"));
   changes_.Add(
       id, [this, done = std::move(done)](const MembershipDone& ended) { OnForced(ended, done); }, Instant::Never());
-  pump_.Feed(metasrv::ForceSingleVoter{id});
+  driver_.Feed(metasrv::ForceSingleVoter{id});
 }
 
 void Members::OnForced(const MembershipDone& ended, const std::function<void(std::expected<void, std::string>)>& done) {
@@ -277,10 +281,10 @@ void Members::Change(NodeId node, MembershipGoal goal, ChangeDone done) {
 }
 
 void Members::Change(ChangeMembership change, ChangeDone done) {
-  change.id = pump_.NextRequestId();
+  change.id = driver_.NextRequestId();
   if (stopped_) return done({.id = change.id, .result = MembershipResult::kLostLeadership, .unreachable = {}});
   changes_.Add(change.id, std::move(done), Instant::Never());
-  pump_.Feed(change);
+  driver_.Feed(change);
 }
 
 void Members::OnMembershipDone(const MembershipDone& ended) {

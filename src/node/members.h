@@ -26,7 +26,7 @@ class Members {
   // Replicates a command of this leader; answers as Forwarder does.
   using WriteHere = std::function<void(pb::Command, OutcomeDone)>;
 
-  Members(Context& context, Pump& pump, Addresses& addresses, WriteHere write_here);
+  Members(Context& context, RaftDriver& driver, Addresses& addresses, WriteHere write_here);
 
   void Serve(pb::ForwardRequest request, OutcomeDone done);
   void OnMembershipDone(const MembershipDone& done);
@@ -67,10 +67,10 @@ class Members {
   [[nodiscard]] Outcome ToOutcome(const MembershipDone& ended, const std::string& what) const;
   // "3 at host:port, 4", for people.
   [[nodiscard]] std::string Describe(const NodeSet& nodes) const;
-  [[nodiscard]] Membership Effective() const { return pump_.raft().status().membership; }
+  [[nodiscard]] Membership Effective() const { return driver_.raft().status().membership; }
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   Addresses& addresses_;
   WriteHere write_here_;
   std::list<RequestPtr> requests_;  // in order of arrival

@@ -91,11 +91,11 @@ void Node::Forward(pb::ForwardRequest request, std::function<void(pb::ForwardRep
 
 NodeSet Node::UpstreamMembers() const { return impl_->UpstreamMembers(); }
 NodeStatus Node::status() const { return impl_->status(); }
-std::optional<NodeId> Node::leader() const { return impl_->pump().view().leader; }
+std::optional<NodeId> Node::leader() const { return impl_->driver().view().leader; }
 const std::map<NodeId, meta::Node>& Node::nodes() const { return impl_->addresses().table(); }
 ExportSource Node::Export() const { return impl_->Export(); }
 void Node::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {
-  impl_->pump().ReadApplied(begin, count_max, bytes_max, std::move(done));
+  impl_->driver().ReadApplied(begin, count_max, bytes_max, std::move(done));
 }
 void Node::HoldLog(LogIndex first) { impl_->HoldLog(first); }
 TransferReply Node::TransferLeadership(std::optional<NodeId> to) { return impl_->TransferLeadership(to); }
@@ -137,7 +137,7 @@ void Node::JoinAndRegister(std::function<void(const std::string& line)> progress
 
 void Node::AfterBootstrap(std::function<void()> done) { impl_->AfterBootstrap(std::move(done)); }
 
-const Raft& Node::raft() const { return impl_->pump().raft(); }
+const Raft& Node::raft() const { return impl_->driver().raft(); }
 NodeId Node::id() const { return impl_->id(); }
 ClusterId Node::cluster() const { return impl_->cluster(); }
 

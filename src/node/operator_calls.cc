@@ -17,8 +17,8 @@ std::expected<void, std::string> ResultOf(const pb::ForwardReply& reply) {
 
 }  // namespace
 
-OperatorCalls::OperatorCalls(Context& context, const Pump& pump, const Addresses& addresses, CarryOut carry_out)
-    : context_(context), pump_(pump), addresses_(addresses), carry_out_(std::move(carry_out)) {}
+OperatorCalls::OperatorCalls(Context& context, const RaftDriver& driver, const Addresses& addresses, CarryOut carry_out)
+    : context_(context), driver_(driver), addresses_(addresses), carry_out_(std::move(carry_out)) {}
 
 std::optional<pb::ForwardReply> OperatorCalls::Answer(const pb::ForwardRequest& request) const {
   pb::ForwardReply reply;
@@ -56,7 +56,7 @@ void OperatorCalls::AskMembers(std::function<void(std::vector<MemberReport>)> do
   };
   const auto round = std::make_shared<Round>();
   round->done = std::move(done);
-  for (const NodeId id : pump_.raft().membership().nodes) {
+  for (const NodeId id : driver_.raft().membership().nodes) {
     const auto address = addresses_.Find(id);
     round->reports.push_back({id, address ? ToString(*address) : "", {}});
   }

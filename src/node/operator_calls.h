@@ -21,7 +21,7 @@ class OperatorCalls {
   // Carries out an order here. Errors: why it is not possible.
   using CarryOut = std::function<std::expected<void, std::string>(const pb::OrderRequest& order)>;
 
-  OperatorCalls(Context& context, const Pump& pump, const Addresses& addresses, CarryOut carry_out);
+  OperatorCalls(Context& context, const RaftDriver& driver, const Addresses& addresses, CarryOut carry_out);
 
   // The answer to a report or an order that came from another node; none: it is another kind of request.
   [[nodiscard]] std::optional<pb::ForwardReply> Answer(const pb::ForwardRequest& request) const;
@@ -34,7 +34,7 @@ class OperatorCalls {
   void Ask(NodeId member, const pb::ForwardRequest& request, std::function<void(Reply)> done) const;
 
   Context& context_;
-  const Pump& pump_;
+  const RaftDriver& driver_;
   const Addresses& addresses_;
   const CarryOut carry_out_;
 };

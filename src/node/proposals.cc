@@ -14,9 +14,9 @@ constexpr Duration kExpiryStep = Duration::Millis(50);
 
 }  // namespace
 
-Proposals::Proposals(Context& context, Pump& pump)
+Proposals::Proposals(Context& context, RaftDriver& driver)
     : context_(context),
-      pump_(pump),
+      driver_(driver),
       unplaced_(context),
       waiting_(
           context,
@@ -38,11 +38,11 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
       refused.push_back({std::move(write.done), payload.size()});
       continue;
     }
-    const RequestId id = pump_.NextRequestId();
+    const RequestId id = driver_.NextRequestId();
     unplaced_.Add(id, {context_.Now(), write.deadline, std::move(write.done)}, Instant::Never());
     batch.proposals.push_back({id, std::move(payload), exempt});
   }
-  if (!batch.proposals.empty()) pump_.Feed(std::move(batch));
+  if (!batch.proposals.empty()) driver_.Feed(std::move(batch));
   for (TooLarge& write : refused) {
     write.done(Failed(pb::FORWARD_REFUSED, "the command has " + std::to_string(write.size) + " bytes, allowed are " +
                                                std::to_string(context_.options.command_bytes_max)));
@@ -51,7 +51,7 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
 
 // Writes of one batch, and batches that are not in the log yet, must not go back among themselves either.
 std::string Proposals::Serialize(pb::Command command) {
-  last_time_ = std::max(last_time_, pump_.log_clock().Now().value());
+  last_time_ = std::max(last_time_, driver_.log_clock().Now().value());
   command.set_time_ms(last_time_);
   return sm::Serialize(command);
 }

@@ -21,9 +21,10 @@ struct LocalWrite {
 // definitely lost; one whose fate is not known when leadership, patience or the node ends is answered FORWARD_UNKNOWN.
 class Proposals {
  public:
-  Proposals(Context& context, Pump& pump);
+  Proposals(Context& context, RaftDriver& driver);
 
-  // Stamps the commands with the log time and proposes them as one batch. Requires: pump.leads() when it was asked for.
+  // Stamps the commands with the log time and proposes them as one batch. Requires: driver.leads() when it was asked
+  // for.
   void Propose(std::vector<LocalWrite> writes);
 
   void OnProposed(const Proposed& proposed);
@@ -49,7 +50,7 @@ class Proposals {
   [[nodiscard]] Outcome OutcomeOf(sm::Applied& applied) const;
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   Waiting<RequestId, Waiter> unplaced_;  // handed to consensus, which has not named their entries yet
   Waiting<Place, Waiter> waiting_;
   std::uint64_t last_time_ = 0;

@@ -16,8 +16,8 @@ RaftView ViewOf(const Raft& raft) { return {raft.leads(), raft.term(), raft.lead
 
 }  // namespace
 
-Pump::Pump(Context& context, Raft raft, sm::Machine& machine, PumpListener& listener, StoredFacts stored,
-           std::uint64_t log_time)
+RaftDriver::RaftDriver(Context& context, Raft raft, sm::Machine& machine, DriverListener& listener, StoredFacts stored,
+                       std::uint64_t log_time)
     : context_(context),
       raft_(std::move(raft)),
       machine_(machine),
@@ -34,7 +34,7 @@ Pump::Pump(Context& context, Raft raft, sm::Machine& machine, PumpListener& list
   last_request_id_ = MixHash(Prng(context_.env.random_seed).Fork("requests").Next(), now);
 }
 
-void Pump::Start(std::vector<io::LogBatch> first_writes, std::function<void()> settled) {
+void RaftDriver::Start(std::vector<io::LogBatch> first_writes, std::function<void()> settled) {
   first_writes_ = first_writes.size();
   settled_ = std::move(settled);
   for (io::LogBatch& batch : first_writes) Write(std::move(batch), PersistSeq(0));
@@ -42,7 +42,7 @@ void Pump::Start(std::vector<io::LogBatch> first_writes, std::function<void()> s
   if (first_writes_ == 0) std::exchange(settled_, nullptr)();
 }
 
-void Pump::StoreDirectory(Incarnation id, const io::DirectoryRecord& record, std::function<void()> then) {
+void RaftDriver::StoreDirectory(Incarnation id, const io::DirectoryRecord& record, std::function<void()> then) {
   CHECK_EQ(first_writes_, 0U);
   first_writes_ = 1;
   settled_ = [this, id, then = std::move(then)] {
@@ -55,12 +55,12 @@ void Pump::StoreDirectory(Incarnation id, const io::DirectoryRecord& record, std
   Write(std::move(batch), PersistSeq(0));
 }
 
-void Pump::NoteInstalled(const LogId& last) {
+void RaftDriver::NoteInstalled(const LogId& last) {
   NoteCommitted(last);
   log_clock_.Note(machine_.log_time().value());
 }
 
-void Pump::Stop() {
+void RaftDriver::Stop() {
   stopped_ = true;
   tick_.Cancel();
   quiet_.Cancel();
@@ -69,22 +69,22 @@ void Pump::Stop() {
   DropUnapplied();
 }
 
-void Pump::Fail(const Exit& exit) {
+void RaftDriver::Fail(const Exit& exit) {
   if (stopped_) return;
   Stop();
   listener_.OnFatal(exit);
 }
 
-bool Pump::HasRoomFor(std::size_t bytes) const { return raft_.HasRoomFor(bytes); }
+bool RaftDriver::HasRoomFor(std::size_t bytes) const { return raft_.HasRoomFor(bytes); }
 
-bool Pump::committing() const { return raft_.commit_end() < raft_.log().end(); }
+bool RaftDriver::committing() const { return raft_.commit_end() < raft_.log().end(); }
 
-LogIndex Pump::applied_end() const {
+LogIndex RaftDriver::applied_end() const {
   const auto last = machine_.last_applied();
   return last ? last->index.Next() : LogIndex(0);
 }
 
-void Pump::Feed(Input input) {
+void RaftDriver::Feed(Input input) {
   if (stopped_) return;
   inputs_.push_back(std::move(input));
   if (running_) return;
@@ -101,7 +101,7 @@ void Pump::Feed(Input input) {
   if (!stopped_) ArmTimer();
 }
 
-void Pump::RunStep(Input input) {
+void RaftDriver::RunStep(Input input) {
   if (const SpaceLevel space = listener_.CheckSpace(); std::exchange(space_, space) != space) {
     RunOutput(raft_.Step(context_.Now(), DiskSpace{space}));
     if (stopped_) return;
@@ -114,7 +114,7 @@ void Pump::RunStep(Input input) {
 }
 
 // Any callback may stop the node; what is left of the output is then void.
-void Pump::RunOutput(Output out) {
+void RaftDriver::RunOutput(Output out) {
   for (const TraceEvent& event : out.trace) {
     context_.Emit(event);
     listener_.OnTrace(event);
@@ -140,7 +140,7 @@ void Pump::RunOutput(Output out) {
   listener_.OnInstallSnapshot(*out.install_snapshot);
 }
 
-void Pump::RefreshView() {
+void RaftDriver::RefreshView() {
   const RaftView now = ViewOf(raft_);
   if (now == view_) return;
   if (now.leader && now.leader != last_leader_) {
@@ -151,13 +151,13 @@ void Pump::RefreshView() {
 }
 
 // What was imported may be ahead of what this node knows to be committed.
-void Pump::NoteCommitted(const LogId& last) {
+void RaftDriver::NoteCommitted(const LogId& last) {
   if (!stored_.committed || stored_.committed->index < last.index) stored_.committed = last;
   if (!std::exchange(awaits_quiet_, true)) quiet_.Set(context_.Now() + kQuiet, [this] { WriteCommittedWhenQuiet(); });
 }
 
 // What a node does not know to be committed it does not show after a restart until somebody leads.
-void Pump::WriteCommittedWhenQuiet() {
+void RaftDriver::WriteCommittedWhenQuiet() {
   awaits_quiet_ = stored_.committed != written_committed_;
   if (!awaits_quiet_) return;
   const bool is_quiet = std::exchange(seen_committed_, stored_.committed) == stored_.committed && !storing();
@@ -172,7 +172,7 @@ void Pump::WriteCommittedWhenQuiet() {
   }));
 }
 
-void Pump::Store(Persist persist) {
+void RaftDriver::Store(Persist persist) {
   io::LogBatch batch;
   batch.hard_state = persist.hard_state;
   batch.reset_to = persist.reset_to;
@@ -193,7 +193,7 @@ void Pump::Store(Persist persist) {
   Write(std::move(batch), persist.seq);
 }
 
-void Pump::Write(io::LogBatch batch, PersistSeq seq) {
+void RaftDriver::Write(io::LogBatch batch, PersistSeq seq) {
   listener_.OnLogWrite();
   context_.env.log_store.Write(std::move(batch),
                                context_.lifetime.Guard([this, seq, issued = context_.Now()](const auto& result) {
@@ -201,7 +201,7 @@ void Pump::Write(io::LogBatch batch, PersistSeq seq) {
                                }));
 }
 
-void Pump::NoteStored(const io::LogBatch& batch) {
+void RaftDriver::NoteStored(const io::LogBatch& batch) {
   if (batch.hard_state) stored_.hard_state = batch.hard_state;
   if (batch.reset_to) stored_.purged = batch.reset_to;
   if (batch.purge_to) stored_.purged = batch.purge_to;
@@ -210,7 +210,7 @@ void Pump::NoteStored(const io::LogBatch& batch) {
   }
 }
 
-void Pump::OnStored(PersistSeq seq, Instant issued, const std::expected<void, io::Error>& result) {
+void RaftDriver::OnStored(PersistSeq seq, Instant issued, const std::expected<void, io::Error>& result) {
   if (stopped_) return;
   if (!result) return FailLog(result.error());
   context_.Measure(Stage::kPersist, issued);
@@ -221,18 +221,18 @@ void Pump::OnStored(PersistSeq seq, Instant issued, const std::expected<void, io
   Feed(Persisted{seq});
 }
 
-void Pump::FailLog(const io::Error& error) {
+void RaftDriver::FailLog(const io::Error& error) {
   Fail({ExitReason::kLogFailed, "log store: " + std::string(io::ToString(error.kind)) + ": " + error.detail,
         error.kind});
 }
 
-void Pump::Load(const LoadEntries& load) {
+void RaftDriver::Load(const LoadEntries& load) {
   context_.env.log_store.Read(load.begin, load.end, load.bytes_max, context_.lifetime.Guard([this, load](auto result) {
     OnLoaded(load, std::move(result));
   }));
 }
 
-void Pump::OnLoaded(const LoadEntries& load, std::expected<std::vector<Entry>, io::Error> result) {
+void RaftDriver::OnLoaded(const LoadEntries& load, std::expected<std::vector<Entry>, io::Error> result) {
   if (stopped_) return;
   if (!result) return FailLog(result.error());
   // What waits to be applied is durable and is not purged before it was.
@@ -244,7 +244,7 @@ void Pump::OnLoaded(const LoadEntries& load, std::expected<std::vector<Entry>, i
   Feed(EntriesLoaded{load.peer, load.begin, std::move(*result)});
 }
 
-void Pump::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {
+void RaftDriver::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {
   if (stopped_) return;
   const Log& log = raft_.log();
   const LogIndex end = std::min({applied_end(), log.end(), LogIndex(begin.value() + count_max)});
@@ -260,14 +260,14 @@ void Pump::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_
 }
 
 // Only a node whose name and disk are written down speaks: nobody may count on a disk that a crash makes unknown.
-void Pump::OnFirstWrite() {
+void RaftDriver::OnFirstWrite() {
   CHECK_GT(first_writes_, 0U);
   if (--first_writes_ > 0) return;
   ReleaseHeld();
   std::exchange(settled_, nullptr)();
 }
 
-void Pump::SendOrHold(std::vector<Outgoing> messages) {
+void RaftDriver::SendOrHold(std::vector<Outgoing> messages) {
   for (Outgoing& message : messages) {
     if (first_writes_ == 0 && message.after <= durable_) {
       listener_.OnSend(message.to, message.message);
@@ -277,7 +277,7 @@ void Pump::SendOrHold(std::vector<Outgoing> messages) {
   }
 }
 
-void Pump::ReleaseHeld() {
+void RaftDriver::ReleaseHeld() {
   while (first_writes_ == 0 && !held_.empty() && held_.front().after <= durable_) {
     const Outgoing message = std::move(held_.front());
     held_.pop_front();
@@ -286,14 +286,14 @@ void Pump::ReleaseHeld() {
 }
 
 // The others may commit what is not durable here yet, and so not applied: who asked would not see it on this node.
-void Pump::NoteChangeDone(MembershipDone done) {
+void RaftDriver::NoteChangeDone(MembershipDone done) {
   const LogIndex commit_end = raft_.commit_end();
   const bool must_wait = done.result == MembershipResult::kDone && applied_end() < commit_end;
   if (!must_wait) return listener_.OnMembershipDone(done);
   changes_done_.emplace_back(commit_end, std::move(done));
 }
 
-void Pump::AnswerAppliedChanges() {
+void RaftDriver::AnswerAppliedChanges() {
   while (!changes_done_.empty() && changes_done_.front().first <= applied_end()) {
     const MembershipDone done = std::move(changes_done_.front().second);
     changes_done_.pop_front();
@@ -301,7 +301,7 @@ void Pump::AnswerAppliedChanges() {
   }
 }
 
-void Pump::ArmTimer() {
+void RaftDriver::ArmTimer() {
   const Instant deadline = raft_.next_deadline();
   if (deadline == Instant::Never()) return;
   // A deadline that moved back is noticed when the timer fires: re-arming for every message would cost more.

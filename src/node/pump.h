@@ -18,10 +18,11 @@
 
 namespace metasrv::node {
 
-// Where the pump delivers what consensus decided. Calls come in the order of Output's members; they may feed the pump.
-class PumpListener {
+// Where the driver delivers what consensus decided. Calls come in the order of Output's members; they may feed the
+// driver.
+class DriverListener {
  public:
-  virtual ~PumpListener() = default;
+  virtual ~DriverListener() = default;
   virtual void OnTrace(const TraceEvent&) {}
   virtual void OnProposed(const Proposed& proposed) = 0;
   virtual void OnSend(NodeId to, const Message& message) = 0;
@@ -43,7 +44,7 @@ class PumpListener {
   // The log store was given a write; it has completed one, in order.
   virtual void OnLogWrite() = 0;
   virtual void OnLogWritten() = 0;
-  // The disk failed; the pump has stopped.
+  // The disk failed; the driver has stopped.
   virtual void OnFatal(const Exit& exit) = 0;
 };
 
@@ -68,11 +69,11 @@ struct StoredFacts {
 
 // Drives consensus: feeds one input at a time and carries out the Output, in order. The only writer of the log store
 // and the only one who applies entries. See README.md for the drawing.
-class Pump {
+class RaftDriver {
  public:
-  // `log_time` is the time of the newest log entry that has one. All references must outlive the pump.
-  Pump(Context& context, Raft raft, sm::Machine& machine, PumpListener& listener, StoredFacts stored,
-       std::uint64_t log_time);
+  // `log_time` is the time of the newest log entry that has one. All references must outlive the driver.
+  RaftDriver(Context& context, Raft raft, sm::Machine& machine, DriverListener& listener, StoredFacts stored,
+             std::uint64_t log_time);
 
   // Feeds `input`; at once, or after the ones that are being worked off. Ignored once stopped.
   void Feed(Input input);
@@ -155,7 +156,7 @@ class Pump {
   Context& context_;
   Raft raft_;
   sm::Machine& machine_;
-  PumpListener& listener_;
+  DriverListener& listener_;
   ClockGuard clock_guard_;
   LogClock log_clock_;
   Timer tick_;

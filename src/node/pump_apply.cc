@@ -19,7 +19,7 @@ constexpr std::size_t kCommandShare = 4;
 
 }  // namespace
 
-struct Pump::Batch {
+struct RaftDriver::Batch {
   std::vector<Entry> entries;
   std::size_t bytes = 0;                        // of their commands
   std::list<pb::StoredMembership> memberships;  // with `entries`, what `log_entries` points into
@@ -45,14 +45,14 @@ struct Pump::Batch {
 };
 
 // Consensus may give out entries before it knows that the state is busy.
-void Pump::Apply(std::vector<Entry> entries) {
+void RaftDriver::Apply(std::vector<Entry> entries) {
   std::ranges::move(entries, std::back_inserter(unapplied_));
   if (aside_) return;
   ApplyWaiting();
   if (aside_) Feed(StateBusy{true});
 }
 
-void Pump::ApplyWaiting() {
+void RaftDriver::ApplyWaiting() {
   while (!unapplied_.empty() && !aside_ && !stopped_) {
     const std::shared_ptr<Batch> batch = TakeBatch();
     if (context_.env.state_store.IsBacklogged()) return AwaitFlush(batch);
@@ -62,7 +62,7 @@ void Pump::ApplyWaiting() {
 }
 
 // One turn may feed many inputs, so the budget is refilled in a later one: when half of it is spent.
-void Pump::TryOnLoop(Batch& batch) {
+void RaftDriver::TryOnLoop(Batch& batch) {
   if (batch.bytes >= std::min(context_.options.apply_aside_bytes, loop_budget_.bytes)) return;
   const sm::WorkLimit& full = context_.options.loop_work;
   const auto is_low = [&] { return 2 * loop_budget_.rows < full.rows || 2 * loop_budget_.bytes < full.bytes; };
@@ -74,7 +74,7 @@ void Pump::TryOnLoop(Batch& batch) {
 }
 
 // A batch ends at a checkpoint, so that the state hash of that index is there to be read.
-std::shared_ptr<Pump::Batch> Pump::TakeBatch() {
+std::shared_ptr<RaftDriver::Batch> RaftDriver::TakeBatch() {
   const NodeOptions& options = context_.options;
   std::uint64_t count = std::min<std::uint64_t>(unapplied_.size(), kBatchEntriesMax);
   if (const std::uint64_t interval = options.checkpoint_interval; interval > 0) {
@@ -93,7 +93,7 @@ std::shared_ptr<Pump::Batch> Pump::TakeBatch() {
 }
 
 // Backpressure: the entries wait in the log, not as rows in memory.
-void Pump::AwaitFlush(const std::shared_ptr<Batch>& batch) {
+void RaftDriver::AwaitFlush(const std::shared_ptr<Batch>& batch) {
   aside_ = batch;
   context_.env.state_store.Flush(context_.lifetime.Guard([this, batch](bool ok) {
     if (!ok) return Fail({ExitReason::kStateFailed, "state store: a flush failed"});
@@ -101,7 +101,7 @@ void Pump::AwaitFlush(const std::shared_ptr<Batch>& batch) {
   }));
 }
 
-void Pump::ApplyAside(const std::shared_ptr<Batch>& batch) {
+void RaftDriver::ApplyAside(const std::shared_ptr<Batch>& batch) {
   aside_ = batch;
   batch->draft = machine_.Begin();
   const sm::WorkLimit limit = context_.options.batch_work;
@@ -110,7 +110,7 @@ void Pump::ApplyAside(const std::shared_ptr<Batch>& batch) {
       [this, batch] { OnDrafted(batch); });
 }
 
-void Pump::OnDrafted(const std::shared_ptr<Batch>& batch) {
+void RaftDriver::OnDrafted(const std::shared_ptr<Batch>& batch) {
   if (aside_ != batch) return;
   if (raft_.quarantined()) return DropUnapplied();
   if (!batch->draft->needs_commit()) return FinishAside();
@@ -124,7 +124,7 @@ void Pump::OnDrafted(const std::shared_ptr<Batch>& batch) {
   }));
 }
 
-void Pump::FinishAside() {
+void RaftDriver::FinishAside() {
   running_ = true;  // what the listener feeds comes behind all of this
   Report(*std::exchange(aside_, nullptr));
   ApplyWaiting();
@@ -132,7 +132,7 @@ void Pump::FinishAside() {
   Feed(StateBusy{aside_ != nullptr});
 }
 
-void Pump::DropUnapplied() {
+void RaftDriver::DropUnapplied() {
   unapplied_.clear();
   if (!aside_) return;
   std::exchange(aside_, nullptr)->cancelled = true;
@@ -140,7 +140,7 @@ void Pump::DropUnapplied() {
 }
 
 // Entries that the draft had no room for wait again.
-void Pump::Report(Batch& batch) {
+void RaftDriver::Report(Batch& batch) {
   auto applied = machine_.Adopt(*std::move(batch.draft));
   if (!applied) return Fail({ExitReason::kStateFailed, "state store: a write failed"});
   const auto rest = std::span(batch.entries).subspan(applied->size());

@@ -12,9 +12,9 @@ constexpr int kAskAfterHeartbeats = 2;
 
 }  // namespace
 
-Quarantine::Quarantine(Context& context, Pump& pump, sm::Machine& machine, AskLeader ask_leader)
+Quarantine::Quarantine(Context& context, RaftDriver& driver, sm::Machine& machine, AskLeader ask_leader)
     : context_(context),
-      pump_(pump),
+      driver_(driver),
       machine_(machine),
       ask_leader_(std::move(ask_leader)),
       ask_again_(context.env.loop),
@@ -27,9 +27,9 @@ void Quarantine::Start() {
 void Quarantine::Enter(const std::string& reason) {
   if (active_) return;
   active_ = true;
-  if (!machine_.MarkQuarantined(reason)) return pump_.Fail({ExitReason::kStateFailed, "state store: a write failed"});
+  if (!machine_.MarkQuarantined(reason)) return driver_.Fail({ExitReason::kStateFailed, "state store: a write failed"});
   context_.env.state_store.Flush(context_.lifetime.Guard([this](bool ok) {
-    if (!ok) pump_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
+    if (!ok) driver_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
   }));
   Apply(reason, false);
 }
@@ -40,13 +40,13 @@ void Quarantine::Apply(const std::string& reason, bool after_restart) {
                 ". It serves no reads and does not lead until it has fetched the state from the leader; if that does "
                 "not happen by itself, see to it that a majority of the other voters is up, and check memory and disk");
   context_.Emit({TraceKind::kQuarantined, last ? last->index.value() : 0, after_restart ? 1U : 0U, {}});
-  pump_.Feed(metasrv::Quarantine{});
+  driver_.Feed(metasrv::Quarantine{});
   Ask();
 }
 
 void Quarantine::Ask() {
   ask_again_.Set(context_.Now() + context_.options.raft.heartbeat_interval * kAskAfterHeartbeats, [this] { Ask(); });
-  const auto leader = pump_.view().leader;
+  const auto leader = driver_.view().leader;
   if (leader && *leader != context_.id()) ask_leader_(*leader);
 }
 

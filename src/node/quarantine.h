@@ -16,9 +16,9 @@ class Quarantine {
  public:
   using AskLeader = std::function<void(NodeId leader)>;
 
-  Quarantine(Context& context, Pump& pump, sm::Machine& machine, AskLeader ask_leader);
+  Quarantine(Context& context, RaftDriver& driver, sm::Machine& machine, AskLeader ask_leader);
 
-  // Goes on with what an earlier life found. Requires: the pump has started.
+  // Goes on with what an earlier life found. Requires: the driver has started.
   void Start();
   void Stop() { ask_again_.Cancel(); }
 
@@ -34,7 +34,7 @@ class Quarantine {
   void Ask();
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   sm::Machine& machine_;
   AskLeader ask_leader_;
   Timer ask_again_;

@@ -11,9 +11,9 @@ constexpr Duration kAskAgain = Duration::Millis(50);
 
 }  // namespace
 
-Reads::Reads(Context& context, Pump& pump)
+Reads::Reads(Context& context, RaftDriver& driver)
     : context_(context),
-      pump_(pump),
+      driver_(driver),
       batches_(context, [this](Batch batch) { GoOn(std::move(batch)); }),
       questions_(context) {}
 
@@ -22,7 +22,7 @@ void Reads::Add(ReadDone done) {
   if (stopped_ || barred_ || is_busy) {
     ReadResult refusal;
     refusal.status = stopped_ ? ReadStatus::kStopped : barred_ ? ReadStatus::kNoLeader : ReadStatus::kBusy;
-    refusal.leader = pump_.view().leader;
+    refusal.leader = driver_.view().leader;
     return done(std::move(refusal));
   }
   ++readers_;
@@ -42,12 +42,12 @@ void Reads::AskNew() {
 
 // The message to the leader, or its answer, may get lost; so the question is repeated after a while in any case.
 void Reads::Ask(Batch batch) {
-  const RequestId id = pump_.NextRequestId();
+  const RequestId id = driver_.NextRequestId();
   batch.asked.push_back(id);
   questions_.Add(id, batch.number, Instant::Never());
   batch.go_on_at = context_.Now() + context_.options.leader_wait / 8;
   Keep(std::move(batch));
-  pump_.Feed(metasrv::Read{id});
+  driver_.Feed(metasrv::Read{id});
 }
 
 void Reads::Keep(Batch batch) {
@@ -60,7 +60,7 @@ void Reads::GoOn(Batch batch) {
   if (context_.Now() >= batch.give_up) return End(std::move(batch), ReadStatus::kNoLeader);
   if (!batch.end) return Ask(std::move(batch));
   // Nobody else sends what is missing here, and a node that was removed is sent nothing any more.
-  if (!pump_.raft().LeaderIsFresh()) return End(std::move(batch), ReadStatus::kNoLeader);
+  if (!driver_.raft().LeaderIsFresh()) return End(std::move(batch), ReadStatus::kNoLeader);
   AwaitEntries(std::move(batch));
 }
 
@@ -81,7 +81,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
   }
   batch->end = ready.end;
   context_.Measure(Stage::kConfirmRead, batch->since);
-  if (pump_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
+  if (driver_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
   // A leader answered; from here on it is a matter of catching up.
   batch->give_up = context_.Now() + context_.options.write_timeout;
   AwaitEntries(*std::move(batch));
@@ -93,7 +93,7 @@ void Reads::OnView(const RaftView& view) {
 }
 
 void Reads::OnQuiet() {
-  const LogIndex applied = pump_.applied_end();
+  const LogIndex applied = driver_.applied_end();
   if (std::exchange(served_end_, applied) == applied) return;
   const auto is_ready = [&](const Batch& batch, Instant) { return batch.end && *batch.end <= applied; };
   for (Batch& batch : batches_.TakeIf(is_ready)) End(std::move(batch), ReadStatus::kReady);
@@ -104,11 +104,11 @@ void Reads::End(Batch batch, ReadStatus status) {
   for (const RequestId id : batch.asked) static_cast<void>(questions_.Take(id));
   ReadResult result;
   result.status = status;
-  result.leader = pump_.view().leader;
+  result.leader = driver_.view().leader;
   if (status == ReadStatus::kReady) {
     result.state = context_.env.state_store.NewSnapshot();
-    result.now = pump_.log_clock().Now();
-    result.applied_end = pump_.applied_end();
+    result.now = driver_.log_clock().Now();
+    result.applied_end = driver_.applied_end();
   }
   for (ReadDone& done : batch.readers) done(result);
 }

@@ -19,7 +19,7 @@ using ReadDone = Answer<ReadResult>;
 // What is missing up to it is waited for while a leader speaks to this node.
 class Reads {
  public:
-  Reads(Context& context, Pump& pump);
+  Reads(Context& context, RaftDriver& driver);
 
   void Add(ReadDone done);
   void OnReadReady(const ReadReady& ready);
@@ -51,7 +51,7 @@ class Reads {
   void FailAll(ReadStatus status);
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   std::vector<ReadDone> arriving_;
   std::size_t readers_ = 0;  // that are not answered, those that arrive included
   std::uint64_t last_batch_ = 0;

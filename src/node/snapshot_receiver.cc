@@ -28,10 +28,10 @@ std::optional<pb::SnapshotStaging> ParseStaging(const std::optional<std::string>
 
 }  // namespace
 
-SnapshotReceiver::SnapshotReceiver(Context& context, Pump& pump, sm::Machine& machine, SendAck send_ack,
+SnapshotReceiver::SnapshotReceiver(Context& context, RaftDriver& driver, sm::Machine& machine, SendAck send_ack,
                                    OnInstalled on_installed, IsDiskFull is_disk_full)
     : context_(context),
-      pump_(pump),
+      driver_(driver),
       machine_(machine),
       send_ack_(std::move(send_ack)),
       on_installed_(std::move(on_installed)),
@@ -47,13 +47,13 @@ bool SnapshotReceiver::IsCurrent(NodeId from, std::uint64_t term, std::uint64_t 
 
 // A wrong state is replaced by one of the same index or a later one.
 bool SnapshotReceiver::TooOld(const LogId& last) const {
-  return pump_.raft().quarantined() && last.index.Next() < pump_.applied_end();
+  return driver_.raft().quarantined() && last.index.Next() < driver_.applied_end();
 }
 
 // What is committed and durable here is in the log or in the state, which is as good as the snapshot.
 bool SnapshotReceiver::Contains(const LogId& last) const {
-  if (pump_.raft().quarantined()) return false;
-  const RaftStatus status = pump_.raft().status();
+  if (driver_.raft().quarantined()) return false;
+  const RaftStatus status = driver_.raft().status();
   return status.commit_end > last.index && status.durable_end > last.index;
 }
 
@@ -66,9 +66,9 @@ void SnapshotReceiver::OnOffer(NodeId from, const pb::SnapshotOffer& offer) {
   if (same_sender && offer.transfer() < transfer_->number) return;
   const LogId last = FromProto(offer.snapshot().last());
   const bool contained = Contains(last);
-  if (Term(offer.term()) < pump_.view().term || TooOld(last) || contained) {
+  if (Term(offer.term()) < driver_.view().term || TooOld(last) || contained) {
     pb::SnapshotAck ack;
-    ack.set_term(pump_.view().term.value());
+    ack.set_term(driver_.view().term.value());
     ack.set_transfer(offer.transfer());
     ack.set_refused(!contained);
     ack.set_installed(contained);
@@ -106,7 +106,7 @@ void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
   if (stopped_ || is_disk_full_()) return;
   if (!IsCurrent(from, chunk.term(), chunk.transfer())) {
     pb::SnapshotAck ack;
-    ack.set_term(pump_.view().term.value());
+    ack.set_term(driver_.view().term.value());
     ack.set_transfer(chunk.transfer());
     ack.set_unknown(true);
     return send_ack_(from, std::move(ack));
@@ -153,7 +153,7 @@ void SnapshotReceiver::Collect(PieceAssembler::Piece piece) {
 }
 
 void SnapshotReceiver::OnWritten(std::uint64_t bytes, bool ok) {
-  if (!ok) return pump_.Fail({ExitReason::kStateFailed, "state store: writing a snapshot failed"});
+  if (!ok) return driver_.Fail({ExitReason::kStateFailed, "state store: writing a snapshot failed"});
   unwritten_bytes_ -= bytes;
   if (owes_ack_ && !stopped_) Ack();
 }
@@ -167,7 +167,7 @@ void SnapshotReceiver::FlushNowAndThen(std::uint64_t bytes) {
   transfer_->unflushed_bytes = 0;
   transfer_->installer->Flush(context_.lifetime.Guard([this](bool ok) {
     flushing_ = false;
-    if (!ok) pump_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
+    if (!ok) driver_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
   }));
 }
 
@@ -187,7 +187,7 @@ void SnapshotReceiver::Complete(const pb::SnapshotDone& done) {
     return Discard(Stage::kUseless);
   }
   transfer_->meta = std::move(*meta);
-  pump_.Feed(SnapshotReceived{transfer_->from, transfer_->term, transfer_->meta});
+  driver_.Feed(SnapshotReceived{transfer_->from, transfer_->term, transfer_->meta});
   if (stopped_ || transfer_->stage != Stage::kCollecting) return;
   // Consensus does not want it: the log may contain all of it, which is as good once it is durable.
   Discard(Contains(*transfer_->meta.last) ? Stage::kInstalled : Stage::kUseless);
@@ -213,7 +213,7 @@ void SnapshotReceiver::Install(const SnapshotMeta& meta) {
 }
 
 void SnapshotReceiver::OnCommitted(bool ok) {
-  if (!ok) return pump_.Fail({ExitReason::kStateFailed, "state store: installing a snapshot failed"});
+  if (!ok) return driver_.Fail({ExitReason::kStateFailed, "state store: installing a snapshot failed"});
   if (stopped_) return;
   machine_.Reload();
   // The installer is kept: this may run inside its Commit.
@@ -221,7 +221,7 @@ void SnapshotReceiver::OnCommitted(bool ok) {
   EmitEnd(true);
   const SnapshotMeta meta = transfer_->meta;
   on_installed_(meta);
-  pump_.Feed(SnapshotInstalled{meta});
+  driver_.Feed(SnapshotInstalled{meta});
   if (!stopped_) Ack();
 }
 

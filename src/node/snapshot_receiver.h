@@ -25,8 +25,8 @@ class SnapshotReceiver {
   // A node with a full disk stores no piece. The sender gives up after a while and tries again later.
   using IsDiskFull = std::function<bool()>;
 
-  SnapshotReceiver(Context& context, Pump& pump, sm::Machine& machine, SendAck send_ack, OnInstalled on_installed,
-                   IsDiskFull is_disk_full);
+  SnapshotReceiver(Context& context, RaftDriver& driver, sm::Machine& machine, SendAck send_ack,
+                   OnInstalled on_installed, IsDiskFull is_disk_full);
 
   void OnOffer(NodeId from, const pb::SnapshotOffer& offer);
   void OnChunk(NodeId from, pb::SnapshotChunk chunk);
@@ -71,7 +71,7 @@ class SnapshotReceiver {
   void Ack();
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   sm::Machine& machine_;
   SendAck send_ack_;
   OnInstalled on_installed_;

@@ -23,10 +23,10 @@ constexpr std::int64_t kMicrosPerSecond = 1'000'000;
 
 }  // namespace
 
-SnapshotSender::SnapshotSender(Context& context, Pump& pump, const sm::Machine& machine, const MessageEncoder& encoder,
-                               Send send, OnDoubted on_doubted)
+SnapshotSender::SnapshotSender(Context& context, RaftDriver& driver, const sm::Machine& machine,
+                               const MessageEncoder& encoder, Send send, OnDoubted on_doubted)
     : context_(context),
-      pump_(pump),
+      driver_(driver),
       machine_(machine),
       encoder_(encoder),
       send_(std::move(send)),
@@ -35,7 +35,7 @@ SnapshotSender::SnapshotSender(Context& context, Pump& pump, const sm::Machine& 
       pace_(context.env.loop),
       expiry_(context.env.loop),
       // Answers to an earlier incarnation must not be taken for answers to this one.
-      last_transfer_(pump.NextRequestId().value()) {}
+      last_transfer_(driver.NextRequestId().value()) {}
 
 // --- the queue
 
@@ -76,7 +76,7 @@ std::shared_ptr<SnapshotPin> SnapshotSender::PinFor(NodeId to) {
   sent_end_ = {};
   if (auto node = kept_.extract(to)) {
     Kept& kept = node.mapped();
-    if (kept.pin && pump_.raft().log().begin() <= kept.end) {
+    if (kept.pin && driver_.raft().log().begin() <= kept.end) {
       sent_end_ = kept.sent_end;
       return std::move(kept.pin);
     }
@@ -112,7 +112,7 @@ void SnapshotSender::End(bool delivered, Incarnation disk, std::optional<LogId> 
   Keep(*std::exchange(transfer_, std::nullopt), delivered);
   ++(delivered ? figures_.sent : figures_.send_failures);
   context_.Emit({TraceKind::kSnapshotSendEnded, to.value(), delivered ? 1U : 0U, {}});
-  pump_.Feed(SnapshotSent{to, delivered, last, disk});
+  driver_.Feed(SnapshotSent{to, delivered, last, disk});
   StartNext();
 }
 

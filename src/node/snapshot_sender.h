@@ -28,8 +28,8 @@ class SnapshotSender {
   // A peer says that the rows are not what this node announced.
   using OnDoubted = std::function<void()>;
 
-  SnapshotSender(Context& context, Pump& pump, const sm::Machine& machine, const MessageEncoder& encoder, Send send,
-                 OnDoubted on_doubted);
+  SnapshotSender(Context& context, RaftDriver& driver, const sm::Machine& machine, const MessageEncoder& encoder,
+                 Send send, OnDoubted on_doubted);
 
   // Ends in one SnapshotSent input, unless it is cancelled.
   void Start(const SendSnapshot& order);
@@ -112,7 +112,7 @@ class SnapshotSender {
   void DropExpired();
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   const sm::Machine& machine_;
   const MessageEncoder& encoder_;
   Send send_;

@@ -13,9 +13,9 @@ constexpr std::uint64_t kSlackDivisor = 8;
 
 }  // namespace
 
-Space::Space(Context& context, Pump& pump, MakeWay make_way, OnFree on_free)
+Space::Space(Context& context, RaftDriver& driver, MakeWay make_way, OnFree on_free)
     : context_(context),
-      pump_(pump),
+      driver_(driver),
       make_way_(std::move(make_way)),
       on_free_(std::move(on_free)),
       timer_(context.env.loop) {}
@@ -39,7 +39,7 @@ void Space::Look() {
 
 void Space::Tell() {
   told_ = level_;
-  pump_.Feed(Tick{});  // consensus is told before any input
+  driver_.Feed(Tick{});  // consensus is told before any input
 }
 
 SpaceLevel Space::Check() {
@@ -85,7 +85,7 @@ std::optional<std::string> Space::Shortage() const {
 }
 
 bool Space::BlocksService() const {
-  const Membership& members = pump_.raft().membership();
+  const Membership& members = driver_.raft().membership();
   return critical() && (!members.Contains(context_.id()) || members.Voters() == NodeSet{context_.id()});
 }
 

@@ -21,7 +21,7 @@ class Space {
   // Gets the free bytes of the disk after each look.
   using OnFree = std::function<void(std::uint64_t free_bytes)>;
 
-  Space(Context& context, Pump& pump, MakeWay make_way, OnFree on_free);
+  Space(Context& context, RaftDriver& driver, MakeWay make_way, OnFree on_free);
 
   // Looks now and from then on regularly.
   void Start();
@@ -51,7 +51,7 @@ class Space {
   [[nodiscard]] std::string Free() const;
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   MakeWay make_way_;
   OnFree on_free_;
   Timer timer_;

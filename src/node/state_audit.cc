@@ -19,9 +19,9 @@ void KeepNewest(Container& items, std::size_t max) {
 
 }  // namespace
 
-StateAudit::StateAudit(Context& context, Pump& pump, const sm::Machine& machine, Send send, OnWrong on_wrong)
+StateAudit::StateAudit(Context& context, RaftDriver& driver, const sm::Machine& machine, Send send, OnWrong on_wrong)
     : context_(context),
-      pump_(pump),
+      driver_(driver),
       machine_(machine),
       send_(std::move(send)),
       on_wrong_(std::move(on_wrong)),
@@ -49,7 +49,7 @@ void StateAudit::OnCheckpoint() {
 }
 
 void StateAudit::Report() {
-  const Membership& members = pump_.raft().membership();
+  const Membership& members = driver_.raft().membership();
   if (own_.empty() || !members.IsVoter(context_.id())) return;
   pb::CheckpointReport report;
   for (const auto& [index, hash] : own_) {
@@ -75,7 +75,7 @@ void StateAudit::Judge(LogIndex index) {
   const auto mine = own_.find(index);
   const auto others = reported_.find(index);
   if (mine == own_.end() || others == reported_.end()) return;
-  const Membership& members = pump_.raft().membership();
+  const Membership& members = driver_.raft().membership();
   Hashes all = others->second;
   all[context_.id()] = mine->second;
   for (const auto& [node, hash] : all) {

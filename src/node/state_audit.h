@@ -23,7 +23,7 @@ class StateAudit {
   // This node's state is wrong; `reason` is for the operator. Called again at later checkpoints while it stays so.
   using OnWrong = std::function<void(const std::string& reason)>;
 
-  StateAudit(Context& context, Pump& pump, const sm::Machine& machine, Send send, OnWrong on_wrong);
+  StateAudit(Context& context, RaftDriver& driver, const sm::Machine& machine, Send send, OnWrong on_wrong);
 
   void Start();
   void Stop() { repeat_.Cancel(); }
@@ -47,7 +47,7 @@ class StateAudit {
   void Dispute(LogIndex index);
 
   Context& context_;
-  Pump& pump_;
+  RaftDriver& driver_;
   const sm::Machine& machine_;
   Send send_;
   OnWrong on_wrong_;

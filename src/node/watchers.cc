@@ -34,8 +34,8 @@ WatchFeed::Log Counted(WatchFeed::Log log, const std::shared_ptr<WatchLedger>& l
 
 }  // namespace
 
-Watchers::Watchers(Context& context, const Pump& pump)
-    : context_(context), pump_(pump), index_(Prng(context.env.random_seed).Fork("watchers").Next()) {}
+Watchers::Watchers(Context& context, const RaftDriver& driver)
+    : context_(context), driver_(driver), index_(Prng(context.env.random_seed).Fork("watchers").Next()) {}
 
 std::expected<WatchStart, WatchRefusal> Watchers::Begin(const WatchSpec& spec, std::shared_ptr<Watcher> watcher) {
   const WatchLimits& limits = context_.options.watch;
@@ -140,14 +140,14 @@ void Watchers::KeepWithinMemory() {
 // The silence begins when it is noticed, not with the leader's last word: a process that was suspended has yet to read
 // what has come meanwhile.
 void Watchers::OnQuiet() {
-  if (pump_.raft().LeaderIsFresh()) return silent_since_.reset();
+  if (driver_.raft().LeaderIsFresh()) return silent_since_.reset();
   if (!silent_since_) silent_since_ = context_.Now();
   if (IsOutOfTouch()) EndAll(WatchEnd::kOutOfTouch);
 }
 
 bool Watchers::IsOutOfTouch() const {
   if (!silent_since_) return false;
-  const Membership& membership = pump_.raft().membership();
+  const Membership& membership = driver_.raft().membership();
   const bool is_removed = !membership.configs.empty() && !membership.Contains(context_.id());
   const Duration silence_max = context_.options.raft.election_timeout_max * kSilentElections;
   return is_removed || context_.Now() >= *silent_since_ + silence_max;

@@ -20,7 +20,7 @@ namespace metasrv::node {
 // nothing waits for any of them: one that cannot keep up is ended.
 class Watchers {
  public:
-  Watchers(Context& context, const Pump& pump);
+  Watchers(Context& context, const RaftDriver& driver);
 
   // Requires: the range is not empty.
   [[nodiscard]] std::expected<WatchStart, WatchRefusal> Begin(const WatchSpec& spec, std::shared_ptr<Watcher> watcher);
@@ -60,7 +60,7 @@ class Watchers {
   [[nodiscard]] bool IsOutOfTouch() const;
 
   Context& context_;
-  const Pump& pump_;
+  const RaftDriver& driver_;
   RangeIndex index_;
   Watches watches_;
   std::map<WatchId, WatchFeed> feeds_;  // of the watches that are behind a large entry

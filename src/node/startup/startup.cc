@@ -35,7 +35,7 @@ Published PublishedBy(const NodeOptions& options) { return {options.grpc_adverti
 Startup::Startup(const Parts& parts, lifecycle::Directory directory)
     : parts_(parts),
       context_(parts.context),
-      lifecycle_(SetupOf(context_), std::move(directory), parts.pump.raft(), context_.Now(),
+      lifecycle_(SetupOf(context_), std::move(directory), parts.driver.raft(), context_.Now(),
                  Prng(context_.env.random_seed).Fork("lifecycle")),
       tick_(context_.env.loop) {
   OnQuiet();
@@ -58,7 +58,7 @@ void Startup::Stop(const Exit& exit) {
 }
 
 void Startup::Tick() {
-  if (parts_.pump.stopped()) return;
+  if (parts_.driver.stopped()) return;
   tick_.Set(context_.Now() + lifecycle::kSurveyInterval, [this] { Tick(); });
   Step(lifecycle::Tick{});
 }
@@ -69,7 +69,7 @@ void Startup::Post(lifecycle::Event event) {
 }
 
 void Startup::OnQuiet() {
-  const Raft& raft = parts_.pump.raft();
+  const Raft& raft = parts_.driver.raft();
   context_.cluster = lifecycle_.cluster(raft);
   parts_.encoder.SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.IsForked(raft));
 }
@@ -103,7 +103,7 @@ NodeSet Startup::HeardWithin(Duration span) const {
 }
 
 lifecycle::View Startup::Look() const {
-  const Raft& raft = parts_.pump.raft();
+  const Raft& raft = parts_.driver.raft();
   const auto& table = parts_.addresses.table();
   lifecycle::View view{.raft = raft,
                        .heard = HeardWithin(context_.options.raft.election_timeout_min),
@@ -135,7 +135,7 @@ Situation Startup::SituationOf(const lifecycle::View& view) const {
 // --- one step
 
 void Startup::Step(lifecycle::Event event) {
-  if (parts_.pump.stopped()) return;
+  if (parts_.driver.stopped()) return;
   const lifecycle::View view = Look();
   lifecycle::Output out = lifecycle_.Step(context_.Now(), {view, std::move(event)});
   for (const lifecycle::Note& note : out.notes) Print(Describe(note, SituationOf(view)));
@@ -167,12 +167,12 @@ void Startup::CarryOut(lifecycle::Output out) {
 }
 
 void Startup::Store(const lifecycle::Directory& directory) {
-  parts_.pump.StoreDirectory(directory.id, directory.record, [this] { Post(lifecycle::DirectoryStored{}); });
+  parts_.driver.StoreDirectory(directory.id, directory.record, [this] { Post(lifecycle::DirectoryStored{}); });
 }
 
 // A new cluster's log goes on with the node's record, and with the membership again (export-format.md §10.7).
 void Startup::Bootstrap(const metasrv::Bootstrap& bootstrap) {
-  parts_.pump.Feed(bootstrap);
+  parts_.driver.Feed(bootstrap);
   const auto on_rewritten = [this](const MembershipDone& ended) {
     const std::string id = std::to_string(context_.id().value());
     if (ended.result == MembershipResult::kDone) context_.Info("Initialized with: {" + id + "}");
@@ -198,7 +198,7 @@ void Startup::Fork(lifecycle::ForkPlan plan) {
     const bool stays = std::ranges::find(plan.members, former.node, &lifecycle::Profile::node) != plan.members.end();
     if (!stays) commands.push_back(RemoveNode(former.node).SerializeAsString());
   }
-  parts_.pump.Feed(std::move(plan.input));
+  parts_.driver.Feed(std::move(plan.input));
 }
 
 void Startup::Survey(const Endpoint& address, const lifecycle::Question& question) {
@@ -216,9 +216,9 @@ void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& reques
     const std::uint64_t received = parts_.receiver.received_bytes();
     if (ended.result == lifecycle::JoinEnded::Result::kJoined) {
       context_.Info("join" + via + " success");
-    } else if (end != io::CallEnd::kAnswered && lifecycle::HasLeader(parts_.pump.raft())) {
+    } else if (end != io::CallEnd::kAnswered && lifecycle::HasLeader(parts_.driver.raft())) {
       context_.Info("still joining" + via + ": " + std::to_string(received >> 20U) + " MiB of snapshot received, " +
-                    std::to_string(parts_.pump.raft().log().end().value()) + " log entries");
+                    std::to_string(parts_.driver.raft().log().end().value()) + " log entries");
       ended.detail.clear();
     } else {
       context_.Warn(ended.detail + " while joining" + via);
@@ -270,6 +270,6 @@ void Startup::ReportWait() {
 }
 
 // A failed start is reported to its caller, which stops the node. A node that serves stops at once.
-void Startup::End(const Exit& exit) { done_ ? Stop(exit) : parts_.pump.Fail(exit); }
+void Startup::End(const Exit& exit) { done_ ? Stop(exit) : parts_.driver.Fail(exit); }
 
 }  // namespace metasrv::node

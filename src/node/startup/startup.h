@@ -29,7 +29,7 @@ class Startup {
   // The other parts of the node. All outlive this one.
   struct Parts {
     Context& context;
-    Pump& pump;
+    RaftDriver& driver;
     const sm::Machine& machine;
     Addresses& addresses;
     Forwarder& forwarder;
