@@ -14,14 +14,13 @@ constexpr std::uint64_t kEarlyFlushShare = 4;
 
 }  // namespace
 
-Compaction::Compaction(Context& context, RaftDriver& driver, const sm::Machine& machine, const SnapshotSender& sender)
+Compaction::Compaction(Context& context, RaftDriver& driver, const SnapshotSender& sender)
     : context_(context),
       driver_(driver),
-      machine_(machine),
       sender_(sender),
-      durable_(machine.last_applied()),
+      durable_(driver.machine().last_applied()),
       timer_(context.env.loop) {
-  durable_rows_ = machine.row_counts();
+  durable_rows_ = driver.machine().row_counts();
   if (durable_) segments_.push_back({durable_->index.Next(), context.env.log_store.Stats().wal_bytes});
 }
 
@@ -50,11 +49,12 @@ void Compaction::Trigger() {
   applied_ = 0;
   segments_.push_back({driver_.applied_end(), std::exchange(bytes_, 0)});
   pause_end_ = context_.Now() + context_.options.snapshot_pause;
-  const auto covers = machine_.last_applied();
+  const auto covers = driver_.machine().last_applied();
   context_.Info("do_build_snapshot start: last_applied=" + (covers ? ToString(*covers) : "None"));
-  context_.env.state_store.Flush(
-      context_.lifetime.Guard([this, covers, rows = machine_.row_counts(), changes = std::exchange(changes_, 0)](
-                                  bool ok) { OnFlushed(ok, covers, rows, changes); }));
+  context_.env.state_store.Flush(context_.lifetime.Guard(
+      [this, covers, rows = driver_.machine().row_counts(), changes = std::exchange(changes_, 0)](bool ok) {
+        OnFlushed(ok, covers, rows, changes);
+      }));
 }
 
 void Compaction::OnFlushed(bool ok, std::optional<LogId> covers, const RowCounts& rows, std::uint64_t changes) {
@@ -128,10 +128,17 @@ LogIndex Compaction::FirstWithin(std::uint64_t bytes_max, LogIndex end) const {
 
 void Compaction::OnInstalled(const SnapshotMeta& meta) {
   durable_ = meta.last;
-  durable_rows_ = machine_.row_counts();
+  durable_rows_ = driver_.machine().row_counts();
   applied_ = 0;
   bytes_ = 0;
   segments_.clear();
+}
+
+void Compaction::FillStatus(NodeStatus& status) const {
+  status.snapshot = durable_;
+  status.snapshot_rows = durable_rows_;
+  status.flushing = flushing_;
+  status.flushed_rows = flushed_rows_;
 }
 
 }  // namespace metasrv::node

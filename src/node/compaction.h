@@ -7,7 +7,6 @@
 #include "node/client_api.h"
 #include "node/pump.h"
 #include "node/snapshot_sender.h"
-#include "sm/machine.h"
 
 namespace metasrv::node {
 
@@ -18,7 +17,7 @@ namespace metasrv::node {
 // bytes, and gives way when the disk is short of space.
 class Compaction {
  public:
-  Compaction(Context& context, RaftDriver& driver, const sm::Machine& machine, const SnapshotSender& sender);
+  Compaction(Context& context, RaftDriver& driver, const SnapshotSender& sender);
 
   // Call for every applied entry, with what it changed.
   void OnApplied(const Entry& entry, const sm::Applied& applied);
@@ -31,12 +30,7 @@ class Compaction {
   // The state was replaced by a durable one.
   void OnInstalled(const SnapshotMeta& meta);
 
-  // What the durable state covers, and the rows it had then.
-  [[nodiscard]] const std::optional<LogId>& durable() const { return durable_; }
-  [[nodiscard]] const RowCounts& durable_rows() const { return durable_rows_; }
-  [[nodiscard]] bool flushing() const { return flushing_; }
-  // Changes of rows that flushes have made durable since the start.
-  [[nodiscard]] std::uint64_t flushed_rows() const { return flushed_rows_; }
+  void FillStatus(NodeStatus& status) const;
 
  private:
   // The entries that one flush covered, behind the ones before it.
@@ -55,14 +49,13 @@ class Compaction {
 
   Context& context_;
   RaftDriver& driver_;
-  const sm::Machine& machine_;
   const SnapshotSender& sender_;
-  std::optional<LogId> durable_;
-  RowCounts durable_rows_;
-  std::uint64_t applied_ = 0;  // entries since the last flush began ...
-  std::uint64_t bytes_ = 0;    // ... their bytes ...
-  std::uint64_t changes_ = 0;  // ... and the changes they made
-  std::uint64_t flushed_rows_ = 0;
+  std::optional<LogId> durable_;               // what the durable state covers ...
+  RowCounts durable_rows_;                     // ... and the rows it had then
+  std::uint64_t applied_ = 0;                  // entries since the last flush began ...
+  std::uint64_t bytes_ = 0;                    // ... their bytes ...
+  std::uint64_t changes_ = 0;                  // ... and the changes they made
+  std::uint64_t flushed_rows_ = 0;             // changes that flushes have made durable since the start
   std::deque<Segment> segments_;               // ascending, those that are not purged
   std::uint64_t room_ = UINT64_MAX;            // for applied entries on the disk
   std::optional<LogIndex> kept_for_transfer_;  // by the last purge

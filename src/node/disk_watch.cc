@@ -14,8 +14,8 @@ constexpr std::int64_t kWeight = 8;
 
 }  // namespace
 
-DiskWatch::DiskWatch(Context& context, Listener listener)
-    : context_(context), listener_(std::move(listener)), timer_(context.env.loop) {}
+DiskWatch::DiskWatch(Context& context, RaftDriver& driver, LeadershipTransfer& transfer)
+    : context_(context), driver_(driver), transfer_(transfer), timer_(context.env.loop) {}
 
 void DiskWatch::OnIssued() {
   const Instant now = context_.Now();
@@ -54,12 +54,12 @@ void DiskWatch::Look() {
   const Duration limit = context_.options.disk_exit_after;
   if (limit > Duration() && waited_ >= limit) {
     context_.Emit({TraceKind::kDiskGivenUp, static_cast<std::uint64_t>(waited_.millis()), 0, {}});
-    listener_.on_hopeless("the disk of the log has not completed a write for " + DescribeDuration(waited_) +
-                          "; the node ends, so that it can be started again once the disk works");
-    return;
+    return driver_.Fail(
+        {ExitReason::kDiskStalled, "the disk of the log has not completed a write for " + DescribeDuration(waited_) +
+                                       "; the node ends, so that it can be started again once the disk works"});
   }
   Refresh();
-  if (level_ != DiskLevel::kOk) listener_.on_slow();
+  if (level_ != DiskLevel::kOk) transfer_.AvoidLeading();
 }
 
 DiskLevel DiskWatch::Judge() const {
@@ -70,7 +70,7 @@ DiskLevel DiskWatch::Judge() const {
 
 void DiskWatch::Refresh() {
   const DiskLevel level = Judge();
-  if (std::exchange(level_, level) != level) listener_.on_level(level);
+  if (std::exchange(level_, level) != level) driver_.Feed(DiskHealth{level});
 }
 
 void DiskWatch::Stop() {

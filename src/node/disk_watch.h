@@ -2,10 +2,8 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
-#include <string>
 
-#include "node/context.h"
+#include "node/hand_over.h"
 
 namespace metasrv::node {
 
@@ -20,12 +18,7 @@ namespace metasrv::node {
 // An average that was bad has to fall to half of that to be good again; it also falls while nothing is written.
 class DiskWatch {
  public:
-  struct Listener {
-    std::function<void(DiskLevel level)> on_level;               // it changed
-    std::function<void()> on_slow;                               // at each look while it is not kOk
-    std::function<void(const std::string& reason)> on_hopeless;  // the last word
-  };
-  DiskWatch(Context& context, Listener listener);
+  DiskWatch(Context& context, RaftDriver& driver, LeadershipTransfer& transfer);
 
   // The log store was given a write; writes complete in order.
   void OnIssued();
@@ -43,7 +36,8 @@ class DiskWatch {
   void Refresh();
 
   Context& context_;
-  Listener listener_;
+  RaftDriver& driver_;
+  LeadershipTransfer& transfer_;
   Timer timer_;
   std::deque<Instant> outstanding_;  // when each was issued
   Duration waited_;                  // for the oldest one, as far as it was observed

@@ -25,17 +25,24 @@ Outcome Unanswered(NodeId asked) {
 
 }  // namespace
 
-Forwarder::Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, const Addresses& addresses,
-                     const Space& space, ServeMembers serve_members)
+Forwarder::Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, Members& members,
+                     const Addresses& addresses, const Space& space)
     : context_(context),
       driver_(driver),
       proposals_(proposals),
+      members_(members),
       addresses_(addresses),
       space_(space),
-      serve_members_(std::move(serve_members)),
       gather_timer_(context.env.loop),
       unanswered_timer_(context.env.loop),
       waiting_(context, [this](JobPtr job) { Retry(std::move(job)); }) {}
+
+void Forwarder::Write(pb::Command command, Reach reach, OutcomeDone done) {
+  pb::ForwardRequest request;
+  request.set_hops(1);
+  *request.mutable_write() = std::move(command);
+  Route(std::move(request), reach, std::move(done));
+}
 
 void Forwarder::Route(pb::ForwardRequest request, Reach reach, OutcomeDone done) {
   if (auto refusal = Refuse(request)) {
@@ -115,7 +122,7 @@ void Forwarder::Attempt(JobPtr job) {
 void Forwarder::RunHere(JobPtr job) {
   if (!job->request.has_write()) {
     pb::ForwardRequest request = job->request;
-    return serve_members_(std::move(request), [this, job = std::move(job)](Outcome outcome) mutable {
+    return members_.Serve(std::move(request), [this, job = std::move(job)](Outcome outcome) mutable {
       outcome.reply.set_leader(context_.id().value());
       Finish(std::move(job), std::move(outcome));
     });

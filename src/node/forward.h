@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,6 +8,7 @@
 
 #include "node/addresses.h"
 #include "node/commit_delay.h"
+#include "node/members.h"
 #include "node/outcome.h"
 #include "node/pending_bytes.h"
 #include "node/proposals.h"
@@ -24,17 +24,16 @@ namespace metasrv::node {
 // may have taken effect (decision 0030), and ends soon after who was asked no longer leads.
 class Forwarder {
  public:
-  // Serves a join or a leave on the leader.
-  using ServeMembers = std::function<void(pb::ForwardRequest, OutcomeDone)>;
-
-  Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, const Addresses& addresses, const Space& space,
-            ServeMembers serve_members);
+  Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, Members& members, const Addresses& addresses,
+            const Space& space);
 
   enum class Reach : std::uint8_t {
     kAnywhere,  // pass it on, while the request has hops left
     kHere,      // answer FORWARD_NO_LEADER when another node leads
   };
   void Route(pb::ForwardRequest request, Reach reach, OutcomeDone done);
+  // Routes a write that originates on this node.
+  void Write(pb::Command command, Reach reach, OutcomeDone done);
 
   // Leadership has changed.
   void OnView(const RaftView& view);
@@ -81,9 +80,9 @@ class Forwarder {
   Context& context_;
   RaftDriver& driver_;
   Proposals& proposals_;
+  Members& members_;
   const Addresses& addresses_;
   const Space& space_;
-  ServeMembers serve_members_;
   std::vector<JobPtr> queued_;  // to be proposed here, together
   std::size_t queued_bytes_ = 0;
   Instant first_queued_at_;

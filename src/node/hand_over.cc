@@ -52,7 +52,7 @@ TransferReply LeadershipTransfer::Trigger(std::optional<NodeId> to) {
 }
 
 void LeadershipTransfer::Leave(std::function<void()> done) {
-  if (!driver_.leads()) return done();
+  if (driver_.stopped() || !driver_.leads()) return done();
   left_ = std::move(done);
   nobody_takes_over_ = false;
   leave_deadline_ = context_.Now() + context_.options.raft.election_timeout_min * 2;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/forward.h"
 #include "node/startup/wire.h"
 
 namespace metasrv::node {
@@ -58,12 +59,8 @@ std::string WarningOfOwnAddress(const Endpoint& own) {
 
 }  // namespace
 
-Members::Members(Context& context, RaftDriver& driver, Addresses& addresses, WriteHere write_here)
-    : context_(context),
-      driver_(driver),
-      addresses_(addresses),
-      write_here_(std::move(write_here)),
-      changes_(context) {}
+Members::Members(Context& context, RaftDriver& driver, Addresses& addresses, Forwarder& forwarder)
+    : context_(context), driver_(driver), addresses_(addresses), forwarder_(forwarder), changes_(context) {}
 
 void Members::Serve(pb::ForwardRequest request, OutcomeDone done) {
   if (stopped_) return done(Stopped());
@@ -153,8 +150,8 @@ void Members::NextJoinStep(const RequestPtr& request) {
   if (body.has_raft_tls_advertise_address()) published.tls_address = body.raft_tls_advertise_address();
   request->added_record = !addresses_.table().contains(join.node);
   // The record of an earlier attempt may name an address that was wrong.
-  write_here_(
-      AddNode(join.node, join.address, published, !request->added_record),
+  forwarder_.Write(
+      AddNode(join.node, join.address, published, !request->added_record), Forwarder::Reach::kHere,
       [this, request](const Outcome& written) { written.ok() ? NextJoinStep(request) : Finish(request, written); });
 }
 
@@ -196,7 +193,9 @@ void Members::OnLeft(const RequestPtr& request, const MembershipDone& ended) {
   RemoveRecord(node, [this, request](const Outcome& removed) { Finish(request, removed); });
 }
 
-void Members::RemoveRecord(NodeId node, OutcomeDone done) { write_here_(RemoveNode(node), std::move(done)); }
+void Members::RemoveRecord(NodeId node, OutcomeDone done) {
+  forwarder_.Write(RemoveNode(node), Forwarder::Reach::kHere, std::move(done));
+}
 
 // --- the last resort
 

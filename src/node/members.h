@@ -18,15 +18,14 @@
 
 namespace metasrv::node {
 
+class Forwarder;
+
 // Join and leave, as the leader serves them (administration.md §2.2, §2.4): a record in the node table and a membership
 // change. Requests for different nodes run side by side, consensus puts their changes in order; those for one node
 // follow one another, and a repeated request joins the one that is there.
 class Members {
  public:
-  // Replicates a command of this leader; answers as Forwarder does.
-  using WriteHere = std::function<void(pb::Command, OutcomeDone)>;
-
-  Members(Context& context, RaftDriver& driver, Addresses& addresses, WriteHere write_here);
+  Members(Context& context, RaftDriver& driver, Addresses& addresses, Forwarder& forwarder);
 
   void Serve(pb::ForwardRequest request, OutcomeDone done);
   void OnMembershipDone(const MembershipDone& done);
@@ -72,7 +71,7 @@ class Members {
   Context& context_;
   RaftDriver& driver_;
   Addresses& addresses_;
-  WriteHere write_here_;
+  Forwarder& forwarder_;
   std::list<RequestPtr> requests_;  // in order of arrival
   Waiting<RequestId, ChangeDone> changes_;
   bool stopped_ = false;

@@ -4,10 +4,30 @@
 #include <utility>
 #include <vector>
 
-#include "node/impl.h"
+#include "node/describe.h"
+#include "node/health/health.h"
+#include "node/integrity/integrity.h"
+#include "node/operator_calls.h"
+#include "node/peers/peers.h"
+#include "node/pump.h"
+#include "node/requests/requests.h"
+#include "node/snapshot/snapshots.h"
+#include "node/startup/startup.h"
+#include "node/watchers.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::node {
 namespace {
+
+// What Create found on the disk.
+struct Findings {
+  NodeId id;  // the stored one wins over the configured one
+  Addresses addresses;
+  RecoveredDisk disk;
+  StoredFacts stored;
+  std::vector<io::LogBatch> first_writes;
+  lifecycle::Directory directory;
+};
 
 // The identity under which the directory runs here. Adds it to `findings.first_writes` unless it is stored already.
 void OpenDirectory(const io::LogContents& contents, bool is_empty, const Endpoint& here, Prng random,
@@ -53,6 +73,192 @@ std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Env
 
 }  // namespace
 
+// Holds the owner of each folder, and passes the events of the driver and of the transport to the owners that they
+// concern. Each owner borrows only owners that are declared before it.
+class Node::Impl final : public DriverListener {
+ public:
+  Impl(NodeOptions options, const Environment& environment, Findings found)
+      : context{std::move(options), environment, {}},
+        driver(context, *this, std::move(found.disk), found.stored, std::move(found.first_writes)),
+        peers(context, driver, std::move(found.addresses)),
+        health(
+            context, driver, [this] { return requests.forwarder().pending(); },
+            [this](std::uint64_t free_bytes) { snapshots.OnFreeSpace(free_bytes); }),
+        requests(context, driver, peers.addresses(), health.space()),
+        watchers(context, driver),
+        integrity(context, driver, peers, requests.reads(), watchers),
+        snapshots(context, driver, peers, health.space(), integrity),
+        startup(context, driver, peers, requests, health.space(), snapshots.receiver(), std::move(found.directory)),
+        operator_calls(context, driver, peers.addresses(), health.transfer(), snapshots) {}
+
+  void Start();
+  // Requires: the driver has just stopped.
+  void StopOwners(const Exit& exit);
+
+  Context context;
+  RaftDriver driver;
+  Peers peers;
+  Health health;
+  Requests requests;
+  Watchers watchers;
+  Integrity integrity;
+  Snapshots snapshots;
+  Startup startup;
+  OperatorCalls operator_calls;
+  ChangeHook change_hook;
+  InstallHook install_hook;
+
+ private:
+  void OnTrace(const TraceEvent& event) override { startup.OnTrace(event); }
+  void OnProposed(const Proposed& proposed) override { requests.proposals().OnProposed(proposed); }
+  void OnSend(NodeId to, const Message& message) override { peers.Enqueue(to, message); }
+  [[nodiscard]] bool IsAwaited(const LogId& entry) override { return requests.proposals().IsAwaited(entry); }
+  void OnApplied(const Entry& entry, sm::Applied& applied) override;
+  void OnBatchApplied() override { integrity.OnBatchApplied(); }
+  void OnReadReady(const ReadReady& read) override { requests.reads().OnReadReady(read); }
+  void OnMembershipDone(const MembershipDone& done) override { requests.members().OnMembershipDone(done); }
+  void OnTransferDone(const TransferDone& done) override { health.transfer().OnTransferDone(done); }
+  void OnLogWrite() override { health.disk().OnIssued(); }
+  void OnLogWritten() override { health.disk().OnDone(); }
+  [[nodiscard]] SpaceLevel CheckSpace() override { return health.space().Check(); }
+  void OnCancelSnapshot(NodeId to) override { snapshots.sender().Cancel(to); }
+  void OnSendSnapshot(const SendSnapshot& send) override { snapshots.sender().Start(send); }
+  void OnInstallSnapshot(const SnapshotMeta& meta) override { snapshots.receiver().Install(meta); }
+  void OnInstalled(const SnapshotMeta& meta) override;
+  void OnView(const RaftView& view) override;
+  void OnQuiet() override;
+  void OnFatal(const Exit& exit) override;
+
+  void ListenToPeers();
+  void OnMessage(std::string_view bytes);
+  void OnCall(const std::string& bytes, io::Transport::Responder respond);
+};
+
+void Node::Impl::Start() {
+  const RaftStatus raft = driver.raft().status();
+  const std::uint64_t begin = raft.purged ? raft.purged->index.value() + 1 : 0;
+  const std::uint64_t end = raft.last ? raft.last->index.value() + 1 : 0;
+  context.Emit({TraceKind::kStarted, begin, end, {}});
+  if (context.options.single && raft.last) {
+    context.Info("Already initialized: " + DescribeMetrics(raft, driver.machine().last_applied()));
+  }
+  ListenToPeers();
+  driver.Start([this] { startup.Start(); });
+  if (driver.stopped()) return;
+  integrity.Start();
+  health.space().Start();
+  driver.Feed(Tick{});  // applies what the disk knows to be committed
+}
+
+// Every request is answered while the owners still exist. Later completions are dropped.
+void Node::Impl::StopOwners(const Exit& exit) {
+  context.Emit({TraceKind::kStopped, exit.reason != ExitReason::kStopped ? 1U : 0U, 0, exit.text});
+  peers.Stop();
+  snapshots.Stop();
+  integrity.Stop();
+  requests.Stop();
+  watchers.Stop();
+  startup.Stop(exit);
+  health.Stop();
+  context.lifetime.End();
+}
+
+// --- events of the driver
+
+void Node::Impl::OnFatal(const Exit& exit) {
+  StopOwners(exit);
+  if (context.env.on_fatal) context.env.on_fatal(exit);
+}
+
+void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
+  if (applied.reply.has_node()) peers.OnNodeCommand(entry);
+  snapshots.compaction().OnApplied(entry, applied);
+  if (change_hook) change_hook(applied);
+  requests.proposals().OnApplied(applied);
+  watchers.OnApplied(applied);
+}
+
+void Node::Impl::OnInstalled(const SnapshotMeta& meta) {
+  peers.addresses().Reload(context.env.state_store);
+  snapshots.OnInstalled(meta);
+  if (install_hook) install_hook(*meta.last);
+  requests.proposals().OnInstalled(*meta.last);
+  watchers.EndAll(WatchEnd::kStateReplaced);
+  integrity.OnInstalled();
+}
+
+void Node::Impl::OnView(const RaftView& view) {
+  requests.OnView(view);
+  startup.OnView();
+}
+
+void Node::Impl::OnQuiet() {
+  startup.OnQuiet();
+  requests.OnQuiet();
+  watchers.OnQuiet();
+  health.transfer().OnQuiet();
+  if (driver.drained()) peers.Flush();  // otherwise more is coming, perhaps for the same peers
+}
+
+// --- events of the transport
+
+void Node::Impl::ListenToPeers() {
+  context.env.transport.SetDisconnectHandler(
+      context.lifetime.Guard([this](const Endpoint& peer) { peers.OnDisconnect(peer); }));
+  context.env.transport.Start(
+      context.lifetime.Guard([this](std::string_view bytes) { OnMessage(bytes); }),
+      [this, alive = context.lifetime.Watch()](const std::string& bytes, io::Transport::Responder respond) {
+        if (!alive.expired()) return OnCall(bytes, std::move(respond));
+        respond(Stopped().reply.SerializeAsString());
+      });
+}
+
+void Node::Impl::OnMessage(std::string_view bytes) {
+  std::optional<Decoded> message = Decode(bytes);
+  if (!message) return context.Warn("a malformed message was dropped");
+  if (!startup.Admit(*message)) return;
+  peers.OnReceived(*message, bytes.size());
+  const NodeId from = message->from;
+  if (auto* raft = std::get_if<Message>(&message->body)) {
+    driver.Feed(Received{from, std::move(*raft), message->incarnation});
+  } else if (auto* chunk = std::get_if<pb::SnapshotChunk>(&message->body)) {
+    snapshots.receiver().OnChunk(from, std::move(*chunk));
+  } else if (const auto* offer = std::get_if<pb::SnapshotOffer>(&message->body)) {
+    snapshots.receiver().OnOffer(from, *offer);
+  } else if (const auto* ack = std::get_if<pb::SnapshotAck>(&message->body)) {
+    snapshots.sender().OnAck(from, message->incarnation, *ack);
+  } else if (const auto* report = std::get_if<pb::CheckpointReport>(&message->body)) {
+    integrity.OnReport(from, *report);
+  } else if (const auto* displaced = std::get_if<pb::Displaced>(&message->body)) {
+    startup.OnDisplaced(*displaced);
+  } else {
+    driver.Feed(SnapshotWanted{from});
+  }
+}
+
+void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respond) {
+  pb::ForwardRequest request;
+  if (!sm::ParseCommand(bytes, request)) {
+    context.Warn("a malformed request was refused");
+    return respond(Failed(pb::FORWARD_REFUSED, "malformed request").reply.SerializeAsString());
+  }
+  if (request.has_identify()) return respond(startup.Answer(request.identify()).SerializeAsString());
+  // A stale address or name may lead to a copy of the node that was meant, or to its successor in another cluster.
+  const ClusterId sender(request.cluster_id());
+  const bool is_foreign = sender != ClusterId() && !startup.lifecycle().Admits(sender, false, driver.raft());
+  if (const auto reply = is_foreign ? std::nullopt : operator_calls.Answer(request))
+    return respond(reply->SerializeAsString());
+  if (is_foreign || startup.lifecycle().IsDeaf()) {
+    return respond(
+        Failed(pb::FORWARD_NO_LEADER, "the node that was asked is not in this cluster").reply.SerializeAsString());
+  }
+  requests.forwarder().Route(
+      std::move(request), Forwarder::Reach::kAnywhere,
+      [respond = std::move(respond)](const Outcome& outcome) mutable { respond(outcome.reply.SerializeAsString()); });
+}
+
+// --- the interface
+
 std::expected<std::unique_ptr<Node>, io::Error> Node::Create(const NodeOptions& options,
                                                              const Environment& environment) {
   auto findings = Inspect(options, environment);
@@ -65,6 +271,9 @@ std::expected<std::unique_ptr<Node>, io::Error> Node::Create(const NodeOptions& 
                                                    " is ignored: the data directory belongs to node " +
                                                    std::to_string(effective.raft.id.value())});
   }
+  if (const std::string& note = findings->disk.note; !note.empty()) {
+    environment.trace.Emit(effective.raft.id, {TraceKind::kWarning, 0, 0, note});
+  }
   return std::unique_ptr<Node>(
       new Node(std::make_unique<Impl>(std::move(effective), environment, std::move(*findings))));
 }
@@ -73,72 +282,90 @@ Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Node::~Node() { Stop(); }
 
 void Node::Start() { impl_->Start(); }
-void Node::Stop() { impl_->Stop({ExitReason::kStopped, "stopped"}); }
+
+void Node::Stop() {
+  if (impl_->driver.stopped()) return;
+  impl_->driver.Stop();
+  impl_->StopOwners({ExitReason::kStopped, "stopped"});
+}
 
 void Node::Write(pb::Command command, std::function<void(Outcome)> done) {
-  impl_->Write(std::move(command), Forwarder::Reach::kAnywhere, std::move(done));
+  impl_->requests.forwarder().Write(std::move(command), Forwarder::Reach::kAnywhere, std::move(done));
 }
 
 void Node::WriteHere(pb::Command command, std::function<void(Outcome)> done) {
-  impl_->Write(std::move(command), Forwarder::Reach::kHere, std::move(done));
+  impl_->requests.forwarder().Write(std::move(command), Forwarder::Reach::kHere, std::move(done));
 }
 
-void Node::Read(std::move_only_function<void(ReadResult)> done) { impl_->Read(std::move(done)); }
+void Node::Read(std::move_only_function<void(ReadResult)> done) { impl_->requests.reads().Add(std::move(done)); }
 
 void Node::Forward(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done) {
-  impl_->Forward(std::move(request), std::move(done));
+  impl_->requests.forwarder().Route(std::move(request), Forwarder::Reach::kAnywhere,
+                                    [done = std::move(done)](Outcome outcome) { done(std::move(outcome.reply)); });
 }
 
-NodeSet Node::UpstreamMembers() const { return impl_->UpstreamMembers(); }
-NodeStatus Node::status() const { return impl_->status(); }
-std::optional<NodeId> Node::leader() const { return impl_->driver().view().leader; }
-const std::map<NodeId, meta::Node>& Node::nodes() const { return impl_->addresses().table(); }
-ExportSource Node::Export() const { return impl_->Export(); }
+NodeStatus Node::status() const {
+  NodeStatus status;
+  impl_->driver.FillStatus(status);
+  impl_->peers.FillStatus(status);
+  impl_->health.FillStatus(status);
+  impl_->requests.FillStatus(status);
+  status.watches = impl_->watchers.figures();
+  impl_->integrity.FillStatus(status);
+  impl_->snapshots.FillStatus(status);
+  impl_->startup.FillStatus(status);
+  return status;
+}
+
+NodeSet Node::UpstreamMembers() const { return impl_->peers.UpstreamMembers(); }
+std::optional<NodeId> Node::leader() const { return impl_->driver.view().leader; }
+const std::map<NodeId, meta::Node>& Node::nodes() const { return impl_->peers.addresses().table(); }
+ExportSource Node::Export() const { return impl_->driver.Export(); }
 void Node::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {
-  impl_->driver().ReadApplied(begin, count_max, bytes_max, std::move(done));
+  impl_->driver.ReadApplied(begin, count_max, bytes_max, std::move(done));
 }
-void Node::HoldLog(LogIndex first) { impl_->HoldLog(first); }
-TransferReply Node::TransferLeadership(std::optional<NodeId> to) { return impl_->TransferLeadership(to); }
-void Node::HandOver(std::function<void()> done) { impl_->PrepareStop(std::move(done)); }
-std::shared_ptr<const sm::Snapshot> Node::LocalState() const { return impl_->LocalState(); }
-std::expected<WatchStart, WatchRefusal> Node::Watch(const WatchSpec& spec, std::shared_ptr<Watcher> watcher) {
-  return impl_->watchers().Begin(spec, std::move(watcher));
-}
-void Node::Unwatch(WatchId id) { impl_->watchers().Forget(id); }
-bool Node::IsFeedingWatchers() const { return impl_->watchers().is_feeding(); }
+void Node::HoldLog(LogIndex first) { impl_->snapshots.compaction().HoldForArchive(first); }
+TransferReply Node::TransferLeadership(std::optional<NodeId> to) { return impl_->health.transfer().Trigger(to); }
+void Node::HandOver(std::function<void()> done) { impl_->health.transfer().Leave(std::move(done)); }
+std::shared_ptr<const sm::Snapshot> Node::LocalState() const { return impl_->context.env.state_store.NewSnapshot(); }
 
-void Node::StopWatches() { impl_->watchers().Stop(); }
+std::expected<WatchStart, WatchRefusal> Node::Watch(const WatchSpec& spec, std::shared_ptr<Watcher> watcher) {
+  return impl_->watchers.Begin(spec, std::move(watcher));
+}
+void Node::Unwatch(WatchId id) { impl_->watchers.Forget(id); }
+bool Node::IsFeedingWatchers() const { return impl_->watchers.is_feeding(); }
+void Node::StopWatches() { impl_->watchers.Stop(); }
 
 void Node::AskMembers(std::function<void(std::vector<MemberReport>)> done) const {
-  impl_->operator_calls().AskMembers(std::move(done));
+  impl_->operator_calls.AskMembers(std::move(done));
 }
 
 void Node::Order(NodeId at, pb::OrderRequest order, std::function<void(std::expected<void, std::string>)> done) {
-  impl_->operator_calls().Order(at, std::move(order), std::move(done));
+  impl_->operator_calls.Order(at, std::move(order), std::move(done));
 }
 
-void Node::TriggerSnapshot() { impl_->TriggerSnapshot(); }
+void Node::TriggerSnapshot() { impl_->snapshots.Trigger(); }
 
 void Node::ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done) {
-  impl_->ForceSingleVoter(std::move(done));
+  impl_->startup.ForceSingleVoter(std::move(done));
 }
 
 void Node::ConfirmMove(const std::function<void(std::expected<void, std::string>)>& done) {
-  done(impl_->ConfirmMove());
+  done(impl_->startup.ConfirmMove());
 }
 
-void Node::SetChangeHook(ChangeHook hook) { impl_->SetChangeHook(std::move(hook)); }
-void Node::SetInstallHook(InstallHook hook) { impl_->SetInstallHook(std::move(hook)); }
+void Node::SetChangeHook(ChangeHook hook) { impl_->change_hook = std::move(hook); }
+void Node::SetInstallHook(InstallHook hook) { impl_->install_hook = std::move(hook); }
 
 void Node::JoinAndRegister(std::function<void(const std::string& line)> progress,
                            std::function<void(std::expected<void, Exit>)> done) {
-  impl_->JoinAndRegister(std::move(progress), std::move(done));
+  impl_->startup.Run(std::move(progress), std::move(done));
 }
 
-void Node::AfterBootstrap(std::function<void()> done) { impl_->AfterBootstrap(std::move(done)); }
+void Node::AfterBootstrap(std::function<void()> done) { impl_->startup.AfterBootstrap(std::move(done)); }
 
-const Raft& Node::raft() const { return impl_->driver().raft(); }
-NodeId Node::id() const { return impl_->id(); }
-ClusterId Node::cluster() const { return impl_->cluster(); }
+const Raft& Node::raft() const { return impl_->driver.raft(); }
+NodeId Node::id() const { return impl_->context.id(); }
+ClusterId Node::cluster() const { return impl_->context.cluster; }
 
 }  // namespace metasrv::node

@@ -17,8 +17,9 @@ std::expected<void, std::string> ResultOf(const pb::ForwardReply& reply) {
 
 }  // namespace
 
-OperatorCalls::OperatorCalls(Context& context, const RaftDriver& driver, const Addresses& addresses, CarryOut carry_out)
-    : context_(context), driver_(driver), addresses_(addresses), carry_out_(std::move(carry_out)) {}
+OperatorCalls::OperatorCalls(Context& context, const RaftDriver& driver, const Addresses& addresses,
+                             LeadershipTransfer& transfer, Snapshots& snapshots)
+    : context_(context), driver_(driver), addresses_(addresses), transfer_(transfer), snapshots_(snapshots) {}
 
 std::optional<pb::ForwardReply> OperatorCalls::Answer(const pb::ForwardRequest& request) const {
   pb::ForwardReply reply;
@@ -27,11 +28,26 @@ std::optional<pb::ForwardReply> OperatorCalls::Answer(const pb::ForwardRequest& 
     return reply;
   }
   if (!request.has_order()) return std::nullopt;
-  if (const auto done = carry_out_(request.order()); !done) {
+  if (const auto done = CarryOut(request.order()); !done) {
     reply.set_error(pb::FORWARD_REFUSED);
     reply.set_detail(done.error());
   }
   return reply;
+}
+
+std::expected<void, std::string> OperatorCalls::CarryOut(const pb::OrderRequest& order) const {
+  if (order.take_snapshot()) {
+    snapshots_.Trigger();
+    return {};
+  }
+  const std::string next = std::to_string(order.hand_over_to());
+  switch (transfer_.Trigger(NodeId(order.hand_over_to())).status) {
+    case TransferStatus::kStarted: return {};
+    case TransferStatus::kNotLeader: return std::unexpected("this node does not lead any more; try again");
+    case TransferStatus::kNotVoter: return std::unexpected("node " + next + " can not lead: it is not a voter");
+    case TransferStatus::kInProgress: break;
+  }
+  return std::unexpected("leadership is being handed over already");
 }
 
 void OperatorCalls::Ask(NodeId member, const pb::ForwardRequest& request, std::function<void(Reply)> done) const {

@@ -7,10 +7,8 @@
 #include <vector>
 
 #include "node/addresses.h"
-#include "node/client_api.h"
-#include "node/context.h"
-#include "node/pump.h"
-#include "peer.pb.h"
+#include "node/hand_over.h"
+#include "node/snapshot/snapshots.h"
 
 namespace metasrv::node {
 
@@ -18,10 +16,8 @@ namespace metasrv::node {
 // answers.
 class OperatorCalls {
  public:
-  // Carries out an order here. Errors: why it is not possible.
-  using CarryOut = std::function<std::expected<void, std::string>(const pb::OrderRequest& order)>;
-
-  OperatorCalls(Context& context, const RaftDriver& driver, const Addresses& addresses, CarryOut carry_out);
+  OperatorCalls(Context& context, const RaftDriver& driver, const Addresses& addresses, LeadershipTransfer& transfer,
+                Snapshots& snapshots);
 
   // The answer to a report or an order that came from another node; none: it is another kind of request.
   [[nodiscard]] std::optional<pb::ForwardReply> Answer(const pb::ForwardRequest& request) const;
@@ -32,11 +28,14 @@ class OperatorCalls {
  private:
   using Reply = std::expected<pb::ForwardReply, std::string>;
   void Ask(NodeId member, const pb::ForwardRequest& request, std::function<void(Reply)> done) const;
+  // Errors: why it is not possible on this node.
+  [[nodiscard]] std::expected<void, std::string> CarryOut(const pb::OrderRequest& order) const;
 
   Context& context_;
   const RaftDriver& driver_;
   const Addresses& addresses_;
-  const CarryOut carry_out_;
+  LeadershipTransfer& transfer_;
+  Snapshots& snapshots_;
 };
 
 }  // namespace metasrv::node

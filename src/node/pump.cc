@@ -14,30 +14,58 @@ constexpr Duration kQuiet = Duration::Seconds(1);
 
 RaftView ViewOf(const Raft& raft) { return {raft.leads(), raft.term(), raft.leader(), raft.successor()}; }
 
+// The archive's objects are named by the cluster id.
+RaftOptions RaftOptionsOf(const NodeOptions& options) {
+  RaftOptions raft = options.raft;
+  raft.needs_cluster_id = options.keep_for_archive_bytes > 0;
+  return raft;
+}
+
+// First what only the store holds, then what is in memory.
+class FrozenLog final : public io::EntryCursor {
+ public:
+  FrozenLog(std::unique_ptr<io::EntryCursor> stored, std::vector<Entry> cached)
+      : stored_(std::move(stored)), cached_(std::move(cached)) {}
+
+  std::optional<Entry> Next() override {
+    if (stored_) {
+      if (auto entry = stored_->Next()) return entry;
+      stored_.reset();
+    }
+    return cached_.Next();
+  }
+
+ private:
+  std::unique_ptr<io::EntryCursor> stored_;
+  io::VectorCursor cached_;
+};
+
 }  // namespace
 
-RaftDriver::RaftDriver(Context& context, Raft raft, sm::Machine& machine, DriverListener& listener, StoredFacts stored,
-                       std::uint64_t log_time)
+RaftDriver::RaftDriver(Context& context, DriverListener& listener, RecoveredDisk disk, StoredFacts stored,
+                       std::vector<io::LogBatch> start_writes)
     : context_(context),
-      raft_(std::move(raft)),
-      machine_(machine),
+      raft_(RaftOptionsOf(context.options), std::move(disk.recovered), context.Now(),
+            Prng(context.env.random_seed).Fork("raft")),
+      machine_(context.env.state_store),
       listener_(listener),
       clock_guard_(context.env.clock, context.options.raft),
-      log_clock_(context.env.clock, std::max(log_time, machine.log_time().value())),
+      log_clock_(context.env.clock, std::max(disk.log_time, machine_.log_time().value())),
       tick_(context.env.loop),
       stored_(stored),
       written_committed_(stored_.committed),
-      quiet_(context.env.loop) {
+      quiet_(context.env.loop),
+      start_writes_(std::move(start_writes)) {
   view_ = ViewOf(raft_);
   // An answer to a question of an earlier incarnation may still be on its way; it must not answer one of this.
   const auto now = static_cast<std::uint64_t>(context_.Now().micros());
   last_request_id_ = MixHash(Prng(context_.env.random_seed).Fork("requests").Next(), now);
 }
 
-void RaftDriver::Start(std::vector<io::LogBatch> first_writes, std::function<void()> settled) {
-  first_writes_ = first_writes.size();
+void RaftDriver::Start(std::function<void()> settled) {
+  first_writes_ = start_writes_.size();
   settled_ = std::move(settled);
-  for (io::LogBatch& batch : first_writes) Write(std::move(batch), PersistSeq(0));
+  for (io::LogBatch& batch : std::exchange(start_writes_, {})) Write(std::move(batch), PersistSeq(0));
   ArmTimer();
   if (first_writes_ == 0) std::exchange(settled_, nullptr)();
 }
@@ -55,9 +83,12 @@ void RaftDriver::StoreDirectory(Incarnation id, const io::DirectoryRecord& recor
   Write(std::move(batch), PersistSeq(0));
 }
 
-void RaftDriver::NoteInstalled(const LogId& last) {
-  NoteCommitted(last);
+void RaftDriver::FinishInstall(const SnapshotMeta& meta) {
+  installing_ = false;
+  NoteCommitted(*meta.last);
   log_clock_.Note(machine_.log_time().value());
+  listener_.OnInstalled(meta);
+  Feed(SnapshotInstalled{meta});
 }
 
 void RaftDriver::Stop() {
@@ -95,7 +126,9 @@ void RaftDriver::Feed(Input input) {
       inputs_.pop_front();
       RunStep(std::move(next));
     }
-    if (!stopped_) listener_.OnQuiet();
+    if (stopped_) break;
+    if (std::exchange(reported_view_, view_) != view_) listener_.OnView(view_);
+    listener_.OnQuiet();
   }
   running_ = false;
   if (!stopped_) ArmTimer();
@@ -137,6 +170,7 @@ void RaftDriver::RunOutput(Output out) {
   for (const SendSnapshot& send : out.send_snapshots) listener_.OnSendSnapshot(send);
   if (stopped_ || !out.install_snapshot) return;
   DropUnapplied();
+  installing_ = true;
   listener_.OnInstallSnapshot(*out.install_snapshot);
 }
 
@@ -257,6 +291,35 @@ void RaftDriver::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t 
   };
   context_.env.log_store.Read(begin, std::min(end, log.cached_begin()), bytes_max,
                               context_.lifetime.Guard(std::move(on_read)));
+}
+
+// What is not in memory is durable, so the store has it. What is in memory may not have reached the store.
+ExportSource RaftDriver::Export() const {
+  const Log& log = raft_.log();
+  const LogIndex middle = log.cached_begin();
+  auto on_disk = log.begin() < middle ? context_.env.log_store.Scan(log.begin(), middle) : nullptr;
+  auto entries = std::make_unique<FrozenLog>(std::move(on_disk), log.Slice(middle, SIZE_MAX, SIZE_MAX));
+  return {context_.id(),  stored_.hard_state, stored_.committed,
+          stored_.purged, std::move(entries), context_.env.state_store.NewSnapshot()};
+}
+
+void RaftDriver::FillStatus(NodeStatus& status) const {
+  status.raft = raft_.status();
+  status.committed = stored_.committed;
+  status.last_applied = machine_.last_applied();
+  status.last_seq = machine_.last_seq().value();
+  status.log_time = machine_.log_time();
+  status.state_hash = machine_.state_hash();
+  if (auto applied = FromStored(machine_.last_applied(), machine_.last_membership())) {
+    status.applied_membership = std::move(applied->membership);
+    status.applied_membership_id = applied->membership_id;
+  }
+  status.log = context_.env.log_store.Stats();
+  status.log_cached_items = raft_.log().end().value() - raft_.log().cached_begin().value();
+  status.log_cached_bytes = raft_.log().cached_bytes();
+  status.leader_changes = leader_changes_;
+  status.installing = installing_;
+  status.stopped = stopped_;
 }
 
 // Only a node whose name and disk are written down speaks: nobody may count on a disk that a crash makes unknown.

@@ -17,6 +17,11 @@ constexpr std::uint64_t kBatchEntriesMax = 1024;
 // Commands take this share of the bytes of a batch, which leaves room for the records that they replace.
 constexpr std::size_t kCommandShare = 4;
 
+std::string DescribeUnreadable(const Entry& entry) {
+  return "log entry " + ToString(entry.id) + " holds a command that can not be read, of " +
+         std::to_string(entry.payload->size()) + " bytes; every node skips it, and a backup shows it as a blank entry";
+}
+
 }  // namespace
 
 struct RaftDriver::Batch {
@@ -147,7 +152,10 @@ void RaftDriver::Report(Batch& batch) {
   unapplied_.insert(unapplied_.begin(), rest.begin(), rest.end());
   context_.Measure(Stage::kApply, batch.start);
   context_.Emit({TraceKind::kApplied, applied_end().value(), 0, {}});
-  for (std::size_t i = 0; i < applied->size() && !stopped_; ++i) listener_.OnApplied(batch.entries[i], (*applied)[i]);
+  for (std::size_t i = 0; i < applied->size() && !stopped_; ++i) {
+    if ((*applied)[i].unreadable) context_.Warn(DescribeUnreadable(batch.entries[i]));
+    listener_.OnApplied(batch.entries[i], (*applied)[i]);
+  }
   if (!stopped_) listener_.OnBatchApplied();
 }
 

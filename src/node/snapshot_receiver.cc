@@ -28,15 +28,8 @@ std::optional<pb::SnapshotStaging> ParseStaging(const std::optional<std::string>
 
 }  // namespace
 
-SnapshotReceiver::SnapshotReceiver(Context& context, RaftDriver& driver, sm::Machine& machine, SendAck send_ack,
-                                   OnInstalled on_installed, IsDiskFull is_disk_full)
-    : context_(context),
-      driver_(driver),
-      machine_(machine),
-      send_ack_(std::move(send_ack)),
-      on_installed_(std::move(on_installed)),
-      is_disk_full_(std::move(is_disk_full)),
-      forget_(context.env.loop) {
+SnapshotReceiver::SnapshotReceiver(Context& context, RaftDriver& driver, Peers& peers, const Space& space)
+    : context_(context), driver_(driver), peers_(peers), space_(space), forget_(context.env.loop) {
   if (!context_.env.state_store.Staged()) return;
   forget_.Set(context_.Now() + context_.options.snapshot_pin_keep, [this] { Forget(); });
 }
@@ -59,7 +52,7 @@ bool SnapshotReceiver::Contains(const LogId& last) const {
 
 void SnapshotReceiver::OnOffer(NodeId from, const pb::SnapshotOffer& offer) {
   // Consensus waits for a started installation; nothing may take its place. The sender will ask again.
-  if (stopped_ || installing()) return;
+  if (driver_.stopped() || driver_.installing()) return;
   if (IsCurrent(from, offer.term(), offer.transfer())) return Ack();
   // One leader of one term lives once and counts upwards: this offer was on its way for long.
   const bool same_sender = transfer_ && transfer_->from == from && transfer_->term == Term(offer.term());
@@ -73,7 +66,7 @@ void SnapshotReceiver::OnOffer(NodeId from, const pb::SnapshotOffer& offer) {
     ack.set_refused(!contained);
     ack.set_installed(contained);
     if (contained) *ack.mutable_last() = ToProto(last);
-    return send_ack_(from, std::move(ack));
+    return peers_.Send(from, std::move(ack));
   }
   Open(from, offer);
   Ack();
@@ -103,13 +96,13 @@ void SnapshotReceiver::Open(NodeId from, const pb::SnapshotOffer& offer) {
 }
 
 void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
-  if (stopped_ || is_disk_full_()) return;
+  if (driver_.stopped() || space_.critical()) return;
   if (!IsCurrent(from, chunk.term(), chunk.transfer())) {
     pb::SnapshotAck ack;
     ack.set_term(driver_.view().term.value());
     ack.set_transfer(chunk.transfer());
     ack.set_unknown(true);
-    return send_ack_(from, std::move(ack));
+    return peers_.Send(from, std::move(ack));
   }
   if (transfer_->stage != Stage::kCollecting || chunk.number() < transfer_->place.next()) return Ack();
   if (unverified_bytes_ >= kUnverifiedBytesMax) return;
@@ -121,20 +114,21 @@ void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
       context_, [assembler, chunk = std::move(chunk)]() mutable { return assembler->Take(std::move(chunk)); },
       [this, assembler, bytes, number](PieceAssembler::Result result) {
         unverified_bytes_ -= bytes;
-        if (!stopped_ && transfer_ && transfer_->assembler == assembler) OnAssembled(number, std::move(result));
+        if (!driver_.stopped() && transfer_ && transfer_->assembler == assembler)
+          OnAssembled(number, std::move(result));
       });
 }
 
 void SnapshotReceiver::OnAssembled(std::uint64_t number, PieceAssembler::Result result) {
   if (result.damaged) return context_.Emit({TraceKind::kSnapshotChunkDamaged, transfer_->from.value(), number, {}});
   // The assembler has counted the piece, so the transfer cannot go on without it. The next one resumes what is staged.
-  if (transfer_->stage == Stage::kCollecting && is_disk_full_()) {
+  if (transfer_->stage == Stage::kCollecting && space_.critical()) {
     EmitEnd(false);
     return transfer_.reset();
   }
   transfer_->part_end = result.part_end;
   if (transfer_->stage == Stage::kCollecting && result.piece) Collect(*std::move(result.piece));
-  if (!stopped_) Ack();
+  if (!driver_.stopped()) Ack();
 }
 
 void SnapshotReceiver::Collect(PieceAssembler::Piece piece) {
@@ -155,7 +149,7 @@ void SnapshotReceiver::Collect(PieceAssembler::Piece piece) {
 void SnapshotReceiver::OnWritten(std::uint64_t bytes, bool ok) {
   if (!ok) return driver_.Fail({ExitReason::kStateFailed, "state store: writing a snapshot failed"});
   unwritten_bytes_ -= bytes;
-  if (owes_ack_ && !stopped_) Ack();
+  if (owes_ack_ && !driver_.stopped()) Ack();
 }
 
 void SnapshotReceiver::FlushNowAndThen(std::uint64_t bytes) {
@@ -188,7 +182,7 @@ void SnapshotReceiver::Complete(const pb::SnapshotDone& done) {
   }
   transfer_->meta = std::move(*meta);
   driver_.Feed(SnapshotReceived{transfer_->from, transfer_->term, transfer_->meta});
-  if (stopped_ || transfer_->stage != Stage::kCollecting) return;
+  if (driver_.stopped() || transfer_->stage != Stage::kCollecting) return;
   // Consensus does not want it: the log may contain all of it, which is as good once it is durable.
   Discard(Contains(*transfer_->meta.last) ? Stage::kInstalled : Stage::kUseless);
 }
@@ -214,20 +208,18 @@ void SnapshotReceiver::Install(const SnapshotMeta& meta) {
 
 void SnapshotReceiver::OnCommitted(bool ok) {
   if (!ok) return driver_.Fail({ExitReason::kStateFailed, "state store: installing a snapshot failed"});
-  if (stopped_) return;
-  machine_.Reload();
+  if (driver_.stopped()) return;
+  driver_.machine().Reload();
   // The installer is kept: this may run inside its Commit.
   transfer_->stage = Stage::kInstalled;
   EmitEnd(true);
-  const SnapshotMeta meta = transfer_->meta;
-  on_installed_(meta);
-  driver_.Feed(SnapshotInstalled{meta});
-  if (!stopped_) Ack();
+  driver_.FinishInstall(SnapshotMeta(transfer_->meta));
+  if (!driver_.stopped()) Ack();
 }
 
 // Nobody has gone on with what is staged for a long time, or nobody ever will.
 void SnapshotReceiver::Forget() {
-  if (stopped_ || installing()) return;
+  if (driver_.stopped() || driver_.installing()) return;
   if (transfer_ && transfer_->stage == Stage::kCollecting) {
     EmitEnd(false);
     transfer_.reset();
@@ -250,7 +242,7 @@ void SnapshotReceiver::Ack() {
   ack.set_refused(transfer_->stage == Stage::kUseless);
   ack.set_damaged(transfer_->damaged);
   if (ack.installed()) *ack.mutable_last() = ToProto(*transfer_->meta.last);
-  send_ack_(transfer_->from, std::move(ack));
+  peers_.Send(transfer_->from, std::move(ack));
 }
 
 }  // namespace metasrv::node

@@ -1,14 +1,12 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 
-#include "node/context.h"
-#include "node/pump.h"
+#include "node/peers/peers.h"
+#include "node/space.h"
 #include "node/transfer/piece_assembler.h"
-#include "sm/machine.h"
 
 namespace metasrv::node {
 
@@ -19,22 +17,14 @@ namespace metasrv::node {
 // receiver withholds its acknowledgements.
 class SnapshotReceiver {
  public:
-  using SendAck = std::function<void(NodeId to, pb::SnapshotAck ack)>;
-  // The state was replaced; `meta` says by what.
-  using OnInstalled = std::function<void(const SnapshotMeta& meta)>;
-  // A node with a full disk stores no piece. The sender gives up after a while and tries again later.
-  using IsDiskFull = std::function<bool()>;
-
-  SnapshotReceiver(Context& context, RaftDriver& driver, sm::Machine& machine, SendAck send_ack,
-                   OnInstalled on_installed, IsDiskFull is_disk_full);
+  // While `space` is critical no piece is stored. The sender gives up after a while and tries again later.
+  SnapshotReceiver(Context& context, RaftDriver& driver, Peers& peers, const Space& space);
 
   void OnOffer(NodeId from, const pb::SnapshotOffer& offer);
   void OnChunk(NodeId from, pb::SnapshotChunk chunk);
   // Consensus wants the snapshot that was just shown to it.
   void Install(const SnapshotMeta& meta);
-  void Stop() { stopped_ = true; }
 
-  [[nodiscard]] bool installing() const { return transfer_ && transfer_->stage == Stage::kInstalling; }
   [[nodiscard]] std::uint64_t received_bytes() const { return received_bytes_; }
 
  private:
@@ -72,10 +62,8 @@ class SnapshotReceiver {
 
   Context& context_;
   RaftDriver& driver_;
-  sm::Machine& machine_;
-  SendAck send_ack_;
-  OnInstalled on_installed_;
-  IsDiskFull is_disk_full_;
+  Peers& peers_;
+  const Space& space_;
   std::optional<Transfer> transfer_;
   Timer forget_;
   std::uint64_t received_bytes_ = 0;
@@ -83,7 +71,6 @@ class SnapshotReceiver {
   std::uint64_t unwritten_bytes_ = 0;  // of rows that wait for the installer
   bool owes_ack_ = false;
   bool flushing_ = false;
-  bool stopped_ = false;
 };
 
 }  // namespace metasrv::node

@@ -23,13 +23,10 @@ constexpr std::int64_t kMicrosPerSecond = 1'000'000;
 
 }  // namespace
 
-SnapshotSender::SnapshotSender(Context& context, RaftDriver& driver, const sm::Machine& machine,
-                               const MessageEncoder& encoder, Send send, OnDoubted on_doubted)
+SnapshotSender::SnapshotSender(Context& context, RaftDriver& driver, Peers& peers, OnDoubted on_doubted)
     : context_(context),
       driver_(driver),
-      machine_(machine),
-      encoder_(encoder),
-      send_(std::move(send)),
+      peers_(peers),
       on_doubted_(std::move(on_doubted)),
       watch_(context.env.loop),
       pace_(context.env.loop),
@@ -81,11 +78,11 @@ std::shared_ptr<SnapshotPin> SnapshotSender::PinFor(NodeId to) {
       return std::move(kept.pin);
     }
   }
-  auto meta = FromStored(machine_.last_applied(), machine_.last_membership());
+  auto meta = FromStored(driver_.machine().last_applied(), driver_.machine().last_membership());
   CHECK(meta.has_value());
   if (!meta->last) return nullptr;
-  return std::make_shared<SnapshotPin>(std::move(*meta), machine_.state_hash(), context_.env.state_store.NewSnapshot(),
-                                       context_.options.snapshot_chunk_bytes);
+  return std::make_shared<SnapshotPin>(std::move(*meta), driver_.machine().state_hash(),
+                                       context_.env.state_store.NewSnapshot(), context_.options.snapshot_chunk_bytes);
 }
 
 void SnapshotSender::Cancel(NodeId to) {
@@ -172,7 +169,7 @@ void SnapshotSender::Offer() {
   *offer.mutable_snapshot() = transfer.pin->id();
   offer.set_afresh(transfer.afresh);
   offer.set_short_hash(true);
-  send_(transfer.to, {encoder_.Encode(transfer.to, std::move(offer)), nullptr});
+  peers_.Send(transfer.to, std::move(offer));
 }
 
 // A result of the background thread counts only for the transfer and the stage that asked for it.
@@ -253,7 +250,7 @@ void SnapshotSender::SendNext() {
   if (transfer.window.empty()) transfer.progress_at = context_.Now();
   chunk.set_term(transfer.term.value());
   chunk.set_transfer(transfer.number);
-  const auto& bytes = transfer.window[place] = encoder_.EncodeInParts(transfer.to, std::move(chunk));
+  const auto& bytes = transfer.window[place] = peers_.encoder().EncodeInParts(transfer.to, std::move(chunk));
   transfer.window_bytes += bytes.size();
   SendPiece(place, bytes);
 }
@@ -289,7 +286,7 @@ void SnapshotSender::SendPiece(const Place& place, const MessageEncoder::Parts& 
     const auto micros = static_cast<std::int64_t>(bytes.size()) * kMicrosPerSecond / static_cast<std::int64_t>(rate);
     may_send_at_ = std::max(may_send_at_, context_.Now()) + Duration::Micros(micros);
   }
-  send_(transfer_->to, bytes);
+  peers_.SendEncoded(transfer_->to, bytes);
 }
 
 // From the first missing piece on; the receiver drops what it has.

@@ -9,11 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "node/context.h"
-#include "node/pump.h"
+#include "node/peers/peers.h"
 #include "node/snapshot_pin.h"
-#include "node/wire.h"
-#include "sm/machine.h"
 
 namespace metasrv::node {
 
@@ -24,12 +21,10 @@ namespace metasrv::node {
 // thread only.
 class SnapshotSender {
  public:
-  using Send = std::function<void(NodeId to, MessageEncoder::Parts message)>;
   // A peer says that the rows are not what this node announced.
   using OnDoubted = std::function<void()>;
 
-  SnapshotSender(Context& context, RaftDriver& driver, const sm::Machine& machine, const MessageEncoder& encoder,
-                 Send send, OnDoubted on_doubted);
+  SnapshotSender(Context& context, RaftDriver& driver, Peers& peers, OnDoubted on_doubted);
 
   // Ends in one SnapshotSent input, unless it is cancelled.
   void Start(const SendSnapshot& order);
@@ -113,9 +108,7 @@ class SnapshotSender {
 
   Context& context_;
   RaftDriver& driver_;
-  const sm::Machine& machine_;
-  const MessageEncoder& encoder_;
-  Send send_;
+  Peers& peers_;
   OnDoubted on_doubted_;
   std::deque<SendSnapshot> waiting_;
   std::optional<Transfer> transfer_;

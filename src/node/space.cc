@@ -13,12 +13,8 @@ constexpr std::uint64_t kSlackDivisor = 8;
 
 }  // namespace
 
-Space::Space(Context& context, RaftDriver& driver, MakeWay make_way, OnFree on_free)
-    : context_(context),
-      driver_(driver),
-      make_way_(std::move(make_way)),
-      on_free_(std::move(on_free)),
-      timer_(context.env.loop) {}
+Space::Space(Context& context, RaftDriver& driver, LeadershipTransfer& transfer, OnFree on_free)
+    : context_(context), driver_(driver), transfer_(transfer), on_free_(std::move(on_free)), timer_(context.env.loop) {}
 
 void Space::Start() { Look(); }
 
@@ -34,7 +30,7 @@ void Space::Look() {
   Announce();
   if (!critical()) return Tell();
   // There may be more room again by the time that nobody was found.
-  make_way_([this] { Tell(); });
+  transfer_.MakeWay([this] { Tell(); });
 }
 
 void Space::Tell() {

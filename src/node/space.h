@@ -5,8 +5,7 @@
 #include <string>
 
 #include "log.pb.h"
-#include "node/context.h"
-#include "node/pump.h"
+#include "node/hand_over.h"
 
 namespace metasrv::node {
 
@@ -15,13 +14,10 @@ namespace metasrv::node {
 // itself once there is room again.
 class Space {
  public:
-  // Calls `then` once another node leads or nobody takes over; at once when this one does not lead.
-  using MakeWay = std::function<void(std::function<void()> then)>;
-
   // Gets the free bytes of the disk after each look.
   using OnFree = std::function<void(std::uint64_t free_bytes)>;
 
-  Space(Context& context, RaftDriver& driver, MakeWay make_way, OnFree on_free);
+  Space(Context& context, RaftDriver& driver, LeadershipTransfer& transfer, OnFree on_free);
 
   // Looks now and from then on regularly.
   void Start();
@@ -52,7 +48,7 @@ class Space {
 
   Context& context_;
   RaftDriver& driver_;
-  MakeWay make_way_;
+  LeadershipTransfer& transfer_;
   OnFree on_free_;
   Timer timer_;
   SpaceLevel level_ = SpaceLevel::kEnough;

@@ -19,13 +19,8 @@ void KeepNewest(Container& items, std::size_t max) {
 
 }  // namespace
 
-StateAudit::StateAudit(Context& context, RaftDriver& driver, const sm::Machine& machine, Send send, OnWrong on_wrong)
-    : context_(context),
-      driver_(driver),
-      machine_(machine),
-      send_(std::move(send)),
-      on_wrong_(std::move(on_wrong)),
-      repeat_(context.env.loop) {}
+StateAudit::StateAudit(Context& context, RaftDriver& driver, Peers& peers, OnWrong on_wrong)
+    : context_(context), driver_(driver), peers_(peers), on_wrong_(std::move(on_wrong)), repeat_(context.env.loop) {}
 
 void StateAudit::Start() {
   if (context_.options.checkpoint_interval > 0) Repeat();
@@ -41,8 +36,8 @@ void StateAudit::Repeat() {
 }
 
 void StateAudit::OnCheckpoint() {
-  const LogIndex index = machine_.last_applied()->index;
-  own_[index] = machine_.state_hash();
+  const LogIndex index = driver_.machine().last_applied()->index;
+  own_[index] = driver_.machine().state_hash();
   KeepNewest(own_, kOwnMax);
   Report();
   Judge(index);
@@ -58,7 +53,7 @@ void StateAudit::Report() {
     checkpoint->set_state_hash(hash);
   }
   for (const NodeId id : Union(members.Voters(), members.nodes)) {
-    if (id != context_.id()) send_(id, report);
+    if (id != context_.id()) peers_.Send(id, report);
   }
 }
 

@@ -7,10 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "node/context.h"
-#include "node/pump.h"
-#include "peer.pb.h"
-#include "sm/machine.h"
+#include "node/peers/peers.h"
 
 namespace metasrv::node {
 
@@ -19,11 +16,10 @@ namespace metasrv::node {
 // at the same index is wrong, whoever leads. Without a majority nobody acts, but the operator is told.
 class StateAudit {
  public:
-  using Send = std::function<void(NodeId to, const pb::CheckpointReport& report)>;
   // This node's state is wrong; `reason` is for the operator. Called again at later checkpoints while it stays so.
   using OnWrong = std::function<void(const std::string& reason)>;
 
-  StateAudit(Context& context, RaftDriver& driver, const sm::Machine& machine, Send send, OnWrong on_wrong);
+  StateAudit(Context& context, RaftDriver& driver, Peers& peers, OnWrong on_wrong);
 
   void Start();
   void Stop() { repeat_.Cancel(); }
@@ -48,8 +44,7 @@ class StateAudit {
 
   Context& context_;
   RaftDriver& driver_;
-  const sm::Machine& machine_;
-  Send send_;
+  Peers& peers_;
   OnWrong on_wrong_;
   Timer repeat_;
   std::map<LogIndex, std::uint64_t> own_;  // the newest few

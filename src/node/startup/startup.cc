@@ -32,12 +32,18 @@ Published PublishedBy(const NodeOptions& options) { return {options.grpc_adverti
 
 }  // namespace
 
-Startup::Startup(const Parts& parts, lifecycle::Directory directory)
-    : parts_(parts),
-      context_(parts.context),
-      lifecycle_(SetupOf(context_), std::move(directory), parts.driver.raft(), context_.Now(),
+Startup::Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& requests, const Space& space,
+                 const SnapshotReceiver& receiver, lifecycle::Directory directory)
+    : context_(context),
+      driver_(driver),
+      peers_(peers),
+      requests_(requests),
+      space_(space),
+      receiver_(receiver),
+      lifecycle_(SetupOf(context_), std::move(directory), driver.raft(), context_.Now(),
                  Prng(context_.env.random_seed).Fork("lifecycle")),
       tick_(context_.env.loop) {
+  peers_.SetMuted(lifecycle_.IsDeaf());
   OnQuiet();
 }
 
@@ -47,18 +53,28 @@ void Startup::Start() {
 }
 
 void Startup::Run(Progress progress, Done done) {
+  if (driver_.stopped()) return done(std::unexpected(exit_));
+  const std::optional<std::string> shortage = space_.Shortage();
+  if (space_.BlocksService()) return done(std::unexpected(Exit{ExitReason::kNoSpace, *shortage}));
+  if (shortage) progress("Warning: " + *shortage);
   progress_ = std::move(progress);
   done_ = std::move(done);
   Post(lifecycle::Begin{});
 }
 
 void Startup::Stop(const Exit& exit) {
+  if (exit.reason != ExitReason::kStopped) exit_ = exit;
+  FailRun(exit_);
+}
+
+void Startup::FailRun(Exit exit) {
   tick_.Cancel();
-  if (done_) std::exchange(done_, nullptr)(std::unexpected(exit));
+  if (space_.critical()) exit.text += "; " + *space_.Shortage();
+  if (done_) std::exchange(done_, nullptr)(std::unexpected(std::move(exit)));
 }
 
 void Startup::Tick() {
-  if (parts_.driver.stopped()) return;
+  if (driver_.stopped()) return;
   tick_.Set(context_.Now() + lifecycle::kSurveyInterval, [this] { Tick(); });
   Step(lifecycle::Tick{});
 }
@@ -69,9 +85,9 @@ void Startup::Post(lifecycle::Event event) {
 }
 
 void Startup::OnQuiet() {
-  const Raft& raft = parts_.driver.raft();
+  const Raft& raft = driver_.raft();
   context_.cluster = lifecycle_.cluster(raft);
-  parts_.encoder.SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.IsForked(raft));
+  peers_.encoder().SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.IsForked(raft));
 }
 
 pb::ForwardReply Startup::Answer(const pb::IdentifyRequest& request) {
@@ -92,24 +108,57 @@ std::expected<void, std::string> Startup::ConfirmMove() {
   return {};
 }
 
-// --- the view
-
-NodeSet Startup::HeardWithin(Duration span) const {
-  NodeSet heard;
-  for (const auto& [node, at] : parts_.last_heard) {
-    if (context_.Now() <= at + span) heard.push_back(node);
+void Startup::ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done) {
+  if (std::holds_alternative<lifecycle::Moved>(lifecycle_.state())) {
+    return done(std::unexpected("this node is not a voter yet: " + Describe(lifecycle_.wait(), context_.options)));
   }
-  return heard;
+  requests_.members().ForceSingleVoter(std::move(done));
 }
 
+void Startup::FillStatus(NodeStatus& status) const {
+  status.cluster = context_.cluster;
+  status.waiting = Describe(lifecycle_.wait(), context_.options);
+  status.awaits_confirmation = lifecycle_.wait().is_confirmable();
+  status.rival = guard_.Rival();
+}
+
+// --- admission
+
+bool Startup::Admit(const Decoded& message) {
+  using Verdict = IdentityGuard::Verdict;
+  if (const Verdict verdict = guard_.Check(message, lifecycle_); verdict != Verdict::kAdmitted || lifecycle_.IsDeaf()) {
+    if (verdict != Verdict::kAdmitted) context_.env.transport.RejectSender();
+    if (verdict != Verdict::kMisrouted && !message.forked) Post(lifecycle::Contacted{message.sender});
+    return false;
+  }
+  auto displaced = guard_.WhyDisplaced(message, peers_.addresses().Find(message.from));
+  if (!displaced) return true;
+  context_.env.transport.Send(message.sender, peers_.encoder().Encode(message.from, *std::move(displaced)));
+  // The leader's membership is the newest. A follower may lag behind, and then the sender's address is the newer one.
+  return !driver_.leads();
+}
+
+void Startup::OnDisplaced(const pb::Displaced& displaced) {
+  const Endpoint there{displaced.host(), static_cast<std::uint16_t>(displaced.port())};
+  if (guard_.IsDisplaced(displaced)) Post(lifecycle::Displaced{there});
+}
+
+void Startup::OnTrace(const TraceEvent& event) {
+  // A directory that asks for its place is expected not to count.
+  const bool is_expected = lifecycle_.wait().reason != lifecycle::Wait::Reason::kNone;
+  if (event.kind != TraceKind::kDiskRefused || !is_expected) guard_.OnTrace(event);
+}
+
+// --- the view
+
 lifecycle::View Startup::Look() const {
-  const Raft& raft = parts_.driver.raft();
-  const auto& table = parts_.addresses.table();
+  const Raft& raft = driver_.raft();
+  const auto& table = peers_.addresses().table();
   lifecycle::View view{.raft = raft,
-                       .heard = HeardWithin(context_.options.raft.election_timeout_min),
-                       .upstream = parts_.addresses.UpstreamMembers(raft.membership(), context_.env.transport),
-                       .has_client_data = parts_.machine.last_seq() != Seq(),
-                       .has_rival = !parts_.guard.Rival().empty()};
+                       .heard = peers_.HeardWithin(context_.options.raft.election_timeout_min),
+                       .upstream = peers_.UpstreamMembers(),
+                       .has_client_data = driver_.machine().last_seq() != Seq(),
+                       .has_rival = !guard_.Rival().empty()};
   NodeSet nodes = raft.membership().nodes;
   if (const std::optional<NodeId> leader = raft.leader()) nodes = With(std::move(nodes), *leader);
   for (const auto& [id, record] : table) {
@@ -117,27 +166,27 @@ lifecycle::View Startup::Look() const {
     nodes = With(std::move(nodes), id);
   }
   for (const NodeId id : nodes) {
-    if (const auto address = parts_.addresses.Find(id)) view.addresses[id] = *address;
+    if (const auto address = peers_.addresses().Find(id)) view.addresses[id] = *address;
   }
   view.is_registered = table.contains(context_.id()) && table.at(context_.id()).SerializeAsString() ==
                                                             AddSelf(true).add_node().node().SerializeAsString();
   // An installation takes its time without a message.
   const auto now = static_cast<std::uint64_t>(context_.Now().micros());
-  view.progress =
-      raft.log().end().value() + parts_.receiver.received_bytes() + (parts_.receiver.installing() ? now : 0);
+  view.progress = raft.log().end().value() + receiver_.received_bytes() + (driver_.installing() ? now : 0);
   return view;
 }
 
 Situation Startup::SituationOf(const lifecycle::View& view) const {
-  return {context_.options, view, parts_.machine.last_applied(), parts_.guard.Rival(), HeardWithin(kLongSilence)};
+  return {context_.options, view, driver_.machine().last_applied(), guard_.Rival(), peers_.HeardWithin(kLongSilence)};
 }
 
 // --- one step
 
 void Startup::Step(lifecycle::Event event) {
-  if (parts_.driver.stopped()) return;
+  if (driver_.stopped()) return;
   const lifecycle::View view = Look();
   lifecycle::Output out = lifecycle_.Step(context_.Now(), {view, std::move(event)});
+  peers_.SetMuted(lifecycle_.IsDeaf());
   for (const lifecycle::Note& note : out.notes) Print(Describe(note, SituationOf(view)));
   ReportWait();
   if (out.exit) {
@@ -151,7 +200,7 @@ void Startup::Step(lifecycle::Event event) {
 }
 
 void Startup::CarryOut(lifecycle::Output out) {
-  for (const auto& [node, address] : out.addresses) parts_.addresses.Learn(node, address);
+  for (const auto& [node, address] : out.addresses) peers_.addresses().Learn(node, address);
   for (const Endpoint& address : out.reconnect) context_.env.transport.Reconnect(address);
   if (out.store) Store(*out.store);
   if (out.bootstrap) Bootstrap(*out.bootstrap);
@@ -167,22 +216,19 @@ void Startup::CarryOut(lifecycle::Output out) {
 }
 
 void Startup::Store(const lifecycle::Directory& directory) {
-  parts_.driver.StoreDirectory(directory.id, directory.record, [this] { Post(lifecycle::DirectoryStored{}); });
+  driver_.StoreDirectory(directory.id, directory.record, [this] { Post(lifecycle::DirectoryStored{}); });
 }
 
 // A new cluster's log goes on with the node's record, and with the membership again (export-format.md §10.7).
 void Startup::Bootstrap(const metasrv::Bootstrap& bootstrap) {
-  parts_.driver.Feed(bootstrap);
+  driver_.Feed(bootstrap);
   const auto on_rewritten = [this](const MembershipDone& ended) {
     const std::string id = std::to_string(context_.id().value());
     if (ended.result == MembershipResult::kDone) context_.Info("Initialized with: {" + id + "}");
     Post(lifecycle::Bootstrapped{});
   };
-  pb::ForwardRequest request;
-  request.set_hops(1);
-  *request.mutable_write() = AddSelf(false);
-  parts_.forwarder.Route(std::move(request), Forwarder::Reach::kHere, [this, on_rewritten](const Outcome& written) {
-    if (written.ok()) return parts_.members.Change(context_.id(), MembershipGoal::kRewrite, on_rewritten);
+  requests_.forwarder().Write(AddSelf(false), Forwarder::Reach::kHere, [this, on_rewritten](const Outcome& written) {
+    if (written.ok()) return requests_.members().Change(context_.id(), MembershipGoal::kRewrite, on_rewritten);
     context_.Warn("the node's record was not written: " + written.reply.detail());
     Post(lifecycle::Bootstrapped{});
   });
@@ -198,7 +244,7 @@ void Startup::Fork(lifecycle::ForkPlan plan) {
     const bool stays = std::ranges::find(plan.members, former.node, &lifecycle::Profile::node) != plan.members.end();
     if (!stays) commands.push_back(RemoveNode(former.node).SerializeAsString());
   }
-  parts_.driver.Feed(std::move(plan.input));
+  driver_.Feed(std::move(plan.input));
 }
 
 void Startup::Survey(const Endpoint& address, const lifecycle::Question& question) {
@@ -213,12 +259,12 @@ void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& reques
   context_.Info("try to join" + via + ", timeout: Some(10s)...");
   const auto on_reply = [this, address, via](io::CallEnd end, const std::string& bytes) {
     lifecycle::JoinEnded ended = DecodeJoinReply(address, end, bytes);
-    const std::uint64_t received = parts_.receiver.received_bytes();
+    const std::uint64_t received = receiver_.received_bytes();
     if (ended.result == lifecycle::JoinEnded::Result::kJoined) {
       context_.Info("join" + via + " success");
-    } else if (end != io::CallEnd::kAnswered && lifecycle::HasLeader(parts_.driver.raft())) {
+    } else if (end != io::CallEnd::kAnswered && lifecycle::HasLeader(driver_.raft())) {
       context_.Info("still joining" + via + ": " + std::to_string(received >> 20U) + " MiB of snapshot received, " +
-                    std::to_string(parts_.driver.raft().log().end().value()) + " log entries");
+                    std::to_string(driver_.raft().log().end().value()) + " log entries");
       ended.detail.clear();
     } else {
       context_.Warn(ended.detail + " while joining" + via);
@@ -234,14 +280,15 @@ void Startup::Register(lifecycle::Registration registration) {
     Post(lifecycle::RegistrationEnded{ok ? std::nullopt : std::optional(error)});
   };
   if (registration == lifecycle::Registration::kRead) {
-    return parts_.reads.Add([end](const ReadResult& read) { end(read.status == ReadStatus::kReady, "no leader"); });
+    return requests_.reads().Add(
+        [end](const ReadResult& read) { end(read.status == ReadStatus::kReady, "no leader"); });
   }
   pb::ForwardRequest request;
   request.set_hops(1);
   request.set_registers(true);
   *request.mutable_write() = AddSelf(true);
-  parts_.forwarder.Route(std::move(request), Forwarder::Reach::kAnywhere,
-                         [end](const Outcome& outcome) { end(outcome.ok(), outcome.reply.detail()); });
+  requests_.forwarder().Route(std::move(request), Forwarder::Reach::kAnywhere,
+                              [end](const Outcome& outcome) { end(outcome.ok(), outcome.reply.detail()); });
 }
 
 pb::Command Startup::AddSelf(bool overriding) const {
@@ -270,6 +317,6 @@ void Startup::ReportWait() {
 }
 
 // A failed start is reported to its caller, which stops the node. A node that serves stops at once.
-void Startup::End(const Exit& exit) { done_ ? Stop(exit) : parts_.driver.Fail(exit); }
+void Startup::End(const Exit& exit) { done_ ? FailRun(exit) : driver_.Fail(exit); }
 
 }  // namespace metasrv::node

@@ -2,45 +2,28 @@
 
 #include <expected>
 #include <functional>
-#include <map>
 #include <string>
 
-#include "node/addresses.h"
 #include "node/exit.h"
-#include "node/forward.h"
 #include "node/identity_guard.h"
 #include "node/lifecycle/lifecycle.h"
-#include "node/members.h"
-#include "node/pump.h"
-#include "node/reads.h"
+#include "node/peers/peers.h"
+#include "node/requests/requests.h"
 #include "node/snapshot_receiver.h"
 #include "node/startup/messages.h"
-#include "sm/machine.h"
 
 namespace metasrv::node {
 
 // Drives the Lifecycle: feeds it timers, replies and the node's view, and carries out its Output. It decides nothing.
 // No step runs inside a step of Raft, so whatever an output feeds to Raft has happened before the next step.
+// It also admits the messages of peers, because the Lifecycle knows which cluster this node belongs to.
 class Startup {
  public:
   using Progress = std::function<void(const std::string& line)>;
   using Done = std::function<void(std::expected<void, Exit>)>;
 
-  // The other parts of the node. All outlive this one.
-  struct Parts {
-    Context& context;
-    RaftDriver& driver;
-    const sm::Machine& machine;
-    Addresses& addresses;
-    Forwarder& forwarder;
-    Reads& reads;
-    Members& members;
-    const IdentityGuard& guard;
-    const std::map<NodeId, Instant>& last_heard;
-    const SnapshotReceiver& receiver;
-    MessageEncoder& encoder;
-  };
-  Startup(const Parts& parts, lifecycle::Directory directory);
+  Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& requests, const Space& space,
+          const SnapshotReceiver& receiver, lifecycle::Directory directory);
 
   // What the start had to write is durable.
   void Start();
@@ -50,21 +33,29 @@ class Startup {
   // As Node::AfterBootstrap.
   void AfterBootstrap(std::function<void()> done) { after_bootstrap_ = std::move(done); }
 
-  // Steps with `event` once the present callback has returned.
-  void Post(lifecycle::Event event);
+  // Whether Raft and the other parts may see the message.
+  [[nodiscard]] bool Admit(const Decoded& message);
+  void OnDisplaced(const pb::Displaced& displaced);
+  void OnTrace(const TraceEvent& event);
+  // Leadership has changed.
+  void OnView() { Post(lifecycle::Tick{}); }
   // Raft may have learned its cluster.
   void OnQuiet();
   [[nodiscard]] pb::ForwardReply Answer(const pb::IdentifyRequest& request);
   // Errors: why there is nothing to confirm.
   [[nodiscard]] std::expected<void, std::string> ConfirmMove();
+  // As Node::ForceSingleVoter.
+  void ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done);
+  void FillStatus(NodeStatus& status) const;
 
   [[nodiscard]] const lifecycle::Lifecycle& lifecycle() const { return lifecycle_; }
 
  private:
   void Tick();
+  // Steps with `event` once the present callback has returned.
+  void Post(lifecycle::Event event);
   void Step(lifecycle::Event event);
   [[nodiscard]] lifecycle::View Look() const;
-  [[nodiscard]] NodeSet HeardWithin(Duration span) const;
   [[nodiscard]] Situation SituationOf(const lifecycle::View& view) const;
   void CarryOut(lifecycle::Output out);
   void Store(const lifecycle::Directory& directory);
@@ -76,10 +67,16 @@ class Startup {
   void Print(const Lines& lines) const;
   void ReportWait();
   void End(const Exit& exit);
+  void FailRun(Exit exit);
   [[nodiscard]] pb::Command AddSelf(bool overriding) const;
 
-  const Parts parts_;
   Context& context_;
+  RaftDriver& driver_;
+  Peers& peers_;
+  Requests& requests_;
+  const Space& space_;
+  const SnapshotReceiver& receiver_;
+  IdentityGuard guard_{context_, driver_};
   lifecycle::Lifecycle lifecycle_;
   Timer tick_;
   Progress progress_;
@@ -87,6 +84,7 @@ class Startup {
   std::function<void()> after_bootstrap_;
   bool is_bootstrapping_ = false;  // from its first entry until the node has registered
   std::string reported_wait_;
+  Exit exit_{ExitReason::kStopped, "this node is stopping"};  // what Run reports once the node has stopped
 };
 
 }  // namespace metasrv::node

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <functional>
+#include <utility>
+
+#include "node/disk_watch.h"
+#include "node/hand_over.h"
+#include "node/space.h"
+
+namespace metasrv::node {
+
+// Keeps leadership with a node that is fit for it: watches the speed and the free space of the disk, and transfers
+// leadership when they fall short, before a stop, or at an operator's request.
+class Health {
+ public:
+  Health(Context& context, RaftDriver& driver, std::function<std::size_t()> pending_writes, Space::OnFree on_free)
+      : transfer_(context, driver, std::move(pending_writes)),
+        space_(context, driver, transfer_, std::move(on_free)),
+        disk_(context, driver, transfer_) {}
+
+  void Stop() {
+    space_.Stop();
+    disk_.Stop();
+    transfer_.Stop();
+  }
+
+  void FillStatus(NodeStatus& status) const {
+    status.disk = disk_.level();
+    status.free_bytes = space_.free_bytes();
+    status.shortage = space_.Shortage().value_or("");
+  }
+
+  [[nodiscard]] LeadershipTransfer& transfer() { return transfer_; }
+  [[nodiscard]] Space& space() { return space_; }
+  [[nodiscard]] DiskWatch& disk() { return disk_; }
+
+ private:
+  LeadershipTransfer transfer_;
+  Space space_;
+  DiskWatch disk_;
+};
+
+}  // namespace metasrv::node

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <string>
+
+#include "node/peers/peers.h"
+#include "node/reads.h"
+#include "node/scrubber.h"
+#include "node/state_audit.h"
+#include "node/watchers.h"
+
+namespace metasrv::node {
+
+// Detects and repairs a corrupt state (docs/decisions/0022). When the audit or the scrubber finds one, the node is
+// quarantined: it serves no read or watch, does not lead and applies nothing, but keeps its log and its votes, and asks
+// the leader for a snapshot until one has replaced the state. The quarantine survives restarts: its mark is a row of
+// the corrupt state itself, and goes with it.
+class Integrity {
+ public:
+  Integrity(Context& context, RaftDriver& driver, Peers& peers, Reads& reads, Watchers& watchers);
+
+  // Requires: the driver has started.
+  void Start();
+  void Stop();
+
+  void OnBatchApplied();
+  void OnReport(NodeId from, const pb::CheckpointReport& report);
+  // A snapshot has replaced the state.
+  void OnInstalled();
+  // Begins a pass of the scrubber, unless one is under way.
+  void Scrub() { scrubber_.RunNow(); }
+
+  [[nodiscard]] bool quarantined() const { return quarantined_; }
+  void FillStatus(NodeStatus& status) const;
+
+ private:
+  void OnWrongState(const std::string& reason);
+  void Quarantine(const std::string& reason, bool after_restart);
+  void AskForSnapshot();
+  void Bar(bool barred);
+
+  Context& context_;
+  RaftDriver& driver_;
+  Peers& peers_;
+  Reads& reads_;
+  Watchers& watchers_;
+  StateAudit audit_;
+  Scrubber scrubber_;
+  Timer ask_again_{context_.env.loop};
+  bool quarantined_;
+};
+
+}  // namespace metasrv::node

@@ -1,0 +1,100 @@
+#include "node/peers/peers.h"
+
+#include "node/describe.h"
+#include "sm/row_codec.h"
+
+namespace metasrv::node {
+namespace {
+
+constexpr Duration kSilence = Duration::Seconds(1);  // a living peer answers several times as often
+
+}  // namespace
+
+Peers::Peers(Context& context, RaftDriver& driver, Addresses addresses)
+    : context_(context),
+      driver_(driver),
+      addresses_(std::move(addresses)),
+      encoder_({context.id(), context.options.raft_advertise, driver.raft().incarnation(), {}}),
+      outbox_(context, [this](NodeId to, const Message& message) { SendRaftMessage(to, message); }) {}
+
+void Peers::Stop() {
+  outbox_.Stop();
+  disconnect_.Cancel();
+}
+
+void Peers::Flush() {
+  outbox_.Flush();
+  encoder_.DropCache();
+}
+
+void Peers::SendRaftMessage(NodeId to, const Message& message) {
+  replication_times_.OnSend(to, message);
+  MessageEncoder::Parts parts = encoder_.EncodeInParts(to, message);
+  const auto heard = last_heard_.find(to);
+  const bool is_silent = heard == last_heard_.end() || context_.Now() > heard->second + kSilence;
+  if (is_silent || std::holds_alternative<VoteRequest>(message)) SendWhereRecorded(to, parts);
+  SendEncoded(to, std::move(parts));
+}
+
+// A copy of a member's directory may have spoken last, and be what this node takes for the member. Nobody may be left
+// at its address, or two members each look for the other in the wrong place.
+void Peers::SendWhereRecorded(NodeId to, MessageEncoder::Parts message) {
+  const auto record = addresses_.table().find(to);
+  if (record == addresses_.table().end()) return;
+  const Endpoint there = EndpointOf(record->second);
+  if (addresses_.Find(to) != there) SendTo(there, std::move(message));
+}
+
+void Peers::SendEncoded(NodeId to, MessageEncoder::Parts message) {
+  if (const auto endpoint = addresses_.Find(to)) SendTo(*endpoint, std::move(message));
+}
+
+void Peers::SendTo(const Endpoint& there, MessageEncoder::Parts message) {
+  if (muted_) return;
+  if (!message.rest) return context_.env.transport.Send(there, std::move(message.head));
+  context_.env.transport.SendShared(there, std::move(message.head), std::move(message.rest));
+}
+
+void Peers::OnReceived(const Decoded& message, std::size_t bytes) {
+  addresses_.Learn(message.from, message.sender);
+  received_bytes_[message.from] += bytes;
+  last_heard_[message.from] = context_.Now();
+  if (const auto* raft = std::get_if<Message>(&message.body)) replication_times_.OnReceive(message.from, *raft);
+}
+
+void Peers::OnDisconnect(const Endpoint& peer) {
+  // Surveys begin at once: the process may be back with an empty directory before the next heartbeat.
+  std::erase_if(last_heard_, [&](const auto& heard) { return addresses_.Find(heard.first) == peer; });
+  const std::optional<NodeId> leader = driver_.view().leader;
+  if (!leader || addresses_.Find(*leader) != peer) return;
+  // The leader's last messages may still wait on its own connection, and would pass for a sign of life after the hint.
+  disconnect_.Set(context_.Now() + context_.options.raft.heartbeat_interval / 100,
+                  [this, node = *leader] { driver_.Feed(Disconnected{node}); });
+}
+
+void Peers::OnNodeCommand(const Entry& entry) {
+  pb::Command command;
+  if (!sm::ParseCommand(*entry.payload, command)) return;
+  addresses_.OnApplied(entry.id.index, command, context_.env.state_store);
+  context_.Info(DescribeNodeCommand(command));
+}
+
+NodeSet Peers::HeardWithin(Duration span) const {
+  NodeSet heard;
+  for (const auto& [node, at] : last_heard_) {
+    if (context_.Now() <= at + span) heard.push_back(node);
+  }
+  return heard;
+}
+
+NodeSet Peers::UpstreamMembers() const {
+  return addresses_.UpstreamMembers(driver_.raft().membership(), context_.env.transport);
+}
+
+void Peers::FillStatus(NodeStatus& status) const {
+  status.nodes = addresses_.table();
+  status.received_bytes = received_bytes_;
+  status.upstream_members = UpstreamMembers();
+}
+
+}  // namespace metasrv::node

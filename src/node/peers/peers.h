@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "node/addresses.h"
+#include "node/outbox.h"
+#include "node/pump.h"
+#include "node/replication_times.h"
+#include "node/wire.h"
+
+namespace metasrv::node {
+
+// The other nodes, as this one knows them: their addresses, when they were last heard, and the messages to them.
+class Peers {
+ public:
+  Peers(Context& context, RaftDriver& driver, Addresses addresses);
+
+  // Queues a message of Raft until the next Flush.
+  void Enqueue(NodeId to, const Message& message) { outbox_.Add(to, message); }
+  void Flush();
+  // Sends at once. The message is dropped if the address of `to` is not known.
+  void SendEncoded(NodeId to, MessageEncoder::Parts message);
+  template <class Body>
+  void Send(NodeId to, Body body) {
+    SendEncoded(to, {encoder_.Encode(to, std::move(body)), nullptr});
+  }
+  // A muted node sends nothing, because receivers take a sender's address for that of its node.
+  void SetMuted(bool muted) { muted_ = muted; }
+  void Stop();
+
+  // An admitted message of `bytes` has arrived.
+  void OnReceived(const Decoded& message, std::size_t bytes);
+  void OnDisconnect(const Endpoint& peer);
+  // `entry` was applied, and holds a command on the node table.
+  void OnNodeCommand(const Entry& entry);
+
+  [[nodiscard]] NodeSet HeardWithin(Duration span) const;
+  [[nodiscard]] NodeSet UpstreamMembers() const;
+  void FillStatus(NodeStatus& status) const;
+  [[nodiscard]] Addresses& addresses() { return addresses_; }
+  [[nodiscard]] MessageEncoder& encoder() { return encoder_; }
+
+ private:
+  void SendRaftMessage(NodeId to, const Message& message);
+  // Sends to the address in the node table, if the node was heard elsewhere since.
+  void SendWhereRecorded(NodeId to, MessageEncoder::Parts message);
+  void SendTo(const Endpoint& there, MessageEncoder::Parts message);
+
+  Context& context_;
+  RaftDriver& driver_;
+  Addresses addresses_;
+  MessageEncoder encoder_;
+  Outbox outbox_;
+  ReplicationTimes replication_times_{context_};
+  std::map<NodeId, std::uint64_t> received_bytes_;
+  std::map<NodeId, Instant> last_heard_;
+  Timer disconnect_{context_.env.loop};
+  bool muted_ = false;
+};
+
+}  // namespace metasrv::node

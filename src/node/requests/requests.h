@@ -1,0 +1,55 @@
+#pragma once
+
+#include "node/forward.h"
+#include "node/members.h"
+#include "node/proposals.h"
+#include "node/reads.h"
+
+namespace metasrv::node {
+
+// The writes, reads and membership changes that this node has accepted. Each is answered exactly once.
+class Requests {
+ public:
+  Requests(Context& context, RaftDriver& driver, Addresses& addresses, const Space& space)
+      : proposals_(context, driver),
+        members_(context, driver, addresses, forwarder_),
+        forwarder_(context, driver, proposals_, members_, addresses, space),
+        reads_(context, driver) {}
+
+  void OnView(const RaftView& view) {
+    proposals_.OnView(view);
+    forwarder_.OnView(view);
+    reads_.OnView(view);
+  }
+
+  void OnQuiet() {
+    forwarder_.OnQuiet();
+    reads_.OnQuiet();
+  }
+
+  void Stop() {
+    members_.Stop();
+    forwarder_.Stop();
+    proposals_.Stop();
+    reads_.Stop();
+  }
+
+  void FillStatus(NodeStatus& status) const {
+    status.proposals_pending = forwarder_.pending();
+    status.proposals_failed = forwarder_.failed();
+  }
+
+  // Writes, joins and leaves enter here.
+  [[nodiscard]] Forwarder& forwarder() { return forwarder_; }
+  [[nodiscard]] Reads& reads() { return reads_; }
+  [[nodiscard]] Members& members() { return members_; }
+  [[nodiscard]] Proposals& proposals() { return proposals_; }
+
+ private:
+  Proposals proposals_;
+  Members members_;
+  Forwarder forwarder_;
+  Reads reads_;
+};
+
+}  // namespace metasrv::node

@@ -1,0 +1,61 @@
+#pragma once
+
+#include "node/compaction.h"
+#include "node/integrity/integrity.h"
+#include "node/snapshot_receiver.h"
+#include "node/snapshot_sender.h"
+
+namespace metasrv::node {
+
+// The state as a replacement for the log: flushes it and purges the log behind it, sends it to peers that need purged
+// entries, and receives the leader's.
+class Snapshots {
+ public:
+  Snapshots(Context& context, RaftDriver& driver, Peers& peers, const Space& space, Integrity& integrity)
+      : driver_(driver),
+        integrity_(integrity),
+        sender_(context, driver, peers, [&integrity] { integrity.Scrub(); }),
+        receiver_(context, driver, peers, space),
+        compaction_(context, driver, sender_) {}
+
+  // As Node::TriggerSnapshot.
+  void Trigger() {
+    if (MayCompact()) compaction_.Trigger();
+  }
+
+  void OnFreeSpace(std::uint64_t free_bytes) {
+    if (MayCompact()) compaction_.OnFreeSpace(free_bytes);
+  }
+
+  void OnInstalled(const SnapshotMeta& meta) {
+    sender_.Forget();
+    compaction_.OnInstalled(meta);
+  }
+
+  // The receiver and the compaction stop with the driver.
+  void Stop() { sender_.Stop(); }
+
+  void FillStatus(NodeStatus& status) const {
+    compaction_.FillStatus(status);
+    status.transfers = sender_.figures();
+    status.transfers.received_bytes = receiver_.received_bytes();
+    status.sending_to = sender_.peer();
+  }
+
+  [[nodiscard]] SnapshotSender& sender() { return sender_; }
+  [[nodiscard]] SnapshotReceiver& receiver() { return receiver_; }
+  [[nodiscard]] Compaction& compaction() { return compaction_; }
+
+ private:
+  [[nodiscard]] bool MayCompact() const {
+    return !driver_.stopped() && !driver_.installing() && !integrity_.quarantined();
+  }
+
+  const RaftDriver& driver_;
+  const Integrity& integrity_;
+  SnapshotSender sender_;
+  SnapshotReceiver receiver_;
+  Compaction compaction_;
+};
+
+}  // namespace metasrv::node
