@@ -69,15 +69,6 @@ std::optional<Endpoint> Addresses::Find(NodeId id) const {
   return found == endpoints_.end() ? std::nullopt : std::optional(found->second);
 }
 
-NodeSet Addresses::UpstreamMembers(const Membership& membership, const io::Transport& transport) const {
-  NodeSet members;
-  for (const NodeId id : membership.nodes) {
-    const auto endpoint = Find(id);
-    if (endpoint && transport.IsUpstream(*endpoint)) members.push_back(id);
-  }
-  return members;
-}
-
 std::optional<NodeId> Addresses::OtherUserOf(const Endpoint& endpoint, NodeId id) const {
   for (const auto& [user, node] : table_) {
     if (user != id && EndpointOf(node) == endpoint) return user;

@@ -5,7 +5,6 @@
 
 #include "common/ids.h"
 #include "consensus/types.h"
-#include "io/transport.h"
 #include "meta.pb.h"
 #include "peer.pb.h"
 #include "sm/store.h"
@@ -36,9 +35,6 @@ class Addresses {
 
   // The replicated node table.
   [[nodiscard]] const std::map<NodeId, meta::Node>& table() const { return table_; }
-
-  // Who of `membership` still runs databend-meta.
-  [[nodiscard]] NodeSet UpstreamMembers(const Membership& membership, const io::Transport& transport) const;
 
   // The member other than `id` that is recorded at `endpoint`.
   [[nodiscard]] std::optional<NodeId> OtherUserOf(const Endpoint& endpoint, NodeId id) const;

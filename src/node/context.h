@@ -1,7 +1,9 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "node/node.h"
@@ -75,6 +77,14 @@ struct Context {
       work();
       then();
     }));
+  }
+  // As RunOn, and gives the result of `work` to `then`. `work` may outlive the caller and must own what it uses.
+  template <class Work, class Then>
+  void Compute(io::Aside* thread, Work work, Then then) const {
+    const auto result = std::make_shared<std::optional<std::invoke_result_t<Work&>>>();
+    RunOn(
+        thread, [result, work = std::move(work)]() mutable { result->emplace(work()); },
+        [result, then = std::move(then)]() mutable { then(*std::move(*result)); });
   }
   // `stage` began at `start` and has just ended.
   void Measure(Stage stage, Instant start) const { env.trace.Measure(id(), stage, id(), Now() - start); }

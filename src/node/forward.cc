@@ -63,7 +63,7 @@ void Forwarder::Route(pb::ForwardRequest request, Reach reach, OutcomeDone done)
 }
 
 std::optional<Outcome> Forwarder::Refuse(const pb::ForwardRequest& request) const {
-  if (stopped_) return Stopped();
+  if (driver_.stopped()) return Stopped();
   if (!request.has_write() && !request.has_join() && !request.has_leave())
     return Failed(pb::FORWARD_REFUSED, "unknown request");
   if (!request.has_write()) {
@@ -88,7 +88,7 @@ std::optional<Outcome> Forwarder::Refuse(const pb::ForwardRequest& request) cons
 }
 
 void Forwarder::Attempt(JobPtr job) {
-  if (stopped_) return Finish(std::move(job), Stopped());
+  if (driver_.stopped()) return Finish(std::move(job), Stopped());
   if (driver_.view().successor) {
     // Nothing was started: it goes to whoever leads once the hand-over has ended.
     context_.Emit({TraceKind::kWriteHeld, 0, 0, {}});
@@ -295,7 +295,6 @@ void Forwarder::EndUnanswered() {
 }
 
 void Forwarder::Stop() {
-  stopped_ = true;
   gather_timer_.Cancel();
   unanswered_timer_.Cancel();
   for (JobPtr& job : std::exchange(queued_, {})) Finish(std::move(job), Stopped());

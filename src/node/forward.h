@@ -98,7 +98,6 @@ class Forwarder {
   PendingBytes pending_bytes_{context_.options.pending_bytes_max};
   std::size_t pending_changes_ = 0;  // joins and leaves
   std::uint64_t failed_writes_ = 0;
-  bool stopped_ = false;
 };
 
 }  // namespace metasrv::node

@@ -63,7 +63,7 @@ Members::Members(Context& context, RaftDriver& driver, Addresses& addresses, For
     : context_(context), driver_(driver), addresses_(addresses), forwarder_(forwarder), changes_(context) {}
 
 void Members::Serve(pb::ForwardRequest request, OutcomeDone done) {
-  if (stopped_) return done(Stopped());
+  if (driver_.stopped()) return done(Stopped());
   const auto last = std::find_if(requests_.rbegin(), requests_.rend(),
                                  [&](const RequestPtr& known) { return NodeOf(known->body) == NodeOf(request); });
   if (last != requests_.rend() && IsSameChange((*last)->body, request)) {
@@ -93,7 +93,7 @@ Members::RequestPtr Members::NextToStart() const {
 
 // A request may end while it starts, and another one become ready.
 void Members::StartReady() {
-  while (const RequestPtr request = stopped_ ? nullptr : NextToStart()) {
+  while (const RequestPtr request = driver_.stopped() ? nullptr : NextToStart()) {
     request->started = true;
     request->body.has_join() ? StartJoin(request, false) : StartLeave(request);
   }
@@ -201,7 +201,7 @@ void Members::RemoveRecord(NodeId node, OutcomeDone done) {
 
 void Members::ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done) {
   const RequestId id = driver_.NextRequestId();
-  if (stopped_) return done(std::unexpected("this node is stopping"));
+  if (driver_.stopped()) return done(std::unexpected("this node is stopping"));
   changes_.Add(
       id, [this, done = std::move(done)](const MembershipDone& ended) { OnForced(ended, done); }, Instant::Never());
   driver_.Feed(metasrv::ForceSingleVoter{id});
@@ -281,7 +281,7 @@ void Members::Change(NodeId node, MembershipGoal goal, ChangeDone done) {
 
 void Members::Change(ChangeMembership change, ChangeDone done) {
   change.id = driver_.NextRequestId();
-  if (stopped_) return done({.id = change.id, .result = MembershipResult::kLostLeadership, .unreachable = {}});
+  if (driver_.stopped()) return done({.id = change.id, .result = MembershipResult::kLostLeadership, .unreachable = {}});
   changes_.Add(change.id, std::move(done), Instant::Never());
   driver_.Feed(change);
 }
@@ -291,7 +291,6 @@ void Members::OnMembershipDone(const MembershipDone& ended) {
 }
 
 void Members::Stop() {
-  stopped_ = true;
   changes_.Drain();
   for (const RequestPtr& request : std::list(requests_)) {
     Finish(request, request->started ? Failed(pb::FORWARD_UNKNOWN, "this node stopped") : Stopped());

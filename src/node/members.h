@@ -74,7 +74,6 @@ class Members {
   Forwarder& forwarder_;
   std::list<RequestPtr> requests_;  // in order of arrival
   Waiting<RequestId, ChangeDone> changes_;
-  bool stopped_ = false;
 };
 
 }  // namespace metasrv::node

@@ -19,9 +19,9 @@ Reads::Reads(Context& context, RaftDriver& driver)
 
 void Reads::Add(ReadDone done) {
   const bool is_busy = readers_ >= context_.options.pending_reads_max;
-  if (stopped_ || barred_ || is_busy) {
+  if (driver_.stopped() || barred_ || is_busy) {
     ReadResult refusal;
-    refusal.status = stopped_ ? ReadStatus::kStopped : barred_ ? ReadStatus::kNoLeader : ReadStatus::kBusy;
+    refusal.status = driver_.stopped() ? ReadStatus::kStopped : barred_ ? ReadStatus::kNoLeader : ReadStatus::kBusy;
     refusal.leader = driver_.view().leader;
     return done(std::move(refusal));
   }
@@ -125,9 +125,6 @@ void Reads::SetBarred(bool barred) {
   if (barred) FailAll(ReadStatus::kNoLeader);
 }
 
-void Reads::Stop() {
-  stopped_ = true;
-  FailAll(ReadStatus::kStopped);
-}
+void Reads::Stop() { FailAll(ReadStatus::kStopped); }
 
 }  // namespace metasrv::node

@@ -58,7 +58,6 @@ class Reads {
   Waiting<std::uint64_t, Batch> batches_;
   Waiting<RequestId, std::uint64_t> questions_;  // the batches that they were asked for
   LogIndex served_end_;
-  bool stopped_ = false;
   bool barred_ = false;
 };
 

@@ -5,7 +5,6 @@
 
 #include "common/check.h"
 #include "node/snapshot_pin.h"
-#include "node/transfer/background.h"
 #include "node/wire.h"
 
 namespace metasrv::node {
@@ -66,7 +65,7 @@ void SnapshotReceiver::OnOffer(NodeId from, const pb::SnapshotOffer& offer) {
     ack.set_refused(!contained);
     ack.set_installed(contained);
     if (contained) *ack.mutable_last() = ToProto(last);
-    return peers_.Send(from, std::move(ack));
+    return peers_.Send(from, ack);
   }
   Open(from, offer);
   Ack();
@@ -102,7 +101,7 @@ void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
     ack.set_term(driver_.view().term.value());
     ack.set_transfer(chunk.transfer());
     ack.set_unknown(true);
-    return peers_.Send(from, std::move(ack));
+    return peers_.Send(from, ack);
   }
   if (transfer_->stage != Stage::kCollecting || chunk.number() < transfer_->place.next()) return Ack();
   if (unverified_bytes_ >= kUnverifiedBytesMax) return;
@@ -110,8 +109,9 @@ void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
   const std::uint64_t number = chunk.number();
   unverified_bytes_ += bytes;
   const std::shared_ptr<PieceAssembler> assembler = transfer_->assembler;
-  RunInBackground(
-      context_, [assembler, chunk = std::move(chunk)]() mutable { return assembler->Take(std::move(chunk)); },
+  context_.Compute(
+      context_.env.background,
+      [assembler, chunk = std::move(chunk)]() mutable { return assembler->Take(std::move(chunk)); },
       [this, assembler, bytes, number](PieceAssembler::Result result) {
         unverified_bytes_ -= bytes;
         if (!driver_.stopped() && transfer_ && transfer_->assembler == assembler)
@@ -242,7 +242,7 @@ void SnapshotReceiver::Ack() {
   ack.set_refused(transfer_->stage == Stage::kUseless);
   ack.set_damaged(transfer_->damaged);
   if (ack.installed()) *ack.mutable_last() = ToProto(*transfer_->meta.last);
-  peers_.Send(transfer_->from, std::move(ack));
+  peers_.Send(transfer_->from, ack);
 }
 
 }  // namespace metasrv::node

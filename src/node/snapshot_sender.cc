@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "node/transfer/background.h"
 
 namespace metasrv::node {
 namespace {
@@ -169,7 +168,7 @@ void SnapshotSender::Offer() {
   *offer.mutable_snapshot() = transfer.pin->id();
   offer.set_afresh(transfer.afresh);
   offer.set_short_hash(true);
-  peers_.Send(transfer.to, std::move(offer));
+  peers_.Send(transfer.to, offer);
 }
 
 // A result of the background thread counts only for the transfer and the stage that asked for it.
@@ -197,7 +196,7 @@ void SnapshotSender::Skip(Position peer, bool seek) {
     for (int i = 0; i < kSkipAtOnce && pin->next() < peer.next && !pin->at_end(); ++i) static_cast<void>(pin->Next());
     return Position{pin->next(), pin->hash(), pin->at_end()};
   };
-  RunInBackground(context_, step, [this, number = transfer_->number, peer](Position pin) {
+  context_.Compute(context_.env.background, step, [this, number = transfer_->number, peer](Position pin) {
     if (!IsAt(number, Stage::kSkipping)) return;
     transfer_->progress_at = context_.Now();
     if (pin == peer) return SendFrom(peer.next);
@@ -262,8 +261,8 @@ void SnapshotSender::CutAhead() {
   // A whole piece may be as large as a message.
   const std::size_t ahead = transfer.takes_parts ? kAheadChunks : 1;
   for (; !transfer.pieces && transfer.cutting + transfer.ready.size() < ahead; ++transfer.cutting) {
-    RunInBackground(
-        context_,
+    context_.Compute(
+        context_.env.background,
         [pin = transfer.pin, bytes_max] { return pin->at_end() ? std::nullopt : std::optional(pin->Next(bytes_max)); },
         [this, number = transfer.number](std::optional<pb::SnapshotChunk> chunk) {
           if (IsAt(number, Stage::kSending) && chunk) OnCut(*std::move(chunk));

@@ -192,6 +192,12 @@ void Fill(pb::PeerMessage& out, const ReadIndexResponse& m) {
   if (m.end) body->set_end(m.end->value());
 }
 
+void Fill(pb::PeerMessage& out, const pb::SnapshotOffer& m) { *out.mutable_snapshot_offer() = m; }
+void Fill(pb::PeerMessage& out, const pb::SnapshotAck& m) { *out.mutable_snapshot_ack() = m; }
+void Fill(pb::PeerMessage& out, const pb::SnapshotRequest& m) { *out.mutable_snapshot_request() = m; }
+void Fill(pb::PeerMessage& out, const pb::CheckpointReport& m) { *out.mutable_checkpoint_report() = m; }
+void Fill(pb::PeerMessage& out, const pb::Displaced& m) { *out.mutable_displaced() = m; }
+
 std::optional<Message> ToMessage(pb::PeerMessage& message) {
   switch (message.body_case()) {
     case pb::PeerMessage::kVoteRequest: return ToMessage(message.vote_request());
@@ -334,9 +340,9 @@ MessageEncoder::Parts MessageEncoder::EncodeInParts(NodeId to, const Message& me
       message);
 }
 
-std::string MessageEncoder::Encode(NodeId to, pb::SnapshotOffer offer) const {
+std::string MessageEncoder::Encode(NodeId to, const Notice& notice) const {
   pb::PeerMessage out = Header(to);
-  *out.mutable_snapshot_offer() = std::move(offer);
+  std::visit([&out](const auto& body) { Fill(out, body); }, notice);
   return out.SerializeAsString();
 }
 
@@ -349,30 +355,6 @@ MessageEncoder::Parts MessageEncoder::EncodeInParts(NodeId to, pb::SnapshotChunk
   CHECK(chunk.AppendToString(&head));
   AppendFieldHead(head, pb::SnapshotChunk::kRowsFieldNumber, rows->size());
   return {std::move(head), std::move(rows)};
-}
-
-std::string MessageEncoder::Encode(NodeId to, pb::SnapshotAck ack) const {
-  pb::PeerMessage out = Header(to);
-  *out.mutable_snapshot_ack() = std::move(ack);
-  return out.SerializeAsString();
-}
-
-std::string MessageEncoder::Encode(NodeId to, pb::CheckpointReport report) const {
-  pb::PeerMessage out = Header(to);
-  *out.mutable_checkpoint_report() = std::move(report);
-  return out.SerializeAsString();
-}
-
-std::string MessageEncoder::Encode(NodeId to, pb::SnapshotRequest request) const {
-  pb::PeerMessage out = Header(to);
-  *out.mutable_snapshot_request() = request;
-  return out.SerializeAsString();
-}
-
-std::string MessageEncoder::Encode(NodeId to, pb::Displaced displaced) const {
-  pb::PeerMessage out = Header(to);
-  *out.mutable_displaced() = std::move(displaced);
-  return out.SerializeAsString();
 }
 
 const MessageEncoder::Parts& MessageEncoder::EncodedEntries(const std::vector<Entry>& entries) {

@@ -47,6 +47,10 @@ struct Sender {
   bool forked = false;
 };
 
+// The small messages that do not belong to Raft.
+using Notice =
+    std::variant<pb::SnapshotOffer, pb::SnapshotAck, pb::CheckpointReport, pb::SnapshotRequest, pb::Displaced>;
+
 // Turns messages into the bytes of a PeerMessage. Entries that go to several peers are encoded once.
 class MessageEncoder {
  public:
@@ -69,11 +73,7 @@ class MessageEncoder {
   };
   [[nodiscard]] Parts EncodeInParts(NodeId to, const Message& message);
   [[nodiscard]] Parts EncodeInParts(NodeId to, pb::SnapshotChunk chunk) const;
-  [[nodiscard]] std::string Encode(NodeId to, pb::SnapshotOffer offer) const;
-  [[nodiscard]] std::string Encode(NodeId to, pb::SnapshotAck ack) const;
-  [[nodiscard]] std::string Encode(NodeId to, pb::CheckpointReport report) const;
-  [[nodiscard]] std::string Encode(NodeId to, pb::SnapshotRequest request) const;
-  [[nodiscard]] std::string Encode(NodeId to, pb::Displaced displaced) const;
+  [[nodiscard]] std::string Encode(NodeId to, const Notice& notice) const;
 
   // Forgets the encoded entries; called when the peers of one step have been served.
   void DropCache() { cached_ = {}; }

@@ -88,7 +88,12 @@ NodeSet Peers::HeardWithin(Duration span) const {
 }
 
 NodeSet Peers::UpstreamMembers() const {
-  return addresses_.UpstreamMembers(driver_.raft().membership(), context_.env.transport);
+  NodeSet members;
+  for (const NodeId id : driver_.raft().membership().nodes) {
+    const auto endpoint = addresses_.Find(id);
+    if (endpoint && context_.env.transport.IsUpstream(*endpoint)) members.push_back(id);
+  }
+  return members;
 }
 
 void Peers::FillStatus(NodeStatus& status) const {

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <map>
-#include <utility>
 
 #include "node/addresses.h"
 #include "node/outbox.h"
@@ -22,10 +21,7 @@ class Peers {
   void Flush();
   // Sends at once. The message is dropped if the address of `to` is not known.
   void SendEncoded(NodeId to, MessageEncoder::Parts message);
-  template <class Body>
-  void Send(NodeId to, Body body) {
-    SendEncoded(to, {encoder_.Encode(to, std::move(body)), nullptr});
-  }
+  void Send(NodeId to, const Notice& notice) { SendEncoded(to, {encoder_.Encode(to, notice), nullptr}); }
   // A muted node sends nothing, because receivers take a sender's address for that of its node.
   void SetMuted(bool muted) { muted_ = muted; }
   void Stop();
@@ -37,6 +33,7 @@ class Peers {
   void OnNodeCommand(const Entry& entry);
 
   [[nodiscard]] NodeSet HeardWithin(Duration span) const;
+  // As Node::UpstreamMembers.
   [[nodiscard]] NodeSet UpstreamMembers() const;
   void FillStatus(NodeStatus& status) const;
   [[nodiscard]] Addresses& addresses() { return addresses_; }

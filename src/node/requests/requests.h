@@ -27,6 +27,7 @@ class Requests {
     reads_.OnQuiet();
   }
 
+  // Requires: the driver has stopped, so that no request is accepted any more.
   void Stop() {
     members_.Stop();
     forwarder_.Stop();

@@ -131,9 +131,9 @@ bool Startup::Admit(const Decoded& message) {
     if (verdict != Verdict::kMisrouted && !message.forked) Post(lifecycle::Contacted{message.sender});
     return false;
   }
-  auto displaced = guard_.WhyDisplaced(message, peers_.addresses().Find(message.from));
+  const auto displaced = guard_.WhyDisplaced(message, peers_.addresses().Find(message.from));
   if (!displaced) return true;
-  context_.env.transport.Send(message.sender, peers_.encoder().Encode(message.from, *std::move(displaced)));
+  context_.env.transport.Send(message.sender, peers_.encoder().Encode(message.from, *displaced));
   // The leader's membership is the newest. A follower may lag behind, and then the sender's address is the newer one.
   return !driver_.leads();
 }
