@@ -8,11 +8,11 @@
 
 #include "node/addresses.h"
 #include "node/commit_delay.h"
+#include "node/driver/raft_driver.h"
 #include "node/members.h"
 #include "node/outcome.h"
 #include "node/pending_bytes.h"
 #include "node/proposals.h"
-#include "node/pump.h"
 #include "node/space.h"
 #include "node/waiting.h"
 

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "node/client_api.h"
-#include "node/pump.h"
+#include "node/driver/raft_driver.h"
 
 namespace metasrv::node {
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "node/context.h"
+#include "node/driver/raft_driver.h"
 #include "node/lifecycle/lifecycle.h"
-#include "node/pump.h"
 #include "node/wire.h"
 
 namespace metasrv::node {

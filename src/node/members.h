@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "node/addresses.h"
+#include "node/driver/raft_driver.h"
 #include "node/lifecycle/join_plan.h"
 #include "node/outcome.h"
-#include "node/pump.h"
 #include "node/waiting.h"
 
 namespace metasrv::node {

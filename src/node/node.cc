@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "node/describe.h"
+#include "node/driver/raft_driver.h"
 #include "node/health/health.h"
 #include "node/integrity/integrity.h"
 #include "node/operator_calls.h"
 #include "node/peers/peers.h"
-#include "node/pump.h"
 #include "node/requests/requests.h"
 #include "node/snapshot/snapshots.h"
 #include "node/startup/startup.h"

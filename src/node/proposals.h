@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "node/driver/raft_driver.h"
 #include "node/outcome.h"
-#include "node/pump.h"
 #include "node/waiting.h"
 
 namespace metasrv::node {

@@ -6,7 +6,7 @@
 
 #include "node/answer.h"
 #include "node/client_api.h"
-#include "node/pump.h"
+#include "node/driver/raft_driver.h"
 #include "node/waiting.h"
 
 namespace metasrv::node {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "node/context.h"
-#include "node/pump.h"
+#include "node/driver/raft_driver.h"
 #include "node/range_index.h"
 #include "node/watch.h"
 #include "node/watch_feed.h"

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "common/check.h"
-#include "node/log_clock.h"
+#include "node/driver/log_clock.h"
 #include "tests/support/node_world.h"
 
 namespace metasrv::node {

@@ -1,4 +1,4 @@
-#include "node/recovery.h"
+#include "node/driver/recovery.h"
 
 #include <gtest/gtest.h>
 

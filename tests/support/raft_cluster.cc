@@ -82,7 +82,7 @@ void RaftCluster::Restart(NodeId id) {
   RaftOptions options = options_;
   options.id = id;
   Disk& disk = disks_.at(id);
-  // As node/recovery.cc does after a crash between the installation of a snapshot and the reset of the log.
+  // As node/driver/recovery.cc does after a crash between the installation of a snapshot and the reset of the log.
   if (const auto& last = disk.state.last) {
     if (Log(disk.purged, disk.log).IdAt(last->index) != last) {
       disk.log.clear();

@@ -4,8 +4,8 @@
 #include <map>
 
 #include "node/addresses.h"
+#include "node/driver/raft_driver.h"
 #include "node/outbox.h"
-#include "node/pump.h"
 #include "node/replication_times.h"
 #include "node/wire.h"
 

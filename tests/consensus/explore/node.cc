@@ -86,7 +86,7 @@ Node NodeStepper::Restarted(const Node& node) const {
   Disk disk = node.disk;
   disk.in_flight.clear();
   if (physics_.forgets_hard_state) disk.hard_state = {disk.log.back().id.term, std::nullopt, false};
-  // The state may be newer than the log when an installation was cut short; node/recovery.cc does the same.
+  // The state may be newer than the log when an installation was cut short; node/driver/recovery.cc does the same.
   const LogId last = disk.state.last.value_or(LogId{});
   if (disk.state.last && IdOnDisk(disk, last.index) != disk.state.last && disk.purged != disk.state.last) {
     disk.purged = last;

@@ -1,4 +1,4 @@
-#include "node/pump.h"
+#include "node/driver/raft_driver.h"
 
 #include <algorithm>
 #include <utility>

@@ -6,7 +6,7 @@
 #include <list>
 #include <utility>
 
-#include "node/pump.h"
+#include "node/driver/raft_driver.h"
 #include "node/wire.h"
 
 namespace metasrv::node {

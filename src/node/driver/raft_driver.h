@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "consensus/raft.h"
-#include "node/clock_guard.h"
 #include "node/context.h"
-#include "node/log_clock.h"
-#include "node/recovery.h"
+#include "node/driver/clock_guard.h"
+#include "node/driver/log_clock.h"
+#include "node/driver/recovery.h"
 #include "sm/machine.h"
 
 namespace metasrv::node {
@@ -146,7 +146,7 @@ class RaftDriver {
   void OnFirstWrite();
   void SendOrHold(std::vector<Outgoing> messages);
   void ReleaseHeld();
-  // pump_apply.cc
+  // apply.cc
   void Apply(std::vector<Entry> entries);
   void ApplyWaiting();
   [[nodiscard]] std::shared_ptr<Batch> TakeBatch();

@@ -1,4 +1,4 @@
-#include "node/log_clock.h"
+#include "node/driver/log_clock.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "node/clock_guard.h"
+#include "node/driver/clock_guard.h"
 
 #include <algorithm>
 
