@@ -4,7 +4,7 @@
 #include <ranges>
 
 #include "consensus/core.h"
-#include "node/addresses.h"
+#include "node/peers/addresses.h"
 #include "sim/checkers/exit_check.h"
 #include "sim/checkers/histories.h"
 

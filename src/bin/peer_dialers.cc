@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "io/posix/socket_dialer.h"
-#include "node/addresses.h"
+#include "node/peers/addresses.h"
 #include "server/raft_tls.h"
 
 namespace metasrv {

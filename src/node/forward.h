@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "node/addresses.h"
 #include "node/commit_delay.h"
 #include "node/driver/raft_driver.h"
 #include "node/members.h"
 #include "node/outcome.h"
+#include "node/peers/addresses.h"
 #include "node/pending_bytes.h"
 #include "node/proposals.h"
 #include "node/space.h"

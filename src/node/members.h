@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "node/addresses.h"
 #include "node/driver/raft_driver.h"
 #include "node/lifecycle/join_plan.h"
 #include "node/outcome.h"
+#include "node/peers/addresses.h"
 #include "node/waiting.h"
 
 namespace metasrv::node {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "node/addresses.h"
 #include "node/hand_over.h"
+#include "node/peers/addresses.h"
 #include "node/snapshot/snapshots.h"
 
 namespace metasrv::node {

@@ -10,7 +10,7 @@
 #include <map>
 #include <utility>
 
-#include "node/addresses.h"
+#include "node/peers/addresses.h"
 #include "server/api/status_text.h"
 #include "server/api/version.h"
 #include "server/archive/render.h"

@@ -1,4 +1,4 @@
-#include "node/outbox.h"
+#include "node/peers/outbox.h"
 
 #include <gtest/gtest.h>
 

@@ -3,10 +3,10 @@
 #include <cstdint>
 #include <map>
 
-#include "node/addresses.h"
 #include "node/driver/raft_driver.h"
-#include "node/outbox.h"
-#include "node/replication_times.h"
+#include "node/peers/addresses.h"
+#include "node/peers/outbox.h"
+#include "node/peers/replication_times.h"
 #include "node/wire.h"
 
 namespace metasrv::node {

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "node/addresses.h"
+#include "node/peers/addresses.h"
 #include "node/wire.h"
 
 namespace metasrv::node {

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <numeric>
 
-#include "node/addresses.h"
+#include "node/peers/addresses.h"
 #include "server/api/version.h"
 
 namespace metasrv::server {

@@ -1,4 +1,4 @@
-#include "node/addresses.h"
+#include "node/peers/addresses.h"
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>

@@ -1,4 +1,4 @@
-#include "node/replication_times.h"
+#include "node/peers/replication_times.h"
 
 namespace metasrv::node {
 namespace {
