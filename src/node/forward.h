@@ -8,12 +8,12 @@
 
 #include "node/commit_delay.h"
 #include "node/driver/raft_driver.h"
+#include "node/health/space.h"
 #include "node/members.h"
 #include "node/outcome.h"
 #include "node/peers/addresses.h"
 #include "node/pending_bytes.h"
 #include "node/proposals.h"
-#include "node/space.h"
 #include "node/waiting.h"
 
 namespace metasrv::node {

@@ -4,8 +4,8 @@
 #include <memory>
 #include <optional>
 
+#include "node/health/space.h"
 #include "node/peers/peers.h"
-#include "node/space.h"
 #include "node/transfer/piece_assembler.h"
 
 namespace metasrv::node {

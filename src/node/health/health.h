@@ -3,9 +3,9 @@
 #include <functional>
 #include <utility>
 
-#include "node/disk_watch.h"
-#include "node/hand_over.h"
-#include "node/space.h"
+#include "node/health/disk_watch.h"
+#include "node/health/leadership_transfer.h"
+#include "node/health/space.h"
 
 namespace metasrv::node {
 

@@ -1,4 +1,4 @@
-#include "node/space.h"
+#include "node/health/space.h"
 
 #include <utility>
 

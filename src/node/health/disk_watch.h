@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <deque>
 
-#include "node/hand_over.h"
+#include "node/health/leadership_transfer.h"
 
 namespace metasrv::node {
 

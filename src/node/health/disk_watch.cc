@@ -1,4 +1,4 @@
-#include "node/disk_watch.h"
+#include "node/health/disk_watch.h"
 
 #include <algorithm>
 #include <utility>

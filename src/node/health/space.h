@@ -5,7 +5,7 @@
 #include <string>
 
 #include "log.pb.h"
-#include "node/hand_over.h"
+#include "node/health/leadership_transfer.h"
 
 namespace metasrv::node {
 

@@ -1,4 +1,4 @@
-#include "node/hand_over.h"
+#include "node/health/leadership_transfer.h"
 
 #include <algorithm>
 #include <utility>
