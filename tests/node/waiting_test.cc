@@ -1,4 +1,4 @@
-#include "node/waiting.h"
+#include "node/requests/waiting.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "node/peers/peers.h"
-#include "node/reads.h"
+#include "node/requests/reads.h"
 #include "node/scrubber.h"
 #include "node/state_audit.h"
 #include "node/watchers.h"

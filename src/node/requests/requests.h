@@ -1,9 +1,9 @@
 #pragma once
 
-#include "node/forward.h"
-#include "node/members.h"
-#include "node/proposals.h"
-#include "node/reads.h"
+#include "node/requests/forward.h"
+#include "node/requests/members.h"
+#include "node/requests/proposals.h"
+#include "node/requests/reads.h"
 
 namespace metasrv::node {
 

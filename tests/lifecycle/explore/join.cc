@@ -1,4 +1,4 @@
-// The leader's side of a join: carries out what PlanJoin has decided, as node/members.cc does.
+// The leader's side of a join: carries out what PlanJoin has decided, as node/requests/members.cc does.
 #include <algorithm>
 #include <utility>
 

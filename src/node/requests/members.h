@@ -14,7 +14,7 @@
 #include "node/lifecycle/join_plan.h"
 #include "node/outcome.h"
 #include "node/peers/addresses.h"
-#include "node/waiting.h"
+#include "node/requests/waiting.h"
 
 namespace metasrv::node {
 

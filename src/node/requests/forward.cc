@@ -1,4 +1,4 @@
-#include "node/forward.h"
+#include "node/requests/forward.h"
 
 #include <algorithm>
 #include <utility>

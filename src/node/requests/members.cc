@@ -1,9 +1,9 @@
-#include "node/members.h"
+#include "node/requests/members.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "node/forward.h"
+#include "node/requests/forward.h"
 #include "node/startup/wire.h"
 
 namespace metasrv::node {

@@ -6,7 +6,7 @@
 
 #include "node/driver/raft_driver.h"
 #include "node/outcome.h"
-#include "node/waiting.h"
+#include "node/requests/waiting.h"
 
 namespace metasrv::node {
 

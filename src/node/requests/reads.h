@@ -7,7 +7,7 @@
 #include "node/answer.h"
 #include "node/client_api.h"
 #include "node/driver/raft_driver.h"
-#include "node/waiting.h"
+#include "node/requests/waiting.h"
 
 namespace metasrv::node {
 

@@ -6,15 +6,15 @@
 #include <string>
 #include <vector>
 
-#include "node/commit_delay.h"
 #include "node/driver/raft_driver.h"
 #include "node/health/space.h"
-#include "node/members.h"
 #include "node/outcome.h"
 #include "node/peers/addresses.h"
-#include "node/pending_bytes.h"
-#include "node/proposals.h"
-#include "node/waiting.h"
+#include "node/requests/commit_delay.h"
+#include "node/requests/members.h"
+#include "node/requests/pending_bytes.h"
+#include "node/requests/proposals.h"
+#include "node/requests/waiting.h"
 
 namespace metasrv::node {
 

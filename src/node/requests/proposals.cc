@@ -1,4 +1,4 @@
-#include "node/proposals.h"
+#include "node/requests/proposals.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "node/commit_delay.h"
+#include "node/requests/commit_delay.h"
 
 #include <algorithm>
 

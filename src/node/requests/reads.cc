@@ -1,4 +1,4 @@
-#include "node/reads.h"
+#include "node/requests/reads.h"
 
 #include <algorithm>
 #include <utility>
