@@ -8,7 +8,7 @@
 
 #include "common/prng.h"
 #include "io/sim/world.h"
-#include "node/watch_queue.h"
+#include "node/watch/watch_queue.h"
 #include "sim/checkers/invariants/watch_history.h"
 #include "sim/checkers/judges.h"
 #include "sim/checkers/verdict.h"

@@ -13,7 +13,7 @@
 #include "node/requests/requests.h"
 #include "node/snapshot/snapshots.h"
 #include "node/startup/startup.h"
-#include "node/watchers.h"
+#include "node/watch/watchers.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::node {

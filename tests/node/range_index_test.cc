@@ -1,5 +1,5 @@
 // Which ranges contain a key, against the obvious way to find out.
-#include "node/range_index.h"
+#include "node/watch/range_index.h"
 #include "tests/support/sweep_stride.h"
 
 #include <gtest/gtest.h>

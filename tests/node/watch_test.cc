@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/watch_queue.h"
+#include "node/watch/watch_queue.h"
 #include "sm/read.h"
 #include "tests/support/node_world.h"
 

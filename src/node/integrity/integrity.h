@@ -6,7 +6,7 @@
 #include "node/requests/reads.h"
 #include "node/scrubber.h"
 #include "node/state_audit.h"
-#include "node/watchers.h"
+#include "node/watch/watchers.h"
 
 namespace metasrv::node {
 

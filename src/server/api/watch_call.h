@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "node/watch_queue.h"
+#include "node/watch/watch_queue.h"
 #include "server/api/item_stream.h"
 #include "server/api/reply.h"
 

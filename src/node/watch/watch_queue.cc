@@ -1,4 +1,4 @@
-#include "node/watch_queue.h"
+#include "node/watch/watch_queue.h"
 
 #include <utility>
 

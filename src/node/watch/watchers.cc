@@ -1,4 +1,4 @@
-#include "node/watchers.h"
+#include "node/watch/watchers.h"
 
 #include <algorithm>
 #include <span>

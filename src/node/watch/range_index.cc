@@ -1,4 +1,4 @@
-#include "node/range_index.h"
+#include "node/watch/range_index.h"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
-#include "node/watch_feed.h"
+#include "node/watch/watch_feed.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "node/watch_queue.h"
+#include "node/watch/watch_queue.h"
 #include "sm/bulk/change_log.h"
 
 namespace metasrv::node {

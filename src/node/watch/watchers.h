@@ -9,9 +9,9 @@
 
 #include "node/context.h"
 #include "node/driver/raft_driver.h"
-#include "node/range_index.h"
 #include "node/watch.h"
-#include "node/watch_feed.h"
+#include "node/watch/range_index.h"
+#include "node/watch/watch_feed.h"
 
 namespace metasrv::node {
 
