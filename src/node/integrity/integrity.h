@@ -2,10 +2,10 @@
 
 #include <string>
 
+#include "node/integrity/scrubber.h"
+#include "node/integrity/state_audit.h"
 #include "node/peers/peers.h"
 #include "node/requests/reads.h"
-#include "node/scrubber.h"
-#include "node/state_audit.h"
 #include "node/watch/watchers.h"
 
 namespace metasrv::node {

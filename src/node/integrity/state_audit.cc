@@ -1,4 +1,4 @@
-#include "node/state_audit.h"
+#include "node/integrity/state_audit.h"
 
 #include <algorithm>
 
