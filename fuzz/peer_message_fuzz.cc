@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "common/check.h"
-#include "node/snapshot_pin.h"
-#include "node/transfer/piece_rows.h"
+#include "node/snapshot/chunk_rows.h"
+#include "node/snapshot/pin.h"
 #include "node/wire.h"
 #include "peer.pb.h"
 #include "sm/mem_store.h"

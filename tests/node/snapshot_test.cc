@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "consensus/core.h"
-#include "node/snapshot_pin.h"
+#include "node/snapshot/pin.h"
 #include "node/wire.h"
 #include "sm/layout.h"
 #include "sm/state_hash.h"

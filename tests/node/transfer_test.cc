@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/transfer/piece_rows.h"
+#include "node/snapshot/chunk_rows.h"
 #include "node/wire.h"
 #include "tests/support/node_world.h"
 

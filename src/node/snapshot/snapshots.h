@@ -1,9 +1,9 @@
 #pragma once
 
-#include "node/compaction.h"
 #include "node/integrity/integrity.h"
-#include "node/snapshot_receiver.h"
-#include "node/snapshot_sender.h"
+#include "node/snapshot/compaction.h"
+#include "node/snapshot/receiver.h"
+#include "node/snapshot/sender.h"
 
 namespace metasrv::node {
 

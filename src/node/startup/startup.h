@@ -9,7 +9,7 @@
 #include "node/lifecycle/lifecycle.h"
 #include "node/peers/peers.h"
 #include "node/requests/requests.h"
-#include "node/snapshot_receiver.h"
+#include "node/snapshot/receiver.h"
 #include "node/startup/messages.h"
 
 namespace metasrv::node {

@@ -6,7 +6,7 @@
 
 #include "node/health/space.h"
 #include "node/peers/peers.h"
-#include "node/transfer/piece_assembler.h"
+#include "node/snapshot/chunk_assembler.h"
 
 namespace metasrv::node {
 

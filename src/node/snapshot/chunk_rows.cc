@@ -1,4 +1,4 @@
-#include "node/transfer/piece_rows.h"
+#include "node/snapshot/chunk_rows.h"
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>

@@ -1,11 +1,11 @@
-#include "node/snapshot_pin.h"
+#include "node/snapshot/pin.h"
 
 #include <utility>
 
 #include "common/check.h"
 #include "common/crc32c.h"
 #include "common/prng.h"
-#include "node/transfer/piece_rows.h"
+#include "node/snapshot/chunk_rows.h"
 #include "node/wire.h"
 #include "sm/state_hash.h"
 

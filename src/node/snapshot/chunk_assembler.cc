@@ -1,9 +1,9 @@
-#include "node/transfer/piece_assembler.h"
+#include "node/snapshot/chunk_assembler.h"
 
 #include <cstdint>
 
-#include "node/snapshot_pin.h"
-#include "node/transfer/piece_rows.h"
+#include "node/snapshot/chunk_rows.h"
+#include "node/snapshot/pin.h"
 #include "sm/state_hash.h"
 
 namespace metasrv::node {

@@ -1,10 +1,10 @@
-#include "node/snapshot_receiver.h"
+#include "node/snapshot/receiver.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "common/check.h"
-#include "node/snapshot_pin.h"
+#include "node/snapshot/pin.h"
 #include "node/wire.h"
 
 namespace metasrv::node {

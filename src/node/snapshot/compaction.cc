@@ -1,4 +1,4 @@
-#include "node/compaction.h"
+#include "node/snapshot/compaction.h"
 
 #include <algorithm>
 #include <iterator>

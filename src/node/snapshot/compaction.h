@@ -6,7 +6,7 @@
 
 #include "node/client_api.h"
 #include "node/driver/raft_driver.h"
-#include "node/snapshot_sender.h"
+#include "node/snapshot/sender.h"
 
 namespace metasrv::node {
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "node/peers/peers.h"
-#include "node/snapshot_pin.h"
+#include "node/snapshot/pin.h"
 
 namespace metasrv::node {
 
