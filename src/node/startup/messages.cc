@@ -2,7 +2,7 @@
 
 #include "consensus/quorum.h"
 #include "node/describe.h"
-#include "node/identity_guard.h"
+#include "node/startup/identity_guard.h"
 
 namespace metasrv::node {
 namespace {

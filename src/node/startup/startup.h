@@ -5,11 +5,11 @@
 #include <string>
 
 #include "node/exit.h"
-#include "node/identity_guard.h"
 #include "node/lifecycle/lifecycle.h"
 #include "node/peers/peers.h"
 #include "node/requests/requests.h"
 #include "node/snapshot/receiver.h"
+#include "node/startup/identity_guard.h"
 #include "node/startup/messages.h"
 
 namespace metasrv::node {

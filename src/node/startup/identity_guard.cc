@@ -1,4 +1,4 @@
-#include "node/identity_guard.h"
+#include "node/startup/identity_guard.h"
 
 #include "common/trace.h"
 
