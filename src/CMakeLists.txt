@@ -19,7 +19,7 @@ metasrv_layer(NAME io DEPS metasrv_consensus)
 metasrv_layer(NAME sm FOLDERS bulk DEPS metasrv_common metasrv_proto)
 metasrv_layer(NAME rpc DEPS metasrv_io metasrv_net metasrv_proto)
 metasrv_layer(NAME lifecycle DIR "${CMAKE_CURRENT_SOURCE_DIR}/node/lifecycle" DEPS metasrv_consensus metasrv_io NO_EXCEPTIONS)
-metasrv_layer(NAME node FOLDERS driver health integrity peers requests snapshot startup watch
+metasrv_layer(NAME node FOLDERS control driver health integrity peers requests snapshot startup watch
               DEPS metasrv_io metasrv_sm metasrv_consensus metasrv_lifecycle metasrv_proto)
 metasrv_layer(NAME backup DEPS metasrv_io metasrv_sm metasrv_proto simdjson::simdjson nlohmann_json::nlohmann_json
               ZLIB::ZLIB)

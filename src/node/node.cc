@@ -4,11 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include "node/control/operator_calls.h"
 #include "node/describe.h"
 #include "node/driver/raft_driver.h"
 #include "node/health/health.h"
 #include "node/integrity/integrity.h"
-#include "node/operator_calls.h"
 #include "node/peers/peers.h"
 #include "node/requests/requests.h"
 #include "node/snapshot/snapshots.h"

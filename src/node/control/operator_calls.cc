@@ -1,4 +1,4 @@
-#include "node/operator_calls.h"
+#include "node/control/operator_calls.h"
 
 #include <algorithm>
 #include <memory>
