@@ -191,7 +191,7 @@ TEST_F(TransferPipeline, AFailedWriteOfRowsStopsTheReceiver) {
   EXPECT_EQ(world[2].exit->reason, ExitReason::kStateFailed);
 }
 
-TEST(PieceRows, AreTheBytesOfTheProtobufMessage) {
+TEST(ChunkRows, AreTheBytesOfTheProtobufMessage) {
   const std::vector<sm::Row> rows = {{"", ""}, {"k", ""}, {"", "v"}, {std::string(127, 'k'), std::string(20'000, 'v')}};
   pb::StateRows message;
   std::string serialized;
@@ -207,7 +207,7 @@ TEST(PieceRows, AreTheBytesOfTheProtobufMessage) {
   EXPECT_EQ(std::vector<sm::Row>(parsed->rows.begin(), parsed->rows.end()), rows);
 }
 
-TEST(PieceRows, UnknownFieldsAreSkippedAndTruncatedRowsAreRefused) {
+TEST(ChunkRows, UnknownFieldsAreSkippedAndTruncatedRowsAreRefused) {
   std::string serialized = "\x10\x07\x1a\x01x";  // a number in field 2, bytes in field 3
   const std::size_t unknown = serialized.size();
   AppendRow("key", "value", serialized);

@@ -8,7 +8,7 @@
 
 namespace metasrv::node {
 
-PieceAssembler::Result PieceAssembler::Take(pb::SnapshotChunk chunk) {
+ChunkAssembler::Result ChunkAssembler::Take(pb::SnapshotChunk chunk) {
   Result result;
   result.damaged = chunk.crc() != ChecksumOf(chunk);
   if (!result.damaged && chunk.number() == place_.next() && chunk.begin() == part_.size()) {
@@ -17,13 +17,13 @@ PieceAssembler::Result PieceAssembler::Take(pb::SnapshotChunk chunk) {
     } else {
       part_ += chunk.rows();
     }
-    if (!chunk.continues()) result.piece = Complete(chunk);
+    if (!chunk.continues()) result.chunk = Complete(chunk);
   }
   result.part_end = part_.size();
   return result;
 }
 
-std::optional<PieceAssembler::Piece> PieceAssembler::Complete(const pb::SnapshotChunk& last_part) {
+std::optional<ChunkAssembler::Chunk> ChunkAssembler::Complete(const pb::SnapshotChunk& last_part) {
   std::optional<sm::RowBatch> batch = ParseRows(std::exchange(part_, {}));
   if (!batch) return std::nullopt;
   std::uint64_t rows_hash = place_.rows_hash();
@@ -38,7 +38,7 @@ std::optional<PieceAssembler::Piece> PieceAssembler::Complete(const pb::Snapshot
   place_.set_state_hash(state_hash.value());
   place_.set_bytes(bytes);
   place_.set_next(place_.next() + 1);
-  return Piece{*std::move(batch), place_, last_part.has_done() ? std::optional(last_part.done()) : std::nullopt};
+  return Chunk{*std::move(batch), place_, last_part.has_done() ? std::optional(last_part.done()) : std::nullopt};
 }
 
 }  // namespace metasrv::node

@@ -34,27 +34,27 @@ bool SameId(const pb::SnapshotId& a, const pb::SnapshotId& b) {
 }
 
 SnapshotPin::SnapshotPin(SnapshotMeta meta, std::uint64_t state_hash, std::shared_ptr<const sm::Snapshot> state,
-                         std::size_t piece_bytes)
+                         std::size_t chunk_bytes)
     : meta_(std::move(meta)),
       id_(IdOf(*meta_.last, state_hash)),
       state_(std::move(state)),
-      piece_bytes_(piece_bytes),
+      chunk_bytes_(chunk_bytes),
       places_(1) {}
 
 pb::SnapshotChunk SnapshotPin::Next(std::size_t bytes_max) {
   CHECK(!at_end());
-  if (!piece_) piece_ = Cut();
-  const std::string& rows = piece_->rows();
-  if (taken_ == 0 && rows.size() <= bytes_max) return *std::exchange(piece_, std::nullopt);
+  if (!chunk_) chunk_ = Cut();
+  const std::string& rows = chunk_->rows();
+  if (taken_ == 0 && rows.size() <= bytes_max) return *std::exchange(chunk_, std::nullopt);
   pb::SnapshotChunk part;
-  part.set_number(piece_->number());
+  part.set_number(chunk_->number());
   part.set_begin(taken_);
   part.set_rows(rows.substr(taken_, bytes_max));
   taken_ += part.rows().size();
   part.set_continues(taken_ < rows.size());
   if (!part.continues()) {
-    if (piece_->has_done()) *part.mutable_done() = piece_->done();
-    piece_.reset();
+    if (chunk_->has_done()) *part.mutable_done() = chunk_->done();
+    chunk_.reset();
     taken_ = 0;
   }
   part.set_crc(ChecksumOf(part));
@@ -64,8 +64,8 @@ pb::SnapshotChunk SnapshotPin::Next(std::size_t bytes_max) {
 pb::SnapshotChunk SnapshotPin::Cut() {
   pb::SnapshotChunk chunk;
   std::string& rows = *chunk.mutable_rows();
-  rows.reserve(piece_bytes_ + piece_bytes_ / 4);  // room for the framing and the last row, mostly
-  for (std::size_t bytes = 0; rows_->Valid() && bytes < piece_bytes_; rows_->Next()) {
+  rows.reserve(chunk_bytes_ + chunk_bytes_ / 4);  // room for the framing and the last row, mostly
+  for (std::size_t bytes = 0; rows_->Valid() && bytes < chunk_bytes_; rows_->Next()) {
     const std::string_view key = rows_->key();
     const std::string_view value = rows_->value();
     AppendRow(key, value, rows);
@@ -96,7 +96,7 @@ bool SnapshotPin::Seek(std::uint64_t number) {
   next_ = number;
   hash_ = places_[number].hash;
   at_end_ = false;
-  piece_.reset();
+  chunk_.reset();
   taken_ = 0;
   return true;
 }

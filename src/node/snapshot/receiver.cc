@@ -14,8 +14,8 @@ namespace {
 // large one is not flushed all the time.
 constexpr std::uint64_t kFlushShare = 10;
 constexpr std::uint64_t kFlushBytesMax = 64ULL << 20U;
-// Acknowledgements wait while the installer has more than this many pieces to write.
-constexpr std::uint64_t kUnwrittenPiecesMax = 8;
+// Acknowledgements wait while the installer has more than this many chunks to write.
+constexpr std::uint64_t kUnwrittenChunksMax = 8;
 // More than a sender's window: only repeated chunks get beyond it, and they are dropped.
 constexpr std::size_t kUnverifiedBytesMax = std::size_t{12} << 20U;
 
@@ -91,7 +91,7 @@ void SnapshotReceiver::Open(NodeId from, const pb::SnapshotOffer& offer) {
     *transfer.place.mutable_snapshot() = offer.snapshot();
     transfer.place.set_short_hash(offer.short_hash());
   }
-  transfer.assembler = std::make_shared<PieceAssembler>(transfer.place);
+  transfer.assembler = std::make_shared<ChunkAssembler>(transfer.place);
 }
 
 void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
@@ -108,41 +108,41 @@ void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
   const std::size_t bytes = chunk.rows().size();
   const std::uint64_t number = chunk.number();
   unverified_bytes_ += bytes;
-  const std::shared_ptr<PieceAssembler> assembler = transfer_->assembler;
+  const std::shared_ptr<ChunkAssembler> assembler = transfer_->assembler;
   context_.Compute(
       context_.env.background,
       [assembler, chunk = std::move(chunk)]() mutable { return assembler->Take(std::move(chunk)); },
-      [this, assembler, bytes, number](PieceAssembler::Result result) {
+      [this, assembler, bytes, number](ChunkAssembler::Result result) {
         unverified_bytes_ -= bytes;
         if (!driver_.stopped() && transfer_ && transfer_->assembler == assembler)
           OnAssembled(number, std::move(result));
       });
 }
 
-void SnapshotReceiver::OnAssembled(std::uint64_t number, PieceAssembler::Result result) {
+void SnapshotReceiver::OnAssembled(std::uint64_t number, ChunkAssembler::Result result) {
   if (result.damaged) return context_.Emit({TraceKind::kSnapshotChunkDamaged, transfer_->from.value(), number, {}});
-  // The assembler has counted the piece, so the transfer cannot go on without it. The next one resumes what is staged.
+  // The assembler has counted the chunk, so the transfer cannot go on without it. The next one resumes what is staged.
   if (transfer_->stage == Stage::kCollecting && space_.critical()) {
     EmitEnd(false);
     return transfer_.reset();
   }
   transfer_->part_end = result.part_end;
-  if (transfer_->stage == Stage::kCollecting && result.piece) Collect(*std::move(result.piece));
+  if (transfer_->stage == Stage::kCollecting && result.chunk) Collect(*std::move(result.chunk));
   if (!driver_.stopped()) Ack();
 }
 
-void SnapshotReceiver::Collect(PieceAssembler::Piece piece) {
-  const std::uint64_t bytes = piece.place.bytes() - transfer_->place.bytes();
+void SnapshotReceiver::Collect(ChunkAssembler::Chunk chunk) {
+  const std::uint64_t bytes = chunk.place.bytes() - transfer_->place.bytes();
   received_bytes_ += bytes;
   unwritten_bytes_ += bytes;
-  transfer_->place = std::move(piece.place);
-  // The last piece is not staged: a resumed transfer needs at least one piece, to learn what the whole is.
-  transfer_->installer->Add(std::move(piece.rows), piece.done ? std::string() : transfer_->place.SerializeAsString(),
+  transfer_->place = std::move(chunk.place);
+  // The last chunk is not staged: a resumed transfer needs at least one chunk, to learn what the whole is.
+  transfer_->installer->Add(std::move(chunk.rows), chunk.done ? std::string() : transfer_->place.SerializeAsString(),
                             context_.lifetime.Guard([this, bytes](bool ok) { OnWritten(bytes, ok); }));
   // Not before the sender would give up: a background thread at either end may be busy for a while.
   const Duration keep = std::max(context_.options.snapshot_pin_keep, context_.options.snapshot_stall);
   forget_.Set(context_.Now() + keep, [this] { Forget(); });
-  if (piece.done) return Complete(*piece.done);
+  if (chunk.done) return Complete(*chunk.done);
   FlushNowAndThen(bytes);
 }
 
@@ -229,7 +229,7 @@ void SnapshotReceiver::Forget() {
 
 void SnapshotReceiver::Ack() {
   owes_ack_ = transfer_ && transfer_->stage == Stage::kCollecting &&
-              unwritten_bytes_ > kUnwrittenPiecesMax * context_.options.snapshot_chunk_bytes;
+              unwritten_bytes_ > kUnwrittenChunksMax * context_.options.snapshot_chunk_bytes;
   if (!transfer_ || owes_ack_) return;
   pb::SnapshotAck ack;
   ack.set_term(transfer_->term.value());

@@ -10,14 +10,14 @@
 
 namespace metasrv::node {
 
-// The other end of SnapshotSender: collects the pieces of one snapshot in order beside the present state, shows a
+// The other end of SnapshotSender: collects the chunks of one snapshot in order beside the present state, shows a
 // complete one to consensus, and when consensus wants it replaces the state by it. What was collected is staged on the
 // disk, so that the next transfer of the same snapshot goes on from there, also after a restart and from another
 // sender. Chunks are verified on the background thread and written by the installer; while that lags behind, the
 // receiver withholds its acknowledgements.
 class SnapshotReceiver {
  public:
-  // While `space` is critical no piece is stored. The sender gives up after a while and tries again later.
+  // While `space` is critical no chunk is stored. The sender gives up after a while and tries again later.
   SnapshotReceiver(Context& context, RaftDriver& driver, Peers& peers, const Space& space);
 
   void OnOffer(NodeId from, const pb::SnapshotOffer& offer);
@@ -35,8 +35,8 @@ class SnapshotReceiver {
     std::uint64_t number = 0;
     Stage stage = Stage::kCollecting;
     pb::SnapshotStaging place;                  // what has been collected
-    std::size_t part_end = 0;                   // bytes of the next piece that have arrived
-    std::shared_ptr<PieceAssembler> assembler;  // used on the background thread only
+    std::size_t part_end = 0;                   // bytes of the next chunk that have arrived
+    std::shared_ptr<ChunkAssembler> assembler;  // used on the background thread only
     std::unique_ptr<sm::Installer> installer;
     std::uint64_t unflushed_bytes = 0;
     SnapshotMeta meta;  // once complete
@@ -48,8 +48,8 @@ class SnapshotReceiver {
   [[nodiscard]] bool Contains(const LogId& last) const;
   [[nodiscard]] bool TooOld(const LogId& last) const;
   void Open(NodeId from, const pb::SnapshotOffer& offer);
-  void OnAssembled(std::uint64_t number, PieceAssembler::Result result);
-  void Collect(PieceAssembler::Piece piece);
+  void OnAssembled(std::uint64_t number, ChunkAssembler::Result result);
+  void Collect(ChunkAssembler::Chunk chunk);
   void OnWritten(std::uint64_t bytes, bool ok);
   void FlushNowAndThen(std::uint64_t bytes);
   void Complete(const pb::SnapshotDone& done);

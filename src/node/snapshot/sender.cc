@@ -8,11 +8,11 @@
 namespace metasrv::node {
 namespace {
 
-// Unacknowledged pieces: enough to keep a link busy, and little enough that a heartbeat behind them is not late.
-constexpr std::size_t kWindowPieces = 4;
-constexpr std::size_t kWindowBytesInPieces = 2;
-// A piece ends with the row that fills it, which may be larger than any message. Beyond this size it goes in parts.
-constexpr std::size_t kPartBytesInPieces = 2;
+// Unacknowledged chunks: enough to keep a link busy, and little enough that a heartbeat behind them is not late.
+constexpr std::size_t kWindowChunks = 4;
+constexpr std::size_t kWindowBytesInChunks = 2;
+// A chunk ends with the row that fills it, which may be larger than any message. Beyond this size it goes in parts.
+constexpr std::size_t kPartBytesInChunks = 2;
 // Chunks that are cut before the window has room for them.
 constexpr std::size_t kAheadChunks = 2;
 constexpr int kResendAfterHeartbeats = 2;
@@ -184,11 +184,11 @@ void SnapshotSender::GoOnAt(Position peer) {
   transfer.window_bytes = 0;
   transfer.cutting = 0;
   transfer.ready.clear();
-  transfer.pieces.reset();
+  transfer.chunks.reset();
   Skip(peer, /*seek=*/true);
 }
 
-// The peer may have pieces that this pin never cut: another leader sent them, or this node before a restart.
+// The peer may have chunks that this pin never cut: another leader sent them, or this node before a restart.
 void SnapshotSender::Skip(Position peer, bool seek) {
   const auto step = [pin = transfer_->pin, short_hash = transfer_->short_hash, peer, seek] {
     pin->SetShortHash(short_hash);
@@ -237,8 +237,8 @@ void SnapshotSender::Fill() {
 }
 
 bool SnapshotSender::HasRoom() const {
-  return transfer_->window.size() < kWindowPieces &&
-         transfer_->window_bytes < kWindowBytesInPieces * context_.options.snapshot_chunk_bytes;
+  return transfer_->window.size() < kWindowChunks &&
+         transfer_->window_bytes < kWindowBytesInChunks * context_.options.snapshot_chunk_bytes;
 }
 
 void SnapshotSender::SendNext() {
@@ -251,16 +251,16 @@ void SnapshotSender::SendNext() {
   chunk.set_transfer(transfer.number);
   const auto& bytes = transfer.window[place] = peers_.encoder().EncodeInParts(transfer.to, std::move(chunk));
   transfer.window_bytes += bytes.size();
-  SendPiece(place, bytes);
+  SendChunk(place, bytes);
 }
 
 void SnapshotSender::CutAhead() {
   Transfer& transfer = *transfer_;
   const std::size_t bytes_max =
-      transfer.takes_parts ? kPartBytesInPieces * context_.options.snapshot_chunk_bytes : SIZE_MAX;
-  // A whole piece may be as large as a message.
+      transfer.takes_parts ? kPartBytesInChunks * context_.options.snapshot_chunk_bytes : SIZE_MAX;
+  // A whole chunk may be as large as a message.
   const std::size_t ahead = transfer.takes_parts ? kAheadChunks : 1;
-  for (; !transfer.pieces && transfer.cutting + transfer.ready.size() < ahead; ++transfer.cutting) {
+  for (; !transfer.chunks && transfer.cutting + transfer.ready.size() < ahead; ++transfer.cutting) {
     context_.Compute(
         context_.env.background,
         [pin = transfer.pin, bytes_max] { return pin->at_end() ? std::nullopt : std::optional(pin->Next(bytes_max)); },
@@ -272,12 +272,12 @@ void SnapshotSender::CutAhead() {
 
 void SnapshotSender::OnCut(pb::SnapshotChunk chunk) {
   --transfer_->cutting;
-  if (chunk.has_done()) transfer_->pieces = chunk.number() + 1;
+  if (chunk.has_done()) transfer_->chunks = chunk.number() + 1;
   transfer_->ready.push_back(std::move(chunk));
   Fill();
 }
 
-void SnapshotSender::SendPiece(const Place& place, const MessageEncoder::Parts& bytes) {
+void SnapshotSender::SendChunk(const Place& place, const MessageEncoder::Parts& bytes) {
   figures_.sent_bytes += bytes.size();
   if (place < sent_end_) figures_.resent_bytes += bytes.size();
   sent_end_ = std::max(sent_end_, Place(place.first, place.second + 1));
@@ -288,11 +288,11 @@ void SnapshotSender::SendPiece(const Place& place, const MessageEncoder::Parts& 
   peers_.SendEncoded(transfer_->to, bytes);
 }
 
-// From the first missing piece on; the receiver drops what it has.
+// From the first missing chunk on; the receiver drops what it has.
 void SnapshotSender::Resend() {
   if (transfer_->stage == Stage::kOffering) return Offer();
   if (context_.Now() < may_send_at_) return;
-  for (const auto& [place, bytes] : transfer_->window) SendPiece(place, bytes);
+  for (const auto& [place, bytes] : transfer_->window) SendChunk(place, bytes);
 }
 
 void SnapshotSender::Watch() {
@@ -339,11 +339,11 @@ void SnapshotSender::Acknowledge(const pb::SnapshotAck& ack) {
   Transfer& transfer = *transfer_;
   // What was sent last stays, to ask again whether the peer has installed it all; any answer to it is progress.
   auto acked = transfer.window.lower_bound({ack.next(), ack.part_end()});
-  const bool at_end = transfer.pieces && transfer.ready.empty();
+  const bool at_end = transfer.chunks && transfer.ready.empty();
   if (at_end && acked == transfer.window.end()) --acked;
-  const bool all_arrived = at_end && ack.next() == *transfer.pieces;
+  const bool all_arrived = at_end && ack.next() == *transfer.chunks;
   if (acked == transfer.window.begin() && !all_arrived) return;
-  for (auto piece = transfer.window.begin(); piece != acked; ++piece) transfer.window_bytes -= piece->second.size();
+  for (auto chunk = transfer.window.begin(); chunk != acked; ++chunk) transfer.window_bytes -= chunk->second.size();
   transfer.window.erase(transfer.window.begin(), acked);
   transfer.progress_at = context_.Now();
   if (all_arrived) return;

@@ -15,7 +15,7 @@
 namespace metasrv::node {
 
 // Streams the whole state to peers that the log can no longer bring up to date (docs/decisions/0017). One transfer at a
-// time; others wait for their turn. The rows of a frozen state go out in pieces, a few of them unacknowledged, at most
+// time; others wait for their turn. The rows of a frozen state go out in chunks, a few of them unacknowledged, at most
 // at the configured rate. What gets lost is sent again. A peer that makes no progress for a while is given up, but its
 // pin is kept, so that the next attempt goes on where this one ended. The pin is read on the background
 // thread only.
@@ -50,7 +50,7 @@ class SnapshotSender {
     kSending,
     kRefused,  // nothing is sent any more; reported when the timer fires
   };
-  // The number of a piece, and the byte of it where a part begins.
+  // The number of a chunk, and the byte of it where a part begins.
   using Place = std::pair<std::uint64_t, std::uint64_t>;
   struct Transfer {
     std::uint64_t number = 0;
@@ -58,17 +58,17 @@ class SnapshotSender {
     Term term;
     Stage stage = Stage::kOffering;
     bool afresh = false;       // the peer is asked to forget what it has
-    bool takes_parts = false;  // the peer can join the parts of a piece
+    bool takes_parts = false;  // the peer can join the parts of a chunk
     bool short_hash = false;   // as the peer has chosen
     std::shared_ptr<SnapshotPin> pin;
-    std::map<Place, MessageEncoder::Parts> window;  // encoded pieces, or parts of them, that are not acknowledged
+    std::map<Place, MessageEncoder::Parts> window;  // encoded chunks, or parts of them, that are not acknowledged
     std::size_t window_bytes = 0;
     std::size_t cutting = 0;              // chunks that the background thread is asked for
     std::deque<pb::SnapshotChunk> ready;  // cut, and waiting for room in the window
-    std::optional<std::uint64_t> pieces;  // how many there are, once the last one is cut
+    std::optional<std::uint64_t> chunks;  // how many there are, once the last one is cut
     Instant progress_at;
   };
-  // Where a pin or a peer is: the next piece, and the hash of all rows before it.
+  // Where a pin or a peer is: the next chunk, and the hash of all rows before it.
   struct Position {
     std::uint64_t next = 0;
     std::uint64_t hash = 0;
@@ -97,7 +97,7 @@ class SnapshotSender {
   void SendNext();
   void CutAhead();
   void OnCut(pb::SnapshotChunk chunk);
-  void SendPiece(const Place& place, const MessageEncoder::Parts& bytes);
+  void SendChunk(const Place& place, const MessageEncoder::Parts& bytes);
   void Resend();
   void Watch();
   void OnTimer();
