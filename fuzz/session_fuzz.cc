@@ -17,6 +17,7 @@ class StoppedClock final : public io::Clock {
   [[nodiscard]] Instant Now() const override { return {}; }
   [[nodiscard]] Instant AwakeNow() const override { return {}; }
   [[nodiscard]] WallMillis WallNow() const override { return {}; }
+  [[nodiscard]] Duration ThreadCpuTime() const override { return {}; }
 };
 
 const access::Login kLogin{"root", "xxx"};

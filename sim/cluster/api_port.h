@@ -111,6 +111,7 @@ class ApiPort {
   const std::unique_ptr<Observer> observer_;
   io::SimAside lists_;
   io::SimAside exports_;
+  const std::unique_ptr<io::Aside> paced_exports_;
   const server::ApiContext context_;
   server::MetaApi api_;
   net::Methods methods_;

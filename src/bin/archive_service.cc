@@ -76,7 +76,7 @@ ArchiveService::ArchiveService(const std::string& url, const archive::ArchiverOp
       observe_interval_(options.survey_interval),
       store_(std::move(store)),
       archiver_(options, {host.node, host.clock, host.loop, host.trace, archive::Bucket{*store_, key}, log_thread_,
-                          paced_full_thread_, host.random_seed}),
+                          *paced_full_thread_, host.random_seed}),
       monitor_(url, archive::Bucket{*store_, key}.key_id(), options) {}
 
 void ArchiveService::Start() {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <expected>
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -10,7 +9,6 @@
 #include "server/archive/monitor.h"
 #include "server/config/config.h"
 #include "server/memory/budget.h"
-#include "server/paced_aside.h"
 
 namespace metasrv {
 
@@ -27,7 +25,6 @@ class ArchiveService {
     const io::Clock& clock;
     io::EventLoop& loop;
     TraceSink& trace;
-    std::function<std::uint64_t()> writes;  // as for PacedAside
     std::uint64_t random_seed;
   };
 
@@ -55,7 +52,7 @@ class ArchiveService {
   const std::unique_ptr<io::ObjectStore> store_;
   io::ThreadAside log_thread_{host_.loop, {.name = "archive-log"}};
   io::ThreadAside full_thread_{host_.loop, {.name = "archive-full", .in_background = true}};
-  server::PacedAside paced_full_thread_{full_thread_, host_.loop, host_.clock, host_.writes};
+  const std::unique_ptr<io::Aside> paced_full_thread_ = host_.node.Pace(full_thread_);
   archive::Archiver archiver_;
   server::ArchiveMonitor monitor_;
   node::Timer observe_timer_{host_.loop};

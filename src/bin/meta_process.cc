@@ -32,7 +32,6 @@
 #include "server/config/access.h"
 #include "server/config/start_check.h"
 #include "server/logging/log.h"
-#include "server/paced_aside.h"
 #include "server/raft_tls.h"
 #include "server/security/audit.h"
 #include "server/self_report.h"
@@ -130,7 +129,7 @@ struct MetaProcess::Impl {
   std::unique_ptr<io::ThreadAside> background;
   std::unique_ptr<io::ThreadAside> lists;
   std::unique_ptr<io::ThreadAside> exports;
-  std::unique_ptr<server::PacedAside> paced_exports;
+  std::unique_ptr<io::Aside> paced_exports;
   std::unique_ptr<io::ThreadAside> pages;
   std::unique_ptr<ArchiveService> archive;  // null while it is off
   std::unique_ptr<server::ApiContext> api;
@@ -247,13 +246,12 @@ Status MetaProcess::Impl::StartNode() {
   handle = std::make_unique<server::NodeHandle>(loop, *node);
   lists = std::make_unique<io::ThreadAside>(loop, io::ThreadOptions{.name = "lists"}, kListsAhead);
   exports = std::make_unique<io::ThreadAside>(loop, io::ThreadOptions{.name = "exports", .in_background = true});
-  const auto writes = [this] { return node->status().last_applied.value_or(LogId()).index.value(); };
-  paced_exports = std::make_unique<server::PacedAside>(*exports, loop, clock, writes);
+  paced_exports = node->Pace(*exports);
   api = std::make_unique<server::ApiContext>(
       server::ApiContext{*node, gate, recorder, clock, *lists, *paced_exports, *applying});
   api->reply_bytes_max = options.reply_bytes_max;
   api->access = [this] { return StatusReport(); };
-  auto opened = ArchiveService::Open(config, memory, {*node, clock, loop, trace, writes, RandomSeed()});
+  auto opened = ArchiveService::Open(config, memory, {*node, clock, loop, trace, RandomSeed()});
   if (!opened) return std::unexpected(opened.error());
   archive = *std::move(opened);
   WarnOfOtherId();
@@ -487,6 +485,7 @@ bool MetaProcess::CloseNode() {
   }
   p.archive.reset();
   for (auto* aside : {&p.applying, &p.background, &p.lists, &p.exports, &p.pages}) aside->reset();
+  p.paced_exports.reset();
   p.client_port.reset();
   p.raft_port.reset();
   p.node.reset();

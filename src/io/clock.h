@@ -15,6 +15,8 @@ class Clock {
   [[nodiscard]] virtual Instant AwakeNow() const = 0;
   // Wall time; may jump either way.
   [[nodiscard]] virtual WallMillis WallNow() const = 0;
+  // The CPU time that the calling thread has used; only its differences mean anything.
+  [[nodiscard]] virtual Duration ThreadCpuTime() const = 0;
 };
 
 }  // namespace metasrv::io

@@ -19,6 +19,14 @@ class Lifetime {
       if (!alive.expired()) function(std::forward<decltype(args)>(args)...);
     };
   }
+  // Runs `work` on `thread`, or in a later turn of `loop` if there is none; afterwards `then`, unless this has ended.
+  void RunOn(io::EventLoop& loop, io::Aside* thread, io::Task work, io::Task then) const {
+    if (thread != nullptr) return thread->Run(std::move(work), Guard(std::move(then)));
+    loop.Post(Guard([work = std::move(work), then = std::move(then)]() mutable {
+      work();
+      then();
+    }));
+  }
   [[nodiscard]] std::weak_ptr<const char> Watch() const { return token_; }
   void End() { token_.reset(); }
 
@@ -58,32 +66,27 @@ class Timer {
   Instant at_;
 };
 
+class BackgroundBudget;
+
 // What every part of one node may use. Outlives the parts.
 struct Context {
   NodeOptions options;  // options.raft.id is the effective id
   Environment env;
   Lifetime lifetime;
-  ClusterId cluster{};  // that the data directory is bound to; 0: none yet
+  std::shared_ptr<BackgroundBudget> budget{};  // a PacedAside may outlive the node
+  ClusterId cluster{};                         // that the data directory is bound to; 0: none yet
 
   [[nodiscard]] NodeId id() const { return options.raft.id; }
   [[nodiscard]] Instant Now() const { return env.clock.Now(); }
   void Info(std::string text) const { Emit({TraceKind::kInfo, 0, 0, std::move(text)}); }
   void Warn(std::string text) const { Emit({TraceKind::kWarning, 0, 0, std::move(text)}); }
   void Emit(const TraceEvent& event) const { env.trace.Emit(id(), event); }
-  // Runs `work` on `thread`, or in a later turn of the loop if there is none; afterwards `then`, if the node lives.
-  void RunOn(io::Aside* thread, io::Task work, io::Task then) const {
-    if (thread != nullptr) return thread->Run(std::move(work), lifetime.Guard(std::move(then)));
-    env.loop.Post(lifetime.Guard([work = std::move(work), then = std::move(then)]() mutable {
-      work();
-      then();
-    }));
-  }
-  // As RunOn, and gives the result of `work` to `then`. `work` may outlive the caller and must own what it uses.
+  // As Lifetime::RunOn, and gives the result of `work` to `then`. `work` must own what it uses.
   template <class Work, class Then>
   void Compute(io::Aside* thread, Work work, Then then) const {
     const auto result = std::make_shared<std::optional<std::invoke_result_t<Work&>>>();
-    RunOn(
-        thread, [result, work = std::move(work)]() mutable { result->emplace(work()); },
+    lifetime.RunOn(
+        env.loop, thread, [result, work = std::move(work)]() mutable { result->emplace(work()); },
         [result, then = std::move(then)]() mutable { then(*std::move(*result)); });
   }
   // `stage` began at `start` and has just ended.

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/background_budget.h"
 #include "node/control/operator_calls.h"
 #include "node/describe.h"
 #include "node/driver/raft_driver.h"
@@ -77,8 +78,8 @@ std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Env
 // concern. Each owner borrows only owners that are declared before it.
 class Node::Impl final : public DriverListener {
  public:
-  Impl(NodeOptions options, const Environment& environment, Findings found)
-      : context{std::move(options), environment, {}},
+  Impl(const NodeOptions& options, const Environment& environment, Findings found)
+      : context{options, environment, {}, std::make_shared<BackgroundBudget>(options.busy_write_gap)},
         driver(context, *this, std::move(found.disk), found.stored, std::move(found.first_writes)),
         peers(context, driver, std::move(found.addresses)),
         health(
@@ -171,6 +172,7 @@ void Node::Impl::OnFatal(const Exit& exit) {
 }
 
 void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
+  context.budget->CountWrite();
   if (applied.reply.has_node()) peers.OnNodeCommand(entry);
   snapshots.compaction().OnApplied(entry, applied);
   if (change_hook) change_hook(applied);
@@ -274,8 +276,7 @@ std::expected<std::unique_ptr<Node>, io::Error> Node::Create(const NodeOptions& 
   if (const std::string& note = findings->disk.note; !note.empty()) {
     environment.trace.Emit(effective.raft.id, {TraceKind::kWarning, 0, 0, note});
   }
-  return std::unique_ptr<Node>(
-      new Node(std::make_unique<Impl>(std::move(effective), environment, std::move(*findings))));
+  return std::unique_ptr<Node>(new Node(std::make_unique<Impl>(effective, environment, std::move(*findings))));
 }
 
 Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -321,6 +322,9 @@ NodeSet Node::UpstreamMembers() const { return impl_->peers.UpstreamMembers(); }
 std::optional<NodeId> Node::leader() const { return impl_->driver.view().leader; }
 const std::map<NodeId, meta::Node>& Node::nodes() const { return impl_->peers.addresses().table(); }
 ExportSource Node::Export() const { return impl_->driver.Export(); }
+std::unique_ptr<io::Aside> Node::Pace(io::Aside& thread) {
+  return std::make_unique<PacedAside>(impl_->context, &thread, BackgroundBudget::Priority::kLow);
+}
 void Node::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {
   impl_->driver.ReadApplied(begin, count_max, bytes_max, std::move(done));
 }

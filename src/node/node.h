@@ -98,6 +98,10 @@ class Node {
   // Frozen view of log and state together.
   [[nodiscard]] ExportSource Export() const;
 
+  // Returns `thread`, throttled by the budget that this node's exports, full backups, scrubber and snapshot transfers
+  // share while it is busy with writes. `thread` and the Environment outlive the result.
+  [[nodiscard]] std::unique_ptr<io::Aside> Pace(io::Aside& thread);
+
   // Applied entries from `begin` on: at most `count_max`, and no more than `bytes_max` unless one entry alone is
   // larger. None when `begin` is purged or not applied. `done` may run inside the call, and is dropped when the node
   // stops, as it does after a failed read.

@@ -69,6 +69,8 @@ struct NodeOptions {
   Duration snapshot_stall = Duration::Seconds(20);  // a transfer without progress for so long is given up
   // What was pinned or staged waits so long for its resumption. Requires: longer than a chunk takes at the rate.
   Duration snapshot_pin_keep = Duration::Seconds(600);
+  // Background work is throttled while writes are at most this far apart on average (background_budget.h).
+  Duration busy_write_gap = Duration::Millis(1);
   std::uint64_t checkpoint_interval = 1000;                // entries between comparisons of states; 0: none
   Duration state_scrub_interval = Duration::Seconds(600);  // between passes over the rows; 0: none
   std::size_t command_bytes_max = 30 * 1024 * 1024;

@@ -12,6 +12,7 @@ class HandClock final : public io::Clock {
   [[nodiscard]] Instant Now() const override { return Instant::FromMicros(now); }
   [[nodiscard]] Instant AwakeNow() const override { return Instant::FromMicros(awake); }
   [[nodiscard]] WallMillis WallNow() const override { return WallMillis(static_cast<std::uint64_t>(wall) / 1000); }
+  [[nodiscard]] Duration ThreadCpuTime() const override { return {}; }
   void Pass(std::int64_t millis) {
     now += millis * 1000;
     awake += millis * 1000;

@@ -26,6 +26,7 @@ class ManualLoop final : public io::EventLoop, public io::Clock {
   [[nodiscard]] Instant Now() const override { return now_; }
   [[nodiscard]] Instant AwakeNow() const override { return now_; }
   [[nodiscard]] WallMillis WallNow() const override { return WallMillis(wall_origin_ + Millis()); }
+  [[nodiscard]] Duration ThreadCpuTime() const override { return cpu_time_ = cpu_time_ + cpu_time_per_job; }
 
   void SetWall(std::uint64_t millis) { wall_origin_ = millis - Millis(); }
   // Runs what is due now, timers of this instant included.
@@ -34,6 +35,8 @@ class ManualLoop final : public io::EventLoop, public io::Clock {
   void StandStill(Duration duration) { now_ = now_ + duration; }
   // Lets `duration` pass, running everything in order.
   void RunFor(Duration duration);
+
+  Duration cpu_time_per_job;  // between two readings of ThreadCpuTime
 
  private:
   [[nodiscard]] std::uint64_t Millis() const { return static_cast<std::uint64_t>(now_.micros() / 1000); }
@@ -44,6 +47,7 @@ class ManualLoop final : public io::EventLoop, public io::Clock {
   std::map<std::pair<Instant, io::TimerId>, io::Task> timers_;
   std::map<io::TimerId, Instant> timer_times_;
   io::TimerId last_timer_ = 0;
+  mutable Duration cpu_time_;
 };
 
 // Keeps the log in memory and reports each write in the next turn of the loop.

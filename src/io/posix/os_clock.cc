@@ -24,6 +24,8 @@ Instant OsClock::Now() const { return ReadInstant(CLOCK_BOOTTIME); }
 
 Instant OsClock::AwakeNow() const { return ReadInstant(CLOCK_MONOTONIC); }
 
+Duration OsClock::ThreadCpuTime() const { return ReadInstant(CLOCK_THREAD_CPUTIME_ID) - Instant(); }
+
 WallMillis OsClock::WallNow() const {
   const timespec time = Read(CLOCK_REALTIME);
   return WallMillis(static_cast<std::uint64_t>(time.tv_sec) * 1000 +

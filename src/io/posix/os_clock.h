@@ -11,6 +11,7 @@ class OsClock final : public Clock {
   [[nodiscard]] Instant Now() const override;
   [[nodiscard]] Instant AwakeNow() const override;
   [[nodiscard]] WallMillis WallNow() const override;
+  [[nodiscard]] Duration ThreadCpuTime() const override;
 };
 
 }  // namespace metasrv::io

@@ -21,6 +21,8 @@ class SimClock : public Clock {
   [[nodiscard]] Instant Now() const override;
   [[nodiscard]] Instant AwakeNow() const override { return Now() - asleep_; }
   [[nodiscard]] WallMillis WallNow() const override;
+  // All work between two readings takes the same time.
+  [[nodiscard]] Duration ThreadCpuTime() const override { return cpu_time_ = cpu_time_ + Duration::Micros(200); }
 
   // The machine slept for the last `span`: only AwakeNow() did not go on.
   void NoteSleep(Duration span) { asleep_ = asleep_ + span; }
@@ -54,6 +56,7 @@ class SimClock : public Clock {
   Duration origin_;
   std::int64_t wall_offset_millis_;  // against the drifting clock
   Duration asleep_;                  // in total
+  mutable Duration cpu_time_;
 };
 
 }  // namespace metasrv::io

@@ -110,8 +110,9 @@ void RaftDriver::ApplyAside(const std::shared_ptr<Batch>& batch) {
   aside_ = batch;
   batch->draft = machine_.Begin();
   const sm::WorkLimit limit = context_.options.batch_work;
-  context_.RunOn(
-      context_.env.aside, [batch, limit] { batch->draft->Apply(batch->log_entries, limit, batch->cancelled); },
+  context_.lifetime.RunOn(
+      context_.env.loop, context_.env.aside,
+      [batch, limit] { batch->draft->Apply(batch->log_entries, limit, batch->cancelled); },
       [this, batch] { OnDrafted(batch); });
 }
 

@@ -7,7 +7,7 @@
 namespace metasrv::node {
 namespace {
 
-// Small steps with pauses: 25 MiB/s at most.
+// Small steps with pauses spare the disk: 25 MiB/s at most, also on an idle node.
 constexpr std::size_t kStepBytes = std::size_t{256} << 10U;
 constexpr Duration kPause = Duration::Millis(10);
 
@@ -35,7 +35,10 @@ struct Scrubber::Pass {
 };
 
 Scrubber::Scrubber(Context& context, OnWrong on_wrong)
-    : context_(context), on_wrong_(std::move(on_wrong)), timer_(context.env.loop) {}
+    : context_(context),
+      thread_(context, context.env.background, BackgroundBudget::Priority::kLow),
+      on_wrong_(std::move(on_wrong)),
+      timer_(context.env.loop) {}
 
 void Scrubber::Start() { RunLater(); }
 
@@ -52,13 +55,12 @@ void Scrubber::RunNow() {
 }
 
 void Scrubber::Step() {
-  context_.RunOn(
-      context_.env.background, [pass = pass_] { pass->Step(); },
-      [this, pass = pass_] {
-        if (pass != pass_) return;
-        if (!pass->rows->Valid()) return Finish(*pass);
-        timer_.Set(context_.Now() + kPause, [this] { Step(); });
-      });
+  thread_.Run([pass = pass_] { pass->Step(); },
+              [this, pass = pass_] {
+                if (pass != pass_) return;
+                if (!pass->rows->Valid()) return Finish(*pass);
+                timer_.Set(context_.Now() + kPause, [this] { Step(); });
+              });
 }
 
 void Scrubber::Finish(const Pass& pass) {

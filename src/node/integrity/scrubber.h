@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "node/context.h"
+#include "node/background_budget.h"
 
 namespace metasrv::node {
 
@@ -32,6 +32,7 @@ class Scrubber {
   void Finish(const Pass& pass);
 
   Context& context_;
+  PacedAside thread_;
   OnWrong on_wrong_;
   Timer timer_;
   std::shared_ptr<Pass> pass_;  // that is under way

@@ -26,6 +26,7 @@ SnapshotSender::SnapshotSender(Context& context, RaftDriver& driver, Peers& peer
     : context_(context),
       driver_(driver),
       peers_(peers),
+      thread_(context, context.env.background, BackgroundBudget::Priority::kHigh),
       on_doubted_(std::move(on_doubted)),
       watch_(context.env.loop),
       pace_(context.env.loop),
@@ -196,7 +197,7 @@ void SnapshotSender::Skip(Position peer, bool seek) {
     for (int i = 0; i < kSkipAtOnce && pin->next() < peer.next && !pin->at_end(); ++i) static_cast<void>(pin->Next());
     return Position{pin->next(), pin->hash(), pin->at_end()};
   };
-  context_.Compute(context_.env.background, step, [this, number = transfer_->number, peer](Position pin) {
+  context_.Compute(&thread_, step, [this, number = transfer_->number, peer](Position pin) {
     if (!IsAt(number, Stage::kSkipping)) return;
     transfer_->progress_at = context_.Now();
     if (pin == peer) return SendFrom(peer.next);
@@ -262,7 +263,7 @@ void SnapshotSender::CutAhead() {
   const std::size_t ahead = transfer.takes_parts ? kAheadChunks : 1;
   for (; !transfer.chunks && transfer.cutting + transfer.ready.size() < ahead; ++transfer.cutting) {
     context_.Compute(
-        context_.env.background,
+        &thread_,
         [pin = transfer.pin, bytes_max] { return pin->at_end() ? std::nullopt : std::optional(pin->Next(bytes_max)); },
         [this, number = transfer.number](std::optional<pb::SnapshotChunk> chunk) {
           if (IsAt(number, Stage::kSending) && chunk) OnCut(*std::move(chunk));

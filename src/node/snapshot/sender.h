@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "node/background_budget.h"
 #include "node/peers/peers.h"
 #include "node/snapshot/pin.h"
 
@@ -109,6 +110,7 @@ class SnapshotSender {
   Context& context_;
   RaftDriver& driver_;
   Peers& peers_;
+  PacedAside thread_;
   OnDoubted on_doubted_;
   std::deque<SendSnapshot> waiting_;
   std::optional<Transfer> transfer_;

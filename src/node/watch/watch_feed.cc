@@ -85,15 +85,16 @@ void WatchFeed::ReadSlice() {
   if (!cursor_) {
     cursor_ = std::make_shared<sm::ChangeCursor>(std::get<Log>(items_.front()), spec_.range.begin, spec_.range.end);
   }
-  const auto messages = std::make_shared<std::vector<SharedWatchMessage>>();
-  context_.RunOn(
+  context_.Compute(
       context_.env.background,
-      [cursor = cursor_, messages, filter = spec_.filter, ledger = ledger_, slice = SliceOf(context_.options)] {
+      [cursor = cursor_, filter = spec_.filter, ledger = ledger_, slice = SliceOf(context_.options)] {
+        std::vector<SharedWatchMessage> messages;
         for (const sm::Change& change : cursor->Next(slice)) {
-          if (Passes(filter, change.after != nullptr)) messages->push_back(ToWatchMessage(change, ledger));
+          if (Passes(filter, change.after != nullptr)) messages.push_back(ToWatchMessage(change, ledger));
         }
+        return messages;
       },
-      lifetime_.Guard([this, messages] { OnSlice(std::exchange(*messages, {})); }));
+      lifetime_.Guard([this](const std::vector<SharedWatchMessage>& messages) { OnSlice(messages); }));
 }
 
 void WatchFeed::OnSlice(const std::vector<SharedWatchMessage>& messages) {

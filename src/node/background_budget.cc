@@ -1,0 +1,54 @@
+#include "node/background_budget.h"
+
+#include <algorithm>
+
+namespace metasrv::node {
+namespace {
+
+// The time that one unit of CPU time pays for.
+constexpr std::int64_t kLowPriorityPrice = 20;
+constexpr std::int64_t kHighPriorityPrice = 2;
+// The write rate is measured over at least this many times busy_write_gap.
+constexpr std::int64_t kGapsMeasured = 20;
+
+}  // namespace
+
+Instant BackgroundBudget::Charge(Priority priority, Duration cpu_time, Instant now) {
+  if (const Duration span = now - measured_at_; span >= busy_write_gap_ * kGapsMeasured) {
+    is_busy_ = busy_write_gap_ * std::exchange(writes_, 0) >= span;
+    measured_at_ = now;
+  }
+  if (!is_busy_) return now;
+  const Duration cost = cpu_time * (priority == Priority::kHigh ? kHighPriorityPrice : kLowPriorityPrice);
+  const auto pay = [&](Instant& paid_at) { return paid_at = std::max(paid_at, now - cpu_time) + cost; };
+  pay(paid_at_);
+  return priority == Priority::kHigh ? pay(high_paid_at_) : paid_at_;
+}
+
+void PacedAside::Run(io::Task work, io::Task then) {
+  const auto cpu_time = std::make_shared<Duration>();
+  auto measure = [cpu_time, &clock = clock_, work = std::move(work)]() mutable {
+    const Duration before = clock.ThreadCpuTime();
+    work();
+    *cpu_time = clock.ThreadCpuTime() - before;
+  };
+  auto rest = [this, cpu_time, then = std::move(then)]() mutable { Rest(*cpu_time, std::move(then)); };
+  lifetime_.RunOn(loop_, thread_, std::move(measure), std::move(rest));
+}
+
+void PacedAside::Rest(Duration cpu_time, io::Task then) {
+  const Instant now = clock_.Now();
+  const Instant until = budget_->Charge(priority_, cpu_time, now);
+  if (resting_.empty() && until <= now) return then();
+  if (resting_.empty()) timer_.Set(until, [this] { Resume(); });
+  resting_.emplace_back(until, std::move(then));
+}
+
+void PacedAside::Resume() {
+  io::Task then = std::move(resting_.front().second);
+  resting_.pop_front();
+  if (!resting_.empty()) timer_.Set(resting_.front().first, [this] { Resume(); });
+  then();
+}
+
+}  // namespace metasrv::node

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <utility>
+
+#include "node/context.h"
+
+namespace metasrv::node {
+
+// The CPU time that all long background work of a node shares while the node is busy with writes. A low thread priority
+// is not enough: writes wait for wake-ups, and those take longer on cores that are not idle.
+class BackgroundBudget {
+ public:
+  enum class Priority : std::uint8_t {
+    kLow,   // exports, full backups and the scrubber: together a twentieth of a core, less what transfers use
+    kHigh,  // snapshot transfers, which restore redundancy: half a core
+  };
+
+  explicit BackgroundBudget(Duration busy_write_gap) : busy_write_gap_(busy_write_gap) {}
+
+  void CountWrite() { ++writes_; }
+  // Books a step that has just used `cpu_time`. Returns when its job may continue.
+  [[nodiscard]] Instant Charge(Priority priority, Duration cpu_time, Instant now);
+
+ private:
+  const Duration busy_write_gap_;
+  Instant measured_at_;
+  std::int64_t writes_ = 0;  // since then
+  bool is_busy_ = false;
+  Instant paid_at_;       // when all steps so far are within their share
+  Instant high_paid_at_;  // the same for kHigh alone
+};
+
+// A background thread whose work is charged to the budget: `then` is delayed until the budget allows the next step.
+// Destroying it drops the continuations that have not run.
+class PacedAside final : public io::Aside {
+ public:
+  // Without a `thread` the work runs on the loop.
+  PacedAside(const Context& context, io::Aside* thread, BackgroundBudget::Priority priority)
+      : clock_(context.env.clock),
+        loop_(context.env.loop),
+        thread_(thread),
+        budget_(context.budget),
+        priority_(priority) {}
+
+  void Run(io::Task work, io::Task then) override;
+
+ private:
+  void Rest(Duration cpu_time, io::Task then);
+  void Resume();
+
+  const io::Clock& clock_;
+  io::EventLoop& loop_;
+  io::Aside* const thread_;
+  const std::shared_ptr<BackgroundBudget> budget_;
+  const BackgroundBudget::Priority priority_;
+  std::deque<std::pair<Instant, io::Task>> resting_;  // continuations keep the order of their work
+  Timer timer_{loop_};
+  Lifetime lifetime_;
+};
+
+}  // namespace metasrv::node
