@@ -30,22 +30,6 @@ std::string DescribeMetrics(const RaftStatus& status, const std::optional<LogId>
          ", last_applied=" + Optional(last_applied) + ", membership=" + DescribeMembership(status);
 }
 
-std::string DescribeSelf(const NodeOptions& options) {
-  return "{id=" + std::to_string(options.raft.id.value()) + " raft=" + ToString(options.raft_advertise) +
-         " grpc=" + options.grpc_advertise.value_or("") + "}";
-}
-
-std::string DescribeNodeCommand(const pb::Command& command) {
-  if (command.has_add_node()) {
-    const auto& add = command.add_node();
-    return std::string("applied AddNode(") + (add.overriding() ? "overriding" : "non-overriding") +
-           "): id=" + std::to_string(add.node_id()) + ", " + add.node().addr() + ":" +
-           std::to_string(add.node().port()) + ", grpc=" + add.node().grpc_api_advertise_address();
-  }
-  if (command.has_remove_node()) return "applied RemoveNode: id=" + std::to_string(command.remove_node().node_id());
-  return {};
-}
-
 std::string DescribeDuration(Duration duration) {
   const std::int64_t millis = duration.millis();
   if (millis < 1000) return std::to_string(millis) + "ms";

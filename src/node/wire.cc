@@ -4,6 +4,7 @@
 #include <google/protobuf/wire_format_lite.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "common/check.h"
@@ -31,20 +32,6 @@ NodeSet ToNodeSet(const Ids& ids) {
   for (const auto id : ids) set.push_back(NodeId(id));
   return set;
 }
-
-void AppendVarint(std::string& out, std::uint64_t value) {
-  std::uint8_t buffer[10];
-  const std::uint8_t* end = CodedOutputStream::WriteVarint64ToArray(value, buffer);
-  out.append(reinterpret_cast<const char*>(buffer), static_cast<std::size_t>(end - buffer));
-}
-
-// Starts a length-delimited field; the caller appends `size` bytes.
-void AppendFieldHead(std::string& out, int field, std::size_t size) {
-  AppendVarint(out, WireFormatLite::MakeTag(field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED));
-  AppendVarint(out, size);
-}
-
-std::size_t FieldHeadSize(std::size_t size) { return 1 + CodedOutputStream::VarintSize64(size); }
 
 // Appends one RaftEntry as a field of RaftAppendRequest, but for its payload when `is_in_parts`. Payloads are copied
 // straight into the message: through a protobuf object they would be copied twice.
@@ -212,6 +199,15 @@ std::optional<Message> ToMessage(pb::PeerMessage& message) {
 }
 
 }  // namespace
+
+std::size_t FieldHeadSize(std::size_t size) { return 1 + CodedOutputStream::VarintSize64(size); }
+
+void AppendFieldHead(std::string& out, int field, std::size_t size) {
+  std::array<std::uint8_t, 5 + 10> head{};  // two varints, of 32 and 64 bits
+  const std::uint8_t* end = CodedOutputStream::WriteVarint64ToArray(
+      size, WireFormatLite::WriteTagToArray(field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, head.data()));
+  out.append(reinterpret_cast<const char*>(head.data()), static_cast<std::size_t>(end - head.data()));
+}
 
 meta::LogId ToProto(const LogId& id) {
   meta::LogId out;

@@ -15,6 +15,11 @@
 
 namespace metasrv::node {
 
+// Starts a length-delimited protobuf field; the caller appends `size` bytes.
+void AppendFieldHead(std::string& out, int field, std::size_t size);
+// Of a field whose number is below 16.
+[[nodiscard]] std::size_t FieldHeadSize(std::size_t size);
+
 // Values of consensus <-> their protobuf forms. Decoders check what the code behind them relies on.
 
 [[nodiscard]] meta::LogId ToProto(const LogId& id);

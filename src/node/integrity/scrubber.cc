@@ -40,9 +40,7 @@ Scrubber::Scrubber(Context& context, OnWrong on_wrong)
       on_wrong_(std::move(on_wrong)),
       timer_(context.env.loop) {}
 
-void Scrubber::Start() { RunLater(); }
-
-void Scrubber::RunLater() {
+void Scrubber::Start() {
   const Duration interval = context_.options.state_scrub_interval;
   if (interval > Duration()) timer_.Set(context_.Now() + interval, [this] { RunNow(); });
 }
@@ -79,7 +77,7 @@ void Scrubber::Finish(const Pass& pass) {
 
 void Scrubber::Forget() {
   Stop();
-  RunLater();
+  Start();
 }
 
 void Scrubber::Stop() {

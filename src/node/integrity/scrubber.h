@@ -27,7 +27,6 @@ class Scrubber {
  private:
   struct Pass;
 
-  void RunLater();
   void Step();
   void Finish(const Pass& pass);
 

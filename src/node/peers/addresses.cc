@@ -1,31 +1,22 @@
 #include "node/peers/addresses.h"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
-
 #include <cstdint>
 #include <string_view>
 #include <utility>
 
 #include "log.pb.h"
+#include "sm/message_fields.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::node {
 namespace {
 
-using google::protobuf::internal::WireFormatLite;
-using google::protobuf::io::CodedInputStream;
-
-// Whether the bytes of a Command say that it adds a node. Steps over everything else: a start asks this of every entry
-// that was not applied.
-bool AddsNode(std::string_view command) {
-  CodedInputStream in(reinterpret_cast<const std::uint8_t*>(command.data()), static_cast<int>(command.size()));
-  while (const std::uint32_t tag = in.ReadTag()) {
-    if (WireFormatLite::GetTagFieldNumber(tag) == pb::Command::kAddNodeFieldNumber) return true;
-    if (!WireFormatLite::SkipField(&in, tag)) return false;
-  }
-  return false;
+// Whether the bytes of a Command add a node or are malformed. Skips the content of all fields: a start asks this of
+// every entry that was not applied.
+bool MayAddNode(std::string_view command) {
+  return !sm::ReadFields(command,
+                         [](int field, std::string_view) { return field != pb::Command::kAddNodeFieldNumber; });
 }
 
 }  // namespace
@@ -46,7 +37,7 @@ void Addresses::Reload(const sm::Reader& state) {
 void Addresses::Foresee(const Entry& entry) {
   foreseen_end_ = entry.id.index.Next();
   pb::Command command;
-  if (entry.kind != EntryKind::kNormal || !AddsNode(*entry.payload)) return;
+  if (entry.kind != EntryKind::kNormal || !MayAddNode(*entry.payload)) return;
   if (sm::ParseCommand(*entry.payload, command) && command.has_add_node())
     Learn(NodeId(command.add_node().node_id()), EndpointOf(command.add_node().node()));
 }

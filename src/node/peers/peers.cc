@@ -1,12 +1,23 @@
 #include "node/peers/peers.h"
 
-#include "node/describe.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::node {
 namespace {
 
 constexpr Duration kSilence = Duration::Seconds(1);  // a living peer answers several times as often
+
+// For the log (administration.md §5.2).
+std::string DescribeNodeCommand(const pb::Command& command) {
+  if (command.has_add_node()) {
+    const auto& add = command.add_node();
+    return std::string("applied AddNode(") + (add.overriding() ? "overriding" : "non-overriding") +
+           "): id=" + std::to_string(add.node_id()) + ", " + add.node().addr() + ":" +
+           std::to_string(add.node().port()) + ", grpc=" + add.node().grpc_api_advertise_address();
+  }
+  if (command.has_remove_node()) return "applied RemoveNode: id=" + std::to_string(command.remove_node().node_id());
+  return {};
+}
 
 }  // namespace
 

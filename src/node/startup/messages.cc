@@ -7,6 +7,11 @@
 namespace metasrv::node {
 namespace {
 
+std::string DescribeSelf(const NodeOptions& options) {
+  return "{id=" + std::to_string(options.raft.id.value()) + " raft=" + ToString(options.raft_advertise) +
+         " grpc=" + options.grpc_advertise.value_or("") + "}";
+}
+
 using lifecycle::Failure;
 using lifecycle::Note;
 using lifecycle::Wait;
