@@ -2,15 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 #include <future>
 #include <utility>
 
 #include "io/objects/open.h"
-#include "io/objects/url.h"
 #include "io/posix/posix_file_system.h"
 #include "server/config/backup.h"
-#include "server/config/rules.h"
 #include "server/config/units.h"
 #include "server/logging/log.h"
 
@@ -19,18 +16,6 @@ namespace {
 
 constexpr std::chrono::seconds kDrainPatience{2};
 constexpr Duration kArchiveThreadPatience = Duration::Millis(500);
-
-bool IsWithin(const std::filesystem::path& inner, const std::filesystem::path& outer) {
-  const std::filesystem::path relative = inner.lexically_normal().lexically_relative(outer.lexically_normal());
-  return !relative.empty() && *relative.begin() != "..";
-}
-
-// Resolves links in `raft_dir` only: the archive's path may be on a mount that hangs.
-bool IsInRaftDir(const std::string& path, const std::string& raft_dir) {
-  std::error_code error;  // leaves an empty path, which contains nothing
-  const std::filesystem::path absolute = std::filesystem::absolute(raft_dir, error);
-  return IsWithin(path, absolute) || IsWithin(path, std::filesystem::weakly_canonical(absolute, error));
-}
 
 void LogArchive(const server::BackupConfig& backup, const archive::ArchiverOptions& options,
                 const std::optional<archive::Key>& key) {
@@ -42,18 +27,6 @@ void LogArchive(const server::BackupConfig& backup, const archive::ArchiverOptio
 }
 
 }  // namespace
-
-std::expected<void, std::string> CheckArchiveUrl(const server::Config& config) {
-  if (!config.backup.is_on()) return {};
-  const std::string name = NameOf(config, "backup.url");
-  const auto location = io::ParseObjectUrl(config.backup.url);
-  if (!location) return std::unexpected(name + ": " + location.error());
-  const auto* directory = std::get_if<io::DirectoryLocation>(&*location);
-  if (directory == nullptr || !IsInRaftDir(directory->path, config.raft.raft_dir)) return {};
-  return std::unexpected(name + " is " + server::Shown(config.backup.url) + ", inside " +
-                         NameOf(config, "raft_config.raft_dir") +
-                         ", so the archive would be lost with the data: name a directory on other storage");
-}
 
 std::expected<std::unique_ptr<ArchiveService>, std::string> ArchiveService::Open(const server::Config& config,
                                                                                  const server::MemoryPlan& memory,

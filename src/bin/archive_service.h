@@ -12,10 +12,6 @@
 
 namespace metasrv {
 
-// Refuses a `backup.url` that is malformed or inside raft_dir. Call it before the configuration is shown or logged: a
-// refused URL may hold a secret. Touches no bucket. Errors: text for the operator.
-[[nodiscard]] std::expected<void, std::string> CheckArchiveUrl(const server::Config& config);
-
 // The archiver of a serving node, with its object store and its threads.
 class ArchiveService {
  public:

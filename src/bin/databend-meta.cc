@@ -15,7 +15,6 @@
 #include <system_error>
 #include <thread>
 
-#include "bin/archive_service.h"
 #include "bin/large_pages.h"
 #include "bin/meta_process.h"
 #include "bin/node_ports.h"
@@ -324,7 +323,6 @@ int LeaveCluster(server::Config config) {
 int Run(const server::Config& config, mode_t log_umask) {
   if (auto valid = ValidateLogFormats(config); !valid) return Fail(valid.error());
   if (auto valid = ValidateAddresses(config); !valid) return Fail(valid.error());
-  if (auto valid = metasrv::CheckArchiveUrl(config); !valid) return Fail(valid.error());
   if (!config.cmd.empty()) {
     const auto done = server::RunCommand(config);
     return done ? 0 : Fail(done.error());

@@ -11,7 +11,6 @@ namespace {
 // Larger pieces would hold up the heartbeats behind them.
 constexpr std::uint64_t kChunkBytesMax = 1024 * 1024;
 constexpr Duration kSnapshotPause = Duration::Seconds(10);
-constexpr std::uint64_t kDefaultMessageBytes = 32ULL * 1024 * 1024;
 
 // Milliseconds that would overflow a Duration are as good as forever.
 Duration Millis(std::uint64_t ms) {
@@ -51,7 +50,7 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
   options.snapshot_pause = kSnapshotPause;
   options.max_applied_log_to_keep = raft.max_applied_log_to_keep;
   // Room for the envelope around an entry or a piece of a snapshot (config-and-cli.md §7.4).
-  const std::uint64_t message_bytes = raft.raft_grpc_max_message_size.value_or(kDefaultMessageBytes);
+  const std::uint64_t message_bytes = server::RaftMessageBytes(raft);
   const std::uint64_t payload_bytes = message_bytes / 10 * 9;
   options.command_bytes_max = payload_bytes;
   options.raft.append_bytes_max = std::min<std::size_t>(options.raft.append_bytes_max, payload_bytes);

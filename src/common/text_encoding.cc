@@ -24,6 +24,12 @@ void AppendUtf8(std::uint32_t character, std::string* text) {
 
 }  // namespace
 
+std::string_view TrimSpace(std::string_view text) {
+  constexpr std::string_view kSpace = " \t\r\n";
+  text = text.substr(0, text.find_last_not_of(kSpace) + 1);
+  return text.empty() ? text : text.substr(text.find_first_not_of(kSpace));
+}
+
 TextBeginning BeginningOfText(std::string_view first) {
   if (first.starts_with("\xef\xbb\xbf")) return {Encoding::kUtf8, 3};
   if (first.starts_with("\xff\xfe")) return {Encoding::kUtf16Little, 2};

@@ -14,6 +14,9 @@ namespace metasrv {
 // passes as it is. Errors: half a UTF-16 pair, half a character at the end; with line and column.
 [[nodiscard]] std::expected<std::string, std::string> DecodeText(std::string_view bytes);
 
+// Without leading and trailing blanks, tabs and line ends.
+[[nodiscard]] std::string_view TrimSpace(std::string_view text);
+
 // What the first bytes of a text say of the rest.
 struct TextBeginning {
   enum class Encoding : std::uint8_t { kUtf8, kUtf16Little, kUtf16Big };

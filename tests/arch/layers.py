@@ -33,6 +33,7 @@ MESSAGES = r"src/proto/\w+\.pb\.h"
 SERVICES = r"src/proto/\w+\.grpc\.pb\.h"
 ARCHIVE = r"src/archive/\w+\.h"  # without the archiver
 MEMORY_LIMIT = r"src/client/memory_limit\.h"  # for its structs
+START_CHECKS = r"src/io/(objects/\w+|s3/location|posix/(posix_file_system|tls))\.h"  # what server/config asks before a start
 STORES = r"src/io/real/((directory|log|objects|state)/)?\w+\.h"  # without RocksDB
 
 # layer -> (own headers it may see, third-party families it may see). A layer always sees its own directory.
@@ -69,7 +70,7 @@ LAYERS = {
                     r"src/net/", r"src/server/(access|api)/", MESSAGES], {"protobuf", "nlohmann"}),
     "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
                 r"src/net/", r"src/client/", r"src/usage/", r"src/server/", ARCHIVE,
-                r"src/archive/archiver/(options|status)\.h", MESSAGES, SERVICES],
+                r"src/archive/archiver/(options|status)\.h", START_CHECKS, MESSAGES, SERVICES],
                {"protobuf", "grpc", "absl", "spdlog", "toml", "cli11", "prometheus", "openssl", "nlohmann", "zlib"}),
     "ctl_offline": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", MEMORY_LIMIT,
                      r"src/ctl/offline/", VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "nlohmann", "zstd", "zlib"}),

@@ -83,13 +83,13 @@ TEST(Precedence, PollingIsSwitchedOffInTheFileOnlyAndThenShown) {
   EXPECT_NE(ShowConfig(off).find("poll"), std::string::npos);
 }
 
-TEST(Precedence, LimitsOfWatchesAreSetInTheFileOnlyAndShownNowhere) {
+TEST(Precedence, LimitsOfWatchesAreSetInTheFileOnlyAndThenShown) {
   const Config config = Load("[watch]\non = false\nstreams_max = 7\nbuffer_bytes = 1000");
   EXPECT_FALSE(config.watch.on);
   EXPECT_EQ(config.watch.streams_max, 7U);
   EXPECT_EQ(config.watch.buffer_bytes, 1000U);
   EXPECT_TRUE(config.warnings.empty());
-  EXPECT_EQ(ShowConfig(config).find("watch"), std::string::npos);
+  EXPECT_NE(ShowConfig(config).find("watch"), std::string::npos);
 }
 
 TEST(Precedence, ListsAreReplacedAsAWhole) {

@@ -224,7 +224,7 @@ TEST(OddValues, ANumberOutOfBoundsMeansTheNearerBound) {
 
 TEST(OddValues, ASizeOfZeroMeansTheDefault) {
   EXPECT_EQ(Repaired("log.file.max_size", {{"--log-file-max-size", {"0"}}}).log_file.max_size,
-            LogFileConfig().max_size);
+            Config().log_file.max_size);
   EXPECT_FALSE(
       Repaired("grpc_api_max_message_size", {{"--grpc-api-max-message-size", {"0"}}}).grpc_api_max_message_size);
 }

@@ -1,18 +1,42 @@
 #include "server/config/backup.h"
 
-#include <algorithm>
+#include <filesystem>
 
 #include "client/read_file.h"
+#include "io/objects/url.h"
 #include "server/config/rules.h"
 #include "server/config/units.h"
 
 namespace metasrv::server {
 namespace {
 
-constexpr std::uint64_t kDefaultLogKeepBytes = std::uint64_t{1} << 30U;
-
 Duration DurationOr(const std::optional<std::string>& text, Duration otherwise) {
   return text ? ParseDuration(*text).value() : otherwise;
+}
+
+bool IsWithin(const std::filesystem::path& inner, const std::filesystem::path& outer) {
+  const std::filesystem::path relative = inner.lexically_normal().lexically_relative(outer.lexically_normal());
+  return !relative.empty() && *relative.begin() != "..";
+}
+
+// Resolves links in `raft_dir` only: the archive's path may be on a mount that hangs.
+bool IsInRaftDir(const std::string& path, const std::string& raft_dir) {
+  std::error_code error;  // leaves an empty path, which contains nothing
+  const std::filesystem::path absolute = std::filesystem::absolute(raft_dir, error);
+  return IsWithin(path, absolute) || IsWithin(path, std::filesystem::weakly_canonical(absolute, error));
+}
+
+std::expected<void, std::string> CheckUrl(const Config& config) {
+  if (!config.backup.is_on()) return {};
+  const std::string name = NameOf(config, "backup.url");
+  if (auto line = LineText(config.backup.url); !line) return std::unexpected(name + ": " + line.error());
+  const auto location = io::ParseObjectUrl(config.backup.url);
+  if (!location) return std::unexpected(name + ": " + location.error());
+  const auto* directory = std::get_if<io::DirectoryLocation>(&*location);
+  if (directory == nullptr || !IsInRaftDir(directory->path, config.raft.raft_dir)) return {};
+  return std::unexpected(name + " is " + Shown(config.backup.url) + ", inside " +
+                         NameOf(config, "raft_config.raft_dir") +
+                         ", so the archive would be lost with the data: name a directory on other storage");
 }
 
 }  // namespace
@@ -20,7 +44,7 @@ Duration DurationOr(const std::optional<std::string>& text, Duration otherwise) 
 archive::ArchiverOptions ArchiverOptionsOf(const BackupConfig& backup) {
   archive::ArchiverOptions options;
   options.retention = DurationOr(backup.retention, options.retention);
-  options.full_interval = DurationOr(backup.full_interval, std::min(options.full_interval, options.retention));
+  options.full_interval = DurationOr(backup.full_interval, options.full_interval);
   options.upload_interval = DurationOr(backup.upload_interval, options.upload_interval);
   options.survey_interval = options.upload_interval * 15 / 2;
   return options;
@@ -28,7 +52,7 @@ archive::ArchiverOptions ArchiverOptionsOf(const BackupConfig& backup) {
 
 std::uint64_t LogKeepBytes(const BackupConfig& backup) {
   if (!backup.is_on()) return 0;
-  return backup.log_keep ? ParseSize(*backup.log_keep).value() : kDefaultLogKeepBytes;
+  return ParseSize(backup.log_keep.value_or(kDefaultLogKeep)).value();
 }
 
 std::expected<void, std::string> CheckBackupKeys(Config& config) {
@@ -42,8 +66,13 @@ std::expected<void, std::string> CheckBackupKeys(Config& config) {
                            " is set but `backup.url` is not, so nothing would be archived: set the URL, or remove "
                            "the setting");
   }
+  if (auto valid = CheckUrl(config); !valid) return valid;
   const archive::ArchiverOptions options = ArchiverOptionsOf(config.backup);
   if (options.full_interval <= options.retention) return {};
+  if (!config.backup.full_interval) {
+    config.backup.full_interval = config.backup.retention;
+    return {};
+  }
   return std::unexpected(NameOf(config, "backup.full_interval") + " is " + FormatDuration(options.full_interval) +
                          ", more than the " + FormatDuration(options.retention) + " of " +
                          NameOf(config, "backup.retention") + ": shorten the interval, or lengthen the retention");

@@ -3,71 +3,17 @@
 #include <unistd.h>
 
 #include <array>
-#include <charconv>
 #include <cstdlib>
-#include <limits>
-#include <utility>
 
 #include "client/read_file.h"
 #include "server/config/backup.h"
-#include "server/config/rules.h"
+#include "server/config/settings.h"
 #include "server/config/validate_access.h"
 
 namespace metasrv::server {
 namespace {
 
 using Result = std::expected<void, std::string>;
-
-std::string HostName() {
-  std::array<char, 256> name{};
-  if (gethostname(name.data(), name.size() - 1) != 0 || name[0] == '\0') return "UnknownHost";
-  return name.data();
-}
-
-std::expected<std::uint64_t, std::string> ParseNumber(const std::string& text, std::uint64_t max) {
-  if (text.empty()) return std::unexpected("a number is missing; write one, or remove the setting");
-  std::uint64_t value = 0;
-  const char* end = text.data() + text.size();
-  const auto [parsed, error] = std::from_chars(text.data(), end, value);
-  if (parsed != end) return std::unexpected("invalid digit found in " + Shown(text) + "; write a number, digits only");
-  if (error != std::errc() || value > max) {
-    return std::unexpected("number too large: " + Shown(text) + "; write one up to " + std::to_string(max));
-  }
-  return value;
-}
-
-std::expected<bool, std::string> ParseBool(const std::string& text) {
-  if (text == "true") return true;
-  if (text == "false") return false;
-  return std::unexpected("expected `true` or `false`, got " + Shown(text));
-}
-
-template <class Number>
-Result AssignNumber(auto* field, const std::string& text) {
-  auto number = ParseNumber(text, std::numeric_limits<Number>::max());
-  if (!number) return std::unexpected(number.error());
-  *field = static_cast<Number>(*number);
-  return {};
-}
-
-Result AssignBool(auto* field, const std::string& text) {
-  auto value = ParseBool(text);
-  if (!value) return std::unexpected(value.error());
-  *field = *value;
-  return {};
-}
-
-struct TextAssigner {
-  const std::string& text;
-  Result operator()(std::string* field) const { return *field = text, Result{}; }
-  Result operator()(std::optional<std::string>* field) const { return *field = text, Result{}; }
-  Result operator()(std::vector<std::string>* field) const { return field->push_back(text), Result{}; }
-  Result operator()(std::uint64_t* field) const { return AssignNumber<std::uint64_t>(field, text); }
-  Result operator()(std::uint16_t* field) const { return AssignNumber<std::uint16_t>(field, text); }
-  Result operator()(std::optional<std::uint64_t>* field) const { return AssignNumber<std::uint64_t>(field, text); }
-  Result operator()(bool* field) const { return AssignBool(field, text); }
-  Result operator()(std::optional<bool>* field) const { return AssignBool(field, text); }
-};
 
 // The text of the reason is upstream's; the file's name, who named it and the remedy are added.
 std::string WhyUnreadable(const std::string& path, bool from_environment, const std::error_code& reason) {
@@ -79,22 +25,23 @@ std::string WhyUnreadable(const std::string& path, bool from_environment, const 
   return text;
 }
 
-// A list flag replaces whatever the earlier sources said.
-void ClearList(const Field& field) {
-  if (auto* const* list = std::get_if<std::vector<std::string>*>(&field)) (*list)->clear();
+// A list replaces whatever the lower sources said.
+Result Override(Config& config, const Setting& setting, const std::string& source,
+                const std::vector<std::string>& values) {
+  config.sources[setting.key] = source;
+  setting.Reset();
+  for (const std::string& value : values) {
+    if (auto done = setting.Assign(value); !done)
+      return std::unexpected(NameOf(config, setting.key) + ": " + done.error());
+  }
+  return {};
 }
 
 Result ApplyFlags(const std::vector<FlagValue>& flags, Config& config) {
-  const auto settings = SettingsOf(config);
-  for (const FlagValue& given : flags) {
-    for (const Setting& setting : settings) {
-      if (setting.shape == FlagShape::kNone || setting.FlagName() != given.flag) continue;
-      ClearList(setting.field);
-      for (const std::string& value : given.values) {
-        if (auto done = AssignText(setting.field, value); !done) return done;
-      }
-      if (given.flag == "--id") config.id_was_given = true;
-      config.sources[setting.key] = "flag " + given.flag;
+  for (const Setting& setting : SettingsOf(config)) {
+    for (const FlagValue& given : flags) {
+      if (setting.sources.flag == FlagShape::kNone || setting.FlagName() != given.flag) continue;
+      if (auto done = Override(config, setting, "flag " + given.flag, given.values); !done) return done;
     }
   }
   return {};
@@ -110,22 +57,38 @@ void ApplyLogShorthands(Config& config) {
   const auto wins = [&config](const char* key, const char* over) {
     return CameFromFlag(config, key) || !CameFromFlag(config, over);
   };
-  if (config.log_level != kDefaultLogFilter && wins("log_level", "log.file.level")) {
+  const Config defaults;
+  if (config.log_level != defaults.log_level && wins("log_level", "log.file.level")) {
     config.log_file.level = config.log_level;
   }
-  if (config.log_dir != kDefaultLogDir && wins("log_dir", "log.file.dir")) config.log_file.dir = config.log_dir;
+  if (config.log_dir != defaults.log_dir && wins("log_dir", "log.file.dir")) config.log_file.dir = config.log_dir;
 }
 
 }  // namespace
 
+Config::Config() {
+  for (const Setting& setting : SettingsOf(*this)) setting.Reset();
+}
+
 Config DefaultConfig() {
+  std::array<char, 256> name{};
+  const bool has_name = gethostname(name.data(), name.size() - 1) == 0 && name[0] != '\0';
   Config config;
-  config.raft.raft_advertise_host = HostName();
+  config.raft.raft_advertise_host = has_name ? name.data() : "UnknownHost";
   return config;
 }
 
-std::expected<void, std::string> AssignText(const Field& field, const std::string& text) {
-  return std::visit(TextAssigner{text}, field);
+Result ApplyEnvironment(const EnvironmentReader& environment, Config& config) {
+  for (const Setting& setting : SettingsOf(config)) {
+    const char* const variable = setting.sources.variable;
+    const auto text = variable == nullptr ? std::nullopt : environment(variable);
+    if (!text) continue;
+    const bool is_list = std::holds_alternative<std::vector<std::string>*>(setting.field);
+    const std::vector<std::string> values = is_list ? SplitList(*text) : std::vector{*text};
+    if (auto done = Override(config, setting, "environment variable " + std::string(variable), values); !done)
+      return done;
+  }
+  return {};
 }
 
 std::optional<std::string> ReadProcessEnvironment(const char* name) {
@@ -151,6 +114,7 @@ std::expected<Config, std::string> LoadConfig(const CommandLine& command_line, c
   if (auto done = NormaliseValues(config); !done) return std::unexpected(done.error());
   if (auto done = CheckBackupKeys(config); !done) return std::unexpected(done.error());
   ApplyLogShorthands(config);
+  config.id_was_given = config.sources.contains("raft_config.id");
   return config;
 }
 

@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "server/api/limits.h"
@@ -15,111 +14,101 @@
 
 namespace metasrv::server {
 
-inline constexpr const char* kDefaultLogFilter = "Warn,databend_=Info,openraft=Info";
-inline constexpr const char* kDefaultLogDir = "./.databend/logs";
+// The values of the settings. settings.cc declares their keys, defaults, units and meanings.
 
 struct LogFileConfig {
-  bool on = true;
-  std::string level = kDefaultLogFilter;
-  std::string dir = kDefaultLogDir;
-  std::string format = "json";
-  std::uint64_t limit = 48;                            // files kept
-  std::uint64_t max_size = 4ULL * 1024 * 1024 * 1024;  // bytes
+  bool on = false;
+  std::string level;
+  std::string dir;
+  std::string format;
+  std::uint64_t limit = 0;
+  std::uint64_t max_size = 0;
 };
 
 struct LogStderrConfig {
   bool on = false;
-  std::string level = kDefaultLogFilter;
-  std::string format = "text";
+  std::string level = {};
+  std::string format = {};
 };
 
-// Remote log history: read and shown, not acted on (config-and-cli.md §2.2).
 struct LogStorageConfig {
   bool on = false;
-  std::uint64_t interval = 2;
-  std::string stage_name = "log_1f93b76af0bd4b1d8e018667865fbc65";
-  std::string level = "INFO";
+  std::uint64_t interval = 0;
+  std::string stage_name;
+  std::string level;
 };
 
-// Sizes in bytes, times in milliseconds (config-and-cli.md §2.3). Keys that size upstream's own storage are accepted
-// and shown; those without a counterpart here have no effect.
 struct RaftConfig {
   std::uint64_t id = 0;
-  std::string raft_dir = "./.databend/meta";
-  std::string raft_listen_host = "127.0.0.1";
-  std::string raft_advertise_host;  // the machine's host name unless set
-  std::uint16_t raft_api_port = 28004;
-  std::string cluster_name = "foo_cluster";
+  std::string raft_dir;
+  std::string raft_listen_host;
+  std::string raft_advertise_host;
+  std::uint16_t raft_api_port = 0;
+  std::string cluster_name;
   bool single = false;
   std::vector<std::string> join;
   bool learner = false;
   std::vector<std::string> leave_via;
   std::optional<std::uint64_t> leave_id;
-  std::uint64_t wait_leader_timeout = 180000;
-  std::uint64_t heartbeat_interval = 500;
-  std::uint64_t install_snapshot_timeout = 4000;
-  std::uint64_t snapshot_logs_since_last = 1024;
-  std::uint64_t max_applied_log_to_keep = 1000;
-  std::optional<std::uint64_t> max_applied_log_bytes_to_keep;  // ours; unset: the node's default
-  std::uint64_t snapshot_chunk_size = 4ULL * 1024 * 1024;
-  std::uint64_t snapshot_send_rate = 0;  // ours: bytes per second of outgoing snapshots; 0: no limit
-  bool snapshot_db_debug_check = true;
-  std::uint64_t snapshot_db_block_keys = 8000;
-  std::uint64_t snapshot_db_block_cache_size = 64ULL * 1024 * 1024;
-  std::uint64_t log_cache_max_items = 1000000;
-  std::uint64_t log_cache_capacity = 64ULL * 1024 * 1024;
-  std::uint64_t log_wal_chunk_max_records = 100000;
-  std::uint64_t log_wal_chunk_max_size = 256ULL * 1024 * 1024;
+  std::uint64_t wait_leader_timeout = 0;
+  std::uint64_t heartbeat_interval = 0;
+  std::uint64_t install_snapshot_timeout = 0;
+  std::uint64_t snapshot_logs_since_last = 0;
+  std::uint64_t max_applied_log_to_keep = 0;
+  std::optional<std::uint64_t> max_applied_log_bytes_to_keep;
+  std::uint64_t snapshot_chunk_size = 0;
+  std::uint64_t snapshot_send_rate = 0;
+  bool snapshot_db_debug_check = false;
+  std::uint64_t snapshot_db_block_keys = 0;
+  std::uint64_t snapshot_db_block_cache_size = 0;
+  std::uint64_t log_cache_max_items = 0;
+  std::uint64_t log_cache_capacity = 0;
+  std::uint64_t log_wal_chunk_max_records = 0;
+  std::uint64_t log_wal_chunk_max_size = 0;
   std::optional<std::uint64_t> compact_immutables_ms;
   std::optional<std::uint64_t> raft_grpc_max_message_size;
   std::optional<std::string> raft_secret;
   std::vector<std::string> raft_accepted_secrets;
   std::optional<bool> raft_secret_strict;
-  std::optional<std::string> raft_secret_file;            // ours
-  std::optional<std::string> raft_accepted_secrets_file;  // ours
-  // A second raft port with TLS, and how those of peers are dialled (docs/SECURITY.md).
+  std::optional<std::string> raft_secret_file;
+  std::optional<std::string> raft_accepted_secrets_file;
   std::optional<std::string> raft_tls_server_cert;
   std::optional<std::string> raft_tls_server_key;
   std::optional<std::uint64_t> raft_tls_port;
   std::optional<std::string> raft_tls_client_root_ca_cert;
   std::optional<std::string> raft_tls_client_domain_name;
-  // Ours: TLS between nodes, docs/OPERATIONS.md. The first three together or none.
   std::string raft_tls_cert;
   std::string raft_tls_key;
   std::string raft_tls_ca;
-  bool raft_tls_optional = false;  // also without, while not every node has it
-  std::string raft_tls_domain;     // the name in every node's certificate; empty: the host that is dialled
-  // This server's own keys, in the file only, so that flags, help and show-config stay as published.
-  bool read_lease = false;                       // docs/decisions/0015
-  std::uint64_t clock_drift_bound_ppm = 10'000;  // that no node's clock exceeds
-  bool busy_poll = true;                         // docs/decisions/0040
+  bool raft_tls_optional = false;
+  std::string raft_tls_domain;
+  bool read_lease = false;
+  std::uint64_t clock_drift_bound_ppm = 0;
+  bool busy_poll = false;
 };
 
 // One of [[grpc_auth.credentials]].
 struct Credential {
   std::string username;
   std::optional<std::string> password;
-  std::optional<std::string> password_file;  // ours
-  bool read_only = false;                    // ours
+  std::optional<std::string> password_file;
+  bool read_only = false;
 };
 
-// In the file only.
 struct GrpcAuthConfig {
   bool is_present = false;
   bool strict = false;
   std::vector<Credential> credentials;
 };
 
-// Limits of watches; this server's own keys, in the file only.
 struct WatchConfig {
-  bool on = true;
-  std::uint64_t streams_max = 65536;
-  std::uint64_t streams_per_connection_max = 16384;
-  std::uint64_t buffer_bytes = 32ULL * 1024 * 1024;   // that may wait for one stream
-  std::uint64_t memory_bytes = 256ULL * 1024 * 1024;  // that may wait for all of them
+  bool on = false;
+  std::uint64_t streams_max = 0;
+  std::uint64_t streams_per_connection_max = 0;
+  std::uint64_t buffer_bytes = 0;
+  std::uint64_t memory_bytes = 0;
 };
 
-// The continuous backup; this server's own keys. server/config/backup.h has their defaults.
 struct BackupConfig {
   std::string url;
   std::optional<std::string> retention;
@@ -135,7 +124,7 @@ struct BackupConfig {
 struct KvApiArguments {
   std::vector<std::string> key;
   std::string value;
-  std::optional<std::uint64_t> expire_after;  // seconds
+  std::optional<std::uint64_t> expire_after;
   std::string prefix;
   std::string username = "root";
   std::string password;
@@ -143,31 +132,32 @@ struct KvApiArguments {
 
 // Everything the server can be told, after merging defaults, file, environment and flags.
 struct Config {
+  Config();  // with the defaults that do not depend on the machine
+
   std::string cmd;
   std::string config_file;
-  std::string admin_api_address = "127.0.0.1:28002";
+  std::string admin_api_address;
   std::string admin_tls_server_cert;
   std::string admin_tls_server_key;
-  std::string admin_tls_client_ca;  // ours, like grpc_tls_client_ca
-  std::string grpc_api_address = "127.0.0.1:9191";
+  std::string admin_tls_client_ca;
+  std::string grpc_api_address;
   std::optional<std::string> grpc_api_advertise_host;
   std::string grpc_tls_server_cert;
   std::string grpc_tls_server_key;
-  std::string grpc_tls_client_ca;  // ours
-  // This server's own keys, in the file only, like the limits (docs/OPERATIONS.md).
+  std::string grpc_tls_client_ca;
   std::optional<std::string> grpc_api_user;
   std::optional<std::string> grpc_api_password;
   std::optional<std::string> grpc_api_password_file;
   std::optional<std::uint64_t> grpc_api_token_ttl_secs;
-  std::optional<std::string> admin_api_login;  // "none", "orders" or "all"
+  std::optional<std::string> admin_api_login;
   GrpcAuthConfig grpc_auth;
   RequestLimits limits;
-  std::uint64_t streams_per_connection_max = 100'000;
+  std::uint64_t streams_per_connection_max = 0;
   std::optional<std::uint64_t> grpc_api_max_message_size;
-  std::optional<std::uint64_t> memory_budget;  // ours; unset: follows the system (memory/budget.h)
+  std::optional<std::uint64_t> memory_budget;
   std::optional<std::string> metric_api_address;
-  std::string log_level = kDefaultLogFilter;
-  std::string log_dir = kDefaultLogDir;
+  std::string log_level;
+  std::string log_dir;
   LogFileConfig log_file;
   LogStderrConfig log_stderr;
   LogStorageConfig log_storage;
@@ -186,77 +176,6 @@ struct Config {
 // A defaulted configuration; raft_advertise_host is the machine's host name.
 [[nodiscard]] Config DefaultConfig();
 
-using Field = std::variant<std::string*, bool*, std::uint64_t*, std::uint16_t*, std::vector<std::string>*,
-                           std::optional<std::string>*, std::optional<std::uint64_t>*, std::optional<bool>*>;
-
-// How a setting appears on the command line.
-enum class FlagShape : std::uint8_t {
-  kNone,           // not settable by flag
-  kValue,          // --x v, --x=v; lists also repeat and take several values
-  kSwitch,         // bare
-  kOptionalValue,  // bare = true, or --x=bool
-};
-
-// The normal form of a text. Errors: what is wrong with it, and what to write instead.
-using TextRule = std::expected<std::string, std::string> (*)(const std::string& text);
-// A text that is never shown. Errors: as above.
-struct SecretRule {
-  TextRule rule;
-};
-// A number with a unit. In the file it may be an integer, which the rule gets as text.
-struct QuantityRule {
-  TextRule rule;
-};
-// What becomes of a text that breaks its rule even after its repair.
-enum class Unusable : std::uint8_t {
-  kRefused,  // every node needs the value
-  kIgnored,  // the default applies
-  kKept,     // the check of the code that needs the value refuses it
-};
-// A rule for a key that earlier releases accepted in more forms. A text that breaks `rule` is repaired, with a warning.
-struct LenientRule {
-  TextRule rule;
-  std::string (*repair)(const std::string& text);
-  Unusable otherwise;
-  bool is_secret = false;  // never shown
-};
-// A number outside the bounds means the nearer bound, and 0 means the default; both with a warning.
-struct Bounds {
-  std::uint64_t min;
-  std::uint64_t max;
-  const char* unit;
-};
-// A number outside the range is refused.
-struct Range {
-  std::uint64_t min;
-  std::uint64_t max;
-  const char* unit;
-};
-// Larger numbers mean no more than this one, and would overflow where they are used.
-struct Ceiling {
-  std::uint64_t max;
-};
-// What a value must be like to be of use where it goes; without a rule every value of the field's type is.
-using Rule = std::variant<std::monostate, TextRule, SecretRule, QuantityRule, LenientRule, Bounds, Range, Ceiling>;
-
-// One key of the configuration, with its names in every source.
-struct Setting {
-  const char* key;          // dotted path in the TOML file, which the flag's name follows; ".x" is flag --x only
-  const char* environment;  // nullptr: not settable by environment
-  FlagShape shape;
-  Field field;  // points into the Config that SettingsOf was given
-  const char* help;
-  Rule rule = {};
-
-  // "--raft-api-port" for "raft_config.raft_api_port".
-  [[nodiscard]] std::string FlagName() const;
-  // "raft_api_port" for the same: how messages name it.
-  [[nodiscard]] std::string_view Name() const;
-};
-
-// Every setting of `config`, in the order of the help text. The pointers live as long as `config` stays where it is.
-[[nodiscard]] std::vector<Setting> SettingsOf(Config& config);
-
 // Judges every value that does not come from the defaults, and brings it into its normal form. Errors: names key,
 // source, value and remedy.
 [[nodiscard]] std::expected<void, std::string> NormaliseValues(Config& config);
@@ -264,14 +183,8 @@ struct Setting {
 // "`raft_api_port` (environment variable KVSRV_API_PORT)", for messages about the value of a Setting::key.
 [[nodiscard]] std::string NameOf(const Config& config, std::string_view key);
 
-// Parses text into a scalar or optional field; a list gets one more element. Errors: what is wrong with the text.
-[[nodiscard]] std::expected<void, std::string> AssignText(const Field& field, const std::string& text);
-
 // Reads TOML text into `config`; unknown keys become warnings. Errors: the parser's or the type checker's message.
 [[nodiscard]] std::expected<void, std::string> ApplyToml(std::string_view text, Config& config);
-
-// The items between commas, without blanks around them and without empty ones.
-[[nodiscard]] std::vector<std::string> SplitList(const std::string& text);
 
 using EnvironmentReader = std::function<std::optional<std::string>(const char* name)>;
 
@@ -314,6 +227,9 @@ struct CommandLine {
 
 // The members to ask for admission: `join` without this node's own addresses and without unusable ones.
 [[nodiscard]] std::vector<std::string> JoinOthers(const Config& config);
+
+// `raft_grpc_max_message_size`, or its default.
+[[nodiscard]] std::uint64_t RaftMessageBytes(const RaftConfig& raft);
 
 // "host:port" of the client port as others should dial it, if a host to advertise is configured.
 [[nodiscard]] std::optional<std::string> GrpcAdvertiseAddress(const Config& config);

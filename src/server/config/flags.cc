@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/config/config.h"
+#include "server/config/settings.h"
 #include "usage/help_as.h"
 
 namespace metasrv::server {
@@ -12,20 +12,26 @@ namespace {
 
 constexpr int kListMax = 1'000'000;  // items after one flag
 
+std::string HelpOf(const Setting& setting) {
+  std::string help = setting.help;
+  if (!setting.kind.unit.empty()) help += " (" + std::string(setting.kind.unit) + ")";
+  return setting.default_text.empty() ? help : help + "; default: " + setting.default_text;
+}
+
 // Values are kept as text and converted by the same code as environment variables; here they are only checked, so that
 // a bad one is a usage error.
 void AddFlag(CLI::App& app, const Setting& setting, std::vector<FlagValue>& given) {
   const std::string name = setting.FlagName();
   const bool is_list = std::holds_alternative<std::vector<std::string>*>(setting.field);
-  CLI::callback_t keep = [&given, name, field = setting.field](const CLI::results_t& values) {
+  CLI::callback_t keep = [&given, name, &setting](const CLI::results_t& values) {
     for (const std::string& value : values) {
-      if (auto done = AssignText(field, value); !done) throw CLI::ConversionError(name + ": " + done.error());
+      if (auto done = setting.Assign(value); !done) throw CLI::ConversionError(name + ": " + done.error());
     }
     given.push_back({name, values});
     return true;
   };
-  if (setting.shape == FlagShape::kValue) {
-    CLI::Option* option = app.add_option(name, keep, setting.help);
+  if (setting.sources.flag == FlagShape::kValue) {
+    CLI::Option* option = app.add_option(name, keep, HelpOf(setting));
     option->type_name("<VALUE>");
     if (is_list) {
       // With "extra arguments" the library would take brackets around a value for its own.
@@ -36,9 +42,9 @@ void AddFlag(CLI::App& app, const Setting& setting, std::vector<FlagValue>& give
     return;
   }
   CLI::Option* option = app.add_flag_callback(
-      name, [] {}, setting.help);
+      name, [] {}, HelpOf(setting));
   option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
-  if (setting.shape == FlagShape::kSwitch) option->disable_flag_override();
+  if (setting.sources.flag == FlagShape::kSwitch) option->disable_flag_override();
 }
 
 // The library would read "-c=FILE" as a file named "=FILE", and miss the empty value of "--name=": another option would
@@ -73,13 +79,13 @@ std::expected<CommandLine, std::string> ParseCommandLine(int argc, const char* c
   app.add_option("-c,--config-file", result.config_file, "Configuration file (TOML)");
   const usage::HelpAs help_as(app);
   for (const Setting& setting : settings) {
-    if (setting.shape != FlagShape::kNone) AddFlag(app, setting, result.flags);
+    if (setting.sources.flag != FlagShape::kNone) AddFlag(app, setting, result.flags);
   }
   try {
     app.parse(Normalize(app, argc, argv));
     if (help_as.is_asked()) result.help = help_as.Text();
     for (const Setting& setting : settings) {
-      if (setting.shape != FlagShape::kSwitch && setting.shape != FlagShape::kOptionalValue) continue;
+      if (setting.sources.flag != FlagShape::kSwitch && setting.sources.flag != FlagShape::kOptionalValue) continue;
       const CLI::Option* option = app.get_option(setting.FlagName());
       if (option->count() == 0) continue;
       bool value = false;

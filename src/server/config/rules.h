@@ -1,17 +1,42 @@
 #pragma once
 
+#include <cstdint>
 #include <expected>
 #include <string>
+#include <vector>
 
-#include "server/config/config.h"
-#include "server/config/repair.h"
+#include "server/config/address.h"
 
 namespace metasrv::server {
 
 // What the values of the settings must be like, beside the addresses of address.h. An empty text that means "not set",
 // or that validate.cc refuses in published words, passes.
 
+// The normal form of a text. Errors: the cause and the remedy.
 using JudgedText = std::expected<std::string, std::string>;
+
+struct TextRule {
+  enum class Unusable : std::uint8_t {
+    kRefused,  // every node needs the value
+    kIgnored,  // the default applies
+    kKept,     // the check of the code that needs the value refuses it
+  };
+  JudgedText (*check)(const std::string& text);
+  // For a key that earlier releases accepted in more forms: the harmless meaning of an odd text, used with a warning.
+  std::string (*repair)(const std::string& text) = nullptr;
+  Unusable otherwise = Unusable::kRefused;
+};
+
+struct Bounds {
+  enum class Outside : std::uint8_t {
+    kNearest,       // the nearer bound applies, and for 0 the default; both with a warning
+    kMeansTheSame,  // as the bound, and would overflow where it is used
+    kRefused,
+  };
+  std::uint64_t min;
+  std::uint64_t max;
+  Outside outside = Outside::kNearest;
+};
 
 // A value as it can be read on a terminal and in a log, whatever bytes it has.
 [[nodiscard]] std::string Printable(const std::string& value);
@@ -37,25 +62,23 @@ using JudgedText = std::expected<std::string, std::string>;
 [[nodiscard]] JudgedText DurationText(const std::string& text);
 [[nodiscard]] JudgedText SizeText(const std::string& text);
 
-inline constexpr LenientRule kLine{LineText, FirstLine, Unusable::kRefused};
-inline constexpr LenientRule kAdminAddress{NormalListenAddress, RepairAddress, Unusable::kRefused};
-inline constexpr LenientRule kMetricAddress{NormalListenAddress, RepairAddress, Unusable::kKept};
-inline constexpr LenientRule kPeerAddress{NormalTarget, RepairAddress, Unusable::kKept};
-inline constexpr LenientRule kHostForClients{NormalHost, Trimmed, Unusable::kIgnored};
-inline constexpr LenientRule kHostForPeers{NormalHost, RepairAdvertisedHost, Unusable::kKept};
-inline constexpr LenientRule kRaftSecret{HeaderText, FirstLine, Unusable::kKept, true};
+// The text up to its first line end.
+[[nodiscard]] std::string FirstLine(const std::string& text);
+// Without leading and trailing white space.
+[[nodiscard]] std::string Trimmed(const std::string& text);
+// The items between commas, trimmed, and without empty ones.
+[[nodiscard]] std::vector<std::string> SplitList(const std::string& text);
+// Trimmed; an empty host means the machine's host name, as an unset one does.
+[[nodiscard]] std::string RepairAdvertisedHost(const std::string& text);
+// A trimmed "host:port" with brackets around an IPv6 address, and around nothing else.
+[[nodiscard]] std::string RepairAddress(const std::string& text);
 
-// Protobuf's and gRPC's sizes are `int`; below the minimum not even the messages of an idle cluster fit.
-inline constexpr Bounds kMessageBytes{4096, 2'147'483'647, "bytes"};
-// HTTP/2 counts streams in 31 bits.
-inline constexpr Bounds kStreams{0, 2'147'483'647, "streams, 0 for no limit"};
-inline constexpr Bounds kMemoryBytes{128ULL << 20U, 1ULL << 50U, "bytes"};
-// The keys of a short read are not counted.
-inline constexpr Bounds kReadKeys{10'000, UINT64_MAX, "keys"};
-inline constexpr Bounds kHeartbeatMillis{0, 3'600'000, "ms"};
-inline constexpr Bounds kFileBytes{1, UINT64_MAX, "bytes"};
-// Beyond it a time in seconds would be read as one in milliseconds (kv-semantics.md §4.1).
-inline constexpr Range kExpirySeconds{0, 90'000'000'000, "seconds"};
-inline constexpr Ceiling kSignedMax{INT64_MAX};
+inline constexpr TextRule kLine{LineText, FirstLine};
+inline constexpr TextRule kAdminAddress{NormalListenAddress, RepairAddress};
+inline constexpr TextRule kMetricAddress{NormalListenAddress, RepairAddress, TextRule::Unusable::kKept};
+inline constexpr TextRule kPeerAddress{NormalTarget, RepairAddress, TextRule::Unusable::kKept};
+inline constexpr TextRule kHostForClients{NormalHost, Trimmed, TextRule::Unusable::kIgnored};
+inline constexpr TextRule kHostForPeers{NormalHost, RepairAdvertisedHost, TextRule::Unusable::kKept};
+inline constexpr TextRule kRaftSecret{HeaderText, FirstLine, TextRule::Unusable::kKept};
 
 }  // namespace metasrv::server

@@ -2,13 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <concepts>
 #include <limits>
 #include <set>
 #include <sstream>
 
 #include "common/text_encoding.h"
 #include "common/utf8.h"
-#include "server/config/config.h"
+#include "server/config/settings.h"
 #include "server/config/validate_access.h"
 
 namespace metasrv::server {
@@ -23,56 +24,46 @@ std::string TypeError(std::string_view key, const char* expected, const toml::no
   return text.str();
 }
 
-// Stores one TOML value in the field of `key`, whose type decides what is accepted.
-struct NodeAssigner {
-  const char* key;
-  const toml::node& node;
-
-  Result Text(auto* field) const {
-    const auto* value = node.as_string();
-    if (value == nullptr) return std::unexpected(TypeError(key, "a string", node));
-    *field = value->get();
-    return {};
-  }
-  template <class Number>
-  Result Integer(auto* field) const {
-    const auto* value = node.as_integer();
-    if (value == nullptr) return std::unexpected(TypeError(key, "an integer", node));
-    constexpr std::uint64_t kMax = std::min<std::uint64_t>(std::numeric_limits<Number>::max(), INT64_MAX);
-    if (value->get() < 0 || static_cast<std::uint64_t>(value->get()) > kMax) {
-      return std::unexpected("invalid value for key `" + std::string(key) + "`: " + std::to_string(value->get()) +
+// The type of the field decides what `node` may be.
+template <class T>
+Result Store(T& field, const toml::node& node, const std::string& key) {
+  if constexpr (std::same_as<T, std::string> || std::same_as<T, bool>) {
+    if (!node.is<T>()) return std::unexpected(TypeError(key, std::same_as<T, bool> ? "a boolean" : "a string", node));
+    field = node.as<T>()->get();
+  } else {
+    if (!node.is_integer()) return std::unexpected(TypeError(key, "an integer", node));
+    constexpr std::int64_t kMax = std::min<std::uint64_t>(std::numeric_limits<T>::max(), INT64_MAX);
+    const std::int64_t number = node.as_integer()->get();
+    if (number < 0 || number > kMax) {
+      return std::unexpected("invalid value for key `" + key + "`: " + std::to_string(number) +
                              " is out of range; write a number from 0 to " + std::to_string(kMax));
     }
-    *field = static_cast<Number>(value->get());
-    return {};
+    field = static_cast<T>(number);
   }
-  Result Boolean(auto* field) const {
-    const auto* value = node.as_boolean();
-    if (value == nullptr) return std::unexpected(TypeError(key, "a boolean", node));
-    *field = value->get();
-    return {};
-  }
+  return {};
+}
 
-  Result operator()(std::string* field) const { return Text(field); }
-  Result operator()(std::optional<std::string>* field) const { return Text(field); }
-  Result operator()(std::uint64_t* field) const { return Integer<std::uint64_t>(field); }
-  Result operator()(std::uint16_t* field) const { return Integer<std::uint16_t>(field); }
-  Result operator()(std::optional<std::uint64_t>* field) const { return Integer<std::uint64_t>(field); }
-  Result operator()(bool* field) const { return Boolean(field); }
-  Result operator()(std::optional<bool>* field) const { return Boolean(field); }
-  Result operator()(std::vector<std::string>* field) const {
-    const auto* list = node.as_array();
-    if (list == nullptr) return std::unexpected(TypeError(key, "an array of strings", node));
-    std::vector<std::string> values;
-    for (const toml::node& item : *list) {
-      const auto* value = item.as_string();
-      if (value == nullptr) return std::unexpected(TypeError(key, "an array of strings", item));
-      values.push_back(value->get());
-    }
-    *field = std::move(values);
-    return {};
+template <class T>
+Result Store(std::optional<T>& field, const toml::node& node, const std::string& key) {
+  return Store(field.emplace(), node, key);
+}
+
+Result Store(std::vector<std::string>& field, const toml::node& node, const std::string& key) {
+  if (!node.is_array()) return std::unexpected(TypeError(key, "an array of strings", node));
+  field.clear();
+  for (const toml::node& item : *node.as_array()) {
+    if (!item.is_string()) return std::unexpected(TypeError(key, "an array of strings", item));
+    field.push_back(item.as_string()->get());
   }
-};
+  return {};
+}
+
+Result ApplyValue(const Setting& setting, const toml::node& node) {
+  if (node.is_integer() && (setting.kind == kDurationText || setting.kind == kSizeText)) {
+    return setting.Assign(std::to_string(node.as_integer()->get()));
+  }
+  return std::visit([&](auto* field) { return Store(*field, node, setting.key); }, setting.field);
+}
 
 constexpr std::array<std::string_view, 9> kTables{"log",   "log.file",    "log.stderr", "log.storage", "raft_config",
                                                   "watch", "grpc_limits", "grpc_auth",  "backup"};
@@ -117,17 +108,12 @@ void CollectUnknown(const toml::table& table, const std::string& prefix, const s
 }
 
 Result ApplyCredential(const toml::table& table, Config& config) {
-  Credential& credential = config.grpc_auth.credentials.emplace_back();
   const std::string prefix = std::string(kCredentials) + ".";
   std::set<std::string> known;
-  for (const auto& [name, field] : {std::pair<const char*, Field>{"username", &credential.username},
-                                    {"password", &credential.password},
-                                    {"password_file", &credential.password_file},
-                                    {"read_only", &credential.read_only}}) {
-    const std::string& key = *known.insert(prefix + name).first;
-    const toml::node* const node = table.get(name);
-    if (auto done = node == nullptr ? Result() : std::visit(NodeAssigner{key.c_str(), *node}, field); !done)
-      return done;
+  for (const Setting& setting : SettingsOf(config.grpc_auth.credentials.emplace_back())) {
+    known.insert(setting.key);
+    const toml::node* const node = table.get(setting.key.substr(prefix.size()));
+    if (auto done = node == nullptr ? Result() : ApplyValue(setting, *node); !done) return done;
   }
   CollectUnknown(table, prefix, known, config);
   return {};
@@ -188,23 +174,15 @@ Result CheckSize(std::string_view text) {
   return {};
 }
 
-Result ApplyValue(const Setting& setting, const toml::node& node) {
-  if (node.is_integer() && std::holds_alternative<QuantityRule>(setting.rule)) {
-    return AssignText(setting.field, std::to_string(node.as_integer()->get()));
-  }
-  return std::visit(NodeAssigner{setting.key, node}, setting.field);
-}
-
 Result ApplyTable(const toml::table& root, Config& config) {
   if (auto done = CheckTables(root); !done) return done;
   std::set<std::string> known{"config_file", "log.storage.params", kCredentials};
   for (const Setting& setting : SettingsOf(config)) {
-    if (setting.key[0] == '.') continue;
+    if (setting.is_argument()) continue;
     known.insert(setting.key);
     const auto node = root.at_path(setting.key);
     if (!node) continue;
     if (auto done = ApplyValue(setting, *node.node()); !done) return done;
-    if (setting.key == std::string_view("raft_config.id")) config.id_was_given = true;
     config.sources[setting.key] = "file " + config.config_file;
   }
   CollectUnknown(root, "", known, config);

@@ -9,7 +9,7 @@
 
 #include "client/secret_file.h"
 #include "server/config/access.h"
-#include "server/config/rules.h"
+#include "server/config/settings.h"
 
 namespace metasrv::server {
 namespace {
@@ -70,17 +70,36 @@ std::string_view LastPart(std::string_view path) { return path.substr(path.rfind
 
 // Where a key of this name belongs; none when there is no such key.
 std::optional<std::string> PlaceOf(std::string_view name) {
-  if (name == "username" || name == "password" || name == "password_file" || name == "read_only") {
-    return "under [[grpc_auth.credentials]]";
+  Credential credential;
+  for (const Setting& setting : SettingsOf(credential)) {
+    if (LastPart(setting.key) == name) return "under [[grpc_auth.credentials]]";
   }
-  Config unused;
-  for (const Setting& setting : SettingsOf(unused)) {
-    const std::string key = setting.key;
-    if (key.starts_with('.') || LastPart(key) != name) continue;
+  Config config;
+  for (const Setting& setting : SettingsOf(config)) {
+    const std::string& key = setting.key;
+    if (setting.is_argument() || LastPart(key) != name) continue;
     return key == name ? "at the top of the file, above the first table"
                        : "under [" + key.substr(0, key.rfind('.')) + "]";
   }
   return std::nullopt;
+}
+
+// The longest common subsequence relative to both lengths. Unlike an edit distance, it does not favour short names.
+double Similarity(std::string_view a, std::string_view b) {
+  std::vector<std::size_t> row(b.size() + 1);
+  for (const char c : a) {
+    const std::vector<std::size_t> above = row;
+    for (std::size_t i = 0; i < b.size(); ++i) row[i + 1] = c == b[i] ? above[i] + 1 : std::max(row[i], above[i + 1]);
+  }
+  return static_cast<double>(row.back()) / static_cast<double>(a.size() + b.size());
+}
+
+std::string NearestBackupKey(std::string_view name) {
+  Config config;
+  const auto similarity = [name](const Setting& setting) {
+    return setting.key.starts_with("backup.") ? Similarity(name, LastPart(setting.key)) : -1;
+  };
+  return std::string(LastPart(std::ranges::max(SettingsOf(config), {}, similarity).key));
 }
 
 }  // namespace
@@ -92,6 +111,7 @@ std::optional<std::string> RemedyOfSecurityKey(const std::string& path) {
                               "token",    "credential", "strict", "read_only", "backup", "key_file"};
   if (std::ranges::none_of(kWords, [&lower](const char* word) { return lower.contains(word); })) return std::nullopt;
   const std::string name(LastPart(lower));
+  if (lower.starts_with("backup.")) return "The nearest key of [backup] is `" + NearestBackupKey(name) + "`.";
   if (const auto place = PlaceOf(name)) return "It protects nothing there: `" + name + "` belongs " + *place + ".";
   return "It protects nothing: this version has no such key. SECURITY.md lists the keys and their tables.";
 }

@@ -12,7 +12,7 @@ namespace metasrv::server {
 // Fills each password and secret whose `_file` key is set.
 [[nodiscard]] std::expected<void, std::string> ReadSecretFiles(Config& config);
 
-// For the dotted path of an ignored key that looks like security: where it belongs. None for other keys.
+// For the dotted path of an ignored key of security or backup: where it belongs, or the nearest key. Otherwise none.
 [[nodiscard]] std::optional<std::string> RemedyOfSecurityKey(const std::string& path);
 
 [[nodiscard]] std::expected<void, std::string> ValidateLogins(const Config& config);

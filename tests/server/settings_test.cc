@@ -1,0 +1,182 @@
+// What follows from the table of settings: the output of `show-config` and the tables of config-and-cli.md §2.
+#include "server/config/settings.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+#include <iterator>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "server/config/access.h"
+
+namespace metasrv::server {
+namespace {
+
+constexpr std::string_view kCredentialPrefix = "grpc_auth.credentials.";
+
+std::string ContentOf(const std::string& path) {
+  std::ifstream file(path);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+// Every row but the arguments of commands.
+struct AllRows {
+  AllRows() {
+    std::erase_if(rows, [](const Setting& row) { return row.is_argument(); });
+    std::ranges::copy(SettingsOf(credential), std::back_inserter(rows));
+  }
+  Config config;
+  Credential credential;
+  std::vector<Setting> rows = SettingsOf(config);
+};
+
+template <class... Types>
+bool HasType(const Setting& row) {
+  return ((std::holds_alternative<Types*>(row.field) || ...));
+}
+bool IsBoolean(const Setting& row) { return HasType<bool, std::optional<bool>>(row); }
+bool IsList(const Setting& row) { return HasType<std::vector<std::string>>(row); }
+bool IsText(const Setting& row) { return HasType<std::string, std::optional<std::string>>(row); }
+
+// A valid TOML value other than the default.
+std::string OtherValue(const Setting& row, const std::string& secret_file) {
+  if (IsBoolean(row)) return row.default_text == "true" ? "false" : "true";
+  if (row.kind == kDurationText) return "'13h'";
+  if (row.kind == kSizeText) return "'13MiB'";
+  if (row.kind.is_secret) return IsList(row) ? "['hush']" : "'hush'";
+  if (IsList(row)) return "['10.1.1.1:5']";
+  if (row.key.ends_with("_file")) return "'" + secret_file + "'";
+  if (row.key.ends_with("_address")) return "'10.1.1.1:5'";
+  if (IsText(row)) return row.key == "backup.url" ? "'/other'" : "'other'";
+  const auto* bounds = std::get_if<Bounds>(&row.rule);
+  return std::to_string(13 + (bounds == nullptr ? 0 : bounds->min));
+}
+
+// The output for a file with these keys, an archive and a login.
+std::string ShownWith(std::map<std::string, std::string> keys) {
+  keys.emplace("backup.url", "'/archive'");
+  keys.emplace(std::string(kCredentialPrefix) + "username", "'query'");
+  std::string top;
+  std::string credential = "[[grpc_auth.credentials]]\n";
+  for (const auto& [key, value] : keys) {
+    const bool is_credential = key.starts_with(kCredentialPrefix);
+    (is_credential ? credential : top) += key.substr(is_credential ? kCredentialPrefix.size() : 0) + "=" + value + "\n";
+  }
+  const std::string path = testing::TempDir() + "/every-setting.toml";
+  std::ofstream(path) << top << credential;
+  const auto config = LoadConfig({.flags = {}, .config_file = path, .help = {}},
+                                 [](const char*) { return std::optional<std::string>(); });
+  EXPECT_TRUE(config) << config.error();
+  return ShowConfig(config.value_or(Config()));
+}
+
+TEST(Settings, EachChangesTheOutputOfShowConfigAtItsPathAndNoSecretAppears) {
+  const std::string secret_file = testing::TempDir() + "/every-setting.secret";
+  std::ofstream(secret_file) << "hush\n";
+  const auto before = nlohmann::json::parse(ShownWith({})).flatten();
+  const AllRows all;
+  for (const Setting& row : all.rows) {
+    const std::string text = ShownWith({{row.key, OtherValue(row, secret_file)}});
+    const auto after = nlohmann::json::parse(text).flatten();
+    std::string pointer = row.key.starts_with(kCredentialPrefix) ? "/service/grpc/auth/credentials/0/" : "/";
+    pointer += row.JsonPath() + (IsList(row) ? "/0" : "");
+    std::ranges::replace(pointer, '.', '/');
+    ASSERT_TRUE(after.contains(pointer)) << row.key;
+    EXPECT_NE(after[pointer], before.value(pointer, nlohmann::json())) << row.key;
+    EXPECT_FALSE(text.contains("hush")) << row.key;
+  }
+}
+
+TEST(Settings, ShareNoKeyFlagOrVariable) {
+  Config config;
+  std::set<std::string> names;
+  for (const Setting& row : SettingsOf(config)) {
+    EXPECT_TRUE(names.insert(row.key).second) << row.key;
+    EXPECT_TRUE(row.sources.flag == FlagShape::kNone || names.insert(row.FlagName()).second) << row.key;
+    EXPECT_TRUE(row.sources.variable == nullptr || names.insert(row.sources.variable).second) << row.key;
+  }
+}
+
+// Also in the released order of keys.
+TEST(Settings, AreShownAsReleased) {
+  const std::string directory = METASRV_SOURCE_DIR "/tests/data/show-config/";
+  for (const std::string name : {"defaults", "security-and-backup"}) {
+    Config config;
+    ASSERT_TRUE(ApplyToml(ContentOf(directory + name + ".toml"), config));
+    EXPECT_EQ(ShowConfig(config) + "\n", ContentOf(directory + name + ".json"));
+  }
+}
+
+TEST(Settings, AnUnknownKeyOfBackupGetsTheNearestKnownOneAndALastingWarning) {
+  const std::map<std::string, std::string> nearest{{"keyfile", "key_file"},
+                                                   {"key", "key_file"},
+                                                   {"encryption-key-file", "key_file"},
+                                                   {"URI", "url"},
+                                                   {"retention_days", "retention"},
+                                                   {"retension", "retention"},
+                                                   {"upload_intervall", "upload_interval"},
+                                                   {"interval", "full_interval"},
+                                                   {"keep_log", "log_keep"}};
+  for (const auto& [given, known] : nearest) {
+    Config config;
+    ASSERT_TRUE(ApplyToml("[backup]\n" + given + " = 1", config));
+    const std::string warning = ToString(DescribeAccess(config).warnings.at(0));
+    EXPECT_THAT(warning, testing::HasSubstr("`backup." + given + "` is not used"));
+    EXPECT_THAT(warning, testing::HasSubstr("is `" + known + "`"));
+  }
+}
+
+std::string DefaultCell(const Setting& row) {
+  if (!row.default_text.empty()) return "`" + row.default_text + "`";
+  if (IsBoolean(row)) return "`false`";
+  return HasType<std::uint64_t>(row) ? "`0`" : "none";
+}
+
+std::string SourcesCell(const Setting& row) {
+  if (row.sources.flag == FlagShape::kNone) return "file only";
+  return row.sources.variable == nullptr ? "flag" : "flag, `" + std::string(row.sources.variable) + "`";
+}
+
+// The rows whose keys begin with `table` and a dot, by name. Empty: those of the top level.
+std::string ReferenceTable(const std::string& table) {
+  const AllRows all;
+  std::set<std::string> lines;
+  for (const Setting& row : all.rows) {
+    if (table.empty() ? row.key.contains('.') : !row.key.starts_with(table + ".")) continue;
+    const std::string unit = row.kind.is_secret ? "secret" : std::string(row.kind.unit);
+    const bool has_own_path = row.display.path != nullptr && !row.key.starts_with(kCredentialPrefix);
+    lines.insert("| `" + row.key.substr(table.empty() ? 0 : table.size() + 1) + "` | " + DefaultCell(row) + " | " +
+                 unit + " | " + row.help + " | " + SourcesCell(row) + " | " +
+                 (row.display.when == Display::When::kIfSet ? "if set" : "always") +
+                 (has_own_path ? ", as `" + row.JsonPath() + "`" : "") + " |\n");
+  }
+  std::string text = "| key | default | unit | meaning | other sources | shown |\n|---|---|---|---|---|---|\n";
+  for (const std::string& line : lines) text += line;
+  return text;
+}
+
+TEST(Settings, AreDocumented) {
+  const std::string path = METASRV_SOURCE_DIR "/docs/reference/config-and-cli.md";
+  const std::string documented = ContentOf(path);
+  std::string generated = documented;
+  std::set<std::string> tables;
+  for (const AllRows all; const Setting& row : all.rows) {
+    tables.insert(row.key.contains('.') ? row.key.substr(0, row.key.find('.')) : "");
+  }
+  for (const std::string& table : tables) {
+    const std::string marker = "<!-- generated: [" + table + "] -->\n";
+    ASSERT_TRUE(generated.contains(marker)) << path << " lacks " << marker;
+    const std::size_t begin = generated.find(marker) + marker.size();
+    generated.replace(begin, generated.find("<!-- end -->", begin) - begin, "\n" + ReferenceTable(table) + "\n");
+  }
+  if (std::getenv("METASRV_REWRITE") != nullptr) std::ofstream(path) << generated;
+  EXPECT_EQ(ContentOf(path), generated) << "to rewrite the tables, run this test with METASRV_REWRITE=1";
+}
+
+}  // namespace
+}  // namespace metasrv::server
