@@ -72,6 +72,8 @@ std::string RemedyOfOwner(const std::string& dir, const fs::path& nearest) {
 
 bool Says(const std::string& text, int error) { return text.find(std::strerror(error)) != std::string::npos; }
 
+}  // namespace
+
 std::string DirectoryRemedy(const std::string& dir, const std::string& reason) {
   if (dir.empty()) return "it is empty: name a directory, or remove the setting";
   std::error_code error;
@@ -92,8 +94,6 @@ std::string DirectoryRemedy(const std::string& dir, const std::string& reason) {
   if (Says(reason, EFBIG)) return "raise the limit of file sizes: `LimitFSIZE` of the unit, or `ulimit -f`";
   return Says(reason, EACCES) || Says(reason, EPERM) ? RemedyOfOwner(dir, nearest) : "";
 }
-
-}  // namespace
 
 std::string ExplainDirectory(const std::string& setting, const std::string& dir, const std::string& error) {
   const std::string remedy = DirectoryRemedy(dir, error);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "server/config/directory_help.h"
+#include "server/config/start_check.h"
 #include "server/logging/file.h"
 #include "server/logging/writer.h"
 
@@ -23,11 +24,8 @@ namespace {
 // Names that the default filter expects: ours, and the consensus engine's.
 constexpr const char* kOwnSource = "databend_meta";
 constexpr const char* kEngineSource = "openraft";
-// File systems take 255 bytes; hour, number and ending need some of them.
-constexpr std::size_t kNameMax = 225;
 // How long the end of the process waits for sinks that hang.
 constexpr std::chrono::seconds kPatience{2};
-constexpr std::string_view kNotInNames("/\0", 2);
 
 spdlog::level::level_enum ToSpdlog(LogLevel level) { return static_cast<spdlog::level::level_enum>(level); }
 
@@ -172,17 +170,11 @@ std::expected<void, std::string> OpenLog(const Config& config, unsigned umask) {
   auto opened = std::make_shared<Loggers>();
   std::vector<std::shared_ptr<Sink>> audit_sinks;
   if (config.log_file.on) {
-    const std::string name = "databend-meta-" + std::to_string(config.raft.id) + "@" + config.raft.cluster_name;
-    if (name.size() > kNameMax || name.find_first_of(kNotInNames) != std::string::npos) {
-      return std::unexpected(NameOf(config, "raft_config.cluster_name") +
-                             " is part of the log files' names: write at most 200 bytes, none of them `/`");
-    }
-    LogFileOptions options{config.log_file.dir, name, config.log_file.max_size, config.log_file.limit, umask};
+    const auto name = LogFileName(config);
+    if (!name) return std::unexpected(name.error());
+    LogFileOptions options{config.log_file.dir, *name, config.log_file.max_size, config.log_file.limit, umask};
     auto file = LogFile::Open(options, std::time(nullptr));
-    if (!file) {
-      const char* key = config.log_dir == config.log_file.dir ? "log_dir" : "log.file.dir";
-      return std::unexpected(ExplainDirectory(NameOf(config, key), config.log_file.dir, file.error()));
-    }
+    if (!file) return std::unexpected(ExplainDirectory(NameOfLogDirectory(config), options.dir, file.error()));
     opened->sinks.push_back(std::make_shared<Sink>(config.log_file.level, config.log_file.format, std::move(*file)));
     options.is_audit = true;
     audit_sinks.push_back(
