@@ -58,8 +58,13 @@ bool DecodeBase64(const std::string& text, Key::Bytes& bytes) {
 }  // namespace
 
 std::expected<Key, std::string> Key::Parse(std::string_view file_content) {
-  std::string text = DecodeText(file_content).value_or("");
-  std::erase_if(text, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
+  const std::string decoded = DecodeText(file_content).value_or("");
+  std::string text;
+  bool is_comment = false;
+  for (const char c : decoded) {
+    is_comment = c == '#' || (is_comment && c != '\n');
+    if (!is_comment && c != ' ' && c != '\t' && c != '\r' && c != '\n') text += c;
+  }
   Key key;
   if (DecodeHex(text, key.secret_) || DecodeBase64(text, key.secret_)) return key;
   return std::unexpected(

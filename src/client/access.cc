@@ -7,6 +7,7 @@
 
 #include "client/access_flags.h"
 #include "client/pem_check.h"
+#include "client/read_file.h"
 #include "client/secret_file.h"
 
 namespace metasrv::client {

@@ -58,7 +58,7 @@ Result<void> WriteAll(File& file, std::uint64_t at, std::string_view bytes) {
 }
 
 Result<std::string> ReadFile(FileSystem& files, const std::string& path, std::size_t bytes_max) {
-  const auto file = files.Open(path, {});
+  const auto file = files.Open(path, {.sequential = true});
   if (!file) return std::unexpected(file.error());
   return ReadUpTo(**file, 0, bytes_max);
 }

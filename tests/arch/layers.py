@@ -41,7 +41,7 @@ LAYERS = {
     "common": ([r"src/common/"], set()),
     "consensus": ([r"src/common/", r"src/consensus/"], set()),
     "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast"}),
-    "client": ([r"src/common/", r"src/client/", r"src/io/(error|file_system|posix/posix_file_system)\.h", MESSAGES, SERVICES],
+    "client": ([r"src/common/", r"src/client/", r"src/io/(error|file_system|secret_file|posix/posix_file_system)\.h", MESSAGES, SERVICES],
                {"protobuf", "grpc", "absl", "openssl"}),
     "usage": ([r"src/common/", r"src/usage/"], {"cli11"}),
     "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], set()),

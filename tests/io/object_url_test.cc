@@ -102,6 +102,28 @@ TEST(ObjectUrl, AMistakeIsRefusedWithItsRemedyAndWithoutASecret) {
   }
 }
 
+TEST(S3Credentials, AreReadAsEditorsAndTheAwsToolsWriteThem) {
+  const std::string amazon(40, 's');
+  const std::string keys = "aws_access_key_id = a\naws_secret_access_key = b\n";
+  const std::map<std::string, std::string> files{
+      {"; note\n\n  [default] # note\n\taws_access_key_id=a\n\t\taws_secret_access_key=b\n\n\n", "a/b/"},
+      {"[default]\raws_access_key_id: a\raws_secret_access_key: b=:\r", "a/b=:/"},
+      {"[default]\n" + keys + "s3 =\n  aws_access_key_id = nested\naws_session_token = c=\n", "a/b/c="},
+      {"[default]\naws_session_token =\n  aws_access_key_id = a\n  aws_secret_access_key = b", "a/b/"},
+      {"[profile default]\n" + keys, "a/b/"},
+      {"[default]\n" + keys + "[profile default]\naws_access_key_id = other\n", "a/b/"},
+      {"export AWS_ACCESS_KEY_ID=a\nexport AWS_SECRET_ACCESS_KEY=b\nexport AWS_SESSION_TOKEN=c\n", "a/b/c"},
+      {"[default]\naws_access_key_id = a # note\naws_secret_access_key = " + amazon + " ; note", "a/" + amazon + "/"},
+      {"[default]\naws_access_key_id = a\naws_secret_access_key = my #1 secret", "a/my #1 secret/"}};
+  for (const auto& [text, expected] : files) {
+    SimFileSystem disk(1);
+    ASSERT_TRUE(ReplaceFile(disk, "/keys", text));
+    const auto read = CredentialSource(disk, LocationOf("s3://b?credentials_file=/keys"), EnvironmentOf({})).Load();
+    EXPECT_EQ(read ? read->access_key + "/" + read->secret_key + "/" + read->session_token : read.error(), expected)
+        << text;
+  }
+}
+
 TEST(S3Credentials, TheUrlComesBeforeTheVariablesAndTheyBeforeTheSharedFile) {
   SimFileSystem files(1);
   ASSERT_TRUE(CreateDirectories(files, "/home/.aws"));

@@ -5,6 +5,7 @@
 
 #include "common/escape.h"
 #include "server/config/access.h"
+#include "server/config/secrets.h"
 #include "server/config/validate_access.h"
 #include "server/logging/log.h"
 

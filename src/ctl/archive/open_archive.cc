@@ -1,11 +1,12 @@
 #include "ctl/archive/open_archive.h"
 
+#include <cstring>
 #include <utility>
 #include <vector>
 
 #include "archive/object_reader.h"
-#include "client/read_file.h"
 #include "ctl/offline/progress.h"
+#include "io/secret_file.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -13,8 +14,9 @@ namespace {
 std::expected<std::optional<archive::Key>, std::string> ReadKey(io::FileSystem& files,
                                                                 const std::optional<std::string>& path) {
   if (!path) return std::nullopt;
-  const auto content = client::ReadFile(files, *path);
-  if (!content) return std::unexpected("cannot read --key-file '" + *path + "': " + content.error().message());
+  const auto content = io::ReadSecretFile(files, *path);
+  if (!content)
+    return std::unexpected("cannot read --key-file '" + *path + "': " + std::strerror(content.error().code));
   const auto key = archive::Key::Parse(*content);
   if (!key) return std::unexpected("--key-file '" + *path + "': " + key.error());
   return *key;

@@ -1,38 +1,58 @@
 #include "io/s3/credentials.h"
 
 #include <algorithm>
-#include <optional>
+#include <map>
 
 #include "common/text_encoding.h"
-#include "io/files.h"
 #include "io/s3/text.h"
+#include "io/secret_file.h"
 
 namespace metasrv::io::s3 {
 namespace {
 
-constexpr std::size_t kCredentialsFileBytesMax = std::size_t{1} << 20U;
 constexpr const char* kCredentialsRemedy =
     "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add credentials_file=/PATH to the URL";
 
-std::optional<Credentials> FindProfile(std::string_view text, std::string_view profile) {
-  std::optional<Credentials> found;
-  bool is_inside = false;
+// Without a comment behind it.
+std::string_view FirstWord(std::string_view value) {
+  const std::size_t end = std::min(value.find_first_of(" \t"), value.size());
+  return TrimSpace(value.substr(end)).find_first_of("#;") == 0 ? value.substr(0, end) : value;
+}
+
+void SetKey(Credentials& profile, std::string_view key, std::string_view value) {
+  // Other servers allow blanks and `#` in a secret key, so only one of Amazon's length can have a comment.
+  constexpr std::size_t kAmazonSecretChars = 40;
+  const std::string_view word = FirstWord(value);
+  if (key == "aws_access_key_id") profile.access_key = word;
+  if (key == "aws_secret_access_key") profile.secret_key = word.size() == kAmazonSecretChars ? word : value;
+  if (key == "aws_session_token") profile.session_token = word;
+}
+
+// The INI dialect of the AWS tools. Keys above the first section, as from `aws configure export-credentials`, form the
+// profile "".
+std::map<std::string, Credentials> ParseProfiles(std::string_view text) {
+  std::map<std::string, Credentials> profiles;
+  std::string section;
+  std::size_t nested_beyond = std::string_view::npos;  // lines that are indented further belong to a key such as `s3 =`
   while (!text.empty()) {
-    const auto [untrimmed, rest] = SplitAt(text, '\n');
+    const auto [untrimmed, rest] = SplitAt(text, text.contains('\n') ? '\n' : '\r');
     text = rest;
-    const std::string_view line = Trimmed(untrimmed);
+    std::string_view line = TrimSpace(untrimmed);
+    if (line.empty() || line.find_first_of("#;") == 0) continue;
     if (line.starts_with('[')) {
-      is_inside = Trimmed(SplitAt(line.substr(1), ']').first) == profile;
-      if (is_inside && !found) found.emplace();
-    } else if (is_inside && found) {
-      const auto [left, right] = SplitAt(line, '=');
-      const std::string key = Lowercase(Trimmed(left));
-      if (key == "aws_access_key_id") found->access_key = Trimmed(right);
-      if (key == "aws_secret_access_key") found->secret_key = Trimmed(right);
-      if (key == "aws_session_token") found->session_token = Trimmed(right);
+      section = TrimSpace(SplitAt(line.substr(1), ']').first);
+      profiles.try_emplace(section);
+      nested_beyond = std::string_view::npos;
+    } else if (const std::size_t indent = untrimmed.find_first_not_of(" \t"); indent <= nested_beyond) {
+      if (line.starts_with("export ")) line.remove_prefix(line.find(' '));
+      const auto [left, right] = SplitAt(line, line.find(':') < line.find('=') ? ':' : '=');
+      const std::string key = Lowercase(TrimSpace(left));
+      const bool opens_nesting = line.ends_with('=') && right.empty() && !key.starts_with("aws_");
+      nested_beyond = opens_nesting ? indent : std::string_view::npos;
+      SetKey(profiles[section], key, TrimSpace(right));
     }
   }
-  return found;
+  return profiles;
 }
 
 bool FitsHeader(std::string_view text) {
@@ -44,7 +64,7 @@ bool FitsHeader(std::string_view text) {
 CredentialSource::CredentialSource(FileSystem& files, const Location& location, const Environment& environment)
     : files_(files), path_(location.credentials_file), profile_(location.profile) {
   // A value from a Kubernetes secret often ends with a line feed.
-  const auto variable = [&](const char* name) { return std::string(Trimmed(environment(name))); };
+  const auto variable = [&](const char* name) { return std::string(TrimSpace(environment(name))); };
   if (path_.empty() && profile_.empty()) {
     fixed_ = {variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY"), variable("AWS_SESSION_TOKEN")};
   }
@@ -74,16 +94,14 @@ std::string CredentialSource::Describe() const {
 }
 
 std::expected<Credentials, std::string> CredentialSource::LoadFile() const {
-  const auto file = files_.Open(path_, {});
-  const auto size = file ? (*file)->Size() : std::unexpected(file.error());
-  if (size && *size > kCredentialsFileBytesMax) {
-    return std::unexpected(path_ + " is larger than 1 MiB, and so no credentials file: " + kCredentialsRemedy);
-  }
-  const auto bytes = size ? ReadExactly(**file, path_, 0, *size) : std::unexpected(size.error());
+  const auto bytes = ReadSecretFile(files_, path_);
   if (!bytes) return std::unexpected("no credentials (" + bytes.error().detail + "): " + kCredentialsRemedy);
   const auto text = DecodeText(*bytes);
   if (!text) return std::unexpected(path_ + ": " + text.error());
-  if (auto found = FindProfile(*text, profile_)) return *std::move(found);
+  const auto profiles = ParseProfiles(*text);
+  for (const std::string& name : {profile_, "profile " + profile_, profile_ == "default" ? "" : profile_}) {
+    if (const auto found = profiles.find(name); found != profiles.end()) return found->second;
+  }
   return std::unexpected(path_ + " has no profile [" + profile_ +
                          "]: add it, with aws_access_key_id and aws_secret_access_key, or add profile=NAME to the URL");
 }

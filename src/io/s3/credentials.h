@@ -19,7 +19,8 @@ class CredentialSource {
  public:
   CredentialSource(FileSystem& files, const Location& location, const Environment& environment);
 
-  // Reads the file at every call, so that a rotation takes effect at once. Errors: the cause and the remedy.
+  // Reads the file at every call, so that a rotation takes effect at once; a pipe only once.
+  // Errors: the cause and the remedy.
   [[nodiscard]] std::expected<Credentials, std::string> Load() const;
   // Where the credentials come from, for error messages.
   [[nodiscard]] std::string Describe() const;

@@ -17,6 +17,7 @@ struct Login {
   std::string password;
   bool is_read_only = false;
   Source source = Source::kApiUser;
+  std::string alternate_password = {};  // the other meaning of an ambiguous password file; empty: none
 };
 
 }  // namespace metasrv::server::access

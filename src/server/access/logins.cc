@@ -34,6 +34,7 @@ Logins::Logins(const std::vector<Login>& logins) {
   // The salt differs from that of release 0ca4326, whose token is the derived key itself.
   for (const Login& login : logins) {
     accounts_.push_back({login.user, Hex(Digest(login.user), kIdChars), Digest(login.password),
+                         Digest(login.alternate_password.empty() ? login.password : login.alternate_password),
                          login.is_read_only ? Role::kReadOnly : Role::kReadWrite, login.source,
                          Signer::FromPassword(login.password, "databend-meta signing key of " + login.user)});
   }
@@ -48,7 +49,8 @@ std::expected<Identity, std::string> Logins::Check(std::string_view user, std::s
   if (accounts_.empty() && user == kDefaultUser) return Identity{kDefaultUser, Role::kReadWrite};
   const Account* const account = Find(&Account::user, user);
   if (account == nullptr) return std::unexpected("Unknown user: " + std::string(user));
-  const bool is_right = Digest(password) == account->password;
+  const Digest given(password);
+  const bool is_right = given == account->password || given == account->alternate_password;
   if (is_right || account->source == Login::Source::kLenientTable) {
     return Identity{account->user, account->role, is_right};
   }

@@ -44,6 +44,7 @@ class Logins {
     std::string user;
     std::string id;  // names the account in its tokens
     Digest password;
+    Digest alternate_password;  // the same, unless the login has one
     Role role;
     Login::Source source;
     Signer signer;

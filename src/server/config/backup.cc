@@ -2,9 +2,9 @@
 
 #include <filesystem>
 
-#include "client/read_file.h"
 #include "io/objects/url.h"
 #include "server/config/rules.h"
+#include "server/config/secrets.h"
 #include "server/config/units.h"
 
 namespace metasrv::server {
@@ -83,11 +83,8 @@ std::expected<std::optional<archive::Key>, std::string> ReadArchiveKey(const Con
   if (!config.backup.is_on() || !path) return std::nullopt;
   const std::string name = NameOf(config, "backup.key_file");
   if (path->empty()) return std::unexpected(name + " is empty: name the key file, or remove the setting");
-  const auto content = client::ReadFile(*path);
-  if (!content) {
-    return std::unexpected(name + ": cannot read " + Shown(*path) + ": " + content.error().message() +
-                           "; correct the path, or let the user of this process read the file");
-  }
+  const auto content = ReadNamedSecretFile(name, *path);
+  if (!content) return std::unexpected(content.error());
   const auto key = archive::Key::Parse(*content);
   if (!key) return std::unexpected(name + ": " + Shown(*path) + " holds no key: " + key.error());
   return *key;

@@ -7,8 +7,8 @@
 
 #include "client/read_file.h"
 #include "server/config/backup.h"
+#include "server/config/secrets.h"
 #include "server/config/settings.h"
-#include "server/config/validate_access.h"
 
 namespace metasrv::server {
 namespace {
@@ -31,8 +31,8 @@ Result Override(Config& config, const Setting& setting, const std::string& sourc
   config.sources[setting.key] = source;
   setting.Reset();
   for (const std::string& value : values) {
-    if (auto done = setting.Assign(value); !done)
-      return std::unexpected(NameOf(config, setting.key) + ": " + done.error());
+    const auto done = setting.Assign(value);
+    if (!done) return std::unexpected(NameOf(config, setting.key) + ": " + done.error());
   }
   return {};
 }
@@ -85,8 +85,8 @@ Result ApplyEnvironment(const EnvironmentReader& environment, Config& config) {
     if (!text) continue;
     const bool is_list = std::holds_alternative<std::vector<std::string>*>(setting.field);
     const std::vector<std::string> values = is_list ? SplitList(*text) : std::vector{*text};
-    if (auto done = Override(config, setting, "environment variable " + std::string(variable), values); !done)
-      return done;
+    const std::string source = "environment variable " + std::string(variable);
+    if (auto done = Override(config, setting, source, values); !done) return done;
   }
   return {};
 }

@@ -171,6 +171,7 @@ struct Config {
   std::vector<std::string> warnings;           // to be logged once a log exists
   std::vector<std::string> value_warnings;     // about repaired or ignored values; also for standard error
   std::map<std::string, std::string> ignored_security_keys;  // unknown or misplaced, each with its remedy
+  std::map<std::string, std::string> alternate_passwords;    // by the path of the password file (io/secret_file.h)
 };
 
 // A defaulted configuration; raft_advertise_host is the machine's host name.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <concepts>
 #include <limits>
 #include <set>
@@ -10,7 +11,6 @@
 #include "common/text_encoding.h"
 #include "common/utf8.h"
 #include "server/config/settings.h"
-#include "server/config/validate_access.h"
 
 namespace metasrv::server {
 namespace {
@@ -76,6 +76,55 @@ Result CheckTables(const toml::table& root) {
     if (node && !node.is_table()) return std::unexpected(TypeError(path, "a table", *node.node()));
   }
   return {};
+}
+
+std::string_view LastPart(std::string_view path) { return path.substr(path.rfind('.') + 1); }
+
+// Where a key of this name belongs; none when there is no such key.
+std::optional<std::string> PlaceOf(std::string_view name) {
+  Credential credential;
+  for (const Setting& setting : SettingsOf(credential)) {
+    if (LastPart(setting.key) == name) return "under [[grpc_auth.credentials]]";
+  }
+  Config config;
+  for (const Setting& setting : SettingsOf(config)) {
+    const std::string& key = setting.key;
+    if (setting.is_argument() || LastPart(key) != name) continue;
+    return key == name ? "at the top of the file, above the first table"
+                       : "under [" + key.substr(0, key.rfind('.')) + "]";
+  }
+  return std::nullopt;
+}
+
+// The longest common subsequence relative to both lengths. Unlike an edit distance, it does not favour short names.
+double Similarity(std::string_view a, std::string_view b) {
+  std::vector<std::size_t> row(b.size() + 1);
+  for (const char c : a) {
+    const std::vector<std::size_t> above = row;
+    for (std::size_t i = 0; i < b.size(); ++i) row[i + 1] = c == b[i] ? above[i] + 1 : std::max(row[i], above[i + 1]);
+  }
+  return static_cast<double>(row.back()) / static_cast<double>(a.size() + b.size());
+}
+
+std::string NearestBackupKey(std::string_view name) {
+  Config config;
+  const auto similarity = [name](const Setting& setting) {
+    return setting.key.starts_with("backup.") ? Similarity(name, LastPart(setting.key)) : -1;
+  };
+  return std::string(LastPart(std::ranges::max(SettingsOf(config), {}, similarity).key));
+}
+
+// For the dotted path of an ignored key of security or backup: where it belongs, or the nearest key. Otherwise none.
+std::optional<std::string> RemedyOfSecurityKey(const std::string& path) {
+  std::string lower = path;
+  std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return c == '-' ? '_' : std::tolower(c); });
+  constexpr std::array kWords{"password", "auth",       "tls",    "secret",    "user",   "login",
+                              "token",    "credential", "strict", "read_only", "backup", "key_file"};
+  if (std::ranges::none_of(kWords, [&lower](const char* word) { return lower.contains(word); })) return std::nullopt;
+  const std::string name(LastPart(lower));
+  if (lower.starts_with("backup.")) return "The nearest key of [backup] is `" + NearestBackupKey(name) + "`.";
+  if (const auto place = PlaceOf(name)) return "It protects nothing there: `" + name + "` belongs " + *place + ".";
+  return "It protects nothing: this version has no such key. SECURITY.md lists the keys and their tables.";
 }
 
 // Notes the keys in and below `node` that look like security. False when there is none.

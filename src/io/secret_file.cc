@@ -1,0 +1,69 @@
+#include "io/secret_file.h"
+
+#include <cerrno>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "common/text_encoding.h"
+#include "common/utf8.h"
+#include "io/files.h"
+
+namespace metasrv::io {
+namespace {
+
+constexpr std::size_t kSecretBytesMax = std::size_t{1} << 20U;
+
+// Has a mutex of its own, because opening a FIFO blocks until it has a writer.
+struct Pipe {
+  std::mutex mutex;
+  std::optional<std::string> bytes;
+};
+
+Pipe& PipeAt(const std::string& path) {
+  static std::mutex mutex;
+  static auto* const pipes = new std::map<std::string, Pipe>();  // never destroyed: a reader may block until exit
+  const std::lock_guard lock(mutex);
+  return (*pipes)[path];
+}
+
+Result<std::string> ReadPipeOnce(FileSystem& files, const std::string& path) {
+  Pipe& pipe = PipeAt(path);
+  const std::lock_guard lock(pipe.mutex);
+  if (pipe.bytes) return *pipe.bytes;
+  auto bytes = ReadFile(files, path, kSecretBytesMax + 1);
+  if (bytes) pipe.bytes = *bytes;
+  return bytes;
+}
+
+const char* OddityOf(std::string_view bytes, std::string_view exact, std::string_view text) {
+  const TextBeginning beginning = BeginningOfText(bytes);
+  if (beginning.encoding != TextBeginning::Encoding::kUtf8) return "is UTF-16";
+  if (beginning.mark_bytes > 0) return "begins with a byte order mark";
+  if (text != exact) return "has blanks or empty lines around its text";
+  if (text.contains('\n')) return "has several lines";
+  return IsUtf8(text) ? "" : "is not UTF-8";
+}
+
+}  // namespace
+
+Result<std::string> ReadSecretFile(FileSystem& files, const std::string& path) {
+  // If Stat fails, so does Open, which then names the cause.
+  const bool is_pipe = files.Stat(path, Links::kFollow).value_or(FileInfo()).kind == FileKind::kOther;
+  auto bytes = is_pipe ? ReadPipeOnce(files, path) : ReadFile(files, path, kSecretBytesMax + 1);
+  if (bytes && bytes->size() > kSecretBytesMax) return FailedCall(EFBIG, "read at most 1 MiB of", path);
+  return bytes;
+}
+
+Password ParsePassword(std::string_view bytes) {
+  std::string exact(bytes);
+  if (exact.ends_with('\n')) exact.resize(exact.size() - (exact.ends_with("\r\n") ? 2 : 1));
+  const std::string text(TrimSpace(DecodeText(bytes).value_or(exact)));
+  Password password{exact, text == exact ? "" : text, OddityOf(bytes, exact, text)};
+  // The handshake carries only UTF-8, so such bytes never logged a client in.
+  if (!IsUtf8(exact) && IsUtf8(text) && !text.empty()) std::swap(password.value, password.alternate);
+  return password;
+}
+
+}  // namespace metasrv::io
