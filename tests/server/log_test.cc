@@ -13,6 +13,7 @@
 
 #include "server/logging/file.h"
 #include "server/logging/filter.h"
+#include "server/logging/format.h"
 #include "server/logging/log.h"
 #include "server/logging/request_log.h"
 #include "server/logging/writer.h"
@@ -28,8 +29,6 @@ TEST(LogFilter, TheLongestPrefixDecides) {
   EXPECT_EQ(filter.LevelOf("databend_meta"), LogLevel::kInfo);
   EXPECT_EQ(filter.LevelOf("databend_x"), LogLevel::kOff);
   EXPECT_EQ(filter.LevelOf("openraft"), LogLevel::kDebug);
-  EXPECT_TRUE(filter.Takes("databend_meta", LogLevel::kError));
-  EXPECT_FALSE(filter.Takes("databend_x", LogLevel::kError));
 }
 
 TEST(LogFilter, LevelsHaveNoCaseAndMistakesAreListed) {
@@ -41,14 +40,26 @@ TEST(LogFilter, LevelsHaveNoCaseAndMistakesAreListed) {
 }
 
 TEST(LogFormat, LinesHaveTheirShapes) {
-  const LogRecord record{LogLevel::kInfo, "databend_meta", "hello \"you\"", "/a/b/c.cc", 12, 1700000000, 42};
-  EXPECT_EQ(FormatRecord("identical", record), "hello \"you\"");
+  const spdlog::log_clock::time_point time(std::chrono::microseconds(1'700'000'000'000'042));
+  spdlog::details::log_msg record(time, {"/a/b/c.cc", 12, ""}, "databend_meta", spdlog::level::info, "hello \"you\"");
+  const auto line = [&record](const char* format) { return FormatRecord(*MakeLogFormatter(format), record); };
+  EXPECT_EQ(line("identical"), "hello \"you\"");
   const std::regex text(R"(2023-11-1\dT\d\d:\d\d:20\.000042[+-]\d\d:\d\d  INFO databend_meta: c\.cc:12 hello "you")");
-  EXPECT_TRUE(std::regex_match(FormatRecord("text", record), text)) << FormatRecord("text", record);
-  const auto json = nlohmann::json::parse(FormatRecord("json", record));
+  EXPECT_TRUE(std::regex_match(line("text"), text)) << line("text");
+  const auto json = nlohmann::json::parse(line("json"));
   EXPECT_EQ(json["level"], "INFO");
   EXPECT_EQ(json["fields"]["message"], "hello \"you\"");
   EXPECT_EQ(json["timestamp"].get<std::string>().size(), std::string("2026-08-01T10:20:30.123456+08:00").size());
+  record.source = {};
+  EXPECT_TRUE(line("text").contains("databend_meta: :0 hello")) << line("text");
+}
+
+TEST(LogFormat, ACallersTextNeitherForgesALineNorSteersATerminal) {
+  const spdlog::details::log_msg record("", spdlog::level::info, "a\r\nAUDIT: forged\x1b\xc2\x9b\x9b");
+  for (const char* format : {"text", "json", "identical"}) {
+    const std::string line = FormatRecord(*MakeLogFormatter(format), record);
+    EXPECT_EQ(line.find_first_of("\r\n\x1b\x9b"), std::string::npos) << line;
+  }
 }
 
 TEST(RequestLog, WithoutALogNothingIsTold) {

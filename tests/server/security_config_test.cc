@@ -7,7 +7,6 @@
 #include "server/config/access.h"
 #include "server/config/secrets.h"
 #include "server/config/validate_access.h"
-#include "server/logging/log.h"
 
 namespace metasrv::server {
 namespace {
@@ -113,13 +112,6 @@ TEST(Escaping, MakesControlsVisibleAndLeavesTextAlone) {
   EXPECT_EQ(EscapeControls(text, LineFeeds::kKept), text);
   EXPECT_EQ(IncompleteUtf8Tail("a🙂"), 0U);
   EXPECT_EQ(IncompleteUtf8Tail(std::string("a🙂").substr(0, 4)), 3U);
-}
-
-TEST(Escaping, KeepsEveryRecordOfTheLogOnOneLine) {
-  for (const char* format : {"text", "json", "identical"}) {
-    const std::string line = FormatRecord(format, {.message = "a\nAUDIT: forged\x1b\xc2\x9b"});
-    EXPECT_EQ(line.find_first_of("\n\x1b\x9b"), std::string::npos) << line;
-  }
 }
 
 }  // namespace

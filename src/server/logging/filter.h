@@ -1,13 +1,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace metasrv::server {
 
+// The numbers are spdlog's up to kError.
 enum class LogLevel : std::uint8_t { kTrace, kDebug, kInfo, kWarn, kError, kOff };
 
 // "INFO", "WARN" ... as log lines show them.
@@ -21,14 +22,10 @@ class LogFilter {
 
   // The least severe level that records of `source` are taken at: that of the longest prefix that fits.
   [[nodiscard]] LogLevel LevelOf(std::string_view source) const;
-  [[nodiscard]] bool Takes(std::string_view source, LogLevel level) const { return level >= LevelOf(source); }
   [[nodiscard]] const std::vector<std::string>& bad_items() const { return bad_items_; }
 
  private:
-  void AddItem(std::string_view item);
-
-  LogLevel default_ = LogLevel::kInfo;
-  std::vector<std::pair<std::string, LogLevel>> prefixes_;
+  std::map<std::string, LogLevel> levels_{{"", LogLevel::kInfo}};  // by prefix
   std::vector<std::string> bad_items_;
 };
 

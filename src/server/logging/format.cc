@@ -1,51 +1,58 @@
-#include <array>
-#include <cstdio>
-#include <ctime>
+#include "server/logging/format.h"
+
+#include <spdlog/pattern_formatter.h>
+
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 
 #include "common/escape.h"
-#include "server/logging/log.h"
+#include "server/logging/filter.h"
 
 namespace metasrv::server {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-// RFC 3339 in local time with microseconds and offset: 2026-08-01T10:20:30.123456+08:00.
-std::string Timestamp(std::int64_t seconds, std::int64_t micros) {
-  const auto time = static_cast<std::time_t>(seconds);
-  std::tm local{};
-  localtime_r(&time, &local);
-  std::array<char, 32> date{};
-  std::strftime(date.data(), date.size(), "%Y-%m-%dT%H:%M:%S", &local);
-  const long offset = local.tm_gmtoff / 60;
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), "%s.%06ld%c%02ld:%02ld", date.data(), static_cast<long>(micros),
-                offset < 0 ? '-' : '+', std::labs(offset) / 60, std::labs(offset) % 60);
-  return text.data();
-}
-
-std::string_view BaseName(std::string_view path) { return path.substr(path.find_last_of('/') + 1); }
-
-std::string FormatUnescaped(std::string_view format, const LogRecord& record) {
-  if (format == "identical") return std::string(record.message);
-  const std::string time = Timestamp(record.seconds, record.micros);
-  if (format == "json") {
-    const Json json = {
-        {"timestamp", time}, {"level", ToString(record.level)}, {"fields", {{"message", record.message}}}};
-    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+// The flags of a pattern for which spdlog has no equivalent.
+class OwnFlag final : public spdlog::custom_flag_formatter {
+ public:
+  explicit OwnFlag(char flag) : flag_(flag) {}
+  [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
+    return std::make_unique<OwnFlag>(flag_);
   }
-  std::string level = ToString(record.level);
-  level.insert(0, 5 - level.size(), ' ');
-  return time + " " + level + " " + std::string(record.source) + ": " + std::string(BaseName(record.file)) + ":" +
-         std::to_string(record.line) + " " + std::string(record.message);
-}
+
+  void format(const spdlog::details::log_msg& record, const std::tm& time, spdlog::memory_buf_t& line) override {
+    const auto out = std::back_inserter(line);
+    const char* const level = ToString(static_cast<LogLevel>(record.level));
+    const long minutes = std::labs(time.tm_gmtoff) / 60;
+    if (flag_ == 'l') fmt::format_to(out, "{}", level);
+    if (flag_ == 'L') fmt::format_to(out, "{:>5}", level);
+    if (flag_ == '#') fmt::format_to(out, "{}", record.source.line);  // also 0
+    // spdlog's own offset lags ten seconds behind a change to summer time.
+    if (flag_ == 'z') fmt::format_to(out, "{}{:02}:{:02}", time.tm_gmtoff < 0 ? '-' : '+', minutes / 60, minutes % 60);
+    if (flag_ != 'j') return;
+    const nlohmann::json message = std::string(record.payload.begin(), record.payload.end());
+    fmt::format_to(out, "{}", message.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  }
+
+ private:
+  char flag_;
+};
 
 }  // namespace
 
-// Messages quote callers, so each record must stay one line of visible characters.
-std::string FormatRecord(std::string_view format, const LogRecord& record) {
-  return EscapeControls(FormatUnescaped(format, record), LineFeeds::kEscaped);
+std::unique_ptr<spdlog::formatter> MakeLogFormatter(std::string_view format) {
+  const std::string time = "%Y-%m-%dT%H:%M:%S.%f%z";
+  auto formatter = std::make_unique<spdlog::pattern_formatter>("%v", spdlog::pattern_time_type::local, "");
+  for (const char flag : {'l', 'L', '#', 'z', 'j'}) formatter->add_flag<OwnFlag>(flag, flag);
+  if (format == "text") formatter->set_pattern(time + " %L %n: %s:%# %v");
+  if (format == "json")
+    formatter->set_pattern(R"({"timestamp":")" + time + R"(","level":"%l","fields":{"message":%j}})");
+  return formatter;
+}
+
+std::string FormatRecord(spdlog::formatter& formatter, const spdlog::details::log_msg& record) {
+  spdlog::memory_buf_t line;
+  formatter.format(record, line);
+  return EscapeControls({line.data(), line.size()}, LineFeeds::kEscaped);
 }
 
 }  // namespace metasrv::server

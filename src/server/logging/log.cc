@@ -9,13 +9,16 @@
 #include <cerrno>
 #include <chrono>
 #include <ctime>
+#include <functional>
 #include <mutex>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "server/config/directory_help.h"
 #include "server/config/start_check.h"
 #include "server/logging/file.h"
+#include "server/logging/format.h"
 #include "server/logging/writer.h"
 
 namespace metasrv::server {
@@ -27,49 +30,30 @@ constexpr const char* kEngineSource = "openraft";
 // How long the end of the process waits for sinks that hang.
 constexpr std::chrono::seconds kPatience{2};
 
-spdlog::level::level_enum ToSpdlog(LogLevel level) { return static_cast<spdlog::level::level_enum>(level); }
-
-LogLevel FromSpdlog(spdlog::level::level_enum level) {
-  // The numbers agree up to error; spdlog's critical is not used.
-  return static_cast<LogLevel>(level);
+spdlog::level::level_enum ToSpdlog(LogLevel level) {
+  return level == LogLevel::kOff ? spdlog::level::off : static_cast<spdlog::level::level_enum>(level);
 }
 
 std::string TellLost(const std::string& format, std::uint64_t lines) {
-  const auto where = std::source_location::current();
-  return FormatRecord(format,
-                      {LogLevel::kWarn, kOwnSource,
-                       std::to_string(lines) + " lines of this log were lost: they could not be written in time",
-                       where.file_name(), static_cast<int>(where.line()), std::time(nullptr), 0});
+  const std::string text = std::to_string(lines) + " lines of this log were lost: they could not be written in time";
+  return FormatRecord(*MakeLogFormatter(format), {{__FILE__, __LINE__, ""}, kOwnSource, spdlog::level::warn, text});
 }
 
-// Has the records that its filter takes written in the background.
+// Has its records written in the background.
 class Sink final : public spdlog::sinks::base_sink<std::mutex> {
  public:
-  Sink(const std::string& filter, const std::string& format, std::unique_ptr<LogTarget> target)
-      : filter_(filter),
-        format_(format),
-        writer_(std::move(target), [format](std::uint64_t lines) { return TellLost(format, lines); }) {}
+  Sink(const std::string& format, std::unique_ptr<LogTarget> target)
+      : base_sink(MakeLogFormatter(format)), writer_(std::move(target), std::bind_front(TellLost, format)) {}
 
   LogWriter& writer() { return writer_; }
 
  protected:
-  void sink_it_(const spdlog::details::log_msg& message) override {
-    const std::string_view source(message.logger_name.data(), message.logger_name.size());
-    const LogLevel level = FromSpdlog(message.level);
-    if (!filter_.Takes(source, level)) return;
-    const auto since_epoch = message.time.time_since_epoch();
-    const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(since_epoch).count();
-    const char* file = message.source.filename == nullptr ? "" : message.source.filename;
-    const std::string_view text(message.payload.data(), message.payload.size());
-    writer_.Add(
-        FormatRecord(format_, {level, source, text, file, message.source.line, micros / 1000000, micros % 1000000}),
-        static_cast<std::time_t>(micros / 1000000));
+  void sink_it_(const spdlog::details::log_msg& record) override {
+    writer_.Add(FormatRecord(*formatter_, record), spdlog::log_clock::to_time_t(record.time));
   }
   void flush_() override {}
 
  private:
-  LogFilter filter_;
-  std::string format_;
   LogWriter writer_;
 };
 
@@ -87,19 +71,29 @@ class StderrTarget final : public LogTarget {
   }
 };
 
+// Each output has a filter of its own, so a kind of record has one logger for each output.
 struct Loggers {
-  std::vector<std::shared_ptr<Sink>> sinks;
-  std::unique_ptr<spdlog::logger> own;
-  std::unique_ptr<spdlog::logger> engine;
-  std::unique_ptr<spdlog::logger> audit;
+  void Add(const std::string& filter, const std::shared_ptr<Sink>& sink, const std::shared_ptr<Sink>& audit_sink) {
+    const LogFilter levels(filter);
+    own.emplace_back(kOwnSource, sink).set_level(ToSpdlog(levels.LevelOf(kOwnSource)));
+    engine.emplace_back(kEngineSource, sink).set_level(ToSpdlog(levels.LevelOf(kEngineSource)));
+    audit.emplace_back(kOwnSource, audit_sink).set_level(own.back().level());
+    sinks.insert({sink, audit_sink});
+    least = std::min(least, levels.LevelOf(kOwnSource));
+  }
+
+  std::set<std::shared_ptr<Sink>> sinks;
+  std::vector<spdlog::logger> own;
+  std::vector<spdlog::logger> engine;
+  std::vector<spdlog::logger> audit;
+  LogLevel least = LogLevel::kOff;  // the least severe level that one of `own` takes
 };
 
 // Replaced as a whole; a record that is being written keeps the old one alive. Under a mutex, because
 // std::atomic<std::shared_ptr> of libstdc++ 12 races on aarch64.
 std::shared_ptr<Loggers> loggers;
 std::mutex loggers_mutex;
-// The least severe level that one of them takes from this program.
-std::atomic<LogLevel> taken{LogLevel::kOff};
+std::atomic<LogLevel> taken{LogLevel::kOff};  // their `least`, without the mutex
 
 std::shared_ptr<Loggers> CurrentLoggers() {
   const std::lock_guard lock(loggers_mutex);
@@ -109,18 +103,15 @@ std::shared_ptr<Loggers> CurrentLoggers() {
 // Returns the previous ones.
 std::shared_ptr<Loggers> ReplaceLoggers(std::shared_ptr<Loggers> next) {
   const std::lock_guard lock(loggers_mutex);
+  taken = next == nullptr ? LogLevel::kOff : next->least;
   return std::exchange(loggers, std::move(next));
 }
 
-std::unique_ptr<spdlog::logger> MakeLogger(const char* name, const std::vector<std::shared_ptr<Sink>>& sinks) {
-  auto logger = std::make_unique<spdlog::logger>(name, sinks.begin(), sinks.end());
-  logger->set_level(spdlog::level::trace);
-  return logger;
-}
-
-void LogTo(spdlog::logger& logger, LogLevel level, std::string_view message, std::source_location where) {
+void LogTo(std::vector<spdlog::logger>& outputs, LogLevel level, std::string_view message, std::source_location where) {
   const spdlog::source_loc location(where.file_name(), static_cast<int>(where.line()), where.function_name());
-  logger.log(location, ToSpdlog(level), spdlog::string_view_t(message.data(), message.size()));
+  for (spdlog::logger& logger : outputs) {
+    logger.log(location, ToSpdlog(level), spdlog::string_view_t(message.data(), message.size()));
+  }
 }
 
 void WarnOfBadItems(const char* key, const std::string& expression) {
@@ -146,7 +137,7 @@ class LogTraceSink final : public TraceSink {
       text += " " + std::to_string(event.a) + " " + std::to_string(event.b);
       if (!event.text.empty()) text += ": " + event.text;
     }
-    current->engine->log(ToSpdlog(LevelOf(event.kind)), text);
+    LogTo(current->engine, LevelOf(event.kind), text, {});
   }
 
  private:
@@ -168,31 +159,20 @@ class LogTraceSink final : public TraceSink {
 
 std::expected<void, std::string> OpenLog(const Config& config, unsigned umask) {
   auto opened = std::make_shared<Loggers>();
-  std::vector<std::shared_ptr<Sink>> audit_sinks;
   if (config.log_file.on) {
     const auto name = LogFileName(config);
     if (!name) return std::unexpected(name.error());
     LogFileOptions options{config.log_file.dir, *name, config.log_file.max_size, config.log_file.limit, umask};
     auto file = LogFile::Open(options, std::time(nullptr));
     if (!file) return std::unexpected(ExplainDirectory(NameOfLogDirectory(config), options.dir, file.error()));
-    opened->sinks.push_back(std::make_shared<Sink>(config.log_file.level, config.log_file.format, std::move(*file)));
     options.is_audit = true;
-    audit_sinks.push_back(
-        std::make_shared<Sink>(config.log_file.level, config.log_file.format, std::make_unique<LogFile>(options)));
+    opened->Add(config.log_file.level, std::make_shared<Sink>(config.log_file.format, std::move(*file)),
+                std::make_shared<Sink>(config.log_file.format, std::make_unique<LogFile>(options)));
   }
   if (config.log_stderr.on) {
-    opened->sinks.push_back(
-        std::make_shared<Sink>(config.log_stderr.level, config.log_stderr.format, std::make_unique<StderrTarget>()));
-    audit_sinks.push_back(opened->sinks.back());
+    const auto sink = std::make_shared<Sink>(config.log_stderr.format, std::make_unique<StderrTarget>());
+    opened->Add(config.log_stderr.level, sink, sink);
   }
-  opened->own = MakeLogger(kOwnSource, opened->sinks);
-  opened->engine = MakeLogger(kEngineSource, opened->sinks);
-  opened->audit = MakeLogger(kOwnSource, audit_sinks);
-  if (config.log_file.on) opened->sinks.push_back(audit_sinks.front());  // to be reopened and closed with the others
-  LogLevel least = LogLevel::kOff;
-  if (config.log_file.on) least = std::min(least, LogFilter(config.log_file.level).LevelOf(kOwnSource));
-  if (config.log_stderr.on) least = std::min(least, LogFilter(config.log_stderr.level).LevelOf(kOwnSource));
-  taken = least;
   ReplaceLoggers(std::move(opened));
   WarnOfBadItems("log.file.level", config.log_file.level);
   WarnOfBadItems("log.stderr.level", config.log_stderr.level);
@@ -206,7 +186,6 @@ void ReopenLog() {
 }
 
 void CloseLog() {
-  taken = LogLevel::kOff;
   const auto current = ReplaceLoggers(nullptr);
   if (current == nullptr) return;
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
@@ -218,11 +197,11 @@ void AwaitLog() { LogWriter::WaitForAll(kPatience); }
 bool LogTakes(LogLevel level) { return level >= taken.load(std::memory_order_relaxed); }
 
 void Log(LogLevel level, std::string_view message, std::source_location where) {
-  if (const auto current = CurrentLoggers()) LogTo(*current->own, level, message, where);
+  if (const auto current = CurrentLoggers()) LogTo(current->own, level, message, where);
 }
 
 void LogAudit(std::string_view message, std::source_location where) {
-  if (const auto current = CurrentLoggers()) LogTo(*current->audit, LogLevel::kWarn, message, where);
+  if (const auto current = CurrentLoggers()) LogTo(current->audit, LogLevel::kWarn, message, where);
 }
 
 std::unique_ptr<TraceSink> MakeLogTraceSink() { return std::make_unique<LogTraceSink>(); }

@@ -48,16 +48,4 @@ void LogAudit(std::string_view message, std::source_location where = std::source
 // Writes what happens inside the node to the log, as its consensus engine's records.
 [[nodiscard]] std::unique_ptr<TraceSink> MakeLogTraceSink();
 
-// One line of a log without its end (administration.md §5.1). `seconds` and `micros` are wall time.
-struct LogRecord {
-  LogLevel level{};
-  std::string_view source;
-  std::string_view message;
-  std::string_view file;
-  int line = 0;
-  std::int64_t seconds = 0;
-  std::int64_t micros = 0;
-};
-[[nodiscard]] std::string FormatRecord(std::string_view format, const LogRecord& record);
-
 }  // namespace metasrv::server
