@@ -37,7 +37,7 @@ class Settings(ClusterTest):
             for command in ("--cmd", "show-config"), ():
                 with self.subTest(text, command=command):
                     ended = subprocess.run([os.path.join(BIN, "databend-meta"), "-c", node.config, *flags, *command], text=True,
-                                           capture_output=True, env={**os.environ, **variables}, timeout=PATIENCE_SECONDS)
+                                           capture_output=True, cwd=self.directory, env={**os.environ, **variables}, timeout=PATIENCE_SECONDS)
                     self.assertEqual(1, ended.returncode)
                     self.assertIn(text, ended.stderr)
 
