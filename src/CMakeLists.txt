@@ -30,7 +30,7 @@ metasrv_layer(NAME io_posix DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/posix" DEPS meta
 metasrv_layer(NAME io_store DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real" FOLDERS directory log objects state DEPS metasrv_io metasrv_sm)
 metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real/rocks" FOLDERS ../legacy
               DEPS metasrv_io_store metasrv_io_posix RocksDB::rocksdb-shared Threads::Threads)
-metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" DEPS metasrv_io CURL::libcurl OpenSSL::Crypto pugixml::pugixml)
+metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" FOLDERS ../http DEPS metasrv_io CURL::libcurl OpenSSL::Crypto pugixml::pugixml)
 metasrv_layer(NAME io_objects DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/objects" DEPS metasrv_io_store metasrv_io_s3)
 metasrv_layer(NAME stores DEPS metasrv_io_store metasrv_backup)
 metasrv_layer(NAME server_access DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/access" DEPS metasrv_io metasrv_net OpenSSL::Crypto)

@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "io/error.h"
+#include "io/http/http_client.h"
 #include "io/s3/credentials.h"
-#include "io/s3/http.h"
 #include "io/s3/location.h"
 #include "io/s3/signature.h"
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "io/http/http_client.h"
 #include "io/s3/credentials.h"
-#include "io/s3/http.h"
 
 // AWS Signature Version 4. CURLOPT_AWS_SIGV4 of libcurl 7.88 does not canonicalize the query, and knows no clock
 // offset.

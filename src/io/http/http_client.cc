@@ -1,4 +1,4 @@
-#include "io/s3/http.h"
+#include "io/http/http_client.h"
 
 #include <curl/curl.h>
 
