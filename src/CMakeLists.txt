@@ -44,6 +44,7 @@ file(READ server/cluster.html CLUSTER_PAGE)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/cluster.html)
 configure_file(server/cluster_page.cc.in cluster_page.cc @ONLY)
 target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/cluster_page.cc")
+metasrv_layer(NAME server_commands DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/commands" DEPS metasrv_server metasrv_client)
 metasrv_layer(NAME ctl_offline DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/offline"
               DEPS metasrv_stores zstd::zstd ZLIB::ZLIB)
 metasrv_layer(NAME ctl FOLDERS archive history top

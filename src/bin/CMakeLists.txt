@@ -2,7 +2,7 @@ if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/databend-meta.cc")
   add_executable(databend-meta databend-meta.cc admin_port.cc archive_service.cc bound_port.cc large_pages.cc meta_process.cc
                                node_figures.cc node_options.cc node_ports.cc peer_dialers.cc real_backend.cc server_backend.cc
                                standard_files.cc tls_watch.cc)
-  target_link_libraries(databend-meta PRIVATE metasrv_warnings metasrv_malloc metasrv_server metasrv_rpc metasrv_io_real
+  target_link_libraries(databend-meta PRIVATE metasrv_warnings metasrv_malloc metasrv_server_commands metasrv_rpc metasrv_io_real
                                               metasrv_node metasrv_stores metasrv_archiver metasrv_io_objects)
 endif()
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/databend-metactl.cc")

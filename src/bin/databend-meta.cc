@@ -23,7 +23,7 @@
 #include "client/channel.h"
 #include "client/terminal.h"
 #include "server/api/version.h"
-#include "server/commands.h"
+#include "server/commands/commands.h"
 #include "server/config/access.h"
 #include "server/config/config.h"
 #include "server/config/directory_help.h"

@@ -8,7 +8,7 @@
 #include "meta.grpc.pb.h"
 #include "net/text.h"
 #include "server/access/gate.h"
-#include "server/commands.h"
+#include "server/commands/commands.h"
 #include "server/logging/log.h"
 #include "server/raft_tls.h"
 

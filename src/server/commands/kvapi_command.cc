@@ -7,7 +7,7 @@
 #include "backup/encode.h"
 #include "backup/request_json.h"
 #include "client/session.h"
-#include "server/commands.h"
+#include "server/commands/commands.h"
 #include "server/tls_files.h"
 #include "sm/layout.h"
 
