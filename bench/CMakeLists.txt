@@ -18,11 +18,11 @@ target_link_libraries(query-nodes PRIVATE metasrv_warnings metasrv_malloc metasr
 
 # register-client: the client of bench/failover.
 add_executable(register-client register_client.cc)
-target_link_libraries(register-client PRIVATE metasrv_warnings metasrv_ctl)
+target_link_libraries(register-client PRIVATE metasrv_warnings metasrv_client)
 
 # list-client: the client of bench/list-memory.
 add_executable(list-client list_client.cc)
-target_link_libraries(list-client PRIVATE metasrv_warnings metasrv_ctl)
+target_link_libraries(list-client PRIVATE metasrv_warnings metasrv_client)
 
 # watch-bench: the client of bench/watch-fanout.
 add_executable(watch-bench watch_bench.cc)

@@ -4,11 +4,11 @@
 #include <iostream>
 #include <string>
 
-#include "ctl/meta_client.h"
+#include "client/meta_client.h"
 
 namespace {
 
-using metasrv::ctl::MetaClient;
+using metasrv::client::MetaClient;
 
 constexpr metasrv::Duration kTimeout = metasrv::Duration::Seconds(15);
 
@@ -32,7 +32,7 @@ int main(int argc, char** argv) {
   if (!client) return Fail(client.error());
   std::uint64_t items = 0;
   std::uint64_t bytes = 0;
-  auto listed = (*client)->List(argv[2], [&](const meta::StreamItem& item) -> MetaClient::Done {
+  auto listed = (*client)->List(argv[2], [&](const meta::StreamItem& item) -> metasrv::client::Done {
     ++items;
     bytes += item.key().size() + item.value().data().size();
     if (items == pause_after) Pause();

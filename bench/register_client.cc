@@ -4,11 +4,11 @@
 #include <sstream>
 #include <string>
 
-#include "ctl/meta_client.h"
+#include "client/meta_client.h"
 
 namespace {
 
-using metasrv::ctl::MetaClient;
+using metasrv::client::MetaClient;
 
 constexpr metasrv::Duration kTimeout = metasrv::Duration::Seconds(15);
 

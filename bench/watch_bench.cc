@@ -1,32 +1,23 @@
 // watch-bench ADDRESS WATCHERS CONNECTIONS WRITES VALUE_BYTES STALLED PID: many watches of one key on one node.
 // Measures what an idle watch costs the server (process PID) and how long after the sending of a write each watcher is
 // told; with STALLED watchers that take nothing, in alternating rounds with and without them. Prints one JSON object.
-#include <grpcpp/grpcpp.h>
-
 #include <algorithm>
-#include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstdlib>
 #include <deque>
 #include <fstream>
 #include <iostream>
-#include <memory>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <thread>
-#include <vector>
 
 #include "bench/histogram.h"
-#include "bench/meta_workload.h"
-#include "client/channel.h"
-#include "meta.grpc.pb.h"
+#include "client/meta_client.h"
 
 namespace {
 
 using Clock = std::chrono::steady_clock;
-using Stub = meta::MetaService::Stub;
+namespace client = metasrv::client;
 
 constexpr const char* kKey = "watched/key";
 constexpr const char* kBallastKey = "watched/ballast";
@@ -35,117 +26,27 @@ constexpr std::uint64_t kWarmUpWrites = 3;
 constexpr std::size_t kBallastBytes = 100'000;
 constexpr int kBallastWrites = 20;  // fill the windows and buffers between a server and a client that reads nothing
 constexpr auto kPauseBetweenWrites = std::chrono::milliseconds(20);
-constexpr auto kPatience = std::chrono::seconds(60);
+constexpr auto kTimeout = metasrv::Duration::Seconds(60);
 
 [[noreturn]] void Fail(const std::string& why) {
   std::cerr << "watch-bench: " << why << std::endl;
   std::exit(1);
 }
 
-// The write that is under way: how many watchers have been told, and how late.
-class Round {
- public:
-  explicit Round(std::size_t watchers) : watchers_(watchers) {}
-
-  void Begin(std::uint64_t number) {
-    const std::lock_guard lock(mutex_);
-    number_ = number;
-    told_ = 0;
-    began_ = Clock::now();
+// Runs the calls of `queue` until `is_done` holds.
+void RunUntil(client::CallQueue& queue, const char* what, const auto& is_done) {
+  while (!is_done()) {
+    if (!queue.RunOne(kTimeout)) Fail(std::string("timeout while waiting for ") + what);
   }
-  void OnTold(std::uint64_t number) {
-    const auto now = Clock::now();
-    const std::lock_guard lock(mutex_);
-    if (number != number_) Fail("a watcher was told of write " + std::to_string(number) + " during another one");
-    delays_->Record(static_cast<std::uint64_t>(std::chrono::nanoseconds(now - began_).count()));
-    if (++told_ == watchers_) all_.notify_one();
-  }
-  // How long it took until the last one was told.
-  std::uint64_t AwaitAll() {
-    std::unique_lock lock(mutex_);
-    if (!all_.wait_for(lock, kPatience, [this] { return told_ == watchers_; })) {
-      Fail("only " + std::to_string(told_) + " watchers were told");
-    }
-    return static_cast<std::uint64_t>(std::chrono::nanoseconds(Clock::now() - began_).count());
-  }
-  void RecordInto(metasrv::bench::Histogram& delays) {
-    const std::lock_guard lock(mutex_);
-    delays_ = &delays;
-  }
-
- private:
-  const std::size_t watchers_;
-  std::mutex mutex_;
-  std::condition_variable all_;
-  std::uint64_t number_ = 0;
-  std::size_t told_ = 0;
-  Clock::time_point began_;
-  metasrv::bench::Histogram* delays_ = nullptr;
-};
-
-class Opened {
- public:
-  void Add() {
-    const std::lock_guard lock(mutex_);
-    ++count_;
-    changed_.notify_one();
-  }
-  void Await(std::size_t count) {
-    std::unique_lock lock(mutex_);
-    if (!changed_.wait_for(lock, kPatience, [&] { return count_ >= count; })) Fail("not all watches were opened");
-  }
-
- private:
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::size_t count_ = 0;
-};
-
-// One watch; a stalled one never asks for a message.
-class Watcher final : public grpc::ClientReadReactor<meta::WatchResponse> {
- public:
-  Watcher(Stub& stub, const meta::WatchRequest& request, Opened& opened, Round* round)
-      : opened_(opened), round_(round) {
-    stub.async()->Watch(&context_, &request, this);
-    if (round_ == nullptr) AddHold();
-    if (round_ != nullptr) StartRead(&message_);
-    StartCall();
-  }
-  void Cancel() {
-    context_.TryCancel();
-    if (round_ == nullptr) RemoveHold();
-  }
-  void AwaitEnd() { ended_.wait(false); }
-
- private:
-  void OnReadInitialMetadataDone(bool ok) override {
-    if (ok) opened_.Add();
-  }
-  void OnReadDone(bool ok) override {
-    if (!ok) return;
-    round_->OnTold(std::strtoull(message_.event().current().data().c_str(), nullptr, 10));
-    StartRead(&message_);
-  }
-  void OnDone(const grpc::Status& status) override {
-    if (status.error_code() != grpc::StatusCode::CANCELLED) Fail("a watch ended: " + status.error_message());
-    ended_ = true;
-    ended_.notify_one();
-  }
-
-  grpc::ClientContext context_;
-  meta::WatchResponse message_;
-  Opened& opened_;
-  Round* round_;
-  std::atomic<bool> ended_ = false;
-};
-
-using Watchers = std::deque<Watcher>;
-
-void Close(Watchers& watchers) {
-  for (Watcher& watcher : watchers) watcher.Cancel();
-  for (Watcher& watcher : watchers) watcher.AwaitEnd();
-  watchers.clear();
 }
+
+// Watches that end with the group. They are stalled while their queue does not run.
+struct Watchers {
+  ~Watchers() { is_closing = true; }
+
+  bool is_closing = false;
+  client::CallQueue queue;
+};
 
 std::uint64_t ResidentKilobytes(const std::string& pid) {
   std::ifstream status("/proc/" + pid + "/status");
@@ -167,23 +68,18 @@ struct Arguments {
 
 class Bench {
  public:
-  explicit Bench(const Arguments& arguments) : arguments_(arguments), round_(arguments.watchers) {
-    for (std::size_t i = 0; i < arguments.connections; ++i) stubs_.push_back(meta::MetaService::NewStub(Connect()));
-    writer_ = meta::MetaService::NewStub(Connect());
-    const auto headers = metasrv::bench::MetaProtocol().login(Connect(), metasrv::Duration::Seconds(10));
-    if (!headers) Fail(headers.error());
-    headers_ = *headers;
+  explicit Bench(const Arguments& arguments)
+      : arguments_(arguments), writer_(arguments.address, {.shares_connection = false}) {
+    for (std::size_t i = 0; i < arguments.connections; ++i) {
+      sessions_.emplace_back(arguments.address, client::SessionOptions{.logs_in = false, .shares_connection = false});
+    }
+    if (const auto opened = writer_.Open(); !opened) Fail(opened.error());
   }
 
   nlohmann::ordered_json Run() {
-    // The first connection costs once, not per watch.
-    Watchers first;
-    Open(first, arguments_.connections, &round_);
-    const std::uint64_t before = ResidentKilobytes(arguments_.pid);
-    Close(first);
-    Watchers watchers;
+    const std::uint64_t before = ResidentWithConnections();
     const auto began = Clock::now();
-    Open(watchers, arguments_.watchers, &round_);
+    Open(watchers_, arguments_.watchers, /*is_stalled=*/false);
     const auto opening = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began);
     const std::uint64_t after = ResidentKilobytes(arguments_.pid);
     metasrv::bench::Histogram warm_up;
@@ -193,7 +89,6 @@ class Bench {
       Measure(alone_, alone_last_, arguments_.writes);
       if (arguments_.stalled > 0) MeasureWithStalled();
     }
-    Close(watchers);
     nlohmann::ordered_json json;
     json["watchers"] = arguments_.watchers;
     json["connections"] = arguments_.connections;
@@ -212,49 +107,73 @@ class Bench {
   }
 
  private:
-  [[nodiscard]] std::shared_ptr<grpc::Channel> Connect() const {
-    return grpc::CreateCustomChannel(arguments_.address, grpc::InsecureChannelCredentials(),
-                                     metasrv::client::MakeChannelArguments({.is_shared = false}));
+  // A connection costs once, not per watch.
+  std::uint64_t ResidentWithConnections() {
+    Watchers first;
+    Open(first, arguments_.connections, /*is_stalled=*/false);
+    return ResidentKilobytes(arguments_.pid);
   }
 
-  // Without a round: stalled ones, which watch the ballast, too.
-  void Open(Watchers& watchers, std::size_t count, Round* round) {
+  // Stalled ones watch the ballast, too.
+  void Open(Watchers& watchers, std::size_t count, bool is_stalled) {
     meta::WatchRequest request;
-    request.set_key(round == nullptr ? "watched/" : kKey);
-    if (round == nullptr) request.set_key_end("watched0");
-    for (std::size_t i = 0; i < count; ++i) watchers.emplace_back(*stubs_[i % stubs_.size()], request, opened_, round);
-    asked_ += count;
-    opened_.Await(asked_);
+    request.set_key(is_stalled ? "watched/" : kKey);
+    if (is_stalled) request.set_key_end("watched0");
+    client::Call call = client::WatchCall(request);
+    opened_ = 0;
+    call.on_headers = [this](const client::Headers&) { ++opened_; };
+    const auto on_event = [this, &watchers](const meta::WatchResponse& message) {
+      if (!watchers.is_closing) OnTold(std::strtoull(message.event().current().data().c_str(), nullptr, 10));
+      return client::Done();
+    };
+    const auto on_end = [&watchers](const client::Done& done) {
+      if (!watchers.is_closing) Fail("a watch ended: " + (done ? "" : done.error()));
+    };
+    for (std::size_t i = 0; i < count; ++i) {
+      sessions_[i % sessions_.size()].Stream<meta::WatchResponse>(watchers.queue, call, on_event, on_end);
+    }
+    RunUntil(watchers.queue, "the watches to open", [&] { return opened_ == count; });
+  }
+
+  void OnTold(std::uint64_t number) {
+    if (number != number_) Fail("a watcher was told of write " + std::to_string(number) + " during another one");
+    last_delay_ = static_cast<std::uint64_t>(std::chrono::nanoseconds(Clock::now() - began_).count());
+    delays_->Record(last_delay_);
+    ++told_;
   }
 
   void MeasureWithStalled() {
     Watchers stalled;
-    Open(stalled, arguments_.stalled, nullptr);
+    Open(stalled, arguments_.stalled, /*is_stalled=*/true);
     for (int i = 0; i < kBallastWrites; ++i) Put(kBallastKey, std::string(kBallastBytes, 'x'));
     Measure(stalled_, stalled_last_, arguments_.writes);
-    Close(stalled);
   }
 
   void Measure(metasrv::bench::Histogram& delays, metasrv::bench::Histogram& last, std::uint64_t writes) {
-    round_.RecordInto(delays);
+    delays_ = &delays;
     for (std::uint64_t i = 0; i < writes; ++i) {
       std::string value = std::to_string(++number_) + " ";
       value.resize(std::max(value.size(), arguments_.value_bytes), 'x');
-      round_.Begin(number_);
+      told_ = 0;
+      began_ = Clock::now();
       Put(kKey, value);
-      last.Record(round_.AwaitAll());
+      RunUntil(watchers_.queue, "the watchers to be told", [this] { return told_ == arguments_.watchers; });
+      last.Record(last_delay_);
       std::this_thread::sleep_for(kPauseBetweenWrites);
     }
   }
 
+  // The watchers run meanwhile.
   void Put(const std::string& key, const std::string& value) {
-    grpc::ClientContext context;
-    for (const auto& [name, text] : headers_) context.AddMetadata(name, text);
     meta::TxnRequest request;
     request.add_if_then()->mutable_put()->set_key(key);
     request.mutable_if_then(0)->mutable_put()->set_value(value);
-    meta::TxnReply reply;
-    if (const auto status = writer_->Transaction(&context, request, &reply); !status.ok()) Fail(status.error_message());
+    bool is_written = false;
+    writer_.Ask<meta::TxnReply>(watchers_.queue, client::TransactionCall(request), [&is_written](const auto& reply) {
+      if (!reply) Fail(reply.error());
+      is_written = true;
+    });
+    RunUntil(watchers_.queue, "a write", [&is_written] { return is_written; });
   }
 
   static nlohmann::ordered_json Figures(const metasrv::bench::Histogram& delays) {
@@ -266,13 +185,16 @@ class Bench {
   }
 
   const Arguments arguments_;
-  metasrv::bench::Headers headers_;
-  std::vector<std::unique_ptr<Stub>> stubs_;
-  std::unique_ptr<Stub> writer_;
-  Round round_;
-  Opened opened_;
-  std::size_t asked_ = 0;
+  std::deque<client::Session> sessions_;
+  client::Session writer_;
+  Watchers watchers_;
+  std::size_t opened_ = 0;
+  // The write that is under way, and how many watchers it has reached.
   std::uint64_t number_ = 0;
+  Clock::time_point began_;
+  std::size_t told_ = 0;
+  std::uint64_t last_delay_ = 0;
+  metasrv::bench::Histogram* delays_ = nullptr;
   metasrv::bench::Histogram alone_;
   metasrv::bench::Histogram alone_last_;
   metasrv::bench::Histogram stalled_;

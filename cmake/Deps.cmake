@@ -22,7 +22,7 @@ if(METASRV_TESTS)
   find_package(rapidcheck CONFIG REQUIRED)
 endif()
 
-# Debian's cpp-httplib has no CMake package.
+# An HTTP server for the simulator's page and for tests. Debian's has no CMake package.
 pkg_check_modules(cpp_httplib REQUIRED IMPORTED_TARGET cpp-httplib)
 add_library(httplib::httplib ALIAS PkgConfig::cpp_httplib)
 
@@ -31,7 +31,7 @@ pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_library(nghttp2::nghttp2 ALIAS PkgConfig::nghttp2)
 find_package(Boost CONFIG REQUIRED)  # Beast's parser, which is headers only
 
-# S3: HTTP and TLS, and XML.
+# The HTTP client, and S3's XML.
 find_package(CURL 7.87 REQUIRED)
 find_package(pugixml CONFIG REQUIRED)
 

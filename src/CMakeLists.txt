@@ -14,7 +14,7 @@ metasrv_layer(NAME net DEPS metasrv_common nghttp2::nghttp2 Boost::headers)
 # The bridge from Boost's error codes to std::error_code takes a mutex, which a pure layer must not.
 set_source_files_properties(net/http1_reader.cc PROPERTIES COMPILE_DEFINITIONS BOOST_NO_CXX11_HDR_SYSTEM_ERROR)
 metasrv_layer(NAME usage DEPS metasrv_common metasrv_version CLI11::CLI11)
-metasrv_layer(NAME client DEPS metasrv_common metasrv_io_posix metasrv_grpc OpenSSL::Crypto)
+metasrv_layer(NAME client DEPS metasrv_backup metasrv_io_http metasrv_io_posix absl::strings gRPC::grpc++ OpenSSL::SSL)
 metasrv_layer(NAME io DEPS metasrv_consensus)
 metasrv_layer(NAME sm FOLDERS bulk DEPS metasrv_common metasrv_proto)
 metasrv_layer(NAME rpc DEPS metasrv_io metasrv_net metasrv_proto)
@@ -30,7 +30,8 @@ metasrv_layer(NAME io_posix DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/posix" DEPS meta
 metasrv_layer(NAME io_store DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real" FOLDERS directory log objects state DEPS metasrv_io metasrv_sm)
 metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real/rocks" FOLDERS ../legacy
               DEPS metasrv_io_store metasrv_io_posix RocksDB::rocksdb-shared Threads::Threads)
-metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" FOLDERS ../http DEPS metasrv_io CURL::libcurl OpenSSL::Crypto pugixml::pugixml)
+metasrv_layer(NAME io_http DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/http" DEPS absl::strings CURL::libcurl)
+metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" DEPS metasrv_io metasrv_io_http OpenSSL::Crypto pugixml::pugixml)
 metasrv_layer(NAME io_objects DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/objects" DEPS metasrv_io_store metasrv_io_s3)
 metasrv_layer(NAME stores DEPS metasrv_io_store metasrv_backup)
 metasrv_layer(NAME server_access DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/access" DEPS metasrv_io metasrv_net OpenSSL::Crypto)
@@ -48,8 +49,8 @@ metasrv_layer(NAME server_commands DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/comma
 metasrv_layer(NAME ctl_offline DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/offline"
               DEPS metasrv_stores zstd::zstd ZLIB::ZLIB)
 metasrv_layer(NAME ctl FOLDERS archive history top
-              DEPS metasrv_ctl_offline metasrv_archive metasrv_backup metasrv_io metasrv_client metasrv_usage nlohmann_json::nlohmann_json CLI11::CLI11
-              absl::str_format absl::strings absl::time httplib::httplib lua::lua Threads::Threads)
+              DEPS metasrv_ctl_offline metasrv_archive metasrv_backup metasrv_io_posix metasrv_client metasrv_usage nlohmann_json::nlohmann_json CLI11::CLI11
+              absl::str_format absl::strings absl::time lua::lua Threads::Threads)
 metasrv_layer(NAME bench FOLDERS catalog DEPS metasrv_backup metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix
               nlohmann_json::nlohmann_json CLI11::CLI11 Threads::Threads)
 

@@ -12,7 +12,6 @@ namespace {
 using metasrv::Duration;
 using metasrv::Prng;
 using metasrv::bench::Call;
-using metasrv::bench::Headers;
 using metasrv::bench::NumberedKey;
 using metasrv::bench::RandomValue;
 using metasrv::bench::Workload;
@@ -103,11 +102,9 @@ std::expected<std::unique_ptr<Workload>, std::string> MakeEtcd(const WorkloadOpt
       per_worker);
 }
 
-std::expected<Headers, std::string> NoLogIn(const std::shared_ptr<grpc::Channel>&, Duration) { return Headers{}; }
-
 }  // namespace
 
 int main(int argc, char** argv) {
   return metasrv::bench::Run("etcd-bench", std::vector<std::string>(argv + 1, argv + argc), std::nullopt,
-                             {NoLogIn, MakeEtcd}, std::cout, std::cerr);
+                             {.make = MakeEtcd}, std::cout, std::cerr);
 }

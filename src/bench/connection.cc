@@ -1,18 +1,12 @@
 #include "bench/connection.h"
 
-#include <cstdlib>
 #include <vector>
 
+#include "client/address.h"
 #include "net/text.h"
 
 namespace metasrv::bench {
 namespace {
-
-Endpoint Split(const std::string& address) {
-  const std::size_t colon = address.rfind(':');
-  const std::string port = colon == std::string::npos ? "0" : address.substr(colon + 1);
-  return {address.substr(0, colon), static_cast<std::uint16_t>(std::strtoul(port.c_str(), nullptr, 10))};
-}
 
 // Suspends a task until its call has ended.
 class PendingReply final : public net::AnswerHandler {
@@ -61,8 +55,9 @@ std::shared_ptr<net::ClientCall> Connection::Open(const char* method, std::share
     const rpc::ClientConnection::Events events{
         [] {}, [this](io::StreamEnd, const std::string&) { ending_ = std::move(connection_); },
         [this] { ending_.reset(); }};
-    connection_ = std::make_unique<rpc::ClientConnection>(address_, network_.dialer.Dial(Split(address_)),
-                                                          network_.clock, events);
+    connection_ = std::make_unique<rpc::ClientConnection>(
+        address_, network_.dialer.Dial(client::ParseAddress(address_).value_or(Endpoint{address_})), network_.clock,
+        events);
   }
   std::vector<net::Field> fields;
   for (const auto& [name, value] : headers_) fields.push_back({name, value, true});

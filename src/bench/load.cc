@@ -1,7 +1,5 @@
 #include "bench/load.h"
 
-#include <grpcpp/grpcpp.h>
-
 #include <atomic>
 #include <condition_variable>
 #include <deque>
@@ -13,7 +11,7 @@
 
 #include "bench/process_cpu.h"
 #include "bench/worker.h"
-#include "client/session.h"
+#include "client/tls.h"
 
 namespace metasrv::bench {
 namespace {
@@ -30,11 +28,15 @@ struct Target {
 
 std::expected<io::SocketSecurity, std::string> SecurityOf(const client::Access& access) {
   if (access.tls_ca.empty()) return io::SocketSecurity();
-  const auto pems = access.Pems();
+  const auto pems = client::ReadPems(access);
   if (!pems) return std::unexpected(pems.error());
   const auto credentials = io::TlsCredentials::ForClient({pems->cert, pems->key, pems->ca}, "h2");
   if (!credentials) return std::unexpected("TLS: " + credentials.error());
   return io::SocketSecurity{.credentials = [made = *credentials] { return made; }, .server_name = access.tls_domain};
+}
+
+std::string DescribeFailure(const client::Failure& failure) {
+  return failure.is_login ? client::MessageOf(failure.status) : Describe(failure.status);
 }
 
 // One run, from logging in to the figures.
@@ -42,19 +44,20 @@ class LoadRun {
  public:
   LoadRun(const LoadOptions& options, const Workload& workload) : options_(options), workload_(workload) {}
 
-  // Logs in through a channel of gRPC's, which composite operations go on using.
+  // Logs in through the tools' client, which composite operations go on using.
   std::expected<void, std::string> LogIn(const Protocol& protocol) {
-    const auto access = client::Access::OfProcess();
-    auto security = SecurityOf(access);
+    const client::SessionOptions session_options{.timeout = options_.timeout,
+                                                 .describe = &DescribeFailure,
+                                                 .logs_in = protocol.logs_in,
+                                                 .shares_connection = false};
+    auto security = SecurityOf(session_options.access);
     if (!security) return std::unexpected(security.error());
     security_ = std::move(*security);
     for (std::uint64_t i = 0; i < options_.connections; ++i) {
       const std::string& address = options_.addresses[i % options_.addresses.size()];
-      const auto channel = client::OpenChannel(address, access, {.is_shared = false});
-      if (!channel) return std::unexpected(address + ": " + channel.error());
-      auto headers = protocol.login(*channel, options_.timeout);
-      if (!headers) return std::unexpected(address + ": " + headers.error());
-      targets_.push_back({address, {*channel, std::move(*headers), options_.timeout}});
+      const auto session = std::make_shared<client::MetaClient>(address, session_options);
+      if (auto opened = session->Open(); !opened) return std::unexpected(address + ": " + opened.error());
+      targets_.push_back({address, {session, options_.timeout}});
     }
     return {};
   }
@@ -126,7 +129,8 @@ class LoadRun {
       const Target& target = targets_[number];
       const auto [connection, is_new] = connections.try_emplace(number, state.network, target.address);
       if (is_new) {
-        for (const auto& [name, value] : target.calls.headers) connection->second.AddHeader(name, value);
+        for (const auto& [name, value] : target.calls.client->login().headers)
+          connection->second.AddHeader(name, value);
       }
       workers.emplace_back(state, connection->second, i, options_.operations);
     }

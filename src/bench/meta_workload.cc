@@ -1,7 +1,5 @@
 #include "bench/meta_workload.h"
 
-#include <grpcpp/grpcpp.h>
-
 #include <algorithm>
 #include <functional>
 #include <nlohmann/json.hpp>
@@ -12,7 +10,6 @@
 #include "bench/catalog/meta_kv_client.h"
 #include "bench/catalog/table_operations.h"
 #include "bench/semaphore.h"
-#include "client/session.h"
 
 namespace metasrv::bench {
 namespace {
@@ -22,13 +19,6 @@ constexpr const char* kRead = "/meta.MetaService/KvReadV1";
 constexpr const char* kList = "/meta.MetaService/KvList";
 constexpr std::uint64_t kKeysPerFill = 100;
 constexpr std::uint32_t kReadsPerMillion = 900'000;  // of "mixed"
-
-std::expected<Headers, std::string> LogIn(const std::shared_ptr<grpc::Channel>& channel, Duration timeout) {
-  const auto stub = meta::MetaService::NewStub(channel);
-  auto session = client::Handshake(*stub, client::Access::OfProcess(), timeout);
-  if (!session) return std::unexpected(client::MessageOf(session.error()));
-  return Headers{{"auth-token-bin", std::move(session->token)}};
-}
 
 void AddPut(std::string key, std::string value, meta::TxnRequest& request) {
   meta::TxnPutRequest& put = *request.add_if_then()->mutable_put();
@@ -306,6 +296,6 @@ Made MakeMeta(const WorkloadOptions& options) {
 
 }  // namespace
 
-Protocol MetaProtocol() { return {LogIn, MakeMeta}; }
+Protocol MetaProtocol() { return {.logs_in = true, .make = MakeMeta}; }
 
 }  // namespace metasrv::bench

@@ -1,7 +1,5 @@
 #include "bench/semaphore.h"
 
-#include <grpcpp/grpcpp.h>
-
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -9,8 +7,6 @@
 #include <set>
 #include <thread>
 #include <utility>
-
-#include "meta.grpc.pb.h"
 
 namespace metasrv::bench {
 namespace {
@@ -26,19 +22,9 @@ class Use {
   Use(const SemaphoreOptions& options, const std::string& owner, const CallTarget& target)
       : options_(options),
         owner_(owner),
-        target_(target),
-        stub_(meta::MetaService::NewStub(target.channel)),
+        client_(*target.client),
         queue_(options.name + "/queue/"),
         deadline_(SteadyClock::now() + Micros(target.timeout)) {}
-  ~Use() {
-    watch_context_.TryCancel();
-    events_.Shutdown();
-    void* tag = nullptr;
-    for (bool ok = false; events_.Next(&tag, &ok);) {
-    }
-  }
-  Use(const Use&) = delete;
-  Use& operator=(const Use&) = delete;
 
   Done Run() {
     if (auto done = TakePlace(); !done) return done;
@@ -54,14 +40,14 @@ class Use {
     if (options_.time_based) {
       key_ = queue_ + TimeText() + "-" + owner_;
       FillPut(*request.add_if_then()->mutable_put());
-      return DoneOf(Send(request));
+      return DoneOf(client_.Transact(request));
     }
     auto& put = *request.add_if_then()->mutable_put_sequential();
     put.set_prefix(queue_);
     put.set_sequence_key(options_.name + "/seq_generator");
     put.set_value(owner_);
     put.set_ttl_ms(static_cast<std::uint64_t>(options_.ttl.millis()));
-    const auto reply = Send(request);
+    const auto reply = client_.Transact(request);
     if (!reply) return std::unexpected(reply.error());
     if (reply->responses_size() != 1 || !reply->responses(0).has_put())
       return std::unexpected("no place was given out");
@@ -70,30 +56,23 @@ class Use {
   }
 
   Done AwaitTurn() {
-    for (const auto& [name, value] : target_.headers) watch_context_.AddMetadata(name, value);
     meta::WatchRequest request;
     request.set_key(queue_);
     request.set_key_end(options_.name + "/queue0");
     request.set_initial_flush(true);
-    stream_ = stub_->AsyncWatch(&watch_context_, request, &events_, nullptr);
-    bool reading = false;
+    client_.Stream<meta::WatchResponse>(
+        events_, client::WatchCall(request), [this](const meta::WatchResponse& message) { return Apply(message); },
+        [this](const Done&) { has_watch_ended_ = true; });
     while (flushing_ || !IsMyTurn()) {
-      void* tag = nullptr;
-      bool ok = false;
-      const auto next = events_.AsyncNext(&tag, &ok, std::chrono::system_clock::now() + Micros(options_.ttl) / 3);
-      if (next == grpc::CompletionQueue::GOT_EVENT && !ok) return std::unexpected("the watch of the queue ended");
-      if (next == grpc::CompletionQueue::GOT_EVENT) {
-        if (std::exchange(reading, true)) Apply(message_);
-        stream_->Read(&message_, nullptr);
-      } else if (auto renewed = Renew(); !renewed) {
+      if (has_watch_ended_) return std::unexpected("the watch of the queue ended");
+      if (auto renewed = events_.RunOne(Duration::Micros(options_.ttl.micros() / 3)) ? Done() : Renew(); !renewed)
         return renewed;
-      }
       if (SteadyClock::now() > deadline_) return std::unexpected("the semaphore was not acquired in time");
     }
     return {};
   }
 
-  void Apply(const meta::WatchResponse& message) {
+  Done Apply(const meta::WatchResponse& message) {
     if (!message.has_event()) {
       flushing_ = false;
     } else if (message.event().has_current()) {
@@ -101,6 +80,7 @@ class Use {
     } else {
       places_.erase(message.event().key());
     }
+    return {};
   }
 
   [[nodiscard]] bool IsMyTurn() const {
@@ -126,7 +106,7 @@ class Use {
     condition.set_seq(0);
     condition.set_expected(meta::TxnCondition::GT);
     FillPut(*request.add_if_then()->mutable_put());
-    const auto reply = Send(request);
+    const auto reply = client_.Transact(request);
     if (!reply) return std::unexpected(reply.error());
     if (!reply->success()) return std::unexpected("the place in the queue has expired");
     return {};
@@ -135,7 +115,7 @@ class Use {
   Done Leave() {
     meta::TxnRequest request;
     request.add_if_then()->mutable_delete_()->set_key(key_);
-    return DoneOf(Send(request));
+    return DoneOf(client_.Transact(request));
   }
 
   void FillPut(meta::TxnPutRequest& put) const {
@@ -157,29 +137,16 @@ class Use {
     return text.data();
   }
 
-  std::expected<meta::TxnReply, std::string> Send(const meta::TxnRequest& request) {
-    grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + Micros(target_.timeout));
-    for (const auto& [name, value] : target_.headers) context.AddMetadata(name, value);
-    meta::TxnReply reply;
-    const auto status = stub_->Transaction(&context, request, &reply);
-    if (!status.ok()) return std::unexpected(std::to_string(status.error_code()) + ": " + status.error_message());
-    return reply;
-  }
-
   const SemaphoreOptions& options_;
   const std::string& owner_;
-  const CallTarget& target_;
-  const std::unique_ptr<meta::MetaService::Stub> stub_;
+  client::MetaClient& client_;
   const std::string queue_;
   const SteadyClock::time_point deadline_;
   std::string key_;  // the own place
-  grpc::ClientContext watch_context_;
-  grpc::CompletionQueue events_;
-  std::unique_ptr<grpc::ClientAsyncReader<meta::WatchResponse>> stream_;
-  meta::WatchResponse message_;
   std::set<std::string> places_;
   bool flushing_ = true;
+  bool has_watch_ended_ = false;
+  client::CallQueue events_;  // last: its destructor cancels the watch, whose callbacks use the rest
 };
 
 }  // namespace

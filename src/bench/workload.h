@@ -4,16 +4,11 @@
 #include <expected>
 #include <memory>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "bench/task.h"
+#include "client/meta_client.h"
 #include "common/prng.h"
 #include "common/time.h"
-
-namespace grpc {
-class Channel;
-}
 
 namespace metasrv::bench {
 
@@ -38,13 +33,9 @@ struct WorkloadOptions {
   std::uint64_t workers = 1;
 };
 
-// Headers for every call on a connection.
-using Headers = std::vector<std::pair<std::string, std::string>>;
-
 // Where calls go, and how long one may take.
 struct CallTarget {
-  std::shared_ptr<grpc::Channel> channel;
-  Headers headers;
+  std::shared_ptr<client::MetaClient> client;
   Duration timeout;
 };
 
@@ -72,8 +63,7 @@ class Workload {
 
 // An API that can be put under load.
 struct Protocol {
-  // Logs in, with no time-out shorter than `timeout`. Errors: for the operator.
-  std::expected<Headers, std::string> (*login)(const std::shared_ptr<grpc::Channel>& channel, Duration timeout);
+  bool logs_in = false;  // with the handshake of the meta service
   // Errors: an unknown name or bad parameters, for the operator.
   std::expected<std::unique_ptr<Workload>, std::string> (*make)(const WorkloadOptions& options);
 };

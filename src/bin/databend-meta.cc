@@ -20,7 +20,7 @@
 #include "bin/node_ports.h"
 #include "bin/standard_files.h"
 #include "bin/waiter.h"
-#include "client/channel.h"
+#include "client/address.h"
 #include "client/terminal.h"
 #include "server/api/version.h"
 #include "server/commands/commands.h"

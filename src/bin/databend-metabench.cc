@@ -8,7 +8,7 @@
 #include "bench/meta_workload.h"
 #include "bench/run.h"
 #include "bin/standard_files.h"
-#include "client/channel.h"
+#include "client/address.h"
 
 int main(int argc, char** argv) {
   metasrv::ReserveClosedStandardFiles();

@@ -9,7 +9,7 @@
 #include "bin/real_archive.h"
 #include "bin/real_backend.h"
 #include "bin/standard_files.h"
-#include "client/channel.h"
+#include "client/address.h"
 #include "client/terminal.h"
 #include "ctl/offline/data_directory.h"
 #include "ctl/run.h"

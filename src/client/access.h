@@ -1,12 +1,6 @@
 #pragma once
 
-#include <expected>
-#include <memory>
 #include <string>
-
-namespace grpc {
-class ChannelCredentials;
-}  // namespace grpc
 
 namespace metasrv::client {
 
@@ -23,17 +17,8 @@ struct Access {
 
   // From the environment and the AccessFlags.
   [[nodiscard]] static Access OfProcess();
-
-  // What is in the files; empty for those that are not named.
-  struct PemTexts {
-    std::string ca;
-    std::string cert;
-    std::string key;
-  };
-  // Errors: which file can not be read, or not be used, and why. Requires: `tls_ca` is named.
-  [[nodiscard]] std::expected<PemTexts, std::string> Pems() const;
-  // Errors: as above.
-  [[nodiscard]] std::expected<std::shared_ptr<grpc::ChannelCredentials>, std::string> Credentials() const;
+  // The value of an `authorization` header.
+  [[nodiscard]] std::string BasicAuthorization() const;
 };
 
 }  // namespace metasrv::client

@@ -1,85 +1,133 @@
 #include "client/session.h"
 
-#include <algorithm>
-#include <chrono>
-#include <utility>
+#include <array>
 
 #include "auth.pb.h"
 #include "common/utf8.h"
 #include "common/version.h"
+#include "meta.pb.h"
 
 namespace metasrv::client {
-
 namespace {
 
-// gRPC would take another one.
-bool HasNoPort(const std::string& address) {
-  const bool is_plain_ipv6 = std::ranges::count(address, ':') > 1 &&
-                             address.find_first_not_of("0123456789abcdefABCDEF:.") == std::string::npos;
-  return address.find(':') == std::string::npos || address.ends_with(']') || is_plain_ipv6;
+const char* AddressRemedy(const Failure& failure) {
+  const auto& [code, text] = failure.status;
+  if (failure.address.contains("://")) return " (write <host>:<port>, without what stands before)";
+  if (text.contains("http1.x server")) return " (is that an admin port? Clients use `grpc_api_address`)";
+  if (code == net::Code::kUnimplemented)
+    return " (is that the port of `raft_api_port`? Clients use `grpc_api_address`)";
+  if (text.contains("Connection refused"))
+    return " (does databend-meta run there, and is this its `grpc_api_address`?)";
+  return "";
 }
 
-// gRPC takes a port that is too large for another one.
-bool HasPortBeyondAll(const std::string& address) {
-  const std::string port = address.substr(address.rfind(':') + 1);
-  const bool is_number = !port.empty() && port.find_first_not_of("0123456789") == std::string::npos;
-  constexpr std::size_t kDigitsMax = 5;
-  return is_number && port.size() < address.size() && (port.size() > kDigitsMax || std::stoi(port) > UINT16_MAX);
-}
-
-}  // namespace
-
-std::expected<std::shared_ptr<grpc::Channel>, std::string> OpenChannel(const std::string& address, const Access& access,
-                                                                       ChannelOptions options) {
-  if (HasNoPort(address)) {
-    return std::unexpected("gRPC error: the address " + address + " has no port; write <host>:<port>, and an IPv6 " +
-                           "host in brackets");
-  }
-  if (HasPortBeyondAll(address)) {
-    return std::unexpected("gRPC error: the address " + address + " has no valid port; ports end at 65535");
-  }
-  auto credentials = access.Credentials();
-  if (!credentials) return std::unexpected(credentials.error());
-  options.server_name = access.tls_domain;
-  return grpc::CreateCustomChannel(address, *credentials, MakeChannelArguments(options));
-}
-
-std::expected<Session, grpc::Status> Handshake(meta::MetaService::Stub& stub, const Access& access,
-                                               std::optional<Duration> timeout) {
-  if (!IsUtf8(access.user) || !IsUtf8(access.password)) {
-    return std::unexpected(grpc::Status(grpc::StatusCode::INVALID_ARGUMENT,
-                                        "the user or password to log in with is not UTF-8; see METACTL_USERNAME and "
-                                        "METACTL_PASSWORD"));
-  }
-  grpc::ClientContext context;
-  if (timeout) SetDeadline(context, *timeout);
+Call HandshakeCall(const Access& access) {
   pb::BasicAuth auth;
   auth.set_username(access.user);
   auth.set_password(access.password);
   meta::HandshakeRequest request;
   request.set_protocol_version(kProtocolVersionDigits);
   request.set_payload(auth.SerializeAsString());
-  auto stream = stub.Handshake(&context);
-  stream->Write(request);
-  stream->WritesDone();
-  meta::HandshakeResponse response;
-  const bool answered = stream->Read(&response);
-  if (auto status = stream->Finish(); !status.ok()) return std::unexpected(std::move(status));
-  if (!answered) {
-    return std::unexpected(
-        grpc::Status(grpc::StatusCode::INTERNAL, "the server ended the handshake without an answer"));
-  }
-  return Session{response.payload(), response.protocol_version()};
+  return {"/meta.MetaService/Handshake", request.SerializeAsString()};
 }
 
-std::string MessageOf(const grpc::Status& status) {
-  if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED) return status.error_message();
-  return status.error_message() +
+}  // namespace
+
+std::string ErrorText(const Failure& failure) {
+  static constexpr std::array kNames = {
+      "Ok",       "Cancelled",      "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+      "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+      "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+      "DataLoss", "Unauthenticated"};
+  const auto code = static_cast<std::size_t>(failure.status.code);
+  const std::string name = code < kNames.size() ? kNames[code] : std::to_string(code);
+  return "gRPC error: status: " + name + ", message: " + MessageOf(failure.status) +
+         (failure.is_login ? AddressRemedy(failure) : "");
+}
+
+std::string MessageOf(const net::Status& status) {
+  if (status.code != net::Code::kUnauthenticated) return status.text;
+  return status.text +
          " (the request does not have valid authentication credentials: check --user and --password-file)";
 }
 
-void SetDeadline(grpc::ClientContext& context, Duration timeout) {
-  context.set_deadline(std::chrono::system_clock::now() + std::chrono::microseconds(timeout.micros()));
+Done Session::Open() {
+  return Await<void>([this](CallQueue& queue, auto done) { WhenLoggedIn(queue, done); });
+}
+
+Session::Login Session::login() const {
+  const std::scoped_lock lock(mutex_);
+  return login_;
+}
+
+void Session::Send(CallQueue& queue, const std::shared_ptr<Pending>& pending) {
+  WhenLoggedIn(queue, [this, &queue, pending](const Done& in) { in ? Transmit(queue, pending) : pending->done(in); });
+}
+
+void Session::Transmit(CallQueue& queue, const std::shared_ptr<Pending>& pending) {
+  const Headers token = login().headers;
+  for (const auto& [name, value] : token) pending->call.headers[name] = value;
+  const auto on_reply = [pending](std::string_view bytes) {
+    pending->may_retry = false;
+    pending->consumed = pending->on_reply(bytes);
+    return pending->consumed.has_value();
+  };
+  const auto on_end = [this, &queue, pending, token](const net::Status& status) {
+    if (!pending->consumed || status.ok()) return pending->done(pending->consumed);
+    if (status.code != net::Code::kUnauthenticated || !options_.logs_in || !std::exchange(pending->may_retry, false)) {
+      return pending->done(std::unexpected(options_.describe({address_, status})));
+    }
+    if (const std::scoped_lock lock(mutex_); login_.headers == token) is_logged_in_ = false;
+    Send(queue, pending);
+  };
+  connection_->Start(queue, pending->call, options_.timeout, on_reply, on_end);
+}
+
+void Session::WhenLoggedIn(CallQueue& queue, Callback<void> next) {
+  std::unique_lock lock(mutex_);
+  if (is_logged_in_) {
+    lock.unlock();
+    return next({});
+  }
+  waiting_[&queue].push_back(std::move(next));
+  if (waiting_[&queue].size() > 1) return;
+  const auto opened =
+      connection_ ? *connection_ : Connection::Open(address_, options_.access, options_.shares_connection);
+  if (opened && !connection_) connection_ = *opened;
+  lock.unlock();
+  if (!opened) return EndLogin(queue, std::unexpected(opened.error()));
+  options_.logs_in ? Handshake(queue) : EndLogin(queue, Login());
+}
+
+void Session::Handshake(CallQueue& queue) {
+  const auto fail = [this, &queue](const net::Status& status) {
+    EndLogin(queue, std::unexpected(options_.describe({address_, status, /*is_login=*/true})));
+  };
+  if (!IsUtf8(options_.access.user) || !IsUtf8(options_.access.password)) {
+    return fail({net::Code::kInvalidArgument,
+                 "the user or password to log in with is not UTF-8; see METACTL_USERNAME and METACTL_PASSWORD"});
+  }
+  const auto reply = std::make_shared<std::optional<meta::HandshakeResponse>>();
+  connection_->Start(
+      queue, HandshakeCall(options_.access), options_.timeout,
+      [reply](std::string_view bytes) {
+        if (!reply->emplace().ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) reply->reset();
+        return true;
+      },
+      [this, &queue, reply, fail](const net::Status& status) {
+        if (!status.ok()) return fail(status);
+        if (!*reply) return fail({net::Code::kInternal, "the server ended the handshake without an answer"});
+        EndLogin(queue, Login{{{"auth-token-bin", (*reply)->payload()}}, (*reply)->protocol_version()});
+      });
+}
+
+void Session::EndLogin(CallQueue& queue, const Result<Login>& login) {
+  std::unique_lock lock(mutex_);
+  is_logged_in_ = login.has_value();
+  if (login) login_ = *login;
+  const std::vector<Callback<void>> waiting = std::move(waiting_.extract(&queue).mapped());
+  lock.unlock();
+  for (const Callback<void>& next : waiting) next(login ? Done() : std::unexpected(login.error()));
 }
 
 }  // namespace metasrv::client

@@ -2,7 +2,7 @@
 #include <optional>
 #include <utility>
 
-#include "ctl/admin_client.h"
+#include "client/admin_client.h"
 #include "ctl/commands.h"
 #include "ctl/result_json.h"
 
@@ -13,7 +13,7 @@ using Json = nlohmann::ordered_json;
 
 // The JSON body of an admin answer.
 std::expected<Json, std::string> AdminJson(const std::string& address, const std::string& path) {
-  auto body = AdminGet(address, path);
+  auto body = client::AdminClient().Get(address, path);
   if (!body) return std::unexpected(body.error());
   auto json = Json::parse(*body, nullptr, /*allow_exceptions=*/false);
   if (json.is_discarded()) return std::unexpected("answer is not JSON: " + *body);
@@ -48,7 +48,7 @@ CommandResult Execute(const TransferLeaderCommand& command, const Terminal& term
 }
 
 CommandResult Execute(const TriggerSnapshotCommand& command, const Terminal& terminal) {
-  const auto body = AdminGet(command.admin_address, "/v1/ctrl/trigger_snapshot");
+  const auto body = client::AdminClient().Get(command.admin_address, "/v1/ctrl/trigger_snapshot");
   if (!body) return std::unexpected(body.error());
   terminal.out << (command.json ? "{\"triggered\":true}\n" : "triggered snapshot successfully.\n");
   return {};
@@ -62,9 +62,7 @@ CommandResult Execute(const ConfirmMoveCommand& command, const Terminal& termina
 }
 
 CommandResult Execute(const SetFeatureCommand& command, const Terminal& terminal) {
-  const std::string query =
-      "feature=" + QueryEscape(command.feature) + "&enable=" + (command.enable ? "true" : "false");
-  const auto json = AdminJson(command.admin_address, "/v1/features/set?" + query);
+  const auto json = AdminJson(command.admin_address, client::SetFeaturePath(command.feature, command.enable));
   if (!json) return std::unexpected(json.error());
   terminal.out << (command.json ? json->dump() : "set-feature: Done; features:\n" + json->dump(2)) << '\n';
   return {};
@@ -78,7 +76,7 @@ CommandResult Execute(const ListFeaturesCommand& command, const Terminal& termin
 }
 
 CommandResult Execute(const MetricsCommand& command, const Terminal& terminal) {
-  const auto body = AdminGet(command.admin_address, "/v1/metrics");
+  const auto body = client::AdminClient().Get(command.admin_address, "/v1/metrics");
   if (!body) return std::unexpected("Failed to get metrics: Admin API error: " + body.error());
   terminal.out << (command.json ? MetricsJson(*body) : *body + '\n');
   return {};

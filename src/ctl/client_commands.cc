@@ -2,10 +2,10 @@
 #include <utility>
 #include <vector>
 
+#include "client/address.h"
+#include "client/meta_client.h"
 #include "ctl/commands.h"
-#include "ctl/meta_client.h"
 #include "ctl/print.h"
-#include "ctl/probe.h"
 #include "ctl/result_json.h"
 #include "ctl/status_findings.h"
 #include "ctl/value_text.h"
@@ -16,22 +16,15 @@ namespace {
 constexpr Duration kTimeout = Duration::Seconds(2);
 
 // The commands that name their server on standard error and do not wait longer than two seconds (metactl.md §1.3).
-MetaClient::Result<std::unique_ptr<MetaClient>> Announce(const std::string& address, const Terminal& terminal) {
+client::Result<std::unique_ptr<client::MetaClient>> Announce(const std::string& address, const Terminal& terminal) {
   terminal.err << "Using gRPC API address: [\"" << address << "\"]" << std::endl;
-  return MetaClient::Connect(address, kTimeout);
-}
-
-// Why there is no client is also why nothing can be read.
-MetaClient::Result<std::optional<meta::SeqV>> Read(const MetaClient::Result<std::unique_ptr<MetaClient>>& client,
-                                                   const std::string& key) {
-  if (!client) return std::unexpected(client.error());
-  return (*client)->Get(key);
+  return client::MetaClient::Connect(address, kTimeout);
 }
 
 }  // namespace
 
 CommandResult Execute(const StatusCommand& command, const Terminal& terminal) {
-  auto client = MetaClient::Connect(command.grpc_address, std::nullopt);
+  auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
   if (!client) return std::unexpected(client.error());
   const auto status = (*client)->Status();
   if (!status) return std::unexpected(status.error());
@@ -103,17 +96,18 @@ CommandResult Execute(const WatchCommand& command, const Terminal& terminal) {
   request.set_key(prefix + "/");
   request.set_key_end(prefix + "0");  // the character after '/'
   request.set_initial_flush(true);
-  return (*client)->Watch(request, [&](const meta::WatchResponse& event) -> CommandResult {
-    std::optional<std::string> text;
-    if (command.decode && event.event().has_current()) {
-      text = ReadableValueText(event.event().key(), event.event().current().data());
-    }
-    terminal.out << (command.json ? WatchJson(event, text) : WatchText(event));
-    if (text && !command.json) terminal.out << "    value: " << *text << "\n";
-    terminal.out << std::flush;
-    if (!terminal.out) return std::unexpected("can not write to standard output");
-    return {};
-  });
+  return (*client)->Stream<meta::WatchResponse>(
+      client::WatchCall(request), [&](const meta::WatchResponse& event) -> CommandResult {
+        std::optional<std::string> text;
+        if (command.decode && event.event().has_current()) {
+          text = ReadableValueText(event.event().key(), event.event().current().data());
+        }
+        terminal.out << (command.json ? WatchJson(event, text) : WatchText(event));
+        if (text && !command.json) terminal.out << "    value: " << *text << "\n";
+        terminal.out << std::flush;
+        if (!terminal.out) return std::unexpected("can not write to standard output");
+        return {};
+      });
 }
 
 CommandResult Execute(const MemberListCommand& command, const Terminal& terminal) {
@@ -133,11 +127,8 @@ CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal
   const std::string depth = command.depth ? "Some(" + std::to_string(*command.depth) + ")" : "None";
   terminal.err << "\nKeys Layout:\n    From: online meta-service: " << command.grpc_address << "\n    Depth: " << depth
                << std::endl;
-  std::string warnings;
-  auto alive = ProbeServer(command.grpc_address, &warnings);
-  terminal.err << warnings;
-  if (!alive) return alive;
-  auto client = MetaClient::Connect(command.grpc_address, std::nullopt);
+  if (auto alive = client::ProbeServer(command.grpc_address, terminal.err); !alive) return alive;
+  auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
   if (!client) return std::unexpected(client.error());
   return (*client)->KeysLayout(command.depth, [&](const meta::KeysCount& item) -> CommandResult {
     terminal.out << (command.json ? KeysCountJson(item) : item.prefix() + " " + std::to_string(item.count()) + "\n");
@@ -148,10 +139,10 @@ CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal
 CommandResult Execute(const BenchConnectionsCommand& command, const Terminal& terminal) {
   terminal.out << "loop: connect to metasrv " << command.grpc_address
                << ", get_kv('foo'), do not drop the connection, num=" << command.count << std::endl;
-  std::vector<std::unique_ptr<MetaClient>> open;
+  std::vector<std::unique_ptr<client::MetaClient>> open;
   for (std::uint64_t i = 1; i <= command.count; ++i) {
-    auto client = MetaClient::Connect(command.grpc_address, std::nullopt);
-    const auto record = Read(client, "foo");
+    auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
+    const auto record = client ? (*client)->Get("foo") : std::unexpected(client.error());
     terminal.out << i
                  << "-th: get_kv(foo): " << (record ? "Ok(" + RecordText(*record) + ")" : "Err(" + record.error() + ")")
                  << std::endl;

@@ -2,12 +2,12 @@
 
 #include "backup/coverage.h"
 #include "backup/parse.h"
+#include "client/address.h"
+#include "client/meta_client.h"
 #include "ctl/commands.h"
-#include "ctl/meta_client.h"
 #include "ctl/offline/backup_texts.h"
 #include "ctl/offline/export_target.h"
 #include "ctl/offline/progress.h"
-#include "ctl/probe.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -45,7 +45,7 @@ CommandResult JudgeCoverage(std::string_view coverage, const ExportCommand& comm
 }
 
 // Checks each line before it is written.
-CommandResult ReceiveLines(MetaClient& client, const ExportCommand& command, ExportTarget& target,
+CommandResult ReceiveLines(client::MetaClient& client, const ExportCommand& command, ExportTarget& target,
                            const Terminal& terminal) {
   backup::LineParser parser;
   Progress progress(terminal);
@@ -67,11 +67,8 @@ CommandResult ReceiveLines(MetaClient& client, const ExportCommand& command, Exp
 CommandResult ExportFromServer(const ExportCommand& command, const Terminal& terminal) {
   SayOnlineExport(command, terminal);
   GiveWay();
-  std::string warnings;
-  auto alive = ProbeServer(command.grpc_address, &warnings);
-  terminal.err << warnings;
-  if (!alive) return alive;
-  auto client = MetaClient::Connect(command.grpc_address, std::nullopt);
+  if (auto alive = client::ProbeServer(command.grpc_address, terminal.err); !alive) return alive;
+  auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
   if (!client) return std::unexpected(client.error());
   ExportTarget target(command, terminal);
   if (auto opened = target.Open(); !opened) return opened;

@@ -1,10 +1,7 @@
-#include <expected>
 #include <nlohmann/json.hpp>
 #include <string>
-#include <thread>
 #include <utility>
 
-#include "ctl/admin_client.h"
 #include "ctl/lua_clients.h"
 #include "ctl/lua_objects.h"
 #include "ctl/lua_scheduler.h"
@@ -18,8 +15,6 @@ constexpr const char* kType = "metactl.admin_client";
 struct AdminClient {
   std::string address;
 };
-
-using Answer = std::expected<std::string, std::string>;
 
 int PushText(lua_State* state, const std::string& body) {
   PushString(state, body);
@@ -38,16 +33,15 @@ int PushDecoded(lua_State* state, const std::string& body) {
   return 1;
 }
 
-// GETs `path`, on a thread of its own: the HTTP library blocks, and an answer may take as long as it likes. A script
-// that ends does not wait for it.
 int Fetch(lua_State* state, const std::string& path, int (*push)(lua_State*, const std::string&)) {
   const std::string address = CheckObject<AdminClient>(state, 1, kType).address;
   return LuaScheduler::Of(state).Await(state, [&](LuaScheduler::Complete complete) {
-    std::thread([address, path, push, complete = std::move(complete)] {
-      complete([push, answer = AdminGet(address, path)](lua_State* to) {
+    LuaCalls& calls = *LuaCalls::Of(state);
+    calls.admin_worker.Add([&calls, address, path, push, complete = std::move(complete)] {
+      complete([push, answer = calls.admin.Get(address, path)](lua_State* to) {
         return answer ? push(to, *answer) : PushFailure(to, "Admin API error: " + answer.error());
       });
-    }).detach();
+    });
   });
 }
 
@@ -69,8 +63,7 @@ int TransferLeader(lua_State* state) {
 int SetFeature(lua_State* state) {
   const std::string feature = CheckText(state, 2);
   luaL_checktype(state, 3, LUA_TBOOLEAN);
-  const char* enable = lua_toboolean(state, 3) != 0 ? "true" : "false";
-  return Fetch(state, "/v1/features/set?feature=" + QueryEscape(feature) + "&enable=" + enable, &PushDecoded);
+  return Fetch(state, client::SetFeaturePath(feature, lua_toboolean(state, 3) != 0), &PushDecoded);
 }
 
 }  // namespace

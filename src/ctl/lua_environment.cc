@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "ctl/lua_clients.h"
 #include "ctl/lua_objects.h"
 #include "ctl/lua_prelude.h"
 #include "ctl/lua_transaction.h"
@@ -86,6 +85,7 @@ std::unexpected<std::string> ExecutionError(const std::string& why) {
 
 LuaEnvironment::LuaEnvironment(std::ostream& errors) : state_(luaL_newstate()) {
   CHECK(state_ != nullptr);
+  LuaCalls::Of(state_) = &calls_;
   OpenLibraries(state_);
   ForbidModulesInC(state_);
   scheduler_ = std::make_unique<LuaScheduler>(state_, errors);

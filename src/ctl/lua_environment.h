@@ -6,6 +6,7 @@
 #include <string>
 #include "ctl/lua_api.h"
 
+#include "ctl/lua_clients.h"
 #include "ctl/lua_scheduler.h"
 
 namespace metasrv::ctl {
@@ -26,6 +27,7 @@ class LuaEnvironment {
   [[nodiscard]] std::expected<void, std::string> Run(const std::string& code, const std::string& origin);
 
  private:
+  LuaCalls calls_;
   lua_State* const state_;
   std::unique_ptr<LuaScheduler> scheduler_;
 };

@@ -8,12 +8,11 @@
 #include <utility>
 #include <variant>
 
-#include "ctl/admin_client.h"
+#include "client/admin_client.h"
+#include "client/meta_client.h"
 #include "ctl/archive/commands.h"
 #include "ctl/commands.h"
-#include "ctl/endpoints.h"
 #include "ctl/history/commands.h"
-#include "ctl/meta_client.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -22,21 +21,21 @@ namespace {
 constexpr Duration kPatience = Duration::Seconds(2);
 
 CommandResult AnswersCalls(const std::string& address) {
-  const auto client = MetaClient::Connect(address, kPatience);
+  const auto client = client::MetaClient::Connect(address, kPatience);
   return client ? CommandResult() : std::unexpected(client.error());
 }
 
 // Not /v1/health, which also passes before the node runs.
 CommandResult AnswersPages(const std::string& address) {
-  const auto page = AdminGet(address, "/v1/config", kPatience);
+  const auto page = client::AdminClient().Get(address, "/v1/config", kPatience);
   return page ? CommandResult() : std::unexpected(page.error());
 }
 
 // Leaves one address where several were given.
 template <class T>
 CommandResult ChooseServer(T& command) {
-  const auto choose = [](std::string& address, const AnswerTest& answers) -> CommandResult {
-    auto first = FirstThatAnswers(address, answers);
+  const auto choose = [](std::string& address, const client::AddressTest& answers) -> CommandResult {
+    auto first = client::FirstThatAnswers(address, answers);
     if (!first) return std::unexpected(first.error());
     address = *std::move(first);
     return {};

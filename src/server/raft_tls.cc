@@ -4,8 +4,6 @@
 #include <initializer_list>
 #include <utility>
 
-#include "client/access.h"
-
 namespace metasrv::server {
 namespace {
 
@@ -114,13 +112,6 @@ Checked CheckRaftTls(const RaftConfig& config, PeerRole role) {
   if (checked && role == PeerRole::kMember) checked = CheckName(config);
   if (!checked) return std::unexpected("raft TLS: " + checked.error());
   return {};
-}
-
-std::expected<std::shared_ptr<grpc::ChannelCredentials>, std::string> RaftChannelCredentials(const RaftConfig& config) {
-  if (auto checked = CheckRaftTls(config, PeerRole::kCaller); !checked) return std::unexpected(checked.error());
-  const client::Access access{
-      .tls_ca = config.raft_tls_ca, .tls_cert = config.raft_tls_cert, .tls_key = config.raft_tls_key};
-  return access.Credentials();
 }
 
 std::string ExplainUnreachable(const RaftConfig& config, std::string reason) {

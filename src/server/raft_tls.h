@@ -1,16 +1,11 @@
 #pragma once
 
 #include <expected>
-#include <memory>
 #include <optional>
 #include <string>
 
 #include "server/config/config.h"
 #include "server/tls_files.h"
-
-namespace grpc {
-class ChannelCredentials;
-}  // namespace grpc
 
 namespace metasrv::server {
 
@@ -35,10 +30,6 @@ namespace metasrv::server {
 // That the files can work, for a process with this role; a member is dialled by others, too, under its advertised name.
 // Errors: which file or name is wrong, and what to do about it.
 [[nodiscard]] std::expected<void, std::string> CheckRaftTls(const RaftConfig& config, PeerRole role);
-
-// For programs that call a raft port once; plain text without TLS. Errors: as above.
-[[nodiscard]] std::expected<std::shared_ptr<grpc::ChannelCredentials>, std::string> RaftChannelCredentials(
-    const RaftConfig& config);
 
 // Why a raft port was not reached or did not answer, and what to do.
 [[nodiscard]] std::string ExplainUnreachable(const RaftConfig& config, std::string reason);

@@ -30,7 +30,7 @@ THIRD_PARTY = {
 
 VALUES_OF_CONSENSUS = r"src/consensus/(types|message|membership|identity)\.h"
 MESSAGES = r"src/proto/\w+\.pb\.h"
-SERVICES = r"src/proto/\w+\.grpc\.pb\.h"
+NET_STATUS = r"src/net/status\.h"
 ARCHIVE = r"src/archive/\w+\.h"  # without the archiver
 MEMORY_LIMIT = r"src/client/memory_limit\.h"  # for its structs
 START_CHECKS = r"src/io/(objects/\w+|s3/location|posix/(posix_file_system|tls))\.h"  # what server/config asks before a start
@@ -41,8 +41,8 @@ LAYERS = {
     "common": ([r"src/common/"], set()),
     "consensus": ([r"src/common/", r"src/consensus/"], set()),
     "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast"}),
-    "client": ([r"src/common/", r"src/client/", r"src/io/(error|file_system|secret_file|posix/posix_file_system)\.h", MESSAGES, SERVICES],
-               {"protobuf", "grpc", "absl", "openssl"}),
+    "client": ([r"src/common/", r"src/client/", r"src/sm/", r"src/io/\w+\.h", r"src/io/(http/|posix/posix_file_system\.h)",
+                r"src/backup/", NET_STATUS, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "grpc", "absl", "openssl"}),
     "usage": ([r"src/common/", r"src/usage/"], {"cli11"}),
     "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], set()),
     "sm": ([r"src/common/", r"src/sm/", MESSAGES], {"protobuf"}),
@@ -63,26 +63,27 @@ LAYERS = {
     "io_posix": ([r"src/common/", r"src/io/\w+\.h", r"src/io/posix/", VALUES_OF_CONSENSUS], {"openssl"}),
     "io_real": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/posix/", r"src/io/real/",
                  VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "rocksdb"}),
-    "io_s3": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|s3)/"], {"curl", "openssl", "pugixml"}),
+    "io_http": ([r"src/io/http/"], {"absl", "curl"}),
+    "io_s3": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|s3)/"], {"openssl", "pugixml"}),
     "io_objects": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|objects|real/objects|s3)/"], set()),
     "server_access": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/server/access/"], {"openssl"}),
     "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
                     r"src/net/", r"src/server/(access|api)/", MESSAGES], {"protobuf", "nlohmann"}),
     "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
                 r"src/net/", r"src/client/", r"src/usage/", r"src/server/", ARCHIVE,
-                r"src/archive/archiver/(options|status)\.h", START_CHECKS, MESSAGES, SERVICES],
+                r"src/archive/archiver/(options|status)\.h", START_CHECKS, MESSAGES],
                {"protobuf", "grpc", "absl", "spdlog", "toml", "cli11", "prometheus", "openssl", "nlohmann", "zlib"}),
     "server_commands": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
-                         r"src/net/", r"src/client/", r"src/server/", r"src/archive/", MESSAGES, SERVICES],
-                        {"protobuf", "grpc", "absl", "nlohmann"}),
+                         r"src/net/", r"src/client/", r"src/server/", r"src/archive/", MESSAGES],
+                        {"protobuf", "absl", "nlohmann"}),
     "ctl_offline": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", MEMORY_LIMIT,
                      r"src/ctl/offline/", VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "nlohmann", "zstd", "zlib"}),
     "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", r"src/client/",
-             r"src/usage/", r"src/ctl/", ARCHIVE, MESSAGES, SERVICES],
-            {"protobuf", "grpc", "absl", "cli11", "httplib", "lua", "openssl", "simdjson", "nlohmann", "zlib"}),
+             r"src/usage/", r"src/ctl/", r"src/io/(http/|posix/thread_workers\.h)", NET_STATUS, ARCHIVE, MESSAGES],
+            {"protobuf", "absl", "cli11", "lua", "simdjson", "nlohmann", "zlib"}),
     "bench": ([r"src/common/", r"src/backup/", r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
-               r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, SERVICES],
-              {"protobuf", "grpc", "absl", "cli11", "nlohmann"}),
+               r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES],
+              {"protobuf", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
                     r"src/backup/", r"src/net/", r"src/rpc/", r"src/server/(access|api)/", STORES, r"src/stores/",
                     r"src/archive/", r"src/ctl/offline/", MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),

@@ -11,7 +11,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import BIN, PATIENCE_SECONDS, TEMPLATE, read, write
-from tls_test import RAFT_PORT, Secure
+from tls_test import ADMIN_PORT, CLIENT_PORT, RAFT_PORT, Secure, template
 
 STRICT = '[grpc_auth]\nstrict = true\n[[grpc_auth.credentials]]\nusername = "query"\npassword = "secret"\n'
 LOGIN_HINT = " (the request does not have valid authentication credentials: check --user and --password-file)"
@@ -205,6 +205,23 @@ class ClientErrors(Secure):
                 (self.tls(cert="client.crt", key="node.key"),
                  f"TLS: cannot use {file('node.key')} as private key (METACTL_TLS_KEY): key values mismatch"))),
             (admin(url, "trigger-snapshot"), 0, "triggered snapshot successfully.", self.tls("", **client) | {"SSL_CERT_FILE": file("ca.crt")}))
+
+    def test_an_intermediate_ca_is_trusted_alone_and_its_sibling_is_not(self):
+        for name in "issuing", "sibling":
+            self.certificates.intermediate(name, "ca")
+        self.certificates.issue("issued", "issuing")
+        node = self.secure_node(1, text=template(self.files(CLIENT_PORT + ADMIN_PORT, "issued"))).start().wait_started()
+        at, url = node.grpc_address, f"https://{node.admin_address}"
+        issuing, sibling = (self.tls(ca, "client.crt", "client.key") for ca in ("issuing.crt", "sibling.crt"))
+        self.expect((get(at), 0, "null", issuing),
+                    (kvapi(at), 0, "null", issuing),
+                    (admin(url, "trigger-snapshot"), 0, "triggered snapshot successfully.", issuing),
+                    (get(at), 1, "Error: gRPC error: status: Unavailable, message: …Ssl handshake failed…", sibling),
+                    (admin(url), 1, not_sent(url, "the server's certificate is refused: unable to get local issuer certificate"), sibling))
+
+    def test_an_endless_http_answer_is_refused(self):
+        at = self.answering(b"HTTP/1.1 200 OK\r\n\r\n" + b"x" * (65 << 20))
+        self.expect((admin(at), 1, not_sent(f"http://{at}", "the answer is longer than the request allows")))
 
 
 if __name__ == "__main__":

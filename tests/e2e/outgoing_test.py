@@ -64,6 +64,15 @@ class Outgoing(ClusterTest):
         self.assertEqual(size, len(self.kvapi(node, "get", "--key", "big")["data"]))
         self.assertEqual(size, len(self.kvapi(node, "upsert", "--key", "big", "--value", "small")["prev"]["data"]))
 
+    def test_kvapi_prints_a_list_of_any_length_as_indented_json(self):
+        node = self.node(1, single=True).start().wait_started()
+        for count in range(3):
+            for command in ("kvapi::list", "--prefix", "k"), ("kvapi::mget", "--key", "k0", "--key", "absent"):
+                printed = self.succeed(databend_meta("--grpc-api-address", node.grpc_address, "--cmd", *command))
+                self.assertEqual(json.dumps(json.loads(printed), indent=2) + "\n", printed)
+            self.assertEqual(count, len(self.kvapi(node, "list", "--prefix", "k")))
+            node.put(f"k{count}", "v")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -100,7 +100,7 @@ class Archive(unittest.TestCase):
 
     def test_the_archive_brings_the_license_of_every_library_that_is_in_it(self):
         self.assertLessEqual({"libc6-dev", "libstdc++-12-dev", "libgrpc-dev", "librocksdb-dev", "libssl-dev", "libspdlog-dev",
-                              "libsimdjson-dev", "prometheus-cpp-dev", "libcpp-httplib-dev", "libcurl4-openssl-dev"},
+                              "libsimdjson-dev", "prometheus-cpp-dev", "libcurl4-openssl-dev"},
                              set(os.listdir(os.path.join(self.directory, "licenses"))))
 
 

@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "client/meta_client.h"
 #include "ctl/archive/texts.h"
 #include "ctl/history/commands.h"
 #include "ctl/history/undo_plan.h"
-#include "ctl/meta_client.h"
 #include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {
@@ -53,7 +53,7 @@ std::size_t CountWithin(std::span<const LiveKey> keys, TransactionLimit limit) {
 // Compares a plan with the live cluster, and carries it out.
 class Undoer {
  public:
-  Undoer(const UndoCommand& command, const UndoPlan& plan, MetaClient& client, const Terminal& terminal)
+  Undoer(const UndoCommand& command, const UndoPlan& plan, client::MetaClient& client, const Terminal& terminal)
       : command_(command), plan_(plan), client_(client), terminal_(terminal) {}
 
   CommandResult Run() {
@@ -91,19 +91,20 @@ class Undoer {
                            "so it may be another one. Check --grpc-api-address, or add --any-cluster");
   }
 
-  [[nodiscard]] MetaClient::Result<bool> HasSample() const {
+  [[nodiscard]] client::Result<bool> HasSample() const {
     const auto names = std::views::keys(plan_.samples);
     bool has_sample = false;
-    const auto read = client_.GetMany({names.begin(), names.end()}, [&](const meta::StreamItem& item) -> CommandResult {
-      const auto sample = plan_.samples.find(item.key());
-      has_sample |= sample != plan_.samples.end() && IsSameWrite(sample->second, item.value());
-      return {};
-    });
+    const auto read =
+        client_.Read(backup::MGetKv{{names.begin(), names.end()}}, [&](const meta::StreamItem& item) -> CommandResult {
+          const auto sample = plan_.samples.find(item.key());
+          has_sample |= sample != plan_.samples.end() && IsSameWrite(sample->second, item.value());
+          return {};
+        });
     if (!read) return std::unexpected(read.error());
     return has_sample;
   }
 
-  [[nodiscard]] MetaClient::Result<bool> IsKnownNode() const {
+  [[nodiscard]] client::Result<bool> IsKnownNode() const {
     const auto status = client_.Status();
     if (!status) return std::unexpected(status.error());
     const auto node = plan_.nodes.find(NodeId(status->id()));
@@ -120,7 +121,7 @@ class Undoer {
       std::vector<std::string> keys;
       for (auto key = next; key != plan_.keys.end() && keys.size() < kKeysPerRead; ++key) keys.push_back(key->first);
       const auto end = std::next(next, static_cast<std::ptrdiff_t>(keys.size()));
-      auto read = client_.GetMany(std::move(keys), [&](const meta::StreamItem& item) -> CommandResult {
+      auto read = client_.Read(backup::MGetKv{std::move(keys)}, [&](const meta::StreamItem& item) -> CommandResult {
         if (next == end || item.key() != next->first) return std::unexpected("the node has answered for another key");
         Classify(*next++, item);
         progress.Advance(done);
@@ -133,8 +134,7 @@ class Undoer {
   }
 
   void Classify(const std::pair<const std::string, KeyUndo>& key, const meta::StreamItem& item) {
-    const auto live = item.has_value() ? std::optional(item.value()) : std::nullopt;
-    const KeyUndo::Status status = key.second.StatusIn(live, SystemTime());
+    const KeyUndo::Status status = key.second.StatusIn(client::RecordOf(item), SystemTime());
     auto& list = status == KeyUndo::Status::kPending ? pending_ : changed_;
     list.push_back({&key.first, &key.second, status, item.value().seq()});
   }
@@ -211,7 +211,7 @@ class Undoer {
 
   const UndoCommand& command_;
   const UndoPlan& plan_;
-  MetaClient& client_;
+  client::MetaClient& client_;
   const Terminal& terminal_;
   std::vector<LiveKey> pending_;
   std::vector<LiveKey> changed_;  // since the entry
@@ -222,7 +222,7 @@ class Undoer {
 }  // namespace
 
 CommandResult Execute(const UndoCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
-  const auto client = MetaClient::Connect(command.grpc_address, kUndoCallTimeout);
+  const auto client = client::MetaClient::Connect(command.grpc_address, kUndoCallTimeout);
   if (!client) return std::unexpected(client.error());
   const auto timeline = Timeline::Open(command.source, backend, terminal);
   if (!timeline) return std::unexpected(timeline.error());

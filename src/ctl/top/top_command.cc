@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "client/access.h"
+#include "client/admin_client.h"
 #include "common/escape.h"
-#include "ctl/admin_client.h"
 #include "ctl/commands.h"
 #include "ctl/top/report.h"
 
@@ -38,7 +38,7 @@ class TopSource {
 
  private:
   [[nodiscard]] std::expected<Json, std::string> Get(const std::string& path) const {
-    const auto body = AdminGet(address_, path);
+    const auto body = client::AdminClient().Get(address_, path);
     if (!body) {
       const bool is_unknown = body.error().starts_with("status code: 404");
       return std::unexpected(body.error() + (is_unknown ? " (does this node run a version without `top`?)" : ""));

@@ -1,5 +1,8 @@
 #include "io/http/http_client.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_split.h>
 #include <curl/curl.h>
 
 #include <algorithm>
@@ -7,9 +10,7 @@
 #include <thread>
 #include <utility>
 
-#include "io/s3/text.h"
-
-namespace metasrv::io::s3 {
+namespace metasrv::io {
 namespace {
 
 using std::chrono::milliseconds;
@@ -39,9 +40,20 @@ std::size_t OnHeader(char* data, std::size_t /*one*/, std::size_t size, void* co
   Transfer& transfer = *static_cast<Transfer*>(context);
   transfer.header_bytes += size;
   if (transfer.header_bytes > kHeaderBytesMax) return 0;
-  const auto [name, value] = SplitAt({data, size}, ':');
-  if (!value.empty()) transfer.response.headers[Lowercase(name)] = Trimmed(value);
+  const absl::string_view line = absl::StripAsciiWhitespace({data, size});
+  if (absl::StartsWith(line, "HTTP/")) {
+    const std::vector<std::string> words = absl::StrSplit(line, absl::MaxSplits(' ', 2));
+    transfer.response.reason = words.size() == 3 ? words.back() : "";
+  } else if (const std::size_t colon = line.find(':'); colon != line.npos) {
+    transfer.response.headers[absl::AsciiStrToLower(line.substr(0, colon))] =
+        std::string(absl::StripAsciiWhitespace(line.substr(colon + 1)));
+  }
   return size;
+}
+
+CURLcode OnTlsContext(CURL* /*easy*/, void* tls, void* context) {
+  const bool is_usable = static_cast<Transfer*>(context)->request.configure_tls(static_cast<ssl_ctx_st*>(tls));
+  return is_usable ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
 }
 
 std::unexpected<HttpFailure> HttpFailed(FailureKind kind, std::string cause) {
@@ -53,17 +65,13 @@ std::unexpected<HttpFailure> FailureOf(CURLcode code, const Transfer& transfer) 
   switch (code) {
     case CURLE_WRITE_ERROR: return HttpFailed(FailureKind::kPermanent, "the answer is longer than the request allows");
     case CURLE_PEER_FAILED_VERIFICATION:
-    case CURLE_SSL_CACERT_BADFILE:
-      return HttpFailed(FailureKind::kPermanent,
-                        cause + "; give the server's CA certificate as ca_file=/PATH in the URL");
-    case CURLE_SSL_CONNECT_ERROR:
-      return HttpFailed(FailureKind::kTransient, cause + "; if the server has no TLS, begin the endpoint with http://");
+    case CURLE_SSL_CACERT_BADFILE: return HttpFailed(FailureKind::kUntrusted, cause);
+    case CURLE_SSL_CONNECT_ERROR: return HttpFailed(FailureKind::kTlsHandshake, cause);
     case CURLE_COULDNT_RESOLVE_HOST:
-    case CURLE_COULDNT_CONNECT:
-      return HttpFailed(FailureKind::kTransient, cause + "; check the endpoint and the network");
-    case CURLE_OPERATION_TIMEDOUT:
-      return HttpFailed(FailureKind::kTimeout, cause + "; check the endpoint and the network");
-    default: return HttpFailed(FailureKind::kTransient, cause);
+    case CURLE_COULDNT_CONNECT: return HttpFailed(FailureKind::kConnect, cause);
+    case CURLE_OPERATION_TIMEDOUT: return HttpFailed(FailureKind::kConnectTimeout, cause);
+    case CURLE_URL_MALFORMAT: return HttpFailed(FailureKind::kPermanent, cause);
+    default: return HttpFailed(FailureKind::kTransfer, cause);
   }
 }
 
@@ -95,7 +103,10 @@ CURLcode Configure(CURL* easy, Transfer& transfer, const curl_slist* headers) {
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_QUICK_EXIT, 1L);  // a timeout or Cancel does not wait for a DNS lookup
   set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request.connect_timeout.count()));
-  set(CURLOPT_MAXAGE_CONN, 15L);  // seconds; a firewall may have dropped a connection that was idle for longer
+  set(CURLOPT_MAXAGE_CONN, 15L);   // seconds; a firewall may have dropped a connection that was idle for longer
+  set(CURLOPT_TCP_KEEPALIVE, 1L);  // with the system's nine probes, a dead link shows within 40 s
+  set(CURLOPT_TCP_KEEPIDLE, 20L);
+  set(CURLOPT_TCP_KEEPINTVL, 2L);
   set(CURLOPT_WRITEFUNCTION, OnBody);
   set(CURLOPT_WRITEDATA, &transfer);
   set(CURLOPT_HEADERFUNCTION, OnHeader);
@@ -103,6 +114,17 @@ CURLcode Configure(CURL* easy, Transfer& transfer, const curl_slist* headers) {
   if (!request.ca_file.empty()) {
     set(CURLOPT_CAINFO, request.ca_file.c_str());
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  }
+  if (request.configure_tls) {
+    set(CURLOPT_SSL_CTX_FUNCTION, OnTlsContext);
+    set(CURLOPT_SSL_CTX_DATA, &transfer);
+    set(CURLOPT_SSL_VERIFYPEER, 0L);
+    set(CURLOPT_SSL_VERIFYHOST, 0L);
+    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);  // a resumed session would skip the verification
+  }
+  if (request.is_direct) {
+    set(CURLOPT_PROXY, "");
+    set(CURLOPT_FORBID_REUSE, 1L);  // libcurl repeats a request whose reused connection breaks
   }
   if (request.method == "PUT" || request.method == "POST") {
     set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
@@ -203,4 +225,4 @@ void HttpClient::Pause(milliseconds span) const {
 
 std::int64_t ParseHttpDate(const std::string& text) { return curl_getdate(text.c_str(), nullptr); }
 
-}  // namespace metasrv::io::s3
+}  // namespace metasrv::io

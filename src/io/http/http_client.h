@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -12,7 +13,9 @@
 #include <string_view>
 #include <vector>
 
-namespace metasrv::io::s3 {
+struct ssl_ctx_st;
+
+namespace metasrv::io {
 
 using Headers = std::map<std::string, std::string>;  // names in lower case
 
@@ -22,6 +25,9 @@ struct HttpRequest {
   Headers headers;
   std::string_view body;
   std::string ca_file;  // empty: libcurl's default
+  // Optional; replaces libcurl's verification of the server. False fails the request.
+  std::function<bool(ssl_ctx_st*)> configure_tls;
+  bool is_direct = false;  // on a connection of its own, whatever proxy the environment names
   std::size_t answer_bytes_max = 0;
   std::chrono::milliseconds connect_timeout{};
   std::chrono::milliseconds stall_timeout{};  // without a byte in either direction
@@ -30,6 +36,7 @@ struct HttpRequest {
 
 struct HttpResponse {
   long status = 0;
+  std::string reason;  // of the status line
   Headers headers;
   std::string body;
 
@@ -38,7 +45,15 @@ struct HttpResponse {
 };
 
 struct HttpFailure {
-  enum class Kind : std::uint8_t { kTransient, kTimeout, kPermanent };
+  enum class Kind : std::uint8_t {
+    kConnect,
+    kConnectTimeout,
+    kTlsHandshake,
+    kUntrusted,
+    kTransfer,
+    kTimeout,
+    kPermanent
+  };
   Kind kind{};
   std::string cause;
 };
@@ -66,4 +81,4 @@ class HttpClient {
 // Seconds since 1970 of a Date header; negative if it is none.
 [[nodiscard]] std::int64_t ParseHttpDate(const std::string& text);
 
-}  // namespace metasrv::io::s3
+}  // namespace metasrv::io

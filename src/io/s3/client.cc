@@ -49,6 +49,13 @@ bool IsTransient(const Failure& failure) {
   return (status >= 500 && status != 501) || status == 429 || status == 408 || (status == 200 && failure.code.empty());
 }
 
+std::string RemedyFor(HttpFailure::Kind kind) {
+  using enum HttpFailure::Kind;
+  if (kind == kUntrusted) return "; give the server's CA certificate as ca_file=/PATH in the URL";
+  if (kind == kTlsHandshake) return "; if the server has no TLS, begin the endpoint with http://";
+  return kind == kConnect || kind == kConnectTimeout ? "; check the endpoint and the network" : "";
+}
+
 std::string RemedyFor(const std::string& code, long status, const CredentialSource& credentials) {
   if (code == "NoSuchBucket") return "create the bucket, or correct its name";
   if (IsOneOf(code, {"InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "InvalidTokenId"})) {
@@ -91,9 +98,11 @@ Answer Client::Send(const Request& request) {
       if (Learn(*response, region, now) && attempt < kAttemptsMax) continue;
       retries = IsTransient(failure);
     } else {
-      failure.error = ErrorOf(request, response.error().cause).error();
-      retries = response.error().kind == HttpFailure::Kind::kTransient ||
-                (response.error().kind == HttpFailure::Kind::kTimeout && std::exchange(may_time_out, false));
+      using enum HttpFailure::Kind;
+      const auto& [kind, cause] = response.error();
+      failure.error = ErrorOf(request, cause + RemedyFor(kind)).error();
+      retries = kind != kUntrusted && kind != kPermanent;
+      if (kind == kTimeout || kind == kConnectTimeout) retries = std::exchange(may_time_out, false);
     }
     if (!retries || attempt == kAttemptsMax) return std::unexpected(std::move(failure));
     const auto percent = static_cast<int>(50 + RandomNumber() % 51);

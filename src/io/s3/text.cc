@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "common/hex.h"
+
 namespace metasrv::io::s3 {
 
 std::string Lowercase(std::string_view text) {
@@ -23,18 +25,7 @@ std::pair<std::string_view, std::string_view> SplitAt(std::string_view text, cha
 }
 
 std::string PercentEncode(std::string_view text, std::string_view kept) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char c : text) {
-    const bool is_alphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (is_alphanumeric || std::string_view("-._~").contains(c) || kept.contains(c)) {
-      encoded += c;
-    } else {
-      const auto byte = static_cast<unsigned char>(c);
-      encoded += {'%', kDigits[byte / 16U], kDigits[byte % 16U]};
-    }
-  }
-  return encoded;
+  return PercentEscape(text, "-._~" + std::string(kept), HexCase::kUpper);
 }
 
 std::optional<std::string> PercentDecode(std::string_view text) {

@@ -61,8 +61,8 @@ std::expected<void, std::string> RunCommand(const Config& config) {
     const bool is_new_node = config.raft.leave_via.empty() && !MayHoldNode(config.raft.raft_dir);
     if (is_new_node && (config.raft.single || !config.raft.join.empty())) return ValidateRaft(config, false);
   } else if (config.cmd.starts_with(kKvApiPrefix)) {
-    const auto output = RunKvApi(config, config.cmd.substr(kKvApiPrefix.size()));
-    (output ? std::cout : std::cerr) << (output ? *output : output.error()) << "\n";
+    const auto done = RunKvApi(config, config.cmd.substr(kKvApiPrefix.size()), std::cout);
+    if (!done) std::cerr << done.error() << "\n";
   } else {
     PrintUsage(config.cmd);
   }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <expected>
+#include <ostream>
 #include <string>
 
 #include "client/access.h"
@@ -17,9 +18,9 @@ namespace metasrv::server {
 // configuration that was shown; scripts of old rely on the exit code 0 of every other command.
 [[nodiscard]] std::expected<void, std::string> RunCommand(const Config& config);
 
-// `--cmd kvapi::<op>`: a one-shot client of `grpc_api_address`. Returns what to print on stdout. Errors: text for
-// stderr.
-[[nodiscard]] std::expected<std::string, std::string> RunKvApi(const Config& config, const std::string& operation);
+// `--cmd kvapi::<op>`: a one-shot client of `grpc_api_address`, which prints JSON. Errors: text for stderr.
+[[nodiscard]] std::expected<void, std::string> RunKvApi(const Config& config, const std::string& operation,
+                                                        std::ostream& out);
 
 // The login of a command that calls a node: that of the flags, else the first configured one that may write, which
 // every node of the cluster has, else that of the environment.

@@ -1,12 +1,11 @@
-#include <grpcpp/grpcpp.h>
+#include <absl/strings/str_replace.h>
 
 #include <chrono>
 #include <nlohmann/json.hpp>
-#include <variant>
 
 #include "backup/encode.h"
 #include "backup/request_json.h"
-#include "client/session.h"
+#include "client/meta_client.h"
 #include "server/commands/commands.h"
 #include "server/tls_files.h"
 #include "sm/layout.h"
@@ -15,12 +14,10 @@ namespace metasrv::server {
 namespace {
 
 using Json = nlohmann::ordered_json;
-using Output = std::expected<std::string, std::string>;
-using Items = std::expected<std::vector<meta::StreamItem>, std::string>;
 
 constexpr Duration kTimeout = Duration::Seconds(30);
 
-std::string Text(const grpc::Status& status) { return "status: " + status.error_message(); }
+std::string StatusLine(const client::Failure& failure) { return "status: " + failure.status.text; }
 
 // A record as these commands have always printed it: it expires at a second, also when its time to live was given.
 Json Printed(Json record) {
@@ -29,8 +26,8 @@ Json Printed(Json record) {
   return record;
 }
 
-Json RecordOrNull(const meta::StreamItem& item) {
-  return item.has_value() ? Printed(Json::parse(backup::ToJson(item.value()))) : Json(nullptr);
+Json RecordOrNull(const std::optional<meta::SeqV>& record) {
+  return record ? Printed(Json::parse(backup::ToJson(*record))) : Json(nullptr);
 }
 
 // What the environment says of TLS counts (client::Access), else the port's own files.
@@ -45,56 +42,6 @@ client::Access AccessOf(const Config& config) {
   access.tls_key = files.key;
   return access;
 }
-
-// A session with the server that the configuration names.
-class Client {
- public:
-  static std::expected<Client, std::string> Connect(const Config& config) {
-    const client::Access access = AccessOf(config);
-    const auto channel = client::OpenChannel(config.grpc_api_address, access);
-    if (!channel) return std::unexpected(channel.error());
-    Client client;
-    client.stub_ = meta::MetaService::NewStub(*channel);
-    auto session = client::Handshake(*client.stub_, access, kTimeout);
-    if (!session) return std::unexpected(Text(session.error()));
-    client.session_ = std::move(*session);
-    return client;
-  }
-
-  // The reply's JSON, indented.
-  Output Upsert(const pb::UpsertKv& upsert) const {
-    grpc::ClientContext context;
-    session_.Authorize(context);
-    client::SetDeadline(context, kTimeout);
-    meta::RaftRequest request;
-    request.set_data(backup::KvApiRequestJson(upsert));
-    meta::RaftReply reply;
-    if (const grpc::Status status = stub_->KvApi(&context, request, &reply); !status.ok()) {
-      return std::unexpected(Text(status));
-    }
-    Json change = Json::parse(reply.data());
-    for (Json& record : change) record = Printed(std::move(record));
-    return change.dump(2);
-  }
-
-  // A list may be long and takes the time that it needs.
-  Items Read(const backup::ReadRequest& read) const {
-    grpc::ClientContext context;
-    session_.Authorize(context);
-    if (!std::holds_alternative<backup::ListKv>(read)) client::SetDeadline(context, kTimeout);
-    meta::RaftRequest request;
-    request.set_data(backup::ReadRequestJson(read));
-    const auto stream = stub_->KvReadV1(&context, request);
-    std::vector<meta::StreamItem> items;
-    for (meta::StreamItem item; stream->Read(&item);) items.push_back(item);
-    if (const grpc::Status status = stream->Finish(); !status.ok()) return std::unexpected(Text(status));
-    return items;
-  }
-
- private:
-  std::unique_ptr<meta::MetaService::Stub> stub_;
-  client::Session session_;
-};
 
 pb::UpsertKv UpsertOf(const KvApiArguments& arguments) {
   pb::UpsertKv upsert;
@@ -119,44 +66,56 @@ pb::UpsertKv DeletionOf(const KvApiArguments& arguments) {
   return upsert;
 }
 
-Output Get(const Client& client, const std::string& key) {
-  const auto items = client.Read(backup::GetKv{key});
-  if (!items) return std::unexpected(items.error());
-  return (items->empty() ? Json(nullptr) : RecordOrNull(items->front())).dump(2);
+client::Done PrintChange(client::MetaClient& client, const pb::UpsertKv& upsert, std::ostream& out) {
+  meta::RaftRequest request;
+  request.set_data(backup::KvApiRequestJson(upsert));
+  const auto reply = client.Ask<meta::RaftReply>({"/meta.MetaService/KvApi", request.SerializeAsString()});
+  if (!reply) return std::unexpected(reply.error());
+  Json change = Json::parse(reply->data(), nullptr, /*allow_exceptions=*/false);
+  if (!change.is_object()) return std::unexpected("unexpected answer to a write: " + reply->ShortDebugString());
+  for (Json& record : change) record = Printed(std::move(record));
+  out << change.dump(2) << '\n';
+  return {};
 }
 
-Output MGet(const Client& client, const std::vector<std::string>& keys) {
-  const auto items = client.Read(backup::MGetKv{keys});
-  if (!items) return std::unexpected(items.error());
-  Json list = Json::array();
-  for (const auto& item : *items) list.push_back(RecordOrNull(item));
-  return list.dump(2);
+client::Done PrintRecord(client::MetaClient& client, const std::string& key, std::ostream& out) {
+  const auto record = client.Get(key);
+  if (!record) return std::unexpected(record.error());
+  out << RecordOrNull(*record).dump(2) << '\n';
+  return {};
 }
 
-Output List(const Client& client, const std::string& prefix) {
-  const auto items = client.Read(backup::ListKv{prefix});
-  if (!items) return std::unexpected(items.error());
-  Json list = Json::array();
-  for (const auto& item : *items) list.push_back(Json::array({item.key(), RecordOrNull(item)}));
-  return list.dump(2, ' ', false, Json::error_handler_t::replace);
+// One JSON array, element by element: a list may be larger than the memory. After an error the array is not closed.
+client::Done PrintRecords(client::MetaClient& client, const backup::ReadRequest& read, std::ostream& out) {
+  bool is_empty = true;
+  auto done = client.Read(read, [&](const meta::StreamItem& item) -> client::Done {
+    Json element = RecordOrNull(client::RecordOf(item));
+    if (std::holds_alternative<backup::ListKv>(read)) element = Json::array({item.key(), std::move(element)});
+    out << (std::exchange(is_empty, false) ? "[\n  " : ",\n  ")
+        << absl::StrReplaceAll(element.dump(2, ' ', false, Json::error_handler_t::replace), {{"\n", "\n  "}});
+    if (!out) return std::unexpected("can not write to standard output");
+    return {};
+  });
+  if (done) out << (is_empty ? "[]\n" : "\n]\n");
+  return done;
 }
 
 }  // namespace
 
-std::expected<std::string, std::string> RunKvApi(const Config& config, const std::string& operation) {
+std::expected<void, std::string> RunKvApi(const Config& config, const std::string& operation, std::ostream& out) {
   const KvApiArguments& arguments = config.kvapi;
   const bool is_multi = operation == "mget" || operation == "list";
   if (!is_multi && operation != "upsert" && operation != "delete" && operation != "get") {
     return std::unexpected("Unknown kv api command: " + config.cmd);
   }
   if (!is_multi && arguments.key.size() != 1) return std::unexpected("The number of keys must be 1");
-  auto client = Client::Connect(config);
-  if (!client) return std::unexpected(client.error());
-  if (operation == "upsert") return client->Upsert(UpsertOf(arguments));
-  if (operation == "delete") return client->Upsert(DeletionOf(arguments));
-  if (operation == "get") return Get(*client, arguments.key.front());
-  if (operation == "mget") return MGet(*client, arguments.key);
-  return List(*client, arguments.prefix);
+  client::MetaClient client(config.grpc_api_address,
+                            {.access = AccessOf(config), .timeout = kTimeout, .describe = &StatusLine});
+  if (operation == "upsert") return PrintChange(client, UpsertOf(arguments), out);
+  if (operation == "delete") return PrintChange(client, DeletionOf(arguments), out);
+  if (operation == "get") return PrintRecord(client, arguments.key.front(), out);
+  if (operation == "mget") return PrintRecords(client, backup::MGetKv{arguments.key}, out);
+  return PrintRecords(client, backup::ListKv{arguments.prefix}, out);
 }
 
 }  // namespace metasrv::server

@@ -1,12 +1,7 @@
-#include <grpcpp/grpcpp.h>
-
-#include <chrono>
 #include <nlohmann/json.hpp>
 
 #include "backup/request_json.h"
-#include "client/channel.h"
-#include "meta.grpc.pb.h"
-#include "net/text.h"
+#include "client/session.h"
 #include "server/access/gate.h"
 #include "server/commands/commands.h"
 #include "server/logging/log.h"
@@ -17,7 +12,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::chrono::seconds kTimeout{10};
+constexpr Duration kTimeout = Duration::Seconds(10);
 
 // The text of an AnyError and of the error that carries it (grpc-api.md §5.6).
 std::string Describe(const std::string& error_json) {
@@ -34,29 +29,27 @@ std::string Describe(const std::string& error_json) {
   return error_json;
 }
 
-using Credentials = std::shared_ptr<grpc::ChannelCredentials>;
+client::Access RaftAccessOf(const Config& config) {
+  const RaftConfig& raft = config.raft;
+  // A secret proves enough, and the password need not travel.
+  const client::Access login = raft.raft_secret ? client::Access() : LoginOfCommand(config);
+  return {login.user, login.password, raft.raft_tls_ca, raft.raft_tls_domain, raft.raft_tls_cert, raft.raft_tls_key};
+}
 
-std::expected<void, std::string> LeaveVia(const RaftConfig& config, const Credentials& credentials,
-                                          const client::Access& login, const std::string& address) {
-  grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + kTimeout);
-  context.set_wait_for_ready(false);
-  if (config.raft_secret) context.AddMetadata("x-databend-meta-raft-secret", *config.raft_secret);
-  if (!login.password.empty()) {
-    context.AddMetadata(access::kAuthorizationHeader, "Basic " + net::EncodeBase64(login.user + ":" + login.password));
-  }
+client::Done LeaveVia(const RaftConfig& config, const client::Access& access, const std::string& address) {
   meta::RaftRequest request;
   request.set_data(backup::LeaveRequestJson(1, NodeId(*config.leave_id)));
-  meta::RaftReply reply;
-  const auto arguments = client::MakeChannelArguments({.server_name = config.raft_tls_domain});
-  const auto stub = meta::RaftService::NewStub(grpc::CreateCustomChannel(address, credentials, arguments));
-  const grpc::Status status = stub->Forward(&context, request, &reply);
-  if (!status.ok()) {
-    const bool is_unknown = status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
-    const std::string reason = is_unknown ? "the call is unknown there" : status.error_message();
-    return std::unexpected(address + ": " + ExplainUnreachable(config, reason));
-  }
-  if (reply.data().empty()) return std::unexpected(Describe(reply.error()));
+  client::Call call{"/meta.RaftService/Forward", request.SerializeAsString()};
+  if (config.raft_secret) call.headers["x-databend-meta-raft-secret"] = *config.raft_secret;
+  if (!access.password.empty()) call.headers[access::kAuthorizationHeader] = access.BasicAuthorization();
+  const auto describe = [&](const client::Failure& failure) {
+    const bool is_unknown = failure.status.code == net::Code::kUnimplemented;
+    return address + ": " + ExplainUnreachable(config, is_unknown ? "the call is unknown there" : failure.status.text);
+  };
+  client::Session session(address, {.access = access, .timeout = kTimeout, .describe = describe, .logs_in = false});
+  const auto reply = session.Ask<meta::RaftReply>(std::move(call));
+  if (!reply) return std::unexpected(reply.error());
+  if (reply->data().empty()) return std::unexpected(Describe(reply->error()));
   return {};
 }
 
@@ -64,15 +57,13 @@ std::expected<void, std::string> LeaveVia(const RaftConfig& config, const Creden
 
 std::expected<void, std::string> Leave(const Config& whole) {
   const RaftConfig& config = whole.raft;
-  // A secret proves enough, and the password need not travel.
-  const client::Access login = config.raft_secret ? client::Access() : LoginOfCommand(whole);
+  if (auto usable = CheckRaftTls(config, PeerRole::kCaller); !usable) return usable;
+  const client::Access access = RaftAccessOf(whole);
   const std::string id = std::to_string(*config.leave_id);
-  const auto credentials = RaftChannelCredentials(config);
-  if (!credentials) return std::unexpected(credentials.error());
   std::string addresses;
   std::string errors;
   for (const std::string& address : config.leave_via) {
-    auto left = LeaveVia(config, *credentials, login, address);
+    auto left = LeaveVia(config, access, address);
     if (left) {
       LogInfo("node Some(" + id + ") has left cluster");
       return {};

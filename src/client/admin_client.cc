@@ -1,0 +1,83 @@
+#include "client/admin_client.h"
+
+#include <chrono>
+#include <utility>
+
+#include "client/tls.h"
+#include "common/hex.h"
+
+namespace metasrv::client {
+namespace {
+
+using HttpFault = io::HttpFailure::Kind;
+
+constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20U;
+constexpr std::chrono::hours kAnswerTimeout{24};
+
+// OpenSSL's reason within libcurl's message, after a colon; empty if there is none.
+std::string OpenSslReason(const std::string& cause) {
+  constexpr std::string_view kBefore = "SSL routines::";
+  const std::size_t found = cause.find(kBefore);
+  if (found == std::string::npos) return "";
+  const std::string rest = cause.substr(found + kBefore.size());
+  return ": " + rest.substr(0, rest.find(','));
+}
+
+// The released name of the step that failed, and a remedy.
+std::string ReasonOf(const io::HttpFailure& failure, bool has_tls, const Access& access) {
+  if (failure.kind == HttpFault::kConnectTimeout) return "ConnectionTimeout";
+  if (failure.kind == HttpFault::kConnect) {
+    return has_tls ? "Connection" : "Connection (does databend-meta run there, and is this its `admin_api_address`?)";
+  }
+  if (failure.kind != HttpFault::kTlsHandshake && failure.kind != HttpFault::kTransfer) return failure.cause;
+  if (!has_tls) return "Read (is it the port for clients, or one with TLS, whose address begins with https://?)";
+  const std::string text =
+      (failure.kind == HttpFault::kTransfer ? "Read" : "SSLConnection") + OpenSslReason(failure.cause);
+  if (text.contains("wrong version number")) return text + " (is it a port without TLS?)";
+  if (!access.tls_cert.empty()) return text + " (does the port refuse the certificate in METACTL_TLS_CERT?)";
+  return text + " (does the port ask for a certificate? METACTL_TLS_CERT and METACTL_TLS_KEY name one)";
+}
+
+}  // namespace
+
+std::expected<std::string, std::string> AdminClient::Get(const std::string& address, const std::string& path,
+                                                         Duration connect_timeout) {
+  const bool has_tls = address.starts_with("https://");
+  const std::string scheme = has_tls ? "https://" : "http://";
+  const std::string authority = address.substr(address.starts_with(scheme) ? scheme.size() : 0);
+  const auto target = ParseAddress(authority);
+  // libcurl would read these characters as other parts of a URL, and dial another host.
+  if (!target || target->host.empty() || authority.find_first_of("/?#@") != std::string::npos) {
+    return std::unexpected("invalid address: " + address);
+  }
+  std::string tls_problem;
+  io::HttpRequest request{
+      .method = "GET",
+      .url = scheme + ToString(*target) + path,
+      .configure_tls = [&](ssl_ctx_st* context) { return ConfigureTls(context, access_, target->host, &tls_problem); },
+      .is_direct = true,
+      .answer_bytes_max = kAnswerBytesMax,
+      .connect_timeout = std::chrono::milliseconds(connect_timeout.millis()),
+      .stall_timeout = kAnswerTimeout,
+      .timeout = kAnswerTimeout};
+  auto response = http_.Send(request);
+  // Only a port that asks for the password gets it.
+  if (response && response->status == 401 && !access_.password.empty()) {
+    request.headers["authorization"] = access_.BasicAuthorization();
+    response = http_.Send(request);
+  }
+  if (!response) {
+    return std::unexpected("error sending request for url (" + scheme + authority + path +
+                           "): " + (tls_problem.empty() ? ReasonOf(response.error(), has_tls, access_) : tls_problem));
+  }
+  if (response->status / 100 == 2) return std::move(response->body);
+  return std::unexpected("status code: " + std::to_string(response->status) + " " + response->reason +
+                         ", msg: " + response->body);
+}
+
+std::string SetFeaturePath(std::string_view feature, bool enable) {
+  return "/v1/features/set?feature=" + PercentEscape(feature, "-_.", HexCase::kUpper) +
+         (enable ? "&enable=true" : "&enable=false");
+}
+
+}  // namespace metasrv::client

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <expected>
+#include <string>
+#include <string_view>
+
+#include "client/access.h"
+#include "client/address.h"
+#include "io/http/http_client.h"
+
+namespace metasrv::client {
+
+// Requests to the admin ports of nodes, with the login and TLS of the process. Thread-safe.
+class AdminClient {
+ public:
+  // The body of a 2xx answer. An `address` that begins with "https://" gets TLS. The server may take any time to
+  // answer. Errors: "status code: <code> <reason>, msg: <body>" (metactl.md §1.3), or why there is no answer.
+  [[nodiscard]] std::expected<std::string, std::string> Get(const std::string& address, const std::string& path,
+                                                            Duration connect_timeout = kConnectTimeout);
+  // Fails the running requests and all later ones.
+  void Cancel() { http_.Cancel(); }
+
+ private:
+  const Access access_ = Access::OfProcess();
+  io::HttpClient http_;
+};
+
+// The path of /v1/features/set, with its query.
+[[nodiscard]] std::string SetFeaturePath(std::string_view feature, bool enable);
+
+}  // namespace metasrv::client

@@ -1,0 +1,158 @@
+#include "client/connection.h"
+
+#include <grpcpp/generic/generic_stub.h>
+#include <grpcpp/grpcpp.h>
+
+#include <chrono>
+#include <mutex>
+#include <utility>
+
+#include "client/address.h"
+#include "client/tls.h"
+
+namespace metasrv::client {
+namespace {
+
+constexpr int kPingMillis = 20'000;  // between the pings during a call, and until an unanswered one ends the connection
+
+std::chrono::system_clock::time_point DeadlineAfter(std::optional<Duration> timeout) {
+  using Clock = std::chrono::system_clock;
+  return timeout ? Clock::now() + std::chrono::microseconds(timeout->micros()) : Clock::time_point::max();
+}
+
+Result<std::shared_ptr<grpc::ChannelCredentials>> CredentialsOf(const Access& access) {
+  if (access.tls_ca.empty()) return grpc::InsecureChannelCredentials();
+  const auto pems = ReadPems(access);
+  if (!pems) return std::unexpected(pems.error());
+  return grpc::SslCredentials({.pem_root_certs = pems->ca, .pem_private_key = pems->key, .pem_cert_chain = pems->cert});
+}
+
+// A call in flight. It always has exactly one operation pending, whose tag is the call.
+struct RunningCall {
+  enum class Step : std::uint8_t { kWrite, kReadHeaders, kRead, kFinish };
+
+  // Takes the outcome of the pending operation and starts the next. False: the call has ended.
+  bool Proceed(bool ok) {
+    if (step == Step::kFinish) return false;
+    if (step == Step::kWrite && on_headers) {
+      step = Step::kReadHeaders;
+      stream->ReadInitialMetadata(this);
+      return true;
+    }
+    if (step == Step::kReadHeaders) DeliverHeaders();
+    // After a failed write the status is still to come.
+    step = step != Step::kRead || (ok && DeliverReply()) ? Step::kRead : Step::kFinish;
+    step == Step::kRead ? stream->Read(&reply, this) : stream->Finish(&status, this);
+    return true;
+  }
+
+  void DeliverHeaders() const {
+    Headers headers;
+    for (const auto& [name, value] : context.GetServerInitialMetadata()) {
+      headers.emplace(std::string(name.begin(), name.end()), std::string(value.begin(), value.end()));
+    }
+    on_headers(headers);
+  }
+
+  bool DeliverReply() {
+    grpc::Slice bytes;
+    const bool is_taken =
+        reply.DumpToSingleSlice(&bytes).ok() && on_reply({reinterpret_cast<const char*>(bytes.begin()), bytes.size()});
+    reply.Clear();
+    if (!is_taken) context.TryCancel();
+    return is_taken;
+  }
+
+  std::function<void(const Headers&)> on_headers;
+  std::function<bool(std::string_view)> on_reply;
+  std::function<void(const net::Status&)> on_end;
+  grpc::ClientContext context;
+  std::unique_ptr<grpc::GenericClientAsyncReaderWriter> stream;
+  Step step = Step::kWrite;
+  grpc::ByteBuffer reply;
+  grpc::Status status;
+};
+
+}  // namespace
+
+struct CallQueue::Impl {
+  grpc::CompletionQueue events;  // shut down when the queue is closed and has no calls
+  std::mutex mutex;
+  std::map<void*, std::unique_ptr<RunningCall>> calls;
+  bool is_closed = false;
+};
+
+CallQueue::CallQueue() : impl_(std::make_unique<Impl>()) {}
+
+CallQueue::~CallQueue() {
+  Close();
+  while (RunOne()) {
+  }
+}
+
+bool CallQueue::RunOne(std::optional<Duration> timeout) noexcept {
+  void* tag = nullptr;
+  bool ok = false;
+  if (impl_->events.AsyncNext(&tag, &ok, DeadlineAfter(timeout)) != grpc::CompletionQueue::GOT_EVENT) return false;
+  if (static_cast<RunningCall*>(tag)->Proceed(ok)) return true;
+  std::unique_lock lock(impl_->mutex);
+  const std::unique_ptr<RunningCall> ended = std::move(impl_->calls.extract(tag).mapped());
+  if (impl_->is_closed && impl_->calls.empty()) impl_->events.Shutdown();
+  lock.unlock();
+  ended->on_end({static_cast<net::Code>(ended->status.error_code()), ended->status.error_message()});
+  return true;
+}
+
+void CallQueue::Close() {
+  const std::scoped_lock lock(impl_->mutex);
+  if (std::exchange(impl_->is_closed, true)) return;
+  for (const auto& [tag, call] : impl_->calls) call->context.TryCancel();
+  if (impl_->calls.empty()) impl_->events.Shutdown();
+}
+
+struct Connection::Stub {
+  grpc::GenericStub generic;
+};
+
+Result<Connection> Connection::Open(const std::string& address, const Access& access, bool is_shared) {
+  if (auto valid = CheckGrpcAddress(address); !valid) return std::unexpected(valid.error());
+  const auto credentials = CredentialsOf(access);
+  if (!credentials) return std::unexpected(credentials.error());
+  grpc::ChannelArguments arguments;
+  arguments.SetMaxReceiveMessageSize(-1);
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kPingMillis);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingMillis);
+  arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
+  if (!is_shared) arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  if (!access.tls_domain.empty()) arguments.SetSslTargetNameOverride(access.tls_domain);
+  Connection connection;
+  connection.stub_ =
+      std::make_shared<Stub>(Stub{grpc::GenericStub(grpc::CreateCustomChannel(address, *credentials, arguments))});
+  return connection;
+}
+
+void Connection::Start(CallQueue& queue, const Call& call, std::optional<Duration> timeout,
+                       std::function<bool(std::string_view)> on_reply,
+                       std::function<void(const net::Status&)> on_end) const {
+  std::unique_lock lock(queue.impl_->mutex);
+  if (queue.impl_->is_closed) {
+    lock.unlock();
+    return on_end({net::Code::kCancelled, "the client was closed"});
+  }
+  auto running = std::make_unique<RunningCall>();
+  running->on_headers = call.on_headers;
+  running->on_reply = std::move(on_reply);
+  running->on_end = std::move(on_end);
+  if (call.has_deadline) running->context.set_deadline(DeadlineAfter(timeout));
+  for (const auto& [name, value] : call.headers) running->context.AddMetadata(name, value);
+  running->context.set_initial_metadata_corked(true);  // the headers leave with the request; StartCall yields no event
+  running->stream = stub_->generic.PrepareCall(&running->context, call.method, &queue.impl_->events);
+  running->stream->StartCall(nullptr);
+  const grpc::Slice request(call.request);
+  RunningCall* const tag = running.get();
+  queue.impl_->calls.emplace(tag, std::move(running));
+  tag->stream->WriteLast(grpc::ByteBuffer(&request, 1), {}, tag);
+}
+
+}  // namespace metasrv::client

@@ -1,0 +1,139 @@
+#include "client/meta_client.h"
+
+#include <utility>
+
+#include "backup/coverage.h"
+
+namespace metasrv::client {
+namespace {
+
+// Older servers do not know ExportV1 (metactl.md §4.11).
+constexpr std::uint64_t kFirstWithExportV1 = 1'002'315;
+
+Call CallWithoutDeadline(const char* method, const google::protobuf::MessageLite& request) {
+  return {.method = method, .request = request.SerializeAsString(), .has_deadline = false};
+}
+
+}  // namespace
+
+Call TransactionCall(const meta::TxnRequest& request) {
+  return {"/meta.MetaService/Transaction", request.SerializeAsString()};
+}
+
+Call ReadCall(const backup::ReadRequest& request) {
+  meta::RaftRequest message;
+  message.set_data(backup::ReadRequestJson(request));
+  return {.method = "/meta.MetaService/KvReadV1",
+          .request = message.SerializeAsString(),
+          .has_deadline = !std::holds_alternative<backup::ListKv>(request)};
+}
+
+Call WatchCall(const meta::WatchRequest& request) { return CallWithoutDeadline("/meta.MetaService/Watch", request); }
+
+meta::TxnRequest UpsertRequest(const std::string& key, const std::string& value) {
+  meta::TxnRequest request;
+  auto* condition = request.add_condition();
+  condition->set_key(key);
+  condition->set_seq(0);
+  condition->set_expected(meta::TxnCondition::GE);
+  auto* put = request.add_if_then()->mutable_put();
+  put->set_key(key);
+  put->set_value(value);
+  put->set_prev_value(true);
+  request.add_else_then()->mutable_get()->set_key(key);
+  return request;
+}
+
+Result<meta::TxnPutResponse> UpsertReply(const meta::TxnReply& reply) {
+  if (reply.responses_size() != 1 || !reply.responses(0).has_put()) {
+    return std::unexpected("unexpected answer to a write: " + reply.ShortDebugString());
+  }
+  return reply.responses(0).put();
+}
+
+std::optional<meta::SeqV> RecordOf(const meta::StreamItem& item) {
+  return item.has_value() ? std::optional(item.value()) : std::nullopt;
+}
+
+Result<std::unique_ptr<MetaClient>> MetaClient::Connect(const std::string& address, std::optional<Duration> timeout) {
+  auto client = std::make_unique<MetaClient>(address, SessionOptions{.timeout = timeout});
+  if (auto opened = client->Open(); !opened) return std::unexpected(opened.error());
+  return client;
+}
+
+Result<meta::ClusterStatus> MetaClient::Status() {
+  return Ask<meta::ClusterStatus>({"/meta.MetaService/GetClusterStatus", ""});
+}
+
+Result<std::vector<std::string>> MetaClient::MemberList() {
+  const auto reply = Ask<meta::MemberListReply>({"/meta.MetaService/MemberList", ""});
+  if (!reply) return std::unexpected(reply.error());
+  return std::vector<std::string>(reply->data().begin(), reply->data().end());
+}
+
+Result<std::optional<meta::SeqV>> MetaClient::Get(const std::string& key) {
+  const auto item = Ask<meta::StreamItem>(ReadCall(backup::GetKv{key}));
+  if (!item) return std::unexpected(item.error());
+  return RecordOf(*item);
+}
+
+Result<meta::TxnPutResponse> MetaClient::Upsert(const std::string& key, const std::string& value) {
+  const auto reply = Transact(UpsertRequest(key, value));
+  return reply ? UpsertReply(*reply) : std::unexpected(reply.error());
+}
+
+Result<std::optional<meta::SeqV>> MetaClient::Delete(const std::string& key) {
+  meta::TxnRequest request;
+  auto* remove = request.add_if_then()->mutable_delete_();
+  remove->set_key(key);
+  remove->set_prev_value(true);
+  const auto reply = Transact(request);
+  if (!reply) return std::unexpected(reply.error());
+  if (reply->responses_size() != 1 || !reply->responses(0).has_delete_()) {
+    return std::unexpected("unexpected answer to a delete: " + reply->ShortDebugString());
+  }
+  const meta::TxnDeleteResponse& deleted = reply->responses(0).delete_();
+  return deleted.has_prev_value() ? std::optional(deleted.prev_value()) : std::nullopt;
+}
+
+Result<meta::TxnReply> MetaClient::Transact(const meta::TxnRequest& request, const std::string& query_id) {
+  Call call = TransactionCall(request);
+  if (!query_id.empty()) call.headers["queryid"] = query_id;
+  return Ask<meta::TxnReply>(std::move(call));
+}
+
+Done MetaClient::Read(const backup::ReadRequest& request, OnReply<meta::StreamItem> on_item) {
+  return Stream(ReadCall(request), std::move(on_item));
+}
+
+Done MetaClient::List(const std::string& prefix, OnReply<meta::StreamItem> on_item) {
+  meta::KvListRequest request;
+  request.set_prefix(prefix);
+  return Stream(CallWithoutDeadline("/meta.MetaService/KvList", request), std::move(on_item));
+}
+
+Done MetaClient::KeysLayout(std::optional<std::uint32_t> depth, OnReply<meta::KeysCount> on_item) {
+  meta::KeysLayoutRequest request;
+  if (depth) request.set_depth(*depth);
+  return Stream(CallWithoutDeadline("/meta.MetaService/SnapshotKeysLayout", request), std::move(on_item));
+}
+
+Done MetaClient::Export(std::optional<std::uint64_t> chunk_size,
+                        const std::function<Done(std::string_view coverage)>& on_coverage,
+                        const std::function<Done(const std::string& line)>& on_line) {
+  meta::ExportRequest request;
+  if (chunk_size) request.set_chunk_size(*chunk_size);
+  Call call = login().server_version < kFirstWithExportV1
+                  ? CallWithoutDeadline("/meta.MetaService/Export", meta::Empty())
+                  : CallWithoutDeadline("/meta.MetaService/ExportV1", request);
+  std::optional<Headers> headers;  // until the first chunk: those of a refused call say nothing
+  call.on_headers = [&headers](const Headers& received) { headers = received; };
+  return Stream<meta::ExportedChunk>(std::move(call), [&](const meta::ExportedChunk& chunk) {
+    Done taken = headers ? on_coverage((*headers)[backup::kCoverageHeader]) : Done();
+    headers.reset();
+    for (int i = 0; taken && i < chunk.data_size(); ++i) taken = on_line(chunk.data(i));
+    return taken;
+  });
+}
+
+}  // namespace metasrv::client
