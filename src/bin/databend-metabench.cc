@@ -9,11 +9,13 @@
 #include "bench/run.h"
 #include "bin/standard_files.h"
 #include "client/address.h"
+#include "client/terminal.h"
 
 int main(int argc, char** argv) {
   metasrv::ReserveClosedStandardFiles();
   metasrv::client::PreferSystemResolver();
   std::ios::sync_with_stdio(false);
+  metasrv::client::EscapeTerminalOutput();
   const char* address = std::getenv("METASRV_GRPC_API_ADDRESS");
   return metasrv::bench::Run("databend-metabench", std::vector<std::string>(argv + 1, argv + argc),
                              address == nullptr ? std::nullopt : std::optional<std::string>(address),

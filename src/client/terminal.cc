@@ -10,6 +10,7 @@
 #include <string>
 
 #include "common/escape.h"
+#include "common/terminal_text.h"
 
 namespace metasrv::client {
 namespace {
@@ -45,27 +46,27 @@ class EscapingBuffer final : public std::streambuf {
   std::string pending_;
 };
 
-// Lua's print writes to it.
-void RouteCStdoutTo(std::streambuf& buffer) {
+// Also takes over C's stream, to which Lua and libraries write.
+// The buffers are never destroyed: the standard streams are flushed after all destructors have run.
+void Escape(int descriptor, std::ostream& stream, FILE*& c_stream, int buffering) {
+  stream.rdbuf(new EscapingBuffer(descriptor));
+  MarkAsTerminal(stream);
   const auto write_to = [](void* target, const char* bytes, std::size_t size) -> ssize_t {
     return static_cast<std::streambuf*>(target)->sputn(bytes, static_cast<std::streamsize>(size));
   };
-  FILE* const file = fopencookie(&buffer, "w", {.write = write_to});
+  FILE* const file = fopencookie(stream.rdbuf(), "w", {.write = write_to});
   if (file == nullptr) throw std::bad_alloc();
-  static_cast<void>(setvbuf(file, nullptr, _IOLBF, BUFSIZ));  // without it, lines only come later
-  stdout = file;
+  static_cast<void>(setvbuf(file, nullptr, buffering, BUFSIZ));  // without it, lines only come later
+  c_stream = file;
 }
 
 }  // namespace
 
-// The buffers are never destroyed: the standard streams are flushed after all destructors have run.
 std::ostream* EscapeTerminalOutput() {
-  if (isatty(STDOUT_FILENO) == 1) {
-    std::cout.rdbuf(new EscapingBuffer(STDOUT_FILENO));
-    RouteCStdoutTo(*std::cout.rdbuf());
-  }
+  if (isatty(STDOUT_FILENO) == 1) Escape(STDOUT_FILENO, std::cout, stdout, _IOLBF);
   if (isatty(STDERR_FILENO) != 1) return nullptr;
-  static std::ostream unescaped(std::cerr.rdbuf(new EscapingBuffer(STDERR_FILENO)));
+  static std::ostream unescaped(std::cerr.rdbuf());
+  Escape(STDERR_FILENO, std::cerr, stderr, _IONBF);
   return &unescaped;
 }
 

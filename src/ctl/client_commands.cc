@@ -4,6 +4,7 @@
 
 #include "client/address.h"
 #include "client/meta_client.h"
+#include "common/terminal_text.h"
 #include "ctl/commands.h"
 #include "ctl/print.h"
 #include "ctl/result_json.h"
@@ -30,12 +31,13 @@ CommandResult Execute(const StatusCommand& command, const Terminal& terminal) {
   if (!status) return std::unexpected(status.error());
   std::vector<std::string> findings = FindTroubles(*status);
   findings.insert(findings.end(), status->access_warnings().begin(), status->access_warnings().end());
-  terminal.out << (command.json ? StatusJson(*status, findings) : StatusText(*status)) << std::flush;
-  if (!command.json && status->has_build()) terminal.err << "Build: " << status->build() << std::endl;
+  command.json ? void(terminal.out << StatusJson(*status, findings)) : PrintStatus(*status, terminal.out);
+  terminal.out.flush();
+  if (!command.json && status->has_build()) PrintOneLine(terminal.err, "Build: " + status->build());
   for (const std::string& port : status->access()) {
-    if (!command.json) terminal.err << "Access: " << port << std::endl;
+    if (!command.json) PrintOneLine(terminal.err, "Access: " + port);
   }
-  for (const std::string& finding : findings) terminal.err << "WARN: " << finding << std::endl;
+  for (const std::string& finding : findings) PrintOneLine(terminal.err, "WARN: " + finding);
   return {};
 }
 
@@ -46,7 +48,9 @@ CommandResult Execute(const GetCommand& command, const Terminal& terminal) {
   if (!record) return std::unexpected(record.error());
   std::optional<std::string> text;
   if (command.decode && *record) text = ReadableValueText(command.key, (*record)->data());
-  terminal.out << (command.json ? RecordJson(*record, text) : text ? *text + "\n" : GetText(*record));
+  terminal.out << (command.json ? RecordJson(*record, text)
+                   : text       ? OnOneLine(terminal.out, *text) + "\n"
+                                : GetText(*record));
   return {};
 }
 
@@ -65,8 +69,8 @@ CommandResult Execute(const ListCommand& command, const Terminal& terminal) {
   return (*client)->List(command.prefix, [&](const meta::StreamItem& item) -> CommandResult {
     std::optional<std::string> text;
     if (command.decode) text = ReadableValueText(item.key(), item.value().data());
-    terminal.out << (command.json ? ListItemJson(item, text) : item.key() + "\n");
-    if (text && !command.json) terminal.out << "    value: " << *text << "\n";
+    terminal.out << (command.json ? ListItemJson(item, text) : OnOneLine(terminal.out, item.key()) + "\n");
+    if (text && !command.json) PrintOneLine(terminal.out, "    value: " + *text);
     if (!terminal.out) return std::unexpected("can not write to standard output");
     return {};
   });
@@ -102,8 +106,8 @@ CommandResult Execute(const WatchCommand& command, const Terminal& terminal) {
         if (command.decode && event.event().has_current()) {
           text = ReadableValueText(event.event().key(), event.event().current().data());
         }
-        terminal.out << (command.json ? WatchJson(event, text) : WatchText(event));
-        if (text && !command.json) terminal.out << "    value: " << *text << "\n";
+        command.json ? void(terminal.out << WatchJson(event, text)) : PrintWatchEvent(event, terminal.out);
+        if (text && !command.json) PrintOneLine(terminal.out, "    value: " + *text);
         terminal.out << std::flush;
         if (!terminal.out) return std::unexpected("can not write to standard output");
         return {};
@@ -119,7 +123,7 @@ CommandResult Execute(const MemberListCommand& command, const Terminal& terminal
     terminal.out << ListJson(*members);
     return {};
   }
-  for (const auto& member : *members) terminal.out << member << '\n';
+  for (const auto& member : *members) PrintOneLine(terminal.out, member);
   return {};
 }
 
@@ -131,7 +135,8 @@ CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal
   auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
   if (!client) return std::unexpected(client.error());
   return (*client)->KeysLayout(command.depth, [&](const meta::KeysCount& item) -> CommandResult {
-    terminal.out << (command.json ? KeysCountJson(item) : item.prefix() + " " + std::to_string(item.count()) + "\n");
+    terminal.out << (command.json ? KeysCountJson(item)
+                                  : OnOneLine(terminal.out, item.prefix()) + " " + std::to_string(item.count()) + "\n");
     return {};
   });
 }
@@ -143,8 +148,9 @@ CommandResult Execute(const BenchConnectionsCommand& command, const Terminal& te
   for (std::uint64_t i = 1; i <= command.count; ++i) {
     auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
     const auto record = client ? (*client)->Get("foo") : std::unexpected(client.error());
-    terminal.out << i
-                 << "-th: get_kv(foo): " << (record ? "Ok(" + RecordText(*record) + ")" : "Err(" + record.error() + ")")
+    terminal.out << i << "-th: get_kv(foo): "
+                 << (record ? "Ok(" + RecordText(*record) + ")"
+                            : "Err(" + OnOneLine(terminal.out, record.error()) + ")")
                  << std::endl;
     if (client) open.push_back(std::move(*client));
   }

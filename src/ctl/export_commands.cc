@@ -4,6 +4,7 @@
 #include "backup/parse.h"
 #include "client/address.h"
 #include "client/meta_client.h"
+#include "common/terminal_text.h"
 #include "ctl/commands.h"
 #include "ctl/offline/backup_texts.h"
 #include "ctl/offline/export_target.h"
@@ -53,8 +54,8 @@ CommandResult ReceiveLines(client::MetaClient& client, const ExportCommand& comm
   return client.Export(command.chunk_size, judge, [&](const std::string& line) -> CommandResult {
     const auto parsed = parser.Parse(line);
     if (!parsed) {
-      terminal.err << "Invalid json string: " << Quoted(line) << "\n              Error: " << parsed.error().reason
-                   << std::endl;
+      terminal.err << "Invalid json string: " << OnOneLine(terminal.err, Quoted(line))
+                   << "\n              Error: " << OnOneLine(terminal.err, parsed.error().reason) << std::endl;
       return std::unexpected(parsed.error().reason);
     }
     progress.Advance([] { return std::nullopt; });

@@ -4,6 +4,7 @@
 #include <random>
 
 #include "backup/replay.h"
+#include "common/terminal_text.h"
 #include "ctl/commands.h"
 #include "ctl/offline/backup_file.h"
 #include "ctl/offline/byte_stream.h"
@@ -136,13 +137,13 @@ CommandResult WriteKept(const auto& input, const TenantFilter& filter, const Fil
 CommandResult Cut(const auto& input, TenantFilter& filter, const FilterTenantCommand& command,
                   const Terminal& terminal) {
   filter.Finish();
-  for (const std::string& note : filter.notes()) terminal.err << note << "\n";
+  for (const std::string& note : filter.notes()) PrintOneLine(terminal.err, note);
   const std::vector<std::string>& problems = filter.problems();
   if (command.dry_run) {
-    terminal.out << filter.Overview();
-    for (const std::string& problem : problems) terminal.err << "filter-tenant: problem: " << problem << "\n";
+    filter.PrintOverview(terminal.out);
+    for (const std::string& problem : problems) PrintOneLine(terminal.err, "filter-tenant: problem: " + problem);
   }
-  if (!problems.empty()) return std::unexpected(problems.front());
+  if (!problems.empty()) return std::unexpected(OnOneLine(terminal.err, problems.front()));
   if (!command.dry_run) {
     if (auto written = WriteKept(input, filter, command, terminal); !written) return written;
   }

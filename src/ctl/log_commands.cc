@@ -1,6 +1,7 @@
 #include <cerrno>
 
 #include "backup/encode.h"
+#include "common/terminal_text.h"
 #include "ctl/commands.h"
 #include "ctl/log_text.h"
 #include "sm/row_codec.h"
@@ -28,7 +29,7 @@ class RecordPrinter {
     std::string number = std::to_string(count_++);
     if (number.size() < 5) number.insert(0, 5 - number.size(), '0');
     out_ << "  R-" << number << ": [" << Grouped(offset_, 9) << ", " << Grouped(offset_ + bytes, 9) << ") Size("
-         << bytes << "): " << record << '\n';
+         << bytes << "): " << OnOneLine(out_, record) << '\n';
     offset_ += bytes;
   }
 
@@ -92,8 +93,8 @@ CommandResult DumpLog(const DumpLogCommand& command, const OpenDirectory& open_d
   while (const auto entry = content->entries->Next()) {
     printer.Print("Append(log_id: " + ToString(entry->id) + ", payload: " + PayloadText(*entry) + ")",
                   entry->ByteSize());
-    if (command.decode_values) terminal.out << DecodedValuesText(*entry);
-    if (command.raw) terminal.out << RawValuesText(*entry);
+    if (command.decode_values) PrintDecodedValues(*entry, terminal.out);
+    if (command.raw) PrintRawValues(*entry, terminal.out);
   }
   if (log.hard_state) {
     const auto vote = backup::VoteOf(*log.hard_state, log.node_id.value_or(NodeId()));

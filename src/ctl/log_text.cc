@@ -1,9 +1,9 @@
 #include "ctl/log_text.h"
 
-#include <functional>
 #include <optional>
 #include <string_view>
 
+#include "common/terminal_text.h"
 #include "ctl/command_text.h"
 #include "ctl/value_text.h"
 #include "sm/operation_traits.h"
@@ -30,69 +30,66 @@ std::optional<pb::Command> CommandOf(const Entry& entry) {
   return command;
 }
 
-std::string ByteListText(std::string_view /*key*/, std::string_view value) {
+std::string ByteListText(std::string_view value) {
   std::string text = "[";
   for (const char byte : value)
     text += (text.size() > 1 ? ", " : "") + std::to_string(static_cast<unsigned char>(byte));
   return text + "]";
 }
 
-using Shown = std::function<std::string(std::string_view key, std::string_view value)>;
-
-// One operation of a transaction at `path`, when it writes a value.
-std::string WriteText(const std::string& path, const meta::TxnOp& op, bool raw, const Shown& shown) {
-  const auto record = sm::WrittenBy(op);
-  if (!record || record->value == nullptr) return "";
-  std::string expiry;
-  const auto add = [&expiry](const char* name, const std::optional<std::uint64_t>& value) {
-    if (value) expiry += (expiry.empty() ? "" : ", ") + std::string(name) + "=" + std::to_string(*value);
-  };
-  add("expire_at", record->expire_at);
-  add("ttl_ms", record->ttl_ms);
-  std::string what = "." + meta::TxnOp::descriptor()->FindFieldByNumber(op.request_case())->name() + " " + *record->key;
-  if (!raw && !expiry.empty()) what += " (" + expiry + ")";
-  return "    " + path + what + (raw ? " raw:\n" : ":\n") + "      " + shown(*record->key, *record->value) + "\n";
-}
-
-std::string WritesText(const std::string& path, const auto& operations, bool raw, const Shown& shown) {
-  std::string text;
-  for (int i = 0; i < operations.size(); ++i) {
-    text += WriteText(path + "[" + std::to_string(i) + "]", operations[i], raw, shown);
+// Prints the values that an entry writes, decoded or raw.
+struct ValuePrinter {
+  void PrintEntry(const Entry& entry) const {
+    const auto command = CommandOf(entry);
+    if (!command) {
+      if (is_raw && entry.kind == EntryKind::kNormal) PrintOneLine(out, "    raw: " + ByteListText(*entry.payload));
+      return;
+    }
+    const meta::TxnRequest& txn = command->transaction();
+    PrintBranches("txn.operations", txn.operations());
+    PrintWrites("txn.if_then", txn.if_then());
+    PrintWrites("txn.else_then", txn.else_then());
+    PrintBranches("txn.branches", command->kv_transaction().branches());
+    if (const pb::UpsertKv& upsert = command->upsert_kv(); upsert.value().has_update()) {
+      PrintOneLine(out, (is_raw ? "    raw(" : "    value(") + upsert.key() +
+                            "): " + Shown(upsert.key(), upsert.value().update()));
+    }
   }
-  return text;
-}
 
-std::string BranchesText(const pb::KvTxn& txn, bool raw, const Shown& shown) {
-  std::string text;
-  for (int i = 0; i < txn.branches_size(); ++i) {
-    text += WritesText("txn.branches[" + std::to_string(i) + "].ops", txn.branches(i).operations(), raw, shown);
+  void PrintBranches(const std::string& path, const auto& branches) const {
+    for (int i = 0; i < branches.size(); ++i) {
+      PrintWrites(path + "[" + std::to_string(i) + "].ops", branches[i].operations());
+    }
   }
-  return text;
-}
 
-std::string TransactionText(const meta::TxnRequest& txn, bool raw, const Shown& shown) {
-  std::string text;
-  const auto add = [&](const std::string& path, const auto& operations) {
-    text += WritesText(path, operations, raw, shown);
-  };
-  for (int i = 0; i < txn.operations_size(); ++i) {
-    add("txn.operations[" + std::to_string(i) + "].ops", txn.operations(i).operations());
+  void PrintWrites(const std::string& path, const auto& operations) const {
+    for (int i = 0; i < operations.size(); ++i) PrintWrite(path + "[" + std::to_string(i) + "]", operations[i]);
   }
-  add("txn.if_then", txn.if_then());
-  add("txn.else_then", txn.else_then());
-  return text;
-}
 
-std::string ValuesText(const Entry& entry, bool raw, const Shown& shown) {
-  const auto command = CommandOf(entry);
-  if (!command) return raw && entry.kind == EntryKind::kNormal ? "    raw: " + shown({}, *entry.payload) + "\n" : "";
-  if (command->has_transaction()) return TransactionText(command->transaction(), raw, shown);
-  if (command->has_kv_transaction()) return BranchesText(command->kv_transaction(), raw, shown);
-  if (!command->has_upsert_kv() || !command->upsert_kv().value().has_update()) return "";
-  const auto& upsert = command->upsert_kv();
-  return std::string(raw ? "    raw(" : "    value(") + upsert.key() +
-         "): " + shown(upsert.key(), upsert.value().update()) + "\n";
-}
+  // Nothing for an operation that writes no value.
+  void PrintWrite(const std::string& path, const meta::TxnOp& op) const {
+    const auto record = sm::WrittenBy(op);
+    if (!record || record->value == nullptr) return;
+    std::string expiry;
+    const auto add = [&expiry](const char* name, const std::optional<std::uint64_t>& value) {
+      if (value) expiry += (expiry.empty() ? "" : ", ") + std::string(name) + "=" + std::to_string(*value);
+    };
+    add("expire_at", record->expire_at);
+    add("ttl_ms", record->ttl_ms);
+    std::string what =
+        "." + meta::TxnOp::descriptor()->FindFieldByNumber(op.request_case())->name() + " " + *record->key;
+    if (!is_raw && !expiry.empty()) what += " (" + expiry + ")";
+    PrintOneLine(out, "    " + path + what + (is_raw ? " raw:" : ":"));
+    PrintOneLine(out, "      " + Shown(*record->key, *record->value));
+  }
+
+  [[nodiscard]] std::string Shown(std::string_view key, std::string_view value) const {
+    return is_raw ? ByteListText(value) : StoredValueText(key, value);
+  }
+
+  std::ostream& out;
+  bool is_raw;
+};
 
 }  // namespace
 
@@ -109,7 +106,9 @@ std::string VoteText(const backup::Vote& vote) {
          (vote.committed ? ":Q>" : ":->");
 }
 
-std::string DecodedValuesText(const Entry& entry) { return ValuesText(entry, /*raw=*/false, &StoredValueText); }
-std::string RawValuesText(const Entry& entry) { return ValuesText(entry, /*raw=*/true, &ByteListText); }
+void PrintDecodedValues(const Entry& entry, std::ostream& out) {
+  ValuePrinter{out, /*is_raw=*/false}.PrintEntry(entry);
+}
+void PrintRawValues(const Entry& entry, std::ostream& out) { ValuePrinter{out, /*is_raw=*/true}.PrintEntry(entry); }
 
 }  // namespace metasrv::ctl

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <ostream>
 #include <string>
 
 #include "backup/record.h"
@@ -14,8 +15,8 @@ namespace metasrv::ctl {
 // "<T1-N7:Q>" of a vote whose leader is established, "<T1-N7:->" of another.
 [[nodiscard]] std::string VoteText(const backup::Vote& vote);
 
-// The lines, each with its end, that --decode-values adds for the values an entry writes, and those that --raw adds.
-[[nodiscard]] std::string DecodedValuesText(const Entry& entry);
-[[nodiscard]] std::string RawValuesText(const Entry& entry);
+// The lines that --decode-values adds for the values an entry writes, and those that --raw adds.
+void PrintDecodedValues(const Entry& entry, std::ostream& out);
+void PrintRawValues(const Entry& entry, std::ostream& out);
 
 }  // namespace metasrv::ctl

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/terminal_text.h"
 #include "ctl/lua_objects.h"
 
 namespace metasrv::ctl {
@@ -214,7 +215,7 @@ void LuaScheduler::End(Task& task, int status, int results) {
     if (task.is_main) {
       task.error = error;
     } else {
-      errors_ << "Spawned task error: " << error << std::endl;
+      PrintMessage(errors_, "Spawned task error: " + error);
     }
   }
   luaL_unref(state_, LUA_REGISTRYINDEX, std::exchange(task.anchor, LUA_NOREF));

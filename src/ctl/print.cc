@@ -4,20 +4,21 @@
 #include <string_view>
 
 #include "backup/encode.h"
+#include "common/terminal_text.h"
 #include "common/utf8.h"
 #include "ctl/time_text.h"
 
 namespace metasrv::ctl {
 namespace {
 
-void Line(std::string* out, std::string_view name, const std::string& value) {
-  out->append(name).append(": ").append(value).push_back('\n');
+void Line(std::ostream& out, std::string_view name, const std::string& value) {
+  PrintOneLine(out, std::string(name) + ": " + value);
 }
 
-void Line(std::string* out, std::string_view name, std::uint64_t value) { Line(out, name, std::to_string(value)); }
+void Line(std::ostream& out, std::string_view name, std::uint64_t value) { Line(out, name, std::to_string(value)); }
 
-void RaftLogLines(std::string* out, const meta::RaftLogStatus& log) {
-  out->append("RaftLog:\n");
+void RaftLogLines(std::ostream& out, const meta::RaftLogStatus& log) {
+  out << "RaftLog:\n";
   Line(out, "  - CacheItems", log.cache_items());
   Line(out, "  - CacheUsedSize", log.cache_used_size());
   Line(out, "  - WALTotalSize", log.wal_total_size());
@@ -25,27 +26,28 @@ void RaftLogLines(std::string* out, const meta::RaftLogStatus& log) {
   Line(out, "  - WALOffset", log.wal_offset());
   Line(out, "  - WALClosedChunkCount", log.wal_closed_chunk_count());
   Line(out, "  - WALClosedChunkTotalSize", log.wal_closed_chunk_total_size());
-  out->append("  - WALClosedChunkSizes:\n");
+  out << "  - WALClosedChunkSizes:\n";
   for (const auto& [chunk, bytes] :
        std::map<std::string, std::uint64_t>(log.wal_closed_chunk_sizes().begin(), log.wal_closed_chunk_sizes().end())) {
     Line(out, "    - " + chunk, bytes);
   }
 }
 
-void ReplicationLines(std::string* out, const meta::ClusterStatus& status) {
+void ReplicationLines(std::ostream& out, const meta::ClusterStatus& status) {
   if (status.replication().empty()) return;
-  out->append("Replication:\n");
+  out << "Replication:\n";
   for (const auto& [id, matched] :
        std::map<std::uint64_t, std::string>(status.replication().begin(), status.replication().end())) {
     const char* lag = matched == status.last_applied() ? "" : " *";
-    out->append("  - [" + std::to_string(id) + "] " + matched + lag + "\n");
+    PrintOneLine(out, "  - [" + std::to_string(id) + "] " + matched + lag);
   }
 }
 
-void NodeLines(std::string* out, std::string_view title, const google::protobuf::RepeatedPtrField<std::string>& nodes) {
+void NodeLines(std::ostream& out, std::string_view title,
+               const google::protobuf::RepeatedPtrField<std::string>& nodes) {
   if (nodes.empty()) return;
-  out->append(title).append(":\n");
-  for (const auto& node : nodes) out->append("  - " + node + "\n");
+  out << title << ":\n";
+  for (const auto& node : nodes) PrintOneLine(out, "  - " + node);
 }
 
 std::string Optional(bool present, std::uint64_t value) {
@@ -83,26 +85,24 @@ std::string WatchedRecord(bool present, const meta::SeqV& record) {
 
 }  // namespace
 
-std::string StatusText(const meta::ClusterStatus& status) {
-  std::string out;
-  Line(&out, "BinaryVersion", status.binary_version());
-  Line(&out, "DataVersion", status.data_version());
-  Line(&out, "RaftLogSize", status.raft_log_size());
-  if (status.has_raft_log_status()) RaftLogLines(&out, status.raft_log_status());
-  Line(&out, "SnapshotKeyCount", status.snapshot_key_count());
-  Line(&out, "Node", "id=" + std::to_string(status.id()) + " raft=" + status.endpoint());
-  Line(&out, "State", status.state());
-  if (status.has_leader()) Line(&out, "Leader", status.leader());
-  Line(&out, "CurrentTerm", status.current_term());
-  Line(&out, "LastSeq", status.last_seq());
-  Line(&out, "LastLogIndex", status.last_log_index());
-  Line(&out, "LastApplied", status.last_applied());
-  if (status.has_snapshot_last_log_id()) Line(&out, "SnapshotLastLogID", status.snapshot_last_log_id());
-  if (status.has_purged()) Line(&out, "Purged", status.purged());
-  ReplicationLines(&out, status);
-  NodeLines(&out, "Voters", status.voters());
-  NodeLines(&out, "NonVoters", status.non_voters());
-  return out;
+void PrintStatus(const meta::ClusterStatus& status, std::ostream& out) {
+  Line(out, "BinaryVersion", status.binary_version());
+  Line(out, "DataVersion", status.data_version());
+  Line(out, "RaftLogSize", status.raft_log_size());
+  if (status.has_raft_log_status()) RaftLogLines(out, status.raft_log_status());
+  Line(out, "SnapshotKeyCount", status.snapshot_key_count());
+  Line(out, "Node", "id=" + std::to_string(status.id()) + " raft=" + status.endpoint());
+  Line(out, "State", status.state());
+  if (status.has_leader()) Line(out, "Leader", status.leader());
+  Line(out, "CurrentTerm", status.current_term());
+  Line(out, "LastSeq", status.last_seq());
+  Line(out, "LastLogIndex", status.last_log_index());
+  Line(out, "LastApplied", status.last_applied());
+  if (status.has_snapshot_last_log_id()) Line(out, "SnapshotLastLogID", status.snapshot_last_log_id());
+  if (status.has_purged()) Line(out, "Purged", status.purged());
+  ReplicationLines(out, status);
+  NodeLines(out, "Voters", status.voters());
+  NodeLines(out, "NonVoters", status.non_voters());
 }
 
 std::string UpsertText(const meta::TxnPutResponse& reply) {
@@ -118,12 +118,12 @@ std::string GetText(const std::optional<meta::SeqV>& record) {
   return (record ? backup::ToJson(*record) : std::string("null")) + "\n";
 }
 
-std::string WatchText(const meta::WatchResponse& event) {
+void PrintWatchEvent(const meta::WatchResponse& event, std::ostream& out) {
   std::string text = std::string("received-watch-event: ") + (event.is_initialization() ? "INIT:" : "CHANGE:");
-  if (!event.has_event()) return text + "None\n";
+  if (!event.has_event()) return PrintOneLine(out, text + "None");
   const auto& change = event.event();
-  return text + "(" + change.key() + ": " + WatchedRecord(change.has_prev(), change.prev()) + " -> " +
-         WatchedRecord(change.has_current(), change.current()) + ")\n";
+  PrintOneLine(out, text + "(" + change.key() + ": " + WatchedRecord(change.has_prev(), change.prev()) + " -> " +
+                        WatchedRecord(change.has_current(), change.current()) + ")");
 }
 
 }  // namespace metasrv::ctl

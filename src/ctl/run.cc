@@ -10,6 +10,7 @@
 
 #include "client/admin_client.h"
 #include "client/meta_client.h"
+#include "common/terminal_text.h"
 #include "ctl/archive/commands.h"
 #include "ctl/commands.h"
 #include "ctl/history/commands.h"
@@ -118,7 +119,7 @@ int Run(std::vector<std::string> arguments, const std::optional<std::string>& ad
   }
   terminal.out.flush();
   if (!result) {
-    terminal.err << "Error: " << result.error() << std::endl;
+    PrintMessage(terminal.err, "Error: " + result.error());
     return 1;
   }
   if (!terminal.out) {

@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "common/terminal_text.h"
+
 namespace metasrv::ctl {
 namespace {
 
@@ -184,20 +186,18 @@ std::string TenantFilter::Summary() const {
          ", kept=" + std::to_string(kept_) + ", dropped=" + std::to_string(dropped_);
 }
 
-std::string TenantFilter::Overview() const {
+void TenantFilter::PrintOverview(std::ostream& out) const {
   std::map<std::string, std::array<std::uint64_t, 3>> segments;
   std::map<std::string, std::uint64_t> tenants;
   for (const auto& [key, record] : records_.all()) {
     ++segments[std::string(key.substr(0, key.find('/')))][static_cast<std::size_t>(record.mark)];
     if (const std::string_view tenant = TenantSegmentOf(key); !tenant.empty()) ++tenants[std::string(tenant)];
   }
-  std::string text;
   for (const auto& [segment, counts] : segments) {
-    text += segment + " kept=" + std::to_string(counts[1]) + " dropped=" + std::to_string(counts[2]) +
-            " unmarked=" + std::to_string(counts[0]) + "\n";
+    out << OnOneLine(out, segment) << " kept=" << counts[1] << " dropped=" << counts[2] << " unmarked=" << counts[0]
+        << "\n";
   }
-  for (const auto& [tenant, count] : tenants) text += "tenant " + tenant + ": " + std::to_string(count) + " keys\n";
-  return text;
+  for (const auto& [tenant, count] : tenants) out << "tenant " << OnOneLine(out, tenant) << ": " << count << " keys\n";
 }
 
 }  // namespace metasrv::ctl

@@ -5,6 +5,7 @@
 #include <expected>
 #include <map>
 #include <optional>
+#include <ostream>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,7 +48,7 @@ class TenantFilter {
 
   [[nodiscard]] std::string Summary() const;
   // How many keys of each first segment were kept, dropped and left over, and how many each tenant has.
-  [[nodiscard]] std::string Overview() const;
+  void PrintOverview(std::ostream& out) const;
 
  private:
   using Records = TenantRecords::Map;

@@ -1,5 +1,6 @@
 #include "backup/verify.h"
 
+#include "common/terminal_text.h"
 #include "ctl/commands.h"
 #include "ctl/offline/backup_file.h"
 #include "ctl/offline/backup_texts.h"
@@ -48,7 +49,7 @@ std::string_view WhatImportDoes(const backup::VerifyReport& report) {
 
 CommandResult Judge(const backup::VerifyReport& report, const VerifyCommand& command, const Terminal& terminal) {
   for (const backup::Finding& finding : report.findings) {
-    terminal.err << "finding: " << finding.text;
+    terminal.err << "finding: " << OnOneLine(terminal.err, finding.text);
     if (finding.line != 0) terminal.err << " (line " << finding.line << ")";
     terminal.err << "\n";
   }
@@ -84,7 +85,7 @@ CommandResult Execute(const VerifyCommand& command, const Terminal& terminal) {
   const auto fed = FeedLines(**lines, terminal, [&](std::string_view line) { return verifier.Add(line); });
   if (!fed) return fed;
   const auto report = verifier.Finish((*lines)->ends_within_a_line());
-  if (!report) return std::unexpected(ToString(report.error()));
+  if (!report) return std::unexpected(OnOneLine(terminal.err, ToString(report.error())));
   command.json ? void(terminal.out << VerifyJson(*report)) : Print(*report, terminal.out);
   return Judge(*report, command, terminal);
 }

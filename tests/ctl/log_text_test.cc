@@ -3,10 +3,24 @@
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
+#include <sstream>
+
 #include "ctl/command_text.h"
 
 namespace metasrv::ctl {
 namespace {
+
+std::string DecodedValuesText(const Entry& entry) {
+  std::ostringstream out;
+  PrintDecodedValues(entry, out);
+  return out.str();
+}
+
+std::string RawValuesText(const Entry& entry) {
+  std::ostringstream out;
+  PrintRawValues(entry, out);
+  return out.str();
+}
 
 pb::Command Command(const std::string& text) {
   pb::Command command;

@@ -1,9 +1,24 @@
 #include "ctl/print.h"
+#include "common/terminal_text.h"
 
 #include <gtest/gtest.h>
 
+#include <sstream>
+
 namespace metasrv::ctl {
 namespace {
+
+std::string StatusText(const meta::ClusterStatus& status) {
+  std::ostringstream out;
+  PrintStatus(status, out);
+  return out.str();
+}
+
+std::string WatchText(const meta::WatchResponse& event) {
+  std::ostringstream out;
+  PrintWatchEvent(event, out);
+  return out.str();
+}
 
 meta::SeqV Record(std::uint64_t seq, const std::string& data) {
   meta::SeqV record;
@@ -110,6 +125,16 @@ TEST(Print, TimesAreUtcAlsoAroundLeapDays) {
       "received-watch-event: CHANGE:(k: None -> (seq=1 [expire=2024-02-28T23:59:59.000, "
       "proposed=2024-02-29T23:59:59.999] 'é'))\n",
       WatchText(event));
+}
+
+TEST(PrintStatus, ALineFeedInANodeNameIsEscapedOnlyOnATerminal) {
+  meta::ClusterStatus status;
+  status.add_voters("a\nState: Leader");
+  EXPECT_TRUE(StatusText(status).ends_with("  - a\nState: Leader\n"));
+  std::ostringstream terminal;
+  MarkAsTerminal(terminal);
+  PrintStatus(status, terminal);
+  EXPECT_TRUE(terminal.str().ends_with("  - a\\nState: Leader\n"));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/terminal_text.h"
 #include "ctl/archive/selection.h"
 #include "ctl/archive/texts.h"
 #include "ctl/offline/backup_texts.h"
@@ -67,7 +68,7 @@ std::expected<std::unique_ptr<TempState>, std::string> PointInTime::ReplayFrom(
     if (failure.part != ReplayFailure::Part::kFullBackup || !failure.IsOfObject()) {
       return std::unexpected(Explain(failure));
     }
-    terminal.err << "WARN: " << failure.error.detail << "; looking for an older full backup" << std::endl;
+    PrintOneLine(terminal.err, "WARN: " + failure.error.detail + "; looking for an older full backup");
   }
   return std::unexpected("history " + ShortName(history()) +
                          " has no good full backup before this point. `backup verify` shows what can be restored");

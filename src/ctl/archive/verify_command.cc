@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/terminal_text.h"
 #include "ctl/archive/commands.h"
 #include "ctl/archive/selection.h"
 #include "ctl/archive/temp_state.h"
@@ -130,7 +131,7 @@ class ArchiveVerifier {
   // Two replays may fail at the same object.
   void AddFinding(std::string text) {
     if (std::ranges::find(findings_, text) != findings_.end()) return;
-    err_ << "finding: " << text << std::endl;
+    PrintOneLine(err_, "finding: " + text);
     findings_.push_back(std::move(text));
   }
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "backup/import.h"
+#include "common/terminal_text.h"
 #include "ctl/offline/backup_file.h"
 #include "ctl/offline/progress.h"
 #include "ctl/offline/terminal.h"
@@ -22,7 +23,7 @@ std::expected<void, std::string> FeedLines(BackupReader& lines, const Terminal& 
     const auto line = lines.Next();
     if (!line) return std::unexpected(line.error());
     if (!*line) return {};
-    if (auto taken = take(**line); !taken) return std::unexpected(ToString(taken.error()));
+    if (auto taken = take(**line); !taken) return std::unexpected(OnOneLine(terminal.err, ToString(taken.error())));
     progress.Advance(done);
   }
 }

@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "backup/outline.h"
+#include "common/terminal_text.h"
 #include "ctl/offline/backup_file.h"
 #include "ctl/offline/commands.h"
 #include "ctl/offline/feed.h"
@@ -32,9 +33,9 @@ class FileRestoreSource final : public RestoreSource {
     const auto fed = FeedLines(*lines_, terminal_, [&](std::string_view line) { return importer.Add(line); });
     if (!fed) return refused(fed.error());
     auto report = importer.Finish(cluster, command_.bump_seq.value_or(0));
-    if (!report) return refused(ToString(report.error()));
+    if (!report) return refused(OnOneLine(terminal_.err, ToString(report.error())));
     if (!report->IsUsable()) return refused(report->lost);
-    if (const std::string why = WhyIncomplete(outline); !why.empty()) {
+    if (const std::string why = OnOneLine(terminal_.err, WhyIncomplete(outline)); !why.empty()) {
       if (!command_.allow_incomplete) return refused(why + ". To restore it as it is, add --allow-incomplete");
       terminal_.err << "WARN: " << why << std::endl;
     }

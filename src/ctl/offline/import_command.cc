@@ -3,6 +3,7 @@
 #include "backup/import.h"
 #include "backup/recluster.h"
 #include "backup/version.h"
+#include "common/terminal_text.h"
 #include "ctl/offline/backup_file.h"
 #include "ctl/offline/backup_texts.h"
 #include "ctl/offline/commands.h"
@@ -66,7 +67,7 @@ std::expected<Imported, std::string> Import(BackupReader& lines, const ImportCom
   const auto fed = FeedLines(lines, terminal, [&](std::string_view line) { return importer.Add(line); });
   if (!fed) return refused(fed.error());
   auto report = importer.Finish(cluster);
-  if (!report) return refused(ToString(report.error()));
+  if (!report) return refused(OnOneLine(terminal.err, ToString(report.error())));
   if (!report->IsUsable()) return refused(report->lost);
   if (auto written = sink.Drain(); !written) return std::unexpected(written.error());
   const std::string snapshot_id = io::SnapshotId(report->last_applied, terminal.clock.WallNow());

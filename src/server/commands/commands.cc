@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "common/terminal_text.h"
 #include "server/api/version.h"
 #include "server/config/access.h"
 #include "server/config/start_check.h"
@@ -29,8 +30,9 @@ std::string VersionLines() {
 }
 
 void PrintValueWarnings(const Config& config) {
-  for (const std::string& warning : config.value_warnings) std::cerr << "Warning: " << warning << "\n";
-  for (const access::Warning& warning : ConfigWarnings(config)) std::cerr << "Warning: " << ToString(warning) << "\n";
+  for (const std::string& warning : config.value_warnings) PrintOneLine(std::cerr, "Warning: " + warning);
+  for (const access::Warning& warning : ConfigWarnings(config))
+    PrintOneLine(std::cerr, "Warning: " + ToString(warning));
 }
 
 client::Access LoginOfCommand(const Config& config) {
@@ -62,7 +64,7 @@ std::expected<void, std::string> RunCommand(const Config& config) {
     if (is_new_node && (config.raft.single || !config.raft.join.empty())) return ValidateRaft(config, false);
   } else if (config.cmd.starts_with(kKvApiPrefix)) {
     const auto done = RunKvApi(config, config.cmd.substr(kKvApiPrefix.size()), std::cout);
-    if (!done) std::cerr << done.error() << "\n";
+    if (!done) PrintOneLine(std::cerr, done.error());
   } else {
     PrintUsage(config.cmd);
   }

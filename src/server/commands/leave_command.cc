@@ -1,7 +1,9 @@
+#include <iostream>
 #include <nlohmann/json.hpp>
 
 #include "backup/request_json.h"
 #include "client/session.h"
+#include "common/terminal_text.h"
 #include "server/access/gate.h"
 #include "server/commands/commands.h"
 #include "server/logging/log.h"
@@ -70,7 +72,7 @@ std::expected<void, std::string> Leave(const Config& whole) {
     }
     LogWarn("leave via " + address + " failed: " + left.error());
     addresses += (addresses.empty() ? "" : ", ") + address;
-    errors += (errors.empty() ? "" : ", ") + left.error();
+    errors += (errors.empty() ? "" : ", ") + OnOneLine(std::cerr, left.error());
   }
   return std::unexpected("fail to leave " + id + " cluster via [" + addresses + "], caused by errors: " + errors);
 }

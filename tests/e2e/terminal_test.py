@@ -1,0 +1,95 @@
+"""Users' text neither steers a terminal nor forges a line on it, and reaches a pipe unchanged."""
+
+import contextlib
+import json
+import os
+import pty
+import subprocess
+import unittest
+
+from harness import BIN, ClusterTest, metactl, wait_for, write
+
+TEXT = "a\x1b]0;title\x07\u009b2J\r\nFORGED"
+ESCAPED = r"a\x1b]0;title\x07\u009b2J\x0d\nFORGED"
+KEY = f"app/{TEXT}/k"
+
+
+class Terminal(ClusterTest):
+    def shown(self, *arguments, program="databend-metactl", until=None):
+        """What a terminal gets on standard output and standard error, to the end or to the text `until`."""
+        ours, theirs = pty.openpty()
+        shown = b""
+        with open(ours, "rb", buffering=0) as terminal, subprocess.Popen([os.path.join(BIN, program), *arguments], cwd=self.directory,
+                                                                         stdin=subprocess.DEVNULL, stdout=theirs, stderr=theirs) as process:
+            os.close(theirs)
+            with contextlib.suppress(OSError):  # EIO behind the last byte
+                while not (until and until.encode() in shown) and (part := terminal.read(4096)):
+                    shown += part
+            process.kill()
+        return shown.decode().replace("\r\n", "\n").replace("\r\x1b[K", "")  # the latter wipes a progress line
+
+    def expect_harmless(self, *arguments, showing=ESCAPED, **how):
+        with self.subTest(arguments):
+            shown = self.shown(*arguments, **how)
+            self.assertIn(showing, shown)
+            self.assertNotRegex(shown, "[\x00-\x08\x0b-\x1f\x7f-\x9f]|\nFORGED")
+
+    def node_with_text(self):
+        node = self.node(1, single=True).start().wait_started()
+        for key in KEY, f"{TEXT}/k", f"__fd_database/{TEXT}/db":
+            self.assertTrue(node.put(key, TEXT))
+        node.http("/v1/ctrl/trigger_snapshot")
+        wait_for("the key in the layout", lambda: "FORGED" in node.ctl("keys-layout").stdout)
+        return node
+
+    def test_keys_and_values_of_a_running_node(self):
+        node = self.node_with_text()
+        at = "--grpc-api-address", node.grpc_address
+        self.expect_harmless("list", "--prefix", "", "--decode", *at)
+        self.expect_harmless("keys-layout", *at)
+        self.expect_harmless("watch", "--prefix", "app", "--decode", *at, until="CHANGE:None")
+        for command in ("list", "--prefix", "app", "--output", "json"), ("export",), ("delete", "--key", f"{TEXT}/k"):
+            self.expect_harmless(*command, *at, showing="FORGED")
+        self.expect_harmless("--cmd", "kvapi::list", "--prefix", "app", *at, program="databend-meta", showing="FORGED")
+        piped = subprocess.run([os.path.join(BIN, "databend-metactl"), "list", "--prefix", "app", *at], capture_output=True, check=True)
+        self.assertEqual(f"{KEY}\n".encode(), piped.stdout)
+
+    def test_keys_of_a_data_directory_and_of_a_backup(self):
+        node = self.node_with_text()
+        backup = node.export()
+        node.stop()
+        write(self.path("backup"), backup)
+        write(self.path("twice"), backup + "".join(line + "\n" for line in backup.split("\n") if '"GenericKV"' in line and "app/" in line))
+        self.expect_harmless("dump-raft-log-wal", "--raft-dir", node.raft_dir, "--decode-values", "--raw")
+        for mode in ("--dry-run",), ("--unmarked", "drop"):
+            self.expect_harmless("filter-tenant", "--tenant", "t", "--input", "backup", *mode)
+        self.expect_harmless("verify", "--db", "twice")
+        self.expect_harmless("import", "--raft-dir", "new", "--db", "twice")
+        self.expect_harmless("restore", "--raft-dir", "1=new", "--initial-cluster", "1=localhost:1", "--db", "twice")
+
+    def test_the_address_of_a_member(self):
+        node = self.node(1, single=True).start().wait_started()
+        backup = node.export()
+        node.stop()
+        member = {"name": "2", "endpoint": {"addr": "localhost", "port": 1}, "grpc_api_advertise_address": TEXT}
+        write(self.path("backup"), backup + json.dumps(["state_machine/0", {"Nodes": {"key": 2, "value": member}}]) + "\n")
+        imported = metactl("import", "--raft-dir", node.raft_dir, "--id", "1", "--db", self.path("backup"))
+        self.assertEqual(0, imported.returncode, imported.stderr)
+        node.start().wait_started()
+        self.expect_harmless("member-list", "--grpc-api-address", node.grpc_address)
+
+    def test_the_error_text_of_a_server(self):
+        node = self.node(1, single=True).start().wait_started()
+        self.expect_harmless("status", "--user", TEXT, "--grpc-api-address", node.grpc_address, showing="\n  FORGED")
+        self.expect_harmless("--cmd", "kvapi::get", "--key", "k", "--username", TEXT, "--grpc-api-address", node.grpc_address,
+                             program="databend-meta", showing="FORGED")
+        self.expect_harmless("--user", TEXT, "--grpc-api-address", node.grpc_address, program="databend-metabench", showing="FORGED")
+
+    def test_what_a_script_writes_and_raises(self):
+        for script in "io.stderr:write('\\27[2J')", "warn('@on') warn('\\27[2J')", "error('\\27[2J\\nFORGED')":
+            self.expect_harmless("lua", "--script", script, showing=r"\x1b[2J")
+        self.expect_harmless("lua", "--script", "metactl.spawn(function() error('\\nFORGED') end):join()", showing="\n  FORGED")
+
+
+if __name__ == "__main__":
+    unittest.main()
