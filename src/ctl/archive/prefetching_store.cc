@@ -4,50 +4,30 @@
 #include <utility>
 
 namespace metasrv::ctl {
-namespace {
-
-constexpr std::size_t kPrefetchThreads = 16;
-
-}  // namespace
 
 void PrefetchingStore::Prefetch(std::vector<std::string> names) {
-  Stop();
+  worker_.WaitForJobs(0);
   names_ = std::move(names);
-  taken_ = started_ = 0;
-  fetched_.clear();
-  is_stopping_ = false;
-  while (threads_.size() < std::min(kPrefetchThreads, names_.size())) threads_.emplace_back([this] { Work(); });
+  taken_ = 0;
+  window_.clear();
+  FillWindow();
 }
 
-void PrefetchingStore::Stop() {
-  {
-    const std::scoped_lock lock(mutex_);
-    is_stopping_ = true;
-  }
-  changed_.notify_all();
-  threads_.clear();
-}
-
-void PrefetchingStore::Work() {
-  std::unique_lock lock(mutex_);
-  while (true) {
-    changed_.wait(lock, [this] { return is_stopping_ || started_ < taken_ + kWindow; });
-    if (is_stopping_ || started_ == names_.size()) return;
-    const std::size_t position = started_++;
-    lock.unlock();
-    auto bytes = StoreDecorator::Get(names_[position], 0, kObjectBytes);
-    lock.lock();
-    fetched_.emplace(position, std::move(bytes));
-    if (position == taken_) changed_.notify_all();
+void PrefetchingStore::FillWindow() {
+  while (window_.size() < std::min(kWindow, names_.size() - taken_)) {
+    std::packaged_task<io::Result<std::string>()> fetch(
+        [this, name = names_[taken_ + window_.size()]] { return StoreDecorator::Get(name, 0, kObjectBytes); });
+    window_.push_back(fetch.get_future());
+    worker_.Add(std::move(fetch));
   }
 }
 
 std::optional<std::string> PrefetchingStore::Take(const std::string& name) {
-  std::unique_lock lock(mutex_);
-  if (taken_ == names_.size() || names_[taken_] != name) return std::nullopt;
-  changed_.wait(lock, [this] { return fetched_.contains(taken_); });
-  auto bytes = std::move(fetched_.extract(taken_++).mapped());
-  changed_.notify_one();
+  if (window_.empty() || names_[taken_] != name) return std::nullopt;
+  auto bytes = window_.front().get();
+  window_.pop_front();
+  ++taken_;
+  FillWindow();
   return bytes ? std::optional(*std::move(bytes)) : std::nullopt;
 }
 

@@ -1,15 +1,14 @@
 #pragma once
 
-#include <condition_variable>
 #include <cstddef>
-#include <map>
-#include <mutex>
+#include <deque>
+#include <future>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "ctl/archive/store_decorator.h"
+#include "io/posix/thread_workers.h"
 
 namespace metasrv::ctl {
 
@@ -22,7 +21,6 @@ class PrefetchingStore final : public StoreDecorator {
   static constexpr std::size_t kObjectBytes = std::size_t{512} << 10U;
 
   using StoreDecorator::StoreDecorator;
-  ~PrefetchingStore() override { Stop(); }
 
   // The reader will ask for `names` in this order, or stop early. Replaces the previous list.
   void Prefetch(std::vector<std::string> names);
@@ -30,19 +28,14 @@ class PrefetchingStore final : public StoreDecorator {
   io::Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) override;
 
  private:
-  void Stop();
-  void Work();
+  void FillWindow();
   // None unless `name` is the next object and its prefetch has succeeded.
   [[nodiscard]] std::optional<std::string> Take(const std::string& name);
 
-  std::mutex mutex_;
-  std::condition_variable changed_;
   std::vector<std::string> names_;
   std::size_t taken_ = 0;
-  std::size_t started_ = 0;
-  std::map<std::size_t, io::Result<std::string>> fetched_;  // by position in `names_`
-  bool is_stopping_ = false;
-  std::vector<std::jthread> threads_;
+  std::deque<std::future<io::Result<std::string>>> window_;  // of the names from `taken_` on
+  io::ThreadWorker worker_{{.name = "prefetch", .threads_max = 16}};
 };
 
 }  // namespace metasrv::ctl
