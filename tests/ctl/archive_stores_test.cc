@@ -30,7 +30,7 @@ class WatchedStore final : public StoreDecorator {
     return std::unexpected(error_);
   }
 
-  void Fail(std::size_t count, io::Error error = {io::ErrorKind::kIo, "connection refused"}) {
+  void Fail(std::size_t count, io::Error error = {io::ErrorKind::kIo, "connection refused", EAGAIN}) {
     const std::scoped_lock lock(mutex_);
     failures_ = count;
     error_ = std::move(error);
@@ -113,11 +113,12 @@ TEST_F(ArchiveStores, AFailedPrefetchAndAnObjectOutOfTurnGoToTheStore) {
   EXPECT_EQ(names[0], store.Get(names[0], 0, kWhole).value());
 }
 
-TEST_F(ArchiveStores, AnOutageIsRetriedOnlyAfterTheStoreHasAnswered) {
+TEST_F(ArchiveStores, AnOutageIsRetriedForLongOnlyAfterTheStoreHasAnswered) {
   const std::string name = PutObjects(1).front();
-  watched_.Fail(1);
+  watched_.Fail(4);
   EXPECT_FALSE(retrying_.Get(name, 0, kWhole));
-  EXPECT_TRUE(retrying_.List("", "", 1));
+  watched_.Fail(3);
+  EXPECT_TRUE(retrying_.Get(name, 0, kWhole));
   watched_.Fail(10);
   EXPECT_EQ(name, retrying_.Get(name, 0, kWhole).value());
   EXPECT_EQ("WARN: connection refused; retrying for 60 s\n", warnings_.str());
@@ -127,7 +128,7 @@ TEST_F(ArchiveStores, AStoreThatStaysAwayCostsOneMinuteInAll) {
   EXPECT_TRUE(retrying_.List("", "", 1));
   watched_.Fail(1000);
   for (int i = 0; i < 3; ++i) EXPECT_FALSE(retrying_.Get("a", 0, kWhole));
-  EXPECT_THAT(slept_.count(), testing::AllOf(testing::Ge(60'000), testing::Le(64'000)));
+  EXPECT_THAT(slept_.count(), testing::AllOf(testing::Ge(60'000), testing::Le(70'000)));
 }
 
 TEST_F(ArchiveStores, AnAbsentOrForbiddenObjectIsNotRetried) {
@@ -135,7 +136,9 @@ TEST_F(ArchiveStores, AnAbsentOrForbiddenObjectIsNotRetried) {
   EXPECT_EQ(io::ErrorKind::kNotFound, retrying_.Get("absent", 0, kWhole).error().kind);
   watched_.Fail(1, {io::ErrorKind::kIo, "permission denied", EACCES});
   EXPECT_FALSE(retrying_.Get("a", 0, kWhole));
-  EXPECT_EQ(2U, watched_.gets());
+  watched_.Fail(1, {io::ErrorKind::kIo, "HTTP 403 AccessDenied"});
+  EXPECT_FALSE(retrying_.Get("a", 0, kWhole));
+  EXPECT_EQ(3U, watched_.gets());
 }
 
 }  // namespace

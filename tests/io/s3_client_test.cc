@@ -127,6 +127,14 @@ TEST_F(S3Client, WritesCarryChecksumsAndTheTokenAndShareAConnection) {
   EXPECT_EQ(Seen(0).remote_port, Seen(1).remote_port);
 }
 
+TEST_F(S3Client, AStoreForReadingLeavesRetriesToItsCallerAndMarksWhatMayPass) {
+  Serve({Refuse(503, "SlowDown"), Refuse(403, "AccessDenied")});
+  Open(ObjectAccess::kRead);
+  EXPECT_EQ(store_->Get("a", 0, 1).error().code, EAGAIN);
+  EXPECT_EQ(store_->Get("a", 0, 1).error().code, 0);
+  EXPECT_EQ(SeenCount(), 2U);
+}
+
 TEST_F(S3Client, TransientErrorsAreRetriedThreeTimes) {
   Serve({Refuse(503, "SlowDown"), Reply(502, "<html>"), Refuse(400, "RequestTimeout"), Stored(),
          Refuse(500, "InternalError")});

@@ -9,13 +9,14 @@ namespace metasrv::ctl {
 namespace {
 
 constexpr std::chrono::seconds kRetryPeriod{60};
+constexpr std::chrono::milliseconds kSilentPeriod{1500};
 constexpr std::chrono::milliseconds kBackoffMin{250};
 constexpr std::chrono::milliseconds kBackoffMax{4000};
 
-// An error without errno is one of a bucket. The codes are those of a network file system.
+// EAGAIN comes from a bucket. The other codes are those of a network file system.
 bool IsTransient(const io::Error& error) {
   return error.kind == io::ErrorKind::kIo &&
-         (error.code == 0 || error.code == ESTALE || error.code == ETIMEDOUT || error.code == EIO);
+         (error.code == EAGAIN || error.code == ESTALE || error.code == ETIMEDOUT || error.code == EIO);
 }
 
 }  // namespace
@@ -29,16 +30,20 @@ RetryingStore::RetryingStore(io::ObjectStore& inner, std::ostream& warnings, Tim
 
 template <class T>
 io::Result<T> RetryingStore::Retry(const std::function<io::Result<T>()>& call) {
+  const auto start = timer_.now();
   io::Result<T> result = call();
   const auto is_unanswered = [&result] { return !result && IsTransient(result.error()); };
-  if (has_answered_ && is_unanswered()) {
-    warnings_ << "WARN: " << result.error().detail << "; retrying for " << kRetryPeriod.count() << " s" << std::endl;
-    const auto deadline = timer_.now() + kRetryPeriod;
-    for (auto backoff = kBackoffMin; is_unanswered() && timer_.now() < deadline;
-         backoff = std::min(2 * backoff, kBackoffMax)) {
+  auto backoff = kBackoffMin;
+  const auto retry_until = [&](std::chrono::steady_clock::time_point deadline) {
+    for (; is_unanswered() && timer_.now() < deadline; backoff = std::min(2 * backoff, kBackoffMax)) {
       timer_.sleep(backoff);
       result = call();
     }
+  };
+  retry_until(start + kSilentPeriod);
+  if (has_answered_ && is_unanswered()) {
+    warnings_ << "WARN: " << result.error().detail << "; retrying for " << kRetryPeriod.count() << " s" << std::endl;
+    retry_until(timer_.now() + kRetryPeriod);
   }
   has_answered_ = !is_unanswered();
   return result;

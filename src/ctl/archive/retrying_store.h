@@ -10,8 +10,9 @@
 
 namespace metasrv::ctl {
 
-// Retries reads for about a minute, so that a short outage does not end a long replay. It retries only if the previous
-// call got an answer: a wrong URL fails at once, and a store that stays away costs one wait. One call at a time.
+// The tools' retry policy. Retries a read whose failure may pass: for a minute if the previous call got an answer, so
+// that a short outage does not end a long replay. Otherwise only briefly: a wrong URL fails soon, and a store that
+// stays away costs one wait. One call at a time.
 class RetryingStore final : public StoreDecorator {
  public:
   // Tests replace it.

@@ -1,6 +1,7 @@
 #include "io/s3/client.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 #include <initializer_list>
 #include <random>
@@ -77,10 +78,12 @@ std::uint64_t RandomNumber() {
   return (std::uint64_t{device()} << 32U) | device();
 }
 
-Client::Client(FileSystem& files, Location location, const Environment& environment, const Timeouts& timeouts)
+Client::Client(FileSystem& files, Location location, const Environment& environment, const Timeouts& timeouts,
+               bool retries)
     : files_(files),
       location_(std::move(location)),
       timeouts_(timeouts),
+      retries_(retries),
       credentials_(files, location_, environment),
       region_(location_.region) {}
 
@@ -97,14 +100,17 @@ Answer Client::Send(const Request& request) {
       failure = FailureOf(request, *response);
       if (Learn(*response, region, now) && attempt < kAttemptsMax) continue;
       retries = IsTransient(failure);
+      // An expired token passes when the operator renews the credentials file.
+      if (retries || failure.code == "ExpiredToken") failure.error.code = EAGAIN;
     } else {
       using enum HttpFailure::Kind;
       const auto& [kind, cause] = response.error();
       failure.error = ErrorOf(request, cause + RemedyFor(kind)).error();
       retries = kind != kUntrusted && kind != kPermanent;
+      if (retries) failure.error.code = EAGAIN;
       if (kind == kTimeout || kind == kConnectTimeout) retries = std::exchange(may_time_out, false);
     }
-    if (!retries || attempt == kAttemptsMax) return std::unexpected(std::move(failure));
+    if (!retries_ || !retries || attempt == kAttemptsMax) return std::unexpected(std::move(failure));
     const auto percent = static_cast<int>(50 + RandomNumber() % 51);
     http_.Pause(timeouts_.backoff * (1 << (attempt - 1)) * percent / 100);
   }

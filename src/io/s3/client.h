@@ -48,11 +48,11 @@ struct Failure {
 using Answer = std::expected<HttpResponse, Failure>;
 
 // Sends the requests for one bucket: signs and retries them, and learns the bucket's region and the server's clock.
-// Thread-safe.
+// A failure that may pass has the code EAGAIN. Thread-safe.
 class Client {
  public:
-  // Requires: `location` comes from WithDefaults.
-  Client(FileSystem& files, Location location, const Environment& environment, const Timeouts& timeouts);
+  // Without `retries` the caller handles failures that may pass. Requires: `location` comes from WithDefaults.
+  Client(FileSystem& files, Location location, const Environment& environment, const Timeouts& timeouts, bool retries);
 
   [[nodiscard]] Answer Send(const Request& request);
   void Cancel() { http_.Cancel(); }
@@ -73,6 +73,7 @@ class Client {
   FileSystem& files_;
   const Location location_;
   const Timeouts timeouts_;
+  const bool retries_;
   const CredentialSource credentials_;
   HttpClient http_;
   std::atomic<std::int64_t> clock_offset_seconds_ = 0;

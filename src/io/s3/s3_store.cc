@@ -31,7 +31,8 @@ class S3Store final : public ObjectStore {
  public:
   S3Store(FileSystem& files, Location location, ObjectAccess access, const Environment& environment,
           const Timeouts& timeouts)
-      : client_(files, std::move(location), environment, timeouts), access_(access) {}
+      : client_(files, std::move(location), environment, timeouts, /*retries=*/access == ObjectAccess::kWrite),
+        access_(access) {}
 
   Result<void> Put(const std::string& name, std::string_view bytes) override {
     if (auto allowed = CheckWrite(name); !allowed) return allowed;
