@@ -4,6 +4,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/hex.h"
 #include "ctl/lua_values.h"
 
 namespace metasrv::ctl {
@@ -13,7 +14,6 @@ constexpr lua_Integer kBytesMax = 1'048'576;
 constexpr int kDepthMax = 100;
 
 void AppendQuoted(std::string& out, std::string_view bytes) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
   static constexpr std::string_view kNamed = "\b\t\n\f\r\"\\";
   static constexpr std::string_view kNames = "btnfr\"\\";
   out += '"';
@@ -24,7 +24,7 @@ void AppendQuoted(std::string& out, std::string_view bytes) {
     } else if (byte >= 32 && byte <= 126) {
       out += c;
     } else {
-      out += {'\\', 'x', kHex[byte >> 4], kHex[byte & 15]};
+      out += "\\x" + HexOf({&c, 1}, HexCase::kUpper);
     }
   }
   out += '"';

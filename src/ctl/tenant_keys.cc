@@ -4,6 +4,8 @@
 #include <array>
 #include <optional>
 
+#include "common/hex.h"
+
 namespace metasrv::ctl {
 namespace {
 
@@ -89,17 +91,7 @@ std::vector<std::string_view> SegmentsOf(std::string_view key) {
   }
 }
 
-std::string EscapeSegment(std::string_view name) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string escaped;
-  for (const char c : name) {
-    const bool is_plain = (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_';
-    const auto byte = static_cast<unsigned char>(c);
-    is_plain ? escaped.push_back(c)
-             : static_cast<void>(escaped.append({'%', kDigits[byte >> 4U], kDigits[byte & 15U]}));
-  }
-  return escaped;
-}
+std::string EscapeSegment(std::string_view name) { return PercentEscape(name, "_", HexCase::kLower); }
 
 std::string_view TenantSegmentOf(std::string_view key) {
   const std::vector<std::string_view> segments = SegmentsOf(key);

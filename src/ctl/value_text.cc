@@ -1,11 +1,11 @@
 #include "ctl/value_text.h"
 
+#include <absl/strings/str_format.h>
+#include <absl/time/civil_time.h>
+
 #include <algorithm>
-#include <array>
 #include <charconv>
-#include <chrono>
 #include <cstdint>
-#include <cstdio>
 #include <expected>
 #include <map>
 #include <optional>
@@ -71,22 +71,14 @@ Text StoredTimeText(std::string_view stored) {
     rest.remove_prefix(end);
   }
   const auto offset = ZoneOffsetOf(rest);
-  const std::chrono::year_month_day date(std::chrono::year(*year), std::chrono::month(static_cast<unsigned>(*month)),
-                                         std::chrono::day(static_cast<unsigned>(*day)));
-  if (!offset || !date.ok()) return bad;
-  const auto time = std::chrono::sys_days(date) + std::chrono::hours(*hour) + std::chrono::minutes(*minute - *offset) +
-                    std::chrono::seconds(*second);
-  const auto midnight = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day shown(midnight);
-  const std::chrono::hh_mm_ss clock(time - midnight);
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), "%04d-%02u-%02uT%02d:%02d:%02d", static_cast<int>(shown.year()),
-                static_cast<unsigned>(shown.month()), static_cast<unsigned>(shown.day()),
-                static_cast<int>(clock.hours().count()), static_cast<int>(clock.minutes().count()),
-                static_cast<int>(clock.seconds().count()));
+  const absl::CivilDay date(*year, *month, *day);
+  if (!offset || date.month() != *month || date.day() != *day) return bad;
+  const absl::CivilSecond time(*year, *month, *day, *hour, *minute - *offset, *second);
   fraction.resize(9, '0');
   while (fraction.ends_with("000")) fraction.resize(fraction.size() - 3);
-  return text.data() + (fraction.empty() ? "" : "." + fraction) + "Z";
+  return absl::StrFormat("%04d-%02d-%02dT%02d:%02d:%02d", time.year(), time.month(), time.day(), time.hour(),
+                         time.minute(), time.second()) +
+         (fraction.empty() ? "" : "." + fraction) + "Z";
 }
 
 // --- Members
@@ -279,13 +271,7 @@ std::string QuotedText(std::string_view text) {
       case '\t': quoted += "\\t"; break;
       case '\0': quoted += "\\0"; break;
       default:
-        if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-          std::array<char, 8> escape{};
-          std::snprintf(escape.data(), escape.size(), "\\u{%x}", static_cast<unsigned>(c));
-          quoted += escape.data();
-        } else {
-          quoted += c;
-        }
+        static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? quoted += absl::StrFormat("\\u{%x}", c) : quoted += c;
     }
   }
   return quoted + "\"";

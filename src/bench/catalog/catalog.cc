@@ -1,9 +1,10 @@
 #include "bench/catalog/catalog.h"
 
-#include <cctype>
 #include <charconv>
 #include <string_view>
 #include <utility>
+
+#include "common/hex.h"
 
 namespace metasrv::bench {
 namespace {
@@ -11,19 +12,7 @@ namespace {
 constexpr std::size_t kDatabaseMetadataBytes = 80;
 
 // Databend percent-encodes every byte of a name but letters, digits and the underscore.
-std::string Escape(std::string_view name) {
-  constexpr std::string_view kHex = "0123456789abcdef";
-  std::string escaped;
-  for (const char letter : name) {
-    const auto byte = static_cast<unsigned char>(letter);
-    if (std::isalnum(byte) != 0 || letter == '_') {
-      escaped += letter;
-    } else {
-      escaped += {'%', kHex[byte / 16U], kHex[byte % 16U]};
-    }
-  }
-  return escaped;
-}
+std::string Escape(std::string_view name) { return PercentEscape(name, "_", HexCase::kLower); }
 
 std::string PathOf(const DatabaseName& database) { return Escape(database.tenant) + "/" + Escape(database.name); }
 std::string DatabaseNameKey(const DatabaseName& database) { return "__fd_database/" + PathOf(database); }

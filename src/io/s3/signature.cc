@@ -7,6 +7,7 @@
 #include <array>
 #include <ctime>
 
+#include "common/hex.h"
 #include "io/s3/text.h"
 
 namespace metasrv::io::s3 {
@@ -37,16 +38,6 @@ std::string Hmac(std::string_view key, std::string_view text) {
   return {digest.begin(), digest.begin() + size};
 }
 
-std::string Hex(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string hex;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    hex += {kDigits[byte / 16U], kDigits[byte % 16U]};
-  }
-  return hex;
-}
-
 std::string Timestamp(std::time_t seconds) {
   std::tm parts{};
   std::array<char, 32> text{};
@@ -64,7 +55,7 @@ std::string CanonicalQuery(const Query& query) {
 
 std::optional<Headers> Sign(const SignedParts& parts, Headers headers, const Credentials& credentials) {
   const std::string time = Timestamp(parts.unix_seconds);
-  const std::string payload_hash = Hex(Digest(EVP_sha256(), parts.body));
+  const std::string payload_hash = HexOf(Digest(EVP_sha256(), parts.body));
   headers["x-amz-date"] = time;
   headers["x-amz-content-sha256"] = payload_hash;
   if (!credentials.session_token.empty()) headers["x-amz-security-token"] = credentials.session_token;
@@ -76,7 +67,7 @@ std::optional<Headers> Sign(const SignedParts& parts, Headers headers, const Cre
     canonical.append(name).append(":").append(value).append("\n");
     names += (names.empty() ? "" : ";") + name;
   }
-  const std::string request_hash = Hex(Digest(EVP_sha256(), canonical + "\n" + names + "\n" + payload_hash));
+  const std::string request_hash = HexOf(Digest(EVP_sha256(), canonical + "\n" + names + "\n" + payload_hash));
 
   std::string key = "AWS4" + credentials.secret_key;
   std::string scope;
@@ -85,7 +76,7 @@ std::optional<Headers> Sign(const SignedParts& parts, Headers headers, const Cre
     key = Hmac(key, step);
     scope += (scope.empty() ? "" : "/") + step;
   }
-  const std::string signature = Hex(Hmac(key, "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + request_hash));
+  const std::string signature = HexOf(Hmac(key, "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + request_hash));
   if (payload_hash.empty() || request_hash.empty() || signature.empty()) return std::nullopt;
   headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + credentials.access_key + "/" + scope +
                              ", SignedHeaders=" + names + ", Signature=" + signature;
