@@ -32,6 +32,10 @@ std::expected<std::string, std::string> ReadStandardInput(std::istream& in) {
     if (!count) return std::unexpected(count.error());
     if (*count == 0) return Decoded(code, "<stdin>");
     code.append(piece.data(), *count);
+    if (code.size() > client::kFileBytesMax) {
+      return std::unexpected(
+          "the Lua script on standard input is longer than 32 MiB: let it read its data from a file");
+    }
   }
 }
 

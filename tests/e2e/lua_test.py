@@ -110,6 +110,10 @@ class Lua(ClusterTest):
         self.assertRegex(result.stderr, r"\AError: Lua execution error: (\S*/)?bad\.lua:2: no good\nstack traceback:\n")
         self.assertEqual("7\n", metactl("lua", stdin="print(3 + 4)").stdout)
 
+    def test_a_script_on_standard_input_has_the_limit_of_a_file(self):
+        done = metactl("lua", stdin=" " * ((32 << 20) + 1))
+        self.assertEqual((1, True), (done.returncode, "longer than 32 MiB" in done.stderr))
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
