@@ -52,6 +52,6 @@ metasrv_layer(NAME ctl FOLDERS archive history top
               DEPS metasrv_ctl_offline metasrv_archive metasrv_backup metasrv_io_posix metasrv_client metasrv_usage nlohmann_json::nlohmann_json CLI11::CLI11
               absl::str_format absl::strings absl::time lua::lua Threads::Threads)
 metasrv_layer(NAME bench FOLDERS catalog DEPS metasrv_backup metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix
-              nlohmann_json::nlohmann_json CLI11::CLI11 Threads::Threads)
+              absl::str_format absl::time nlohmann_json::nlohmann_json CLI11::CLI11 Threads::Threads)
 
 add_subdirectory(bin)

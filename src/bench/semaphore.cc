@@ -1,9 +1,10 @@
 #include "bench/semaphore.h"
 
+#include <absl/strings/str_format.h>
+#include <absl/time/clock.h>
+
 #include <algorithm>
-#include <array>
 #include <chrono>
-#include <cstdio>
 #include <set>
 #include <thread>
 #include <utility>
@@ -38,7 +39,7 @@ class Use {
   Done TakePlace() {
     meta::TxnRequest request;
     if (options_.time_based) {
-      key_ = queue_ + TimeText() + "-" + owner_;
+      key_ = absl::StrFormat("%s%020d-%s", queue_, absl::ToUnixMicros(absl::Now()), owner_);
       FillPut(*request.add_if_then()->mutable_put());
       return DoneOf(client_.Transact(request));
     }
@@ -127,14 +128,6 @@ class Use {
   static Done DoneOf(const std::expected<meta::TxnReply, std::string>& reply) {
     if (!reply) return std::unexpected(reply.error());
     return {};
-  }
-
-  static std::string TimeText() {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    std::array<char, 32> text{};
-    std::snprintf(text.data(), text.size(), "%020lld",
-                  static_cast<long long>(std::chrono::duration_cast<std::chrono::microseconds>(now).count()));
-    return text.data();
   }
 
   const SemaphoreOptions& options_;

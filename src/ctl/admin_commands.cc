@@ -1,3 +1,5 @@
+#include <absl/strings/str_replace.h>
+
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
@@ -25,12 +27,6 @@ bool IsTransfer(const Json& json) {
          json["to"].is_number_unsigned() && json.contains("voter_ids") && json["voter_ids"].is_array();
 }
 
-std::string ListText(const Json& numbers) {
-  std::string text;
-  for (const auto& number : numbers) text += (text.empty() ? "" : ", ") + number.dump();
-  return "[" + text + "]";
-}
-
 }  // namespace
 
 CommandResult Execute(const TransferLeaderCommand& command, const Terminal& terminal) {
@@ -43,7 +39,7 @@ CommandResult Execute(const TransferLeaderCommand& command, const Terminal& term
     return {};
   }
   terminal.out << "triggered leader transfer from " << (*json)["from"] << " to " << (*json)["to"] << ".\n"
-               << "voter ids: " << ListText((*json)["voter_ids"]) << '\n';
+               << "voter ids: " << absl::StrReplaceAll((*json)["voter_ids"].dump(), {{",", ", "}}) << '\n';
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "backup/encode.h"
+#include "ctl/archive/texts.h"
 #include "ctl/offline/backup_texts.h"
 
 namespace metasrv::ctl {
@@ -12,25 +13,13 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-std::string AsLine(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"; }
-
 Json RecordOrNull(bool present, const meta::SeqV& record) {
   return present ? Json::parse(backup::ToJson(record)) : Json(nullptr);
 }
 
-template <class Texts>
-Json TextList(const Texts& texts) {
-  Json list = Json::array();
-  for (const std::string& text : texts) list.push_back(text);
-  return list;
-}
-
 Json RaftLogJson(const meta::RaftLogStatus& log) {
-  Json chunks = Json::object();
-  for (const auto& [chunk, bytes] :
-       std::map<std::string, std::uint64_t>(log.wal_closed_chunk_sizes().begin(), log.wal_closed_chunk_sizes().end())) {
-    chunks[chunk] = bytes;
-  }
+  const std::map<std::string, std::uint64_t> chunks(log.wal_closed_chunk_sizes().begin(),
+                                                    log.wal_closed_chunk_sizes().end());
   return {{"cache_items", log.cache_items()},
           {"cache_used_size", log.cache_used_size()},
           {"wal_total_size", log.wal_total_size()},
@@ -38,7 +27,7 @@ Json RaftLogJson(const meta::RaftLogStatus& log) {
           {"wal_offset", log.wal_offset()},
           {"wal_closed_chunk_count", log.wal_closed_chunk_count()},
           {"wal_closed_chunk_total_size", log.wal_closed_chunk_total_size()},
-          {"wal_closed_chunk_sizes", std::move(chunks)}};
+          {"wal_closed_chunk_sizes", chunks}};
 }
 
 Json IdOrNull(const std::optional<LogId>& id) { return id ? Json::parse(backup::ToJson(*id)) : Json(nullptr); }
@@ -110,50 +99,50 @@ std::string StatusJson(const meta::ClusterStatus& status, const std::vector<std:
        std::map<std::uint64_t, std::string>(status.replication().begin(), status.replication().end())) {
     json["replication"][std::to_string(id)] = matched;
   }
-  json["voters"] = TextList(status.voters());
-  json["non_voters"] = TextList(status.non_voters());
+  json["voters"] = status.voters();
+  json["non_voters"] = status.non_voters();
   if (status.has_build()) json["build"] = status.build();
-  if (!status.access().empty()) json["access"] = TextList(status.access());
-  json["findings"] = TextList(findings);
-  return AsLine(json);
+  if (!status.access().empty()) json["access"] = status.access();
+  json["findings"] = findings;
+  return JsonLine(json);
 }
 
 std::string UpsertJson(const meta::TxnPutResponse& reply) {
-  return AsLine({{"previous", RecordOrNull(reply.has_prev_value(), reply.prev_value())},
-                 {"result", RecordOrNull(reply.has_current(), reply.current())}});
+  return JsonLine({{"previous", RecordOrNull(reply.has_prev_value(), reply.prev_value())},
+                   {"result", RecordOrNull(reply.has_current(), reply.current())}});
 }
 
 std::string RecordJson(const std::optional<meta::SeqV>& record, const std::optional<std::string>& text) {
   Json json = RecordOrNull(record.has_value(), record.value_or(meta::SeqV()));
   if (text) json["text"] = *text;
-  return AsLine(json);
+  return JsonLine(json);
 }
 
 std::string ListItemJson(const meta::StreamItem& item, const std::optional<std::string>& text) {
   Json json = {{"key", item.key()}, {"record", RecordOrNull(item.has_value(), item.value())}};
   if (text) json["text"] = *text;
-  return AsLine(json);
+  return JsonLine(json);
 }
 
 std::string DeleteJson(const std::optional<meta::SeqV>& previous) {
-  return AsLine({{"previous", RecordOrNull(previous.has_value(), previous.value_or(meta::SeqV()))}});
+  return JsonLine({{"previous", RecordOrNull(previous.has_value(), previous.value_or(meta::SeqV()))}});
 }
 
 std::string WatchJson(const meta::WatchResponse& event, const std::optional<std::string>& text) {
-  if (!event.has_event()) return AsLine({{"kind", "initialized"}});
+  if (!event.has_event()) return JsonLine({{"kind", "initialized"}});
   const auto& change = event.event();
   Json json = {{"kind", event.is_initialization() ? "initial" : "change"},
                {"key", change.key()},
                {"previous", RecordOrNull(change.has_prev(), change.prev())},
                {"current", RecordOrNull(change.has_current(), change.current())}};
   if (text) json["text"] = *text;
-  return AsLine(json);
+  return JsonLine(json);
 }
 
-std::string ListJson(const std::vector<std::string>& texts) { return AsLine(TextList(texts)); }
+std::string ListJson(const std::vector<std::string>& texts) { return JsonLine(texts); }
 
 std::string KeysCountJson(const meta::KeysCount& item) {
-  return AsLine({{"prefix", item.prefix()}, {"count", item.count()}});
+  return JsonLine({{"prefix", item.prefix()}, {"count", item.count()}});
 }
 
 std::string VerifyJson(const backup::VerifyReport& report) {
@@ -175,7 +164,7 @@ std::string VerifyJson(const backup::VerifyReport& report) {
   for (const backup::Finding& finding : report.findings) {
     json["findings"].push_back({{"line", finding.line}, {"text", finding.text}});
   }
-  return AsLine(json);
+  return JsonLine(json);
 }
 
 std::string MetricsJson(const std::string& text) {
@@ -186,7 +175,7 @@ std::string MetricsJson(const std::string& text) {
     if (!line.empty() && line.front() != '#') samples.push_back(SampleJson(line));
     begin = end + 1;
   }
-  return AsLine(samples);
+  return JsonLine(samples);
 }
 
 }  // namespace metasrv::ctl

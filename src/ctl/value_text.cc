@@ -1,6 +1,7 @@
 #include "ctl/value_text.h"
 
 #include <absl/strings/str_format.h>
+#include <absl/strings/str_join.h>
 #include <absl/time/civil_time.h>
 
 #include <algorithm>
@@ -37,9 +38,7 @@ std::string_view TakeUntil(std::string_view& text, char end) {
 }
 
 std::string Joined(const std::vector<std::string>& parts, std::string_view open, std::string_view close) {
-  std::string text(open);
-  for (const std::string& part : parts) text += (text.size() > open.size() ? ", " : "") + part;
-  return text.append(close);
+  return std::string(open) + absl::StrJoin(parts, ", ") + std::string(close);
 }
 
 // --- Times

@@ -83,7 +83,7 @@ LAYERS = {
             {"protobuf", "absl", "cli11", "lua", "simdjson", "nlohmann", "zlib"}),
     "bench": ([r"src/common/", r"src/backup/", r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES],
-              {"protobuf", "cli11", "nlohmann"}),
+              {"protobuf", "absl", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
                     r"src/backup/", r"src/net/", r"src/rpc/", r"src/server/(access|api)/", STORES, r"src/stores/",
                     r"src/archive/", r"src/ctl/offline/", MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),

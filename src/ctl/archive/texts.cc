@@ -1,9 +1,9 @@
 #include "ctl/archive/texts.h"
 
+#include <absl/strings/str_format.h>
 #include <absl/time/clock.h>
 
 #include <array>
-#include <cstdio>
 #include <nlohmann/json.hpp>
 
 #include "ctl/offline/backup_texts.h"
@@ -30,9 +30,7 @@ std::string SizeText(std::uint64_t bytes) {
   double size = static_cast<double>(bytes) / 1024;
   std::size_t unit = 0;
   for (; size >= 1024 && unit + 1 < kUnits.size(); ++unit) size /= 1024;
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.1f %s", size, kUnits[unit]);
-  return text.data();
+  return absl::StrFormat("%.1f %s", size, kUnits[unit]);
 }
 
 std::string ClusterText(ClusterId cluster) { return StateHashText(cluster.value()); }
