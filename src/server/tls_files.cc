@@ -55,6 +55,15 @@ std::expected<std::vector<Certificate>, std::string> ReadCertificates(const Name
   return certificates;
 }
 
+// The certificates that io::TlsCredentials trusts: those of CAs, and self-signed ones.
+std::expected<std::vector<Certificate>, std::string> ReadAuthorities(const Named& file) {
+  auto all = ReadCertificates(file);
+  if (!all) return all;
+  std::erase_if(*all, [](auto& one) { return X509_check_ca(one.get()) == 0 && X509_self_signed(one.get(), 0) != 1; });
+  if (!all->empty()) return all;
+  return std::unexpected(file.path + " holds no CA certificate" + file.Remedy("name the issuer's certificate in"));
+}
+
 std::expected<Key, std::string> ReadKey(const Named& file) {
   const auto text = ReadText(file);
   if (!text) return std::unexpected(text.error());
@@ -81,6 +90,7 @@ Checked Verify(const TlsFiles& files, const std::vector<Certificate>& chain,
   const Context context(X509_STORE_CTX_new());
   X509_STORE_CTX_init(context.get(), store.get(), chain.front().get(), between);
   X509_STORE_CTX_set_purpose(context.get(), purpose);
+  X509_STORE_CTX_set_flags(context.get(), X509_V_FLAG_PARTIAL_CHAIN);
   const bool valid = X509_verify_cert(context.get()) == 1;
   sk_X509_free(between);
   if (valid) return {};
@@ -112,7 +122,7 @@ Checked CheckTlsFiles(const TlsFiles& files) {
 
 Checked CheckAuthorities(const TlsFiles& files) {
   if (files.ca.empty()) return {};
-  const auto authorities = ReadCertificates({files.ca, files.ca_setting});
+  const auto authorities = ReadAuthorities({files.ca, files.ca_setting});
   if (!authorities) return std::unexpected(authorities.error());
   return {};
 }
@@ -121,7 +131,7 @@ Checked CheckPeerTlsFiles(const TlsFiles& files, PeerRole role) {
   if (auto checked = CheckTlsFiles(files); !checked) return checked;
   const auto chain = ReadCertificates({files.cert, files.cert_setting});
   if (!chain) return std::unexpected(chain.error());
-  const auto authorities = ReadCertificates({files.ca, files.ca_setting});
+  const auto authorities = ReadAuthorities({files.ca, files.ca_setting});
   if (!authorities) return std::unexpected(authorities.error());
   auto checked = Verify(files, *chain, *authorities, X509_PURPOSE_SSL_CLIENT, "client");
   if (!checked || role == PeerRole::kCaller) return checked;

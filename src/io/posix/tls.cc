@@ -63,19 +63,25 @@ Checked UseIdentity(SSL_CTX* context, const TlsPems& pems) {
   return {};
 }
 
+// Every CA is a trust anchor, also an intermediate one. The flag is set on the context: on the store it would end the
+// own chain at the first CA, too.
 void Trust(SSL_CTX* context, const std::string& authorities) {
   const Source source = SourceOf(authorities);
   while (const Certificate authority = ReadCertificate(source.get())) {
+    if (X509_check_ca(authority.get()) == 0 && X509_self_signed(authority.get(), 0) != 1) continue;
     X509_STORE_add_cert(SSL_CTX_get_cert_store(context), authority.get());
   }
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
   ERR_clear_error();
 }
 
-// What is sent with the own certificate: also what leads from it to an authority and is only known from `ca`. Not the
-// authority itself, which others trust or do not.
+// Adds the intermediate CAs that only `ca` has to the own chain, but not the root. A chain from the certificate's file
+// stays as it is unless the result reaches a root, because OpenSSL would cut it behind a trusted intermediate CA.
 void CompleteChain(SSL_CTX* context) {
-  SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_UNTRUSTED | SSL_BUILD_CHAIN_FLAG_NO_ROOT |
-                                        SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR | SSL_BUILD_CHAIN_FLAG_CLEAR_ERROR);
+  STACK_OF(X509)* given = nullptr;
+  SSL_CTX_get0_chain_certs(context, &given);
+  const int partial = sk_X509_num(given) > 0 ? 0 : SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR;
+  SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_UNTRUSTED | SSL_BUILD_CHAIN_FLAG_NO_ROOT | partial);
   SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
   ERR_clear_error();
 }
