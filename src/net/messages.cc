@@ -83,7 +83,7 @@ void MessageReader::DropRoomForCopy() {
 std::optional<Status> MessageReader::Error() const {
   if (waiting() < kMessageHead) return std::nullopt;
   if (bytes_[begin_] != 0) {
-    return Status{Code::kInternal, "a message is marked as compressed, but no compression was agreed on"};
+    return Status{Code::kUnimplemented, "a message is marked as compressed, but no compression was agreed on"};
   }
   const std::size_t length = LengthOfNext();
   if (length <= message_bytes_max_) return std::nullopt;

@@ -111,7 +111,7 @@ TEST(Messages, ThatCanNotBeTakenAreKnownByTheirHead) {
   EXPECT_EQ(reader.Error().value().code, net::Code::kResourceExhausted);
   reader.Clear();
   reader.Add(std::string("\1\0\0\0\1", 5));
-  EXPECT_EQ(reader.Error().value().code, net::Code::kInternal) << "compressed";
+  EXPECT_EQ(reader.Error().value().code, net::Code::kUnimplemented) << "compressed";
 }
 
 RC_GTEST_PROP(Texts, SurviveTheWayThroughHeaders, (const std::string& text)) {

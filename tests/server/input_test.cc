@@ -89,7 +89,7 @@ TEST(WireScan, AllowsExactlyTheDepthThatProtobufParses) {
     const std::string bytes = txn.SerializeAsString();
     EXPECT_EQ(MeasureTransaction(bytes).has_value(), meta::TxnRequest().ParseFromString(bytes)) << depth;
   }
-  EXPECT_TRUE(RefusalOf(txn, {}).ends_with("the limit of 100 levels"));
+  EXPECT_TRUE(RefusalOf(txn, {}).contains("nests deeper than the limit of 100 levels"));
 }
 
 TEST(WireScan, RefusesNothingThatProtobufParses) {

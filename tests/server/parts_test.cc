@@ -8,6 +8,7 @@
 #include "server/api/keys_layout.h"
 #include "server/api/leader_hint.h"
 #include "server/api/limits.h"
+#include "server/api/raft_api.h"
 #include "server/api/status_text.h"
 #include "server/logging/log.h"
 #include "server/metrics.h"
@@ -241,6 +242,13 @@ TEST(Errors, UnknownOutcomesAreRetryableAndSaySo) {
   }
   result.reply.set_error(pb::FORWARD_REFUSED);
   EXPECT_EQ(ErrorOfWrite(result, Routing::kForward).code, net::Code::kResourceExhausted);
+}
+
+TEST(Errors, AFullDiskIsARefusalOnTheRaftPortToo) {
+  pb::ForwardReply reply;
+  reply.set_error(pb::FORWARD_NO_SPACE);
+  const std::string json = ForwardErrorJson(reply, "write");
+  EXPECT_TRUE(json.starts_with(R"({"DataError":)")) << json;
 }
 
 std::vector<std::string> Layout(const std::vector<std::string>& keys, std::optional<std::uint32_t> depth) {

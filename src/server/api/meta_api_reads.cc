@@ -88,7 +88,7 @@ void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
                       backup::ParseReadRequest, net::Code::kInvalidArgument, serve);
   }
   auto read = backup::ParseReadRequest(read_request_.data());
-  if (!read) return reply.Fail({net::Code::kInvalidArgument, read.error().reason});
+  if (!read) return reply.Fail(ErrorOfJson(read.error(), net::Code::kInvalidArgument));
   serve(*std::move(read));
 }
 

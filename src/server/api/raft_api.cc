@@ -254,6 +254,7 @@ std::string ForwardErrorJson(const pb::ForwardReply& reply, const std::string& a
       return backup::ConnectionErrorJson("the leader can not be reached", {std::nullopt, reply.detail()});
     case pb::FORWARD_BUSY: return backup::ConnectionErrorJson("busy, try again", {std::nullopt, reply.detail()});
     case pb::FORWARD_COPY:
+    case pb::FORWARD_NO_SPACE:
     case pb::FORWARD_NOT_A_MEMBER:
     case pb::FORWARD_REFUSED: return RefusalJson(action, reply.detail());
     default:

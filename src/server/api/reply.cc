@@ -9,11 +9,10 @@
 namespace metasrv::server {
 
 std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf::Message& request) {
-  // A shorter message has no room for more unknown fields than are allowed.
+  // A shorter message has no room for more unknown fields than are allowed, so it is measured only to explain an error.
   constexpr std::size_t kUncountedBytes = std::size_t{16} << 10U;
-  if (bytes.size() > kUncountedBytes) {
-    if (const auto cost = Measure(bytes, request.GetDescriptor(), {}); !cost) return std::unexpected(cost.error());
-  }
+  if (bytes.size() <= kUncountedBytes && ParseMeasured(bytes, request)) return {};
+  if (const auto cost = Measure(bytes, request.GetDescriptor(), {}); !cost) return std::unexpected(cost.error());
   return ParseMeasured(bytes, request);
 }
 

@@ -26,11 +26,15 @@ Decoded<DecodeCost> Measure(std::string_view bytes, const google::protobuf::Desc
   if (end == ScanEnd::kComplete) {
     return DecodeCost{bytes.size() + count.total() * kElementBytes, count.total() > kSlowElements};
   }
-  net::Status error = ErrorOfMalformed(type->name());
-  if (end == ScanEnd::kTooDeep) {
-    error.text += "; it nests deeper than the limit of " + std::to_string(depth_max) + " levels";
-  }
-  return std::unexpected(std::move(error));
+  if (end != ScanEnd::kTooDeep) return std::unexpected(ErrorOfMalformed(type->name()));
+  return std::unexpected(net::Status{
+      net::Code::kResourceExhausted,
+      "the request nests deeper than the limit of " + std::to_string(depth_max) + " levels: flatten its predicates"});
+}
+
+net::Status ErrorOfJson(const backup::ParseError& error, net::Code malformed) {
+  if (error.reason != "recursion limit exceeded") return {malformed, error.reason};
+  return {net::Code::kInvalidArgument, error.reason + ": the request nests too deep; flatten it"};
 }
 
 Decoded<void> Reserve(net::ServerCall& call, std::size_t bytes) {

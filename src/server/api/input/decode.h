@@ -41,6 +41,9 @@ struct DecodeCost {
 [[nodiscard]] Decoded<DecodeCost> Measure(std::string_view bytes, const google::protobuf::Descriptor* type,
                                           const RequestLimits& limits, int depth_max = kMessageDepthMax);
 
+// `malformed` is the status code of a syntax error. Clients may retry that one, so a limit never has it.
+[[nodiscard]] net::Status ErrorOfJson(const backup::ParseError& error, net::Code malformed);
+
 // Errors: the port has no memory for another large request now.
 [[nodiscard]] Decoded<void> Reserve(net::ServerCall& call, std::size_t bytes);
 
@@ -57,7 +60,6 @@ void RunOrOffload(io::Aside& aside, bool is_slow, Work work, Then then) {
 }
 
 // Parses `json` with one of the parsers of backup/request_json.h, and calls `then(Decoded<T>)` on the event loop.
-// `malformed` is the status code of a syntax error.
 template <class T, class Then>
 void DecodeJson(io::Aside& aside, std::string json, const RequestLimits& limits,
                 std::expected<T, backup::ParseError> (*parse)(std::string_view, const backup::CountElement&),
@@ -69,7 +71,7 @@ void DecodeJson(io::Aside& aside, std::string json, const RequestLimits& limits,
     auto parsed = parse(json, [&count](Element element) { return count.Add(element); });
     if (parsed) return *std::move(parsed);
     if (auto refusal = count.Refusal(false)) return std::unexpected(net::Status{net::Code::kInvalidArgument, *refusal});
-    return std::unexpected(net::Status{malformed, parsed.error().reason});
+    return std::unexpected(ErrorOfJson(parsed.error(), malformed));
   };
   RunOrOffload(aside, is_slow, std::move(work), std::move(then));
 }
