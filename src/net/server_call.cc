@@ -109,7 +109,7 @@ void ServerCall::AnswerOnly() {
 }
 
 void ServerCall::ReadMessages() {
-  while (listening() && handler_ && has_room() && handler_->WantsMessage()) {
+  while (handler_ && has_room() && handler_->WantsMessage()) {
     if (const auto error = request_.Error()) {
       End(*error);
       break;
@@ -181,7 +181,7 @@ void ServerCall::DrainConnection() {
 
 void ServerCall::SetHandler(std::shared_ptr<CallHandler> handler) {
   CHECK(handler_ == nullptr);
-  if (session_ == nullptr) return handler->OnOver(false);
+  if (!listening()) return handler->OnOver(false);
   handler_ = std::move(handler);
   if (!head_.method()->streams_promptly || answer_.size() > 0) EndWork(answer_.size());
   MoveReservedToBacklog();
@@ -239,7 +239,7 @@ void ServerCall::CountAnswer() { session_->backlog_.Resize(backlog_bytes_, answe
 
 // Under memory pressure a stream gets one message at a time.
 bool ServerCall::has_room() const {
-  if (session_ == nullptr || session_->backlog_.aborted()) return false;
+  if (!listening() || session_->backlog_.aborted()) return false;
   if (answer_.size() == 0) return true;
   return answer_.size() < session_->options_.room_bytes && !session_->intake_.backlog().is_under_pressure();
 }
@@ -247,9 +247,15 @@ bool ServerCall::has_room() const {
 bool ServerCall::may_answer() const { return session_ == nullptr || session_->MayAnswer(); }
 
 void ServerCall::Postpone(std::move_only_function<void()> answer) {
-  if (session_ == nullptr) return answer();
+  if (!listening()) return answer();
   MoveReservedToBacklog();
-  session_->postponed_.push_back(std::move(answer));
+  postponed_ = std::move(answer);
+  session_->postponed_.push_back(shared_from_this());
+}
+
+Cancelled ServerCall::cancelled() {
+  if (!cancelled_) cancelled_ = std::make_shared<std::atomic<bool>>(!listening());
+  return cancelled_;
 }
 
 void ServerCall::End(const Status& status) {
@@ -321,6 +327,12 @@ void ServerCall::OnClosed(Http2Error error) {
     ++*abandoned_;
   }
   session_ = nullptr;
+  StopWork(was_answered);
+}
+
+void ServerCall::StopWork(bool was_answered) {
+  if (cancelled_) *cancelled_ = true;
+  if (auto answer = std::exchange(postponed_, nullptr)) answer();
   if (const auto handler = std::exchange(handler_, nullptr)) handler->OnOver(was_answered);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -22,6 +23,9 @@ namespace metasrv::net {
 
 class ServerSession;
 
+// Tells work on another thread that its call is over.
+using Cancelled = std::shared_ptr<const std::atomic<bool>>;
+
 // What happens to one call that is more than a question and an answer.
 class CallHandler {
  public:
@@ -34,7 +38,7 @@ class CallHandler {
   virtual void OnRequestEnd() {}
   // Enough of what was sent has left: more may follow. Called from inside of sending, so that it must be quick.
   virtual void OnRoom() {}
-  // The last call: all of the answer has left, or the client has gone.
+  // The last call: all of the answer has left, the client has gone, or its deadline has passed.
   virtual void OnOver(bool /*was_answered*/) {}
 };
 
@@ -82,7 +86,7 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   void SendFramed(std::string messages);
   // The client has read so much of its other answers that this one may be made.
   [[nodiscard]] bool may_answer() const;
-  // Runs `answer` once, when that is so or the client has gone.
+  // Runs `answer` once, when that is so or the call is over. Requires: no other one is postponed.
   void Postpone(std::move_only_function<void()> answer);
   // The first status counts.
   void End(const Status& status = {});
@@ -93,7 +97,9 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   void ResumeMessages();
   // Somebody waits for an answer, and it has not ended.
   [[nodiscard]] bool listening() const { return session_ != nullptr && !ended_; }
-  // So little waits to be sent that more may follow.
+  // Set when the client has gone or its deadline has passed.
+  [[nodiscard]] Cancelled cancelled();
+  // The call is listening, and so little waits to be sent that more may follow.
   [[nodiscard]] bool has_room() const;
 
   // --- The connection that carries the call
@@ -130,6 +136,8 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   void MoveReservedToBacklog();
   // As End, while work for the call may go on.
   void SendStatus(const Status& status);
+  // Cancels and releases everything that works for the call.
+  void StopWork(bool was_answered);
   // Lets the client send as much again as it has sent.
   void TakeAnew();
   void OnAdded(std::size_t bytes);
@@ -156,7 +164,9 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   std::size_t retained_bytes_ = 0;            // of the decoded request, counted as backlog
   std::size_t backlog_bytes_ = 0;
   std::shared_ptr<CallHandler> handler_;
-  std::optional<std::size_t> expected_bytes_;  // of its answer, while that is being made
+  std::move_only_function<void()> postponed_;
+  std::shared_ptr<std::atomic<bool>> cancelled_;  // made on demand
+  std::optional<std::size_t> expected_bytes_;     // of its answer, while that is being made
 
   std::vector<std::pair<std::string_view, std::string>> headers_;  // of the answer
   bool head_sent_ = false;

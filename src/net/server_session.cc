@@ -27,7 +27,6 @@ ServerSession::ServerSession(const ServerOptions& options, const Methods& method
 // nghttp2 does not tell the streams that are open.
 ServerSession::~ServerSession() {
   while (!calls_.empty()) calls_.back()->OnClosed(Http2Error::kCancel);
-  for (auto& answer : postponed_) answer();
 }
 
 void ServerSession::Receive(std::string_view bytes, Instant now) {
@@ -134,7 +133,9 @@ void ServerSession::Forget(ServerCall& call, bool was_reset) {
     resets_since_ = now_;
   }
   if (was_reset) ++resets_;
-  std::erase_if(waiting_, [&call](const auto& waiting) { return waiting.get() == &call; });
+  const auto is_call = [&call](const auto& other) { return other.get() == &call; };
+  std::erase_if(waiting_, is_call);
+  if (call.postponed_) std::erase_if(postponed_, is_call);
   const std::size_t place = call.place_;
   CHECK_LT(place, calls_.size());
   calls_.back()->place_ = place;
@@ -159,6 +160,7 @@ void ServerSession::EndOverdueCalls(Instant now) {
       NoteDeadline(call->deadline_);
     } else if (call->listening()) {
       call->SendStatus({Code::kDeadlineExceeded, "the call took longer than the client wanted to wait"});
+      call->StopWork(false);
     }
   }
 }
@@ -198,9 +200,9 @@ void ServerSession::Begin(ServerCall& call) {
 
 void ServerSession::BeginWaiting() {
   while (!postponed_.empty() && MayAnswer()) {
-    auto answer = std::move(postponed_.front());
+    auto answer = std::exchange(postponed_.front()->postponed_, nullptr);
     postponed_.pop_front();
-    answer();
+    if (answer) answer();
   }
   while (!waiting_.empty() && MayBegin()) {
     const auto call = std::move(waiting_.front());

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -110,9 +109,9 @@ class ServerSession final : public Session, private Http2Server, private Request
   Instant next_ping_ = Instant::Never();  // Never: keepalive is off
   bool is_silent_ = false;                // keepalive has given the client up
 
-  std::vector<std::shared_ptr<ServerCall>> calls_;         // that are open
-  std::deque<std::shared_ptr<ServerCall>> waiting_;        // complete requests that have not begun
-  std::deque<std::move_only_function<void()>> postponed_;  // answers that are made when others were read
+  std::vector<std::shared_ptr<ServerCall>> calls_;     // that are open
+  std::deque<std::shared_ptr<ServerCall>> waiting_;    // complete requests that have not begun
+  std::deque<std::shared_ptr<ServerCall>> postponed_;  // whose answers are made when others were read
   std::size_t held_bytes_ = 0;
   std::size_t answers_bytes_ = 0;                         // that wait to be sent
   std::size_t expected_bytes_ = 0;                        // of answers that are still to come, each at once

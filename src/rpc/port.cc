@@ -65,9 +65,10 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override { port_.Forget(id_); }
 
   void Settle() {
-    if (session_->wants_to_send()) return stream_->WantSend();
-    if (session_->over()) return Finish();
-    SetTimer();
+    if (!session_->wants_to_send()) return session_->over() ? Finish() : SetTimer();
+    stream_->WantSend();
+    // Deadlines also pass while sending is blocked. A timeout that OnTime has left standing waits for the sending.
+    if (session_->next_timeout() > ticked_at_) SetTimer();
   }
 
   void SetTimer() {
@@ -78,9 +79,8 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
     timer_ = port_.loop_.RunAt(next, [this] {
       timer_ = 0;
       timer_at_ = Instant::Never();
-      const Instant now = port_.clock_.Now();
-      session_->OnTime(now);
-      if (session_->next_timeout() > now) SetTimer();  // Settle sets none while sending is blocked
+      ticked_at_ = port_.clock_.Now();
+      session_->OnTime(ticked_at_);
       Settle();
     });
   }
@@ -109,6 +109,7 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
   Instant last_heard_;
   io::TimerId timer_ = 0;
   Instant timer_at_ = Instant::Never();
+  Instant ticked_at_;  // of the last OnTime
   bool finished_ = false;
 };
 

@@ -340,5 +340,25 @@ TEST_F(LimitsTest, WhoCancelsNowAndThenStaysForEver) {
   EXPECT_FALSE(client_.server.over());
 }
 
+TEST_F(LimitsTest, AStreamThatHasEndedHasNoRoomForMore) {
+  client_.Call("/t.T/Keep", "");
+  client_.Settle();
+  EXPECT_TRUE(kept_[0]->has_room());
+  kept_[0]->End();
+  EXPECT_FALSE(kept_[0]->has_room());
+}
+
+TEST_F(LimitsTest, APostponedAnswerIsReleasedWhenItsCallIsCancelled) {
+  const MadeCall made = client_.Call("/t.T/Keep", "");
+  client_.Settle();
+  for (int i = 0; i < 9; ++i) client_.Call("/t.T/Large", "");
+  client_.ToServer();
+  bool has_run = false;
+  kept_[0]->Postpone([&] { has_run = true; });
+  made.call->Cancel();
+  client_.ToServer();
+  EXPECT_TRUE(has_run);
+}
+
 }  // namespace
 }  // namespace metasrv::test

@@ -134,8 +134,9 @@ class JsonInput : public testing::Test {
  protected:
   std::string RefusalOf(const std::string& body, const RequestLimits& limits = kTwoOfEach) {
     std::string text = "not answered";
-    DecodeJson(aside_, R"({"forward_to_leader":1,"body":)" + body + "}", limits, backup::ParseForwardRequest,
-               net::Code::kInvalidArgument, [&](const auto& decoded) { text = decoded ? "" : decoded.error().text; });
+    DecodeJson(aside_, std::make_shared<std::atomic<bool>>(), R"({"forward_to_leader":1,"body":)" + body + "}", limits,
+               backup::ParseForwardRequest, net::Code::kInvalidArgument,
+               [&](const auto& decoded) { text = decoded ? "" : decoded.error().text; });
     return text;
   }
 

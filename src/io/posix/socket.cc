@@ -117,6 +117,8 @@ void Socket::OnReady(std::uint32_t events) {
   const auto self = shared_from_this();
   if ((events & EPOLLOUT) != 0) SendSoon();
   if ((events & (EPOLLIN | kBroken)) == 0) return;
+  // After the end of the input recv reports no error, and epoll repeats a hang-up for ever.
+  if ((events_ & EPOLLIN) == 0) return Close(StreamEnd::kClosed, "the other side closed the connection");
   if (!speech_->ready() && ++shared_.handshakes_ > kHandshakesPerTurn) return;  // the loop tells again
   const ssize_t got = recv(file_, shared_.received_.data(), shared_.received_.size(), 0);
   if (got > 0) return Take({shared_.received_.data(), static_cast<std::size_t>(got)});
@@ -150,6 +152,7 @@ void Socket::TakeEnd() {
 }
 
 void Socket::WantSend() {
+  if (state_ == State::kFinishing) return;
   wants_room_ = true;
   SendSoon();
 }

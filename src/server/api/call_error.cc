@@ -63,6 +63,8 @@ std::optional<net::Status> ErrorOfLargeJson(std::uint64_t reply_bytes, std::uint
   return error;
 }
 
+net::Status ErrorOfCancelled() { return {net::Code::kCancelled, "the client has gone"}; }
+
 net::Status ErrorOfMalformed(const std::string& type) {
   return {net::Code::kInternal, "the request is no valid " + type + ": broken encoding, or text that is not UTF-8"};
 }
@@ -96,7 +98,7 @@ net::Status ErrorOfTooManyOnConnection(std::size_t watches_max) {
 
 net::Status ErrorOfWatchEnd(node::WatchEnd end) {
   switch (end) {
-    case node::WatchEnd::kCancelled: return {net::Code::kCancelled, "the client has gone"};
+    case node::WatchEnd::kCancelled: return ErrorOfCancelled();
     case node::WatchEnd::kTooSlow:
       return {net::Code::kUnavailable,
               "the watch fell behind: more changes were waiting for it than `watch.buffer_bytes` holds; read the "

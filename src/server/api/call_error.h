@@ -28,6 +28,9 @@ enum class Routing { kForward, kRedirect };
 // limit.
 [[nodiscard]] std::optional<net::Status> ErrorOfLargeJson(std::uint64_t reply_bytes, std::uint64_t request_bytes_max);
 
+// The client has gone, or its deadline has passed. Only the metrics see this status.
+[[nodiscard]] net::Status ErrorOfCancelled();
+
 // The request is no message of this type.
 [[nodiscard]] net::Status ErrorOfMalformed(const std::string& type);
 

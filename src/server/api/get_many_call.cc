@@ -41,7 +41,7 @@ void GetManyCall::MakeNext() {
   }
   if (!call_->has_room()) return;
   if (!maker_) {
-    maker_.emplace(context_.lists, context_.batch_bytes, KeyItems(view_, std::exchange(waiting_, {})));
+    maker_.emplace(context_.lists, *call_, context_.batch_bytes, KeyItems(view_, std::exchange(waiting_, {})));
     waiting_bytes_ = 0;
   }
   is_making_ = true;

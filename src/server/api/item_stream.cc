@@ -32,17 +32,22 @@ void SendBatch(const ApiContext& context, net::ServerCall& call, CallId id, Item
 
 struct BatchMaker::Work {
   Make make;
+  net::Cancelled cancelled;
   Batch batch = {};
   bool is_last = false;
 };
 
-BatchMaker::BatchMaker(io::Aside& aside, std::size_t batch_bytes, Make make)
-    : aside_(aside), batch_bytes_(batch_bytes), work_(std::make_shared<Work>(Work{std::move(make)})) {}
+BatchMaker::BatchMaker(io::Aside& aside, net::ServerCall& call, std::size_t batch_bytes, Make make)
+    : aside_(aside),
+      batch_bytes_(batch_bytes),
+      work_(std::make_shared<Work>(Work{std::move(make), call.cancelled()})) {}
 
 void BatchMaker::Next(Done done) {
   aside_.Run(
       [work = work_, batch_bytes = batch_bytes_] {
-        while (!work->is_last && work->batch.bytes.size() < batch_bytes) work->is_last = !work->make(work->batch);
+        while (!work->is_last && work->batch.bytes.size() < batch_bytes && !*work->cancelled) {
+          work->is_last = !work->make(work->batch);
+        }
       },
       [work = work_, done = std::move(done)]() mutable { done(std::exchange(work->batch, {}), work->is_last); });
 }
@@ -53,7 +58,7 @@ ItemStream::ItemStream(const ApiContext& context, CallRef call, const CallMeter&
       call_(std::move(call)),
       meter_(meter),
       kind_(kind),
-      maker_(aside, context.batch_bytes, std::move(make)) {}
+      maker_(aside, *call_, context.batch_bytes, std::move(make)) {}
 
 void ItemStream::Begin(Batch first) {
   call_->SendHead();

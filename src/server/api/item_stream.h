@@ -30,8 +30,8 @@ class BatchMaker {
   using Make = std::move_only_function<bool(Batch& batch)>;
   using Done = std::move_only_function<void(Batch batch, bool is_last)>;
 
-  // `aside` outlives this. A batch ends with the message that fills `batch_bytes`.
-  BatchMaker(io::Aside& aside, std::size_t batch_bytes, Make make);
+  // `aside` outlives this. A batch ends with the message that fills `batch_bytes`, or when `call` is cancelled.
+  BatchMaker(io::Aside& aside, net::ServerCall& call, std::size_t batch_bytes, Make make);
 
   // Makes the next batch; `done` runs on the loop. Requires: none is being made, and the last one was not.
   void Next(Done done);

@@ -6,6 +6,7 @@
 #include "server/api/item_stream.h"
 #include "server/api/keys_layout.h"
 #include "server/api/meta_api.h"
+#include "server/api/read_items.h"
 
 namespace metasrv::server {
 namespace {
@@ -104,7 +105,7 @@ void MetaApi::SnapshotKeysLayout(const CallRef& call, std::string_view bytes) {
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   const auto depth = request.has_depth() ? std::optional(request.depth()) : std::nullopt;
   BatchMaker::Make make = [](Batch&) { return false; };
-  if (context_.node.status().snapshot) make = MakeLayout(context_.node.LocalState(), depth);
+  if (context_.node.status().snapshot) make = MakeLayout(UntilCancelled(context_.node.LocalState(), *call), depth);
   std::make_shared<ItemStream>(context_, call, reply.meter(), ItemKind::kNone, context_.lists, std::move(make))
       ->Begin();
 }

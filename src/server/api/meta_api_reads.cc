@@ -17,9 +17,11 @@ constexpr std::size_t kUncountedReadBytes = std::size_t{16} << 10U;
 
 // A short answer from rows in memory needs no other thread.
 void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter& meter, ItemKind kind, auto items) {
+  if (!call->listening()) return meter.EndStream(false);
   Batch first;
   if (!items.TryFirst(context.batch_bytes, first)) {
-    const auto stream = std::make_shared<ItemStream>(context, call, meter, kind, context.lists, std::move(items));
+    const auto stream =
+        std::make_shared<ItemStream>(context, call, meter, kind, context.lists, std::move(items).Rest(*call));
     return stream->Begin(std::move(first));
   }
   SendBatch(context, *call, meter.id(), kind, std::move(first));
@@ -64,7 +66,6 @@ void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter&
   if (call->may_answer()) return std::visit(AnswerWithItems{context, call, meter, view}, std::move(request));
   // Values may be large, and many may be asked for at once.
   call->Postpone([&context, call, meter, view, request = std::move(request)]() mutable {
-    if (!call->listening()) return meter.EndStream(false);
     std::visit(AnswerWithItems{context, call, meter, view}, std::move(request));
   });
 }
@@ -84,7 +85,7 @@ void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
     });
   };
   if (bytes.size() > kUncountedReadBytes) {
-    return DecodeJson(context_.lists, std::move(*read_request_.mutable_data()), limits_.requests,
+    return DecodeJson(context_.lists, call->cancelled(), std::move(*read_request_.mutable_data()), limits_.requests,
                       backup::ParseReadRequest, net::Code::kInvalidArgument, serve);
   }
   auto read = backup::ParseReadRequest(read_request_.data());

@@ -77,7 +77,8 @@ void MetaApi::AdmitTransaction(const Reply& reply, net::ServerCall& call, std::s
   };
   if (!cost->is_slow) return then(decode(bytes));
   RunOrOffload(
-      context_.lists, true, [copy = std::string(bytes), decode] { return decode(copy); }, std::move(then));
+      context_.lists, call.cancelled(), true, [copy = std::string(bytes), decode] { return decode(copy); },
+      std::move(then));
 }
 
 void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
@@ -100,8 +101,8 @@ void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
     });
   };
   // INTERNAL, unlike KvReadV1: clients depend on the difference (grpc-api.md §3.4).
-  DecodeJson(context_.lists, std::move(*request.mutable_data()), limits_.requests, backup::ParseKvApiRequest,
-             net::Code::kInternal, std::move(write));
+  DecodeJson(context_.lists, call->cancelled(), std::move(*request.mutable_data()), limits_.requests,
+             backup::ParseKvApiRequest, net::Code::kInternal, std::move(write));
 }
 
 void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {

@@ -1,7 +1,6 @@
 #include "server/api/raft_api.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 #include <variant>
 
@@ -10,6 +9,7 @@
 #include "server/api/cluster_change.h"
 #include "server/api/meta_api.h"
 #include "server/api/origin.h"
+#include "server/api/read_items.h"
 #include "sm/read.h"
 #include "sm/reply_room.h"
 
@@ -163,7 +163,7 @@ void RaftApi::Admit(const Reply& reply, net::ServerCall& call, std::string_view 
   if (auto reserved = Reserve(call, bytes.size()); !reserved) return reply.Fail(reserved.error());
   meta::RaftRequest request;
   if (auto parsed = Parse(bytes, request); !parsed) return reply.Fail(parsed.error());
-  DecodeJson(context_.lists, std::move(*request.mutable_data()), limits_, backup::ParseForwardRequest,
+  DecodeJson(context_.lists, call.cancelled(), std::move(*request.mutable_data()), limits_, backup::ParseForwardRequest,
              net::Code::kInvalidArgument, [reply, serve = std::move(serve)](Decoded<backup::ForwardRequest> decoded) {
                decoded ? serve(*std::move(decoded)) : reply.Fail(decoded.error());
              });
@@ -193,26 +193,20 @@ void RaftApi::KvReadV1(const CallRef& call, std::string_view bytes) {
 }
 
 void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, const backup::Ping& /*ping*/) {
-  meta::RaftReply answer;
-  answer.set_data(backup::PongJson());
-  reply.Succeed(answer);
+  reply.Succeed(ToRaftReply(backup::PongJson()));
 }
 
 void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, backup::ReadRequest read) {
-  context_.node.Read([this, reply, read = std::move(read)](const node::ReadResult& view) mutable {
-    const auto answer = std::make_shared<meta::RaftReply>();
+  context_.node.Read([this, reply, read = std::move(read)](node::ReadResult view) mutable {
     if (view.status != node::ReadStatus::kReady) {
-      answer->set_error(backup::CanNotForwardJson({std::nullopt, ErrorOfRead(view.status).text}));
-      return reply.Succeed(*answer);
+      return reply.Succeed(
+          ToRaftReply(std::unexpected(backup::CanNotForwardJson({std::nullopt, ErrorOfRead(view.status).text}))));
     }
     context_.observer.ReadServed(reply.call(), view);
+    view.state = UntilCancelled(std::move(view.state), reply.call());
     // A list may take a while: not on the loop.
-    context_.lists.Run(
-        [answer, view, read = std::move(read)] {
-          auto text = std::visit(ReadAnswer(view), read);
-          text ? answer->set_data(std::move(*text)) : answer->set_error(std::move(text.error()));
-        },
-        [answer, reply] { reply.SucceedWith(std::move(*answer)); });
+    reply.SucceedWithWork(context_.lists, true,
+                          [view, read = std::move(read)] { return ToRaftReply(std::visit(ReadAnswer(view), read)); });
   });
 }
 
@@ -239,9 +233,7 @@ void RaftApi::Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest re
     if (sm::IsLeftOut(done.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
     if (done.error() == pb::FORWARD_OK)
       return reply.SucceedWithJson(std::move(done), limits_.request_bytes_max, render);
-    meta::RaftReply answer;
-    answer.set_error(ForwardErrorJson(done, action));
-    reply.Succeed(answer);
+    reply.Succeed(ToRaftReply(std::unexpected(ForwardErrorJson(done, action))));
   });
 }
 

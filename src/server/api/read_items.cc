@@ -14,6 +14,17 @@ sm::WorkMeter MeterFor(std::size_t batch_bytes) { return sm::WorkMeter({batch_by
 
 }  // namespace
 
+std::shared_ptr<const sm::Reader> UntilCancelled(std::shared_ptr<const sm::Reader> state, net::ServerCall& call) {
+  struct View {
+    std::shared_ptr<const sm::Reader> state;
+    net::Cancelled cancelled;
+    sm::WorkMeter meter{{}, cancelled.get()};
+    sm::MeteredReader rows{*state, meter, sm::MeteredReader::Mode::kBlocking};
+  };
+  const auto view = std::make_shared<View>(std::move(state), call.cancelled());
+  return {view, &view->rows};
+}
+
 bool KeyItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
   sm::WorkMeter meter = MeterFor(batch_bytes);
   const sm::MeteredReader rows(*state_, meter, sm::MeteredReader::Mode::kNonBlocking);
@@ -44,6 +55,11 @@ bool ListItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
     last_key_ = std::move(*item->mutable_key());
   }
   return true;
+}
+
+BatchMaker::Make ListItems::Rest(net::ServerCall& call) && {
+  state_ = UntilCancelled(std::move(state_), call);
+  return std::move(*this);
 }
 
 bool ListItems::operator()(Batch& batch) {

@@ -13,8 +13,12 @@
 
 namespace metasrv::server {
 
+// `state` for a background thread. Once `call` is cancelled its scans end, also one that yields no item for long.
+[[nodiscard]] std::shared_ptr<const sm::Reader> UntilCancelled(std::shared_ptr<const sm::Reader> state,
+                                                               net::ServerCall& call);
+
 // The items of a read. TryFirst makes those that the loop can read without blocking, about `batch_bytes` at most, and
-// returns whether that was all. The call operator is a BatchMaker::Make for the rest.
+// returns whether that was all. Rest makes the others.
 
 // One item for each key.
 class KeyItems {
@@ -23,6 +27,7 @@ class KeyItems {
       : state_(view.state), now_(view.now), keys_(std::move(keys)) {}
 
   [[nodiscard]] bool TryFirst(std::size_t batch_bytes, Batch& batch);
+  [[nodiscard]] BatchMaker::Make Rest(net::ServerCall& /*call*/) && { return std::move(*this); }
   bool operator()(Batch& batch);
 
  private:
@@ -39,6 +44,7 @@ class ListItems {
       : state_(view.state), now_(view.now), prefix_(std::move(prefix)), left_(limit.value_or(UINT64_MAX)) {}
 
   [[nodiscard]] bool TryFirst(std::size_t batch_bytes, Batch& batch);
+  [[nodiscard]] BatchMaker::Make Rest(net::ServerCall& call) &&;
   bool operator()(Batch& batch);
 
  private:

@@ -4,8 +4,6 @@
 #include <limits>
 #include <utility>
 
-#include "server/api/input/decode.h"
-
 namespace metasrv::server {
 
 std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf::Message& request) {
@@ -26,6 +24,12 @@ void SendMessage(net::ServerCall& call, const google::protobuf::MessageLite& mes
             [&message](char* to) { message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(to)); });
 }
 
+meta::RaftReply ToRaftReply(std::expected<std::string, std::string> json) {
+  meta::RaftReply reply;
+  json ? reply.set_data(*std::move(json)) : reply.set_error(std::move(json).error());
+  return reply;
+}
+
 void Reply::Succeed(const google::protobuf::MessageLite& message, std::optional<std::string> leader_hint) const {
   if (leader_hint) call_->AddHeader(kLeaderHintHeader, *std::move(leader_hint));
   SendMessage(*call_, message);
@@ -40,16 +44,17 @@ void Reply::SucceedAside(std::shared_ptr<google::protobuf::MessageLite> message,
   }
   if (leader_hint) call_->AddHeader(kLeaderHintHeader, *std::move(leader_hint));
   RunOrOffload(
-      context_->replies, true,
-      [message = std::move(message)]() mutable {
+      context_->replies, call_->cancelled(), true,
+      [message = std::move(message)]() mutable -> Decoded<std::string> {
         std::string framed;
         net::AppendMessageHead(static_cast<std::size_t>(message->GetCachedSize()), framed);
         std::exchange(message, nullptr)->AppendToString(&framed);
         return framed;
       },
-      [reply = *this](std::string framed) {
-        const std::size_t size = framed.size() - net::kMessageHead;
-        reply.call_->SendFramed(std::move(framed));
+      [reply = *this](Decoded<std::string> framed) {
+        if (!framed) return reply.Fail(framed.error());
+        const std::size_t size = framed->size() - net::kMessageHead;
+        reply.call_->SendFramed(*std::move(framed));
         reply.EndWell(size);
       });
 }
@@ -58,14 +63,15 @@ void Reply::SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_m
                             std::function<std::string(const pb::ForwardReply& done)> render) const {
   const std::size_t size = done.ByteSizeLong();
   if (const auto error = ErrorOfLargeJson(size, request_bytes_max)) return Fail(*error);
-  RunOrOffload(
-      context_->replies, size >= kLargeAnswerBytes,
-      [done = std::move(done), render = std::move(render)] {
-        meta::RaftReply answer;
-        answer.set_data(render(done));
-        return answer;
-      },
-      [reply = *this](meta::RaftReply answer) { reply.SucceedWith(std::move(answer)); });
+  SucceedWithWork(context_->replies, size >= kLargeAnswerBytes,
+                  [done = std::move(done), render = std::move(render)] { return ToRaftReply(render(done)); });
+}
+
+void Reply::SucceedWithWork(io::Aside& aside, bool is_slow,
+                            std::move_only_function<Decoded<meta::RaftReply>()> work) const {
+  RunOrOffload(aside, call_->cancelled(), is_slow, std::move(work), [reply = *this](Decoded<meta::RaftReply> answer) {
+    answer ? reply.SucceedWith(*std::move(answer)) : reply.Fail(answer.error());
+  });
 }
 
 void Reply::EndWell(std::size_t sent_bytes) const {

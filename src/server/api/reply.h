@@ -15,6 +15,7 @@
 #include "net/server_call.h"
 #include "server/api/call_error.h"
 #include "server/api/context.h"
+#include "server/api/input/decode.h"
 
 namespace metasrv::server {
 
@@ -30,6 +31,9 @@ using CallRef = std::shared_ptr<net::ServerCall>;
                                                              google::protobuf::Message& request);
 
 void SendMessage(net::ServerCall& call, const google::protobuf::MessageLite& message);
+
+// JSON as the data or the error of a reply.
+[[nodiscard]] meta::RaftReply ToRaftReply(std::expected<std::string, std::string> json);
 
 // Measures one call for the observer.
 class CallMeter {
@@ -70,6 +74,8 @@ class Reply {
     if (message.ByteSizeLong() < kLargeAnswerBytes) return Succeed(message, std::move(leader_hint));
     SucceedAside(std::make_shared<Message>(std::move(message)), std::move(leader_hint));
   }
+  // Answers with what `work` returns, which runs as in RunOrOffload.
+  void SucceedWithWork(io::Aside& aside, bool is_slow, std::move_only_function<Decoded<meta::RaftReply>()> work) const;
   // Answers with the JSON that `render` makes of the reply to a write, off the loop if that is large.
   void SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_max,
                        std::function<std::string(const pb::ForwardReply& done)> render) const;
@@ -78,7 +84,7 @@ class Reply {
   // For an answer that is more than one message: it ends the measuring instead.
   [[nodiscard]] const CallMeter& meter() const { return meter_; }
   [[nodiscard]] CallId id() const { return meter_.id(); }
-  [[nodiscard]] const net::ServerCall& call() const { return *call_; }
+  [[nodiscard]] net::ServerCall& call() const { return *call_; }
 
  private:
   static constexpr std::size_t kLargeAnswerBytes = std::size_t{1} << 20U;

@@ -30,7 +30,8 @@ void WatchCall::Begin(node::WatchStart start, const std::optional<node::KeyRange
   buffer_bytes_ = start.buffer_bytes;
   // What waits until the first state is told may be more than a buffer holds.
   queue_.SetLimit(range ? std::numeric_limits<std::size_t>::max() : buffer_bytes_);
-  if (range) records_.emplace(context_.lists, context_.batch_bytes, MakeRecords(std::move(start.state), *range));
+  if (range)
+    records_.emplace(context_.lists, *call_, context_.batch_bytes, MakeRecords(std::move(start.state), *range));
   call_->SendHead();
   call_->SetHandler(shared_from_this());
   SendMore();
@@ -38,7 +39,7 @@ void WatchCall::Begin(node::WatchStart start, const std::optional<node::KeyRange
 
 // Most watchers read as fast as changes come, and an entry may concern thousands of them: their queues stay unused.
 bool WatchCall::Push(const node::SharedWatchMessage& message) {
-  if (queue_.empty() && !records_ && CanSend()) {
+  if (queue_.empty() && !records_ && call_->has_room()) {
     Send(message);
     return true;
   }
@@ -58,14 +59,12 @@ void WatchCall::SendMore() {
     return records_->Next(
         [self = shared_from_this()](Batch batch, bool is_last) { self->TakeRecords(std::move(batch), is_last); });
   }
-  while (CanSend()) {
+  while (call_->has_room()) {
     const auto message = queue_.Pop();
     if (message == nullptr) return;
     Send(message);
   }
 }
-
-bool WatchCall::CanSend() const { return call_->listening() && call_->has_room(); }
 
 void WatchCall::Send(const node::SharedWatchMessage& message) {
   context_.observer.ItemsSent(ItemKind::kWatchChange, 1);

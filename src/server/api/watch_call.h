@@ -32,7 +32,6 @@ class WatchCall final : public net::CallHandler, public node::Watcher, public st
   void OnOver(bool was_answered) override;
 
   void SendMore();
-  [[nodiscard]] bool CanSend() const;
   void Send(const node::SharedWatchMessage& message);
   void TakeRecords(Batch batch, bool is_last);
 

@@ -2,7 +2,6 @@
 
 #include <google/protobuf/descriptor.h>
 
-#include "server/api/call_error.h"
 #include "server/api/input/wire_scan.h"
 
 namespace metasrv::server {

@@ -12,6 +12,7 @@
 #include "backup/parse.h"
 #include "io/aside.h"
 #include "net/server_call.h"
+#include "server/api/call_error.h"
 #include "server/api/input/element_count.h"
 
 namespace google::protobuf {
@@ -50,18 +51,24 @@ struct DecodeCost {
 // Set when serving a request of this size takes more memory than the system allows.
 [[nodiscard]] std::optional<net::Status> ErrorOfLargeRequest(std::size_t bytes, const RequestLimits& limits);
 
-// Runs `work()`, on `aside` if it is slow, and then `then(result)` on the event loop.
+// Runs `work()`, on `aside` if it is slow, and then `then(Decoded<T>)` on the event loop. Slow work of a call that is
+// cancelled meanwhile is skipped or discarded, and `then` gets an error.
 template <class Work, class Then>
-void RunOrOffload(io::Aside& aside, bool is_slow, Work work, Then then) {
+void RunOrOffload(io::Aside& aside, const net::Cancelled& cancelled, bool is_slow, Work work, Then then) {
   if (!is_slow) return then(work());
-  const auto result = std::make_shared<std::optional<decltype(work())>>();
-  aside.Run([result, work = std::move(work)]() mutable { result->emplace(work()); },
-            [result, then = std::move(then)]() mutable { then(std::move(**result)); });
+  const auto result = std::make_shared<decltype(work())>(std::unexpected(ErrorOfCancelled()));
+  aside.Run(
+      [result, cancelled, work = std::move(work)]() mutable {
+        if (!*cancelled) *result = work();
+      },
+      [result, cancelled, then = std::move(then)]() mutable {
+        then(*cancelled ? std::unexpected(ErrorOfCancelled()) : std::move(*result));
+      });
 }
 
 // Parses `json` with one of the parsers of backup/request_json.h, and calls `then(Decoded<T>)` on the event loop.
 template <class T, class Then>
-void DecodeJson(io::Aside& aside, std::string json, const RequestLimits& limits,
+void DecodeJson(io::Aside& aside, const net::Cancelled& cancelled, std::string json, const RequestLimits& limits,
                 std::expected<T, backup::ParseError> (*parse)(std::string_view, const backup::CountElement&),
                 net::Code malformed, Then then) {
   if (const auto error = ErrorOfLargeRequest(json.size(), limits)) return then(Decoded<T>(std::unexpected(*error)));
@@ -73,7 +80,7 @@ void DecodeJson(io::Aside& aside, std::string json, const RequestLimits& limits,
     if (auto refusal = count.Refusal(false)) return std::unexpected(net::Status{net::Code::kInvalidArgument, *refusal});
     return std::unexpected(ErrorOfJson(parsed.error(), malformed));
   };
-  RunOrOffload(aside, is_slow, std::move(work), std::move(then));
+  RunOrOffload(aside, cancelled, is_slow, std::move(work), std::move(then));
 }
 
 }  // namespace metasrv::server
