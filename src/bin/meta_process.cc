@@ -112,7 +112,7 @@ struct MetaProcess::Impl {
   io::OsClock clock;
   const server::access::Report configured_access = server::DescribeAccess(config);
   server::Metrics metrics;
-  server::CallRecorder recorder{metrics};
+  server::CallRecorder recorder{metrics, memory.top};
   server::TraceMetrics trace{server::MakeLogTraceSink()};
   server::AuditTrail audit{metrics, clock};
   server::access::Gate gate{GateOptions(), clock, audit};

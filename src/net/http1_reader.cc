@@ -26,7 +26,7 @@ std::string DecodeForm(std::string_view text) {
 }
 
 void ParseQuery(std::string_view text, HttpRequest& request) {
-  while (!text.empty()) {
+  while (!text.empty() && request.query.size() <= kFieldsMax) {
     const std::string_view pair = text.substr(0, text.find('&'));
     text.remove_prefix(std::min(pair.size() + 1, text.size()));
     const std::size_t equals = std::min(pair.find('='), pair.size());
@@ -48,7 +48,7 @@ bool ParseTarget(std::string_view target, HttpRequest& request) {
   const std::size_t mark = target.find('?');
   request.path = DecodePercent(target.substr(0, mark));
   if (mark != std::string_view::npos) ParseQuery(target.substr(mark + 1), request);
-  return true;
+  return request.query.size() <= kFieldsMax;
 }
 
 }  // namespace

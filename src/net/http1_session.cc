@@ -41,6 +41,7 @@ struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
   const std::string peer;
   Backlog::Account account;
   std::size_t counted = 0;
+  std::size_t request_bytes = 0;      // of the one that is being answered
   std::size_t unsent = 0;             // of the last Produce: the socket may still hold them
   std::optional<Http1Reader> reader;  // of the request that has begun
   std::string in;                     // that was not parsed
@@ -76,14 +77,16 @@ void Http1Session::Impl::Parse() {
 }
 
 void Http1Session::Impl::Count() {
-  if (in.empty()) in.shrink_to_fit();
-  if (out.empty()) out.shrink_to_fit();
-  account.Resize(counted, in.size() + (reader ? reader->bytes() : 0) + out.size() + unsent);
+  if (in.size() < in.capacity() / 2) in.shrink_to_fit();
+  if (out.size() < out.capacity() / 2) out.shrink_to_fit();
+  if (!is_answering) request_bytes = 0;
+  account.Resize(counted, in.size() + (reader ? reader->bytes() : request_bytes) + out.size() + unsent);
 }
 
 void Http1Session::Impl::Begin() {
   closes = !reader->keeps_alive();
   HttpRequest request = reader->TakeRequest();
+  request_bytes = reader->bytes();
   reader.reset();
   request.peer = peer;
   is_head = request.method == "HEAD";

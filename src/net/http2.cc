@@ -15,6 +15,8 @@ namespace {
 
 // What a frame may always have, and gets at least when there is so much to send.
 constexpr std::size_t kFrameMin = std::size_t{16} << 10U;
+// nghttp2 buffers the name and the value of one header, each of up to 64 KiB.
+constexpr std::size_t kHeaderBufferBytes = std::size_t{128} << 10U;
 // The opaque data of a keepalive ping. Part of the protocol between peers.
 constexpr std::array<std::uint8_t, 8> kKeepaliveData = {'m', 'e', 't', 'a', 's', 'r', 'v', '1'};
 
@@ -69,6 +71,7 @@ struct Http2::Impl {
   bool got_goodbye = false;
   bool got_keepalive_ping = false;
   std::uint64_t received_bytes = 0;
+  std::size_t incomplete_bytes = 0;
   // What was last called back for: most calls are for the same stream as the one before.
   std::int32_t last_id = 0;
   Http2Stream* last_stream = nullptr;
@@ -81,6 +84,7 @@ struct Http2::Impl {
   [[nodiscard]] bool IsFull() const { return out->size() >= out_max; }
 
   static Impl& Of(void* user) { return *static_cast<Impl*>(user); }
+  static int OnBeginFrame(nghttp2_session* session, const nghttp2_frame_hd* head, void* user);
   static int OnBeginHeaders(nghttp2_session* session, const nghttp2_frame* frame, void* user);
   static int OnHeader(nghttp2_session* session, const nghttp2_frame* frame, const std::uint8_t* name,
                       std::size_t name_size, const std::uint8_t* value, std::size_t value_size, std::uint8_t flags,
@@ -103,6 +107,13 @@ struct Http2::Impl {
 };
 
 // --- What comes in
+
+int Http2::Impl::OnBeginFrame(nghttp2_session* /*session*/, const nghttp2_frame_hd* head, void* user) {
+  const bool is_continued = head->type == NGHTTP2_HEADERS && (head->flags & NGHTTP2_FLAG_END_HEADERS) == 0;
+  Of(user).incomplete_bytes = head->type == NGHTTP2_DATA ? 0 : head->length;
+  if (is_continued || head->type == NGHTTP2_CONTINUATION) Of(user).incomplete_bytes = kHeaderBufferBytes;
+  return 0;
+}
 
 int Http2::Impl::OnBeginHeaders(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
   if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
@@ -134,6 +145,7 @@ int Http2::Impl::OnData(nghttp2_session* session, std::uint8_t /*flags*/, std::i
 
 int Http2::Impl::OnFrame(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* user) {
   Of(user).heard = true;
+  Of(user).incomplete_bytes = 0;
   if (frame->hd.type == NGHTTP2_GOAWAY) Of(user).got_goodbye = true;
   if (IsKeepalivePing(*frame)) Of(user).got_keepalive_ping = true;
   if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
@@ -215,6 +227,7 @@ nghttp2_session_callbacks* Http2::Impl::Callbacks() {
   static nghttp2_session_callbacks* const callbacks = [] {
     nghttp2_session_callbacks* made = nullptr;
     CHECK_EQ(nghttp2_session_callbacks_new(&made), 0);
+    nghttp2_session_callbacks_set_on_begin_frame_callback(made, OnBeginFrame);
     nghttp2_session_callbacks_set_on_begin_headers_callback(made, OnBeginHeaders);
     nghttp2_session_callbacks_set_on_header_callback(made, OnHeader);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(made, OnData);
@@ -284,6 +297,8 @@ void Http2::Produce(std::size_t bytes_max, std::string& out) {
 bool Http2::wants_to_send() const { return nghttp2_session_want_write(impl_->session) != 0; }
 
 std::size_t Http2::frames_waiting() const { return nghttp2_session_get_outbound_queue_size(impl_->session); }
+
+std::size_t Http2::incomplete_bytes() const { return impl_->incomplete_bytes; }
 
 bool Http2::over() const {
   if (wants_to_send()) return false;

@@ -88,6 +88,8 @@ class Http2 {
   [[nodiscard]] bool wants_to_send() const;
   // Frames that wait to be sent, but for bodies.
   [[nodiscard]] std::size_t frames_waiting() const;
+  // The most that nghttp2 buffers for the frame that is arriving. It does not buffer bodies.
+  [[nodiscard]] std::size_t incomplete_bytes() const;
   // Neither side has anything more to say.
   [[nodiscard]] bool over() const;
   // What came made no sense.

@@ -10,6 +10,10 @@
 
 namespace metasrv::net {
 
+// Unusually large headers and incomplete frames count this many times. No working client sends much of either, so
+// they may fill only a sixteenth of a limit that is meant for messages.
+inline constexpr std::size_t kOverheadWeight = 16;
+
 // Somebody who keeps requests that are not complete or not begun.
 class RequestHolder {
  public:

@@ -23,6 +23,7 @@ void AppendMessageHead(std::size_t size, std::string& to);
 class MessageReader {
  public:
   explicit MessageReader(std::size_t message_bytes_max) : message_bytes_max_(message_bytes_max) {}
+  void LowerLimit(std::size_t bytes) { message_bytes_max_ = std::min(message_bytes_max_, bytes); }
 
   // `spare_bytes`: memory that the caller has left. With plenty of it, the copy of a large message is prefaulted.
   void Add(std::string_view bytes, std::size_t spare_bytes = SIZE_MAX);
@@ -43,7 +44,7 @@ class MessageReader {
   [[nodiscard]] std::size_t LengthOfNext() const;
   void DropRoomForCopy();
 
-  const std::size_t message_bytes_max_;
+  std::size_t message_bytes_max_;
   std::string bytes_;
   std::size_t begin_ = 0;     // of the next message
   std::size_t reserved_ = 0;  // of bytes_, for a large message

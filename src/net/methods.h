@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -22,6 +23,7 @@ struct Method {
   // `answer` may set a handler that sends its first message without waiting for an event. Until then the call counts
   // against the connection's unread answers with the size of recent ones, which throttles the next requests.
   bool streams_promptly = false;
+  std::size_t message_bytes_max = SIZE_MAX;  // of a request, besides the limit of the port
 };
 
 // The methods that a port serves, and the headers that they want to see.

@@ -16,6 +16,8 @@ constexpr Field kStatusOk{"grpc-status", "0", true};
 constexpr std::size_t kStatusTextMax = 4096;
 // gRPC clients accept 8 KiB of headers in all.
 constexpr std::size_t kEncodedStatusTextMax = 6144;
+// A shorter status text is part of the cost of a call.
+constexpr std::size_t kUsualStatusTextBytes = 256;
 // A decoded request up to this size is bounded by the limit on calls alone.
 constexpr std::size_t kSmallRequestBytes = 4096;
 
@@ -70,6 +72,7 @@ void ServerCall::OnFieldsEnd() {
     DropRequest();
     return End(*refusal);
   }
+  request_.LowerLimit(head_.method()->message_bytes_max);
   if (head_.timeout()) session_->NoteDeadline(deadline_ = session_->now_ + *head_.timeout());
   if (!takes_messages()) return;
   head_.method()->open(shared_from_this());
@@ -141,7 +144,7 @@ void ServerCall::DropRequest() {
 }
 
 void ServerCall::CountRequest() {
-  const std::size_t bytes = request_.memory() + head_.excess_bytes();
+  const std::size_t bytes = request_.memory() + kOverheadWeight * head_.excess_bytes();
   const std::size_t before = std::exchange(held_bytes_, bytes);
   bytes > before ? session_->Hold(bytes - before) : session_->Release(before - bytes);
 }
@@ -186,6 +189,10 @@ void ServerCall::SetHandler(std::shared_ptr<CallHandler> handler) {
   if (!head_.method()->streams_promptly || answer_.size() > 0) EndWork(answer_.size());
   MoveReservedToBacklog();
   if (takes_messages()) ReadMessages();
+}
+
+void ServerCall::SetHandlerBytes(std::size_t bytes) {
+  if (session_ != nullptr && std::exchange(handler_bytes_, bytes) != bytes) CountAnswer();
 }
 
 void ServerCall::AddHeader(std::string_view name, std::string value) { headers_.emplace_back(name, std::move(value)); }
@@ -235,7 +242,9 @@ void ServerCall::OnAdded(std::size_t bytes) {
   session_->owner_.WantSend();
 }
 
-void ServerCall::CountAnswer() { session_->backlog_.Resize(backlog_bytes_, answer_.memory() + retained_bytes_); }
+void ServerCall::CountAnswer() {
+  session_->backlog_.Resize(backlog_bytes_, answer_.memory() + retained_bytes_ + handler_bytes_);
+}
 
 // Under memory pressure a stream gets one message at a time.
 bool ServerCall::has_room() const {
@@ -276,6 +285,9 @@ void ServerCall::SendStatus(const Status& status) {
     SendStatusOnly();
   }
   session_->owner_.WantSend();
+  if (status_text_.size() <= kUsualStatusTextBytes) return;
+  retained_bytes_ += 2 * status_text_.size();  // nghttp2 has a copy
+  CountAnswer();
 }
 
 void ServerCall::FillTrailers(const Status& status) {
@@ -318,7 +330,7 @@ void ServerCall::OnClosed(Http2Error error) {
   DropRequest();
   session_->answers_bytes_ -= answer_.size();
   answer_.Clear();
-  retained_bytes_ = 0;
+  retained_bytes_ = handler_bytes_ = 0;
   CountAnswer();
   session_->Forget(*this, error != Http2Error::kNone);
   // Nobody but who still works for the call shares it now.

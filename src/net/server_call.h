@@ -93,6 +93,8 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
 
   // Gets what happens from now on, and messages that came before. Requires: none was set.
   void SetHandler(std::shared_ptr<CallHandler> handler);
+  // The handler keeps this much memory while it waits for the client. It counts as backlog.
+  void SetHandlerBytes(std::size_t bytes);
   // The handler may want messages again.
   void ResumeMessages();
   // Somebody waits for an answer, and it has not ended.
@@ -161,7 +163,8 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   bool is_over_limit_ = false;  // the port had too many calls when this one began
   std::size_t reserved_bytes_ = 0;
   std::shared_ptr<std::size_t> reserved_in_;  // the port's sum of them
-  std::size_t retained_bytes_ = 0;            // of the decoded request, counted as backlog
+  std::size_t retained_bytes_ = 0;            // of the decoded request and the status, counted as backlog
+  std::size_t handler_bytes_ = 0;
   std::size_t backlog_bytes_ = 0;
   std::shared_ptr<CallHandler> handler_;
   std::move_only_function<void()> postponed_;

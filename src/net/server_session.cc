@@ -12,6 +12,8 @@ namespace {
 constexpr std::size_t kGuaranteedCalls = 8;
 // Less output than this goes into the kernel's buffer, or is part of the cost of a connection.
 constexpr std::size_t kUncountedOutputBytes = std::size_t{16} << 10U;
+// So is a shorter frame that is arriving.
+constexpr std::size_t kUncountedFrameBytes = 4096;
 
 }  // namespace
 
@@ -42,6 +44,8 @@ void ServerSession::Receive(std::string_view bytes, Instant now) {
     return;
   }
   is_cut_off_ = !http2_->Receive(bytes);
+  const std::size_t incomplete = http2_->incomplete_bytes();
+  backlog_.Resize(incomplete_bytes_, incomplete > kUncountedFrameBytes ? kOverheadWeight * incomplete : 0);
   if (!is_cut_off_ && Floods()) {
     is_cut_off_ = true;
     http2_->Terminate(Http2Error::kEnhanceYourCalm);

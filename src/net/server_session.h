@@ -99,8 +99,9 @@ class ServerSession final : public Session, private Http2Server, private Request
   SessionOwner& owner_;
   const std::shared_ptr<const std::string> peer_;
   Backlog::Account backlog_;
-  std::size_t unsent_bytes_ = 0;  // of the last Produce: the socket may still hold them
-  std::optional<Http2> http2_;    // once the client has spoken: many never do
+  std::size_t unsent_bytes_ = 0;      // of the last Produce: the socket may still hold them
+  std::size_t incomplete_bytes_ = 0;  // of the frame that is arriving, weighted
+  std::optional<Http2> http2_;        // once the client has spoken: many never do
   bool said_goodbye_ = false;
   bool is_cut_off_ = false;
   bool goes_on_ = false;  // after that

@@ -9,8 +9,9 @@ namespace metasrv::server {
 // Records calls in the metrics, in the tables of `top`, and in the log (administration.md §5.2).
 class CallRecorder final : public CallObserver {
  public:
-  // `metrics` outlive this.
-  explicit CallRecorder(Metrics& metrics) : calls_(metrics.calls()) {}
+  // `metrics` outlive this. `top_bytes`: MemoryPlan::top.
+  explicit CallRecorder(Metrics& metrics, std::size_t top_bytes = top::Tracker::kBytesMax)
+      : calls_(metrics.calls()), tracker_(top_bytes) {}
 
   [[nodiscard]] top::Tracker& tracker() { return tracker_; }
 

@@ -9,7 +9,7 @@ import urllib.parse
 
 import http2
 from harness import ClusterTest
-from memory_test import field
+from memory_test import field, send
 
 INVALID_ARGUMENT, RESOURCE_EXHAUSTED, UNIMPLEMENTED = 3, 8, 12
 
@@ -56,6 +56,13 @@ class BadRequests(ClusterTest):
         for method, port, request in (("KvReadV1", None, get), ("KvApi", None, upsert),
                                       ("meta.RaftService/Forward", self.one.raft, {"forward_to_leader": 1, "body": get})):
             self.expect_too_deep(INVALID_ARGUMENT, self.status(method, field(1, json.dumps(request).encode()), port))
+
+    def test_a_handshake_or_a_reflection_request_is_huge(self):
+        for method in ("Handshake", "grpc.reflection.v1.ServerReflection/ServerReflectionInfo"):
+            with http2.Connection(self.one.grpc) as connection:
+                path = f"/{method}" if "/" in method else f"/meta.MetaService/{method}"
+                send(connection, path, b"", field(1, bytes(2 << 20)) + field(2, field(2, b"root")))
+                self.assertIsNone(connection.first_message(), method)
 
     def test_a_message_is_compressed(self):
         self.assertEqual(UNIMPLEMENTED, self.status("KvList", b"", is_compressed=True)[0])

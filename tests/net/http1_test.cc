@@ -198,5 +198,18 @@ TEST_F(Http1Test, AnAnswerMayComeWhenTheClientHasGone) {
   waiting_.front()({200, "nobody"});
 }
 
+TEST_F(Http1Test, ARequestCountsUntilItIsAnswered) {
+  EXPECT_EQ(Ask("GET /wait HTTP/1.1\r\nA: " + std::string(60'000, 'x') + "\r\n\r\n"), "");
+  EXPECT_GE(backlog_.bytes(), 60'000U);
+  waiting_.front()({200, "done"});
+  EXPECT_LT(backlog_.bytes(), 1000U);
+}
+
+TEST_F(Http1Test, AQueryWithThousandsOfParametersIsRefused) {
+  std::string target = "/?";
+  while (target.size() < 16'000) target += "a&";
+  EXPECT_TRUE(Ask("GET " + target + " HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 400"));
+}
+
 }  // namespace
 }  // namespace metasrv::test

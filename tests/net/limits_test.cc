@@ -96,9 +96,9 @@ TEST_F(LimitsTest, WhoHoldsMostGivesWayWhenAllTogetherSendMoreThanThereIsRoomFor
   EXPECT_TRUE(modest.answer->status().ok());
 }
 
-TEST_F(LimitsTest, HeadersOfRequestsThatHaveNotBegunCountAgainstTheIntake) {
+TEST_F(LimitsTest, HeadersOfRequestsThatHaveNotBegunMayFillASixteenthOfTheIntake) {
   methods_.KeepHeader("x-kept");
-  net::Intake intake(kMiB);
+  net::Intake intake(16 * kMiB);
   Connection client(options_, methods_, intake);
   const std::string value(30'000, 'h');
   std::vector<MadeCall> calls;
@@ -358,6 +358,38 @@ TEST_F(LimitsTest, APostponedAnswerIsReleasedWhenItsCallIsCancelled) {
   made.call->Cancel();
   client_.ToServer();
   EXPECT_TRUE(has_run);
+}
+
+TEST_F(LimitsTest, AnUnreadStatusTextCountsAgainstTheBacklog) {
+  client_.Call("/t.T/Keep", "");
+  client_.Settle();
+  kept_[0]->End({Code::kInvalidArgument, std::string(4000, 'e')});
+  EXPECT_GE(intake_.backlog().bytes(), 4000U);
+  client_.Settle();
+  EXPECT_EQ(intake_.backlog().bytes(), 0U);
+}
+
+TEST_F(LimitsTest, AnIncompleteFrameCountsAgainstTheBacklog) {
+  using namespace std::string_view_literals;
+  client_.Settle();
+  client_.server.Receive("\x01\0\0\x07\0\0\0\0\0"sv, {});  // the head of a GOAWAY of 64 KiB
+  EXPECT_GE(intake_.backlog().bytes(), 65536U);
+  client_.server.Receive(std::string(65536, '\0'), {});
+  EXPECT_EQ(intake_.backlog().bytes(), 0U);
+
+  other_.Settle();
+  other_.server.Receive("\0\0\x01\x01\0\0\0\0\x01\x83"sv, {});  // HEADERS that a CONTINUATION must follow
+  EXPECT_GE(intake_.backlog().bytes(), 65536U);
+}
+
+TEST_F(LimitsTest, TheMemoryOfAHandlerCountsAgainstTheBacklogUntilItsCallIsOver) {
+  const MadeCall made = client_.Call("/t.T/Keep", "");
+  client_.Settle();
+  kept_[0]->SetHandlerBytes(kMiB);
+  EXPECT_EQ(intake_.backlog().bytes(), kMiB);
+  made.call->Cancel();
+  client_.Settle();
+  EXPECT_EQ(intake_.backlog().bytes(), 0U);
 }
 
 }  // namespace

@@ -29,11 +29,12 @@ TEST(MemoryBudget, IsNeverExceededByItsSharesAndNoShareShrinksWhenItGrows) {
   for (std::uint64_t budget = 128 * kMiB; budget < 1024 * kGiB; budget += budget / 7) {
     const MemoryPlan plan = DivideMemory(budget);
     const std::uint64_t sum = plan.block_cache + 2 * plan.row_table + plan.log_cache + plan.watches +
-                              plan.pending_writes + 2 * plan.peer_queue + 2 * plan.intake + plan.decoded + plan.answers;
+                              plan.pending_writes + 2 * plan.peer_queue + 2 * plan.intake + plan.decoded +
+                              plan.answers + plan.top;
     EXPECT_LE(sum + (budget >= 512 * kMiB ? 192 * kMiB : budget / 4), budget);
     for (const auto share :
          {&MemoryPlan::block_cache, &MemoryPlan::row_table, &MemoryPlan::log_cache, &MemoryPlan::watches,
-          &MemoryPlan::pending_writes, &MemoryPlan::intake, &MemoryPlan::calls}) {
+          &MemoryPlan::pending_writes, &MemoryPlan::intake, &MemoryPlan::calls, &MemoryPlan::top}) {
       EXPECT_GE(plan.*share, std::max<std::uint64_t>(smaller.*share, 1)) << budget;
       EXPECT_LT(plan.*share, budget);
     }

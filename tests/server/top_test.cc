@@ -1,6 +1,7 @@
 // The tables of `top`: against exact models, and from the calls of several nodes to the JSON.
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
+#include <malloc.h>
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
@@ -209,11 +210,11 @@ TEST(Top, CountsCallsBeyondItsSlotsAndKeepsALateEventFromTheNextCall) {
   node.End(ended);
   std::vector<CallId> open = {node.Start({"second"}, "x")};
   node.tracker.Sent(ended, 5'000);
-  while (open.size() < Tracker::kOpenCallsMax + 5) open.push_back(node.Start({}, "x"));
+  while (open.size() < 4096 + 5) open.push_back(node.Start({}, "x"));
   for (const CallId id : open) node.End(id);
   const Summary summary = *node.Report(1).summary;
   EXPECT_EQ(summary.keys.at("second").stats.sent_bytes, 100U);
-  EXPECT_EQ(summary.calls.at("mget").count, Tracker::kOpenCallsMax + 1);
+  EXPECT_EQ(summary.calls.at("mget").count, 4096U + 1);
   EXPECT_EQ(summary.calls.at("get").count, 5U);
 }
 
@@ -229,6 +230,29 @@ TEST(Top, TakesNoSummaryFromAnOlderVersionAnotherNodeOrAMalformedReply) {
   EXPECT_TRUE(error_of(R"({"top":{"cluster":7,"node":1,"span_us":"x"}})").contains("malformed"));
   pb::ForwardRequest request;
   EXPECT_TRUE(request.ParseFromString(SummaryRequest()) && request.has_report());
+}
+
+TEST(Top, StaysWithinItsShareOfMemory) {
+  constexpr std::size_t kWindowsBytes = std::size_t{5} << 20U;
+  const auto heap_bytes = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+  for (const std::size_t share : {std::size_t{1} << 20U, Tracker::kBytesMax}) {
+    const std::size_t before = heap_bytes();
+    Tracker tracker(share);
+    Instant now;
+    int number = 0;
+    const auto start = [&] {
+      if (number % 16 == 0) tracker.Tick(now = now + Duration::Seconds(1));
+      const std::string address = "[2001:db8:1111:2222:3333:4444:5555:" + std::to_string(number++) + "]:50000";
+      const CallId id = tracker.Start(CallName::kGet, {"root", address, std::string(128, 'q')}, 10);
+      Names keys;
+      for (int i = 0; i < 16; ++i) keys.push_back(std::to_string(number * 16 + i) + std::string(240, 'k'));
+      tracker.Read(id, CallName::kMGet, keys);
+      return id;
+    };
+    for (int i = 0; i < 1000; ++i) tracker.End({.id = start()});
+    for (int i = 0; i < 5000; ++i) start();
+    EXPECT_LE(heap_bytes(), before + kWindowsBytes + share);
+  }
 }
 
 }  // namespace

@@ -21,6 +21,8 @@ constexpr std::size_t kReadBytes = std::size_t{256} << 10U;
 constexpr std::size_t kKeepBytes = std::size_t{4} << 20U;
 // A step of TLS may take a millisecond.
 constexpr int kHandshakesPerTurn = 4;
+// Together they take up to 22 MiB.
+constexpr std::size_t kBufferedHandshakesMax = 128;
 // Who was told the last word has so long to close.
 constexpr Duration kPatience = Duration::Seconds(2);
 // Who has not been served by then comes first in the next turn: new requests, heartbeats and timers wait meanwhile.
@@ -76,6 +78,15 @@ bool Sockets::SendAll() {
   return !senders_.empty();
 }
 
+void Sockets::AddBuffering(std::weak_ptr<Socket> socket) {
+  buffering_.push_back(std::move(socket));
+  if (buffering_.size() <= kBufferedHandshakesMax) return;
+  const auto oldest = buffering_.front().lock();
+  buffering_.pop_front();
+  if (oldest && oldest->speech_->buffers_handshake())
+    oldest->Close(StreamEnd::kClosed, "too many TLS handshakes stall");
+}
+
 // --- Socket
 
 Socket::~Socket() { CloseFile(); }
@@ -128,6 +139,7 @@ void Socket::OnReady(std::uint32_t events) {
 
 void Socket::Take(std::string_view bytes) {
   if (state_ != State::kOpen) return;
+  const bool was_buffering = speech_->buffers_handshake();
   const auto plain = speech_->Receive(bytes, shared_.plain_);
   if (!plain) {
     // Who speaks no TLS is told; gRPC's clients take what is said later for an error that no other connection would
@@ -138,6 +150,7 @@ void Socket::Take(std::string_view bytes) {
     if (complaints_) complaints_->Add("does not understand " + peer_ + ": " + plain.error());
     return Close(StreamEnd::kClosed, plain.error());
   }
+  if (!was_buffering && speech_->buffers_handshake()) shared_.AddBuffering(weak_from_this());
   if (!speech_->is_plain()) SendSoon();
   if (!stood_ && speech_->ready()) {
     stood_ = true;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <expected>
 #include <memory>
 #include <optional>
@@ -35,6 +36,8 @@ class Sockets {
  private:
   friend class Socket;
   bool SendAll();
+  // Closes the oldest of too many sockets that buffer a handshake message.
+  void AddBuffering(std::weak_ptr<Socket> socket);
 
   EpollLoop& loop_;
   const Clock& clock_;
@@ -45,6 +48,7 @@ class Sockets {
   std::vector<std::shared_ptr<Socket>> senders_;  // that have something to say at the end of this turn ...
   std::vector<std::shared_ptr<Socket>> turn_;     // ... whose turn it is
   int handshakes_ = 0;                            // steps of TLS in this turn
+  std::deque<std::weak_ptr<Socket>> buffering_;   // that began to buffer a handshake message, oldest first
   std::size_t open_count_ = 0;
 };
 

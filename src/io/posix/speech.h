@@ -43,6 +43,7 @@ class Speech {
   // The user may speak.
   [[nodiscard]] bool ready() const { return !is_undecided_ && (tls_ == nullptr || tls_->ready()); }
   [[nodiscard]] bool is_plain() const { return !is_undecided_ && tls_ == nullptr; }
+  [[nodiscard]] bool buffers_handshake() const { return tls_ != nullptr && tls_->buffers_handshake(); }
   [[nodiscard]] bool has_node_certificate() const { return tls_ != nullptr && tls_->has_node_certificate(); }
 
  private:

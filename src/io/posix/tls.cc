@@ -294,6 +294,11 @@ void TlsLayer::TakeOutput(std::string& out) {
 
 bool TlsLayer::ready() const { return SSL_is_init_finished(impl_->ssl.get()) != 0; }
 
+bool TlsLayer::buffers_handshake() const {
+  const OSSL_HANDSHAKE_STATE state = SSL_get_state(impl_->ssl.get());
+  return state == TLS_ST_SR_CLNT_HELLO || state == TLS_ST_SR_CERT;
+}
+
 bool TlsLayer::has_node_certificate() const {
   X509* const certificate = SSL_get0_peer_certificate(impl_->ssl.get());
   return ready() && certificate != nullptr && SSL_get_verify_result(impl_->ssl.get()) == X509_V_OK &&

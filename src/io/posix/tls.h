@@ -57,6 +57,8 @@ class TlsLayer {
   void TakeOutput(std::string& out);
   // The handshake is done.
   [[nodiscard]] bool ready() const;
+  // A client's hello or certificate is incomplete. OpenSSL has allocated its announced size, up to 170 KiB.
+  [[nodiscard]] bool buffers_handshake() const;
   // As in Stream.
   [[nodiscard]] bool has_node_certificate() const;
 

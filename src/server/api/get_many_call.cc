@@ -34,6 +34,7 @@ void GetManyCall::EndWith(net::Status status) {
 }
 
 void GetManyCall::MakeNext() {
+  call_->SetHandlerBytes(making_bytes_ + waiting_bytes_);
   if (is_making_ || !call_->listening()) return;
   if (!maker_ && waiting_.empty()) {
     if (end_) call_->End(*end_);
@@ -42,7 +43,7 @@ void GetManyCall::MakeNext() {
   if (!call_->has_room()) return;
   if (!maker_) {
     maker_.emplace(context_.lists, *call_, context_.batch_bytes, KeyItems(view_, std::exchange(waiting_, {})));
-    waiting_bytes_ = 0;
+    making_bytes_ = std::exchange(waiting_bytes_, 0);
   }
   is_making_ = true;
   maker_->Next([self = shared_from_this()](Batch batch, bool is_last) { self->Take(std::move(batch), is_last); });
@@ -50,7 +51,10 @@ void GetManyCall::MakeNext() {
 
 void GetManyCall::Take(Batch batch, bool is_last) {
   is_making_ = false;
-  if (is_last) maker_.reset();
+  if (is_last) {
+    maker_.reset();
+    making_bytes_ = 0;
+  }
   SendBatch(context_, *call_, meter_.id(), ItemKind::kMGet, std::move(batch));
   MakeNext();
   call_->ResumeMessages();

@@ -34,6 +34,7 @@ class GetManyCall final : public net::CallHandler, public std::enable_shared_fro
   node::ReadResult view_;
   std::optional<BatchMaker> maker_;   // answers earlier keys than ...
   std::vector<std::string> waiting_;  // ... these
+  std::size_t making_bytes_ = 0;
   std::size_t waiting_bytes_ = 0;
   bool is_making_ = false;
   std::optional<net::Status> end_;  // follows the answers

@@ -5,62 +5,44 @@
 #include "sm/layout.h"
 
 namespace metasrv::server {
-namespace {
-
-// Paths of the directories of `key`, from the top: for "a/b/c" these are "a" and "a/b".
-std::vector<std::string_view> DirectoriesOf(std::string_view key) {
-  std::vector<std::string_view> paths;
-  for (std::size_t slash = key.find('/'); slash != std::string_view::npos; slash = key.find('/', slash + 1)) {
-    paths.push_back(key.substr(0, slash));
-  }
-  return paths;
-}
-
-}  // namespace
 
 KeysLayout::KeysLayout(std::shared_ptr<const sm::Reader> state, std::optional<std::uint32_t> depth_max)
-    : state_(std::move(state)), depth_max_(depth_max) {}
+    : state_(std::move(state)), depth_max_(depth_max.value_or(UINT32_MAX)) {}
 
 std::optional<meta::KeysCount> KeysLayout::Next() {
   if (!std::exchange(has_begun_, true)) {
     const std::string first(1, sm::kRecordTable);
     rows_ = state_->Scan(first, sm::PrefixEnd(first));
   }
-  while (ready_.empty() && rows_ != nullptr) {
-    if (rows_->Valid()) {
-      CountKey(sm::KeyOfRecordRow(rows_->key()));
-      rows_->Next();
-      continue;
-    }
-    LeaveDirectories(0);
-    ready_.emplace_back().set_count(total_);
-    rows_.reset();
+  if (rows_ == nullptr) return std::nullopt;
+  while (rows_->Valid() && IsInOpenDirectory(sm::KeyOfRecordRow(rows_->key()))) {
+    CountKey(sm::KeyOfRecordRow(rows_->key()));
+    rows_->Next();
   }
-  if (ready_.empty()) return std::nullopt;
-  meta::KeysCount item = std::move(ready_.front());
-  ready_.pop_front();
+  meta::KeysCount item;
+  if (open_.empty()) {
+    item.set_count(total_);
+    rows_.reset();
+    return item;
+  }
+  item.set_prefix(path_.substr(0, open_.back().slash));
+  item.set_count(total_ - open_.back().keys_before);
+  open_.pop_back();
   return item;
 }
 
-void KeysLayout::CountKey(std::string_view key) {
-  const auto paths = DirectoriesOf(key);
-  std::size_t shared = 0;
-  while (shared < paths.size() && shared < open_.size() && open_[shared].path == paths[shared]) ++shared;
-  LeaveDirectories(shared);
-  for (std::size_t i = shared; i < paths.size(); ++i) open_.push_back({std::string(paths[i]), 0});
-  for (Directory& directory : open_) ++directory.count;
-  ++total_;
+bool KeysLayout::IsInOpenDirectory(std::string_view key) const {
+  return open_.empty() || key.starts_with(std::string_view(path_).substr(0, open_.back().slash + 1));
 }
 
-void KeysLayout::LeaveDirectories(std::size_t kept) {
-  while (open_.size() > kept) {
-    if (!depth_max_ || open_.size() <= *depth_max_) {
-      meta::KeysCount& item = ready_.emplace_back();
-      item.set_prefix(std::move(open_.back().path));
-      item.set_count(open_.back().count);
-    }
-    open_.pop_back();
+void KeysLayout::CountKey(std::string_view key) {
+  const std::size_t depth = open_.size();
+  std::size_t slash = key.find('/', open_.empty() ? 0 : open_.back().slash + 1);
+  for (; slash != std::string_view::npos && open_.size() < depth_max_; slash = key.find('/', slash + 1)) {
+    open_.push_back({slash, total_});
   }
+  if (open_.size() > depth) path_ = key;
+  ++total_;
 }
 
 }  // namespace metasrv::server

@@ -1,7 +1,7 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,20 +25,21 @@ class KeysLayout {
 
  private:
   struct Directory {
-    std::string path;
-    std::uint64_t count = 0;
+    std::size_t slash = 0;  // where its name ends in `path_`
+    std::uint64_t keys_before = 0;
   };
 
+  // Whether `key` is below the deepest open directory. The root is always open.
+  [[nodiscard]] bool IsInOpenDirectory(std::string_view key) const;
+  // Opens the directories of `key`. Requires: IsInOpenDirectory(key).
   void CountKey(std::string_view key);
-  // Reports and forgets the open directories beyond the first `kept`.
-  void LeaveDirectories(std::size_t kept);
 
   std::shared_ptr<const sm::Reader> state_;
-  std::optional<std::uint32_t> depth_max_;
+  std::uint32_t depth_max_;
   bool has_begun_ = false;  // the scan may block, so that Next opens it
   std::unique_ptr<sm::Iterator> rows_;
   std::vector<Directory> open_;  // from the top down to the directory of the last key
-  std::deque<meta::KeysCount> ready_;
+  std::string path_;             // a key below all of them
   std::uint64_t total_ = 0;
 };
 

@@ -25,14 +25,9 @@ void MetaApi::AddTo(net::Methods& methods) {
   one("ExportV1", &MetaApi::ExportV1);
   one("SnapshotKeysLayout", &MetaApi::SnapshotKeysLayout);
   one("Watch", &MetaApi::Watch);
-  methods.Add("/meta.MetaService/Handshake", {.open = [this](const CallRef& call) { Handshake(call); }});
+  methods.Add("/meta.MetaService/Handshake",
+              {.open = [this](const CallRef& call) { Handshake(call); }, .message_bytes_max = kEchoedBytesMax});
   methods.Add("/meta.MetaService/KvGetMany", {.open = [this](const CallRef& call) { KvGetMany(call); }});
-}
-
-std::expected<void, net::Status> MetaApi::Admit(net::ServerCall& call, std::string_view bytes,
-                                                google::protobuf::Message& request) {
-  if (auto reserved = Reserve(call, bytes.size()); !reserved) return reserved;
-  return Parse(bytes, request);
 }
 
 }  // namespace metasrv::server

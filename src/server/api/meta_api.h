@@ -61,9 +61,6 @@ class MetaApi {
   // watch_call.cc
   void Watch(const CallRef& call, std::string_view bytes);
 
-  // What every call begins with: memory for the request, then whether it is a message at all.
-  [[nodiscard]] static std::expected<void, net::Status> Admit(net::ServerCall& call, std::string_view bytes,
-                                                              google::protobuf::Message& request);
   // Admits a transaction of `type`, turns it into a command with `decode`, and calls `write(command)` or fails `reply`.
   template <class Write>
   void AdmitTransaction(const Reply& reply, net::ServerCall& call, std::string_view bytes,
@@ -76,7 +73,7 @@ class MetaApi {
   const ApiContext& context_;
   const ClientLimits limits_;
   std::map<std::string, std::size_t> watches_;  // open ones, by the client's address
-  meta::RaftRequest read_request_;              // what KvReadV1 reads; keeps its memory from call to call
+  meta::RaftRequest read_request_;              // of a short KvReadV1; keeps its memory from call to call
 };
 
 // Answers one of the three reads of KvReadV1 once the view is ready.

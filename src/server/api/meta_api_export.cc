@@ -31,10 +31,11 @@ class Chunks {
     // Not in the constructor, which runs on the loop: an Exporter reads from the disk when it is made.
     if (!exporter_) exporter_ = std::make_unique<backup::Exporter>(ToSource(std::move(source_)));
     meta::ExportedChunk chunk;
+    std::string line;  // not a member: a stalled export would keep the capacity of its longest line
     std::size_t bytes = 0;
-    for (std::uint64_t i = 0; i < chunk_lines_ && bytes < kChunkBytesMax && exporter_->Next(&line_); ++i) {
-      chunk.add_data(line_);
-      bytes += line_.size();
+    for (std::uint64_t i = 0; i < chunk_lines_ && bytes < kChunkBytesMax && exporter_->Next(&line); ++i) {
+      chunk.add_data(line);
+      bytes += line.size();
     }
     if (chunk.data_size() == 0) return false;
     batch.Add(chunk);
@@ -45,7 +46,6 @@ class Chunks {
   node::ExportSource source_;  // until `exporter_` has it
   std::unique_ptr<backup::Exporter> exporter_;
   std::uint64_t chunk_lines_;
-  std::string line_;
 };
 
 std::string_view CoverageOf(const node::Node& node, node::ReadStatus read) {
@@ -60,6 +60,8 @@ void SendExport(const ApiContext& context, const CallRef& call, const CallMeter&
   const std::string_view coverage = CoverageOf(context.node, read);
   context.observer.ExportBegan(*call, coverage == backup::kCoverageConfirmed);
   call->AddHeader(backup::kCoverageHeader, std::string(coverage));
+  // The log's cursor has a list of the cached entries, and a read buffer of about four batches.
+  call->SetHandlerBytes(context.node.status().log_cached_items * sizeof(Entry) + 4 * context.batch_bytes);
   std::make_shared<ItemStream>(context, call, meter, ItemKind::kNone, context.exports,
                                Chunks(context.node.Export(), chunk_lines))
       ->Begin();

@@ -72,7 +72,10 @@ void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter&
 
 void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallName::kGet, bytes.size());
-  if (auto allowed = Admit(*call, bytes, read_request_); !allowed) return reply.Fail(allowed.error());
+  const bool is_long = bytes.size() > kUncountedReadBytes;
+  meta::RaftRequest long_request;
+  if (auto allowed = Admit(*call, bytes, is_long ? long_request : read_request_); !allowed)
+    return reply.Fail(allowed.error());
   const auto serve = [this, reply, call](Decoded<backup::ReadRequest> request) {
     if (!request) return reply.Fail(request.error());
     std::visit(ReportKeys{context_.observer, reply.id()}, *request);
@@ -84,8 +87,8 @@ void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
       reply.Fail(ErrorOfRead(view.status), LeaderHint(context_.node));
     });
   };
-  if (bytes.size() > kUncountedReadBytes) {
-    return DecodeJson(context_.lists, call->cancelled(), std::move(*read_request_.mutable_data()), limits_.requests,
+  if (is_long) {
+    return DecodeJson(context_.lists, call->cancelled(), std::move(*long_request.mutable_data()), limits_.requests,
                       backup::ParseReadRequest, net::Code::kInvalidArgument, serve);
   }
   auto read = backup::ParseReadRequest(read_request_.data());

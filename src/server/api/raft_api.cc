@@ -55,12 +55,16 @@ std::size_t JsonBytes(const std::string& key, const meta::SeqV& record) {
 // The answers of the three reads, as one JSON text each; an error is the JSON of one, too.
 class ReadAnswer {
  public:
-  explicit ReadAnswer(const node::ReadResult& view) : view_(view) {}
+  // `bytes_max`: of the JSON that the node has memory for; 0: no limit.
+  ReadAnswer(const node::ReadResult& view, std::uint64_t bytes_max)
+      : view_(view), bytes_max_(bytes_max == 0 ? UINT64_MAX : bytes_max) {}
 
   using Text = std::expected<std::string, std::string>;
 
   Text operator()(const backup::GetKv& get) const {
-    return backup::GetReplyJson(sm::GetRecord(*view_.state, get.key, view_.now));
+    const auto record = sm::GetRecord(*view_.state, get.key, view_.now);
+    if (record && JsonBytes(get.key, *record) > bytes_max_) return TooLong("get_kv", get.key, "record");
+    return backup::GetReplyJson(record);
   }
   Text operator()(const backup::MGetKv& mget) const {
     std::vector<std::optional<meta::SeqV>> records;
@@ -68,7 +72,7 @@ class ReadAnswer {
     for (const std::string& key : mget.keys) {
       const auto& record = records.emplace_back(sm::GetRecord(*view_.state, key, view_.now));
       if (record) bytes += JsonBytes(key, *record);
-      if (bytes > kListBytesMax && records.size() > 1) return TooLong("mget_kv", key);
+      if (bytes > bytes_max_ || (bytes > kListBytesMax && records.size() > 1)) return TooLong("mget_kv", key);
     }
     return backup::MGetReplyJson(records);
   }
@@ -78,20 +82,21 @@ class ReadAnswer {
     std::size_t bytes = 0;
     while (auto item = scan.Next()) {
       bytes += JsonBytes(item->key(), item->value());
-      if (bytes > kListBytesMax) return TooLong("list_kv", list.prefix);
+      if (bytes > bytes_max_ || bytes > kListBytesMax) return TooLong("list_kv", list.prefix);
       records.emplace_back(std::move(*item->mutable_key()), std::move(*item->mutable_value()));
     }
     return backup::ListReplyJson(records);
   }
 
  private:
-  static Text TooLong(const char* action, const std::string& of) {
+  static Text TooLong(const char* action, const std::string& of, const std::string& what = "list") {
     return std::unexpected(backup::ReadErrorJson(
         action, of,
-        {std::nullopt, "the list is larger than one message may be; read it with KvReadV1, which streams it"}));
+        {std::nullopt, "the " + what + " is larger than one message may be; read it with KvReadV1, which streams it"}));
   }
 
   const node::ReadResult& view_;
+  const std::uint64_t bytes_max_;
 };
 
 // A refusal reads "fail to <action>: <msg>, source: <cause>" (grpc-api.md §5.6); the node's own texts may have that
@@ -160,9 +165,8 @@ bool RaftApi::AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const
 
 void RaftApi::Admit(const Reply& reply, net::ServerCall& call, std::string_view bytes,
                     std::function<void(backup::ForwardRequest request)> serve) const {
-  if (auto reserved = Reserve(call, bytes.size()); !reserved) return reply.Fail(reserved.error());
   meta::RaftRequest request;
-  if (auto parsed = Parse(bytes, request); !parsed) return reply.Fail(parsed.error());
+  if (auto allowed = server::Admit(call, bytes, request); !allowed) return reply.Fail(allowed.error());
   DecodeJson(context_.lists, call.cancelled(), std::move(*request.mutable_data()), limits_, backup::ParseForwardRequest,
              net::Code::kInvalidArgument, [reply, serve = std::move(serve)](Decoded<backup::ForwardRequest> decoded) {
                decoded ? serve(*std::move(decoded)) : reply.Fail(decoded.error());
@@ -205,8 +209,9 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, backup::ReadRequ
     context_.observer.ReadServed(reply.call(), view);
     view.state = UntilCancelled(std::move(view.state), reply.call());
     // A list may take a while: not on the loop.
-    reply.SucceedWithWork(context_.lists, true,
-                          [view, read = std::move(read)] { return ToRaftReply(std::visit(ReadAnswer(view), read)); });
+    reply.SucceedWithWork(context_.lists, true, [view, read = std::move(read), bytes_max = limits_.request_bytes_max] {
+      return ToRaftReply(std::visit(ReadAnswer(view, bytes_max), read));
+    });
   });
 }
 

@@ -105,7 +105,7 @@ Reflection::Reflection(std::vector<std::string> services) : services_(std::move(
 
 void Reflection::AddTo(net::Methods& methods) {
   methods.Add(std::string("/") + kService + "/ServerReflectionInfo",
-              {.open = [this](const CallRef& call) { Begin(call); }});
+              {.open = [this](const CallRef& call) { Begin(call); }, .message_bytes_max = kEchoedBytesMax});
 }
 
 void Reflection::Begin(const CallRef& call) { call->SetHandler(std::make_shared<ReflectionCall>(call, services_)); }

@@ -1,5 +1,6 @@
 #include "server/api/reply.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <utility>
@@ -12,6 +13,15 @@ std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf:
   if (bytes.size() <= kUncountedBytes && ParseMeasured(bytes, request)) return {};
   if (const auto cost = Measure(bytes, request.GetDescriptor(), {}); !cost) return std::unexpected(cost.error());
   return ParseMeasured(bytes, request);
+}
+
+std::expected<void, net::Status> Admit(net::ServerCall& call, std::string_view bytes,
+                                       google::protobuf::Message& request) {
+  // Each pair of quotes in JSON may become a string.
+  const bool is_json = dynamic_cast<meta::RaftRequest*>(&request) != nullptr;
+  const std::size_t strings = is_json ? static_cast<std::size_t>(std::ranges::count(bytes, '"')) / 2 : 0;
+  if (auto reserved = Reserve(call, bytes.size() + strings * sizeof(std::string)); !reserved) return reserved;
+  return Parse(bytes, request);
 }
 
 std::expected<void, net::Status> ParseMeasured(std::string_view bytes, google::protobuf::Message& request) {

@@ -21,11 +21,16 @@ namespace metasrv::server {
 
 inline constexpr const char* kLeaderHintHeader = "x-databend-meta-leader-grpc-endpoint";
 inline constexpr const char* kRequestIdHeader = "x-databend-meta-request-id";
+// The limit on a request of the handshake and of reflection, which copy their input several times and echo it.
+inline constexpr std::size_t kEchoedBytesMax = std::size_t{1} << 20U;
 
 using CallRef = std::shared_ptr<net::ServerCall>;
 
 // For a message without lists. Errors: `bytes` are no such message, or have too many unknown fields.
 [[nodiscard]] std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf::Message& request);
+// What every call of one message begins with: memory for the request, then Parse.
+[[nodiscard]] std::expected<void, net::Status> Admit(net::ServerCall& call, std::string_view bytes,
+                                                     google::protobuf::Message& request);
 // For a message that has passed Measure (input/decode.h). Errors: `bytes` are no such message.
 [[nodiscard]] std::expected<void, net::Status> ParseMeasured(std::string_view bytes,
                                                              google::protobuf::Message& request);

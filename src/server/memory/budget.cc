@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t kKiB = 1024;
 constexpr std::uint64_t kMiB = 1024 * kKiB;
-// The program with its stacks (96 MiB), the apply of a large entry (64 MiB) and a state transfer (32 MiB).
+// The program with its stacks and fixed tables (96 MiB), a large entry's apply (64 MiB) and a state transfer (32 MiB).
 constexpr std::uint64_t kReserved = 192 * kMiB;
 // A small machine gives more than a quarter of its RAM.
 constexpr std::uint64_t kSmallestDefault = 512 * kMiB;
@@ -64,6 +64,7 @@ MemoryPlan DivideMemory(std::uint64_t budget) {
   plan.watches = std::min(rest / 16, 256 * kMiB);
   plan.pending_writes = std::min(rest / 32, 128 * kMiB);
   plan.peer_queue = std::min(rest / 32, 64 * kMiB);
+  plan.top = std::min((rest - std::min(rest, 72 * kMiB)) / 32, 19 * kMiB);  // the smallest budgets have little to spare
   plan.intake = port;
   plan.decoded = 2 * plan.pending_writes;
   plan.answers = port;
@@ -73,7 +74,7 @@ MemoryPlan DivideMemory(std::uint64_t budget) {
   // Both ports may receive at their limit; only the client port's answers and calls reach theirs.
   const std::uint64_t ports = 2 * plan.intake + plan.decoded + plan.answers + plan.calls * kCallBytes;
   const std::uint64_t node = 2 * plan.row_table + plan.log_cache + plan.watches + plan.pending_writes;
-  plan.block_cache = rest - ports - node - 2 * plan.peer_queue;
+  plan.block_cache = rest - ports - node - 2 * plan.peer_queue - plan.top;
   return plan;
 }
 

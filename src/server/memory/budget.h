@@ -19,6 +19,7 @@ struct MemoryPlan {
   std::uint64_t watches = 0;
   std::uint64_t pending_writes = 0;
   std::uint64_t peer_queue = 0;  // for each peer
+  std::uint64_t top = 0;         // the open calls that `top` follows
   // 0 while the archive is off:
   std::uint64_t archive = 0;         // all its buffers
   std::uint64_t archive_object = 0;  // the entries of one log object

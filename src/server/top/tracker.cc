@@ -26,7 +26,7 @@ Window::CallTotal& Tracker::TotalOf(CallId id) {
 
 CallId Tracker::Start(CallName name, const Caller& caller, std::size_t request_bytes) {
   if (free_slots_.empty()) {
-    if (open_.size() == kOpenCallsMax) {
+    if (open_.size() == slots_max_) {
       TotalOf({name}).stats.received_bytes += request_bytes;
       return {name};
     }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -24,12 +25,13 @@ struct Caller {
 // copy of its caller and first key into a reused slot; only sampled calls reach the tables. Lives on the node's loop.
 class Tracker {
  public:
-  // Further concurrent calls are counted by their name only.
-  static constexpr std::size_t kOpenCallsMax = 4096;
+  static constexpr std::size_t kSlotBytes = 4864;  // at most, with its keys
+  static constexpr std::size_t kBytesMax = 4096 * kSlotBytes;
   static constexpr std::size_t kWindows = 6;
   static constexpr Duration kWindowSpan = Duration::Seconds(10);
 
-  Tracker() : windows_(kWindows) {}
+  // Has as many slots as fit into `bytes`. Further concurrent calls are counted by their name only.
+  explicit Tracker(std::size_t bytes = kBytesMax) : slots_max_(std::min(bytes, kBytesMax) / kSlotBytes) {}
 
   // Call it once a second, and before the first call.
   void Tick(Instant now);
@@ -66,12 +68,13 @@ class Tracker {
   [[nodiscard]] Window::CallTotal& TotalOf(CallId id);
   void AddSample(const OpenCall& call, const CallOutcome& outcome);
 
+  const std::size_t slots_max_;
   std::vector<OpenCall> open_;
   std::vector<std::uint16_t> free_slots_;
   std::uint32_t generation_ = 0;
   Sampler sampler_;
-  std::string client_;           // a buffer for AddSample
-  std::vector<Window> windows_;  // a ring
+  std::string client_;                                           // a buffer for AddSample
+  std::vector<Window> windows_ = std::vector<Window>(kWindows);  // a ring, of up to 5 MiB
   std::size_t current_ = 0;
   std::size_t windows_used_ = 0;
 };
