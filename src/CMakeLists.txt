@@ -10,7 +10,7 @@ target_include_directories(metasrv_version PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 
 metasrv_layer(NAME common NO_EXCEPTIONS)
 metasrv_layer(NAME consensus DEPS metasrv_common NO_EXCEPTIONS)
-metasrv_layer(NAME net DEPS metasrv_common nghttp2::nghttp2 Boost::headers)
+metasrv_layer(NAME net DEPS metasrv_common nghttp2::nghttp2 Boost::headers absl::strings)
 # The bridge from Boost's error codes to std::error_code takes a mutex, which a pure layer must not.
 set_source_files_properties(net/http1_reader.cc PROPERTIES COMPILE_DEFINITIONS BOOST_NO_CXX11_HDR_SYSTEM_ERROR)
 metasrv_layer(NAME usage DEPS metasrv_common metasrv_version CLI11::CLI11)

@@ -1,5 +1,8 @@
 #include "net/text.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -8,8 +11,6 @@
 namespace metasrv::net {
 namespace {
 
-constexpr std::string_view kHex = "0123456789ABCDEF";
-constexpr std::string_view kBase64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 constexpr std::int64_t kTimeoutMax = 99'999'999;  // eight digits
 
 struct Unit {
@@ -18,24 +19,6 @@ struct Unit {
 };
 constexpr std::array<Unit, 6> kUnits = {
     {{'n', 1}, {'u', 1'000}, {'m', 1'000'000}, {'S', 1'000'000'000}, {'M', 60'000'000'000}, {'H', 3'600'000'000'000}}};
-
-std::optional<unsigned> HexDigit(char c) {
-  if (c >= '0' && c <= '9') return static_cast<unsigned>(c - '0');
-  if (c >= 'a' && c <= 'f') return static_cast<unsigned>(c - 'a' + 10);
-  if (c >= 'A' && c <= 'F') return static_cast<unsigned>(c - 'A' + 10);
-  return std::nullopt;
-}
-
-// 64 for what is no digit.
-constexpr std::array<std::uint8_t, 256> MakeBase64Digits() {
-  std::array<std::uint8_t, 256> digits{};
-  digits.fill(64);
-  for (std::uint8_t i = 0; i < 64; ++i) digits[static_cast<unsigned char>(kBase64[i])] = i;
-  digits['-'] = 62;
-  digits['_'] = 63;
-  return digits;
-}
-constexpr auto kBase64Digits = MakeBase64Digits();
 
 }  // namespace
 
@@ -48,7 +31,7 @@ std::string EncodePercent(std::string_view text) {
     if (byte >= 0x20 && byte <= 0x7e && c != '%' && !is_outer_blank) {
       encoded += c;
     } else {
-      encoded += {'%', kHex[byte >> 4U], kHex[byte & 15U]};
+      encoded += '%' + absl::AsciiStrToUpper(absl::BytesToHexString({&c, 1}));
     }
   }
   return encoded;
@@ -58,44 +41,27 @@ std::string DecodePercent(std::string_view text) {
   std::string decoded;
   decoded.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto high = text[i] == '%' && i + 2 < text.size() ? HexDigit(text[i + 1]) : std::nullopt;
-    const auto low = high ? HexDigit(text[i + 2]) : std::nullopt;
-    decoded += low ? static_cast<char>(*high << 4U | *low) : text[i];
-    if (low) i += 2;
+    const char* const at = text.data() + i;
+    unsigned char byte = 0;
+    const bool is_escape = *at == '%' && i + 2 < text.size() && std::from_chars(at + 1, at + 3, byte, 16).ptr == at + 3;
+    decoded += is_escape ? static_cast<char>(byte) : *at;
+    if (is_escape) i += 2;
   }
   return decoded;
 }
 
 std::string EncodeBase64(std::string_view bytes) {
-  std::string encoded;
-  encoded.reserve((bytes.size() + 2) / 3 * 4);
-  unsigned bits = 0;
-  unsigned count = 0;
-  for (const char c : bytes) {
-    bits = bits << 8U | static_cast<unsigned char>(c);
-    for (count += 8; count >= 6; count -= 6) encoded += kBase64[bits >> (count - 6) & 63U];
-  }
-  if (count > 0) encoded += kBase64[bits << (6 - count) & 63U];
-  return encoded;
+  const std::string padded = absl::Base64Escape({bytes.data(), bytes.size()});
+  return padded.substr(0, padded.find('='));
 }
 
 std::optional<std::string> DecodeBase64(std::string_view text) {
   while (text.ends_with('=')) text.remove_suffix(1);
+  if (text.find_first_of(" \t\n\v\f\r.") != std::string_view::npos) return std::nullopt;  // Abseil allows these
+  const absl::string_view digits(text.data(), text.size());
   std::string decoded;
-  decoded.reserve(text.size() * 3 / 4);
-  unsigned bits = 0;
-  unsigned count = 0;
-  for (const char c : text) {
-    const unsigned digit = kBase64Digits[static_cast<unsigned char>(c)];
-    if (digit == 64) return std::nullopt;
-    bits = bits << 6U | digit;
-    count += 6;
-    if (count < 8) continue;
-    count -= 8;
-    decoded += static_cast<char>(bits >> count & 255U);
-  }
-  if (count >= 6) return std::nullopt;
-  return decoded;
+  if (absl::Base64Unescape(digits, &decoded) || absl::WebSafeBase64Unescape(digits, &decoded)) return decoded;
+  return std::nullopt;
 }
 
 std::optional<Duration> ParseTimeout(std::string_view text) {

@@ -40,7 +40,7 @@ STORES = r"src/io/real/((directory|log|objects|state)/)?\w+\.h"  # without Rocks
 LAYERS = {
     "common": ([r"src/common/"], set()),
     "consensus": ([r"src/common/", r"src/consensus/"], set()),
-    "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast"}),
+    "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast", "absl"}),
     "client": ([r"src/common/", r"src/client/", r"src/sm/", r"src/io/\w+\.h", r"src/io/(http/|posix/posix_file_system\.h)",
                 r"src/backup/", NET_STATUS, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "grpc", "absl", "openssl"}),
     "usage": ([r"src/common/", r"src/usage/"], {"cli11"}),
@@ -66,7 +66,7 @@ LAYERS = {
     "io_http": ([r"src/io/http/"], {"absl", "curl"}),
     "io_s3": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|s3)/"], {"openssl", "pugixml"}),
     "io_objects": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|objects|real/objects|s3)/"], set()),
-    "server_access": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/server/access/"], {"openssl"}),
+    "server_access": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/server/access/"], {"openssl", "absl"}),
     "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
                     r"src/net/", r"src/server/(access|api)/", MESSAGES], {"protobuf", "nlohmann"}),
     "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",

@@ -1,5 +1,7 @@
 #include "server/access/logins.h"
 
+#include <absl/strings/escaping.h>
+
 #include <algorithm>
 #include <charconv>
 
@@ -20,12 +22,7 @@ constexpr std::size_t kSignatureChars = 32;
 constexpr std::size_t kTimeAt = kIdChars + 1;
 
 std::string Hex(const Digest& digest, std::size_t chars) {
-  static constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text(chars, '0');
-  for (std::size_t i = 0; i < chars; ++i) {
-    text[i] = kDigits[(static_cast<unsigned char>(digest.bytes()[i / 2]) >> (i % 2 == 0 ? 4U : 0U)) & 15U];
-  }
-  return text;
+  return absl::BytesToHexString({digest.bytes().data(), chars / 2});
 }
 
 }  // namespace
