@@ -3,6 +3,7 @@
 #include <array>
 
 #include "common/check.h"
+#include "common/escape.h"
 #include "net/server_session.h"
 #include "net/text.h"
 
@@ -23,10 +24,7 @@ constexpr std::size_t kSmallRequestBytes = 4096;
 
 std::string_view CutStatusText(std::string_view text, std::size_t bytes_max) {
   if (text.size() <= bytes_max) return text;
-  const auto continues = [](char c) { return (static_cast<unsigned char>(c) & 0xc0U) == 0x80U; };
-  std::size_t end = bytes_max;
-  while (end > 0 && continues(text[end])) --end;  // not inside a character
-  return text.substr(0, end);
+  return text.substr(0, bytes_max - IncompleteUtf8Tail(text.substr(0, bytes_max)));
 }
 
 std::string EncodeStatusText(std::string_view text) {
@@ -212,10 +210,7 @@ void ServerCall::SendHead() {
 }
 
 void ServerCall::Send(std::string_view message) {
-  if (!listening()) return;
-  if (!head_sent_) SendHead();
-  answer_.Add(message);
-  OnAdded(kMessageHead + message.size());
+  Send(message.size(), [message](char* to) { message.copy(to, message.size()); });
 }
 
 void ServerCall::SendShared(std::shared_ptr<const std::string> message) {

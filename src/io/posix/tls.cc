@@ -86,11 +86,6 @@ void CompleteChain(SSL_CTX* context) {
   ERR_clear_error();
 }
 
-// The system's configuration may demand more.
-void DemandTls12(SSL_CTX* context) {
-  if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION) SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-}
-
 bool IsAddress(const std::string& name) {
   ASN1_OCTET_STRING* const address = a2i_IPADDRESS(name.c_str());
   ASN1_OCTET_STRING_free(address);
@@ -107,6 +102,13 @@ bool ExpectName(SSL* ssl, const std::string& name) {
 }  // namespace
 
 struct TlsCredentials::Impl {
+  Impl(const SSL_METHOD* method, const std::string& name)
+      : context(SSL_CTX_new(method)), protocol(static_cast<char>(name.size()) + name) {
+    // The system's configuration may demand more.
+    if (context == nullptr || SSL_CTX_get_min_proto_version(context.get()) >= TLS1_2_VERSION) return;
+    SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  }
+
   Context context;
   std::string protocol;  // as ALPN writes a list of one
 
@@ -126,12 +128,9 @@ TlsCredentials::~TlsCredentials() = default;
 
 std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials::ForServer(
     const TlsPems& pems, const std::string& protocol) {
-  auto impl = std::make_unique<Impl>();
-  impl->context.reset(SSL_CTX_new(TLS_server_method()));
-  if (impl->context == nullptr) return NoContext();
-  impl->protocol = static_cast<char>(protocol.size()) + protocol;
+  auto impl = std::make_unique<Impl>(TLS_server_method(), protocol);
   SSL_CTX* const context = impl->context.get();
-  DemandTls12(context);
+  if (context == nullptr) return NoContext();
   if (auto used = UseIdentity(context, pems); !used) return std::unexpected(used.error());
   SSL_CTX_set_alpn_select_cb(context, Impl::ChooseProtocol, impl.get());
   if (!pems.ca.empty()) {
@@ -147,12 +146,9 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
 
 std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials::ForClient(
     const TlsPems& pems, const std::string& protocol) {
-  auto impl = std::make_unique<Impl>();
-  impl->context.reset(SSL_CTX_new(TLS_client_method()));
-  if (impl->context == nullptr) return NoContext();
-  impl->protocol = static_cast<char>(protocol.size()) + protocol;
+  auto impl = std::make_unique<Impl>(TLS_client_method(), protocol);
   SSL_CTX* const context = impl->context.get();
-  DemandTls12(context);
+  if (context == nullptr) return NoContext();
   if (!pems.cert.empty()) {
     if (auto used = UseIdentity(context, pems); !used) return std::unexpected(used.error());
   }

@@ -63,9 +63,7 @@ ItemStream::ItemStream(const ApiContext& context, CallRef call, const CallMeter&
 void ItemStream::Begin(Batch first) {
   call_->SendHead();
   if (first.count > 0) SendBatch(context_, *call_, meter_.id(), kind_, std::move(first));
-  is_making_ = true;  // whoever finds room meanwhile need not ask
   call_->SetHandler(shared_from_this());
-  is_making_ = false;
   MakeNext();
 }
 

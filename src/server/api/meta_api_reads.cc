@@ -30,24 +30,26 @@ void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter&
   meter.EndStream(is_answered);
 }
 
-struct AnswerWithItems {
-  const ApiContext& context;
-  const CallRef& call;
-  const CallMeter& meter;
-  const node::ReadResult& view;
+// Calls `answer(view)` once the read is confirmed, or fails `reply`.
+void ReadThen(const ApiContext& context, const Reply& reply, auto answer) {
+  context.node.Read([&context, reply, answer = std::move(answer)](const node::ReadResult& view) mutable {
+    if (view.status == node::ReadStatus::kReady) return answer(reply.meter(), view);
+    context.observer.ReadFailed();
+    reply.Fail(ErrorOfRead(view.status), LeaderHint(context.node));
+  });
+}
 
-  void operator()(backup::GetKv get) const {
-    std::vector<std::string> keys;
-    keys.push_back(std::move(get.key));
-    AnswerWith(context, call, meter, ItemKind::kGet, KeyItems(view, std::move(keys)));
+void AnswerWithItems(const ApiContext& context, const CallRef& call, const CallMeter& meter,
+                     const node::ReadResult& view, backup::ReadRequest request) {
+  if (auto* list = std::get_if<backup::ListKv>(&request)) {
+    return AnswerWith(context, call, meter, ItemKind::kList, ListItems(view, std::move(list->prefix), std::nullopt));
   }
-  void operator()(backup::MGetKv mget) const {
-    AnswerWith(context, call, meter, ItemKind::kMGet, KeyItems(view, std::move(mget.keys)));
-  }
-  void operator()(backup::ListKv list) const {
-    AnswerWith(context, call, meter, ItemKind::kList, ListItems(view, std::move(list.prefix), std::nullopt));
-  }
-};
+  auto* const get = std::get_if<backup::GetKv>(&request);
+  std::vector<std::string> keys;
+  if (auto* mget = std::get_if<backup::MGetKv>(&request)) keys = std::move(mget->keys);
+  if (get != nullptr) keys.push_back(std::move(get->key));
+  AnswerWith(context, call, meter, get != nullptr ? ItemKind::kGet : ItemKind::kMGet, KeyItems(view, std::move(keys)));
+}
 
 struct ReportKeys {
   CallObserver& observer;
@@ -63,10 +65,10 @@ struct ReportKeys {
 void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter& meter, const node::ReadResult& view,
                 backup::ReadRequest request) {
   context.observer.ReadServed(*call, view);
-  if (call->may_answer()) return std::visit(AnswerWithItems{context, call, meter, view}, std::move(request));
+  if (call->may_answer()) return AnswerWithItems(context, call, meter, view, std::move(request));
   // Values may be large, and many may be asked for at once.
   call->Postpone([&context, call, meter, view, request = std::move(request)]() mutable {
-    std::visit(AnswerWithItems{context, call, meter, view}, std::move(request));
+    AnswerWithItems(context, call, meter, view, std::move(request));
   });
 }
 
@@ -79,13 +81,10 @@ void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
   const auto serve = [this, reply, call](Decoded<backup::ReadRequest> request) {
     if (!request) return reply.Fail(request.error());
     std::visit(ReportKeys{context_.observer, reply.id()}, *request);
-    context_.node.Read([this, reply, call, read = *std::move(request)](const node::ReadResult& view) mutable {
-      if (view.status == node::ReadStatus::kReady) {
-        return AnswerRead(context_, call, reply.meter(), view, std::move(read));
-      }
-      context_.observer.ReadFailed();
-      reply.Fail(ErrorOfRead(view.status), LeaderHint(context_.node));
-    });
+    ReadThen(context_, reply,
+             [this, call, read = *std::move(request)](const CallMeter& meter, const auto& view) mutable {
+               AnswerRead(context_, call, meter, view, std::move(read));
+             });
   };
   if (is_long) {
     return DecodeJson(context_.lists, call->cancelled(), std::move(*long_request.mutable_data()), limits_.requests,
@@ -101,15 +100,11 @@ void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
   meta::KvListRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   context_.observer.KeysRead(reply.id(), CallName::kList, {&request.prefix(), 1});
-  context_.node.Read([this, reply, call, request = std::move(request)](const node::ReadResult& view) {
-    if (view.status != node::ReadStatus::kReady) {
-      context_.observer.ReadFailed();
-      return reply.Fail(ErrorOfRead(view.status), LeaderHint(context_.node));
-    }
+  ReadThen(context_, reply, [this, call, request = std::move(request)](const CallMeter& meter, const auto& view) {
     context_.observer.ReadServed(*call, view);
     const auto limit = request.has_limit() ? std::optional(request.limit()) : std::nullopt;
-    auto answer = [this, call, reply, list = ListItems(view, request.prefix(), limit)]() mutable {
-      AnswerWith(context_, call, reply.meter(), ItemKind::kList, std::move(list));
+    auto answer = [this, call, meter, list = ListItems(view, request.prefix(), limit)]() mutable {
+      AnswerWith(context_, call, meter, ItemKind::kList, std::move(list));
     };
     if (call->may_answer()) return answer();
     call->Postpone(std::move(answer));
@@ -118,15 +113,11 @@ void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
 
 void MetaApi::KvGetMany(const CallRef& call) {
   const Reply reply(context_, call, CallName::kMGet, 0);
-  context_.node.Read([this, reply, call](const node::ReadResult& view) {
-    if (view.status != node::ReadStatus::kReady) {
-      context_.observer.ReadFailed();
-      return reply.Fail(ErrorOfRead(view.status), LeaderHint(context_.node));
-    }
+  ReadThen(context_, reply, [this, call](const CallMeter& meter, const auto& view) {
     context_.observer.ReadServed(*call, view);
     // The client sends no key before it has the head (rule R1).
     call->SendHead();
-    call->SetHandler(std::make_shared<GetManyCall>(context_, call, reply.meter(), view));
+    call->SetHandler(std::make_shared<GetManyCall>(context_, call, meter, view));
   });
 }
 

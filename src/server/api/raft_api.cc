@@ -32,18 +32,6 @@ pb::ForwardRequest ToNodeRequest(const backup::Join& join) {
   return request;
 }
 
-pb::ForwardRequest ToNodeRequest(const backup::Leave& leave) {
-  pb::ForwardRequest request;
-  request.mutable_leave()->set_node_id(leave.node_id.value());
-  return request;
-}
-
-pb::ForwardRequest ToNodeRequest(pb::Command command) {
-  pb::ForwardRequest request;
-  *request.mutable_write() = std::move(command);
-  return request;
-}
-
 // What a peer takes as one message. A longer list can only be streamed.
 constexpr std::size_t kListBytesMax = std::size_t{32} << 20U;
 
@@ -220,13 +208,17 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const backup::Join& 
 }
 
 void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const backup::Leave& leave) {
-  Pass(reply, hops, ToNodeRequest(leave), "leave", [](const auto&) { return backup::LeaveReplyJson(); });
+  pb::ForwardRequest request;
+  request.mutable_leave()->set_node_id(leave.node_id.value());
+  Pass(reply, hops, std::move(request), "leave", [](const auto&) { return backup::LeaveReplyJson(); });
 }
 
 void RaftApi::Serve(const Reply& reply, std::uint32_t hops, pb::Command command) {
   const auto branches = static_cast<std::uint32_t>(command.transaction().operations_size());
   const bool has_else = command.transaction().else_then_size() > 0;
-  Pass(reply, hops, ToNodeRequest(std::move(command)), "write", [branches, has_else](const pb::ForwardReply& done) {
+  pb::ForwardRequest request;
+  *request.mutable_write() = std::move(command);
+  Pass(reply, hops, std::move(request), "write", [branches, has_else](const pb::ForwardReply& done) {
     return backup::AppliedStateJson(ByBranch(done.applied(), branches, has_else));
   });
 }

@@ -50,18 +50,10 @@ void AddCallTotals(const Window& window, Table& table) {
 }  // namespace
 
 const char* CallText(CallName name) {
-  switch (name) {
-    case CallName::kGet: return "get";
-    case CallName::kMGet: return "mget";
-    case CallName::kList: return "list";
-    case CallName::kUpsert: return "upsert";
-    case CallName::kTransaction: return "transaction";
-    case CallName::kWatch: return "watch";
-    case CallName::kExport: return "export";
-    case CallName::kHandshake: return "handshake";
-    case CallName::kOther: break;
-  }
-  return "other";
+  static constexpr std::array kTexts = {"get",   "mget",   "list",      "upsert", "transaction",
+                                        "watch", "export", "handshake", "other"};
+  static_assert(kTexts.size() == std::to_underlying(CallName::kOther) + 1);
+  return kTexts[std::to_underlying(name)];
 }
 
 void Window::Reset(Instant now) {
