@@ -1,12 +1,13 @@
 #include "net/text.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstdint>
+
+#include "common/hex.h"
 
 namespace metasrv::net {
 namespace {
@@ -31,7 +32,7 @@ std::string EncodePercent(std::string_view text) {
     if (byte >= 0x20 && byte <= 0x7e && c != '%' && !is_outer_blank) {
       encoded += c;
     } else {
-      encoded += '%' + absl::AsciiStrToUpper(absl::BytesToHexString({&c, 1}));
+      encoded += '%' + HexOf({&c, 1}, HexCase::kUpper);
     }
   }
   return encoded;

@@ -1,11 +1,10 @@
 #include "server/access/logins.h"
 
-#include <absl/strings/escaping.h>
-
 #include <algorithm>
 #include <charconv>
 
 #include "common/check.h"
+#include "common/hex.h"
 
 namespace metasrv::server::access {
 namespace {
@@ -21,9 +20,7 @@ constexpr std::size_t kIdChars = 16;
 constexpr std::size_t kSignatureChars = 32;
 constexpr std::size_t kTimeAt = kIdChars + 1;
 
-std::string Hex(const Digest& digest, std::size_t chars) {
-  return absl::BytesToHexString({digest.bytes().data(), chars / 2});
-}
+std::string Hex(const Digest& digest, std::size_t chars) { return HexOf(digest.bytes().substr(0, chars / 2)); }
 
 }  // namespace
 
