@@ -223,6 +223,7 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.snapshot_chunk_bytes = snapshot_chunk_bytes * (mixed_chunks != 0 && id.value() % 2 == 0 ? 2 : 1);
   result.checkpoint_interval = checkpoint_interval;
   result.state_scrub_interval = Duration::Millis(static_cast<std::int64_t>(scrub_ms));
+  result.busy_write_gap = Duration::Millis(50);
   result.snapshot_rate_bytes = snapshot_rate_bytes;
   result.snapshot_stall = Duration::Millis(static_cast<std::int64_t>(snapshot_stall_ms));
   result.snapshot_pin_keep = Duration::Millis(static_cast<std::int64_t>(snapshot_pin_ms));
