@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/result.h"
+
 namespace metasrv::archive {
 namespace {
 
@@ -20,10 +22,9 @@ std::string BehindFolder(const HistoryId& history) {
 io::Result<void> VisitObjects(io::ObjectStore& store, const std::string& prefix, std::string after,
                               const std::function<bool(const io::ObjectInfo&)>& visit) {
   while (true) {
-    const auto page = store.List(prefix, after, kPageObjects);
-    if (!page) return std::unexpected(page.error());
-    if (!std::ranges::all_of(*page, visit) || page->size() < kPageObjects) return {};
-    after = page->back().name;
+    ASSIGN_OR_RETURN(const auto page, store.List(prefix, after, kPageObjects));
+    if (!std::ranges::all_of(page, visit) || page.size() < kPageObjects) return {};
+    after = page.back().name;
   }
 }
 
@@ -32,12 +33,11 @@ io::Result<std::vector<HistoryId>> ListHistories(io::ObjectStore& store, Cluster
   std::vector<HistoryId> histories;
   std::string position = after ? BehindFolder(*after) : "";
   while (true) {
-    const auto next = store.List(PrefixOf(cluster), position, 1);
-    if (!next) return std::unexpected(next.error());
-    if (next->empty()) return histories;
-    const auto history = ParseHistory(next->front().name);
+    ASSIGN_OR_RETURN(const auto next, store.List(PrefixOf(cluster), position, 1));
+    if (next.empty()) return histories;
+    const auto history = ParseHistory(next.front().name);
     if (history) histories.push_back(*history);
-    position = history ? BehindFolder(*history) : next->front().name;
+    position = history ? BehindFolder(*history) : next.front().name;
   }
 }
 
@@ -54,11 +54,10 @@ std::vector<FullBackup> CompleteFullBackups(const std::vector<io::ObjectInfo>& o
 
 io::Result<std::vector<io::ObjectInfo>> ListFullFolder(io::ObjectStore& store, const HistoryId& history) {
   std::vector<io::ObjectInfo> objects;
-  const auto listed = VisitObjects(store, FullPrefixOf(history), "", [&](const io::ObjectInfo& object) {
+  RETURN_IF_ERROR(VisitObjects(store, FullPrefixOf(history), "", [&](const io::ObjectInfo& object) {
     objects.push_back(object);
     return true;
-  });
-  if (!listed) return std::unexpected(listed.error());
+  }));
   return objects;
 }
 

@@ -6,6 +6,7 @@
 #include "archive/object_reader.h"
 #include "archive/requests.h"
 #include "archive/state_sink.h"
+#include "common/result.h"
 
 namespace metasrv::archive {
 namespace {
@@ -39,11 +40,10 @@ class LineReader {
   io::Result<void> Parse() {
     ahead_.clear();
     for (std::size_t bytes = 0; bytes < kParsedBatchBytes;) {
-      const auto text = object_.NextLine();
-      if (!text) return std::unexpected(text.error());
-      if (!*text) break;
-      bytes += sizeof(backup::Line) + (*text)->size();
-      ahead_.push_back(parser_.Parse(**text));
+      ASSIGN_OR_RETURN(const auto text, object_.NextLine());
+      if (!text) break;
+      bytes += sizeof(backup::Line) + text->size();
+      ahead_.push_back(parser_.Parse(*text));
     }
     return {};
   }
@@ -66,7 +66,7 @@ io::Result<std::uint64_t> ReadLines(const Bucket& bucket, const FullBackup& full
   };
   ParsedLines lines;
   do {
-    if (const auto read = reader.Next(lines); !read) return std::unexpected(read.error());
+    RETURN_IF_ERROR(reader.Next(lines));
     for (auto& line : lines) {
       if (const auto added = importer.Add(std::move(line)); !added) return refused(added.error());
       if (on_line) on_line();
@@ -86,15 +86,14 @@ io::Result<std::uint64_t> ReadLines(const Bucket& bucket, const FullBackup& full
 io::Result<void> ReadFull(const Bucket& bucket, const FullBackup& full, ScratchState* state, io::Worker& reader,
                           const std::function<void()>& on_line) {
   StateSink sink(state);
-  const auto lines_hash = ReadLines(bucket, full, sink, reader, on_line);
-  if (!lines_hash) return std::unexpected(lines_hash.error());
+  ASSIGN_OR_RETURN(const auto lines_hash, ReadLines(bucket, full, sink, reader, on_line));
   ObjectReader requests(bucket, full.history, RequestsNameOf(full));
-  const auto hash = ReadRequests(requests, *lines_hash, [state](sm::WriteBatch rows) -> io::Result<void> {
-    if (state != nullptr && !state->Write(std::move(rows))) return ScratchFailed();
-    return {};
-  });
-  if (!hash) return std::unexpected(hash.error());
-  if (*hash != full.state_hash) return Corrupt(NameOf(full), "its state hash is not the one that its name states");
+  ASSIGN_OR_RETURN(const auto hash,
+                   ReadRequests(requests, lines_hash, [state](sm::WriteBatch rows) -> io::Result<void> {
+                     if (state != nullptr && !state->Write(std::move(rows))) return ScratchFailed();
+                     return {};
+                   }));
+  if (hash != full.state_hash) return Corrupt(NameOf(full), "its state hash is not the one that its name states");
   return {};
 }
 

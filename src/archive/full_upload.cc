@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/result.h"
 #include "sm/read.h"
 #include "sm/state_hash.h"
 
@@ -68,7 +69,7 @@ io::Result<bool> FullUpload::Step(std::size_t bytes) {
   if (!lines_) {
     const bool is_last = !requests_->Next(bytes, content);
     if (is_last) lines_.emplace(BackupOfState(state_));
-    if (auto sent = Upload(RequestsNameOf(full_), content, is_last); !sent) return std::unexpected(sent.error());
+    RETURN_IF_ERROR(Upload(RequestsNameOf(full_), content, is_last));
     return false;
   }
   const bool is_last = !NextLines(bytes, content);
@@ -77,7 +78,7 @@ io::Result<bool> FullUpload::Step(std::size_t bytes) {
                                      "the rows of this node's state do not add up to its state hash; transfer the "
                                      "leadership to another node"});
   }
-  if (auto sent = Upload(NameOf(full_), content, is_last); !sent) return std::unexpected(sent.error());
+  RETURN_IF_ERROR(Upload(NameOf(full_), content, is_last));
   return is_last;
 }
 
@@ -93,16 +94,14 @@ bool FullUpload::NextLines(std::size_t bytes, std::string& content) {
 
 io::Result<void> FullUpload::Upload(const std::string& name, std::string_view content, bool is_last) {
   if (!upload_) {
-    auto upload = bucket_.store.BeginUpload(name);
-    if (!upload) return std::unexpected(upload.error());
-    upload_ = *std::move(upload);
+    ASSIGN_OR_RETURN(upload_, bucket_.store.BeginUpload(name));
     encoder_.emplace(bucket_.key, name);
   }
   const std::string bytes = is_last ? encoder_->Finish(content) : encoder_->Add(content);
-  if (auto appended = upload_->Append(bytes); !appended) return appended;
+  RETURN_IF_ERROR(upload_->Append(bytes));
   uploaded_bytes_ += bytes.size();
   if (!is_last) return {};
-  if (auto completed = upload_->Complete(); !completed) return completed;
+  RETURN_IF_ERROR(upload_->Complete());
   upload_.reset();
   return {};
 }

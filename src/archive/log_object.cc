@@ -6,6 +6,7 @@
 #include "archive/object_encoder.h"
 #include "archive/object_reader.h"
 #include "backup/record.h"
+#include "common/result.h"
 
 namespace metasrv::archive {
 namespace {
@@ -34,9 +35,8 @@ io::Result<std::vector<TimedEntry>> ReadEntries(ObjectReader& reader, LogIndex i
   std::vector<TimedEntry> entries;
   std::size_t bytes = 0;
   for (pb::ArchivedEntry record;; index = index.Next()) {
-    const auto has_more = reader.NextRecord(record);
-    if (!has_more) return std::unexpected(has_more.error());
-    if (!*has_more) return entries;
+    ASSIGN_OR_RETURN(const auto has_more, reader.NextRecord(record));
+    if (!has_more) return entries;
     entries.push_back({EntryOf(record, index), WallMillis(record.time_ms())});
     bytes += entries.back().entry.ByteSize();
     if (entries.size() > kLogObjectEntriesMax || bytes > kContentBytesMax) {
@@ -68,14 +68,13 @@ std::string EncodeLog(const std::optional<Key>& key, const LogObject& log, const
 io::Result<LogContent> ReadLog(const Bucket& bucket, const LogObject& log) {
   ObjectReader reader(bucket, log.history, NameOf(log));
   pb::ArchivedLogHeader header;
-  if (const auto read = reader.NextRecord(header); !read) return std::unexpected(read.error());
-  auto entries = ReadEntries(reader, log.first);
-  if (!entries) return std::unexpected(entries.error());
-  if (entries->empty() || entries->back().entry.id.index != log.last.index ||
-      entries->back().entry.id.term != log.last.term) {
+  RETURN_IF_ERROR(reader.NextRecord(header));
+  ASSIGN_OR_RETURN(auto entries, ReadEntries(reader, log.first));
+  if (entries.empty() || entries.back().entry.id.index != log.last.index ||
+      entries.back().entry.id.term != log.last.term) {
     return Corrupt(reader.name(), "its entries are not those that its name states");
   }
-  return LogContent{Term(header.previous_term()), WallMillis(header.previous_time_ms()), *std::move(entries),
+  return LogContent{Term(header.previous_term()), WallMillis(header.previous_time_ms()), std::move(entries),
                     header.has_state_hash() ? std::optional(header.state_hash()) : std::nullopt};
 }
 

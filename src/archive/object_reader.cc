@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/result.h"
 
 namespace metasrv::archive {
 namespace {
@@ -41,10 +42,9 @@ io::Result<std::optional<std::string_view>> ObjectReader::NextLine() {
   std::size_t size = unread().find('\n');
   while (size == std::string_view::npos) {
     const std::size_t searched = unread().size();
-    const auto has_more = Need(searched + 1);
-    if (!has_more) return std::unexpected(has_more.error());
-    if (!*has_more && searched == 0) return std::nullopt;
-    if (!*has_more) return Corrupt(name_, "it ends within a line");
+    ASSIGN_OR_RETURN(const auto has_more, Need(searched + 1));
+    if (!has_more && searched == 0) return std::nullopt;
+    if (!has_more) return Corrupt(name_, "it ends within a line");
     size = unread().find('\n', searched);
   }
   const std::string_view line = unread().substr(0, size);
@@ -53,7 +53,7 @@ io::Result<std::optional<std::string_view>> ObjectReader::NextLine() {
 }
 
 io::Result<bool> ObjectReader::NextRecord(google::protobuf::MessageLite& record) {
-  if (const auto filled = Need(kVarintBytesMax); !filled) return filled;
+  RETURN_IF_ERROR(Need(kVarintBytesMax));
   if (unread().empty()) return false;
   const std::string_view head = unread().substr(0, kVarintBytesMax);
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(head.data()),
@@ -61,9 +61,8 @@ io::Result<bool> ObjectReader::NextRecord(google::protobuf::MessageLite& record)
   std::uint64_t size = 0;
   if (!in.ReadVarint64(&size)) return Corrupt(name_, "the size of a record is malformed");
   content_read_ += static_cast<std::size_t>(in.CurrentPosition());
-  const auto is_whole = Need(size);
-  if (!is_whole) return is_whole;
-  if (!*is_whole) return Corrupt(name_, "it ends within a record");
+  ASSIGN_OR_RETURN(const auto is_whole, Need(size));
+  if (!is_whole) return Corrupt(name_, "it ends within a record");
   if (!record.ParseFromArray(unread().data(), static_cast<int>(size))) return Corrupt(name_, "a record is malformed");
   content_read_ += size;
   return true;
@@ -75,8 +74,7 @@ io::Result<bool> ObjectReader::Need(std::size_t bytes) {
     const bool is_drained = compressed_read_ == compressed_.size();
     if (has_frame_ended_ && !is_drained) return Corrupt(name_, "it has bytes after its end");
     if (has_frame_ended_ && is_fetched_) return false;
-    const auto advanced = is_drained && !is_fetched_ ? Fetch() : Decompress();
-    if (!advanced) return std::unexpected(advanced.error());
+    RETURN_IF_ERROR(is_drained && !is_fetched_ ? Fetch() : Decompress());
   }
   return true;
 }
@@ -97,21 +95,20 @@ io::Result<void> ObjectReader::Decompress() {
 }
 
 io::Result<void> ObjectReader::Fetch() {
-  if (auto checked = CheckKey(bucket_, history_); !checked) return checked;
-  auto bytes = bucket_.store.Get(name_, fetched_bytes_, kFetchBytes);
-  if (!bytes) return std::unexpected(bytes.error());
-  fetched_bytes_ += bytes->size();
-  is_fetched_ = bytes->size() < kFetchBytes;
+  RETURN_IF_ERROR(CheckKey(bucket_, history_));
+  ASSIGN_OR_RETURN(auto bytes, bucket_.store.Get(name_, fetched_bytes_, kFetchBytes));
+  fetched_bytes_ += bytes.size();
+  is_fetched_ = bytes.size() < kFetchBytes;
   compressed_read_ = 0;
   if (!cipher_) {
-    compressed_ = *std::move(bytes);
+    compressed_ = std::move(bytes);
     return {};
   }
   compressed_.clear();
   constexpr std::size_t kStep = ChunkCipher::kChunkBytes + ChunkCipher::kTagBytes;
-  const std::size_t chunks = bytes->size() / kStep + (is_fetched_ ? 1 : 0);
+  const std::size_t chunks = bytes.size() / kStep + (is_fetched_ ? 1 : 0);
   for (std::size_t i = 0; i < chunks; ++i) {
-    if (!cipher_->Decrypt(std::string_view(*bytes).substr(i * kStep, kStep), compressed_)) {
+    if (!cipher_->Decrypt(std::string_view(bytes).substr(i * kStep, kStep), compressed_)) {
       return Corrupt(name_, "authentication failed: it was changed, truncated or renamed");
     }
   }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "archive/parsed_log.h"
+#include "common/result.h"
 
 namespace metasrv::archive {
 namespace {
@@ -52,9 +53,8 @@ class LogReader {
   }
 
   [[nodiscard]] io::Result<ParsedLog> Parse(const LogObject& log) const {
-    auto content = ReadLog(bucket_, log);
-    if (!content) return std::unexpected(content.error());
-    return ParseCommands(*std::move(content));
+    ASSIGN_OR_RETURN(auto content, ReadLog(bucket_, log));
+    return ParseCommands(std::move(content));
   }
 
   // The worker frees `old_rows`, which it has allocated.
@@ -168,11 +168,9 @@ io::Result<void> ReplayLog(const Bucket& bucket, const Plan& plan, ScratchState&
                            Replayer& replayer) {
   LogReader logs(bucket, plan.logs, state, reader);
   for (const LogObject& log : plan.logs) {
-    const auto parsed = logs.Next();
-    if (!parsed) return std::unexpected(parsed.error());
-    const auto goes_on = replayer.Add(log, **parsed);
-    if (!goes_on) return std::unexpected(goes_on.error());
-    if (!*goes_on) break;
+    ASSIGN_OR_RETURN(const auto parsed, logs.Next());
+    ASSIGN_OR_RETURN(const auto goes_on, replayer.Add(log, *parsed));
+    if (!goes_on) break;
   }
   return {};
 }
@@ -181,9 +179,7 @@ io::Result<void> ReplayLog(const Bucket& bucket, const Plan& plan, ScratchState&
 
 io::Result<Replayed> Replay(const Bucket& bucket, const Plan& plan, ScratchState& state, io::Worker& reader,
                             const ReplayObserver& observer) {
-  if (auto read = ReadFull(bucket, plan.base, &state, reader, observer.on_line); !read) {
-    return std::unexpected(read.error());
-  }
+  RETURN_IF_ERROR(ReadFull(bucket, plan.base, &state, reader, observer.on_line));
   if (observer.on_loaded) observer.on_loaded();
   Replayer replayer(plan, state, observer);
   const auto replayed = ReplayLog(bucket, plan, state, reader, replayer);

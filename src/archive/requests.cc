@@ -5,6 +5,7 @@
 
 #include "archive.pb.h"
 #include "archive/object_encoder.h"
+#include "common/result.h"
 #include "sm/dedup.h"
 #include "sm/layout.h"
 #include "sm/read.h"
@@ -105,16 +106,14 @@ bool RequestsEncoder::Next(std::size_t bytes, std::string& content) {
 io::Result<std::uint64_t> ReadRequests(ObjectReader& reader, std::uint64_t state_hash,
                                        const std::function<io::Result<void>(sm::WriteBatch)>& write) {
   pb::ArchivedRequestsHeader header;
-  const auto has_header = reader.NextRecord(header);
-  if (!has_header) return std::unexpected(has_header.error());
-  if (!*has_header) return Corrupt(reader.name(), "it has no header");
+  ASSIGN_OR_RETURN(const auto has_header, reader.NextRecord(header));
+  if (!has_header) return Corrupt(reader.name(), "it has no header");
   pb::RequestPlaces places;
   sm::WriteBatch rows;
   std::size_t bytes = 0;
   for (pb::ArchivedRow record;;) {
-    const auto has_more = reader.NextRecord(record);
-    if (!has_more) return std::unexpected(has_more.error());
-    if (!*has_more) break;
+    ASSIGN_OR_RETURN(const auto has_more, reader.NextRecord(record));
+    if (!has_more) break;
     if (record.request().time_ms() > header.log_time_ms()) {
       return Corrupt(reader.name(), "a request is later than the state");
     }
@@ -125,13 +124,13 @@ io::Result<std::uint64_t> ReadRequests(ObjectReader& reader, std::uint64_t state
     if (places.next() > sm::kKnownRequestsMax) return Corrupt(reader.name(), "it has more requests than a state keeps");
     bytes += sizeof(sm::WriteBatch::Change) + record.ByteSizeLong();
     if (bytes < kBatchBytes) continue;
-    if (auto written = write(std::exchange(rows, {})); !written) return std::unexpected(written.error());
+    RETURN_IF_ERROR(write(std::exchange(rows, {})));
     bytes = 0;
   }
   rows.Put(std::string(sm::kRequestPlacesRow), places.SerializeAsString());
   rows.Put(std::string(sm::kLogTimeRow), std::to_string(header.log_time_ms()));
   rows.Put(std::string(sm::kStateHashRow), std::to_string(state_hash));
-  if (auto written = write(std::move(rows)); !written) return std::unexpected(written.error());
+  RETURN_IF_ERROR(write(std::move(rows)));
   return state_hash;
 }
 

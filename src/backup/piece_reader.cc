@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "common/result.h"
+
 namespace metasrv::backup {
 namespace {
 
@@ -19,9 +21,8 @@ std::expected<std::string_view, io::Error> PieceReader::Peek(std::size_t bytes) 
   const std::uint64_t wanted = std::min<std::uint64_t>(bytes, end_ - at_);
   const bool is_there = at_ >= piece_at_ && at_ + wanted <= piece_at_ + piece_.size();
   if (!is_there) {
-    auto read = file_->Read(at_, std::min<std::uint64_t>(std::max<std::uint64_t>(wanted, kReadBytes), end_ - at_));
-    if (!read) return std::unexpected(read.error());
-    piece_ = *std::move(read);
+    ASSIGN_OR_RETURN(
+        piece_, file_->Read(at_, std::min<std::uint64_t>(std::max<std::uint64_t>(wanted, kReadBytes), end_ - at_)));
     piece_at_ = at_;
   }
   return std::string_view(piece_).substr(at_ - piece_at_);
@@ -40,14 +41,12 @@ bool ChecksumMatches(std::string_view bytes, std::string_view checksum) {
 std::expected<void, io::Error> CheckPart(const io::StoredFile& file, std::uint64_t begin, std::uint64_t bytes) {
   unsigned long sum = 0;
   for (std::uint64_t at = begin; at < begin + bytes;) {
-    const auto piece = file.Read(at, std::min<std::uint64_t>(kReadBytes, begin + bytes - at));
-    if (!piece) return std::unexpected(piece.error());
-    sum = Crc(sum, *piece);
-    at += piece->size();
+    ASSIGN_OR_RETURN(const auto piece, file.Read(at, std::min<std::uint64_t>(kReadBytes, begin + bytes - at)));
+    sum = Crc(sum, piece);
+    at += piece.size();
   }
-  const auto stored = file.Read(begin + bytes, kChecksumBytes);
-  if (!stored) return std::unexpected(stored.error());
-  if (BigEndian(*stored) == sum) return {};
+  ASSIGN_OR_RETURN(const auto stored, file.Read(begin + bytes, kChecksumBytes));
+  if (BigEndian(stored) == sum) return {};
   return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "has a wrong checksum at byte " + std::to_string(begin)});
 }
 

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cstdint>
 
+#include "common/result.h"
+
 namespace metasrv::backup {
 namespace {
 
@@ -116,17 +118,15 @@ std::expected<std::pair<NodeId, Endpoint>, std::string> ParsePeer(std::string_vi
 std::expected<std::map<NodeId, Endpoint>, std::string> ParsePeers(std::span<const std::string> peers) {
   std::map<NodeId, Endpoint> members;
   for (const std::string& text : peers) {
-    auto peer = ParsePeer(text);
-    if (!peer.has_value()) return std::unexpected(peer.error());
-    members[peer->first] = peer->second;
+    ASSIGN_OR_RETURN(auto peer, ParsePeer(text));
+    members[peer.first] = peer.second;
   }
   return members;
 }
 
 std::expected<NewCluster, std::string> ParseNewCluster(std::span<const std::string> peers, NodeId self) {
-  auto members = ParsePeers(peers);
-  if (!members.has_value()) return std::unexpected(members.error());
-  NewCluster cluster{self, *std::move(members)};
+  ASSIGN_OR_RETURN(auto members, ParsePeers(peers));
+  NewCluster cluster{self, std::move(members)};
   if (!cluster.members.contains(self)) {
     return std::unexpected("node id (" + std::to_string(self.value()) + ") has to be one of cluster member([" +
                            ListOf(cluster.members) + "])");

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/result.h"
 #include "sm/machine.h"
 
 namespace metasrv::backup {
@@ -57,13 +58,11 @@ std::expected<void, std::string> Replay::Sink::WriteState(std::vector<sm::Row> r
 }
 
 std::expected<void, ImportError> Replay::Finish() {
-  const auto report = importer_.Finish();
-  if (!report) return std::unexpected(report.error());
-  if (!report->lost.empty()) return std::unexpected(ImportError{.reason = report->lost});
+  ASSIGN_OR_RETURN(const auto report, importer_.Finish());
+  if (!report.lost.empty()) return std::unexpected(ImportError{.reason = report.lost});
   const std::vector<Entry>& entries = sink_.log.entries;
-  const auto first = std::ranges::find_if(entries, [&](const Entry& entry) {
-    return !report->last_applied || entry.id.index > report->last_applied->index;
-  });
+  const auto first = std::ranges::find_if(
+      entries, [&](const Entry& entry) { return !report.last_applied || entry.id.index > report.last_applied->index; });
   std::span<const Entry> rest(first, entries.end());
   sm::Machine machine(sink_.state);
   while (!rest.empty()) {

@@ -8,6 +8,7 @@
 
 #include "backup/piece_reader.h"
 #include "common/check.h"
+#include "common/result.h"
 
 namespace metasrv::backup {
 namespace {
@@ -81,17 +82,16 @@ class UpstreamLog::Walk {
   // A crash leaves the begin of a record or zeros behind the last one, and nothing else. `why`: what is wrong there;
   // empty: the record goes on behind the end of the file.
   std::expected<std::optional<UpstreamRecord>, io::Error> EndAt(const std::string& why) {
-    const auto rest = reader_->Peek(file().file->size() - record_at_);
-    if (!rest) return std::unexpected(rest.error());
-    const bool is_empty = std::ranges::all_of(*rest, [](char byte) { return byte == 0; });
-    const bool is_begin = why.empty() && !HoldsRecordBegin(*rest);
+    ASSIGN_OR_RETURN(const auto rest, reader_->Peek(file().file->size() - record_at_));
+    const bool is_empty = std::ranges::all_of(rest, [](char byte) { return byte == 0; });
+    const bool is_begin = why.empty() && !HoldsRecordBegin(rest);
     const bool is_last_file = next_file_ == log_.files_.size();
     if (!is_last_file || !(is_empty || is_begin)) {
       return Damaged(file().name, record_at_, why.empty() ? "is cut short" : why);
     }
-    unfinished_ = file().name + ": the last " + std::to_string(rest->size()) + " bytes, from byte " +
+    unfinished_ = file().name + ": the last " + std::to_string(rest.size()) + " bytes, from byte " +
                   std::to_string(record_at_) + " on, are an unfinished record and were left out";
-    reader_->Skip(rest->size());
+    reader_->Skip(rest.size());
     return std::nullopt;
   }
 
@@ -119,12 +119,11 @@ class UpstreamLog::Cursor final : public io::EntryCursor {
   // None behind the last one. Errors: kIo, kCorrupt.
   std::expected<std::optional<Entry>, io::Error> Take() {
     while (true) {
-      const auto record = walk_.Next();
-      if (!record) return std::unexpected(record.error());
-      if (!*record) return std::nullopt;
+      ASSIGN_OR_RETURN(const auto record, walk_.Next());
+      if (!record) return std::nullopt;
       while (!ends_.empty() && ends_.back().at < walk_.at()) ends_.pop_back();
-      if ((*record)->type != UpstreamRecord::Type::kAppend) continue;
-      const LogIndex index = (*record)->entry.id.index;
+      if (record->type != UpstreamRecord::Type::kAppend) continue;
+      const LogIndex index = record->entry.id.index;
       if (index >= log_->begin_ && (ends_.empty() || index < ends_.back().end)) return walk_.ReadEntry();
     }
   }
@@ -144,12 +143,11 @@ class UpstreamLog::Cursor final : public io::EntryCursor {
 
 std::expected<std::shared_ptr<const UpstreamLog>, io::Error> UpstreamLog::Open(const io::StoredFolder& folder) {
   auto log = std::make_shared<UpstreamLog>();
-  if (auto found = log->FindFiles(folder); !found) return std::unexpected(found.error());
-  if (auto read = log->ReadAll(); !read) return std::unexpected(read.error());
+  RETURN_IF_ERROR(log->FindFiles(folder));
+  RETURN_IF_ERROR(log->ReadAll());
   for (Cursor entries(log, {});;) {
-    const auto entry = entries.Take();
-    if (!entry) return std::unexpected(entry.error());
-    if (!*entry) return log;
+    ASSIGN_OR_RETURN(const auto entry, entries.Take());
+    if (!entry) return log;
   }
 }
 
@@ -163,14 +161,12 @@ std::uint64_t UpstreamLog::bytes() const {
 }
 
 UpstreamLog::Status UpstreamLog::FindFiles(const io::StoredFolder& folder) {
-  const auto names = folder.List();
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
+  ASSIGN_OR_RETURN(const auto names, folder.List());
+  for (const std::string& name : names) {
     const auto begin = BeginOfLogFile(name);
     if (!begin) continue;
-    auto file = folder.Open(name);
-    if (!file) return std::unexpected(file.error());
-    files_.push_back({name, *begin, *std::move(file)});
+    ASSIGN_OR_RETURN(auto file, folder.Open(name));
+    files_.push_back({name, *begin, std::move(file)});
   }
   std::ranges::sort(files_, {}, &File::begin);
   for (std::size_t i = 1; i < files_.size(); ++i) {
@@ -184,10 +180,9 @@ UpstreamLog::Status UpstreamLog::FindFiles(const io::StoredFolder& folder) {
 UpstreamLog::Status UpstreamLog::ReadAll() {
   Walk walk(*this);
   while (true) {
-    const auto record = walk.Next();
-    if (!record) return std::unexpected(record.error());
-    if (!*record) break;
-    if (auto applied = Apply(**record, walk.at()); !applied) {
+    ASSIGN_OR_RETURN(const auto record, walk.Next());
+    if (!record) break;
+    if (auto applied = Apply(*record, walk.at()); !applied) {
       return Damaged(walk.file().name, walk.at_in_file(), "does not fit: " + applied.error());
     }
   }

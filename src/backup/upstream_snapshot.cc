@@ -12,6 +12,7 @@
 #include "backup/piece_reader.h"
 #include "backup/value_json.h"
 #include "common/check.h"
+#include "common/result.h"
 #include "common/utf8.h"
 #include "sm/layout.h"
 
@@ -41,18 +42,16 @@ std::expected<std::array<std::uint64_t, kCount>, Why> CheckedNumbers(std::string
 
 // The version of a section. Errors: it is another section, or damaged.
 std::expected<std::uint64_t, Why> VersionOf(std::string_view bytes, std::string name) {
-  const auto head = CheckedNumbers<2>(bytes);
-  if (!head) return std::unexpected(head.error());
+  ASSIGN_OR_RETURN(const auto head, CheckedNumbers<2>(bytes));
   name.resize(kNumberBytes);
-  if ((*head)[0] != BigEndian(name)) return std::unexpected("is no section `" + std::string(name.c_str()) + "`");
-  return (*head)[1];
+  if (head[0] != BigEndian(name)) return std::unexpected("is no section `" + std::string(name.c_str()) + "`");
+  return head[1];
 }
 
 std::expected<void, Why> CheckVersion(std::string_view bytes, const std::string& name) {
-  const auto version = VersionOf(bytes, name);
-  if (!version) return std::unexpected(version.error());
-  return *version == 1 ? std::expected<void, Why>()
-                       : std::unexpected("has the unknown version " + std::to_string(*version));
+  ASSIGN_OR_RETURN(const auto version, VersionOf(bytes, name));
+  return version == 1 ? std::expected<void, Why>()
+                      : std::unexpected("has the unknown version " + std::to_string(version));
 }
 
 // Takes values from the front of bytes. One step past the end means that there is more behind them.
@@ -205,13 +204,12 @@ class UpstreamSnapshot::FileRows {
         if (block_end_ != 0 && reader_.at() != block_end_) return snapshot_->Damaged("a block has bytes too many");
         if (block_end_ != 0) reader_.Skip(kChecksumBytes);
         if (reader_.AtEnd()) return false;
-        if (auto begun = BeginBlock(); !begun) return std::unexpected(begun.error());
+        RETURN_IF_ERROR(BeginBlock());
       }
       --rows_left_;
       ++count_;
       bool is_live = false;
-      auto taken = Take([&](Packed& in) { return ParseRow(in, is_live); });
-      if (!taken) return std::unexpected(taken.error());
+      RETURN_IF_ERROR(Take([&](Packed& in) { return ParseRow(in, is_live); }));
       if (is_live) return true;
     }
   }
@@ -227,12 +225,11 @@ class UpstreamSnapshot::FileRows {
   std::expected<void, io::Error> BeginBlock() {
     constexpr std::size_t kBlockHead = kHeadBytes + 24;
     const std::uint64_t begin = reader_.at();
-    const auto head = reader_.Peek(kBlockHead);
-    if (!head) return std::unexpected(head.error());
-    const auto version = VersionOf(*head, "blk");
+    ASSIGN_OR_RETURN(const auto head, reader_.Peek(kBlockHead));
+    const auto version = VersionOf(head, "blk");
     if (!version) return snapshot_->Damaged("block " + std::to_string(number_) + " " + version.error());
     if (*version != 1) return Unknown(*version);
-    const auto sizes = CheckedNumbers<2>(head->substr(kHeadBytes));
+    const auto sizes = CheckedNumbers<2>(head.substr(kHeadBytes));
     if (!sizes) return snapshot_->Damaged("block " + std::to_string(number_) + " " + sizes.error());
     const auto [number, bytes] = *sizes;
     const std::uint64_t room = snapshot_->blocks_end_ - begin - kBlockHead;
@@ -263,7 +260,7 @@ class UpstreamSnapshot::FileRows {
   std::expected<void, io::Error> Take(const auto& parse) {
     using Parsed = std::optional<std::pair<std::monostate, std::size_t>>;
     const std::uint64_t left = block_end_ - reader_.at();
-    const auto taken = reader_.Take([&](std::string_view bytes) -> std::expected<Parsed, io::Error> {
+    ASSIGN_OR_RETURN(const auto taken, reader_.Take([&](std::string_view bytes) -> std::expected<Parsed, io::Error> {
       Packed in(bytes.substr(0, left));
       const auto parsed = parse(in);
       if (in.is_cut() && bytes.size() < left) return Parsed();
@@ -271,9 +268,8 @@ class UpstreamSnapshot::FileRows {
       if (in.is_wrong()) return snapshot_->Damaged("a number has an unknown form");
       if (!parsed) return snapshot_->Damaged(parsed.error());
       return std::pair(std::monostate(), in.at());
-    });
-    if (!taken) return std::unexpected(taken.error());
-    if (!*taken) return snapshot_->Damaged("a row reaches beyond its block");
+    }));
+    if (!taken) return snapshot_->Damaged("a row reaches beyond its block");
     return {};
   }
 
@@ -373,8 +369,8 @@ std::expected<std::shared_ptr<const UpstreamSnapshot>, io::Error> UpstreamSnapsh
   snapshot->on_failure_ = std::move(on_failure);
   snapshot->name_ = name;
   snapshot->file_ = std::move(file);
-  if (auto read = snapshot->ReadLayout(); !read) return std::unexpected(read.error());
-  if (auto checked = snapshot->CheckRows(); !checked) return std::unexpected(checked.error());
+  RETURN_IF_ERROR(snapshot->ReadLayout());
+  RETURN_IF_ERROR(snapshot->CheckRows());
   return snapshot;
 }
 
@@ -397,18 +393,16 @@ std::unexpected<io::Error> UpstreamSnapshot::Damaged(const std::string& part, co
 
 UpstreamSnapshot::Status UpstreamSnapshot::ReadLayout() {
   if (file_->size() < kBlocksBegin + kFooterBytes) return Damaged("it ends too early");
-  const auto head = file_->Read(0, kBlocksBegin);
-  if (!head) return std::unexpected(head.error());
-  if (auto checked = CheckVersion(*head, "rotbl"); !checked) return Damaged("its head " + checked.error());
-  const std::string_view table = std::string_view(*head).substr(kHeadBytes);
+  ASSIGN_OR_RETURN(const auto head, file_->Read(0, kBlocksBegin));
+  if (auto checked = CheckVersion(head, "rotbl"); !checked) return Damaged("its head " + checked.error());
+  const std::string_view table = std::string_view(head).substr(kHeadBytes);
   if (!ChecksumMatches(table.substr(0, 4), table.substr(4))) return Damaged("its head has a wrong checksum");
   const std::uint64_t footer_at = file_->size() - kFooterBytes;
-  const auto footer = file_->Read(footer_at, kFooterBytes);
-  if (!footer) return std::unexpected(footer.error());
+  ASSIGN_OR_RETURN(const auto footer, file_->Read(footer_at, kFooterBytes));
   std::array<std::array<std::uint64_t, 2>, 3>
       parts{};  // where index, system data and statistics begin, and their bytes
   for (std::size_t i = 0; i < parts.size(); ++i) {
-    const auto part = CheckedNumbers<2>(std::string_view(*footer).substr(i * kHeadBytes, kHeadBytes));
+    const auto part = CheckedNumbers<2>(std::string_view(footer).substr(i * kHeadBytes, kHeadBytes));
     if (!part) return Damaged("its footer " + part.error());
     const auto [begin, bytes] = parts[i] = *part;
     const bool fits = begin >= kBlocksBegin && begin <= footer_at && bytes >= kHeadBytes && bytes <= footer_at - begin;
@@ -418,7 +412,7 @@ UpstreamSnapshot::Status UpstreamSnapshot::ReadLayout() {
   if (auto checked = CheckPart(*file_, blocks_end_, parts[0][1] - kChecksumBytes); !checked) {
     return Damaged("its index", checked.error());
   }
-  if (auto read = ReadSystemData(parts[1][0], parts[1][1]); !read) return read;
+  RETURN_IF_ERROR(ReadSystemData(parts[1][0], parts[1][1]));
   return ReadStatistics(parts[2][0]);
 }
 
@@ -427,9 +421,8 @@ UpstreamSnapshot::Status UpstreamSnapshot::ReadSystemData(std::uint64_t begin, s
   if (auto checked = CheckPart(*file_, begin, bytes - kChecksumBytes); !checked) {
     return Damaged("its system data", checked.error());
   }
-  const auto section = file_->Read(begin, bytes);
-  if (!section) return std::unexpected(section.error());
-  const std::string_view text(*section);
+  ASSIGN_OR_RETURN(const auto section, file_->Read(begin, bytes));
+  const std::string_view text(section);
   if (auto checked = CheckVersion(text, "rotbl_m"); !checked) return Damaged("its system data " + checked.error());
   const auto length = CheckedNumbers<1>(text.substr(kHeadBytes));
   if (!length || text.size() < kTextBegin || (*length)[0] > text.size() - kTextBegin) {
@@ -448,22 +441,20 @@ UpstreamSnapshot::Status UpstreamSnapshot::ReadSystemData(std::uint64_t begin, s
 
 UpstreamSnapshot::Status UpstreamSnapshot::ReadStatistics(std::uint64_t begin) {
   PieceReader reader(file_, begin, file_->size() - kFooterBytes);
-  const auto head = reader.Peek(kNumberBytes + kChecksumBytes);
-  if (!head) return std::unexpected(head.error());
-  const auto length = CheckedNumbers<1>(*head);
+  ASSIGN_OR_RETURN(const auto head, reader.Peek(kNumberBytes + kChecksumBytes));
+  const auto length = CheckedNumbers<1>(head);
   if (!length) return Damaged("its statistics " + length.error());
   reader.Skip(kNumberBytes + kChecksumBytes);
   const std::uint64_t bytes = (*length)[0];
-  const auto text = reader.Peek(bytes > file_->size() ? 0 : bytes + kChecksumBytes);
-  if (!text) return std::unexpected(text.error());
-  const bool is_whole = bytes <= file_->size() && text->size() >= bytes + kChecksumBytes;
-  if (!is_whole || !ChecksumMatches(text->substr(0, bytes), text->substr(bytes))) {
+  ASSIGN_OR_RETURN(const auto text, reader.Peek(bytes > file_->size() ? 0 : bytes + kChecksumBytes));
+  const bool is_whole = bytes <= file_->size() && text.size() >= bytes + kChecksumBytes;
+  if (!is_whole || !ChecksumMatches(text.substr(0, bytes), text.substr(bytes))) {
     return Damaged("its statistics have a wrong checksum");
   }
   const auto read = [this](Cursor c) {
     return c.Object({Required("key_num", U64([this](auto rows) { announced_rows_ = rows; }))});
   };
-  if (auto error = JsonParser().Parse(text->substr(0, bytes), read)) return Damaged("its statistics: " + error->reason);
+  if (auto error = JsonParser().Parse(text.substr(0, bytes), read)) return Damaged("its statistics: " + error->reason);
   return {};
 }
 
@@ -472,9 +463,8 @@ UpstreamSnapshot::Status UpstreamSnapshot::CheckRows() {
   std::string before;
   std::uint64_t old_expiries = 0;  // sm::kOldExpiriesRow
   for (;; ++row_count_) {
-    const auto next = rows.Next();
-    if (!next) return std::unexpected(next.error());
-    if (!*next) break;
+    ASSIGN_OR_RETURN(const auto next, rows.Next());
+    if (!next) break;
     if (row_count_ > 0 && rows.key() <= before) return Damaged("its rows are not in order");
     before = rows.key();
     if (before.front() != sm::kExpireTable || rows.own_seq() != sm::kExpiryValueSeq) continue;

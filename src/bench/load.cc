@@ -12,6 +12,7 @@
 #include "bench/process_cpu.h"
 #include "bench/worker.h"
 #include "client/tls.h"
+#include "common/result.h"
 
 namespace metasrv::bench {
 namespace {
@@ -28,9 +29,8 @@ struct Target {
 
 std::expected<io::SocketSecurity, std::string> SecurityOf(const client::Access& access) {
   if (access.tls_ca.empty()) return io::SocketSecurity();
-  const auto pems = client::ReadPems(access);
-  if (!pems) return std::unexpected(pems.error());
-  const auto credentials = io::TlsCredentials::ForClient({pems->cert, pems->key, pems->ca}, "h2");
+  ASSIGN_OR_RETURN(const auto pems, client::ReadPems(access));
+  const auto credentials = io::TlsCredentials::ForClient({pems.cert, pems.key, pems.ca}, "h2");
   if (!credentials) return std::unexpected("TLS: " + credentials.error());
   return io::SocketSecurity{.credentials = [made = *credentials] { return made; }, .server_name = access.tls_domain};
 }
@@ -50,9 +50,7 @@ class LoadRun {
                                                  .describe = &DescribeFailure,
                                                  .logs_in = protocol.logs_in,
                                                  .shares_connection = false};
-    auto security = SecurityOf(session_options.access);
-    if (!security) return std::unexpected(security.error());
-    security_ = std::move(*security);
+    ASSIGN_OR_RETURN(security_, SecurityOf(session_options.access));
     for (std::uint64_t i = 0; i < options_.connections; ++i) {
       const std::string& address = options_.addresses[i % options_.addresses.size()];
       const auto session = std::make_shared<client::MetaClient>(address, session_options);
@@ -63,7 +61,7 @@ class LoadRun {
   }
 
   std::expected<LoadResult, std::string> Run() {
-    if (auto known = ServerCpu(); !known) return std::unexpected(known.error());
+    RETURN_IF_ERROR(ServerCpu());
     const bool warms_up = options_.warm_up > Duration();
     measuring_ = !warms_up;
     StartThreads();
@@ -194,7 +192,7 @@ class LoadRun {
 std::expected<LoadResult, std::string> RunLoad(const LoadOptions& options, const Protocol& protocol,
                                                const Workload& workload) {
   LoadRun run(options, workload);
-  if (auto in = run.LogIn(protocol); !in) return std::unexpected(in.error());
+  RETURN_IF_ERROR(run.LogIn(protocol));
   return run.Run();
 }
 

@@ -9,6 +9,7 @@
 
 #include "client/address.h"
 #include "client/tls.h"
+#include "common/result.h"
 
 namespace metasrv::client {
 namespace {
@@ -22,9 +23,8 @@ std::chrono::system_clock::time_point DeadlineAfter(std::optional<Duration> time
 
 Result<std::shared_ptr<grpc::ChannelCredentials>> CredentialsOf(const Access& access) {
   if (access.tls_ca.empty()) return grpc::InsecureChannelCredentials();
-  const auto pems = ReadPems(access);
-  if (!pems) return std::unexpected(pems.error());
-  return grpc::SslCredentials({.pem_root_certs = pems->ca, .pem_private_key = pems->key, .pem_cert_chain = pems->cert});
+  ASSIGN_OR_RETURN(const auto pems, ReadPems(access));
+  return grpc::SslCredentials({.pem_root_certs = pems.ca, .pem_private_key = pems.key, .pem_cert_chain = pems.cert});
 }
 
 // A call in flight. It always has exactly one operation pending, whose tag is the call.
@@ -115,9 +115,8 @@ struct Connection::Stub {
 };
 
 Result<Connection> Connection::Open(const std::string& address, const Access& access, bool is_shared) {
-  if (auto valid = CheckGrpcAddress(address); !valid) return std::unexpected(valid.error());
-  const auto credentials = CredentialsOf(access);
-  if (!credentials) return std::unexpected(credentials.error());
+  RETURN_IF_ERROR(CheckGrpcAddress(address));
+  ASSIGN_OR_RETURN(const auto credentials, CredentialsOf(access));
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(-1);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
@@ -128,7 +127,7 @@ Result<Connection> Connection::Open(const std::string& address, const Access& ac
   if (!access.tls_domain.empty()) arguments.SetSslTargetNameOverride(access.tls_domain);
   Connection connection;
   connection.stub_ =
-      std::make_shared<Stub>(Stub{grpc::GenericStub(grpc::CreateCustomChannel(address, *credentials, arguments))});
+      std::make_shared<Stub>(Stub{grpc::GenericStub(grpc::CreateCustomChannel(address, credentials, arguments))});
   return connection;
 }
 

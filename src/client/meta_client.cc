@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "backup/coverage.h"
+#include "common/result.h"
 
 namespace metasrv::client {
 namespace {
@@ -57,7 +58,7 @@ std::optional<meta::SeqV> RecordOf(const meta::StreamItem& item) {
 
 Result<std::unique_ptr<MetaClient>> MetaClient::Connect(const std::string& address, std::optional<Duration> timeout) {
   auto client = std::make_unique<MetaClient>(address, SessionOptions{.timeout = timeout});
-  if (auto opened = client->Open(); !opened) return std::unexpected(opened.error());
+  RETURN_IF_ERROR(client->Open());
   return client;
 }
 
@@ -66,15 +67,13 @@ Result<meta::ClusterStatus> MetaClient::Status() {
 }
 
 Result<std::vector<std::string>> MetaClient::MemberList() {
-  const auto reply = Ask<meta::MemberListReply>({"/meta.MetaService/MemberList", ""});
-  if (!reply) return std::unexpected(reply.error());
-  return std::vector<std::string>(reply->data().begin(), reply->data().end());
+  ASSIGN_OR_RETURN(const auto reply, Ask<meta::MemberListReply>({"/meta.MetaService/MemberList", ""}));
+  return std::vector<std::string>(reply.data().begin(), reply.data().end());
 }
 
 Result<std::optional<meta::SeqV>> MetaClient::Get(const std::string& key) {
-  const auto item = Ask<meta::StreamItem>(ReadCall(backup::GetKv{key}));
-  if (!item) return std::unexpected(item.error());
-  return RecordOf(*item);
+  ASSIGN_OR_RETURN(const auto item, Ask<meta::StreamItem>(ReadCall(backup::GetKv{key})));
+  return RecordOf(item);
 }
 
 Result<meta::TxnPutResponse> MetaClient::Upsert(const std::string& key, const std::string& value) {
@@ -87,12 +86,11 @@ Result<std::optional<meta::SeqV>> MetaClient::Delete(const std::string& key) {
   auto* remove = request.add_if_then()->mutable_delete_();
   remove->set_key(key);
   remove->set_prev_value(true);
-  const auto reply = Transact(request);
-  if (!reply) return std::unexpected(reply.error());
-  if (reply->responses_size() != 1 || !reply->responses(0).has_delete_()) {
-    return std::unexpected("unexpected answer to a delete: " + reply->ShortDebugString());
+  ASSIGN_OR_RETURN(const auto reply, Transact(request));
+  if (reply.responses_size() != 1 || !reply.responses(0).has_delete_()) {
+    return std::unexpected("unexpected answer to a delete: " + reply.ShortDebugString());
   }
-  const meta::TxnDeleteResponse& deleted = reply->responses(0).delete_();
+  const meta::TxnDeleteResponse& deleted = reply.responses(0).delete_();
   return deleted.has_prev_value() ? std::optional(deleted.prev_value()) : std::nullopt;
 }
 

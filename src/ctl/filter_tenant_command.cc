@@ -24,12 +24,10 @@ std::unexpected<std::string> NotKept(const std::string& name, const io::Error& e
 CommandResult Keep(std::istream& in, io::File& file, const std::string& name) {
   std::array<char, 65536> piece{};
   for (std::uint64_t size = 0;;) {
-    const auto count = ReadSome(in, piece, "<stdin>");
-    if (!count) return std::unexpected(count.error());
-    if (*count == 0) break;
-    if (auto written = io::WriteAll(file, size, {piece.data(), *count}); !written)
-      return NotKept(name, written.error());
-    size += *count;
+    ASSIGN_OR_RETURN(const auto count, ReadSome(in, piece, "<stdin>"));
+    if (count == 0) break;
+    if (auto written = io::WriteAll(file, size, {piece.data(), count}); !written) return NotKept(name, written.error());
+    size += count;
   }
   // A network file system may report a failed write only now.
   const auto synced = file.Sync();
@@ -51,7 +49,7 @@ class TwiceReadable {
         terminal.files.Open(name, {.write = true, .create = true, .exclusive = true, .permissions = 0600});
     if (!file) return NotKept(name, file.error());
     TwiceReadable kept(name, &terminal.files);
-    if (auto done = Keep(terminal.in, **file, name); !done) return std::unexpected(done.error());
+    RETURN_IF_ERROR(Keep(terminal.in, **file, name));
     return kept;
   }
   ~TwiceReadable() {
@@ -63,19 +61,17 @@ class TwiceReadable {
 
   // Hands every line to `take(number, line)`, without its end.
   std::expected<void, std::string> Read(const Terminal& terminal, const auto& take) const {
-    auto lines = BackupReader::Open(terminal.files, name_, terminal.in, terminal.memory);
-    if (!lines) return std::unexpected(lines.error());
+    ASSIGN_OR_RETURN(auto lines, BackupReader::Open(terminal.files, name_, terminal.in, terminal.memory));
     Progress progress(terminal);
     for (std::uint64_t number = 1;; ++number) {
-      const auto line = (*lines)->NextLine();
-      if (!line) return std::unexpected(line.error());
-      if (!*line) return {};
-      std::string_view text = **line;
+      ASSIGN_OR_RETURN(const auto line, lines->NextLine());
+      if (!line) return {};
+      std::string_view text = *line;
       if (text.ends_with('\r')) text.remove_suffix(1);
-      if (auto taken = take(number, text); !taken) return taken;
+      RETURN_IF_ERROR(take(number, text));
       progress.Advance([&]() -> std::optional<double> {
-        const auto total = (*lines)->bytes_total();
-        return total ? std::optional(static_cast<double>((*lines)->bytes_read()) / static_cast<double>(*total))
+        const auto total = lines->bytes_total();
+        return total ? std::optional(static_cast<double>(lines->bytes_read()) / static_cast<double>(*total))
                      : std::nullopt;
       });
     }
@@ -92,12 +88,11 @@ class TwiceReadable {
 class Replayed {
  public:
   std::expected<void, std::string> Load(const TwiceReadable& input, const Terminal& terminal) {
-    const auto read = input.Read(terminal, [this](std::uint64_t, std::string_view line) -> CommandResult {
+    RETURN_IF_ERROR(input.Read(terminal, [this](std::uint64_t, std::string_view line) -> CommandResult {
       if (line.empty()) return {};
       const auto added = replay_.Add(line);
       return added ? CommandResult() : std::unexpected(ToString(added.error()));
-    });
-    if (!read) return read;
+    }));
     const auto finished = replay_.Finish();
     return finished ? CommandResult() : std::unexpected(ToString(finished.error()));
   }
@@ -106,9 +101,7 @@ class Replayed {
   std::expected<void, std::string> Read(const Terminal&, const auto& take) const {
     backup::Exporter lines = replay_.Lines();
     std::string line;
-    for (std::uint64_t number = 1; lines.Next(&line); ++number) {
-      if (auto taken = take(number, line); !taken) return taken;
-    }
+    for (std::uint64_t number = 1; lines.Next(&line); ++number) RETURN_IF_ERROR(take(number, line));
     return {};
   }
 
@@ -122,15 +115,12 @@ CommandResult AddAll(const auto& input, TenantFilter& filter, const Terminal& te
 
 CommandResult WriteKept(const auto& input, const TenantFilter& filter, const FilterTenantCommand& command,
                         const Terminal& terminal) {
-  auto output = BackupWriter::Open(terminal.files, command.output, terminal.out);
-  if (!output) return std::unexpected(output.error());
-  for (const std::string& header : filter.headers()) {
-    if (auto written = (*output)->Write(header); !written) return written;
-  }
+  ASSIGN_OR_RETURN(auto output, BackupWriter::Open(terminal.files, command.output, terminal.out));
+  for (const std::string& header : filter.headers()) RETURN_IF_ERROR(output->Write(header));
   const auto copied = input.Read(terminal, [&](std::uint64_t number, std::string_view line) -> CommandResult {
-    return filter.Keeps(number) ? (*output)->Write(line) : CommandResult();
+    return filter.Keeps(number) ? output->Write(line) : CommandResult();
   });
-  return copied ? (*output)->Finish() : copied;
+  return copied ? output->Finish() : copied;
 }
 
 // Requires: `filter` has seen all of `input`.
@@ -144,9 +134,7 @@ CommandResult Cut(const auto& input, TenantFilter& filter, const FilterTenantCom
     for (const std::string& problem : problems) PrintOneLine(terminal.err, "filter-tenant: problem: " + problem);
   }
   if (!problems.empty()) return std::unexpected(OnOneLine(terminal.err, problems.front()));
-  if (!command.dry_run) {
-    if (auto written = WriteKept(input, filter, command, terminal); !written) return written;
-  }
+  if (!command.dry_run) RETURN_IF_ERROR(WriteKept(input, filter, command, terminal));
   terminal.err << filter.Summary() << std::endl;
   return {};
 }
@@ -154,19 +142,18 @@ CommandResult Cut(const auto& input, TenantFilter& filter, const FilterTenantCom
 }  // namespace
 
 CommandResult Execute(const FilterTenantCommand& command, const Terminal& terminal) {
-  const auto input = TwiceReadable::Open(command, terminal);
-  if (!input) return std::unexpected(input.error());
+  ASSIGN_OR_RETURN(const auto input, TwiceReadable::Open(command, terminal));
   const TenantFilterOptions options{command.tenant, command.unmarked, command.missing};
   TenantFilter filter(options);
-  if (auto added = AddAll(*input, filter, terminal); !added) return added;
-  if (!filter.IsStateBehind()) return Cut(*input, filter, command, terminal);
+  RETURN_IF_ERROR(AddAll(input, filter, terminal));
+  if (!filter.IsStateBehind()) return Cut(input, filter, command, terminal);
   terminal.err << "filter-tenant: the log goes on behind the state; it is applied first, and line numbers are those of "
                   "the new state"
                << std::endl;
   Replayed replayed;
-  if (auto loaded = replayed.Load(*input, terminal); !loaded) return loaded;
+  RETURN_IF_ERROR(replayed.Load(input, terminal));
   TenantFilter complete(options);
-  if (auto added = AddAll(replayed, complete, terminal); !added) return added;
+  RETURN_IF_ERROR(AddAll(replayed, complete, terminal));
   return Cut(replayed, complete, command, terminal);
 }
 

@@ -28,10 +28,9 @@ std::expected<std::string, std::string> ReadStandardInput(std::istream& in) {
   std::string code;
   std::array<char, 16384> piece{};
   while (true) {
-    const auto count = ReadSome(in, piece, "<stdin>");
-    if (!count) return std::unexpected(count.error());
-    if (*count == 0) return Decoded(code, "<stdin>");
-    code.append(piece.data(), *count);
+    ASSIGN_OR_RETURN(const auto count, ReadSome(in, piece, "<stdin>"));
+    if (count == 0) return Decoded(code, "<stdin>");
+    code.append(piece.data(), count);
     if (code.size() > client::kFileBytesMax) {
       return std::unexpected(
           "the Lua script on standard input is longer than 32 MiB: let it read its data from a file");
@@ -50,18 +49,16 @@ CommandResult WritePrinted() {
 CommandResult Execute(const LuaCommand& command, const Terminal& terminal) {
   LuaEnvironment lua(terminal.err);
   if (command.sources.empty()) {
-    const auto code = ReadStandardInput(terminal.in);
-    if (!code) return std::unexpected(code.error());
-    auto done = lua.Run(*code, "=stdin");
+    ASSIGN_OR_RETURN(const auto code, ReadStandardInput(terminal.in));
+    auto done = lua.Run(code, "=stdin");
     return done ? WritePrinted() : done;
   }
   int scripts = 0;
   for (const auto& source : command.sources) {
     CommandResult done;
     if (source.is_file) {
-      const auto code = ReadScript(terminal.files, source.text);
-      if (!code) return std::unexpected(code.error());
-      done = lua.Run(*code, "@" + source.text);
+      ASSIGN_OR_RETURN(const auto code, ReadScript(terminal.files, source.text));
+      done = lua.Run(code, "@" + source.text);
     } else {
       done = lua.Run(source.text, "=script " + std::to_string(++scripts));
     }

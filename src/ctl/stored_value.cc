@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/result.h"
 #include "ctl/offline/packing.h"
 
 namespace metasrv::ctl {
@@ -36,10 +37,9 @@ std::expected<std::string, std::string> Unpacked(std::string_view packed) {
   const auto source = Unpack(Packing::kZstd, std::make_unique<TextSource>(packed));
   std::string text;
   for (std::array<char, 65536> block;;) {
-    const auto read = source->Read(block);
-    if (!read) return std::unexpected(read.error());
-    if (*read == 0) return text;
-    text.append(block.data(), *read);
+    ASSIGN_OR_RETURN(const auto read, source->Read(block));
+    if (read == 0) return text;
+    text.append(block.data(), read);
     if (text.size() > kUnpackedBytesMax) return std::unexpected("it unpacks to more than 1 GiB");
   }
 }
@@ -55,9 +55,8 @@ std::expected<std::string, std::string> WithoutHead(std::string_view bytes) {
 }  // namespace
 
 std::expected<WireFields, std::string> ReadStoredValue(std::string_view bytes) {
-  const auto message = WithoutHead(bytes);
-  if (!message) return std::unexpected(message.error());
-  auto fields = WireFields::Parse(*message);
+  ASSIGN_OR_RETURN(const auto message, WithoutHead(bytes));
+  auto fields = WireFields::Parse(message);
   if (!fields) return std::unexpected("failed to decode Protobuf message: " + fields.error());
   return fields;
 }

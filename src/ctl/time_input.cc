@@ -9,6 +9,8 @@
 #include <regex>
 #include <utility>
 
+#include "common/result.h"
+
 namespace metasrv::ctl {
 namespace {
 
@@ -68,9 +70,8 @@ ParsedTime ParseTimeAgo(std::string text, absl::Time now) {
   do {
     std::smatch parts;
     if (!std::regex_match(text, parts, kFirstTerm)) return UnknownTimeForm();
-    const auto unit = UnitOf(parts[3]);
-    if (!unit) return std::unexpected(unit.error());
-    now -= *unit * DigitsOf(parts[1]) + *unit * absl::ToInt64Milliseconds(FractionOf(parts[2])) / 1000;
+    ASSIGN_OR_RETURN(const auto unit, UnitOf(parts[3]));
+    now -= unit * DigitsOf(parts[1]) + unit * absl::ToInt64Milliseconds(FractionOf(parts[2])) / 1000;
     text = parts[4].str();
   } while (!text.empty());
   return now;
@@ -119,18 +120,16 @@ ParsedTime ParseCalendarTime(const std::string& text, absl::Time now, const absl
       !parts[kHour].matched) {
     return std::unexpected("add the time of day, like `" + parts[kDay].str() + " 12:00`");
   }
-  const auto zone = ParseZone(parts[kZone], local);
-  if (!zone) return std::unexpected(zone.error());
-  const auto day = ParseDay(parts[kDay], absl::ToCivilDay(now, *zone));
-  if (!day) return std::unexpected(day.error());
+  ASSIGN_OR_RETURN(const auto zone, ParseZone(parts[kZone], local));
+  ASSIGN_OR_RETURN(const auto day, ParseDay(parts[kDay], absl::ToCivilDay(now, zone)));
   const std::int64_t hour = parts[kWord] == "noon" ? 12 : DigitsOf(parts[kHour]);
   const std::int64_t minute = DigitsOf(parts[kMinute]);
   const std::int64_t second = DigitsOf(parts[kSecond]);
   // Unix time has no leap second: the last instant before the next minute stands for it.
   const bool is_leap = second == 60;
   if (hour > 23 || minute > 59 || second > 60) return std::unexpected("the time of day must be 00:00:00 to 23:59:59");
-  const absl::CivilSecond civil(day->year(), day->month(), day->day(), hour, minute, is_leap ? 59 : second);
-  const ParsedTime time = UniqueTimeOf(civil, *zone);
+  const absl::CivilSecond civil(day.year(), day.month(), day.day(), hour, minute, is_leap ? 59 : second);
+  const ParsedTime time = UniqueTimeOf(civil, zone);
   if (!time) return time;
   return *time + (is_leap ? absl::Milliseconds(999) : FractionOf(parts[kFraction]));
 }

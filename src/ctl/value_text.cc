@@ -13,6 +13,7 @@
 #include <set>
 #include <vector>
 
+#include "common/result.h"
 #include "ctl/grants.h"
 #include "ctl/stored_value.h"
 #include "ctl/value_types.h"
@@ -164,9 +165,8 @@ Text TaskMessageText(int field, std::string_view name, const std::string& bytes)
   if (field == kOnlyName) {
     content = QuotedText(bytes);
   } else if (field == kMessageWithName) {
-    const auto message = WireFields::Parse(bytes);
-    if (!message) return std::unexpected(message.error());
-    content = QuotedText(message->Text(1));
+    ASSIGN_OR_RETURN(const auto message, WireFields::Parse(bytes));
+    content = QuotedText(message.Text(1));
   } else {
     content = NamedText("Task", bytes);
   }
@@ -280,10 +280,9 @@ std::string StoredValueText(std::string_view key, std::string_view value) {
   const StoredType* const type = FindStoredType(key);
   if (type == nullptr) return "unknown-prefix(" + std::to_string(value.size()) + " bytes)";
   const auto decode = [&]() -> Text {
-    const auto message = ReadStoredValue(value);
-    if (!message) return std::unexpected(message.error());
-    const auto version = type->has_version ? CheckVersion(*message) : std::expected<void, std::string>();
-    return version ? MessageText(type->name, type->members, *message) : std::unexpected(version.error());
+    ASSIGN_OR_RETURN(const auto message, ReadStoredValue(value));
+    const auto version = type->has_version ? CheckVersion(message) : std::expected<void, std::string>();
+    return version ? MessageText(type->name, type->members, message) : std::unexpected(version.error());
   };
   const auto text = decode();
   if (text) return *text;

@@ -78,13 +78,11 @@ CommandResult Judge(const backup::VerifyReport& report, const VerifyCommand& com
 }  // namespace
 
 CommandResult Execute(const VerifyCommand& command, const Terminal& terminal) {
-  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory);
-  if (!lines) return std::unexpected(lines.error());
-  terminal.err << "\nVerify:\n    From: " << (*lines)->name() << std::endl;
+  ASSIGN_OR_RETURN(auto lines, BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory));
+  terminal.err << "\nVerify:\n    From: " << lines->name() << std::endl;
   backup::Verifier verifier;
-  const auto fed = FeedLines(**lines, terminal, [&](std::string_view line) { return verifier.Add(line); });
-  if (!fed) return fed;
-  const auto report = verifier.Finish((*lines)->ends_within_a_line());
+  RETURN_IF_ERROR(FeedLines(*lines, terminal, [&](std::string_view line) { return verifier.Add(line); }));
+  const auto report = verifier.Finish(lines->ends_within_a_line());
   if (!report) return std::unexpected(OnOneLine(terminal.err, ToString(report.error())));
   command.json ? void(terminal.out << VerifyJson(*report)) : Print(*report, terminal.out);
   return Judge(*report, command, terminal);

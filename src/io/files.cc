@@ -4,6 +4,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "common/result.h"
+
 namespace metasrv::io {
 
 std::string JoinPath(std::string_view directory, std::string_view name) {
@@ -50,33 +52,29 @@ Result<std::string> ReadExactly(const File& file, const std::string& path, std::
 
 Result<void> WriteAll(File& file, std::uint64_t at, std::string_view bytes) {
   for (std::size_t done = 0; done < bytes.size();) {
-    const auto count = file.WriteSome(at + done, bytes.substr(done));
-    if (!count) return std::unexpected(count.error());
-    done += *count;
+    ASSIGN_OR_RETURN(const auto count, file.WriteSome(at + done, bytes.substr(done)));
+    done += count;
   }
   return {};
 }
 
 Result<std::string> ReadFile(FileSystem& files, const std::string& path, std::size_t bytes_max) {
-  const auto file = files.Open(path, {.sequential = true});
-  if (!file) return std::unexpected(file.error());
-  return ReadUpTo(**file, 0, bytes_max);
+  ASSIGN_OR_RETURN(const auto file, files.Open(path, {.sequential = true}));
+  return ReadUpTo(*file, 0, bytes_max);
 }
 
 Result<void> ReplaceFile(FileSystem& files, const std::string& path, std::string_view bytes) {
   const std::string draft = path + ".tmp";
-  const auto file = files.Open(draft, {.write = true, .create = true, .truncate = true});
-  if (!file) return std::unexpected(file.error());
-  if (auto written = WriteAll(**file, 0, bytes); !written) return written;
-  if (auto synced = (*file)->Sync(); !synced) return synced;
-  if (auto renamed = files.Rename(draft, path); !renamed) return renamed;
+  ASSIGN_OR_RETURN(const auto file, files.Open(draft, {.write = true, .create = true, .truncate = true}));
+  RETURN_IF_ERROR(WriteAll(*file, 0, bytes));
+  RETURN_IF_ERROR(file->Sync());
+  RETURN_IF_ERROR(files.Rename(draft, path));
   return SyncPath(files, ParentOf(path));
 }
 
 Result<bool> Exists(FileSystem& files, const std::string& path) {
-  const auto info = files.Stat(path, Links::kFollow);
-  if (!info) return std::unexpected(info.error());
-  return info->kind != FileKind::kAbsent;
+  ASSIGN_OR_RETURN(const auto info, files.Stat(path, Links::kFollow));
+  return info.kind != FileKind::kAbsent;
 }
 
 Result<std::vector<std::string>> ListIfPresent(FileSystem& files, const std::string& path) {
@@ -95,13 +93,12 @@ Error ExplainDanglingLink(FileSystem& files, Error error, const std::string& pat
 }
 
 Result<void> CreateDirectories(FileSystem& files, const std::string& path) {
-  const auto info = files.Stat(path, Links::kFollow);
-  if (!info) return std::unexpected(info.error());
-  if (info->kind == FileKind::kDirectory) return {};
-  if (info->kind != FileKind::kAbsent) return FailedCall(ENOTDIR, "create", path);
+  ASSIGN_OR_RETURN(const auto info, files.Stat(path, Links::kFollow));
+  if (info.kind == FileKind::kDirectory) return {};
+  if (info.kind != FileKind::kAbsent) return FailedCall(ENOTDIR, "create", path);
   const std::string parent = ParentOf(path);
   if (parent == path) return FailedCall(ENOENT, "create", path);
-  if (auto created = CreateDirectories(files, parent); !created) return created;
+  RETURN_IF_ERROR(CreateDirectories(files, parent));
   if (auto created = files.CreateDirectory(path); !created) {
     // Another process may have been faster. A dangling link stays an error.
     const auto now = files.Stat(path, Links::kFollow);
@@ -118,24 +115,19 @@ Result<void> RemoveIfPresent(FileSystem& files, const std::string& path) {
 }
 
 Result<void> RemoveTree(FileSystem& files, const std::string& path) {
-  const auto info = files.Stat(path, Links::kDoNotFollow);
-  if (!info) return std::unexpected(info.error());
-  if (info->kind == FileKind::kAbsent) return {};
-  if (info->is_mount_point) return FailedCall(EBUSY, "remove the mount point", path);
-  if (info->kind == FileKind::kDirectory) {
-    const auto names = ListIfPresent(files, path);
-    if (!names) return std::unexpected(names.error());
-    for (const std::string& name : *names) {
-      if (auto removed = RemoveTree(files, JoinPath(path, name)); !removed) return removed;
-    }
+  ASSIGN_OR_RETURN(const auto info, files.Stat(path, Links::kDoNotFollow));
+  if (info.kind == FileKind::kAbsent) return {};
+  if (info.is_mount_point) return FailedCall(EBUSY, "remove the mount point", path);
+  if (info.kind == FileKind::kDirectory) {
+    ASSIGN_OR_RETURN(const auto names, ListIfPresent(files, path));
+    for (const std::string& name : names) RETURN_IF_ERROR(RemoveTree(files, JoinPath(path, name)));
   }
   return RemoveIfPresent(files, path);
 }
 
 Result<void> SyncPath(FileSystem& files, const std::string& path) {
-  const auto file = files.Open(path, {});
-  if (!file) return std::unexpected(file.error());
-  return (*file)->Sync();
+  ASSIGN_OR_RETURN(const auto file, files.Open(path, {}));
+  return file->Sync();
 }
 
 }  // namespace metasrv::io

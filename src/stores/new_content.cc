@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/result.h"
 #include "io/real/snapshot_mark.h"
 #include "sm/machine.h"
 #include "sm/row_codec.h"
@@ -16,11 +17,9 @@ constexpr std::size_t kLogWritesMax = 8;
 }  // namespace
 
 io::Result<std::unique_ptr<NewContent>> NewContent::Begin(const Backend& backend, io::DataDir& directory) {
-  auto import = directory.BeginImport();
-  if (!import) return std::unexpected(import.error());
-  auto stores = OfflineStores::Open(backend, (*import)->paths(), io::LogUse::kWrite);
-  if (!stores) return std::unexpected(stores.error());
-  return std::unique_ptr<NewContent>(new NewContent(backend.files, std::move(*import), std::move(*stores)));
+  ASSIGN_OR_RETURN(auto import, directory.BeginImport());
+  ASSIGN_OR_RETURN(auto stores, OfflineStores::Open(backend, import->paths(), io::LogUse::kWrite));
+  return std::unique_ptr<NewContent>(new NewContent(backend.files, std::move(import), std::move(stores)));
 }
 
 NewContent::NewContent(io::FileSystem& files, std::unique_ptr<io::DataImport> import,
@@ -71,7 +70,7 @@ io::Result<void> NewContent::Commit(const std::string& snapshot_id) {
   if (const auto error = failure()) return std::unexpected(*error);
   if (!synced) return synced;
   stores_.reset();
-  if (auto marked = io::MarkSnapshot(files_, import_->paths().snapshot, snapshot_id); !marked) return marked;
+  RETURN_IF_ERROR(io::MarkSnapshot(files_, import_->paths().snapshot, snapshot_id));
   return import_->Commit();
 }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/result.h"
 #include "io/real/directory/reserve.h"
 #include "io/real/snapshot_mark.h"
 
@@ -11,23 +12,17 @@ io::Result<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend,
                                                          io::EventLoop& loop) {
   auto stores = std::make_unique<NodeStores>();
   stores->messages_ = options.messages;
-  if (auto opened = stores->OpenDirectory(backend, options); !opened) return std::unexpected(opened.error());
+  RETURN_IF_ERROR(stores->OpenDirectory(backend, options));
   const io::DataPaths& paths = stores->directory_->paths();
-  auto log = backend.OpenLog(paths, io::LogUse::kWrite, loop, std::move(options.on_log_write));
-  if (!log) return std::unexpected(log.error());
-  stores->log_ = *std::move(log);
-  auto state = backend.OpenState(paths, {.on_durable = std::move(options.on_durable)}, loop);
-  if (!state) return std::unexpected(state.error());
-  stores->state_ = *std::move(state);
+  ASSIGN_OR_RETURN(stores->log_, backend.OpenLog(paths, io::LogUse::kWrite, loop, std::move(options.on_log_write)));
+  ASSIGN_OR_RETURN(stores->state_, backend.OpenState(paths, {.on_durable = std::move(options.on_durable)}, loop));
   io::KeepReserve(backend.files, paths.meta);
   stores->marker_ = backend.workers.Start("snapshot-mark");
   return stores;
 }
 
 io::Result<void> NodeStores::OpenDirectory(const Backend& backend, const NodeStoresOptions& options) {
-  auto opened = io::DataDir::Open(backend.files, options.raft_dir, io::DataDir::Missing::kCreate);
-  if (!opened) return std::unexpected(opened.error());
-  directory_ = *std::move(opened);
+  ASSIGN_OR_RETURN(directory_, io::DataDir::Open(backend.files, options.raft_dir, io::DataDir::Missing::kCreate));
   if (io::ReleaseReserve(backend.files, directory_->paths().meta)) {
     messages_.warn("disk of raft_dir full: the reserve was given up for this start; add space");
   }

@@ -2,18 +2,16 @@
 
 #include <utility>
 
+#include "common/result.h"
+
 namespace metasrv::stores {
 
 io::Result<std::unique_ptr<OfflineStores>> OfflineStores::Open(const Backend& backend, const io::DataPaths& paths,
                                                                io::LogUse use) {
   auto stores = std::make_unique<OfflineStores>();
-  auto log = backend.OpenLog(paths, use, stores->loop_);
-  if (!log) return std::unexpected(log.error());
-  auto state =
-      backend.OpenState(paths, {.read_only = use == io::LogUse::kRead, .writes_may_block = true}, stores->loop_);
-  if (!state) return std::unexpected(state.error());
-  stores->log_ = std::move(*log);
-  stores->state_ = std::move(*state);
+  ASSIGN_OR_RETURN(stores->log_, backend.OpenLog(paths, use, stores->loop_));
+  const io::StateOptions options{.read_only = use == io::LogUse::kRead, .writes_may_block = true};
+  ASSIGN_OR_RETURN(stores->state_, backend.OpenState(paths, options, stores->loop_));
   return stores;
 }
 

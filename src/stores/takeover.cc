@@ -4,6 +4,7 @@
 
 #include "backup/exporter.h"
 #include "backup/import.h"
+#include "common/result.h"
 #include "io/real/disk_space.h"
 #include "io/real/stored_folder.h"
 #include "io/snapshot_id.h"
@@ -53,20 +54,19 @@ std::expected<backup::UpstreamData, io::Error> ReadUpstreamData(const io::DataDi
 
 Status ConvertUpstreamData(const Backend& backend, io::DataDir& directory, NodeId id, const Messages& messages) {
   std::optional<io::Error> read_failure;
-  auto data = ReadUpstreamData(directory, [&read_failure](const io::Error& error) { read_failure = error; });
-  if (!data) return std::unexpected(data.error());
-  if (!data->unfinished.empty()) messages.warn("databend-meta's log: " + data->unfinished);
-  if (auto checked = CheckSpace(backend.files, directory.paths().log, data->bytes); !checked) return checked;
-  messages.info("Converting the data of databend-meta: " + std::to_string(data->count) + " records");
-  auto content = NewContent::Begin(backend, directory);
-  if (!content) return std::unexpected(content.error());
-  const io::LogContents& log = data->log;
+  ASSIGN_OR_RETURN(auto data,
+                   ReadUpstreamData(directory, [&read_failure](const io::Error& error) { read_failure = error; }));
+  if (!data.unfinished.empty()) messages.warn("databend-meta's log: " + data.unfinished);
+  RETURN_IF_ERROR(CheckSpace(backend.files, directory.paths().log, data.bytes));
+  messages.info("Converting the data of databend-meta: " + std::to_string(data.count) + " records");
+  ASSIGN_OR_RETURN(auto content, NewContent::Begin(backend, directory));
+  const io::LogContents& log = data.log;
   backup::Exporter from(
-      {log.node_id.value_or(id), log.hard_state, log.committed, log.purged, std::move(data->entries), data->state});
-  const auto report = Copy(std::move(from), **content, data->count, messages);
+      {log.node_id.value_or(id), log.hard_state, log.committed, log.purged, std::move(data.entries), data.state});
+  const auto report = Copy(std::move(from), *content, data.count, messages);
   if (read_failure) return std::unexpected(*read_failure);
-  if (!report) return std::unexpected((*content)->failure().value_or(report.error()));
-  if (auto done = (*content)->Commit(io::SnapshotId(report->last_applied, backend.clock.WallNow())); !done) return done;
+  if (!report) return std::unexpected(content->failure().value_or(report.error()));
+  RETURN_IF_ERROR(content->Commit(io::SnapshotId(report->last_applied, backend.clock.WallNow())));
   messages.info(
       "Converted the data of databend-meta. Its own files are in " + directory.upstream_files() +
       ", untouched. As long as nothing was written since, the way back is to stop this node, remove df_meta "

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "archive/archiver/survey.h"
+#include "common/result.h"
 
 namespace metasrv::archive {
 namespace {
@@ -18,14 +19,12 @@ struct FullFolder {
 
 // Oldest first, up to `current`.
 io::Result<std::vector<FullFolder>> ListFolders(io::ObjectStore& store, const HistoryId& current) {
-  const auto histories = ListHistories(store, current.cluster);
-  if (!histories) return std::unexpected(histories.error());
+  ASSIGN_OR_RETURN(const auto histories, ListHistories(store, current.cluster));
   std::vector<FullFolder> folders;
-  for (const HistoryId& history : *histories) {
+  for (const HistoryId& history : histories) {
     if (history > current) break;
-    const auto objects = ListFullFolder(store, history);
-    if (!objects) return std::unexpected(objects.error());
-    folders.push_back({history, *objects, CompleteFullBackups(*objects)});
+    ASSIGN_OR_RETURN(const auto objects, ListFullFolder(store, history));
+    folders.push_back({history, objects, CompleteFullBackups(objects)});
   }
   return folders;
 }
@@ -56,9 +55,9 @@ std::optional<FullBackup> FullOf(const io::ObjectInfo& object) {
 
 // The newest time in the history. An incomplete full backup counts, because a former leader may still be uploading it.
 io::Result<WallMillis> EndTimeOf(io::ObjectStore& store, const FullFolder& folder) {
-  const auto end = FindLogEnd(store, folder.history, folder.fulls.empty() ? LogIndex(0) : folder.fulls.back().at.index);
-  if (!end) return std::unexpected(end.error());
-  WallMillis time = end->value_or(Mark()).time;
+  ASSIGN_OR_RETURN(const auto end, FindLogEnd(store, folder.history,
+                                              folder.fulls.empty() ? LogIndex(0) : folder.fulls.back().at.index));
+  WallMillis time = end.value_or(Mark()).time;
   for (const io::ObjectInfo& object : folder.objects) {
     if (const auto full = FullOf(object)) time = std::max(time, full->at.time);
   }
@@ -69,9 +68,8 @@ io::Result<WallMillis> EndTimeOf(io::ObjectStore& store, const FullFolder& folde
 io::Result<std::optional<Mark>> FirstKept(io::ObjectStore& store, const FullFolder& folder, bool has_ended,
                                           WallMillis cutoff) {
   if (has_ended && (folder.fulls.empty() || folder.fulls.back().at.time < cutoff)) {
-    const auto end = EndTimeOf(store, folder);
-    if (!end) return std::unexpected(end.error());
-    if (*end < cutoff) return std::nullopt;
+    ASSIGN_OR_RETURN(const auto end, EndTimeOf(store, folder));
+    if (end < cutoff) return std::nullopt;
   }
   const auto base = std::find_if(folder.fulls.rbegin(), folder.fulls.rend(),
                                  [cutoff](const FullBackup& full) { return full.at.time <= cutoff; });
@@ -102,20 +100,15 @@ io::Result<void> CollectExpired(io::ObjectStore& store, const FullFolder& folder
 
 io::Result<bool> ExpireSome(io::ObjectStore& store, const HistoryId& current, WallMillis now,
                             const ArchiverOptions& options) {
-  const auto folders = ListFolders(store, current);
-  if (!folders) return std::unexpected(folders.error());
-  if (folders->empty() || folders->back().history != current || folders->back().fulls.empty()) return false;
-  const WallMillis cutoff = CutoffOf(*folders, now, options);
+  ASSIGN_OR_RETURN(const auto folders, ListFolders(store, current));
+  if (folders.empty() || folders.back().history != current || folders.back().fulls.empty()) return false;
+  const WallMillis cutoff = CutoffOf(folders, now, options);
   std::vector<std::string> names;
-  for (const FullFolder& folder : *folders) {
-    const auto first_kept = FirstKept(store, folder, folder.history != current, cutoff);
-    if (!first_kept) return std::unexpected(first_kept.error());
-    const auto collected = CollectExpired(store, folder, *first_kept, options.delete_step_objects, names);
-    if (!collected) return std::unexpected(collected.error());
+  for (const FullFolder& folder : folders) {
+    ASSIGN_OR_RETURN(const auto first_kept, FirstKept(store, folder, folder.history != current, cutoff));
+    RETURN_IF_ERROR(CollectExpired(store, folder, first_kept, options.delete_step_objects, names));
   }
-  for (const std::string& name : names) {
-    if (const auto deleted = store.Delete(name); !deleted) return std::unexpected(deleted.error());
-  }
+  for (const std::string& name : names) RETURN_IF_ERROR(store.Delete(name));
   return names.size() == options.delete_step_objects;
 }
 

@@ -2,14 +2,15 @@
 
 #include <vector>
 
+#include "common/result.h"
+
 namespace metasrv::archive {
 namespace {
 
 // The log may have hundreds of thousands of objects, so the listing starts as late as it can.
 io::Result<Head> HeadOf(io::ObjectStore& store, const HistoryId& history, const std::optional<Mark>& known_end) {
-  const auto objects = ListFullFolder(store, history);
-  if (!objects) return std::unexpected(objects.error());
-  const std::vector<FullBackup> fulls = CompleteFullBackups(*objects);
+  ASSIGN_OR_RETURN(const auto objects, ListFullFolder(store, history));
+  const std::vector<FullBackup> fulls = CompleteFullBackups(objects);
   Head head{history, std::nullopt, std::nullopt, std::nullopt};
   std::vector<LogIndex> starts = {LogIndex(0)};
   for (const FullBackup& full : fulls) {
@@ -19,9 +20,7 @@ io::Result<Head> HeadOf(io::ObjectStore& store, const HistoryId& history, const 
   }
   if (known_end) starts.push_back(known_end->index);
   for (; !starts.empty() && !head.log_end; starts.pop_back()) {
-    const auto end = FindLogEnd(store, history, starts.back());
-    if (!end) return std::unexpected(end.error());
-    head.log_end = *end;
+    ASSIGN_OR_RETURN(head.log_end, FindLogEnd(store, history, starts.back()));
   }
   return head;
 }
@@ -29,23 +28,22 @@ io::Result<Head> HeadOf(io::ObjectStore& store, const HistoryId& history, const 
 }  // namespace
 
 io::Result<std::optional<Head>> Survey(io::ObjectStore& store, ClusterId cluster, const std::optional<Head>& known) {
-  const auto newer = ListHistories(store, cluster, known ? std::optional(known->history) : std::nullopt);
-  if (!newer) return std::unexpected(newer.error());
-  if (newer->empty() && !known) return std::nullopt;
-  const auto head = newer->empty() ? HeadOf(store, known->history, known->log_end) : HeadOf(store, newer->back(), {});
-  if (!head) return std::unexpected(head.error());
-  if (newer->empty() && !head->tail()) return Survey(store, cluster, std::nullopt);  // it may have been deleted
-  return *head;
+  ASSIGN_OR_RETURN(const auto newer,
+                   ListHistories(store, cluster, known ? std::optional(known->history) : std::nullopt));
+  if (newer.empty() && !known) return std::nullopt;
+  ASSIGN_OR_RETURN(const auto head,
+                   newer.empty() ? HeadOf(store, known->history, known->log_end) : HeadOf(store, newer.back(), {}));
+  if (newer.empty() && !head.tail()) return Survey(store, cluster, std::nullopt);  // it may have been deleted
+  return head;
 }
 
 io::Result<std::optional<Mark>> FindLogEnd(io::ObjectStore& store, const HistoryId& history, LogIndex from) {
   std::optional<Mark> end;
-  const auto listed =
+  RETURN_IF_ERROR(
       VisitObjects(store, LogPrefixOf(history), BeforeLogAt(history, from), [&](const io::ObjectInfo& object) {
         if (const auto log = ParseLogName(object.name)) end = log->last;
         return true;
-      });
-  if (!listed) return std::unexpected(listed.error());
+      }));
   return end;
 }
 

@@ -91,7 +91,7 @@ class ArchiveRestoreSource final : public RestoreSource {
       return std::optional(static_cast<double>(progress.lines()) / rows);
     };
     while (auto record = exporter.NextRecord()) {
-      if (auto added = importer.Add(*std::move(record)); !added) return std::unexpected(added.error());
+      RETURN_IF_ERROR(importer.Add(*std::move(record)));
       progress.Advance(done);
     }
     return importer.Finish(cluster, bump_);
@@ -108,9 +108,8 @@ class ArchiveRestoreSource final : public RestoreSource {
 
 OpenedRestoreSource OpenArchiveSource(const RestoreCommand& command, const ArchiveBackend& backend,
                                       const Terminal& terminal) {
-  auto point = PointInTime::Find(command.from, backend, terminal);
-  if (!point) return std::unexpected(point.error());
-  return std::make_unique<ArchiveRestoreSource>(command, *std::move(point), terminal);
+  ASSIGN_OR_RETURN(auto point, PointInTime::Find(command.from, backend, terminal));
+  return std::make_unique<ArchiveRestoreSource>(command, std::move(point), terminal);
 }
 
 }  // namespace metasrv::ctl

@@ -24,24 +24,20 @@ CommandResult ExportFromArchive(const ExportCommand& command, const ArchiveBacke
   if (command.json && command.db.empty()) {
     return std::unexpected("--output json needs --db: without it the backup goes to standard output");
   }
-  auto point = PointInTime::Find(command.from, backend, terminal);
-  if (!point) return std::unexpected(point.error());
+  ASSIGN_OR_RETURN(auto point, PointInTime::Find(command.from, backend, terminal));
   terminal.err << "\nExport:\n"
-               << point->Preamble() << "    To:   " << (command.db.empty() ? "<stdout>" : "File: " + command.db)
-               << "\n";
+               << point.Preamble() << "    To:   " << (command.db.empty() ? "<stdout>" : "File: " + command.db) << "\n";
   ExportTarget target(command, terminal);
-  if (auto opened = target.Open(); !opened) return opened;
-  const auto state = point->Replay(TempDirFor(command.db, terminal.files));
-  if (!state) return std::unexpected(state.error());
-  const auto count = target.WriteAll(archive::BackupOfState((*state)->Snapshot()), (*state)->rows());
-  if (!count) return std::unexpected(count.error());
-  if (auto finished = target.Finish(); !finished) return finished;
-  const archive::Replayed& replayed = (*state)->replayed();
-  terminal.err << point->Text(replayed) << "Exported " << *count << " records\nNOTE: this backup has the seq of that "
+  RETURN_IF_ERROR(target.Open());
+  ASSIGN_OR_RETURN(const auto state, point.Replay(TempDirFor(command.db, terminal.files)));
+  ASSIGN_OR_RETURN(const auto count, target.WriteAll(archive::BackupOfState(state->Snapshot()), state->rows()));
+  RETURN_IF_ERROR(target.Finish());
+  const archive::Replayed& replayed = state->replayed();
+  terminal.err << point.Text(replayed) << "Exported " << count << " records\nNOTE: this backup has the seq of that "
                << "instant. Restore it with `restore --bump-seq";
-  if (const auto seq = SeqAfterRestore(point->catalog())) terminal.err << " " << *seq - replayed.seq;
+  if (const auto seq = SeqAfterRestore(point.catalog())) terminal.err << " " << *seq - replayed.seq;
   terminal.err << "`, or new tables may get the ids and directories of later ones." << std::endl;
-  if (command.json) terminal.out << JsonLine({{"records", *count}, {"archive", point->Json(replayed)}});
+  if (command.json) terminal.out << JsonLine({{"records", count}, {"archive", point.Json(replayed)}});
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "archive/object_reader.h"
+#include "common/result.h"
 #include "ctl/offline/progress.h"
 #include "io/secret_file.h"
 
@@ -28,12 +29,11 @@ std::expected<std::unique_ptr<OpenArchive>, std::string> OpenArchive::Open(const
                                                                            const std::optional<std::string>& key_file,
                                                                            const ArchiveBackend& backend,
                                                                            const Terminal& terminal) {
-  const auto key = ReadKey(terminal.files, key_file);
-  if (!key) return std::unexpected(key.error());
+  ASSIGN_OR_RETURN(const auto key, ReadKey(terminal.files, key_file));
   auto store = backend.open_store(url);
   if (!store) return std::unexpected("invalid archive URL: " + store.error());
-  std::unique_ptr<OpenArchive> opened(new OpenArchive(*std::move(store), *key, backend, terminal));
-  if (auto listed = opened->List(url); !listed) return std::unexpected(listed.error());
+  std::unique_ptr<OpenArchive> opened(new OpenArchive(*std::move(store), key, backend, terminal));
+  RETURN_IF_ERROR(opened->List(url));
   return opened;
 }
 

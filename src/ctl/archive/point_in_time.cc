@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/archive/selection.h"
 #include "ctl/archive/texts.h"
@@ -12,14 +13,11 @@ namespace metasrv::ctl {
 
 std::expected<PointInTime, std::string> PointInTime::Find(const ArchiveSource& source, const ArchiveBackend& backend,
                                                           const Terminal& terminal) {
-  const auto target = TargetOf(source);
-  if (!target) return std::unexpected(target.error());
-  auto opened = OpenArchive::Open(source.url, source.key_file, backend, terminal);
-  if (!opened) return std::unexpected(opened.error());
-  const auto interval = SelectInterval((*opened)->catalog(), *target);
-  if (!interval) return std::unexpected(interval.error());
-  if (auto fits = (*opened)->CheckKey((*interval)->history()); !fits) return std::unexpected(fits.error());
-  PointInTime point(source, *std::move(opened), *target, **interval, "--to-index");
+  ASSIGN_OR_RETURN(const auto target, TargetOf(source));
+  ASSIGN_OR_RETURN(auto opened, OpenArchive::Open(source.url, source.key_file, backend, terminal));
+  ASSIGN_OR_RETURN(const auto interval, SelectInterval(opened->catalog(), target));
+  RETURN_IF_ERROR(opened->CheckKey(interval->history()));
+  PointInTime point(source, std::move(opened), target, *interval, "--to-index");
   point.WarnOfNewerHistories();
   return point;
 }
@@ -61,7 +59,7 @@ std::expected<std::unique_ptr<TempState>, std::string> PointInTime::ReplayFrom(
     terminal.err << "    Full backup: " << PointText(base.at) << "; log objects: " << plan.logs.size() << std::endl;
     auto state = TempState::Replay(*archive_, plan, parent, on_applied);
     if (state) {
-      if (auto checked = CheckHashes((*state)->replayed()); !checked) return std::unexpected(checked.error());
+      RETURN_IF_ERROR(CheckHashes((*state)->replayed()));
       return *std::move(state);
     }
     const ReplayFailure& failure = state.error();

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <vector>
 
+#include "common/result.h"
 #include "ctl/archive/texts.h"
 #include "ctl/time_input.h"
 
@@ -69,9 +70,7 @@ std::expected<archive::Target, std::string> TargetOf(const ArchiveSource& source
     target.time = *time;
   }
   if (source.history) {
-    const auto tag = ParseHistoryTag(*source.history);
-    if (!tag) return std::unexpected(tag.error());
-    target.history = *tag;
+    ASSIGN_OR_RETURN(target.history, ParseHistoryTag(*source.history));
   }
   return target;
 }
@@ -108,7 +107,7 @@ std::optional<archive::Mark> UnreachableEnd(const archive::History& history) {
 std::expected<const archive::Interval*, std::string> SelectInterval(const archive::Catalog& catalog,
                                                                     const archive::Target& target,
                                                                     const std::string& flag) {
-  if (auto known = CheckHistory(catalog, target); !known) return std::unexpected(known.error());
+  RETURN_IF_ERROR(CheckHistory(catalog, target));
   const Intervals all = IntervalsOf(catalog, target.history);
   if (all.empty()) {
     return std::unexpected(std::string(target.history ? "this history" : "the archive") +
@@ -123,10 +122,7 @@ std::expected<const archive::Interval*, std::string> SelectInterval(const archiv
     return std::unexpected(TargetText(target) + " is ambiguous: these histories have different data there." +
                            IntervalLines(found) + "\nChoose one with --history.");
   }
-  if (is_end) {
-    if (auto reached = CheckEndIsReached(catalog, *found.back(), flag); !reached)
-      return std::unexpected(reached.error());
-  }
+  if (is_end) RETURN_IF_ERROR(CheckEndIsReached(catalog, *found.back(), flag));
   return found.back();
 }
 

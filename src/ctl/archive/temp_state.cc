@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/result.h"
 #include "ctl/archive/texts.h"
 #include "ctl/offline/progress.h"
 
@@ -31,9 +32,8 @@ std::string DefaultTempDir() {
 std::expected<std::unique_ptr<TempState>, ReplayFailure> TempState::Replay(
     OpenArchive& from, const archive::Plan& plan, const std::string& parent,
     const archive::ScratchState::OnApplied& on_applied) {
-  auto state = Create(from.backend(), from.terminal(), parent);
-  if (!state) return state;
-  if (auto filled = (*state)->Fill(from, plan, on_applied); !filled) return std::unexpected(filled.error());
+  ASSIGN_OR_RETURN(auto state, Create(from.backend(), from.terminal(), parent));
+  RETURN_IF_ERROR(state->Fill(from, plan, on_applied));
   return state;
 }
 

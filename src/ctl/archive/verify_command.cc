@@ -42,7 +42,7 @@ class ArchiveVerifier {
     };
     for (std::size_t i = 0; i < history.intervals.size(); ++i) {
       if (i > 0) missing(history.intervals[i - 1].to, history.intervals[i].from());
-      if (auto verified = VerifyInterval(history.intervals[i]); !verified) return verified;
+      RETURN_IF_ERROR(VerifyInterval(history.intervals[i]));
     }
     if (const auto end = UnreachableEnd(history)) missing(history.intervals.back().to, *end);
     return {};
@@ -82,10 +82,9 @@ class ArchiveVerifier {
   CommandResult VerifyInterval(const archive::Interval& interval) {
     err_ << "    Replaying " << IntervalText(interval) << std::endl;
     for (std::span<const archive::FullBackup> fulls = interval.fulls; !fulls.empty();) {
-      const auto covered = ReplayFrom(interval, fulls);
-      if (!covered) return std::unexpected(covered.error());
-      for (const archive::FullBackup& full : fulls.subspan(1, *covered - 1)) Read(full);
-      fulls = fulls.subspan(*covered);
+      ASSIGN_OR_RETURN(const auto covered, ReplayFrom(interval, fulls));
+      for (const archive::FullBackup& full : fulls.subspan(1, covered - 1)) Read(full);
+      fulls = fulls.subspan(covered);
     }
     return {};
   }
@@ -150,18 +149,16 @@ class ArchiveVerifier {
 CommandResult VerifyArchive(const BackupVerifyCommand& command, const ArchiveBackend& backend,
                             const Terminal& terminal) {
   const ArchiveSource& source = command.from;
-  const auto target = TargetOf(source);
-  if (!target) return std::unexpected(target.error());
-  const auto opened = OpenArchive::Open(source.url, source.key_file, backend, terminal);
-  if (!opened) return std::unexpected(opened.error());
-  if (auto known = CheckHistory((*opened)->catalog(), *target); !known) return known;
+  ASSIGN_OR_RETURN(const auto target, TargetOf(source));
+  ASSIGN_OR_RETURN(const auto opened, OpenArchive::Open(source.url, source.key_file, backend, terminal));
+  RETURN_IF_ERROR(CheckHistory(opened->catalog(), target));
   const std::string temp_dir = source.temp_dir.value_or(DefaultTempDir());
   terminal.err << "\nVerify:\n    From: " << source.url << "\n";
   SayTempDir(temp_dir, terminal);
-  ArchiveVerifier verifier(**opened, temp_dir);
-  for (const archive::History& history : (*opened)->catalog().histories) {
-    if (target->history && *target->history != history.id.tag) continue;
-    if (auto verified = verifier.VerifyHistory(history); !verified) return verified;
+  ArchiveVerifier verifier(*opened, temp_dir);
+  for (const archive::History& history : opened->catalog().histories) {
+    if (target.history && *target.history != history.id.tag) continue;
+    RETURN_IF_ERROR(verifier.VerifyHistory(history));
   }
   if (command.json) {
     terminal.out << JsonLine(verifier.Json());

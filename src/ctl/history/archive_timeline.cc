@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/result.h"
 #include "ctl/archive/point_in_time.h"
 #include "ctl/archive/selection.h"
 #include "ctl/archive/texts.h"
@@ -22,9 +23,7 @@ class ArchiveTimeline final : public Timeline {
                                 return interval->to.time < *target.time;
                               });
     if (is_after_end) target.time.reset();
-    const auto interval = SelectInterval(archive_->catalog(), target, point.flag);
-    if (!interval) return std::unexpected(interval.error());
-    interval_ = *interval;
+    ASSIGN_OR_RETURN(interval_, SelectInterval(archive_->catalog(), target, point.flag));
     flag_ = point.flag;
     Announce(point, is_after_end);
     return archive_->CheckKey(interval_->history());
@@ -69,11 +68,9 @@ class ArchiveTimeline final : public Timeline {
 std::expected<std::unique_ptr<Timeline>, std::string> OpenArchiveTimeline(const ArchiveSource& source,
                                                                           const ArchiveBackend& backend,
                                                                           const Terminal& terminal) {
-  const auto target = TargetOf(source);
-  if (!target) return std::unexpected(target.error());
-  auto opened = OpenArchive::Open(source.url, source.key_file, backend, terminal);
-  if (!opened) return std::unexpected(opened.error());
-  return std::make_unique<ArchiveTimeline>(source, target->history, *std::move(opened));
+  ASSIGN_OR_RETURN(const auto target, TargetOf(source));
+  ASSIGN_OR_RETURN(auto opened, OpenArchive::Open(source.url, source.key_file, backend, terminal));
+  return std::make_unique<ArchiveTimeline>(source, target.history, std::move(opened));
 }
 
 }  // namespace metasrv::ctl

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "archive/state_sink.h"
+#include "common/result.h"
 #include "ctl/archive/selection.h"
 #include "ctl/archive/texts.h"
 #include "ctl/history/changes.h"
@@ -52,10 +53,8 @@ class BackupTimeline final : public Timeline {
       return std::unexpected("--db '" + db_ + "' must be a regular file, because it is read several times");
     }
     SayTempDir(temp_dir_, terminal_);
-    auto loaded = Load();
-    if (!loaded) return std::unexpected(loaded.error());
-    loaded_ = *std::move(loaded);
-    if (auto found = FindStateTime(); !found) return found;
+    ASSIGN_OR_RETURN(loaded_, Load());
+    RETURN_IF_ERROR(FindStateTime());
     return TryFromEmpty();
   }
 
@@ -86,10 +85,8 @@ class BackupTimeline final : public Timeline {
 
   std::expected<std::unique_ptr<TempState>, std::string> Replay(const Point& /*base*/, const Point& until,
                                                                 const Observer& observer) override {
-    auto state = is_whole_past_ ? NewState() : loaded_ != nullptr ? std::move(loaded_) : Load();
-    if (!state) return state;
-    const auto applied = ApplyLog(**state, is_whole_past_ ? log_begin_ : state_end_, until, observer);
-    if (!applied) return std::unexpected(applied.error());
+    ASSIGN_OR_RETURN(auto state, is_whole_past_ ? NewState() : loaded_ != nullptr ? std::move(loaded_) : Load());
+    RETURN_IF_ERROR(ApplyLog(*state, is_whole_past_ ? log_begin_ : state_end_, until, observer));
     return state;
   }
 
@@ -103,16 +100,14 @@ class BackupTimeline final : public Timeline {
   }
 
   [[nodiscard]] State Load() {
-    const auto lines = BackupReader::Open(terminal_.files, db_, terminal_.in, terminal_.memory);
-    if (!lines) return std::unexpected(lines.error());
-    auto state = NewState();
-    if (!state) return state;
-    LogRangeSink sink(&(*state)->scratch());
+    ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal_.files, db_, terminal_.in, terminal_.memory));
+    ASSIGN_OR_RETURN(auto state, NewState());
+    LogRangeSink sink(&state->scratch());
     backup::Importer importer(sink);
     const auto refused = [&](const std::string& error) {
-      return std::unexpected(sink.has_failed() ? (*state)->failure().error.detail : "'" + db_ + "': " + error);
+      return std::unexpected(sink.has_failed() ? state->failure().error.detail : "'" + db_ + "': " + error);
     };
-    const auto fed = FeedLines(**lines, terminal_, [&](std::string_view line) { return importer.Add(line); });
+    const auto fed = FeedLines(*lines, terminal_, [&](std::string_view line) { return importer.Add(line); });
     if (!fed) return refused(fed.error());
     const auto report = importer.Finish();
     if (!report) return refused(ToString(report.error()));
@@ -126,15 +121,13 @@ class BackupTimeline final : public Timeline {
 
   // Calls `visit` for the entries in order, until it returns false. An export has them before the state.
   std::expected<void, std::string> VisitLog(const std::function<bool(TimedEntry)>& visit) const {
-    const auto lines = BackupReader::Open(terminal_.files, db_, terminal_.in, terminal_.memory);
-    if (!lines) return std::unexpected(lines.error());
+    ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal_.files, db_, terminal_.in, terminal_.memory));
     Progress progress(terminal_, "Log: ", "entries");
     const auto count = static_cast<double>(log_end_.value() - log_begin_.value());
     backup::LineParser parser;
     for (LogIndex next = log_begin_; next < log_end_;) {
-      const auto text = (*lines)->Next();
-      if (!text) return std::unexpected(text.error());
-      auto line = parser.Parse(text->value_or(""));
+      ASSIGN_OR_RETURN(const auto text, lines->Next());
+      auto line = parser.Parse(text.value_or(""));
       if (!line) return std::unexpected("'" + db_ + "' has changed while it was read");
       auto* const found = std::get_if<backup::EntryLine>(&line->record);
       if (found == nullptr || found->entry.id.index != next) continue;
@@ -156,13 +149,12 @@ class BackupTimeline final : public Timeline {
   }
 
   std::expected<void, std::string> TryFromEmpty() {
-    const auto state = NewState();
-    if (!state) return std::unexpected(state.error());
+    ASSIGN_OR_RETURN(const auto state, NewState());
     if (log_begin_ < state_end_) {
       const Point until{{.index = LogIndex(state_end_.value() - 1)}};
-      if (auto applied = ApplyLog(**state, log_begin_, until, {}); !applied) return applied;
+      RETURN_IF_ERROR(ApplyLog(*state, log_begin_, until, {}));
     }
-    is_whole_past_ = (*state)->scratch().machine().state_hash() == state_hash_;
+    is_whole_past_ = state->scratch().machine().state_hash() == state_hash_;
     if (is_whole_past_) loaded_.reset();
     return {};
   }
@@ -210,7 +202,7 @@ std::expected<std::unique_ptr<Timeline>, std::string> OpenBackupTimeline(const T
                                                                          const ArchiveBackend& backend,
                                                                          const Terminal& terminal) {
   auto timeline = std::make_unique<BackupTimeline>(source, backend, terminal);
-  if (auto opened = timeline->Open(); !opened) return std::unexpected(opened.error());
+  RETURN_IF_ERROR(timeline->Open());
   return timeline;
 }
 

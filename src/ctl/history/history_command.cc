@@ -74,21 +74,16 @@ Point JustBefore(const Point& since) {
 }  // namespace
 
 CommandResult Execute(const HistoryCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
-  const auto since = Point::Parse(command.since, "--since");
-  if (!since) return std::unexpected(since.error());
-  const auto until = Point::Parse(command.until, "--until");
-  if (!until) return std::unexpected(until.error());
-  if (until->IsBefore(*since)) return std::unexpected("--since is after --until; exchange them");
-  const auto timeline = Timeline::Open(command.source, backend, terminal);
-  if (!timeline) return std::unexpected(timeline.error());
-  if (since->target.time) terminal.err << "    --since: " << TargetText(since->target) << std::endl;
-  if (auto selected = (*timeline)->Select(*until); !selected) return selected;
-  HistoryPrinter printer(command, *since, terminal);
-  const auto replayed =
-      (*timeline)->Replay(JustBefore(*since), *until,
-                          {.on_applied = std::bind_front(&HistoryPrinter::OnApplied, &printer),
-                           .on_unreplayable = std::bind_front(&HistoryPrinter::OnUnreplayable, &printer)});
-  if (!replayed) return std::unexpected(replayed.error());
+  ASSIGN_OR_RETURN(const auto since, Point::Parse(command.since, "--since"));
+  ASSIGN_OR_RETURN(const auto until, Point::Parse(command.until, "--until"));
+  if (until.IsBefore(since)) return std::unexpected("--since is after --until; exchange them");
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open(command.source, backend, terminal));
+  if (since.target.time) terminal.err << "    --since: " << TargetText(since.target) << std::endl;
+  RETURN_IF_ERROR(timeline->Select(until));
+  HistoryPrinter printer(command, since, terminal);
+  RETURN_IF_ERROR(timeline->Replay(JustBefore(since), until,
+                                   {.on_applied = std::bind_front(&HistoryPrinter::OnApplied, &printer),
+                                    .on_unreplayable = std::bind_front(&HistoryPrinter::OnUnreplayable, &printer)}));
   terminal.out.flush();
   printer.Summarize(terminal.err);
   return {};

@@ -35,34 +35,26 @@ void ReportDifferences(sm::PrefixScan& old_scan, sm::PrefixScan& new_scan, Chang
 }  // namespace
 
 CommandResult GetAt(const GetCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
-  const auto point = Point::Parse(command.at, "--at");
-  if (!point) return std::unexpected(point.error());
-  const auto timeline = Timeline::Open(command.source, backend, terminal);
-  if (!timeline) return std::unexpected(timeline.error());
-  const auto past = (*timeline)->StateAt(*point);
-  if (!past) return std::unexpected(past.error());
-  const auto record = sm::GetRecord(*past->state->Snapshot(), command.key, past->now);
+  ASSIGN_OR_RETURN(const auto point, Point::Parse(command.at, "--at"));
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open(command.source, backend, terminal));
+  ASSIGN_OR_RETURN(const auto past, timeline->StateAt(point));
+  const auto record = sm::GetRecord(*past.state->Snapshot(), command.key, past.now);
   ChangeReport(command.json, command.source.show_secrets, terminal).AddRecord(command.key, record ? &*record : nullptr);
   return {};
 }
 
 CommandResult Execute(const DiffCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
   if (command.from.contains("://")) return std::unexpected("--from is a time here; give the URL with --archive");
-  const auto from = Point::Parse(command.from, "--from");
-  if (!from) return std::unexpected(from.error());
-  const auto to = Point::Parse(command.to, "--to");
-  if (!to) return std::unexpected(to.error());
-  const auto timeline = Timeline::Open(command.source, backend, terminal);
-  if (!timeline) return std::unexpected(timeline.error());
-  const auto before = (*timeline)->StateAt(*from);
-  if (!before) return std::unexpected(before.error());
-  const auto after = (*timeline)->StateAt(*to);
-  if (!after) return std::unexpected(after.error());
+  ASSIGN_OR_RETURN(const auto from, Point::Parse(command.from, "--from"));
+  ASSIGN_OR_RETURN(const auto to, Point::Parse(command.to, "--to"));
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open(command.source, backend, terminal));
+  ASSIGN_OR_RETURN(const auto before, timeline->StateAt(from));
+  ASSIGN_OR_RETURN(const auto after, timeline->StateAt(to));
 
-  const auto old_rows = before->state->Snapshot();
-  const auto new_rows = after->state->Snapshot();
-  sm::PrefixScan old_scan(*old_rows, command.prefix, before->now);
-  sm::PrefixScan new_scan(*new_rows, command.prefix, command.to ? after->now : std::max(after->now, before->now));
+  const auto old_rows = before.state->Snapshot();
+  const auto new_rows = after.state->Snapshot();
+  sm::PrefixScan old_scan(*old_rows, command.prefix, before.now);
+  sm::PrefixScan new_scan(*new_rows, command.prefix, command.to ? after.now : std::max(after.now, before.now));
   ChangeReport report(command.json, command.source.show_secrets, terminal);
   {
     Progress progress(terminal, "Comparing: ", "keys");

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "common/result.h"
 #include "ctl/archive/texts.h"
 #include "ctl/time_input.h"
 
@@ -41,12 +42,11 @@ std::expected<std::unique_ptr<Timeline>, std::string> Timeline::Open(const Timel
 }
 
 std::expected<PastState, std::string> Timeline::StateAt(const Point& point) {
-  if (auto selected = Select(point); !selected) return std::unexpected(selected.error());
-  if (auto checked = CheckHasState(point); !checked) return std::unexpected(checked.error());
-  auto state = Replay(point, point, {});
-  if (!state) return std::unexpected(state.error());
-  const WallMillis now = point.target.time.value_or((*state)->scratch().machine().log_time());
-  return PastState{*std::move(state), now};
+  RETURN_IF_ERROR(Select(point));
+  RETURN_IF_ERROR(CheckHasState(point));
+  ASSIGN_OR_RETURN(auto state, Replay(point, point, {}));
+  const WallMillis now = point.target.time.value_or(state->scratch().machine().log_time());
+  return PastState{std::move(state), now};
 }
 
 }  // namespace metasrv::ctl

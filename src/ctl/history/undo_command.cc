@@ -58,8 +58,8 @@ class Undoer {
 
   CommandResult Run() {
     terminal_.err << "    Undo: " << plan_.entry.Text() << std::endl;
-    if (auto checked = CheckCluster(); !checked) return checked;
-    if (auto read = ReadLiveKeys(); !read) return read;
+    RETURN_IF_ERROR(CheckCluster());
+    RETURN_IF_ERROR(ReadLiveKeys());
     const bool is_undone = std::ranges::all_of(changed_, IsReverted);
     if (pending_.empty() && is_undone) return Summarize("Nothing to do: all keys have their old values.");
     if (command_.in_steps) std::erase_if(changed_, IsReverted);
@@ -73,7 +73,7 @@ class Undoer {
     if (!command_.apply) {
       return Summarize("Nothing was changed. Repeat with --apply to revert " + KeyCount(pending_.size()) + ".");
     }
-    if (auto applied = Apply(); !applied) return applied;
+    RETURN_IF_ERROR(Apply());
     return Summarize("Reverted " + KeyCount(reverted_) + ".");
   }
 
@@ -84,9 +84,8 @@ class Undoer {
   // A deleted key is absent in every cluster, so its condition does not protect against a wrong address.
   CommandResult CheckCluster() const {
     if (command_.any_cluster) return {};
-    const auto is_recognized = plan_.samples.empty() ? IsKnownNode() : HasSample();
-    if (!is_recognized) return std::unexpected(is_recognized.error());
-    if (*is_recognized) return {};
+    ASSIGN_OR_RETURN(const auto is_recognized, plan_.samples.empty() ? IsKnownNode() : HasSample());
+    if (is_recognized) return {};
     return std::unexpected("the cluster at " + command_.grpc_address + " shares no sampled record with this history, " +
                            "so it may be another one. Check --grpc-api-address, or add --any-cluster");
   }
@@ -94,22 +93,20 @@ class Undoer {
   [[nodiscard]] client::Result<bool> HasSample() const {
     const auto names = std::views::keys(plan_.samples);
     bool has_sample = false;
-    const auto read =
+    RETURN_IF_ERROR(
         client_.Read(backup::MGetKv{{names.begin(), names.end()}}, [&](const meta::StreamItem& item) -> CommandResult {
           const auto sample = plan_.samples.find(item.key());
           has_sample |= sample != plan_.samples.end() && IsSameWrite(sample->second, item.value());
           return {};
-        });
-    if (!read) return std::unexpected(read.error());
+        }));
     return has_sample;
   }
 
   [[nodiscard]] client::Result<bool> IsKnownNode() const {
-    const auto status = client_.Status();
-    if (!status) return std::unexpected(status.error());
-    const auto node = plan_.nodes.find(NodeId(status->id()));
+    ASSIGN_OR_RETURN(const auto status, client_.Status());
+    const auto node = plan_.nodes.find(NodeId(status.id()));
     return node != plan_.nodes.end() &&
-           status->endpoint() == node->second.addr() + ":" + std::to_string(node->second.port());
+           status.endpoint() == node->second.addr() + ":" + std::to_string(node->second.port());
   }
 
   CommandResult ReadLiveKeys() {
@@ -121,13 +118,12 @@ class Undoer {
       std::vector<std::string> keys;
       for (auto key = next; key != plan_.keys.end() && keys.size() < kKeysPerRead; ++key) keys.push_back(key->first);
       const auto end = std::next(next, static_cast<std::ptrdiff_t>(keys.size()));
-      auto read = client_.Read(backup::MGetKv{std::move(keys)}, [&](const meta::StreamItem& item) -> CommandResult {
+      RETURN_IF_ERROR(client_.Read(backup::MGetKv{std::move(keys)}, [&](const meta::StreamItem& item) -> CommandResult {
         if (next == end || item.key() != next->first) return std::unexpected("the node has answered for another key");
         Classify(*next++, item);
         progress.Advance(done);
         return {};
-      });
-      if (!read) return read;
+      }));
       if (next != end) return std::unexpected("the node has not answered for every key");
     }
     return {};
@@ -222,13 +218,10 @@ class Undoer {
 }  // namespace
 
 CommandResult Execute(const UndoCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
-  const auto client = client::MetaClient::Connect(command.grpc_address, kUndoCallTimeout);
-  if (!client) return std::unexpected(client.error());
-  const auto timeline = Timeline::Open(command.source, backend, terminal);
-  if (!timeline) return std::unexpected(timeline.error());
-  const auto plan = UndoPlan::Make(**timeline, LogIndex(command.index), SystemTime());
-  if (!plan) return std::unexpected(plan.error());
-  return Undoer(command, *plan, **client, terminal).Run();
+  ASSIGN_OR_RETURN(const auto client, client::MetaClient::Connect(command.grpc_address, kUndoCallTimeout));
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open(command.source, backend, terminal));
+  ASSIGN_OR_RETURN(const auto plan, UndoPlan::Make(*timeline, LogIndex(command.index), SystemTime()));
+  return Undoer(command, plan, *client, terminal).Run();
 }
 
 }  // namespace metasrv::ctl

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/result.h"
 #include "ctl/history/changes.h"
 #include "sm/read.h"
 
@@ -79,22 +80,21 @@ std::expected<UndoPlan, std::string> UndoPlan::Make(Timeline& timeline, LogIndex
   if (index == LogIndex())
     return std::unexpected(name + " forms the cluster and changes no key; `history` lists those that do");
   const Point before{{.index = LogIndex(index.value() - 1)}, "INDEX"};
-  if (auto selected = timeline.Select({{.index = index}, "INDEX"}); !selected) return std::unexpected(selected.error());
-  if (auto checked = timeline.CheckHasState(before); !checked) return std::unexpected(checked.error());
+  RETURN_IF_ERROR(timeline.Select({{.index = index}, "INDEX"}));
+  RETURN_IF_ERROR(timeline.CheckHasState(before));
   UndoPlan plan;
   const auto on_applied = [&](const archive::TimedEntry& entry, const sm::Applied& applied) {
     if (applied.id.index == index) TakeEntry(entry, applied, now, plan);
     if (applied.id.index > index) TakeLaterEntry(entry, applied, plan);
   };
-  const auto state = timeline.Replay(before, {}, {.on_applied = on_applied});
-  if (!state) return std::unexpected(state.error());
+  ASSIGN_OR_RETURN(const auto state, timeline.Replay(before, {}, {.on_applied = on_applied}));
   if (plan.entry.index != index) {
     return std::unexpected(name + " is part of the oldest full backup, so its old values are not known");
   }
   if (plan.keys.empty())
     return std::unexpected(name +
                            " has changed no key, or only records that have expired; `history` lists the changes");
-  const auto rows = (*state)->Snapshot();
+  const auto rows = state->Snapshot();
   TakeSamples(*rows, plan);
   plan.nodes = sm::ReadNodes(*rows);
   return plan;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/result.h"
 #include "common/space_text.h"
 #include "ctl/offline/packing.h"
 #include "ctl/offline/text_encoding.h"
@@ -175,7 +176,7 @@ OpenedSink OpenDevice(io::FileSystem& files, const std::string& name) {
 OpenedSink OpenInPlace(io::FileSystem& files, const std::string& name) {
   auto file = files.Open(name, {.write = true, .sequential = true});
   if (!file) return CanNot("write to " + name, file.error());
-  if (auto claimed = Claim(**file, name, name); !claimed) return std::unexpected(claimed.error());
+  RETURN_IF_ERROR(Claim(**file, name, name));
   const auto emptied = files.Open(name, {.write = true, .truncate = true, .sequential = true});
   if (!emptied) return CanNot("write to " + name, emptied.error());
   return std::make_unique<DirectSink>(files, *std::move(file), name);
@@ -217,14 +218,13 @@ class DraftSink final : public ByteSink {
     if (const auto synced = io::SyncPath(files_, parent_); !synced && synced.error().code != EACCES) {
       return CanNot("write to " + parent_, synced.error());
     }
-    const auto target = OpenInPlace(files_, name_);
-    if (!target) return std::unexpected(target.error());
+    ASSIGN_OR_RETURN(const auto target, OpenInPlace(files_, name_));
     std::vector<char> block(kBlockBytes);
     for (std::uint64_t offset = 0;;) {
       const auto count = sink_.file().ReadSome(offset, block);
       if (!count) return CanNot("read the draft", count.error());
-      if (*count == 0) return (*target)->Finish();
-      if (auto written = (*target)->Write({block.data(), *count}); !written) return written;
+      if (*count == 0) return target->Finish();
+      RETURN_IF_ERROR(target->Write({block.data(), *count}));
       offset += *count;
     }
   }
@@ -239,12 +239,10 @@ class DraftSink final : public ByteSink {
 // Where a name leads to when it is a link, so that the link stays, also one to a file that does not exist yet.
 io::Result<std::string> Resolve(io::FileSystem& files, std::string name) {
   for (int links = 0; links <= kLinksMax; ++links) {
-    const auto info = files.Stat(name, io::Links::kDoNotFollow);
-    if (!info) return std::unexpected(info.error());
-    if (info->kind != io::FileKind::kLink) return name;
-    const auto target = files.ReadLink(name);
-    if (!target) return target;
-    name = (target->starts_with('/') ? "" : name.substr(0, name.rfind('/') + 1)) + *target;
+    ASSIGN_OR_RETURN(const auto info, files.Stat(name, io::Links::kDoNotFollow));
+    if (info.kind != io::FileKind::kLink) return name;
+    ASSIGN_OR_RETURN(const auto target, files.ReadLink(name));
+    name = (target.starts_with('/') ? "" : name.substr(0, name.rfind('/') + 1)) + target;
   }
   return io::FailedCall(ELOOP, "resolve", name);
 }
@@ -254,7 +252,7 @@ Status RemoveLeftover(io::FileSystem& files, const std::string& draft, const std
   const auto file = files.Open(draft, {.write = true, .sequential = true});
   if (!file)
     return file.error().kind == io::ErrorKind::kNotFound ? Status() : CanNot("write to " + draft, file.error());
-  if (auto claimed = Claim(**file, draft, db); !claimed) return claimed;
+  RETURN_IF_ERROR(Claim(**file, draft, db));
   const auto removed = files.Remove(draft);
   return removed ? Status() : CanNot("remove " + draft, removed.error());
 }
@@ -262,12 +260,12 @@ Status RemoveLeftover(io::FileSystem& files, const std::string& draft, const std
 // `name`: where `db` leads to. `replaces`: a file is there.
 OpenedSink OpenDraft(io::FileSystem& files, const std::string& db, const std::string& name, bool replaces) {
   const std::string draft = name + kDraftSuffix;
-  if (auto removed = RemoveLeftover(files, draft, db); !removed) return std::unexpected(removed.error());
+  RETURN_IF_ERROR(RemoveLeftover(files, draft, db));
   auto file =
       files.Open(draft, {.write = true, .create = true, .exclusive = true, .permissions = replaces ? 0600U : 0666U});
   if (!file && file.error().code == EEXIST) return Busy(db);
   if (!file) return NotWritten(files, file.error().code, draft, io::ParentOf(name), kBlockBytes);
-  if (auto claimed = Claim(**file, draft, db); !claimed) return std::unexpected(claimed.error());
+  RETURN_IF_ERROR(Claim(**file, draft, db));
   if (replaces) {
     if (auto copied = (*file)->CopyAccessFrom(name); !copied) return CanNot("set the mode of " + draft, copied.error());
   }
@@ -309,16 +307,14 @@ std::expected<std::unique_ptr<BackupReader>, std::string> BackupReader::Open(io:
     if (info && info->kind == io::FileKind::kFile) reader->bytes_total_ = info->size;
     source = std::make_unique<FileSource>(*std::move(file), db, reader->bytes_read_);
   }
-  auto first = ReadFirst(*source, kMagicBytes);
-  if (!first) return std::unexpected(first.error());
-  const Packing packing = PackingOfContent(*first);
+  ASSIGN_OR_RETURN(auto first, ReadFirst(*source, kMagicBytes));
+  const Packing packing = PackingOfContent(first);
   const Packing named = PackingOfName(db);
   if (named != Packing::kNone && named != packing) {
     return std::unexpected(db + " does not hold " + std::string(ToString(named)) +
                            " data: copy the file again, or give it a name without this ending if it is plain text");
   }
-  reader->source_ =
-      DecodeSource(Unpack(packing, std::make_unique<RewoundSource>(*std::move(first), std::move(source))));
+  reader->source_ = DecodeSource(Unpack(packing, std::make_unique<RewoundSource>(std::move(first), std::move(source))));
   return reader;
 }
 
@@ -353,7 +349,7 @@ bool BackupReader::Resize(std::size_t bytes) {
 }
 
 std::expected<bool, std::string> BackupReader::Fill() {
-  if (auto fits = CheckLength(end_ - begin_); !fits) return std::unexpected(fits.error());
+  RETURN_IF_ERROR(CheckLength(end_ - begin_));
   if (begin_ > 0) {
     std::memmove(buffer_.get(), buffer_.get() + begin_, end_ - begin_);
     end_ -= std::exchange(begin_, 0);
@@ -394,18 +390,17 @@ std::expected<std::optional<std::string_view>, std::string> BackupReader::NextLi
         static_cast<const char*>(searched == end_ ? nullptr : std::memchr(from, '\n', end_ - searched));
     if (found != nullptr) {
       const std::string_view line(buffer_.get() + begin_, found);
-      if (auto fits = CheckObjects(line); !fits) return std::unexpected(fits.error());
+      RETURN_IF_ERROR(CheckObjects(line));
       begin_ = static_cast<std::size_t>(found - buffer_.get()) + 1;
       ++lines_;
       return line;
     }
     const std::size_t kept = end_ - begin_;
-    const auto more = Fill();
-    if (!more) return std::unexpected(more.error());
+    ASSIGN_OR_RETURN(const auto more, Fill());
     searched = begin_ + kept;
-    if (*more) continue;
+    if (more) continue;
     if (begin_ == end_) return std::nullopt;
-    if (auto fits = CheckObjects({buffer_.get() + begin_, kept}); !fits) return std::unexpected(fits.error());
+    RETURN_IF_ERROR(CheckObjects({buffer_.get() + begin_, kept}));
     ends_within_a_line_ = true;
     ++lines_;
     return std::string_view(buffer_.get() + std::exchange(begin_, end_), kept);
@@ -420,9 +415,8 @@ std::expected<std::unique_ptr<BackupWriter>, std::string> BackupWriter::Open(io:
     writer->sink_ = std::make_unique<StreamSink>(files, otherwise);
     return writer;
   }
-  auto sink = OpenSink(files, db, &writer->partial_name_);
-  if (!sink) return std::unexpected(sink.error());
-  writer->sink_ = Pack(PackingOfName(db), *std::move(sink));
+  ASSIGN_OR_RETURN(auto sink, OpenSink(files, db, &writer->partial_name_));
+  writer->sink_ = Pack(PackingOfName(db), std::move(sink));
   return writer;
 }
 
@@ -453,7 +447,7 @@ std::expected<void, std::string> BackupWriter::Write(std::string_view line) {
 
 std::expected<void, std::string> BackupWriter::Finish() {
   finished_ = true;
-  if (auto written = Flush(); !written) return written;
+  RETURN_IF_ERROR(Flush());
   return sink_->Finish();
 }
 

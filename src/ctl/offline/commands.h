@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/result.h"
 #include "ctl/offline/offline.h"
 #include "ctl/offline/restore_source.h"
 #include "ctl/offline/terminal.h"

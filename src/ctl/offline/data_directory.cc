@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/result.h"
 #include "io/real/data_dir.h"
 #include "stores/new_content.h"
 #include "stores/offline_stores.h"
@@ -32,29 +33,25 @@ class DataDirectory final : public OfflineDirectory {
   // Writes nothing where there is something to read, so that data can be saved from a disk that is full or read-only.
   std::expected<Content, io::Error> Load() override {
     if (dir_->is_upstream()) return LoadUpstream();
-    if (auto created = CreateMissing(); !created) return std::unexpected(created.error());
-    auto stores = stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kRead);
-    if (!stores) return std::unexpected(stores.error());
-    stores_ = std::move(*stores);
+    RETURN_IF_ERROR(CreateMissing());
+    ASSIGN_OR_RETURN(stores_, stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kRead));
     LogIndex begin;
     LogIndex end;
-    auto log = stores_->log().Visit([&](const Entry& entry) {
+    ASSIGN_OR_RETURN(auto log, stores_->log().Visit([&](const Entry& entry) {
       if (begin == end) begin = entry.id.index;
       end = entry.id.index.Next();
-    });
-    if (!log) return std::unexpected(log.error());
+    }));
     const std::uint64_t rows = end.value() - begin.value() + stores_->state().FileStats().rows;
-    return Content{std::move(*log), stores_->log().Scan(begin, end), stores_->state().NewSnapshot(), rows};
+    return Content{std::move(log), stores_->log().Scan(begin, end), stores_->state().NewSnapshot(), rows};
   }
 
   Status SetNodeId(NodeId id) override {
     if (dir_->is_upstream()) return {};  // its conversion does that
-    if (auto synced = dir_->SyncFound(); !synced) return synced;
-    auto stores = stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kWrite);
-    if (!stores) return std::unexpected(stores.error());
+    RETURN_IF_ERROR(dir_->SyncFound());
+    ASSIGN_OR_RETURN(auto stores, stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kWrite));
     io::LogBatch identity;
     identity.node_id = id;
-    return (*stores)->WriteAndSync(std::move(identity));
+    return stores->WriteAndSync(std::move(identity));
   }
 
   std::expected<std::unique_ptr<Replacement>, io::Error> Replace() override {
@@ -64,18 +61,15 @@ class DataDirectory final : public OfflineDirectory {
                     "the directory holds the data of databend-meta, which was not converted yet: start this program's "
                     "databend-meta on it, which keeps them, or import into another directory"});
     }
-    if (auto synced = dir_->SyncFound(); !synced) return std::unexpected(synced.error());
-    auto content = stores::NewContent::Begin(backend_, *dir_);
-    if (!content) return std::unexpected(content.error());
-    return std::make_unique<StoresReplacement>(std::move(*content));
+    RETURN_IF_ERROR(dir_->SyncFound());
+    ASSIGN_OR_RETURN(auto content, stores::NewContent::Begin(backend_, *dir_));
+    return std::make_unique<StoresReplacement>(std::move(content));
   }
 
  private:
   std::expected<Content, io::Error> LoadUpstream() {
-    auto data = stores::ReadUpstreamData(*dir_, io::DieOfFailedRead);
-    if (!data) return std::unexpected(data.error());
-    return Content{std::move(data->log), std::move(data->entries), data->state, data->count,
-                   std::move(data->unfinished)};
+    ASSIGN_OR_RETURN(auto data, stores::ReadUpstreamData(*dir_, io::DieOfFailedRead));
+    return Content{std::move(data.log), std::move(data.entries), data.state, data.count, std::move(data.unfinished)};
   }
 
   Status CreateMissing() {

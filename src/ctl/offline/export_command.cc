@@ -71,12 +71,11 @@ std::expected<std::unique_ptr<OfflineDirectory>, std::string> OpenSource(const E
                                                                          const OpenDirectory& open_directory,
                                                                          const Terminal& terminal) {
   const std::string& path = *command.raft_dir;
-  const auto has_data = IsDataDirectory(terminal.files, path);
-  if (!has_data) return std::unexpected(has_data.error());
-  if (!*has_data && !command.db.empty() && !terminal.files.List(path)) {
+  ASSIGN_OR_RETURN(const auto has_data, IsDataDirectory(terminal.files, path));
+  if (!has_data && !command.db.empty() && !terminal.files.List(path)) {
     return std::unexpected("the directory '" + path + "' does not exist: is the path right? Nothing was written");
   }
-  if (!*has_data && command.id == 0) return nullptr;
+  if (!has_data && command.id == 0) return nullptr;
   auto directory = open_directory(path);
   if (!directory) return std::unexpected(directory.error().detail);
   return *std::move(directory);
@@ -86,19 +85,16 @@ std::expected<std::unique_ptr<OfflineDirectory>, std::string> OpenSource(const E
 
 CommandResult ExportFromDirectory(const ExportCommand& command, const OpenDirectory& open_directory,
                                   const Terminal& terminal) {
-  const auto directory = OpenSource(command, open_directory, terminal);
-  if (!directory) return std::unexpected(directory.error());
+  ASSIGN_OR_RETURN(const auto directory, OpenSource(command, open_directory, terminal));
   SayUpgradeCheck(terminal);
   terminal.err << "\nExport:\n    From: " << *command.raft_dir
                << "\n    To:   " << (command.db.empty() ? "<stdout>" : "File: " + command.db) << std::endl;
-  auto from = *directory ? SourceOf(**directory, command, terminal) : EmptySource();
-  if (!from) return std::unexpected(from.error());
+  ASSIGN_OR_RETURN(auto from, directory ? SourceOf(*directory, command, terminal) : EmptySource());
   ExportTarget target(command, terminal);
-  if (auto opened = target.Open(); !opened) return opened;
-  const auto count = target.WriteAll(std::move(from->source), from->lines_estimate);
-  if (!count) return std::unexpected(count.error());
-  if (auto finished = target.Finish(); !finished) return finished;
-  terminal.err << "Exported " << *count << " records" << std::endl;
+  RETURN_IF_ERROR(target.Open());
+  ASSIGN_OR_RETURN(const auto count, target.WriteAll(std::move(from.source), from.lines_estimate));
+  RETURN_IF_ERROR(target.Finish());
+  terminal.err << "Exported " << count << " records" << std::endl;
   return {};
 }
 

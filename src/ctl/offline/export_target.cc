@@ -14,14 +14,12 @@ constexpr std::size_t kHeldBytesMax = std::size_t{64} << 20U;
 
 // Reads the backup `db` up to its first record, after which its position is known.
 CommandResult ReadOutline(const Terminal& terminal, const std::string& db, backup::Outline& outline) {
-  const auto lines = BackupReader::Open(terminal.files, db, terminal.in, terminal.memory);
-  if (!lines) return std::unexpected(lines.error());
+  ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal.files, db, terminal.in, terminal.memory));
   backup::LineParser parser;
   while (true) {
-    const auto text = (*lines)->Next();
-    if (!text) return std::unexpected(text.error());
-    if (!*text) return {};
-    const auto line = parser.Parse(**text);
+    ASSIGN_OR_RETURN(const auto text, lines->Next());
+    if (!text) return {};
+    const auto line = parser.Parse(*text);
     if (!line) return std::unexpected(line.error().reason);
     outline.See(line->record);
     if (std::holds_alternative<backup::KvLine>(line->record)) return {};
@@ -35,9 +33,7 @@ CommandResult ExportTarget::Open() {
 }
 
 CommandResult ExportTarget::OpenWriter() {
-  auto writer = BackupWriter::Open(terminal_.files, command_.db, terminal_.out);
-  if (!writer) return std::unexpected(writer.error());
-  writer_ = *std::move(writer);
+  ASSIGN_OR_RETURN(writer_, BackupWriter::Open(terminal_.files, command_.db, terminal_.out));
   if (held_.empty()) return {};
   held_.pop_back();  // the writer adds the last "\n"
   return writer_->Write(std::exchange(held_, {}));
@@ -46,9 +42,7 @@ CommandResult ExportTarget::OpenWriter() {
 CommandResult ExportTarget::Write(const backup::Record& record, std::string_view line) {
   if (!is_decided_) {
     outline_.See(record);
-    if (std::holds_alternative<backup::KvLine>(record)) {
-      if (auto allowed = Decide(); !allowed) return allowed;
-    }
+    if (std::holds_alternative<backup::KvLine>(record)) RETURN_IF_ERROR(Decide());
   }
   if (writer_) return writer_->Write(line);
   held_.append(line).push_back('\n');
@@ -89,8 +83,7 @@ CommandResult ExportTarget::Decide() {
     terminal_.err << "WARN: the node of '" << *command_.raft_dir
                   << "' is not a member of its cluster: this backup may lack acknowledged writes" << std::endl;
   }
-  if (auto allowed = CompareWithOldFile((is_unconfirmed_ || has_left) && !command_.allow_stale); !allowed)
-    return allowed;
+  RETURN_IF_ERROR(CompareWithOldFile((is_unconfirmed_ || has_left) && !command_.allow_stale));
   return writer_ ? CommandResult() : OpenWriter();
 }
 

@@ -62,9 +62,8 @@ std::expected<Directories, std::string> DirectoriesOf(const RestoreCommand& comm
   }
   std::set<std::string> taken;
   for (const std::string& text : command.raft_dirs) {
-    auto parsed = ParseDirectory(text);
-    if (!parsed) return std::unexpected(parsed.error());
-    const auto& [id, directory] = *parsed;
+    ASSIGN_OR_RETURN(auto parsed, ParseDirectory(text));
+    const auto& [id, directory] = parsed;
     if (!members.contains(id)) {
       return std::unexpected("--raft-dir " + text + " is for a node that --initial-cluster does not name");
     }
@@ -93,14 +92,12 @@ class ManySinks final : public backup::ImportSink {
     for (const Target& target : targets_) {
       io::LogBatch own = batch;
       if (own.node_id) own.node_id = target.id;
-      if (auto written = target.replacement->sink().WriteLog(std::move(own)); !written) return written;
+      RETURN_IF_ERROR(target.replacement->sink().WriteLog(std::move(own)));
     }
     return {};
   }
   Status WriteState(std::vector<sm::Row> rows) override {
-    for (const Target& target : targets_) {
-      if (auto written = target.replacement->sink().WriteState(rows); !written) return written;
-    }
+    for (const Target& target : targets_) RETURN_IF_ERROR(target.replacement->sink().WriteState(rows));
     return {};
   }
   std::expected<backup::StateTotals, std::string> ApplyLog(LogIndex begin, LogIndex end) override {
@@ -157,12 +154,11 @@ std::expected<backup::ImportReport, std::string> Restore(RestoreSource& source, 
                                                          std::vector<Target>& targets, const Terminal& terminal) {
   ManySinks sinks(targets);
   ThreadedSink sink(sinks, terminal.workers);
-  const auto report = source.Import(sink, cluster, targets.front().path);
-  if (!report) return report;
-  if (auto written = sink.Drain(); !written) return std::unexpected(written.error());
-  const std::string snapshot_id = io::SnapshotId(report->last_applied, terminal.clock.WallNow());
-  if (auto committed = CommitAll(targets, snapshot_id); !committed) return std::unexpected(committed.error());
-  return *report;
+  ASSIGN_OR_RETURN(const auto report, source.Import(sink, cluster, targets.front().path));
+  RETURN_IF_ERROR(sink.Drain());
+  const std::string snapshot_id = io::SnapshotId(report.last_applied, terminal.clock.WallNow());
+  RETURN_IF_ERROR(CommitAll(targets, snapshot_id));
+  return report;
 }
 
 }  // namespace
@@ -170,24 +166,19 @@ std::expected<backup::ImportReport, std::string> Restore(RestoreSource& source, 
 std::expected<Restored, std::string> RestoreCluster(const RestoreCommand& command, const OpenDirectory& open_directory,
                                                     const std::function<OpenedRestoreSource()>& open_source,
                                                     const Terminal& terminal) {
-  auto peers = MembersOf(command.initial_cluster);
-  if (!peers) return std::unexpected(peers.error());
-  const auto directories = DirectoriesOf(command, *peers);
-  if (!directories) return std::unexpected(directories.error());
-  const backup::NewCluster cluster{directories->begin()->first, *std::move(peers)};
-  auto source = open_source();
-  if (!source) return std::unexpected(source.error());
-  terminal.err << "\nRestore:\n" << (*source)->Preamble();
-  for (const auto& [id, path] : *directories) {
+  ASSIGN_OR_RETURN(auto peers, MembersOf(command.initial_cluster));
+  ASSIGN_OR_RETURN(const auto directories, DirectoriesOf(command, peers));
+  const backup::NewCluster cluster{directories.begin()->first, std::move(peers)};
+  ASSIGN_OR_RETURN(auto source, open_source());
+  terminal.err << "\nRestore:\n" << source->Preamble();
+  for (const auto& [id, path] : directories) {
     terminal.err << "    Into: id=" << id.value() << " raft=" << ToString(cluster.members.at(id)) << " '" << path
                  << "'\n";
   }
   terminal.err << std::flush;
-  auto targets = OpenTargets(*directories, command.overwrite, open_directory);
-  if (!targets) return std::unexpected(targets.error());
-  const auto report = Restore(**source, cluster, *targets, terminal);
-  if (!report) return std::unexpected(report.error());
-  return Restored{*report, cluster, *directories, *std::move(source)};
+  ASSIGN_OR_RETURN(auto targets, OpenTargets(directories, command.overwrite, open_directory));
+  ASSIGN_OR_RETURN(const auto report, Restore(*source, cluster, targets, terminal));
+  return Restored{report, cluster, directories, std::move(source)};
 }
 
 }  // namespace metasrv::ctl

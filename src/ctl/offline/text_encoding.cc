@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/result.h"
 #include "common/text_encoding.h"
 
 namespace metasrv::ctl {
@@ -22,12 +23,11 @@ class Utf16Source final : public ByteSource {
     while (given_ == text_.size()) {
       if (!decoded_) return std::unexpected(decoded_.error());
       if (ended_) return 0;
-      const auto read = rest_->Read(block_);
-      if (!read) return read;
+      ASSIGN_OR_RETURN(const auto read, rest_->Read(block_));
       text_.clear();
       given_ = 0;
-      ended_ = *read == 0;
-      decoded_ = ended_ ? decoder_.Finish() : decoder_.Add({block_.data(), *read}, &text_);
+      ended_ = read == 0;
+      decoded_ = ended_ ? decoder_.Finish() : decoder_.Add({block_.data(), read}, &text_);
     }
     const std::size_t count = std::min(to.size(), text_.size() - given_);
     std::copy_n(text_.data() + given_, count, to.data());
@@ -51,9 +51,7 @@ class DecodingSource final : public ByteSource {
   explicit DecodingSource(std::unique_ptr<ByteSource> bytes) : bytes_(std::move(bytes)) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
-    if (!begun_) {
-      if (auto begun = Begin(); !begun) return std::unexpected(begun.error());
-    }
+    if (!begun_) RETURN_IF_ERROR(Begin());
     if (first_.empty()) return bytes_->Read(to);
     const std::size_t count = std::min(to.size(), first_.size());
     std::copy_n(first_.data(), count, to.data());
@@ -64,10 +62,9 @@ class DecodingSource final : public ByteSource {
  private:
   std::expected<void, std::string> Begin() {
     begun_ = true;
-    auto first = ReadFirst(*bytes_, kTextBeginningBytes);
-    if (!first) return std::unexpected(first.error());
-    const auto [encoding, mark_bytes] = BeginningOfText(*first);
-    first_ = first->substr(mark_bytes);
+    ASSIGN_OR_RETURN(auto first, ReadFirst(*bytes_, kTextBeginningBytes));
+    const auto [encoding, mark_bytes] = BeginningOfText(first);
+    first_ = first.substr(mark_bytes);
     if (encoding == TextBeginning::Encoding::kUtf8) return {};
     bytes_ = std::make_unique<Utf16Source>(encoding, first_, std::move(bytes_));
     first_.clear();

@@ -25,9 +25,8 @@ class TopSource {
 
   std::expected<Json, std::string> Fetch() {
     if (!wants_keys_) {
-      auto top = Get("/v1/cluster/top");
-      if (!top) return top;
-      const Json access = top->value("key_access", Json());
+      ASSIGN_OR_RETURN(auto top, Get("/v1/cluster/top"));
+      const Json access = top.value("key_access", Json());
       wants_keys_ = access == "allowed" || (access == "login" && !client::Access::OfProcess().password.empty());
       if (!wants_keys_) return top;
     }
@@ -89,19 +88,17 @@ CommandResult ShowLive(TopSource& source, top::Report report, std::ostream& scre
 
 CommandResult Execute(const TopCommand& command, const Terminal& terminal) {
   TopSource source(command.admin_address);
-  const auto json = source.Fetch();
-  if (!json) return std::unexpected(json.error());
+  ASSIGN_OR_RETURN(const auto json, source.Fetch());
   if (command.json) {
-    terminal.out << json->dump() << '\n';
+    terminal.out << json.dump() << '\n';
     return {};
   }
-  const auto report = top::ReportOf(*json);
-  if (!report) return std::unexpected(report.error());
+  ASSIGN_OR_RETURN(const auto report, top::ReportOf(json));
   // Standard output escapes control sequences, so the frames reach the terminal through standard error.
   if (!command.once && terminal.watched() != nullptr && OutputScreen()) {
-    return ShowLive(source, *report, *terminal.watched());
+    return ShowLive(source, report, *terminal.watched());
   }
-  for (const std::string& line : top::LayOut(*report, std::nullopt)) terminal.out << line << '\n';
+  for (const std::string& line : top::LayOut(report, std::nullopt)) terminal.out << line << '\n';
   return {};
 }
 

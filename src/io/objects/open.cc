@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "common/result.h"
 #include "io/objects/url.h"
 #include "io/real/objects/directory_store.h"
 #include "io/s3/s3_store.h"
@@ -18,17 +19,15 @@ std::string ProcessVariable(const char* name) {
 
 std::expected<std::unique_ptr<ObjectStore>, std::string> OpenObjectStore(std::string_view url, FileSystem& files,
                                                                          ObjectAccess access) {
-  const auto location = ParseObjectUrl(url);
-  if (!location) return std::unexpected(location.error());
-  if (const auto* directory = std::get_if<DirectoryLocation>(&*location)) {
+  ASSIGN_OR_RETURN(const auto location, ParseObjectUrl(url));
+  if (const auto* directory = std::get_if<DirectoryLocation>(&location)) {
     return OpenDirectoryStore(files, directory->path, access, s3::RandomNumber());
   }
-  return s3::OpenStore(files, std::get<s3::Location>(*location), access, ProcessVariable);
+  return s3::OpenStore(files, std::get<s3::Location>(location), access, ProcessVariable);
 }
 
 std::expected<void, std::string> CheckObjectUrl(std::string_view url) {
-  const auto location = ParseObjectUrl(url);
-  if (!location) return std::unexpected(location.error());
+  RETURN_IF_ERROR(ParseObjectUrl(url));
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/escape.h"
+#include "common/result.h"
 #include "io/object_store.h"
 #include "io/s3/text.h"
 
@@ -52,9 +53,8 @@ std::expected<ObjectLocation, std::string> ParseFileUrl(std::string_view rest) {
   if (rest.find_first_of("?#") != std::string_view::npos) {
     return std::unexpected("a file URL has no parameters: write ? in a name as %3F, and # as %23");
   }
-  const auto path = Decoded(rest);
-  if (!path) return std::unexpected(path.error());
-  return DirectoryAt(*path);
+  ASSIGN_OR_RETURN(const auto path, Decoded(rest));
+  return DirectoryAt(path);
 }
 
 std::expected<void, std::string> SetParameter(std::string_view pair, s3::Location& location) {
@@ -73,9 +73,7 @@ std::expected<void, std::string> SetParameter(std::string_view pair, s3::Locatio
   if (!field.empty()) return std::unexpected("the parameter " + name + " is given twice: remove one");
   if (encoded.empty()) return std::unexpected("the parameter " + name + " has no value: give one, or remove it");
   if (encoded.contains('?')) return std::unexpected("the URL has a second ?: separate parameters with &");
-  const auto value = Decoded(encoded);
-  if (!value) return std::unexpected(value.error());
-  field = *value;
+  ASSIGN_OR_RETURN(field, Decoded(encoded));
   return {};
 }
 
@@ -90,9 +88,8 @@ std::expected<ObjectLocation, std::string> ParseS3Url(std::string_view rest) {
   }
   s3::Location location;
   location.bucket = bucket;
-  const auto prefix = Decoded(encoded_prefix);
-  if (!prefix) return std::unexpected(prefix.error());
-  for (std::string_view left = *prefix; !left.empty();) {
+  ASSIGN_OR_RETURN(const auto prefix, Decoded(encoded_prefix));
+  for (std::string_view left = prefix; !left.empty();) {
     const auto [component, more] = s3::SplitAt(left, '/');
     if (component == "." || component == "..") return std::unexpected("the prefix has a component . or ..: remove it");
     if (!component.empty()) location.prefix.append(component).append("/");
@@ -102,9 +99,9 @@ std::expected<ObjectLocation, std::string> ParseS3Url(std::string_view rest) {
     const auto [pair, more] = s3::SplitAt(query, '&');
     query = more;
     if (pair.empty()) continue;
-    if (auto set = SetParameter(pair, location); !set) return std::unexpected(set.error());
+    RETURN_IF_ERROR(SetParameter(pair, location));
   }
-  if (auto valid = s3::CheckLocation(location); !valid) return std::unexpected(valid.error());
+  RETURN_IF_ERROR(s3::CheckLocation(location));
   return location;
 }
 

@@ -1,5 +1,6 @@
 #include "io/real/stored_folder.h"
 
+#include "common/result.h"
 #include "io/files.h"
 
 namespace metasrv::io {
@@ -31,11 +32,9 @@ Result<std::vector<std::string>> RealFolder::List() const { return ListIfPresent
 
 Result<std::shared_ptr<const StoredFile>> RealFolder::Open(const std::string& name) const {
   const std::string path = JoinPath(path_, name);
-  auto file = files_.Open(path, {});
-  if (!file) return std::unexpected(file.error());
-  const auto size = (*file)->Size();
-  if (!size) return std::unexpected(size.error());
-  return AsStoredFile(*std::move(file), path, *size);
+  ASSIGN_OR_RETURN(auto file, files_.Open(path, {}));
+  ASSIGN_OR_RETURN(const auto size, file->Size());
+  return AsStoredFile(std::move(file), path, size);
 }
 
 }  // namespace metasrv::io

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "common/result.h"
 #include "io/s3/text.h"
 #include "io/s3/upload.h"
 #include "io/s3/xml.h"
@@ -35,7 +36,7 @@ class S3Store final : public ObjectStore {
         access_(access) {}
 
   Result<void> Put(const std::string& name, std::string_view bytes) override {
-    if (auto allowed = CheckWrite(name); !allowed) return allowed;
+    RETURN_IF_ERROR(CheckWrite(name));
     if (bytes.size() <= PartBytes(0)) return PutObject(client_, KeyOf(name), bytes);
     MultipartUpload upload(client_, KeyOf(name));
     auto written = upload.Append(bytes);
@@ -47,13 +48,13 @@ class S3Store final : public ObjectStore {
   }
 
   Result<std::unique_ptr<ObjectUpload>> BeginUpload(const std::string& name) override {
-    if (auto allowed = CheckWrite(name); !allowed) return std::unexpected(allowed.error());
+    RETURN_IF_ERROR(CheckWrite(name));
     return std::make_unique<MultipartUpload>(client_, KeyOf(name));
   }
 
   // Lists the uploads of the whole bucket: MinIO takes a prefix for the name of one object.
   Result<void> AbortUploads(const std::string& prefix) override {
-    if (auto allowed = CheckWritable(); !allowed) return allowed;
+    RETURN_IF_ERROR(CheckWritable());
     Request request{.action = "ListMultipartUploads",
                     .method = "GET",
                     .query = {{"uploads", ""}},
@@ -66,7 +67,7 @@ class S3Store final : public ObjectStore {
       if (!page || page->next == marker) return client_.ErrorOf(request, kInvalidListing);
       for (const UploadName& upload : page->uploads) {
         if (!upload.key.starts_with(KeyOf(prefix))) continue;
-        if (auto aborted = AbortUpload(client_, upload); !aborted) return aborted;
+        RETURN_IF_ERROR(AbortUpload(client_, upload));
       }
       if (!page->next) return {};
       marker = *page->next;
@@ -76,7 +77,7 @@ class S3Store final : public ObjectStore {
   }
 
   Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) override {
-    if (auto valid = CheckObjectName(name); !valid) return std::unexpected(valid.error());
+    RETURN_IF_ERROR(CheckObjectName(name));
     offset = std::min(offset, kOffsetMax);
     const std::uint64_t asked = std::clamp<std::uint64_t>(bytes, 1, kOffsetMax);  // no range is empty
     const Request request{
@@ -129,7 +130,7 @@ class S3Store final : public ObjectStore {
   }
 
   Result<void> Delete(const std::string& name) override {
-    if (auto allowed = CheckWrite(name); !allowed) return allowed;
+    RETURN_IF_ERROR(CheckWrite(name));
     const auto answer = client_.Send({.action = "DeleteObject", .method = "DELETE", .key = KeyOf(name)});
     if (!answer && answer.error().code != "NoSuchKey") return std::unexpected(answer.error().error);
     return {};
@@ -146,7 +147,7 @@ class S3Store final : public ObjectStore {
   }
 
   [[nodiscard]] Result<void> CheckWrite(const std::string& name) const {
-    if (auto allowed = CheckWritable(); !allowed) return allowed;
+    RETURN_IF_ERROR(CheckWritable());
     return CheckObjectName(name);
   }
 
@@ -159,9 +160,8 @@ class S3Store final : public ObjectStore {
 std::expected<std::unique_ptr<ObjectStore>, std::string> OpenStore(FileSystem& files, const Location& location,
                                                                    ObjectAccess access, const Environment& environment,
                                                                    const Timeouts& timeouts) {
-  auto complete = WithDefaults(location, environment);
-  if (!complete) return std::unexpected(complete.error());
-  return std::make_unique<S3Store>(files, *std::move(complete), access, environment, timeouts);
+  ASSIGN_OR_RETURN(auto complete, WithDefaults(location, environment));
+  return std::make_unique<S3Store>(files, std::move(complete), access, environment, timeouts);
 }
 
 }  // namespace metasrv::io::s3

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/result.h"
+
 namespace metasrv::io::s3 {
 namespace {
 
@@ -27,9 +29,7 @@ Result<void> AbortUpload(Client& client, const UploadName& upload) {
 
 Result<void> MultipartUpload::Append(std::string_view bytes) {
   while (!bytes.empty()) {
-    if (buffer_.size() == PartBytes(etags_.size())) {
-      if (auto sent = SendPart(); !sent) return sent;
-    }
+    if (buffer_.size() == PartBytes(etags_.size())) RETURN_IF_ERROR(SendPart());
     const std::size_t taken = std::min(bytes.size(), PartBytes(etags_.size()) - buffer_.size());
     buffer_.append(bytes.substr(0, taken));
     bytes.remove_prefix(taken);
@@ -39,7 +39,7 @@ Result<void> MultipartUpload::Append(std::string_view bytes) {
 
 Result<void> MultipartUpload::Complete() {
   if (name_.id.empty()) return PutObject(client_, name_.key, buffer_);
-  if (auto sent = SendPart(); !sent) return sent;
+  RETURN_IF_ERROR(SendPart());
   const std::string parts = FormatPartList(etags_);
   const auto answer = client_.Send({.action = "CompleteMultipartUpload",
                                     .method = "POST",
@@ -75,9 +75,7 @@ Result<void> MultipartUpload::Create() {
 }
 
 Result<void> MultipartUpload::SendPart() {
-  if (name_.id.empty()) {
-    if (auto created = Create(); !created) return created;
-  }
+  if (name_.id.empty()) RETURN_IF_ERROR(Create());
   const Request request{.action = "UploadPart",
                         .method = "PUT",
                         .key = name_.key,

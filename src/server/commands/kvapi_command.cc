@@ -6,6 +6,7 @@
 #include "backup/encode.h"
 #include "backup/request_json.h"
 #include "client/meta_client.h"
+#include "common/result.h"
 #include "server/commands/commands.h"
 #include "server/tls_files.h"
 #include "sm/layout.h"
@@ -69,19 +70,18 @@ pb::UpsertKv DeletionOf(const KvApiArguments& arguments) {
 client::Done PrintChange(client::MetaClient& client, const pb::UpsertKv& upsert, std::ostream& out) {
   meta::RaftRequest request;
   request.set_data(backup::KvApiRequestJson(upsert));
-  const auto reply = client.Ask<meta::RaftReply>({"/meta.MetaService/KvApi", request.SerializeAsString()});
-  if (!reply) return std::unexpected(reply.error());
-  Json change = Json::parse(reply->data(), nullptr, /*allow_exceptions=*/false);
-  if (!change.is_object()) return std::unexpected("unexpected answer to a write: " + reply->ShortDebugString());
+  ASSIGN_OR_RETURN(const auto reply,
+                   client.Ask<meta::RaftReply>({"/meta.MetaService/KvApi", request.SerializeAsString()}));
+  Json change = Json::parse(reply.data(), nullptr, /*allow_exceptions=*/false);
+  if (!change.is_object()) return std::unexpected("unexpected answer to a write: " + reply.ShortDebugString());
   for (Json& record : change) record = Printed(std::move(record));
   out << change.dump(2) << '\n';
   return {};
 }
 
 client::Done PrintRecord(client::MetaClient& client, const std::string& key, std::ostream& out) {
-  const auto record = client.Get(key);
-  if (!record) return std::unexpected(record.error());
-  out << RecordOrNull(*record).dump(2) << '\n';
+  ASSIGN_OR_RETURN(const auto record, client.Get(key));
+  out << RecordOrNull(record).dump(2) << '\n';
   return {};
 }
 

@@ -3,6 +3,7 @@
 
 #include "backup/request_json.h"
 #include "client/session.h"
+#include "common/result.h"
 #include "common/terminal_text.h"
 #include "server/access/gate.h"
 #include "server/commands/commands.h"
@@ -49,9 +50,8 @@ client::Done LeaveVia(const RaftConfig& config, const client::Access& access, co
     return address + ": " + ExplainUnreachable(config, is_unknown ? "the call is unknown there" : failure.status.text);
   };
   client::Session session(address, {.access = access, .timeout = kTimeout, .describe = describe, .logs_in = false});
-  const auto reply = session.Ask<meta::RaftReply>(std::move(call));
-  if (!reply) return std::unexpected(reply.error());
-  if (reply->data().empty()) return std::unexpected(Describe(reply->error()));
+  ASSIGN_OR_RETURN(const auto reply, session.Ask<meta::RaftReply>(std::move(call)));
+  if (reply.data().empty()) return std::unexpected(Describe(reply.error()));
   return {};
 }
 
@@ -59,7 +59,7 @@ client::Done LeaveVia(const RaftConfig& config, const client::Access& access, co
 
 std::expected<void, std::string> Leave(const Config& whole) {
   const RaftConfig& config = whole.raft;
-  if (auto usable = CheckRaftTls(config, PeerRole::kCaller); !usable) return usable;
+  RETURN_IF_ERROR(CheckRaftTls(config, PeerRole::kCaller));
   const client::Access access = RaftAccessOf(whole);
   const std::string id = std::to_string(*config.leave_id);
   std::string addresses;

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "common/result.h"
 #include "io/objects/url.h"
 #include "server/config/rules.h"
 #include "server/config/secrets.h"
@@ -66,7 +67,7 @@ std::expected<void, std::string> CheckBackupKeys(Config& config) {
                            " is set but `backup.url` is not, so nothing would be archived: set the URL, or remove "
                            "the setting");
   }
-  if (auto valid = CheckUrl(config); !valid) return valid;
+  RETURN_IF_ERROR(CheckUrl(config));
   const archive::ArchiverOptions options = ArchiverOptionsOf(config.backup);
   if (options.full_interval <= options.retention) return {};
   if (!config.backup.full_interval) {
@@ -83,9 +84,8 @@ std::expected<std::optional<archive::Key>, std::string> ReadArchiveKey(const Con
   if (!config.backup.is_on() || !path) return std::nullopt;
   const std::string name = NameOf(config, "backup.key_file");
   if (path->empty()) return std::unexpected(name + " is empty: name the key file, or remove the setting");
-  const auto content = ReadNamedSecretFile(name, *path);
-  if (!content) return std::unexpected(content.error());
-  const auto key = archive::Key::Parse(*content);
+  ASSIGN_OR_RETURN(const auto content, ReadNamedSecretFile(name, *path));
+  const auto key = archive::Key::Parse(content);
   if (!key) return std::unexpected(name + ": " + Shown(*path) + " holds no key: " + key.error());
   return *key;
 }

@@ -3,6 +3,7 @@
 #include <cstring>
 #include <sstream>
 
+#include "common/result.h"
 #include "common/text_encoding.h"
 #include "io/posix/posix_file_system.h"
 #include "io/secret_file.h"
@@ -18,9 +19,8 @@ std::expected<io::Password, std::string> ReadSecret(Config& config, const std::s
                                                     bool is_also_set, const std::string& effect) {
   const std::string name = "`" + key + "_file`";
   if (is_also_set) return std::unexpected("`" + key + "` and " + name + " are both set: remove one of them");
-  const auto bytes = ReadNamedSecretFile(name, path);
-  if (!bytes) return std::unexpected(bytes.error());
-  const io::Password secret = io::ParsePassword(*bytes);
+  ASSIGN_OR_RETURN(const auto bytes, ReadNamedSecretFile(name, path));
+  const io::Password secret = io::ParsePassword(bytes);
   if (secret.value.empty()) return std::unexpected(name + ": " + Shown(path) + " is empty; write the secret into it");
   if (secret.oddity.empty()) return secret;
   config.value_warnings.push_back(name + ": " + Shown(path) + " " + secret.oddity + "; " +
@@ -32,19 +32,19 @@ std::expected<io::Password, std::string> ReadSecret(Config& config, const std::s
 Result ReadPassword(Config& config, const std::string& key, const std::optional<std::string>& path,
                     std::optional<std::string>& password) {
   if (!path) return {};
-  const auto secret = ReadSecret(config, key, *path, password.has_value(), "both its bytes and its plain text log in");
-  if (!secret) return std::unexpected(secret.error());
-  password = secret->value;
-  config.alternate_passwords[*path] = secret->alternate;
+  ASSIGN_OR_RETURN(const auto secret,
+                   ReadSecret(config, key, *path, password.has_value(), "both its bytes and its plain text log in"));
+  password = secret.value;
+  config.alternate_passwords[*path] = secret.alternate;
   return {};
 }
 
 Result ReadRaftSecret(Config& config, RaftConfig& raft) {
   if (!raft.raft_secret_file) return {};
-  const auto secret = ReadSecret(config, "raft_secret", *raft.raft_secret_file, raft.raft_secret.has_value(),
-                                 "the node sends its plain text only if a header cannot carry its bytes");
-  if (!secret) return std::unexpected(secret.error());
-  raft.raft_secret = HeaderText(secret->value) || secret->alternate.empty() ? secret->value : secret->alternate;
+  ASSIGN_OR_RETURN(const auto secret,
+                   ReadSecret(config, "raft_secret", *raft.raft_secret_file, raft.raft_secret.has_value(),
+                              "the node sends its plain text only if a header cannot carry its bytes"));
+  raft.raft_secret = HeaderText(secret.value) || secret.alternate.empty() ? secret.value : secret.alternate;
   return {};
 }
 
@@ -52,12 +52,11 @@ Result ReadRaftSecret(Config& config, RaftConfig& raft) {
 Result ReadAcceptedSecrets(Config& config, RaftConfig& raft) {
   if (!raft.raft_accepted_secrets_file) return {};
   const std::string name = "`raft_accepted_secrets_file`";
-  const auto bytes = ReadNamedSecretFile(name, *raft.raft_accepted_secrets_file);
-  if (!bytes) return std::unexpected(bytes.error());
+  ASSIGN_OR_RETURN(const auto bytes, ReadNamedSecretFile(name, *raft.raft_accepted_secrets_file));
   const std::string file = name + ": " + Shown(*raft.raft_accepted_secrets_file);
-  if (io::ParsePassword(*bytes).value.empty()) return std::unexpected(file + " is empty; write the secret into it");
-  std::istringstream lines(DecodeText(*bytes).value_or(*bytes));
-  bool is_ambiguous = lines.view() != *bytes;
+  if (io::ParsePassword(bytes).value.empty()) return std::unexpected(file + " is empty; write the secret into it");
+  std::istringstream lines(DecodeText(bytes).value_or(bytes));
+  bool is_ambiguous = lines.view() != bytes;
   for (std::string line; std::getline(lines, line);) {
     const io::Password secret = io::ParsePassword(line + "\n");
     is_ambiguous |= !secret.oddity.empty() || line.starts_with('#');

@@ -8,6 +8,7 @@
 #include <set>
 #include <sstream>
 
+#include "common/result.h"
 #include "common/text_encoding.h"
 #include "common/utf8.h"
 #include "server/config/settings.h"
@@ -162,7 +163,7 @@ Result ApplyCredential(const toml::table& table, Config& config) {
   for (const Setting& setting : SettingsOf(config.grpc_auth.credentials.emplace_back())) {
     known.insert(setting.key);
     const toml::node* const node = table.get(setting.key.substr(prefix.size()));
-    if (auto done = node == nullptr ? Result() : ApplyValue(setting, *node); !done) return done;
+    RETURN_IF_ERROR(node == nullptr ? Result() : ApplyValue(setting, *node));
   }
   CollectUnknown(table, prefix, known, config);
   return {};
@@ -176,7 +177,7 @@ Result ApplyCredentials(const toml::table& root, Config& config) {
   if (!list->is_array()) return std::unexpected(TypeError(kCredentials, expected, *list));
   for (const toml::node& item : *list->as_array()) {
     if (!item.is_table()) return std::unexpected(TypeError(kCredentials, expected, item));
-    if (auto done = ApplyCredential(*item.as_table(), config); !done) return done;
+    RETURN_IF_ERROR(ApplyCredential(*item.as_table(), config));
   }
   return {};
 }
@@ -224,14 +225,14 @@ Result CheckSize(std::string_view text) {
 }
 
 Result ApplyTable(const toml::table& root, Config& config) {
-  if (auto done = CheckTables(root); !done) return done;
+  RETURN_IF_ERROR(CheckTables(root));
   std::set<std::string> known{"config_file", "log.storage.params", kCredentials};
   for (const Setting& setting : SettingsOf(config)) {
     if (setting.is_argument()) continue;
     known.insert(setting.key);
     const auto node = root.at_path(setting.key);
     if (!node) continue;
-    if (auto done = ApplyValue(setting, *node.node()); !done) return done;
+    RETURN_IF_ERROR(ApplyValue(setting, *node.node()));
     config.sources[setting.key] = "file " + config.config_file;
   }
   CollectUnknown(root, "", known, config);
@@ -241,16 +242,15 @@ Result ApplyTable(const toml::table& root, Config& config) {
 }  // namespace
 
 std::expected<void, std::string> ApplyToml(std::string_view text, Config& config) {
-  const auto decoded = DecodeText(text);
-  if (!decoded) return std::unexpected(decoded.error());
-  if (auto fits = CheckSize(*decoded); !fits) return fits;
+  ASSIGN_OR_RETURN(const auto decoded, DecodeText(text));
+  RETURN_IF_ERROR(CheckSize(decoded));
   try {
-    return ApplyTable(toml::parse(*decoded), config);
+    return ApplyTable(toml::parse(decoded), config);
   } catch (const toml::parse_error& error) {
     std::ostringstream message;
     message << "TOML parse error at line " << error.source().begin.line << ", column " << error.source().begin.column
             << ": " << error.description();
-    if (!IsUtf8(*decoded)) message << "; the file is in another encoding than UTF-8: save it as UTF-8";
+    if (!IsUtf8(decoded)) message << "; the file is in another encoding than UTF-8: save it as UTF-8";
     return std::unexpected(message.str());
   }
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/result.h"
 #include "server/config/settings.h"
 
 namespace metasrv::server {
@@ -81,9 +82,7 @@ struct ValueCheck {
   }
 
   Result operator()(std::vector<std::string>* list) const {
-    for (std::string& text : *list) {
-      if (auto checked = (*this)(&text); !checked) return checked;
-    }
+    for (std::string& text : *list) RETURN_IF_ERROR((*this)(&text));
     return {};
   }
 
@@ -176,7 +175,7 @@ Result NormaliseValues(Config& config) {
   SplitAddresses(config, "raft_config.leave_via", raft.leave_via);
   for (const Setting& setting : SettingsOf(config)) {
     if (!config.sources.contains(setting.key)) continue;
-    if (auto checked = std::visit(ValueCheck{config, setting}, setting.field); !checked) return checked;
+    RETURN_IF_ERROR(std::visit(ValueCheck{config, setting}, setting.field));
   }
   WarnOfUnreachable(config, "raft_config.raft_advertise_host", "raft_config.raft_api_port",
                     {raft.raft_advertise_host, raft.raft_api_port});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/result.h"
 #include "io/files.h"
 #include "io/real/log/log_directory.h"
 
@@ -58,18 +59,13 @@ DataPaths::DataPaths(const std::string& meta_dir)
 
 Result<DataSurvey> DataSurvey::Of(FileSystem& files, const DataPaths& paths) {
   DataSurvey survey;
-  auto names = ListIfPresent(files, paths.meta);
-  if (!names) return std::unexpected(names.error());
-  survey.meta = *std::move(names);
-  Result<void> listed = ListStore(files, survey.meta, paths.stores, survey.stores);
-  if (listed) listed = ListStore(files, survey.stores, paths.log, survey.log);
-  if (listed) listed = ListStore(files, survey.stores, paths.state, survey.state);
-  if (listed) listed = ListStore(files, survey.stores, paths.snapshot, survey.snapshot);
-  if (!listed) return std::unexpected(listed.error());
+  ASSIGN_OR_RETURN(survey.meta, ListIfPresent(files, paths.meta));
+  RETURN_IF_ERROR(ListStore(files, survey.meta, paths.stores, survey.stores));
+  RETURN_IF_ERROR(ListStore(files, survey.stores, paths.log, survey.log));
+  RETURN_IF_ERROR(ListStore(files, survey.stores, paths.state, survey.state));
+  RETURN_IF_ERROR(ListStore(files, survey.stores, paths.snapshot, survey.snapshot));
   if (!HasName(survey.meta, "VERSION")) return survey;
-  auto version = ReadFile(files, JoinPath(paths.meta, "VERSION"), kMarkerBytesMax);
-  if (!version) return std::unexpected(version.error());
-  survey.version = *std::move(version);
+  ASSIGN_OR_RETURN(survey.version, ReadFile(files, JoinPath(paths.meta, "VERSION"), kMarkerBytesMax));
   std::erase_if(survey.version, [](char c) { return std::string_view(" \t\n\v\f\r").contains(c); });
   return survey;
 }
@@ -105,7 +101,7 @@ Result<void> DataSurvey::CheckWriter(const std::string& raft_dir) const {
 
 Result<void> CreateLayout(FileSystem& files, const DataPaths& paths) {
   for (const std::string& path : {paths.log, paths.state, paths.snapshot}) {
-    if (auto created = CreateDirectories(files, path); !created) return created;
+    RETURN_IF_ERROR(CreateDirectories(files, path));
   }
   return ReplaceFile(files, JoinPath(paths.meta, "VERSION"), kVersionMarker);
 }

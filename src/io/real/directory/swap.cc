@@ -2,6 +2,7 @@
 
 #include <cerrno>
 
+#include "common/result.h"
 #include "io/files.h"
 
 namespace metasrv::io {
@@ -10,12 +11,10 @@ Result<DataSwap> DataSwap::In(FileSystem& files, const std::string& raft_dir) {
   constexpr int kLinksMax = 40;
   std::string path = JoinPath(raft_dir, kMetaDirName);
   for (int links = 0; links < kLinksMax; ++links) {
-    const auto info = files.Stat(path, Links::kDoNotFollow);
-    if (!info) return std::unexpected(info.error());
-    if (info->kind != FileKind::kLink) return DataSwap(files, path);
-    const auto target = files.ReadLink(path);
-    if (!target) return std::unexpected(target.error());
-    path = target->starts_with('/') ? *target : JoinPath(ParentOf(path), *target);
+    ASSIGN_OR_RETURN(const auto info, files.Stat(path, Links::kDoNotFollow));
+    if (info.kind != FileKind::kLink) return DataSwap(files, path);
+    ASSIGN_OR_RETURN(const auto target, files.ReadLink(path));
+    path = target.starts_with('/') ? target : JoinPath(ParentOf(path), target);
     while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   }
   return FailedCall(ELOOP, "open", JoinPath(raft_dir, kMetaDirName));
@@ -25,48 +24,41 @@ Result<std::string> DataSwap::PlaceForUpstream() const {
   const std::string first = current_ + ".databend-meta";
   for (int count = 1;; ++count) {
     std::string path = count == 1 ? first : first + "." + std::to_string(count);
-    const auto info = files_.Stat(path, Links::kDoNotFollow);
-    if (!info) return std::unexpected(info.error());
-    if (info->kind == FileKind::kAbsent) return path;
+    ASSIGN_OR_RETURN(const auto info, files_.Stat(path, Links::kDoNotFollow));
+    if (info.kind == FileKind::kAbsent) return path;
   }
 }
 
 Result<void> DataSwap::RenameDurably(const std::string& from, const std::string& to) const {
-  if (auto renamed = files_.Rename(from, to); !renamed) return renamed;
+  RETURN_IF_ERROR(files_.Rename(from, to));
   return SyncPath(files_, ParentOf(current_));
 }
 
 Result<void> DataSwap::Recover() const {
-  const auto was_swapping = Exists(files_, replaced().meta);
-  if (!was_swapping) return std::unexpected(was_swapping.error());
-  if (*was_swapping) {
-    if (auto finished = FinishCommit(); !finished) return finished;
-  }
-  if (auto removed = RemoveTree(files_, importing().meta); !removed) return removed;
-  return *was_swapping ? Retire() : Result<void>();
+  ASSIGN_OR_RETURN(const auto was_swapping, Exists(files_, replaced().meta));
+  if (was_swapping) RETURN_IF_ERROR(FinishCommit());
+  RETURN_IF_ERROR(RemoveTree(files_, importing().meta));
+  return was_swapping ? Retire() : Result<void>();
 }
 
 Result<void> DataSwap::FinishCommit() const {
   // The last process may have died between a rename and its fsync.
-  if (auto synced = SyncPath(files_, ParentOf(current_)); !synced) return synced;
-  const auto has_current = Exists(files_, current_);
-  if (!has_current) return std::unexpected(has_current.error());
-  if (*has_current) return {};
-  const auto has_import = Exists(files_, importing().meta);
-  if (!has_import) return std::unexpected(has_import.error());
+  RETURN_IF_ERROR(SyncPath(files_, ParentOf(current_)));
+  ASSIGN_OR_RETURN(const auto has_current, Exists(files_, current_));
+  if (has_current) return {};
+  ASSIGN_OR_RETURN(const auto has_import, Exists(files_, importing().meta));
   // The old data was moved away only after the new data was complete and synced, so the new data wins.
-  return RenameDurably(*has_import ? importing().meta : replaced().meta, current_);
+  return RenameDurably(has_import ? importing().meta : replaced().meta, current_);
 }
 
 Result<void> DataSwap::CheckSwappable() const {
   const DataPaths paths(current_);
   for (const std::string& path : {paths.meta, paths.stores, paths.log, paths.state, paths.snapshot}) {
-    const auto info = files_.Stat(path, Links::kDoNotFollow);
-    if (!info) return std::unexpected(info.error());
-    if (info->kind != FileKind::kLink && !info->is_mount_point) continue;
+    ASSIGN_OR_RETURN(const auto info, files_.Stat(path, Links::kDoNotFollow));
+    if (info.kind != FileKind::kLink && !info.is_mount_point) continue;
     return std::unexpected(
         Error{ErrorKind::kIncompatible,
-              "'" + path + "' is a " + (info->is_mount_point ? "mount point" : "symbolic link") +
+              "'" + path + "' is a " + (info.is_mount_point ? "mount point" : "symbolic link") +
                   ", so the data cannot be replaced by a rename; nothing was changed: use a raft_dir whose df_meta is "
                   "on one volume (mount the volume at raft_dir, or link df_meta to a folder on it)"});
   }
@@ -74,25 +66,22 @@ Result<void> DataSwap::CheckSwappable() const {
 }
 
 Result<void> DataSwap::Begin() const {
-  if (auto checked = CheckSwappable(); !checked) return checked;
-  if (auto removed = RemoveTree(files_, importing().meta); !removed) return removed;
+  RETURN_IF_ERROR(CheckSwappable());
+  RETURN_IF_ERROR(RemoveTree(files_, importing().meta));
   return CreateLayout(files_, importing());
 }
 
 Result<void> DataSwap::Commit() const {
   const DataPaths paths = importing();
-  for (const std::string& path : {paths.log, paths.state, paths.snapshot}) {
-    if (auto synced = SyncPath(files_, path); !synced) return synced;
-  }
-  if (auto moved = RenameDurably(current_, replaced().meta); !moved) return moved;
+  for (const std::string& path : {paths.log, paths.state, paths.snapshot}) RETURN_IF_ERROR(SyncPath(files_, path));
+  RETURN_IF_ERROR(RenameDurably(current_, replaced().meta));
   return RenameDurably(paths.meta, current_);
 }
 
 Result<void> DataSwap::Retire() const {
   const DataPaths old = replaced();
-  const auto survey = DataSurvey::Of(files_, old);
-  if (!survey) return std::unexpected(survey.error());
-  if (survey->IsUpstream()) {
+  ASSIGN_OR_RETURN(const auto survey, DataSurvey::Of(files_, old));
+  if (survey.IsUpstream()) {
     const auto place = PlaceForUpstream();
     return place ? RenameDurably(old.meta, *place) : std::unexpected(place.error());
   }

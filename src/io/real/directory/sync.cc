@@ -2,6 +2,7 @@
 
 #include <cerrno>
 
+#include "common/result.h"
 #include "io/files.h"
 #include "io/real/log/log_lock.h"
 
@@ -13,9 +14,8 @@ Result<void> SyncFiles(FileSystem& files, const std::string& directory, const st
   for (const std::string& name : names) {
     if (name == kLogLockName) continue;
     const std::string path = JoinPath(directory, name);
-    const auto info = files.Stat(path, Links::kFollow);
-    if (!info) return std::unexpected(info.error());
-    if (info->kind != FileKind::kFile) continue;
+    ASSIGN_OR_RETURN(const auto info, files.Stat(path, Links::kFollow));
+    if (info.kind != FileKind::kFile) continue;
     // A file that this process cannot read is not one of the stores'.
     if (auto synced = SyncPath(files, path); !synced && synced.error().code != EACCES) return synced;
   }
@@ -27,9 +27,8 @@ Result<void> SyncFiles(FileSystem& files, const std::string& directory, const st
 Result<void> SyncAncestors(FileSystem& files, std::string path) {
   constexpr int kDepthMax = 32;  // for kernels that do not report mount points
   for (int depth = 0; depth < kDepthMax; ++depth) {
-    const auto info = files.Stat(path, Links::kFollow);
-    if (!info) return std::unexpected(info.error());
-    if (info->is_mount_point) break;
+    ASSIGN_OR_RETURN(const auto info, files.Stat(path, Links::kFollow));
+    if (info.is_mount_point) break;
     path += "/..";
     if (auto synced = SyncPath(files, path); !synced) {
       const int code = synced.error().code;
@@ -40,10 +39,9 @@ Result<void> SyncAncestors(FileSystem& files, std::string path) {
 }
 
 Result<void> SyncPathToLink(FileSystem& files, const std::string& path) {
-  const auto info = files.Stat(path, Links::kDoNotFollow);
-  if (!info) return std::unexpected(info.error());
-  if (info->kind != FileKind::kLink) return {};
-  if (auto synced = SyncPath(files, ParentOf(path)); !synced) return synced;
+  ASSIGN_OR_RETURN(const auto info, files.Stat(path, Links::kDoNotFollow));
+  if (info.kind != FileKind::kLink) return {};
+  RETURN_IF_ERROR(SyncPath(files, ParentOf(path)));
   return SyncAncestors(files, ParentOf(path));
 }
 

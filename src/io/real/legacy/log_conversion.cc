@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "common/result.h"
 #include "io/real/legacy/old_log.h"
 #include "io/real/log/log_facts.h"
 #include "io/real/log/log_tail.h"
@@ -23,10 +24,9 @@ constexpr std::string_view kOldMark = "CURRENT";
 
 // A file that can not go does not keep the others.
 Result<void> RemoveAll(const LogDirectory& directory, auto which) {
-  const auto names = directory.List();
-  if (!names) return std::unexpected(names.error());
+  ASSIGN_OR_RETURN(const auto names, directory.List());
   Result<void> result;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     if (!which(name)) continue;
     if (auto removed = directory.Remove(name); !removed) result = removed;
   }
@@ -90,24 +90,21 @@ class Copy {
 
 Result<void> CopyAll(const std::string& path, LogDirectory& directory, const StorageEnv& env,
                      const ConversionProgress& on_progress) {
-  if (auto removed = RemoveAll(directory, IsNew); !removed) return removed;
-  const auto old = OpenOldLog(path);
-  if (!old) return std::unexpected(old.error());
+  RETURN_IF_ERROR(RemoveAll(directory, IsNew));
+  ASSIGN_OR_RETURN(const auto old, OpenOldLog(path));
   Copy copy(directory, env, on_progress);
-  const auto contents = (*old)->Visit([&copy](Entry entry) { copy.Add(std::move(entry)); });
-  if (!contents) return std::unexpected(contents.error());
-  return copy.Finish(*contents);
+  ASSIGN_OR_RETURN(const auto contents, old->Visit([&copy](Entry entry) { copy.Add(std::move(entry)); }));
+  return copy.Finish(contents);
 }
 
 }  // namespace
 
 Result<void> ConvertOldLog(const std::string& path, LogDirectory& directory, const StorageEnv& env,
                            const ConversionProgress& on_progress) {
-  const auto is_old = IsOldLog(env.files, path);
-  if (!is_old) return std::unexpected(is_old.error());
-  if (*is_old) {
-    if (auto copied = CopyAll(path, directory, env, on_progress); !copied) return copied;
-    if (auto removed = directory.Remove(std::string(kOldMark)); !removed) return removed;
+  ASSIGN_OR_RETURN(const auto is_old, IsOldLog(env.files, path));
+  if (is_old) {
+    RETURN_IF_ERROR(CopyAll(path, directory, env, on_progress));
+    RETURN_IF_ERROR(directory.Remove(std::string(kOldMark)));
   }
   // Every start looks for it, as a crash may have come before. What can not go takes up room and does no harm.
   static_cast<void>(RemoveAll(directory, IsOld));

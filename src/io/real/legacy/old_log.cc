@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/result.h"
 #include "io/files.h"
 #include "io/real/legacy/old_log_codec.h"
 #include "io/real/legacy/old_log_tail.h"
@@ -43,8 +44,7 @@ std::expected<void, Error> VisitTable(rocksdb::DB& db, char table, Visit visit) 
   options.fill_cache = false;
   const std::unique_ptr<rocksdb::Iterator> rows(db.NewIterator(options));
   for (rows->Seek(lower); rows->Valid(); rows->Next()) {
-    if (std::expected<void, Error> visited = visit(ViewOf(rows->key()), ViewOf(rows->value())); !visited)
-      return visited;
+    RETURN_IF_ERROR(visit(ViewOf(rows->key()), ViewOf(rows->value())));
   }
   if (!rows->status().ok()) return std::unexpected(ToError(rows->status(), "read raft log"));
   return {};
@@ -67,21 +67,16 @@ std::expected<std::optional<LogId>, Error> ReadLogId(rocksdb::DB& db, std::strin
 }
 
 std::expected<void, Error> ReadScalars(rocksdb::DB& db, LogContents& contents) {
-  auto node_id = ReadScalar<NodeId>(db, kNodeIdRow, DecodeNodeId);
-  if (!node_id) return std::unexpected(node_id.error());
-  auto incarnation = ReadScalar<Incarnation>(db, kIncarnationRow, DecodeIncarnation);
-  if (!incarnation) return std::unexpected(incarnation.error());
-  auto hard_state = ReadScalar<HardState>(db, kHardStateRow, DecodeHardState);
-  if (!hard_state) return std::unexpected(hard_state.error());
-  auto committed = ReadLogId(db, kCommittedRow);
-  if (!committed) return std::unexpected(committed.error());
-  auto purged = ReadLogId(db, kPurgedRow);
-  if (!purged) return std::unexpected(purged.error());
-  contents.node_id = *node_id;
-  contents.incarnation = *incarnation;
-  contents.hard_state = *hard_state;
-  contents.committed = *committed;
-  contents.purged = *purged;
+  ASSIGN_OR_RETURN(auto node_id, ReadScalar<NodeId>(db, kNodeIdRow, DecodeNodeId));
+  ASSIGN_OR_RETURN(auto incarnation, ReadScalar<Incarnation>(db, kIncarnationRow, DecodeIncarnation));
+  ASSIGN_OR_RETURN(auto hard_state, ReadScalar<HardState>(db, kHardStateRow, DecodeHardState));
+  ASSIGN_OR_RETURN(auto committed, ReadLogId(db, kCommittedRow));
+  ASSIGN_OR_RETURN(auto purged, ReadLogId(db, kPurgedRow));
+  contents.node_id = node_id;
+  contents.incarnation = incarnation;
+  contents.hard_state = hard_state;
+  contents.committed = committed;
+  contents.purged = purged;
   return {};
 }
 
@@ -114,12 +109,11 @@ class EntryRows {
       if (!rows_->status().ok()) return std::unexpected(ToError(rows_->status(), "read raft log"));
       return std::optional<Entry>();
     }
-    auto entry = DecodeEntry(ViewOf(rows_->key()), ViewOf(rows_->value()));
-    if (!entry) return std::unexpected(entry.error());
-    if (entry->id.index != next_) return std::optional<Entry>();
+    ASSIGN_OR_RETURN(auto entry, DecodeEntry(ViewOf(rows_->key()), ViewOf(rows_->value())));
+    if (entry.id.index != next_) return std::optional<Entry>();
     next_ = next_.Next();
     rows_->Next();
-    return std::optional<Entry>(*std::move(entry));
+    return std::optional<Entry>(std::move(entry));
   }
 
  private:
@@ -153,7 +147,7 @@ class RocksEntryCursor final : public EntryCursor {
 // a batch from the middle: then the row that it would have deleted is still there.
 std::expected<LogHead, Error> ReadHead(rocksdb::DB& db) {
   LogHead head;
-  auto visited = VisitTable(db, kBatchTable, [&head](std::string_view key, std::string_view value) {
+  RETURN_IF_ERROR(VisitTable(db, kBatchTable, [&head](std::string_view key, std::string_view value) {
     const auto number = NumberOfKey(key);
     auto extent = DecodeExtent(key, value);
     if (!extent) return std::expected<void, Error>(std::unexpected(extent.error()));
@@ -163,22 +157,20 @@ std::expected<LogHead, Error> ReadHead(rocksdb::DB& db) {
     }
     head = {*number, *extent};
     return std::expected<void, Error>();
-  });
-  if (!visited) return std::unexpected(visited.error());
+  }));
   return head;
 }
 
 // Reads and checks everything: one head, and exactly the entries that it promises.
 std::expected<LogContents, Error> ReadLog(rocksdb::DB& db, const LogStore::Visitor& visit) {
-  const auto head = ReadHead(db);
-  if (!head) return std::unexpected(head.error());
+  ASSIGN_OR_RETURN(const auto head, ReadHead(db));
   LogContents contents;
-  if (auto read = ReadScalars(db, contents); !read) return std::unexpected(read.error());
-  LogIndex next = head->extent.first;
-  auto visited = VisitTable(db, kEntryTable, [&](std::string_view key, std::string_view value) {
+  RETURN_IF_ERROR(ReadScalars(db, contents));
+  LogIndex next = head.extent.first;
+  RETURN_IF_ERROR(VisitTable(db, kEntryTable, [&](std::string_view key, std::string_view value) {
     auto entry = DecodeEntry(key, value);
     if (!entry) return std::expected<void, Error>(std::unexpected(entry.error()));
-    if (entry->id.index != next || next >= head->extent.end) {
+    if (entry->id.index != next || next >= head.extent.end) {
       return std::expected<void, Error>(CorruptOldLog("entry " + std::to_string(next.value()) +
                                                       " is missing or entry " +
                                                       std::to_string(entry->id.index.value()) + " is too much"));
@@ -186,10 +178,9 @@ std::expected<LogContents, Error> ReadLog(rocksdb::DB& db, const LogStore::Visit
     next = next.Next();
     visit(*std::move(entry));
     return std::expected<void, Error>();
-  });
-  if (!visited) return std::unexpected(visited.error());
-  const std::uint64_t count = next.value() - head->extent.first.value();
-  if (auto complete = CheckComplete(head->extent, contents, count); !complete) return std::unexpected(complete.error());
+  }));
+  const std::uint64_t count = next.value() - head.extent.first.value();
+  RETURN_IF_ERROR(CheckComplete(head.extent, contents, count));
   return contents;
 }
 
@@ -222,17 +213,15 @@ Result<bool> IsOldLog(FileSystem& files, const std::string& directory) {
 
 std::expected<std::unique_ptr<LogStore>, Error> OpenOldLog(const std::string& directory, rocksdb::Env* env) {
   rocksdb::Env& below = env != nullptr ? *env : *rocksdb::Env::Default();
-  auto end = FindWalEnd(*below.GetFileSystem(), directory);
-  if (!end) return std::unexpected(end.error());
-  const auto frozen = std::make_shared<FrozenEnv>(below, *std::move(end));
+  ASSIGN_OR_RETURN(auto end, FindWalEnd(*below.GetFileSystem(), directory));
+  const auto frozen = std::make_shared<FrozenEnv>(below, std::move(end));
   rocksdb::Options options = BaseOptions(frozen.get());
   // Point-in-time recovery would cut the log at the first damage (K7).
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
   options.track_and_verify_wals_in_manifest = true;
-  auto db = OpenDbToRead(options, directory);
-  if (!db) return std::unexpected(db.error());
+  ASSIGN_OR_RETURN(auto db, OpenDbToRead(options, directory));
   return std::make_unique<OldLog>(
-      std::shared_ptr<rocksdb::DB>(db->release(), [frozen](rocksdb::DB* closing) { delete closing; }));
+      std::shared_ptr<rocksdb::DB>(db.release(), [frozen](rocksdb::DB* closing) { delete closing; }));
 }
 
 }  // namespace metasrv::io

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/result.h"
 #include "io/real/legacy/old_log.h"
 
 namespace metasrv::io {
@@ -9,16 +10,12 @@ namespace metasrv::io {
 Result<std::unique_ptr<LogStore>> OpenRaftLog(const SegmentLogOptions& options, const StorageEnv& env,
                                               const ConversionProgress& on_progress) {
   if (options.use == LogUse::kRead) {
-    const auto is_old = IsOldLog(env.files, options.directory);
-    if (!is_old) return std::unexpected(is_old.error());
-    return *is_old ? OpenOldLog(options.directory) : OpenSegmentLog(options, env);
+    ASSIGN_OR_RETURN(const auto is_old, IsOldLog(env.files, options.directory));
+    return is_old ? OpenOldLog(options.directory) : OpenSegmentLog(options, env);
   }
-  auto directory = LogDirectory::Open(env.files, options.directory, LogUse::kWrite);
-  if (!directory) return std::unexpected(directory.error());
-  if (auto converted = ConvertOldLog(options.directory, **directory, env, on_progress); !converted) {
-    return std::unexpected(converted.error());
-  }
-  return OpenSegmentLog(options, env, *std::move(directory));
+  ASSIGN_OR_RETURN(auto directory, LogDirectory::Open(env.files, options.directory, LogUse::kWrite));
+  RETURN_IF_ERROR(ConvertOldLog(options.directory, *directory, env, on_progress));
+  return OpenSegmentLog(options, env, std::move(directory));
 }
 
 }  // namespace metasrv::io

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/result.h"
 #include "io/files.h"
 #include "io/real/disk_space.h"
 #include "io/real/log/log_sectors.h"
@@ -30,14 +31,14 @@ Result<void> WriteZeros(File& file, std::uint64_t bytes) {
   const std::string_view zeros(reinterpret_cast<const char*>(blocks.data()), blocks.size() * kBlockBytes);
   PreferDirect(file);  // later direct writes would only have to evict the zeros from the page cache
   for (std::uint64_t at = 0; at < bytes; at += zeros.size()) {
-    if (auto written = WriteBlocks(file, at, zeros.substr(0, bytes - at)); !written) return written;
+    RETURN_IF_ERROR(WriteBlocks(file, at, zeros.substr(0, bytes - at)));
   }
   return {};
 }
 
 // The page cache may hold a copy that was never synced, or a write that has failed: Linux keeps such pages, as clean.
 Result<void> ReadOnlyWhatIsDurable(File& file) {
-  if (auto synced = file.Sync(); !synced) return synced;
+  RETURN_IF_ERROR(file.Sync());
   auto dropped = file.DropCache();
   return dropped || dropped.error().code == ENOSYS ? Result<void>() : dropped;
 }
@@ -52,13 +53,12 @@ Result<std::unique_ptr<LogDirectory>> LogDirectory::Open(FileSystem& files, cons
 }
 
 Result<void> LogDirectory::TakeForWriting() {
-  if (auto created = CreateDirectories(files_, path_); !created) return created;
-  if (auto locked = lock_.Take(files_, path_, LogLock::Missing::kCreate); !locked) return locked;
-  const auto names = List();
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
+  RETURN_IF_ERROR(CreateDirectories(files_, path_));
+  RETURN_IF_ERROR(lock_.Take(files_, path_, LogLock::Missing::kCreate));
+  ASSIGN_OR_RETURN(const auto names, List());
+  for (const std::string& name : names) {
     if (!name.ends_with(kDraftSuffix)) continue;
-    if (auto removed = RemoveIfPresent(files_, JoinPath(path_, name)); !removed) return removed;
+    RETURN_IF_ERROR(RemoveIfPresent(files_, JoinPath(path_, name)));
   }
   return SyncPath(files_, path_);
 }
@@ -73,24 +73,19 @@ Result<std::vector<std::string>> LogDirectory::List() const {
 Result<std::shared_ptr<const StoredFile>> LogDirectory::OpenFile(const std::string& name) const {
   const std::string path = JoinPath(path_, name);
   // Write access, so that a start finds out about wrong permissions before the node serves.
-  auto file = files_.Open(path, {.write = lock_.held()});
-  if (!file) return std::unexpected(file.error());
+  ASSIGN_OR_RETURN(auto file, files_.Open(path, {.write = lock_.held()}));
   if (lock_.held()) {
-    if (auto durable = ReadOnlyWhatIsDurable(**file); !durable) return Explained(durable.error(), kOpenBytes);
+    if (auto durable = ReadOnlyWhatIsDurable(*file); !durable) return Explained(durable.error(), kOpenBytes);
   }
-  const auto size = (*file)->Size();
-  if (!size) return std::unexpected(size.error());
-  return AsStoredFile(*std::move(file), path, *size / kBlockBytes * kBlockBytes);
+  ASSIGN_OR_RETURN(const auto size, file->Size());
+  return AsStoredFile(std::move(file), path, size / kBlockBytes * kBlockBytes);
 }
 
 // A failed allocation falls back to writing, which reports the error if it persists.
 Result<void> LogDirectory::MakeZeros(const std::string& path, std::uint64_t bytes, Blocks blocks) const {
-  const auto file = files_.Open(path, {.write = true, .create = true, .truncate = true});
-  if (!file) return std::unexpected(file.error());
-  if (blocks == Blocks::kWritten || !(*file)->Allocate(bytes)) {
-    if (auto written = WriteZeros(**file, bytes); !written) return written;
-  }
-  return (*file)->Sync();
+  ASSIGN_OR_RETURN(const auto file, files_.Open(path, {.write = true, .create = true, .truncate = true}));
+  if (blocks == Blocks::kWritten || !file->Allocate(bytes)) RETURN_IF_ERROR(WriteZeros(*file, bytes));
+  return file->Sync();
 }
 
 Result<std::shared_ptr<const StoredFile>> LogDirectory::Create(const std::string& name, std::uint64_t bytes,
@@ -104,22 +99,19 @@ Result<std::shared_ptr<const StoredFile>> LogDirectory::Create(const std::string
     static_cast<void>(files_.Remove(draft));  // or else the next start does it
     return Explained(made.error(), bytes);
   }
-  auto file = files_.Open(path, {});
-  if (!file) return std::unexpected(file.error());
-  return AsStoredFile(*std::move(file), path, bytes);
+  ASSIGN_OR_RETURN(auto file, files_.Open(path, {}));
+  return AsStoredFile(std::move(file), path, bytes);
 }
 
 Result<void> LogDirectory::Remove(const std::string& name) const {
-  if (auto removed = RemoveIfPresent(files_, JoinPath(path_, name)); !removed) return removed;
+  RETURN_IF_ERROR(RemoveIfPresent(files_, JoinPath(path_, name)));
   return SyncPath(files_, path_);
 }
 
 Result<void> LogDirectory::Write(const std::string& name, std::uint64_t at, std::string_view bytes) {
   if (written_ == nullptr || name != written_name_) {
     written_.reset();
-    auto file = files_.Open(JoinPath(path_, name), {.write = true, .sync_writes = true});
-    if (!file) return std::unexpected(file.error());
-    written_ = *std::move(file);
+    ASSIGN_OR_RETURN(written_, files_.Open(JoinPath(path_, name), {.write = true, .sync_writes = true}));
     written_name_ = name;
     PreferDirect(*written_);
   }

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "common/result.h"
+
 namespace metasrv::io {
 namespace {
 
@@ -21,10 +23,8 @@ class Recovery {
       if (!record && record.error().kind != ErrorKind::kCorrupt) return std::unexpected(record.error());
       if (!record) flaws_.emplace(write, record.error());
       if (!record || !*record) break;
-      if (auto followed = Follow(file, place, **record); !followed) return followed;
-      if (auto padding = Survey(reader, place + SectorsFor((*record)->head.bytes), log_.next_sector); !padding) {
-        return padding;
-      }
+      RETURN_IF_ERROR(Follow(file, place, **record));
+      RETURN_IF_ERROR(Survey(reader, place + SectorsFor((*record)->head.bytes), log_.next_sector));
       place = log_.next_sector;
     }
     if (place == 0) log_.free.push_back(file);
@@ -91,24 +91,19 @@ class Recovery {
 }  // namespace
 
 std::expected<StoredLog, Error> RecoverLog(const LogDirectory& directory) {
-  const auto names = directory.List();
-  if (!names) return std::unexpected(names.error());
+  ASSIGN_OR_RETURN(const auto names, directory.List());
   std::vector<SharedSegment> files;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     if (!name.ends_with(kSegmentSuffix)) continue;
-    auto file = directory.OpenFile(name);
-    if (!file) return std::unexpected(file.error());
-    files.push_back(std::make_shared<LogSegment>(LogSegment{name, *std::move(file)}));
+    ASSIGN_OR_RETURN(auto file, directory.OpenFile(name));
+    files.push_back(std::make_shared<LogSegment>(LogSegment{name, std::move(file)}));
     // Nothing tells whether a damaged one is the first one of the newest file.
-    const auto first = SegmentReader(files.back()).At(0);
-    if (!first) return std::unexpected(first.error());
-    files.back()->first_write = first->write;
+    ASSIGN_OR_RETURN(const auto first, SegmentReader(files.back()).At(0));
+    files.back()->first_write = first.write;
   }
   std::ranges::stable_sort(files, {}, &LogSegment::first_write);
   Recovery recovery;
-  for (const SharedSegment& file : files) {
-    if (auto read = recovery.Read(file); !read) return std::unexpected(read.error());
-  }
+  for (const SharedSegment& file : files) RETURN_IF_ERROR(recovery.Read(file));
   return std::move(recovery).Finish();
 }
 

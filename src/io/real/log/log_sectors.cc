@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "common/crc32c.h"
+#include "common/result.h"
 
 namespace metasrv::io {
 namespace {
@@ -39,9 +40,7 @@ std::expected<Sector, Error> SegmentReader::At(std::uint64_t place) {
   if (place >= segment_->sectors()) return std::unexpected(segment_->Corrupt(place, "is missing"));
   const std::uint64_t at = place * kSectorBytes;
   if (at < window_at_ || at >= window_at_ + window_.size()) {
-    auto read = segment_->file->Read(at, std::min(kWindowBytes, segment_->file->size() - at));
-    if (!read) return std::unexpected(read.error());
-    window_ = *std::move(read);
+    ASSIGN_OR_RETURN(window_, segment_->file->Read(at, std::min(kWindowBytes, segment_->file->size() - at)));
     window_at_ = at;
   }
   Sector sector;
@@ -52,16 +51,14 @@ std::expected<Sector, Error> SegmentReader::At(std::uint64_t place) {
 
 std::expected<std::optional<LogRecord>, Error> SegmentReader::Record(std::uint64_t place, std::uint64_t write,
                                                                      Payloads payloads) {
-  const auto first = At(place);
-  if (!first) return std::unexpected(first.error());
-  if (first->write != write) return std::nullopt;
+  ASSIGN_OR_RETURN(const Sector& first, At(place));
+  if (first.write != write) return std::nullopt;
   std::uint32_t size = 0;
-  std::memcpy(&size, first->content.data(), sizeof size);
-  std::string bytes(first->content.data(), kSectorRoom);
+  std::memcpy(&size, first.content.data(), sizeof size);
+  std::string bytes(first.content.data(), kSectorRoom);
   for (std::uint64_t at = place + 1; at < place + SectorsFor(size); ++at) {
-    const auto part = At(at);
-    if (!part) return std::unexpected(part.error());
-    if (part->write == write && part->opening == first->opening) bytes.append(part->content.data(), kSectorRoom);
+    ASSIGN_OR_RETURN(const Sector& part, At(at));
+    if (part.write == write && part.opening == first.opening) bytes.append(part.content.data(), kSectorRoom);
   }
   if (bytes.size() < size) return std::nullopt;
   if (auto record = DecodeRecord({bytes.data(), size}, payloads)) return record;

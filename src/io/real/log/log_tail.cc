@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/result.h"
 
 namespace metasrv::io {
 namespace {
@@ -51,9 +52,7 @@ Result<void> LogTail::Write(const std::vector<LogChange>& changes) {
   const std::vector<Block> blocks = Lay(changes);
   const std::string_view bytes(reinterpret_cast<const char*>(blocks.data()), blocks.size() * kBlockBytes);
   if (file_ == nullptr) {
-    auto file = NextFile(bytes.size());
-    if (!file) return std::unexpected(file.error());
-    file_ = *std::move(file);
+    ASSIGN_OR_RETURN(file_, NextFile(bytes.size()));
   }
   return directory_.Write(file_->name, sector_ * kSectorBytes, bytes);
 }
@@ -71,9 +70,10 @@ Result<SharedSegment> LogTail::NextFile(std::uint64_t bytes) {
 Result<SharedSegment> LogTail::Make(std::uint64_t number, std::uint64_t bytes, std::uint64_t write_bytes) const {
   constexpr std::uint64_t kTenDigits = 10'000'000'000;
   const std::string name = std::to_string(kTenDigits + number).substr(1) + std::string(kSegmentSuffix);
-  auto file = directory_.Create(name, bytes, write_bytes >= kReserveFromBytes ? Blocks::kReserved : Blocks::kWritten);
-  if (!file) return std::unexpected(file.error());
-  return std::make_shared<LogSegment>(LogSegment{name, *std::move(file)});
+  ASSIGN_OR_RETURN(
+      auto file,
+      directory_.Create(name, bytes, write_bytes >= kReserveFromBytes ? Blocks::kReserved : Blocks::kWritten));
+  return std::make_shared<LogSegment>(LogSegment{name, std::move(file)});
 }
 
 void LogTail::Follow(const std::vector<LogChange>& changes, std::optional<std::uint64_t> free_bytes) {

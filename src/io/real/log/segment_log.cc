@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "common/result.h"
 #include "common/space_text.h"
 #include "io/real/log/free_space.h"
 #include "io/real/log/log_recovery.h"
@@ -41,11 +42,10 @@ class StoredCursor final : public EntryCursor {
 std::expected<std::vector<Entry>, Error> TakeSome(StoredEntries& entries, std::size_t bytes_max) {
   std::vector<Entry> taken;
   for (std::size_t bytes = 0; !entries.AtEnd();) {
-    auto entry = entries.Next();
-    if (!entry) return std::unexpected(entry.error());
-    bytes += entry->ByteSize();
+    ASSIGN_OR_RETURN(auto entry, entries.Next());
+    bytes += entry.ByteSize();
     if (!taken.empty() && bytes > bytes_max) break;
-    taken.push_back(*std::move(entry));
+    taken.push_back(std::move(entry));
   }
   return taken;
 }
@@ -117,9 +117,8 @@ class SegmentLog final : public LogStore {
     for (const LogChange& change : queue_) change.ApplyTo(later);
     const LogIndex stored_end = later.empty() ? issued_.extent.end : later.front().id.index;
     for (StoredEntries entries(tail_.log(), issued_.extent.first, stored_end); !entries.AtEnd();) {
-      auto entry = entries.Next();
-      if (!entry) return std::unexpected(entry.error());
-      visit(*std::move(entry));
+      ASSIGN_OR_RETURN(auto entry, entries.Next());
+      visit(std::move(entry));
     }
     std::ranges::for_each(later, visit);
     return issued_.rest;
@@ -230,21 +229,19 @@ class SegmentLog final : public LogStore {
 }  // namespace
 
 Result<std::unique_ptr<LogStore>> OpenSegmentLog(const SegmentLogOptions& options, const StorageEnv& env) {
-  auto directory = LogDirectory::Open(env.files, options.directory, options.use);
-  if (!directory) return std::unexpected(directory.error());
-  return OpenSegmentLog(options, env, *std::move(directory));
+  ASSIGN_OR_RETURN(auto directory, LogDirectory::Open(env.files, options.directory, options.use));
+  return OpenSegmentLog(options, env, std::move(directory));
 }
 
 Result<std::unique_ptr<LogStore>> OpenSegmentLog(const SegmentLogOptions& options, const StorageEnv& env,
                                                  std::unique_ptr<LogDirectory> directory) {
-  auto found = RecoverLog(*directory);
-  if (!found) return std::unexpected(found.error());
+  ASSIGN_OR_RETURN(auto found, RecoverLog(*directory));
   const auto free_bytes = FreeDiskBytes(env.files, options.directory);
-  for (const SharedSegment& file : found->TakeWaste(options.segment_bytes, free_bytes)) {
+  for (const SharedSegment& file : found.TakeWaste(options.segment_bytes, free_bytes)) {
     if (options.use == LogUse::kRead) break;
-    if (auto removed = directory->Remove(file->name); !removed) return std::unexpected(removed.error());
+    RETURN_IF_ERROR(directory->Remove(file->name));
   }
-  return std::make_unique<SegmentLog>(options, env, std::move(directory), *std::move(found));
+  return std::make_unique<SegmentLog>(options, env, std::move(directory), std::move(found));
 }
 
 }  // namespace metasrv::io

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string_view>
 
+#include "common/result.h"
 #include "io/files.h"
 
 namespace metasrv::io {
@@ -34,43 +35,40 @@ class FolderWalk {
 
   // Appends objects in byte order until `found` has `count`.
   Result<void> FindObjects(const std::string& folder, std::size_t count, std::deque<ObjectInfo>& found) {
-    auto heap = Entries(folder);
-    if (!heap) return std::unexpected(heap.error());
-    for (std::string& entry : *heap) entry.insert(0, folder);
-    std::erase_if(*heap, [&](const std::string& name) {
+    ASSIGN_OR_RETURN(auto heap, Entries(folder));
+    for (std::string& entry : heap) entry.insert(0, folder);
+    std::erase_if(heap, [&](const std::string& name) {
       return IsForeign(folder, name) || !(Matches(name) || MayHold(name + "/"));
     });
-    std::ranges::make_heap(*heap, std::greater());
-    while (!heap->empty() && found.size() < count) {
-      std::ranges::pop_heap(*heap, std::greater());
-      std::string name = std::move(heap->back());
-      heap->pop_back();
+    std::ranges::make_heap(heap, std::greater());
+    while (!heap.empty() && found.size() < count) {
+      std::ranges::pop_heap(heap, std::greater());
+      std::string name = std::move(heap.back());
+      heap.pop_back();
       if (name.ends_with('/')) {
-        if (auto walked = FindObjects(name, count, found); !walked) return walked;
+        RETURN_IF_ERROR(FindObjects(name, count, found));
         continue;
       }
-      const auto info = files_.Stat(JoinPath(root_, name), Links::kFollow);
-      if (!info) return std::unexpected(info.error());
-      if (info->kind == FileKind::kDirectory && MayHold(name + "/")) {
+      ASSIGN_OR_RETURN(const auto info, files_.Stat(JoinPath(root_, name), Links::kFollow));
+      if (info.kind == FileKind::kDirectory && MayHold(name + "/")) {
         // The file "a-b" comes before the content of the folder "a".
-        heap->push_back(name + "/");
-        std::ranges::push_heap(*heap, std::greater());
-      } else if (info->kind == FileKind::kFile && Matches(name)) {
-        found.push_back({std::move(name), info->size, std::nullopt});
+        heap.push_back(name + "/");
+        std::ranges::push_heap(heap, std::greater());
+      } else if (info.kind == FileKind::kFile && Matches(name)) {
+        found.push_back({std::move(name), info.size, std::nullopt});
       }
     }
     return {};
   }
 
   Result<void> FindDrafts(const std::string& folder, std::vector<std::string>& found) {
-    const auto entries = Entries(folder);
-    if (!entries) return std::unexpected(entries.error());
-    for (const std::string& entry : *entries) {
+    ASSIGN_OR_RETURN(const auto entries, Entries(folder));
+    for (const std::string& entry : entries) {
       const std::string name = folder + entry;
       if (const auto target = TargetOfDraft(entry)) {
         if (Matches(folder + std::string(*target))) found.push_back(name);
       } else if (!IsForeign(folder, name) && MayHold(name + "/")) {
-        if (auto walked = FindDrafts(name + "/", found); !walked) return walked;
+        RETURN_IF_ERROR(FindDrafts(name + "/", found));
       }
     }
     return {};
@@ -114,8 +112,7 @@ std::string DraftName(const std::string& name, std::uint64_t number) {
 Result<std::vector<std::string>> FindDrafts(FileSystem& files, const std::string& root, const std::string& prefix) {
   const std::string from_the_start;
   std::vector<std::string> found;
-  const auto walked = FolderWalk(files, root, prefix, from_the_start).FindDrafts("", found);
-  if (!walked) return std::unexpected(walked.error());
+  RETURN_IF_ERROR(FolderWalk(files, root, prefix, from_the_start).FindDrafts("", found));
   return found;
 }
 
@@ -129,7 +126,7 @@ Result<std::vector<ObjectInfo>> DirectoryListing::Page(const std::string& prefix
         std::max(count, std::min(cursor.batch, kReadAheadMax / kReadAheadGrowth) * kReadAheadGrowth);
     FolderWalk walk(files_, root_, prefix, after);
     cursor.ahead.clear();
-    if (auto walked = walk.FindObjects("", batch, cursor.ahead); !walked) return std::unexpected(walked.error());
+    RETURN_IF_ERROR(walk.FindObjects("", batch, cursor.ahead));
     cursor.batch = walk.has_met_large_folder() ? batch : 0;
   }
   const auto end = cursor.ahead.begin() + static_cast<std::ptrdiff_t>(std::min(count, cursor.ahead.size()));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/prng.h"
+#include "common/result.h"
 #include "io/files.h"
 #include "io/real/objects/directory_listing.h"
 
@@ -30,12 +31,11 @@ class DirectoryStore final : public ObjectStore {
       : files_(files), root_(std::move(root)), access_(access), seed_(seed), listing_(files, root_) {}
 
   Result<void> Put(const std::string& name, std::string_view bytes) override {
-    const auto upload = BeginUpload(name);
-    if (!upload) return std::unexpected(upload.error());
-    auto written = (*upload)->Append(bytes);
-    if (written) written = (*upload)->Complete();
+    ASSIGN_OR_RETURN(const auto upload, BeginUpload(name));
+    auto written = upload->Append(bytes);
+    if (written) written = upload->Complete();
     if (!written) {
-      if (auto aborted = (*upload)->Abort(); !aborted) written.error().detail += "; " + aborted.error().detail;
+      if (auto aborted = upload->Abort(); !aborted) written.error().detail += "; " + aborted.error().detail;
     }
     return written;
   }
@@ -43,40 +43,35 @@ class DirectoryStore final : public ObjectStore {
   Result<std::unique_ptr<ObjectUpload>> BeginUpload(const std::string& name) override;
 
   Result<void> AbortUploads(const std::string& prefix) override {
-    if (auto allowed = CheckWritable(); !allowed) return allowed;
+    RETURN_IF_ERROR(CheckWritable());
     const auto drafts = FindDrafts(files_, root_, prefix);
     if (!drafts) return WriteFailure(drafts.error());
-    for (const std::string& draft : *drafts) {
-      if (auto removed = Remove(draft); !removed) return removed;
-    }
+    for (const std::string& draft : *drafts) RETURN_IF_ERROR(Remove(draft));
     return {};
   }
 
   Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) override {
-    if (auto valid = CheckObjectName(name); !valid) return std::unexpected(valid.error());
+    RETURN_IF_ERROR(CheckObjectName(name));
     const std::string path = JoinPath(root_, name);
-    const auto present = IsOfKind(path, FileKind::kFile, Links::kFollow);
-    if (!present) return std::unexpected(present.error());
-    if (!*present) {
-      if (auto root = CheckRoot(); !root) return std::unexpected(root.error());
+    ASSIGN_OR_RETURN(const auto present, IsOfKind(path, FileKind::kFile, Links::kFollow));
+    if (!present) {
+      RETURN_IF_ERROR(CheckRoot());
       return FailedCall(ENOENT, "open", path);
     }
-    const auto file = files_.Open(path, {});
-    if (!file) return std::unexpected(file.error());
-    const auto size = (*file)->Size();
-    if (!size) return std::unexpected(size.error());
-    return ReadExactly(**file, path, offset, std::min<std::uint64_t>(bytes, *size - std::min(*size, offset)));
+    ASSIGN_OR_RETURN(const auto file, files_.Open(path, {}));
+    ASSIGN_OR_RETURN(const auto size, file->Size());
+    return ReadExactly(*file, path, offset, std::min<std::uint64_t>(bytes, size - std::min(size, offset)));
   }
 
   Result<std::vector<ObjectInfo>> List(const std::string& prefix, const std::string& after,
                                        std::size_t count) override {
-    if (auto root = CheckRoot(); !root) return std::unexpected(root.error());
+    RETURN_IF_ERROR(CheckRoot());
     return listing_.Page(prefix, after, count);
   }
 
   Result<void> Delete(const std::string& name) override {
-    if (auto allowed = CheckWritable(); !allowed) return allowed;
-    if (auto valid = CheckObjectName(name); !valid) return valid;
+    RETURN_IF_ERROR(CheckWritable());
+    RETURN_IF_ERROR(CheckObjectName(name));
     const auto is_folder = IsOfKind(JoinPath(root_, name), FileKind::kDirectory, Links::kFollow);
     if (!is_folder) return WriteFailure(is_folder.error());
     return *is_folder ? Result<void>() : Remove(name);
@@ -95,7 +90,7 @@ class DirectoryStore final : public ObjectStore {
       if (IsAbsence(renamed.error())) renamed.error().detail += "; the upload of " + name + " was aborted";
       return renamed;
     }
-    if (auto synced = SyncFolders(name); !synced) return synced;
+    RETURN_IF_ERROR(SyncFolders(name));
     return SyncAboveRoot();
   }
 
@@ -118,10 +113,9 @@ class DirectoryStore final : public ObjectStore {
   }
 
   Result<void> CheckRoot() {
-    const auto info = files_.Stat(root_, Links::kFollow);
-    if (!info) return std::unexpected(info.error());
-    const bool is_absent = info->kind == FileKind::kAbsent;
-    if (info->kind == FileKind::kDirectory || (is_absent && access_ == ObjectAccess::kWrite)) return {};
+    ASSIGN_OR_RETURN(const auto info, files_.Stat(root_, Links::kFollow));
+    const bool is_absent = info.kind == FileKind::kAbsent;
+    if (info.kind == FileKind::kDirectory || (is_absent && access_ == ObjectAccess::kWrite)) return {};
     const char* cause = is_absent ? " does not exist: check the path, and that its volume is mounted"
                                   : " is not a directory: give the directory of the archive";
     return std::unexpected(Error{ErrorKind::kIo, root_ + cause});
@@ -166,13 +160,13 @@ class DirectoryUpload final : public ObjectUpload {
 
   Result<void> Append(std::string_view bytes) override {
     const std::uint64_t at = std::exchange(size_, size_ + bytes.size());
-    if (auto allowed = store_.CheckWritable(); !allowed) return allowed;
+    RETURN_IF_ERROR(store_.CheckWritable());
     const auto written = WriteAll(*file_, at, bytes);
     return written ? written : WriteFailure(written.error());
   }
 
   Result<void> Complete() override {
-    if (auto synced = file_->Sync(); !synced) return synced;
+    RETURN_IF_ERROR(file_->Sync());
     const auto published = store_.Publish(draft_, name_);
     return published ? published : WriteFailure(published.error());
   }
@@ -191,10 +185,8 @@ class DirectoryUpload final : public ObjectUpload {
 };
 
 Result<std::unique_ptr<ObjectUpload>> DirectoryStore::BeginUpload(const std::string& name) {
-  if (auto allowed = CheckWritable(); !allowed) return std::unexpected(allowed.error());
-  if (auto valid = CheckObjectName(name); !valid) {
-    return std::unexpected(valid.error());
-  }
+  RETURN_IF_ERROR(CheckWritable());
+  RETURN_IF_ERROR(CheckObjectName(name));
   // A name is never used twice: the writer of an aborted upload would rename the next writer's unfinished file.
   const std::string draft = DraftName(name, MixHash(MixHash(0, seed_), draft_count_++));
   const std::string path = JoinPath(root_, draft);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/result.h"
 #include "io/real/rocks/file_samples.h"
 #include "io/real/rocks/read_limit.h"
 
@@ -91,9 +92,8 @@ std::expected<Garbage, rocksdb::Status> GarbageOf(rocksdb::DB& db, const rocksdb
   const FileSamples samples = SamplesOf(file);
   std::size_t gone = 0;
   for (const FileSamples::Row& row : samples.rows) {
-    const auto is_gone = IsGone(db, options, row);
-    if (!is_gone) return std::unexpected(is_gone.error());
-    if (*is_gone) ++gone;
+    ASSIGN_OR_RETURN(const auto is_gone, IsGone(db, options, row));
+    if (is_gone) ++gone;
   }
   const std::uint64_t gone_bytes = samples.sampled_bytes * gone / std::max<std::size_t>(samples.rows.size(), 1);
   const double share = static_cast<double>(samples.obsolete_bytes + gone_bytes) /
@@ -112,26 +112,23 @@ std::expected<GarbageSurvey, rocksdb::Status> SurveyGarbage(rocksdb::DB& db) {
   rocksdb::ReadOptions options;
   options.snapshot = snapshot.snapshot();
   options.fill_cache = false;
-  const auto files = LiveFiles(db);
-  if (!files) return std::unexpected(files.error());
+  ASSIGN_OR_RETURN(const auto files, LiveFiles(db));
   GarbageSurvey survey;
-  for (const LiveFile& file : *files) {
-    const bool is_range_deleted = std::ranges::any_of(*files, [&file](const LiveFile& other) {
+  for (const LiveFile& file : files) {
+    const bool is_range_deleted = std::ranges::any_of(files, [&file](const LiveFile& other) {
       return other.properties->num_range_deletions > 0 && other.meta.smallestkey <= file.meta.smallestkey &&
              file.meta.largestkey <= other.meta.largestkey;
     });
-    const auto garbage = GarbageOf(db, options, file, is_range_deleted);
-    if (!garbage) return std::unexpected(garbage.error());
-    survey.emplace(file.meta.name, *garbage);
+    ASSIGN_OR_RETURN(const auto garbage, GarbageOf(db, options, file, is_range_deleted));
+    survey.emplace(file.meta.name, garbage);
   }
   return survey;
 }
 
 std::expected<std::vector<SstFile>, rocksdb::Status> ListFiles(rocksdb::DB& db, const GarbageSurvey& survey) {
-  auto live = LiveFiles(db);
-  if (!live) return std::unexpected(live.error());
+  ASSIGN_OR_RETURN(auto live, LiveFiles(db));
   std::vector<SstFile> files;
-  for (auto& [meta, properties] : *live) {
+  for (auto& [meta, properties] : live) {
     const auto garbage = survey.find(meta.name);
     files.push_back({.name = meta.name,
                      .level = meta.level,

@@ -8,6 +8,7 @@
 #include <map>
 #include <utility>
 
+#include "common/result.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/thread_workers.h"
@@ -130,13 +131,12 @@ class RocksEngine final : public StateEngine {
 }  // namespace
 
 Result<std::shared_ptr<StateEngine>> OpenRocksEngine(const RocksStateOptions& options) {
-  auto database = StateDatabase::Open(options);
-  if (!database) return std::unexpected(database.error());
+  ASSIGN_OR_RETURN(auto database, StateDatabase::Open(options));
   if (!options.read_only) {
-    const rocksdb::Status status = DeleteExternalFiles(*(*database)->db);
+    const rocksdb::Status status = DeleteExternalFiles(*database->db);
     if (!status.ok()) return std::unexpected(ToError(status, "clean up state"));
   }
-  return std::make_shared<RocksEngine>(*std::move(database), options);
+  return std::make_shared<RocksEngine>(std::move(database), options);
 }
 
 EngineOpener RocksEngineOpener() {
@@ -147,13 +147,12 @@ EngineOpener RocksEngineOpener() {
 
 Result<std::unique_ptr<StateStore>> OpenRocksState(const RocksStateOptions& options, EventLoop& loop) {
   static const OsClock kClock;
-  auto engine = OpenRocksEngine(options);
-  if (!engine) return std::unexpected(engine.error());
+  ASSIGN_OR_RETURN(auto engine, OpenRocksEngine(options));
   return StateStore::Open({.table_bytes = options.table_bytes,
                            .read_only = options.read_only,
                            .writes_may_block = options.writes_may_block,
                            .on_durable = options.on_durable},
-                          *std::move(engine), {PosixFileSystem(), ThreadWorkers(), kClock, loop, /*seed=*/0});
+                          std::move(engine), {PosixFileSystem(), ThreadWorkers(), kClock, loop, /*seed=*/0});
 }
 
 }  // namespace metasrv::io

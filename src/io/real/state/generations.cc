@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/result.h"
 
 namespace metasrv::io {
 namespace {
@@ -48,15 +49,13 @@ Result<void> DropLeftovers(StateEngine& engine, Generation current, const std::o
 }  // namespace
 
 Result<StoredGenerations> RecoverGenerations(StateEngine& engine, bool read_only) {
-  const auto current = ReadCurrentGeneration(engine);
-  if (!current) return std::unexpected(current.error());
-  auto staged = ReadStaged(engine, *current);
-  if (!staged) return std::unexpected(staged.error());
+  ASSIGN_OR_RETURN(const auto current, ReadCurrentGeneration(engine));
+  ASSIGN_OR_RETURN(auto staged, ReadStaged(engine, current));
   if (!read_only) {
-    const Result<void> dropped = DropLeftovers(engine, *current, *staged);
+    const Result<void> dropped = DropLeftovers(engine, current, staged);
     if (!dropped) return FailedTo("clean up state", dropped.error());
   }
-  return StoredGenerations{*current, *std::move(staged)};
+  return StoredGenerations{current, std::move(staged)};
 }
 
 class Generations::Install final : public sm::Installer {

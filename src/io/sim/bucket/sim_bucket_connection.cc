@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/prng.h"
+#include "common/result.h"
 
 namespace metasrv::io {
 namespace {
@@ -29,7 +30,7 @@ class SimBucketUpload final : public ObjectUpload {
 
   // A part has a number, so that sending it again changes nothing.
   Result<void> Append(std::string_view bytes) override {
-    if (auto called = CallIfOpen("upload a part of ", {}); !called) return called;
+    RETURN_IF_ERROR(CallIfOpen("upload a part of ", {}));
     bucket_.uploads_[id_].bytes += bytes;
     return {};
   }
@@ -59,16 +60,14 @@ class SimBucketUpload final : public ObjectUpload {
 };
 
 Result<void> SimBucketConnection::Put(const std::string& name, std::string_view bytes) {
-  if (auto valid = CheckObjectName(name); !valid) return valid;
+  RETURN_IF_ERROR(CheckObjectName(name));
   return Call("put " + name, [&bucket = bucket_, name, copy = std::string(bytes)] { bucket.Store(name, copy); });
 }
 
 Result<std::unique_ptr<ObjectUpload>> SimBucketConnection::BeginUpload(const std::string& name) {
-  if (auto valid = CheckObjectName(name); !valid) return std::unexpected(valid.error());
+  RETURN_IF_ERROR(CheckObjectName(name));
   // A repeated request begins another upload, which no client knows.
-  const auto begun =
-      Call("begin " + name, [&bucket = bucket_, name] { bucket.uploads_[++bucket.last_id_].name = name; });
-  if (!begun) return std::unexpected(begun.error());
+  RETURN_IF_ERROR(Call("begin " + name, [&bucket = bucket_, name] { bucket.uploads_[++bucket.last_id_].name = name; }));
   return std::make_unique<SimBucketUpload>(*this, name, bucket_.uploads_.rbegin()->first);
 }
 
@@ -82,8 +81,8 @@ Result<void> SimBucketConnection::AbortUploads(const std::string& prefix) {
 }
 
 Result<std::string> SimBucketConnection::Get(const std::string& name, std::uint64_t offset, std::size_t bytes) {
-  if (auto valid = CheckObjectName(name); !valid) return std::unexpected(valid.error());
-  if (auto called = Call("get " + name); !called) return std::unexpected(called.error());
+  RETURN_IF_ERROR(CheckObjectName(name));
+  RETURN_IF_ERROR(Call("get " + name));
   const auto found = bucket_.objects_.find(name);
   if (found == bucket_.objects_.end()) {
     return std::unexpected(Error{ErrorKind::kNotFound, "get " + name + ": there is no such object"});
@@ -94,7 +93,7 @@ Result<std::string> SimBucketConnection::Get(const std::string& name, std::uint6
 
 Result<std::vector<ObjectInfo>> SimBucketConnection::List(const std::string& prefix, const std::string& after,
                                                           std::size_t count) {
-  if (auto called = Call("list " + prefix); !called) return std::unexpected(called.error());
+  RETURN_IF_ERROR(Call("list " + prefix));
   const auto& objects = bucket_.objects_;
   std::vector<ObjectInfo> listed;
   for (auto next = after < prefix ? objects.lower_bound(prefix) : objects.upper_bound(after);
@@ -105,7 +104,7 @@ Result<std::vector<ObjectInfo>> SimBucketConnection::List(const std::string& pre
 }
 
 Result<void> SimBucketConnection::Delete(const std::string& name) {
-  if (auto valid = CheckObjectName(name); !valid) return valid;
+  RETURN_IF_ERROR(CheckObjectName(name));
   return Call("delete " + name, [&bucket = bucket_, name] { bucket.Erase(name); });
 }
 

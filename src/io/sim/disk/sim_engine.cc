@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "common/result.h"
 #include "io/files.h"
 
 namespace metasrv::io {
@@ -150,9 +151,7 @@ Result<std::shared_ptr<SimEngine>> SimEngine::Open(SimEngineOptions options, Sim
   if (!number) return std::unexpected(number.error());
   std::shared_ptr<SimEngine> engine(new SimEngine(std::move(options), images, *number));
   if (engine->options_.read_only) return engine;
-  auto file = files.Open(SimEngineImages::PathIn(directory), {.write = true});
-  if (!file) return std::unexpected(file.error());
-  engine->file_ = *std::move(file);
+  ASSIGN_OR_RETURN(engine->file_, files.Open(SimEngineImages::PathIn(directory), {.write = true}));
   Result<void> synced = SyncPath(files, directory);
   if (synced) synced = engine->Persist(*number);
   if (!synced) return std::unexpected(synced.error());
@@ -200,7 +199,7 @@ Result<void> SimEngine::DropUnread(Generation generation) {
     for (auto row = found->second.LowerBound({}); row.Valid(); row.Next()) {
       if (prng_.Below(2) == 0) found->second.Erase(row.row().first);
     }
-    if (auto persisted = Persist(images_.Add(std::move(durable))); !persisted) return persisted;
+    RETURN_IF_ERROR(Persist(images_.Add(std::move(durable))));
   }
   return Drop(generation, generation + 1);
 }

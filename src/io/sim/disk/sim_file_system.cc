@@ -4,6 +4,7 @@
 #include <cerrno>
 
 #include "common/check.h"
+#include "common/result.h"
 #include "io/sim/disk/sim_file.h"
 
 namespace metasrv::io {
@@ -142,17 +143,16 @@ Result<SimFileSystem::Place> SimFileSystem::FindPresent(FileCall call, const std
 
 Result<std::unique_ptr<File>> SimFileSystem::Open(const std::string& path, OpenMode mode) {
   const Links links = mode.exclusive ? Links::kDoNotFollow : Links::kFollow;
-  auto place = mode.create ? Find(FileCall::kOpen, path, links) : FindPresent(FileCall::kOpen, path, links);
-  if (!place) return std::unexpected(place.error());
-  if (mode.exclusive && place->inode != nullptr) return FailedCall(EEXIST, "create", path);
-  if (place->inode == nullptr) {
-    place->inode = NewInode(FileKind::kFile);
-    place->parent->ChangeEntries({.to = place->name, .inode = place->inode});
+  ASSIGN_OR_RETURN(auto place,
+                   mode.create ? Find(FileCall::kOpen, path, links) : FindPresent(FileCall::kOpen, path, links));
+  if (mode.exclusive && place.inode != nullptr) return FailedCall(EEXIST, "create", path);
+  if (place.inode == nullptr) {
+    place.inode = NewInode(FileKind::kFile);
+    place.parent->ChangeEntries({.to = place.name, .inode = place.inode});
   }
-  if (place->inode->kind == FileKind::kDirectory && (mode.write || mode.create))
-    return FailedCall(EISDIR, "open", path);
-  if (mode.truncate) place->inode->data.Truncate();
-  return std::make_unique<SimFile>(*this, place->inode, path, mode);
+  if (place.inode->kind == FileKind::kDirectory && (mode.write || mode.create)) return FailedCall(EISDIR, "open", path);
+  if (mode.truncate) place.inode->data.Truncate();
+  return std::make_unique<SimFile>(*this, place.inode, path, mode);
 }
 
 Result<FileInfo> SimFileSystem::Stat(const std::string& path, Links links) {
@@ -163,65 +163,58 @@ Result<FileInfo> SimFileSystem::Stat(const std::string& path, Links links) {
 }
 
 Result<std::vector<std::string>> SimFileSystem::List(const std::string& path) {
-  const auto place = FindPresent(FileCall::kList, path, Links::kFollow);
-  if (!place) return std::unexpected(place.error());
-  if (place->inode->kind != FileKind::kDirectory) return FailedCall(ENOTDIR, "list", path);
+  ASSIGN_OR_RETURN(const auto place, FindPresent(FileCall::kList, path, Links::kFollow));
+  if (place.inode->kind != FileKind::kDirectory) return FailedCall(ENOTDIR, "list", path);
   std::vector<std::string> names;
-  for (const auto& [name, inode] : place->inode->entries) names.push_back(name);
+  for (const auto& [name, inode] : place.inode->entries) names.push_back(name);
   for (std::size_t left = names.size(); left > 1; --left) std::swap(names[left - 1], names[prng_.Below(left)]);
   return names;
 }
 
 Result<std::string> SimFileSystem::ReadLink(const std::string& path) {
-  const auto place = FindPresent(FileCall::kReadLink, path, Links::kDoNotFollow);
-  if (!place) return std::unexpected(place.error());
-  if (place->inode->kind != FileKind::kLink) return FailedCall(EINVAL, "read the link", path);
-  return place->inode->target;
+  ASSIGN_OR_RETURN(const auto place, FindPresent(FileCall::kReadLink, path, Links::kDoNotFollow));
+  if (place.inode->kind != FileKind::kLink) return FailedCall(EINVAL, "read the link", path);
+  return place.inode->target;
 }
 
 Result<std::uint64_t> SimFileSystem::FreeBytes(const std::string& path) {
-  const auto place = FindPresent(FileCall::kFreeBytes, path, Links::kFollow);
-  if (!place) return std::unexpected(place.error());
+  RETURN_IF_ERROR(FindPresent(FileCall::kFreeBytes, path, Links::kFollow));
   return free_bytes_;
 }
 
 Result<bool> SimFileSystem::MayCreateIn(const std::string& path) {
-  const auto place = FindPresent(FileCall::kStat, path, Links::kFollow);
-  if (!place) return std::unexpected(place.error());
+  RETURN_IF_ERROR(FindPresent(FileCall::kStat, path, Links::kFollow));
   return true;
 }
 
 Result<void> SimFileSystem::CreateDirectory(const std::string& path) {
-  const auto place = Find(FileCall::kCreateDirectory, path, Links::kDoNotFollow);
-  if (!place) return std::unexpected(place.error());
-  if (place->inode != nullptr) return FailedCall(EEXIST, "create", path);
-  place->parent->ChangeEntries({.to = place->name, .inode = NewInode(FileKind::kDirectory)});
+  ASSIGN_OR_RETURN(const auto place, Find(FileCall::kCreateDirectory, path, Links::kDoNotFollow));
+  if (place.inode != nullptr) return FailedCall(EEXIST, "create", path);
+  place.parent->ChangeEntries({.to = place.name, .inode = NewInode(FileKind::kDirectory)});
   return {};
 }
 
 Result<void> SimFileSystem::Rename(const std::string& from, const std::string& to) {
-  const auto source = FindPresent(FileCall::kRename, from, Links::kDoNotFollow);
-  if (!source) return std::unexpected(source.error());
+  ASSIGN_OR_RETURN(const auto source, FindPresent(FileCall::kRename, from, Links::kDoNotFollow));
   const auto target = Resolve(to, Links::kDoNotFollow);
   if (!target) return FailedCall(target.error(), "rename", from);
-  CHECK(source->parent == target->parent);
-  if (source->inode == target->inode) return {};
-  int error = source->inode->is_mount_point ? EBUSY : 0;
+  CHECK(source.parent == target->parent);
+  if (source.inode == target->inode) return {};
+  int error = source.inode->is_mount_point ? EBUSY : 0;
   if (error == 0 && target->inode != nullptr) {
-    const bool is_directory = source->inode->kind == FileKind::kDirectory;
+    const bool is_directory = source.inode->kind == FileKind::kDirectory;
     const int mismatch = is_directory ? ENOTDIR : EISDIR;
     error = is_directory != (target->inode->kind == FileKind::kDirectory) ? mismatch : WhyNameStays(*target->inode);
   }
   if (error != 0) return FailedCall(error, "rename", from);
-  source->parent->ChangeEntries({source->name, target->name, source->inode});
+  source.parent->ChangeEntries({source.name, target->name, source.inode});
   return {};
 }
 
 Result<void> SimFileSystem::Remove(const std::string& path) {
-  const auto place = FindPresent(FileCall::kRemove, path, Links::kDoNotFollow);
-  if (!place) return std::unexpected(place.error());
-  if (const int error = WhyNameStays(*place->inode); error != 0) return FailedCall(error, "remove", path);
-  place->parent->ChangeEntries({.from = place->name, .inode = place->inode});
+  ASSIGN_OR_RETURN(const auto place, FindPresent(FileCall::kRemove, path, Links::kDoNotFollow));
+  if (const int error = WhyNameStays(*place.inode); error != 0) return FailedCall(error, "remove", path);
+  place.parent->ChangeEntries({.from = place.name, .inode = place.inode});
   return {};
 }
 
