@@ -95,7 +95,7 @@ TEST(ObjectUrl, AMistakeIsRefusedWithItsRemedyAndWithoutASecret) {
                               {"s3://b?secret_access_key=hush", "AWS_SECRET_ACCESS_KEY"},
                               {"s3://b?endpoint=http://key:hush@host", "AWS_SECRET_ACCESS_KEY"}};
   for (const auto& [url, remedy] : remedies) {
-    const auto checked = CheckObjectUrl(url);
+    const auto checked = ParseObjectUrl(url);
     ASSERT_FALSE(checked) << url;
     EXPECT_TRUE(checked.error().contains(remedy) && !checked.error().contains("hush"))
         << url << ": " << checked.error();

@@ -275,16 +275,6 @@ TEST_F(Net, FollowsANodeToItsNewAddress) {
   EXPECT_EQ(b_.heard, Texts{"found"});
 }
 
-TEST_F(Net, LinkFaultsReplaceThoseOfTheNetwork) {
-  NetworkFaults faults;
-  faults.loss_ppm = 1'000'000;
-  network_.SetLinkFaults(A(), B(), faults);
-  a_.Send(b_, "lost");
-  c_.Send(b_, "heard");
-  Settle();
-  EXPECT_EQ(b_.heard, Texts{"heard"});
-}
-
 class Watcher : public NetworkObserver {
  public:
   void OnLeave(const Packet& packet) override { left.push_back(std::string(packet.bytes)); }

@@ -181,7 +181,6 @@ TEST(TraceRing, KeepsTheLastMarksAndPrintsThemOldestFirst) {
   }
   EXPECT_EQ(ring.total(), 5U);
   EXPECT_EQ(ring.Tail(2), (std::vector<std::string>{"#4 0us n4 started, life 4", "#5 0us n5 started, life 5"}));
-  EXPECT_EQ(ring.Tail(10, NodeId(3)), (std::vector<std::string>{"#3 0us n3 started, life 3"}));
 }
 
 TEST(World, LeadsAMarkBackToWhatMadeItsEventAndNotToWhatHappenedMeanwhile) {

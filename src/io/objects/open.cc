@@ -26,9 +26,4 @@ std::expected<std::unique_ptr<ObjectStore>, std::string> OpenObjectStore(std::st
   return s3::OpenStore(files, std::get<s3::Location>(location), access, ProcessVariable);
 }
 
-std::expected<void, std::string> CheckObjectUrl(std::string_view url) {
-  RETURN_IF_ERROR(ParseObjectUrl(url));
-  return {};
-}
-
 }  // namespace metasrv::io

@@ -17,7 +17,4 @@ namespace metasrv::io {
                                                                                        FileSystem& files,
                                                                                        ObjectAccess access);
 
-// The errors of OpenObjectStore that the URL alone causes. A URL that passes holds no secret, and may be printed.
-[[nodiscard]] std::expected<void, std::string> CheckObjectUrl(std::string_view url);
-
 }  // namespace metasrv::io

@@ -14,7 +14,7 @@ struct DirectoryLocation {
 };
 using ObjectLocation = std::variant<DirectoryLocation, s3::Location>;
 
-// Errors: as CheckObjectUrl.
+// A URL that passes holds no secret, and may be printed. Errors: the cause and the remedy, without the URL.
 [[nodiscard]] std::expected<ObjectLocation, std::string> ParseObjectUrl(std::string_view url);
 
 }  // namespace metasrv::io

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 
 #include "common/time.h"
 #include "io/sim/disk/sim_file_system.h"
@@ -63,11 +62,5 @@ struct Faults {
   ClockFaults clock;
   StreamFaults streams;
 };
-
-// "delay=200..1000us loss=0ppm ..." on one line, every field.
-[[nodiscard]] std::string ToString(const NetworkFaults& faults);
-[[nodiscard]] std::string ToString(const DiskFaults& faults);
-[[nodiscard]] std::string ToString(const ClockFaults& faults);
-[[nodiscard]] std::string ToString(const Faults& faults);
 
 }  // namespace metasrv::io

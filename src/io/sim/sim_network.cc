@@ -8,16 +8,6 @@
 
 namespace metasrv::io {
 
-const char* ToString(PacketKind kind) {
-  switch (kind) {
-    case PacketKind::kMessage: return "message";
-    case PacketKind::kRequest: return "request";
-    case PacketKind::kReply: return "reply";
-    case PacketKind::kUnreachable: return "unreachable";
-  }
-  return "?";
-}
-
 SimNetwork::SimNetwork(World& world, const NetworkFaults& faults) : world_(world), faults_(faults) {}
 
 SimNetwork::~SimNetwork() = default;
@@ -85,10 +75,6 @@ SimNetwork::Link& SimNetwork::LinkOf(NodeId from, NodeId to) {
   return links_[a][b];
 }
 
-void SimNetwork::SetLinkFaults(NodeId from, NodeId to, std::optional<NetworkFaults> faults) {
-  LinkOf(from, to).faults = faults ? std::make_unique<NetworkFaults>(*faults) : nullptr;
-}
-
 void SimNetwork::CutOneWay(NodeId from, NodeId to, bool cut) { SetCut(LinkOf(from, to), from, to, cut); }
 
 void SimNetwork::SetCut(Link& link, NodeId from, NodeId to, bool cut) {
@@ -134,7 +120,6 @@ void SimNetwork::Heal() {
     for (std::size_t to = 0; to < stations_.size(); ++to) {
       Link& link = links_[from][to];
       SetCut(link, stations_[from].id, stations_[to].id, false);
-      link.faults.reset();
       SetClogged(link, stations_[from].id, stations_[to].id, false);
     }
   }

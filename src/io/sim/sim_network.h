@@ -21,7 +21,6 @@ namespace metasrv::io {
 class SimTransport;
 
 enum class PacketKind : std::uint8_t { kMessage, kRequest, kReply, kUnreachable };
-[[nodiscard]] const char* ToString(PacketKind kind);
 
 // One thing on the wire, as an observer sees it. `bytes` is valid during the call only.
 struct Packet {
@@ -63,8 +62,6 @@ class SimNetwork {
   // --- Faults that the harness sets ---
   void SetFaults(const NetworkFaults& faults) { faults_ = faults; }
   [[nodiscard]] const NetworkFaults& faults() const { return faults_; }
-  // Other faults for one direction of one pair; none: those of the network.
-  void SetLinkFaults(NodeId from, NodeId to, std::optional<NetworkFaults> faults);
   // While cut, what is sent is lost. Without a fault, everything between registered nodes is open.
   void CutOneWay(NodeId from, NodeId to, bool cut = true);
   void CutBothWays(NodeId a, NodeId b, bool cut = true);
@@ -79,7 +76,7 @@ class SimNetwork {
   void ResetConnection(NodeId from, NodeId to);
   // Resets every connection to `node`, as its kernel does when the process exits.
   void CloseConnections(NodeId node);
-  // Ends all cuts, clogs and link faults.
+  // Ends all cuts and clogs.
   void Heal();
   // Lets a message or a request that has arrived arrive once more, now, whatever has become of both ends since. Nobody
   // waits for the reply to such a request.
@@ -151,7 +148,6 @@ class SimNetwork {
     Instant last_arrival;
     std::vector<std::uint32_t> held;  // flights waiting for a clog to end
     std::vector<Task> after_clog;
-    std::unique_ptr<NetworkFaults> faults;
   };
   struct Station {
     NodeId id;
@@ -173,9 +169,9 @@ class SimNetwork {
   void Send(Flight flight);
   void SendReply(std::uint32_t from, std::uint32_t to, std::uint32_t to_incarnation, std::uint64_t call,
                  PacketKind kind, std::string bytes);
-  [[nodiscard]] bool Loses(const Flight& flight, const Link& link, const NetworkFaults& faults, std::uint64_t number);
-  Instant ArrivalOf(const Flight& flight, Link& link, const NetworkFaults& faults, std::uint64_t number);
-  void MaybeDuplicate(const Flight& flight, const NetworkFaults& faults, std::uint64_t number);
+  [[nodiscard]] bool Loses(const Flight& flight, const Link& link, std::uint64_t number);
+  Instant ArrivalOf(const Flight& flight, Link& link, std::uint64_t number);
+  void MaybeDuplicate(const Flight& flight, std::uint64_t number);
   void Launch(Flight flight, Instant when);
   void Arrive(std::uint32_t slot);
   void Deliver(Flight flight);

@@ -1,4 +1,4 @@
-// The way of a packet through SimNetwork: departure, faults, arrival.
+// The way of a packet through SimNetwork: departure, arrival.
 
 #include <algorithm>
 #include <utility>
@@ -54,15 +54,14 @@ void SimNetwork::Send(Flight flight) {
   if (observer_ != nullptr && flight.kind != PacketKind::kUnreachable) observer_->OnLeave(PacketOf(flight));
 
   Link& link = links_[flight.from][flight.to];
-  const NetworkFaults& faults = link.faults ? *link.faults : faults_;
   const std::uint64_t number = link.packets++;
-  if (Loses(flight, link, faults, number)) {
+  if (Loses(flight, link, number)) {
     ++counts_.lost;
     return Record(MarkKind::kLost, flight);
   }
   Record(MarkKind::kSent, flight);
-  MaybeDuplicate(flight, faults, number);
-  const Instant when = ArrivalOf(flight, link, faults, number);
+  MaybeDuplicate(flight, number);
+  const Instant when = ArrivalOf(flight, link, number);
   Launch(std::move(flight), when);
 }
 
@@ -78,31 +77,31 @@ void SimNetwork::SendReply(std::uint32_t from, std::uint32_t to, std::uint32_t t
   Send(std::move(flight));
 }
 
-bool SimNetwork::Loses(const Flight& flight, const Link& link, const NetworkFaults& faults, std::uint64_t number) {
-  return link.cut || world_.draws().ChanceAt(kLoss, ActorFor(flight), number, faults.loss_ppm);
+bool SimNetwork::Loses(const Flight& flight, const Link& link, std::uint64_t number) {
+  return link.cut || world_.draws().ChanceAt(kLoss, ActorFor(flight), number, faults_.loss_ppm);
 }
 
-Instant SimNetwork::ArrivalOf(const Flight& flight, Link& link, const NetworkFaults& faults, std::uint64_t number) {
+Instant SimNetwork::ArrivalOf(const Flight& flight, Link& link, std::uint64_t number) {
   Draws& draws = world_.draws();
   const DrawActor actor = ActorFor(flight);
-  Instant when = world_.now() + draws.BetweenAt(kDelay, actor, number, faults.delay_min, faults.delay_max);
-  if (draws.ChanceAt(kTail, actor, number, faults.tail_ppm)) {
-    when = when + draws.BetweenAt(kTailDelay, actor, number, Duration(), faults.tail_max);
+  Instant when = world_.now() + draws.BetweenAt(kDelay, actor, number, faults_.delay_min, faults_.delay_max);
+  if (draws.ChanceAt(kTail, actor, number, faults_.tail_ppm)) {
+    when = when + draws.BetweenAt(kTailDelay, actor, number, Duration(), faults_.tail_max);
   }
   // Calls are streams of their own; only messages keep the order of their link.
-  if (flight.kind != PacketKind::kMessage || draws.ChanceAt(kReorder, actor, number, faults.reorder_ppm)) return when;
+  if (flight.kind != PacketKind::kMessage || draws.ChanceAt(kReorder, actor, number, faults_.reorder_ppm)) return when;
   link.last_arrival = std::max(link.last_arrival, when);
   return link.last_arrival;
 }
 
-void SimNetwork::MaybeDuplicate(const Flight& flight, const NetworkFaults& faults, std::uint64_t number) {
+void SimNetwork::MaybeDuplicate(const Flight& flight, std::uint64_t number) {
   if (flight.kind != PacketKind::kMessage) return;
   Draws& draws = world_.draws();
   const DrawActor actor = ActorFor(flight);
-  if (!draws.ChanceAt(kDuplicate, actor, number, faults.duplicate_ppm)) return;
+  if (!draws.ChanceAt(kDuplicate, actor, number, faults_.duplicate_ppm)) return;
   ++counts_.duplicated;
-  const Duration low = std::min(faults.delay_min, faults.duplicate_delay_max);
-  Launch(flight, world_.now() + draws.BetweenAt(kDuplicateDelay, actor, number, low, faults.duplicate_delay_max));
+  const Duration low = std::min(faults_.delay_min, faults_.duplicate_delay_max);
+  Launch(flight, world_.now() + draws.BetweenAt(kDuplicateDelay, actor, number, low, faults_.duplicate_delay_max));
 }
 
 void SimNetwork::Repeat(const Packet& packet) {
@@ -187,9 +186,8 @@ void SimNetwork::ResetPacketConnection(NodeId from, NodeId to) {
   const std::uint32_t life = std::exchange(LinkOf(from, to).connected, 0);
   const Link& back = LinkOf(to, from);
   if (life == 0 || back.cut || back.clogged) return;
-  const NetworkFaults& faults = back.faults ? *back.faults : faults_;
   const Duration delay =
-      world_.draws().BetweenAt(kResetDelay, ActorOf(to, from), back.packets, faults.delay_min, faults.delay_max);
+      world_.draws().BetweenAt(kResetDelay, ActorOf(to, from), back.packets, faults_.delay_min, faults_.delay_max);
   const auto notify = [this, from, to, life, address = stations_[PositionOf(to)].endpoint] {
     SimTransport* listener = Listener(PositionOf(from));
     if (listener == nullptr || world_.Incarnation(from) != life || !listener->on_disconnect_) return;
@@ -210,15 +208,14 @@ void SimNetwork::CloseConnections(NodeId node) {
 
 Duration SimNetwork::DrawSegmentDelay(NodeId from, NodeId to) {
   Link& link = LinkOf(from, to);
-  const NetworkFaults& faults = link.faults ? *link.faults : faults_;
   const std::uint64_t number = link.packets++;
   const DrawActor actor = ActorOf(from, to);
   Draws& draws = world_.draws();
-  Duration delay = draws.BetweenAt(kDelay, actor, number, faults.delay_min, faults.delay_max);
-  if (draws.ChanceAt(kTail, actor, number, faults.tail_ppm)) {
-    delay = delay + draws.BetweenAt(kTailDelay, actor, number, Duration(), faults.tail_max);
+  Duration delay = draws.BetweenAt(kDelay, actor, number, faults_.delay_min, faults_.delay_max);
+  if (draws.ChanceAt(kTail, actor, number, faults_.tail_ppm)) {
+    delay = delay + draws.BetweenAt(kTailDelay, actor, number, Duration(), faults_.tail_max);
   }
-  if (!draws.ChanceAt(kLoss, actor, number, faults.loss_ppm)) return delay;
+  if (!draws.ChanceAt(kLoss, actor, number, faults_.loss_ppm)) return delay;
   return delay + draws.BetweenAt(kRetransmit, actor, number, kRetransmitMin, kRetransmitMax);
 }
 

@@ -57,12 +57,6 @@ bool IsCause(MarkKind kind) {
          kind == MarkKind::kStarted || kind == MarkKind::kNote || kind == MarkKind::kAsked;
 }
 
-bool About(const Mark& mark, NodeId node) {
-  const bool has_other =
-      mark.kind == MarkKind::kSent || mark.kind == MarkKind::kLost || mark.kind == MarkKind::kArrived;
-  return mark.kind == MarkKind::kNote || mark.node == node || (has_other && mark.other == node);
-}
-
 }  // namespace
 
 std::string ToString(const Mark& mark) {
@@ -102,20 +96,10 @@ std::vector<Mark> TraceRing::All() const {
 }
 
 std::vector<std::string> TraceRing::Tail(std::size_t count) const {
-  return Collect(count, [](const Mark&) { return true; });
-}
-
-std::vector<std::string> TraceRing::Tail(std::size_t count, NodeId about) const {
-  return Collect(count, [about](const Mark& mark) { return About(mark, about); });
-}
-
-std::vector<std::string> TraceRing::Collect(std::size_t count, const std::function<bool(const Mark&)>& wanted) const {
   std::vector<std::string> lines;
-  for (std::size_t back = 0; back < marks_.size() && lines.size() < count; ++back) {
-    const Mark& mark = marks_[(total_ - 1 - back) % capacity_];
-    if (wanted(mark)) lines.push_back(ToString(mark));
+  for (std::size_t back = std::min(count, marks_.size()); back > 0; --back) {
+    lines.push_back(ToString(marks_[(total_ - back) % capacity_]));
   }
-  std::reverse(lines.begin(), lines.end());
   return lines;
 }
 

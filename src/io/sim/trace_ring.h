@@ -72,16 +72,12 @@ class TraceRing {
   void Describe(const std::string& text);
   // All that are kept, oldest first.
   [[nodiscard]] std::vector<Mark> All() const;
-  // The last `count` marks, oldest first, one line each; `about` keeps those of one node only.
+  // The last `count` marks, oldest first, one line each.
   [[nodiscard]] std::vector<std::string> Tail(std::size_t count) const;
-  [[nodiscard]] std::vector<std::string> Tail(std::size_t count, NodeId about) const;
   // Marks ever added.
   [[nodiscard]] std::uint64_t total() const { return total_; }
 
  private:
-  [[nodiscard]] std::vector<std::string> Collect(std::size_t count,
-                                                 const std::function<bool(const Mark&)>& wanted) const;
-
   std::size_t capacity_ = 0;
   std::vector<Mark> marks_;  // a ring once it is full
   std::uint64_t total_ = 0;

@@ -21,18 +21,6 @@ bool WaitsForResume(EventKind kind) { return kind != EventKind::kHarness && kind
 
 }  // namespace
 
-const char* ToString(EventKind kind) {
-  switch (kind) {
-    case EventKind::kHarness: return "harness";
-    case EventKind::kTask: return "task";
-    case EventKind::kTimer: return "timer";
-    case EventKind::kArrival: return "arrival";
-    case EventKind::kCallTimeout: return "call timeout";
-    case EventKind::kDisk: return "disk";
-  }
-  return "?";
-}
-
 World::World(std::uint64_t seed) : draws_(seed), digest_(MixHash(0, seed)) {}
 
 const World::Life& World::LifeOf(NodeId node) const {

@@ -32,7 +32,6 @@ struct Actor {
 };
 
 enum class EventKind : std::uint8_t { kHarness, kTask, kTimer, kArrival, kCallTimeout, kDisk };
-[[nodiscard]] const char* ToString(EventKind kind);
 
 // Names an event that has not run yet; 0 is never used.
 using EventId = std::uint64_t;
