@@ -4,18 +4,11 @@
 #include <charconv>
 #include <cstdint>
 
+#include "common/parse.h"
 #include "common/result.h"
 
 namespace metasrv::backup {
 namespace {
-
-std::string Lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return out;
-}
 
 std::expected<NodeId, std::string> ParseId(std::string_view text) {
   std::uint64_t value = 0;
@@ -26,13 +19,6 @@ std::expected<NodeId, std::string> ParseId(std::string_view text) {
     return std::unexpected("invalid digit found in string");
   }
   return NodeId(value);
-}
-
-std::optional<std::uint16_t> ParsePort(std::string_view text) {
-  std::uint16_t port = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return port;
 }
 
 bool IsHost(std::string_view host) {
@@ -49,9 +35,9 @@ std::optional<Endpoint> ParseAuthority(std::string_view address) {
   if (at != std::string_view::npos) authority.remove_prefix(at + 1);
   std::size_t colon = authority.rfind(':');
   if (colon == std::string_view::npos || !IsHost(authority.substr(0, colon))) return std::nullopt;
-  std::optional<std::uint16_t> port = ParsePort(authority.substr(colon + 1));
+  std::optional<std::uint16_t> port = ParseNumber<std::uint16_t>(authority.substr(colon + 1));
   if (!port.has_value()) return std::nullopt;
-  return Endpoint{Lower(authority.substr(0, colon)), *port};
+  return Endpoint{Lowercase(authority.substr(0, colon)), *port};
 }
 
 std::string ListOf(const std::map<NodeId, Endpoint>& members) {

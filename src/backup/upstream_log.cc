@@ -8,6 +8,7 @@
 
 #include "backup/piece_reader.h"
 #include "common/check.h"
+#include "common/parse.h"
 #include "common/result.h"
 
 namespace metasrv::backup {
@@ -32,10 +33,7 @@ std::optional<std::uint64_t> BeginOfLogFile(std::string_view name) {
   if (!name.starts_with(kPrefix) || !name.ends_with(kSuffix)) return std::nullopt;
   std::string digits(name.substr(kPrefix.size(), name.size() - kPrefix.size() - kSuffix.size()));
   std::erase(digits, '_');
-  std::uint64_t begin = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), begin);
-  const bool is_number = error == std::errc() && end == digits.data() + digits.size();
-  return is_number && digits.size() == kNameDigits ? std::optional(begin) : std::nullopt;
+  return digits.size() == kNameDigits ? ParseNumber(digits) : std::nullopt;
 }
 
 // The records of all files, one after the other.

@@ -12,6 +12,7 @@
 #include "backup/piece_reader.h"
 #include "backup/value_json.h"
 #include "common/check.h"
+#include "common/parse.h"
 #include "common/result.h"
 #include "common/utf8.h"
 #include "sm/layout.h"
@@ -97,14 +98,9 @@ std::expected<void, Why> ReadMeta(JsonParser& parser, std::string_view text, met
 
 // The name of an expiry entry: the digits of the time, a slash, those of the sequence number.
 std::optional<std::pair<std::uint64_t, std::uint64_t>> TimeAndSeq(std::string_view text) {
-  std::uint64_t time_ms = 0;
-  std::uint64_t seq = 0;
-  const char* const end = text.data() + text.size();
-  const auto slash = std::from_chars(text.data(), end, time_ms);
-  if (slash.ec != std::errc() || slash.ptr == end || *slash.ptr != '/') return std::nullopt;
-  const auto last = std::from_chars(slash.ptr + 1, end, seq);
-  if (last.ec != std::errc() || last.ptr != end) return std::nullopt;
-  return std::pair(time_ms, seq);
+  const auto time_ms = ParseNumber(TakeUntil(text, '/'));
+  const auto seq = ParseNumber(text);
+  return time_ms && seq ? std::optional(std::pair(*time_ms, *seq)) : std::nullopt;
 }
 
 struct SystemData {
@@ -117,10 +113,8 @@ struct SystemData {
 
 bool ReadNodes(Cursor c, std::map<NodeId, meta::Node>* out) {
   return c.Map([&](std::string_view name, Cursor node) {
-    std::uint64_t id = 0;
-    const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
-    if (error != std::errc() || end != name.data() + name.size()) return node.Fail("invalid node id");
-    return ReadMessage(node, &(*out)[NodeId(id)]);
+    const auto id = ParseNumber(name);
+    return id ? ReadMessage(node, &(*out)[NodeId(*id)]) : node.Fail("invalid node id");
   });
 }
 
@@ -158,15 +152,11 @@ std::optional<SnapshotName> ParseSnapshotName(std::string_view name) {
   name.remove_suffix(kSuffix.size());
   if (const std::size_t more = name.rfind("-k"); more != name.npos) name = name.substr(0, more);
   std::array<std::optional<std::uint64_t>, 4> numbers;
-  for (std::size_t i = 0; i < numbers.size(); ++i) {
-    const std::string_view text = name.substr(0, name.find('-'));
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (end != text.data() + text.size() || (error != std::errc() && !text.empty())) return std::nullopt;
-    if (!text.empty()) numbers[i] = number;
-    const bool is_last = i + 1 == numbers.size();
-    if (is_last != (text.size() == name.size())) return std::nullopt;
-    if (!is_last) name.remove_prefix(text.size() + 1);
+  if (std::ranges::count(name, '-') + 1 != std::ssize(numbers)) return std::nullopt;
+  for (std::optional<std::uint64_t>& number : numbers) {
+    const std::string_view text = TakeUntil(name, '-');
+    number = ParseNumber(text);
+    if (!number && !text.empty()) return std::nullopt;
   }
   const auto& [term, node, index, time_ms] = numbers;
   const bool has_id = term && node && index;

@@ -7,6 +7,8 @@
 #include <charconv>
 #include <cstddef>
 
+#include "common/parse.h"
+
 namespace metasrv::backup {
 namespace {
 
@@ -55,13 +57,9 @@ bool ReadNodeSet(Cursor c, NodeSet* out) {
 // `{"<id>":{}..}`: ids as decimal text, contents without meaning.
 bool ReadNodeKeys(Cursor c, NodeSet* out) {
   auto entry = [&](std::string_view name, Cursor value) {
-    std::uint64_t id = 0;
-    auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
-    bool leading_zero = name.size() > 1 && name[0] == '0';
-    if (error != std::errc() || end != name.data() + name.size() || leading_zero) {
-      return value.Fail("invalid node id `" + std::string(name) + "`");
-    }
-    out->push_back(NodeId(id));
+    const auto id = ParseNumber(name);
+    if (!id || (name.size() > 1 && name[0] == '0')) return value.Fail("invalid node id `" + std::string(name) + "`");
+    out->push_back(NodeId(*id));
     return value.Object({});
   };
   if (!c.Map(entry)) return false;

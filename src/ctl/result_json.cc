@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "backup/encode.h"
+#include "common/parse.h"
 #include "ctl/archive/texts.h"
 #include "ctl/offline/backup_texts.h"
 
@@ -169,11 +170,9 @@ std::string VerifyJson(const backup::VerifyReport& report) {
 
 std::string MetricsJson(const std::string& text) {
   Json samples = Json::array();
-  for (std::size_t begin = 0; begin < text.size();) {
-    const std::size_t end = std::min(text.find('\n', begin), text.size());
-    const std::string_view line = std::string_view(text).substr(begin, end - begin);
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view line = TakeUntil(rest, '\n');
     if (!line.empty() && line.front() != '#') samples.push_back(SampleJson(line));
-    begin = end + 1;
   }
   return JsonLine(samples);
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 
+#include "common/parse.h"
 #include "ctl/stored_value.h"
 #include "ctl/tenant_keys.h"
 
@@ -39,9 +40,7 @@ constexpr auto kShapes = std::to_array<Shape>({
 });
 
 TenantValue NumberOf(std::string_view value) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
-  if (error == std::errc() && end == value.data() + value.size()) return {.ids = {number}};
+  if (const auto number = ParseNumber(value)) return {.ids = {*number}};
   return {.error = "is no number"};
 }
 

@@ -13,6 +13,7 @@
 #include <set>
 #include <vector>
 
+#include "common/parse.h"
 #include "common/result.h"
 #include "ctl/grants.h"
 #include "ctl/stored_value.h"
@@ -22,21 +23,6 @@ namespace metasrv::ctl {
 namespace {
 
 using Text = std::expected<std::string, std::string>;
-
-template <class Number>
-std::optional<Number> NumberIn(std::string_view text) {
-  Number number{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
-
-// The part before `end`, which goes from `text` with it; all of it when `end` is not there.
-std::string_view TakeUntil(std::string_view& text, char end) {
-  const std::size_t at = std::min(text.find(end), text.size());
-  const std::string_view part = text.substr(0, at);
-  text.remove_prefix(std::min(at + 1, text.size()));
-  return part;
-}
 
 std::string Joined(const std::vector<std::string>& parts, std::string_view open, std::string_view close) {
   return std::string(open) + absl::StrJoin(parts, ", ") + std::string(close);
@@ -48,8 +34,8 @@ std::string Joined(const std::vector<std::string>& parts, std::string_view open,
 std::optional<int> ZoneOffsetOf(std::string_view text) {
   if (text == "Z" || text == "z" || text == " UTC") return 0;
   if (text.size() != 6 || (text[0] != '+' && text[0] != '-') || text[3] != ':') return std::nullopt;
-  const auto hours = NumberIn<int>(text.substr(1, 2));
-  const auto minutes = NumberIn<int>(text.substr(4));
+  const auto hours = ParseNumber<int>(text.substr(1, 2));
+  const auto minutes = ParseNumber<int>(text.substr(4));
   if (!hours || !minutes) return std::nullopt;
   return (text[0] == '-' ? -1 : 1) * (60 * *hours + *minutes);
 }
@@ -59,7 +45,7 @@ Text StoredTimeText(std::string_view stored) {
   constexpr std::size_t kSecondsEnd = 19;
   const auto bad = std::unexpected("`" + std::string(stored) + "` is no time");
   if (stored.size() <= kSecondsEnd) return bad;
-  const auto part = [stored](std::size_t at, std::size_t size) { return NumberIn<int>(stored.substr(at, size)); };
+  const auto part = [stored](std::size_t at, std::size_t size) { return ParseNumber<int>(stored.substr(at, size)); };
   const auto year = part(0, 4), month = part(5, 2), day = part(8, 2), hour = part(11, 2), minute = part(14, 2),
              second = part(17, 2);
   if (!year || !month || !day || !hour || !minute || !second) return bad;
@@ -98,7 +84,7 @@ MemberSpec ParseMember(std::string_view text) {
   MemberSpec member;
   member.name = TakeUntil(text, ':');
   const std::size_t digits = text.find_first_not_of("0123456789");
-  member.field = NumberIn<int>(text.substr(0, digits)).value_or(0);
+  member.field = ParseNumber<int>(text.substr(0, digits)).value_or(0);
   member.type = text[digits];
   text.remove_prefix(digits + 1);
   if (text.starts_with('(')) {
@@ -122,7 +108,7 @@ Text NamedText(std::string_view name, std::string_view bytes) {
 Text EnumText(std::uint64_t value, std::string_view names) {
   while (!names.empty()) {
     std::string_view name = TakeUntil(names, ',');
-    if (NumberIn<std::uint64_t>(TakeUntil(name, '=')) == value) return std::string(name);
+    if (ParseNumber(TakeUntil(name, '=')) == value) return std::string(name);
   }
   return std::unexpected(std::to_string(value) + " is no value of that enumeration");
 }
@@ -152,7 +138,7 @@ std::string PairsText(const WireFields& message, const MemberSpec& member) {
     if (const auto pair = WireFields::Parse(bytes)) add(pair->Text(1), pair->Text(2));
   }
   if (parts.empty()) {
-    for (const auto& [a, b] : MapOf(message, NumberIn<int>(member.of).value_or(0))) add(a, b);
+    for (const auto& [a, b] : MapOf(message, ParseNumber<int>(member.of).value_or(0))) add(a, b);
   }
   return Joined(parts, "[", "]");
 }
@@ -177,7 +163,7 @@ Text OneOfText(const WireFields& message, const MemberSpec& member) {
   std::string_view alternatives = FindNamedType(member.of);
   while (!alternatives.empty()) {
     std::string_view name = TakeUntil(alternatives, ' ');
-    const int field = NumberIn<int>(TakeUntil(name, '=')).value_or(0);
+    const int field = ParseNumber<int>(TakeUntil(name, '=')).value_or(0);
     if (!message.Has(field)) continue;
     return member.of == "TaskMessage" ? TaskMessageText(field, name, message.Text(field))
                                       : NamedText(name, message.Text(field));

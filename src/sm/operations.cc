@@ -4,11 +4,13 @@
 #include <optional>
 #include <utility>
 
+#include "common/parse.h"
+#include "common/text_encoding.h"
+
 namespace metasrv::sm {
 namespace {
 
 constexpr std::size_t kSequentialDigits = 21;
-constexpr std::string_view kJsonSpace = " \t\r\n";
 
 template <class Request>
 Match MatchOr(const Request& request, Match otherwise) {
@@ -117,18 +119,8 @@ void RunOperation(const EntryContext& entry, meta::TxnOp& operation) {
 }
 
 std::uint64_t ParseJsonU64(std::string_view text) {
-  const std::size_t begin = text.find_first_not_of(kJsonSpace);
-  if (begin == std::string_view::npos) return 0;
-  const std::string_view digits = text.substr(begin, text.find_last_not_of(kJsonSpace) - begin + 1);
-  if (digits.size() > 1 && digits[0] == '0') return 0;
-  std::uint64_t number = 0;
-  for (const char digit : digits) {
-    if (digit < '0' || digit > '9') return 0;
-    const auto unit = static_cast<std::uint64_t>(digit - '0');
-    if (number > (UINT64_MAX - unit) / 10) return 0;
-    number = number * 10 + unit;
-  }
-  return number;
+  const std::string_view digits = TrimSpace(text);
+  return digits.starts_with('0') ? 0 : ParseNumber(digits).value_or(0);  // JSON has no leading zeros
 }
 
 std::uint64_t AddClamped(std::uint64_t base, std::int64_t delta) {

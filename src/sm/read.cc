@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/parse.h"
 #include "sm/layout.h"
 #include "sm/record_head.h"
 #include "sm/row_codec.h"
@@ -33,12 +34,9 @@ std::unique_ptr<Iterator> ScanTable(const Reader& state, char table, std::string
 std::uint64_t ReadNumber(const Reader& state, std::string_view row_key) {
   const std::optional<std::string> row = state.Get(row_key);
   if (!row.has_value()) return 0;
-  std::uint64_t number = 0;
-  const char* end = row->data() + row->size();
-  const auto [rest, error] = std::from_chars(row->data(), end, number);
-  CHECK(error == std::errc());
-  CHECK(rest == end);
-  return number;
+  const auto number = ParseNumber(*row);
+  CHECK(number.has_value());
+  return *number;
 }
 
 }  // namespace

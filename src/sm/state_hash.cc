@@ -5,6 +5,7 @@
 #include <string>
 
 #include "common/check.h"
+#include "common/parse.h"
 #include "common/prng.h"
 #include "sm/layout.h"
 
@@ -13,12 +14,9 @@ namespace {
 
 // Takes a number off the front of `text`, and the blank behind it.
 std::uint64_t TakeDecimal(std::string_view& text) {
-  std::uint64_t number = 0;
-  const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  CHECK(error == std::errc());
-  text.remove_prefix(static_cast<std::size_t>(rest - text.data()));
-  if (text.starts_with(' ')) text.remove_prefix(1);
-  return number;
+  const auto number = ParseNumber(TakeUntil(text, ' '));
+  CHECK(number.has_value());
+  return *number;
 }
 
 }  // namespace

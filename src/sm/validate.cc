@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/hex.h"
 #include "common/utf8.h"
 
 namespace metasrv::sm {
@@ -33,16 +34,8 @@ bool HasDeepPredicate(const pb::Command& command) {
 
 // Shows bytes that are no text.
 std::string Escaped(std::string_view bytes) {
-  static constexpr std::string_view kDigits = "0123456789abcdef";
   std::string text;
-  for (const char byte : bytes) {
-    const auto code = static_cast<unsigned char>(byte);
-    if (code >= 0x20 && code < 0x7f) {
-      text += byte;
-    } else {
-      text += {'\\', 'x', kDigits[code >> 4U], kDigits[code & 15U]};
-    }
-  }
+  for (const char byte : bytes) text += byte >= ' ' && byte <= '~' ? std::string(1, byte) : "\\x" + HexOf({&byte, 1});
   return text;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/hex.h"
+#include "common/parse.h"
 
 namespace metasrv::bench {
 namespace {
@@ -44,11 +45,8 @@ std::string TableKey(std::uint64_t table_id) { return "__fd_table_by_id/" + std:
 std::string TableNamesPrefix(std::uint64_t database_id) { return "__fd_table/" + std::to_string(database_id) + "/"; }
 
 std::uint64_t IdIn(const Record& record) {
-  std::uint64_t id = 0;
-  const char* const end = record.value.data() + record.value.size();
-  const auto [stop, error] = std::from_chars(record.value.data(), end, id);
-  if (error != std::errc() || stop != end) throw OperationFailed("the value of " + record.key + " is not an id");
-  return id;
+  if (const auto id = ParseNumber(record.value)) return *id;
+  throw OperationFailed("the value of " + record.key + " is not an id");
 }
 
 void AddDatabase(const DatabaseName& database, std::uint64_t id, Txn& txn) {

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <vector>
 
+#include "common/parse.h"
 #include "common/result.h"
 #include "ctl/archive/texts.h"
 #include "ctl/time_input.h"
@@ -16,9 +17,8 @@ using Intervals = std::vector<const archive::Interval*>;
 constexpr std::size_t kHistoryDigits = 8;
 
 std::expected<std::uint32_t, std::string> ParseHistoryTag(const std::string& text) {
-  std::uint32_t tag = 0;
-  const char* const end = text.data() + text.size();
-  if (text.size() == kHistoryDigits && std::from_chars(text.data(), end, tag, 16).ptr == end) return tag;
+  const auto tag = ParseNumber<std::uint32_t>(text, 16);
+  if (tag && text.size() == kHistoryDigits) return *tag;
   return std::unexpected("invalid --history '" + text + "': give the 8 hexadecimal digits that `backup status` prints");
 }
 

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "common/parse.h"
 #include "common/result.h"
 #include "ctl/archive/texts.h"
 #include "ctl/time_input.h"
@@ -11,11 +12,7 @@ namespace metasrv::ctl {
 
 std::expected<Point, std::string> Point::Parse(const std::optional<std::string>& text, std::string flag) {
   if (!text) return Point{{}, std::move(flag)};
-  std::uint64_t index = 0;
-  const char* const end = text->data() + text->size();
-  if (const auto parsed = std::from_chars(text->data(), end, index); parsed.ec == std::errc() && parsed.ptr == end) {
-    return Point{{.index = LogIndex(index)}, std::move(flag)};
-  }
+  if (const auto index = ParseNumber(*text)) return Point{{.index = LogIndex(*index)}, std::move(flag)};
   const auto time = ParseTimeInput(*text, SystemTime(), absl::LocalTimeZone());
   if (!time) return std::unexpected(flag + ": " + time.error());
   return Point{{.time = *time}, std::move(flag)};

@@ -7,6 +7,7 @@
 
 #include "backup/import.h"
 #include "backup/recluster.h"
+#include "common/parse.h"
 #include "ctl/offline/backup_texts.h"
 #include "ctl/offline/commands.h"
 #include "ctl/offline/restore_source.h"
@@ -42,13 +43,10 @@ std::expected<std::map<NodeId, Endpoint>, std::string> MembersOf(const std::vect
 
 // "<id>=<dir>".
 std::expected<std::pair<NodeId, std::string>, std::string> ParseDirectory(const std::string& text) {
-  const std::size_t equal = text.find('=');
-  std::uint64_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + std::min(equal, text.size()), id);
-  if (equal == std::string::npos || equal + 1 == text.size() || error != std::errc() || end != text.data() + equal) {
-    return std::unexpected("invalid --raft-dir: " + text + "; it must be <id>=<directory>");
-  }
-  return std::pair(NodeId(id), text.substr(equal + 1));
+  std::string_view directory = text;
+  const auto id = ParseNumber(TakeUntil(directory, '='));
+  if (id && !directory.empty()) return std::pair(NodeId(*id), std::string(directory));
+  return std::unexpected("invalid --raft-dir: " + text + "; it must be <id>=<directory>");
 }
 
 std::expected<Directories, std::string> DirectoriesOf(const RestoreCommand& command,

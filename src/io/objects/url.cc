@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/escape.h"
+#include "common/parse.h"
 #include "common/result.h"
 #include "io/object_store.h"
 #include "io/s3/text.h"
@@ -46,7 +47,7 @@ ObjectLocation DirectoryAt(std::string path) {
 
 std::expected<ObjectLocation, std::string> ParseFileUrl(std::string_view rest) {
   if (rest.starts_with("//")) rest.remove_prefix(2);
-  if (s3::Lowercase(rest).starts_with("localhost/")) rest.remove_prefix(rest.find('/'));
+  if (Lowercase(rest).starts_with("localhost/")) rest.remove_prefix(rest.find('/'));
   if (!rest.starts_with('/')) {
     return std::unexpected("a file URL needs an absolute path, and so three slashes, as in file:///mnt/backups");
   }
@@ -59,7 +60,7 @@ std::expected<ObjectLocation, std::string> ParseFileUrl(std::string_view rest) {
 
 std::expected<void, std::string> SetParameter(std::string_view pair, s3::Location& location) {
   const auto [spelled, encoded] = s3::SplitAt(pair, '=');
-  const std::string name = s3::Lowercase(spelled);
+  const std::string name = Lowercase(spelled);
   const auto* known = std::ranges::find(kUrlParameters, name, &UrlParameter::name);
   if (known == kUrlParameters.end()) {
     const std::array secrets = {"key", "secret", "token", "password", "signature", "x-amz-"};
@@ -90,16 +91,13 @@ std::expected<ObjectLocation, std::string> ParseS3Url(std::string_view rest) {
   location.bucket = bucket;
   ASSIGN_OR_RETURN(const auto prefix, Decoded(encoded_prefix));
   for (std::string_view left = prefix; !left.empty();) {
-    const auto [component, more] = s3::SplitAt(left, '/');
+    const std::string_view component = TakeUntil(left, '/');
     if (component == "." || component == "..") return std::unexpected("the prefix has a component . or ..: remove it");
     if (!component.empty()) location.prefix.append(component).append("/");
-    left = more;
   }
   while (!query.empty()) {
-    const auto [pair, more] = s3::SplitAt(query, '&');
-    query = more;
-    if (pair.empty()) continue;
-    RETURN_IF_ERROR(SetParameter(pair, location));
+    if (const std::string_view pair = TakeUntil(query, '&'); !pair.empty())
+      RETURN_IF_ERROR(SetParameter(pair, location));
   }
   RETURN_IF_ERROR(s3::CheckLocation(location));
   return location;
@@ -111,7 +109,7 @@ std::expected<ObjectLocation, std::string> ParseObjectUrl(std::string_view url) 
   if (url.starts_with('/')) return DirectoryAt(std::string(url));
   if (url.empty()) return std::unexpected(std::string("the URL is empty: ") + kUrlForms);
   const auto [spelled, rest] = s3::SplitAt(url, ':');
-  const std::string scheme = s3::Lowercase(spelled);
+  const std::string scheme = Lowercase(spelled);
   if (scheme == "file") return ParseFileUrl(rest);
   if (!rest.starts_with("//"))
     return std::unexpected(std::string("this is neither a URL nor an absolute path: ") + kUrlForms);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/escape.h"
+#include "common/text_encoding.h"
 #include "io/files.h"
 #include "io/s3/text.h"
 #include "io/s3/xml.h"
@@ -32,8 +33,8 @@ std::int64_t UnixSeconds() {
 bool IsSuccess(const Request& request, const HttpResponse& response) {
   if (response.status / 100 != 2) return false;
   switch (request.expect) {
-    case Expect::kNothing: return Trimmed(response.body).empty();
-    case Expect::kETag: return !response.Header("etag").empty() && Trimmed(response.body).empty();
+    case Expect::kNothing: return TrimSpace(response.body).empty();
+    case Expect::kETag: return !response.Header("etag").empty() && TrimSpace(response.body).empty();
     case Expect::kObject: return true;
     case Expect::kDocument: return IsDocument(response.body, request.root);
   }

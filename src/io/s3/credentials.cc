@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "common/parse.h"
 #include "common/text_encoding.h"
 #include "io/s3/text.h"
 #include "io/secret_file.h"
@@ -35,8 +36,7 @@ std::map<std::string, Credentials> ParseProfiles(std::string_view text) {
   std::string section;
   std::size_t nested_beyond = std::string_view::npos;  // lines that are indented further belong to a key such as `s3 =`
   while (!text.empty()) {
-    const auto [untrimmed, rest] = SplitAt(text, text.contains('\n') ? '\n' : '\r');
-    text = rest;
+    const std::string_view untrimmed = TakeUntil(text, text.contains('\n') ? '\n' : '\r');
     std::string_view line = TrimSpace(untrimmed);
     if (line.empty() || line.find_first_of("#;") == 0) continue;
     if (line.starts_with('[')) {

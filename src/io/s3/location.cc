@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <initializer_list>
 
+#include "common/parse.h"
+#include "common/text_encoding.h"
 #include "io/s3/text.h"
 
 namespace metasrv::io::s3 {
@@ -80,7 +82,7 @@ std::expected<Location, std::string> WithDefaults(Location location, const Envir
         Default{&location.region, "AWS_REGION"}, Default{&location.region, "AWS_DEFAULT_REGION"},
         Default{&location.ca_file, "AWS_CA_BUNDLE"}}) {
     if (!field->empty()) continue;
-    *field = Trimmed(environment(variable));
+    *field = TrimSpace(environment(variable));
     if (auto valid = CheckLocation(location); !valid) return std::unexpected(variable + (": " + valid.error()));
   }
   if (location.region.empty()) location.region = "us-east-1";

@@ -7,8 +7,6 @@
 
 namespace metasrv::io::s3 {
 
-[[nodiscard]] std::string Lowercase(std::string_view text);
-[[nodiscard]] std::string_view Trimmed(std::string_view text);
 // What is before the first `separator`, and what is after it. Without one: everything, and nothing.
 [[nodiscard]] std::pair<std::string_view, std::string_view> SplitAt(std::string_view text, char separator);
 

@@ -6,6 +6,8 @@
 #include <pugixml.hpp>
 #include <sstream>
 
+#include "common/parse.h"
+#include "common/text_encoding.h"
 #include "io/s3/text.h"
 
 namespace metasrv::io::s3 {
@@ -13,7 +15,7 @@ namespace {
 
 // An empty node unless the document is well-formed and has that root.
 pugi::xml_node LoadRoot(pugi::xml_document& document, std::string_view xml, std::string_view root) {
-  xml = Trimmed(xml);  // a server sends spaces while it completes an upload
+  xml = TrimSpace(xml);  // a server sends spaces while it completes an upload
   if (!document.load_buffer(xml.data(), xml.size(), pugi::parse_default, pugi::encoding_utf8)) return {};
   return document.document_element().name() == root ? document.document_element() : pugi::xml_node();
 }
@@ -64,11 +66,9 @@ std::optional<ObjectPage> ParseObjectPage(std::string_view xml) {
   ObjectPage page;
   for (const pugi::xml_node content : root.children("Contents")) {
     auto key = KeyOf(root, TextOf(content, "Key"));
-    const std::string_view digits = TextOf(content, "Size");
-    std::uint64_t size = 0;
-    const auto [end, error] = std::from_chars(digits.begin(), digits.end(), size);
-    if (!key || error != std::errc() || end != digits.end()) return std::nullopt;
-    page.objects.push_back({*std::move(key), size, ParseModified(content.child_value("LastModified"))});
+    const auto size = ParseNumber(TextOf(content, "Size"));
+    if (!key || !size) return std::nullopt;
+    page.objects.push_back({*std::move(key), *size, ParseModified(content.child_value("LastModified"))});
   }
   if (TextOf(root, "IsTruncated") == "false") return page;
   page.next_token = TextOf(root, "NextContinuationToken");

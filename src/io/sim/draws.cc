@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "common/check.h"
+#include "common/parse.h"
 #include "common/prng.h"
 
 namespace metasrv::io {
@@ -15,23 +16,13 @@ std::uint64_t Scale(std::uint64_t raw, std::uint64_t bound) {
   return static_cast<std::uint64_t>((static_cast<unsigned __int128>(raw) * bound) >> 64);
 }
 
-// Takes the text up to the next space off the front of `line`.
-std::string_view TakeWord(std::string_view& line) {
-  const std::size_t end = std::min(line.find(' '), line.size());
-  const std::string_view word = line.substr(0, end);
-  line.remove_prefix(std::min(end + 1, line.size()));
-  return word;
-}
-
-bool ParseNumber(std::string_view text, std::uint64_t& number) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
-bool ParseDecision(std::string_view line, Decision& decision) {
-  decision.kind = TakeWord(line);
-  return !decision.kind.empty() && ParseNumber(TakeWord(line), decision.actor) &&
-         ParseNumber(TakeWord(line), decision.counter) && ParseNumber(TakeWord(line), decision.value) && line.empty();
+std::optional<Decision> ParseDecision(std::string_view line) {
+  const std::string_view kind = TakeUntil(line, ' ');
+  const auto actor = ParseNumber(TakeUntil(line, ' '));
+  const auto counter = ParseNumber(TakeUntil(line, ' '));
+  const auto value = ParseNumber(TakeUntil(line, ' '));
+  if (kind.empty() || !actor || !counter || !value || !line.empty()) return std::nullopt;
+  return Decision{std::string(kind), *actor, *counter, *value};
 }
 
 }  // namespace
@@ -48,15 +39,11 @@ std::string FormatSchedule(std::span<const Decision> decisions) {
 std::expected<std::vector<Decision>, std::string> ParseSchedule(std::string_view text) {
   std::vector<Decision> decisions;
   for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
+    const std::string_view line = TakeUntil(text, '\n');
     if (line.empty() || line.front() == '#') continue;
-    Decision decision;
-    if (!ParseDecision(line, decision)) {
-      return std::unexpected("line " + std::to_string(number) + ": " + std::string(line));
-    }
-    decisions.push_back(std::move(decision));
+    auto decision = ParseDecision(line);
+    if (!decision) return std::unexpected("line " + std::to_string(number) + ": " + std::string(line));
+    decisions.push_back(*std::move(decision));
   }
   return decisions;
 }
