@@ -1,7 +1,6 @@
 #include "archive/bucket.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "common/result.h"
 

@@ -55,9 +55,7 @@ struct LineWriter {
       w.BeginObject();
       w.Member("key", line.key);
       w.Key("value");
-      w.BeginObject();
-      w.Member("version", line.version);
-      w.EndObject();
+      WriteVariant(w, "version", [&] { w.String(line.version); });
       w.EndObject();
     });
   }
@@ -107,13 +105,6 @@ struct LineWriter {
   void operator()(const IgnoredLine&) const { CHECK(false); }
 };
 
-std::string Written(const auto& message) {
-  std::string out;
-  JsonWriter w(&out);
-  WriteMessage(w, message);
-  return out;
-}
-
 }  // namespace
 
 void AppendLine(const Record& record, std::string* out) {
@@ -123,8 +114,11 @@ void AppendLine(const Record& record, std::string* out) {
 
 void WriteCommand(JsonWriter& w, const pb::Command& command) { WriteMessage(w, command); }
 
-std::string ToJson(const LogId& id) { return Written(ToProto(id)); }
-std::string ToJson(const meta::Node& node) { return Written(node); }
-std::string ToJson(const meta::SeqV& record) { return Written(record); }
+std::string ToJson(const LogId& id) {
+  return JsonText([&](JsonWriter& w) { WriteLogId(w, id); });
+}
+std::string ToJson(const meta::SeqV& record) {
+  return JsonText([&](JsonWriter& w) { WriteMessage(w, record); });
+}
 
 }  // namespace metasrv::backup

@@ -17,7 +17,6 @@ void WriteCommand(JsonWriter& w, const pb::Command& command);
 
 // One value as a string of its own.
 [[nodiscard]] std::string ToJson(const LogId& id);
-[[nodiscard]] std::string ToJson(const meta::Node& node);
 [[nodiscard]] std::string ToJson(const meta::SeqV& record);
 
 }  // namespace metasrv::backup

@@ -4,42 +4,28 @@
 namespace metasrv::backup {
 namespace {
 
-std::string Written(const auto& write) {
-  std::string out;
-  JsonWriter w(&out);
-  write(w);
-  return out;
-}
-
 void WriteAnyError(JsonWriter& w, const AnyError& error) {
   w.BeginObject();
   w.Key("typ");
   error.typ.has_value() ? w.String(*error.typ) : w.Null();
   w.Member("msg", error.msg);
-  w.Key("source");
-  w.Null();
-  w.Key("context");
-  w.BeginArray();
-  w.EndArray();
-  w.Key("backtrace");
-  w.Null();
-  w.EndObject();
+  w.Raw(R"("source":null,"context":[],"backtrace":null})");
 }
 
 // `{"DataError":{"<variant>":<content>}}`
 std::string DataError(std::string_view variant, const auto& content) {
-  return Written(
+  return JsonText(
       [&](JsonWriter& w) { WriteVariant(w, "DataError", [&] { WriteVariant(w, variant, [&] { content(w); }); }); });
 }
 
 }  // namespace
 
 std::string CanNotForwardJson(const AnyError& cause) {
-  return Written([&](JsonWriter& w) { WriteVariant(w, "CanNotForward", [&] { WriteAnyError(w, cause); }); });
+  return JsonText([&](JsonWriter& w) { WriteVariant(w, "CanNotForward", [&] { WriteAnyError(w, cause); }); });
 }
 
 std::string ConnectionErrorJson(std::string_view msg, const AnyError& cause) {
-  return Written([&](JsonWriter& w) {
+  return JsonText([&](JsonWriter& w) {
     WriteVariant(w, "NetworkError", [&] {
       WriteVariant(w, "ConnectionError", [&] {
         w.BeginObject();

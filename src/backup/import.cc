@@ -129,26 +129,18 @@ Importer::Status Importer::Route(Line&& line) {
 }
 
 Importer::Status Importer::Take(Record&& record) {
-  const bool is_of_log = std::holds_alternative<NodeIdLine>(record) || std::holds_alternative<VoteLine>(record) ||
-                         std::holds_alternative<CommittedLine>(record) || std::holds_alternative<PurgedLine>(record) ||
-                         std::holds_alternative<EntryLine>(record);
-  return is_of_log ? TakeLog(std::move(record)) : TakeState(std::move(record));
-}
-
-Importer::Status Importer::TakeState(Record&& record) {
-  if (auto* sequences = std::get_if<SequencesLine>(&record)) {
-    state_.last_seq = sequences->last_seq;
-  } else if (auto* applied = std::get_if<LastAppliedLine>(&record)) {
-    state_.last_applied = applied->id;
-  } else if (auto* membership = std::get_if<LastMembershipLine>(&record)) {
-    state_.membership = std::move(membership->membership);
-  } else if (auto* node = std::get_if<NodeLine>(&record)) {
-    state_.nodes[node->id] = std::move(node->node);
-  } else if (auto* expire = std::get_if<ExpireLine>(&record)) {
-    return TakeExpiry(std::move(*expire));
-  } else if (auto* kv = std::get_if<KvLine>(&record)) {
-    return TakeRow(sm::RecordRow(kv->key), sm::Serialize(kv->record));
-  }
+  if (auto* kv = std::get_if<KvLine>(&record)) return TakeRow(sm::RecordRow(kv->key), sm::Serialize(kv->record));
+  if (auto* expire = std::get_if<ExpireLine>(&record)) return TakeExpiry(std::move(*expire));
+  if (auto* entry = std::get_if<EntryLine>(&record)) return TakeEntry(std::move(entry->entry));
+  if (auto* vote = std::get_if<VoteLine>(&record)) return TakeVote(vote->vote);
+  if (auto* committed = std::get_if<CommittedLine>(&record)) return TakeCommitted(committed->id);
+  if (auto* purged = std::get_if<PurgedLine>(&record)) return TakePurged(purged->id);
+  // Of these, the last line wins.
+  if (auto* node_id = std::get_if<NodeIdLine>(&record)) node_id_ = node_id->id;
+  if (auto* sequences = std::get_if<SequencesLine>(&record)) state_.last_seq = sequences->last_seq;
+  if (auto* applied = std::get_if<LastAppliedLine>(&record)) state_.last_applied = applied->id;
+  if (auto* last = std::get_if<LastMembershipLine>(&record)) state_.membership = std::move(last->membership);
+  if (auto* node = std::get_if<NodeLine>(&record)) state_.nodes[node->id] = std::move(node->node);
   return {};
 }
 
@@ -160,21 +152,6 @@ Importer::Status Importer::TakeExpiry(ExpireLine&& line) {
     state_.old_expiries = std::max(state_.old_expiries, line.seq);
   }
   return TakeRow(sm::ExpireRow(line.time_ms, line.seq), sm::Serialize(line.value));
-}
-
-Importer::Status Importer::TakeLog(Record&& record) {
-  if (auto* node_id = std::get_if<NodeIdLine>(&record)) {
-    node_id_ = node_id->id;
-  } else if (auto* vote = std::get_if<VoteLine>(&record)) {
-    return TakeVote(vote->vote);
-  } else if (auto* committed = std::get_if<CommittedLine>(&record)) {
-    return TakeCommitted(committed->id);
-  } else if (auto* purged = std::get_if<PurgedLine>(&record)) {
-    return TakePurged(purged->id);
-  } else if (auto* entry = std::get_if<EntryLine>(&record)) {
-    return TakeEntry(std::move(entry->entry));
-  }
-  return {};
 }
 
 Importer::Status Importer::TakeVote(const std::optional<Vote>& vote) {
@@ -202,9 +179,7 @@ Importer::Status Importer::TakePurged(const std::optional<LogId>& id) {
   // As if it had come before the entries, which then go on from it.
   RETURN_IF_ERROR(CheckFollows(*id, log_.After(id->index)));
   log_.purged = id;
-  io::LogBatch batch;
-  batch.purge_to = id;
-  return FlushLog(std::move(batch));
+  return FlushLog({.purge_to = id});
 }
 
 Importer::Status Importer::TakeEntry(Entry entry) {
@@ -242,9 +217,7 @@ Importer::Status Importer::ResetLog(const LogId& purged) {
   entries_.clear();
   entry_bytes_ = 0;
   log_ = {std::nullopt, purged, {}};
-  io::LogBatch batch;
-  batch.reset_to = purged;
-  return sink_.WriteLog(std::move(batch));
+  return sink_.WriteLog({.reset_to = purged});
 }
 
 Importer::Status Importer::FlushLog(io::LogBatch batch) {

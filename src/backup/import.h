@@ -127,9 +127,7 @@ class Importer {
   Status TakeHeader(const Line& line);
   Status Route(Line&& line);
   Status Take(Record&& record);
-  Status TakeState(Record&& record);
   Status TakeExpiry(ExpireLine&& line);
-  Status TakeLog(Record&& record);
   Status TakeVote(const std::optional<Vote>& vote);
   Status TakeCommitted(const std::optional<LogId>& id);
   Status TakePurged(const std::optional<LogId>& id);

@@ -133,6 +133,4 @@ void JsonWriter::Bytes(std::string_view bytes) {
   });
 }
 
-void JsonWriter::U64OrNull(std::optional<std::uint64_t> value) { value.has_value() ? U64(*value) : Null(); }
-
 }  // namespace metasrv::backup

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <string>
-#include <tuple>
 
 #include "common/prng.h"
 
@@ -20,12 +19,6 @@ std::uint64_t Mix(std::uint64_t number, std::uint64_t seed) {
 }
 
 constexpr std::uint64_t kCheckSeed = 99;
-
-void Sort(std::vector<Expiry>& expiries) {
-  std::ranges::sort(expiries, [](const Expiry& a, const Expiry& b) {
-    return std::tie(a.time_ms, a.seq) < std::tie(b.time_ms, b.seq);
-  });
-}
 
 }  // namespace
 
@@ -67,8 +60,8 @@ Pairing::Difference Pairing::Take() {
     }
   }
   difference.complete = std::ranges::all_of(cells_, [](const Cell& cell) { return cell.count == 0 && cell.id == 0; });
-  Sort(difference.entries_without_record);
-  Sort(difference.records_without_entry);
+  std::ranges::sort(difference.entries_without_record);
+  std::ranges::sort(difference.records_without_entry);
   return difference;
 }
 

@@ -13,7 +13,7 @@ struct Expiry {
   std::uint64_t time_ms = 0;
   std::uint64_t seq = 0;
 
-  friend bool operator==(const Expiry&, const Expiry&) = default;
+  friend auto operator<=>(const Expiry&, const Expiry&) = default;
 };
 
 // Which entries of the expiry index have no record and which records have no entry, in constant memory however many

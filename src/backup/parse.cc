@@ -18,10 +18,7 @@ ReadFn AnyNameOf(std::initializer_list<std::string_view> names) {
   return [names](Cursor c) {
     std::string name;
     if (!c.String(&name)) return false;
-    for (std::string_view known : names) {
-      if (known == name) return true;
-    }
-    return c.Fail("unknown variant `" + name + "`");
+    return std::ranges::count(names, name) > 0 || c.Fail("unknown variant `" + name + "`");
   };
 }
 
@@ -59,12 +56,7 @@ bool ReadHeader(Cursor c, Line* out) {
 bool ReadNodeId(Cursor c, Line* out) {
   auto* line = Make<NodeIdLine>(out, Part::kLog);
   bool null = false;
-  std::uint64_t id = 0;
-  if (!c.IsNull(&null)) return false;
-  if (null) return true;
-  if (!c.U64(&id)) return false;
-  line->id = NodeId(id);
-  return true;
+  return c.IsNull(&null) && (null || U64([=](auto id) { line->id = NodeId(id); })(c));
 }
 
 bool ReadVoteLine(Cursor c, Line* out) { return ReadOptionalVote(c, &Make<VoteLine>(out, Part::kLog)->vote); }

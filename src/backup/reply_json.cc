@@ -7,23 +7,13 @@
 namespace metasrv::backup {
 namespace {
 
-std::string Written(const auto& write) {
-  std::string out;
-  JsonWriter w(&out);
-  write(w);
-  return out;
-}
-
 void WriteRecordOrNull(JsonWriter& w, const std::optional<meta::SeqV>& record) {
   record.has_value() ? WriteMessage(w, *record) : w.Null();
 }
 
 // `{"ident":null,"prev":..,"result":..}`
 void WriteChange(JsonWriter& w, const pb::UpsertReply& reply) {
-  w.BeginObject();
-  w.Key("ident");
-  w.Null();
-  w.Key("prev");
+  w.Raw(R"({"ident":null,"prev":)");
   reply.has_prev() ? WriteMessage(w, reply.prev()) : w.Null();
   w.Key("result");
   reply.has_result() ? WriteMessage(w, reply.result()) : w.Null();
@@ -48,7 +38,7 @@ void WriteAppliedState(JsonWriter& w, const pb::AppliedState& state) {
 }  // namespace
 
 std::string UpsertReplyJson(const pb::UpsertReply& reply) {
-  return Written([&](JsonWriter& w) { WriteChange(w, reply); });
+  return JsonText([&](JsonWriter& w) { WriteChange(w, reply); });
 }
 
 std::string PongJson() { return "\"Pong\""; }
@@ -56,15 +46,15 @@ std::string JoinReplyJson() { return "{\"Join\":null}"; }
 std::string LeaveReplyJson() { return "{\"Leave\":null}"; }
 
 std::string AppliedStateJson(const pb::AppliedState& state) {
-  return Written([&](JsonWriter& w) { WriteVariant(w, "AppliedState", [&] { WriteAppliedState(w, state); }); });
+  return JsonText([&](JsonWriter& w) { WriteVariant(w, "AppliedState", [&] { WriteAppliedState(w, state); }); });
 }
 
 std::string GetReplyJson(const std::optional<meta::SeqV>& record) {
-  return Written([&](JsonWriter& w) { WriteVariant(w, "GetKV", [&] { WriteRecordOrNull(w, record); }); });
+  return JsonText([&](JsonWriter& w) { WriteVariant(w, "GetKV", [&] { WriteRecordOrNull(w, record); }); });
 }
 
 std::string MGetReplyJson(const std::vector<std::optional<meta::SeqV>>& records) {
-  return Written([&](JsonWriter& w) {
+  return JsonText([&](JsonWriter& w) {
     WriteVariant(w, "MGetKV", [&] {
       w.BeginArray();
       for (const auto& record : records) WriteRecordOrNull(w, record);
@@ -74,7 +64,7 @@ std::string MGetReplyJson(const std::vector<std::optional<meta::SeqV>>& records)
 }
 
 std::string ListReplyJson(const std::vector<std::pair<std::string, meta::SeqV>>& records) {
-  return Written([&](JsonWriter& w) {
+  return JsonText([&](JsonWriter& w) {
     WriteVariant(w, "ListKV", [&] {
       w.BeginArray();
       for (const auto& [key, record] : records) {

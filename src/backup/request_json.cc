@@ -1,7 +1,6 @@
 #include "backup/request_json.h"
 
 #include <cstddef>
-#include <functional>
 #include <limits>
 #include <utility>
 
@@ -140,28 +139,16 @@ std::expected<ForwardRequest, ParseError> ParseForwardRequest(std::string_view j
 }
 
 std::string LeaveRequestJson(std::uint64_t hops, NodeId id) {
-  std::string out;
-  JsonWriter w(&out);
-  w.BeginObject();
-  w.Member("forward_to_leader", hops);
-  w.Key("body");
-  WriteVariant(w, "Leave", [&] { WriteVariant(w, "node_id", [&] { w.U64(id.value()); }); });
-  w.EndObject();
-  return out;
+  return R"({"forward_to_leader":)" + std::to_string(hops) + R"(,"body":{"Leave":{"node_id":)" +
+         std::to_string(id.value()) + "}}}";
 }
 
 std::string KvApiRequestJson(const pb::UpsertKv& upsert) {
-  std::string out;
-  JsonWriter w(&out);
-  WriteVariant(w, "UpsertKV", [&] { WriteMessage(w, upsert); });
-  return out;
+  return JsonText([&](JsonWriter& w) { WriteVariant(w, "UpsertKV", [&] { WriteMessage(w, upsert); }); });
 }
 
 std::string ReadRequestJson(const ReadRequest& read) {
-  std::string out;
-  JsonWriter w(&out);
-  std::visit(ReadWriter{w}, read);
-  return out;
+  return JsonText([&](JsonWriter& w) { std::visit(ReadWriter{w}, read); });
 }
 
 }  // namespace metasrv::backup

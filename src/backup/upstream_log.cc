@@ -1,13 +1,11 @@
 #include "backup/upstream_log.h"
 
 #include <algorithm>
-#include <charconv>
 #include <numeric>
 #include <tuple>
 #include <utility>
 
 #include "backup/piece_reader.h"
-#include "common/check.h"
 #include "common/parse.h"
 #include "common/result.h"
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -11,7 +10,6 @@
 
 #include "backup/piece_reader.h"
 #include "backup/value_json.h"
-#include "common/check.h"
 #include "common/parse.h"
 #include "common/result.h"
 #include "common/utf8.h"

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstddef>
 
 #include "common/parse.h"
@@ -27,24 +26,19 @@ class CommandPlace {
 };
 
 void WriteMembership(JsonWriter& w, const Membership& membership) {
-  w.BeginObject();
-  w.Key("configs");
-  w.BeginArray();
+  w.Raw(R"({"configs":[)");
   for (const NodeSet& config : membership.configs) {
     w.BeginArray();
     for (NodeId id : config) w.U64(id.value());
     w.EndArray();
   }
   w.EndArray();
-  w.Key("nodes");
-  w.BeginObject();
+  w.Raw(R"("nodes":{)");
   for (NodeId id : membership.nodes) {
     w.Key(std::to_string(id.value()));
-    w.BeginObject();
-    w.EndObject();
+    w.Raw("{}");
   }
-  w.EndObject();
-  w.EndObject();
+  w.RawEnd("}}");
 }
 
 bool ReadNodeSet(Cursor c, NodeSet* out) {

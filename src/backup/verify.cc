@@ -65,7 +65,7 @@ void Verifier::Look::See(std::uint64_t number, const KvLine& line) {
 void Verifier::Look::See(std::uint64_t number, const ExpireLine& line) {
   ++report_.expiries;
   const Expiry expiry{line.time_ms, line.seq};
-  if (last_expiry_ && std::tie(expiry.time_ms, expiry.seq) <= std::tie(last_expiry_->time_ms, last_expiry_->seq)) {
+  if (last_expiry_ && expiry <= *last_expiry_) {
     Find(number, "expiry entry " + Text(expiry) + " does not follow " + Text(*last_expiry_));
   } else if (last_key_) {
     Find(number, "expiry entry " + Text(expiry) + " comes after the records");

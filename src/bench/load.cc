@@ -7,7 +7,6 @@
 #include <memory>
 #include <mutex>
 #include <thread>
-#include <utility>
 
 #include "bench/process_cpu.h"
 #include "bench/worker.h"

@@ -7,7 +7,6 @@
 #include <chrono>
 #include <set>
 #include <thread>
-#include <utility>
 
 #include "common/result.h"
 

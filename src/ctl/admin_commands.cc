@@ -1,8 +1,6 @@
 #include <absl/strings/str_replace.h>
 
 #include <nlohmann/json.hpp>
-#include <optional>
-#include <utility>
 
 #include "client/admin_client.h"
 #include "ctl/commands.h"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "ctl/time_text.h"
+#include "sm/layout.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -53,7 +54,7 @@ std::string MetaText(const pb::UpsertKv& upsert) {
   if (!upsert.has_value_meta()) return "None";
   const auto& meta = upsert.value_meta();
   std::string text = "MetaSpec(";
-  if (meta.has_expire_at()) text += "expire_at: " + UtcText(ExpiryMillis(meta.expire_at())) + " ";
+  if (meta.has_expire_at()) text += "expire_at: " + UtcText(sm::ExpireMillis(meta.expire_at())) + " ";
   if (meta.has_ttl_ms()) text += "ttl: " + DurationText(meta.ttl_ms()) + " ";
   return text + ")";
 }
@@ -194,7 +195,7 @@ std::string KvOpText(const meta::TxnOp& op) {
       const auto& put = op.put();
       return "Put(" + put.key() + ", match_seq=" + SeqOrNone(put.has_match_seq(), put.match_seq()) + ", " +
              Number(put.value().size()) +
-             "B, expire_at=" + TimeOrNone(put.has_expire_at(), ExpiryMillis(put.expire_at())) +
+             "B, expire_at=" + TimeOrNone(put.has_expire_at(), sm::ExpireMillis(put.expire_at())) +
              ", ttl=" + TtlOrNone(put.has_ttl_ms(), put.ttl_ms()) + ")";
     }
     case meta::TxnOp::kDelete:

@@ -69,11 +69,7 @@ class TwiceReadable {
       std::string_view text = *line;
       if (text.ends_with('\r')) text.remove_suffix(1);
       RETURN_IF_ERROR(take(number, text));
-      progress.Advance([&]() -> std::optional<double> {
-        const auto total = lines->bytes_total();
-        return total ? std::optional(static_cast<double>(lines->bytes_read()) / static_cast<double>(*total))
-                     : std::nullopt;
-      });
+      progress.Advance([&] { return lines->share_read(); });
     }
   }
 

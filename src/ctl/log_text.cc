@@ -30,13 +30,6 @@ std::optional<pb::Command> CommandOf(const Entry& entry) {
   return command;
 }
 
-std::string ByteListText(std::string_view value) {
-  std::string text = "[";
-  for (const char byte : value)
-    text += (text.size() > 1 ? ", " : "") + std::to_string(static_cast<unsigned char>(byte));
-  return text + "]";
-}
-
 // Prints the values that an entry writes, decoded or raw.
 struct ValuePrinter {
   void PrintEntry(const Entry& entry) const {

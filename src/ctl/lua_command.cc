@@ -55,14 +55,12 @@ CommandResult Execute(const LuaCommand& command, const Terminal& terminal) {
   }
   int scripts = 0;
   for (const auto& source : command.sources) {
-    CommandResult done;
     if (source.is_file) {
       ASSIGN_OR_RETURN(const auto code, ReadScript(terminal.files, source.text));
-      done = lua.Run(code, "@" + source.text);
+      RETURN_IF_ERROR(lua.Run(code, "@" + source.text));
     } else {
-      done = lua.Run(source.text, "=script " + std::to_string(++scripts));
+      RETURN_IF_ERROR(lua.Run(source.text, "=script " + std::to_string(++scripts)));
     }
-    if (!done) return done;
   }
   return WritePrinted();
 }

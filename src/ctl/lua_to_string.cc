@@ -84,7 +84,7 @@ class Writer {
       case LUA_TNIL: out += "nil"; break;
       case LUA_TBOOLEAN: out += lua_toboolean(state_, index) != 0 ? "true" : "false"; break;
       case LUA_TNUMBER: AppendNumber(out, index); break;
-      case LUA_TSTRING: AppendQuoted(out, StringAt(index)); break;
+      case LUA_TSTRING: AppendQuoted(out, StringAt(state_, index)); break;
       case LUA_TTABLE: AppendTable(out, index); break;
       case LUA_TLIGHTUSERDATA: out += lua_touserdata(state_, index) == nullptr ? "NULL" : "<userdata>"; break;
       case LUA_TFUNCTION: out += "<function>"; break;
@@ -94,15 +94,9 @@ class Writer {
   }
 
  private:
-  std::string_view StringAt(int index) {
-    std::size_t size = 0;
-    const char* text = lua_tolstring(state_, index, &size);
-    return {text, size};
-  }
-
   void AppendNumber(std::string& out, int index) {
     lua_pushvalue(state_, index);  // converting in place would confuse lua_next
-    out += StringAt(-1);
+    out += StringAt(state_, -1);
     lua_pop(state_, 1);
   }
 
@@ -141,15 +135,14 @@ class Writer {
     index = lua_absindex(state_, index);
     std::string text;
     if (lua_type(state_, index) == LUA_TTABLE) {
-      std::size_t size = 0;
-      const char* own = luaL_tolstring(state_, index, &size);
-      text.assign(own, size);
+      luaL_tolstring(state_, index, nullptr);
+      text = StringAt(state_, -1);
       lua_pop(state_, 1);
     } else {
       Append(text, index);
     }
     if (lua_type(state_, index) == LUA_TSTRING) {
-      member.key = std::string(StringAt(index));
+      member.key = std::string(StringAt(state_, index));
       return text;
     }
     if (lua_isinteger(state_, index) != 0) {

@@ -27,7 +27,7 @@ class Fields {
   Fields(lua_State* state, std::string path) : state_(state), table_(lua_gettop(state)), path_(std::move(path)) {
     for (lua_pushnil(state_); lua_next(state_, table_) != 0; lua_pop(state_, 1)) {
       if (lua_type(state_, -2) != LUA_TSTRING) Refuse(path_, "field names must be strings");
-      const std::string name = Bytes(-2);
+      const std::string name(StringAt(state_, -2));
       if (!IsUtf8(name)) Refuse(path_, "field names must be UTF-8");
       names_.insert(name);
     }
@@ -44,7 +44,7 @@ class Fields {
   std::string TakeString(const std::string& name) {
     Require(name);
     if (lua_type(state_, -1) != LUA_TSTRING) WrongType(name, "a string");
-    std::string value = Bytes(-1);
+    std::string value(StringAt(state_, -1));
     lua_pop(state_, 1);
     return value;
   }
@@ -87,12 +87,6 @@ class Fields {
 
   [[noreturn]] void WrongType(const std::string& name, const std::string& wanted) {
     Refuse(path_, "field `" + name + "` must be " + wanted + ", got " + TypeName(state_, -1));
-  }
-
-  std::string Bytes(int index) {
-    std::size_t size = 0;
-    const char* bytes = lua_tolstring(state_, index, &size);
-    return {bytes, size};
   }
 
   lua_State* state_;
@@ -169,24 +163,14 @@ void ReadOperation(Fields fields, meta::TxnOp& operation) {
 void ReadAll(lua_State* state, meta::TxnRequest& request) {
   Fields fields(state, "transaction");
   fields.AllowOnly({"conditions", "else", "then"});
-  if (fields.Has("conditions")) {
-    fields.Push("conditions");
-    ForEachItem(state, "transaction.conditions", [&](const std::string& path) {
-      ReadCondition({state, path}, *request.add_condition());
-    });
-  }
-  if (fields.Has("then")) {
-    fields.Push("then");
-    ForEachItem(state, "transaction[\"then\"]", [&](const std::string& path) {
-      ReadOperation({state, path}, *request.add_if_then());
-    });
-  }
-  if (fields.Has("else")) {
-    fields.Push("else");
-    ForEachItem(state, "transaction[\"else\"]", [&](const std::string& path) {
-      ReadOperation({state, path}, *request.add_else_then());
-    });
-  }
+  const auto read_items = [&](const std::string& name, const char* path, auto read, auto* items) {
+    if (!fields.Has(name)) return;
+    fields.Push(name);
+    ForEachItem(state, path, [&](const std::string& item_path) { read({state, item_path}, *items->Add()); });
+  };
+  read_items("conditions", "transaction.conditions", ReadCondition, request.mutable_condition());
+  read_items("then", R"(transaction["then"])", ReadOperation, request.mutable_if_then());
+  read_items("else", R"(transaction["else"])", ReadOperation, request.mutable_else_then());
 }
 
 }  // namespace

@@ -154,6 +154,12 @@ int PushFailure(lua_State* state, const std::string& error) {
   return 2;
 }
 
+std::string_view StringAt(lua_State* state, int index) {
+  std::size_t size = 0;
+  const char* bytes = lua_tolstring(state, index, &size);
+  return {bytes, size};
+}
+
 std::string CheckText(lua_State* state, int argument) {
   std::size_t size = 0;
   const char* text = luaL_checklstring(state, argument, &size);

@@ -25,6 +25,8 @@ void PushJson(lua_State* state, const nlohmann::ordered_json& json);
 // The failure of a client method, nil and the text; returns how many values that are.
 int PushFailure(lua_State* state, const std::string& error);
 
+// The bytes of the string or number at `index`, while it stays on the stack.
+[[nodiscard]] std::string_view StringAt(lua_State* state, int index);
 // A text argument; raises when it is no string or not UTF-8.
 [[nodiscard]] std::string CheckText(lua_State* state, int argument);
 

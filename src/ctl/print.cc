@@ -7,6 +7,8 @@
 #include "common/terminal_text.h"
 #include "common/utf8.h"
 #include "ctl/time_text.h"
+#include "ctl/value_text.h"
+#include "sm/layout.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -64,18 +66,13 @@ std::string DebugText(bool present, const meta::SeqV& record) {
   return "Some(SeqV { seq: " + std::to_string(record.seq()) + ", meta: " + meta + ", data: \"[binary]\" })";
 }
 
-std::string ValueText(const std::string& bytes) {
-  if (IsUtf8(bytes)) return "'" + bytes + "'";
-  std::string text = "[";
-  for (const unsigned char byte : bytes) text += (text.size() > 1 ? ", " : "") + std::to_string(byte);
-  return text + "]";
-}
+std::string ValueText(const std::string& bytes) { return IsUtf8(bytes) ? "'" + bytes + "'" : ByteListText(bytes); }
 
 std::string WatchedRecord(bool present, const meta::SeqV& record) {
   if (!present) return "None";
   std::string meta;
   if (record.meta().has_expire_at()) {
-    meta = "expire=" + UtcText(ExpiryMillis(record.meta().expire_at()));
+    meta = "expire=" + UtcText(sm::ExpireMillis(record.meta().expire_at()));
   }
   if (record.meta().has_proposed_at_ms()) {
     meta += (meta.empty() ? "" : ", ") + ("proposed=" + UtcText(record.meta().proposed_at_ms()));

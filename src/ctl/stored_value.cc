@@ -1,10 +1,7 @@
 #include "ctl/stored_value.h"
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
-#include <memory>
-#include <utility>
 
 #include "common/result.h"
 #include "ctl/offline/packing.h"
@@ -19,22 +16,8 @@ constexpr int kVersionField = 100;
 constexpr int kReaderField = 101;
 constexpr std::uint64_t kReaderVersion = 182;
 
-class TextSource final : public ByteSource {
- public:
-  explicit TextSource(std::string_view text) : text_(text) {}
-  std::expected<std::size_t, std::string> Read(std::span<char> to) override {
-    const std::size_t count = std::min(to.size(), text_.size());
-    std::copy_n(text_.begin(), count, to.begin());
-    text_.remove_prefix(count);
-    return count;
-  }
-
- private:
-  std::string_view text_;
-};
-
 std::expected<std::string, std::string> Unpacked(std::string_view packed) {
-  const auto source = Unpack(Packing::kZstd, std::make_unique<TextSource>(packed));
+  const auto source = Unpack(Packing::kZstd, Prepend(std::string(packed), nullptr));
   std::string text;
   for (std::array<char, 65536> block;;) {
     ASSIGN_OR_RETURN(const auto read, source->Read(block));

@@ -99,11 +99,6 @@ std::string_view TenantSegmentOf(std::string_view key) {
   return place && *place < segments.size() ? segments[*place] : std::string_view();
 }
 
-Mark Tenant::BySegment(const std::vector<std::string_view>& segments, std::size_t at) const {
-  if (at >= segments.size()) return Mark::kNone;
-  return Is(segments[at]) ? Mark::kKeep : Mark::kDrop;
-}
-
 Mark Tenant::Classify(std::string_view key) const {
   const std::vector<std::string_view> segments = SegmentsOf(key);
   const std::string_view first = segments.front();
@@ -113,7 +108,8 @@ Mark Tenant::Classify(std::string_view key) const {
   if (first == "__fd_explain_perf" || key == "__fd_table_lock_v2_seq") return Mark::kKeep;
   if (first == "__fd_id_gen" && has_more) return Mark::kKeep;
   const auto place = TenantPlace(segments);
-  return place ? BySegment(segments, *place) : Mark::kNone;
+  if (!place || *place >= segments.size()) return Mark::kNone;
+  return Is(segments[*place]) ? Mark::kKeep : Mark::kDrop;
 }
 
 }  // namespace metasrv::ctl

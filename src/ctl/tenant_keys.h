@@ -26,8 +26,6 @@ class Tenant {
   [[nodiscard]] Mark Classify(std::string_view key) const;
 
  private:
-  [[nodiscard]] Mark BySegment(const std::vector<std::string_view>& segments, std::size_t at) const;
-
   std::string name_;
   std::string escaped_;
 };

@@ -10,10 +10,6 @@ std::string UtcText(std::uint64_t millis) {
   return absl::StrFormat("%s.%03d", absl::FormatCivilTime(time), millis % 1000);
 }
 
-std::uint64_t ExpiryMillis(std::uint64_t expire_at) {
-  return expire_at > 100'000'000'000 ? expire_at : expire_at * 1000;
-}
-
 // As many digits as it takes, without trailing zeros.
 std::string DurationText(std::uint64_t millis) {
   if (millis == 0) return "0ns";

@@ -5,7 +5,6 @@
 #include <absl/time/civil_time.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <expected>
 #include <map>
@@ -244,6 +243,10 @@ Text MessageText(std::string_view name, std::string_view members, const WireFiel
 }
 
 }  // namespace
+
+std::string ByteListText(std::string_view bytes) {
+  return "[" + absl::StrJoin(std::vector<unsigned char>(bytes.begin(), bytes.end()), ", ") + "]";
+}
 
 std::string QuotedText(std::string_view text) {
   std::string quoted = "\"";

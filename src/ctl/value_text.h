@@ -14,4 +14,7 @@ namespace metasrv::ctl {
 // In quotes, with escapes for what would not be seen or would end the text.
 [[nodiscard]] std::string QuotedText(std::string_view text);
 
+// "[1, 2, 255]".
+[[nodiscard]] std::string ByteListText(std::string_view bytes);
+
 }  // namespace metasrv::ctl

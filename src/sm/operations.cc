@@ -1,7 +1,6 @@
 #include "sm/operations.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "common/parse.h"

@@ -1,6 +1,5 @@
 #include "sm/read.h"
 
-#include <charconv>
 #include <utility>
 
 #include "common/check.h"

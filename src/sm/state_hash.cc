@@ -1,7 +1,6 @@
 #include "sm/state_hash.h"
 
 #include <array>
-#include <charconv>
 #include <string>
 
 #include "common/check.h"

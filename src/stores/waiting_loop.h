@@ -18,13 +18,11 @@ class WaitingLoop final : public io::EventLoop {
   // Runs tasks until `done()` holds. Requires: a task makes it hold.
   void WaitUntil(const std::function<bool()>& done) {
     while (!done()) {
-      std::vector<io::Task> batch;
       {
         std::unique_lock lock(mutex_);
         wake_.wait(lock, [this] { return !tasks_.empty(); });
-        batch.swap(tasks_);
       }
-      for (io::Task& task : batch) task();
+      RunReady();
     }
   }
 

@@ -10,20 +10,13 @@
 namespace metasrv::backup {
 namespace {
 
-std::string Written(const auto& write) {
-  std::string out;
-  JsonWriter w(&out);
-  write(w);
-  return out;
-}
-
 TEST(JsonWriter, EscapesOnlyWhatJsonAsksFor) {
   std::string text("\"\\\b\t\n\f\r/\x7f\x01\x1f\0é", 15);
   text.erase(text.find('\xc3'));
   text += "é日";
-  EXPECT_EQ(Written([&](JsonWriter& w) { w.String(text); }), R"("\"\\\b\t\n\f\r/)"
-                                                             "\x7f"
-                                                             R"(\u0001\u001f\u0000é日")");
+  EXPECT_EQ(JsonText([&](JsonWriter& w) { w.String(text); }), R"("\"\\\b\t\n\f\r/)"
+                                                              "\x7f"
+                                                              R"(\u0001\u001f\u0000é日")");
 }
 
 TEST(JsonWriter, FindsWhatNeedsAnEscapeAtEveryPlace) {
@@ -35,25 +28,26 @@ TEST(JsonWriter, FindsWhatNeedsAnEscapeAtEveryPlace) {
       text[place] = character;
       std::string expected = text;
       expected.replace(place, 1, escaped);
-      EXPECT_EQ(Written([&](JsonWriter& w) { w.String(text); }), '"' + expected + '"');
+      EXPECT_EQ(JsonText([&](JsonWriter& w) { w.String(text); }), '"' + expected + '"');
     }
   }
 }
 
 TEST(JsonWriter, WritesBytesAsIntegers) {
-  EXPECT_EQ(Written([](JsonWriter& w) { w.Bytes(""); }), "[]");
-  EXPECT_EQ(Written([](JsonWriter& w) { w.Bytes(std::string("\0\x09\x0a\x63\x64\xff", 6)); }), "[0,9,10,99,100,255]");
+  EXPECT_EQ(JsonText([](JsonWriter& w) { w.Bytes(""); }), "[]");
+  EXPECT_EQ(JsonText([](JsonWriter& w) { w.Bytes(std::string("\0\x09\x0a\x63\x64\xff", 6)); }), "[0,9,10,99,100,255]");
 }
 
 TEST(JsonWriter, WritesTheWholeRangeOfIntegers) {
-  EXPECT_EQ(Written([](JsonWriter& w) { w.U64(UINT64_MAX); }), "18446744073709551615");
-  EXPECT_EQ(Written([](JsonWriter& w) { w.I64(INT64_MIN); }), "-9223372036854775808");
+  EXPECT_EQ(JsonText([](JsonWriter& w) { w.U64(UINT64_MAX); }), "18446744073709551615");
+  EXPECT_EQ(JsonText([](JsonWriter& w) { w.I64(INT64_MIN); }), "-9223372036854775808");
 }
 
 TEST(JsonWriter, PlacesCommasBetweenMembersAndElementsOnly) {
-  std::string out = Written([](JsonWriter& w) {
+  std::string out = JsonText([](JsonWriter& w) {
     w.BeginObject();
-    w.Member("a", true);
+    w.Key("a");
+    w.Bool(true);
     w.Member("b", "{");
     w.Key("c");
     w.BeginArray();
@@ -65,10 +59,10 @@ TEST(JsonWriter, PlacesCommasBetweenMembersAndElementsOnly) {
     w.String("[");
     w.Null();
     w.EndArray();
-    w.Member("d", std::optional<std::uint64_t>());
+    w.Member("d", std::uint64_t{7});
     w.EndObject();
   });
-  EXPECT_EQ(out, R"({"a":true,"b":"{","c":[1,[],{},"[",null],"d":null})");
+  EXPECT_EQ(out, R"({"a":true,"b":"{","c":[1,[],{},"[",null],"d":7})");
 }
 
 TEST(JsonWriter, AppendsToWhatIsThere) {
@@ -80,12 +74,6 @@ TEST(JsonWriter, AppendsToWhatIsThere) {
 
 TEST(Shapes, AreWrittenForTheAdminPages) {
   EXPECT_EQ(ToJson(LogId{Term(2), NodeId(1), LogIndex(9)}), R"({"leader_id":{"term":2,"node_id":1},"index":9})");
-  meta::Node node;
-  node.set_name("1");
-  node.set_addr("localhost");
-  node.set_port(28103);
-  EXPECT_EQ(ToJson(node),
-            R"({"name":"1","endpoint":{"addr":"localhost","port":28103},"grpc_api_advertise_address":null})");
   meta::SeqV record;
   record.set_seq(3);
   record.set_data("v");

@@ -144,7 +144,7 @@ TEST(BackupReader, KnowsWhetherTheLastLineEnds) {
     for (int i = 0; i < 2; ++i) EXPECT_TRUE((*reader)->Next().value().has_value());
     EXPECT_EQ((*reader)->Next().value(), std::nullopt);
     EXPECT_EQ((*reader)->ends_within_a_line(), !ends);
-    EXPECT_EQ((*reader)->bytes_total(), std::nullopt);
+    EXPECT_EQ((*reader)->share_read(), std::nullopt);
   }
 }
 
@@ -224,7 +224,7 @@ TEST(BackupReader, RefusesALineWhoseDecodingWouldExceedTheMemoryLimitBeforeItHas
   EXPECT_EQ((*reader)->Next().error(),
             "<stdin>: line 1 is longer than 1048576 bytes, which is the limit with the 20 MiB of RLIMIT_AS: check that "
             "the file is a backup, or give this command more memory");
-  EXPECT_LT((*reader)->bytes_read(), 2'000'000U);
+  EXPECT_LT(long_line.rdbuf()->pubseekoff(0, std::ios::cur, std::ios::in), 2'000'000);
   for (const char* end : {"", "\n"}) {
     std::istringstream objects(std::string(30'000, '{') + end);
     reader = BackupReader::Open(io::PosixFileSystem(), "", objects, memory);

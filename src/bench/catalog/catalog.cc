@@ -1,6 +1,5 @@
 #include "bench/catalog/catalog.h"
 
-#include <charconv>
 #include <string_view>
 #include <utility>
 

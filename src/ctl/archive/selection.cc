@@ -1,7 +1,6 @@
 #include "ctl/archive/selection.h"
 
 #include <algorithm>
-#include <charconv>
 #include <vector>
 
 #include "common/parse.h"

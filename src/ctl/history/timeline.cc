@@ -1,6 +1,5 @@
 #include "ctl/history/timeline.h"
 
-#include <charconv>
 #include <utility>
 
 #include "common/parse.h"

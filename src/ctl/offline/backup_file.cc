@@ -84,26 +84,6 @@ class FileSource final : public ByteSource {
   std::shared_ptr<std::uint64_t> bytes_read_;
 };
 
-// The first bytes again, then the rest.
-class RewoundSource final : public ByteSource {
- public:
-  RewoundSource(std::string first, std::unique_ptr<ByteSource> rest)
-      : first_(std::move(first)), rest_(std::move(rest)) {}
-
-  std::expected<std::size_t, std::string> Read(std::span<char> to) override {
-    if (given_ == first_.size()) return rest_->Read(to);
-    const std::size_t count = std::min(to.size(), first_.size() - given_);
-    std::copy_n(first_.data() + given_, count, to.data());
-    given_ += count;
-    return count;
-  }
-
- private:
-  std::string first_;
-  std::size_t given_ = 0;
-  std::unique_ptr<ByteSource> rest_;
-};
-
 class StreamSink final : public ByteSink {
  public:
   StreamSink(io::FileSystem& files, std::ostream& stream) : files_(files), stream_(stream) {}
@@ -314,7 +294,7 @@ std::expected<std::unique_ptr<BackupReader>, std::string> BackupReader::Open(io:
     return std::unexpected(db + " does not hold " + std::string(ToString(named)) +
                            " data: copy the file again, or give it a name without this ending if it is plain text");
   }
-  reader->source_ = DecodeSource(Unpack(packing, std::make_unique<RewoundSource>(std::move(first), std::move(source))));
+  reader->source_ = DecodeSource(Unpack(packing, Prepend(std::move(first), std::move(source))));
   return reader;
 }
 

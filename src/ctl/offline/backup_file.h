@@ -40,9 +40,11 @@ class BackupReader {
 
   // "<stdin>" or the file's name.
   [[nodiscard]] const std::string& name() const { return name_; }
-  // Bytes read so far, as they are in the file, and of how many; the latter is not known of a pipe.
-  [[nodiscard]] std::uint64_t bytes_read() const { return *bytes_read_; }
-  [[nodiscard]] std::optional<std::uint64_t> bytes_total() const { return bytes_total_; }
+  // How much of the file was read so far, 0 to 1; not known of a pipe.
+  [[nodiscard]] std::optional<double> share_read() const {
+    if (!bytes_total_) return std::nullopt;
+    return static_cast<double>(*bytes_read_) / static_cast<double>(*bytes_total_);
+  }
   // Whether the last line lacks its "\n", as when a text was cut short.
   [[nodiscard]] bool ends_within_a_line() const { return ends_within_a_line_; }
 

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <expected>
 #include <istream>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -35,6 +36,9 @@ class ByteSource {
   first.resize(have);
   return first;
 }
+
+// The bytes of `first`, then those of `rest`, which may be null.
+[[nodiscard]] std::unique_ptr<ByteSource> Prepend(std::string first, std::unique_ptr<ByteSource> rest);
 
 // Where bytes go one block after the other.
 class ByteSink {

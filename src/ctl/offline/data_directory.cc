@@ -13,16 +13,6 @@ namespace {
 
 using Status = std::expected<void, io::Error>;
 
-class StoresReplacement final : public Replacement {
- public:
-  explicit StoresReplacement(std::unique_ptr<stores::NewContent> content) : content_(std::move(content)) {}
-  backup::ImportSink& sink() override { return *content_; }
-  Status Commit(const std::string& snapshot_id) override { return content_->Commit(snapshot_id); }
-
- private:
-  std::unique_ptr<stores::NewContent> content_;
-};
-
 class DataDirectory final : public OfflineDirectory {
  public:
   DataDirectory(stores::Backend backend, std::unique_ptr<io::DataDir> dir)
@@ -49,12 +39,10 @@ class DataDirectory final : public OfflineDirectory {
     if (dir_->is_upstream()) return {};  // its conversion does that
     RETURN_IF_ERROR(dir_->SyncFound());
     ASSIGN_OR_RETURN(auto stores, stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kWrite));
-    io::LogBatch identity;
-    identity.node_id = id;
-    return stores->WriteAndSync(std::move(identity));
+    return stores->WriteAndSync({.node_id = id});
   }
 
-  std::expected<std::unique_ptr<Replacement>, io::Error> Replace() override {
+  std::expected<std::unique_ptr<stores::NewContent>, io::Error> Replace() override {
     if (dir_->is_upstream()) {
       return std::unexpected(
           io::Error{io::ErrorKind::kIncompatible,
@@ -62,8 +50,7 @@ class DataDirectory final : public OfflineDirectory {
                     "databend-meta on it, which keeps them, or import into another directory"});
     }
     RETURN_IF_ERROR(dir_->SyncFound());
-    ASSIGN_OR_RETURN(auto content, stores::NewContent::Begin(backend_, *dir_));
-    return std::make_unique<StoresReplacement>(std::move(content));
+    return stores::NewContent::Begin(backend_, *dir_);
   }
 
  private:

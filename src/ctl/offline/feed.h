@@ -15,16 +15,12 @@ namespace metasrv::ctl {
 // Hands every line of the backup to `take`, showing how far it is. Errors: the first of the reader or of `take`.
 std::expected<void, std::string> FeedLines(BackupReader& lines, const Terminal& terminal, const auto& take) {
   Progress progress(terminal);
-  const auto done = [&lines]() -> std::optional<double> {
-    if (!lines.bytes_total()) return std::nullopt;
-    return static_cast<double>(lines.bytes_read()) / static_cast<double>(*lines.bytes_total());
-  };
   while (true) {
     const auto line = lines.Next();
     if (!line) return std::unexpected(line.error());
     if (!*line) return {};
     if (auto taken = take(**line); !taken) return std::unexpected(OnOneLine(terminal.err, ToString(taken.error())));
-    progress.Advance(done);
+    progress.Advance([&lines] { return lines.share_read(); });
   }
 }
 

@@ -10,6 +10,7 @@
 #include "ctl/offline/feed.h"
 #include "ctl/offline/threaded_sink.h"
 #include "io/snapshot_id.h"
+#include "stores/new_content.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -59,7 +60,7 @@ std::expected<Imported, std::string> Import(BackupReader& lines, const ImportCom
   if (!directory) return text(directory.error());
   auto replacement = (*directory)->Replace();
   if (!replacement) return text(replacement.error());
-  ThreadedSink sink((*replacement)->sink(), terminal.workers);
+  ThreadedSink sink(**replacement, terminal.workers);
   const auto refused = [&](const std::string& error) {
     return std::unexpected(RefusedBackup(error, sink, command.db, "The data in '" + command.raft_dir + "' is"));
   };

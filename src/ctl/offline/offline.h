@@ -12,18 +12,11 @@
 #include "io/log_store.h"
 #include "sm/store.h"
 
-namespace metasrv::ctl {
+namespace metasrv::stores {
+class NewContent;
+}
 
-// A complete new content for a data directory, being built beside the present one. Dropping it without Commit() forgets
-// it.
-class Replacement {
- public:
-  virtual ~Replacement() = default;
-  [[nodiscard]] virtual backup::ImportSink& sink() = 0;
-  // Makes everything durable and puts it in the place of the present content, atomically, the state being the snapshot
-  // `snapshot_id`. Called once, last.
-  [[nodiscard]] virtual std::expected<void, io::Error> Commit(const std::string& snapshot_id) = 0;
-};
+namespace metasrv::ctl {
 
 // The data directory of a node that does not run, locked as long as the object lives.
 class OfflineDirectory {
@@ -46,7 +39,7 @@ class OfflineDirectory {
   // Gives a directory that has no identity one, durably. Called at most once, after Load().
   [[nodiscard]] virtual std::expected<void, io::Error> SetNodeId(NodeId id) = 0;
   // Called at most once, instead of Load().
-  [[nodiscard]] virtual std::expected<std::unique_ptr<Replacement>, io::Error> Replace() = 0;
+  [[nodiscard]] virtual std::expected<std::unique_ptr<stores::NewContent>, io::Error> Replace() = 0;
 };
 
 // Locks the directory, which is created when missing. Errors: kLocked when a server runs on it; kIncompatible, kIo.

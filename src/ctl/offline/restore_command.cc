@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <set>
 #include <utility>
@@ -13,6 +12,7 @@
 #include "ctl/offline/restore_source.h"
 #include "ctl/offline/threaded_sink.h"
 #include "io/snapshot_id.h"
+#include "stores/new_content.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -78,7 +78,7 @@ struct Target {
   NodeId id;
   std::string path;
   std::unique_ptr<OfflineDirectory> directory;
-  std::unique_ptr<Replacement> replacement;
+  std::unique_ptr<stores::NewContent> replacement;
 };
 
 // One import into several directories, which differ in the node's id only.
@@ -90,23 +90,23 @@ class ManySinks final : public backup::ImportSink {
     for (const Target& target : targets_) {
       io::LogBatch own = batch;
       if (own.node_id) own.node_id = target.id;
-      RETURN_IF_ERROR(target.replacement->sink().WriteLog(std::move(own)));
+      RETURN_IF_ERROR(target.replacement->WriteLog(std::move(own)));
     }
     return {};
   }
   Status WriteState(std::vector<sm::Row> rows) override {
-    for (const Target& target : targets_) RETURN_IF_ERROR(target.replacement->sink().WriteState(rows));
+    for (const Target& target : targets_) RETURN_IF_ERROR(target.replacement->WriteState(rows));
     return {};
   }
   std::expected<backup::StateTotals, std::string> ApplyLog(LogIndex begin, LogIndex end) override {
     std::expected<backup::StateTotals, std::string> totals;
     for (const Target& target : targets_) {
-      totals = target.replacement->sink().ApplyLog(begin, end);
+      totals = target.replacement->ApplyLog(begin, end);
       if (!totals) break;
     }
     return totals;
   }
-  bool HasRow(std::string_view key) const override { return targets_.front().replacement->sink().HasRow(key); }
+  bool HasRow(std::string_view key) const override { return targets_.front().replacement->HasRow(key); }
 
  private:
   const std::vector<Target>& targets_;

@@ -14,10 +14,8 @@ constexpr std::size_t kDecodeBlockBytes = std::size_t{64} * 1024;
 
 class Utf16Source final : public ByteSource {
  public:
-  Utf16Source(TextBeginning::Encoding encoding, std::string_view first, std::unique_ptr<ByteSource> rest)
-      : decoder_(encoding), rest_(std::move(rest)), block_(kDecodeBlockBytes) {
-    decoded_ = decoder_.Add(first, &text_);
-  }
+  Utf16Source(TextBeginning::Encoding encoding, std::unique_ptr<ByteSource> rest)
+      : decoder_(encoding), rest_(std::move(rest)), block_(kDecodeBlockBytes) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
     while (given_ == text_.size()) {
@@ -29,8 +27,7 @@ class Utf16Source final : public ByteSource {
       ended_ = read == 0;
       decoded_ = ended_ ? decoder_.Finish() : decoder_.Add({block_.data(), read}, &text_);
     }
-    const std::size_t count = std::min(to.size(), text_.size() - given_);
-    std::copy_n(text_.data() + given_, count, to.data());
+    const std::size_t count = text_.copy(to.data(), to.size(), given_);
     given_ += count;
     return count;
   }
@@ -51,29 +48,19 @@ class DecodingSource final : public ByteSource {
   explicit DecodingSource(std::unique_ptr<ByteSource> bytes) : bytes_(std::move(bytes)) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
-    if (!begun_) RETURN_IF_ERROR(Begin());
-    if (first_.empty()) return bytes_->Read(to);
-    const std::size_t count = std::min(to.size(), first_.size());
-    std::copy_n(first_.data(), count, to.data());
-    first_.erase(0, count);
-    return count;
+    if (!std::exchange(begun_, true)) {
+      ASSIGN_OR_RETURN(const std::string first, ReadFirst(*bytes_, kTextBeginningBytes));
+      const auto [encoding, mark_bytes] = BeginningOfText(first);
+      bytes_ = Prepend(first.substr(mark_bytes), std::move(bytes_));
+      if (encoding != TextBeginning::Encoding::kUtf8)
+        bytes_ = std::make_unique<Utf16Source>(encoding, std::move(bytes_));
+    }
+    return bytes_->Read(to);
   }
 
  private:
-  std::expected<void, std::string> Begin() {
-    begun_ = true;
-    ASSIGN_OR_RETURN(auto first, ReadFirst(*bytes_, kTextBeginningBytes));
-    const auto [encoding, mark_bytes] = BeginningOfText(first);
-    first_ = first.substr(mark_bytes);
-    if (encoding == TextBeginning::Encoding::kUtf8) return {};
-    bytes_ = std::make_unique<Utf16Source>(encoding, first_, std::move(bytes_));
-    first_.clear();
-    return {};
-  }
-
   std::unique_ptr<ByteSource> bytes_;
   bool begun_ = false;
-  std::string first_;  // read ahead and not yet given out
 };
 
 }  // namespace

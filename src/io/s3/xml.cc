@@ -1,7 +1,6 @@
 #include "io/s3/xml.h"
 
 #include <algorithm>
-#include <charconv>
 #include <ctime>
 #include <pugixml.hpp>
 #include <sstream>

@@ -1,7 +1,6 @@
 #include "io/sim/draws.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "common/check.h"
 #include "common/parse.h"

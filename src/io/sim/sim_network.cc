@@ -1,6 +1,5 @@
 #include "io/sim/sim_network.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "common/check.h"

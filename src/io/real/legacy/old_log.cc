@@ -20,9 +20,6 @@
 namespace metasrv::io {
 namespace {
 
-rocksdb::Slice ToSlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
-std::string_view ViewOf(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
-
 // The newest batch in the database, and what the log holds after it.
 struct LogHead {
   std::uint64_t number = 0;
@@ -33,33 +30,42 @@ std::unexpected<Error> CorruptOldLog(const std::string& why) {
   return std::unexpected(Error{ErrorKind::kCorrupt, "raft log: " + why});
 }
 
-// Calls `visit` for each row of one table in key order until it returns an error.
-template <class Visit>
-std::expected<void, Error> VisitTable(rocksdb::DB& db, char table, Visit visit) {
-  const std::string lower(1, table);
-  const std::string upper(1, static_cast<char>(table + 1));
-  const rocksdb::Slice upper_bound(upper);
-  rocksdb::ReadOptions options;
-  options.iterate_upper_bound = &upper_bound;
-  options.fill_cache = false;
-  const std::unique_ptr<rocksdb::Iterator> rows(db.NewIterator(options));
-  for (rows->Seek(lower); rows->Valid(); rows->Next()) {
-    RETURN_IF_ERROR(visit(ViewOf(rows->key()), ViewOf(rows->value())));
+// The rows with lower <= key < upper, over one consistent view of the database.
+class OldRows {
+ public:
+  OldRows(rocksdb::DB& db, const std::string& lower, std::string upper) : upper_(std::move(upper)) {
+    rocksdb::ReadOptions options;
+    options.iterate_upper_bound = &upper_slice_;
+    options.fill_cache = false;
+    rows_.reset(db.NewIterator(options));
+    rows_->Seek(lower);
   }
-  if (!rows->status().ok()) return std::unexpected(ToError(rows->status(), "read raft log"));
-  return {};
-}
+  OldRows(rocksdb::DB& db, char table) : OldRows(db, {table}, {static_cast<char>(table + 1)}) {}
+
+  // Goes to the first row, and then to the next one. False at the end.
+  Result<bool> Next() {
+    if (std::exchange(has_begun_, true)) rows_->Next();
+    if (rows_->Valid() || rows_->status().ok()) return rows_->Valid();
+    return std::unexpected(ToError(rows_->status(), "read raft log"));
+  }
+  [[nodiscard]] std::string_view key() const { return rows_->key().ToStringView(); }
+  [[nodiscard]] std::string_view value() const { return rows_->value().ToStringView(); }
+
+ private:
+  const std::string upper_;
+  const rocksdb::Slice upper_slice_{upper_};
+  std::unique_ptr<rocksdb::Iterator> rows_;
+  bool has_begun_ = false;
+};
 
 // The decoded row, or nothing when it is absent.
 template <class T, class Decode>
 std::expected<std::optional<T>, Error> ReadScalar(rocksdb::DB& db, std::string_view key, Decode decode) {
   std::string value;
-  const rocksdb::Status status = db.Get({}, ToSlice(key), &value);
+  const rocksdb::Status status = db.Get({}, key, &value);
   if (status.IsNotFound()) return std::optional<T>();
   if (!status.ok()) return std::unexpected(ToError(status, "read raft log"));
-  std::expected<T, Error> decoded = decode(value);
-  if (!decoded) return std::unexpected(decoded.error());
-  return std::optional<T>(*decoded);
+  return decode(value);
 }
 
 std::expected<std::optional<LogId>, Error> ReadLogId(rocksdb::DB& db, std::string_view key) {
@@ -67,16 +73,11 @@ std::expected<std::optional<LogId>, Error> ReadLogId(rocksdb::DB& db, std::strin
 }
 
 std::expected<void, Error> ReadScalars(rocksdb::DB& db, LogContents& contents) {
-  ASSIGN_OR_RETURN(auto node_id, ReadScalar<NodeId>(db, kNodeIdRow, DecodeNodeId));
-  ASSIGN_OR_RETURN(auto incarnation, ReadScalar<Incarnation>(db, kIncarnationRow, DecodeIncarnation));
-  ASSIGN_OR_RETURN(auto hard_state, ReadScalar<HardState>(db, kHardStateRow, DecodeHardState));
-  ASSIGN_OR_RETURN(auto committed, ReadLogId(db, kCommittedRow));
-  ASSIGN_OR_RETURN(auto purged, ReadLogId(db, kPurgedRow));
-  contents.node_id = node_id;
-  contents.incarnation = incarnation;
-  contents.hard_state = hard_state;
-  contents.committed = committed;
-  contents.purged = purged;
+  ASSIGN_OR_RETURN(contents.node_id, ReadScalar<NodeId>(db, kNodeIdRow, DecodeNodeId));
+  ASSIGN_OR_RETURN(contents.incarnation, ReadScalar<Incarnation>(db, kIncarnationRow, DecodeIncarnation));
+  ASSIGN_OR_RETURN(contents.hard_state, ReadScalar<HardState>(db, kHardStateRow, DecodeHardState));
+  ASSIGN_OR_RETURN(contents.committed, ReadLogId(db, kCommittedRow));
+  ASSIGN_OR_RETURN(contents.purged, ReadLogId(db, kPurgedRow));
   return {};
 }
 
@@ -91,74 +92,52 @@ std::expected<void, Error> CheckComplete(const LogExtent& promised, const LogCon
   return {};
 }
 
-// Decoded entries from `begin` up to `end`, over one consistent view of the database.
-class EntryRows {
- public:
-  EntryRows(rocksdb::DB& db, LogIndex begin, LogIndex end)
-      : next_(begin), upper_(NumberedKey(kEntryTable, end.value())), upper_slice_(upper_) {
-    rocksdb::ReadOptions options;
-    options.iterate_upper_bound = &upper_slice_;
-    options.fill_cache = false;
-    rows_.reset(db.NewIterator(options));
-    rows_->Seek(NumberedKey(kEntryTable, begin.value()));
-  }
-
-  // The next entry; none at the end and where one is missing.
-  std::expected<std::optional<Entry>, Error> Next() {
-    if (!rows_->Valid()) {
-      if (!rows_->status().ok()) return std::unexpected(ToError(rows_->status(), "read raft log"));
-      return std::optional<Entry>();
-    }
-    ASSIGN_OR_RETURN(auto entry, DecodeEntry(ViewOf(rows_->key()), ViewOf(rows_->value())));
-    if (entry.id.index != next_) return std::optional<Entry>();
-    next_ = next_.Next();
-    rows_->Next();
-    return std::optional<Entry>(std::move(entry));
-  }
-
- private:
-  LogIndex next_;
-  const std::string upper_;
-  const rocksdb::Slice upper_slice_;
-  std::unique_ptr<rocksdb::Iterator> rows_;
-};
-
 class RocksEntryCursor final : public EntryCursor {
  public:
   RocksEntryCursor(std::shared_ptr<rocksdb::DB> db, LogIndex begin, LogIndex end)
-      : db_(std::move(db)), rows_(*db_, begin, end), missing_(end.value() - begin.value()) {}
+      : db_(std::move(db)),
+        rows_(*db_, NumberedKey(kEntryTable, begin.value()), NumberedKey(kEntryTable, end.value())),
+        next_(begin),
+        end_(end) {}
 
   std::optional<Entry> Next() override {
-    if (missing_ == 0) return std::nullopt;
-    auto entry = rows_.Next();
+    if (next_ == end_) return std::nullopt;
+    auto entry = Read(std::exchange(next_, next_.Next()));
     if (!entry) DieOfBadRead(rocksdb::Status::Corruption(entry.error().detail), "read raft log");
-    if (!*entry) DieOfBadRead(rocksdb::Status::Corruption("an entry is missing"), "read raft log");
-    --missing_;
     return *std::move(entry);
   }
 
  private:
+  Result<Entry> Read(LogIndex index) {
+    ASSIGN_OR_RETURN(const bool has_row, rows_.Next());
+    if (has_row) {
+      ASSIGN_OR_RETURN(Entry entry, DecodeEntry(rows_.key(), rows_.value()));
+      if (entry.id.index == index) return entry;
+    }
+    return std::unexpected(Error{ErrorKind::kCorrupt, "an entry is missing"});
+  }
+
   std::shared_ptr<rocksdb::DB> db_;  // outlives the rows
-  EntryRows rows_;
-  std::uint64_t missing_;
+  OldRows rows_;
+  LogIndex next_;
+  const LogIndex end_;
 };
 
 // Each batch wrote its own row and deleted the row of the one before it. So there is exactly one, unless recovery lost
 // a batch from the middle: then the row that it would have deleted is still there.
 std::expected<LogHead, Error> ReadHead(rocksdb::DB& db) {
   LogHead head;
-  RETURN_IF_ERROR(VisitTable(db, kBatchTable, [&head](std::string_view key, std::string_view value) {
-    const auto number = NumberOfKey(key);
-    auto extent = DecodeExtent(key, value);
-    if (!extent) return std::expected<void, Error>(std::unexpected(extent.error()));
+  for (OldRows rows(db, kBatchTable);;) {
+    ASSIGN_OR_RETURN(const bool has_row, rows.Next());
+    if (!has_row) return head;
+    const auto number = NumberOfKey(rows.key());
+    ASSIGN_OR_RETURN(const LogExtent extent, DecodeExtent(rows.key(), rows.value()));
     if (!number || head.number != 0) {
-      return std::expected<void, Error>(
-          CorruptOldLog("the write after batch " + std::to_string(head.number) + " is missing, later ones are there"));
+      return CorruptOldLog("the write after batch " + std::to_string(head.number) +
+                           " is missing, later ones are there");
     }
-    head = {*number, *extent};
-    return std::expected<void, Error>();
-  }));
-  return head;
+    head = {*number, extent};
+  }
 }
 
 // Reads and checks everything: one head, and exactly the entries that it promises.
@@ -167,18 +146,16 @@ std::expected<LogContents, Error> ReadLog(rocksdb::DB& db, const LogStore::Visit
   LogContents contents;
   RETURN_IF_ERROR(ReadScalars(db, contents));
   LogIndex next = head.extent.first;
-  RETURN_IF_ERROR(VisitTable(db, kEntryTable, [&](std::string_view key, std::string_view value) {
-    auto entry = DecodeEntry(key, value);
-    if (!entry) return std::expected<void, Error>(std::unexpected(entry.error()));
-    if (entry->id.index != next || next >= head.extent.end) {
-      return std::expected<void, Error>(CorruptOldLog("entry " + std::to_string(next.value()) +
-                                                      " is missing or entry " +
-                                                      std::to_string(entry->id.index.value()) + " is too much"));
+  for (OldRows rows(db, kEntryTable);; next = next.Next()) {
+    ASSIGN_OR_RETURN(const bool has_row, rows.Next());
+    if (!has_row) break;
+    ASSIGN_OR_RETURN(Entry entry, DecodeEntry(rows.key(), rows.value()));
+    if (entry.id.index != next || next >= head.extent.end) {
+      return CorruptOldLog("entry " + std::to_string(next.value()) + " is missing or entry " +
+                           std::to_string(entry.id.index.value()) + " is too much");
     }
-    next = next.Next();
-    visit(*std::move(entry));
-    return std::expected<void, Error>();
-  }));
+    visit(std::move(entry));
+  }
   const std::uint64_t count = next.value() - head.extent.first.value();
   RETURN_IF_ERROR(CheckComplete(head.extent, contents, count));
   return contents;

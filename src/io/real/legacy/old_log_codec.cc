@@ -1,9 +1,7 @@
 #include "io/real/legacy/old_log_codec.h"
 
-#include <memory>
 #include <utility>
 
-#include "common/check.h"
 #include "common/prng.h"
 #include "common/result.h"
 
