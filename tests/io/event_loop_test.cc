@@ -180,6 +180,7 @@ struct TickingClock final : io::Clock {
   [[nodiscard]] Instant Now() const override { return Instant::FromMicros(++readings); }
   [[nodiscard]] Instant AwakeNow() const override { return Now(); }
   [[nodiscard]] WallMillis WallNow() const override { return {}; }
+  [[nodiscard]] Duration ThreadCpuTime() const override { return {}; }
   mutable std::int64_t readings = 0;
 };
 
