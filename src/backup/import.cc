@@ -6,7 +6,6 @@
 
 #include "backup/version.h"
 #include "common/check.h"
-#include "common/result.h"
 #include "sm/layout.h"
 
 namespace metasrv::backup {
@@ -174,10 +173,10 @@ Importer::Status Importer::TakeCommitted(const std::optional<LogId>& id) {
 
 Importer::Status Importer::TakePurged(const std::optional<LogId>& id) {
   if (!id.has_value() || (log_.purged.has_value() && *log_.purged >= *id)) return {};
-  RETURN_IF_ERROR(CheckIndex(*id));
+  if (Status status = CheckIndex(*id); !status) return status;
   if (!log_.last.has_value() || log_.last->index <= id->index) return ResetLog(*id);
   // As if it had come before the entries, which then go on from it.
-  RETURN_IF_ERROR(CheckFollows(*id, log_.After(id->index)));
+  if (Status status = CheckFollows(*id, log_.After(id->index)); !status) return status;
   log_.purged = id;
   return FlushLog({.purge_to = id});
 }
@@ -205,8 +204,10 @@ Importer::Status Importer::CheckFollows(const LogId& before, const LogId& id) {
 
 Importer::Status Importer::AppendEntry(Entry entry) {
   const std::optional<LogId>& before = log_.last.has_value() ? log_.last : log_.purged;
-  RETURN_IF_ERROR(CheckIndex(entry.id));
-  if (before.has_value()) RETURN_IF_ERROR(CheckFollows(*before, entry.id));
+  if (Status status = CheckIndex(entry.id); !status) return status;
+  if (before.has_value()) {
+    if (Status status = CheckFollows(*before, entry.id); !status) return status;
+  }
   log_.Append(entry.id);
   entry_bytes_ += entry.ByteSize();
   entries_.push_back(std::move(entry));
@@ -234,7 +235,7 @@ Importer::Status Importer::TakeRow(std::string key, std::string value) {
   }
   if (greatest == key) return std::unexpected("duplicate " + Describe(key));
   // Out of order: only the sink knows whether it came before.
-  RETURN_IF_ERROR(FlushRows());
+  if (Status status = FlushRows(); !status) return status;
   if (sink_.HasRow(key)) return std::unexpected("duplicate " + Describe(key));
   return PutRow(std::move(key), std::move(value));
 }
@@ -273,7 +274,9 @@ std::expected<ImportReport, ImportError> Importer::Finish(const std::optional<Ne
 Importer::Status Importer::BumpSeq(std::uint64_t bump) {
   if (std::string lost = WhatIsLost(log_.Before(), state_.last_applied); !lost.empty()) return std::unexpected(lost);
   if (log_.last && (!state_.last_applied || state_.last_applied->index < log_.last->index)) {
-    if (report_.last_command > state_.last_applied) RETURN_IF_ERROR(ApplyLog());
+    if (report_.last_command > state_.last_applied) {
+      if (Status status = ApplyLog(); !status) return status;
+    }
     state_.last_applied = log_.last;
   }
   if (state_.last_seq > kBumpedSeqMax || bump > kBumpedSeqMax - state_.last_seq) {
@@ -291,13 +294,14 @@ Importer::Status Importer::ApplyLog() {
   rows_.emplace_back(sm::kLastSeqRow, Text(state_.last_seq));
   rows_.emplace_back(sm::kStateHashRow, Text(hash));
   rows_.emplace_back(sm::kRowCountsRow, sm::RowCountsText(state_hash_.counts(), hash));
-  RETURN_IF_ERROR(FlushRows());
-  RETURN_IF_ERROR(FlushLog());
+  if (Status status = FlushRows(); !status) return status;
+  if (Status status = FlushLog(); !status) return status;
   const LogIndex begin = state_.last_applied ? state_.last_applied->index.Next() : LogIndex(0);
-  ASSIGN_OR_RETURN(const auto totals, sink_.ApplyLog(begin, log_.last->index.Next()));
-  state_.last_seq = totals.last_seq;
-  state_hash_ = sm::RowsHash(totals.hash - sm::SeqHash(totals.last_seq));
-  applied_counts_ = totals.counts;
+  const auto totals = sink_.ApplyLog(begin, log_.last->index.Next());
+  if (!totals) return std::unexpected(totals.error());
+  state_.last_seq = totals->last_seq;
+  state_hash_ = sm::RowsHash(totals->hash - sm::SeqHash(totals->last_seq));
+  applied_counts_ = totals->counts;
   return {};
 }
 
@@ -313,29 +317,43 @@ Importer::Status Importer::Recluster(NewCluster new_cluster, std::uint64_t seq_b
   state_.membership.mutable_identity()->set_cluster_id(new_cluster.name.value());
   state_.membership.clear_log_id();
   if (applied.has_value()) *state_.membership.mutable_log_id() = ToProto(*applied);
-  if (base.has_value()) RETURN_IF_ERROR(CheckIndex(*base));
+  if (base.has_value()) {
+    if (Status status = CheckIndex(*base); !status) return status;
+  }
   const std::optional<LogId>& end = log_.last.has_value() ? log_.last : log_.purged;
   // The state is ahead of the log: its entries are of no use any more, and the new ones would leave a gap (§12.2).
-  if (end.has_value() && base->index != end->index && *end < *base) RETURN_IF_ERROR(ResetLog(*base));
-  for (Entry& entry : new_cluster.EntriesAfter(base)) RETURN_IF_ERROR(AppendEntry(std::move(entry)));
+  if (end.has_value() && base->index != end->index && *end < *base) {
+    if (Status status = ResetLog(*base); !status) return status;
+  }
+  for (Entry& entry : new_cluster.EntriesAfter(base)) {
+    if (Status status = AppendEntry(std::move(entry)); !status) return status;
+  }
   return {};
 }
 
 Importer::Status Importer::FinishState() {
-  const auto put = [this](std::string_view key, std::string value) {
-    return PutRow(std::string(key), std::move(value));
-  };
-  RETURN_IF_ERROR(put(sm::kLastSeqRow, Text(state_.last_seq)));
-  if (state_.last_applied) RETURN_IF_ERROR(put(sm::kLastAppliedRow, ToProto(*state_.last_applied).SerializeAsString()));
-  if (state_.old_expiries != 0) RETURN_IF_ERROR(put(sm::kOldExpiriesRow, Text(state_.old_expiries)));
-  RETURN_IF_ERROR(put(sm::kLastMembershipRow, state_.membership.SerializeAsString()));
-  for (const auto& [id, node] : state_.nodes) RETURN_IF_ERROR(put(sm::NodeRow(id), node.SerializeAsString()));
+  if (Status status = PutRow(std::string(sm::kLastSeqRow), Text(state_.last_seq)); !status) return status;
+  if (state_.last_applied.has_value()) {
+    Status status = PutRow(std::string(sm::kLastAppliedRow), ToProto(*state_.last_applied).SerializeAsString());
+    if (!status) return status;
+  }
+  if (state_.old_expiries != 0) {
+    Status status = PutRow(std::string(sm::kOldExpiriesRow), Text(state_.old_expiries));
+    if (!status) return status;
+  }
+  Status status = PutRow(std::string(sm::kLastMembershipRow), state_.membership.SerializeAsString());
+  for (const auto& [id, node] : state_.nodes) {
+    if (!status) return status;
+    status = PutRow(sm::NodeRow(id), node.SerializeAsString());
+  }
+  if (!status) return status;
   // Stored with the rows, so that a node that starts on them has not to read all of them for it.
   report_.state_hash = state_hash_.value();
-  RETURN_IF_ERROR(put(sm::kStateHashRow, Text(report_.state_hash)));
+  status = PutRow(std::string(sm::kStateHashRow), Text(report_.state_hash));
+  if (!status) return status;
   const sm::RowCounts counts = applied_counts_.value_or(state_hash_.counts());
-  RETURN_IF_ERROR(put(sm::kRowCountsRow, sm::RowCountsText(counts, report_.state_hash)));
-  return FlushRows();
+  status = PutRow(std::string(sm::kRowCountsRow), sm::RowCountsText(counts, report_.state_hash));
+  return status ? FlushRows() : status;
 }
 
 Importer::Status Importer::FinishLog() {

@@ -5,7 +5,6 @@
 #include <cstdint>
 
 #include "common/parse.h"
-#include "common/result.h"
 
 namespace metasrv::backup {
 namespace {
@@ -104,15 +103,17 @@ std::expected<std::pair<NodeId, Endpoint>, std::string> ParsePeer(std::string_vi
 std::expected<std::map<NodeId, Endpoint>, std::string> ParsePeers(std::span<const std::string> peers) {
   std::map<NodeId, Endpoint> members;
   for (const std::string& text : peers) {
-    ASSIGN_OR_RETURN(auto peer, ParsePeer(text));
-    members[peer.first] = peer.second;
+    auto peer = ParsePeer(text);
+    if (!peer.has_value()) return std::unexpected(peer.error());
+    members[peer->first] = peer->second;
   }
   return members;
 }
 
 std::expected<NewCluster, std::string> ParseNewCluster(std::span<const std::string> peers, NodeId self) {
-  ASSIGN_OR_RETURN(auto members, ParsePeers(peers));
-  NewCluster cluster{self, std::move(members)};
+  auto members = ParsePeers(peers);
+  if (!members.has_value()) return std::unexpected(members.error());
+  NewCluster cluster{self, *std::move(members)};
   if (!cluster.members.contains(self)) {
     return std::unexpected("node id (" + std::to_string(self.value()) + ") has to be one of cluster member([" +
                            ListOf(cluster.members) + "])");

@@ -11,7 +11,6 @@
 #include "bench/process_cpu.h"
 #include "bench/worker.h"
 #include "client/tls.h"
-#include "common/result.h"
 
 namespace metasrv::bench {
 namespace {
@@ -28,8 +27,9 @@ struct Target {
 
 std::expected<io::SocketSecurity, std::string> SecurityOf(const client::Access& access) {
   if (access.tls_ca.empty()) return io::SocketSecurity();
-  ASSIGN_OR_RETURN(const auto pems, client::ReadPems(access));
-  const auto credentials = io::TlsCredentials::ForClient({pems.cert, pems.key, pems.ca}, "h2");
+  const auto pems = client::ReadPems(access);
+  if (!pems) return std::unexpected(pems.error());
+  const auto credentials = io::TlsCredentials::ForClient({pems->cert, pems->key, pems->ca}, "h2");
   if (!credentials) return std::unexpected("TLS: " + credentials.error());
   return io::SocketSecurity{.credentials = [made = *credentials] { return made; }, .server_name = access.tls_domain};
 }
@@ -49,7 +49,9 @@ class LoadRun {
                                                  .describe = &DescribeFailure,
                                                  .logs_in = protocol.logs_in,
                                                  .shares_connection = false};
-    ASSIGN_OR_RETURN(security_, SecurityOf(session_options.access));
+    auto security = SecurityOf(session_options.access);
+    if (!security) return std::unexpected(security.error());
+    security_ = std::move(*security);
     for (std::uint64_t i = 0; i < options_.connections; ++i) {
       const std::string& address = options_.addresses[i % options_.addresses.size()];
       const auto session = std::make_shared<client::MetaClient>(address, session_options);
@@ -60,7 +62,7 @@ class LoadRun {
   }
 
   std::expected<LoadResult, std::string> Run() {
-    RETURN_IF_ERROR(ServerCpu());
+    if (auto known = ServerCpu(); !known) return std::unexpected(known.error());
     const bool warms_up = options_.warm_up > Duration();
     measuring_ = !warms_up;
     StartThreads();
@@ -191,7 +193,7 @@ class LoadRun {
 std::expected<LoadResult, std::string> RunLoad(const LoadOptions& options, const Protocol& protocol,
                                                const Workload& workload) {
   LoadRun run(options, workload);
-  RETURN_IF_ERROR(run.LogIn(protocol));
+  if (auto in = run.LogIn(protocol); !in) return std::unexpected(in.error());
   return run.Run();
 }
 

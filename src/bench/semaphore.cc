@@ -8,8 +8,6 @@
 #include <set>
 #include <thread>
 
-#include "common/result.h"
-
 namespace metasrv::bench {
 namespace {
 
@@ -29,7 +27,7 @@ class Use {
         deadline_(SteadyClock::now() + Micros(target.timeout)) {}
 
   Done Run() {
-    RETURN_IF_ERROR(TakePlace());
+    if (auto done = TakePlace(); !done) return done;
     auto done = AwaitTurn();
     if (done) done = Hold();
     const auto left = Leave();
@@ -49,9 +47,11 @@ class Use {
     put.set_sequence_key(options_.name + "/seq_generator");
     put.set_value(owner_);
     put.set_ttl_ms(static_cast<std::uint64_t>(options_.ttl.millis()));
-    ASSIGN_OR_RETURN(const auto reply, client_.Transact(request));
-    if (reply.responses_size() != 1 || !reply.responses(0).has_put()) return std::unexpected("no place was given out");
-    key_ = reply.responses(0).put().key();
+    const auto reply = client_.Transact(request);
+    if (!reply) return std::unexpected(reply.error());
+    if (reply->responses_size() != 1 || !reply->responses(0).has_put())
+      return std::unexpected("no place was given out");
+    key_ = reply->responses(0).put().key();
     return {};
   }
 
@@ -65,7 +65,8 @@ class Use {
         [this](const Done&) { has_watch_ended_ = true; });
     while (flushing_ || !IsMyTurn()) {
       if (has_watch_ended_) return std::unexpected("the watch of the queue ended");
-      RETURN_IF_ERROR(events_.RunOne(Duration::Micros(options_.ttl.micros() / 3)) ? Done() : Renew());
+      if (auto renewed = events_.RunOne(Duration::Micros(options_.ttl.micros() / 3)) ? Done() : Renew(); !renewed)
+        return renewed;
       if (SteadyClock::now() > deadline_) return std::unexpected("the semaphore was not acquired in time");
     }
     return {};
@@ -93,7 +94,7 @@ class Use {
     for (;;) {
       std::this_thread::sleep_until(std::min(end, SteadyClock::now() + Micros(options_.ttl) / 3));
       if (SteadyClock::now() >= end) return {};
-      RETURN_IF_ERROR(Renew());
+      if (auto renewed = Renew(); !renewed) return renewed;
     }
   }
 
@@ -105,8 +106,9 @@ class Use {
     condition.set_seq(0);
     condition.set_expected(meta::TxnCondition::GT);
     FillPut(*request.add_if_then()->mutable_put());
-    ASSIGN_OR_RETURN(const auto reply, client_.Transact(request));
-    if (!reply.success()) return std::unexpected("the place in the queue has expired");
+    const auto reply = client_.Transact(request);
+    if (!reply) return std::unexpected(reply.error());
+    if (!reply->success()) return std::unexpected("the place in the queue has expired");
     return {};
   }
 

@@ -25,14 +25,16 @@ client::Result<std::unique_ptr<client::MetaClient>> Announce(const std::string& 
 }  // namespace
 
 CommandResult Execute(const StatusCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
-  ASSIGN_OR_RETURN(const auto status, client->Status());
-  std::vector<std::string> findings = FindTroubles(status);
-  findings.insert(findings.end(), status.access_warnings().begin(), status.access_warnings().end());
-  command.json ? void(terminal.out << StatusJson(status, findings)) : PrintStatus(status, terminal.out);
+  auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
+  if (!client) return std::unexpected(client.error());
+  const auto status = (*client)->Status();
+  if (!status) return std::unexpected(status.error());
+  std::vector<std::string> findings = FindTroubles(*status);
+  findings.insert(findings.end(), status->access_warnings().begin(), status->access_warnings().end());
+  command.json ? void(terminal.out << StatusJson(*status, findings)) : PrintStatus(*status, terminal.out);
   terminal.out.flush();
-  if (!command.json && status.has_build()) PrintOneLine(terminal.err, "Build: " + status.build());
-  for (const std::string& port : status.access()) {
+  if (!command.json && status->has_build()) PrintOneLine(terminal.err, "Build: " + status->build());
+  for (const std::string& port : status->access()) {
     if (!command.json) PrintOneLine(terminal.err, "Access: " + port);
   }
   for (const std::string& finding : findings) PrintOneLine(terminal.err, "WARN: " + finding);
@@ -40,26 +42,31 @@ CommandResult Execute(const StatusCommand& command, const Terminal& terminal) {
 }
 
 CommandResult Execute(const GetCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
-  ASSIGN_OR_RETURN(const auto record, client->Get(command.key));
+  auto client = Announce(command.grpc_address, terminal);
+  if (!client) return std::unexpected(client.error());
+  const auto record = (*client)->Get(command.key);
+  if (!record) return std::unexpected(record.error());
   std::optional<std::string> text;
-  if (command.decode && record) text = ReadableValueText(command.key, record->data());
-  terminal.out << (command.json ? RecordJson(record, text)
+  if (command.decode && *record) text = ReadableValueText(command.key, (*record)->data());
+  terminal.out << (command.json ? RecordJson(*record, text)
                    : text       ? OnOneLine(terminal.out, *text) + "\n"
-                                : GetText(record));
+                                : GetText(*record));
   return {};
 }
 
 CommandResult Execute(const UpsertCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
-  ASSIGN_OR_RETURN(const auto reply, client->Upsert(command.key, command.value));
-  terminal.out << (command.json ? UpsertJson(reply) : UpsertText(reply));
+  auto client = Announce(command.grpc_address, terminal);
+  if (!client) return std::unexpected(client.error());
+  const auto reply = (*client)->Upsert(command.key, command.value);
+  if (!reply) return std::unexpected(reply.error());
+  terminal.out << (command.json ? UpsertJson(*reply) : UpsertText(*reply));
   return {};
 }
 
 CommandResult Execute(const ListCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
-  return client->List(command.prefix, [&](const meta::StreamItem& item) -> CommandResult {
+  auto client = Announce(command.grpc_address, terminal);
+  if (!client) return std::unexpected(client.error());
+  return (*client)->List(command.prefix, [&](const meta::StreamItem& item) -> CommandResult {
     std::optional<std::string> text;
     if (command.decode) text = ReadableValueText(item.key(), item.value().data());
     terminal.out << (command.json ? ListItemJson(item, text) : OnOneLine(terminal.out, item.key()) + "\n");
@@ -70,12 +77,14 @@ CommandResult Execute(const ListCommand& command, const Terminal& terminal) {
 }
 
 CommandResult Execute(const DeleteCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
-  ASSIGN_OR_RETURN(const auto previous, client->Delete(command.key));
+  auto client = Announce(command.grpc_address, terminal);
+  if (!client) return std::unexpected(client.error());
+  const auto previous = (*client)->Delete(command.key);
+  if (!previous) return std::unexpected(previous.error());
   if (command.json) {
-    terminal.out << DeleteJson(previous);
-  } else if (previous) {
-    terminal.out << "deleted " << QuotedText(command.key) << " (seq " << previous->seq() << ")\n";
+    terminal.out << DeleteJson(*previous);
+  } else if (*previous) {
+    terminal.out << "deleted " << QuotedText(command.key) << " (seq " << (*previous)->seq() << ")\n";
   } else {
     terminal.out << "nothing deleted: " << QuotedText(command.key) << " does not exist\n";
   }
@@ -83,14 +92,15 @@ CommandResult Execute(const DeleteCommand& command, const Terminal& terminal) {
 }
 
 CommandResult Execute(const WatchCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
+  auto client = Announce(command.grpc_address, terminal);
+  if (!client) return std::unexpected(client.error());
   std::string prefix = command.prefix;
   while (prefix.ends_with('/')) prefix.pop_back();
   meta::WatchRequest request;
   request.set_key(prefix + "/");
   request.set_key_end(prefix + "0");  // the character after '/'
   request.set_initial_flush(true);
-  return client->Stream<meta::WatchResponse>(
+  return (*client)->Stream<meta::WatchResponse>(
       client::WatchCall(request), [&](const meta::WatchResponse& event) -> CommandResult {
         std::optional<std::string> text;
         if (command.decode && event.event().has_current()) {
@@ -105,13 +115,15 @@ CommandResult Execute(const WatchCommand& command, const Terminal& terminal) {
 }
 
 CommandResult Execute(const MemberListCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
-  ASSIGN_OR_RETURN(const auto members, client->MemberList());
+  auto client = Announce(command.grpc_address, terminal);
+  if (!client) return std::unexpected(client.error());
+  const auto members = (*client)->MemberList();
+  if (!members) return std::unexpected(members.error());
   if (command.json) {
-    terminal.out << ListJson(members);
+    terminal.out << ListJson(*members);
     return {};
   }
-  for (const auto& member : members) PrintOneLine(terminal.out, member);
+  for (const auto& member : *members) PrintOneLine(terminal.out, member);
   return {};
 }
 
@@ -119,9 +131,10 @@ CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal
   const std::string depth = command.depth ? "Some(" + std::to_string(*command.depth) + ")" : "None";
   terminal.err << "\nKeys Layout:\n    From: online meta-service: " << command.grpc_address << "\n    Depth: " << depth
                << std::endl;
-  RETURN_IF_ERROR(client::ProbeServer(command.grpc_address, terminal.err));
-  ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
-  return client->KeysLayout(command.depth, [&](const meta::KeysCount& item) -> CommandResult {
+  if (auto alive = client::ProbeServer(command.grpc_address, terminal.err); !alive) return alive;
+  auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
+  if (!client) return std::unexpected(client.error());
+  return (*client)->KeysLayout(command.depth, [&](const meta::KeysCount& item) -> CommandResult {
     terminal.out << (command.json ? KeysCountJson(item)
                                   : OnOneLine(terminal.out, item.prefix()) + " " + std::to_string(item.count()) + "\n");
     return {};

@@ -68,11 +68,12 @@ CommandResult ReceiveLines(client::MetaClient& client, const ExportCommand& comm
 CommandResult ExportFromServer(const ExportCommand& command, const Terminal& terminal) {
   SayOnlineExport(command, terminal);
   GiveWay();
-  RETURN_IF_ERROR(client::ProbeServer(command.grpc_address, terminal.err));
-  ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
+  if (auto alive = client::ProbeServer(command.grpc_address, terminal.err); !alive) return alive;
+  auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
+  if (!client) return std::unexpected(client.error());
   ExportTarget target(command, terminal);
-  RETURN_IF_ERROR(target.Open());
-  if (auto received = ReceiveLines(*client, command, target, terminal); !received) {
+  if (auto opened = target.Open(); !opened) return opened;
+  if (auto received = ReceiveLines(**client, command, target, terminal); !received) {
     return target.Failed(received.error());
   }
   return target.Finish();

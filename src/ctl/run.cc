@@ -36,7 +36,9 @@ CommandResult AnswersPages(const std::string& address) {
 template <class T>
 CommandResult ChooseServer(T& command) {
   const auto choose = [](std::string& address, const client::AddressTest& answers) -> CommandResult {
-    ASSIGN_OR_RETURN(address, client::FirstThatAnswers(address, answers));
+    auto first = client::FirstThatAnswers(address, answers);
+    if (!first) return std::unexpected(first.error());
+    address = *std::move(first);
     return {};
   };
   if constexpr (requires { command.grpc_address; }) return choose(command.grpc_address, AnswersCalls);
@@ -50,8 +52,9 @@ CommandResult RestoreAndReport(const RestoreCommand& command, const OpenDirector
     return command.from.url.empty() ? OpenFileSource(command, terminal)
                                     : OpenArchiveSource(command, archives, terminal);
   };
-  ASSIGN_OR_RETURN(const auto restored, RestoreCluster(command, open_directory, open_source, terminal));
-  ReportRestore(command, restored, terminal);
+  const auto restored = RestoreCluster(command, open_directory, open_source, terminal);
+  if (!restored) return std::unexpected(restored.error());
+  ReportRestore(command, *restored, terminal);
   return {};
 }
 
@@ -67,7 +70,7 @@ CommandResult Dispatch(Command command, const OpenDirectory& open_directory, con
         if constexpr (std::is_same_v<T, GetCommand>) {
           if (one.at) return GetAt(one, archives, terminal);
         }
-        RETURN_IF_ERROR(ChooseServer(one));
+        if (auto chosen = ChooseServer(one); !chosen) return chosen;
         if constexpr (std::is_same_v<T, ExportCommand>) {
           return ExportFromServer(one, terminal);
         } else if constexpr (std::is_same_v<T, ImportCommand>) {

@@ -78,11 +78,13 @@ CommandResult Judge(const backup::VerifyReport& report, const VerifyCommand& com
 }  // namespace
 
 CommandResult Execute(const VerifyCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(auto lines, BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory));
-  terminal.err << "\nVerify:\n    From: " << lines->name() << std::endl;
+  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory);
+  if (!lines) return std::unexpected(lines.error());
+  terminal.err << "\nVerify:\n    From: " << (*lines)->name() << std::endl;
   backup::Verifier verifier;
-  RETURN_IF_ERROR(FeedLines(*lines, terminal, [&](std::string_view line) { return verifier.Add(line); }));
-  const auto report = verifier.Finish(lines->ends_within_a_line());
+  const auto fed = FeedLines(**lines, terminal, [&](std::string_view line) { return verifier.Add(line); });
+  if (!fed) return fed;
+  const auto report = verifier.Finish((*lines)->ends_within_a_line());
   if (!report) return std::unexpected(OnOneLine(terminal.err, ToString(report.error())));
   command.json ? void(terminal.out << VerifyJson(*report)) : Print(*report, terminal.out);
   return Judge(*report, command, terminal);

@@ -70,7 +70,7 @@ std::expected<Imported, std::string> Import(BackupReader& lines, const ImportCom
   auto report = importer.Finish(cluster);
   if (!report) return refused(OnOneLine(terminal.err, ToString(report.error())));
   if (!report->IsUsable()) return refused(report->lost);
-  RETURN_IF_ERROR(sink.Drain());
+  if (auto written = sink.Drain(); !written) return std::unexpected(written.error());
   const std::string snapshot_id = io::SnapshotId(report->last_applied, terminal.clock.WallNow());
   if (auto done = (*replacement)->Commit(snapshot_id); !done) return text(done.error());
   return Imported{*report, snapshot_id};
@@ -95,10 +95,12 @@ CommandResult ImportIntoDirectory(const ImportCommand& command, const OpenDirect
     cluster = std::move(*parsed);
     SayNewCluster(*cluster, terminal);
   }
-  ASSIGN_OR_RETURN(auto lines, BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory));
-  terminal.err << "    From: " << lines->name() << std::endl;
-  ASSIGN_OR_RETURN(const auto imported, Import(*lines, command, cluster, open_directory, terminal));
-  SayImported(imported, command, terminal);
+  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory);
+  if (!lines) return std::unexpected(lines.error());
+  terminal.err << "    From: " << (*lines)->name() << std::endl;
+  const auto imported = Import(**lines, command, cluster, open_directory, terminal);
+  if (!imported) return std::unexpected(imported.error());
+  SayImported(*imported, command, terminal);
   return {};
 }
 

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "common/check.h"
-#include "common/result.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -86,9 +85,10 @@ class UnpackingSource final : public ByteSource {
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
     while (true) {
       if (begin_ == end_ && !ended_) {
-        ASSIGN_OR_RETURN(const auto read, packed_->Read(block_));
+        const auto read = packed_->Read(block_);
+        if (!read) return read;
         begin_ = 0;
-        end_ = read;
+        end_ = *read;
         ended_ = end_ == 0;
       }
       if (between_frames_) SkipPadding();
@@ -145,7 +145,7 @@ class ZstdSink final : public ByteSink {
 
   Status Write(std::string_view bytes) override { return Run(bytes, ZSTD_e_continue); }
   Status Finish() override {
-    RETURN_IF_ERROR(Run({}, ZSTD_e_end));
+    if (auto ended = Run({}, ZSTD_e_end); !ended) return ended;
     return target_->Finish();
   }
 
@@ -156,7 +156,7 @@ class ZstdSink final : public ByteSink {
       ZSTD_outBuffer to{block_.data(), block_.size(), 0};
       const std::size_t left = ZSTD_compressStream2(context_, &to, &from, directive);
       if (ZSTD_isError(left) != 0) return std::unexpected(std::string("zstd: ") + ZSTD_getErrorName(left));
-      RETURN_IF_ERROR(target_->Write({block_.data(), to.pos}));
+      if (auto written = target_->Write({block_.data(), to.pos}); !written) return written;
       more = directive == ZSTD_e_end ? left != 0 : from.pos < from.size;
     }
     return {};
@@ -179,7 +179,7 @@ class GzipSink final : public ByteSink {
 
   Status Write(std::string_view bytes) override { return Run(bytes, Z_NO_FLUSH); }
   Status Finish() override {
-    RETURN_IF_ERROR(Run({}, Z_FINISH));
+    if (auto ended = Run({}, Z_FINISH); !ended) return ended;
     return target_->Finish();
   }
 
@@ -191,7 +191,7 @@ class GzipSink final : public ByteSink {
       stream_.next_out = reinterpret_cast<Bytef*>(block_.data());
       stream_.avail_out = static_cast<uInt>(block_.size());
       deflate(&stream_, flush);
-      RETURN_IF_ERROR(target_->Write({block_.data(), block_.size() - stream_.avail_out}));
+      if (auto written = target_->Write({block_.data(), block_.size() - stream_.avail_out}); !written) return written;
     } while (stream_.avail_out == 0);
     return {};
   }

@@ -3,7 +3,6 @@
 #include <cerrno>
 #include <utility>
 
-#include "common/result.h"
 #include "io/files.h"
 #include "io/real/directory/sync.h"
 #include "io/real/disk_space.h"
@@ -21,8 +20,9 @@ Result<std::unique_ptr<File>> Locked(Result<std::unique_ptr<File>> file, std::st
 }
 
 Result<void> RequireDirectory(FileSystem& files, const std::string& raft_dir) {
-  ASSIGN_OR_RETURN(const auto exists, Exists(files, raft_dir));
-  if (!exists) return std::unexpected(Error{ErrorKind::kNotFound, "there is no directory '" + raft_dir + "'"});
+  const auto exists = Exists(files, raft_dir);
+  if (!exists) return std::unexpected(exists.error());
+  if (!*exists) return std::unexpected(Error{ErrorKind::kNotFound, "there is no directory '" + raft_dir + "'"});
   return {};
 }
 
@@ -33,11 +33,12 @@ Result<std::unique_ptr<DataDir>> DataDir::Open(FileSystem& files, const std::str
       missing == Missing::kCreate ? CreateDirectories(files, raft_dir) : RequireDirectory(files, raft_dir);
   if (!there) return std::unexpected(ExplainSpace(files, there.error(), ParentOf(raft_dir), kOpenBytes));
   // The lock is on the directory itself: it leaves no file behind, and an import cannot swap it away.
-  ASSIGN_OR_RETURN(
-      auto lock, Locked(files.Open(raft_dir, {}), "Directory '" + raft_dir + "' is already locked by another process"));
-  ASSIGN_OR_RETURN(auto swap, DataSwap::In(files, raft_dir));
-  std::unique_ptr<DataDir> dir(new DataDir(files, raft_dir, std::move(lock), std::move(swap)));
-  RETURN_IF_ERROR(dir->Explained(dir->Prepare(missing)));
+  auto lock = Locked(files.Open(raft_dir, {}), "Directory '" + raft_dir + "' is already locked by another process");
+  if (!lock) return std::unexpected(lock.error());
+  auto swap = DataSwap::In(files, raft_dir);
+  if (!swap) return std::unexpected(swap.error());
+  std::unique_ptr<DataDir> dir(new DataDir(files, raft_dir, *std::move(lock), *std::move(swap)));
+  if (auto prepared = dir->Explained(dir->Prepare(missing)); !prepared) return std::unexpected(prepared.error());
   return dir;
 }
 
@@ -51,14 +52,18 @@ DataDir::DataDir(FileSystem& files, std::string raft_dir, std::unique_ptr<File> 
 Result<void> DataDir::Prepare(Missing missing) {
   // An import on another machine has one of these open.
   for (const DataPaths& other : {swap_.importing(), swap_.replaced()}) {
-    RETURN_IF_ERROR(LogLock::CheckUnused(files_, other.log));
+    if (auto unused = LogLock::CheckUnused(files_, other.log); !unused) return unused;
   }
-  RETURN_IF_ERROR(log_lock_.Take(files_, paths_.log));
-  RETURN_IF_ERROR(swap_.Recover());
-  ASSIGN_OR_RETURN(found_, DataSurvey::Of(files_, paths_));
-  RETURN_IF_ERROR(found_.CheckWriter(raft_dir_));
+  if (auto locked = log_lock_.Take(files_, paths_.log); !locked) return locked;
+  if (auto recovered = swap_.Recover(); !recovered) return recovered;
+  auto survey = DataSurvey::Of(files_, paths_);
+  if (!survey) return std::unexpected(survey.error());
+  found_ = *std::move(survey);
+  if (auto checked = found_.CheckWriter(raft_dir_); !checked) return checked;
   // A finished import brought a log that was not there before.
-  if (!log_lock_.held()) RETURN_IF_ERROR(log_lock_.Take(files_, paths_.log));
+  if (!log_lock_.held()) {
+    if (auto locked = log_lock_.Take(files_, paths_.log); !locked) return locked;
+  }
   return found_.IsUpstream() ? LockUpstream() : CreateMissing(missing);
 }
 
@@ -75,10 +80,12 @@ Result<void> DataDir::LockUpstream() {
   auto file = files_.Open(path, {.write = true});
   if (!file && file.error().code == ENOENT) file = files_.Open(paths_.log, {});
   if (!file && file.error().code == EROFS) file = files_.Open(path, {});
-  ASSIGN_OR_RETURN(auto lock, Locked(std::move(file), "databend-meta still runs on the directory '" + raft_dir_ + "'"));
-  ASSIGN_OR_RETURN(auto place, swap_.PlaceForUpstream());
-  upstream_lock_ = std::move(lock);
-  upstream_files_ = std::move(place);
+  auto lock = Locked(std::move(file), "databend-meta still runs on the directory '" + raft_dir_ + "'");
+  if (!lock) return std::unexpected(lock.error());
+  auto place = swap_.PlaceForUpstream();
+  if (!place) return std::unexpected(place.error());
+  upstream_lock_ = *std::move(lock);
+  upstream_files_ = *std::move(place);
   return {};
 }
 
@@ -86,22 +93,23 @@ Result<void> DataDir::SyncFound() { return Explained(SyncDataDirectory(files_, p
 
 Result<std::unique_ptr<DataImport>> DataDir::BeginImport() {
   std::unique_ptr<DataImport> import(new DataImport(*this));
-  RETURN_IF_ERROR(Explained(swap_.Begin()));
+  if (auto begun = Explained(swap_.Begin()); !begun) return std::unexpected(begun.error());
   return import;
 }
 
 Result<void> DataDir::CommitImport() {
-  RETURN_IF_ERROR(swap_.Commit());
+  if (auto swapped = swap_.Commit(); !swapped) return swapped;
   // First the new lock: a file that is open can not go from a shared file system.
-  RETURN_IF_ERROR(log_lock_.Take(files_, paths_.log));
-  RETURN_IF_ERROR(swap_.Retire());
+  if (auto locked = log_lock_.Take(files_, paths_.log); !locked) return locked;
+  if (auto retired = swap_.Retire(); !retired) return retired;
   upstream_lock_.reset();
   return {};
 }
 
 Result<void> DataDir::Discard() {
-  ASSIGN_OR_RETURN(const auto empty, BeginImport());
-  return empty->Commit();
+  const auto empty = BeginImport();
+  if (!empty) return std::unexpected(empty.error());
+  return (*empty)->Commit();
 }
 
 Result<void> DataDir::Explained(Result<void> result) const {

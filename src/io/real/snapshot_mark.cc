@@ -1,21 +1,21 @@
 #include "io/real/snapshot_mark.h"
 
-#include "common/result.h"
 #include "io/files.h"
 
 namespace metasrv::io {
 
 Result<void> MarkSnapshot(FileSystem& files, const std::string& directory, const std::string& id) {
   const std::string mark = id + ".snap";
-  ASSIGN_OR_RETURN(const auto file,
-                   files.Open(JoinPath(directory, mark), {.write = true, .create = true, .truncate = true}));
-  RETURN_IF_ERROR(
-      WriteAll(*file, 0, "The state of this snapshot is in ../state; `databend-metactl export` reads it.\n"));
-  ASSIGN_OR_RETURN(const auto names, ListIfPresent(files, directory));
-  for (const std::string& name : names) {
-    if (name.ends_with(".snap") && name != mark) RETURN_IF_ERROR(RemoveIfPresent(files, JoinPath(directory, name)));
+  const auto file = files.Open(JoinPath(directory, mark), {.write = true, .create = true, .truncate = true});
+  if (!file) return std::unexpected(file.error());
+  auto result = WriteAll(**file, 0, "The state of this snapshot is in ../state; `databend-metactl export` reads it.\n");
+  if (!result) return result;
+  const auto names = ListIfPresent(files, directory);
+  if (!names) return std::unexpected(names.error());
+  for (const std::string& name : *names) {
+    if (result && name.ends_with(".snap") && name != mark) result = RemoveIfPresent(files, JoinPath(directory, name));
   }
-  return {};
+  return result;
 }
 
 }  // namespace metasrv::io

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "common/prng.h"
-#include "common/result.h"
 
 namespace metasrv::io {
 namespace {
@@ -118,8 +117,9 @@ std::optional<std::uint64_t> NumberOfKey(std::string_view key) {
 std::expected<Entry, Error> DecodeEntry(std::string_view key, std::string_view value) {
   const auto index = NumberOfKey(key);
   if (!index) return Corrupt(key, "it is not an entry's key");
-  ASSIGN_OR_RETURN(const auto bytes, Unseal(key, value, kEntryHeadBytes));
-  Cursor in(bytes);
+  const auto bytes = Unseal(key, value, kEntryHeadBytes);
+  if (!bytes) return std::unexpected(bytes.error());
+  Cursor in(*bytes);
   const auto kind = static_cast<EntryKind>(in.Byte());
   const Term term(in.Number());
   const LogId id{term, NodeId(in.Number()), LogIndex(*index)};
@@ -133,18 +133,21 @@ std::expected<Entry, Error> DecodeEntry(std::string_view key, std::string_view v
 }
 
 std::expected<NodeId, Error> DecodeNodeId(std::string_view value) {
-  ASSIGN_OR_RETURN(const auto bytes, Unseal(kNodeIdRow, value, kNumberBytes));
-  return NodeId(NumberAt(bytes));
+  const auto bytes = Unseal(kNodeIdRow, value, kNumberBytes);
+  if (!bytes) return std::unexpected(bytes.error());
+  return NodeId(NumberAt(*bytes));
 }
 
 std::expected<Incarnation, Error> DecodeIncarnation(std::string_view value) {
-  ASSIGN_OR_RETURN(const auto bytes, Unseal(kIncarnationRow, value, kNumberBytes));
-  return Incarnation(NumberAt(bytes));
+  const auto bytes = Unseal(kIncarnationRow, value, kNumberBytes);
+  if (!bytes) return std::unexpected(bytes.error());
+  return Incarnation(NumberAt(*bytes));
 }
 
 std::expected<HardState, Error> DecodeHardState(std::string_view value) {
-  ASSIGN_OR_RETURN(const auto bytes, Unseal(kHardStateRow, value, 2 * kNumberBytes + 1));
-  Cursor in(bytes);
+  const auto bytes = Unseal(kHardStateRow, value, 2 * kNumberBytes + 1);
+  if (!bytes) return std::unexpected(bytes.error());
+  Cursor in(*bytes);
   HardState state;
   state.term = Term(in.Number());
   const NodeId voted_for(in.Number());
@@ -155,16 +158,18 @@ std::expected<HardState, Error> DecodeHardState(std::string_view value) {
 }
 
 std::expected<LogId, Error> DecodeLogId(std::string_view key, std::string_view value) {
-  ASSIGN_OR_RETURN(const auto bytes, Unseal(key, value, 3 * kNumberBytes));
-  Cursor in(bytes);
+  const auto bytes = Unseal(key, value, 3 * kNumberBytes);
+  if (!bytes) return std::unexpected(bytes.error());
+  Cursor in(*bytes);
   const Term term(in.Number());
   const NodeId leader(in.Number());
   return LogId{term, leader, LogIndex(in.Number())};
 }
 
 std::expected<LogExtent, Error> DecodeExtent(std::string_view key, std::string_view value) {
-  ASSIGN_OR_RETURN(const auto bytes, Unseal(key, value, 2 * kNumberBytes + 1));
-  Cursor in(bytes);
+  const auto bytes = Unseal(key, value, 2 * kNumberBytes + 1);
+  if (!bytes) return std::unexpected(bytes.error());
+  Cursor in(*bytes);
   const LogIndex first(in.Number());
   const LogIndex end(in.Number());
   return LogExtent{first, end, in.Byte() != 0};
