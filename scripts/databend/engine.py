@@ -7,7 +7,7 @@ import re
 import tempfile
 from collections.abc import Iterator, Sequence
 
-import databend  # type: ignore[import]
+from databend import SessionContext, init_service  # type: ignore  # untyped, and mypy finds bench/databend first
 
 CONFIG = """
 [query]
@@ -59,13 +59,13 @@ def start(directory: str, endpoints: Sequence[str]) -> None:
         config.write(CONFIG.format(meta=f"endpoints = {json.dumps(endpoints)}" if endpoints else 'embedded_dir = "meta"'))
         config.flush()
         with translated_errors():
-            databend.init_service(config=config.name)
+            init_service(config=config.name)
 
 
 class Session:
     def __init__(self) -> None:
         with translated_errors():
-            self.context = databend.SessionContext(tenant="default")
+            self.context = SessionContext(tenant="default")
 
     def execute(self, statement: str) -> str:
         """Returns the rows as a drawn table, or "" if there are none."""
