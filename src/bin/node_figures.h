@@ -4,7 +4,7 @@
 #include "io/posix/turn_times.h"
 #include "io/real/rocks/rocks_engine.h"
 #include "rpc/peer_transport.h"
-#include "server/metrics.h"
+#include "server/metrics/metrics.h"
 
 namespace metasrv {
 

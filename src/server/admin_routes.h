@@ -5,7 +5,7 @@
 
 #include "server/access/policy.h"
 #include "server/http_routes.h"
-#include "server/metrics.h"
+#include "server/metrics/metrics.h"
 #include "server/node_handle.h"
 #include "server/probes.h"
 #include "server/top/summary.h"

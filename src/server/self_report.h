@@ -7,8 +7,8 @@
 #include "io/event_loop.h"
 #include "node/client_api.h"
 #include "node/context.h"
-#include "server/call_history.h"
-#include "server/metrics.h"
+#include "server/metrics/call_history.h"
+#include "server/metrics/metrics.h"
 #include "server/probes.h"
 
 namespace metasrv::server {

@@ -14,7 +14,7 @@
 #include "server/api/raft_api.h"
 #include "server/api/reflection.h"
 #include "server/logging/log.h"
-#include "server/security/audit.h"
+#include "server/metrics/audit.h"
 #include "tests/server/test_node.h"
 
 namespace metasrv::server::access {

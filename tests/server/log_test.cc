@@ -15,8 +15,8 @@
 #include "server/logging/filter.h"
 #include "server/logging/format.h"
 #include "server/logging/log.h"
-#include "server/logging/request_log.h"
 #include "server/logging/writer.h"
+#include "server/metrics/request_log.h"
 
 namespace metasrv::server {
 namespace {

@@ -6,8 +6,8 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
-#include "server/call_history.h"
 #include "server/findings.h"
+#include "server/metrics/call_history.h"
 
 namespace metasrv::server {
 namespace {

@@ -11,7 +11,7 @@
 #include "server/api/raft_api.h"
 #include "server/api/status_text.h"
 #include "server/logging/log.h"
-#include "server/metrics.h"
+#include "server/metrics/metrics.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"
 #include "tests/server/test_node.h"

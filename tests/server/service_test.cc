@@ -4,7 +4,7 @@
 
 #include "auth.pb.h"
 #include "meta.grpc.pb.h"
-#include "server/trace_metrics.h"
+#include "server/metrics/trace_metrics.h"
 #include "tests/server/test_node.h"
 #include "tests/server/test_port.h"
 

@@ -14,8 +14,8 @@
 #include "io/posix/thread_aside.h"
 #include "node/node.h"
 #include "server/api/context.h"
-#include "server/call_recorder.h"
-#include "server/metrics.h"
+#include "server/metrics/call_recorder.h"
+#include "server/metrics/metrics.h"
 #include "server/node_handle.h"
 #include "sm/mem_store.h"
 

@@ -1,7 +1,7 @@
-#include "server/call_recorder.h"
+#include "server/metrics/call_recorder.h"
 
 #include "server/api/origin.h"
-#include "server/logging/request_log.h"
+#include "server/metrics/request_log.h"
 
 namespace metasrv::server {
 

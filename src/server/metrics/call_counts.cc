@@ -1,4 +1,4 @@
-#include "server/call_counts.h"
+#include "server/metrics/call_counts.h"
 
 #include <algorithm>
 #include <initializer_list>

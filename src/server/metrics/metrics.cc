@@ -1,4 +1,4 @@
-#include "server/metrics.h"
+#include "server/metrics/metrics.h"
 
 #include <prometheus/counter.h>
 #include <prometheus/family.h>
@@ -14,7 +14,7 @@
 #include "server/api/status_text.h"
 #include "server/api/version.h"
 #include "server/archive/render.h"
-#include "server/open_metrics.h"
+#include "server/metrics/open_metrics.h"
 
 namespace metasrv::server {
 namespace {

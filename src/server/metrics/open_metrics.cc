@@ -1,4 +1,4 @@
-#include "server/open_metrics.h"
+#include "server/metrics/open_metrics.h"
 
 #include <array>
 #include <charconv>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/api/observer.h"
-#include "server/metrics.h"
+#include "server/metrics/metrics.h"
 #include "server/top/tracker.h"
 
 namespace metasrv::server {

@@ -12,8 +12,8 @@
 #include "node/client_api.h"
 #include "server/access/exposure.h"
 #include "server/archive/monitor.h"
-#include "server/call_counts.h"
-#include "server/trace_metrics.h"
+#include "server/metrics/call_counts.h"
+#include "server/metrics/trace_metrics.h"
 
 namespace metasrv::server {
 

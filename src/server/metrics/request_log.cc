@@ -1,4 +1,4 @@
-#include "server/logging/request_log.h"
+#include "server/metrics/request_log.h"
 
 #include <atomic>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "server/security/audit.h"
+#include "server/metrics/audit.h"
 
 #include <iomanip>
 #include <sstream>

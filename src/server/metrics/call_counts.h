@@ -10,7 +10,7 @@
 
 #include "common/time.h"
 #include "server/api/observer.h"
-#include "server/call_history.h"
+#include "server/metrics/call_history.h"
 
 namespace metasrv::server {
 

@@ -1,4 +1,4 @@
-#include "server/call_history.h"
+#include "server/metrics/call_history.h"
 
 #include <cmath>
 

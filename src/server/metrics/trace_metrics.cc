@@ -1,4 +1,4 @@
-#include "server/trace_metrics.h"
+#include "server/metrics/trace_metrics.h"
 
 #include <prometheus/counter.h>
 #include <prometheus/family.h>
