@@ -38,7 +38,7 @@ metasrv_layer(NAME server_access DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/access"
 metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"
               FOLDERS input
               DEPS metasrv_node metasrv_backup metasrv_net metasrv_server_access metasrv_version nlohmann_json::nlohmann_json)
-metasrv_layer(NAME server FOLDERS archive config logging memory metrics top
+metasrv_layer(NAME server FOLDERS health archive config logging memory metrics top
               DEPS metasrv_server_api metasrv_archive metasrv_client metasrv_io_objects metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus
               CLI11::CLI11 prometheus-cpp::core OpenSSL::Crypto Threads::Threads)
 file(READ server/cluster.html CLUSTER_PAGE)

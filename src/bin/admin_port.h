@@ -14,7 +14,7 @@
 #include "net/backlog.h"
 #include "rpc/port.h"
 #include "server/config/config.h"
-#include "server/probes.h"
+#include "server/health/probes.h"
 
 namespace metasrv {
 

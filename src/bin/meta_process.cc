@@ -30,11 +30,11 @@
 #include "server/api/reflection.h"
 #include "server/config/access.h"
 #include "server/config/start_check.h"
+#include "server/health/self_report.h"
 #include "server/logging/log.h"
 #include "server/metrics/audit.h"
 #include "server/metrics/call_recorder.h"
 #include "server/raft_tls.h"
-#include "server/self_report.h"
 #include "server/top/service.h"
 #include "stores/node_stores.h"
 

@@ -4,10 +4,10 @@
 #include <string>
 
 #include "server/access/policy.h"
+#include "server/health/probes.h"
 #include "server/http_routes.h"
 #include "server/metrics/metrics.h"
 #include "server/node_handle.h"
-#include "server/probes.h"
 #include "server/top/summary.h"
 
 namespace metasrv::server {

@@ -4,7 +4,7 @@
 
 namespace metasrv::server {
 
-// The page at `/` of the admin port: cluster.html, which shows server/overview.h.
+// The page at `/` of the admin port: cluster.html, which shows server/health/overview.h.
 extern const std::string_view kClusterPage;
 
 }  // namespace metasrv::server

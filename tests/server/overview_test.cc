@@ -1,12 +1,12 @@
 // What the page of the admin port is told: findings, histories of calls, and reports of nodes of any version.
-#include "server/overview.h"
+#include "server/health/overview.h"
 
 #include <gtest/gtest.h>
 
 #include <cmath>
 #include <nlohmann/json.hpp>
 
-#include "server/findings.h"
+#include "server/health/findings.h"
 #include "server/metrics/call_history.h"
 
 namespace metasrv::server {

@@ -1,8 +1,8 @@
-#include "server/overview.h"
+#include "server/health/overview.h"
 
 #include <nlohmann/json.hpp>
 
-#include "server/findings.h"
+#include "server/health/findings.h"
 
 namespace metasrv::server {
 namespace {

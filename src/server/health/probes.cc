@@ -1,4 +1,4 @@
-#include "server/probes.h"
+#include "server/health/probes.h"
 
 #include <chrono>
 #include <future>

@@ -1,4 +1,4 @@
-#include "server/findings.h"
+#include "server/health/findings.h"
 
 #include <algorithm>
 #include <map>

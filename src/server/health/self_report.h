@@ -7,9 +7,9 @@
 #include "io/event_loop.h"
 #include "node/client_api.h"
 #include "node/context.h"
+#include "server/health/probes.h"
 #include "server/metrics/call_history.h"
 #include "server/metrics/metrics.h"
-#include "server/probes.h"
 
 namespace metasrv::server {
 
@@ -23,7 +23,7 @@ class SelfReport {
 
   // Counts calls from now on.
   void Start();
-  // As JSON; server/overview.h reads it.
+  // As JSON; server/health/overview.h reads it.
   [[nodiscard]] std::string Json(node::Node& node, Phase phase, const std::optional<ArchiveReport>& archive);
 
  private:

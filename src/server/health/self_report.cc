@@ -1,4 +1,4 @@
-#include "server/self_report.h"
+#include "server/health/self_report.h"
 
 #include <cmath>
 #include <nlohmann/json.hpp>
