@@ -24,7 +24,7 @@
 #include "io/snapshot_id.h"
 #include "node/node.h"
 #include "rpc/peer_transport.h"
-#include "server/admin_routes.h"
+#include "server/admin/routes.h"
 #include "server/api/meta_api.h"
 #include "server/api/raft_api.h"
 #include "server/api/reflection.h"

@@ -9,7 +9,7 @@
 #include "rpc/peer_transport.h"
 #include "server/access/browser.h"
 #include "server/access/exposure.h"
-#include "server/admin_routes.h"
+#include "server/admin/routes.h"
 #include "server/api/meta_api.h"
 #include "server/api/raft_api.h"
 #include "server/api/reflection.h"

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "profile.pb.h"
-#include "server/admin_routes.h"
+#include "server/admin/routes.h"
 #include "server/logging/log.h"
 #include "server/profiler.h"
 #include "tests/server/test_node.h"

@@ -7,7 +7,7 @@
 
 #include "io/clock.h"
 #include "node/context.h"
-#include "server/http_routes.h"
+#include "server/admin/http_routes.h"
 #include "server/node_handle.h"
 
 namespace metasrv::server {

@@ -1,4 +1,4 @@
-#include "server/http_routes.h"
+#include "server/admin/http_routes.h"
 
 #include <memory>
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "server/access/policy.h"
+#include "server/admin/http_routes.h"
 #include "server/health/probes.h"
-#include "server/http_routes.h"
 #include "server/metrics/metrics.h"
 #include "server/node_handle.h"
 #include "server/top/summary.h"

@@ -1,4 +1,4 @@
-#include "server/admin_routes.h"
+#include "server/admin/routes.h"
 
 #include <algorithm>
 #include <charconv>
@@ -8,9 +8,9 @@
 #include <iterator>
 #include <nlohmann/json.hpp>
 
+#include "server/admin/cluster_page.h"
 #include "server/api/status_text.h"
 #include "server/archive/render.h"
-#include "server/cluster_page.h"
 #include "server/health/overview.h"
 #include "server/logging/log.h"
 #include "server/profiler.h"
