@@ -11,7 +11,7 @@
 #include "io/posix/socket.h"
 #include "io/stream.h"
 #include "server/config/config.h"
-#include "server/tls_files.h"
+#include "server/config/tls_files.h"
 
 namespace metasrv {
 

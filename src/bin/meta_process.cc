@@ -29,12 +29,12 @@
 #include "server/api/raft_api.h"
 #include "server/api/reflection.h"
 #include "server/config/access.h"
+#include "server/config/raft_tls.h"
 #include "server/config/start_check.h"
 #include "server/health/self_report.h"
 #include "server/logging/log.h"
 #include "server/metrics/audit.h"
 #include "server/metrics/call_recorder.h"
-#include "server/raft_tls.h"
 #include "server/top/service.h"
 #include "stores/node_stores.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "server/config/backup.h"
-#include "server/raft_tls.h"
+#include "server/config/raft_tls.h"
 
 namespace metasrv {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "io/posix/socket_dialer.h"
 #include "node/peers/addresses.h"
-#include "server/raft_tls.h"
+#include "server/config/raft_tls.h"
 
 namespace metasrv {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "io/posix/tls.h"
-#include "server/tls_files.h"
+#include "server/config/tls_files.h"
 
 namespace metasrv {
 

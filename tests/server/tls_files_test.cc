@@ -1,5 +1,5 @@
 // When operators hear of a certificate's end (config-and-cli.md §7.6).
-#include "server/tls_files.h"
+#include "server/config/tls_files.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include "client/meta_client.h"
 #include "common/result.h"
 #include "server/commands/commands.h"
-#include "server/tls_files.h"
+#include "server/config/tls_files.h"
 #include "sm/layout.h"
 
 namespace metasrv::server {

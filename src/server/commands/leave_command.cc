@@ -7,8 +7,8 @@
 #include "common/terminal_text.h"
 #include "server/access/gate.h"
 #include "server/commands/commands.h"
+#include "server/config/raft_tls.h"
 #include "server/logging/log.h"
-#include "server/raft_tls.h"
 
 namespace metasrv::server {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "server/config/raft_tls.h"
 #include "server/config/start_check.h"
-#include "server/raft_tls.h"
 
 namespace metasrv::server {
 namespace {

@@ -9,7 +9,7 @@
 #include "io/posix/tls.h"
 #include "server/config/backup.h"
 #include "server/config/directory_help.h"
-#include "server/raft_tls.h"
+#include "server/config/raft_tls.h"
 
 namespace metasrv::server {
 namespace {

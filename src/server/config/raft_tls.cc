@@ -1,4 +1,4 @@
-#include "server/raft_tls.h"
+#include "server/config/raft_tls.h"
 
 #include <algorithm>
 #include <initializer_list>

@@ -1,4 +1,4 @@
-#include "server/tls_files.h"
+#include "server/config/tls_files.h"
 
 #include <openssl/pem.h>
 #include <openssl/x509_vfy.h>

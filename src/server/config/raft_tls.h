@@ -5,7 +5,7 @@
 #include <string>
 
 #include "server/config/config.h"
-#include "server/tls_files.h"
+#include "server/config/tls_files.h"
 
 namespace metasrv::server {
 
