@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "common/ids.h"
+#include "io/posix/bind_port.h"
 #include "io/posix/socket_listener.h"
-#include "server/bind_port.h"
 #include "server/logging/log.h"
 
 namespace metasrv {
@@ -31,7 +31,7 @@ std::expected<std::unique_ptr<BoundPort>, std::string> BoundPort::Bind(const Por
     if (!watch) return std::unexpected(watch.error());
     port->certificates_ = std::move(*watch);
   }
-  auto files = server::BindPort(plan.host, plan.port);
+  auto files = io::BindPort(plan.host, plan.port);
   if (!files) return port->CannotListen(files.error());
   port->files_ = std::move(*files);
   return port;

@@ -18,10 +18,10 @@
 #include "bin/large_pages.h"
 #include "bin/meta_process.h"
 #include "bin/node_ports.h"
-#include "bin/standard_files.h"
 #include "bin/waiter.h"
 #include "client/address.h"
 #include "client/terminal.h"
+#include "io/posix/standard_files.h"
 #include "server/api/version.h"
 #include "server/commands/commands.h"
 #include "server/config/access.h"
@@ -341,7 +341,7 @@ int Run(const server::Config& config, mode_t log_umask) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  metasrv::ReserveClosedStandardFiles();
+  metasrv::io::ReserveClosedStandardFiles();
   metasrv::client::PreferSystemResolver();
   metasrv::BeginLargePages();
   metasrv::client::EscapeTerminalOutput();

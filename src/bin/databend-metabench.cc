@@ -7,12 +7,12 @@
 
 #include "bench/meta_workload.h"
 #include "bench/run.h"
-#include "bin/standard_files.h"
 #include "client/address.h"
 #include "client/terminal.h"
+#include "io/posix/standard_files.h"
 
 int main(int argc, char** argv) {
-  metasrv::ReserveClosedStandardFiles();
+  metasrv::io::ReserveClosedStandardFiles();
   metasrv::client::PreferSystemResolver();
   std::ios::sync_with_stdio(false);
   metasrv::client::EscapeTerminalOutput();

@@ -8,11 +8,11 @@
 
 #include "bin/real_archive.h"
 #include "bin/real_backend.h"
-#include "bin/standard_files.h"
 #include "client/address.h"
 #include "client/terminal.h"
 #include "ctl/offline/data_directory.h"
 #include "ctl/run.h"
+#include "io/posix/standard_files.h"
 
 // Read by jemalloc. RLIMIT_AS counts the address space that it would retain, or reserve for further arenas.
 extern "C" {
@@ -21,7 +21,7 @@ const char* malloc_conf = "narenas:2,retain:false";
 }
 
 int main(int argc, char** argv) {
-  metasrv::ReserveClosedStandardFiles();
+  metasrv::io::ReserveClosedStandardFiles();
   metasrv::client::PreferSystemResolver();
   std::ios::sync_with_stdio(false);
   std::ostream* const unescaped_err = metasrv::client::EscapeTerminalOutput();

@@ -2,9 +2,9 @@
 #include <sys/socket.h>
 
 #include "common/check.h"
+#include "io/posix/bind_port.h"
 #include "io/posix/socket_dialer.h"
 #include "io/posix/socket_listener.h"
-#include "server/bind_port.h"
 #include "tests/io/stream_world.h"
 #include "tests/support/held_loop.h"
 #include "tests/support/tls_pems.h"
@@ -17,7 +17,7 @@ class SocketWorld final : public StreamWorld {
   explicit SocketWorld(const PeerSecurity& security) : security_(security), dialer_(loop_.sockets(), security.client) {}
 
   void Listen(io::Listener::Take take) override {
-    auto bound = server::BindPort("127.0.0.1", 0);
+    auto bound = io::BindPort("127.0.0.1", 0);
     CHECK(bound.has_value());
     sockaddr_in address{};
     socklen_t size = sizeof address;

@@ -10,11 +10,11 @@
 
 #include "common/check.h"
 #include "common/ids.h"
+#include "io/posix/bind_port.h"
 #include "io/posix/socket.h"
 #include "io/posix/socket_listener.h"
 #include "net/server_session.h"
 #include "rpc/port.h"
-#include "server/bind_port.h"
 
 namespace metasrv::test {
 
@@ -24,7 +24,7 @@ class LoopbackPort {
   // Both outlive the port. `number`: 0 for any that is free.
   LoopbackPort(io::Sockets& sockets, const net::Methods& methods, std::uint16_t number = 0,
                io::SocketSecurity security = {}) {
-    auto bound = server::BindPort("127.0.0.1", number);
+    auto bound = io::BindPort("127.0.0.1", number);
     CHECK(bound.has_value());
     sockaddr_in address{};
     socklen_t size = sizeof address;

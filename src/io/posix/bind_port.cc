@@ -1,4 +1,4 @@
-#include "server/bind_port.h"
+#include "io/posix/bind_port.h"
 
 #include <netdb.h>
 #include <netinet/in.h>
@@ -13,7 +13,7 @@
 
 #include "common/ids.h"
 
-namespace metasrv::server {
+namespace metasrv::io {
 namespace {
 
 using AddressList = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
@@ -114,4 +114,4 @@ std::expected<std::vector<int>, std::string> BindPort(const std::string& host, s
   return std::unexpected(Explain(failure));
 }
 
-}  // namespace metasrv::server
+}  // namespace metasrv::io

@@ -1,9 +1,9 @@
-#include "bin/standard_files.h"
+#include "io/posix/standard_files.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
-namespace metasrv {
+namespace metasrv::io {
 namespace {
 
 // A new file gets the lowest number that is free.
@@ -19,4 +19,4 @@ void ReserveClosedStandardFiles() {
   ReserveIfClosed(STDERR_FILENO, O_RDONLY);
 }
 
-}  // namespace metasrv
+}  // namespace metasrv::io
