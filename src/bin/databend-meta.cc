@@ -15,13 +15,13 @@
 #include <system_error>
 #include <thread>
 
-#include "bin/large_pages.h"
-#include "bin/meta_process.h"
-#include "bin/node_ports.h"
-#include "bin/waiter.h"
 #include "client/address.h"
 #include "client/terminal.h"
 #include "io/posix/standard_files.h"
+#include "process/large_pages.h"
+#include "process/meta_process.h"
+#include "process/node_ports.h"
+#include "process/waiter.h"
 #include "server/api/version.h"
 #include "server/commands/commands.h"
 #include "server/config/access.h"

@@ -6,13 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "bin/real_archive.h"
-#include "bin/real_backend.h"
 #include "client/address.h"
 #include "client/terminal.h"
 #include "ctl/offline/data_directory.h"
 #include "ctl/run.h"
 #include "io/posix/standard_files.h"
+#include "process/real_archive.h"
+#include "process/real_backend.h"
 
 // Read by jemalloc. RLIMIT_AS counts the address space that it would retain, or reserve for further arenas.
 extern "C" {

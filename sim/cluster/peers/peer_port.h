@@ -13,7 +13,8 @@ struct ApiContext;
 
 namespace metasrv::sim {
 
-// The transport and the raft port of one process, wired as src/bin/meta_process.cc does, over simulated connections.
+// The transport and the raft port of one process, wired as src/process/meta_process.cc does, over simulated
+// connections.
 class PeerPort {
  public:
   // Both outlive this.

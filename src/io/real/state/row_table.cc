@@ -56,7 +56,7 @@ namespace {
 constexpr std::size_t kBytesPerBucket = 512;
 constexpr std::size_t kBucketsMin = 64;
 constexpr std::size_t kBlockBytesMin = std::size_t{16} << 10U;
-// Blocks of this size lie in large pages (src/bin/large_pages.cc), in which a search finds its rows sooner.
+// Blocks of this size lie in large pages (src/process/large_pages.cc), in which a search finds its rows sooner.
 constexpr std::size_t kBlockBytesMax = std::size_t{8} << 20U;
 constexpr std::size_t kLineBytes = 64;
 constexpr std::size_t kFetchedBytes = 5 * kLineBytes;

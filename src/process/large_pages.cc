@@ -1,4 +1,4 @@
-#include "bin/large_pages.h"
+#include "process/large_pages.h"
 
 #include <jemalloc/jemalloc.h>
 #include <sys/mman.h>

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "bin/tls_watch.h"
 #include "common/ids.h"
 #include "io/posix/socket.h"
 #include "io/stream.h"
 #include "meta.pb.h"
+#include "process/tls_watch.h"
 #include "server/config/config.h"
 
 namespace metasrv {

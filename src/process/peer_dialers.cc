@@ -1,4 +1,4 @@
-#include "bin/peer_dialers.h"
+#include "process/peer_dialers.h"
 
 #include <utility>
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "bin/tls_watch.h"
 #include "io/posix/socket.h"
 #include "io/stream.h"
+#include "process/tls_watch.h"
 #include "server/config/config.h"
 #include "server/config/tls_files.h"
 

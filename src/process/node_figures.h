@@ -1,8 +1,8 @@
 #pragma once
 
-#include "bin/peer_dialers.h"
 #include "io/posix/turn_times.h"
 #include "io/real/rocks/rocks_engine.h"
+#include "process/peer_dialers.h"
 #include "rpc/peer_transport.h"
 #include "server/metrics/metrics.h"
 

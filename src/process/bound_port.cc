@@ -1,4 +1,4 @@
-#include "bin/bound_port.h"
+#include "process/bound_port.h"
 
 #include <fcntl.h>
 #include <unistd.h>

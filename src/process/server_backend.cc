@@ -1,11 +1,11 @@
-#include "bin/server_backend.h"
+#include "process/server_backend.h"
 
-#include "bin/large_pages.h"
-#include "bin/node_ports.h"
-#include "bin/real_backend.h"
 #include "io/real/legacy/old_log.h"
 #include "io/real/legacy/raft_log.h"
 #include "io/real/rocks/rocks_engine.h"
+#include "process/large_pages.h"
+#include "process/node_ports.h"
+#include "process/real_backend.h"
 #include "server/logging/log.h"
 
 namespace metasrv {

@@ -1,4 +1,4 @@
-#include "bin/real_backend.h"
+#include "process/real_backend.h"
 
 #include <random>
 

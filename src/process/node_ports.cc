@@ -1,4 +1,4 @@
-#include "bin/node_ports.h"
+#include "process/node_ports.h"
 
 #include <sys/resource.h>
 

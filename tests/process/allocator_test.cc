@@ -7,7 +7,7 @@
 #include <memory>
 #include <thread>
 
-#include "bin/large_pages.h"
+#include "process/large_pages.h"
 
 namespace metasrv {
 namespace {

@@ -1,4 +1,4 @@
-#include "bin/node_options.h"
+#include "process/node_options.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "bin/meta_process.h"
+#include "process/meta_process.h"
 
 #include <unistd.h>
 
@@ -11,18 +11,18 @@
 #include <thread>
 #include <utility>
 
-#include "bin/archive_service.h"
-#include "bin/node_figures.h"
-#include "bin/node_options.h"
-#include "bin/node_ports.h"
-#include "bin/peer_dialers.h"
-#include "bin/server_backend.h"
 #include "io/posix/epoll_loop.h"
 #include "io/posix/loop_watchdog.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/thread_aside.h"
 #include "io/snapshot_id.h"
 #include "node/node.h"
+#include "process/archive_service.h"
+#include "process/node_figures.h"
+#include "process/node_options.h"
+#include "process/node_ports.h"
+#include "process/peer_dialers.h"
+#include "process/server_backend.h"
 #include "rpc/peer_transport.h"
 #include "server/admin/routes.h"
 #include "server/api/meta_api.h"

@@ -1,12 +1,12 @@
-#include "bin/real_archive.h"
+#include "process/real_archive.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "bin/real_backend.h"
 #include "client/memory_limit.h"
 #include "io/objects/open.h"
 #include "io/real/rocks/rocks_engine.h"
+#include "process/real_backend.h"
 #include "stores/waiting_loop.h"
 
 namespace metasrv {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "bin/admin_port.h"
+#include "process/admin_port.h"
 #include "server/memory/budget.h"
 #include "stores/backend.h"
 

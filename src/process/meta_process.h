@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "bin/admin_port.h"
 #include "node/exit.h"
+#include "process/admin_port.h"
 #include "server/config/config.h"
 #include "server/memory/budget.h"
 

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "bin/bound_port.h"
 #include "io/posix/socket.h"
 #include "net/http1_session.h"
 #include "net/intake.h"
 #include "net/methods.h"
 #include "net/server_session.h"
+#include "process/bound_port.h"
 #include "rpc/port.h"
 #include "server/memory/budget.h"
 

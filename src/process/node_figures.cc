@@ -1,4 +1,4 @@
-#include "bin/node_figures.h"
+#include "process/node_figures.h"
 
 #include <cmath>
 

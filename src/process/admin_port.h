@@ -7,11 +7,11 @@
 #include <string>
 #include <thread>
 
-#include "bin/bound_port.h"
 #include "io/posix/epoll_loop.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/socket.h"
 #include "net/backlog.h"
+#include "process/bound_port.h"
 #include "rpc/port.h"
 #include "server/config/config.h"
 #include "server/health/probes.h"

@@ -1,4 +1,4 @@
-#include "bin/tls_watch.h"
+#include "process/tls_watch.h"
 
 #include <sys/inotify.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "bin/archive_service.h"
+#include "process/archive_service.h"
 
 #include <algorithm>
 #include <chrono>

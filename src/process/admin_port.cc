@@ -1,4 +1,4 @@
-#include "bin/admin_port.h"
+#include "process/admin_port.h"
 
 #include <future>
 #include <utility>
