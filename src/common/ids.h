@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -77,5 +78,7 @@ struct Endpoint {
 
 // "host:port", the form to dial and to show: an IPv6 address has brackets.
 [[nodiscard]] std::string ToString(const Endpoint& endpoint);
+// Splits at the last ':'; an IPv6 host needs its brackets, which are kept. Errors: none when there is no valid port.
+[[nodiscard]] std::optional<Endpoint> SplitHostPort(std::string_view address);
 
 }  // namespace metasrv

@@ -5,10 +5,10 @@
 #include <future>
 #include <utility>
 
+#include "common/units.h"
 #include "io/objects/open.h"
 #include "io/posix/posix_file_system.h"
 #include "server/config/backup.h"
-#include "server/config/units.h"
 #include "server/logging/log.h"
 
 namespace metasrv {
@@ -21,9 +21,8 @@ void LogArchive(const server::BackupConfig& backup, const archive::ArchiverOptio
                 const std::optional<archive::Key>& key) {
   server::LogInfo("Archive: " + backup.url + ", " +
                   (key ? "encrypted with key " + archive::KeyIdText(key->id()) : "not encrypted") + "; log every " +
-                  server::FormatDuration(options.upload_interval) + ", full backup every " +
-                  server::FormatDuration(options.full_interval) + ", retention " +
-                  server::FormatDuration(options.retention));
+                  FormatDuration(options.upload_interval) + ", full backup every " +
+                  FormatDuration(options.full_interval) + ", retention " + FormatDuration(options.retention));
 }
 
 }  // namespace

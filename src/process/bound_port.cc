@@ -69,7 +69,7 @@ std::expected<PortPlan, std::string> PlanHttpPort(const server::Config& config, 
                                                   const char* key) {
   const auto normal = server::NormalListenAddress(address);
   if (!normal) return std::unexpected(normal.error());
-  const Endpoint listen = server::SplitHostPort(*normal).value();
+  const Endpoint listen = SplitHostPort(*normal).value();
   return PortPlan{
       .host = listen.host, .port = listen.port, .setting = NameOf(config, key), .files_to_spare = kFilesForOperators};
 }

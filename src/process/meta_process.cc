@@ -356,7 +356,7 @@ Status MetaProcess::Impl::StartClientPort() {
   meta_api->AddTo(client_port->methods);
   reflection->AddTo(client_port->methods);
   gate.Guard(server::access::Port::kClient, client_port->methods);
-  const auto listen = server::SplitHostPort(config.grpc_api_address);
+  const auto listen = SplitHostPort(config.grpc_api_address);
   if (!listen) return std::unexpected("invalid socket address syntax while parsing " + config.grpc_api_address);
   PortPlan plan{.host = listen->host, .port = listen->port, .setting = NameOf(config, "grpc_api_address")};
   plan.tls = server::ClientTlsFiles(config);

@@ -21,7 +21,7 @@ Duration Millis(std::uint64_t ms) {
 // Requires: each address has a port.
 std::vector<Endpoint> ToEndpoints(const std::vector<std::string>& addresses) {
   std::vector<Endpoint> endpoints;
-  for (const std::string& address : addresses) endpoints.push_back(server::SplitHostPort(address).value());
+  for (const std::string& address : addresses) endpoints.push_back(SplitHostPort(address).value());
   return endpoints;
 }
 

@@ -12,7 +12,7 @@ namespace {
 // An address that cannot be read is dialled with TLS at the raft address: never in plain text.
 std::optional<Endpoint> TlsAddressOf(const meta::Node& node) {
   if (!node.has_raft_tls_advertise_address()) return std::nullopt;
-  return server::SplitHostPort(node.raft_tls_advertise_address()).value_or(node::EndpointOf(node));
+  return SplitHostPort(node.raft_tls_advertise_address()).value_or(node::EndpointOf(node));
 }
 
 }  // namespace

@@ -5,8 +5,8 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "common/units.h"
 #include "server/config/backup.h"
-#include "server/config/units.h"
 #include "server/memory/budget.h"
 
 namespace metasrv::server {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/config/units.h"
+#include "common/units.h"
 
 namespace metasrv::server {
 namespace {

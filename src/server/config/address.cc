@@ -33,18 +33,6 @@ bool IsVisible(char c) { return c > ' ' && c <= '~'; }
 
 }  // namespace
 
-std::optional<Endpoint> SplitHostPort(std::string_view address) {
-  const std::size_t colon = address.rfind(':');
-  if (colon == std::string_view::npos || colon == 0) return std::nullopt;
-  Endpoint result{std::string(address.substr(0, colon)), 0};
-  const bool has_brackets = result.host.starts_with('[') && result.host.ends_with(']');
-  if (!has_brackets && result.host.find(':') != std::string::npos) return std::nullopt;
-  const char* end = address.data() + address.size();
-  const auto [parsed, error] = std::from_chars(address.data() + colon + 1, end, result.port);
-  if (error != std::errc() || parsed != end) return std::nullopt;
-  return result;
-}
-
 TextOrError NormalHost(const std::string& text) {
   if (text.empty()) return std::unexpected("a host is missing; write its name or IP address, or remove the setting");
   if (!std::ranges::all_of(text, IsVisible)) {

@@ -12,9 +12,6 @@ namespace metasrv::server {
 // Addresses as the configuration writes them. Each has one normal form, in which it is compared, dialled, advertised
 // and shown: an IPv6 address is as short as it can be and has brackets.
 
-// Splits at the last ':'; an IPv6 host needs its brackets, which are kept. Errors: none when there is no valid port.
-[[nodiscard]] std::optional<Endpoint> SplitHostPort(std::string_view address);
-
 // `text`, a name or an IP address with or without brackets, in its normal form. Errors: what is wrong with it and what
 // to write instead.
 [[nodiscard]] std::expected<std::string, std::string> NormalHost(const std::string& text);

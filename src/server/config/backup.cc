@@ -3,10 +3,10 @@
 #include <filesystem>
 
 #include "common/result.h"
+#include "common/units.h"
 #include "io/objects/url.h"
 #include "server/config/rules.h"
 #include "server/config/secrets.h"
-#include "server/config/units.h"
 
 namespace metasrv::server {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "common/escape.h"
 #include "common/text_encoding.h"
+#include "common/units.h"
 #include "common/utf8.h"
 #include "server/config/config.h"
-#include "server/config/units.h"
 
 namespace metasrv::server {
 namespace {

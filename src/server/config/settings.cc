@@ -1,10 +1,10 @@
 // The table of settings. Columns: key, field, default, unit or secrecy, sources, place in `show-config`, help, rule.
 #include "server/config/settings.h"
 
+#include "common/units.h"
 #include "net/server_session.h"
 #include "node/options.h"
 #include "server/config/backup.h"
-#include "server/config/units.h"
 
 namespace metasrv::server {
 namespace {

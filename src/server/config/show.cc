@@ -2,9 +2,9 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "common/units.h"
 #include "server/api/version.h"
 #include "server/config/settings.h"
-#include "server/config/units.h"
 
 namespace metasrv::server {
 namespace {

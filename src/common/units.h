@@ -7,7 +7,7 @@
 
 #include "common/time.h"
 
-namespace metasrv::server {
+namespace metasrv {
 
 // Durations and sizes with units. Errors: the cause and the remedy.
 
@@ -19,4 +19,4 @@ namespace metasrv::server {
 // A form that ParseDuration reads: "1h30m".
 [[nodiscard]] std::string FormatDuration(Duration duration);
 
-}  // namespace metasrv::server
+}  // namespace metasrv

@@ -1,4 +1,4 @@
-#include "server/config/units.h"
+#include "common/units.h"
 
 #include <algorithm>
 #include <array>
@@ -7,7 +7,7 @@
 #include <optional>
 #include <span>
 
-namespace metasrv::server {
+namespace metasrv {
 namespace {
 
 struct Unit {
@@ -83,4 +83,4 @@ std::string FormatDuration(Duration duration) {
   return text.empty() ? "0s" : text;
 }
 
-}  // namespace metasrv::server
+}  // namespace metasrv
