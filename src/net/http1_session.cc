@@ -13,6 +13,7 @@ namespace {
 constexpr Duration kPatience = Duration::Seconds(20);
 // The next request waits while so many bytes of answers are unsent.
 constexpr std::size_t kUnsentMax = std::size_t{64} << 10U;
+constexpr std::string_view kAnswerStart = "HTTP/1.1 ";
 
 }  // namespace
 
@@ -35,6 +36,7 @@ struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
   void Answer(const HttpReply& reply);
   void Refuse(int status);
   void Write(const HttpReply& reply);
+  void StartAnswer();
 
   const HttpHandler& handler;
   SessionOwner& owner;
@@ -46,6 +48,7 @@ struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
   std::optional<Http1Reader> reader;  // of the request that has begun
   std::string in;                     // that was not parsed
   bool is_answering = false;          // a request waits for its answer
+  bool has_started_answer = false;
   bool is_head = false;
   bool closes = false;   // after the answer
   bool is_last = false;  // the client sends nothing after what is there
@@ -73,6 +76,9 @@ void Http1Session::Impl::Parse() {
   is_parsing = false;
   in.erase(0, closes ? in.size() : parsed);
   closes |= is_last && !is_answering && (in.empty() || needs_more);
+  // A client that has closed its socket looks like one that has only finished sending, until data makes it reset the
+  // connection. Every answer begins with the same bytes, so these can be sent ahead.
+  if (is_last && is_answering && !has_started_answer) StartAnswer();
   Count();
 }
 
@@ -89,6 +95,7 @@ void Http1Session::Impl::Begin() {
   request_bytes = reader->bytes();
   reader.reset();
   request.peer = peer;
+  request.connection = weak_from_this();
   is_head = request.method == "HEAD";
   is_answering = true;
   handler(std::move(request), [self = weak_from_this()](const HttpReply& reply) {
@@ -109,12 +116,18 @@ void Http1Session::Impl::Refuse(int status) {
 }
 
 void Http1Session::Impl::Write(const HttpReply& reply) {
-  out += "HTTP/1.1 " + std::to_string(reply.status) + " " + ReasonOf(reply.status) +
-         "\r\nContent-Type: " + reply.content_type + "\r\nContent-Length: " + std::to_string(reply.body.size()) +
+  StartAnswer();
+  has_started_answer = false;
+  out += std::to_string(reply.status) + " " + ReasonOf(reply.status) + "\r\nContent-Type: " + reply.content_type +
+         "\r\nContent-Length: " + std::to_string(reply.body.size()) +
          (closes ? "\r\nConnection: close" : "\r\nKeep-Alive: timeout=20") + "\r\n";
   if (reply.header != nullptr) out.append(reply.header).append("\r\n");
   out += "\r\n";
   if (!is_head) out += reply.body;
+}
+
+void Http1Session::Impl::StartAnswer() {
+  if (!std::exchange(has_started_answer, true)) out += kAnswerStart;
   owner.WantSend();
 }
 

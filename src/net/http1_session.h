@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "common/time.h"
 #include "net/backlog.h"
@@ -20,6 +21,8 @@ struct HttpRequest {
   std::multimap<std::string, std::string> query = {};            // decoded
   std::map<std::string, std::string, std::less<>> headers = {};  // by name in lower case; of several, the first
   std::string peer = {};                                         // the client's address
+  // Expires when the client has gone; its work should be cancelled then. Any thread may test it.
+  std::weak_ptr<const void> connection = {};
 
   [[nodiscard]] std::optional<std::string_view> Header(std::string_view name) const {
     const auto found = headers.find(name);
@@ -33,6 +36,10 @@ struct HttpReply {
   const char* content_type = "text/plain; charset=utf-8";
   const char* header = nullptr;  // one more, as "Name: value"
 };
+
+[[nodiscard]] inline HttpReply JsonReply(std::string body, int status = 200) {
+  return {status, std::move(body), "application/json; charset=utf-8"};
+}
 
 // Answers a request now or later, once; on the session's thread.
 using HttpAnswer = std::function<void(HttpReply reply)>;

@@ -108,6 +108,24 @@ TEST_F(Http1Test, WhoSendsNothingMoreStillGetsTheAnswers) {
   EXPECT_TRUE(session_->over());
 }
 
+TEST_F(Http1Test, AClientThatMayHaveGoneGetsTheFirstBytesOfItsAnswerAhead) {
+  Ask("GET /wait HTTP/1.1\r\n\r\n");
+  EXPECT_TRUE(session_->ReceiveEnd());
+  const std::string ahead = Read();
+  EXPECT_EQ(ahead, "HTTP/1.1 ");
+  waiting_.front()({200, "a"});
+  EXPECT_EQ(ahead + Read(), Ok("a"));
+}
+
+TEST_F(Http1Test, AHandlerLearnsThatItsConnectionHasEnded) {
+  std::weak_ptr<const void> connection;
+  handler_ = [&](const net::HttpRequest& request, const net::HttpAnswer&) { connection = request.connection; };
+  Ask("GET / HTTP/1.1\r\n\r\n");
+  EXPECT_FALSE(connection.expired());
+  session_.reset();
+  EXPECT_TRUE(connection.expired());
+}
+
 TEST_F(Http1Test, WhoSendsNothingAtAllGetsNothing) { EXPECT_FALSE(session_->ReceiveEnd()); }
 
 TEST_F(Http1Test, WhatIsNoRequestIsRefusedAndEndsTheConnection) {
