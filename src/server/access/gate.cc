@@ -84,15 +84,17 @@ std::expected<std::string, net::Status> Gate::LogIn(std::string_view user, std::
 // --- What a caller has proved
 
 std::expected<Identity, const char*> Gate::VerifyHeader(std::string_view header, std::uint64_t cluster) const {
-  // A binary header may hold several values; the first one counts.
-  const std::string token = net::DecodeBase64(header.substr(0, header.find(','))).value_or("");
+  const std::string token = net::DecodeBase64(header).value_or("");
   if (token.empty() || !IsUtf8(token)) return std::unexpected(kNoToken);
   const auto identity = logins_.VerifyToken(token, cluster != 0 ? cluster : options_.process_id);
   return identity || cluster == 0 ? identity : logins_.VerifyToken(token, options_.process_id);
 }
 
 Gate::Evidence Gate::OfToken(const net::ServerCall& call) {
-  const std::string_view header = call.head().Find(kTokenHeader).value_or("");
+  // A binary header may hold several values; the first one counts. Without its padding, the cache entry is small.
+  std::string_view header = call.head().Find(kTokenHeader).value_or("");
+  header = header.substr(0, header.find(','));
+  header = header.substr(0, header.find_last_not_of('=') + 1);
   const std::uint64_t cluster = options_.cluster();
   KnownToken& known =
       known_tokens_[std::hash<std::string_view>()(header.substr(0, kPublicChars)) % known_tokens_.size()];
