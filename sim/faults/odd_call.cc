@@ -89,12 +89,16 @@ std::vector<OddCall> MakeOddCalls(const RunOptions& options) {
   no_json.set_data("{");
   meta::KeysLayoutRequest shallow;
   shallow.set_depth(1);
+  meta::TxnRequest deep;
+  auto* expression = deep.add_operations()->mutable_predicate();
+  for (int depth = 0; depth < 100; ++depth) expression = expression->add_sub_expressions();
   std::vector<OddCall> calls = {
       {CallOf("NoSuchCall", empty), Code::kUnimplemented},
       {WithHeader(idle, "grpc-encoding", "gzip"), Code::kUnimplemented},
       {{.method = "Transaction"}, Code::kInternal, "no message"},
       {{.method = "Transaction", .messages = {"\xff"}}, Code::kInternal, "no valid TxnRequest"},
       {{.method = "KvGetMany", .messages = {"\xff"}}, Code::kInternal, "no valid KvGetManyRequest"},
+      {CallOf("Transaction", deep), Code::kResourceExhausted, "nests"},
       {CallOf("KvApi", no_json), Code::kInternal},
       {CallOf("KvReadV1", no_json), Code::kInvalidArgument},
       {CallOf("Watch", backwards), Code::kInvalidArgument},
