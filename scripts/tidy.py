@@ -12,7 +12,7 @@ FILE_LINES_MAX = 500
 FUNCTION_LINES_MAX = 70
 
 # (where, what, what to do instead). `where` and `what` are regular expressions on the path and on a line of code.
-PURE = r"^(src/(common|consensus|net|sm|rpc|node|io/sim|server/api|server/access)/|src/io/[^/]*$|sim/(?!cli/))"
+PURE = r"^(src/(common|consensus|net|sm|rpc|node|io/sim|server/(api|access|admin|archive|health|metrics|peers|ports|top))/|src/server/[^/]*$|src/io/[^/]*$|sim/(?!cli/))"
 BANNED = [
     (PURE, r"\bstd::(unordered_map|unordered_set)<[^>]*\*", "no pointer is ever a key: its order differs from run to run"),
     (PURE, r"for \(.*: \w*unordered", "no iteration over unordered containers: the order differs between libraries"),
@@ -23,6 +23,7 @@ BANNED = [
     (r"^src/(common|consensus|net|sm|rpc|node|server/api)/", r"\b(throw|try|catch) ?[({]|\bthrow\b", "errors are values below the edge"),
     (r"^src/(common|consensus|net|sm|rpc|node|server/api)/", r"[Ss]imulated\(\)|is_simul|kSimulat", "production code does not ask which world it is in"),
     (r"^src/(?!consensus/)", r'#include "consensus/core\.h"', "ask Raft (consensus/raft.h); the rest is for its own layer, judges and tests"),
+    (r"^src/(?!io/posix/thread_workers|bench/)", r"\bstd::(j?thread|async)\b(?!::)", "use io/posix/thread_workers.h"),
     (r"\.h$", r"^using namespace", "no using namespace in headers"),
     (r"^(src|sim|tests)/", r"\bassert\(", "use CHECK: it is always on"),
     (r"^tests/", r"sleep_for|sleep_until|\busleep\(|DISABLED_|GTEST_SKIP", "no sleeps and no disabled tests"),

@@ -38,14 +38,16 @@ metasrv_layer(NAME server_access DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/access"
 metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"
               FOLDERS input
               DEPS metasrv_node metasrv_backup metasrv_net metasrv_server_access metasrv_version nlohmann_json::nlohmann_json)
-metasrv_layer(NAME server FOLDERS admin health archive config logging memory metrics top
+metasrv_layer(NAME server FOLDERS admin archive health metrics peers ports top
+              DEPS metasrv_server_api metasrv_archiver metasrv_rpc metasrv_stores prometheus-cpp::core)
+metasrv_layer(NAME server_config DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/config" FOLDERS ../logging ../memory
               DEPS metasrv_server_api metasrv_archive metasrv_client metasrv_io_objects metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus
-              CLI11::CLI11 prometheus-cpp::core OpenSSL::Crypto Threads::Threads)
+              CLI11::CLI11 OpenSSL::Crypto Threads::Threads)
 file(READ server/admin/cluster.html CLUSTER_PAGE)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/admin/cluster.html)
 configure_file(server/admin/cluster_page.cc.in cluster_page.cc @ONLY)
 target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/cluster_page.cc")
-metasrv_layer(NAME server_commands DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/commands" DEPS metasrv_server metasrv_client)
+metasrv_layer(NAME server_commands DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/commands" DEPS metasrv_server_config)
 metasrv_layer(NAME ctl_offline DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/offline"
               DEPS metasrv_stores zstd::zstd ZLIB::ZLIB)
 metasrv_layer(NAME ctl FOLDERS archive history top
@@ -54,4 +56,5 @@ metasrv_layer(NAME ctl FOLDERS archive history top
 metasrv_layer(NAME bench FOLDERS catalog DEPS metasrv_backup metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix
               absl::str_format absl::time nlohmann_json::nlohmann_json CLI11::CLI11 Threads::Threads)
 
+add_subdirectory(process)
 add_subdirectory(bin)

@@ -166,6 +166,11 @@ void ArchiveCheck::CheckDeletions() {
 
 // --- Restores
 
+LogIndex ArchiveCheck::ArchivedEnd(const archive::HistoryId& history) const {
+  const auto end_in = [&history](const auto& ends) { return ends.contains(history) ? ends.at(history) : LogIndex(); };
+  return std::max(end_in(log_ends_), end_in(full_ends_));
+}
+
 LogIndex ArchiveCheck::LastWrite(ClusterId cluster) const {
   const Branch* branch = histories_.Find(cluster);
   if (branch == nullptr) return {};

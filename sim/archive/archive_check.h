@@ -51,6 +51,8 @@ class ArchiveCheck {
   [[nodiscard]] std::string WhatIsMissing(ClusterId cluster);
   // The index of that command; 0 if there is none.
   [[nodiscard]] LogIndex LastWrite(ClusterId cluster) const;
+  // The number of entries that `history` has reached in the bucket.
+  [[nodiscard]] LogIndex ArchivedEnd(const archive::HistoryId& history) const;
 
  private:
   void OnPut(const std::string& name, std::string_view bytes);

@@ -14,10 +14,9 @@ void CheckUnreadAnswers(const net::ServerSession& session, const net::Intake& in
                                         std::to_string(calls) + " calls");
 }
 
-void CheckPortReleased(const std::string& port, const net::Intake& intake, const rpc::Connections& connections,
-                       Verdict& verdict) {
+void CheckPortReleased(const std::string& port, const net::Intake& intake, std::size_t connections, Verdict& verdict) {
   const std::array<std::pair<const char*, std::size_t>, 5> counts = {{
-      {"connections", connections.open()},
+      {"connections", connections},
       {"calls", intake.calls()},
       {"bytes of arriving requests", intake.bytes()},
       {"bytes of decoded requests", intake.decoded_bytes()},

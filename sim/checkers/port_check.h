@@ -4,7 +4,6 @@
 
 #include "net/intake.h"
 #include "net/server_session.h"
-#include "rpc/connections.h"
 #include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
@@ -19,7 +18,6 @@ void CheckUnreadAnswers(const net::ServerSession& session, const net::Intake& in
                         Verdict& verdict);
 
 // Requires: the port is closed, and its node is destroyed.
-void CheckPortReleased(const std::string& port, const net::Intake& intake, const rpc::Connections& connections,
-                       Verdict& verdict);
+void CheckPortReleased(const std::string& port, const net::Intake& intake, std::size_t connections, Verdict& verdict);
 
 }  // namespace metasrv::sim

@@ -1,24 +1,13 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "io/sim/sim_aside.h"
-#include "io/sim/sim_machine.h"
-#include "io/sim/sim_streams.h"
-#include "net/intake.h"
-#include "net/methods.h"
 #include "net/server_session.h"
-#include "node/node.h"
-#include "rpc/port.h"
-#include "server/access/gate.h"
-#include "server/api/context.h"
-#include "server/api/meta_api.h"
+#include "server/api/limits.h"
 #include "sim/checkers/expected_backup.h"
 #include "sim/world/options.h"
 
@@ -77,48 +66,5 @@ template <class Options = net::ServerOptions>
 
 // Where clients reach the node.
 [[nodiscard]] Endpoint ApiEndpointOf(NodeId id);
-
-// The client port of one life of a node: production's sessions, calls and limits over simulated connections.
-class ApiPort {
- public:
-  // Everything borrowed outlives the port.
-  ApiPort(io::World& world, io::SimStreams& streams, io::SimMachine& machine, node::Node& node, io::Aside& apply_thread,
-          const RunOptions& options, Histories& histories, ApiLedger& ledger, Verdict& verdict);
-  ~ApiPort();
-  ApiPort(const ApiPort&) = delete;
-  ApiPort& operator=(const ApiPort&) = delete;
-
-  // Asks the clients to go, as a process that is told to end does. `done` runs when all have gone, or after a while.
-  void SayGoodbye(std::function<void()> done);
-  // Ends all connections. What the node still has to say to them finds nobody; this must outlive it.
-  void Close() { port_.reset(); }
-  // The raft port shares it.
-  [[nodiscard]] const server::ApiContext& context() const { return context_; }
-
- private:
-  class Observer;
-
-  // Runs `note` with the operation and the request of each call of `method`, right before the node serves it.
-  void Before(const char* method, std::function<void(std::uint64_t operation, std::string_view request)> note);
-  void NoteExports(Histories& histories, ApiLedger& ledger);
-  void NoteStatusCalls(ApiLedger& ledger);
-
-  io::World& world_;
-  const NodeId machine_;
-  Verdict& verdict_;
-  server::access::GateObserver no_audit_;
-  server::access::Gate gate_;
-  const std::unique_ptr<Observer> observer_;
-  io::SimAside lists_;
-  io::SimAside exports_;
-  const std::unique_ptr<io::Aside> paced_exports_;
-  const server::ApiContext context_;
-  server::MetaApi api_;
-  net::Methods methods_;
-  const net::ServerOptions limits_;
-  net::Intake intake_;
-  rpc::Connections connections_;
-  std::unique_ptr<rpc::Port> port_;
-};
 
 }  // namespace metasrv::sim

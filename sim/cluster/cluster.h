@@ -8,14 +8,14 @@
 
 #include "io/sim/sim_machine.h"
 #include "io/sim/trace_ring.h"
-#include "node/node.h"
+#include "server/server.h"
 #include "sim/archive/archive_site.h"
 #include "sim/checkers/invariants/node_view.h"
 #include "sim/checkers/verdict.h"
+#include "sim/cluster/admin_client.h"
 #include "sim/cluster/api_port.h"
-#include "sim/cluster/peers/peer_port.h"
+#include "sim/cluster/process/sim_platform.h"
 #include "sim/model/fault_model.h"
-#include "sim/storage/charged_state_store.h"
 #include "sim/storage/storage.h"
 #include "sim/world/options.h"
 #include "sim/world/probes.h"
@@ -37,7 +37,7 @@ class Supervisor {
   virtual void OnCorruptLog(NodeId machine) = 0;
 };
 
-// The machines of one run. Each has an address, a data directory, and at most one process with a production node. The
+// The machines of one run. Each has an address, a data directory, and at most one process with production's Server. The
 // first machine of a node has that node's id, and a copy of its directory gets a machine of its own. A `NodeId id`
 // below names a machine. All calls come from events of the harness.
 class Cluster : private io::NetworkObserver {
@@ -53,16 +53,13 @@ class Cluster : private io::NetworkObserver {
   void SetSupervisor(Supervisor& supervisor) { supervisor_ = &supervisor; }
 
   // --- Processes ---
-  // Powers the machine on and starts its node. Nothing when it runs or is to stay down.
+  // Powers the machine on and starts a server. Nothing when it has a process, or is to stay down.
   void Start(NodeId id);
-  // Cuts the power at once: what was not durable is lost. Nothing when the node does not run.
+  // Cuts the power at once: what was not durable is lost. Nothing without a process.
   void Crash(NodeId id);
-  // Kills the process at once; what it issued still reaches the disk. Nothing when the node does not run.
+  // Kills the process at once; what it issued still reaches the disk. Nothing without a process.
   void Kill(NodeId id);
-  // Stops the node in good order and at once.
-  void Stop(NodeId id);
-  // Stops the node as SIGTERM does: it hands leadership over first. `then` runs when it has stopped; not when it goes
-  // down otherwise meanwhile.
+  // Sends SIGTERM. `then` runs when the process has ended; not when it is killed or fails first.
   void StopGracefully(NodeId id, std::function<void()> then);
   // From now on the node stays down once it is down.
   void KeepDown(NodeId id) { At(id).keep_down = true; }
@@ -73,6 +70,8 @@ class Cluster : private io::NetworkObserver {
   void SetTraceListener(io::SimTrace::Observer listener) { on_trace_ = std::move(listener); }
   using DiskListener = std::function<void(NodeId id, DiskStep step)>;
   void SetDiskListener(DiskListener listener) { on_disk_step_ = std::move(listener); }
+  using StepListener = std::function<void(NodeId id, server::Step step)>;
+  void SetStepListener(StepListener listener) { on_step_ = std::move(listener); }
 
   // --- Directories. All but Copy, Delete and Rot require that the machine is down. ---
   // Puts an empty disk into the machine, and keeps the old one if it is sound.
@@ -99,15 +98,18 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] std::size_t copy_count() const { return machines_.size() - nodes_.size(); }
   [[nodiscard]] NodeId NodeOf(NodeId id) const { return At(id).volume.directory.node; }
   [[nodiscard]] bool LearnsOnly(NodeId id) const;
+  // The process has started its node. A failed or stopped node counts until the process ends.
   [[nodiscard]] bool Running(NodeId id) const { return At(id).process.node != nullptr; }
+  // None: the machine has no process.
+  [[nodiscard]] std::optional<server::Step> StepOf(NodeId id) const { return At(id).process.step; }
   // The process has completed its start.
   [[nodiscard]] bool Ready(NodeId id) const { return At(id).process.is_ready; }
-  // It is about to stop gracefully.
+  // It has got a signal, or has failed.
   [[nodiscard]] bool Stopping(NodeId id) const { return At(id).process.is_stopping; }
   // Some process has completed a start with this directory.
   [[nodiscard]] bool EverJoined(NodeId id) const { return At(id).volume.has_served; }
   // Null when it does not run.
-  [[nodiscard]] node::Node* Find(NodeId id) { return At(id).process.node.get(); }
+  [[nodiscard]] node::Node* Find(NodeId id) { return At(id).process.node; }
   [[nodiscard]] std::uint32_t Incarnation(NodeId id) const { return world_.Incarnation(id); }
   // The number of entries that its state contains, as the rows say. Requires: Running(id).
   [[nodiscard]] LogIndex ReadableEnd(NodeId id) const;
@@ -126,9 +128,10 @@ class Cluster : private io::NetworkObserver {
   // Connections with the nodes' raft ports, when RunOptions::peer_streams is set.
   [[nodiscard]] PeerNetwork& peers() { return peers_; }
   // What the node sends with. Requires: Running(id).
-  [[nodiscard]] io::Transport& transport(NodeId id);
+  [[nodiscard]] io::Transport& transport(NodeId id) { return At(id).process.platform->transport(); }
   // Connections with the nodes' client ports.
   [[nodiscard]] io::SimStreams& streams() { return streams_; }
+  [[nodiscard]] AdminClient& admin() { return admin_; }
   [[nodiscard]] ApiLedger& api_ledger() { return api_ledger_; }
   [[nodiscard]] ArchiveSite& archive() { return archive_; }
 
@@ -150,13 +153,13 @@ class Cluster : private io::NetworkObserver {
   };
   struct Process {
     std::unique_ptr<Trace> trace;
-    std::unique_ptr<ChargedStateStore> charged_store;
-    std::unique_ptr<io::SimAside> aside;
-    std::unique_ptr<io::SimAside> background;
-    std::unique_ptr<PeerPort> peers;
-    std::unique_ptr<node::Node> node;
-    std::unique_ptr<ArchiveProcess> archive;
-    std::unique_ptr<ApiPort> api;
+    std::unique_ptr<StopCheck> stop_check;
+    std::unique_ptr<SimPlatform> platform;
+    std::unique_ptr<server::Server> server;
+    std::optional<server::Step> step;
+    node::Node* node = nullptr;  // from its start on
+    std::optional<node::Exit> failure;
+    std::function<void()> after_stop;
     bool is_ready = false;
     bool is_stopping = false;
   };
@@ -191,17 +194,18 @@ class Cluster : private io::NetworkObserver {
 
   // cluster.cc
   Machine& AddMachine(NodeId id, NodeId node);
-  void Launch(Machine& machine, const node::NodeOptions& options);
-  [[nodiscard]] bool OpenStores(Machine& machine);
-  void CreateNode(Machine& machine, const node::NodeOptions& options);
+
+  // cluster_processes.cc
+  void Launch(Machine& machine, node::NodeOptions options);
+  void OnStep(Machine& machine, server::Step step);
+  void OnTrace(Machine& machine, const TraceEvent& event);
+  void OnStoresOpened(Machine& machine);
+  void OnNodeStarted(Machine& machine);
   void OnStarted(Machine& machine);
-  void OnExit(NodeId id, const node::Exit& exit);
-  void EndProcess(NodeId id, const node::Exit& exit);
-  // Runs `task` in an event of its own, if the present process of `id` still runs then.
-  void Soon(NodeId id, std::function<void()> task);
-  void CountCrash(NodeId id);
-  // The last step of a graceful stop.
-  void CloseRaftPort(NodeId id, std::function<void()> then);
+  void OnFailure(Machine& machine, const node::Exit& exit);
+  void CheckExitOf(const Machine& machine);
+  void AwaitEnd(Machine& machine, int seconds_left);
+  void EndProcess(Machine& machine);
   void TakeDown(Machine& machine);
 
   // cluster_directories.cc
@@ -231,6 +235,7 @@ class Cluster : private io::NetworkObserver {
   io::SimEngineImages engine_images_;
   io::SimNetwork network_;
   io::SimStreams streams_;
+  AdminClient admin_;
   PeerNetwork peers_;
   ApiLedger api_ledger_;
   ArchiveSite archive_;
@@ -242,6 +247,7 @@ class Cluster : private io::NetworkObserver {
   DownListener on_down_;
   io::SimTrace::Observer on_trace_;
   DiskListener on_disk_step_;
+  StepListener on_step_;
 };
 
 // Where the machine `id` is reached at first.

@@ -62,7 +62,7 @@ void Cluster::Freeze(Volume& volume) {
 }
 
 void Cluster::WipeDisk(NodeId id) {
-  CHECK(!Running(id));
+  CHECK(!StepOf(id));
   NoteEmptied(At(id));
   storage(id).Wipe();
 }
@@ -82,7 +82,7 @@ void Cluster::NoteEmptied(Machine& machine) {
 }
 
 void Cluster::ReturnOldDisk(NodeId id) {
-  CHECK(!Running(id));
+  CHECK(!StepOf(id));
   Machine& machine = At(id);
   OldDisk old = std::exchange(machine.old_disk, std::nullopt).value();
   machine.storage->Load(old.image, true);
@@ -94,7 +94,7 @@ void Cluster::ReturnOldDisk(NodeId id) {
 }
 
 void Cluster::PutBack(NodeId id, const Storage::Volume& image) {
-  CHECK(!Running(id));
+  CHECK(!StepOf(id));
   Machine& machine = At(id);
   machine.volume.forgotten_end = machine.storage->IssuedLog().end();
   machine.storage->Load(image, true);
@@ -102,7 +102,7 @@ void Cluster::PutBack(NodeId id, const Storage::Volume& image) {
 }
 
 void Cluster::Move(NodeId id) {
-  CHECK(!Running(id));
+  CHECK(!StepOf(id));
   Machine& machine = At(id);
   probes_.Hit(Probe::k_node_moved);
   Endpoint address = FirstEndpointOf(id);

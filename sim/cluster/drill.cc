@@ -15,6 +15,7 @@ namespace {
 
 constexpr io::DrawKind kOrder("drill.order");
 constexpr io::DrawKind kNode("drill.node");
+constexpr io::DrawKind kByPage("drill.by_page");
 constexpr Duration kPatience = Duration::Seconds(5);
 // `join` may name removed nodes first, and each is asked three times.
 constexpr Duration kSearchMax = Duration::Seconds(30);
@@ -35,6 +36,7 @@ void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
   survivors_ = std::move(survivors);
   if (!std::ranges::all_of(survivors_, [this](NodeId id) { return cluster_.Ready(id); })) return;
   const NodeId leader = *cluster_.Leader();
+  if (const auto probed = DrawFrom(survivors_); probed && !Get(*probed, "/v1/ready")) return;
   switch (world_.draws().Between(kOrder, 0, 0, 7)) {
     case 0: return Transfer(leader);
     case 1: return StopLeader(leader);
@@ -49,12 +51,26 @@ void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
   }
 }
 
+std::string Drill::IdOf(NodeId machine) const { return std::to_string(cluster_.NodeOf(machine).value()); }
+
+bool Drill::Get(NodeId machine, const std::string& target) {
+  const auto reply = std::make_shared<AdminReply>();
+  cluster_.admin().Get(machine, target, [reply](const AdminReply& answer) { *reply = answer; });
+  return await_([&] { return reply->status != 0; }, kPatience, Name(machine) + " does not answer " + target) &&
+         await_([&] { return reply->status == 200; }, Duration(), Name(machine) + ", " + target + ": " + reply->body);
+}
+
+bool Drill::Control(NodeId machine, NodeId subject, const std::string& target, const std::string& button) {
+  if (world_.draws().Between(kByPage, 0, 0, 1) == 0) return Get(machine, target);
+  return Get(DrawFrom(survivors_).value(), "/v1/ctrl/member?id=" + IdOf(subject) + "&order=" + button);
+}
+
 void Drill::Transfer(NodeId leader) {
   const auto target = DrawFrom(VotersBeside(leader, leader));
   if (!target) return;
   world_.Note("the operator asks " + Name(leader) + " to let " + Name(*target) + " lead");
   probes_.Hit(Probe::k_drill_transfer);
-  static_cast<void>(cluster_.Find(leader)->TransferLeadership(cluster_.NodeOf(*target)));
+  if (!Control(leader, *target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(*target), "lead")) return;
   await_([&] { return cluster_.Leader() == target; }, kPatience, Name(*target) + " does not become the leader");
 }
 
@@ -78,7 +94,7 @@ void Drill::TakeSnapshot() {
   probes_.Hit(Probe::k_drill_snapshot);
   const LogIndex applied = cluster_.ReadableEnd(*node);
   const Storage& disk = cluster_.storage(*node);
-  cluster_.Find(*node)->TriggerSnapshot();
+  if (!Control(*node, *node, "/v1/ctrl/trigger_snapshot", "snapshot")) return;
   const auto is_durable = [&] { return EndOf(sm::ReadLastApplied(disk.DurableState())) >= applied; };
   if (!await_(is_durable, kPatience, Name(*node) + " does not make its state durable")) return;
   if (options_.keep_for_peers_bytes != 0) return;
@@ -142,7 +158,7 @@ void Drill::MoveAll(Duration join_patience) {
   probes_.Hit(Probe::k_drill_move_all);
   operator_.SetConfirmsMoves(false);
   for (const NodeId id : survivors_) {
-    cluster_.Stop(id);
+    cluster_.Kill(id);
     cluster_.Move(id);
   }
   for (const NodeId id : survivors_) cluster_.Start(id);
@@ -157,7 +173,7 @@ void Drill::Wipe(Duration join_patience) {
   if (!IsWhole() || !operator_.Tolerates(Hazard::kLoss, {node})) return;
   world_.Note(Name(node) + " restarts with an empty directory");
   probes_.Hit(Probe::k_drill_wipe);
-  cluster_.Stop(node);
+  cluster_.Kill(node);
   cluster_.WipeDisk(node);
   cluster_.Start(node);
   const auto is_back = [&] { return cluster_.Ready(node) && cluster_.histories().InMain(node); };

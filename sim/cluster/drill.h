@@ -45,10 +45,14 @@ class Drill {
   void RemoveAndJoin(NodeId leader, Duration join_patience);
   void MoveAll(Duration join_patience);
   void Wipe(Duration join_patience);
-  // False, of both: the run is over.
+  // False, of all four: the run is over.
+  bool Get(NodeId machine, const std::string& target);
+  // Requests `target` of `machine`, or presses `button` for `subject` on the page of any survivor.
+  bool Control(NodeId machine, NodeId subject, const std::string& target, const std::string& button);
   bool Remove(NodeId leader, NodeId node);
   bool AwaitFarewell(NodeId leader, NodeId node);
 
+  [[nodiscard]] std::string IdOf(NodeId machine) const;
   // Every node survives, and has no other machine.
   [[nodiscard]] bool IsWhole() const;
   [[nodiscard]] const Membership& MembershipAt(NodeId node) const;

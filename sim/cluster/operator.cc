@@ -320,7 +320,7 @@ void Operator::Help(NodeId machine) {
   if (is_asked && AreOldProcessesGone(machine)) {
     world_.Note("the operator confirms a move to " + Name(machine));
     probes_.Hit(cluster_.DirectoryOf(machine).is_moved ? Probe::k_move_confirmed : Probe::k_fork_confirmed);
-    cluster_.machine(machine).loop().Post([this, machine] { cluster_.Find(machine)->ConfirmMove([](const auto&) {}); });
+    cluster_.admin().Get(machine, "/v1/ctrl/confirm_move");
   } else if (!MayHoldVote(machine)) {
     if (!IsExpected(machine)) Of(machine).has_single = false;
     Replace(machine);

@@ -63,7 +63,7 @@ void Operator::Rejoin(NodeId machine) {
   member.has_single = false;
   member.names_all = true;
   ++member.rejoin_count;
-  cluster_.Stop(member.machine);
+  cluster_.Kill(member.machine);
   cluster_.Start(member.machine);
 }
 

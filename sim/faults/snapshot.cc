@@ -10,7 +10,7 @@ class Snapshot final : public Fault {
     const NodeId node = tools_.DrawNode();
     if (!cluster_.Running(node) || world_.Paused(node)) return;
     tools_.Hit();
-    cluster_.Find(node)->TriggerSnapshot();
+    cluster_.admin().Get(node, "/v1/ctrl/trigger_snapshot");
   }
 };
 

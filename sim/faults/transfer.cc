@@ -1,4 +1,4 @@
-#include <optional>
+#include <string>
 
 #include "sim/faults/framework/fault.h"
 
@@ -13,10 +13,11 @@ class Transfer final : public Fault {
     const auto leader = cluster_.Leader();
     if (leader && tools_.Draw("leader", 0, 9) != 0) via = *leader;
     if (!cluster_.Running(via) || world_.Paused(via)) return;
-    const std::optional<NodeId> to =
-        tools_.Draw("anybody", 0, 2) == 0 ? std::nullopt : std::optional(tools_.DrawNode("target"));
-    const node::TransferReply reply = cluster_.Find(via)->TransferLeadership(to);
-    tools_.Hit(reply.status == node::TransferStatus::kStarted ? "transfer" : "transfer_refused");
+    std::string target = "/v1/ctrl/trigger_transfer_leader";
+    if (tools_.Draw("anybody", 0, 2) != 0) target += "?to=" + std::to_string(tools_.DrawNode("target").value());
+    cluster_.admin().Get(via, target, [this](const AdminReply& reply) {
+      tools_.Hit(reply.status == 200 ? "transfer" : "transfer_refused");
+    });
   }
 };
 

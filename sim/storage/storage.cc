@@ -47,7 +47,8 @@ void Storage::Broken(const Property& property, const std::string& detail) {
 
 // --- Processes
 
-bool Storage::Open() {
+bool Storage::Open(std::function<void()> on_durable) {
+  on_durable_ = std::move(on_durable);
   if (!Start()) return false;
   // After a failed write the page cache may show more than the disk holds, and only a power cut tells them apart.
   if (std::exchange(follows_failed_call_, false) && random_.Chance(kCutAfterStartPpm)) {
@@ -86,7 +87,7 @@ io::Result<void> Storage::OpenStores() {
   const io::SimEngineOptions engine{.on_synced = [this](auto number) { OnEngineSynced(number); }};
   const auto ignore = [](const std::string&) {};
   stores::NodeStoresOptions options{.raft_dir = kRaftDir, .messages = {ignore, ignore}};
-  options.on_durable = [this] { stores_->MarkSnapshot(std::to_string(context_.world.event_count())); };
+  options.on_durable = on_durable_;
   auto opened = stores::NodeStores::Open(
       MakeBackend(context_.shape, disk_.files(), disk_, machine_.clock(), random_, engine), options, machine_.loop());
   if (!opened) return std::unexpected(opened.error());

@@ -91,7 +91,8 @@ class Storage {
 
   // --- Processes. Starts that fail under a fault are repeated at once. ---
   // False when the log is corrupt, or the verdict has failed. Requires: the machine was just powered on.
-  [[nodiscard]] bool Open();
+  [[nodiscard]] bool Open(std::function<void()> on_durable);
+  [[nodiscard]] stores::NodeStores& directory() { return *stores_; }
   // Requires: the machine has ended its process, and the node is destroyed.
   void Close();
   [[nodiscard]] io::LogStore& log() { return *log_; }
@@ -157,6 +158,7 @@ class Storage {
   bool follows_failed_call_ = false;        // the last process met an injected error
   io::SimFileSystem::Image unsynced_copy_;  // until a start has synced it
 
+  std::function<void()> on_durable_;
   std::unique_ptr<stores::NodeStores> stores_;
   std::unique_ptr<ObservedLogStore> log_;
   std::unique_ptr<ObservedStateStore> state_;

@@ -10,11 +10,10 @@
 #include <filesystem>
 #include <mutex>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "client/read_file.h"
-#include "io/posix/thread_name.h"
+#include "io/posix/thread_workers.h"
 #include "server/logging/log.h"
 
 namespace metasrv {
@@ -89,7 +88,7 @@ TlsWatch::Shared::Shared(server::TlsFiles watched, Side of_side, std::string spo
 }
 
 TlsWatch::TlsWatch(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) {
-  std::thread([shared = shared_] { shared->Run(); }).detach();
+  io::RunDetached("tls-files", [shared = shared_] { shared->Run(); });
 }
 
 TlsWatch::~TlsWatch() {
@@ -148,7 +147,6 @@ bool TlsWatch::Shared::HasNews() const {
 }
 
 void TlsWatch::Shared::Run() {
-  io::NameThisThread("tls-files");
   std::string last_error;
   auto warned = SteadyClock::now();
   auto next_check = warned + kPause;

@@ -15,11 +15,13 @@
 #include "io/stream.h"
 #include "io/transport.h"
 #include "net/methods.h"
+#include "net/server_session.h"
 
 namespace metasrv::rpc {
 
 struct PeerTransportOptions {
-  std::size_t message_bytes_max = std::size_t{32} << 20U;  // raft_grpc_max_message_size, of what is sent unasked
+  std::size_t message_bytes_max =
+      net::ServerOptions().message_bytes_max;  // raft_grpc_max_message_size, of what is sent unasked
   // Of messages that wait for one peer. The one that goes beyond it is the last, so that a message of any size gets
   // through.
   std::size_t queue_bytes_max = std::size_t{64} << 20U;

@@ -5,7 +5,7 @@
 # Each has a negative twin that must fail, so that a blind test is noticed.
 find_program(PYTHON3 NAMES python3 REQUIRED)
 get_property(layers GLOBAL PROPERTY METASRV_LAYERS)
-# server_api is not among them: its JSON library asks for the locale.
+# server_api and server are not among them: their JSON library asks for the locale.
 set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access archive archiver simulation)
 # These reach files only through io/file_system.h.
 set(file_system_layers io io_store io_real io_s3 io_objects stores backup client ctl ctl_offline bench)

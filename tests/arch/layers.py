@@ -34,6 +34,7 @@ NET_STATUS = r"src/net/status\.h"
 ARCHIVE = r"src/archive/\w+\.h"  # without the archiver
 MEMORY_LIMIT = r"src/client/memory_limit\.h"  # for its structs
 START_CHECKS = r"src/io/(objects/\w+|s3/location|posix/(posix_file_system|tls))\.h"  # what server/config asks before a start
+SERVER = r"src/server/(?!config/|memory/|commands/|logging/(?!logger|filter))"  # what runs on every platform
 STORES = r"src/io/real/((directory|log|objects|state)/)?\w+\.h"  # without RocksDB
 
 # layer -> (own headers it may see, third-party families it may see). A layer always sees its own directory.
@@ -69,10 +70,12 @@ LAYERS = {
     "server_access": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/server/access/"], {"openssl"}),
     "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
                     r"src/net/", r"src/server/(access|api)/", MESSAGES], {"protobuf", "nlohmann"}),
-    "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
-                r"src/net/", r"src/client/", r"src/usage/", r"src/server/", ARCHIVE,
-                r"src/archive/archiver/(options|status)\.h", START_CHECKS, MESSAGES],
-               {"protobuf", "grpc", "absl", "spdlog", "toml", "cli11", "prometheus", "openssl", "nlohmann", "zlib"}),
+    "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/", r"src/net/",
+                r"src/rpc/", r"src/archive/", STORES, r"src/stores/", SERVER, MESSAGES], {"protobuf", "prometheus", "nlohmann"}),
+    "server_config": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/", r"src/net/",
+                       r"src/client/", r"src/usage/", r"src/server/(access|api|config|logging|memory|top)/", ARCHIVE,
+                       r"src/archive/archiver/options\.h", r"src/io/posix/thread_workers\.h", START_CHECKS, MESSAGES],
+                      {"protobuf", "grpc", "absl", "spdlog", "toml", "cli11", "openssl", "nlohmann", "zlib"}),
     "server_commands": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
                          r"src/net/", r"src/client/", r"src/server/", r"src/archive/", MESSAGES],
                         {"protobuf", "absl", "nlohmann"}),
@@ -85,13 +88,13 @@ LAYERS = {
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES],
               {"protobuf", "absl", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
-                    r"src/backup/", r"src/net/", r"src/rpc/", r"src/server/(access|api)/", STORES, r"src/stores/",
+                    r"src/backup/", r"src/net/", r"src/rpc/", SERVER, STORES, r"src/stores/",
                     r"src/archive/", r"src/ctl/offline/", MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),
 }
 
 # Layers that run the same in both worlds, or are the virtual one: time, randomness, threads and the outside are arguments.
 PURE = ["common", "consensus", "net", "sm", "rpc", "lifecycle", "node", "io_sim", "server_access", "server_api", "archive",
-        "archiver", "simulation"]
+        "archiver", "server", "simulation"]
 
 # Standard and system headers that a pure layer's own files must not name.
 IMPURE_HEADERS = re.compile(

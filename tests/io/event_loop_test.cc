@@ -13,7 +13,6 @@
 #include <cstddef>
 #include <cstdlib>
 #include <functional>
-#include <numeric>
 #include <string>
 #include <thread>
 #include <vector>
@@ -193,8 +192,7 @@ TEST(APollingLoop, RunsItsTimersOnTimeWithoutATurnForEachLook) {
   loop.RunAt(due, [&] { loop.Stop(); });
   loop.Run();
   EXPECT_LT(clock.Now(), due + Duration::Micros(10));
-  const auto turns = loop.turns().counts();
-  EXPECT_EQ(std::accumulate(turns.begin(), turns.end(), 0U), 1U);
+  EXPECT_EQ(loop.turns().count(), 1U);
 }
 
 // Refuses a system call to this thread for good, as container runtimes do with those that they do not know.
@@ -228,11 +226,11 @@ TEST_F(EpollLoopTest, TurnsAreTimedWithoutTheirWaiting) {
     loop_.RunAt(clock_.Now() + Duration::Millis(300), [&] { loop_.Post([&] { loop_.Stop(); }); });
   });
   loop_.Run();
-  const auto counts = loop_.turns().counts();
-  EXPECT_EQ(counts[5] + counts[6], 1U) << "one turn took 20 to 100 ms";
-  EXPECT_GE(std::accumulate(counts.begin(), counts.end(), 0U), 2U);
-  EXPECT_GE(loop_.turns().sum_micros(), 25'000U);
-  EXPECT_LT(loop_.turns().sum_micros(), 250'000U);
+  const DurationTotals turns = loop_.turns().Totals();
+  EXPECT_EQ(turns.took[6].second - turns.took[4].second, 1U) << "one turn took 20 to 100 ms";
+  EXPECT_GE(turns.count, 2U);
+  EXPECT_GE(turns.sum_millis, 25);
+  EXPECT_LT(turns.sum_millis, 250);
 }
 
 }  // namespace

@@ -6,16 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "rpc/peer_transport.h"
 #include "server/access/browser.h"
 #include "server/access/exposure.h"
 #include "server/admin/routes.h"
-#include "server/api/meta_api.h"
-#include "server/api/raft_api.h"
-#include "server/api/reflection.h"
-#include "server/logging/log.h"
 #include "server/metrics/audit.h"
-#include "tests/server/test_node.h"
+#include "tests/server/test_server.h"
 
 namespace metasrv::server::access {
 namespace {
@@ -34,7 +29,7 @@ Paths PathsWithRule(Port port) {
 Paths KeysOf(const auto&... maps) {
   Paths paths;
   const auto add = [&paths](const auto& map) {
-    for (const auto& [path, handler] : map) paths.insert(path);
+    for (const auto& [path, handler] : map) paths.emplace(path);
   };
   (add(maps), ...);
   return paths;
@@ -71,28 +66,14 @@ bool GivesKeys(const Rule& rule) {
 }
 
 TEST(Policy, HasExactlyOneRowForEveryCallAndRouteThatIsServed) {
-  TestNode node(TestNode::Kind::kAlone);
-  net::Methods client;
-  MetaApi meta_api(node.api());
-  Reflection reflection({});
-  meta_api.AddTo(client);
-  reflection.AddTo(client);
-  EXPECT_EQ(KeysOf(client.all()), PathsWithRule(Port::kClient));
-
-  net::Methods raft;
-  rpc::PeerTransport transport({}, {}, node.sockets().loop(), node.sockets().clock());
-  RaftApi raft_api(node.api());
-  transport.AddTo(raft);
-  raft_api.AddTo(raft);
-  EXPECT_EQ(KeysOf(raft.all()), PathsWithRule(Port::kRaft));
-
-  const TraceMetrics events(MakeLogTraceSink());
-  const AdminContext context{node.handle(), node.metrics(), events};
-  const HttpRoutes admin = AdminRoutes(context);
-  const HttpRoutes metrics = MetricRoutes(context);
-  const Paths routes = KeysOf(admin.quick, admin.blocking, metrics.quick, metrics.blocking);
+  TestServer server(TestServer::Kind::kAlone);
+  const Paths client = server.Calls(PortName::kClient);
+  const Paths raft = server.Calls(PortName::kRaft);
+  const Paths routes = KeysOf(AdminRoutes(), MetricRoutes());
+  EXPECT_EQ(client, PathsWithRule(Port::kClient));
+  EXPECT_EQ(raft, PathsWithRule(Port::kRaft));
   EXPECT_EQ(routes, PathsWithRule(Port::kAdmin));
-  EXPECT_EQ(Rules().size(), client.all().size() + raft.all().size() + routes.size());
+  EXPECT_EQ(Rules().size(), client.size() + raft.size() + routes.size());
 }
 
 TEST(Policy, WithALoginGivesAStrangerKeysOnlyWhereMembersProveNothing) {

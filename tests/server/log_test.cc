@@ -16,7 +16,6 @@
 #include "server/logging/format.h"
 #include "server/logging/log.h"
 #include "server/logging/writer.h"
-#include "server/metrics/request_log.h"
 
 namespace metasrv::server {
 namespace {
@@ -60,51 +59,6 @@ TEST(LogFormat, ACallersTextNeitherForgesALineNorSteersATerminal) {
     const std::string line = FormatRecord(*MakeLogFormatter(format), record);
     EXPECT_EQ(line.find_first_of("\r\n\x1b\x9b"), std::string::npos) << line;
   }
-}
-
-TEST(RequestLog, WithoutALogNothingIsTold) {
-  LogWrite(pb::Command());
-  LogWriteResult({});
-  EXPECT_FALSE(LogTakes(LogLevel::kError)) << "no log is open";
-}
-
-TEST(RequestLog, AtTheLevelDebugAWriteIsToldWithItsEnd) {
-  const std::string dir = ::testing::TempDir() + "/request-log";
-  fs::remove_all(dir);
-  Config config;
-  config.log_file.on = true;
-  config.log_file.dir = dir;
-  config.log_file.level = "Info";
-  config.log_file.format = "identical";
-  const auto write = [] {
-    pb::Command command;
-    command.mutable_upsert_kv()->set_key("k");
-    LogWrite(command);
-    LogWriteResult({.entry = LogId{Term(2), NodeId(1), LogIndex(7)}});
-    CloseLog();
-  };
-  const auto written = [&] {
-    std::string text;
-    for (const auto& entry : fs::directory_iterator(dir)) {
-      std::ifstream file(entry.path());
-      text.append(std::istreambuf_iterator<char>(file), {});
-    }
-    return text;
-  };
-  ASSERT_TRUE(OpenLog(config));
-  write();
-  EXPECT_EQ(written().find("write LogEntry"), std::string::npos);
-  config.log_file.level = "Warn,databend_=Debug";
-  ASSERT_TRUE(OpenLog(config));
-  write();
-  EXPECT_NE(written().find("write LogEntry: UpsertKV key=k\n"), std::string::npos) << written();
-  EXPECT_NE(written().find("raft.client_write res ok: log_id: T2-N1.7\n"), std::string::npos) << written();
-  fs::remove_all(dir);
-}
-
-TEST(RequestLog, RequestsThatTookLongAreToldOnceASecond) {
-  EXPECT_TRUE(LogSlowCall(CallKind::kRead, {.took = Duration::Seconds(1)}));
-  EXPECT_FALSE(LogSlowCall(CallKind::kWrite, {.took = Duration::Seconds(9)}));
 }
 
 // Held up until it is released.

@@ -4,20 +4,27 @@
 #include <algorithm>
 
 #include "common/version.h"
+#include "io/posix/os_clock.h"
 #include "server/api/call_error.h"
 #include "server/api/keys_layout.h"
 #include "server/api/leader_hint.h"
 #include "server/api/limits.h"
 #include "server/api/raft_api.h"
 #include "server/api/status_text.h"
-#include "server/logging/log.h"
 #include "server/metrics/metrics.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"
-#include "tests/server/test_node.h"
+#include "tests/server/recording_log.h"
+#include "tests/server/test_server.h"
 
 namespace metasrv::server {
 namespace {
+
+TraceMetrics NewEvents() {
+  static NullTrace trace;
+  static const io::OsClock kClock;
+  return {trace, kClock};
+}
 
 node::NodeStatus SampleStatus() {
   node::NodeStatus status;
@@ -101,11 +108,11 @@ TEST(Exposition, HasTheRequiredSamplesAndEnds) {
   Metrics metrics;
   metrics.calls().CallStarted(10);
   metrics.calls().CallEnded({.kind = CallKind::kRead, .ok = true, .took = Duration::Millis(1)});
-  PeerFigures peers;
-  peers.peers[{"h", 1}] = {true, 7, 0, 3};
+  rpc::TransportStats peers;
+  peers.peers[{"h", 1}] = {.connected = true, .sent_bytes = 7, .connect_failures = 3};
   node::NodeStatus status = SampleStatus();
   status.received_bytes = {{NodeId(1), 5}, {NodeId(7), 6}};
-  const std::string text = metrics.Render({status, peers, {}}, TraceMetrics(MakeLogTraceSink()));
+  const std::string text = metrics.Render({status, peers, {}}, NewEvents());
   for (const char* line :
        {"\nmetasrv_server_current_leader_id 1\n", "\nmetasrv_server_is_leader 1\n",
         "\nmetasrv_server_node_is_health 1\n", "\nmetasrv_server_last_log_index 4\n",
@@ -133,7 +140,7 @@ TEST(Exposition, WritesEveryKindOfNumberAsPublished) {
   status.state_hash = 0xffff'ffff'ffff;
   status.nodes[NodeId(1)].set_addr("a\"b\\c\nd");
   status.received_bytes = {{NodeId(1), 10'000'000'000'000'000}};
-  TraceMetrics events(MakeLogTraceSink());
+  TraceMetrics events = NewEvents();
   events.Measure(NodeId(1), Stage::kReplicate, NodeId(2), Duration::Seconds(3));
   const std::string text = metrics.Render({status, {}, {}}, events);
   for (const char* line :
@@ -152,7 +159,7 @@ TEST(Exposition, WritesEveryKindOfNumberAsPublished) {
 }
 
 TEST(Exposition, TimesTheStagesAndCountsTheTransfersOfANode) {
-  TraceMetrics events(MakeLogTraceSink());
+  TraceMetrics events = NewEvents();
   events.Measure(NodeId(1), Stage::kReplicate, NodeId(2), Duration::Millis(3));
   events.Emit(NodeId(1), {TraceKind::kSnapshotSendStarted, 2, 9, {}});
   const std::string during = Metrics().Render({}, events);
@@ -171,7 +178,7 @@ TEST(Exposition, TimesTheStagesAndCountsTheTransfersOfANode) {
 }
 
 TEST(Exposition, NamesWhoSendsAStateByItsAddress) {
-  TraceMetrics events(MakeLogTraceSink());
+  TraceMetrics events = NewEvents();
   NodeFigures figures{SampleStatus(), {}, {}};
   events.Emit(NodeId(2), {TraceKind::kSnapshotReceiveStarted, 1, 9, {}});
   const std::string during = Metrics().Render(figures, events);
@@ -282,9 +289,9 @@ TEST(KeysLayout, PlainAndSlashFirstKeysAreCounted) {
 }
 
 TEST(LeaderHint, IsTheAdvertisedAddressOfTheLeader) {
-  TestNode node(TestNode::Kind::kSingle);
+  TestServer server(TestServer::Kind::kSingle);
   std::optional<std::string> hint;
-  node.RunOnLoop([&] { hint = LeaderHint(node.api().node, node.api().node.id()); });
+  server.WithNode([&](const node::Node& node) { hint = LeaderHint(node, node.id()); });
   EXPECT_EQ(hint, "grpc-host:9191");
 }
 

@@ -1,22 +1,20 @@
 // The client API as gRPC's own client sees it, with a real node behind it: status codes, texts, metadata and streams of
 // grpc-api.md §1.3, §3 to §6.
+#include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
 #include "auth.pb.h"
 #include "meta.grpc.pb.h"
-#include "server/metrics/trace_metrics.h"
-#include "tests/server/test_node.h"
-#include "tests/server/test_port.h"
+#include "tests/server/test_server.h"
 
 namespace metasrv::server {
 namespace {
 
 class Service {
  public:
-  explicit Service(TestNode::Kind kind) : node_(kind), port_(node_) {
-    const auto channel = port_.Connect();
-    client = meta::MetaService::NewStub(channel);
-    raft = meta::RaftService::NewStub(channel);
+  explicit Service(TestServer::Kind kind) : server_(kind) {
+    client = meta::MetaService::NewStub(server_.Connect());
+    raft = meta::RaftService::NewStub(server_.Connect(PortName::kRaft));
   }
 
   struct HandshakeResult {
@@ -139,7 +137,7 @@ class Service {
 
   // Items of lists that were sent so far.
   std::uint64_t ListedItems() {
-    const std::string text = node_.metrics().Render({}, TraceMetrics(std::make_unique<NullTrace>()));
+    const std::string text = server_.Get("/v1/metrics").body;
     const std::string name = "metasrv_meta_network_stream_list_item_sent_total ";
     const std::size_t at = text.find("\n" + name);
     return at == std::string::npos ? 0 : std::stoull(text.substr(at + 1 + name.size()));
@@ -149,8 +147,7 @@ class Service {
   std::unique_ptr<meta::RaftService::Stub> raft;
 
  private:
-  TestNode node_;
-  TestPort port_;
+  TestServer server_;
   std::string token_;
 };
 
@@ -161,7 +158,7 @@ std::string Keys(const Service::Items& items) {
 }
 
 TEST(Handshake, GivesTheServerVersionAndAToken) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   const auto result = service.Handshake(Service::HandshakeOf("root"));
   ASSERT_TRUE(result.status.ok());
   EXPECT_EQ(result.response->protocol_version(), 260304000000U);
@@ -169,7 +166,7 @@ TEST(Handshake, GivesTheServerVersionAndAToken) {
 }
 
 TEST(Handshake, RefusalsHaveTheirCodesAndTexts) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   const auto old = service.Handshake(Service::HandshakeOf("root", 1002675)).status;
   EXPECT_EQ(old.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   EXPECT_EQ(old.error_message(), "meta-client protocol_version(1.2.675) < metasrv min-compatible(1.2.676)");
@@ -182,7 +179,7 @@ TEST(Handshake, RefusalsHaveTheirCodesAndTexts) {
 }
 
 TEST(Checks, AMissingTokenBeatsMalformedJson) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   grpc::ClientContext context;
   meta::RaftRequest request;
   request.set_data("{");
@@ -193,7 +190,7 @@ TEST(Checks, AMissingTokenBeatsMalformedJson) {
 }
 
 TEST(Checks, AWrongTokenIsRefused) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   grpc::ClientContext context;
   context.AddMetadata("auth-token-bin", "x");
   meta::MemberListReply reply;
@@ -203,7 +200,7 @@ TEST(Checks, AWrongTokenIsRefused) {
 }
 
 TEST(Checks, MalformedJsonHasAnotherCodeForReadsThanForWrites) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   grpc::ClientContext context;
   service.Authenticate(context);
   meta::RaftRequest request;
@@ -214,7 +211,7 @@ TEST(Checks, MalformedJsonHasAnotherCodeForReadsThanForWrites) {
 }
 
 TEST(Writes, KvApiAnswersTheChange) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   grpc::ClientContext context;
   service.Authenticate(context);
   meta::RaftRequest request;
@@ -227,7 +224,7 @@ TEST(Writes, KvApiAnswersTheChange) {
 }
 
 TEST(Writes, BranchZeroIsPresentInTheReply) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   grpc::ClientContext context;
   service.Authenticate(context);
   meta::KvTransactionRequest request;
@@ -241,7 +238,7 @@ TEST(Writes, BranchZeroIsPresentInTheReply) {
 }
 
 TEST(RequestIds, ATransactionWithAKnownIdIsAnsweredFromMemory) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   const auto increased = [&](const std::vector<std::string>& ids) {
     meta::TxnReply reply;
     EXPECT_TRUE(service.Increase(ids, &reply).ok());
@@ -256,7 +253,7 @@ TEST(RequestIds, ATransactionWithAKnownIdIsAnsweredFromMemory) {
 }
 
 TEST(RequestIds, AnUpsertAndAKvTransactionWithAKnownIdAreAnsweredFromMemory) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   meta::RaftReply first_upsert;
   meta::KvTransactionReply first_transaction;
   for (const bool first : {true, false}) {
@@ -286,7 +283,7 @@ TEST(RequestIds, AnUpsertAndAKvTransactionWithAKnownIdAreAnsweredFromMemory) {
 }
 
 TEST(RequestIds, ATransactionWithATooLargeAnswerTakesEffectOnceAndSaysSoEachTime) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   ASSERT_TRUE(service.Upsert("large", std::string(std::size_t{3} << 20U, 'x')).ok());
   meta::TxnRequest txn;
   txn.add_if_then()->mutable_fetch_increase_u64()->set_key("n");
@@ -310,7 +307,7 @@ TEST(RequestIds, ATransactionWithATooLargeAnswerTakesEffectOnceAndSaysSoEachTime
 }
 
 TEST(RequestIds, ThatBreakTheRuleAreRefusedAndNothingIsWritten) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   const std::vector<std::vector<std::string>> bad = {{""}, {std::string(65, 'x')}, {"a b"}, {"a", "a"}};
   for (const auto& ids : bad) {
     meta::TxnReply reply;
@@ -324,7 +321,7 @@ TEST(RequestIds, ThatBreakTheRuleAreRefusedAndNothingIsWritten) {
 }
 
 TEST(RequestIds, TheIdOfAnotherKindOfWriteIsRefused) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   meta::TxnReply first;
   ASSERT_TRUE(service.Increase({"a"}, &first).ok());
   grpc::ClientContext context;
@@ -340,7 +337,7 @@ TEST(RequestIds, TheIdOfAnotherKindOfWriteIsRefused) {
 }
 
 TEST(RequestIds, AreNotInAnExport) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   meta::TxnReply reply;
   ASSERT_TRUE(service.Increase({"needle"}, &reply).ok());
   std::vector<int> chunk_sizes;
@@ -350,7 +347,7 @@ TEST(RequestIds, AreNotInAnExport) {
 }
 
 TEST(Reads, ItemsComeInTheirOrder) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   for (const char* key : {"a", "p/10", "p/2", "q"}) ASSERT_TRUE(service.Upsert(key, "v").ok());
   EXPECT_EQ(Keys(service.Read(R"({"GetKV":{"key":"a"}})")), "a=v ");
   EXPECT_EQ(Keys(service.Read(R"({"GetKV":{"key":"zz"}})")), "zz ");
@@ -366,7 +363,7 @@ TEST(Reads, ItemsComeInTheirOrder) {
 TEST(Reads, AListIsMadeNoFasterThanItIsReadAndKeepsItsView) {
   constexpr std::size_t kKeys = 500;
   const std::string old(70'000, 'o');  // far more in all than the connection takes in before it is read from
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   const auto write_all = [&](const std::string& value) {
     for (char group = '0'; group <= '9'; ++group) {
       ASSERT_TRUE(service.UpsertAll(std::string("k") + group, kKeys / 10, value).ok());
@@ -392,7 +389,7 @@ TEST(Reads, AListIsMadeNoFasterThanItIsReadAndKeepsItsView) {
 }
 
 TEST(Reads, GetManySendsHeadersBeforeAnyKeyAndKeepsItsView) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   ASSERT_TRUE(service.Upsert("a", "old").ok());
   grpc::ClientContext context;
   service.Authenticate(context);
@@ -415,7 +412,7 @@ TEST(Reads, GetManySendsHeadersBeforeAnyKeyAndKeepsItsView) {
 }
 
 TEST(Export, IsCompleteWithoutAnySnapshotAndKeepsTheChunkSize) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   ASSERT_TRUE(service.Upsert("k", "v").ok());
   std::vector<int> sizes;
   const auto lines = service.Export(3, &sizes);
@@ -428,7 +425,7 @@ TEST(Export, IsCompleteWithoutAnySnapshotAndKeepsTheChunkSize) {
 }
 
 TEST(Cluster, StatusAndMembersShowTheNode) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   grpc::ClientContext status_context;
   meta::ClusterStatus status;
   ASSERT_TRUE(service.client->GetClusterStatus(&status_context, {}, &status).ok());
@@ -444,14 +441,14 @@ TEST(Cluster, StatusAndMembersShowTheNode) {
 }
 
 TEST(WithoutLeader, ForwardingCallsSayThatTheyCouldNotForward) {
-  Service service(TestNode::Kind::kAlone);
+  Service service(TestServer::Kind::kAlone);
   const auto status = service.Upsert("k", "v");
   EXPECT_EQ(status.error_code(), grpc::StatusCode::INTERNAL);
   EXPECT_EQ(status.error_message(), "can not forward any more: need to forward but no known leader");
 }
 
 TEST(WithoutLeader, RedirectingCallsAnswerNotLeader) {
-  Service service(TestNode::Kind::kAlone);
+  Service service(TestServer::Kind::kAlone);
   const auto expect_not_leader = [](const grpc::Status& status) {
     EXPECT_EQ(status.error_code(), grpc::StatusCode::UNAVAILABLE);
     EXPECT_EQ(status.error_message(), "not leader");
@@ -471,7 +468,7 @@ TEST(WithoutLeader, RedirectingCallsAnswerNotLeader) {
 }
 
 TEST(Forward, AnswersPingReadsAndWrites) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   EXPECT_EQ(service.Forward(R"({"forward_to_leader":1,"body":"Ping"})").data(), "\"Pong\"");
   const auto written = service.Forward(
       R"({"forward_to_leader":1,"body":{"Write":{"cmd":{"UpsertKV":{"key":"k","seq":"Any","value":{"Update":[1]},"value_meta":null}}}}})");
@@ -482,7 +479,7 @@ TEST(Forward, AnswersPingReadsAndWrites) {
 }
 
 TEST(Forward, TheLeaderRefusesToRemoveItself) {
-  Service service(TestNode::Kind::kSingle);
+  Service service(TestServer::Kind::kSingle);
   const auto reply = service.Forward(R"({"forward_to_leader":1,"body":{"Leave":{"node_id":1}}})");
   EXPECT_EQ(reply.data(), "");
   EXPECT_NE(reply.error().find(R"("action":"leave","msg":"can not leave id=1 via itself")"), std::string::npos)
@@ -491,7 +488,7 @@ TEST(Forward, TheLeaderRefusesToRemoveItself) {
 }
 
 TEST(Forward, WithoutALeaderThereIsNobodyToForwardTo) {
-  Service service(TestNode::Kind::kAlone);
+  Service service(TestServer::Kind::kAlone);
   const auto reply = service.Forward(R"({"forward_to_leader":0,"body":{"Leave":{"node_id":3}}})");
   EXPECT_TRUE(reply.error().starts_with(R"({"CanNotForward":{)")) << reply.error();
 }

@@ -1,5 +1,6 @@
 // Watch over a real connection on the loopback interface, with a real node behind it: what the streams look like to a
 // client (grpc-api.md §1.3, §7).
+#include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -7,8 +8,7 @@
 #include <thread>
 
 #include "meta.grpc.pb.h"
-#include "tests/server/test_node.h"
-#include "tests/server/test_port.h"
+#include "tests/server/test_server.h"
 
 namespace metasrv::server {
 namespace {
@@ -34,17 +34,13 @@ struct Watching {
 class WatchTest : public testing::Test {
  protected:
   void SetUp() override { Serve({}, {}); }
-  void TearDown() override { Shutdown(); }
 
   void Serve(const node::WatchLimits& limits, const ClientLimits& client_limits) {
-    Shutdown();
-    node_ = std::make_unique<TestNode>(TestNode::Kind::kSingle, limits);
-    port_ = std::make_unique<TestPort>(*node_, client_limits);
-    stub_ = meta::MetaService::NewStub(port_->Connect());
-  }
-  void Shutdown() {
-    port_.reset();
-    node_.reset();
+    server_ = std::make_unique<TestServer>(TestServer::Kind::kSingle, [&](ServerOptions& options) {
+      options.node.watch = limits;
+      options.client_limits = client_limits;
+    });
+    stub_ = meta::MetaService::NewStub(server_->Connect());
   }
 
   static meta::WatchRequest Request(const std::string& key, const std::optional<std::string>& key_end = {},
@@ -72,15 +68,14 @@ class WatchTest : public testing::Test {
     auto& put = *command.mutable_transaction()->add_if_then()->mutable_put();
     put.set_key(key);
     put.set_value(value);
-    EXPECT_EQ(node_->Write(command), pb::FORWARD_OK);
+    EXPECT_EQ(server_->Write(command), pb::FORWARD_OK);
   }
-  [[nodiscard]] node::WatchFigures Figures() { return node_->handle().WaitForStatus()->watches; }
+  [[nodiscard]] node::WatchFigures Figures() { return server_->Status().watches; }
   void WaitUntil(const std::function<bool()>& holds) {
     while (!holds()) std::this_thread::yield();
   }
 
-  std::unique_ptr<TestNode> node_;
-  std::unique_ptr<TestPort> port_;
+  std::unique_ptr<TestServer> server_;
   std::unique_ptr<meta::MetaService::Stub> stub_;
 };
 
@@ -142,7 +137,7 @@ TEST_F(WatchTest, AClientThatLeavesIsForgotten) {
 
 TEST_F(WatchTest, AStoppingNodeEndsStreamsAndSaysSo) {
   const auto watching = OpenAndWait(Request("k"));
-  node_->handle().Run([](node::Node& node) { node.StopWatches(); });
+  server_->WithNode([](node::Node& node) { node.StopWatches(); });
   for (const auto& status : {watching.Finish(), Open(Request("k")).Finish()}) {
     EXPECT_EQ(status.error_code(), grpc::StatusCode::UNAVAILABLE);
     EXPECT_TRUE(status.error_message().starts_with("MetaNodeStopped")) << status.error_message();
@@ -201,7 +196,7 @@ TEST_F(WatchTest, ABurstOfMoreThanTheBufferHoldsEndsNobodyWhoReads) {
   const auto quick = OpenAndWait(Request("k/", "k0"));
   pb::Command command;
   command.mutable_transaction()->add_if_then()->mutable_delete_by_prefix()->set_prefix("k/");
-  EXPECT_EQ(node_->Write(command), pb::FORWARD_OK);
+  EXPECT_EQ(server_->Write(command), pb::FORWARD_OK);
   for (int i = 0; i < kRecords; ++i) EXPECT_FALSE(quick.Next().event().has_current());
   EXPECT_EQ(Figures().ended_too_slow, 0U);
   quick.context->TryCancel();
@@ -242,8 +237,7 @@ TEST_F(WatchTest, WatchesAreCounted) {
   const auto watching = OpenAndWait(Request("k", {}, true));
   Put("k", "2");
   for (int i = 0; i < 3; ++i) (void)watching.Next();
-  const std::string page =
-      node_->metrics().Render({*node_->handle().WaitForStatus(), {}, {}}, TraceMetrics(std::make_unique<NullTrace>()));
+  const std::string page = server_->Get("/v1/metrics").body;
   EXPECT_TRUE(page.contains("metasrv_server_watchers 1")) << page;
   EXPECT_TRUE(page.contains("metasrv_meta_network_watch_initialization_total 1")) << page;
   EXPECT_TRUE(page.contains("metasrv_meta_network_watch_change_total 1")) << page;

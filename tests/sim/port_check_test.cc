@@ -25,17 +25,16 @@ class PortCheck : public testing::Test {
   net::Methods methods_;
   const net::ServerOptions options_;
   net::Intake intake_{1 << 20};
-  const rpc::Connections connections_;
   std::optional<test::Connection> connection_;
   Verdict verdict_;
 };
 
 TEST_F(PortCheck, AClosedPortMustCountNothing) {
-  CheckPortReleased("the port", intake_, connections_, verdict_);
+  CheckPortReleased("the port", intake_, 0, verdict_);
   EXPECT_TRUE(verdict_.failed());
   connection_.reset();
   Verdict later;
-  CheckPortReleased("the port", intake_, connections_, later);
+  CheckPortReleased("the port", intake_, 0, later);
   EXPECT_FALSE(later.failed());
 }
 

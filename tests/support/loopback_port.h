@@ -18,23 +18,29 @@
 
 namespace metasrv::test {
 
+// Listens at the port of `endpoint`, or with 0 at any that is free, and completes `endpoint`.
+[[nodiscard]] inline std::unique_ptr<io::Listener> ListenOnLoopback(io::Sockets& sockets, Endpoint& endpoint,
+                                                                    io::SocketSecurity security = {}) {
+  auto bound = io::BindPort("127.0.0.1", endpoint.port);
+  CHECK(bound.has_value());
+  sockaddr_in address{};
+  socklen_t size = sizeof address;
+  CHECK(getsockname(bound->front(), reinterpret_cast<sockaddr*>(&address), &size) == 0);
+  endpoint = {"127.0.0.1", ntohs(address.sin_port)};
+  return std::make_unique<io::SocketListener>(sockets, *std::move(bound), std::move(security),
+                                              [](const std::string&) {});
+}
+
 // A gRPC port on the loopback interface. Everything is called on its event loop, or while that stands still.
 class LoopbackPort {
  public:
   // Both outlive the port. `number`: 0 for any that is free.
   LoopbackPort(io::Sockets& sockets, const net::Methods& methods, std::uint16_t number = 0,
                io::SocketSecurity security = {}) {
-    auto bound = io::BindPort("127.0.0.1", number);
-    CHECK(bound.has_value());
-    sockaddr_in address{};
-    socklen_t size = sizeof address;
-    CHECK(getsockname(bound->front(), reinterpret_cast<sockaddr*>(&address), &size) == 0);
-    endpoint_.port = ntohs(address.sin_port);
+    endpoint_.port = number;
     port_ = std::make_unique<rpc::Port>(
-        rpc::PortOptions(),
-        std::make_unique<io::SocketListener>(sockets, *std::move(bound), std::move(security),
-                                             [](const std::string&) {}),
-        sockets.loop(), sockets.clock(), count_, [this, &methods](net::SessionOwner& owner, const std::string& peer) {
+        rpc::PortOptions(), ListenOnLoopback(sockets, endpoint_, std::move(security)), sockets.loop(), sockets.clock(),
+        count_, [this, &methods](net::SessionOwner& owner, const std::string& peer) {
           return std::make_unique<net::ServerSession>(options_, methods, intake_, owner, peer);
         });
   }
@@ -42,7 +48,7 @@ class LoopbackPort {
   [[nodiscard]] const Endpoint& endpoint() const { return endpoint_; }
 
  private:
-  Endpoint endpoint_{.host = "127.0.0.1", .port = 0};
+  Endpoint endpoint_;
   const net::ServerOptions options_;
   net::Intake intake_{std::size_t{256} << 20U};
   rpc::Connections count_;

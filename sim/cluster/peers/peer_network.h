@@ -34,7 +34,6 @@ class PeerNetwork {
  private:
   friend class ObservedConnections;
   friend class ObservedTransport;
-  friend class PeerPort;
 
   // A message or a call, by its TransportContract::Id.
   struct Parcel {

@@ -90,9 +90,7 @@ void FaultTools::Perhaps(NodeId node, std::function<void(NodeId)> hit) {
 // --- What befalls nodes
 
 void FaultTools::Halt(NodeId node) {
-  const std::uint64_t how = Draw("how_down", 0, 9);
-  if (how == 0) context_.cluster.Stop(node);
-  how <= 2 ? context_.cluster.Kill(node) : context_.cluster.Crash(node);
+  Draw("how_down", 0, 9) <= 2 ? context_.cluster.Kill(node) : context_.cluster.Crash(node);
 }
 
 void FaultTools::StartAfter(NodeId node, Duration down) {

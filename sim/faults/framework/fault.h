@@ -66,10 +66,10 @@ class FaultTools {
   void Perhaps(NodeId node, std::function<void(NodeId)> hit);
 
   // --- What befalls nodes ---
-  // By a crash, a kill or a stop; it starts again after a while, also when the faults have ended meanwhile.
+  // By a crash or a kill; it starts again after a while, also when the faults have ended meanwhile.
   void TakeDown(NodeId node);
   void Crash(NodeId node, Duration down);
-  // As TakeDown, but it stays down. A paused process is killed.
+  // As TakeDown, but it stays down.
   void Halt(NodeId node);
   // Also when the faults have ended meanwhile.
   void StartAfter(NodeId node, Duration down);
@@ -140,6 +140,7 @@ class Fault {
   // Inside a node's step: whatever happens to the node happens later.
   virtual void OnTrace(NodeId /*node*/, const TraceEvent& /*event*/) {}
   virtual void OnDiskStep(NodeId /*node*/, DiskStep /*step*/) {}
+  virtual void OnServerStep(NodeId /*node*/, server::Step /*step*/) {}
   // A piece of a snapshot is on its way, as `bytes` that may be changed.
   virtual void OnPiece(const io::Packet& /*packet*/, std::string& /*bytes*/) {}
   // A message arrives, with the bytes that it was sent with.

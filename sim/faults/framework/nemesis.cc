@@ -22,12 +22,14 @@ Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, 
   if (!options.orders.empty()) faults_.push_back({&kOrderedFaults, Make<OrderedFaults>(kOrderedFaults, context)});
   cluster_.SetTraceListener([this](NodeId node, const TraceEvent& event) { OnTrace(node, event); });
   cluster_.SetDiskListener([this](NodeId node, DiskStep step) { OnDiskStep(node, step); });
+  cluster_.SetStepListener([this](NodeId node, server::Step step) { OnServerStep(node, step); });
 }
 
 // Nodes and disks outlive the faults, and have something to tell when they end.
 Nemesis::~Nemesis() {
   cluster_.SetTraceListener(nullptr);
   cluster_.SetDiskListener(nullptr);
+  cluster_.SetStepListener(nullptr);
 }
 
 void Nemesis::Start() {
@@ -65,6 +67,11 @@ void Nemesis::OnTrace(NodeId node, const TraceEvent& event) {
 void Nemesis::OnDiskStep(NodeId node, DiskStep step) {
   if (!active_) return;
   for (const Running& running : faults_) running.fault->OnDiskStep(node, step);
+}
+
+void Nemesis::OnServerStep(NodeId node, server::Step step) {
+  if (!active_) return;
+  for (const Running& running : faults_) running.fault->OnServerStep(node, step);
 }
 
 void Nemesis::OnPacket(const io::Packet& packet, std::string& bytes) {

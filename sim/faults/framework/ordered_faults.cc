@@ -29,7 +29,9 @@ void OrderedFaults::CarryOut(const Order& order) {
       tools_.Later(order.span, [&disk] { disk.SetStalled(false); });
       break;
     case Order::Kind::kLead:
-      if (const auto leader = cluster_.Leader()) static_cast<void>(cluster_.Find(*leader)->TransferLeadership(node));
+      if (const auto leader = cluster_.Leader()) {
+        cluster_.admin().Get(*leader, "/v1/ctrl/trigger_transfer_leader?to=" + std::to_string(node.value()));
+      }
       break;
     case Order::Kind::kRemove:
       for (const NodeId via : ids) {

@@ -8,6 +8,7 @@ namespace {
 
 // The archiver polls the node, so that it adds nothing to the path of a write.
 constexpr std::int64_t kTicksPerUpload = 8;
+constexpr Duration kDrainTimeout = Duration::Seconds(2);
 
 std::string Explain(const HistoryId& history, LogIndex index) {
   std::string begins = "history " + ShortName(history) + " begins at entry " + std::to_string(index.value());
@@ -33,7 +34,8 @@ void Archiver::Start() { Tick(); }
 
 void Archiver::Drain(std::function<void()> done) {
   on_drained_ = std::move(done);
-  drain_timeout_.Set(context_.env.clock.Now() + context_.options.upload_interval, [this] { EndDrain(); });
+  drain_timeout_.Set(context_.env.clock.Now() + std::min(context_.options.upload_interval, kDrainTimeout),
+                     [this] { EndDrain(); });
   Step();
 }
 

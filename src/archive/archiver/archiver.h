@@ -20,7 +20,8 @@ class Archiver {
 
   // Called once, after Node::Start.
   void Start();
-  // For a graceful stop: uploads what is applied and not archived. Calls `done` then, or after upload_interval.
+  // For a graceful stop: uploads what is applied and not archived. Calls `done` then, or after upload_interval,
+  // and within two seconds.
   void Drain(std::function<void()> done);
   // Does nothing more, and drops the results of running jobs. Idempotent.
   void Stop();

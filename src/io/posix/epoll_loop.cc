@@ -11,7 +11,6 @@
 #include <ctime>
 
 #include "common/check.h"
-#include "io/posix/thread_name.h"
 
 namespace metasrv::io {
 namespace {
@@ -21,6 +20,7 @@ constexpr std::int64_t kNanosPerMicro = 1'000;
 // Bounds the delay after a wake-up that failed.
 constexpr Duration kLongestWait = Duration::Seconds(1);
 constexpr std::size_t kEventsPerTurn = 256;
+constexpr std::array kTurnMillis = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000};
 
 // With the precision of the clock where the kernel has that (Linux 5.11), else in whole milliseconds. Older container
 // runtimes do not know the call, and answer EPERM.
@@ -46,7 +46,7 @@ std::expected<void, std::error_code> Control(int epoll, int operation, int file,
 
 }  // namespace
 
-EpollLoop::EpollLoop(const Clock& clock) : clock_(clock), epoll_(epoll_create1(EPOLL_CLOEXEC)) {
+EpollLoop::EpollLoop(const Clock& clock) : clock_(clock), epoll_(epoll_create1(EPOLL_CLOEXEC)), turns_(kTurnMillis) {
   if (epoll_ >= 0) event_ = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
   // Each wake-up is an edge, so the loop never has to read the counter.
   if (event_ >= 0 && Control(epoll_, EPOLL_CTL_ADD, event_, EPOLLIN | EPOLLET, 0)) return;
@@ -63,7 +63,6 @@ EpollLoop::~EpollLoop() {
 }
 
 void EpollLoop::Run() {
-  NameThisThread("meta-loop");
   while (!stopped_) {
     WaitForWork();
     RunTasks();
@@ -181,7 +180,7 @@ void EpollLoop::WaitForWork() {
     sleeping_ = patience > Duration();
   }
   const int count = WaitForFiles(ready, patience);
-  turns_.Begin(clock_.Now());
+  turn_began_ = clock_.Now();
   {
     const std::lock_guard lock(mutex_);
     sleeping_ = false;
@@ -224,7 +223,7 @@ void EpollLoop::RunDueTimers() {
 void EpollLoop::EndTurn() {
   has_more_ = false;
   for (const auto& task : turn_ends_) has_more_ |= !stopped_ && task();
-  turns_.End(clock_.Now());
+  turns_.Add(clock_.Now() - turn_began_);
 }
 
 void EpollLoop::DropEverything() {

@@ -14,10 +14,10 @@
 #include <utility>
 #include <vector>
 
+#include "common/tally.h"
 #include "io/clock.h"
 #include "io/event_loop.h"
 #include "io/posix/busy_poll.h"
-#include "io/posix/turn_times.h"
 
 struct epoll_event;
 
@@ -74,7 +74,7 @@ class EpollLoop final : public EventLoop {
   void NoteDiskWrite();
 
   // How long the turns took, without their waiting. Thread-safe.
-  [[nodiscard]] const TurnTimes& turns() const { return turns_; }
+  [[nodiscard]] const DurationTally& turns() const { return turns_; }
 
  private:
   using TimerKey = std::pair<Instant, TimerId>;
@@ -113,7 +113,8 @@ class EpollLoop final : public EventLoop {
   std::vector<std::uint32_t> free_files_;
   std::vector<std::function<bool()>> turn_ends_;
   bool has_more_ = false;  // left over from the last turn
-  TurnTimes turns_;
+  Instant turn_began_;
+  DurationTally turns_;
   std::optional<BusyPoll> poll_;  // none: never
 };
 

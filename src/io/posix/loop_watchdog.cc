@@ -3,23 +3,18 @@
 #include <chrono>
 #include <utility>
 
-#include "io/posix/thread_name.h"
-
 namespace metasrv::io {
 
-LoopWatchdog::LoopWatchdog(CountTurns count_turns, Duration tick, int ticks_max, std::function<void()> on_stuck)
-    : thread_([this, count_turns = std::move(count_turns), tick, ticks_max, on_stuck = std::move(on_stuck)] {
-        NameThisThread("watchdog");
-        if (AwaitStuckLoop(count_turns, tick, ticks_max)) on_stuck();
-      }) {}
+LoopWatchdog::LoopWatchdog(CountTurns count_turns, Duration tick, int ticks_max, std::function<void()> on_stuck) {
+  worker_.Add([this, count_turns = std::move(count_turns), tick, ticks_max, on_stuck = std::move(on_stuck)] {
+    if (AwaitStuckLoop(count_turns, tick, ticks_max)) on_stuck();
+  });
+}
 
 LoopWatchdog::~LoopWatchdog() {
-  {
-    const std::lock_guard lock(mutex_);
-    is_ending_ = true;
-  }
+  const std::lock_guard lock(mutex_);
+  is_ending_ = true;
   wake_.notify_one();
-  thread_.join();
 }
 
 bool LoopWatchdog::AwaitStuckLoop(const CountTurns& count_turns, Duration tick, int ticks_max) {

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <functional>
 #include <mutex>
-#include <thread>
 
 #include "common/time.h"
+#include "io/posix/thread_workers.h"
 
 namespace metasrv::io {
 
@@ -33,7 +33,7 @@ class LoopWatchdog {
   std::mutex mutex_;
   std::condition_variable wake_;
   bool is_ending_ = false;
-  std::thread thread_;
+  ThreadWorker worker_{{.name = "watchdog"}};  // last: its job uses the rest
 };
 
 }  // namespace metasrv::io

@@ -10,10 +10,9 @@
 #include <cstring>
 #include <mutex>
 #include <system_error>
-#include <thread>
 #include <utility>
 
-#include "io/posix/thread_name.h"
+#include "io/posix/thread_workers.h"
 
 namespace metasrv::io {
 namespace {
@@ -181,16 +180,16 @@ void SocketDialer::Connect(std::shared_ptr<Socket> socket, const std::string& ho
 
 // A resolver may take half a minute, which nobody waits for when the process ends.
 void SocketDialer::LookUpAside(std::shared_ptr<Socket> socket, const Endpoint& to) {
-  std::thread([this, mailbox = mailbox_, look_up = options_.look_up, socket = std::move(socket), to]() mutable {
-    NameThisThread("look-up");
-    auto found = look_up(to.host, to.port);
-    // The dialer lives as long as its mailbox takes tasks.
-    mailbox->Post([this, socket = std::move(socket), found = std::move(found), to]() mutable {
-      if (found) return Connect(socket, to.host, *std::move(found));
-      const StreamEnd end = found.error().is_unknown ? StreamEnd::kNobody : StreamEnd::kNotReached;
-      socket->Close(end, found.error().reason);
-    });
-  }).detach();
+  RunDetached("look-up",
+              [this, mailbox = mailbox_, look_up = options_.look_up, socket = std::move(socket), to]() mutable {
+                auto found = look_up(to.host, to.port);
+                // The dialer lives as long as its mailbox takes tasks.
+                mailbox->Post([this, socket = std::move(socket), found = std::move(found), to]() mutable {
+                  if (found) return Connect(socket, to.host, *std::move(found));
+                  const StreamEnd end = found.error().is_unknown ? StreamEnd::kNobody : StreamEnd::kNotReached;
+                  socket->Close(end, found.error().reason);
+                });
+              });
 }
 
 }  // namespace metasrv::io

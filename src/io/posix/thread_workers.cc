@@ -1,5 +1,6 @@
 #include "io/posix/thread_workers.h"
 
+#include <pthread.h>
 #include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -10,8 +11,6 @@
 #include <string_view>
 #include <system_error>
 #include <utility>
-
-#include "io/posix/thread_name.h"
 
 namespace metasrv::io {
 namespace {
@@ -42,6 +41,9 @@ void RequestShortTimeSlice() {
   attributes.runtime_ns = kShortTimeSliceNs;
   static_cast<void>(syscall(SYS_sched_setattr, 0, &attributes, 0));
 }
+
+// For top, gdb and perf.
+void NameThisThread(const char* name) { pthread_setname_np(pthread_self(), name); }
 
 class ThreadStarter final : public Workers {
  public:
@@ -113,6 +115,13 @@ void ThreadWorker::Run() {
     --unfinished_;
     finished_.notify_all();
   }
+}
+
+void RunDetached(const char* name, Task job) {
+  std::thread([name, job = std::move(job)]() mutable {
+    NameThisThread(name);
+    job();
+  }).detach();
 }
 
 Workers& ThreadWorkers() {

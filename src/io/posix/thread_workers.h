@@ -46,6 +46,10 @@ class ThreadWorker final : public Worker {
   std::vector<std::thread> threads_;
 };
 
+// Runs `job` on a thread that is never joined: for a job that may outlast the process's stop, such as a name lookup.
+// Throws std::system_error when the system refuses the thread.
+void RunDetached(const char* name, Task job);
+
 // Starts a ThreadWorker with one thread for each name.
 [[nodiscard]] Workers& ThreadWorkers();
 

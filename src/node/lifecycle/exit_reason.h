@@ -6,7 +6,8 @@ namespace metasrv {
 
 // Why a node stops, or gives up its start.
 enum class ExitReason : std::uint8_t {
-  kStopped,  // on request
+  kStopped,      // on request
+  kStartFailed,  // the stores, the node or a port could not be opened
   kLogFailed,
   kStateFailed,
   kDiskStalled,

@@ -1,43 +1,33 @@
 #pragma once
 
-#include <functional>
-#include <string>
+#include <map>
+#include <string_view>
 
-#include "server/access/policy.h"
-#include "server/admin/http_routes.h"
-#include "server/health/probes.h"
-#include "server/metrics/metrics.h"
-#include "server/node_handle.h"
-#include "server/top/summary.h"
+#include "server/admin/call.h"
 
 namespace metasrv::server {
 
-// What the admin pages show besides the node.
-struct AdminContext {
-  NodeHandle& node;
-  const Metrics& metrics;
-  const TraceMetrics& events;
-  std::function<PeerFigures()> peers;
-  std::function<StateFigures()> state;
-  std::function<LoopFigures()> loop;
-  std::string config_dump;
-  // Members that still run databend-meta. Called on the loop; empty: not asked for.
-  std::function<NodeSet()> upstream_members = {};
-  // Why no orders for other members are taken here; empty: they are.
-  std::string orders_refused = {};
-  // Thread-safe.
-  std::function<Phase()> phase = [] { return Phase::kServing; };
-  // Called on the loop. None: the archive is off.
-  std::function<std::optional<ArchiveReport>()> archive = [] { return std::nullopt; };
-  // Called on the loop, as top::Service::AskMembers.
-  std::function<void(top::SummariesDone)> top = {};
-  access::Setup setup = {};
-};
+using Route = void (*)(const AdminCall& call);
+using Routes = std::map<std::string_view, Route>;  // by path
 
-// The admin API (administration.md §3.2). `context` must outlive the server.
-[[nodiscard]] HttpRoutes AdminRoutes(const AdminContext& context);
-
+// The admin API (administration.md §3.2). Each path needs a rule in access/policy.cc.
+[[nodiscard]] const Routes& AdminRoutes();
 // Only `/metrics`, for the old separate listener.
-[[nodiscard]] HttpRoutes MetricRoutes(const AdminContext& context);
+[[nodiscard]] const Routes& MetricRoutes();
+
+// The answer of the admin port while no node runs: /v1/health passes, and every other route is 503 and names `phase`.
+[[nodiscard]] net::HttpReply AnswerWithoutNode(Phase phase, const net::HttpRequest& request);
+
+// control.cc: the routes that act on the cluster
+void TriggerSnapshot(const AdminCall& call);
+void TransferLeader(const AdminCall& call);
+void ControlMember(const AdminCall& call);
+void ForceSingleVoter(const AdminCall& call);
+void ConfirmMove(const AdminCall& call);
+void ListFeatures(const AdminCall& call);
+void SetFeature(const AdminCall& call);
+
+// profile.cc
+void Profile(const AdminCall& call);
 
 }  // namespace metasrv::server

@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "server/metrics/open_metrics.h"
+
 namespace metasrv::server {
 namespace {
 
@@ -34,10 +36,7 @@ nlohmann::ordered_json ArchiveJson(const ArchiveReport& report) {
 
 void AppendArchiveFamilies(const ArchiveReport& report, std::vector<prometheus::MetricFamily>& out) {
   const auto add = [&out](prometheus::MetricType type, const char* name, const char* help, double value) {
-    out.push_back({std::string("metasrv_archive_") + name, help, type, {}});
-    out.back().metric.resize(1);
-    out.back().metric.front().gauge.value = value;
-    out.back().metric.front().counter.value = value;
+    out.push_back(SingleFamily(type, std::string("metasrv_archive_") + name, help, value));
   };
   const auto flag = [&add](const char* name, const char* help, bool value) {
     add(prometheus::MetricType::Gauge, name, help, value ? 1 : 0);

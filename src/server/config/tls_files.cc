@@ -11,6 +11,7 @@
 
 #include "client/openssl.h"
 #include "client/read_file.h"
+#include "common/result.h"
 
 namespace metasrv::server {
 namespace {
@@ -44,9 +45,8 @@ std::expected<std::string, std::string> ReadText(const Named& file) {
 
 // All of the file, the first one being the owner's.
 std::expected<std::vector<Certificate>, std::string> ReadCertificates(const Named& file) {
-  const auto text = ReadText(file);
-  if (!text) return std::unexpected(text.error());
-  const Source source = SourceOf(*text);
+  ASSIGN_OR_RETURN(const auto text, ReadText(file));
+  const Source source = SourceOf(text);
   std::vector<Certificate> certificates;
   while (X509* next = PEM_read_bio_X509(source.get(), nullptr, nullptr, nullptr)) certificates.emplace_back(next);
   if (certificates.empty()) {
@@ -65,15 +65,14 @@ std::expected<std::vector<Certificate>, std::string> ReadAuthorities(const Named
 }
 
 std::expected<Key, std::string> ReadKey(const Named& file) {
-  const auto text = ReadText(file);
-  if (!text) return std::unexpected(text.error());
+  ASSIGN_OR_RETURN(const auto text, ReadText(file));
   bool asked = false;
   // OpenSSL's own way to get a passphrase is to ask for it on the terminal, and a server would wait there.
   const auto refuse = [](char*, int, int, void* was_asked) {
     *static_cast<bool*>(was_asked) = true;
     return -1;
   };
-  Key key(PEM_read_bio_PrivateKey(SourceOf(*text).get(), nullptr, refuse, &asked));
+  Key key(PEM_read_bio_PrivateKey(SourceOf(text).get(), nullptr, refuse, &asked));
   if (key != nullptr) return key;
   const std::string why = asked ? " is protected by a passphrase" : " holds no private key in PEM form";
   return std::unexpected(file.path + why +
@@ -108,11 +107,9 @@ std::time_t ToTime(const ASN1_TIME* time) {
 }  // namespace
 
 Checked CheckTlsFiles(const TlsFiles& files) {
-  const auto chain = ReadCertificates({files.cert, files.cert_setting});
-  if (!chain) return std::unexpected(chain.error());
-  const auto key = ReadKey({files.key, files.key_setting});
-  if (!key) return std::unexpected(key.error());
-  if (X509_check_private_key(chain->front().get(), key->get()) != 1) {
+  ASSIGN_OR_RETURN(const auto chain, ReadCertificates({files.cert, files.cert_setting}));
+  ASSIGN_OR_RETURN(const auto key, ReadKey({files.key, files.key_setting}));
+  if (X509_check_private_key(chain.front().get(), key.get()) != 1) {
     const std::string problem = "the private key " + files.key + " does not belong to the certificate " + files.cert;
     return std::unexpected(problem + Named{files.key, files.key_setting}.Remedy("name the files of one pair in") +
                            (files.cert_setting.empty() ? "" : " and " + files.cert_setting));
@@ -122,26 +119,22 @@ Checked CheckTlsFiles(const TlsFiles& files) {
 
 Checked CheckAuthorities(const TlsFiles& files) {
   if (files.ca.empty()) return {};
-  const auto authorities = ReadAuthorities({files.ca, files.ca_setting});
-  if (!authorities) return std::unexpected(authorities.error());
+  RETURN_IF_ERROR(ReadAuthorities({files.ca, files.ca_setting}));
   return {};
 }
 
 Checked CheckPeerTlsFiles(const TlsFiles& files, PeerRole role) {
-  if (auto checked = CheckTlsFiles(files); !checked) return checked;
-  const auto chain = ReadCertificates({files.cert, files.cert_setting});
-  if (!chain) return std::unexpected(chain.error());
-  const auto authorities = ReadAuthorities({files.ca, files.ca_setting});
-  if (!authorities) return std::unexpected(authorities.error());
-  auto checked = Verify(files, *chain, *authorities, X509_PURPOSE_SSL_CLIENT, "client");
+  RETURN_IF_ERROR(CheckTlsFiles(files));
+  ASSIGN_OR_RETURN(const auto chain, ReadCertificates({files.cert, files.cert_setting}));
+  ASSIGN_OR_RETURN(const auto authorities, ReadAuthorities({files.ca, files.ca_setting}));
+  auto checked = Verify(files, chain, authorities, X509_PURPOSE_SSL_CLIENT, "client");
   if (!checked || role == PeerRole::kCaller) return checked;
-  return Verify(files, *chain, *authorities, X509_PURPOSE_SSL_SERVER, "server");
+  return Verify(files, chain, authorities, X509_PURPOSE_SSL_SERVER, "server");
 }
 
 std::expected<bool, std::string> IsCertificateFor(const std::string& cert_file, const std::string& host) {
-  const auto chain = ReadCertificates({cert_file, {}});
-  if (!chain) return std::unexpected(chain.error());
-  X509* const certificate = chain->front().get();
+  ASSIGN_OR_RETURN(const auto chain, ReadCertificates({cert_file, {}}));
+  X509* const certificate = chain.front().get();
   return X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1 ||
          X509_check_ip_asc(certificate, host.c_str(), 0) == 1;
 }

@@ -1,7 +1,5 @@
 #include "server/logging/writer.h"
 
-#include <pthread.h>
-
 #include <atomic>
 #include <condition_variable>
 #include <mutex>
@@ -9,6 +7,8 @@
 #include <thread>
 #include <utility>
 #include <vector>
+
+#include "io/posix/thread_workers.h"
 
 namespace metasrv::server {
 namespace {
@@ -50,7 +50,6 @@ struct LogWriter::Shared {
 };
 
 void LogWriter::Shared::Run() {
-  pthread_setname_np(pthread_self(), "log");
   std::uint64_t lost = 0;
   std::unique_lock lock(mutex);
   while (true) {
@@ -83,7 +82,7 @@ LogWriter::LogWriter(std::unique_ptr<LogTarget> target, std::function<std::strin
     : shared_(std::make_shared<Shared>()) {
   shared_->target = std::move(target);
   shared_->tell_lost = std::move(tell_lost);
-  std::thread([shared = shared_] { shared->Run(); }).detach();
+  io::RunDetached("log", [shared = shared_] { shared->Run(); });
 }
 
 LogWriter::~LogWriter() { Close({}); }

@@ -4,8 +4,6 @@
 #include <sstream>
 #include <utility>
 
-#include "server/logging/log.h"
-
 namespace metasrv::server {
 namespace {
 
@@ -40,7 +38,7 @@ void AuditTrail::WarnRarely(LineLimiter& limiter, const access::Caller& caller, 
   const auto suppressed = limiter.Admit(caller.address, clock_.Now());
   if (!suppressed) return;
   const std::string text = *suppressed == 0 ? line : line + " suppressed=" + std::to_string(*suppressed);
-  line.starts_with("AUDIT:") ? LogAudit(text) : LogWarn(text);
+  line.starts_with("AUDIT:") ? log_.Audit(text) : log_.Warn(text);
 }
 
 void AuditTrail::LoggedIn(const access::Caller& caller) {
@@ -75,7 +73,7 @@ void AuditTrail::CallRefused(std::size_t request_bytes) {
 }
 
 void AuditTrail::Audit(const access::Caller& caller, std::string_view what) {
-  LogAudit("AUDIT: allowed " + Fields(caller) + " action=" + Quoted(what));
+  log_.Audit("AUDIT: allowed " + Fields(caller) + " action=" + Quoted(what));
 }
 
 }  // namespace metasrv::server

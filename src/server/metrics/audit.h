@@ -8,6 +8,7 @@
 
 #include "io/clock.h"
 #include "server/access/gate.h"
+#include "server/logging/logger.h"
 #include "server/metrics/metrics.h"
 
 namespace metasrv::server {
@@ -26,8 +27,8 @@ class LineLimiter {
 // Writes the gate's decisions to the log and counts them (docs/SECURITY.md, "Audit trail"). Lives on the node's loop.
 class AuditTrail final : public access::GateObserver {
  public:
-  // `metrics` and `clock` outlive this.
-  AuditTrail(Metrics& metrics, const io::Clock& clock) : metrics_(metrics), clock_(clock) {}
+  // All arguments outlive this.
+  AuditTrail(Metrics& metrics, Logger& log, const io::Clock& clock) : metrics_(metrics), log_(log), clock_(clock) {}
 
   void LoggedIn(const access::Caller& caller) override;
   void PasswordWaived(const access::Caller& caller, const char* reason) override;
@@ -41,6 +42,7 @@ class AuditTrail final : public access::GateObserver {
   void WarnRarely(LineLimiter& limiter, const access::Caller& caller, const std::string& line);
 
   Metrics& metrics_;
+  Logger& log_;
   const io::Clock& clock_;
   LineLimiter refused_logins_;
   LineLimiter refused_calls_;

@@ -1,13 +1,14 @@
 #include "server/metrics/call_history.h"
 
 #include <cmath>
+#include <utility>
 
 namespace metasrv::server {
 namespace {
 
 constexpr double kSlowShare = 0.99;
 
-CallHistory::Kind KindOfStep(const CallTotals& before, const CallTotals& now, Duration passed) {
+CallHistory::Kind KindOfStep(const DurationTotals& before, const DurationTotals& now, Duration passed) {
   CallHistory::Kind kind;
   const std::uint64_t count = now.count - before.count;
   if (count == 0 || passed <= Duration()) return kind;
@@ -24,7 +25,7 @@ CallHistory::Kind KindOfStep(const CallTotals& before, const CallTotals& now, Du
 
 }  // namespace
 
-void CallHistory::Add(CallTotals reads, CallTotals writes, Duration passed) {
+void CallHistory::Add(DurationTotals reads, DurationTotals writes, Duration passed) {
   if (began_) steps_.push_back({KindOfStep(reads_, reads, passed), KindOfStep(writes_, writes, passed)});
   if (steps_.size() > kStepsMax) steps_.pop_front();
   began_ = true;

@@ -1,7 +1,6 @@
 #include "server/metrics/call_recorder.h"
 
 #include "server/api/origin.h"
-#include "server/metrics/request_log.h"
 
 namespace metasrv::server {
 
@@ -19,7 +18,7 @@ void CallRecorder::CallEnded(const CallOutcome& outcome) {
   calls_.CallEnded(outcome);
   // Every read is a stream. Other streams, such as exports, are expected to take long.
   const bool is_logged = !outcome.is_stream || outcome.kind == CallKind::kRead;
-  if (is_logged && outcome.took >= kSlowCall) LogSlowCall(outcome.kind, tracker_.Describe(outcome));
+  if (is_logged && outcome.took >= kSlowCall) log_.SlowCall(outcome.kind, outcome.at, tracker_.Describe(outcome));
   tracker_.End(outcome);
 }
 
@@ -30,12 +29,12 @@ void CallRecorder::Sent(CallId id, std::size_t reply_bytes) {
 
 void CallRecorder::WriteBegan(CallId id, const pb::Command& command) {
   tracker_.Write(id, command);
-  LogWrite(command);
+  log_.Write(command);
 }
 
 void CallRecorder::WriteEnded(CallId id, const node::Outcome& result) {
   if (result.ok()) tracker_.Applied(id, result.reply.applied());
-  LogWriteResult(result);
+  log_.WriteResult(result);
 }
 
 }  // namespace metasrv::server

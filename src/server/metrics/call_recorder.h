@@ -2,6 +2,7 @@
 
 #include "server/api/observer.h"
 #include "server/metrics/metrics.h"
+#include "server/metrics/request_log.h"
 #include "server/top/tracker.h"
 
 namespace metasrv::server {
@@ -9,9 +10,9 @@ namespace metasrv::server {
 // Records calls in the metrics, in the tables of `top`, and in the log (administration.md §5.2).
 class CallRecorder final : public CallObserver {
  public:
-  // `metrics` outlive this. `top_bytes`: MemoryPlan::top.
-  explicit CallRecorder(Metrics& metrics, std::size_t top_bytes = top::Tracker::kBytesMax)
-      : calls_(metrics.calls()), tracker_(top_bytes) {}
+  // `metrics` and `log` outlive this.
+  CallRecorder(Metrics& metrics, Logger& log, std::size_t top_bytes)
+      : calls_(metrics.calls()), log_(log), tracker_(top_bytes) {}
 
   [[nodiscard]] top::Tracker& tracker() { return tracker_; }
 
@@ -26,6 +27,7 @@ class CallRecorder final : public CallObserver {
 
  private:
   CallCounts& calls_;
+  RequestLog log_;
   top::Tracker tracker_;
 };
 

@@ -3,7 +3,6 @@
 #include <prometheus/counter.h>
 #include <prometheus/family.h>
 #include <prometheus/gauge.h>
-#include <prometheus/registry.h>
 
 #include <algorithm>
 #include <array>
@@ -22,15 +21,6 @@ namespace {
 using prometheus::MetricFamily;
 using prometheus::MetricType;
 
-// One family with one unlabelled sample.
-MetricFamily Single(MetricType type, const std::string& name, const char* help, double value) {
-  MetricFamily family{name, help, type, {}};
-  auto& metric = family.metric.emplace_back();
-  metric.gauge.value = value;
-  metric.counter.value = value;
-  return family;
-}
-
 MetricFamily VersionFamily() {
   MetricFamily family{"metasrv_server_version", "Version of this server", MetricType::Gauge, {}};
   auto& metric = family.metric.emplace_back();
@@ -42,7 +32,7 @@ MetricFamily VersionFamily() {
 // The gauges of administration.md §4.2.
 void AppendServerFamilies(const node::NodeStatus& status, std::vector<MetricFamily>& out) {
   const auto add = [&out](MetricType type, const char* name, const char* help, double value) {
-    out.push_back(Single(type, std::string("metasrv_server_") + name, help, value));
+    out.push_back(SingleFamily(type, std::string("metasrv_server_") + name, help, value));
   };
   const auto gauge = [&add](const char* name, const char* help, std::uint64_t value) {
     add(MetricType::Gauge, name, help, static_cast<double>(value));
@@ -87,10 +77,10 @@ void AppendServerFamilies(const node::NodeStatus& status, std::vector<MetricFami
 }
 
 void AppendStorageFamilies(const node::NodeStatus& status, std::vector<MetricFamily>& out) {
-  out.push_back(Single(MetricType::Gauge, "metasrv_raft_storage_snapshot_building", "1 while the state is made durable",
-                       status.flushing ? 1 : 0));
-  out.push_back(Single(MetricType::Counter, "metasrv_raft_storage_snapshot_written_entries",
-                       "Changes of rows made durable", static_cast<double>(status.flushed_rows)));
+  out.push_back(SingleFamily(MetricType::Gauge, "metasrv_raft_storage_snapshot_building",
+                             "1 while the state is made durable", status.flushing ? 1 : 0));
+  out.push_back(SingleFamily(MetricType::Counter, "metasrv_raft_storage_snapshot_written_entries",
+                             "Changes of rows made durable", static_cast<double>(status.flushed_rows)));
 }
 
 // Labels of a peer: its node id when the node table knows the address, and the address.
@@ -103,14 +93,15 @@ std::vector<prometheus::ClientMetric::Label> PeerLabels(const node::NodeStatus& 
 }
 
 // The families of administration.md §4.3 that have a counterpart here.
-void AppendPeerFamilies(const node::NodeStatus& status, const PeerFigures& peers, std::vector<MetricFamily>& out) {
+void AppendPeerFamilies(const NodeFigures& node, std::vector<MetricFamily>& out) {
+  const node::NodeStatus& status = node.status;
   MetricFamily active{"metasrv_raft_network_active_peers", "Open connections to peers", MetricType::Gauge, {}};
   MetricFamily unconnected{"metasrv_raft_network_fail_connect_to_peer", "Failed connects", MetricType::Gauge, {}};
   MetricFamily sent{"metasrv_raft_network_sent_bytes", "Bytes sent to peers", MetricType::Counter, {}};
   MetricFamily failed{"metasrv_raft_network_sent_failures", "Failed sends to peers", MetricType::Counter, {}};
-  for (const auto& [endpoint, figures] : peers.peers) {
+  for (const auto& [endpoint, figures] : node.peers.peers) {
     auto labels = PeerLabels(status, endpoint);
-    labels[1].value = ToString(figures.dialled_at.value_or(endpoint));
+    if (node.tls_addresses.contains(endpoint)) labels[1].value = ToString(node.tls_addresses.at(endpoint));
     const std::string to = labels[0].value.empty() ? labels[1].value : labels[0].value;
     auto& connection = active.metric.emplace_back();
     connection.label = labels;
@@ -134,10 +125,10 @@ void AppendPeerFamilies(const node::NodeStatus& status, const PeerFigures& peers
   for (MetricFamily* family : {&active, &unconnected, &sent, &failed, &received}) out.push_back(std::move(*family));
 }
 
-void AppendStateFamilies(const StateFigures& state, std::vector<MetricFamily>& out) {
+void AppendStateFamilies(const io::StateFileStats& state, std::vector<MetricFamily>& out) {
   const auto gauge = [&out](const char* name, const char* help, std::uint64_t value) {
     const std::string full = std::string("metasrv_server_snapshot_") + name;
-    out.push_back(Single(MetricType::Gauge, full, help, static_cast<double>(value)));
+    out.push_back(SingleFamily(MetricType::Gauge, full, help, static_cast<double>(value)));
   };
   const std::uint64_t blocks = std::max<std::uint64_t>(state.blocks, 1);
   gauge("block_count", "Blocks of the state on disk", state.blocks);
@@ -165,24 +156,13 @@ void AppendReplicationFamilies(const node::NodeStatus& status, std::vector<Metri
 // Ours: whole states that went from node to node.
 void AppendTransferFamilies(const node::SnapshotFigures& transfers, std::vector<MetricFamily>& out) {
   const auto add = [&out](const char* name, const char* help, std::uint64_t value) {
-    out.push_back(Single(MetricType::Counter, std::string("metasrv_raft_network_snapshot_") + name, help,
-                         static_cast<double>(value)));
+    out.push_back(SingleFamily(MetricType::Counter, std::string("metasrv_raft_network_snapshot_") + name, help,
+                               static_cast<double>(value)));
   };
   add("sent_bytes", "Bytes of snapshots sent", transfers.sent_bytes);
   add("resent_bytes", "Of these, bytes that had been sent before", transfers.resent_bytes);
   add("recv_bytes", "Bytes of snapshots received", transfers.received_bytes);
   add("resumed", "Transfers that went on where an earlier one had ended", transfers.resumed);
-}
-
-// Ours: what holds up everything else.
-void AppendLoopFamily(const LoopFigures& loop, std::vector<MetricFamily>& out) {
-  if (loop.buckets.empty()) return;
-  MetricFamily family{"metasrv_server_loop_turn_ms", "Duration of turns of the event loop", MetricType::Histogram, {}};
-  prometheus::ClientMetric::Histogram& histogram = family.metric.emplace_back().histogram;
-  for (const LoopFigures::Bucket& bucket : loop.buckets) histogram.bucket.push_back({bucket.turns, bucket.millis_max});
-  histogram.sample_count = loop.buckets.back().turns;
-  histogram.sample_sum = loop.sum_millis;
-  out.push_back(std::move(family));
 }
 
 // Node and trace know peers by their ids; administration.md §4.3 wants to see where they are.
@@ -202,17 +182,6 @@ void NameSenders(const std::map<NodeId, meta::Node>& nodes, std::vector<MetricFa
 
 }  // namespace
 
-struct Metrics::Impl {
-  CallCounts calls;
-  prometheus::Registry registry;
-};
-
-Metrics::Metrics() : impl_(std::make_unique<Impl>()) {}
-Metrics::~Metrics() = default;
-
-CallCounts& Metrics::calls() { return impl_->calls; }
-const CallCounts& Metrics::calls() const { return impl_->calls; }
-
 void Metrics::Count(AccessCounter counter, const std::string& label) {
   struct Family {
     const char* name;
@@ -227,7 +196,7 @@ void Metrics::Count(AccessCounter counter, const std::string& label) {
       {"metasrv_server_access_refused", "kind", "Logins and calls that the access policy has refused"},
   }};
   const Family& family = kFamilies.at(std::to_underlying(counter));
-  auto& series = prometheus::BuildCounter().Name(family.name).Help(family.help).Register(impl_->registry);
+  auto& series = prometheus::BuildCounter().Name(family.name).Help(family.help).Register(registry_);
   series.Add({{family.label, label}}).Increment();
 }
 
@@ -235,7 +204,7 @@ void Metrics::SetExposures(const std::vector<access::Exposure>& exposures) {
   auto& family = prometheus::BuildGauge()
                      .Name("metasrv_server_access_open")
                      .Help("1 when a caller without credentials can read, write or give orders through the port")
-                     .Register(impl_->registry);
+                     .Register(registry_);
   for (const access::Exposure& exposure : exposures) {
     family.Add({{"port", exposure.port}, {"action", exposure.ability}}).Set(exposure.is_open ? 1 : 0);
   }
@@ -245,7 +214,7 @@ void Metrics::SetMemoryBudget(std::uint64_t bytes) {
   prometheus::BuildGauge()
       .Name("metasrv_server_memory_budget_bytes")
       .Help("Memory that caches and buffers are sized from")
-      .Register(impl_->registry)
+      .Register(registry_)
       .Add({})
       .Set(static_cast<double>(bytes));
 }
@@ -255,15 +224,16 @@ std::string Metrics::Render(const NodeFigures& figures, const TraceMetrics& even
   AppendServerFamilies(figures.status, families);
   AppendStateFamilies(figures.state, families);
   AppendStorageFamilies(figures.status, families);
-  AppendPeerFamilies(figures.status, figures.peers, families);
+  AppendPeerFamilies(figures, families);
   AppendReplicationFamilies(figures.status, families);
   AppendTransferFamilies(figures.status.transfers, families);
-  AppendLoopFamily(figures.loop, families);
+  families.push_back(
+      HistogramFamily("metasrv_server_loop_turn_ms", "Duration of turns of the event loop", figures.loop));
   if (figures.archive) AppendArchiveFamilies(*figures.archive, families);
   std::ranges::move(events.Collect(), std::back_inserter(families));
   NameSenders(figures.status.nodes, families);
-  impl_->calls.Collect(families);
-  std::ranges::move(impl_->registry.Collect(), std::back_inserter(families));
+  calls_.Collect(families);
+  std::ranges::move(registry_.Collect(), std::back_inserter(families));
   return ToOpenMetrics(families);
 }
 

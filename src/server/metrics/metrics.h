@@ -1,15 +1,17 @@
 #pragma once
 
+#include <prometheus/registry.h>
+
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "common/ids.h"
+#include "io/real/state/engine.h"
 #include "node/client_api.h"
+#include "rpc/peer_transport.h"
 #include "server/access/exposure.h"
 #include "server/archive/monitor.h"
 #include "server/metrics/call_counts.h"
@@ -17,44 +19,13 @@
 
 namespace metasrv::server {
 
-// What went through the raft port, counted by this process.
-struct PeerFigures {
-  struct Peer {
-    bool connected = false;
-    std::uint64_t sent_bytes = 0;
-    std::uint64_t failures = 0;
-    std::uint64_t connect_failures = 0;
-    std::optional<Endpoint> dialled_at = {};  // none: its raft address
-  };
-  std::map<Endpoint, Peer> peers;
-};
-
-// What the state takes on disk.
-struct StateFigures {
-  std::uint64_t data_bytes = 0;
-  std::uint64_t index_bytes = 0;
-  std::uint64_t blocks = 0;
-  std::uint64_t rows = 0;
-  std::uint64_t cache_hits = 0;    // blocks read from memory since the start ...
-  std::uint64_t cache_misses = 0;  // ... and from disk
-};
-
-// How long the turns of the event loop took. While one runs, nothing else does.
-struct LoopFigures {
-  struct Bucket {
-    double millis_max = 0;
-    std::uint64_t turns = 0;  // of at most so long, all shorter ones included
-  };
-  std::vector<Bucket> buckets;  // the last one has no end
-  double sum_millis = 0;
-};
-
 // What Render shows besides the process's own counters.
 struct NodeFigures {
   node::NodeStatus status;
-  PeerFigures peers;
-  StateFigures state;
-  LoopFigures loop = {};
+  rpc::TransportStats peers = {};
+  std::map<Endpoint, Endpoint> tls_addresses = {};  // of the peers that were dialled there, by raft address
+  io::StateFileStats state = {};
+  DurationTotals loop = {};
   std::optional<ArchiveReport> archive = {};  // none: it is off
 };
 
@@ -63,14 +34,9 @@ enum class AccessCounter : std::uint8_t { kAuthenticated, kPasswordWaived, kSecr
 // The counters of this process and their exposition (administration.md §4). Thread-safe.
 class Metrics {
  public:
-  Metrics();
-  ~Metrics();
-  Metrics(const Metrics&) = delete;
-  Metrics& operator=(const Metrics&) = delete;
-
   // Changed on the node's loop only.
-  [[nodiscard]] CallCounts& calls();
-  [[nodiscard]] const CallCounts& calls() const;
+  [[nodiscard]] CallCounts& calls() { return calls_; }
+  [[nodiscard]] const CallCounts& calls() const { return calls_; }
   // `label`: the value of the counter's only label. A series exists from its first event on.
   void Count(AccessCounter counter, const std::string& label);
   void SetExposures(const std::vector<access::Exposure>& exposures);
@@ -80,8 +46,8 @@ class Metrics {
   [[nodiscard]] std::string Render(const NodeFigures& figures, const TraceMetrics& events) const;
 
  private:
-  struct Impl;
-  std::unique_ptr<Impl> impl_;
+  CallCounts calls_;
+  prometheus::Registry registry_;
 };
 
 }  // namespace metasrv::server

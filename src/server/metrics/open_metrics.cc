@@ -66,6 +66,17 @@ const char* TypeText(prometheus::MetricType type) {
 
 }  // namespace
 
+prometheus::MetricFamily SingleFamily(prometheus::MetricType type, const std::string& name, const char* help,
+                                      double value) {
+  return {name, help, type, {{.counter = {value}, .gauge = {value}}}};
+}
+
+prometheus::MetricFamily HistogramFamily(const char* name, const char* help, const DurationTotals& totals) {
+  prometheus::ClientMetric::Histogram histogram{totals.count, totals.sum_millis, {}};
+  for (const auto& [bound, count] : totals.took) histogram.bucket.push_back({count, bound});
+  return {name, help, prometheus::MetricType::Histogram, {{.histogram = histogram}}};
+}
+
 std::string ToOpenMetrics(const std::vector<prometheus::MetricFamily>& families) {
   std::string out;
   for (const auto& family : families) {

@@ -1,19 +1,14 @@
 #include "server/metrics/request_log.h"
 
-#include <atomic>
-#include <chrono>
 #include <iomanip>
 #include <sstream>
 #include <string>
-
-#include "server/logging/log.h"
+#include <utility>
 
 namespace metasrv::server {
 namespace {
 
-using std::chrono::steady_clock;
-
-constexpr auto kPause = std::chrono::seconds(1);
+constexpr Duration kSlowCallPause = Duration::Seconds(1);
 
 // What a command is, without the data in it.
 std::string Describe(const pb::Command& command) {
@@ -56,26 +51,23 @@ const char* NameOf(CallKind kind) {
 
 }  // namespace
 
-void LogWrite(const pb::Command& command) {
-  if (LogTakes(LogLevel::kDebug)) Log(LogLevel::kDebug, "write LogEntry: " + Describe(command));
+void RequestLog::Write(const pb::Command& command) {
+  if (log_.Takes(LogLevel::kDebug)) log_.Debug("write LogEntry: " + Describe(command));
 }
 
-void LogWriteResult(const node::Outcome& result) {
-  if (LogTakes(LogLevel::kDebug)) Log(LogLevel::kDebug, Describe(result));
+void RequestLog::WriteResult(const node::Outcome& result) {
+  if (log_.Takes(LogLevel::kDebug)) log_.Debug(Describe(result));
 }
 
-bool LogSlowCall(CallKind kind, const top::SlowCall& call) {
-  static std::atomic<steady_clock::rep> next{0};
-  static std::atomic<std::uint64_t> untold{0};
-  const auto now = steady_clock::now().time_since_epoch();
-  auto expected = next.load();
-  if (now.count() < expected || !next.compare_exchange_strong(expected, (now + kPause).count())) {
-    ++untold;
-    return false;
+void RequestLog::SlowCall(CallKind kind, Instant now, const top::SlowCall& call) {
+  if (now < quiet_until_) {
+    ++suppressed_;
+    return;
   }
-  LogInfo("Elapsed: total: " + std::to_string(call.took.millis()) + "ms; " + NameOf(kind) +
-          "; others since the last such line: " + std::to_string(untold.exchange(0)) + "; " + Describe(call));
-  return true;
+  quiet_until_ = now + kSlowCallPause;
+  log_.Info("Elapsed: total: " + std::to_string(call.took.millis()) + "ms; " + NameOf(kind) +
+            "; others since the last such line: " + std::to_string(std::exchange(suppressed_, 0)) + "; " +
+            Describe(call));
 }
 
 }  // namespace metasrv::server

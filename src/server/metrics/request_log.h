@@ -1,21 +1,33 @@
 #pragma once
 
+#include <cstdint>
+
 #include "common/time.h"
 #include "node/client_api.h"
 #include "server/api/observer.h"
+#include "server/logging/logger.h"
 #include "server/top/summary.h"
 
 namespace metasrv::server {
 
-// Lines about single requests (administration.md §5.2). Records of writes are made at the level Debug only; at the
-// default level nothing but requests that took long is told, and of those one each second.
-
-void LogWrite(const pb::Command& command);
-void LogWriteResult(const node::Outcome& result);
-
 inline constexpr Duration kSlowCall = Duration::Seconds(1);
 
-// Returns whether it wrote a line. If not, the next line counts this call.
-bool LogSlowCall(CallKind kind, const top::SlowCall& call);
+// Lines about single requests (administration.md §5.2). Writes are logged at the level Debug only. The default level
+// has only slow calls, and of those one each second. Lives on the node's loop.
+class RequestLog {
+ public:
+  // `log` outlives this.
+  explicit RequestLog(Logger& log) : log_(log) {}
+
+  void Write(const pb::Command& command);
+  void WriteResult(const node::Outcome& result);
+  // The next line counts a call that gets none.
+  void SlowCall(CallKind kind, Instant now, const top::SlowCall& call);
+
+ private:
+  Logger& log_;
+  Instant quiet_until_;
+  std::uint64_t suppressed_ = 0;
+};
 
 }  // namespace metasrv::server

@@ -7,7 +7,6 @@
 #include <prometheus/registry.h>
 
 #include <array>
-#include <chrono>
 #include <map>
 #include <string>
 #include <utility>
@@ -19,7 +18,6 @@ using prometheus::Counter;
 using prometheus::Gauge;
 using prometheus::Histogram;
 using Buckets = Histogram::BucketBoundaries;
-using Clock = std::chrono::steady_clock;
 
 Buckets Doubling(double first, int count) {
   Buckets buckets;
@@ -60,18 +58,18 @@ class Transfers {
             prometheus::BuildHistogram().Name(seconds).Help("Duration of " + what + " a snapshot").Register(registry)) {
   }
 
-  void Started(std::uint64_t peer) {
-    started_[peer] = Clock::now();
+  void Started(std::uint64_t peer, Instant now) {
+    started_[peer] = now;
     running_.Add(Of(peer)).Set(1);
   }
-  void Ended(std::uint64_t peer, bool well) {
+  void Ended(std::uint64_t peer, bool well, Instant now) {
     const auto started = started_.find(peer);
     if (started == started_.end()) return;
-    const std::chrono::duration<double> took = Clock::now() - started->second;
+    const Duration took = now - started->second;
     started_.erase(started);
     running_.Add(Of(peer)).Set(0);
     (well ? succeeded_ : failed_).Add(Of(peer)).Increment();
-    seconds_.Add(Of(peer), kSnapshotSeconds).Observe(took.count());
+    seconds_.Add(Of(peer), kSnapshotSeconds).Observe(Seconds(took));
   }
 
  private:
@@ -82,7 +80,7 @@ class Transfers {
   prometheus::Family<Counter>& failed_;
   prometheus::Family<Gauge>& running_;
   prometheus::Family<Histogram>& seconds_;
-  std::map<std::uint64_t, Clock::time_point> started_;
+  std::map<std::uint64_t, Instant> started_;
 };
 
 }  // namespace
@@ -94,7 +92,7 @@ struct TraceMetrics::Impl {
   prometheus::Family<Histogram>& Histograms(const char* name, const char* help) {
     return prometheus::BuildHistogram().Name(name).Help(help).Register(registry);
   }
-  void Follow(const TraceEvent& event);
+  void Follow(const TraceEvent& event, Instant now);
 
   prometheus::Registry registry;
   prometheus::Family<Counter>& events = Counters("metasrv_raft_events", "Events of the consensus engine by kind");
@@ -125,14 +123,14 @@ struct TraceMetrics::Impl {
   std::map<TraceKind, Counter*> by_kind;
 };
 
-void TraceMetrics::Impl::Follow(const TraceEvent& event) {
+void TraceMetrics::Impl::Follow(const TraceEvent& event, Instant now) {
   switch (event.kind) {
-    case TraceKind::kSnapshotSendStarted: return sent.Started(event.a);
-    case TraceKind::kSnapshotSendEnded: return sent.Ended(event.a, event.b == 1);
+    case TraceKind::kSnapshotSendStarted: return sent.Started(event.a, now);
+    case TraceKind::kSnapshotSendEnded: return sent.Ended(event.a, event.b == 1, now);
     case TraceKind::kSnapshotReceiveStarted:
       applying.Set(1);  // they come from the leader, one at a time
-      return received.Started(event.a);
-    case TraceKind::kSnapshotReceiveEnded: applying.Set(0); return received.Ended(event.a, event.b == 1);
+      return received.Started(event.a, now);
+    case TraceKind::kSnapshotReceiveEnded: applying.Set(0); return received.Ended(event.a, event.b == 1, now);
     case TraceKind::kStopped:
       if (event.a == 1) write_failures.Add({{"func", "write"}}).Increment();
       return;
@@ -140,15 +138,16 @@ void TraceMetrics::Impl::Follow(const TraceEvent& event) {
   }
 }
 
-TraceMetrics::TraceMetrics(std::unique_ptr<TraceSink> next) : next_(std::move(next)), impl_(std::make_unique<Impl>()) {}
+TraceMetrics::TraceMetrics(TraceSink& next, const io::Clock& clock)
+    : next_(next), clock_(clock), impl_(std::make_unique<Impl>()) {}
 TraceMetrics::~TraceMetrics() = default;
 
 void TraceMetrics::Emit(NodeId node, const TraceEvent& event) {
   Counter*& counter = impl_->by_kind[event.kind];
   if (counter == nullptr) counter = &impl_->events.Add({{"kind", ToString(event.kind)}});
   counter->Increment();
-  impl_->Follow(event);
-  next_->Emit(node, event);
+  impl_->Follow(event, clock_.Now());
+  next_.Emit(node, event);
 }
 
 void TraceMetrics::Measure(NodeId node, Stage stage, NodeId peer, Duration took) {
@@ -160,7 +159,7 @@ void TraceMetrics::Measure(NodeId node, Stage stage, NodeId peer, Duration took)
     if (append == nullptr) append = &impl_->appends.Add(To(peer.value()), kAppendSeconds);
     append->Observe(Seconds(took));
   }
-  next_->Measure(node, stage, peer, took);
+  next_.Measure(node, stage, peer, took);
 }
 
 std::vector<prometheus::MetricFamily> TraceMetrics::Collect() const { return impl_->registry.Collect(); }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/trace.h"
+#include "io/clock.h"
 
 namespace metasrv::server {
 
@@ -14,7 +15,8 @@ namespace metasrv::server {
 // the node's loop, Collect anywhere.
 class TraceMetrics final : public TraceSink {
  public:
-  explicit TraceMetrics(std::unique_ptr<TraceSink> next);
+  // Both outlive this.
+  TraceMetrics(TraceSink& next, const io::Clock& clock);
   ~TraceMetrics() override;
 
   void Emit(NodeId node, const TraceEvent& event) override;
@@ -24,7 +26,8 @@ class TraceMetrics final : public TraceSink {
 
  private:
   struct Impl;
-  std::unique_ptr<TraceSink> next_;
+  TraceSink& next_;
+  const io::Clock& clock_;
   std::unique_ptr<Impl> impl_;
 };
 

@@ -37,7 +37,7 @@ Table HeaviestRows(std::span<const Window* const> windows, Sketch Window::*sketc
   return table;
 }
 
-void AddCallTotals(const Window& window, Table& table) {
+void AddDurationTotals(const Window& window, Table& table) {
   for (std::size_t name = 0; name < window.calls.size(); ++name) {
     const Window::CallTotal& total = window.calls[name];
     if (total.count == 0 && total.stats.sent_bytes == 0) continue;
@@ -79,7 +79,7 @@ Summary Summarize(std::span<const Window* const> windows, Instant now, WallMilli
   for (const Window* window : windows) {
     summary.span = std::max(summary.span, now - window->begin);
     summary.is_sampled |= window->is_sampled;
-    AddCallTotals(*window, summary.calls);
+    AddDurationTotals(*window, summary.calls);
     for (const auto& [ended, call] : window->slowest) {
       const auto age = static_cast<std::uint64_t>((now - ended).millis());
       summary.slowest.emplace_back(call).ended = WallMillis(wall_now.value() - age);

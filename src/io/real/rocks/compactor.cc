@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "io/posix/thread_name.h"
 #include "io/real/rocks/compaction_guard.h"
 #include "io/real/rocks/rocks_status.h"
 
@@ -41,8 +40,9 @@ Compactor::Compactor(StateDatabase& database, Generation generation, Options opt
       options_(std::move(options)),
       generation_(generation),
       warmer_(*database.db, database.block_cache->bytes_max(), options_.table_bytes),
-      next_round_(Clock::now() + options_.reclaim_interval),
-      thread_([this] { Run(); }) {}
+      next_round_(Clock::now() + options_.reclaim_interval) {
+  worker_.Add([this] { Run(); });
+}
 
 Compactor::~Compactor() {
   {
@@ -51,7 +51,6 @@ Compactor::~Compactor() {
   }
   changed_.notify_all();
   rocksdb::CancelAllBackgroundWork(database_.db.get(), /*wait=*/false);
-  thread_.join();
 }
 
 void Compactor::OnFlushed() {
@@ -85,7 +84,6 @@ void Compactor::ReleaseWaiters() {
 }
 
 void Compactor::Run() {
-  NameThisThread("state-compact");
   // Applies to this thread only. After a failure it runs at the normal priority.
   static_cast<void>(setpriority(PRIO_PROCESS, 0, std::max(getpriority(PRIO_PROCESS, 0), kNice)));
   std::unique_lock lock(mutex_);

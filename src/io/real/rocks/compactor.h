@@ -10,9 +10,9 @@
 #include <expected>
 #include <mutex>
 #include <string>
-#include <thread>
 #include <vector>
 
+#include "io/posix/thread_workers.h"
 #include "io/real/rocks/cache_warmer.h"
 #include "io/real/rocks/compaction_plan.h"
 #include "io/real/rocks/database.h"
@@ -74,7 +74,7 @@ class Compactor final : public BackgroundCompaction {
   bool is_working_ = false;
   bool holds_flushes_ = true;
   bool stopping_ = false;
-  std::thread thread_;
+  ThreadWorker worker_{{.name = "state-compact"}};  // last: its job uses the rest
 };
 
 }  // namespace metasrv::io

@@ -1,0 +1,71 @@
+#include "sim/cluster/admin_client.h"
+
+#include <charconv>
+#include <string_view>
+#include <utility>
+
+namespace metasrv::sim {
+namespace {
+
+// The operator acts on what it has just seen, so its requests take microseconds.
+constexpr io::StreamFaults kAdminNetwork{.delay_min = Duration::Micros(1), .delay_max = Duration::Micros(10)};
+
+// The number after `marker`; 0 if there is none.
+std::size_t NumberAfter(std::string_view text, std::string_view marker) {
+  std::size_t number = 0;
+  const std::size_t at = text.find(marker);
+  if (at != std::string_view::npos)
+    std::from_chars(text.data() + at + marker.size(), text.data() + text.size(), number);
+  return number;
+}
+
+AdminReply ParseReply(std::string_view bytes) {
+  constexpr std::string_view kHeadEnd = "\r\n\r\n";
+  const std::size_t head_end = bytes.find(kHeadEnd);
+  if (head_end == std::string_view::npos) return {};
+  const std::string_view head = bytes.substr(0, head_end);
+  const std::string_view body = bytes.substr(head_end + kHeadEnd.size());
+  if (body.size() != NumberAfter(head, "\r\nContent-Length: ")) return {};
+  return {static_cast<int>(NumberAfter(head, "HTTP/1.1 ")), std::string(body)};
+}
+
+}  // namespace
+
+Endpoint AdminEndpointOf(NodeId id) { return {"n" + std::to_string(id.value()), 28002}; }
+
+class AdminClient::Request final : private io::StreamHandler {
+ public:
+  Request(std::unique_ptr<io::Stream> stream, const std::string& target, std::function<void(const AdminReply&)> end)
+      : stream_(std::move(stream)),
+        unsent_("GET " + target + " HTTP/1.1\r\nHost: meta\r\nConnection: close\r\n\r\n"),
+        end_(std::move(end)) {
+    stream_->Start(*this);
+    stream_->WantSend();
+  }
+
+ private:
+  void OnReceived(std::string_view bytes) override { received_ += bytes; }
+  void OnRoom(std::string& out) override { out += std::exchange(unsent_, {}); }
+  void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override {
+    std::exchange(end_, nullptr)(ParseReply(received_));
+  }
+
+  const std::unique_ptr<io::Stream> stream_;
+  std::string unsent_;
+  std::string received_;
+  std::function<void(const AdminReply&)> end_;  // destroys this
+};
+
+AdminClient::AdminClient(io::World& world) : world_(world), streams_(world, kAdminNetwork) {}
+AdminClient::~AdminClient() = default;
+
+void AdminClient::Get(NodeId machine, const std::string& target, Done done, Duration timeout) {
+  const std::uint64_t id = ++last_request_;
+  const auto end = [this, id, done = std::move(done)](const AdminReply& reply) {
+    if (requests_.erase(id) > 0) done(reply);
+  };
+  world_.After(timeout, [end] { end({}); });
+  requests_[id] = std::make_unique<Request>(streams_.Dial(AdminEndpointOf(machine), io::Actor::Harness()), target, end);
+}
+
+}  // namespace metasrv::sim

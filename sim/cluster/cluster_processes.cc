@@ -1,0 +1,231 @@
+// The processes of a cluster: how they start, exit and go down.
+#include <functional>
+#include <utility>
+
+#include "sim/checkers/exit_check.h"
+#include "sim/checkers/histories.h"
+#include "sim/checkers/status_check.h"
+#include "sim/cluster/cluster.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+namespace {
+
+using server::Step;
+
+constexpr io::DrawKind kPowerCycle("node.power_cycle");
+constexpr std::uint32_t kPowerCyclePpm = 300'000;
+constexpr int kStopSecondsMax = 15;
+
+bool BlamesDisk(ExitReason reason) {
+  return reason == ExitReason::kLogFailed || reason == ExitReason::kStateFailed || reason == ExitReason::kDiskStalled;
+}
+
+}  // namespace
+
+// --- Starting
+
+void Cluster::Start(NodeId id) {
+  Machine& machine = At(id);
+  if (StepOf(id) || machine.keep_down || verdict_.failed()) return;
+  Launch(machine, supervisor_->Configure(id));
+}
+
+void Cluster::Launch(Machine& machine, node::NodeOptions options) {
+  machine.hardware->PowerOn();
+  Process& process = machine.process;
+  process.step = Step::kOpenAdminPort;
+  process.trace = std::make_unique<Trace>(trace_, machine.id);
+  process.stop_check =
+      std::make_unique<StopCheck>(machine.id, std::bind_front(&ArchiveCheck::ArchivedEnd, &archive_.check()), verdict_);
+  process.platform = std::make_unique<SimPlatform>(
+      SimPlatform::Context{{world_, histories_, api_ledger_, verdict_, *process.stop_check},
+                           options_,
+                           *machine.hardware,
+                           *machine.storage,
+                           *process.trace,
+                           streams_,
+                           admin_.streams(),
+                           peers_,
+                           archive_},
+      [&process]() -> const node::Node& { return *process.node; });
+  // A server that is destroyed after a crash reports nothing.
+  const auto while_alive = [this, &machine](auto handle) {
+    return [this, &machine, handle](const auto& event) {
+      if (machine.hardware->running()) world_.OffLoop([&] { (this->*handle)(machine, event); });
+    };
+  };
+  process.server =
+      std::make_unique<server::Server>(ServerOptionsOf(options_, std::move(options)), *process.platform,
+                                       server::Server::Events{while_alive(&Cluster::OnStep), [](const std::string&) {},
+                                                              while_alive(&Cluster::OnFailure)});
+}
+
+void Cluster::OnStep(Machine& machine, Step step) {
+  Process& process = machine.process;
+  const bool begins_stop = *std::exchange(process.step, step) <= Step::kServe && step > Step::kServe;
+  if (begins_stop) AwaitEnd(machine, kStopSecondsMax);
+  if (step > Step::kServe && !process.failure) {
+    process.stop_check->OnStep(step, process.server->archive(), machine.hardware->clock().Now());
+  }
+  if (step == Step::kRecover) OnStoresOpened(machine);
+  if (step == Step::kServe) OnStarted(machine);
+  if (step == Step::kStopNode) process.platform->OnTransportStopping();
+  if (step == Step::kEnd) {
+    world_.After(Duration(), [this, &machine, incarnation = Incarnation(machine.id)] {
+      if (StepOf(machine.id) && Incarnation(machine.id) == incarnation) EndProcess(machine);
+    });
+  }
+  if (on_step_) on_step_(machine.id, step);
+}
+
+void Cluster::OnTrace(Machine& machine, const TraceEvent& event) {
+  if (event.kind == TraceKind::kStarted) world_.OffLoop([&] { OnNodeStarted(machine); });
+  JudgesOf(machine.id).OnTrace(machine.id, event);
+  if (event.kind == TraceKind::kStopped && machine.hardware->running()) {
+    const bool is_fatal = event.a != 0;
+    is_fatal ? probes_.Hit(Probe::k_node_fatal) : machine.process.stop_check->OnNodeStopped();
+    JudgesOf(machine.id).OnFailed(machine.id);
+  }
+  if (on_trace_) on_trace_(machine.id, event);
+}
+
+void Cluster::OnStoresOpened(Machine& machine) {
+  Storage& storage = *machine.storage;
+  std::optional<Judges::StateSeen> state;
+  if (const auto last = storage.state().last_applied()) {
+    const bool is_marked = sm::ReadQuarantine(storage.state()).has_value();
+    state.emplace(Judges::StateSeen{*last, storage.state().row_sum(), is_marked});
+  }
+  JudgesOf(machine.id).OnOpened(machine.id, Incarnation(machine.id), storage.IssuedLog().ToContents(), state);
+}
+
+void Cluster::OnNodeStarted(Machine& machine) {
+  const NodeId id = machine.id;
+  node::Node& node = *machine.process.server->node();
+  machine.process.node = &node;
+  node.SetChangeHook([this, id](const sm::Applied& applied) {
+    if (applied.bulk_changes) probes_.Hit(Probe::k_bulk_entry);
+    world_.OffLoop([&] { JudgesOf(id).OnApplied(id, applied); });
+  });
+  node.SetInstallHook([this, &machine, &node](const LogId&) {
+    CheckStatus(machine.id, node.status(), machine.storage->state(), verdict_);
+  });
+  JudgesOf(id).OnRunning(id, node.raft(), machine.hardware->clock(), *machine.storage);
+}
+
+void Cluster::OnStarted(Machine& machine) {
+  Volume& volume = machine.volume;
+  if (volume.directory.is_moved && histories_.InMain(machine.id)) {
+    probes_.Hit(volume.directory.is_copy ? Probe::k_copy_taken_in : Probe::k_moved_node_counted);
+  } else if (!volume.has_served) {
+    probes_.Hit(machine.old_disk ? Probe::k_voter_refilled : Probe::k_node_joined);
+  }
+  machine.process.is_ready = volume.has_served = true;
+  volume.directory.is_moved = volume.directory.is_copy = false;
+  volume.directory.partner.reset();
+  volume.frozen_end.reset();
+}
+
+// --- Exiting
+
+void Cluster::OnFailure(Machine& machine, const node::Exit& exit) {
+  world_.Note(Name(machine.id) + " exits: " + exit.text);
+  machine.process.failure = exit;
+  machine.process.is_stopping = true;
+  if (Running(machine.id)) return CheckExitOf(machine);
+  if (!machine.storage->is_corrupt()) verdict_.Broken(kRestartable, Name(machine.id) + ": " + exit.text);
+}
+
+void Cluster::CheckExitOf(const Machine& machine) {
+  const io::SimDisk& disk = machine.hardware->disk();
+  CheckExit(*machine.process.failure,
+            {.directory = DirectoryOf(machine.id),
+             .memberships = histories_.main().judges.Memberships(),
+             .has_disk_error = disk.has_failed(),
+             .has_no_space = disk.has_run_out_of_space(),
+             .has_client_data = !histories_.Of(machine.id).judges.history().versions().empty()},
+            verdict_);
+}
+
+// Counts on the process's own loop, so that a pause does not count.
+void Cluster::AwaitEnd(Machine& machine, int seconds_left) {
+  if (seconds_left == 0) return verdict_.NotLive(kStopEnds, Name(machine.id) + " hangs");
+  machine.hardware->loop().RunAt(machine.hardware->clock().Now() + Duration::Seconds(1),
+                                 [this, &machine, seconds_left] { AwaitEnd(machine, seconds_left - 1); });
+}
+
+// What the program does once the server has reached its last step.
+void Cluster::EndProcess(Machine& machine) {
+  const NodeId id = machine.id;
+  const std::optional<node::Exit> failure = machine.process.failure;
+  const std::function<void()> after_stop = machine.process.after_stop;
+  const bool has_run = Running(id);
+  const bool discards = failure && failure->reason == ExitReason::kDiscard;
+  if (discards) CheckExitOf(machine);  // the client port was open after the decision
+  // After a disk error the operator may cut the power, or only start the process again.
+  const bool cuts_power =
+      failure && BlamesDisk(failure->reason) && world_.draws().Chance(kPowerCycle, io::ActorOf(id), kPowerCyclePpm);
+  cuts_power ? machine.hardware->Crash() : machine.hardware->Shutdown();
+  TakeDown(machine);
+  if (!failure) {
+    probes_.Hit(Probe::k_graceful_stop);
+    return after_stop();
+  }
+  if (!has_run) {
+    probes_.Hit(Probe::k_damaged_log_refused);
+    return supervisor_->OnCorruptLog(id);
+  }
+  if (!discards) return supervisor_->OnExit(id, failure->reason);
+  probes_.Hit(Probe::k_bootstrap_discarded);
+  NoteEmptied(machine);
+  machine.storage->Discard();
+  node::NodeOptions options = supervisor_->Configure(id);
+  options.single = false;
+  options.join = {failure->join.value()};
+  Launch(machine, std::move(options));
+}
+
+// --- Going down
+
+void Cluster::Crash(NodeId id) {
+  if (!StepOf(id)) return;
+  probes_.Hit(Probe::k_node_crashed);
+  if (Leader() == id) probes_.Hit(Probe::k_crash_leader);
+  if (storage(id).PendingLogWrites() > 0) probes_.Hit(Probe::k_crash_lost_writes);
+  At(id).hardware->Crash();
+  TakeDown(At(id));
+}
+
+void Cluster::Kill(NodeId id) {
+  if (!StepOf(id)) return;
+  probes_.Hit(Probe::k_process_kill);
+  At(id).hardware->KillProcess();
+  TakeDown(At(id));
+}
+
+void Cluster::StopGracefully(NodeId id, std::function<void()> then) {
+  Process& process = At(id).process;
+  if (!process.step || std::exchange(process.is_stopping, true)) return;
+  const bool led = Leader() == id;
+  if (led) probes_.Hit(Probe::k_stop_hand_over);
+  process.after_stop = [this, led, then = std::move(then)] {
+    if (led && Leader()) probes_.Hit(Probe::k_stop_handed_over);
+    then();
+  };
+  machine(id).loop().Post([&process] { process.server->Stop(); });
+}
+
+void Cluster::TakeDown(Machine& machine) {
+  JudgesOf(machine.id).OnFailed(machine.id);
+  machine.down_since = world_.now();
+  // The node answers its requests when it is destroyed. The clients must not get these answers.
+  Process remains = std::exchange(machine.process, {});
+  if (on_down_) on_down_(machine.id, Incarnation(machine.id));
+  remains.server.reset();
+  remains.platform.reset();
+  machine.storage->Close();
+  JudgesOf(machine.id).OnDied(machine.id, machine.storage->IssuedLog().ToContents());
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "io/sim/world.h"
+#include "server/options.h"
+#include "server/platform.h"
+#include "sim/checkers/stop_check.h"
+#include "sim/cluster/api_port.h"
+#include "sim/cluster/process/checked_port.h"
+
+namespace metasrv::sim {
+
+// Shows the calls of one server to the checkers, and passes them on to production's recorder.
+class ClientPortObserver final : public server::CallObserver {
+ public:
+  // All of it outlives the observer.
+  struct Context {
+    io::World& world;
+    Histories& histories;
+    ApiLedger& ledger;
+    Verdict& verdict;
+    StopCheck& stop_check;
+  };
+
+  // `node` returns the server's node once calls arrive.
+  ClientPortObserver(const Context& context, NodeId machine, const server::GrpcPortOptions& options,
+                     std::size_t connections_max, std::function<const node::Node&()> node);
+
+  // As the functions of server::Platform.
+  [[nodiscard]] server::CallObserver& Observe(server::CallObserver& recorder);
+  [[nodiscard]] std::unique_ptr<server::PortObserver> Observe(net::Methods& methods, const net::Intake& intake);
+
+  server::CallId CallStarted(const server::CallStart& start) override;
+  void KeysRead(server::CallId id, server::CallName name, std::span<const std::string> keys) override {
+    recorder_->KeysRead(id, name, keys);
+  }
+  void CallEnded(const server::CallOutcome& outcome) override { recorder_->CallEnded(outcome); }
+  void Sent(server::CallId id, std::size_t reply_bytes) override;
+  void ItemsSent(server::ItemKind kind, std::size_t count) override { recorder_->ItemsSent(kind, count); }
+  void ReadFailed() override { recorder_->ReadFailed(); }
+  void WriteBegan(server::CallId id, const pb::Command& command) override { recorder_->WriteBegan(id, command); }
+  void WriteEnded(server::CallId id, const node::Outcome& result) override;
+  void ReadServed(const net::ServerCall& call, const node::ReadResult& view) override;
+  void ExportBegan(const net::ServerCall& call, bool is_confirmed) override;
+  void WatchBegan(const net::ServerCall& call, LogIndex start) override;
+
+ private:
+  using Note = std::function<void(std::uint64_t operation, std::string_view request)>;
+
+  // Runs `note` with the operation and the request of each call of `method`, right before the node serves it.
+  void Before(net::Methods& methods, const char* method, Note note);
+  void NoteExportCalls(net::Methods& methods);
+  void NoteStatusCalls(net::Methods& methods);
+  void NoteExport(std::uint64_t operation, bool is_confirmed);
+  [[nodiscard]] std::size_t CallBytesMax() const;
+
+  const Context context_;
+  const NodeId machine_;
+  const server::GrpcPortOptions options_;
+  const std::size_t connections_max_;
+  const std::function<const node::Node&()> node_;
+  server::CallObserver* recorder_ = nullptr;
+  const CheckedPort* port_ = nullptr;
+  std::size_t largest_sent_ = 0;
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,100 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "io/sim/sim_aside.h"
+#include "io/sim/sim_machine.h"
+#include "io/sim/sim_streams.h"
+#include "server/options.h"
+#include "server/platform.h"
+#include "sim/archive/archive_site.h"
+#include "sim/cluster/peers/observed_transport.h"
+#include "sim/cluster/process/client_port_observer.h"
+#include "sim/storage/charged_state_store.h"
+#include "sim/storage/storage.h"
+
+namespace metasrv::sim {
+
+// What the seed makes of the options of a server whose node has `node`.
+[[nodiscard]] server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptions node);
+
+// The platform of one process on a simulated machine.
+class SimPlatform final : public server::Platform {
+ public:
+  // All of it outlives the platform.
+  struct Context {
+    ClientPortObserver::Context checkers;
+    const RunOptions& options;
+    io::SimMachine& machine;
+    Storage& storage;
+    TraceSink& trace;
+    io::SimStreams& client_streams;
+    io::SimStreams& admin_streams;
+    PeerNetwork& peers;
+    ArchiveSite& archive;
+  };
+
+  // Requires: the machine was just powered on. `node` returns the server's node once calls arrive.
+  SimPlatform(const Context& context, std::function<const node::Node&()> node);
+
+  // What the node sends with. Requires: it exists.
+  [[nodiscard]] io::Transport& transport();
+  // The transport is about to stop, and will not end its open calls.
+  void OnTransportStopping();
+
+  [[nodiscard]] io::Clock& clock() override { return context_.machine.clock(); }
+  [[nodiscard]] io::EventLoop& loop() override { return context_.machine.loop(); }
+  [[nodiscard]] io::Aside& lane(server::Lane lane) override;
+  [[nodiscard]] server::Logger& log() override { return log_; }
+  [[nodiscard]] TraceSink& trace() override { return context_.trace; }
+  [[nodiscard]] std::uint64_t RandomSeed() override;
+  [[nodiscard]] Result<server::Stores> OpenStores(server::StoreEvents events) override;
+  [[nodiscard]] Result<server::Dialers> MakeDialers() override;
+  [[nodiscard]] Result<archive::Bucket> OpenBucket() override { return context_.archive.Connect(context_.machine); }
+  [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override;
+  [[nodiscard]] io::Transport& Observe(rpc::PeerTransport& transport) override;
+  [[nodiscard]] server::CallObserver& Observe(server::CallObserver& recorder) override {
+    return client_port_.Observe(recorder);
+  }
+  [[nodiscard]] std::unique_ptr<server::PortObserver> Observe(server::PortName port, net::Methods& methods,
+                                                              const net::Intake& intake) override;
+
+ private:
+  // Each job runs after a short wait and in no virtual time, because Storage::Open has its own faults.
+  class StartupLane final : public io::Aside {
+   public:
+    StartupLane(io::World& world, io::Actor owner) : world_(world), owner_(owner) {}
+    void Run(io::Task work, io::Task then) override;
+
+   private:
+    io::World& world_;
+    const io::Actor owner_;
+  };
+  // The trace tells the story of a run.
+  class SilentLog final : public server::Logger {
+   public:
+    [[nodiscard]] bool Takes(server::LogLevel /*level*/) const override { return false; }
+
+   private:
+    void Write(server::LogLevel /*level*/, std::string_view /*message*/, Where /*where*/) override {}
+    void WriteAudit(std::string_view /*message*/, Where /*where*/) override {}
+  };
+
+  [[nodiscard]] io::World& world() const { return context_.checkers.world; }
+  [[nodiscard]] io::Actor actor() const { return context_.machine.loop().actor(); }
+
+  const Context context_;
+  SilentLog log_;
+  StartupLane startup_;
+  std::map<server::Lane, io::SimAside> lanes_;
+  std::optional<ChargedStateStore> state_;
+  ClientPortObserver client_port_;
+  // In runs with `peer_streams`:
+  std::optional<ObservedConnections> connections_;
+  std::optional<ObservedTransport> transport_;
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,81 @@
+#include "process/exit.h"
+
+#include <unistd.h>
+
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
+#include <exception>
+#include <iostream>
+#include <new>
+#include <system_error>
+#include <thread>
+
+#include "common/terminal_text.h"
+#include "io/posix/thread_workers.h"
+#include "server/logging/log.h"
+
+namespace metasrv {
+namespace {
+
+constexpr std::chrono::seconds kClosingMax{10};
+
+// The system refuses threads and memory anywhere, where no caller could go on without them.
+[[noreturn]] void EndWithCause() {
+  alarm(kClosingMax.count());  // standard error may hang
+  server::AwaitLog();
+  try {
+    if (const auto cause = std::current_exception()) std::rethrow_exception(cause);
+  } catch (const std::system_error& error) {
+    const bool refused = error.code() == std::errc::resource_unavailable_try_again;
+    std::cerr << "Error: " << error.what()
+              << (refused
+                      ? "; the system gives this process no further thread: raise its limit of tasks (`TasksMax` of "
+                        "the unit, `ulimit -u`, the container's pids) or of memory"
+                      : "")
+              << std::endl;
+    _exit(kFailure);
+  } catch (const std::bad_alloc&) {
+    std::cerr << "Error: the system gives this process no further memory: raise its limit, or lower `memory_budget`, "
+                 "`snapshot_db_block_cache_size` and `log_cache_capacity`"
+              << std::endl;
+    _exit(kFailure);
+  } catch (const std::exception& error) {
+    std::cerr << "Error: " << error.what() << std::endl;
+  }
+  std::abort();
+}
+
+// For the aborts of libraries, of a failed CHECK, and of a supervisor.
+void DieWithLog(int signal) {
+  server::AwaitLog();
+  std::signal(signal, SIG_DFL);
+  std::raise(signal);
+}
+
+}  // namespace
+
+void InstallCrashHandlers() {
+  std::set_terminate(EndWithCause);
+  std::signal(SIGABRT, DieWithLog);
+}
+
+int Fail(const std::string& text) {
+  server::LogError(text);
+  server::CloseLog();
+  PrintMessage(std::cerr, "Error: " + text);
+  return kFailure;
+}
+
+void SetExitDeadline(int exit_status) {
+  try {
+    io::RunDetached("exit", [exit_status] {
+      std::this_thread::sleep_for(kClosingMax);
+      _exit(exit_status);
+    });
+  } catch (const std::system_error&) {
+    alarm(kClosingMax.count());  // without a thread, SIGALRM ends the process
+  }
+}
+
+}  // namespace metasrv

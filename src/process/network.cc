@@ -1,0 +1,204 @@
+#include "process/network.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <set>
+#include <utility>
+
+#include "common/result.h"
+#include "io/posix/bind_port.h"
+#include "io/posix/socket_dialer.h"
+#include "io/posix/socket_listener.h"
+#include "process/file_limit.h"
+#include "server/config/raft_tls.h"
+#include "server/config/start_check.h"
+#include "server/logging/log.h"
+
+namespace metasrv {
+namespace {
+
+using server::BoundPort;
+using server::LogInfo;
+using server::LogWarn;
+using server::PortName;
+using Files = std::expected<std::vector<int>, std::string>;
+
+// The listener gets copies of the descriptors that `kept` retains.
+Files BindAndKeep(const Endpoint& address, AdminSockets& kept) {
+  if (kept.empty()) {
+    ASSIGN_OR_RETURN(const auto bound, io::BindPort(address.host, address.port));
+    kept = bound;
+  }
+  std::vector<int> copies;
+  for (const int file : kept) {
+    const int copy = fcntl(file, F_DUPFD_CLOEXEC, 0);
+    if (copy < 0) {
+      const std::string reason = std::strerror(errno);
+      std::ranges::for_each(copies, close);
+      return std::unexpected(reason + ": raise the limit of open files (`LimitNOFILE` of the unit, `ulimit -n`)");
+    }
+    copies.push_back(copy);
+  }
+  return copies;
+}
+
+// Requires: `address` is in its normal form.
+Endpoint EndpointOf(const std::string& address) { return SplitHostPort(address).value(); }
+
+}  // namespace
+
+struct Network::PortPlan {
+  Endpoint address;
+  std::string setting;  // what the configuration calls the address
+  std::string failure;  // begins each error
+  server::TlsFiles tls = {};
+  TlsWatch::Check check_tls = {};  // of replaced files; empty: CheckTlsFiles
+  bool plain_text_too = false;     // with TLS
+};
+
+Network::Result<BoundPort> Network::Bind(PortName port) {
+  switch (port) {
+    case PortName::kRaft: return BindRaft();
+    case PortName::kRaftTls: return BindRaftTls();
+    case PortName::kAdmin: return BindAdmin();
+    case PortName::kMetrics: return BindMetrics();
+    case PortName::kClient: break;
+  }
+  return BindClient();
+}
+
+Network::Result<BoundPort> Network::BindRaft() {
+  const server::RaftConfig& raft = config_.raft;
+  const PortPlan plan{.address = {raft.raft_listen_host, raft.raft_api_port},
+                      .setting = NameOf(config_, "raft_config.raft_listen_host") + " and " +
+                                 NameOf(config_, "raft_config.raft_api_port"),
+                      .failure = "bind raft service",
+                      .tls = server::RaftTlsFiles(raft),
+                      .check_tls = [raft] { return server::CheckRaftTls(raft, server::PeerRole::kMember); },
+                      .plain_text_too = raft.raft_tls_optional};
+  auto bound = Listen(PortName::kRaft, plan);
+  if (!bound) return bound;
+  if (plan.tls.enabled()) LogInfo("Raft TLS enabled");
+  if (plan.tls.enabled() && plan.plain_text_too) {
+    LogWarn("Raft TLS is optional: plain text is spoken, too; unset `raft_tls_optional` when every node has TLS");
+  }
+  LogInfo("Start raft service listening on: " + ToString(plan.address));
+  return bound;
+}
+
+Network::Result<BoundPort> Network::BindRaftTls() {
+  const auto advertised = server::RaftTlsAdvertiseAddress(config_.raft);
+  if (!advertised) return BoundPort();
+  const PortPlan plan{.address = {config_.raft.raft_listen_host, advertised->port},
+                      .setting = NameOf(config_, "raft_config.raft_tls_port"),
+                      .failure = "bind raft service",
+                      .tls = server::RaftTlsPortFiles(config_.raft)};
+  auto bound = Listen(PortName::kRaftTls, plan);
+  if (bound) LogInfo("Start raft TLS service listening on: " + ToString(plan.address));
+  return bound;
+}
+
+Network::Result<BoundPort> Network::BindAdmin() {
+  const std::string failure = "Failed to start http server";
+  const auto address = server::NormalListenAddress(config_.admin_api_address);
+  if (!address) return std::unexpected(failure + ": " + address.error());
+  const PortPlan plan{EndpointOf(*address), NameOf(config_, "admin_api_address"), failure,
+                      server::AdminTlsFiles(config_)};
+  auto bound = Listen(PortName::kAdmin, plan);
+  if (!bound) return bound;
+  plan.tls.enabled() ? LogInfo("Http API TLS enabled") : LogWarn("Http API TLS not set");
+  LogInfo("HTTP API server listening on " + config_.admin_api_address);
+  return bound;
+}
+
+// An old key must never keep a node from starting (config-and-cli.md §2.4), so an error is only a warning.
+Network::Result<BoundPort> Network::BindMetrics() {
+  if (!config_.metric_api_address) return BoundPort();
+  const std::string failure = "`metric_api_address` is not served";
+  const auto address = server::NormalListenAddress(*config_.metric_api_address);
+  auto bound = address
+                   ? Listen(PortName::kMetrics, {EndpointOf(*address), NameOf(config_, "metric_api_address"), failure})
+                   : std::unexpected(failure + ": " + address.error());
+  if (bound) return bound;
+  LogWarn(bound.error());
+  return BoundPort();
+}
+
+Network::Result<BoundPort> Network::BindClient() {
+  const auto address = SplitHostPort(config_.grpc_api_address);
+  if (!address) return std::unexpected("invalid socket address syntax while parsing " + config_.grpc_api_address);
+  const PortPlan plan{*address, NameOf(config_, "grpc_api_address"), "Databend meta service error",
+                      server::ClientTlsFiles(config_)};
+  auto bound = Listen(PortName::kClient, plan);
+  if (!bound) return bound;
+  if (plan.tls.enabled()) LogInfo("gRPC TLS enabled");
+  LogInfo("Databend meta server listening on " + config_.grpc_api_address);
+  return bound;
+}
+
+Network::Result<BoundPort> Network::Listen(PortName port, const PortPlan& plan) {
+  Result<io::SocketSecurity> security;
+  if (plan.tls.enabled()) {
+    const bool is_http = port == PortName::kAdmin || port == PortName::kMetrics;
+    const TlsWatch::Check check_files = [files = plan.tls] { return server::CheckTlsFiles(files); };
+    security = Secure(plan.tls, TlsWatch::Side::kServer, is_http ? "http/1.1" : "h2",
+                      plan.check_tls ? plan.check_tls : check_files);
+    if (!security) return std::unexpected(plan.failure + ": " + security.error());
+    security->plain_text_too = plan.plain_text_too;
+  }
+  const std::string address = ToString(plan.address);
+  Files files = port == PortName::kAdmin ? BindAndKeep(plan.address, admin_sockets_)
+                                         : io::BindPort(plan.address.host, plan.address.port);
+  if (!files) {
+    return std::unexpected(plan.failure + ": cannot listen on " + address + ", " + plan.setting + ": " + files.error());
+  }
+  const auto log = [address](const std::string& line) { LogWarn("port " + address + " " + line); };
+  return BoundPort{std::make_unique<io::SocketListener>(sockets_, *std::move(files), *std::move(security), log),
+                   ConnectionsMax(port, clients_max_)};
+}
+
+// With mutual TLS, in plain text, or while that TLS is optional with both in turn.
+Network::Result<server::Dialers> Network::MakeDialers() {
+  const server::RaftConfig& raft = config_.raft;
+  const auto check = [raft] { return server::CheckRaftDialling(raft); };
+  server::Dialers dialers;
+  if (const server::TlsFiles files = server::RaftTlsDialFiles(raft); !files.ca.empty()) {
+    ASSIGN_OR_RETURN(const auto security, Secure(files, TlsWatch::Side::kClient, "h2", check));
+    dialers.tls_port = AddDialer(security, raft.raft_tls_client_domain_name.value_or(""));
+  }
+  if (const server::TlsFiles files = server::RaftTlsFiles(raft); files.enabled()) {
+    ASSIGN_OR_RETURN(const auto security, Secure(files, TlsWatch::Side::kClient, "h2", check));
+    dialers.raft_port.push_back(AddDialer(security, raft.raft_tls_domain));
+  }
+  if (!server::DemandsNodeCertificates(raft)) dialers.raft_port.push_back(AddDialer({}));
+  return dialers;
+}
+
+io::Dialer* Network::AddDialer(io::SocketSecurity security, std::string server_name) {
+  security.server_name = std::move(server_name);
+  return dialers_.emplace_back(std::make_unique<io::SocketDialer>(sockets_, std::move(security))).get();
+}
+
+Network::Result<io::SocketSecurity> Network::Secure(const server::TlsFiles& files, TlsWatch::Side side,
+                                                    const std::string& protocol, TlsWatch::Check check) {
+  ASSIGN_OR_RETURN(auto started, TlsWatch::Start(files, side, protocol, std::move(check)));
+  const std::shared_ptr<TlsWatch> watch = std::move(started);
+  const std::lock_guard lock(mutex_);
+  watches_.push_back(watch);
+  return io::SocketSecurity{.credentials = [watch] { return watch->Now(); }};
+}
+
+std::vector<std::string> Network::CertificateProblems() {
+  std::set<std::string> problems;  // ports may share their files
+  const std::lock_guard lock(mutex_);
+  for (const auto& watch : watches_) {
+    if (auto problem = watch->problem()) problems.insert(*std::move(problem));
+  }
+  return {problems.begin(), problems.end()};
+}
+
+}  // namespace metasrv

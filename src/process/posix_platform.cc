@@ -1,0 +1,178 @@
+#include "process/posix_platform.h"
+
+#include <chrono>
+#include <random>
+#include <utility>
+
+#include "common/result.h"
+#include "common/units.h"
+#include "io/objects/open.h"
+#include "io/posix/posix_file_system.h"
+#include "io/real/legacy/old_log.h"
+#include "io/real/legacy/raft_log.h"
+#include "io/real/rocks/rocks_engine.h"
+#include "process/file_limit.h"
+#include "process/large_pages.h"
+#include "process/profiler.h"
+#include "process/real_backend.h"
+#include "server/config/backup.h"
+#include "server/config/directory_help.h"
+#include "server/logging/log.h"
+
+namespace metasrv {
+namespace {
+
+using server::Lane;
+using server::Phase;
+
+// Some 20 MiB of answers, at the speed of a copy.
+constexpr std::chrono::milliseconds kListsAhead{10};
+// How long the end of the process waits for a lane that a disk or a bucket may block.
+constexpr Duration kLaneTimeout = Duration::Millis(500);
+
+class ProcessLogger final : public server::Logger {
+ public:
+  [[nodiscard]] bool Takes(server::LogLevel level) const override { return server::LogTakes(level); }
+
+ private:
+  void Write(server::LogLevel level, std::string_view message, Where where) override {
+    server::Log(level, message, where);
+  }
+  void WriteAudit(std::string_view message, Where where) override { server::LogAudit(message, where); }
+};
+
+void LogBeforeExit(const io::Error& error) {
+  server::LogError(error.detail);
+  server::AwaitLog();
+}
+
+std::string WithRemedy(const io::Error& error) {
+  if (error.kind == io::ErrorKind::kLocked) return error.detail + "; stop that process, or name another directory";
+  if (error.kind != io::ErrorKind::kCorrupt) return error.detail;
+  return error.detail + "; move the directory away, then let the node join its cluster again or restore a backup";
+}
+
+io::Result<bool> HoldsNode(stores::NodeStores& stores) {
+  ASSIGN_OR_RETURN(const auto log, stores.log().Visit(nullptr));
+  return log.hard_state || log.purged || stores.log().Stats().entry_count > 0 || stores.state().Scan("", "")->Valid();
+}
+
+void LogArchive(const server::BackupConfig& backup, const std::optional<archive::Key>& key) {
+  const archive::ArchiverOptions options = server::ArchiverOptionsOf(backup);
+  server::LogInfo("Archive: " + backup.url + ", " +
+                  (key ? "encrypted with key " + archive::KeyIdText(key->id()) : "not encrypted") + "; log every " +
+                  FormatDuration(options.upload_interval) + ", full backup every " +
+                  FormatDuration(options.full_interval) + ", retention " + FormatDuration(options.retention));
+}
+
+}  // namespace
+
+PosixPlatform::PosixPlatform(const server::Config& config, const server::MemoryPlan& memory,
+                             AdminSockets& admin_sockets)
+    : config_(config),
+      memory_(memory),
+      trace_(server::MakeLogTraceSink()),
+      network_(config, memory.connections, loop_, clock_, admin_sockets) {
+  if (config.raft.busy_poll) loop_.AllowBusyPoll();
+  lanes_.try_emplace(Lane::kAdmin, loop_, io::ThreadOptions{.name = "admin"});
+  lanes_.try_emplace(Lane::kApply, loop_, io::ThreadOptions{.name = "apply"});
+  lanes_.try_emplace(Lane::kBackground, loop_, io::ThreadOptions{.name = "background"});
+  lanes_.try_emplace(Lane::kLists, loop_, io::ThreadOptions{.name = "lists"}, kListsAhead);
+  lanes_.try_emplace(Lane::kExports, loop_, io::ThreadOptions{.name = "exports", .in_background = true});
+  if (!config.backup.is_on()) return;
+  lanes_.try_emplace(Lane::kArchiveLog, loop_, io::ThreadOptions{.name = "archive-log"});
+  lanes_.try_emplace(Lane::kArchiveFull, loop_, io::ThreadOptions{.name = "archive-full", .in_background = true});
+}
+
+// The admin routes have no background work before the node runs, so the start borrows their thread.
+io::Aside& PosixPlatform::lane(Lane lane) { return lanes_.at(lane == Lane::kStartup ? Lane::kAdmin : lane); }
+
+bool PosixPlatform::EndLanes() {
+  const auto hangs = [this](Lane lane) { return lanes_.contains(lane) && !lanes_.at(lane).WaitIdle(kLaneTimeout); };
+  if (hangs(Lane::kAdmin)) return false;
+  if (hangs(Lane::kArchiveLog) || hangs(Lane::kArchiveFull)) {
+    server::LogWarn("archive: a call to its storage has not returned; stopping without it");
+    return false;
+  }
+  lanes_.clear();
+  return true;
+}
+
+server::Logger& PosixPlatform::log() {
+  static ProcessLogger logger;
+  return logger;
+}
+
+std::uint64_t PosixPlatform::RandomSeed() {
+  std::random_device random;
+  return (std::uint64_t{random()} << 32U) | random();
+}
+
+stores::Backend PosixPlatform::Backend(const std::function<void(Phase)>& on_phase) const {
+  stores::Backend backend = RealBackend();
+  backend.table_bytes = memory_.row_table;
+  backend.open_log = [on_phase](const io::SegmentLogOptions& options, const io::StorageEnv& env) {
+    const bool is_old = io::IsOldLog(env.files, options.directory).value_or(false);
+    if (is_old) on_phase(Phase::kConvertingLog);
+    auto log = io::OpenRaftLog(options, env, [](std::uint64_t entries) {
+      server::LogInfo("Converting the raft log of an earlier version: " + std::to_string(entries) + " entries");
+    });
+    if (is_old) on_phase(Phase::kRecovering);
+    return log;
+  };
+  backend.open_engine = [this](const std::string& directory, bool read_only) {
+    return io::OpenRocksEngine({.directory = directory,
+                                .block_cache_bytes = memory_.block_cache,
+                                .table_bytes = memory_.row_table,
+                                .read_only = read_only,
+                                .allocate_block = AllocateCacheBlock,
+                                .on_bad_read = LogBeforeExit,
+                                .open_files_max = FilesForState()});
+  };
+  return backend;
+}
+
+std::unexpected<std::string> PosixPlatform::Unusable(const io::Error& error) const {
+  return std::unexpected(
+      server::ExplainDirectory(NameOf(config_, "raft_config.raft_dir"), config_.raft.raft_dir, WithRemedy(error)));
+}
+
+PosixPlatform::Result<server::Stores> PosixPlatform::OpenStores(server::StoreEvents events) {
+  stores::NodeStoresOptions options{.raft_dir = config_.raft.raft_dir, .id = NodeId(config_.raft.id)};
+  options.messages = {[](const std::string& line) { server::LogInfo(line); },
+                      [](const std::string& line) { server::LogWarn(line); }};
+  options.on_takeover = [on_phase = events.on_phase](bool is_running) {
+    on_phase(is_running ? Phase::kConvertingUpstreamData : Phase::kRecovering);
+  };
+  options.on_log_write = [this] { loop_.NoteDiskWrite(); };
+  options.on_durable = std::move(events.on_durable);
+  auto opened = stores::NodeStores::Open(Backend(events.on_phase), std::move(options), store_loop_);
+  if (!opened) return Unusable(opened.error());
+  stores_ = *std::move(opened);
+  const auto holds_node = HoldsNode(*stores_);
+  if (!holds_node) return Unusable(holds_node.error());
+  if (!*holds_node) server::LogInfo("Initialize on-disk data at " + config_.raft.raft_dir);
+  RETURN_IF_ERROR(ValidateRaft(config_, *holds_node));
+  return server::Stores{*stores_, stores_->log(), stores_->state(), [this] { store_loop_.Release(); }};
+}
+
+PosixPlatform::Result<void> PosixPlatform::DiscardStores() {
+  if (const auto emptied = stores_->Discard(); !emptied) return std::unexpected(WithRemedy(emptied.error()));
+  return {};
+}
+
+PosixPlatform::Result<archive::Bucket> PosixPlatform::OpenBucket() {
+  ASSIGN_OR_RETURN(const auto key, server::ReadArchiveKey(config_));
+  auto store = io::OpenObjectStore(config_.backup.url, io::PosixFileSystem(), io::ObjectAccess::kWrite);
+  if (!store) return std::unexpected(NameOf(config_, "backup.url") + ": " + store.error());
+  bucket_ = *std::move(store);
+  LogArchive(config_.backup, key);
+  return archive::Bucket{*bucket_, key};
+}
+
+PosixPlatform::Result<std::unique_ptr<server::CpuProfile>> PosixPlatform::BeginProfile(Duration duration,
+                                                                                       int frequency) {
+  return BeginCpuProfile(duration, frequency);
+}
+
+}  // namespace metasrv

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "io/posix/epoll_loop.h"
+#include "io/posix/os_clock.h"
+#include "io/posix/thread_aside.h"
+#include "process/held_loop.h"
+#include "process/network.h"
+#include "server/config/config.h"
+#include "server/memory/budget.h"
+#include "server/platform.h"
+
+namespace metasrv {
+
+// The platform of databend-meta: epoll, threads, sockets with TLS, RocksDB, and spdlog.
+class PosixPlatform final : public server::Platform {
+ public:
+  // Everything borrowed outlives this.
+  PosixPlatform(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets);
+
+  // --- After the loop has stopped
+  // Ends the background threads. False: one hangs, and the process must exit without destroying the server or this.
+  [[nodiscard]] bool EndLanes();
+  // Empties the data directory before its lock is released. Requires: the server is destroyed.
+  [[nodiscard]] Result<void> DiscardStores();
+
+  [[nodiscard]] io::Clock& clock() override { return clock_; }
+  [[nodiscard]] io::EpollLoop& loop() override { return loop_; }
+  [[nodiscard]] io::Aside& lane(server::Lane lane) override;
+  [[nodiscard]] server::Logger& log() override;
+  [[nodiscard]] TraceSink& trace() override { return *trace_; }
+  [[nodiscard]] std::uint64_t RandomSeed() override;
+  [[nodiscard]] Result<server::Stores> OpenStores(server::StoreEvents events) override;
+  [[nodiscard]] Result<server::Dialers> MakeDialers() override { return network_.MakeDialers(); }
+  [[nodiscard]] Result<archive::Bucket> OpenBucket() override;
+  [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override { return network_.Bind(port); }
+  [[nodiscard]] std::vector<std::string> CertificateProblems() override { return network_.CertificateProblems(); }
+  [[nodiscard]] DurationTotals MeasureLoop() override { return loop_.turns().Totals(); }
+  [[nodiscard]] Result<std::unique_ptr<server::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
+
+ private:
+  [[nodiscard]] stores::Backend Backend(const std::function<void(server::Phase)>& on_phase) const;
+  [[nodiscard]] std::unexpected<std::string> Unusable(const io::Error& error) const;
+
+  const server::Config& config_;
+  const server::MemoryPlan& memory_;
+  io::OsClock clock_;
+  io::EpollLoop loop_{clock_};
+  HeldLoop store_loop_{loop_};
+  const std::unique_ptr<TraceSink> trace_;
+  Network network_;
+  std::unique_ptr<stores::NodeStores> stores_;
+  std::unique_ptr<io::ObjectStore> bucket_;
+  std::map<server::Lane, io::ThreadAside> lanes_;
+};
+
+}  // namespace metasrv

@@ -1,0 +1,236 @@
+#include "process/serve.h"
+
+#include <pthread.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "common/terminal_text.h"
+#include "io/posix/loop_watchdog.h"
+#include "process/exit.h"
+#include "process/file_limit.h"
+#include "process/large_pages.h"
+#include "process/posix_platform.h"
+#include "process/server_options.h"
+#include "server/api/version.h"
+#include "server/logging/log.h"
+#include "server/server.h"
+#include "stores/waiting_loop.h"
+
+namespace metasrv {
+namespace {
+
+using server::Step;
+
+// No node starts with fewer file descriptors.
+constexpr std::size_t kFilesMin = 16;
+// No node runs in less address space, and RocksDB crashes if certain allocations fail while it opens a database.
+constexpr rlim_t kAddressSpaceMin = rlim_t{128} << 20U;
+constexpr unsigned kStuckExitSeconds = 15;
+
+void PrintLine(const std::string& line) { std::cout << line << '\n' << std::flush; }
+
+// The main thread. It does all printing, because standard output may block and the event loop must not.
+struct MainThread {
+  stores::WaitingLoop tasks;
+  bool is_signalled = false;
+};
+
+sigset_t HandledSignals() {
+  sigset_t set;
+  sigemptyset(&set);
+  for (const int signal : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&set, signal);
+  return set;
+}
+
+// Receives the blocked signals for the rest of the process's life (§6.11).
+void ReceiveSignals(MainThread& main) {
+  const sigset_t set = HandledSignals();
+  bool is_terminating = false;
+  for (int signal = 0; sigwait(&set, &signal) == 0;) {
+    if (signal == SIGHUP) {
+      server::ReopenLog();
+      server::LogInfo("Received SIGHUP: log files were opened again.");
+      continue;
+    }
+    if (std::exchange(is_terminating, true)) _exit(kFailure);
+    server::LogInfo("Received termination signal.");
+    server::LogInfo("Press Ctrl + C again to force shutdown.");
+    main.tasks.Post([&main] { main.is_signalled = true; });
+  }
+}
+
+int ReportShutdown() {
+  server::LogInfo("Databend-meta is done shutting down");
+  server::CloseLog();
+  SetExitDeadline(0);
+  PrintLine("Databend Metasrv shutdown");
+  return 0;
+}
+
+// In one write, because the log may write to standard error at the same time.
+void PrintUpgrade() {
+  const std::string version = server::kDataVersion;
+  std::cerr << "Upgrade ondisk data if out of date: " + version +
+                   "\n    Find and clean previous unfinished upgrading\n" + "Upgrade ondisk data finished: " + version +
+                   "\n";
+}
+
+server::MemoryPlan PlanAndLogMemory(const server::Config& config) {
+  const auto system = client::ReadSystemMemory();
+  server::MemoryPlan memory = server::PlanMemory(config, system);
+  server::LogInfo(ToString(memory));
+  if (system.limit && system.limit->bytes < memory.budget) {
+    server::LogWarn(memory.source + " is above the " + std::to_string(system.limit->bytes) + " bytes of " +
+                    system.limit->source + ", so the node may run out of memory: lower it, or remove the setting");
+  }
+  return memory;
+}
+
+// One server on its platform, as the main thread sees it.
+class ServerRun {
+ public:
+  ServerRun(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets,
+            MainThread& main)
+      : config_(config), main_(main), platform_(config, memory, admin_sockets) {
+    server_.emplace(
+        ToServerOptions(config, memory), platform_,
+        server::Server::Events{
+            .on_step = [this](Step step) { OnStepOnLoop(step); },
+            .on_progress =
+                [this](const std::string& line) { main_.tasks.Post([line] { PrintMessage(std::cout, line); }); },
+            .on_failure = [this](const node::Exit& exit) { main_.tasks.Post([this, exit] { OnFailure(exit); }); }});
+  }
+
+  // Returns why the server has failed; none after a signal. Exits if a background thread hangs.
+  std::optional<node::Exit> Run() {
+    RunLoop();
+    const bool discards = failure_ && failure_->reason == ExitReason::kDiscard;
+    // A conversion or a recovery cannot be interrupted either. Both survive a crash at any moment.
+    if (!platform_.EndLanes()) {
+      if (discards)
+        FailToDiscard("a request to the admin port or to the archive is still running; start the node again");
+      _exit(failure_ ? kFailure : ReportShutdown());
+    }
+    server_.reset();
+    if (const auto emptied = discards ? platform_.DiscardStores() : PosixPlatform::Result<void>(); !emptied) {
+      FailToDiscard(emptied.error());
+    }
+    return failure_;
+  }
+
+ private:
+  void RunLoop() {
+    io::EpollLoop& loop = platform_.loop();
+    io::ThreadWorker thread({.name = "meta-loop"});
+    thread.Add([&loop] { loop.Run(); });
+    const auto seconds = static_cast<int>(node::NodeOptions().disk_exit_after.millis() / 1000);
+    // An idle loop ends a turn every second.
+    const io::LoopWatchdog watchdog([&loop] { return loop.turns().count(); }, Duration::Seconds(1), seconds,
+                                    [seconds] { ExitWithStuckLoop(seconds); });
+    main_.tasks.WaitUntil([this] { return main_.is_signalled || step_ == Step::kEnd; });
+    loop.Post([this] { server_->Stop(); });
+    main_.tasks.WaitUntil([this] { return step_ == Step::kEnd; });
+    loop.Stop();
+  }
+
+  void OnStepOnLoop(Step step) {
+    if (step == Step::kStartNode) main_.tasks.Post([this, id = server_->node()->id()] { WarnOfOtherId(id); });
+    main_.tasks.Post([this, step] { OnStep(step); });
+  }
+
+  void OnStep(Step step) {
+    step_ = step;
+    if (step == Step::kRecover) {
+      PrintLine(server::BannerConfig(config_));
+      PrintUpgrade();
+    } else if (step == Step::kServe) {
+      EndLargePages();
+      PrintLine("\nDatabend Metasrv started");
+    }
+  }
+
+  void WarnOfOtherId(NodeId id) const {
+    if (!config_.id_was_given || id.value() == config_.raft.id) return;
+    std::cerr << "Warning: the configured id " << config_.raft.id << " is ignored: " << config_.raft.raft_dir
+              << " belongs to node " << id.value() << "\n";
+  }
+
+  // After a crash during a discard the next start finds the old or an empty directory, and is claimed again.
+  void OnFailure(const node::Exit& exit) {
+    failure_ = exit;
+    if (exit.reason == ExitReason::kDiscard) {
+      server::LogWarn(exit.text);
+      return PrintMessage(std::cout, exit.text);
+    }
+    if (exit.reason == ExitReason::kStartFailed && step_ > Step::kOpenStores) {
+      server::LogError("Failed to start MetaNode: " + exit.text);
+    }
+    SetExitDeadline(kFailure);
+    Fail(exit.text);
+  }
+
+  [[noreturn]] static void FailToDiscard(const std::string& reason) {
+    SetExitDeadline(kFailure);
+    _exit(Fail("the data directory was not emptied: " + reason));
+  }
+
+  // What has stopped the loop may also stop this thread. SIGALRM then ends the process.
+  [[noreturn]] static void ExitWithStuckLoop(int seconds) {
+    alarm(kStuckExitSeconds);
+    _exit(Fail("the event loop has not run for " + std::to_string(seconds) +
+               " s; check the disks of raft_dir, of this program and of the swap space"));
+  }
+
+  const server::Config& config_;
+  MainThread& main_;
+  PosixPlatform platform_;
+  std::optional<server::Server> server_;
+  Step step_ = Step::kOpenAdminPort;
+  std::optional<node::Exit> failure_;
+};
+
+std::expected<void, std::string> CheckResourceLimits() {
+  if (const std::size_t files = RaiseFileLimit(); files < kFilesMin) {
+    return std::unexpected("Too many open files: this process may have " + std::to_string(files) +
+                           "; raise the limit (`LimitNOFILE` of the unit, `ulimit -n`)");
+  }
+  if (rlimit limit{}; getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur < kAddressSpaceMin) {
+    return std::unexpected("the system gives this process no further memory than " + std::to_string(limit.rlim_cur) +
+                           " bytes of address space: raise the limit to 512 MiB (`LimitAS` of the unit, `ulimit -v`)");
+  }
+  return {};
+}
+
+}  // namespace
+
+void BlockSignals() {
+  const sigset_t signals = HandledSignals();
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+}
+
+int Serve(server::Config config) {
+  if (const auto enough = CheckResourceLimits(); !enough) return Fail(enough.error());
+  const server::MemoryPlan memory = PlanAndLogMemory(config);
+  FitAllocatorTo(memory.budget);
+  static MainThread main;  // the signal thread outlives this function
+  io::RunDetached("signals", [] { ReceiveSignals(main); });
+  AdminSockets admin_sockets;
+  PrintLine(server::BannerStart());
+  while (!main.is_signalled) {
+    const auto failure = ServerRun(config, memory, admin_sockets, main).Run();
+    if (!failure) break;
+    if (failure->reason != ExitReason::kDiscard) return kFailure;
+    // The node had bootstrapped a cluster without data, and then heard from the cluster that has it as a member.
+    config.raft.single = false;
+    config.raft.join = {ToString(failure->join.value())};
+  }
+  return ReportShutdown();
+}
+
+}  // namespace metasrv

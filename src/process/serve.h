@@ -1,0 +1,14 @@
+#pragma once
+
+#include "server/config/config.h"
+
+namespace metasrv {
+
+// Leaves the signals to the thread that Serve starts. Requires: no other thread exists yet.
+void BlockSignals();
+
+// Runs a server until a signal or a failure (config-and-cli.md §5.1), and returns the exit status. Requires: the
+// configuration is valid, and the log is open.
+[[nodiscard]] int Serve(server::Config config);
+
+}  // namespace metasrv

@@ -1,0 +1,12 @@
+#pragma once
+
+#include "server/config/config.h"
+#include "server/memory/budget.h"
+#include "server/options.h"
+
+namespace metasrv {
+
+// Requires: the configuration is valid.
+[[nodiscard]] server::ServerOptions ToServerOptions(const server::Config& config, const server::MemoryPlan& memory);
+
+}  // namespace metasrv

@@ -1,0 +1,29 @@
+#include "server/admin/call.h"
+
+#include <memory>
+#include <utility>
+
+#include "common/parse.h"
+
+namespace metasrv::server {
+
+std::optional<std::string> AdminCall::Text(const char* parameter) const {
+  const auto found = request.query.find(parameter);
+  return found == request.query.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::optional<std::uint64_t> AdminCall::Number(const char* parameter) const {
+  return ParseNumber(Text(parameter).value_or(""));
+}
+
+void AdminCall::AnswerInBackground(std::move_only_function<net::HttpReply()> make) const {
+  const auto reply = std::make_shared<net::HttpReply>();
+  server.platform.lane(Lane::kAdmin)
+      .Run(
+          [reply, connection = request.connection, make = std::move(make)]() mutable {
+            if (!connection.expired()) *reply = make();
+          },
+          [reply, done = answer] { done(std::move(*reply)); });
+}
+
+}  // namespace metasrv::server

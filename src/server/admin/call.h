@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "net/http1_session.h"
+#include "server/health/health.h"
+#include "server/metrics/telemetry.h"
+#include "server/options.h"
+#include "server/peers/peers.h"
+#include "server/top/service.h"
+
+namespace metasrv::server {
+
+// What the admin routes use. All of it outlives the loop's run.
+struct AdminContext {
+  const ServerOptions& options;
+  Platform& platform;
+  node::Node& node;
+  const io::StateStore& state;
+  Health& health;
+  const Telemetry& telemetry;
+  const Peers& peers;
+  const top::Service& top;
+};
+
+// One request to an admin route. The route runs on the loop, never blocks, and calls `answer` once: at once, or from
+// a callback that keeps a copy of the call.
+struct AdminCall {
+  [[nodiscard]] std::optional<std::string> Text(const char* parameter) const;
+  // None when the parameter is absent, or is no number.
+  [[nodiscard]] std::optional<std::uint64_t> Number(const char* parameter) const;
+  // Answers with what `make` returns in the admin lane, where it may block. Skips it when the client has gone.
+  void AnswerInBackground(std::move_only_function<net::HttpReply()> make) const;
+
+  const AdminContext& server;
+  net::HttpRequest request;
+  net::HttpAnswer answer;
+};
+
+}  // namespace metasrv::server

@@ -1,0 +1,36 @@
+#include "server/admin/service.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+namespace metasrv::server {
+
+AdminService::AdminService(const Health& health, const io::Clock& clock) : clock_(clock) {
+  admin_.handler = [&health](const net::HttpRequest& request, const net::HttpAnswer& answer) {
+    answer(AnswerWithoutNode(health.phase(), request));
+  };
+}
+
+void AdminService::Serve(const AdminContext& context, access::Gate& gate) {
+  context_.emplace(context);
+  admin_.handler = gate.Guard(Dispatch(AdminRoutes()));
+  metrics_.handler = gate.Guard(Dispatch(MetricRoutes()));
+}
+
+net::HttpHandler AdminService::Dispatch(const Routes& routes) const {
+  return [this, &routes](net::HttpRequest request, net::HttpAnswer answer) {
+    const auto route = routes.find(request.path);
+    if (route == routes.end()) return answer({404, "not found"});
+    request.headers.clear();  // a call that waits must not keep what no port counts
+    route->second({*context_, std::move(request), std::move(answer)});
+  };
+}
+
+rpc::Port::MakeSession AdminService::Sessions(Shared& port) const {
+  return [this, &port](net::SessionOwner& owner, const std::string& peer) {
+    return std::make_unique<net::Http1Session>(port.handler, port.backlog, owner, clock_.Now(), peer);
+  };
+}
+
+}  // namespace metasrv::server

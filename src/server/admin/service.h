@@ -1,0 +1,40 @@
+#pragma once
+
+#include <optional>
+
+#include "net/backlog.h"
+#include "rpc/port.h"
+#include "server/access/gate.h"
+#include "server/admin/routes.h"
+
+namespace metasrv::server {
+
+// The HTTP side of a server: the admin port and the metrics port. Lives on the loop, and outlives the sessions.
+class AdminService {
+ public:
+  // Answers only probes until Serve. Both outlive this.
+  AdminService(const Health& health, const io::Clock& clock);
+
+  // Serves all routes from now on, also on the open connections. `gate` outlives this.
+  void Serve(const AdminContext& context, access::Gate& gate);
+
+  [[nodiscard]] rpc::Port::MakeSession AdminSessions() { return Sessions(admin_); }
+  [[nodiscard]] rpc::Port::MakeSession MetricSessions() { return Sessions(metrics_); }
+
+ private:
+  // What the connections of one port share.
+  struct Shared {
+    net::HttpHandler handler;
+    net::Backlog backlog{std::size_t{8} << 20U};
+  };
+
+  [[nodiscard]] net::HttpHandler Dispatch(const Routes& routes) const;
+  [[nodiscard]] rpc::Port::MakeSession Sessions(Shared& port) const;
+
+  const io::Clock& clock_;
+  std::optional<AdminContext> context_;
+  Shared admin_;
+  Shared metrics_;
+};
+
+}  // namespace metasrv::server

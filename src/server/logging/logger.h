@@ -1,0 +1,29 @@
+#pragma once
+
+#include <source_location>
+#include <string_view>
+
+#include "server/logging/filter.h"
+
+namespace metasrv::server {
+
+// The log as a Server sees it. Thread-safe, and never waits for a sink.
+class Logger {
+ public:
+  using Where = std::source_location;
+
+  virtual ~Logger() = default;
+  // Whether any sink takes such records. Cheap.
+  [[nodiscard]] virtual bool Takes(LogLevel level) const = 0;
+  void Debug(std::string_view message, Where where = Where::current()) { Write(LogLevel::kDebug, message, where); }
+  void Info(std::string_view message, Where where = Where::current()) { Write(LogLevel::kInfo, message, where); }
+  void Warn(std::string_view message, Where where = Where::current()) { Write(LogLevel::kWarn, message, where); }
+  // For the audit trail, which names users and their addresses.
+  void Audit(std::string_view message, Where where = Where::current()) { WriteAudit(message, where); }
+
+ private:
+  virtual void Write(LogLevel level, std::string_view message, Where where) = 0;
+  virtual void WriteAudit(std::string_view message, Where where) = 0;
+};
+
+}  // namespace metasrv::server

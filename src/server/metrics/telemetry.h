@@ -1,0 +1,40 @@
+#pragma once
+
+#include <string>
+
+#include "server/metrics/audit.h"
+#include "server/metrics/call_recorder.h"
+#include "server/metrics/metrics.h"
+#include "server/metrics/trace_metrics.h"
+#include "server/options.h"
+#include "server/platform.h"
+
+namespace metasrv::server {
+
+// Everything that a server counts and logs about its calls, its callers and its node.
+class Telemetry {
+ public:
+  // `platform` outlives this.
+  Telemetry(const ServerOptions& options, Platform& platform)
+      : calls_(metrics_, platform.log(), options.top_bytes),
+        trace_(platform.trace(), platform.clock()),
+        audit_(metrics_, platform.log(), platform.clock()) {
+    metrics_.SetMemoryBudget(options.memory_budget);
+    metrics_.SetExposures(options.access.exposures);
+  }
+
+  [[nodiscard]] const Metrics& metrics() const { return metrics_; }
+  [[nodiscard]] CallRecorder& calls() { return calls_; }
+  [[nodiscard]] TraceSink& trace() { return trace_; }
+  [[nodiscard]] access::GateObserver& audit() { return audit_; }
+  // OpenMetrics text. Thread-safe.
+  [[nodiscard]] std::string Render(const NodeFigures& figures) const { return metrics_.Render(figures, trace_); }
+
+ private:
+  Metrics metrics_;
+  CallRecorder calls_;
+  TraceMetrics trace_;
+  AuditTrail audit_;
+};
+
+}  // namespace metasrv::server

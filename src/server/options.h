@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "archive/archiver/options.h"
+#include "net/intake.h"
+#include "net/server_session.h"
+#include "node/options.h"
+#include "rpc/peer_transport.h"
+#include "server/access/exposure.h"
+#include "server/access/gate.h"
+#include "server/api/meta_api.h"
+#include "server/top/tracker.h"
+
+namespace metasrv::server {
+
+struct GrpcPortOptions {
+  net::ServerOptions session = {};
+  std::size_t intake_bytes = std::size_t{40} << 20U;  // of requests that are arriving
+  net::PortLimits limits = {};
+};
+
+struct ArchiveOptions {
+  std::string url;  // as reports name it
+  archive::ArchiverOptions archiver;
+};
+
+// What a Server does, free of files and sockets. The program derives it from the configuration, and a seed draws it.
+struct ServerOptions {
+  node::NodeOptions node = {};
+  // Why this configuration must not run a member that has peers; empty: it may.
+  std::string refusal_with_peers = {};
+  rpc::PeerTransportOptions peers = {};
+  GrpcPortOptions raft_port = {};
+  GrpcPortOptions client_port = {};
+  ClientLimits client_limits = {};
+  std::size_t batch_bytes = std::size_t{64} << 10U;  // of a long answer, made at once
+  std::size_t top_bytes = top::Tracker::kBytesMax;
+  access::GateOptions gate = {};               // without the scopes of tokens
+  std::optional<ArchiveOptions> archive = {};  // none: it is off
+
+  // What operators are shown:
+  access::Report access = {};
+  std::string config_dump = {};
+  std::string orders_refused = {};  // why the page takes no requests for other members; empty: it does
+  std::uint64_t memory_budget = 0;
+};
+
+}  // namespace metasrv::server

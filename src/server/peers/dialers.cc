@@ -1,0 +1,66 @@
+#include "server/peers/dialers.h"
+
+#include <utility>
+
+#include "node/peers/addresses.h"
+
+namespace metasrv::server {
+namespace {
+
+// An address that cannot be read is dialled with TLS at the raft address: never in plain text.
+std::optional<Endpoint> TlsAddressOf(const meta::Node& node) {
+  if (!node.has_raft_tls_advertise_address()) return std::nullopt;
+  return SplitHostPort(node.raft_tls_advertise_address()).value_or(node::EndpointOf(node));
+}
+
+}  // namespace
+
+class PeerDialers::Way final : public io::Dialer {
+ public:
+  Way(PeerDialers& owner, io::Dialer* raft_port) : owner_(owner), raft_port_(raft_port) {}
+
+  [[nodiscard]] std::unique_ptr<io::Stream> Dial(const Endpoint& to) override {
+    if (!owner_.dials_tls_ports()) return raft_port_->Dial(to);
+    owner_.tls_addresses_.erase(to);
+    for (const auto& [id, node] : owner_.read_table_()) {
+      const auto address = node::EndpointOf(node) == to ? TlsAddressOf(node) : std::nullopt;
+      if (address) return owner_.tls_port_->Dial(owner_.tls_addresses_[to] = *address);
+    }
+    return raft_port_->Dial(to);
+  }
+
+  void Demote(const Endpoint& to, const std::string& address) override {
+    (owner_.tls_addresses_.contains(to) ? owner_.tls_port_ : raft_port_)->Demote(owner_.DialledAt(to), address);
+  }
+
+ private:
+  PeerDialers& owner_;
+  io::Dialer* const raft_port_;
+};
+
+PeerDialers::PeerDialers(const Dialers& dialers, ReadTable read_table)
+    : read_table_(std::move(read_table)), tls_port_(dialers.tls_port) {
+  for (io::Dialer* raft_port : dialers.raft_port) ways_.push_back(std::make_unique<Way>(*this, raft_port));
+}
+
+std::vector<io::Dialer*> PeerDialers::ways() const {
+  std::vector<io::Dialer*> ways;
+  for (const auto& way : ways_) ways.push_back(way.get());
+  return ways;
+}
+
+std::vector<Endpoint> PeerDialers::Misdialled() const {
+  std::vector<Endpoint> peers;
+  for (const auto& [id, node] : read_table_()) {
+    const Endpoint peer = node::EndpointOf(node);
+    if (TlsAddressOf(node).value_or(peer) != DialledAt(peer)) peers.push_back(peer);
+  }
+  return peers;
+}
+
+Endpoint PeerDialers::DialledAt(const Endpoint& peer) const {
+  const auto found = tls_addresses_.find(peer);
+  return found == tls_addresses_.end() ? peer : found->second;
+}
+
+}  // namespace metasrv::server

@@ -1,0 +1,37 @@
+#pragma once
+
+#include "node/context.h"
+#include "rpc/peer_transport.h"
+#include "server/peers/dialers.h"
+#include "server/platform.h"
+
+namespace metasrv::server {
+
+// The connections of a server with its peers. Lives on the loop.
+class Peers {
+ public:
+  // May be called off the loop. `platform` outlives this.
+  Peers(rpc::PeerTransportOptions options, Platform& platform, const Dialers& dialers,
+        PeerDialers::ReadTable read_table);
+
+  void Start() { FollowTlsAddresses(); }
+  // Requires: the node has stopped.
+  void Stop();
+
+  // What the node sends with.
+  [[nodiscard]] io::Transport& transport() { return observed_; }
+  void AddTo(net::Methods& methods) { transport_.AddTo(methods); }
+  [[nodiscard]] rpc::TransportStats Stats() const { return transport_.Stats(); }
+  [[nodiscard]] const PeerDialers& dialers() const { return dialers_; }
+
+ private:
+  void FollowTlsAddresses();
+
+  const io::Clock& clock_;
+  PeerDialers dialers_;
+  rpc::PeerTransport transport_;
+  io::Transport& observed_;
+  node::Timer timer_;
+};
+
+}  // namespace metasrv::server

@@ -1,0 +1,46 @@
+#include "server/ports/grpc_services.h"
+
+#include <string>
+#include <utility>
+
+namespace metasrv::server {
+
+GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, node::Node& node, access::Gate& gate,
+                           Telemetry& telemetry, Peers& peers, const Health& health)
+    : exports_(node.Pace(platform.lane(Lane::kExports))),
+      context_{.node = node,
+               .gate = gate,
+               .observer = platform.Observe(telemetry.calls()),
+               .clock = platform.clock(),
+               .lists = platform.lane(Lane::kLists),
+               .exports = *exports_,
+               .replies = platform.lane(Lane::kApply),
+               .batch_bytes = options.batch_bytes,
+               .reply_bytes_max = options.node.reply_bytes_max,
+               .access = [&health] { return health.Warnings(); }},
+      meta_api_(context_, options.client_limits),
+      reflection_({"meta.MetaService"}),
+      raft_api_(context_, options.client_limits.requests),
+      top_(telemetry.calls().tracker(), node, peers.transport(), platform.loop(), platform.clock()),
+      client_(options.client_port),
+      raft_(options.raft_port) {
+  meta_api_.AddTo(client_.methods);
+  reflection_.AddTo(client_.methods);
+  gate.Guard(access::Port::kClient, client_.methods);
+  client_.observer = platform.Observe(PortName::kClient, client_.methods, client_.intake);
+
+  peers.AddTo(raft_.methods);
+  raft_api_.AddTo(raft_.methods);
+  top_.AddTo(raft_.methods);
+  gate.Guard(access::Port::kRaft, raft_.methods);
+  raft_.observer = platform.Observe(PortName::kRaft, raft_.methods, raft_.intake);
+}
+
+rpc::Port::MakeSession GrpcServices::Shared::Sessions() {
+  return [this](net::SessionOwner& owner, const std::string& peer) -> std::unique_ptr<net::Session> {
+    auto session = std::make_unique<net::ServerSession>(options, methods, intake, owner, peer);
+    return observer ? observer->Wrap(std::move(session)) : std::move(session);
+  };
+}
+
+}  // namespace metasrv::server

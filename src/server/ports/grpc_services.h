@@ -1,0 +1,51 @@
+#pragma once
+
+#include <memory>
+
+#include "rpc/port.h"
+#include "server/api/meta_api.h"
+#include "server/api/raft_api.h"
+#include "server/api/reflection.h"
+#include "server/health/health.h"
+#include "server/metrics/telemetry.h"
+#include "server/options.h"
+#include "server/peers/peers.h"
+#include "server/top/service.h"
+
+namespace metasrv::server {
+
+// The calls of the client port and of the raft ports, behind the gate. Lives on the loop, and outlives the node and
+// the sessions.
+class GrpcServices {
+ public:
+  // Everything else that is borrowed outlives this.
+  GrpcServices(const ServerOptions& options, Platform& platform, node::Node& node, access::Gate& gate,
+               Telemetry& telemetry, Peers& peers, const Health& health);
+
+  [[nodiscard]] rpc::Port::MakeSession ClientSessions() { return client_.Sessions(); }
+  [[nodiscard]] rpc::Port::MakeSession RaftSessions() { return raft_.Sessions(); }
+  [[nodiscard]] top::Service& top() { return top_; }
+
+ private:
+  // What the connections of one port share.
+  struct Shared {
+    explicit Shared(const GrpcPortOptions& port) : options(port.session), intake(port.intake_bytes, port.limits) {}
+    [[nodiscard]] rpc::Port::MakeSession Sessions();
+
+    const net::ServerOptions options;
+    net::Methods methods;
+    net::Intake intake;
+    std::unique_ptr<PortObserver> observer;  // null in production
+  };
+
+  const std::unique_ptr<io::Aside> exports_;
+  const ApiContext context_;
+  MetaApi meta_api_;
+  Reflection reflection_;
+  RaftApi raft_api_;
+  top::Service top_;
+  Shared client_;
+  Shared raft_;
+};
+
+}  // namespace metasrv::server

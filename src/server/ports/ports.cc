@@ -1,0 +1,40 @@
+#include "server/ports/ports.h"
+
+#include <utility>
+
+namespace metasrv::server {
+
+std::expected<void, std::string> Ports::Bind(const std::vector<PortName>& names) {
+  for (const PortName name : names) {
+    Slot& slot = At(name);
+    if (slot.was_bound) continue;
+    auto bound = platform_.Bind(name);
+    if (!bound) return std::unexpected(bound.error());
+    slot.bound = *std::move(bound);
+    slot.was_bound = true;
+  }
+  return {};
+}
+
+void Ports::Accept(PortName name, rpc::Port::MakeSession make_session) {
+  Slot& slot = At(name);
+  if (!slot.bound.listener) return;
+  slot.port = std::make_unique<rpc::Port>(rpc::PortOptions{slot.bound.connections_max}, std::move(slot.bound.listener),
+                                          platform_.loop(), platform_.clock(), connections_, std::move(make_session));
+}
+
+void Ports::Close(const std::vector<PortName>& names, Duration grace, const std::function<void()>& done) {
+  const auto open = std::make_shared<std::size_t>(0);
+  for (const PortName name : names) {
+    std::unique_ptr<rpc::Port>& port = At(name).port;
+    if (!port) continue;
+    ++*open;
+    port->Close(grace, [&port, open, done] {
+      port.reset();
+      if (--*open == 0) done();
+    });
+  }
+  if (*open == 0) done();
+}
+
+}  // namespace metasrv::server

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <array>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "rpc/port.h"
+#include "server/platform.h"
+
+namespace metasrv::server {
+
+// The listening ports of a server, with their connections. Lives on the loop, except for Bind.
+class Ports {
+ public:
+  // `platform` outlives this.
+  explicit Ports(Platform& platform) : platform_(platform) {}
+
+  // Binds those of `names` that are not open. Blocks. Errors: those of the first port that fails.
+  [[nodiscard]] std::expected<void, std::string> Bind(const std::vector<PortName>& names);
+  // Opens a port that Bind has just bound. Does nothing for any other.
+  void Accept(PortName name, rpc::Port::MakeSession make_session);
+  // Lets running calls end within `grace`, closes the connections that are left, and calls `done`.
+  void Close(const std::vector<PortName>& names, Duration grace, const std::function<void()>& done);
+
+ private:
+  struct Slot {
+    BoundPort bound;
+    bool was_bound = false;
+    std::unique_ptr<rpc::Port> port;
+  };
+
+  [[nodiscard]] Slot& At(PortName name) { return slots_.at(static_cast<std::size_t>(name)); }
+
+  Platform& platform_;
+  rpc::Connections connections_;
+  std::array<Slot, static_cast<std::size_t>(PortName::kClient) + 1> slots_;
+};
+
+}  // namespace metasrv::server

@@ -1,0 +1,293 @@
+#include "server/server.h"
+
+#include <utility>
+
+#include "common/result.h"
+#include "io/snapshot_id.h"
+#include "server/admin/service.h"
+#include "server/archive/service.h"
+#include "server/health/health.h"
+#include "server/metrics/telemetry.h"
+#include "server/peers/peers.h"
+#include "server/ports/grpc_services.h"
+#include "server/ports/ports.h"
+
+namespace metasrv::server {
+namespace {
+
+using Status = std::expected<void, std::string>;
+
+// How long running calls may take once their port closes.
+constexpr Duration kCallGrace = Duration::Seconds(1);
+
+bool HasPeers(const node::NodeStatus& status) { return status.raft.membership.nodes.size() != 1; }
+
+}  // namespace
+
+class Server::Impl {
+ public:
+  Impl(ServerOptions options, Platform& platform, Events events);
+
+  void Stop();
+  [[nodiscard]] node::Node* node() { return grpc_ ? node_.get() : nullptr; }
+  [[nodiscard]] std::optional<ArchiveReport> archive() { return health_.Archive(); }
+
+ private:
+  // The sequence
+  void Enter(Step step);
+  void Run();
+  // Ends the present step, unless a signal or a failure has ended it by then.
+  [[nodiscard]] std::function<void()> Next();
+  // Runs `work` in the startup lane, then `then` on the loop, then the next step.
+  void InBackground(
+      std::function<Status()> work, std::function<void()> then = [] {});
+  void Fail(node::Exit exit);
+
+  // The steps
+  void OpenAdminPort();
+  [[nodiscard]] Status OpenStores();
+  [[nodiscard]] Status Recover();
+  void Assemble();
+  void StartNode();
+  void Bootstrap();
+  void Register();
+  void CloseClientPort();
+  void StopNode();
+
+  [[nodiscard]] access::GateOptions GateOptions();
+
+  // How far the join has come. A bootstrap begins it before the client port opens, any other start afterwards.
+  enum class Join : std::uint8_t { kNotBegun, kMayBootstrap, kRunning, kDone };
+
+  const ServerOptions options_;
+  Platform& platform_;
+  const Events events_;
+  Step step_ = Step::kOpenAdminPort;
+  Join join_ = Join::kNotBegun;
+  bool is_graceful_ = false;
+
+  // Destroyed from the bottom: connections end before the node, which then answers its requests to the parts above it.
+  Telemetry telemetry_{options_, platform_};
+  access::Gate gate_{GateOptions(), platform_.clock(), telemetry_.audit()};
+  Health health_{options_, platform_, telemetry_.metrics()};
+  AdminService admin_{health_, platform_.clock()};
+  std::optional<Stores> stores_;
+  std::unique_ptr<Peers> peers_;
+  std::unique_ptr<GrpcServices> grpc_;  // null: the startup lane may still write to its neighbours
+  std::unique_ptr<node::Node> node_;
+  std::unique_ptr<ArchiveService> archive_;  // null while it is off
+  Ports ports_{platform_};
+};
+
+Server::Impl::Impl(ServerOptions options, Platform& platform, Events events)
+    : options_(std::move(options)), platform_(platform), events_(std::move(events)) {
+  platform_.loop().Post([this] {
+    if (step_ == Step::kOpenAdminPort) Enter(step_);
+  });
+}
+
+access::GateOptions Server::Impl::GateOptions() {
+  access::GateOptions options = options_.gate;
+  options.cluster = [this] { return node_->cluster().value(); };
+  options.process_id = platform_.RandomSeed();
+  return options;
+}
+
+// --- The sequence
+
+// A step runs in a task of its own, because the node may be the caller.
+void Server::Impl::Enter(Step step) {
+  step_ = step;
+  if (step == Step::kServe) health_.SetPhase(Phase::kServing);
+  events_.on_step(step);
+  platform_.loop().Post([this, step] {
+    if (step_ == step) Run();
+  });
+}
+
+void Server::Impl::Run() {
+  // A start that has ended early leaves only ports to close.
+  const bool has_node = node() != nullptr;
+  const bool is_graceful = has_node && is_graceful_;
+  switch (step_) {
+    case Step::kOpenAdminPort: return OpenAdminPort();
+    case Step::kOpenStores: return InBackground([this] { return OpenStores(); });
+    case Step::kRecover: return InBackground([this] { return Recover(); }, [this] { Assemble(); });
+    case Step::kStartNode:
+      return InBackground(
+          [this] {
+            return ports_.Bind({PortName::kRaft, PortName::kRaftTls, PortName::kAdmin, PortName::kMetrics});
+          },
+          [this] { StartNode(); });
+    case Step::kBootstrap: return Bootstrap();
+    case Step::kOpenClientPort:
+      return InBackground([this] { return ports_.Bind({PortName::kClient}); },
+                          [this] { ports_.Accept(PortName::kClient, grpc_->ClientSessions()); });
+    case Step::kRegister: return Register();
+    case Step::kServe: return;
+    // The node serves meanwhile, so that clients see no error.
+    case Step::kTransferLeadership: return is_graceful ? node_->HandOver(Next()) : Next()();
+    case Step::kCloseClientPort: return CloseClientPort();
+    // After the last write of a client, which a single node accepts until its port has closed.
+    case Step::kDrainArchive: return is_graceful && archive_ ? archive_->Drain(Next()) : Next()();
+    case Step::kStopNode: return has_node ? StopNode() : Next()();
+    case Step::kCloseRaftPorts: return ports_.Close({PortName::kRaft, PortName::kRaftTls}, kCallGrace, Next());
+    case Step::kCloseAdminPorts: return ports_.Close({PortName::kAdmin, PortName::kMetrics}, Duration(), Next());
+    case Step::kEnd: return;
+  }
+}
+
+std::function<void()> Server::Impl::Next() {
+  return [this, from = step_] {
+    if (step_ == from) Enter(static_cast<Step>(std::to_underlying(from) + 1));
+  };
+}
+
+void Server::Impl::InBackground(std::function<Status()> work, std::function<void()> then) {
+  const auto status = std::make_shared<Status>();
+  platform_.lane(Lane::kStartup)
+      .Run([status, work = std::move(work)] { *status = work(); },
+           [this, status, from = step_, then = std::move(then), next = Next()] {
+             if (step_ != from) return;
+             if (!*status) return Fail({ExitReason::kStartFailed, status->error()});
+             then();
+             next();
+           });
+}
+
+void Server::Impl::Stop() {
+  if (step_ > Step::kServe) return;
+  is_graceful_ = true;
+  health_.SetPhase(Phase::kStopping);
+  Enter(Step::kTransferLeadership);
+}
+
+void Server::Impl::Fail(node::Exit exit) {
+  if (step_ > Step::kServe) return;
+  // The node hears only that a write has failed.
+  if (const auto cause = node() != nullptr ? stores_->directory.state().failure() : std::nullopt) {
+    exit.text += ": " + cause->detail;
+  }
+  health_.SetPhase(exit.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping);
+  events_.on_failure(exit);
+  Enter(Step::kCloseClientPort);
+}
+
+// --- The start
+
+// Probes are answered from here on. An error waits for the second attempt in kStartNode, so that a second process with
+// the same configuration is told of the locked data directory first.
+void Server::Impl::OpenAdminPort() {
+  InBackground(
+      [this] {
+        static_cast<void>(ports_.Bind({PortName::kAdmin}));
+        return Status();
+      },
+      [this] { ports_.Accept(PortName::kAdmin, admin_.AdminSessions()); });
+}
+
+Status Server::Impl::OpenStores() {
+  const auto on_phase = [this](Phase phase) {
+    platform_.loop().Post([this, phase] {
+      if (step_ == Step::kOpenStores) health_.SetPhase(phase);
+    });
+  };
+  const auto on_durable = [this] {
+    stores_->directory.MarkSnapshot(io::SnapshotId(node_->status().snapshot, platform_.clock().WallNow()));
+  };
+  on_phase(Phase::kRecovering);
+  ASSIGN_OR_RETURN(auto opened, platform_.OpenStores({on_phase, on_durable}));
+  stores_.emplace(std::move(opened));
+  return {};
+}
+
+Status Server::Impl::Recover() {
+  ASSIGN_OR_RETURN(const auto dialers, platform_.MakeDialers());
+  peers_ = std::make_unique<Peers>(options_.peers, platform_, dialers,
+                                   [this]() -> const NodeTable& { return node_->nodes(); });
+  platform_.log().Info(std::string("Starting MetaNode, is-single: ") + (options_.node.single ? "true" : "false"));
+  auto created = node::Node::Create(options_.node, {.clock = platform_.clock(),
+                                                    .loop = platform_.loop(),
+                                                    .transport = peers_->transport(),
+                                                    .log_store = stores_->log,
+                                                    .state_store = stores_->state,
+                                                    .trace = telemetry_.trace(),
+                                                    .random_seed = platform_.RandomSeed(),
+                                                    .on_fatal = [this](const node::Exit& exit) { Fail(exit); },
+                                                    .report = [this] { return health_.Report(); },
+                                                    .aside = &platform_.lane(Lane::kApply),
+                                                    .background = &platform_.lane(Lane::kBackground)});
+  if (!created) return std::unexpected(created.error().detail);
+  node_ = *std::move(created);
+  if (!options_.refusal_with_peers.empty() && HasPeers(node_->status())) {
+    return std::unexpected(options_.refusal_with_peers);
+  }
+  if (!options_.archive) return {};
+  ASSIGN_OR_RETURN(const auto bucket, platform_.OpenBucket());
+  archive_ = std::make_unique<ArchiveService>(*options_.archive, platform_, *node_, telemetry_.trace(), bucket);
+  return {};
+}
+
+void Server::Impl::Assemble() {
+  grpc_ = std::make_unique<GrpcServices>(options_, platform_, *node_, gate_, telemetry_, *peers_, health_);
+  health_.Attach(*node_, archive_.get());
+}
+
+void Server::Impl::StartNode() {
+  stores_->attach();
+  health_.SetPhase(Phase::kJoining);
+  health_.Start();
+  admin_.Serve({options_, platform_, *node_, stores_->directory.state(), health_, telemetry_, *peers_, grpc_->top()},
+               gate_);
+  ports_.Accept(PortName::kAdmin, admin_.AdminSessions());
+  ports_.Accept(PortName::kMetrics, admin_.MetricSessions());
+  ports_.Accept(PortName::kRaft, grpc_->RaftSessions());
+  ports_.Accept(PortName::kRaftTls, grpc_->RaftSessions());
+  grpc_->top().Start();
+  peers_->Start();
+  if (options_.node.single && !node_->status().raft.last) join_ = Join::kMayBootstrap;
+  node_->Start();
+  if (archive_) archive_->Start();
+}
+
+// The client port stays closed until a bootstrap has ended, because scripts take that port for readiness.
+void Server::Impl::Bootstrap() {
+  if (join_ != Join::kMayBootstrap) return Next()();
+  node_->AfterBootstrap(Next());
+  Register();
+}
+
+void Server::Impl::Register() {
+  if (join_ == Join::kDone) return Next()();
+  if (std::exchange(join_, Join::kRunning) == Join::kRunning) return;
+  node_->JoinAndRegister(events_.on_progress, [this](const std::expected<void, node::Exit>& result) {
+    if (!result) return Fail(result.error());
+    join_ = Join::kDone;
+    if (step_ == Step::kRegister) Next()();
+  });
+}
+
+// --- The stop
+
+// The node still runs, so that the calls which wait for it can end.
+void Server::Impl::CloseClientPort() {
+  if (node() != nullptr) node_->StopWatches();
+  ports_.Close({PortName::kClient}, kCallGrace, Next());
+}
+
+void Server::Impl::StopNode() {
+  if (archive_) archive_->Stop();
+  node_->Stop();
+  peers_->Stop();
+  Next()();
+}
+
+Server::Server(ServerOptions options, Platform& platform, Events events)
+    : impl_(std::make_unique<Impl>(std::move(options), platform, std::move(events))) {}
+Server::~Server() = default;
+
+void Server::Stop() { impl_->Stop(); }
+node::Node* Server::node() { return impl_->node(); }
+std::optional<ArchiveReport> Server::archive() { return impl_->archive(); }
+
+}  // namespace metasrv::server

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "common/trace.h"
+#include "server/logging/logger.h"
+
+namespace metasrv::server {
+
+class RecordingLog final : public Logger {
+ public:
+  explicit RecordingLog(LogLevel level = LogLevel::kInfo) : level_(level) {}
+
+  [[nodiscard]] bool Takes(LogLevel level) const override { return level >= level_; }
+  [[nodiscard]] std::vector<std::string> lines() const {
+    const std::lock_guard lock(mutex_);
+    return lines_;
+  }
+
+ private:
+  void Write(LogLevel /*level*/, std::string_view message, Where /*where*/) override {
+    const std::lock_guard lock(mutex_);
+    lines_.emplace_back(message);
+  }
+  void WriteAudit(std::string_view message, Where where) override { Write(LogLevel::kWarn, message, where); }
+
+  const LogLevel level_;
+  mutable std::mutex mutex_;
+  std::vector<std::string> lines_;
+};
+
+class NullTrace final : public TraceSink {
+ public:
+  void Emit(NodeId /*node*/, const TraceEvent& /*event*/) override {}
+};
+
+}  // namespace metasrv::server

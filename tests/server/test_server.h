@@ -1,0 +1,48 @@
+#pragma once
+
+#include <grpcpp/channel.h>
+
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "server/server.h"
+
+namespace metasrv::server {
+
+struct TestReply {
+  int status = 0;
+  std::string body;
+  std::string content_type;
+};
+
+// A Server with a temporary directory, and ports on the loopback interface.
+class TestServer {
+ public:
+  enum class Kind { kSingle, kAlone };  // kAlone: an empty node that knows no cluster
+
+  // Returns when the client port is open, and a single node has completed its start.
+  explicit TestServer(Kind kind, const std::function<void(ServerOptions&)>& adjust = {});
+  ~TestServer();
+  TestServer(const TestServer&) = delete;
+  TestServer& operator=(const TestServer&) = delete;
+
+  // Runs `task` on the loop, and waits for it.
+  void WithNode(const std::function<void(node::Node&)>& task);
+  pb::ForwardError Write(const pb::Command& command);
+  [[nodiscard]] node::NodeStatus Status();
+
+  [[nodiscard]] TestReply Get(const std::string& target);
+  [[nodiscard]] std::shared_ptr<grpc::Channel> Connect(PortName port = PortName::kClient);
+  // The paths of the calls that a gRPC port serves.
+  [[nodiscard]] std::set<std::string> Calls(PortName port);
+
+ private:
+  class TestPlatform;
+
+  const std::unique_ptr<TestPlatform> platform_;
+  std::unique_ptr<Server> server_;
+};
+
+}  // namespace metasrv::server
