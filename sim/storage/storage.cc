@@ -148,7 +148,7 @@ void Storage::OnStatePromised(const std::optional<LogId>& last) {
 }
 
 void Storage::Close() {
-  if (stores_ == nullptr) return;
+  if (stores_ == nullptr) return RepeatUnsyncedCopy();
   state_.reset();
   log_.reset();
   stores_.reset();

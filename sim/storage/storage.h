@@ -137,6 +137,7 @@ class Storage {
   // strikes one of the first `calls_max` calls.
   io::Result<void> UnderFaults(std::uint64_t calls_max, const Attempt& attempt,
                                const std::function<void()>& after_failure);
+  void RepeatUnsyncedCopy();
   void Replace(const DiskImage& next, const Attempt& attempt);
   [[nodiscard]] bool TakeOver(const DiskImage& image);
 

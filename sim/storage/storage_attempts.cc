@@ -47,10 +47,14 @@ io::Result<void> Storage::UnderFaults(std::uint64_t calls_max, const Attempt& at
     context_.probes.Hit(files.is_halted() ? Probe::k_start_killed : Probe::k_start_failed);
     files.Halt();
     if (random_.Chance(kHalfChance)) files.CutPower();
-    // A power cut or a failed fsync destroys a copy that no start has synced yet, so the operator copies again.
-    if (unsynced_copy_) files.Load(unsynced_copy_, false);
+    RepeatUnsyncedCopy();
     after_failure();
   }
+}
+
+// A power cut or a failed fsync destroys a copy that no start has synced yet, so the operator copies again.
+void Storage::RepeatUnsyncedCopy() {
+  if (unsynced_copy_) disk_.files().Load(unsynced_copy_, false);
 }
 
 void Storage::Replace(const DiskImage& next, const Attempt& attempt) {
