@@ -125,8 +125,9 @@ void ArchiveCheck::CheckReason(const archive::HistoryId& history) {
   // A leader reports its full disk only after it has tried to transfer the leadership.
   const bool was_disk_full =
       probes_[Probe::k_space_low] > 0 || probes_[Probe::k_space_critical] > 0 || probes_[Probe::k_space_hand_over] > 0;
+  // An install can become durable without the node reporting it, if the node crashes.
   const bool may_lack_entries =
-      options_.archive_keep_bytes < kAmpleKeepBytes || probes_[Probe::k_snapshot_installed] > 0 || was_disk_full;
+      options_.archive_keep_bytes < kAmpleKeepBytes || probes_[Probe::k_install_begun] > 0 || was_disk_full;
   if (history.reason == archive::Reason::kDiverged || (history.reason == archive::Reason::kGap && !may_lack_entries)) {
     verdict_.Broken(kNoNeedlessGap, "a leader has begun " + PrefixOf(history));
   }

@@ -116,6 +116,7 @@ void Storage::Observe() {
   log_ = std::make_unique<ObservedLogStore>(stores_->log(),
                                             ObservedLogStore::Listener{issued, durable, listener_.log.failed});
   const auto install_begun = [this] {
+    context_.probes.Hit(Probe::k_install_begun);
     promised_state_.reset();  // the repair of a corrupt state may go back
     listener_.on_step(DiskStep::kInstallBegun);
   };

@@ -11,7 +11,7 @@ namespace metasrv::sim {
 // clang-format off
 #define METASIM_PROBES(X) \
   X(elections) X(leader_stepped_down) X(votes_granted) X(log_truncated) X(log_purged) X(snapshot_sent) \
-  X(snapshot_installed) X(membership_joint) X(membership_done) X(node_joined) X(join_retried) X(node_left) \
+  X(install_begun) X(snapshot_installed) X(membership_joint) X(membership_done) X(node_joined) X(join_retried) X(node_left) \
   X(node_rejoined) X(change_queued) X(change_cut_off) X(promoted_lagging) X(join_gave_up) X(joint_left_by_other) \
   X(leader_removed_itself) X(leave_refused_for_quorum) X(removed_was_told) X(removed_was_not_told) X(node_crashed) \
   X(crash_leader) X(crash_lost_writes) X(graceful_stop) X(process_kill) X(node_fatal) X(vote_checked) \
