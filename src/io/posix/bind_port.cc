@@ -9,14 +9,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <memory>
 
-#include "common/ids.h"
+#include "io/posix/socket_address.h"
 
 namespace metasrv::io {
 namespace {
-
-using AddressList = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
 
 const char* RemedyOf(int error) {
   switch (error) {
@@ -37,22 +34,6 @@ std::string Explain(int error) {
   return std::string(std::strerror(error)) + " (os error " + std::to_string(error) + ")" + RemedyOf(error);
 }
 
-std::expected<AddressList, std::string> AddressesOf(const std::string& host, std::uint16_t port) {
-  addrinfo hints{};
-  hints.ai_family = AF_UNSPEC;
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_PASSIVE;
-  addrinfo* found = nullptr;
-  const std::string name(WithoutBrackets(host));
-  if (const int error = getaddrinfo(name.c_str(), std::to_string(port).c_str(), &hints, &found); error != 0) {
-    return std::unexpected(
-        std::string(gai_strerror(error)) +
-        ": this machine can not resolve the name; correct it, add it to DNS or /etc/hosts, or name an "
-        "IP address");
-  }
-  return AddressList(found, &freeaddrinfo);
-}
-
 bool SetOption(int socket_fd, int level, int name, int value) {
   return setsockopt(socket_fd, level, name, &value, sizeof value) == 0;
 }
@@ -68,13 +49,14 @@ void TuneConnections(int socket_fd) {
 }
 
 // Errors: the system's number. With SO_REUSEADDR two processes can bind one address, and only listen(2) refuses one.
-std::expected<int, int> Listen(const addrinfo& address) {
-  const int socket_fd = socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+std::expected<int, int> Listen(const sockaddr_storage& address) {
+  const int socket_fd = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (socket_fd < 0) return std::unexpected(errno);
   TuneConnections(socket_fd);
   const bool listens = SetOption(socket_fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
-                       (address.ai_family != AF_INET6 || SetOption(socket_fd, IPPROTO_IPV6, IPV6_V6ONLY, 0)) &&
-                       bind(socket_fd, address.ai_addr, address.ai_addrlen) == 0 && listen(socket_fd, SOMAXCONN) == 0;
+                       (address.ss_family != AF_INET6 || SetOption(socket_fd, IPPROTO_IPV6, IPV6_V6ONLY, 0)) &&
+                       bind(socket_fd, reinterpret_cast<const sockaddr*>(&address), SizeOf(address)) == 0 &&
+                       listen(socket_fd, SOMAXCONN) == 0;
   if (listens) return socket_fd;
   const int error = errno;
   close(socket_fd);
@@ -86,26 +68,19 @@ bool FailsWholePort(int error) {
   return error == EADDRINUSE || error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }
 
-bool IsSame(const addrinfo& a, const addrinfo& b) {
-  return a.ai_addrlen == b.ai_addrlen && std::memcmp(a.ai_addr, b.ai_addr, a.ai_addrlen) == 0;
-}
-
-// A name may stand in /etc/hosts twice.
-bool IsRepeated(const addrinfo* first, const addrinfo* address) {
-  while (first != address && !IsSame(*first, *address)) first = first->ai_next;
-  return first != address;
-}
-
 }  // namespace
 
 std::expected<std::vector<int>, std::string> BindPort(const std::string& host, std::uint16_t port) {
-  const auto addresses = AddressesOf(host, port);
-  if (!addresses) return std::unexpected(addresses.error());
+  Addresses addresses;
+  if (const int error = Resolve(host, port, AI_PASSIVE, addresses); error != 0) {
+    return std::unexpected(std::string(gai_strerror(error)) +
+                           ": this machine can not resolve the name; correct it, add it to DNS or /etc/hosts, or name "
+                           "an IP address");
+  }
   std::vector<int> bound;
   int failure = 0;
-  for (const addrinfo* address = addresses->get(); address != nullptr; address = address->ai_next) {
-    if (IsRepeated(addresses->get(), address)) continue;
-    const auto one = Listen(*address);
+  for (const sockaddr_storage& address : addresses) {
+    const auto one = Listen(address);
     if (one) bound.push_back(*one);
     if (!one && !FailsWholePort(failure)) failure = one.error();
   }

@@ -4,6 +4,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -12,9 +13,7 @@
 #include "common/ids.h"
 
 namespace metasrv::io {
-namespace {
 
-// Gives getaddrinfo's error, 0 for none.
 int Resolve(const std::string& host, std::uint16_t port, int flags, Addresses& addresses) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
@@ -26,12 +25,12 @@ int Resolve(const std::string& host, std::uint16_t port, int flags, Addresses& a
   if (error != 0) return error;
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> list(found, &freeaddrinfo);
   for (const addrinfo* one = list.get(); one != nullptr; one = one->ai_next) {
-    std::memcpy(&addresses.emplace_back(), one->ai_addr, one->ai_addrlen);
+    // A name may stand in /etc/hosts twice.
+    const auto is_same = [one](const auto& known) { return std::memcmp(&known, one->ai_addr, one->ai_addrlen) == 0; };
+    if (std::ranges::none_of(addresses, is_same)) std::memcpy(&addresses.emplace_back(), one->ai_addr, one->ai_addrlen);
   }
   return 0;
 }
-
-}  // namespace
 
 std::string AddressText(const sockaddr_storage& address) {
   std::array<char, INET6_ADDRSTRLEN> text{};

@@ -19,6 +19,8 @@ struct LookupError {
 
 using Addresses = std::vector<sockaddr_storage>;
 
+// Adds the distinct results of getaddrinfo with `flags` to `addresses`. Returns its error, 0 for none.
+int Resolve(const std::string& host, std::uint16_t port, int flags, Addresses& addresses);
 // The addresses of a host, a name or an IP address with or without brackets, in the order to try them. Blocks while a
 // name is looked up.
 [[nodiscard]] std::expected<Addresses, LookupError> LookUp(const std::string& host, std::uint16_t port);
