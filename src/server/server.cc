@@ -1,5 +1,6 @@
 #include "server/server.h"
 
+#include <array>
 #include <utility>
 
 #include "common/result.h"
@@ -19,6 +20,8 @@ using Status = std::expected<void, std::string>;
 
 // How long running calls may take once their port closes.
 constexpr Duration kCallGrace = Duration::Seconds(1);
+// The ports that open together with the node.
+constexpr std::array kNodePorts = {PortName::kRaft, PortName::kRaftTls, PortName::kAdmin, PortName::kMetrics};
 
 bool HasPeers(const node::NodeStatus& status) { return status.raft.membership.nodes.size() != 1; }
 
@@ -39,8 +42,7 @@ class Server::Impl {
   // Ends the present step, unless a signal or a failure has ended it by then.
   [[nodiscard]] std::function<void()> Next();
   // Runs `work` in the startup lane, then `then` on the loop, then the next step.
-  void InBackground(
-      std::function<Status()> work, std::function<void()> then = [] {});
+  void InBackground(std::function<Status()> work, std::function<void()> then = {});
   void Fail(node::Exit exit);
 
   // The steps
@@ -73,7 +75,7 @@ class Server::Impl {
   AdminService admin_{health_, platform_.clock()};
   std::optional<Stores> stores_;
   std::unique_ptr<Peers> peers_;
-  std::unique_ptr<GrpcServices> grpc_;  // null: the startup lane may still write to its neighbours
+  std::unique_ptr<GrpcServices> grpc_;  // while null, the startup lane may still set its neighbours
   std::unique_ptr<node::Node> node_;
   std::unique_ptr<ArchiveService> archive_;  // null while it is off
   Ports ports_{platform_};
@@ -113,15 +115,10 @@ void Server::Impl::Run() {
     case Step::kOpenAdminPort: return OpenAdminPort();
     case Step::kOpenStores: return InBackground([this] { return OpenStores(); });
     case Step::kRecover: return InBackground([this] { return Recover(); }, [this] { Assemble(); });
-    case Step::kStartNode:
-      return InBackground(
-          [this] {
-            return ports_.Bind({PortName::kRaft, PortName::kRaftTls, PortName::kAdmin, PortName::kMetrics});
-          },
-          [this] { StartNode(); });
+    case Step::kStartNode: return InBackground([this] { return ports_.Bind(kNodePorts); }, [this] { StartNode(); });
     case Step::kBootstrap: return Bootstrap();
     case Step::kOpenClientPort:
-      return InBackground([this] { return ports_.Bind({PortName::kClient}); },
+      return InBackground([this] { return ports_.Bind(std::array{PortName::kClient}); },
                           [this] { ports_.Accept(PortName::kClient, grpc_->ClientSessions()); });
     case Step::kRegister: return Register();
     case Step::kServe: return;
@@ -150,7 +147,7 @@ void Server::Impl::InBackground(std::function<Status()> work, std::function<void
            [this, status, from = step_, then = std::move(then), next = Next()] {
              if (step_ != from) return;
              if (!*status) return Fail({ExitReason::kStartFailed, status->error()});
-             then();
+             if (then) then();
              next();
            });
 }
@@ -180,7 +177,7 @@ void Server::Impl::Fail(node::Exit exit) {
 void Server::Impl::OpenAdminPort() {
   InBackground(
       [this] {
-        static_cast<void>(ports_.Bind({PortName::kAdmin}));
+        static_cast<void>(ports_.Bind(std::array{PortName::kAdmin}));
         return Status();
       },
       [this] { ports_.Accept(PortName::kAdmin, admin_.AdminSessions()); });

@@ -4,7 +4,7 @@
 
 namespace metasrv::server {
 
-std::expected<void, std::string> Ports::Bind(const std::vector<PortName>& names) {
+std::expected<void, std::string> Ports::Bind(std::span<const PortName> names) {
   for (const PortName name : names) {
     Slot& slot = At(name);
     if (slot.was_bound) continue;

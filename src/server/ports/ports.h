@@ -4,6 +4,7 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,7 @@ class Ports {
   explicit Ports(Platform& platform) : platform_(platform) {}
 
   // Binds those of `names` that are not open. Blocks. Errors: those of the first port that fails.
-  [[nodiscard]] std::expected<void, std::string> Bind(const std::vector<PortName>& names);
+  [[nodiscard]] std::expected<void, std::string> Bind(std::span<const PortName> names);
   // Opens a port that Bind has just bound. Does nothing for any other.
   void Accept(PortName name, rpc::Port::MakeSession make_session);
   // Lets running calls end within `grace`, closes the connections that are left, and calls `done`.
