@@ -32,13 +32,24 @@ constexpr std::size_t kFilesMin = 16;
 // No node runs in less address space, and RocksDB crashes if certain allocations fail while it opens a database.
 constexpr rlim_t kAddressSpaceMin = rlim_t{128} << 20U;
 constexpr unsigned kStuckExitSeconds = 15;
+constexpr const char* kStillRunning =
+    "a request to the admin port or to the archive is still running; start the node again";
+constexpr Duration kOutputTimeout = Duration::Seconds(1);
 
-void PrintLine(const std::string& line) { std::cout << line << '\n' << std::flush; }
+// What outlives a server.
+struct Process {
+  stores::WaitingLoop main_tasks;
+  bool is_signalled = false;  // of the main thread
+  // Does the printing: a blocked standard output must hold up neither the event loop nor a stop.
+  io::ThreadWorker output{{.name = "output"}};
 
-// The main thread. It does all printing, because standard output may block and the event loop must not.
-struct MainThread {
-  stores::WaitingLoop tasks;
-  bool is_signalled = false;
+  void Print(std::string text) {
+    output.Add([text = std::move(text)] { std::cout << text << '\n' << std::flush; });
+  }
+  // For a text that may quote a peer.
+  void Report(std::string text) {
+    output.Add([text = std::move(text)] { PrintMessage(std::cout, text); });
+  }
 };
 
 sigset_t HandledSignals() {
@@ -49,7 +60,7 @@ sigset_t HandledSignals() {
 }
 
 // Receives the blocked signals for the rest of the process's life (§6.11).
-void ReceiveSignals(MainThread& main) {
+void ReceiveSignals(Process& process) {
   const sigset_t set = HandledSignals();
   bool is_terminating = false;
   for (int signal = 0; sigwait(&set, &signal) == 0;) {
@@ -61,15 +72,16 @@ void ReceiveSignals(MainThread& main) {
     if (std::exchange(is_terminating, true)) _exit(kFailure);
     server::LogInfo("Received termination signal.");
     server::LogInfo("Press Ctrl + C again to force shutdown.");
-    main.tasks.Post([&main] { main.is_signalled = true; });
+    process.main_tasks.Post([&process] { process.is_signalled = true; });
   }
 }
 
-int ReportShutdown() {
+int ReportShutdown(Process& process) {
   server::LogInfo("Databend-meta is done shutting down");
   server::CloseLog();
   SetExitDeadline(0);
-  PrintLine("Databend Metasrv shutdown");
+  process.Print("Databend Metasrv shutdown");
+  process.output.WaitForJobs(0);
   return 0;
 }
 
@@ -96,15 +108,15 @@ server::MemoryPlan PlanAndLogMemory(const server::Config& config) {
 class ServerRun {
  public:
   ServerRun(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets,
-            MainThread& main)
-      : config_(config), main_(main), platform_(config, memory, admin_sockets) {
-    server_.emplace(
-        ToServerOptions(config, memory), platform_,
-        server::Server::Events{
-            .on_step = [this](Step step) { OnStepOnLoop(step); },
-            .on_progress =
-                [this](const std::string& line) { main_.tasks.Post([line] { PrintMessage(std::cout, line); }); },
-            .on_failure = [this](const node::Exit& exit) { main_.tasks.Post([this, exit] { OnFailure(exit); }); }});
+            Process& process)
+      : config_(config), process_(process), platform_(config, memory, admin_sockets) {
+    server_.emplace(ToServerOptions(config, memory), platform_,
+                    server::Server::Events{.on_step = [this](Step step) { OnStepOnLoop(step); },
+                                           .on_progress = [this](const std::string& line) { process_.Report(line); },
+                                           .on_failure =
+                                               [this](const node::Exit& exit) {
+                                                 process_.main_tasks.Post([this, exit] { OnFailure(exit); });
+                                               }});
   }
 
   // Returns why the server has failed; none after a signal. Exits if a background thread hangs.
@@ -113,9 +125,8 @@ class ServerRun {
     const bool discards = failure_ && failure_->reason == ExitReason::kDiscard;
     // A conversion or a recovery cannot be interrupted either. Both survive a crash at any moment.
     if (!platform_.EndLanes()) {
-      if (discards)
-        FailToDiscard("a request to the admin port or to the archive is still running; start the node again");
-      _exit(failure_ ? kFailure : ReportShutdown());
+      if (discards) FailToDiscard(kStillRunning);
+      _exit(failure_ ? kFailure : ReportShutdown(process_));
     }
     server_.reset();
     if (const auto emptied = discards ? platform_.DiscardStores() : PosixPlatform::Result<void>(); !emptied) {
@@ -133,32 +144,34 @@ class ServerRun {
     // An idle loop ends a turn every second.
     const io::LoopWatchdog watchdog([&loop] { return loop.turns().count(); }, Duration::Seconds(1), seconds,
                                     [seconds] { ExitWithStuckLoop(seconds); });
-    main_.tasks.WaitUntil([this] { return main_.is_signalled || step_ == Step::kEnd; });
+    process_.main_tasks.WaitUntil([this] { return process_.is_signalled || step_ == Step::kEnd; });
     loop.Post([this] { server_->Stop(); });
-    main_.tasks.WaitUntil([this] { return step_ == Step::kEnd; });
+    process_.main_tasks.WaitUntil([this] { return step_ == Step::kEnd; });
     loop.Stop();
   }
 
   void OnStepOnLoop(Step step) {
-    if (step == Step::kStartNode) main_.tasks.Post([this, id = server_->node()->id()] { WarnOfOtherId(id); });
-    main_.tasks.Post([this, step] { OnStep(step); });
+    if (step == Step::kStartNode) WarnOfOtherId(server_->node()->id());
+    process_.main_tasks.Post([this, step] { OnStep(step); });
   }
 
   void OnStep(Step step) {
     step_ = step;
     if (step == Step::kRecover) {
-      PrintLine(server::BannerConfig(config_));
-      PrintUpgrade();
+      process_.Print(server::BannerConfig(config_));
+      process_.output.Add(PrintUpgrade);
     } else if (step == Step::kServe) {
       EndLargePages();
-      PrintLine("\nDatabend Metasrv started");
+      process_.Print("\nDatabend Metasrv started");
     }
   }
 
   void WarnOfOtherId(NodeId id) const {
     if (!config_.id_was_given || id.value() == config_.raft.id) return;
-    std::cerr << "Warning: the configured id " << config_.raft.id << " is ignored: " << config_.raft.raft_dir
-              << " belongs to node " << id.value() << "\n";
+    process_.output.Add([raft = config_.raft, id] {
+      std::cerr << "Warning: the configured id " << raft.id << " is ignored: " << raft.raft_dir << " belongs to node "
+                << id.value() << "\n";
+    });
   }
 
   // After a crash during a discard the next start finds the old or an empty directory, and is claimed again.
@@ -166,12 +179,13 @@ class ServerRun {
     failure_ = exit;
     if (exit.reason == ExitReason::kDiscard) {
       server::LogWarn(exit.text);
-      return PrintMessage(std::cout, exit.text);
+      return process_.Report(exit.text);
     }
     if (exit.reason == ExitReason::kStartFailed && step_ > Step::kOpenStores) {
       server::LogError("Failed to start MetaNode: " + exit.text);
     }
     SetExitDeadline(kFailure);
+    static_cast<void>(process_.output.WaitIdle(kOutputTimeout));  // the error is the last line
     Fail(exit.text);
   }
 
@@ -188,7 +202,7 @@ class ServerRun {
   }
 
   const server::Config& config_;
-  MainThread& main_;
+  Process& process_;
   PosixPlatform platform_;
   std::optional<server::Server> server_;
   Step step_ = Step::kOpenAdminPort;
@@ -218,19 +232,19 @@ int Serve(server::Config config) {
   if (const auto enough = CheckResourceLimits(); !enough) return Fail(enough.error());
   const server::MemoryPlan memory = PlanAndLogMemory(config);
   FitAllocatorTo(memory.budget);
-  static MainThread main;  // the signal thread outlives this function
-  io::RunDetached("signals", [] { ReceiveSignals(main); });
+  static Process process;  // the signal thread outlives this function
+  io::RunDetached("signals", [] { ReceiveSignals(process); });
   AdminSockets admin_sockets;
-  PrintLine(server::BannerStart());
-  while (!main.is_signalled) {
-    const auto failure = ServerRun(config, memory, admin_sockets, main).Run();
+  process.Print(server::BannerStart());
+  while (!process.is_signalled) {
+    const auto failure = ServerRun(config, memory, admin_sockets, process).Run();
     if (!failure) break;
     if (failure->reason != ExitReason::kDiscard) return kFailure;
     // The node had bootstrapped a cluster without data, and then heard from the cluster that has it as a member.
     config.raft.single = false;
     config.raft.join = {ToString(failure->join.value())};
   }
-  return ReportShutdown();
+  return ReportShutdown(process);
 }
 
 }  // namespace metasrv

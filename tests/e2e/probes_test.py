@@ -8,6 +8,7 @@ import os
 import shutil
 import signal
 import socket
+import subprocess
 import tarfile
 import unittest
 from collections.abc import Iterator
@@ -120,6 +121,19 @@ class Probes(ClusterTest):
             with silent.accept()[0]:
                 self.assertEqual(0, node.stop())
         self.assertNotIn("Databend Metasrv started", node.output())
+
+    def test_a_node_whose_output_is_not_read_serves_and_obeys_a_signal(self) -> None:
+        node = self.node(1, single=True)
+        reader, writer = os.pipe2(os.O_NONBLOCK)
+        with open(reader, "rb"), open(writer, "wb") as output, open(node.log, "ab") as errors:
+            with contextlib.suppress(BlockingIOError):
+                while os.write(writer, b"x" * 4096):
+                    pass
+            os.set_blocking(writer, True)
+            node.process = subprocess.Popen([os.path.join(node.binaries, "databend-meta"), "-c", node.config], stdout=output,
+                                            stderr=errors, stdin=subprocess.DEVNULL, cwd=node.directory)
+            node.wait_ready()
+            self.assertEqual(0, node.stop())
 
     def test_a_second_process_with_the_same_configuration_is_told_of_the_locked_directory(self) -> None:
         node = self.node(1, single=True).start().wait_ready()
