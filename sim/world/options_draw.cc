@@ -175,6 +175,10 @@ void DeriveApi(OptionDraws& draw, RunOptions& o) {
   if (o.api == 0) return;
   o.api_memory_bytes = draw.Take("api_memory_bytes", SometimesWide(250'000, 3000, 30'000));
   o.api_tool_ppm = o.peer_streams != 0 ? draw.Maybe("api_tool_ppm", 700'000, 100'000, 500'000) : 0;
+  if (o.api_tool_ppm != 0) {  // the raft port has its own code for lists and their expiry
+    o.weight_list += 6;
+    o.weight_ttl += 6;
+  }
   o.api_piece_bytes = draw.Pick("api_piece_bytes", std::array<std::uint64_t, 4>{1, 30, 1000, 65536});
   // A run with single bytes takes as long as ten others.
   if (o.api_piece_bytes == 1 && draw.Chance("api_piece_bytes.more", 800'000)) o.api_piece_bytes = 12;
@@ -199,6 +203,17 @@ void DeriveWatchers(OptionDraws& draw, RunOptions& o) {
   o.watchers = 6;
 }
 
+// Exports and lists leave item by item, and no watch shares the port's budget with them.
+void DeriveNarrowStreams(OptionDraws& draw, RunOptions& o) {
+  if (o.api == 0 || !draw.Chance("narrow_streams", 200'000)) return;
+  o.api_buffer_bytes = 100;
+  o.api_room_bytes = 50;
+  o.api_window_bytes = 200;
+  o.weight_export = 3;
+  o.weight_list += 6;
+  o.watchers = 0;
+}
+
 // The limits of work shrink with the state, so that a few keys make a bulk entry and a hundred a long turn.
 void DeriveWork(OptionDraws& draw, RunOptions& o) {
   o.row_cost_us = draw.Pick("row_cost_us", std::array<std::uint64_t, 3>{1, 5, 20});
@@ -209,6 +224,7 @@ void DeriveWork(OptionDraws& draw, RunOptions& o) {
   o.loop_rows = draw.Between("loop_rows", 0, 12);
   o.batch_rows = draw.Between("batch_rows", 1, 24);
   o.mass_keys = draw.Maybe("mass_keys", 300'000, 60, 120);
+  if (o.mass_keys != 0) o.weight_delete_prefix = 1;  // which also enables DeleteFirst
 }
 
 // The faults of the bucket switch the archive on, too.
@@ -267,6 +283,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   DeriveClients(draw, options);
   DeriveApi(draw, options);
   DeriveWatchers(draw, options);
+  DeriveNarrowStreams(draw, options);
   DeriveWork(draw, options);
   DeriveArchive(draw, options);
   Calm(draw, options);
