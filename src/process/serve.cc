@@ -143,7 +143,7 @@ class ServerRun {
     const auto seconds = static_cast<int>(node::NodeOptions().disk_exit_after.millis() / 1000);
     // An idle loop ends a turn every second.
     const io::LoopWatchdog watchdog([&loop] { return loop.turns().count(); }, Duration::Seconds(1), seconds,
-                                    [seconds] { ExitWithStuckLoop(seconds); });
+                                    [=] { ExitWithStuckLoop(seconds); });
     process_.main_tasks.WaitUntil([this] { return process_.is_signalled || step_ == Step::kEnd; });
     loop.Post([this] { server_->Stop(); });
     process_.main_tasks.WaitUntil([this] { return step_ == Step::kEnd; });

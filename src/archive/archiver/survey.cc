@@ -31,7 +31,7 @@ io::Result<std::optional<Head>> Survey(io::ObjectStore& store, ClusterId cluster
   ASSIGN_OR_RETURN(const auto newer,
                    ListHistories(store, cluster, known ? std::optional(known->history) : std::nullopt));
   if (newer.empty() && !known) return std::nullopt;
-  ASSIGN_OR_RETURN(const auto head,
+  ASSIGN_OR_RETURN(auto head,
                    newer.empty() ? HeadOf(store, known->history, known->log_end) : HeadOf(store, newer.back(), {}));
   if (newer.empty() && !head.tail()) return Survey(store, cluster, std::nullopt);  // it may have been deleted
   return head;

@@ -152,7 +152,7 @@ std::expected<backup::ImportReport, std::string> Restore(RestoreSource& source, 
                                                          std::vector<Target>& targets, const Terminal& terminal) {
   ManySinks sinks(targets);
   ThreadedSink sink(sinks, terminal.workers);
-  ASSIGN_OR_RETURN(const auto report, source.Import(sink, cluster, targets.front().path));
+  ASSIGN_OR_RETURN(auto report, source.Import(sink, cluster, targets.front().path));
   RETURN_IF_ERROR(sink.Drain());
   const std::string snapshot_id = io::SnapshotId(report.last_applied, terminal.clock.WallNow());
   RETURN_IF_ERROR(CommitAll(targets, snapshot_id));

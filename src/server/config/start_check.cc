@@ -64,7 +64,7 @@ TlsFiles AdminTlsFiles(const Config& config) {
 
 std::expected<std::string, std::string> LogFileName(const Config& config) {
   constexpr std::size_t kBytesMax = 225;  // file systems take 255; hour, number and ending need the rest
-  const std::string name = "databend-meta-" + std::to_string(config.raft.id) + "@" + config.raft.cluster_name;
+  std::string name = "databend-meta-" + std::to_string(config.raft.id) + "@" + config.raft.cluster_name;
   if (name.size() <= kBytesMax && !name.contains('/') && !name.contains('\0')) return name;
   return std::unexpected(NameOf(config, "raft_config.cluster_name") +
                          " is part of the log files' names: write at most 200 bytes, none of them `/`");
