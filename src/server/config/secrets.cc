@@ -20,7 +20,7 @@ std::expected<io::Password, std::string> ReadSecret(Config& config, const std::s
   const std::string name = "`" + key + "_file`";
   if (is_also_set) return std::unexpected("`" + key + "` and " + name + " are both set: remove one of them");
   ASSIGN_OR_RETURN(const auto bytes, ReadNamedSecretFile(name, path));
-  const io::Password secret = io::ParsePassword(bytes);
+  io::Password secret = io::ParsePassword(bytes);
   if (secret.value.empty()) return std::unexpected(name + ": " + Shown(path) + " is empty; write the secret into it");
   if (secret.oddity.empty()) return secret;
   config.value_warnings.push_back(name + ": " + Shown(path) + " " + secret.oddity + "; " +
