@@ -9,6 +9,3 @@ add_library(metasrv_process STATIC exit.cc file_limit.cc large_pages.cc network.
                                    server_options.cc tls_watch.cc)
 target_link_libraries(metasrv_process PUBLIC metasrv_server metasrv_server_config metasrv_io_objects metasrv_real_backend
                                       PRIVATE metasrv_warnings metasrv_malloc)
-
-add_library(metasrv_static_names OBJECT static_names.cc)
-target_link_libraries(metasrv_static_names PRIVATE metasrv_warnings)
