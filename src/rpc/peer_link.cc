@@ -60,7 +60,8 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
   PendingCall& operator=(const PendingCall&) = delete;
 
   void EndAfter(Duration timeout, const std::shared_ptr<net::ClientCall>& call) {
-    timer_ = link_.loop_.RunAt(link_.clock_.Now() + timeout, [this, call] {
+    timer_ = link_.loop_.RunAt(link_.clock_.Now() + timeout, [this, call, alive = alive_] {
+      if (alive.expired()) return;  // the link's destructor has ended the call and freed this handler
       timed_out_ = true;
       call->Cancel();
     });
