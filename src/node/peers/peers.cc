@@ -47,8 +47,8 @@ void Peers::SendRaftMessage(NodeId to, const Message& message) {
   SendEncoded(to, std::move(parts));
 }
 
-// A copy of a member's directory may have spoken last, and be what this node takes for the member. Nobody may be left
-// at its address, or two members each look for the other in the wrong place.
+// A copy of a member's directory may have sent last, so that this node uses the copy's address for the member. The node
+// must also try the recorded address, or two members can each keep sending to the wrong one.
 void Peers::SendWhereRecorded(NodeId to, MessageEncoder::Parts message) {
   const auto record = addresses_.table().find(to);
   if (record == addresses_.table().end()) return;
