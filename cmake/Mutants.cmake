@@ -1,6 +1,7 @@
 # The preset `mutants`: each source that has a plant of sim/mutants is compiled from a planted copy in the build directory.
 # No flag changes, so all other sources hit the compiler cache of the release build.
 option(METASRV_MUTANTS "Compile the planted bugs in; never for a release" OFF)
+set(METASRV_PLANTS "${PROJECT_SOURCE_DIR}/sim/mutants" CACHE PATH "The directory of the planted bugs")
 
 # metasrv_use_planted_copies(<target> <directory of the copies> <paths relative to the root>...)
 function(metasrv_use_planted_copies target copies)
@@ -29,10 +30,10 @@ endfunction()
 function(metasrv_plant_mutants)
   set(script "${PROJECT_SOURCE_DIR}/sim/mutants/plant.py")
   set(copies "${PROJECT_BINARY_DIR}/planted")
-  execute_process(COMMAND "${PYTHON3}" "${script}" "${PROJECT_SOURCE_DIR}" "${copies}"
+  execute_process(COMMAND "${PYTHON3}" "${script}" "${PROJECT_SOURCE_DIR}" "${copies}" "${METASRV_PLANTS}"
                   OUTPUT_VARIABLE paths OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   string(REPLACE "\n" ";" paths "${paths}")
-  file(GLOB_RECURSE plants CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/sim/mutants/*.toml")
+  file(GLOB_RECURSE plants CONFIGURE_DEPENDS "${METASRV_PLANTS}/*.toml")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${script}" ${plants} ${paths})
   foreach(target ${ARGN})
     metasrv_use_planted_copies(${target} "${copies}" ${paths})

@@ -30,6 +30,7 @@ constexpr std::uint64_t kMutantSeedsMax = 10'000;
 constexpr std::string_view kUsage = R"(usage: metasim [flags]
   --seed N            run one seed and print everything about it
   --seeds N           run N seeds; --first K: the first one (1); --jobs J: processes (1)
+  --fail-fast         with --seeds: stop at the first failure
   --twice             with --seeds: run a tenth again, elsewhere; with --seed: run it twice
   --set NAME=VALUE    override one derived option; may be repeated
   --faults            list every fault with its options
@@ -42,7 +43,7 @@ constexpr std::string_view kUsage = R"(usage: metasim [flags]
   --record FILE       write the decisions of the run as a schedule
   --schedule FILE     fix these decisions instead of drawing them; what --shrink wrote runs without --seed
   --regressions FILE  run every line of the file
-  --mutant NAME       switch a planted bug on (mutants build only)
+  --mutant NAME,...   switch planted bugs on (mutants build only)
   --mutants           find every planted bug, or only the one of --mutant; --seeds limits the search (10000)
   --ctest-summary     no progress lines
   --help              this text
@@ -79,6 +80,7 @@ bool ParseNumber(std::string_view text, std::uint64_t& number) {
 // Takes one flag and its value, if it wants one. False: there is no such flag or its value is wrong.
 bool TakeSwitch(std::string_view name, Flags& flags) {
   if (name == "--twice") return flags.plan.twice = true;
+  if (name == "--fail-fast") return flags.plan.stop_at_failure = true;
   if (name == "--trace") return flags.trace = true;
   if (name == "--mutants") return flags.mutants = true;
   if (name == "--faults") return flags.faults = true;
@@ -308,8 +310,9 @@ int Main(const std::vector<std::string>& arguments) {
   const Parsed flags = ParseFlags(arguments);
   if (!flags) return Complain("wrong flag or value: " + flags.error());
   if (flags->help) return std::printf("%s", std::string(kUsage).c_str()) > 0 ? 0 : 1;
-  if (!flags->plan.mutant.empty() && !ActivateMutant(flags->plan.mutant)) {
-    return Complain("this build has no planted bug " + flags->plan.mutant + "; see sim/mutants/README.md");
+  std::istringstream mutants(flags->plan.mutant);
+  for (std::string name; std::getline(mutants, name, ',');) {
+    if (!ActivateMutant(name)) return Complain("this build has no planted bug " + name + "; see sim/mutants/README.md");
   }
   if (!flags->worker.empty()) return Work(*flags);
   if (flags->faults) return std::printf("%s", FaultsText().c_str()) > 0 ? 0 : 1;

@@ -14,6 +14,7 @@
 #include <sstream>
 
 #include "common/check.h"
+#include "sim/cli/reach_counter.h"
 
 namespace metasrv::sim {
 namespace {
@@ -255,6 +256,7 @@ void CompareShare(const SweepPlan& plan, const std::map<std::uint64_t, SeedOutco
 int SweepWorker(std::uint64_t first, std::uint64_t stride, std::uint64_t end, const std::vector<std::string>& overrides,
                 const Schedule& schedule) {
   SetCheckFailureHook(OnCheckFailed);
+  ReachCounter reach;
   for (std::uint64_t seed = first; seed < end; seed += stride) {
     std::printf("S %llu\n", static_cast<unsigned long long>(seed));
     std::fflush(stdout);
@@ -264,6 +266,7 @@ int SweepWorker(std::uint64_t first, std::uint64_t stride, std::uint64_t end, co
       if (!Override(options, assignment)) return 64;
     }
     PrintOutcome(seed, Run(options, {.schedule = schedule}));
+    reach.OnSeedEnded();
   }
   return 0;
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Checks that every plant applies, and writes the planted copies: plant.py SOURCE_DIR [OUTPUT_DIR]
+"""Checks that every plant applies, and writes the planted copies: plant.py SOURCE_DIR [OUTPUT_DIR [PLANTS_DIR]]
 
-With OUTPUT_DIR it prints the path of each file that it has replaced. README.md describes the format.
+With OUTPUT_DIR it prints the path of each file that it has replaced. PLANTS_DIR is sim/mutants by default. README.md describes the format.
 """
 
 import dataclasses
@@ -43,16 +43,26 @@ def switch_of(name: str) -> str:
     return "planted_" + name.replace("-", "_")
 
 
+def position_of(text: str, content: str, file: str, line: int | None) -> int:
+    """With `line`, the first occurrence that begins on that line; otherwise the only one."""
+    if line is None:
+        if (count := content.count(text)) != 1:
+            raise PlantError(f"the text occurs {count} times in {file} and must occur once: {text!r}")
+        return content.index(text)
+    for found in re.finditer(re.escape(text), content):
+        if content.count("\n", 0, found.start()) + 1 == line:
+            return found.start()
+    raise PlantError(f"the text does not begin on line {line} of {file}: {text!r}")
+
+
 def locate(source: pathlib.Path, name: str, fields: dict[str, Any]) -> Edit:
-    if set(fields) != EDIT_KEYS or not all(isinstance(value, str) for value in fields.values()):
+    if set(fields) - {"line"} != EDIT_KEYS or not all(isinstance(fields[key], str) for key in EDIT_KEYS):
         raise PlantError(f"an edit needs the strings file, text and replacement; it has {', '.join(fields)}")
     file, text = fields["file"], fields["text"]
     if not re.fullmatch(r"src/(\w+/)*\w+\.cc", file) or not (source / file).is_file():
         raise PlantError(f"{file} is not a .cc file under src/")
     content = (source / file).read_text(encoding="utf-8")
-    if (count := content.count(text)) != 1:
-        raise PlantError(f"the text occurs {count} times in {file} and must occur once: {text!r}")
-    begin = content.index(text)
+    begin = position_of(text, content, file, fields.get("line"))
     end = begin + len(text)
     code = PLACEHOLDER.sub("::" + switch_of(name), fields["replacement"])
     # A replacement that only adds code before or after the text leaves the text to other plants.
@@ -89,11 +99,11 @@ def overlaps(plants: list[Plant]) -> list[str]:
             for first, second in zip(edits, edits[1:], strict=False) if second.begin < first.end]
 
 
-def load(source: pathlib.Path) -> tuple[list[Plant], list[str]]:
+def load(source: pathlib.Path, directory: pathlib.Path) -> tuple[list[Plant], list[str]]:
     """The plants that apply, and one message for each problem."""
     plants: dict[str, Plant] = {}
     problems = []
-    for path in sorted((source / "sim/mutants").rglob("*.toml")):
+    for path in sorted(directory.rglob("*.toml")):
         try:
             tables = tomllib.loads(path.read_text(encoding="utf-8"))
         except tomllib.TOMLDecodeError as error:
@@ -138,15 +148,15 @@ def write_copies(source: pathlib.Path, output: pathlib.Path, plants: list[Plant]
 
 
 def main(arguments: list[str]) -> int:
-    if len(arguments) not in (1, 2):
+    if len(arguments) not in (1, 2, 3):
         print(__doc__, file=sys.stderr)
         return 2
     source = pathlib.Path(arguments[0])
-    plants, problems = load(source)
+    plants, problems = load(source, pathlib.Path(arguments[2]) if len(arguments) == 3 else source / "sim/mutants")
     if problems:
         print("\n".join(problems), file=sys.stderr)
         return 1
-    if len(arguments) == 2:
+    if len(arguments) >= 2:
         print("\n".join(write_copies(source, pathlib.Path(arguments[1]), plants)))
     else:
         print(f"{len(plants)} plants apply")

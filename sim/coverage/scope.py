@@ -1,0 +1,29 @@
+"""Which production code the simulator answers for. The coverage report and the random mutations share this definition."""
+
+import pathlib
+import re
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+# The folders of `src` that metasim links. `x/**` includes the subfolders of x.
+CORE = ("consensus/**", "node/**", "sm/**")
+OTHER = ("archive/**", "backup", "common", "ctl/offline", "io", "io/real", "io/real/directory", "io/real/log", "io/real/objects",
+         "io/real/state", "net", "rpc", "server", "server/access", "server/admin", "server/api/**", "server/archive", "server/health",
+         "server/metrics", "server/peers", "server/ports", "server/top", "stores")
+
+# Functions that only print a value or report a failed assertion.
+PRINTING = re.compile(r"\b(ToString|CheckFailed|CheckText)\b|operator<<")
+
+
+def folder_of(path: str) -> str | None:
+    """The row of the report for a file such as `src/sm/bulk/spool.cc`; None if the file is out of scope."""
+    directory = str(pathlib.PurePath(path).parent).removeprefix("src/")
+    for pattern in CORE + OTHER:
+        folder = pattern.removesuffix("/**")
+        if directory == folder or (pattern != folder and directory.startswith(folder + "/")):
+            return folder
+    return None
+
+
+def is_core(folder: str) -> bool:
+    return folder + "/**" in CORE
