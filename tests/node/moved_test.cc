@@ -247,6 +247,26 @@ TEST(MovedMajority, ContinuesUnderANewIdAndTakesInALateMovedVoter) {
   EXPECT_EQ(world.Get(13, "after"), "1");
 }
 
+TEST(MovedMajority, KeepsNoPlaceForANodeWhoseRemovalItHasNotAppliedYet) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  world.Crash(3);
+  for (const std::uint64_t id : {1, 2}) CopyOf(world, id).options.join = {{"host-11", 28003}, {"host-12", 28003}};
+  pb::ForwardRequest leave;
+  leave.set_hops(1);
+  leave.mutable_leave()->set_node_id(3);
+  ASSERT_EQ(world.Ask(1, leave).error(), pb::FORWARD_OK);
+  for (const std::uint64_t id : {1, 2}) {
+    world.Crash(id);
+    world[id + kElsewhere].log.contents = world[id].log.contents;
+    world[id + kElsewhere].log.contents.committed.reset();
+  }
+  StartAll(world, {11, 12});
+  const auto fork = world.node(11).status().raft.membership.identity.fork;
+  ASSERT_TRUE(fork.has_value());
+  EXPECT_EQ(std::ranges::count(fork->former, NodeId(3), &FormerAddress::node), 0);
+}
+
 TEST(MovedMajority, KeepsAWriteThatOnlyOneOfItsDirectoriesHas) {
   NodeWorld world;
   GrowWithData(world, 3);

@@ -12,11 +12,12 @@
 namespace metasrv::node {
 namespace {
 
-// Whether the bytes of a Command add a node or are malformed. Skips the content of all fields: a start asks this of
-// every entry that was not applied.
-bool MayAddNode(std::string_view command) {
-  return !sm::ReadFields(command,
-                         [](int field, std::string_view) { return field != pb::Command::kAddNodeFieldNumber; });
+// Whether the bytes of a Command add or remove a node, or are malformed. Skips the content of all fields: a start asks
+// this of every entry that was not applied.
+bool MayChangeNodes(std::string_view command) {
+  return !sm::ReadFields(command, [](int field, std::string_view) {
+    return field != pb::Command::kAddNodeFieldNumber && field != pb::Command::kRemoveNodeFieldNumber;
+  });
 }
 
 }  // namespace
@@ -32,18 +33,24 @@ void Addresses::Reload(const sm::Reader& state) {
     if (before == table_.end() || EndpointOf(before->second) != EndpointOf(node)) endpoints_[id] = EndpointOf(node);
   }
   table_ = std::move(now);
+  removals_.clear();
 }
 
 void Addresses::Foresee(const Entry& entry) {
   foreseen_end_ = entry.id.index.Next();
   pb::Command command;
-  if (entry.kind != EntryKind::kNormal || !MayAddNode(*entry.payload)) return;
-  if (sm::ParseCommand(*entry.payload, command) && command.has_add_node())
-    Learn(NodeId(command.add_node().node_id()), EndpointOf(command.add_node().node()));
+  if (entry.kind != EntryKind::kNormal || !MayChangeNodes(*entry.payload)) return;
+  if (!sm::ParseCommand(*entry.payload, command)) return;
+  if (command.has_remove_node()) removals_[NodeId(command.remove_node().node_id())] = entry.id.index;
+  if (!command.has_add_node()) return;
+  const NodeId added(command.add_node().node_id());
+  removals_.erase(added);
+  Learn(added, EndpointOf(command.add_node().node()));
 }
 
 void Addresses::OnApplied(LogIndex index, const pb::Command& command, const sm::Reader& state) {
   table_ = sm::ReadNodes(state);
+  std::erase_if(removals_, [index](const auto& removal) { return removal.second <= index; });
   const auto added = table_.find(NodeId(command.add_node().node_id()));
   if (index < foreseen_end_ || !command.has_add_node() || added == table_.end()) return;
   Learn(added->first, EndpointOf(added->second));

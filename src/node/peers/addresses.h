@@ -36,12 +36,16 @@ class Addresses {
   // The replicated node table.
   [[nodiscard]] const std::map<NodeId, meta::Node>& table() const { return table_; }
 
+  // The stored log removes the record of `id`, but that entry is not applied yet.
+  [[nodiscard]] bool IsBeingRemoved(NodeId id) const { return removals_.contains(id); }
+
   // The member other than `id` that is recorded at `endpoint`.
   [[nodiscard]] std::optional<NodeId> OtherUserOf(const Endpoint& endpoint, NodeId id) const;
 
  private:
   std::map<NodeId, meta::Node> table_;
   std::map<NodeId, Endpoint> endpoints_;
+  std::map<NodeId, LogIndex> removals_;  // foreseen, with their entries
   LogIndex foreseen_end_;
 };
 

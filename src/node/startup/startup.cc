@@ -163,7 +163,8 @@ lifecycle::View Startup::Look() const {
   if (const std::optional<NodeId> leader = raft.leader()) nodes = With(std::move(nodes), *leader);
   for (const auto& [id, record] : table) {
     view.recorded[id] = EndpointOf(record);
-    nodes = With(std::move(nodes), id);
+    // A fork would take a removed node for one that it has left behind, and admit it again.
+    if (!peers_.addresses().IsBeingRemoved(id)) nodes = With(std::move(nodes), id);
   }
   for (const NodeId id : nodes) {
     if (const auto address = peers_.addresses().Find(id)) view.addresses[id] = *address;
