@@ -41,9 +41,7 @@ void Peers::Flush() {
 void Peers::SendRaftMessage(NodeId to, const Message& message) {
   replication_times_.OnSend(to, message);
   MessageEncoder::Parts parts = encoder_.EncodeInParts(to, message);
-  const auto heard = last_heard_.find(to);
-  const bool is_silent = heard == last_heard_.end() || context_.Now() > heard->second + kSilence;
-  if (is_silent || std::holds_alternative<VoteRequest>(message)) SendWhereRecorded(to, parts);
+  if (IsSilent(to) || std::holds_alternative<VoteRequest>(message)) SendWhereRecorded(to, parts);
   SendEncoded(to, std::move(parts));
 }
 
@@ -53,11 +51,22 @@ void Peers::SendWhereRecorded(NodeId to, MessageEncoder::Parts message) {
   const auto record = addresses_.table().find(to);
   if (record == addresses_.table().end()) return;
   const Endpoint there = EndpointOf(record->second);
-  if (addresses_.Find(to) != there) SendTo(there, std::move(message));
+  if (addresses_.Find(to) != there && !IsTaken(there)) SendTo(there, std::move(message));
 }
 
 void Peers::SendEncoded(NodeId to, MessageEncoder::Parts message) {
-  if (const auto endpoint = addresses_.Find(to)) SendTo(*endpoint, std::move(message));
+  const auto endpoint = addresses_.Find(to);
+  if (endpoint && !(IsSilent(to) && IsTaken(*endpoint))) SendTo(*endpoint, std::move(message));
+}
+
+bool Peers::IsSilent(NodeId node) const {
+  const auto heard = last_heard_.find(node);
+  return heard == last_heard_.end() || context_.Now() > heard->second + kSilence;
+}
+
+// A member that speaks from `address` ends a stream that brings a message for another one, and so loses its own.
+bool Peers::IsTaken(const Endpoint& address) const {
+  return std::ranges::any_of(HeardWithin(kSilence), [&](NodeId id) { return addresses_.Find(id) == address; });
 }
 
 void Peers::SendTo(const Endpoint& there, MessageEncoder::Parts message) {

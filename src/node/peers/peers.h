@@ -43,6 +43,8 @@ class Peers {
   void SendRaftMessage(NodeId to, const Message& message);
   // Sends to the address in the node table, if the node was heard elsewhere since.
   void SendWhereRecorded(NodeId to, MessageEncoder::Parts message);
+  [[nodiscard]] bool IsSilent(NodeId node) const;
+  [[nodiscard]] bool IsTaken(const Endpoint& address) const;
   void SendTo(const Endpoint& there, MessageEncoder::Parts message);
 
   Context& context_;
