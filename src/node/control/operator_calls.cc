@@ -24,6 +24,7 @@ OperatorCalls::OperatorCalls(Context& context, const RaftDriver& driver, const A
 std::optional<pb::ForwardReply> OperatorCalls::Answer(const pb::ForwardRequest& request) const {
   pb::ForwardReply reply;
   if (request.has_report()) {
+    reply.mutable_process()->set_node_id(context_.id().value());
     if (context_.env.report) reply.set_report(context_.env.report());
     return reply;
   }
@@ -56,10 +57,13 @@ void OperatorCalls::Ask(NodeId member, const pb::ForwardRequest& request, std::f
   if (!there) return done(std::unexpected("its address is not known"));
   context_.env.transport.Call(
       *there, request.SerializeAsString(), kCallTimeout,
-      context_.lifetime.Guard([done = std::move(done)](io::CallEnd end, const std::string& bytes) {
+      context_.lifetime.Guard([member, done = std::move(done)](io::CallEnd end, const std::string& bytes) {
         pb::ForwardReply reply;
         if (end != io::CallEnd::kAnswered) return done(std::unexpected(bytes.empty() ? "no answer" : bytes));
         if (!reply.ParseFromString(bytes)) return done(std::unexpected("its answer can not be read"));
+        if (reply.has_process() && reply.process().node_id() != member.value()) {
+          return done(std::unexpected("its address leads to node " + std::to_string(reply.process().node_id())));
+        }
         done(std::move(reply));
       }));
 }
