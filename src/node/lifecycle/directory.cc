@@ -18,7 +18,10 @@ Endpoint HomeOf(const Stored& stored, const Endpoint& here) {
 Directory Move(Directory directory, const Stored& stored, const Endpoint& here, Prng& random) {
   io::DirectoryRecord& record = directory.record;
   const MembershipIdentity& identity = stored.membership.identity;
-  if (record.former == Incarnation() || identity.Recorded(stored.node) == directory.id) {
+  // A learner has no recorded id, so its address tells. Any later promotion is of the present id.
+  const bool was_counted = stored.membership.IsVoter(stored.node) ? identity.Recorded(stored.node) == directory.id
+                                                                  : stored.address == record.home;
+  if (record.former == Incarnation() || was_counted) {
     record.former = directory.id;
     record.pledge = {};
   }

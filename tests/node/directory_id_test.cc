@@ -1,0 +1,29 @@
+#include <gtest/gtest.h>
+
+#include "node/lifecycle/directory.h"
+
+namespace metasrv::lifecycle {
+namespace {
+
+constexpr Incarnation kFirstId(11);
+constexpr Incarnation kSecondId(13);
+
+// The id that a learner's directory succeeds when it moves from "second" to "third". Its log has it at `recorded`.
+Incarnation FormerIdAfterSecondMove(const char* recorded) {
+  Membership membership;
+  membership.configs = {{NodeId(1)}};
+  membership.nodes = {NodeId(1), NodeId(2)};
+  io::DirectoryRecord record{.home = {"second", 1}};
+  record.former = kFirstId;
+  const Stored stored{NodeId(2), kSecondId, record, false, membership, Endpoint{recorded, 1}};
+  return OpenDirectory(stored, {"third", 1}, Prng(1)).directory.record.former;
+}
+
+TEST(ALearnerThatMovesAgain, SucceedsItsSecondIdOnceTheClusterHasRecordedThatMove) {
+  EXPECT_EQ(FormerIdAfterSecondMove("second"), kSecondId);
+}
+
+TEST(ALearnerThatMovesAgain, SucceedsItsFirstIdUntilThen) { EXPECT_EQ(FormerIdAfterSecondMove("first"), kFirstId); }
+
+}  // namespace
+}  // namespace metasrv::lifecycle
