@@ -24,6 +24,7 @@ BANNED = [
     (r"^src/(common|consensus|net|sm|rpc|node|server/api)/", r"[Ss]imulated\(\)|is_simul|kSimulat", "production code does not ask which world it is in"),
     (r"^src/(?!consensus/)", r'#include "consensus/core\.h"', "ask Raft (consensus/raft.h); the rest is for its own layer, judges and tests"),
     (r"^src/(?!io/posix/thread_workers|bench/)", r"\bstd::(j?thread|async)\b(?!::)", "use io/posix/thread_workers.h"),
+    (r"^src/", r"\bknobs(\.\w+)? [-+*/]?= ", "only the simulator and tests change a knob"),
     (r"\.h$", r"^using namespace", "no using namespace in headers"),
     (r"^(src|sim|tests)/", r"\bassert\(", "use CHECK: it is always on"),
     (r"^tests/", r"sleep_for|sleep_until|\busleep\(|DISABLED_|GTEST_SKIP", "no sleeps and no disabled tests"),

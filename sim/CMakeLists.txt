@@ -1,11 +1,11 @@
-set(directories archive world cluster cluster/peers cluster/process storage tools workload faults faults/framework checkers checkers/invariants model)
+set(directories archive world drill cluster cluster/peers cluster/process storage tools workload faults faults/framework checkers checkers/invariants model)
 list(TRANSFORM directories PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
 list(TRANSFORM directories APPEND "/*.cc" OUTPUT_VARIABLE patterns)
 file(GLOB sources CONFIGURE_DEPENDS ${patterns})
-list(FILTER sources EXCLUDE REGEX "/model\\.cc$")
+list(FILTER sources EXCLUDE REGEX "/(model|payload)\\.cc$")
 
 # The reference model of the state machine, which the tests of src/sm use, too.
-add_library(metasrv_model STATIC model/model.cc)
+add_library(metasrv_model STATIC model/model.cc model/payload.cc)
 target_include_directories(metasrv_model PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(metasrv_model PUBLIC metasrv_common metasrv_proto PRIVATE metasrv_warnings)
 
@@ -26,8 +26,8 @@ configure_file(faults/framework/all_faults.cc.in all_faults.cc @ONLY)
 
 add_library(metasrv_simulation STATIC ${sources} "${CMAKE_CURRENT_BINARY_DIR}/all_faults.cc")
 target_include_directories(metasrv_simulation PUBLIC "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/src")
-target_link_libraries(metasrv_simulation PRIVATE metasrv_warnings PUBLIC metasrv_model metasrv_server metasrv_io_sim
-                                                                       metasrv_upstream_writer metasrv_ctl_offline)
+target_link_libraries(metasrv_simulation PRIVATE metasrv_warnings nlohmann_json::nlohmann_json
+                      PUBLIC metasrv_model metasrv_server metasrv_io_sim metasrv_upstream_writer metasrv_ctl_offline)
 metasrv_record_layer(simulation ${directories})
 
 # The program around it: flags, processes, reports. Only this part sees the real world.

@@ -1,6 +1,7 @@
 #include "sim/archive/archive_check.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "archive/full_upload.h"
@@ -9,6 +10,7 @@
 #include "io/sim/disk/inline_workers.h"
 #include "io/sim/sim_clock.h"
 #include "sim/checkers/histories.h"
+#include "sim/checkers/rows_check.h"
 #include "sim/cluster/restore.h"
 #include "sm/mem_store.h"
 
@@ -17,7 +19,8 @@ namespace {
 
 constexpr io::DrawKind kArchivePoint("archive.point");
 constexpr io::DrawKind kArchiveMirror("archive.mirror");
-constexpr std::size_t kRestoresMax = 3;
+constexpr io::DrawKind kArchiveDamage("archive.damage");
+constexpr std::size_t kRestoresMax = 2;
 // More than the log of any run.
 constexpr std::uint64_t kAmpleKeepBytes = std::uint64_t{1} << 30U;
 
@@ -39,6 +42,12 @@ std::vector<std::string> LinesOf(const sm::MemStore& state) {
   std::vector<std::string> lines;
   for (std::string line; exporter.Next(&line);) lines.push_back(line);
   return lines;
+}
+
+io::Result<archive::Replayed> ReplayInto(sm::MemStore& rows, const archive::Bucket& bucket, const archive::Plan& plan) {
+  archive::ScratchState state(rows, [](const auto& is_done) { CHECK(is_done()); });
+  const auto reader = io::InlineWorkers().Start("archive-read");
+  return archive::Replay(bucket, plan, state, *reader);
 }
 
 // The last entry of the interval that `target` includes, by the oracle's own times.
@@ -91,10 +100,33 @@ void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
   }
   CheckReason(*history);
   if (const auto log = archive::ParseLogName(name)) CheckLogObject(*log);
-  if (const auto full = archive::ParseFullName(name)) {
-    probes_.Hit(Probe::k_archive_full);
-    full_ends_[*history] = std::max(full_ends_[*history], full->at.index.Next());
+  if (archive::ParseFullName(name)) probes_.Hit(Probe::k_archive_full);
+  NoteEnd(name);
+  if (abandoned_.contains(*history) && ArchivedEnd(*history) > abandoned_.at(*history)) abandoned_.erase(*history);
+}
+
+void ArchiveCheck::NoteEnd(const std::string& name) {
+  const auto extend = [](LogIndex& end, const archive::Mark& last) { end = std::max(end, last.index.Next()); };
+  if (const auto log = archive::ParseLogName(name)) extend(log_ends_[log->history], log->last);
+  if (const auto full = archive::ParseFullName(name)) extend(full_ends_[full->history], full->at);
+}
+
+void ArchiveCheck::OnRollback() {
+  CheckDeletions();
+  is_rolled_back_ = true;
+  for (const std::string& name : std::views::keys(names_.objects())) {
+    if (mirror_ && !bucket_.objects().contains(name)) mirror_->Delete(name);
   }
+  io::SimBucket::Objects names;
+  for (const auto& [name, object] : bucket_.objects()) {
+    names[name];
+    if (mirror_ && !names_.objects().contains(name)) mirror_->Put(name, object.bytes);
+    if (!content_hashes_.emplace(name, Hash64(object.bytes)).second) continue;
+    NoteEnd(name);
+    const archive::HistoryId history = archive::ParseHistory(name).value();
+    abandoned_[history] = ArchivedEnd(history);
+  }
+  names_.Load(std::move(names));
 }
 
 void ArchiveCheck::CheckLogObject(const archive::LogObject& log) {
@@ -115,13 +147,13 @@ void ArchiveCheck::CheckLogObject(const archive::LogObject& log) {
     verdict_.Broken(kNoNeedlessGap, "entries are missing before " + NameOf(log));
   }
   if (!is_first && log.first < end->second) probes_.Hit(Probe::k_archive_overlap);
-  end->second = std::max(end->second, log.last.index.Next());
 }
 
-// No fault rolls all disks back, so no cluster ever diverges from its archive.
 void ArchiveCheck::CheckReason(const archive::HistoryId& history) {
   if (history.reason == archive::Reason::kRekey) probes_.Hit(Probe::k_archive_rekey);
   if (history.reason == archive::Reason::kGap) probes_.Hit(Probe::k_archive_gap);
+  if (history.reason == archive::Reason::kDiverged) probes_.Hit(Probe::k_archive_diverged);
+  if (is_rolled_back_) return;
   // A leader reports its full disk only after it has tried to transfer the leadership.
   const bool was_disk_full =
       probes_[Probe::k_space_low] > 0 || probes_[Probe::k_space_critical] > 0 || probes_[Probe::k_space_hand_over] > 0;
@@ -190,6 +222,7 @@ std::string ArchiveCheck::WhatIsMissing(ClusterId cluster) {
     if (interval->history().cluster == cluster) newest = interval;
   }
   if (newest == nullptr) return "the cluster has no full backup";
+  if (abandoned_.contains(newest->history())) return "the newest interval is from before the rollback";
   const LogIndex last = LastWrite(cluster);
   return last > newest->to.index ? "entry " + std::to_string(last.value()) + " is not in " + Describe(*newest) : "";
 }
@@ -201,12 +234,72 @@ void ArchiveCheck::RestoreDrawnPoints() {
   io::ObjectStore& objects = directory ? *directory : *store_;
   const archive::Catalog catalog = archive::ReadCatalog(objects).value();
   auto intervals = IntervalsOf(catalog);
+  std::erase_if(intervals, [this](const archive::Interval* one) { return abandoned_.contains(one->history()); });
   if (intervals.empty()) return;
+  CheckChoice(catalog, *intervals.back(), {});
   Restore(objects, *intervals.back(), {});
+  RestoreDamaged(*intervals.back());
   for (std::size_t i = 0; i < kRestoresMax && !verdict_.failed(); ++i) {
     const archive::Interval& interval = *intervals[world_.draws().Between(kArchivePoint, 0, 0, intervals.size() - 1)];
-    Restore(objects, interval, DrawTarget(interval));
+    const archive::Target target = DrawTarget(interval);
+    CheckChoice(catalog, interval, target);
+    Restore(objects, interval, target);
   }
+}
+
+// `interval` holds `target`. Without a rollback all histories of a cluster agree, so any of them may be offered.
+void ArchiveCheck::CheckChoice(const archive::Catalog& catalog, const archive::Interval& interval,
+                               const archive::Target& target) {
+  const auto demand = [&](bool holds, const char* what) {
+    if (!holds) verdict_.Broken(kArchiveRestores, "for a point of " + Describe(interval) + ", " + what);
+  };
+  const auto holds = [&](const archive::Interval* one) {
+    const auto is_base = [&](const archive::FullBackup& full) {
+      return full.at.index <= target.index.value_or(full.at.index) &&
+             full.at.time <= target.time.value_or(full.at.time);
+    };
+    return std::ranges::any_of(one->fulls, is_base) && target.index <= one->to.index && target.time <= one->to.time;
+  };
+  const auto offered = archive::FindIntervals(catalog, target);
+  demand(!offered.empty() && std::ranges::all_of(offered, holds), "the catalog offers no interval, or a wrong one");
+  const auto& histories = catalog.histories;
+  const bool is_one_line =
+      !is_rolled_back_ && histories.front().id.cluster == histories.back().id.cluster &&
+      std::ranges::all_of(histories, [&, ordinal = histories.front().id.ordinal](const auto& one) mutable {
+        return one.id.ordinal == ordinal++;
+      });
+  if (is_one_line && (target.index || target.time)) demand(offered.size() == 1, "the catalog is needlessly ambiguous");
+  archive::Target named = target;
+  named.history = interval.history().tag;
+  const auto chosen = archive::FindIntervals(catalog, named);
+  demand(chosen.size() == 1 && chosen.front()->history() == interval.history(), "--history chooses another history");
+  const std::uint64_t used = histories_.Find(interval.history().cluster)->judges.history().model().state().last_seq;
+  demand(archive::SeqAfterRestore(catalog) > used, "a restore would use a seq again");
+}
+
+void ArchiveCheck::RestoreDamaged(const archive::Interval& interval) {
+  Prng random(world_.draws().Between(kArchiveDamage, 0, 0, UINT32_MAX));
+  const archive::Plan plan = archive::PlanFrom(interval, interval.fulls.back(), {});
+  std::vector<std::string> names = {NameOf(plan.base), RequestsNameOf(plan.base)};
+  if (!plan.logs.empty()) names.push_back(NameOf(plan.logs[random.Below(plan.logs.size())]));
+  const std::string& name = names[random.Below(names.size())];
+  io::SimBucket::Objects objects = bucket_.objects();
+  std::string& bytes = objects.at(name).bytes;
+  io::SimBucket damaged;
+  const auto store = damaged.Connect();
+  archive::Bucket bucket = BucketOf(*store, interval.history());
+  const std::uint64_t kind = random.Below(5);
+  if (kind == 0) bytes.resize(random.Below(bytes.size()));
+  if (kind == 1) objects.erase(name);
+  if (kind == 2) bucket.key = archive::Key::Parse(std::string(43, 'A') + "=").value();
+  if (kind > 2) bytes[random.Below(bytes.size())] ^= static_cast<char>(1U << random.Below(8));
+  damaged.Load(std::move(objects));
+  sm::MemStore rows;
+  const auto replayed = ReplayInto(rows, bucket, plan);
+  if (!replayed) return;
+  // Some bits of a zstd frame's header change nothing.
+  if (kind <= 2 || replayed->index != interval.to.index) return verdict_.Broken(kDamageIsRefused, name);
+  JudgeBackup(LinesOf(rows), histories_.Find(interval.history().cluster)->judges.history(), verdict_);
 }
 
 archive::Target ArchiveCheck::DrawTarget(const archive::Interval& interval) {
@@ -227,10 +320,7 @@ void ArchiveCheck::Restore(io::ObjectStore& objects, const archive::Interval& in
   const archive::FullBackup& base = bases[world_.draws().Between(kArchivePoint, 0, 0, bases.size() - 1)];
   const auto broken = [&](const std::string& what) { verdict_.Broken(kArchiveRestores, NameOf(base) + ": " + what); };
   sm::MemStore store;
-  archive::ScratchState state(store, [](const auto& is_done) { CHECK(is_done()); });
-  const auto reader = io::InlineWorkers().Start("archive-read");
-  const auto replayed =
-      archive::Replay(BucketOf(objects, base.history), archive::PlanFrom(interval, base, target), state, *reader);
+  const auto replayed = ReplayInto(store, BucketOf(objects, base.history), archive::PlanFrom(interval, base, target));
   if (!replayed) return broken(replayed.error().detail);
   // A leader with a rotten state records its wrong hash. The replay is right all the same, as the records show.
   if (!replayed->mismatches.empty() && !judges.EverRotten()) return broken("hash of " + replayed->mismatches.front());
@@ -240,6 +330,9 @@ void ArchiveCheck::Restore(io::ObjectStore& objects, const archive::Interval& in
   }
   if (replayed->seq > interval.to.seq) return broken("has used a seq that the names do not show");
   JudgeBackup(LinesOf(store), judges.history(), verdict_);
+  CheckRowsAgree(store, "after the replay of " + NameOf(base), verdict_);
+  if (replayed->time.value() != judges.history().At(expected).log_time) return broken("reports another time");
+  if (replayed->seq != DecodeRows(store).state.last_seq) return broken("reports another seq");
   probes_.Hit(target.time ? Probe::k_archive_restored_to_time : Probe::k_archive_restored);
 }
 

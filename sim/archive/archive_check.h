@@ -26,6 +26,10 @@ inline constexpr Property kArchiveRestores = {
     "the archive restores the history",
     "A restore to any time or index that the catalog offers gives the records that the cluster had there.",
     "docs/decisions/0043"};
+inline constexpr Property kDamageIsRefused = {
+    "a damaged archive restores nothing wrong",
+    "With a changed, cut or missing object, or with a wrong key, a restore fails or gives the right records.",
+    "docs/decisions/0043"};
 inline constexpr Property kRetentionKeeps = {
     "retention keeps its promise",
     "Deletions leave every time within the retention period, and the newest chain, restorable.", "docs/decisions/0043"};
@@ -45,6 +49,8 @@ class ArchiveCheck {
   ArchiveCheck(const ArchiveCheck&) = delete;
   ArchiveCheck& operator=(const ArchiveCheck&) = delete;
 
+  // The bucket has got the content that it has in a future which all volumes have left.
+  void OnRollback();
   // Restores a drawn point of some intervals, and the end of the last one.
   void RestoreDrawnPoints();
   // Why the last command of `cluster` cannot be restored; empty if it can.
@@ -56,12 +62,15 @@ class ArchiveCheck {
 
  private:
   void OnPut(const std::string& name, std::string_view bytes);
+  void NoteEnd(const std::string& name);
   void CheckLogObject(const archive::LogObject& log);
   void CheckReason(const archive::HistoryId& history);
   void OnDelete(const std::string& name);
   void CheckDeletions();
   [[nodiscard]] archive::Target DrawTarget(const archive::Interval& interval);
+  void CheckChoice(const archive::Catalog& catalog, const archive::Interval& interval, const archive::Target& target);
   void Restore(io::ObjectStore& objects, const archive::Interval& interval, const archive::Target& target);
+  void RestoreDamaged(const archive::Interval& interval);
   [[nodiscard]] archive::Bucket BucketOf(io::ObjectStore& store, const archive::HistoryId& history) const;
 
   io::World& world_;
@@ -76,6 +85,10 @@ class ArchiveCheck {
   std::map<std::string, std::uint64_t> content_hashes_;  // of all objects that ever existed
   std::map<archive::HistoryId, LogIndex> log_ends_;      // of the histories that ever had a log object
   std::map<archive::HistoryId, LogIndex> full_ends_;
+  bool is_rolled_back_ = false;
+  // Histories that the rollback has left with entries of which the checkers know nothing, with their ends. A leader
+  // that continues one vouches for it.
+  std::map<archive::HistoryId, LogIndex> abandoned_;
   // The names in the bucket, but for the deletions that are not checked yet.
   io::SimBucket names_;
   const std::unique_ptr<io::ObjectStore> names_store_ = names_.Connect();

@@ -3,17 +3,25 @@
 #include <algorithm>
 #include <ranges>
 
+#include "archive/bucket.h"
 #include "io/real/objects/directory_store.h"
 
 namespace metasrv::sim {
 namespace {
 
 constexpr std::uint64_t kPutCallsMax = 30;
+constexpr const char* kMirrorDir = "/mnt/archive";
+
+bool HasHiddenFile(io::FileSystem& files, const std::string& path) {
+  return std::ranges::any_of(files.List(path).value_or(std::vector<std::string>()), [&](const std::string& name) {
+    return name.starts_with('.') || HasHiddenFile(files, path + "/" + name);
+  });
+}
 
 }  // namespace
 
 std::unique_ptr<io::ObjectStore> DirectoryMirror::Open() {
-  return io::OpenDirectoryStore(machine_.backend().files, "/mnt/archive", io::ObjectAccess::kWrite,
+  return io::OpenDirectoryStore(machine_.backend().files, kMirrorDir, io::ObjectAccess::kWrite,
                                 machine_.random().Next());
 }
 
@@ -37,9 +45,16 @@ void DirectoryMirror::Change(const std::function<io::Result<void>(io::ObjectStor
 
 void DirectoryMirror::CompareWith(const io::SimBucket& bucket) {
   const auto store = Open();
-  const auto listed = store->List("", "", bucket.objects().size() + 1);
+  if (!store->AbortUploads("") || HasHiddenFile(machine_.files(), kMirrorDir)) {
+    verdict_.Broken(kDirectoryIsABucket, "it keeps a draft");
+  }
+  std::vector<std::string> names;
+  const auto listed = archive::VisitObjects(*store, "", "", [&](const io::ObjectInfo& object) {
+    names.push_back(object.name);
+    return true;
+  });
   if (!listed) return verdict_.Broken(kDirectoryIsABucket, listed.error().detail);
-  if (!std::ranges::equal(*listed, std::views::keys(bucket.objects()), {}, &io::ObjectInfo::name)) {
+  if (!std::ranges::equal(names, std::views::keys(bucket.objects()))) {
     return verdict_.Broken(kDirectoryIsABucket, "it lists other names than the bucket");
   }
   for (const auto& [name, object] : bucket.objects()) {

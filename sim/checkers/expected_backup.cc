@@ -35,8 +35,8 @@ void Normalize(pb::Predicate& predicate) {
 }
 
 pb::Command Normalized(const Entry& entry) {
-  pb::Command command;
-  if (entry.kind != EntryKind::kNormal || !sm::ParseCommand(*entry.payload, command)) return {};
+  if (entry.kind != EntryKind::kNormal) return {};
+  pb::Command command = ModelCommandOf(*entry.payload);
   command.clear_request_id();
   command.clear_origin();
   if (command.has_transaction()) {
@@ -46,6 +46,9 @@ pb::Command Normalized(const Entry& entry) {
     for (meta::ConditionalOperation& branch : *txn.mutable_operations()) Normalize(*branch.mutable_operations());
   } else if (command.has_kv_transaction()) {
     for (pb::KvTxnBranch& branch : *command.mutable_kv_transaction()->mutable_branches()) {
+      for (meta::TxnOp& operation : *branch.mutable_operations()) {
+        if (operation.request_case() == meta::TxnOp::REQUEST_NOT_SET) operation.mutable_get();
+      }
       Normalize(*branch.mutable_predicate());
       Normalize(*branch.mutable_operations());
     }

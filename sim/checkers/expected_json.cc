@@ -21,6 +21,49 @@ std::string MetaJson(const meta::KVMeta& meta) {
   return "{" + members + "}";
 }
 
+std::string NumberOrNull(bool is_set, std::uint64_t number) { return is_set ? std::to_string(number) : "null"; }
+
+std::string BytesJson(const std::string& bytes) {
+  return "[" + CommaList(bytes, [](char byte) { return std::to_string(static_cast<unsigned char>(byte)); }) + "]";
+}
+
+// In the reply to a transaction a record has the shape of its protobuf message.
+std::string MessageOrNull(bool is_set, const meta::SeqV& record) {
+  if (!is_set) return "null";
+  const meta::KVMeta& meta = record.meta();
+  const std::string members = R"({"expire_at":)" + NumberOrNull(meta.has_expire_at(), meta.expire_at()) +
+                              R"(,"proposed_at_ms":)" + NumberOrNull(meta.has_proposed_at_ms(), meta.proposed_at_ms());
+  return R"({"seq":)" + std::to_string(record.seq()) + R"(,"data":)" + BytesJson(record.data()) + R"(,"meta":)" +
+         (record.has_meta() ? members + "}" : "null") + "}";
+}
+
+std::string ResponseMembers(const meta::TxnOpResponse& response) {
+  const auto flag = [](bool value) { return std::string(value ? "true" : "false"); };
+  if (const auto& get = response.get(); response.has_get()) {
+    return R"("Get":{"key":)" + ExpectedJson(get.key()) + R"(,"value":)" + MessageOrNull(get.has_value(), get.value());
+  }
+  if (const auto& put = response.put(); response.has_put()) {
+    return R"("Put":{"key":)" + ExpectedJson(put.key()) + R"(,"prev_value":)" +
+           MessageOrNull(put.has_prev_value(), put.prev_value()) + R"(,"current":)" +
+           MessageOrNull(put.has_current(), put.current());
+  }
+  if (const auto& erase = response.delete_(); response.has_delete_()) {
+    return R"("Delete":{"key":)" + ExpectedJson(erase.key()) + R"(,"success":)" + flag(erase.success()) +
+           R"(,"prev_value":)" + MessageOrNull(erase.has_prev_value(), erase.prev_value());
+  }
+  if (const auto& all = response.delete_by_prefix(); response.has_delete_by_prefix()) {
+    return R"("DeleteByPrefix":{"prefix":)" + ExpectedJson(all.prefix()) + R"(,"count":)" + std::to_string(all.count());
+  }
+  if (const auto& first = response.delete_first(); response.has_delete_first()) {
+    return R"("DeleteFirst":{"prefix":)" + ExpectedJson(first.prefix()) + R"(,"count":)" +
+           std::to_string(first.count()) + R"(,"more":)" + flag(first.more());
+  }
+  const auto& counter = response.fetch_increase_u64();
+  return R"("FetchIncreaseU64":{"key":)" + ExpectedJson(counter.key()) + R"(,"before_seq":)" +
+         std::to_string(counter.before_seq()) + R"(,"before":)" + std::to_string(counter.before()) +
+         R"(,"after_seq":)" + std::to_string(counter.after_seq()) + R"(,"after":)" + std::to_string(counter.after());
+}
+
 }  // namespace
 
 std::string ExpectedJson(std::string_view text) {
@@ -65,10 +108,14 @@ std::string ExpectedJson(const meta::Node& node) {
 }
 
 std::string ExpectedJson(const meta::SeqV& record) {
-  const auto number = [](char byte) { return std::to_string(static_cast<unsigned char>(byte)); };
   return R"({"seq":)" + std::to_string(record.seq()) + R"(,"meta":)" +
-         (record.has_meta() ? MetaJson(record.meta()) : "null") + R"(,"data":[)" + CommaList(record.data(), number) +
-         "]}";
+         (record.has_meta() ? MetaJson(record.meta()) : "null") + R"(,"data":)" + BytesJson(record.data()) + "}";
+}
+
+std::string ExpectedJson(const meta::KvTransactionReply& reply) {
+  const auto response = [](const auto& one) { return R"({"response":{)" + ResponseMembers(one) + "}}}"; };
+  return R"({"executed_branch":)" + NumberOrNull(reply.has_executed_branch(), reply.executed_branch()) +
+         R"(,"responses":[)" + CommaList(reply.responses(), response) + "]}";
 }
 
 std::string ExpectedJson(const pb::UpsertReply& reply) {

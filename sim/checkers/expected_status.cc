@@ -4,14 +4,14 @@
 #include <map>
 #include <string_view>
 
+#include "sim/checkers/rows_check.h"
 #include "sm/layout.h"
-#include "sm/read.h"
 
 namespace metasrv::sim {
 
 std::vector<std::string> ExpectedMemberList(const sm::Reader& state) {
   meta::MemberListReply reply;
-  for (const auto& [id, node] : sm::ReadNodes(state)) reply.add_data(node.grpc_api_advertise_address());
+  for (const auto& [id, node] : DecodeRows(state).state.nodes) reply.add_data(node.grpc_api_advertise_address());
   return {reply.SerializeAsString()};
 }
 

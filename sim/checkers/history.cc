@@ -5,13 +5,15 @@
 #include "common/check.h"
 #include "common/prng.h"
 #include "node/wire.h"
+#include "sim/checkers/rows_check.h"
 #include "sm/bulk/change_log.h"
-#include "sm/layout.h"
-#include "sm/read.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sim {
 namespace {
+
+// The check reads all rows, and a wrong counter stays wrong.
+constexpr std::uint64_t kEntriesPerRowsCheck = 32;
 
 std::uint64_t HashOf(const sm::SharedRecord& record, std::uint64_t seed) {
   return record != nullptr ? Hash64(record->SerializeAsString(), seed) : MixHash(seed, 0);
@@ -42,16 +44,7 @@ std::uint64_t ChangesHash(const sm::Applied& applied) {
   return hash;
 }
 
-ModelState ModelStateOf(const sm::PersistentMap& rows) {
-  const sm::MapReader reader(rows);
-  ModelState state;
-  for (auto row = reader.Scan(sm::RecordRow(""), sm::PrefixEnd(sm::RecordRow(""))); row->Valid(); row->Next()) {
-    state.records.emplace(sm::KeyOfRecordRow(row->key()), sm::ParseRow<meta::SeqV>(row->value()));
-  }
-  for (const auto& [id, node] : sm::ReadNodes(reader)) state.nodes[id.value()] = node;
-  state.last_seq = sm::ReadLastSeq(reader);
-  return state;
-}
+ModelState ModelStateOf(const sm::PersistentMap& rows) { return DecodeRows(sm::MapReader(rows)).state; }
 
 History::History(const LogMatching& stored, TokenOf token_of, Verdict& verdict)
     : stored_(stored),
@@ -112,8 +105,7 @@ void History::Execute(const Entry& entry) {
   step.id = entry.id;
   if (entry.kind == EntryKind::kNormal) {
     input.command = *entry.payload;
-    pb::Command command;
-    CHECK(sm::ParseCommand(*entry.payload, command));
+    const pb::Command command = ModelCommandOf(*entry.payload);
     CheckTime(entry.id, command);
     step.token = token_of_(command);
     expected = model_.Apply(command);
@@ -121,6 +113,11 @@ void History::Execute(const Entry& entry) {
   const auto applied = replica_.Apply({&input, 1});
   CHECK(applied && applied->size() == 1);
   CompareWithModel(entry.id, expected, applied->front());
+  if (entry.id.index.value() % kEntriesPerRowsCheck == 0) {
+    CheckRowsAgree(rows_, "after " + ToString(entry.id), verdict_);
+    CheckRowsHold(rows_, model_, "after " + ToString(entry.id), verdict_);
+  }
+  step.is_forgotten_repeat = expected.is_forgotten_repeat;
   step.log_time = log_time_;
   step.reply = applied->front().reply;
   step.changes_hash = ChangesHash(applied->front());
@@ -161,7 +158,11 @@ void History::CompareWithModel(const LogId& id, const ModelStep& expected, const
   verdict_.Broken(kModelAgrees, detail);
 }
 
-std::map<NodeId, meta::Node> History::Nodes() const { return sm::ReadNodes(rows_); }
+std::map<NodeId, meta::Node> History::Nodes() const {
+  std::map<NodeId, meta::Node> nodes;
+  for (const auto& [id, node] : model_.state().nodes) nodes.emplace(NodeId(id), node);
+  return nodes;
+}
 
 std::uint64_t History::StateBytes() const {
   std::uint64_t bytes = 0;

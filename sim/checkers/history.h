@@ -43,6 +43,7 @@ class History : public WatchReference {
     std::uint64_t row_sum = 0;  // over all rows of the state after this entry
     std::size_t writes = 0;     // changes besides records that expired
     std::vector<ModelChange> changes;
+    bool is_forgotten_repeat = false;  // as in ModelStep
   };
   // The record a key had after `end` entries, for the entries that changed it.
   struct Version {
@@ -84,6 +85,9 @@ class History : public WatchReference {
   }
   // The node table after all applied entries.
   [[nodiscard]] std::map<NodeId, meta::Node> Nodes() const;
+  [[nodiscard]] const Model& model() const { return model_; }
+  // The rows after all applied entries. Their sum is that of every node's rows.
+  [[nodiscard]] const sm::Reader& rows() const { return rows_; }
   // Records that an entry's time removed.
   [[nodiscard]] std::uint64_t expired_count() const { return expired_count_; }
   // Of all rows of the state, keys included.

@@ -1,7 +1,8 @@
 #include "sim/checkers/import_check.h"
 
 #include <algorithm>
-#include <array>
+#include <functional>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -13,7 +14,9 @@ namespace metasrv::sim {
 namespace {
 
 using BackupLines = std::vector<std::string>;
+using Json = nlohmann::json;
 
+constexpr std::size_t kLineHeadBytes = 70;  // that tell its kind
 constexpr std::string_view kEntryBegin = R"(["raft_log",{"LogEntry")";
 constexpr std::string_view kExpiryBegin = R"(["state_machine/0",{"Expire")";
 constexpr std::string_view kRecordBegin = R"(["state_machine/0",{"GenericKV")";
@@ -34,62 +37,131 @@ bool AddAll(const BackupLines& lines, auto& reader) {
   return std::ranges::all_of(lines, [&](const std::string& line) { return reader.Add(line).has_value(); });
 }
 
-bool IsImported(const BackupLines& lines) {
+// Where the damage must show, and with which words.
+enum class NoticedBy : std::uint8_t { kImport, kVerify };
+using Edit = std::function<void(BackupLines& lines, BackupLines::iterator line)>;
+struct Damage {
+  std::string_view part;  // of the line that it hits
+  Edit edit;
+  NoticedBy noticed_by;
+  std::string_view words;
+};
+
+Edit SetValue(const char* pointer, const Json& value) {
+  return [=](BackupLines& /*lines*/, BackupLines::iterator line) {
+    Json json = Json::parse(*line);
+    json[Json::json_pointer(pointer)] = value;
+    *line = json.dump();
+  };
+}
+
+Edit ReplaceText(std::string_view text, std::string_view replacement) {
+  return [=](BackupLines& /*lines*/, BackupLines::iterator line) {
+    line->replace(line->find(text), text.size(), replacement);
+  };
+}
+
+// Edits a copy of the line, at the end of the backup.
+Edit InCopy(const Edit& edit) {
+  return [=](BackupLines& lines, BackupLines::iterator line) {
+    lines.push_back(std::string(*line));
+    if (edit) edit(lines, lines.end() - 1);
+  };
+}
+
+void EraseLine(BackupLines& lines, BackupLines::iterator line) { lines.erase(line); }
+void EraseSecondEntry(BackupLines& lines, BackupLines::iterator /*line*/) {
+  lines.erase(LinesOf(lines, kEntryBegin).begin() + 1);
+}
+void EraseRecords(BackupLines& lines, BackupLines::iterator /*line*/) {
+  lines.erase(LinesOf(lines, kRecordBegin).begin(), lines.end());
+}
+void CutLine(BackupLines& /*lines*/, BackupLines::iterator line) { line->resize(line->size() / 2); }
+void SwapRecords(BackupLines& lines, BackupLines::iterator /*line*/) {
+  std::iter_swap(LinesOf(lines, kRecordBegin).begin(), lines.end() - 1);
+}
+
+const std::vector<Damage>& Damages() {
+  using enum NoticedBy;
+  constexpr std::string_view kHeader = "DataHeader";
+  constexpr std::string_view kVote = R"({"Vote":{)";
+  constexpr std::string_view kCommitted = R"({"Committed":{)";
+  constexpr std::string_view kApplied = R"("key":"LastApplied")";
+  constexpr std::string_view kMembers = R"("key":"LastMembership")";
+  constexpr std::uint64_t kFar = std::uint64_t{1} << 40U;
+  static const std::vector<Damage> kDamages = {
+      {kHeader, SetValue("/1/DataHeader/value/version", "V001"), kImport, "invalid data version"},
+      {kHeader, SetValue("/1/DataHeader/key", "other"), kImport, "has the key `other`"},
+      {kHeader, EraseLine, kImport, "invalid data version"},
+      {kVote, InCopy(SetValue("/1/Vote/leader_id/term", 0)), kImport, "smaller than an earlier one"},
+      {kVote, SetValue("/1/Vote/leader_id/term", 0), kVerify, "the vote is of term 0"},
+      {kVote, SetValue("/1/Vote/committed", 1), kImport, "(line "},
+      {kCommitted, InCopy(SetValue("/1/Committed/leader_id/term", 0)), kImport, "committed goes back"},
+      {kCommitted, SetValue("/1/Committed/leader_id/term", kFar), kVerify, "beyond everything"},
+      {kEntryBegin, EraseSecondEntry, kImport, "not consecutive"},
+      {kEntryBegin, SetValue("/1/LogEntry/log_id/index", UINT64_MAX), kImport, "the greatest there is"},
+      {kEntryBegin, SetValue("/1/LogEntry/payload", "Other"), kImport, "unknown variant"},
+      {kEntryBegin, SetValue("/0", "state_machine/0"), kImport, "does not contain LogEntry"},
+      {kEntryBegin, CutLine, kImport, "(line "},
+      {R"({"Sequences":)", SetValue("/1/Sequences/value", 1), kVerify, "above the last sequence number"},
+      {kApplied, SetValue("/1/StateMachineMeta/value/LogId/index", kFar), kVerify, "the state is ahead of the log"},
+      {kApplied, SetValue("/1/StateMachineMeta/key", "Other"), kImport, "unknown variant `Other`"},
+      {kApplied, EraseLine, kVerify, "no LastApplied"},
+      {kMembers, SetValue("/1/StateMachineMeta/value/Membership/log_id/leader_id/term", kFar), kVerify,
+       "which is not applied"},
+      {kMembers, EraseLine, kVerify, "no members"},
+      {kExpiryBegin, EraseLine, kVerify, "has no expiry entry"},
+      {kExpiryBegin, EraseRecords, kVerify, "has no record"},
+      {kExpiryBegin, SetValue("/1/Expire/value/key", "other"), kVerify, "has no record"},
+      {kExpiryBegin, InCopy({}), kImport, "duplicate expiry entry"},
+      {kRecordBegin, InCopy({}), kImport, "duplicate key"},
+      {kRecordBegin, ReplaceText("}}]", "}}] x"), kImport, "trailing characters"},
+      {kRecordBegin, SwapRecords, kVerify, "does not follow key"},
+      {kRecordBegin, SetValue("/0", "raft_log"), kImport, "cannot contain GenericKV"},
+      {kRecordBegin, SetValue("/2", 0), kImport, "a line has two elements"},
+      {kRecordBegin, SetValue("/1/Other", 0), kImport, "(line "},
+      {kRecordBegin, SetValue("/1/GenericKV/value/seq", 0), kVerify, "has seq 0"},
+      {kRecordBegin, SetValue("/1/GenericKV/value/seq", -1), kImport, "(line "},
+      {kRecordBegin, SetValue("/1/GenericKV/value/data", Json::array({255, 256})), kImport, "(line "},
+      {kRecordBegin, ReplaceText(R"("key":)", R"("name":)"), kImport, "missing field `key`"},
+      {kRecordBegin, ReplaceText(R"("key":)", R"("key":"a","key":)"), kImport, "duplicate field"},
+      {kRecordBegin, ReplaceText(R"("key":")", "\"key\":\"\xFF"), kImport, ", column 41)"},
+      {kRecordBegin, ReplaceText(R"("key":")", "\"key\":\"\x1F"), kImport, ", column 41)"},
+      {kRecordBegin, ReplaceText("[\"state", "[] [\"state"), kImport, "(line "},
+  };
+  return kDamages;
+}
+
+// The error of an import, or the findings of `verify`.
+std::string Complaints(const BackupLines& lines, NoticedBy noticed_by) {
   backup::Replay replay;
-  return AddAll(lines, replay);
-}
-
-// None: it is refused.
-std::optional<std::uint64_t> CountFindings(const BackupLines& lines) {
   backup::Verifier verifier;
-  if (!AddAll(lines, verifier)) return std::nullopt;
+  for (const std::string& line : lines) {
+    const auto added = noticed_by == NoticedBy::kImport ? replay.Add(line) : verifier.Add(line);
+    if (!added) return ToString(added.error());
+  }
+  if (noticed_by == NoticedBy::kImport) return "";
   const auto report = verifier.Finish(false);
-  return report ? std::optional(report->findings_total) : std::nullopt;
-}
-
-// Each returns whether the damage goes unnoticed.
-
-bool MissesGapInLog(BackupLines& lines, Prng& prng) {
-  const auto entries = LinesOf(lines, kEntryBegin);
-  if (entries.size() < 3) return false;
-  lines.erase(DrawLine({entries.begin() + 1, entries.end() - 1}, prng));
-  return IsImported(lines);
-}
-
-bool MissesRepeatedRecord(BackupLines& lines, Prng& prng) {
-  const auto records = LinesOf(lines, kRecordBegin);
-  if (records.empty()) return false;
-  lines.push_back(std::string(*DrawLine(records, prng)));
-  return IsImported(lines);
-}
-
-bool MissesLostExpiry(BackupLines& lines, Prng& prng) {
-  const auto expiries = LinesOf(lines, kExpiryBegin);
-  if (expiries.empty()) return false;
-  const auto before = CountFindings(lines);
-  lines.erase(DrawLine(expiries, prng));
-  return CountFindings(lines) == before;
-}
-
-bool MissesCutEnd(BackupLines& lines, Prng& /*prng*/) {
-  const auto records = LinesOf(lines, kRecordBegin);
-  if (LinesOf(lines, kExpiryBegin).empty()) return false;
-  const auto before = CountFindings(lines);
-  lines.erase(records.begin(), records.end());
-  return CountFindings(lines) == before;
+  if (!report) return ToString(report.error());
+  std::string findings;
+  for (const backup::Finding& finding : report->findings) findings += finding.text + ". ";
+  return findings;
 }
 
 }  // namespace
 
 void CheckDamageIsNoticed(std::vector<std::string> lines, Prng& prng, Verdict& verdict) {
-  constexpr std::array<std::pair<bool (*)(BackupLines&, Prng&), const char*>, 4> kDamages = {{
-      {MissesGapInLog, "an entry is missing"},
-      {MissesRepeatedRecord, "a record comes twice"},
-      {MissesLostExpiry, "an expiry is missing"},
-      {MissesCutEnd, "the records of all expiries are missing"},
-  }};
-  const auto& [misses, what] = kDamages[prng.Below(kDamages.size())];
-  if (misses(lines, prng)) verdict.Broken(kDamagedBackupsAreNoticed, what);
+  if (LinesOf(lines, kEntryBegin).size() < 3 || LinesOf(lines, kRecordBegin).size() < 2) return;
+  const Damage& damage = Damages()[prng.Below(Damages().size())];
+  std::vector<BackupLines::iterator> candidates;
+  for (auto line = lines.begin(); line != lines.end(); ++line) {
+    if (std::string_view(*line).substr(0, kLineHeadBytes).contains(damage.part)) candidates.push_back(line);
+  }
+  if (candidates.empty()) return;
+  damage.edit(lines, candidates[prng.Below(candidates.size())]);
+  const std::string complaints = Complaints(lines, damage.noticed_by);
+  if (complaints.contains(damage.words)) return;
+  verdict.Broken(kDamagedBackupsAreNoticed, "\"" + std::string(damage.words) + "\" is missing in: " + complaints);
 }
 
 void CheckReplay(std::vector<std::string> lines, const History& history, Prng& prng, Verdict& verdict) {

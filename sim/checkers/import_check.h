@@ -11,7 +11,7 @@ namespace metasrv::sim {
 
 inline constexpr Property kDamagedBackupsAreNoticed = {
     "a damaged backup is noticed",
-    "An import refuses a backup with a gap in its log or with a record twice, and `verify` finds a missing expiry.",
+    "An import refuses a malformed backup, and `verify` finds a contradiction in one; both name the cause.",
     "export-format.md §11"};
 inline constexpr Property kReplayIsHistory = {
     "a replayed backup is the history's state",

@@ -231,6 +231,7 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
     case TraceKind::kQuarantined: OnQuarantined(id, event.b != 0); break;
     case TraceKind::kResynced: OnResynced(id); break;
     case TraceKind::kSnapshotDamaged: OnSnapshotCorrupt(id, NodeId(event.a), event.b); break;
+    case TraceKind::kForcedSingleVoter: membership_rule_.OnForced({Term(event.a), found->second.id}); break;
     case TraceKind::kLeaseRead: OnLeaseRead(found->second); break;
     default: break;
   }
@@ -331,7 +332,9 @@ void Judges::Judge(Watched& node) {
   if (led && node.leads != led) probes_.Hit(Probe::k_leader_stepped_down);
   if (node.leads) membership_rule_.OnLeader(view);
   if (node.leads) JudgeRetirement(view, known.current_id(), verdict_);
-  if (node.leads && changed && !(node.leads != led && HasForked(view))) {
+  const bool skips_steps =
+      node.leads != led && (HasForked(view) || membership_rule_.IsForced({view.hard_state.term, view.id}));
+  if (node.leads && changed && !skips_steps) {
     JudgeChange(view, before, verdict_);
     removal_quorum_.OnChanged(view, before, node.clock->Now(), node.raft->core().options().election_timeout_max * 2);
   }

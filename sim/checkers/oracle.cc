@@ -6,7 +6,6 @@
 
 #include "common/check.h"
 #include "sim/checkers/expected_json.h"
-#include "sm/dedup.h"
 
 namespace metasrv::sim {
 namespace {
@@ -71,15 +70,13 @@ void Oracle::OnEntry(Token token, LogIndex index) {
 
 void Oracle::OnNamedEntry(Token token, LogIndex index) {
   std::optional<LogIndex>& effect = At(At(token).first).effect;
-  if (!effect) {
+  const History::Step& step = history_.At(index);
+  if (!effect || step.is_forgotten_repeat) {
     effect = index;
     return;
   }
   ++repeats_applied_;
   const History::Step& first = history_.At(*effect);
-  const History::Step& step = history_.At(index);
-  // Somebody set a clock far ahead in between.
-  if (step.log_time > first.log_time + sm::kRequestMemoryMs) return;
   const std::string what = OpName(token) + " repeats at index " + std::to_string(index.value()) + " what is at " +
                            std::to_string(effect->value());
   if (step.writes > 0) verdict_.Broken(kNamedOnce, what + ", and takes effect again");

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/checkers/invariants/node_view.h"
+#include "sim/checkers/rows_check.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
@@ -12,11 +13,12 @@ void CheckStatus(NodeId node, const node::NodeStatus& status, const sm::Reader& 
     if (!is_same) verdict.Broken(kStatusOfState, Name(node) + " reports another " + what + " than its rows hold");
   };
   const auto is_same_node = [](const auto& a, const auto& b) {
-    return a.first == b.first && a.second.SerializeAsString() == b.second.SerializeAsString();
+    return a.first.value() == b.first && a.second.SerializeAsString() == b.second.SerializeAsString();
   };
   demand(status.last_applied == sm::ReadLastApplied(state), "applied entry");
-  demand(status.last_seq == sm::ReadLastSeq(state), "sequence number");
-  demand(std::ranges::equal(status.nodes, sm::ReadNodes(state), is_same_node), "node table");
+  const ModelState held = DecodeRows(state).state;
+  demand(status.last_seq == held.last_seq, "sequence number");
+  demand(std::ranges::equal(status.nodes, held.nodes, is_same_node), "node table");
 }
 
 }  // namespace metasrv::sim

@@ -1,5 +1,6 @@
 // metasim: runs production nodes in a simulated world, hurts them and judges what they do. See docs/SIMULATION.md.
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <cstdio>
@@ -14,6 +15,7 @@
 #include "common/check.h"
 #include "sim/cli/mutants.h"
 #include "sim/cli/page.h"
+#include "sim/cli/regressions.h"
 #include "sim/cli/report.h"
 #include "sim/cli/serve.h"
 #include "sim/cli/shrink.h"
@@ -26,6 +28,7 @@ namespace {
 
 constexpr int kUsageError = 64;
 constexpr std::uint64_t kMutantSeedsMax = 10'000;
+constexpr const char* kNoMutants = "this build has no planted bugs; use the preset mutants";
 
 constexpr std::string_view kUsage = R"(usage: metasim [flags]
   --seed N            run one seed and print everything about it
@@ -42,7 +45,7 @@ constexpr std::string_view kUsage = R"(usage: metasim [flags]
   --until-event N     stop after N events
   --record FILE       write the decisions of the run as a schedule
   --schedule FILE     fix these decisions instead of drawing them; what --shrink wrote runs without --seed
-  --regressions FILE  run every line of the file
+  --regressions FILE  run every line of the file; with --mutants: each must fail with its plant, which is not searched for
   --mutant NAME,...   switch planted bugs on (mutants build only)
   --mutants           find every planted bug, or only the one of --mutant; --seeds limits the search (10000)
   --ctest-summary     no progress lines
@@ -213,7 +216,8 @@ int ShrinkOne(const Flags& flags) {
       smallest.schedule.decisions.size(), path.c_str(), MutantFlag(flags).c_str());
   if (flags.keeps) {
     std::ofstream(flags.keep, std::ios::app)
-        << RegressionLine(smallest.seed, smallest.overrides) << " # " << result.property << "\n";
+        << RegressionLine(smallest.seed, smallest.overrides)
+        << (flags.plan.mutant.empty() ? "" : " plant=" + flags.plan.mutant) << " # " << result.property << "\n";
     std::printf("its options are a line of %s\n", flags.keep.c_str());
   }
   if (!flags.html.empty() && !WritePage(flags.html, smallest, flags.plan.mutant)) return 1;
@@ -241,11 +245,13 @@ int RunSweep(const Flags& flags) {
   return WorstOf(result.failures);
 }
 
-int FindMutants(const Flags& flags) {
-  if (KnownMutants().empty()) return Complain("this build has no planted bugs; use the preset mutants");
+// Skips the plants of `regressions`.
+int FindMutants(const Flags& flags, const std::vector<Regression>& regressions = {}) {
+  if (KnownMutants().empty()) return Complain(kNoMutants);
   int missed = 0;
   for (const Mutant& mutant : KnownMutants()) {
     if (!flags.plan.mutant.empty() && flags.plan.mutant != mutant.name) continue;
+    if (std::ranges::count(regressions, mutant.name, &Regression::plant) > 0) continue;
     SweepPlan plan = flags.plan;
     plan.mutant = mutant.name;
     plan.count = flags.sweep ? flags.plan.count : kMutantSeedsMax;
@@ -267,33 +273,13 @@ int FindMutants(const Flags& flags) {
   return missed == 0 ? 0 : static_cast<int>(FailureClass::kCorrectness);
 }
 
-// A line is "seed=N [name=value ...] # what it once broke".
-int RunRegressions(const Flags& flags) {
-  std::ifstream file(flags.regressions);
-  if (!file) return Complain("cannot read " + flags.regressions);
-  std::vector<SeedOutcome> failures;
-  std::uint64_t count = 0;
-  for (std::string line; std::getline(file, line);) {
-    std::istringstream words(line.substr(0, line.find('#')));
-    SweepPlan plan;
-    plan.quiet = true;
-    for (std::string word; words >> word;) {
-      const bool is_seed = word.starts_with("seed=");
-      if (is_seed && !ParseNumber(std::string_view(word).substr(5), plan.first)) return Complain("not a seed: " + word);
-      if (!is_seed) plan.overrides.push_back(word);
-      plan.count = 1;
-      plan.jobs = 1;
-    }
-    if (line.find("seed=") == std::string::npos || line.starts_with('#')) continue;
-    ++count;
-    const SweepResult result = Sweep(plan);
-    for (const SeedOutcome& failure : result.failures) {
-      std::printf("REGRESSION %s\n  %s: %s\n", line.c_str(), failure.property.c_str(), failure.detail.c_str());
-      failures.push_back(failure);
-    }
-  }
-  std::printf("%llu regressions run, %zu fail\n", static_cast<unsigned long long>(count), failures.size());
-  return WorstOf(failures);
+int RunRegressionFile(const Flags& flags) {
+  const auto regressions = ReadRegressions(flags.regressions);
+  if (!regressions) return Complain(regressions.error());
+  if (!flags.mutants) return WorstOf(RunRegressions(*regressions));
+  if (KnownMutants().empty()) return Complain(kNoMutants);
+  const bool are_proven = ProveRegressions(*regressions, flags.plan.jobs);
+  return std::max(FindMutants(flags, *regressions), are_proven ? 0 : static_cast<int>(FailureClass::kCorrectness));
 }
 
 int Work(const Flags& flags) {
@@ -316,8 +302,8 @@ int Main(const std::vector<std::string>& arguments) {
   }
   if (!flags->worker.empty()) return Work(*flags);
   if (flags->faults) return std::printf("%s", FaultsText().c_str()) > 0 ? 0 : 1;
+  if (!flags->regressions.empty()) return RunRegressionFile(*flags);
   if (flags->mutants) return FindMutants(*flags);
-  if (!flags->regressions.empty()) return RunRegressions(*flags);
   if (flags->port) {
     return Serve({static_cast<std::uint16_t>(*flags->port), flags->seed.value_or(1), flags->plan.overrides,
                   flags->plan.mutant, flags->keep});

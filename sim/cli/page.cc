@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <map>
 #include <nlohmann/json.hpp>
 
 #include "common/check.h"
@@ -87,6 +88,23 @@ std::string RunJson(const Page& page, const Picture& picture, const Json& failur
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
+// When a stalled node last applied an entry, in microseconds; null if no node is stalled.
+Json StallJson(const RunResult& result) {
+  std::map<NodeId, LogIndex> applied_ends;
+  for (const Wait& wait : result.waits) {
+    if (wait.is_stalled) applied_ends[wait.machine];
+  }
+  Instant stall;
+  for (const StateChange& change : result.picture.states) {
+    const auto applied_end = applied_ends.find(change.node);
+    if (applied_end == applied_ends.end() || !change.state || change.state->applied_end <= applied_end->second)
+      continue;
+    applied_end->second = change.state->applied_end;
+    stall = change.when;
+  }
+  return applied_ends.empty() ? Json() : Json(stall.micros());
+}
+
 void WriteAll(int file, const std::string& text) {
   for (std::size_t done = 0; done < text.size();) {
     const ssize_t count = write(file, text.data() + done, text.size() - done);
@@ -117,7 +135,9 @@ void OnCheckFailed(std::string_view message) {
   if (result.failure) {
     failure = {{"property", result.failure->property.name},
                {"sentence", result.failure->property.sentence},
-               {"detail", result.failure->detail}};
+               {"detail", result.failure->detail},
+               {"stall", StallJson(result)}};
+    for (const Wait& wait : result.waits) failure["waits"].push_back(wait.text);
   }
   WriteAll(file, RunJson(page, result.picture, failure));
   std::_Exit(0);

@@ -64,6 +64,7 @@ std::string FailureText(const RunOptions& options, const RunResult& result, cons
   text += std::string("  it says:  ") + failure.property.sentence + "\n";
   text += std::string("  source:   ") + failure.property.source + "\n";
   text += "  here:     " + failure.detail + "\n";
+  for (const Wait& wait : result.waits) text += "            " + wait.text + "\n";
   text += "  event " + std::to_string(result.events) + " at " + std::to_string(result.simulated.millis()) +
           " ms of virtual time\n  what happened last:\n";
   for (const std::string& line : result.story) text += "    " + line + "\n";

@@ -4,6 +4,9 @@
 #include <string_view>
 #include <utility>
 
+#include "net/text.h"
+#include "sim/cluster/api_port.h"
+
 namespace metasrv::sim {
 namespace {
 
@@ -33,12 +36,14 @@ AdminReply ParseReply(std::string_view bytes) {
 
 Endpoint AdminEndpointOf(NodeId id) { return {"n" + std::to_string(id.value()), 28002}; }
 
+std::string LoginHeader(const std::string& user, const std::string& password) {
+  return "Authorization: Basic " + net::EncodeBase64(user + ":" + password) + "\r\n";
+}
+
 class AdminClient::Request final : private io::StreamHandler {
  public:
-  Request(std::unique_ptr<io::Stream> stream, const std::string& target, std::function<void(const AdminReply&)> end)
-      : stream_(std::move(stream)),
-        unsent_("GET " + target + " HTTP/1.1\r\nHost: meta\r\nConnection: close\r\n\r\n"),
-        end_(std::move(end)) {
+  Request(std::unique_ptr<io::Stream> stream, std::string bytes, std::function<void(const std::string&)> end)
+      : stream_(std::move(stream)), unsent_(std::move(bytes)), end_(std::move(end)) {
     stream_->Start(*this);
     stream_->WantSend();
   }
@@ -47,25 +52,34 @@ class AdminClient::Request final : private io::StreamHandler {
   void OnReceived(std::string_view bytes) override { received_ += bytes; }
   void OnRoom(std::string& out) override { out += std::exchange(unsent_, {}); }
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override {
-    std::exchange(end_, nullptr)(ParseReply(received_));
+    std::exchange(end_, nullptr)(std::exchange(received_, {}));
   }
 
   const std::unique_ptr<io::Stream> stream_;
   std::string unsent_;
   std::string received_;
-  std::function<void(const AdminReply&)> end_;  // destroys this
+  std::function<void(const std::string&)> end_;  // destroys this
 };
 
 AdminClient::AdminClient(io::World& world) : world_(world), streams_(world, kAdminNetwork) {}
 AdminClient::~AdminClient() = default;
 
 void AdminClient::Get(NodeId machine, const std::string& target, Done done, Duration timeout) {
+  Send(
+      machine,
+      "GET " + target + " HTTP/1.1\r\nHost: meta\r\n" + LoginHeader(kWriter, kPassword) + "Connection: close\r\n\r\n",
+      [done = std::move(done)](const std::string& received) { done(ParseReply(received)); }, timeout);
+}
+
+void AdminClient::Send(NodeId machine, std::string bytes, std::function<void(const std::string&)> done,
+                       Duration timeout) {
   const std::uint64_t id = ++last_request_;
-  const auto end = [this, id, done = std::move(done)](const AdminReply& reply) {
-    if (requests_.erase(id) > 0) done(reply);
+  const auto end = [this, id, done = std::move(done)](const std::string& received) {
+    if (requests_.erase(id) > 0) done(received);
   };
   world_.After(timeout, [end] { end({}); });
-  requests_[id] = std::make_unique<Request>(streams_.Dial(AdminEndpointOf(machine), io::Actor::Harness()), target, end);
+  requests_[id] =
+      std::make_unique<Request>(streams_.Dial(AdminEndpointOf(machine), io::Actor::Harness()), std::move(bytes), end);
 }
 
 }  // namespace metasrv::sim

@@ -19,6 +19,9 @@ struct AdminReply {
   std::string body = {};
 };
 
+// The header line of an HTTP Basic login.
+[[nodiscard]] std::string LoginHeader(const std::string& user, const std::string& password);
+
 // The operator's HTTP client, and the connections with the admin ports.
 class AdminClient {
  public:
@@ -30,11 +33,13 @@ class AdminClient {
   AdminClient(const AdminClient&) = delete;
   AdminClient& operator=(const AdminClient&) = delete;
 
-  // Sends GET `target` on a new connection. `done` runs in an event of the harness. After `timeout` the client resets
-  // the connection.
+  // Sends GET `target` with the writer's login on a new connection. `done` runs in an event of the harness. After
+  // `timeout` the client resets the connection.
   void Get(
       NodeId machine, const std::string& target, Done done = [](const AdminReply&) {},
       Duration timeout = Duration::Seconds(10));
+  // The same for any bytes. `done` gets all that has arrived when the connection ends; nothing after the timeout.
+  void Send(NodeId machine, std::string bytes, std::function<void(const std::string& received)> done, Duration timeout);
 
   [[nodiscard]] io::SimStreams& streams() { return streams_; }
 

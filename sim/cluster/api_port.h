@@ -19,6 +19,11 @@ class Histories;
 // The header in which a simulated client names its operation.
 inline constexpr const char* kOperationHeader = "x-operation";
 
+// The logins of runs that have some. Without logins the writer is admitted with any password.
+inline constexpr const char* kWriter = "root";
+inline constexpr const char* kReader = "reader";
+inline constexpr const char* kPassword = "pass:word";
+
 // What nodes answered calls from, by the operation. Clients are not told; judges need it.
 struct ApiLedger {
   struct View {

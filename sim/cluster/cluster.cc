@@ -70,6 +70,7 @@ Cluster::Machine& Cluster::AddMachine(NodeId id, NodeId node) {
   faults.clock.wall_skew_millis = Symmetric(world_.draws(), kSkew, id, faults.clock.wall_skew_millis);
   Machine& machine = machines_[id];
   machine.id = id;
+  machine.secrecy = options_.peer_secret != 0 ? Secrecy::kDemandsSecret : Secrecy::kNone;
   machine.volume.directory = {.machine = id, .node = node};
   machine.hardware = std::make_unique<io::SimMachine>(world_, network_, id, FirstEndpointOf(id), faults);
   const auto on_step = [this, id](DiskStep step) {
@@ -89,7 +90,8 @@ Cluster::Machine& Cluster::AddMachine(NodeId id, NodeId node) {
 }
 
 bool Cluster::LearnsOnly(NodeId id) const {
-  return NodeOf(id).value() >= options_.first_id + options_.nodes - options_.learners;
+  return NodeOf(id).value() >= options_.first_id + options_.nodes - options_.learners &&
+         !Contains(former_learners_, NodeOf(id));
 }
 
 std::optional<NodeId> Cluster::Leader() const {

@@ -14,6 +14,7 @@
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/api_port.h"
+#include "sim/cluster/process/server_options.h"
 #include "sim/cluster/process/sim_platform.h"
 #include "sim/model/fault_model.h"
 #include "sim/storage/storage.h"
@@ -63,6 +64,8 @@ class Cluster : private io::NetworkObserver {
   void StopGracefully(NodeId id, std::function<void()> then);
   // From now on the node stays down once it is down.
   void KeepDown(NodeId id) { At(id).keep_down = true; }
+  // Puts all starts off until then.
+  void HoldStartsUntil(Instant end) { starts_held_until_ = end; }
   // Told of every node that goes down, with the incarnation that ended.
   using DownListener = std::function<void(NodeId id, std::uint32_t incarnation)>;
   void SetDownListener(DownListener listener) { on_down_ = std::move(listener); }
@@ -72,6 +75,13 @@ class Cluster : private io::NetworkObserver {
   void SetDiskListener(DiskListener listener) { on_disk_step_ = std::move(listener); }
   using StepListener = std::function<void(NodeId id, server::Step step)>;
   void SetStepListener(StepListener listener) { on_step_ = std::move(listener); }
+
+  using JobListener = std::function<Duration(NodeId id, server::Lane lane)>;  // as SimAside::OnJob
+  void SetJobListener(JobListener listener) { on_job_ = std::move(listener); }
+
+  // --- Configurations, from the next start on ---
+  void SetSecrecy(NodeId id, Secrecy secrecy) { At(id).secrecy = secrecy; }
+  void RemoveLearnerKey(NodeId id) { former_learners_ = With(former_learners_, NodeOf(id)); }
 
   // --- Directories. All but Copy, Delete and Rot require that the machine is down. ---
   // Puts an empty disk into the machine, and keeps the old one if it is sound.
@@ -83,6 +93,10 @@ class Cluster : private io::NetworkObserver {
   void PutBack(NodeId id, const Storage::Volume& image);
   // The directory gets a new address.
   void Move(NodeId id);
+  // Each of the directories gets the address of the next one.
+  void RotateAddresses(const NodeSet& ids);
+  // An empty machine for `node` of an unrelated cluster: the one of `beside`, or a new one. It is down.
+  NodeId AddNeighbour(NodeId node, std::optional<NodeId> beside);
   // Gives what is durable on `id` to a new machine at a new address, which is down. Returns that machine.
   NodeId Copy(NodeId id);
   // The machine is switched off for good, and leaves ids().
@@ -98,6 +112,7 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] std::size_t copy_count() const { return machines_.size() - nodes_.size(); }
   [[nodiscard]] NodeId NodeOf(NodeId id) const { return At(id).volume.directory.node; }
   [[nodiscard]] bool LearnsOnly(NodeId id) const;
+  [[nodiscard]] bool IsNeighbour(NodeId id) const { return At(id).is_neighbour; }
   // The process has started its node. A failed or stopped node counts until the process ends.
   [[nodiscard]] bool Running(NodeId id) const { return At(id).process.node != nullptr; }
   // None: the machine has no process.
@@ -129,6 +144,14 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] PeerNetwork& peers() { return peers_; }
   // What the node sends with. Requires: Running(id).
   [[nodiscard]] io::Transport& transport(NodeId id) { return At(id).process.platform->transport(); }
+  // Requires: Running(id).
+  [[nodiscard]] const ClientPortObserver::Tally& CallsOf(NodeId id) const {
+    return At(id).process.platform->client_port().tally();
+  }
+  // Of the present process: when it began by its own clock, and the numbers of its trace events.
+  [[nodiscard]] Instant StartOf(NodeId id) const { return At(id).process.started_at; }
+  using EventCounts = std::map<TraceKind, std::uint64_t>;
+  [[nodiscard]] const EventCounts& EventsOf(NodeId id) const { return At(id).process.events; }
   // Connections with the nodes' client ports.
   [[nodiscard]] io::SimStreams& streams() { return streams_; }
   [[nodiscard]] AdminClient& admin() { return admin_; }
@@ -160,6 +183,8 @@ class Cluster : private io::NetworkObserver {
     node::Node* node = nullptr;  // from its start on
     std::optional<node::Exit> failure;
     std::function<void()> after_stop;
+    Instant started_at;
+    EventCounts events;
     bool is_ready = false;
     bool is_stopping = false;
   };
@@ -184,7 +209,9 @@ class Cluster : private io::NetworkObserver {
     Process process;
     std::optional<OldDisk> old_disk;
     Instant down_since;
+    Secrecy secrecy{};
     bool keep_down = false;
+    bool is_neighbour = false;
   };
 
   [[nodiscard]] Machine& At(NodeId id) { return machines_.at(id); }
@@ -212,6 +239,7 @@ class Cluster : private io::NetworkObserver {
   // Every node starts with the same entry, as after an import: all are members and no disk is recorded.
   void Import(Machine& machine);
   void Freeze(Volume& volume);
+  void MoveTo(NodeId id, const Endpoint& address);
   // What the checkers and the fault model must know of a directory that is about to be emptied.
   void NoteEmptied(Machine& machine);
   [[nodiscard]] bool IsEmpty(const Machine& machine) const;
@@ -244,10 +272,13 @@ class Cluster : private io::NetworkObserver {
   NodeSet ids_;
   std::map<NodeId, Machine> machines_;
   std::uint32_t move_count_ = 0;
+  NodeSet former_learners_;
+  Instant starts_held_until_;
   DownListener on_down_;
   io::SimTrace::Observer on_trace_;
   DiskListener on_disk_step_;
   StepListener on_step_;
+  JobListener on_job_;
 };
 
 // Where the machine `id` is reached at first.

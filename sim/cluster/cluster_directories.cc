@@ -102,11 +102,20 @@ void Cluster::PutBack(NodeId id, const Storage::Volume& image) {
 }
 
 void Cluster::Move(NodeId id) {
+  Endpoint address = FirstEndpointOf(id);
+  address.host += "-" + std::to_string(++move_count_);
+  MoveTo(id, address);
+}
+
+void Cluster::RotateAddresses(const NodeSet& ids) {
+  const Endpoint first = EndpointOf(ids.front());
+  for (std::size_t i = 0; i < ids.size(); ++i) MoveTo(ids[i], i + 1 < ids.size() ? EndpointOf(ids[i + 1]) : first);
+}
+
+void Cluster::MoveTo(NodeId id, const Endpoint& address) {
   CHECK(!StepOf(id));
   Machine& machine = At(id);
   probes_.Hit(Probe::k_node_moved);
-  Endpoint address = FirstEndpointOf(id);
-  address.host += "-" + std::to_string(++move_count_);
   world_.Note(Name(id) + " moves to " + address.host);
   machine.hardware->MoveTo(address);
   machine.volume.directory.is_moved = true;
@@ -126,6 +135,14 @@ NodeId Cluster::Copy(NodeId id) {
   judges.OnCopied(copy.id, NodeOf(id), copy.volume.inherited.value_or(metasrv::Incarnation()));
   if (JudgesOf(id).Rotten(id)) judges.OnRotted(copy.id);
   return copy.id;
+}
+
+NodeId Cluster::AddNeighbour(NodeId node, std::optional<NodeId> beside) {
+  Machine& machine = AddMachine(NodeId(kFirstCopy + copy_count()), node);
+  machine.is_neighbour = true;
+  JudgesOf(machine.id).OnCopied(machine.id, node, metasrv::Incarnation());
+  if (beside) histories_.Assign(machine.id, histories_.Of(*beside));
+  return machine.id;
 }
 
 void Cluster::Delete(NodeId id) {

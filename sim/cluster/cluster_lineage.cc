@@ -81,7 +81,8 @@ void Cluster::OnArrive(const io::Packet& packet) {
     CHECK(message.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
     Branch* sender = histories_.Find(ClusterId(message.cluster_id()));
     const bool is_unbound = Find(packet.to)->cluster() == ClusterId();
-    if (is_unbound) histories_.Assign(packet.to, sender != nullptr ? *sender : histories_.main());
+    if (is_unbound && NodeId(message.to()) == NodeOf(packet.to))
+      histories_.Assign(packet.to, sender != nullptr ? *sender : histories_.main());
   }
   JudgesOf(packet.to).OnArrive(packet);
 }

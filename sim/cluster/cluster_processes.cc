@@ -28,6 +28,8 @@ bool BlamesDisk(ExitReason reason) {
 void Cluster::Start(NodeId id) {
   Machine& machine = At(id);
   if (StepOf(id) || machine.keep_down || verdict_.failed()) return;
+  if (world_.now() < starts_held_until_)
+    return static_cast<void>(world_.At(starts_held_until_, [this, id] { Start(id); }));
   Launch(machine, supervisor_->Configure(id));
 }
 
@@ -35,9 +37,11 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
   machine.hardware->PowerOn();
   Process& process = machine.process;
   process.step = Step::kOpenAdminPort;
+  process.started_at = machine.hardware->clock().Now();
   process.trace = std::make_unique<Trace>(trace_, machine.id);
   process.stop_check =
       std::make_unique<StopCheck>(machine.id, std::bind_front(&ArchiveCheck::ArchivedEnd, &archive_.check()), verdict_);
+  const auto on_job = [this, id = machine.id](server::Lane lane) { return on_job_ ? on_job_(id, lane) : Duration(); };
   process.platform = std::make_unique<SimPlatform>(
       SimPlatform::Context{{world_, histories_, api_ledger_, verdict_, *process.stop_check},
                            options_,
@@ -47,7 +51,8 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
                            streams_,
                            admin_.streams(),
                            peers_,
-                           archive_},
+                           archive_,
+                           on_job},
       [&process]() -> const node::Node& { return *process.node; });
   // A server that is destroyed after a crash reports nothing.
   const auto while_alive = [this, &machine](auto handle) {
@@ -55,10 +60,10 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
       if (machine.hardware->running()) world_.OffLoop([&] { (this->*handle)(machine, event); });
     };
   };
-  process.server =
-      std::make_unique<server::Server>(ServerOptionsOf(options_, std::move(options)), *process.platform,
-                                       server::Server::Events{while_alive(&Cluster::OnStep), [](const std::string&) {},
-                                                              while_alive(&Cluster::OnFailure)});
+  process.server = std::make_unique<server::Server>(
+      ServerOptionsOf(options_, std::move(options), machine.secrecy), *process.platform,
+      server::Server::Events{while_alive(&Cluster::OnStep), [](const std::string&) {},
+                             while_alive(&Cluster::OnFailure)});
 }
 
 void Cluster::OnStep(Machine& machine, Step step) {
@@ -80,6 +85,7 @@ void Cluster::OnStep(Machine& machine, Step step) {
 }
 
 void Cluster::OnTrace(Machine& machine, const TraceEvent& event) {
+  if (machine.hardware->running()) ++machine.process.events[event.kind];
   if (event.kind == TraceKind::kStarted) world_.OffLoop([&] { OnNodeStarted(machine); });
   JudgesOf(machine.id).OnTrace(machine.id, event);
   if (event.kind == TraceKind::kStopped && machine.hardware->running()) {

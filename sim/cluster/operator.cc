@@ -15,10 +15,15 @@ constexpr Duration kLookInterval = Duration::Millis(250);
 constexpr Duration kRestartPause = Duration::Millis(200);
 constexpr Duration kReplacePause = Duration::Seconds(1);
 constexpr Duration kHelpDelayMax = Duration::Seconds(5);
-constexpr Duration kStartPatience = Duration::Seconds(10);
+constexpr Duration kStartPatienceMax = Duration::Seconds(10);
 constexpr std::uint32_t kRetirePpm = 200'000;  // of the exits of machines that are no members
 constexpr io::DrawKind kHelpDelay("operator.help_delay");
 constexpr io::DrawKind kRetire("operator.retire");
+
+// The operator looks into a start, and helps it, before it times out.
+Duration WithinStart(const RunOptions& options, Duration span) {
+  return std::min(span, Duration::Millis(static_cast<std::int64_t>(options.start_timeout_ms / 3)));
+}
 
 // A limit of the product: a restore replaces the members in the state only, so an empty node that replays the old log
 // from its first entry arrives at other rows.
@@ -145,6 +150,11 @@ bool Operator::IsExpected(NodeId machine) const {
 
 // --- Configurations
 
+void Operator::NameAllInJoin(NodeId machine) {
+  Of(machine).has_single = false;
+  Of(machine).names_all = true;
+}
+
 void Operator::Introduce(const NodeSet& copies) {
   for (const NodeId copy : copies) groups_[copy] = copies;
 }
@@ -180,8 +190,9 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   options.grpc_advertise = ToString(ApiEndpointOf(machine));
   options.learner = cluster_.LearnsOnly(machine);
   Member& member = Of(machine);
-  options.single = member.has_single;
-  if (!options.single && !StaysOutside(member)) options.join = JoinOf(machine);
+  const bool is_neighbour = cluster_.IsNeighbour(machine) && !IsMember(machine);
+  options.single = is_neighbour ? groups_.at(machine).front() == machine : member.has_single;
+  if (!options.single && (is_neighbour || !StaysOutside(member))) options.join = JoinOf(machine);
   if (IsMember(machine)) {
     member.join = options.join;
     member.started_at = world_.now();
@@ -245,7 +256,8 @@ void Operator::Look() {
     if (!NeedsHelp(member.machine)) {
       member.help_at.reset();
     } else if (!member.help_at) {
-      const auto delay = world_.draws().Between(kHelpDelay, io::ActorOf(node), 0, kHelpDelayMax.millis());
+      const auto delay =
+          world_.draws().Between(kHelpDelay, io::ActorOf(node), 0, WithinStart(options_, kHelpDelayMax).millis());
       member.help_at = world_.now() + Duration::Millis(static_cast<std::int64_t>(delay));
     } else if (world_.now() >= *member.help_at) {
       member.help_at.reset();
@@ -276,7 +288,7 @@ void Operator::PerhapsReconfigure(Member& member) {
   const NodeId machine = member.machine;
   if (!confirms_moves_ || !cluster_.Running(machine) || cluster_.Ready(machine)) return;
   if (StaysOutside(member) && (cluster_.Leader() || !MayHoldVote(machine))) return;
-  if (world_.now() < member.started_at + kStartPatience) return;
+  if (world_.now() < member.started_at + WithinStart(options_, kStartPatienceMax)) return;
   const auto is_unknown = [&](NodeId peer) {
     const Endpoint& address = cluster_.EndpointOf(peer);
     const bool is_named = std::ranges::find(member.join, address) != member.join.end();
@@ -284,8 +296,7 @@ void Operator::PerhapsReconfigure(Member& member) {
   };
   if (std::ranges::none_of(Members(), is_unknown)) return;
   world_.Note("the operator gives " + Name(machine) + " the new addresses");
-  member.has_single = false;
-  member.names_all = true;
+  NameAllInJoin(machine);
   if (StaysOutside(member)) {  // the cluster needs it, so the operator gives the removal up
     member.removal = Removal::kRejoining;
     ++member.rejoin_count;
@@ -300,7 +311,8 @@ bool Operator::NeedsHelp(NodeId machine) {
   if (&branch == &cluster_.histories().main()) {
     if (!confirms_moves_) return false;
     if (cluster_.Find(machine)->status().awaits_confirmation) return true;
-    if (world_.now() < Of(machine).started_at + kStartPatience || MayHoldVote(machine)) return false;
+    if (world_.now() < Of(machine).started_at + WithinStart(options_, kStartPatienceMax) || MayHoldVote(machine))
+      return false;
     // A new directory at an unexpected address gets no refusal if it knows no member, or the cluster has no leader.
     const Directory directory = cluster_.DirectoryOf(machine);
     const bool is_misplaced = directory.is_moved && (!cluster_.Leader() || directory.health == Health::kEmpty);

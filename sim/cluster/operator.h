@@ -40,6 +40,9 @@ class Operator final : public Supervisor {
   void JoinPhantom(NodeId via);
   void RemovePhantom(NodeId via);
 
+  // From its next start on the node has no `single`, and its `join` names all members.
+  void NameAllInJoin(NodeId machine);
+
   // --- Copies and moves ---
   // The `join` of each of these copies names the others.
   void Introduce(const NodeSet& copies);

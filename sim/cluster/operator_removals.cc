@@ -60,8 +60,7 @@ void Operator::Rejoin(NodeId machine) {
   CHECK(Left(machine));
   Member& member = Of(machine);
   member.removal = Removal::kRejoining;
-  member.has_single = false;
-  member.names_all = true;
+  NameAllInJoin(machine);
   ++member.rejoin_count;
   cluster_.Kill(member.machine);
   cluster_.Start(member.machine);

@@ -9,6 +9,7 @@
 #include "backup/verify.h"
 #include "common/check.h"
 #include "sim/checkers/history.h"
+#include "sim/checkers/rows_check.h"
 #include "sim/cluster/cluster.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"
@@ -34,13 +35,27 @@ std::size_t CountMembersWithoutAddress(const backup::VerifyReport& report) {
   return static_cast<std::size_t>(std::ranges::count_if(report.membership.nodes, lacks_address));
 }
 
-void JudgeByItself(const Lines& lines, Verdict& verdict) {
+bool Summarizes(const backup::VerifyReport& report, const DiskImage& image) {
+  const DecodedRows rows = DecodeRows(sm::MapReader(image.state));
+  const io::LogContents log = image.log.ToContents();
+  const auto& entries = image.log.entries;
+  const bool has_ends =
+      entries.empty() || (report.first_entry == entries.front().id && report.last_entry == entries.back().id);
+  return has_ends && report.entries == entries.size() && report.node_id == log.node_id && report.purged == log.purged &&
+         report.committed == log.committed && report.vote.has_value() == log.hard_state.has_value() &&
+         report.records == rows.state.records.size() && report.expiries == rows.expiries.size() &&
+         report.last_seq == rows.state.last_seq && report.nodes.size() == rows.state.nodes.size() &&
+         report.import.state_hash == rows.hash && !report.may_repeat_keys;
+}
+
+void JudgeByItself(const Lines& lines, const DiskImage& image, Verdict& verdict) {
   backup::Verifier verifier;
   for (const std::string& line : lines) {
     if (const auto added = verifier.Add(line); !added) return verdict.Broken(kBackupIsSound, ToString(added.error()));
   }
   const auto report = verifier.Finish(false);
   if (!report) return verdict.Broken(kBackupIsSound, ToString(report.error()));
+  if (!Summarizes(*report, image)) return verdict.Broken(kBackupIsSound, "the summary of `verify` is wrong");
   if (report->findings_total <= CountMembersWithoutAddress(*report)) return;
   std::string findings;
   for (const backup::Finding& finding : report->findings) findings += finding.text + ". ";
@@ -73,10 +88,10 @@ std::vector<std::string> ExportLines(const node::Node& node) {
 }
 
 void JudgeBackup(const std::vector<std::string>& lines, History& history, Verdict& verdict) {
-  JudgeByItself(lines, verdict);
-  if (verdict.failed()) return;
   const auto image = ImportLines(lines);
   if (!image) return verdict.Broken(kBackupIsSound, image.error());
+  JudgeByItself(lines, *image, verdict);
+  if (verdict.failed()) return;
   JudgeRecords(*image, history, verdict);
   const Lines again = ExportLines(*image);
   const auto [one, other] = std::ranges::mismatch(lines, again);

@@ -17,6 +17,20 @@ constexpr std::uint64_t kCampaigns = 10;
 constexpr int kAttempts = 200;           // most clusters end in one log
 constexpr std::uint64_t kWritesMax = 4;  // of one leader
 
+// An earlier version has passed on an operation that it did not know, and has skipped it.
+void AddLaterOperation(std::uint64_t place, pb::Command& command) {
+  meta::TxnOp operation;
+  operation.mutable_delete_first()->set_prefix("old/");
+  operation.mutable_delete_first()->set_limit(1);
+  if (place == 0)
+    return command.mutable_kv_transaction()->add_branches()->mutable_operations()->Add(std::move(operation));
+  meta::TxnRequest& txn = *command.mutable_transaction();
+  if (place == 1) txn.add_condition()->set_seq(1);
+  *(place == 1   ? txn.add_else_then()
+    : place == 2 ? txn.add_if_then()
+                 : txn.add_operations()->add_operations()) = operation;
+}
+
 // The members of a databend-meta cluster, as far as their logs go: who campaigns asks and reaches some of the others.
 class OldCluster {
  public:
@@ -90,6 +104,10 @@ class OldCluster {
     if (is_first) return Entry::Blank(id);
     pb::Command command;
     command.set_time_ms(id.index.value());
+    if (id.index.value() % 5 == 0) {
+      AddLaterOperation(id.term.value() % 4, command);
+      return Entry::Normal(id, command.SerializeAsString());
+    }
     pb::UpsertKv& put = *command.mutable_upsert_kv();
     put.set_key("old/" + std::to_string(id.index.value() % 3));
     put.mutable_seq()->mutable_any();

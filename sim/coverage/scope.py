@@ -12,7 +12,7 @@ OTHER = ("archive/**", "backup", "common", "ctl/offline", "io", "io/real", "io/r
          "server/metrics", "server/peers", "server/ports", "server/top", "stores")
 
 # Functions that only print a value or report a failed assertion.
-PRINTING = re.compile(r"\b(ToString|CheckFailed|CheckText)\b|operator<<")
+PRINTING = re.compile(r"\b(ToString|CheckFailed|CheckText|Print|Printer)\b|operator<<")
 
 
 def folder_of(path: str) -> str | None:

@@ -21,7 +21,7 @@ constexpr Duration kPatience = Duration::Seconds(1);
 
 // --- Frames (RFC 9113 §6)
 
-enum FrameType : std::uint8_t { kData = 0, kHeaders = 1, kReset = 3, kSettings = 4, kPing = 6, kContinuation = 9 };
+enum FrameType : std::uint8_t { kData = 0, kHeaders = 1, kRstStream = 3, kSettings = 4, kPing = 6, kContinuation = 9 };
 constexpr std::uint8_t kAck = 1;
 constexpr std::uint8_t kEndOfHeaders = 4;
 constexpr std::size_t kFrameHead = 9;
@@ -67,7 +67,7 @@ const std::array<FloodKind, 5> kFloods = {{
     {"cancelled requests",
      [](std::uint32_t number) {
        return Frame(kHeaders, kEndOfHeaders, StreamOf(number), RequestHead()) +
-              Frame(kReset, 0, StreamOf(number), Number(8, 4));
+              Frame(kRstStream, 0, StreamOf(number), Number(8, 4));
      },
      kHeaders, kApiResetsMax, true},
     {"headers without end",
@@ -80,7 +80,7 @@ const std::array<FloodKind, 5> kFloods = {{
        return Frame(kHeaders, kEndOfHeaders, StreamOf(number), RequestHead()) +
               Frame(kData, 0, StreamOf(number), std::string(1, '\0') + Number(1000, 4) + "the first of 1000 bytes");
      },
-     kReset, kApiStreamsMax},
+     kRstStream, kApiStreamsMax},
 }};
 
 // One connection that floods. What it is owed was sent and not answered.

@@ -9,7 +9,7 @@ class WriteError final : public Fault {
   void OnTrace(NodeId node, const TraceEvent& event) override {
     if (event.kind != TraceKind::kCommitted || !tools_.Chance("chance", node, tools_.Rate())) return;
     tools_.Hit();
-    cluster_.storage(node).state().RefuseNextWrite();
+    cluster_.machine(node).disk().FailNext(io::DiskPart::kState);
   }
 };
 
@@ -18,7 +18,7 @@ class WriteError final : public Fault {
 extern const FaultKind k_write_error = {
     .name = "write_error",
     .group = FaultGroup::kOnState,
-    .line = "the state refuses the rows of committed entries; the node stops and is started again",
+    .line = "the next write of the state fails while entries are being applied; the node stops and is started again",
     .options = {AtEach("write_error_ppm", 60'000, 2'000, 30'000)},
     .make = Make<WriteError>,
 };

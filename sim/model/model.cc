@@ -58,6 +58,23 @@ bool Same(const meta::SeqV* a, const meta::SeqV* b) {
          a->meta().proposed_at_ms() == b->meta().proposed_at_ms();
 }
 
+// One empty response stands for those whose records take more than the limit, and more than any one put needs.
+void LimitSize(google::protobuf::RepeatedPtrField<meta::TxnOpResponse>& responses) {
+  std::uint64_t sum = 0;
+  std::uint64_t largest = 0;
+  for (const meta::TxnOpResponse& response : responses) {
+    for (const meta::SeqV* record : {&response.get().value(), &response.delete_().prev_value(),
+                                     &response.put().prev_value(), &response.put().current()}) {
+      sum += record->data().size();
+      largest = std::max<std::uint64_t>(largest, record->data().size());
+      if (sum <= std::max(model_limits.reply_bytes_max, 2 * largest + model_limits.beside_put_bytes)) continue;
+      responses.Clear();
+      responses.Add();
+      return;
+    }
+  }
+}
+
 template <class Message>
 std::optional<std::uint64_t> Optional(const Message& message, bool (Message::*has)() const,
                                       std::uint64_t (Message::*get)() const) {
@@ -97,6 +114,7 @@ ModelStep Model::Apply(const pb::Command& command) {
     step_.reply = known->reply;
     return std::move(step_);
   }
+  step_.is_forgotten_repeat = known_.contains(request_id);
   Run(command);
   if (!request_id.empty()) {
     known_[request_id] = {log_time_ms_, named_count_++, named_bytes_, step_.reply};
@@ -106,15 +124,21 @@ ModelStep Model::Apply(const pb::Command& command) {
 }
 
 const Model::Known* Model::FindKnown(const std::string& request_id) const {
-  constexpr std::uint64_t kKnownForMs = 10ULL * 60 * 1000;
-  constexpr std::uint64_t kNewerOnesMax = 100'000;
-  constexpr std::uint64_t kBytesMax = 64 << 20;
   const auto found = known_.find(request_id);
   if (found == known_.end()) return nullptr;
   const Known& known = found->second;
   const std::uint64_t newer = named_count_ - known.number - 1;
-  const bool fits = newer == 0 || named_bytes_ - known.bytes_before <= kBytesMax;
-  return log_time_ms_ - known.written_ms < kKnownForMs && newer < kNewerOnesMax && fits ? &known : nullptr;
+  const bool fits = newer == 0 || named_bytes_ - known.bytes_before <= model_limits.request_bytes_max;
+  const bool is_recent = log_time_ms_ - known.written_ms < model_limits.request_memory_ms;
+  return is_recent && newer < model_limits.requests_max && fits ? &known : nullptr;
+}
+
+std::vector<std::string> Model::KnownIds() const {
+  std::vector<std::string> ids;
+  for (const auto& [id, known] : known_) {
+    if (FindKnown(id) != nullptr) ids.push_back(id);
+  }
+  return ids;
 }
 
 void Model::Run(const pb::Command& command) {
@@ -238,6 +262,7 @@ void Model::ApplyTransaction(const meta::TxnRequest& request) {
     reply->set_execution_path(then ? "then" : "else");
   }
   for (const meta::TxnOp& operation : *chosen) *reply->add_responses() = Run(operation);
+  LimitSize(*reply->mutable_responses());
 }
 
 void Model::ApplyKvTransaction(const pb::KvTxn& request) {
@@ -246,7 +271,7 @@ void Model::ApplyKvTransaction(const pb::KvTxn& request) {
     if (!Holds(request.branches(i).predicate())) continue;
     reply->set_executed_branch(static_cast<std::uint32_t>(i));
     for (const meta::TxnOp& operation : request.branches(i).operations()) *reply->add_responses() = Run(operation);
-    return;
+    return LimitSize(*reply->mutable_responses());
   }
 }
 

@@ -27,7 +27,18 @@ struct ModelChange {
 struct ModelStep {
   pb::AppliedState reply;
   std::vector<ModelChange> changes;
+  bool is_forgotten_repeat = false;  // an earlier command had its request id, which is not known any more
 };
+
+// The limits of decision 0020 and of a reply. A seed may shrink them, as it does production's knobs.
+struct ModelLimits {
+  std::uint64_t request_memory_ms = 600'000;
+  std::uint64_t requests_max = 100'000;
+  std::uint64_t request_bytes_max = 64 << 20;
+  std::uint64_t reply_bytes_max = 64 << 20;
+  std::uint64_t beside_put_bytes = 4 << 20;
+};
+inline constinit ModelLimits model_limits;
 
 // What clients and operators can see of a state.
 struct ModelState {
@@ -53,6 +64,8 @@ class Model {
   [[nodiscard]] std::vector<meta::StreamItem> List(std::string_view prefix, std::uint64_t now_ms) const;
 
   [[nodiscard]] const ModelState& state() const { return state_; }
+  // The request ids that are still known.
+  [[nodiscard]] std::vector<std::string> KnownIds() const;
 
  private:
   struct Upserted {
@@ -113,6 +126,9 @@ class Model {
   std::uint64_t named_bytes_ = 0;
   ModelStep step_;
 };
+
+// The command in the payload of an entry (log.proto, LaterCommand).
+[[nodiscard]] pb::Command ModelCommandOf(const std::string& payload);
 
 // Expiry in milliseconds; the largest number for none.
 [[nodiscard]] std::uint64_t ModelExpiryMillis(const meta::SeqV& record);

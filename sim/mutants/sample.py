@@ -20,7 +20,7 @@ COMPARISON = re.compile(r" [<>]=? ")
 # A call, an assignment or a guard clause on a line of its own.
 STATEMENT = re.compile(r"(?<=[;{}]\n)\s+((?:if \(.*\) )?(?:(?:\+\+|--)[\w.>\[\]()-]+|[\w.>:*\[\]()-]+(?:\(.*\)| [-+|]?= .*))|if \(.*\) .*);$",
                        re.MULTILINE)
-DECLARATION = re.compile(r"^[^(]*\b\w+[&*]? \w+ = |;")
+DECLARATION = re.compile(r"^[^(]*[\w>][&*]? \w+ = |;")
 NOT_DROPPED = re.compile(r"CHECK|ASSIGN_OR_RETURN|static_assert|= (delete|default)$")
 
 

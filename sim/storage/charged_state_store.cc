@@ -2,14 +2,10 @@
 
 #include <utility>
 
-#include "common/prng.h"
 #include "sm/layout.h"
 
 namespace metasrv::sim {
 namespace {
-
-// A row stays cold or warm for so long.
-constexpr Duration kCacheEpoch = Duration::Millis(50);
 
 // The other tables are small, whatever clients do. The empty row begins a scan of all tables.
 bool GrowsWithClients(std::string_view row) {
@@ -40,12 +36,6 @@ class ChargedStateStore::Account {
     }
   }
 
-  [[nodiscard]] bool IsCold(std::string_view row) const {
-    if (costs_.cold_ppm == 0) return false;
-    const auto epoch = static_cast<std::uint64_t>(world_.now().micros() / kCacheEpoch.micros());
-    return Hash64(row, MixHash(node_.value(), epoch)) % 1'000'000 < costs_.cold_ppm;
-  }
-
  private:
   [[nodiscard]] std::string Name() const { return "n" + std::to_string(node_.value()); }
 
@@ -60,25 +50,21 @@ class ChargedStateStore::Account {
 class ChargedStateStore::ChargedIterator final : public sm::Iterator {
  public:
   ChargedIterator(std::unique_ptr<sm::Iterator> rows, std::shared_ptr<Account> account, bool may_block)
-      : rows_(std::move(rows)), account_(std::move(account)), may_block_(may_block) {
-    is_blocked_ = !may_block_ && rows_->Valid() && account_->IsCold(rows_->key());
-  }
+      : rows_(std::move(rows)), account_(std::move(account)), may_block_(may_block) {}
 
-  [[nodiscard]] bool Valid() const override { return !is_blocked_ && rows_->Valid(); }
+  [[nodiscard]] bool Valid() const override { return rows_->Valid(); }
   void Next() override {
     may_block_ ? account_->ChargeBlocking(rows_->key()) : account_->Charge(1);
     rows_->Next();
-    is_blocked_ = !may_block_ && rows_->Valid() && account_->IsCold(rows_->key());
   }
   [[nodiscard]] std::string_view key() const override { return rows_->key(); }
   [[nodiscard]] std::string_view value() const override { return rows_->value(); }
-  [[nodiscard]] bool blocked() const override { return is_blocked_ || rows_->blocked(); }
+  [[nodiscard]] bool blocked() const override { return rows_->blocked(); }
 
  private:
   const std::unique_ptr<sm::Iterator> rows_;
   const std::shared_ptr<Account> account_;
   const bool may_block_;
-  bool is_blocked_;
 };
 
 class ChargedStateStore::ChargedReader final : public sm::Reader {
@@ -96,7 +82,6 @@ class ChargedStateStore::ChargedReader final : public sm::Reader {
   }
   [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override {
     account_->Charge(1);
-    if (account_->IsCold(key)) return std::unexpected(sm::WouldBlock());
     return rows_->TryGet(key);
   }
   [[nodiscard]] std::unique_ptr<sm::Iterator> TryScan(std::string_view lower, std::string_view upper) const override {

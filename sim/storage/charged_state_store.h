@@ -23,12 +23,11 @@ inline constexpr Property kLoopNeverBlocks = {
 // What work with the state costs one node.
 struct WorkCosts {
   Duration per_row;                 // on the loop
-  std::uint32_t cold_ppm = 0;       // of the rows are not in memory at any moment
   std::uint64_t turn_rows_max = 0;  // that the checker allows
 };
 
-// A node's view of its state store. It charges the node's loop virtual time for each row, lets non-blocking reads miss
-// the cache, and checks that turns are bounded.
+// A node's view of its state store. It charges the node's loop virtual time for each row, and checks that turns are
+// bounded.
 class ChargedStateStore final : public sm::Store {
  public:
   // `inner`, `world` and `verdict` outlive this, and the last two its snapshots.

@@ -108,7 +108,6 @@ void ObservedStateStore::Announce(bool installed) {
 }
 
 bool ObservedStateStore::Write(sm::WriteBatch batch) {
-  if (std::exchange(refuses_next_, false)) return false;
   std::map<std::string_view, const sm::WriteBatch::Change*> latest;  // a later change of a key wins
   for (const auto& change : batch.changes) latest[change.key] = &change;
   bool applied = false;

@@ -49,8 +49,6 @@ class ObservedStateStore : public sm::Store {
   // That installers have been given with a mark.
   [[nodiscard]] std::size_t staged_rows() const { return staged_rows_; }
   [[nodiscard]] bool is_installing() const { return is_installing_; }
-  // Later writes succeed, so a node that overlooks the error gets a wrong state.
-  void RefuseNextWrite() { refuses_next_ = true; }
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override { return inner_.Get(key); }
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override {
@@ -87,7 +85,6 @@ class ObservedStateStore : public sm::Store {
   std::uint64_t installs_ = 0;  // that have begun
   std::size_t staged_rows_ = 0;
   bool is_installing_ = false;
-  bool refuses_next_ = false;
   std::optional<LogId> last_applied_;
 };
 

@@ -84,7 +84,8 @@ bool Storage::Start() {
 
 io::Result<void> Storage::OpenStores() {
   durable_generation_.reset();
-  const io::SimEngineOptions engine{.on_synced = [this](auto number) { OnEngineSynced(number); }};
+  const io::SimEngineOptions engine{.faults = disk_.faults().engine,
+                                    .on_synced = [this](auto number) { OnEngineSynced(number); }};
   const auto ignore = [](const std::string&) {};
   stores::NodeStoresOptions options{.raft_dir = kRaftDir, .messages = {ignore, ignore}};
   options.on_durable = on_durable_;

@@ -2,10 +2,8 @@
 
 #include <algorithm>
 
-#include "common/check.h"
 #include "sim/checkers/history.h"
 #include "sm/read.h"
-#include "sm/row_codec.h"
 
 namespace metasrv::sim {
 namespace {
@@ -15,8 +13,7 @@ void ApplyRestOfLog(const DiskImage& backup, Model& model) {
   const LogIndex applied_end = EndOf(sm::ReadLastApplied(sm::MapReader(backup.state)));
   for (const Entry& entry : backup.log.entries) {
     if (entry.id.index < applied_end || entry.kind != EntryKind::kNormal) continue;
-    pb::Command command;
-    CHECK(sm::ParseCommand(*entry.payload, command));
+    const pb::Command command = ModelCommandOf(*entry.payload);
     if (!command.has_add_node()) model.Apply(command);
   }
 }

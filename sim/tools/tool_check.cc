@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <map>
 #include <utility>
 
@@ -11,6 +12,8 @@
 #include "ctl/offline/export_target.h"
 #include "io/files.h"
 #include "sim/tools/restore_check.h"
+#include "sim/tools/saved_backups.h"
+#include "sim/tools/takeover_check.h"
 
 namespace metasrv::sim {
 namespace {
@@ -46,9 +49,10 @@ class ToolSession {
     Save();
     if (!verdict_.failed() && OneIn(4)) ExportNothing();
     if (!verdict_.failed() && !db_.ends_with(".jsonl") && OneIn(2)) ImportTruncated();
+    if (!verdict_.failed() && HasLineWith(R"({"GenericKV":)") && OneIn(8)) ExportOverMount();
     if (verdict_.failed()) return;
     if (OneIn(2)) return Restore();
-    Import();
+    OneIn(2) ? Import() : ImportSaved();
     if (!verdict_.failed()) ExportDirectory();
   }
 
@@ -77,17 +81,20 @@ class ToolSession {
   void Export(const BackupLines& expected, const ToolMachine::Faults& faults, const ToolMachine::Command& command) {
     constexpr std::array kEndings = {"", "", ".zst", ".gz"};
     db_ = io::JoinPath(kBackupsDir, std::to_string(++exports_) + ".jsonl") + kEndings[machine_.random().Below(4)];
+    const bool is_link = OneIn(4);
+    if (is_link) machine_.files().CreateLink(db_, (OneIn(2) ? "" : "/backups/") + std::to_string(exports_) + ".target");
     std::optional<BackupLines> old;
     if (OneIn(2)) CHECK(WriteLines(old.emplace(1, lines_.front())).has_value());
     const auto check = [&](bool may_be_old) {
       const auto found = ReadBackupFile();
-      const bool is_old = found == old && (old || !io::Exists(files_, db_).value_or(true));
+      const bool is_old = found == old && (old || files_.Stat(db_, io::Links::kFollow)->kind == io::FileKind::kAbsent);
       if (found != expected && !(may_be_old && is_old)) verdict_.Broken(kBackupFileIsAtomic, db_ + " is incomplete");
     };
     if (const auto done = machine_.Run(faults, command, [&] { check(true); }); !done) {
       return verdict_.Broken(kBackupFileIsAtomic, done.error());
     }
     check(false);
+    if (is_link && !files_.ReadLink(db_)) verdict_.Broken(kBackupFileIsAtomic, "the link " + db_ + " is gone");
     probes_.Hit(Probe::k_tool_exported);
   }
 
@@ -119,6 +126,20 @@ class ToolSession {
     Export(ExportLines(directories_.at(kRaftDir)), {kExportCallsMax, kBackupsDir},
            [this] { return ExportFrom(kRaftDir); });
     CheckDirectories(directories_, false);
+  }
+
+  // A file that is mounted into a container cannot be renamed over.
+  void ExportOverMount() {
+    CHECK(io::ReplaceFile(files_, db_, std::string(1000, 'x')).has_value());
+    machine_.files().SetInterceptor([](io::FileCall call, const std::string& /*path*/) {
+      return io::CallFault{.error = call == io::FileCall::kRename ? EBUSY : 0};
+    });
+    const auto written = WriteLines(lines_);
+    machine_.files().SetInterceptor({});
+    machine_.files().CutPower();
+    machine_.files().Restart();
+    if (!written || ReadBackupFile() != lines_)
+      verdict_.Broken(kBackupFileIsAtomic, "the mounted " + db_ + " is incomplete");
   }
 
   // The operator has mistyped the directory.
@@ -159,6 +180,21 @@ class ToolSession {
   void Import() {
     Replace({{kRaftDir, ImportLines(lines_).value()}}, [this] { return ImportFrom(db_); });
     probes_.Hit(Probe::k_tool_imported);
+  }
+
+  // From standard input, and in half of the cases as a member of a new cluster.
+  void ImportSaved() {
+    const std::string text = SavedText(OneIn(2) ? lines_ : Respelled(lines_, machine_.random()), machine_.random());
+    ctl::ImportCommand command{kRaftDir, "", {}, 0};
+    std::optional<backup::NewCluster> cluster;
+    if (OneIn(2)) {
+      command = {kRaftDir, "", {"1=new1:28004", "2=[::1]:28004"}, 2};
+      cluster = {NodeId(2), {{NodeId(1), {"new1", 28004}}, {NodeId(2), {"[::1]", 28004}}}};
+    }
+    Replace({{kRaftDir, ImportLines(lines_, cluster).value()}}, [&] {
+      machine_.SetInput(text);
+      return ctl::ImportIntoDirectory(command, machine_.open_directory(), terminal_);
+    });
   }
 
   // Half of the cuts leave all lines, and lose only the end of the checksum.
@@ -231,6 +267,7 @@ class ToolSession {
 }  // namespace
 
 void CheckTools(const std::vector<std::string>& lines, ToolMachine& machine, Verdict& verdict, Probes& probes) {
+  if (machine.random().Below(4) == 0) return CheckTakeover(lines, machine, verdict, probes);
   ToolSession(lines, machine, verdict, probes).Run();
 }
 

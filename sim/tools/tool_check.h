@@ -20,7 +20,8 @@ inline constexpr Property kToolImportIsAtomic = {
     "file is refused, and so is a restore over data without --overwrite.",
     "docs/STORAGE.md, K13"};
 
-// Saves a sound backup to a file, and imports or restores that, with databend-metactl's commands under faults.
+// Saves a sound backup to a file, and imports or restores that, with databend-metactl's commands under faults. Or
+// takes it over from the files of databend-meta.
 void CheckTools(const std::vector<std::string>& lines, ToolMachine& machine, Verdict& verdict, Probes& probes);
 
 }  // namespace metasrv::sim

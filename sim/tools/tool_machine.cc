@@ -17,7 +17,7 @@ ToolMachine::ToolMachine(const RunOptions& options, const io::Clock& clock, std:
     : random_(seed),
       files_(random_.Next()),
       backend_(MakeBackend({options.segment_bytes, options.table_bytes, images_}, files_, workers_, clock, random_)),
-      terminal_{files_, workers_, clock, {kToolMemoryBytes, {}}, text_, text_, text_},
+      terminal_{files_, workers_, clock, {kToolMemoryBytes, {}}, in_, out_, err_},
       open_directory_(ctl::DirectoryOpener(backend_)) {}
 
 io::SimFileSystem::Interceptor ToolMachine::DrawFault(const Faults& faults, bool& has_struck) {
@@ -44,6 +44,19 @@ ctl::CommandResult ToolMachine::Run(const Faults& faults, const Command& command
     if (is_over) return result;
     after_failure();
   }
+}
+
+void ToolMachine::SetInput(const std::string& text) {
+  in_.clear();
+  in_.str(text);
+}
+
+std::vector<std::string> ToolMachine::TakeOutput() {
+  std::istringstream text(out_.str());
+  out_.str("");
+  std::vector<std::string> lines;
+  for (std::string line; std::getline(text, line);) lines.push_back(line);
+  return lines;
 }
 
 io::Result<DiskImage> ToolMachine::Read(const std::string& raft_dir) const {

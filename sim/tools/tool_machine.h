@@ -4,6 +4,7 @@
 #include <functional>
 #include <sstream>
 #include <string>
+#include <vector>
 
 #include "ctl/offline/commands.h"
 #include "io/sim/disk/sim_file_system.h"
@@ -36,6 +37,12 @@ class ToolMachine {
 
   [[nodiscard]] io::Result<DiskImage> Read(const std::string& raft_dir) const;
 
+  // The next command's standard input.
+  void SetInput(const std::string& text);
+  // The lines of standard output since the last call.
+  [[nodiscard]] std::vector<std::string> TakeOutput();
+
+  [[nodiscard]] io::SimFileSystem& files() { return files_; }
   [[nodiscard]] Prng& random() { return random_; }
   [[nodiscard]] const stores::Backend& backend() const { return backend_; }
   [[nodiscard]] const ctl::Terminal& terminal() const { return terminal_; }
@@ -49,7 +56,9 @@ class ToolMachine {
   io::SimFileSystem files_;
   io::InlineWorkers workers_;
   io::SimEngineImages images_;
-  std::stringstream text_;
+  std::istringstream in_;
+  std::ostringstream out_;
+  std::ostringstream err_;
   const stores::Backend backend_;
   const ctl::Terminal terminal_;
   const ctl::OpenDirectory open_directory_;

@@ -10,20 +10,20 @@ namespace {
 
 constexpr const char* kService = "/meta.MetaService/";
 constexpr const char* kRaftService = "/meta.RaftService/";
-constexpr std::uint64_t kProtocolVersion = 260304000000;
-
-std::string LoginRequest() {
-  pb::BasicAuth auth;
-  auth.set_username("root");
-  meta::HandshakeRequest request;
-  request.set_protocol_version(kProtocolVersion);
-  request.set_payload(auth.SerializeAsString());
-  return request.SerializeAsString();
-}
 
 const net::CallEnd kNotLoggedIn{{net::Code::kUnavailable, "no connection, or no login"}, false};
 
 }  // namespace
+
+std::string LoginRequest(const std::string& user, const std::string& password, std::uint64_t version) {
+  pb::BasicAuth auth;
+  auth.set_username(user);
+  auth.set_password(password);
+  meta::HandshakeRequest request;
+  request.set_protocol_version(version);
+  request.set_payload(auth.SerializeAsString());
+  return request.SerializeAsString();
+}
 
 void MakeImpatient(ApiCall& call, const RunOptions& options, Prng& prng) {
   if (!prng.Chance(static_cast<std::uint32_t>(options.api_impatient_ppm))) return;
@@ -69,11 +69,31 @@ class ApiClients::Answer final : public net::AnswerHandler {
   std::vector<std::string> messages_;
 };
 
-ApiClients::ApiClients(io::World& world, io::SimStreams& streams, const RunOptions& options)
+// Forgets a token that has expired or is of another cluster, so that the next call logs in again.
+class ApiClients::TokenWatch final : public net::AnswerHandler {
+ public:
+  TokenWatch(ApiClients& clients, NodeId node, std::shared_ptr<net::AnswerHandler> answer)
+      : clients_(clients), life_(clients.life_), node_(node), answer_(std::move(answer)) {}
+  void OnHead() override { answer_->OnHead(); }
+  void OnMessage(std::string_view message) override { answer_->OnMessage(message); }
+  void OnEnd(const net::CallEnd& end) override {
+    if (!life_.expired() && end.status.text.starts_with("token verify failed")) clients_.channels_[node_].token.clear();
+    answer_->OnEnd(end);
+  }
+
+ private:
+  ApiClients& clients_;
+  const std::weak_ptr<char> life_;
+  const NodeId node_;
+  const std::shared_ptr<net::AnswerHandler> answer_;
+};
+
+ApiClients::ApiClients(io::World& world, io::SimStreams& streams, const RunOptions& options, const char* user)
     : world_(world),
       clock_(world),
       streams_(streams),
-      http2_(WithWindow(net::Http2Options(), options.api_window_bytes)) {}
+      http2_(WithWindow(net::Http2Options(), options.api_window_bytes)),
+      user_(user) {}
 
 ApiClients::ApiClients(io::World& world, const RunOptions& options, Cluster& cluster)
     : ApiClients(world, cluster.peers().streams(), options) {
@@ -107,7 +127,7 @@ void ApiClients::LogIn(NodeId node) {
   channels_[node].logs_in = true;
   const auto call = channels_[node].connection->session().Open(std::string(kService) + "Handshake", {},
                                                                std::make_shared<Login>(*this, node));
-  call->Send(LoginRequest());
+  call->Send(LoginRequest(user_, kPassword));
   call->EndRequest();
 }
 
@@ -117,8 +137,9 @@ void ApiClients::OnLoggedIn(NodeId node) {
   for (const auto& begin : std::exchange(channel.waiting, {})) begin(!channel.token.empty());
 }
 
-void ApiClients::Begin(Channel& channel, const ApiCall& call, std::shared_ptr<net::AnswerHandler> answer,
+void ApiClients::Begin(NodeId node, const ApiCall& call, std::shared_ptr<net::AnswerHandler> answer,
                        const Begun& begun) {
+  const Channel& channel = channels_[node];
   const bool is_tool = raft_ports_of_ != nullptr;
   const std::string operation = std::to_string(call.operation);
   const std::string credential = call.credential.value_or(channel.token);
@@ -126,8 +147,10 @@ void ApiClients::Begin(Channel& channel, const ApiCall& call, std::shared_ptr<ne
       {is_tool ? server::access::kSecretHeader : server::access::kTokenHeader, credential},
       {kOperationHeader, operation}};
   for (const auto& [name, value] : call.headers) headers.push_back({name, value});
-  const std::string path = (is_tool ? kRaftService : kService) + call.method;
-  const auto made = channel.connection->session().Open(path, headers, std::move(answer));
+  const std::string path =
+      call.method.starts_with('/') ? call.method : (is_tool ? kRaftService : kService) + call.method;
+  const auto made =
+      channel.connection->session().Open(path, headers, std::make_shared<TokenWatch>(*this, node, std::move(answer)));
   if (begun) begun(made);
   if (call.cancel_after) world_.After(*call.cancel_after, [made] { made->Cancel(); });
   if (call.pause > Duration{}) {
@@ -139,7 +162,7 @@ void ApiClients::Begin(Channel& channel, const ApiCall& call, std::shared_ptr<ne
 
 void ApiClients::Open(NodeId node, ApiCall call, std::shared_ptr<net::AnswerHandler> answer, Begun begun) {
   auto begin = [this, node, call = std::move(call), answer = std::move(answer), begun = std::move(begun)](bool is_in) {
-    is_in ? Begin(channels_[node], call, answer, begun) : answer->OnEnd(kNotLoggedIn);
+    is_in ? Begin(node, call, answer, begun) : answer->OnEnd(kNotLoggedIn);
   };
   if (channels_[node].connection == nullptr) Connect(node);
   Channel& channel = channels_[node];

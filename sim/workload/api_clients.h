@@ -15,6 +15,7 @@
 #include "io/sim/world.h"
 #include "net/client_session.h"
 #include "rpc/client_connection.h"
+#include "sim/cluster/api_port.h"
 #include "sim/world/options.h"
 
 namespace metasrv::sim {
@@ -24,7 +25,7 @@ class Cluster;
 // One call as a program makes it.
 struct ApiCall {
   std::uint64_t operation = 0;  // names it to the judges
-  std::string method = {};      // of meta.MetaService, or on the raft port of meta.RaftService
+  std::string method = {};      // of meta.MetaService, or on the raft port of meta.RaftService; or a whole path
   std::vector<std::string> messages = {};
   std::vector<std::pair<std::string, std::string>> headers = {};
   Duration pause = {};  // before each message; 0: all at once
@@ -35,11 +36,15 @@ struct ApiCall {
 // With the run's probability the client cancels `call` soon, or gives it a short deadline.
 void MakeImpatient(ApiCall& call, const RunOptions& options, Prng& prng);
 
+// The message of a Handshake call.
+[[nodiscard]] std::string LoginRequest(const std::string& user, const std::string& password,
+                                       std::uint64_t version = 260304000000);
+
 // Programs that speak gRPC with the nodes: one connection to each, with a login, made again when it breaks.
 class ApiClients {
  public:
   // Clients of the client ports. Everything borrowed outlives this.
-  ApiClients(io::World& world, io::SimStreams& streams, const RunOptions& options);
+  ApiClients(io::World& world, io::SimStreams& streams, const RunOptions& options, const char* user = kWriter);
   // Tools that call the raft ports with the raft secret.
   ApiClients(io::World& world, const RunOptions& options, Cluster& cluster);
   // Nobody is told anything any more.
@@ -58,6 +63,7 @@ class ApiClients {
  private:
   class Login;
   class Answer;
+  class TokenWatch;
   struct Channel {
     std::unique_ptr<rpc::ClientConnection> connection;
     std::unique_ptr<rpc::ClientConnection> ending;  // whose calls are being told
@@ -69,7 +75,7 @@ class ApiClients {
   using Messages = std::shared_ptr<const std::vector<std::string>>;
   // Sends what begins at `next`, and then ends the request.
   void SendSlowly(std::shared_ptr<net::ClientCall> call, Messages messages, std::size_t next, Duration pause);
-  void Begin(Channel& channel, const ApiCall& call, std::shared_ptr<net::AnswerHandler> answer, const Begun& begun);
+  void Begin(NodeId node, const ApiCall& call, std::shared_ptr<net::AnswerHandler> answer, const Begun& begun);
   void Connect(NodeId node);
   void LogIn(NodeId node);
   void OnLoggedIn(NodeId node);
@@ -78,6 +84,7 @@ class ApiClients {
   const io::SimClock clock_;
   io::SimStreams& streams_;
   const net::Http2Options http2_;
+  const char* const user_;
   const Cluster* raft_ports_of_ = nullptr;  // null: it calls client ports
   std::map<NodeId, Channel> channels_;
   std::shared_ptr<char> life_ = std::make_shared<char>('\0');  // for those who may be called later

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "backup/encode.h"
-#include "backup/reply_json.h"
 #include "backup/request_json.h"
 #include "common/check.h"
 #include "meta.pb.h"
@@ -47,7 +46,8 @@ Message Parsed(const std::string& bytes) {
 pb::ForwardError ErrorOf(const net::CallEnd& end) {
   if (!end.was_taken) return pb::FORWARD_UNREACHABLE;
   const bool gave_up = end.status.code == net::Code::kDeadlineExceeded || end.status.code == net::Code::kCancelled;
-  const bool is_unknown = !end.was_told || gave_up || end.status.text.starts_with("unknown outcome");
+  const bool lacks_reply = end.status.code == net::Code::kOutOfRange && end.status.text.contains("took effect");
+  const bool is_unknown = !end.was_told || gave_up || lacks_reply || end.status.text.starts_with("unknown outcome");
   return is_unknown ? pb::FORWARD_UNKNOWN : pb::FORWARD_REFUSED;
 }
 
@@ -154,8 +154,9 @@ ApiWriteEnd ToWriteEnd(const pb::Command& command, bool is_of_tool, const net::C
 std::string ExpectedReplyText(const pb::Command& command, bool is_of_tool, const pb::AppliedState& reply) {
   if (!is_of_tool) return ExpectedJson(reply.kv());
   if (reply.has_kv()) return R"({"AppliedState":{"KV":)" + ExpectedJson(reply.kv()) + "}}";
-  return backup::AppliedStateJson(reply.has_transaction() ? AsBranches(command.transaction(), reply.transaction())
-                                                          : reply);
+  const pb::AppliedState state =
+      reply.has_transaction() ? AsBranches(command.transaction(), reply.transaction()) : reply;
+  return R"({"AppliedState":{"KvTransactionReply":)" + ExpectedJson(state.kv_transaction()) + "}}";
 }
 
 ReadPlan FirstOf(const ReadPlan& plan) {

@@ -20,7 +20,6 @@ constexpr Property kChunksHaveTheirSize = {
 
 constexpr io::DrawKind kBackupPlan("backup.plan");
 constexpr std::uint64_t kDefaultChunkLines = 32;
-constexpr std::size_t kFullChunkBytes = std::size_t{4} << 20U;
 // The tools get one in so many backups with such a line, which costs several times as much as the rest of a run.
 constexpr std::size_t kLargeLineBytes = std::size_t{1} << 20U;
 constexpr std::uint64_t kLargeSampleRate = 8;
@@ -62,7 +61,8 @@ std::vector<std::string> BackupClient::Check(const std::vector<std::string>& chu
   for (const std::string& bytes : chunks) {
     meta::ExportedChunk chunk;
     const auto count = static_cast<std::uint64_t>(chunk.ParseFromString(bytes) ? chunk.data_size() : 0);
-    const bool may_be_short = &bytes == &chunks.back() || bytes.size() >= kFullChunkBytes;
+    const bool may_be_short =
+        &bytes == &chunks.back() || bytes.size() >= options_.knobs.at("api.export_chunk_bytes_max");
     if (count == 0 || count > chunk_lines || (count < chunk_lines && !may_be_short)) {
       verdict_.Broken(kChunksHaveTheirSize, std::to_string(count) + " lines instead of " + std::to_string(chunk_lines));
     }

@@ -33,10 +33,8 @@ std::uint64_t TokenOf(const pb::Command& command) {
   if (command.has_transaction() && command.transaction().if_then_size() > 0) {
     return TokenOf(command.transaction().if_then(0));
   }
-  if (command.has_kv_transaction() && command.kv_transaction().branches_size() > 0) {
-    return TokenOf(command.kv_transaction().branches(0).operations(0));
-  }
-  return 0;
+  const auto& branches = command.kv_transaction().branches();
+  return branches.empty() || branches[0].operations().empty() ? 0 : TokenOf(branches[0].operations(0));
 }
 
 void CommandMaker::Retoken(pb::Command& command, std::uint64_t from, std::uint64_t to) {
@@ -98,9 +96,12 @@ void CommandMaker::Learn(const std::string& key, const std::optional<meta::SeqV>
 }
 
 std::string CommandMaker::Key(Prng& prng) const {
-  constexpr std::array<std::string_view, 6> kOddEnds = {
-      "",          "/long enough\"to be\\scanned", "/\b\t\n\f\r", std::string_view("\0", 1),
-      "/é€𝄞/\x7f", "/in\x1f the\x01 middle"};
+  constexpr std::array<std::string_view, 6> kOddEnds = {"\u0080\u07ff\u0800\uffff\U00010000",
+                                                        "/long enough\"to be\\scanned",
+                                                        "/\b\t\n\f\r",
+                                                        std::string_view("\0", 1),
+                                                        "/é€𝄞/\x7f",
+                                                        "/in\x1f the\x01 middle"};
   const std::uint64_t number = prng.Below(options_.keys);
   const std::string key = std::string(kKeys) + std::to_string(number);
   return options_.odd_keys != 0 ? key + std::string(kOddEnds[number % kOddEnds.size()]) : key;
@@ -166,7 +167,8 @@ CommandMaker::Expiry CommandMaker::DrawExpiry(const Draft& draft) const {
     const std::uint64_t extreme = UINT64_MAX - prng.Below(2) * draft.now_ms - prng.Below(kShortLifeMs);
     return prng.Below(2) == 0 ? Expiry{extreme, std::nullopt} : Expiry{std::nullopt, extreme};
   }
-  switch (prng.Below(5)) {
+  switch (prng.Below(6)) {
+    case 5: return {draft.now_ms + prng.Below(options_.think_max_ms), std::nullopt};  // when the next entries come
     case 0: return {draft.now_ms + prng.Below(2 * kShortLifeMs), std::nullopt};
     case 1: return {draft.now_ms / 1000 + prng.Below(4), std::nullopt};
     case 2: return {draft.now_ms - prng.Below(5000), std::nullopt};

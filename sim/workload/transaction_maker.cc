@@ -70,6 +70,11 @@ void CommandMaker::FillCounter(Prng& prng, meta::FetchIncreaseU64& increase) con
   increase.set_key(AnyKey(prng));  // a value that is no number counts as 0
   increase.set_delta(static_cast<std::int64_t>(prng.Below(7)) - 2);
   if (prng.Below(4) == 0) increase.set_max_value(prng.Below(50));
+  if (options_.extremes != 0 && prng.Below(4) == 0) {
+    constexpr std::array<std::int64_t, 3> kDeltas = {INT64_MIN, INT64_MAX, 1};
+    increase.set_delta(kDeltas[prng.Below(kDeltas.size())]);
+    increase.set_max_value(prng.Below(2) * (UINT64_MAX - prng.Below(3)));
+  }
   if (prng.Below(4) == 0) increase.set_match_seq(SeenOf(increase.key()).seq);
 }
 
@@ -137,6 +142,7 @@ void CommandMaker::FillMassDeletion(const Draft& draft, const std::string& direc
   Prng& prng = draft.prng;
   if (prng.Below(2) == 0) {
     meta::TxnPutRequest& put = *txn.add_if_then()->mutable_put();
+    if (prng.Below(2) == 0) put.set_ttl_ms(prng.Below(2));
     put.set_key(directory + std::to_string(prng.Below(options_.mass_keys)));
     put.set_value(TokenValue(draft.token));
   }

@@ -95,6 +95,7 @@ bool Workload::FinishApiRead(Oracle::Token token, const ReadPlan& plan, bool is_
   if (is_text) {
     meta::RaftReply reply;
     CHECK(messages.size() == 1 && reply.ParseFromString(messages.front()));
+    if (reply.error().contains("larger than one message may be")) return false;
     branch.oracle.OnReadText(token, reply.data(), seen);
   }
   FinishRead(branch, token, plan, seen);

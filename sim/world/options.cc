@@ -27,6 +27,7 @@ constexpr std::array kFields = {
     FIELD(restore_lag_ms),
     FIELD(restore_offline),
     FIELD(restore_nodes),
+    FIELD(rollback),
     FIELD(heartbeat_ms),
     FIELD(election_min_ms),
     FIELD(election_max_ms),
@@ -42,6 +43,16 @@ constexpr std::array kFields = {
     FIELD(uncommitted_bytes_max),
     FIELD(pending_writes_max),
     FIELD(pending_bytes_max),
+    FIELD(pending_reads_max),
+    FIELD(changes_max),
+    FIELD(promote_rounds_max),
+    FIELD(unapplied_entries_max),
+    FIELD(command_bytes_max),
+    FIELD(loop_bytes),
+    FIELD(batch_bytes),
+    FIELD(flush_bytes),
+    FIELD(snapshot_pause_ms),
+    FIELD(start_timeout_ms),
     FIELD(snapshot_logs),
     FIELD(keep_logs),
     FIELD(keep_log_bytes),
@@ -66,15 +77,23 @@ constexpr std::array kFields = {
     FIELD(write_timeout_ms),
     FIELD(lease),
     FIELD(lease_drift_ppm),
+    FIELD(logins),
+    FIELD(admin_login),
+    FIELD(admin_apart),
+    FIELD(token_ttl_ms),
+    FIELD(debug_log),
+    FIELD(top_calls),
     FIELD(fault_ms),
     FIELD(heal_ms),
     FIELD(healing),
     FIELD(drill_orders),
+    FIELD(inspection),
     FIELD(power_cut),
     FIELD(delay_min_us),
     FIELD(delay_max_us),
     FIELD(peer_streams),
     FIELD(peer_secret),
+    FIELD(peer_ways),
     FIELD(peer_piece_bytes),
     FIELD(peer_buffer_bytes),
     FIELD(peer_window_bytes),
@@ -84,7 +103,6 @@ constexpr std::array kFields = {
     FIELD(sync_max_us),
     FIELD(flush_max_us),
     FIELD(row_cost_us),
-    FIELD(cold_ppm),
     FIELD(segment_bytes),
     FIELD(table_bytes),
     FIELD(theme),
@@ -116,6 +134,7 @@ constexpr std::array kFields = {
     FIELD(watch_pause_max_ms),
     FIELD(watch_life_max_ms),
     FIELD(watch_slow_ppm),
+    FIELD(watches_max),
     FIELD(watch_buffer_bytes),
     FIELD(watch_memory_bytes),
     FIELD(weight_export),
@@ -132,8 +151,8 @@ constexpr std::array kFields = {
     FIELD(quiet_tail_ms),
 };
 #undef FIELD
-static_assert(sizeof(RunOptions) ==
-                  kFields.size() * sizeof(std::uint64_t) + sizeof(RunOptions::faults) + sizeof(RunOptions::orders),
+static_assert(sizeof(RunOptions) == kFields.size() * sizeof(std::uint64_t) + sizeof(RunOptions::faults) +
+                                        sizeof(KnobValues) + sizeof(RunOptions::orders),
               "every option is in the table");
 constexpr std::string_view kOrder = "do";
 
@@ -155,8 +174,8 @@ std::vector<std::string> Describe(const RunOptions& options) {
   for (const Field& field : kFields) {
     lines.push_back(std::string(field.name) + "=" + std::to_string(options.*field.member));
   }
-  for (const auto& [name, value] : options.faults.all()) {
-    lines.push_back(std::string(name) + "=" + std::to_string(value));
+  for (const auto* values : {&options.faults.all(), &options.knobs}) {
+    for (const auto& [name, value] : *values) lines.push_back(std::string(name) + "=" + std::to_string(value));
   }
   for (const Order& order : options.orders) lines.push_back(std::string(kOrder) + "=" + ToString(order));
   return lines;
@@ -184,6 +203,10 @@ std::expected<void, std::string> Override(RunOptions& options, std::string_view 
     options.*field.member = value;
     return {};
   }
+  if (const auto knob = options.knobs.find(name); knob != options.knobs.end()) {
+    knob->second = value;
+    return {};
+  }
   if (!options.faults.Has(name)) return std::unexpected("no such option: " + std::string(name));
   options.faults.Set(name, value);
   return {};
@@ -202,13 +225,24 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.raft.log_cache.items_max = log_cache_items;
   result.raft.apply_bytes_max = apply_bytes_max;
   result.raft.uncommitted_bytes_max = uncommitted_bytes_max;
+  result.raft.unapplied_entries_max = unapplied_entries_max;
+  result.raft.changes_max = changes_max;
+  result.raft.promote_rounds_max = static_cast<unsigned>(promote_rounds_max);
   result.raft.lease = lease != 0;
   result.raft.clock_drift_bound_ppm = static_cast<std::uint32_t>(lease_drift_ppm);
   result.raft.promote_timeout = Duration::Seconds(2);
   result.raft.farewell_timeout = Duration::Seconds(2);
   result.apply_aside_bytes = apply_aside_bytes;
-  result.loop_work.rows = loop_rows;
-  result.batch_work.rows = batch_rows;
+  result.loop_work = {loop_rows, loop_bytes};
+  result.batch_work = {batch_rows, batch_bytes};
+  result.command_bytes_max = command_bytes_max;
+  result.reply_bytes_max = knobs.at("sm.reply_bytes_max");
+  result.pending_reads_max = pending_reads_max;
+  result.pending_changes_max = 2 * changes_max;
+  result.wait_leader_timeout = Duration::Millis(static_cast<std::int64_t>(start_timeout_ms));
+  result.flush_bytes = flush_bytes;
+  result.snapshot_pause = Duration::Millis(static_cast<std::int64_t>(snapshot_pause_ms));
+  result.watch.watches_max = watches_max;
   result.pending_writes_max = pending_writes_max;
   result.pending_bytes_max = pending_bytes_max;
   result.leader_wait = Duration::Millis(static_cast<std::int64_t>(leader_wait_ms));

@@ -11,6 +11,7 @@
 #include "io/sim/faults.h"
 #include "node/options.h"
 #include "sim/faults/framework/fault_kind.h"
+#include "sim/world/knobs.h"
 #include "sim/world/orders.h"
 
 namespace metasrv::sim {
@@ -43,6 +44,7 @@ struct RunOptions {
   std::uint64_t restore_lag_ms = 500;     // what the cluster does afterwards is lost
   std::uint64_t restore_offline = 0;      // 1: the backup is read from the node's stores, not through `Export`
   std::uint64_t restore_nodes = 0;        // of the restored cluster, with other ids; 0: as before
+  std::uint64_t rollback = 0;             // 1: in place of that, all volumes return to snapshots of that moment
   std::uint64_t heartbeat_ms = 50;
   std::uint64_t election_min_ms = 200;
   std::uint64_t election_max_ms = 400;
@@ -58,6 +60,16 @@ struct RunOptions {
   std::uint64_t uncommitted_bytes_max = 64 << 20;
   std::uint64_t pending_writes_max = 65536;  // that a node has not answered
   std::uint64_t pending_bytes_max = 128 << 20;
+  std::uint64_t pending_reads_max = 65536;
+  std::uint64_t changes_max = 32;  // of the membership, that may wait
+  std::uint64_t promote_rounds_max = 10;
+  std::uint64_t unapplied_entries_max = 5000;
+  std::uint64_t command_bytes_max = 30 << 20;
+  std::uint64_t loop_bytes = 4 << 20;
+  std::uint64_t batch_bytes = 16 << 20;
+  std::uint64_t flush_bytes = 64 << 20;
+  std::uint64_t snapshot_pause_ms = 0;
+  std::uint64_t start_timeout_ms = 180'000;
   std::uint64_t snapshot_logs = 64;
   std::uint64_t keep_logs = 16;
   std::uint64_t keep_log_bytes = 1 << 30;
@@ -75,6 +87,16 @@ struct RunOptions {
   std::uint64_t lease = 0;                // 1: leaders answer reads under a lease
   std::uint64_t lease_drift_ppm = 10000;  // the drift bound that nodes believe in; at least drift_max_ppm when drawn
 
+  KnobValues knobs = ProductionKnobs();
+
+  // Access and logs.
+  std::uint64_t logins = 0;        // 0: none; otherwise 1 + the Login::Source of a writer's and a reader's login
+  std::uint64_t admin_login = 0;   // an AdminLogin
+  std::uint64_t admin_apart = 0;   // 1: the admin port admits callers that the client port does not
+  std::uint64_t token_ttl_ms = 0;  // 0: tokens never expire
+  std::uint64_t debug_log = 0;     // 1: the log takes every level
+  std::uint64_t top_calls = 4096;  // open calls that `top` follows
+
   // The archive.
   std::uint64_t archive = 0;       // 1: all nodes have `[backup]` with one bucket
   std::uint64_t archive_keys = 0;  // 0: plain text; 1: one key; 2: every second node has another one
@@ -91,6 +113,7 @@ struct RunOptions {
   std::uint64_t heal_ms = 8000;
   std::uint64_t healing = 0;
   std::uint64_t drill_orders = 0;  // that an operator gives to the healed cluster
+  std::uint64_t inspection = 0;    // 1: the operator then reads all pages of a node
   std::uint64_t power_cut = 0;     // 1: the faults end with a power cut of all; survivors return in any order
 
   // The network.
@@ -98,6 +121,7 @@ struct RunOptions {
   std::uint64_t delay_max_us = 2000;
   std::uint64_t peer_streams = 0;                // 1: nodes use production's transport over connections; 0: packets
   std::uint64_t peer_secret = 0;                 // 1: the raft port demands the raft secret
+  std::uint64_t peer_ways = 1;                   // 2: the first way to dial never connects, as TLS to a plain port
   std::uint64_t peer_piece_bytes = 65536;        // that arrive at once, at most
   std::uint64_t peer_buffer_bytes = 262'144;     // of a connection, on the way in one direction
   std::uint64_t peer_window_bytes = 0;           // of HTTP/2 streams to the raft port; 0: as in production
@@ -109,7 +133,6 @@ struct RunOptions {
   std::uint64_t sync_max_us = 2000;
   std::uint64_t flush_max_us = 5000;
   std::uint64_t row_cost_us = 0;          // of a row of the state that a node touches on its loop
-  std::uint64_t cold_ppm = 0;             // rows that are not in memory
   std::uint64_t segment_bytes = 131'072;  // of a file of the log
   std::uint64_t table_bytes = 65536;      // of the state's rows in memory
 
@@ -146,6 +169,7 @@ struct RunOptions {
   std::uint64_t watch_pause_max_ms = 300;  // between two watches of one client
   std::uint64_t watch_life_max_ms = 3000;  // after this long a watch is given up; 0: never
   std::uint64_t watch_slow_ppm = 0;        // watches whose client takes long for each message
+  std::uint64_t watches_max = 65536;       // of a node
   std::uint64_t watch_buffer_bytes = 8 << 20;
   std::uint64_t watch_memory_bytes = 256 << 20;
   std::uint64_t weight_export = 0;  // of 40 requests

@@ -1,6 +1,7 @@
 // How a seed decides the options of its run.
 #include <algorithm>
 #include <array>
+#include <string>
 
 #include "sim/world/option_draws.h"
 #include "sim/world/options.h"
@@ -78,6 +79,7 @@ void DerivePeers(OptionDraws& draw, RunOptions& o) {
   if (o.peer_window_bytes != 0 && draw.Chance("peer_queue_bytes", 600'000)) {
     o.peer_queue_bytes = draw.Take("peer_queue_bytes.small", SometimesWide(1'000'000, 1000, 10'000));
   }
+  if (draw.Chance("peer_ways", 100'000)) o.peer_ways = 2;
   if (draw.Chance("peer_calls_max", 200'000)) o.peer_calls_max = draw.Between("peer_calls_max", 3, 30);
 }
 
@@ -217,7 +219,6 @@ void DeriveNarrowStreams(OptionDraws& draw, RunOptions& o) {
 // The limits of work shrink with the state, so that a few keys make a bulk entry and a hundred a long turn.
 void DeriveWork(OptionDraws& draw, RunOptions& o) {
   o.row_cost_us = draw.Pick("row_cost_us", std::array<std::uint64_t, 3>{1, 5, 20});
-  o.cold_ppm = draw.Take("cold_ppm", SometimesWide(200'000, 5'000, 300'000));
   o.extremes = draw.Maybe("extremes", 200'000, 1, 1);
   if (draw.Chance("keep_log_bytes", 100'000)) o.keep_log_bytes = draw.Between("keep_log_bytes", 0, 5000);
   if (!draw.Chance("small_work", 200'000)) return;
@@ -240,6 +241,62 @@ void DeriveArchive(OptionDraws& draw, RunOptions& o) {
   if (draw.Chance("archive_keep_bytes", 250'000)) o.archive_keep_bytes = draw.Between("archive_keep_bytes", 1, 20'000);
   if (draw.Chance("archive_object_bytes", 400'000)) {
     o.archive_object_bytes = draw.Between("archive_object_bytes", 200, 4000);
+  }
+}
+
+// Two runs in five have production's limits.
+void DeriveLimits(OptionDraws& draw, RunOptions& o) {
+  const auto ppm =
+      static_cast<std::uint32_t>(draw.Pick("limits", std::array<std::uint64_t, 5>{0, 0, 100'000, 200'000, 600'000}));
+  o.knobs = DrawKnobs(draw, ppm);
+  const auto shrink = [&](std::string_view name, std::uint64_t& option, std::uint64_t low, std::uint64_t high) {
+    if (draw.Chance(name, ppm / 2)) option = draw.Take(name, SometimesWide(1'000'000, low, high));
+  };
+  shrink("pending_reads_max", o.pending_reads_max, 2, 10);
+  shrink("changes_max", o.changes_max, 1, 3);
+  shrink("promote_rounds_max", o.promote_rounds_max, 1, 3);
+  shrink("unapplied_entries_max", o.unapplied_entries_max, 2, 20);
+  shrink("command_bytes_max", o.command_bytes_max, 150, 600);
+  shrink("loop_bytes", o.loop_bytes, 50, 2000);
+  shrink("batch_bytes", o.batch_bytes, 50, 2000);
+  shrink("flush_bytes", o.flush_bytes, 200, 5000);
+  shrink("snapshot_pause_ms", o.snapshot_pause_ms, 10, 1000);
+  shrink("start_timeout_ms", o.start_timeout_ms, 4000, 15'000);
+  shrink("watches_max", o.watches_max, 1, 3);
+  shrink("top_calls", o.top_calls, 1, 3);
+}
+
+void DeriveAccess(OptionDraws& draw, RunOptions& o) {
+  o.debug_log = draw.Maybe("debug_log", 200'000, 1, 1);
+  o.admin_apart = draw.Maybe("admin_apart", 200'000, 1, 1);
+  o.logins = draw.Maybe("logins", 250'000, 1, 3);
+  if (o.logins == 0) return;
+  o.knobs.at("access.password_rounds") = 1;  // production's cost a tenth of a second for each start
+  o.admin_login = draw.Between("admin_login", 0, 2);
+  o.token_ttl_ms = draw.Maybe("token_ttl_ms", 300'000, 2000, 6000);
+  o.peer_secret = o.peer_streams;
+}
+
+// Nothing that a node repeats by itself comes soon enough to hide a fault.
+void MakeRepairsRare(OptionDraws& draw, RunOptions& o) {
+  if (!draw.Chance("rare_repairs", 150'000)) return;
+  o.scrub_ms = 0;
+  o.checkpoint_interval = o.snapshot_logs = o.archive_full_entries = 1'000'000;
+  o.archive_survey_ms = 15'000;
+  o.archive_full_ms = o.archive_retention_ms = 3'600'000;
+}
+
+// Independent draws seldom bring the heaviest load and the highest rates of several faults together.
+void MeetInExtremes(OptionDraws& draw, RunOptions& o) {
+  if (!draw.Chance("storm", 40'000)) return;
+  o.fault_ms = 3000;
+  o.clients = 5;
+  o.think_max_ms = 15;
+  for (const FaultKind* kind : AllFaults()) {
+    const FaultOption& rate = kind->rate();
+    if (!o.faults.IsOn(*kind) || !draw.Chance(std::string(rate.name) + ".storm", 500'000)) continue;
+    if (rate.name.ends_with("_every_ms")) o.faults.Set(rate.name, rate.drawn.low);
+    if (rate.name.ends_with("_ppm")) o.faults.Set(rate.name, rate.drawn.high);
   }
 }
 
@@ -275,6 +332,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   options.fault_ms = draw.Between("fault_ms", 3000, 9000);
   options.healing = draw.Between("healing", 0, static_cast<std::uint64_t>(Healing::kCount) - 1);
   options.drill_orders = draw.Between("drill_orders", 0, 3);
+  options.inspection = draw.Maybe("inspection", 300'000, 1, 1);
   DeriveNetwork(draw, options);
   DerivePeers(draw, options);
   DeriveDiskAndClock(draw, options);
@@ -286,9 +344,15 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   DeriveNarrowStreams(draw, options);
   DeriveWork(draw, options);
   DeriveArchive(draw, options);
+  DeriveLimits(draw, options);
+  DeriveAccess(draw, options);
+  MakeRepairsRare(draw, options);
+  MeetInExtremes(draw, options);
   Calm(draw, options);
   SwitchOffOtherCarrier(options);
   Prepare(draw, options);
+  // Without an archive, the cluster cannot tell a rollback from a power cut.
+  if (options.archive != 0 && options.restore == 0) options.rollback = draw.Maybe("rollback", 150'000, 1, 1);
   return options;
 }
 

@@ -45,7 +45,9 @@ namespace metasrv::sim {
   X(peer_dialled) X(peer_message) X(peer_call_answered) X(peer_call_not_sent) X(peer_call_unanswered) \
   X(peer_sender_rejected) X(api_cancelled) X(api_deadline_exceeded) X(api_tool_call) X(backup_compared) \
   X(imported) X(taken_over) X(start_killed) X(start_failed) X(power_cut_after_start) X(bulk_entry) \
-  X(drill_move_all) X(drill_wipe) X(tool_exported) X(tool_imported) X(tool_restored) \
+  X(drill_move_all) X(drill_wipe) X(drill_swap) X(drill_replace) X(drill_promote) X(drill_rolling) X(drill_close) \
+  X(drill_feature) X(drill_force) X(drill_mistakes) X(drill_outage) X(inspected) X(rolled_back) X(archive_diverged) X(tool_took_over) \
+  X(tool_exported) X(tool_imported) X(tool_restored) \
   X(archive_log_object) X(archive_full) X(archive_overlap) X(archive_gap) X(archive_rekey) X(archive_expired) \
   X(archive_restored) X(archive_restored_to_time) X(archive_caught_up)
 // clang-format on

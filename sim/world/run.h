@@ -10,6 +10,7 @@
 #include "io/sim/trace_ring.h"
 #include "sim/checkers/oracle.h"
 #include "sim/checkers/verdict.h"
+#include "sim/checkers/waits.h"
 #include "sim/world/node_states.h"
 #include "sim/world/options.h"
 #include "sim/world/probes.h"
@@ -39,6 +40,7 @@ struct Picture {
 
 struct RunResult {
   std::optional<Failure> failure;
+  std::vector<Wait> waits;   // after a liveness failure
   std::uint64_t digest = 0;  // equal for every run of the same options, on every machine
   std::vector<std::uint64_t> checkpoints;
   std::uint64_t events = 0;

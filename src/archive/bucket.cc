@@ -2,12 +2,11 @@
 
 #include <algorithm>
 
+#include "archive/knobs.h"
 #include "common/result.h"
 
 namespace metasrv::archive {
 namespace {
-
-constexpr std::size_t kPageObjects = 1000;
 
 // Greater than every name in the history's folder.
 std::string BehindFolder(const HistoryId& history) {
@@ -21,8 +20,8 @@ std::string BehindFolder(const HistoryId& history) {
 io::Result<void> VisitObjects(io::ObjectStore& store, const std::string& prefix, std::string after,
                               const std::function<bool(const io::ObjectInfo&)>& visit) {
   while (true) {
-    ASSIGN_OR_RETURN(const auto page, store.List(prefix, after, kPageObjects));
-    if (!std::ranges::all_of(page, visit) || page.size() < kPageObjects) return {};
+    ASSIGN_OR_RETURN(const auto page, store.List(prefix, after, knobs.page_objects));
+    if (!std::ranges::all_of(page, visit) || page.size() < knobs.page_objects) return {};
     after = page.back().name;
   }
 }

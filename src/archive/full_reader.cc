@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "archive/knobs.h"
 #include "archive/object_reader.h"
 #include "archive/requests.h"
 #include "archive/state_sink.h"
@@ -10,8 +11,6 @@
 
 namespace metasrv::archive {
 namespace {
-
-constexpr std::size_t kParsedBatchBytes = std::size_t{1} << 20U;
 
 using ParsedLines = std::vector<std::expected<backup::Line, backup::ParseError>>;
 
@@ -39,7 +38,7 @@ class LineReader {
 
   io::Result<void> Parse() {
     ahead_.clear();
-    for (std::size_t bytes = 0; bytes < kParsedBatchBytes;) {
+    for (std::size_t bytes = 0; bytes < knobs.parsed_batch_bytes;) {
       ASSIGN_OR_RETURN(const auto text, object_.NextLine());
       if (!text) break;
       bytes += sizeof(backup::Line) + text->size();

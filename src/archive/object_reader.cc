@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "archive/knobs.h"
 #include "common/check.h"
 #include "common/result.h"
 
@@ -14,7 +15,6 @@ namespace {
 
 constexpr std::size_t kVarintBytesMax = 10;
 constexpr std::size_t kDecompressBytesMin = 4096;
-constexpr std::size_t kDecompressBytesMax = std::size_t{256} << 10U;
 
 }  // namespace
 
@@ -82,7 +82,8 @@ io::Result<bool> ObjectReader::Need(std::size_t bytes) {
 io::Result<void> ObjectReader::Decompress() {
   content_.erase(0, std::exchange(content_read_, 0));
   const std::size_t begin = content_.size();
-  content_.resize(begin + std::clamp(8 * compressed_.size(), kDecompressBytesMin, kDecompressBytesMax));
+  const std::size_t expected = std::max(8 * compressed_.size(), kDecompressBytesMin);
+  content_.resize(begin + std::min(expected, knobs.decompress_bytes_max));
   ZSTD_inBuffer in{compressed_.data(), compressed_.size(), compressed_read_};
   ZSTD_outBuffer out{content_.data(), content_.size(), begin};
   const std::size_t rest = ZSTD_decompressStream(zstd_.get(), &out, &in);

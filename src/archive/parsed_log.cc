@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "archive/knobs.h"
 #include "sm/operation_traits.h"
 #include "sm/row_codec.h"
 
@@ -12,8 +13,6 @@ namespace {
 
 using Keys = std::vector<std::string_view>;
 
-// A parsed command can be fifty times its size. The state machine parses those beyond this limit itself.
-constexpr std::uint64_t kArenaBytesMax = std::uint64_t{32} << 20U;
 constexpr std::size_t kArenaBlockBytes = std::size_t{1} << 20U;
 
 // A leader writes no field into a LaterCommand that it does not know itself.
@@ -77,7 +76,7 @@ ParsedLog ParseCommands(LogContent content) {
   for (const auto& [entry, time] : log.content.entries) {
     pb::Command*& kept = log.commands.emplace_back();
     if (entry.kind != EntryKind::kNormal || entry.payload->empty()) continue;
-    const bool fits = log.arena->SpaceAllocated() < kArenaBytesMax;
+    const bool fits = log.arena->SpaceAllocated() < knobs.arena_bytes_max;
     pb::Command& command = fits ? *google::protobuf::Arena::CreateMessage<pb::Command>(log.arena.get()) : discarded;
     if (!sm::ParseCommand(*entry.payload, command)) continue;
     if (IsUnknown(command, *entry.payload)) log.unknown_commands.push_back(entry.id);

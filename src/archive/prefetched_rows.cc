@@ -4,13 +4,12 @@
 #include <bit>
 #include <functional>
 
+#include "archive/knobs.h"
 #include "sm/layout.h"
 
 namespace metasrv::archive {
 namespace {
 
-// Neighbours share index blocks, so a thread claims several.
-constexpr std::size_t kClaimedRows = 256;
 constexpr std::size_t kCacheLineBytes = 64;
 // The hardware prefetches the rest of a longer value.
 constexpr std::size_t kWarmedBytesMax = 512;
@@ -68,9 +67,9 @@ void PrefetchedRows::Warm(std::span<const std::string_view> keys) const {
 
 void RowPrefetch::Read(const sm::Reader& state) {
   const std::span<PrefetchedRows::Row> rows = rows_.rows();
-  for (std::size_t begin = 0; (begin = claimed_.fetch_add(kClaimedRows)) < rows.size();) {
-    for (PrefetchedRows::Row& row : rows.subspan(begin, std::min(kClaimedRows, rows.size() - begin))) {
-      if (bytes_ >= PrefetchedRows::kBytesMax) return;
+  for (std::size_t begin = 0; (begin = claimed_.fetch_add(knobs.claimed_rows)) < rows.size();) {
+    for (PrefetchedRows::Row& row : rows.subspan(begin, std::min(knobs.claimed_rows, rows.size() - begin))) {
+      if (bytes_ >= knobs.prefetched_bytes_max) return;
       row.value = state.Get(row.key);
       row.is_read = true;
       if (row.value) bytes_ += row.value->size();

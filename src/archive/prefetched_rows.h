@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "archive/knobs.h"
 #include "sm/store.h"
 
 namespace metasrv::archive {
@@ -24,8 +25,6 @@ class PrefetchedRows {
     bool is_read = false;  // otherwise `value` is unknown
     bool is_dirty = false;
   };
-  // Of the values.
-  static constexpr std::size_t kBytesMax = std::size_t{16} << 20U;
 
   PrefetchedRows() = default;
   // The rows of `keys`, which may repeat. None is read yet.
@@ -53,7 +52,8 @@ class RowPrefetch {
  public:
   explicit RowPrefetch(std::vector<std::string_view> keys) : rows_(std::move(keys)) {}
 
-  // Reads rows until no unclaimed one is left, or kBytesMax is reached. Requires: all threads have the same `state`.
+  // Reads rows until no unclaimed one is left, or knobs.prefetched_bytes_max is reached. Requires: all threads have the
+  // same `state`.
   void Read(const sm::Reader& state);
   // Requires: every Read has returned.
   [[nodiscard]] PrefetchedRows Take() { return std::move(rows_); }

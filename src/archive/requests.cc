@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "archive.pb.h"
+#include "archive/knobs.h"
 #include "archive/object_encoder.h"
 #include "common/result.h"
 #include "sm/dedup.h"
+#include "sm/knobs.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
@@ -14,8 +16,6 @@
 
 namespace metasrv::archive {
 namespace {
-
-constexpr std::size_t kBatchBytes = std::size_t{1} << 20U;
 
 pb::ArchivedRequest RequestAt(const sm::Reader& state, const sm::Iterator& row) {
   const auto place = sm::ParseRow<pb::RequestPlace>(row.value());
@@ -121,9 +121,10 @@ io::Result<std::uint64_t> ReadRequests(ObjectReader& reader, std::uint64_t state
     if (record.expiry().seq() == sm::kExpiryValueSeq) return Corrupt(reader.name(), "an expiry entry has the seq 1");
     if (record.has_request()) AddRows(record.request(), places, rows);
     if (record.has_expiry()) AddRow(record.expiry(), state_hash, rows);
-    if (places.next() > sm::kKnownRequestsMax) return Corrupt(reader.name(), "it has more requests than a state keeps");
+    if (places.next() > sm::knobs.known_requests_max)
+      return Corrupt(reader.name(), "it has more requests than a state keeps");
     bytes += sizeof(sm::WriteBatch::Change) + record.ByteSizeLong();
-    if (bytes < kBatchBytes) continue;
+    if (bytes < knobs.request_batch_bytes) continue;
     RETURN_IF_ERROR(write(std::exchange(rows, {})));
     bytes = 0;
   }

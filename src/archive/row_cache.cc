@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "archive/knobs.h"
 #include "common/check.h"
 #include "sm/layout.h"
 
@@ -59,7 +60,7 @@ void RowCache::Absorb(sm::WriteBatch& batch) {
 
 void RowCache::NoteUncached(const std::string& key) {
   uncached_bytes_ += sizeof(std::string) + key.size();
-  is_next_stale_ = is_next_stale_ || uncached_bytes_ > PrefetchedRows::kBytesMax;
+  is_next_stale_ = is_next_stale_ || uncached_bytes_ > knobs.prefetched_bytes_max;
   if (!is_next_stale_) uncached_.push_back(key);
 }
 
@@ -92,14 +93,14 @@ std::size_t RowCache::CarryOver(PrefetchedRows& next) {
   }
   for (const std::string& key : uncached_) {
     const auto position = next.Find(key);
-    if (!position || bytes > PrefetchedRows::kBytesMax) continue;
+    if (!position || bytes > knobs.prefetched_bytes_max) continue;
     bytes += SizeOf(targets[*position].value = store_.Get(key));
   }
   return bytes;
 }
 
 sm::WriteBatch RowCache::Advance(PrefetchedRows& next) {
-  const bool is_usable = !std::exchange(is_next_stale_, false) && CarryOver(next) <= PrefetchedRows::kBytesMax;
+  const bool is_usable = !std::exchange(is_next_stale_, false) && CarryOver(next) <= knobs.prefetched_bytes_max;
   uncached_.clear();
   uncached_bytes_ = 0;
   sm::WriteBatch evicted;

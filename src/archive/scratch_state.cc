@@ -5,16 +5,14 @@
 #include <deque>
 #include <utility>
 
+#include "archive/knobs.h"
 #include "archive/parsed_log.h"
 #include "backup/record.h"
 
 namespace metasrv::archive {
 namespace {
 
-// The records of a batch should stay in the CPU cache: larger batches are slower.
-constexpr std::size_t kBatchEntries = 32;
-// An entry that does more work than this is applied as a bulk entry (decision 0041).
-constexpr sm::WorkLimit kBatchWork{.rows = 81920, .bytes = std::size_t{16} << 20U};
+sm::WorkLimit BatchWork() { return {.rows = knobs.replay_batch_rows, .bytes = std::size_t{16} << 20U}; }
 
 }  // namespace
 
@@ -29,7 +27,7 @@ bool ScratchState::Apply(std::span<const TimedEntry> entries, const OnApplied& o
                          std::span<pb::Command*> commands) {
   while (!entries.empty()) {
     if (!MakeRoom()) return false;
-    const auto applied = ApplySome(entries.first(std::min(entries.size(), kBatchEntries)), commands);
+    const auto applied = ApplySome(entries.first(std::min(entries.size(), knobs.replay_batch_entries)), commands);
     if (!applied) return false;
     for (std::size_t i = 0; on_applied && i < applied->size(); ++i) on_applied(entries[i], (*applied)[i]);
     entries = entries.subspan(applied->size());
@@ -54,7 +52,7 @@ std::optional<std::vector<sm::Applied>> ScratchState::ApplySome(std::span<const 
       added.membership = &memberships.emplace_back(backup::ToProto(*entry.membership));
     }
   }
-  sm::WorkLimit budget = kBatchWork;
+  sm::WorkLimit budget = BatchWork();
   std::optional<sm::Machine::Draft> draft = machine().TryDraft(cache_, log, budget);
   if (!draft) draft = DraftFromStore(log);
   if (!draft) return std::nullopt;
@@ -68,7 +66,7 @@ std::optional<sm::Machine::Draft> ScratchState::DraftFromStore(std::span<sm::Log
   for (sm::LogEntry& entry : entries) entry.parsed = nullptr;
   const std::atomic<bool> never_cancelled = false;
   sm::Machine::Draft draft = machine_->Begin();
-  draft.Apply(entries, kBatchWork, never_cancelled);
+  draft.Apply(entries, BatchWork(), never_cancelled);
   if (!draft.needs_commit()) return draft;
   cache_.Invalidate();
   if (!Await([&](auto done) { draft.Commit(std::move(done)); })) return std::nullopt;

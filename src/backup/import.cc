@@ -4,15 +4,13 @@
 #include <iterator>
 #include <limits>
 
+#include "backup/knobs.h"
 #include "backup/version.h"
 #include "common/check.h"
 #include "sm/layout.h"
 
 namespace metasrv::backup {
 namespace {
-
-// How much is collected before it is handed to the sink.
-constexpr std::size_t kBatchBytes = 1024 * 1024;
 
 // Leaves room for every later write, also for clients that keep a seq in a signed integer.
 constexpr std::uint64_t kBumpedSeqMax = std::uint64_t{1} << 62U;
@@ -211,7 +209,7 @@ Importer::Status Importer::AppendEntry(Entry entry) {
   log_.Append(entry.id);
   entry_bytes_ += entry.ByteSize();
   entries_.push_back(std::move(entry));
-  return entry_bytes_ < kBatchBytes ? Status() : FlushLog();
+  return entry_bytes_ < knobs.import_batch_bytes ? Status() : FlushLog();
 }
 
 Importer::Status Importer::ResetLog(const LogId& purged) {
@@ -244,7 +242,7 @@ Importer::Status Importer::PutRow(std::string key, std::string value) {
   state_hash_.Add(key, value);
   row_bytes_ += key.size() + value.size();
   rows_.emplace_back(std::move(key), std::move(value));
-  return row_bytes_ < kBatchBytes ? Status() : FlushRows();
+  return row_bytes_ < knobs.import_batch_bytes ? Status() : FlushRows();
 }
 
 Importer::Status Importer::FlushRows() {

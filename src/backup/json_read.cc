@@ -5,6 +5,7 @@
 #include <cstring>
 #include <limits>
 
+#include "backup/knobs.h"
 #include "sm/validate.h"
 
 namespace metasrv::backup {
@@ -18,9 +19,6 @@ constexpr int kMaxDepth = 127;
 
 constexpr int kLevelsOfPredicate = 2;
 constexpr int kPredicatesMax = sm::kPredicateDepthMax + 1;  // the innermost may be a condition
-
-// After a text larger than this the buffers are given back.
-constexpr std::size_t kKeptBufferBytes = 8 * 1024 * 1024;
 
 std::string Quoted(std::string_view name) { return "`" + std::string(name) + "`"; }
 
@@ -388,7 +386,7 @@ bool Cursor::Skip() {
 }
 
 void JsonParser::MakeRoom(std::size_t size) {
-  if (padded_.capacity() > kKeptBufferBytes && size <= kKeptBufferBytes) {
+  if (padded_.capacity() > knobs.kept_buffer_bytes && size <= knobs.kept_buffer_bytes) {
     parser_ = simdjson::ondemand::parser();
     padded_.clear();
     padded_.shrink_to_fit();

@@ -4,12 +4,11 @@
 
 #include <algorithm>
 
+#include "backup/knobs.h"
 #include "common/result.h"
 
 namespace metasrv::backup {
 namespace {
-
-constexpr std::size_t kReadBytes = std::size_t{1} << 20U;
 
 unsigned long Crc(unsigned long so_far, std::string_view bytes) {
   return crc32_z(so_far, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size());
@@ -21,8 +20,8 @@ std::expected<std::string_view, io::Error> PieceReader::Peek(std::size_t bytes) 
   const std::uint64_t wanted = std::min<std::uint64_t>(bytes, end_ - at_);
   const bool is_there = at_ >= piece_at_ && at_ + wanted <= piece_at_ + piece_.size();
   if (!is_there) {
-    ASSIGN_OR_RETURN(
-        piece_, file_->Read(at_, std::min<std::uint64_t>(std::max<std::uint64_t>(wanted, kReadBytes), end_ - at_)));
+    ASSIGN_OR_RETURN(piece_, file_->Read(at_, std::min<std::uint64_t>(std::max<std::uint64_t>(wanted, knobs.read_bytes),
+                                                                      end_ - at_)));
     piece_at_ = at_;
   }
   return std::string_view(piece_).substr(at_ - piece_at_);
@@ -41,7 +40,7 @@ bool ChecksumMatches(std::string_view bytes, std::string_view checksum) {
 std::expected<void, io::Error> CheckPart(const io::StoredFile& file, std::uint64_t begin, std::uint64_t bytes) {
   unsigned long sum = 0;
   for (std::uint64_t at = begin; at < begin + bytes;) {
-    ASSIGN_OR_RETURN(const auto piece, file.Read(at, std::min<std::uint64_t>(kReadBytes, begin + bytes - at)));
+    ASSIGN_OR_RETURN(const auto piece, file.Read(at, std::min<std::uint64_t>(knobs.read_bytes, begin + bytes - at)));
     sum = Crc(sum, piece);
     at += piece.size();
   }

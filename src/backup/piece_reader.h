@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "backup/knobs.h"
 #include "io/stored_files.h"
 
 namespace metasrv::backup {
@@ -35,7 +36,7 @@ class PieceReader {
   // or an error. None: the value goes on behind the end.
   template <class Parse>
   auto Take(const Parse& parse) -> decltype(parse(std::string_view())) {
-    for (std::size_t wanted = kPieceBytes;; wanted *= 2) {
+    for (std::size_t wanted = knobs.first_piece_bytes;; wanted *= 2) {
       const auto bytes = Peek(wanted);
       if (!bytes) return std::unexpected(bytes.error());
       auto parsed = parse(*bytes);
@@ -46,8 +47,6 @@ class PieceReader {
   }
 
  private:
-  static constexpr std::size_t kPieceBytes = std::size_t{64} << 10U;
-
   std::shared_ptr<const io::StoredFile> file_;
   std::uint64_t at_;
   std::uint64_t end_;

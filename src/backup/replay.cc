@@ -7,15 +7,13 @@
 #include <span>
 #include <utility>
 
+#include "backup/knobs.h"
 #include "common/check.h"
 #include "common/result.h"
 #include "sm/machine.h"
 
 namespace metasrv::backup {
 namespace {
-
-// How many entries are applied at once: what they changed is in memory meanwhile.
-constexpr std::size_t kBatchEntries = 256;
 
 void Apply(std::span<const Entry> entries, sm::Machine& machine) {
   std::deque<meta::Membership> memberships;
@@ -66,7 +64,7 @@ std::expected<void, ImportError> Replay::Finish() {
   std::span<const Entry> rest(first, entries.end());
   sm::Machine machine(sink_.state);
   while (!rest.empty()) {
-    const std::size_t count = std::min(rest.size(), kBatchEntries);
+    const std::size_t count = std::min(rest.size(), knobs.replay_batch_entries);
     Apply(rest.first(count), machine);
     rest = rest.subspan(count);
   }

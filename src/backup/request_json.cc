@@ -4,19 +4,18 @@
 #include <limits>
 #include <utility>
 
+#include "backup/knobs.h"
 #include "backup/value_json.h"
 
 namespace metasrv::backup {
 namespace {
-
-constexpr std::size_t kShortBytes = std::size_t{64} << 10U;
 
 template <class T>
 std::expected<T, ParseError> ParseAs(std::string_view json, bool (*read)(Cursor, T*), const CountElement& count) {
   // Most texts are short; the buffers for one serve the next one, too.
   static thread_local JsonParser parser_of_short;
   JsonParser parser_of_long;
-  JsonParser& parser = json.size() <= kShortBytes ? parser_of_short : parser_of_long;
+  JsonParser& parser = json.size() <= knobs.short_request_bytes ? parser_of_short : parser_of_long;
   T value;
   if (auto error = parser.Parse(json, As(read, &value), count)) return std::unexpected(std::move(*error));
   return value;

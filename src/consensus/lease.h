@@ -30,7 +30,6 @@ class Lease {
   void Forfeit();
 
   [[nodiscard]] bool enabled() const { return span_ > Duration(); }
-  [[nodiscard]] Duration span() const { return span_; }
   [[nodiscard]] Instant until() const { return until_; }
 
  private:

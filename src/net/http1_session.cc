@@ -5,14 +5,13 @@
 #include <utility>
 
 #include "net/http1_reader.h"
+#include "net/knobs.h"
 
 namespace metasrv::net {
 namespace {
 
 // A client that says nothing for so long, or not all of a request, has gone.
 constexpr Duration kPatience = Duration::Seconds(20);
-// The next request waits while so many bytes of answers are unsent.
-constexpr std::size_t kUnsentMax = std::size_t{64} << 10U;
 constexpr std::string_view kAnswerStart = "HTTP/1.1 ";
 
 }  // namespace
@@ -62,7 +61,7 @@ void Http1Session::Impl::Parse() {
   if (std::exchange(is_parsing, true)) return;
   std::size_t parsed = 0;
   bool needs_more = false;
-  while (parsed < in.size() && !needs_more && !is_answering && !closes && out.size() < kUnsentMax) {
+  while (parsed < in.size() && !needs_more && !is_answering && !closes && out.size() < knobs.http_unsent_bytes_max) {
     if (!reader) reader.emplace();
     const std::size_t taken = reader->Read(std::string_view(in).substr(parsed));
     parsed += taken;

@@ -7,27 +7,17 @@
 #include <utility>
 
 #include "common/check.h"
+#include "net/knobs.h"
 
 namespace metasrv::net {
 namespace {
 
-// Memory for the rest of a message is reserved once an eighth of it has arrived, within these bounds.
-constexpr std::size_t kProofBytesMin = std::size_t{16} << 10U;
-constexpr std::size_t kProofBytesMax = std::size_t{1} << 20U;
 // The copy of a smaller message hardly delays the event loop.
 constexpr std::size_t kPrefaultBytesMin = std::size_t{2} << 20U;
-// Up to this size copying a message costs less than sharing it.
-constexpr std::size_t kCopyMax = 1024;
-// Own chunks are filled up to this size.
-constexpr std::size_t kChunkBytes = std::size_t{64} << 10U;
-// An empty buffer keeps at most this capacity: its stream may stay idle for months.
-constexpr std::size_t kIdleCapacity = std::size_t{4} << 10U;
-// Reserved behind a large message: the DATA frame that ends it may begin the next one.
-constexpr std::size_t kSlackBytes = std::size_t{1} << 20U;
 
 void Empty(std::string& bytes) {
   bytes.clear();
-  if (bytes.capacity() > kIdleCapacity) std::string().swap(bytes);
+  if (bytes.capacity() > knobs.idle_capacity) std::string().swap(bytes);
 }
 
 }  // namespace
@@ -50,13 +40,13 @@ std::size_t MessageReader::LengthOfNext() const {
 void MessageReader::Add(std::string_view bytes, std::size_t spare_bytes) {
   Compact();
   bytes_.append(bytes);
-  if (waiting() < kProofBytesMin || LengthOfNext() > message_bytes_max_) return;
-  if (waiting() < std::min(LengthOfNext() / 8, kProofBytesMax)) return;
+  if (waiting() < knobs.proof_bytes_min || LengthOfNext() > message_bytes_max_) return;
+  if (waiting() < std::min(LengthOfNext() / 8, knobs.proof_bytes_max)) return;
   const std::size_t whole = begin_ + kMessageHead + LengthOfNext();
   if (bytes_.size() < whole && reserved_ < whole) {
     reserved_ = whole;
     std::string larger;  // reserve() on a used string may double it
-    larger.reserve(whole + std::min(whole, kSlackBytes));
+    larger.reserve(whole + std::min(whole, knobs.slack_bytes));
     bytes_ = std::move(larger.append(bytes_));
     copy_bytes_ = whole >= kPrefaultBytesMin && spare_bytes / 4 >= whole ? whole : 0;
     room_for_copy_.reserve(copy_bytes_);
@@ -67,7 +57,7 @@ void MessageReader::Add(std::string_view bytes, std::size_t spare_bytes) {
 // Moves no more bytes than it drops, so the cost is linear in the length of the stream.
 void MessageReader::Compact() {
   if (begin_ == 0 || begin_ < waiting()) return;
-  if (bytes_.capacity() > kIdleCapacity) {
+  if (bytes_.capacity() > knobs.idle_capacity) {
     bytes_.substr(begin_).swap(bytes_);
   } else {
     bytes_.erase(0, begin_);
@@ -114,7 +104,7 @@ void MessageReader::Clear() {
 std::string& MessageQueue::OwnEnd(std::size_t more) {
   Chunk* last = more_.empty() ? &first_ : &more_.back();
   const bool is_used = last->shared != nullptr || !last->own.empty();
-  const bool has_room = last->shared == nullptr && last->own.size() + more <= kChunkBytes;
+  const bool has_room = last->shared == nullptr && last->own.size() + more <= knobs.chunk_bytes;
   if (is_used && !has_room) last = &more_.emplace_back();
   return last->own;
 }
@@ -142,7 +132,7 @@ void MessageQueue::AddShared(std::string_view head, std::shared_ptr<const std::s
   AppendMessageHead(size, own);
   own.append(head);
   size_ += kMessageHead + size;
-  if (rest->size() <= kCopyMax) return static_cast<void>(own.append(*rest));
+  if (rest->size() <= knobs.copy_bytes_max) return static_cast<void>(own.append(*rest));
   shared_size_ += rest->size();
   more_.push_back({{}, std::move(rest)});
 }

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/escape.h"
+#include "net/knobs.h"
 #include "net/server_session.h"
 #include "net/text.h"
 
@@ -19,8 +20,6 @@ constexpr std::size_t kStatusTextMax = 4096;
 constexpr std::size_t kEncodedStatusTextMax = 6144;
 // A shorter status text is part of the cost of a call.
 constexpr std::size_t kUsualStatusTextBytes = 256;
-// A decoded request up to this size is bounded by the limit on calls alone.
-constexpr std::size_t kSmallRequestBytes = 4096;
 
 std::string_view CutStatusText(std::string_view text, std::size_t bytes_max) {
   if (text.size() <= bytes_max) return text;
@@ -148,7 +147,7 @@ void ServerCall::CountRequest() {
 }
 
 bool ServerCall::Reserve(std::size_t bytes) {
-  if (bytes <= kSmallRequestBytes || session_ == nullptr) return true;
+  if (bytes <= knobs.small_request_bytes || session_ == nullptr) return true;
   const Intake& intake = session_->intake_;
   // The request that crosses the limit is admitted, so that one of any size gets its turn.
   if (*intake.decoded_bytes_ - reserved_bytes_ >= intake.limits_.decoded_bytes_max) return false;

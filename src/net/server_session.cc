@@ -4,14 +4,11 @@
 #include <utility>
 
 #include "common/check.h"
+#include "net/knobs.h"
 
 namespace metasrv::net {
 namespace {
 
-// A connection may always have so many calls, so that one client cannot lock the others out of a port.
-constexpr std::size_t kGuaranteedCalls = 8;
-// Less output than this goes into the kernel's buffer, or is part of the cost of a connection.
-constexpr std::size_t kUncountedOutputBytes = std::size_t{16} << 10U;
 // So is a shorter frame that is arriving.
 constexpr std::size_t kUncountedFrameBytes = 4096;
 
@@ -78,7 +75,7 @@ void ServerSession::Produce(std::size_t bytes_max, std::string& out) {
   if (backlog_.aborted()) return out.resize(before);  // the frames may lack their bodies
   const std::size_t produced = out.size() - before;
   if (produced > 0) backlog_.NoteProgress();
-  backlog_.Resize(unsent_bytes_, produced > kUncountedOutputBytes ? produced : 0);
+  backlog_.Resize(unsent_bytes_, produced > knobs.uncounted_output_bytes ? produced : 0);
   if (unsent_bytes_ > 0) owner_.WantSend();  // the next call shows that the socket has sent them
   BeginWaiting();
 }
@@ -119,7 +116,7 @@ void ServerSession::TickKeepalive(Instant now) {
 
 Http2Stream* ServerSession::OnOpened(std::int32_t stream) {
   const std::size_t calls_max = intake_.limits_.calls_max;
-  const bool is_over_limit = intake_.calls_ >= calls_max && calls_.size() >= kGuaranteedCalls;
+  const bool is_over_limit = intake_.calls_ >= calls_max && calls_.size() >= knobs.guaranteed_calls;
   // A refusal with a status keeps its call until the client reads it; a reset does not.
   if (is_over_limit && intake_.calls_ - calls_max > calls_max / 4) return nullptr;
   ++intake_.calls_;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "node/knobs.h"
 
 namespace metasrv::node {
 namespace {
@@ -15,11 +16,6 @@ namespace {
 using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedInputStream;
 using google::protobuf::io::CodedOutputStream;
-
-// From this size on a payload is not copied into the message.
-constexpr std::size_t kSharedBytesMin = 65536;
-// From this size on the messages to all peers share one copy of the encoded entries.
-constexpr std::size_t kSharedEntriesBytesMin = 4096;
 
 bool StrictlyAscending(const NodeSet& set) {
   return std::adjacent_find(set.begin(), set.end(), [](NodeId a, NodeId b) { return a >= b; }) == set.end();
@@ -363,13 +359,13 @@ const MessageEncoder::Parts& MessageEncoder::EncodedEntries(const std::vector<En
   for (const Entry& entry : entries) size += entry.ByteSize() + 48;
   // The head is copied several times for each peer, so it must be the small part.
   const std::size_t last_size = last.kind == EntryKind::kNormal ? last.payload->size() : 0;
-  const bool is_in_parts = last_size >= kSharedBytesMin && size - last_size <= last_size / 8;
+  const bool is_in_parts = last_size >= knobs.shared_payload_bytes_min && size - last_size <= last_size / 8;
   std::string& bytes = cached_.parts.head;
   bytes.reserve(is_in_parts ? size - last_size : size);
   for (const Entry& entry : entries) AppendEntry(bytes, entry, is_in_parts && &entry == &last);
   if (is_in_parts) {
     cached_.parts.rest = last.payload;
-  } else if (bytes.size() >= kSharedEntriesBytesMin) {
+  } else if (bytes.size() >= knobs.shared_entries_bytes_min) {
     cached_.parts.rest = std::make_shared<const std::string>(std::exchange(bytes, {}));
   }
   return cached_.parts;

@@ -1,12 +1,10 @@
 #include "rpc/client_connection.h"
 
 #include <utility>
+#include "rpc/knobs.h"
 
 namespace metasrv::rpc {
 namespace {
-
-// What a connection sends in one turn.
-constexpr std::size_t kRequestBytesPerTurn = std::size_t{1} << 20U;
 
 // What listens where no HTTP/2 is spoken, by its first byte.
 std::string WhatElse(char first_byte) {
@@ -49,7 +47,7 @@ void ClientConnection::OnReceived(std::string_view bytes) {
 }
 
 void ClientConnection::OnRoom(std::string& out) {
-  session_.Produce(kRequestBytesPerTurn, out);
+  session_.Produce(knobs.request_bytes_per_turn, out);
   if (session_.wants_to_send()) return stream_->WantSend();
   if (session_.over()) stream_->Finish();
 }

@@ -2,15 +2,10 @@
 
 #include <algorithm>
 
+#include "rpc/knobs.h"
 #include "rpc/port.h"
 
 namespace metasrv::rpc {
-namespace {
-
-// A look goes over all connections, of which there may be many thousand.
-constexpr std::size_t kFoundAtATime = 256;
-
-}  // namespace
 
 void Connections::Leave(Port& port) {
   std::erase(ports_, &port);
@@ -34,7 +29,7 @@ void Connections::LookForIdle() {
     port->VisitIdle([&](std::uint64_t connection, Instant last_heard) {
       idle_.push_back({port, connection, last_heard});
     });
-  const std::size_t count = std::min(idle_.size(), kFoundAtATime);
+  const std::size_t count = std::min(idle_.size(), knobs.idle_found_at_a_time);
   std::ranges::partial_sort(idle_, idle_.begin() + static_cast<std::ptrdiff_t>(count), {}, &Idle::last_heard);
   idle_.resize(count);
   std::ranges::reverse(idle_);

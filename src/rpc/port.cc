@@ -2,12 +2,11 @@
 
 #include <algorithm>
 #include <utility>
+#include "rpc/knobs.h"
 
 namespace metasrv::rpc {
 namespace {
 
-// What a connection sends in one turn.
-constexpr std::size_t kSendBytes = std::size_t{256} << 10U;
 // So long a new connection has to begin its first request before it counts as idle.
 constexpr Duration kFirstWord = Duration::Millis(100);
 // Requests that are on their way when the goodbye is said are still taken.
@@ -59,7 +58,7 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
   }
   [[nodiscard]] bool OnReceivedEnd() override { return session_->ReceiveEnd(); }
   void OnRoom(std::string& out) override {
-    session_->Produce(kSendBytes, out);
+    session_->Produce(knobs.reply_bytes_per_turn, out);
     Settle();
   }
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override { port_.Forget(id_); }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "sm/knobs.h"
 #include "sm/layout.h"
 #include "sm/row_codec.h"
 
@@ -12,7 +13,7 @@ namespace {
 
 bool OutOfDate(std::uint64_t written_ms, std::uint64_t log_time_ms) {
   CHECK_LE(written_ms, log_time_ms);
-  return log_time_ms - written_ms >= kRequestMemoryMs;
+  return log_time_ms - written_ms >= knobs.request_memory_ms;
 }
 
 }  // namespace
@@ -30,8 +31,8 @@ void KnownRequests::Load(const Reader& state) {
 }
 
 void KnownRequests::Forget(Overlay& state, std::uint64_t log_time_ms) {
-  int dropped = 0;
-  while (dropped < kForgottenPerEntry && places_.first() < places_.next()) {
+  std::size_t dropped = 0;
+  while (dropped < knobs.forgotten_per_entry && places_.first() < places_.next()) {
     if (!LoadOldest(state) || !OutOfDate(oldest_->time_ms(), log_time_ms)) break;
     DropOldest(state);
     ++dropped;
@@ -68,7 +69,7 @@ void KnownRequests::Remember(Overlay& state, const std::string& id, std::uint64_
 
 bool KnownRequests::TooMuch() const {
   const std::uint64_t count = places_.next() - places_.first();
-  return count > kKnownRequestsMax || (count > 1 && places_.bytes() > kKnownRequestBytesMax);
+  return count > knobs.known_requests_max || (count > 1 && places_.bytes() > knobs.known_request_bytes_max);
 }
 
 bool KnownRequests::LoadOldest(const Overlay& state) {

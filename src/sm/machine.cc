@@ -8,6 +8,7 @@
 #include "sm/bulk/bulk_entry.h"
 #include "sm/cluster_commands.h"
 #include "sm/expire.h"
+#include "sm/knobs.h"
 #include "sm/layout.h"
 #include "sm/overlay.h"
 #include "sm/read.h"
@@ -199,7 +200,7 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, p
   facts.log_time_ms = std::max<std::uint64_t>(facts.log_time_ms, command.time_ms());
   // The reply to a named write is kept, whether or not a client waits for it now.
   const bool is_kept = !command.request_id().empty();
-  ReplyRoom room(entry.is_awaited || is_kept, entry.is_awaited ? entry.reply_bytes_max : kReplyBytesMax);
+  ReplyRoom room(entry.is_awaited || is_kept, entry.is_awaited ? entry.reply_bytes_max : knobs.reply_bytes_max);
   ApplyCommand({state, command.time_ms(), room}, command, facts.log_time_ms, facts.known_requests, applied.reply);
   applied.changes = state.TakeRecordChanges();
   // It may be large, and a batch may have many.

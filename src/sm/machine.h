@@ -17,6 +17,7 @@
 #include "meta.pb.h"
 #include "sm/applied.h"
 #include "sm/dedup.h"
+#include "sm/knobs.h"
 #include "sm/overlay.h"
 #include "sm/reply_room.h"
 #include "sm/store.h"
@@ -32,7 +33,8 @@ struct LogEntry {
   const meta::Membership* membership = nullptr;
   const pb::MembershipIdentity* identity = nullptr;  // of the membership; none when it came from a backup
   bool is_awaited = true;                            // somebody reads the reply; else it may lack responses
-  std::uint64_t reply_bytes_max = kReplyBytesMax;    // of the records in an awaited reply; no less than this default
+  std::uint64_t reply_bytes_max =
+      knobs.reply_bytes_max;  // of the records in an awaited reply; no less than this default
   // `command`, if the caller has parsed it. One attempt to apply the entry consumes it.
   pb::Command* parsed = nullptr;
 };

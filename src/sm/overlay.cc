@@ -5,17 +5,11 @@
 #include "common/check.h"
 #include "log.pb.h"
 #include "sm/bulk/bulk_entry.h"
+#include "sm/knobs.h"
 #include "sm/layout.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sm {
-namespace {
-
-// A sweep looks this far beyond its time for the next expiry. Further on, it would walk over the tombstones of deleted
-// records again and again; without a look ahead, every entry would need a scan.
-constexpr std::uint64_t kExpiryLookAheadMs = 64;
-
-}  // namespace
 
 Overlay::Overlay(const Reader& store, WorkMeter& meter, std::uint64_t last_seq, std::uint64_t expire_floor_ms,
                  BulkEntry* bulk)
@@ -166,7 +160,7 @@ void Overlay::SweepInBulk(std::uint64_t before_ms) {
 // The scan begins at the floor, so that it skips the tombstones of earlier sweeps.
 void Overlay::ScanExpiriesBefore(std::uint64_t before_ms) {
   if (before_ms <= scanned_before_ms_) return;
-  scanned_before_ms_ = before_ms + std::min(kExpiryLookAheadMs, UINT64_MAX - before_ms);
+  scanned_before_ms_ = before_ms + std::min(knobs.expiry_look_ahead_ms, UINT64_MAX - before_ms);
   stored_expiries_ = store_.Scan(ExpireRow(expire_floor_ms_, 0), ExpireRow(scanned_before_ms_, 0));
 }
 

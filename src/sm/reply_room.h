@@ -7,19 +7,16 @@
 
 #include "log.pb.h"
 #include "meta.pb.h"
+#include "sm/knobs.h"
 
 namespace metasrv::sm {
 
 using TxnResponses = google::protobuf::RepeatedPtrField<meta::TxnOpResponse>;
 
-// What the records in one reply may take together by default: enough for the old and the new one of any put that the
-// default limits allow. The reply that is kept for a named write has this limit on every replica (dedup.h).
-inline constexpr std::uint64_t kReplyBytesMax = 64ULL * 1024 * 1024;
-
 // Decides which records a command copies into its reply: none when no client reads it, and no more than can be sent.
 class ReplyRoom {
  public:
-  // Requires: bytes_max >= kReplyBytesMax.
+  // Requires: bytes_max >= knobs.reply_bytes_max.
   ReplyRoom(bool is_awaited, std::uint64_t bytes_max) : is_awaited_(is_awaited), bytes_max_(bytes_max) {}
 
   // Whether to copy a record with so much data.
@@ -28,7 +25,7 @@ class ReplyRoom {
     taken_ += bytes;
     largest_ = std::max(largest_, bytes);
     is_exceeded_ = Exceeds(bytes_max_);
-    exceeds_default_ = exceeds_default_ || Exceeds(kReplyBytesMax);
+    exceeds_default_ = exceeds_default_ || Exceeds(knobs.reply_bytes_max);
     return !is_exceeded_;
   }
   [[nodiscard]] bool is_awaited() const { return is_awaited_; }
@@ -36,13 +33,11 @@ class ReplyRoom {
   [[nodiscard]] bool exceeds_default() const { return exceeds_default_; }
 
  private:
-  // Where operators allow larger records, a put still answers with both of its own, and has room for smaller ones.
-  static constexpr std::uint64_t kBesideAPut = 4ULL * 1024 * 1024;
   // Protobuf's limit is 2 GiB; the rest is for keys.
   static constexpr std::uint64_t kEncodableBytes = 1'900'000'000;
 
   [[nodiscard]] bool Exceeds(std::uint64_t limit) const {
-    return taken_ > std::min(std::max(2 * largest_ + kBesideAPut, limit), kEncodableBytes);
+    return taken_ > std::min(std::max(2 * largest_ + knobs.beside_put_bytes, limit), kEncodableBytes);
   }
 
   const bool is_awaited_;

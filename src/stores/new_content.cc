@@ -6,15 +6,10 @@
 #include "io/real/snapshot_mark.h"
 #include "sm/machine.h"
 #include "sm/row_codec.h"
+#include "stores/knobs.h"
 #include "stores/offline_stores.h"
 
 namespace metasrv::stores {
-namespace {
-
-// Log writes that an import has under way at most, a batch each.
-constexpr std::size_t kLogWritesMax = 8;
-
-}  // namespace
 
 io::Result<std::unique_ptr<NewContent>> NewContent::Begin(const Backend& backend, io::DataDir& directory) {
   ASSIGN_OR_RETURN(auto import, directory.BeginImport());
@@ -29,7 +24,7 @@ NewContent::NewContent(io::FileSystem& files, std::unique_ptr<io::DataImport> im
 NewContent::~NewContent() = default;
 
 std::expected<void, std::string> NewContent::WriteLog(io::LogBatch batch) {
-  stores_->loop().WaitUntil([this] { return sink_.log_writes_pending() < kLogWritesMax; });
+  stores_->loop().WaitUntil([this] { return sink_.log_writes_pending() < knobs.import_log_writes_max; });
   return sink_.WriteLog(std::move(batch));
 }
 

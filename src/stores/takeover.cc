@@ -8,14 +8,13 @@
 #include "io/real/disk_space.h"
 #include "io/real/stored_folder.h"
 #include "io/snapshot_id.h"
+#include "stores/knobs.h"
 #include "stores/new_content.h"
 
 namespace metasrv::stores {
 namespace {
 
 using Status = std::expected<void, io::Error>;
-
-constexpr std::uint64_t kRecordsPerReport = 100'000;
 
 // The new files take less than the old ones, of which only the newest snapshot counts.
 Status CheckSpace(io::FileSystem& files, const std::string& path, std::uint64_t bytes) {
@@ -34,7 +33,7 @@ std::expected<backup::ImportReport, io::Error> Copy(backup::Exporter from, backu
   std::uint64_t copied = 0;
   while (auto record = from.NextRecord()) {
     if (auto added = importer.Add(*std::move(record)); !added) return failed(added.error());
-    if (++copied % kRecordsPerReport == 0) {
+    if (++copied % knobs.records_per_report == 0) {
       messages.info("Converting the data of databend-meta: " + std::to_string(copied) + " of " + std::to_string(count) +
                     " records");
     }

@@ -6,7 +6,7 @@
 find_program(PYTHON3 NAMES python3 REQUIRED)
 get_property(layers GLOBAL PROPERTY METASRV_LAYERS)
 # server_api and server are not among them: their JSON library asks for the locale.
-set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access archive archiver simulation)
+set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access archive archiver)
 # These reach files only through io/file_system.h.
 set(file_system_layers io io_store io_real io_s3 io_objects stores backup client ctl ctl_offline bench)
 
@@ -55,6 +55,9 @@ foreach(layer ${layers})
   endif()
   if(layer IN_LIST pure_layers)
     arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
+  endif()
+  if(layer STREQUAL "simulation")
+    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-json $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
   endif()
   # The stores and the offline commands run in the simulator too, but their threads share data.
   if(layer MATCHES "^(io_store|stores|ctl_offline)$")

@@ -29,9 +29,10 @@ def offences(archive):
 
 
 def main(archives):
-    allowed = "lock" if archives[0] == "--with-locks" else None
+    # nlohmann/json asks for the locale's decimal point only to replace it.
+    allowed = {"--with-locks": "lock", "--with-json": "localeconv"}.get(archives[0])
     found = [f"{archive}: reaches for a {what}: {name}" for archive in archives[1 if allowed else 0:]
-             for name, what in offences(archive) if what != allowed]
+             for name, what in offences(archive) if allowed not in (what, name)]
     print("\n".join(found))
     return 1 if found else 0
 

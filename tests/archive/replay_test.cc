@@ -14,6 +14,7 @@
 #include "backup/verify.h"
 #include "io/sim/disk/inline_workers.h"
 #include "sm/dedup.h"
+#include "sm/knobs.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
@@ -37,7 +38,7 @@ void AddAnyEntries(Recording& recording) {
     const std::size_t kind = Between(0, 19);
     if (kind == 0) recording.Elect();
     if (kind == 1) recording.AddMembership({NodeId(1), NodeId(Between(2, 3))});
-    time_ms += kind == 2 ? sm::kRequestMemoryMs - 20 : Between(0, 2) * 8;
+    time_ms += kind == 2 ? sm::knobs.request_memory_ms - 20 : Between(0, 2) * 8;
     pb::Command command = *testing::AnyCommand();
     if (command.has_time_ms()) command.set_time_ms(time_ms);
     if (Between(0, 1) == 1) command.set_request_id("request-" + std::to_string(Between(0, 4)));
@@ -285,7 +286,7 @@ TEST_F(Replays, RefuseMoreRequestsThanAStateKeeps) {
   AppendRecord(pb::ArchivedRequestsHeader(), content);
   pb::ArchivedRow row;
   row.mutable_request()->set_id("a");
-  for (std::uint64_t i = 0; i <= sm::kKnownRequestsMax; ++i) AppendRecord(row, content);
+  for (std::uint64_t i = 0; i <= sm::knobs.known_requests_max; ++i) AppendRecord(row, content);
   Put(RequestsNameOf(full), ObjectEncoder({}, "").Finish(content));
   EXPECT_TRUE(ErrorOf(ReadFull(bucket, full, nullptr, *io::InlineWorkers().Start("read")), ErrorKind::kCorrupt)
                   .contains("more requests"));

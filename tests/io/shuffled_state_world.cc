@@ -76,8 +76,8 @@ class ShuffledStateWorld final : public StateWorld {
   }
 
   std::expected<void, io::Error> Open() override {
-    auto engine =
-        io::SimEngine::Open({.directory = "/state", .seed = prng_.Next(), .would_block_ppm = 5'000}, images_, files_);
+    auto engine = io::SimEngine::Open(
+        {.directory = "/state", .seed = prng_.Next(), .faults = {.would_block_ppm = 5'000}}, images_, files_);
     if (!engine) return std::unexpected(engine.error());
     auto opened = io::StateStore::Open({.table_bytes = 2048}, *std::move(engine), {files_, tasks_, clock_, tasks_, 0});
     if (!opened) return std::unexpected(opened.error());

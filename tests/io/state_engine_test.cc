@@ -66,7 +66,7 @@ class SimulatedDisk final : public EngineDisk {
     return io::SimEngine::Open({.directory = "/data/state",
                                 .read_only = read_only,
                                 .seed = prng_.Next(),
-                                .would_block_ppm = 100'000,
+                                .faults = {.would_block_ppm = 100'000},
                                 .on_synced = [this](std::uint64_t number) { synced_ = number; }},
                                images_, files_);
   }

@@ -128,6 +128,22 @@ TEST(SimLoop, DoesNotRunATimerEarlyWhenTheClockIsSlowedDownMeanwhile) {
   EXPECT_GE(shown, due);
 }
 
+TEST(SimLoop, KeepsTheOrderOfTimersThatMoveWithTheirClockAcrossAPause) {
+  World world(1);
+  SimClock clock(world);
+  SimLoop loop(world, clock, world.StartLife(kNode));
+  std::vector<int> order;
+  loop.RunAt(clock.Now() + Duration::Millis(10), [&] { order.push_back(1); });
+  loop.RunAt(clock.Now() + Duration::Millis(20), [&] { order.push_back(2); });
+  clock.NoteFreeze(Duration::Millis(100));
+  world.RunFor(Duration::Millis(15));
+  world.Pause(kNode);
+  world.RunFor(Duration::Seconds(1));
+  world.Resume(kNode);
+  world.RunFor(Duration::Millis(1));
+  EXPECT_EQ(order, (std::vector{1, 2}));
+}
+
 TEST(SimLoop, CancelsATimerThatHasMovedWithItsClock) {
   World world(1);
   SimClock clock(world);

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "server/health/findings.h"
+#include "server/knobs.h"
 #include "server/metrics/call_history.h"
 
 namespace metasrv::server {
@@ -172,8 +173,8 @@ TEST(CallHistory, TellsRatesAndTheSlowestOfAHundredCallsOfEachStep) {
   EXPECT_DOUBLE_EQ(history.steps()[0].reads.slow_millis, 5);
   EXPECT_DOUBLE_EQ(history.steps()[0].writes.per_second, 2);
   EXPECT_DOUBLE_EQ(history.steps()[0].writes.slow_millis, 5) << "the last end that is known";
-  for (std::size_t i = 0; i < 2 * CallHistory::kStepsMax; ++i) history.Add({210, {}}, {4, {}}, Duration::Seconds(2));
-  EXPECT_EQ(history.steps().size(), CallHistory::kStepsMax);
+  for (std::size_t i = 0; i < 2 * knobs.history_steps_max; ++i) history.Add({210, {}}, {4, {}}, Duration::Seconds(2));
+  EXPECT_EQ(history.steps().size(), knobs.history_steps_max);
   EXPECT_DOUBLE_EQ(history.steps().back().reads.per_second, 0);
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "peer.pb.h"
+#include "server/knobs.h"
 #include "server/top/render.h"
 #include "server/top/tracker.h"
 #include "server/top/wire.h"
@@ -74,9 +75,9 @@ TEST(Sampler, TakesFewOfManyCallsAndEstimatesTheirNumber) {
     samples += weight > 0 ? 1 : 0;
   }
   EXPECT_NEAR(estimate, 200'000, 15'000);
-  EXPECT_LT(samples, 8 * Sampler::kStep);
+  EXPECT_LT(samples, 8 * knobs.top_sample_step);
   sampler.StartSecond();
-  for (std::uint64_t call = 0; call < Sampler::kStep; ++call) ASSERT_EQ(sampler.Draw(), 1U);
+  for (std::uint64_t call = 0; call < knobs.top_sample_step; ++call) ASSERT_EQ(sampler.Draw(), 1U);
 }
 
 template <class Message>

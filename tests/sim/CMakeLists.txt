@@ -11,6 +11,9 @@ metasrv_add_test(sim_shrink COMMAND ${PYTHON3} shrink_test.py $<TARGET_FILE:meta
 # The planted bugs: every build checks that they apply, and the preset `mutants` that the simulator finds them.
 metasrv_add_test(sim_plants_apply QUICK COMMAND ${PYTHON3} "${PROJECT_SOURCE_DIR}/sim/mutants/plant.py" "${PROJECT_SOURCE_DIR}")
 metasrv_add_test(sim_plant_script QUICK COMMAND ${PYTHON3} plant_test.py)
+metasrv_add_test(sim_coverage_scripts COMMAND ${PYTHON3} coverage_test.py)
+metasrv_add_test(sim_offered_faults QUICK COMMAND ${PYTHON3} offered_faults_test.py)
 if(METASRV_MUTANTS)
-  metasrv_add_test(sim_mutants COMMAND metasim --mutants --seeds 2000 PROPERTIES TIMEOUT 3600)
+  metasrv_add_test(sim_mutants COMMAND metasim --mutants --seeds 2000 --regressions ${PROJECT_SOURCE_DIR}/sim/seeds/regressions.txt
+                   PROPERTIES TIMEOUT 3600)
 endif()

@@ -27,7 +27,7 @@ class ChargedStore : public ::testing::Test {
   io::Actor actor_ = world_.StartLife(NodeId(1));
   Verdict verdict_;
   sm::MemStore rows_;
-  ChargedStateStore store_{rows_, NodeId(1), {Duration::Millis(1), 0, 10}, world_, verdict_};
+  ChargedStateStore store_{rows_, NodeId(1), {Duration::Millis(1), 10}, world_, verdict_};
 };
 
 TEST_F(ChargedStore, DelaysTheNodesNextEventsAndKeepsTheirOrder) {

@@ -59,6 +59,10 @@ class Plants(unittest.TestCase):
         self.assertIn("no-flush: the text occurs 0 times", self.refusal(plant("no-flush", "Flush();", "PLANTED;")))
         self.assertIn("no-write: the text occurs 2 times", self.refusal(plant("no-write", "Write();", "PLANTED;")))
 
+    def test_a_line_chooses_among_occurrences(self):
+        self.apply(plant("no-write", "Write();", "Write(PLANTED);") + "line = 4\n")
+        self.assertIn("  Write();\n  Sync();\n  Write(::planted_no_write);", self.copy.read_text())
+
     def test_overlapping_replacements_are_reported_with_both_names(self):
         refusal = self.refusal(plant("a-one", "Sync();", "F(PLANTED);"), plant("b-two", "ync(", "(PLANTED"))
         self.assertIn("a-one and b-two change the same text of src/save.cc", refusal)

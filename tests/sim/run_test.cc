@@ -33,6 +33,20 @@ TEST(Run, OfAnotherSeedIsAnotherRun) {
   EXPECT_EQ(digests.size(), 5U);
 }
 
+TEST(Run, ThatMissesItsDeadlineSaysWhatEachNodeWaitsFor) {
+  RunOptions options;
+  options.fault_ms = 3000;
+  options.heal_ms = 0;
+  options.snapshot_chunk_bytes = 1 << 20;  // each chunk extends the deadline
+  options.orders = {ParseOrder("cut:3:2000000:60000").value()};
+  const RunResult result = sim::Run(options);
+  ASSERT_TRUE(result.failure);
+  EXPECT_EQ(result.failure->failure_class, FailureClass::kLiveness);
+  ASSERT_EQ(result.waits.size(), 3U);
+  EXPECT_TRUE(result.waits[2].is_stalled);
+  EXPECT_TRUE(result.waits[2].text.starts_with("node 3 waits for a leader")) << result.waits[2].text;
+}
+
 TEST(Run, StopsWhereItIsTold) {
   RunExtras extras;
   extras.until_event = 200;
@@ -87,10 +101,11 @@ TEST(Run, DoesSomethingWorthJudging) {
 
 TEST(Run, DrillsAHealedClusterInEveryOrder) {
   Probes probes;
-  for (const Healing healing : {Healing::kAll, Healing::kCoreDead}) {
+  for (const auto& overrides :
+       std::vector<std::vector<const char*>>{{"peer_streams=1", "archive=1"}, {"learners=1"}, {"healing=1"}}) {
     RunOptions options;
-    options.healing = static_cast<std::uint64_t>(healing);
-    options.drill_orders = 40;
+    for (const char* assignment : overrides) ASSERT_TRUE(Override(options, assignment));
+    options.drill_orders = 60;
     const RunResult result = sim::Run(options);
     ASSERT_FALSE(result.failure) << result.failure->detail;
     probes.Add(result.probes.counts());

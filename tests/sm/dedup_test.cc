@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "sm/knobs.h"
 #include "sm/layout.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
@@ -142,7 +143,7 @@ TEST(RequestIds, OutOfDateOnesAreRemovedAFewPerEntryAndAreNotKnownMeanwhile) {
   for (int i = 0; i < kIds; ++i) replica.Apply(Increase("id" + std::to_string(i), kT0));
   const std::uint64_t later = kT0 + 11 * kMinuteMs;
   EXPECT_EQ(replica.Increased("id29", later), kIds + 1U) << "out of date, but not removed yet";
-  EXPECT_EQ(replica.CountTable(sm::kRequestPlaceTable), kIds + 1U - sm::kForgottenPerEntry);
+  EXPECT_EQ(replica.CountTable(sm::kRequestPlaceTable), kIds + 1U - sm::knobs.forgotten_per_entry);
   for (int i = 0; i < 3; ++i) EXPECT_EQ(replica.Increased("id29", later), kIds + 1U);
   EXPECT_EQ(replica.CountTable(sm::kRequestPlaceTable), 1U);
   EXPECT_EQ(replica.CountTable(sm::kRequestTable), 1U) << "removing the old place must not forget the new write";
@@ -152,14 +153,15 @@ TEST(RequestIds, OutOfDateOnesAreRemovedAFewPerEntryAndAreNotKnownMeanwhile) {
 TEST(RequestIds, BeyondAHundredThousandTheOldestIsForgotten) {
   Replica replica;
   std::vector<pb::Command> commands;
-  for (std::uint64_t i = 0; i < sm::kKnownRequestsMax; ++i) commands.push_back(Increase("id" + std::to_string(i), kT0));
+  for (std::uint64_t i = 0; i < sm::knobs.known_requests_max; ++i)
+    commands.push_back(Increase("id" + std::to_string(i), kT0));
   replica.Apply(commands);
   EXPECT_EQ(replica.Increased("id0", kT0), 1U);
-  EXPECT_EQ(replica.Increased("one more", kT0), sm::kKnownRequestsMax + 1);
-  EXPECT_EQ(replica.CountTable(sm::kRequestTable), sm::kKnownRequestsMax);
+  EXPECT_EQ(replica.Increased("one more", kT0), sm::knobs.known_requests_max + 1);
+  EXPECT_EQ(replica.CountTable(sm::kRequestTable), sm::knobs.known_requests_max);
   EXPECT_EQ(replica.Increased("id1", kT0), 2U);
-  EXPECT_EQ(replica.Increased("id0", kT0), sm::kKnownRequestsMax + 2);
-  EXPECT_EQ(replica.CountTable(sm::kRequestPlaceTable), sm::kKnownRequestsMax);
+  EXPECT_EQ(replica.Increased("id0", kT0), sm::knobs.known_requests_max + 2);
+  EXPECT_EQ(replica.CountTable(sm::kRequestPlaceTable), sm::knobs.known_requests_max);
 }
 
 // Increases the counter and reads a record as large as `bytes`.
@@ -171,7 +173,7 @@ pb::Command IncreaseAndGet(const std::string& id, const std::string& key) {
 
 TEST(RequestIds, TheOldestAreForgottenWhenTheRepliesTakeTooMuch) {
   Replica replica;
-  constexpr std::size_t kLarge = sm::kKnownRequestBytesMax / 4;
+  const std::size_t kLarge = sm::knobs.known_request_bytes_max / 4;
   pb::Command put;
   put.set_time_ms(kT0);
   put.mutable_upsert_kv()->set_key("large");
@@ -194,7 +196,7 @@ TEST(RequestIds, AReplyThatIsLargerThanAllMayBeIsRememberedUntilTheNextOne) {
   put.set_time_ms(kT0);
   put.mutable_upsert_kv()->set_key("large");
   put.mutable_upsert_kv()->mutable_seq()->mutable_any();
-  put.mutable_upsert_kv()->mutable_value()->set_update(std::string(sm::kKnownRequestBytesMax, 'x'));
+  put.mutable_upsert_kv()->mutable_value()->set_update(std::string(sm::knobs.known_request_bytes_max, 'x'));
   replica.Apply(put);
   replica.Apply(IncreaseAndGet("a", "large"));
   EXPECT_EQ(replica.Increased("a", kT0), 1U);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "sm/knobs.h"
 #include "sm/layout.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
@@ -51,7 +52,7 @@ class Replica {
     Apply(std::move(put), true);
   }
 
-  sm::Applied Apply(pb::Command command, bool is_awaited, std::uint64_t reply_bytes_max = sm::kReplyBytesMax) {
+  sm::Applied Apply(pb::Command command, bool is_awaited, std::uint64_t reply_bytes_max = sm::knobs.reply_bytes_max) {
     command.set_time_ms(kT0);
     const std::string payload = command.SerializeAsString();
     sm::LogEntry entry{{Term(1), NodeId(1), LogIndex(next_++)}, payload};
@@ -106,7 +107,7 @@ TEST(LargeAnswers, AreWholeUnderARaisedLimitAndReplicasStillKeepTheSameReply) {
 }
 
 TEST(LargeAnswers, TakeNoRecordBeyondTheLimit) {
-  sm::ReplyRoom room(true, sm::kReplyBytesMax);
+  sm::ReplyRoom room(true, sm::knobs.reply_bytes_max);
   EXPECT_TRUE(room.Take(28 * kMiB));
   EXPECT_TRUE(room.Take(28 * kMiB));
   EXPECT_FALSE(room.Take(29 * kMiB));
@@ -115,7 +116,7 @@ TEST(LargeAnswers, TakeNoRecordBeyondTheLimit) {
 }
 
 TEST(LargeAnswers, OfAPutHaveTheOldAndTheNewRecordHoweverLarge) {
-  sm::ReplyRoom room(true, sm::kReplyBytesMax);
+  sm::ReplyRoom room(true, sm::knobs.reply_bytes_max);
   EXPECT_TRUE(room.Take(500 * kMiB));
   EXPECT_TRUE(room.Take(500 * kMiB));
   EXPECT_TRUE(room.Take(kMiB)) << "of another operation";

@@ -44,7 +44,8 @@ void MembershipRule::OnCommitted(const LogId& id) {
   const auto at = stored_.find(id.index);
   if (at == stored_.end() || !at->second.contains(id.leader_id())) return;
   const auto& next = at->second.at(id.leader_id());
-  if (last_ && !IsLegalStep(*last_, *next)) {
+  const bool is_forced = forced_ == id.leader_id() && *next == UniformMembership({id.leader});
+  if (last_ && !is_forced && !IsLegalStep(*last_, *next)) {
     verdict_.Broken(kLegalSteps,
                     metasrv::ToString(*last_) + " is followed by " + metasrv::ToString(*next) + " at " + ToString(id));
   }

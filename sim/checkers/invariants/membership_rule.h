@@ -30,6 +30,9 @@ class MembershipRule {
   // The first entries, before `end`, come from a backup, and with them this membership; they are not judged.
   void StartWith(LogIndex end, const Membership& membership);
   // A node was asked to store `entry`.
+  // At the operator's request this leader may make itself the only member in one step.
+  void OnForced(const LeaderId& leader) { forced_ = leader; }
+  [[nodiscard]] bool IsForced(const LeaderId& leader) const { return forced_ == leader; }
   void OnStored(const Entry& entry);
   // A crash has taken back the only copy of the entry `id`.
   void Forget(const LogId& id) { stored_[id.index].erase(id.leader_id()); }
@@ -43,6 +46,7 @@ class MembershipRule {
 
  private:
   Verdict& verdict_;
+  std::optional<LeaderId> forced_;
   LogIndex begin_;  // of what is judged
   std::map<LogIndex, std::map<LeaderId, std::shared_ptr<const Membership>>> stored_;
   std::shared_ptr<const Membership> last_;

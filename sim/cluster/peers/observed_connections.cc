@@ -141,6 +141,10 @@ std::unique_ptr<io::Stream> ObservedConnections::Dial(const Endpoint& to) {
                                       to);
 }
 
+void ObservedConnections::Demote(const Endpoint& to, const std::string& address) {
+  peers_.network_.names().Demote(machine_.loop().actor(), to.host, address);
+}
+
 std::unique_ptr<io::Listener> ObservedConnections::Listen() {
   return std::make_unique<Listener>(*this, peers_.streams_.Listen(machine_.endpoint(), machine_.loop().actor()));
 }

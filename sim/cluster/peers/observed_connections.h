@@ -40,6 +40,7 @@ class ObservedConnections final : public io::Dialer {
   ObservedConnections& operator=(const ObservedConnections&) = delete;
 
   [[nodiscard]] std::unique_ptr<io::Stream> Dial(const Endpoint& to) override;
+  void Demote(const Endpoint& to, const std::string& address) override;
   [[nodiscard]] std::unique_ptr<io::Listener> Listen();
 
   [[nodiscard]] Address& AddressOf(const Endpoint& to) { return addresses_[to]; }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/prng.h"
+#include "server/top/wire.h"
 #include "sim/checkers/invariants/node_view.h"
 
 namespace metasrv::sim {
@@ -153,6 +154,9 @@ void ObservedTransport::SendShared(const Endpoint& to, std::string head, std::sh
 
 void ObservedTransport::Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) {
   if (!IsAlive()) return;
+  // The raft port recognises this request by its exact bytes, and answers it before the transport sees it.
+  if (request == server::top::SummaryRequest())
+    return transport_.Call(to, std::move(request), timeout, std::move(done));
   const Id id = peers_.contract_.next_id();
   std::string wrapped = Wrap(io::PacketKind::kRequest, LinkTo(to), request);
   peers_.contract_.OnCallSent(wrapped);

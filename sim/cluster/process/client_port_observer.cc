@@ -62,11 +62,20 @@ server::CallId ClientPortObserver::CallStarted(const server::CallStart& start) {
                                                    std::to_string(port_->intake().bytes()) +
                                                    " bytes of their requests");
   }
+  ++tally_.started;
+  tally_.received_bytes += start.request_bytes;
   return recorder_->CallStarted(start);
+}
+
+void ClientPortObserver::CallEnded(const server::CallOutcome& outcome) {
+  ++(outcome.ok ? tally_.succeeded : tally_.failed);
+  ++tally_.ended[outcome.kind];
+  recorder_->CallEnded(outcome);
 }
 
 void ClientPortObserver::Sent(server::CallId id, std::size_t reply_bytes) {
   largest_sent_ = std::max(largest_sent_, reply_bytes);
+  tally_.sent_bytes += reply_bytes;
   recorder_->Sent(id, reply_bytes);
 }
 

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 
 #include "io/sim/world.h"
@@ -34,14 +35,33 @@ class ClientPortObserver final : public server::CallObserver {
   [[nodiscard]] server::CallObserver& Observe(server::CallObserver& recorder);
   [[nodiscard]] std::unique_ptr<server::PortObserver> Observe(net::Methods& methods, const net::Intake& intake);
 
+  // The calls of this process so far.
+  struct Tally {
+    std::uint64_t started = 0;
+    std::uint64_t succeeded = 0;
+    std::uint64_t failed = 0;
+    std::uint64_t sent_bytes = 0;
+    std::uint64_t received_bytes = 0;
+    std::uint64_t failed_reads = 0;
+    std::map<server::CallKind, std::uint64_t> ended;
+    std::map<server::ItemKind, std::uint64_t> items;
+  };
+  [[nodiscard]] const Tally& tally() const { return tally_; }
+
   server::CallId CallStarted(const server::CallStart& start) override;
   void KeysRead(server::CallId id, server::CallName name, std::span<const std::string> keys) override {
     recorder_->KeysRead(id, name, keys);
   }
-  void CallEnded(const server::CallOutcome& outcome) override { recorder_->CallEnded(outcome); }
+  void CallEnded(const server::CallOutcome& outcome) override;
   void Sent(server::CallId id, std::size_t reply_bytes) override;
-  void ItemsSent(server::ItemKind kind, std::size_t count) override { recorder_->ItemsSent(kind, count); }
-  void ReadFailed() override { recorder_->ReadFailed(); }
+  void ItemsSent(server::ItemKind kind, std::size_t count) override {
+    tally_.items[kind] += count;
+    recorder_->ItemsSent(kind, count);
+  }
+  void ReadFailed() override {
+    ++tally_.failed_reads;
+    recorder_->ReadFailed();
+  }
   void WriteBegan(server::CallId id, const pb::Command& command) override { recorder_->WriteBegan(id, command); }
   void WriteEnded(server::CallId id, const node::Outcome& result) override;
   void ReadServed(const net::ServerCall& call, const node::ReadResult& view) override;
@@ -66,6 +86,7 @@ class ClientPortObserver final : public server::CallObserver {
   server::CallObserver* recorder_ = nullptr;
   const CheckedPort* port_ = nullptr;
   std::size_t largest_sent_ = 0;
+  Tally tally_;
 };
 
 }  // namespace metasrv::sim

@@ -4,11 +4,15 @@
 
 #include "sim/checkers/invariants/node_view.h"
 #include "sim/cluster/admin_client.h"
+#include "sim/cluster/process/server_options.h"
 
 namespace metasrv::sim {
 namespace {
 
 using server::PortName;
+
+constexpr Property kLogKeepsSecrets = {"the log reveals no secret", "No log line has a password or the raft secret.",
+                                       "docs/SECURITY.md"};
 
 constexpr io::DrawKind kSeed("node.seed");
 constexpr io::DrawKind kStartupWait("startup.wait");
@@ -21,46 +25,26 @@ WorkCosts CostsOf(const RunOptions& options) {
   constexpr std::uint64_t kReadsPerClient = 2;
   const std::uint64_t read_rows = options.api == 0 ? 0 : options.api_room_bytes / 256 + 4;
   return {
-      Duration::Micros(static_cast<std::int64_t>(options.row_cost_us)), static_cast<std::uint32_t>(options.cold_ppm),
+      Duration::Micros(static_cast<std::int64_t>(options.row_cost_us)),
       kRowsOfBatch * (options.loop_rows + 4) + 2 * options.batch_rows + kReadsPerClient * options.clients * read_rows};
 }
 
-// So few that they run out. The connections of the peers count too.
-std::size_t ClientConnectionsMax(const RunOptions& options) {
-  constexpr std::size_t kForClients = 6;
-  return kForClients + (options.peer_streams != 0 ? options.nodes - 1 : 0);
-}
+// Stands for TLS towards a port that speaks plain text.
+class FailingDialer final : public io::Dialer {
+ public:
+  FailingDialer(io::SimStreams& streams, io::Actor owner) : streams_(streams), owner_(owner) {}
+  std::unique_ptr<io::Stream> Dial(const Endpoint& to) override { return streams_.DialInVain(to, owner_); }
 
-server::GrpcPortOptions ClientPortOf(const RunOptions& options) {
-  constexpr std::size_t kFewCalls = 10;
-  const std::size_t bytes = options.api_memory_bytes;
-  return {WithWindow({.message_bytes_max = ApiMessageBytesMax(options),
-                      .streams_max = kApiStreamsMax,
-                      .answers_bytes_max = options.api_answers_bytes,
-                      .room_bytes = options.api_room_bytes,
-                      .resets_max = kApiResetsMax,
-                      .frames_max = kApiFramesMax},
-                     options.api_window_bytes),
-          bytes != 0 ? bytes : 4 * ApiMessageBytesMax(options),
-          bytes != 0 ? net::PortLimits{bytes, bytes, kFewCalls} : net::PortLimits()};
-}
+ private:
+  io::SimStreams& streams_;
+  const io::Actor owner_;
+};
 
 }  // namespace
 
-server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptions node) {
-  server::ServerOptions server{
-      .node = std::move(node),
-      .peers = {.queue_bytes_max = options.peer_queue_bytes, .calls_max = options.peer_calls_max},
-      .raft_port = {WithWindow({}, options.peer_window_bytes)},
-      .client_port = ClientPortOf(options),
-      .client_limits = {ApiRequestLimits(options), kApiWatchesMax},
-      .batch_bytes = options.api_room_bytes};
-  if (options.archive != 0) server.archive = {"sim://bucket", ArchiverOptionsOf(options)};
-  if (options.peer_secret != 0) {
-    server.peers.secret = kRaftSecret;
-    server.gate = {.setup = {.demands_secret = true}, .own_secret = kRaftSecret};
-  }
-  return server;
+void SimPlatform::CheckedLog::Write(server::LogLevel /*level*/, std::string_view message, Where /*where*/) {
+  if (message.contains(kPassword) || message.contains(kRaftSecret))
+    verdict_.Broken(kLogKeepsSecrets, std::string(message));
 }
 
 void SimPlatform::StartupLane::Run(io::Task work, io::Task then) {
@@ -75,6 +59,7 @@ void SimPlatform::StartupLane::Run(io::Task work, io::Task then) {
 
 SimPlatform::SimPlatform(const Context& context, std::function<const node::Node&()> node)
     : context_(context),
+      log_(context.options.debug_log != 0, context.checkers.verdict),
       startup_(world(), actor()),
       client_port_(context.checkers, context.machine.node(), ClientPortOf(context.options),
                    ClientConnectionsMax(context.options), std::move(node)) {
@@ -83,10 +68,14 @@ SimPlatform::SimPlatform(const Context& context, std::function<const node::Node&
 
 io::Aside& SimPlatform::lane(server::Lane lane) {
   if (lane == server::Lane::kStartup) return startup_;
-  return lanes_.try_emplace(lane, world(), actor()).first->second;
+  return lanes_.try_emplace(lane, world(), actor(), std::bind_front(context_.on_job, lane)).first->second;
 }
 
-std::uint64_t SimPlatform::RandomSeed() { return world().draws().Between(kSeed, actor().node, 0, INT64_MAX); }
+// With the time, because a process after a rollback must not repeat the numbers of one in the abandoned future.
+std::uint64_t SimPlatform::RandomSeed() {
+  const auto micros = static_cast<std::uint64_t>(world().now().micros());
+  return MixHash(world().draws().Between(kSeed, actor().node, 0, INT64_MAX), micros);
+}
 
 SimPlatform::Result<server::Stores> SimPlatform::OpenStores(server::StoreEvents events) {
   Storage& storage = context_.storage;
@@ -97,7 +86,10 @@ SimPlatform::Result<server::Stores> SimPlatform::OpenStores(server::StoreEvents 
 }
 
 SimPlatform::Result<server::Dialers> SimPlatform::MakeDialers() {
-  return connections_ ? server::Dialers{{&*connections_}} : server::Dialers();
+  if (!connections_) return server::Dialers();
+  if (context_.options.peer_ways == 1) return server::Dialers{{&*connections_}};
+  first_way_ = std::make_unique<FailingDialer>(context_.peers.streams(), actor());
+  return server::Dialers{{first_way_.get(), &*connections_}};
 }
 
 SimPlatform::Result<server::BoundPort> SimPlatform::Bind(PortName port) {
@@ -135,6 +127,17 @@ std::unique_ptr<server::PortObserver> SimPlatform::Observe(PortName port, net::M
   };
   return std::make_unique<CheckedPort>("the raft port of " + Name(context_.machine.node()), intake,
                                        context_.checkers.verdict, CheckedPort::Hooks());
+}
+
+// The profile names its arguments.
+SimPlatform::Result<std::unique_ptr<server::CpuProfile>> SimPlatform::BeginProfile(Duration duration, int frequency) {
+  struct Profile final : server::CpuProfile {
+    std::string Finish() override { return text; }
+    std::string text;
+  };
+  auto profile = std::make_unique<Profile>();
+  profile->text = std::to_string(duration.millis()) + " ms at " + std::to_string(frequency) + " Hz";
+  return profile;
 }
 
 }  // namespace metasrv::sim

@@ -18,9 +18,6 @@
 
 namespace metasrv::sim {
 
-// What the seed makes of the options of a server whose node has `node`.
-[[nodiscard]] server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptions node);
-
 // The platform of one process on a simulated machine.
 class SimPlatform final : public server::Platform {
  public:
@@ -35,6 +32,7 @@ class SimPlatform final : public server::Platform {
     io::SimStreams& admin_streams;
     PeerNetwork& peers;
     ArchiveSite& archive;
+    std::function<Duration(server::Lane lane)> on_job;  // as SimAside::OnJob
   };
 
   // Requires: the machine was just powered on. `node` returns the server's node once calls arrive.
@@ -42,12 +40,14 @@ class SimPlatform final : public server::Platform {
 
   // What the node sends with. Requires: it exists.
   [[nodiscard]] io::Transport& transport();
+  [[nodiscard]] const ClientPortObserver& client_port() const { return client_port_; }
   // The transport is about to stop, and will not end its open calls.
   void OnTransportStopping();
 
   [[nodiscard]] io::Clock& clock() override { return context_.machine.clock(); }
   [[nodiscard]] io::EventLoop& loop() override { return context_.machine.loop(); }
   [[nodiscard]] io::Aside& lane(server::Lane lane) override;
+  [[nodiscard]] Result<std::unique_ptr<server::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
   [[nodiscard]] server::Logger& log() override { return log_; }
   [[nodiscard]] TraceSink& trace() override { return context_.trace; }
   [[nodiscard]] std::uint64_t RandomSeed() override;
@@ -73,27 +73,32 @@ class SimPlatform final : public server::Platform {
     io::World& world_;
     const io::Actor owner_;
   };
-  // The trace tells the story of a run.
-  class SilentLog final : public server::Logger {
+  // Keeps nothing, because the trace tells the story of a run.
+  class CheckedLog final : public server::Logger {
    public:
-    [[nodiscard]] bool Takes(server::LogLevel /*level*/) const override { return false; }
+    CheckedLog(bool takes_all, Verdict& verdict) : takes_all_(takes_all), verdict_(verdict) {}
+    [[nodiscard]] bool Takes(server::LogLevel /*level*/) const override { return takes_all_; }
 
    private:
-    void Write(server::LogLevel /*level*/, std::string_view /*message*/, Where /*where*/) override {}
-    void WriteAudit(std::string_view /*message*/, Where /*where*/) override {}
+    void Write(server::LogLevel level, std::string_view message, Where where) override;
+    void WriteAudit(std::string_view message, Where where) override { Write(server::LogLevel::kInfo, message, where); }
+
+    const bool takes_all_;
+    Verdict& verdict_;
   };
 
   [[nodiscard]] io::World& world() const { return context_.checkers.world; }
   [[nodiscard]] io::Actor actor() const { return context_.machine.loop().actor(); }
 
   const Context context_;
-  SilentLog log_;
+  CheckedLog log_;
   StartupLane startup_;
   std::map<server::Lane, io::SimAside> lanes_;
   std::optional<ChargedStateStore> state_;
   ClientPortObserver client_port_;
   // In runs with `peer_streams`:
   std::optional<ObservedConnections> connections_;
+  std::unique_ptr<io::Dialer> first_way_;
   std::optional<ObservedTransport> transport_;
 };
 

@@ -141,6 +141,8 @@ class Fault {
   virtual void OnTrace(NodeId /*node*/, const TraceEvent& /*event*/) {}
   virtual void OnDiskStep(NodeId /*node*/, DiskStep /*step*/) {}
   virtual void OnServerStep(NodeId /*node*/, server::Step /*step*/) {}
+  // A background job begins. Returns how much longer it takes.
+  virtual Duration OnJob(NodeId /*node*/, server::Lane /*lane*/) { return {}; }
   // A piece of a snapshot is on its way, as `bytes` that may be changed.
   virtual void OnPiece(const io::Packet& /*packet*/, std::string& /*bytes*/) {}
   // A message arrives, with the bytes that it was sent with.

@@ -23,6 +23,7 @@ Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, 
   cluster_.SetTraceListener([this](NodeId node, const TraceEvent& event) { OnTrace(node, event); });
   cluster_.SetDiskListener([this](NodeId node, DiskStep step) { OnDiskStep(node, step); });
   cluster_.SetStepListener([this](NodeId node, server::Step step) { OnServerStep(node, step); });
+  cluster_.SetJobListener([this](NodeId node, server::Lane lane) { return OnJob(node, lane); });
 }
 
 // Nodes and disks outlive the faults, and have something to tell when they end.
@@ -30,6 +31,7 @@ Nemesis::~Nemesis() {
   cluster_.SetTraceListener(nullptr);
   cluster_.SetDiskListener(nullptr);
   cluster_.SetStepListener(nullptr);
+  cluster_.SetJobListener(nullptr);
 }
 
 void Nemesis::Start() {
@@ -72,6 +74,13 @@ void Nemesis::OnDiskStep(NodeId node, DiskStep step) {
 void Nemesis::OnServerStep(NodeId node, server::Step step) {
   if (!active_) return;
   for (const Running& running : faults_) running.fault->OnServerStep(node, step);
+}
+
+Duration Nemesis::OnJob(NodeId node, server::Lane lane) {
+  Duration delay;
+  if (!active_) return delay;
+  for (const Running& running : faults_) delay = delay + running.fault->OnJob(node, lane);
+  return delay;
 }
 
 void Nemesis::OnPacket(const io::Packet& packet, std::string& bytes) {

@@ -31,6 +31,7 @@ class Nemesis {
 
   void OnTrace(NodeId node, const TraceEvent& event);
   void OnServerStep(NodeId node, server::Step step);
+  Duration OnJob(NodeId node, server::Lane lane);
   void OnPacket(const io::Packet& packet, std::string& bytes);
   void OnDiskStep(NodeId node, DiskStep step);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "archive/knobs.h"
 #include "node/wire.h"
 
 namespace metasrv::archive {
@@ -24,6 +25,12 @@ std::optional<Reason> WhyNotContinue(const Head& head, const std::vector<Entry>&
   return std::nullopt;
 }
 
+Cursor CursorAt(const Head& head) {
+  Cursor cursor{head.history, head.tail().value(), head.log_end.has_value()};
+  if (!cursor.is_log_object) cursor.last.time = WallMillis();
+  return cursor;
+}
+
 }  // namespace
 
 // After a confirmed read this node has applied all that any leader had archived when `head` was listed. A deposed
@@ -36,20 +43,51 @@ void LogShipper::Attach(ClusterId cluster, const std::optional<Head>& head, Atta
 }
 
 void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done) {
-  const node::NodeStatus status = context_.env.node.status();
-  if (!status.last_applied) return done(std::nullopt);
+  if (!context_.env.node.status().last_applied) return done(std::nullopt);
   if (!head) return done(NewHistory(cluster, head, Reason::kFirst));
-  const auto tail = head->tail();
-  if (!tail) return done(NewHistory(cluster, head, head->history.reason));
-  if (tail->index > status.last_applied->index) return done(NewHistory(cluster, head, Reason::kDiverged));
-  const auto decide = [this, cluster, head, purged = status.raft.purged, done](const std::vector<Entry>& own) {
-    if (const auto reason = WhyNotContinue(*head, own, purged)) return done(NewHistory(cluster, head, *reason));
-    if (head->history.key_id != context_.env.bucket.key_id()) return done(NewHistory(cluster, head, Reason::kRekey));
-    Cursor cursor{head->history, head->tail().value(), head->log_end.has_value()};
-    if (!cursor.is_log_object) cursor.last.time = WallMillis();
-    done(cursor);
+  if (!head->tail()) return done(NewHistory(cluster, head, head->history.reason));
+  Compare(*head, [this, cluster, head, done](std::optional<Reason> reason) {
+    if (reason == Reason::kGap) return AttachBehindGap(*head, done);
+    if (!reason && head->history.key_id != context_.env.bucket.key_id()) reason = Reason::kRekey;
+    done(reason ? NewHistory(cluster, head, *reason) : CursorAt(*head));
+  });
+}
+
+void LogShipper::Compare(const Head& head, std::function<void(std::optional<Reason>)> done) {
+  const node::NodeStatus status = context_.env.node.status();
+  const LogIndex tail = head.tail().value().index;
+  if (tail >= EndOf(status.last_applied)) return done(Reason::kDiverged);
+  const auto decide = [head, purged = status.raft.purged, done = std::move(done)](const std::vector<Entry>& own) {
+    done(WhyNotContinue(head, own, purged));
   };
-  context_.env.node.ReadApplied(tail->index, 1, 1, context_.lifetime.Guard(decide));
+  context_.env.node.ReadApplied(tail, 1, 1, context_.lifetime.Guard(decide));
+}
+
+// A deposed leader's history may appear after its successor has continued an older one, and purged what that holds.
+// Then no entry is missing: this node completes the older history, and begins the next one where that ends.
+void LogShipper::AttachBehindGap(const Head& head, const Attached& done) {
+  const ClusterId cluster = head.history.cluster;
+  const auto on_found = [this, cluster, head, done](const io::Result<std::optional<Head>>& found) {
+    if (!found) return done(std::nullopt);
+    const Head furthest = found->value_or(head);
+    Compare(furthest, [this, cluster, head, furthest, done](std::optional<Reason> reason) {
+      if (reason) return done(NewHistory(cluster, head, Reason::kGap));
+      const auto key_id = context_.env.bucket.key_id();
+      const bool has_one_key = head.history.key_id == key_id && furthest.history.key_id == key_id;
+      const Cursor next = NewHistory(cluster, head, has_one_key ? head.history.reason : Reason::kRekey);
+      furthest.history.key_id == key_id ? Bridge(CursorAt(furthest), next, done) : done(next);
+    });
+  };
+  context_.Run(
+      context_.env.log_thread, [cluster](const Bucket& bucket) { return FindFurthest(bucket.store, cluster); },
+      on_found);
+}
+
+void LogShipper::Bridge(const Cursor& from, const Cursor& next, const Attached& done) {
+  if (from.last.index >= next.last.index) return done(next);
+  Ship(from, next.last.index, [this, next, done](const io::Result<Shipped>& shipped) {
+    shipped && shipped->cursor ? Bridge(*shipped->cursor, next, done) : done(std::nullopt);
+  });
 }
 
 Cursor LogShipper::NewHistory(ClusterId cluster, const std::optional<Head>& head, Reason reason) {
@@ -73,7 +111,7 @@ void LogShipper::Ship(const Cursor& from, LogIndex needed, std::function<void(io
     if (entries.empty()) return done(Shipped{from, false});
     Upload(from, std::move(entries), status, has_more, std::move(done));
   };
-  context_.env.node.ReadApplied(from.last.index.Next(), kLogObjectEntriesMax, context_.options.log_object_bytes,
+  context_.env.node.ReadApplied(from.last.index.Next(), knobs.shipped_entries_max, context_.options.log_object_bytes,
                                 context_.lifetime.Guard(std::move(on_read)));
 }
 

@@ -39,6 +39,11 @@ class LogShipper {
 
  private:
   void AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done);
+  // Tells why this node cannot continue `head`; none: it can. Requires: `head` has a tail.
+  void Compare(const Head& head, std::function<void(std::optional<Reason>)> done);
+  void AttachBehindGap(const Head& head, const Attached& done);
+  // Ships from `from` up to the entry at which `next` begins, and then attaches to `next`.
+  void Bridge(const Cursor& from, const Cursor& next, const Attached& done);
   [[nodiscard]] Cursor NewHistory(ClusterId cluster, const std::optional<Head>& head, Reason reason);
   void Upload(const Cursor& from, std::vector<Entry> entries, const node::NodeStatus& status, bool has_more,
               std::function<void(io::Result<Shipped>)> done);

@@ -37,6 +37,16 @@ io::Result<std::optional<Head>> Survey(io::ObjectStore& store, ClusterId cluster
   return head;
 }
 
+io::Result<std::optional<Head>> FindFurthest(io::ObjectStore& store, ClusterId cluster) {
+  ASSIGN_OR_RETURN(const auto histories, ListHistories(store, cluster));
+  std::optional<Head> furthest;
+  for (const HistoryId& history : histories) {
+    ASSIGN_OR_RETURN(const auto head, HeadOf(store, history, {}));
+    if (head.tail() && (!furthest || head.tail()->index >= furthest->tail()->index)) furthest = head;
+  }
+  return furthest;
+}
+
 io::Result<std::optional<Mark>> FindLogEnd(io::ObjectStore& store, const HistoryId& history, LogIndex from) {
   std::optional<Mark> end;
   RETURN_IF_ERROR(

@@ -21,6 +21,9 @@ struct Head {
 [[nodiscard]] io::Result<std::optional<Head>> Survey(io::ObjectStore& store, ClusterId cluster,
                                                      const std::optional<Head>& known);
 
+// The history of `cluster` whose tail is furthest; of equals the newest. None when no history has a tail. Blocks.
+[[nodiscard]] io::Result<std::optional<Head>> FindFurthest(io::ObjectStore& store, ClusterId cluster);
+
 // The last log object's mark, of those that end at or after `from`.
 [[nodiscard]] io::Result<std::optional<Mark>> FindLogEnd(io::ObjectStore& store, const HistoryId& history,
                                                          LogIndex from);

@@ -8,6 +8,7 @@
 
 #include "common/result.h"
 #include "common/space_text.h"
+#include "ctl/offline/knobs.h"
 #include "ctl/offline/packing.h"
 #include "ctl/offline/text_encoding.h"
 #include "io/files.h"
@@ -18,9 +19,6 @@ namespace {
 using Status = std::expected<void, std::string>;
 using OpenedSink = std::expected<std::unique_ptr<ByteSink>, std::string>;
 
-constexpr std::size_t kBlockBytes = std::size_t{256} * 1024;
-// After a line larger than this the room for it is given back.
-constexpr std::size_t kKeptBytes = std::size_t{8} * 1024 * 1024;
 // Decoding a line takes so much memory for each byte (the JSON parser's index and copies), and for each object.
 constexpr std::uint64_t kMemoryPerByte = 10;
 constexpr std::uint64_t kMemoryPerObject = 256;
@@ -199,7 +197,7 @@ class DraftSink final : public ByteSink {
       return CanNot("write to " + parent_, synced.error());
     }
     ASSIGN_OR_RETURN(const auto target, OpenInPlace(files_, name_));
-    std::vector<char> block(kBlockBytes);
+    std::vector<char> block(knobs.file_block_bytes);
     for (std::uint64_t offset = 0;;) {
       const auto count = sink_.file().ReadSome(offset, block);
       if (!count) return CanNot("read the draft", count.error());
@@ -244,7 +242,7 @@ OpenedSink OpenDraft(io::FileSystem& files, const std::string& db, const std::st
   auto file =
       files.Open(draft, {.write = true, .create = true, .exclusive = true, .permissions = replaces ? 0600U : 0666U});
   if (!file && file.error().code == EEXIST) return Busy(db);
-  if (!file) return NotWritten(files, file.error().code, draft, io::ParentOf(name), kBlockBytes);
+  if (!file) return NotWritten(files, file.error().code, draft, io::ParentOf(name), knobs.file_block_bytes);
   RETURN_IF_ERROR(Claim(**file, draft, db));
   if (replaces) {
     if (auto copied = (*file)->CopyAccessFrom(name); !copied) return CanNot("set the mode of " + draft, copied.error());
@@ -334,11 +332,12 @@ std::expected<bool, std::string> BackupReader::Fill() {
     std::memmove(buffer_.get(), buffer_.get() + begin_, end_ - begin_);
     end_ -= std::exchange(begin_, 0);
   }
-  const bool shrinks = capacity_ > kKeptBytes && end_ < kBlockBytes;
-  if ((shrinks || end_ == capacity_) && !Resize(shrinks ? kBlockBytes : std::max(kBlockBytes, end_ + end_ / 4))) {
+  const bool shrinks = capacity_ > knobs.kept_line_bytes && end_ < knobs.file_block_bytes;
+  if ((shrinks || end_ == capacity_) &&
+      !Resize(shrinks ? knobs.file_block_bytes : std::max(knobs.file_block_bytes, end_ + end_ / 4))) {
     return NoMemory("is longer than " + std::to_string(end_) + " bytes");
   }
-  const auto read = source_->Read(std::span(buffer_.get() + end_, std::min(capacity_ - end_, kBlockBytes)));
+  const auto read = source_->Read(std::span(buffer_.get() + end_, std::min(capacity_ - end_, knobs.file_block_bytes)));
   if (!read) return std::unexpected(name_ + ": " + read.error());
   end_ += *read;
   return *read > 0;
@@ -422,7 +421,7 @@ std::expected<void, std::string> BackupWriter::Flush() {
 std::expected<void, std::string> BackupWriter::Write(std::string_view line) {
   block_.append(line);
   block_.push_back('\n');
-  return block_.size() < kBlockBytes ? Status() : Flush();
+  return block_.size() < knobs.file_block_bytes ? Status() : Flush();
 }
 
 std::expected<void, std::string> BackupWriter::Finish() {

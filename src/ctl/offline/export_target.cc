@@ -4,13 +4,11 @@
 #include <utility>
 
 #include "backup/parse.h"
+#include "ctl/offline/knobs.h"
 #include "ctl/offline/progress.h"
 
 namespace metasrv::ctl {
 namespace {
-
-// An export whose log is longer than this overwrites a file in place before its first record.
-constexpr std::size_t kHeldBytesMax = std::size_t{64} << 20U;
 
 // Reads the backup `db` up to its first record, after which its position is known.
 CommandResult ReadOutline(const Terminal& terminal, const std::string& db, backup::Outline& outline) {
@@ -46,7 +44,7 @@ CommandResult ExportTarget::Write(const backup::Record& record, std::string_view
   }
   if (writer_) return writer_->Write(line);
   held_.append(line).push_back('\n');
-  return held_.size() < kHeldBytesMax ? CommandResult() : OpenWriter();
+  return held_.size() < knobs.held_bytes_max ? CommandResult() : OpenWriter();
 }
 
 std::expected<std::uint64_t, std::string> ExportTarget::WriteAll(backup::Source source, std::uint64_t lines_estimate) {

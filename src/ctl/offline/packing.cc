@@ -9,13 +9,12 @@
 #include <vector>
 
 #include "common/check.h"
+#include "ctl/offline/knobs.h"
 
 namespace metasrv::ctl {
 namespace {
 
 using Status = std::expected<void, std::string>;
-
-constexpr std::size_t kBlockBytes = std::size_t{256} * 1024;
 
 constexpr int kZstdLevel = 3;
 constexpr int kZstdWindowLog = 31;  // the largest one
@@ -80,7 +79,7 @@ template <class Codec>
 class UnpackingSource final : public ByteSource {
  public:
   UnpackingSource(Packing packing, std::unique_ptr<ByteSource> packed)
-      : packing_(packing), packed_(std::move(packed)), block_(kBlockBytes) {}
+      : packing_(packing), packed_(std::move(packed)), block_(knobs.compression_block_bytes) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
     while (true) {
@@ -135,7 +134,7 @@ class UnpackingSource final : public ByteSource {
 class ZstdSink final : public ByteSink {
  public:
   explicit ZstdSink(std::unique_ptr<ByteSink> target)
-      : target_(std::move(target)), context_(ZSTD_createCCtx()), block_(kBlockBytes) {
+      : target_(std::move(target)), context_(ZSTD_createCCtx()), block_(knobs.compression_block_bytes) {
     ZSTD_CCtx_setParameter(context_, ZSTD_c_compressionLevel, kZstdLevel);
     ZSTD_CCtx_setParameter(context_, ZSTD_c_checksumFlag, 1);
   }
@@ -169,7 +168,8 @@ class ZstdSink final : public ByteSink {
 
 class GzipSink final : public ByteSink {
  public:
-  explicit GzipSink(std::unique_ptr<ByteSink> target) : target_(std::move(target)), block_(kBlockBytes) {
+  explicit GzipSink(std::unique_ptr<ByteSink> target)
+      : target_(std::move(target)), block_(knobs.compression_block_bytes) {
     constexpr int kMemoryLevel = 8;  // zlib's default
     CHECK(deflateInit2(&stream_, kGzipLevel, Z_DEFLATED, kGzipWindow, kMemoryLevel, Z_DEFAULT_STRATEGY) == Z_OK);
   }

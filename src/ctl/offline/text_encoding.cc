@@ -6,16 +6,15 @@
 
 #include "common/result.h"
 #include "common/text_encoding.h"
+#include "ctl/offline/knobs.h"
 
 namespace metasrv::ctl {
 namespace {
 
-constexpr std::size_t kDecodeBlockBytes = std::size_t{64} * 1024;
-
 class Utf16Source final : public ByteSource {
  public:
   Utf16Source(TextBeginning::Encoding encoding, std::unique_ptr<ByteSource> rest)
-      : decoder_(encoding), rest_(std::move(rest)), block_(kDecodeBlockBytes) {}
+      : decoder_(encoding), rest_(std::move(rest)), block_(knobs.decode_block_bytes) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
     while (given_ == text_.size()) {

@@ -1,13 +1,9 @@
 #include "ctl/offline/threaded_sink.h"
 
 #include <utility>
+#include "ctl/offline/knobs.h"
 
 namespace metasrv::ctl {
-namespace {
-
-constexpr std::size_t kBatchesMax = 4;
-
-}  // namespace
 
 std::expected<void, std::string> ThreadedSink::WriteLog(io::LogBatch batch) {
   return Add([this, batch = std::move(batch)]() mutable { return target_.WriteLog(std::move(batch)); });
@@ -18,7 +14,7 @@ std::expected<void, std::string> ThreadedSink::WriteState(std::vector<sm::Row> r
 }
 
 ThreadedSink::Status ThreadedSink::Add(std::move_only_function<Status()> write) {
-  worker_->WaitForJobs(kBatchesMax);
+  worker_->WaitForJobs(knobs.sink_batches_max);
   worker_->Add([this, write = std::move(write)]() mutable {
     if (!status()) return;
     Status written = write();

@@ -32,6 +32,13 @@ struct StreamFaults {
   std::uint32_t no_files_ppm = 0;             // of the connections: the system has no file for them
 };
 
+// What the storage engine does by itself.
+struct EngineFaults {
+  std::uint32_t early_flush_ppm = 250'000;  // of the writes and drops are durable at once
+  std::uint32_t round_ppm = 100'000;        // of the durable changes are followed by a round of compaction
+  std::uint32_t would_block_ppm = 0;        // of the rows make a non-blocking read give up
+};
+
 // What a disk does. Rates are in parts per million of the jobs, unless a member says otherwise.
 struct DiskFaults {
   Duration sync_min = Duration::Micros(100);
@@ -47,6 +54,7 @@ struct DiskFaults {
   std::uint32_t short_ppm = 0;        // of the reads and writes
   std::uint32_t interrupted_ppm = 0;  // of the starts, imports and takeovers: one of their calls fails, or never ends
   FileSystemTraits traits;
+  EngineFaults engine;
 };
 
 // How wrong a node's clocks are.

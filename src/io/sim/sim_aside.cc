@@ -20,8 +20,9 @@ void SimAside::Run(Task work, Task then) {
   const Instant begin = std::max(free_at_, world_.now());
   Draws& draws = world_.draws();
   const Duration longest = draws.Chance(kIsSlow, owner_.node, kSlowPpm) ? kLongestSlow : kLongest;
-  free_at_ = begin + Duration::Micros(static_cast<std::int64_t>(
-                         draws.Between(kTook, owner_.node, 1, static_cast<std::uint64_t>(longest.micros()))));
+  free_at_ = begin + on_job_() +
+             Duration::Micros(static_cast<std::int64_t>(
+                 draws.Between(kTook, owner_.node, 1, static_cast<std::uint64_t>(longest.micros()))));
   const auto done_at = std::make_shared<Instant>();
   world_.At(begin, owner_, EventKind::kTask, 0, [this, done_at, work = std::move(work)]() mutable {
     *done_at = world_.now() + world_.RunJob(std::move(work));

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "io/sim/faults.h"
+#include "io/sim/sim_names.h"
 #include "io/sim/world.h"
 #include "io/transport.h"
 
@@ -76,7 +77,7 @@ class SimNetwork {
   void ResetConnection(NodeId from, NodeId to);
   // Resets every connection to `node`, as its kernel does when the process exits.
   void CloseConnections(NodeId node);
-  // Ends all cuts and clogs.
+  // Ends all cuts and clogs, and mends the names.
   void Heal();
   // Lets a message or a request that has arrived arrive once more, now, whatever has become of both ends since. Nobody
   // waits for the reply to such a request.
@@ -107,7 +108,9 @@ class SimNetwork {
   [[nodiscard]] const Counts& counts() const { return counts_; }
 
   // --- For connections between machines (sim_pipe.h) ---
+  [[nodiscard]] SimNames& names() { return names_; }
   [[nodiscard]] std::optional<NodeId> MachineAt(const Endpoint& endpoint) const;
+  [[nodiscard]] const Endpoint& EndpointOf(NodeId machine) const { return stations_[PositionOf(machine)].endpoint; }
   // The machine has lost power and has not started again: its kernel answers nothing.
   [[nodiscard]] bool IsOff(NodeId node) const;
   [[nodiscard]] bool IsClogged(NodeId from, NodeId to) { return LinkOf(from, to).clogged; }
@@ -187,6 +190,7 @@ class SimNetwork {
 
   World& world_;
   NetworkFaults faults_;
+  SimNames names_;
   NetworkObserver* observer_ = nullptr;
   Mangler mangler_;
   Describer describer_;

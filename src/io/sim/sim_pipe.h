@@ -29,8 +29,11 @@ class SimPipe final : public std::enable_shared_from_this<SimPipe> {
   SimPipe(World& world, const StreamFaults& faults, std::uint64_t number, Actor dialler, std::string to, bool reads);
 
   // The dialler's machine connects to `acceptor`'s over `network`, which outlives the pipe. `reach` runs when the SYN
-  // arrives there. Called once, first.
+  // arrives there. Called at most once, while is_opening().
   void Route(SimNetwork& network, NodeId acceptor, Task reach);
+
+  // In place of Route: the dial ends before it has reached a listener.
+  void FailDial(StreamEnd end, const std::string& reason) { GiveUp(kDialler, end, reason); }
 
   // For whoever uses that side. Called once for each.
   [[nodiscard]] std::unique_ptr<Stream> MakeStream(Side side);
@@ -46,6 +49,7 @@ class SimPipe final : public std::enable_shared_from_this<SimPipe> {
 
   [[nodiscard]] std::uint64_t number() const { return number_; }
   [[nodiscard]] bool is_silent() const { return is_silent_; }
+  [[nodiscard]] bool is_opening() const { return ends_[kDialler].state == State::kOpening; }
   // The dialler uses the connection.
   [[nodiscard]] bool is_open() const { return ends_[kDialler].state == State::kOpen; }
 

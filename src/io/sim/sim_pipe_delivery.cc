@@ -30,6 +30,7 @@ void SimPipe::Route(SimNetwork& network, NodeId acceptor, Task reach) {
   network_ = &network;
   ends_[kDialler].machine = NodeId(ends_[kDialler].owner.node);
   ends_[kAcceptor].machine = acceptor;
+  ends_[kDialler].peer = SimNames::AddressOf(acceptor);
   Tell(kDialler, 0, std::move(reach));
   world_.At(world_.now() + kConnectTimeout, ends_[kDialler].owner, EventKind::kTimer, number_,
             [weak = weak_from_this()] {

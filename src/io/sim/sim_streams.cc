@@ -1,5 +1,6 @@
 #include "io/sim/sim_streams.h"
 
+#include <algorithm>
 #include <deque>
 #include <string>
 #include <utility>
@@ -72,21 +73,47 @@ std::unique_ptr<Listener> SimStreams::Listen(const Endpoint& at, Actor owner) {
 }
 
 std::unique_ptr<Stream> SimStreams::Dial(const Endpoint& to, Actor owner, bool reads) {
-  const auto pipe = std::make_shared<SimPipe>(world_, faults_, ++last_pipe_, owner, ToString(to), reads);
+  const auto pipe = std::make_shared<SimPipe>(world_, faults_, world_.NextConnection(), owner, ToString(to), reads);
   world_.At(world_.now() + faults_.delay_min, Actor::Harness(), EventKind::kArrival, pipe->number(),
             [this, to, pipe] { Reach(to, pipe); });
   return pipe->MakeStream(SimPipe::kDialler);
 }
 
+std::unique_ptr<Stream> SimStreams::DialInVain(const Endpoint& to, Actor owner) {
+  const auto pipe = std::make_shared<SimPipe>(world_, faults_, world_.NextConnection(), owner, ToString(to), true);
+  world_.At(world_.now() + faults_.delay_min, owner, EventKind::kArrival, pipe->number(),
+            [pipe] { pipe->FailDial(StreamEnd::kNotReached, "the handshake has failed"); });
+  return pipe->MakeStream(SimPipe::kDialler);
+}
+
 std::unique_ptr<Stream> SimStreams::DialOver(SimNetwork& network, const Endpoint& to, Actor owner) {
-  const std::optional<NodeId> machine = network.MachineAt(to);
-  if (!machine) return Dial(to, owner);  // the name does not resolve
-  const auto pipe = std::make_shared<SimPipe>(world_, faults_, ++last_pipe_, owner, ToString(to), true);
-  pipe->Route(network, *machine, [this, to, syn = pipe.get()] { Reach(to, syn->shared_from_this()); });
-  auto& pipes = routed_[{NodeId(owner.node), *machine}];
+  const auto pipe = std::make_shared<SimPipe>(world_, faults_, world_.NextConnection(), owner, ToString(to), true);
+  const SimNames::Answer answer = network.names().LookUp(owner, to.host, network.MachineAt(to));
+  if (answer.delay == Duration() && !answer.machines.empty()) {
+    Connect(network, pipe, NodeId(owner.node), answer.machines);
+    return pipe->MakeStream(SimPipe::kDialler);
+  }
+  const Instant answered_at = world_.now() + std::max(answer.delay, faults_.delay_min);
+  network.ExpectArrival(answered_at);
+  world_.At(answered_at, owner, EventKind::kArrival, pipe->number(), [this, &network, pipe, owner, answer] {
+    if (!pipe->is_opening()) return;
+    if (answer.is_down) return pipe->FailDial(StreamEnd::kNotReached, "temporary failure in name resolution");
+    if (answer.machines.empty()) return pipe->FailDial(StreamEnd::kNobody, "unknown name");
+    Connect(network, pipe, NodeId(owner.node), answer.machines);
+  });
+  return pipe->MakeStream(SimPipe::kDialler);
+}
+
+// As production's dialer, it goes on to the next address when one refuses.
+void SimStreams::Connect(SimNetwork& network, const std::shared_ptr<SimPipe>& pipe, NodeId from,
+                         const std::vector<NodeId>& machines) {
+  const auto refuses = [&](NodeId id) { return !network.IsOff(id) && !listeners_.contains(network.EndpointOf(id)); };
+  const NodeId machine = *std::find_if_not(machines.begin(), machines.end() - 1, refuses);
+  pipe->Route(network, machine,
+              [this, to = network.EndpointOf(machine), syn = pipe.get()] { Reach(to, syn->shared_from_this()); });
+  auto& pipes = routed_[{from, machine}];
   std::erase_if(pipes, [](const auto& other) { return other.expired(); });
   pipes.push_back(pipe);
-  return pipe->MakeStream(SimPipe::kDialler);
 }
 
 std::vector<std::shared_ptr<SimPipe>> SimStreams::Between(NodeId from, NodeId to) const {

@@ -34,20 +34,23 @@ class SimStreams {
   [[nodiscard]] std::unique_ptr<Listener> Listen(const Endpoint& at, Actor owner);
   // A connection that `owner` makes. Without `reads` it never takes what the other side sends.
   [[nodiscard]] std::unique_ptr<Stream> Dial(const Endpoint& to, Actor owner, bool reads = true);
-  // A connection from the machine of `owner` over `network`, which outlives this.
+  // One that never stands, although the other side runs.
+  [[nodiscard]] std::unique_ptr<Stream> DialInVain(const Endpoint& to, Actor owner);
+  // A connection from the machine of `owner` over `network`, which resolves the name and outlives this.
   [[nodiscard]] std::unique_ptr<Stream> DialOver(SimNetwork& network, const Endpoint& to, Actor owner);
   // Those that `from` has dialled to `to` in this way, and still uses.
   [[nodiscard]] std::vector<std::shared_ptr<SimPipe>> Between(NodeId from, NodeId to) const;
 
  private:
   friend class SimListener;
+  void Connect(SimNetwork& network, const std::shared_ptr<SimPipe>& pipe, NodeId from,
+               const std::vector<NodeId>& machines);
   void Reach(const Endpoint& to, const std::shared_ptr<SimPipe>& pipe);
 
   World& world_;
   StreamFaults faults_;
   std::map<Endpoint, SimListener*> listeners_;
   std::map<std::pair<NodeId, NodeId>, std::vector<std::weak_ptr<SimPipe>>> routed_;
-  std::uint64_t last_pipe_ = 0;
 };
 
 }  // namespace metasrv::io

@@ -104,7 +104,7 @@ void World::PruneTop() {
     const Item top = heap_.front();
     const bool current = Current(top);
     const std::optional<Item> deferred = current ? Deferred(top) : std::nullopt;
-    if (current && !deferred && !Hold(top) && !TooEarly(top)) return;
+    if (current && !deferred && !TooEarly(top) && !Hold(top)) return;
     std::pop_heap(heap_.begin(), heap_.end(), Later());
     heap_.pop_back();
     if (deferred) {
@@ -234,6 +234,7 @@ bool World::Hold(const Item& item) {
 }
 
 // A clock that was slowed down shows less than its timer waits for: the timer moves. As with Hold, the old item goes.
+// This precedes Hold, because held timers run in the order in which they were held.
 bool World::TooEarly(const Item& item) {
   const Slot& slot = slots_[item.slot];
   if (slot.clock == nullptr) return false;

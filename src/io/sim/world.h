@@ -73,6 +73,9 @@ class World {
   // Time of the next event; Never when there is none.
   [[nodiscard]] Instant NextEventTime();
 
+  // Counts from 1 over all ports, because the number names the decisions of its connection.
+  std::uint64_t NextConnection() { return ++connection_count_; }
+
   // --- Lives of nodes ---
   // Begins the next incarnation of a node and returns its actor. Requires: the node is not alive.
   Actor StartLife(NodeId node);
@@ -182,6 +185,7 @@ class World {
   std::vector<std::uint32_t> free_slots_;
   std::vector<Life> lives_;
   std::vector<std::uint64_t> checkpoints_;
+  std::uint64_t connection_count_ = 0;
 };
 
 }  // namespace metasrv::io

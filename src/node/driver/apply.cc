@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "node/driver/raft_driver.h"
+#include "node/knobs.h"
 #include "node/wire.h"
+#include "sm/knobs.h"
 
 namespace metasrv::node {
 namespace {
 
-// Their clients are answered in one turn of the loop.
-constexpr std::uint64_t kBatchEntriesMax = 1024;
 // Commands take this share of the bytes of a batch, which leaves room for the records that they replace.
 constexpr std::size_t kCommandShare = 4;
 
@@ -37,7 +37,7 @@ struct RaftDriver::Batch {
     sm::LogEntry& added = log_entries.emplace_back();
     added.id = entry.id;
     added.is_awaited = is_awaited;
-    added.reply_bytes_max = std::max(reply_bytes_max, sm::kReplyBytesMax);
+    added.reply_bytes_max = std::max(reply_bytes_max, sm::knobs.reply_bytes_max);
     if (entry.kind == EntryKind::kNormal) added.command = *entry.payload;
     if (entry.kind == EntryKind::kMembership) {
       const auto& stored = memberships.emplace_back(ToStored({entry.id, entry.id, *entry.membership}));
@@ -81,7 +81,7 @@ void RaftDriver::TryOnLoop(Batch& batch) {
 // A batch ends at a checkpoint, so that the state hash of that index is there to be read.
 std::shared_ptr<RaftDriver::Batch> RaftDriver::TakeBatch() {
   const NodeOptions& options = context_.options;
-  std::uint64_t count = std::min<std::uint64_t>(unapplied_.size(), kBatchEntriesMax);
+  std::uint64_t count = std::min<std::uint64_t>(unapplied_.size(), knobs.apply_batch_entries);
   if (const std::uint64_t interval = options.checkpoint_interval; interval > 0) {
     count = std::min(count, interval - unapplied_.front().id.index.value() % interval);
   }

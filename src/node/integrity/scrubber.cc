@@ -2,13 +2,12 @@
 
 #include <utility>
 
+#include "node/knobs.h"
 #include "sm/state_hash.h"
 
 namespace metasrv::node {
 namespace {
 
-// Small steps with pauses spare the disk: 25 MiB/s at most, also on an idle node.
-constexpr std::size_t kStepBytes = std::size_t{256} << 10U;
 constexpr Duration kPause = Duration::Millis(10);
 
 }  // namespace
@@ -27,7 +26,7 @@ struct Scrubber::Pass {
       stored_counts = sm::ReadRowCounts(*state);
       rows = state->Scan({}, {});
     }
-    for (std::size_t bytes = 0; rows->Valid() && bytes < kStepBytes; rows->Next()) {
+    for (std::size_t bytes = 0; rows->Valid() && bytes < knobs.scrub_step_bytes; rows->Next()) {
       hash.Add(rows->key(), rows->value());
       bytes += rows->key().size() + rows->value().size();
     }

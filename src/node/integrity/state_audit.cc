@@ -3,13 +3,11 @@
 #include <algorithm>
 
 #include "consensus/quorum.h"
+#include "node/knobs.h"
 
 namespace metasrv::node {
 namespace {
 
-constexpr std::size_t kOwnMax = 4;        // checkpoints told to others
-constexpr std::size_t kReportedMax = 16;  // checkpoints of others that are remembered
-constexpr std::size_t kNotesMax = 64;
 constexpr int kRepeatAfterHeartbeats = 20;
 
 template <class Container>
@@ -38,7 +36,7 @@ void StateAudit::Repeat() {
 void StateAudit::OnCheckpoint() {
   const LogIndex index = driver_.machine().last_applied()->index;
   own_[index] = driver_.machine().state_hash();
-  KeepNewest(own_, kOwnMax);
+  KeepNewest(own_, knobs.own_checkpoints_max);
   Report();
   Judge(index);
 }
@@ -61,7 +59,7 @@ void StateAudit::OnReport(NodeId from, const pb::CheckpointReport& report) {
   for (const auto& checkpoint : report.checkpoints()) {
     const LogIndex index(checkpoint.index());
     reported_[index][from] = checkpoint.state_hash();
-    KeepNewest(reported_, kReportedMax);
+    KeepNewest(reported_, knobs.reported_checkpoints_max);
     if (own_.contains(index)) Judge(index);
   }
 }
@@ -94,7 +92,7 @@ void StateAudit::Note(LogIndex index, NodeId node, std::uint64_t hash) {
                      ", and a majority of the voters agrees on another");
   }
   if (!seen_wrong_.insert({index, node}).second) return;
-  KeepNewest(seen_wrong_, kNotesMax);
+  KeepNewest(seen_wrong_, knobs.audit_notes_max);
   context_.Emit({TraceKind::kDivergenceSeen, node.value(), index.value(), {}});
   context_.Warn("the state of node " + std::to_string(node.value()) + " differs from that of a majority after entry " +
                 std::to_string(index.value()) + "; it should notice and fetch the state anew");
@@ -102,7 +100,7 @@ void StateAudit::Note(LogIndex index, NodeId node, std::uint64_t hash) {
 
 void StateAudit::Dispute(LogIndex index) {
   if (!disputed_.insert(index).second) return;
-  KeepNewest(disputed_, kNotesMax);
+  KeepNewest(disputed_, knobs.audit_notes_max);
   context_.Emit({TraceKind::kDivergenceDisputed, index.value(), 0, {}});
   context_.Warn("the voters' states differ after entry " + std::to_string(index.value()) +
                 " and no majority agrees: nobody can tell which is right. Export every node's data and compare");

@@ -41,7 +41,6 @@ class Lifecycle {
 
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] const Wait& wait() const { return wait_; }
-  [[nodiscard]] const Directory& directory() const { return directory_; }
 
  private:
   // An answer of another process, and the address that it came from.

@@ -1,11 +1,7 @@
 #include "node/peers/replication_times.h"
+#include "node/knobs.h"
 
 namespace metasrv::node {
-namespace {
-
-constexpr std::size_t kSentMax = 128;  // per peer
-
-}  // namespace
 
 void ReplicationTimes::OnSend(NodeId to, const Message& message) {
   const auto* append = std::get_if<AppendRequest>(&message);
@@ -17,7 +13,7 @@ void ReplicationTimes::OnSend(NodeId to, const Message& message) {
   std::deque<Sent>& sent = sent_[to];
   const LogIndex end = append->entries.back().id.index.Next();
   // A repetition says nothing about how long the first one took.
-  if (sent.size() >= kSentMax || (!sent.empty() && end <= sent.back().end)) return;
+  if (sent.size() >= knobs.timed_appends_max || (!sent.empty() && end <= sent.back().end)) return;
   sent.push_back({end, context_.Now()});
 }
 

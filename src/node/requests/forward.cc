@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/knobs.h"
 #include "sm/growth.h"
 #include "sm/later_operations.h"
 #include "sm/validate.h"
@@ -16,8 +17,6 @@ constexpr Duration kRetryPause = Duration::Millis(50);
 constexpr Duration kReconnectPause = Duration::Seconds(1);
 // Longest time between two batches, unless the disk takes longer.
 constexpr Duration kGatherMax = Duration::Millis(1);
-// Batches of so many writes say that many clients are at work.
-constexpr std::size_t kBatchUnderLoad = 4;
 
 Outcome Unanswered(NodeId asked) {
   return Failed(pb::FORWARD_UNKNOWN, "node " + std::to_string(asked.value()) + " did not answer");
@@ -170,7 +169,7 @@ bool Forwarder::ShouldGather() const {
 
 Instant Forwarder::GatherEnd() const {
   if (queued_.size() == 1 && commit_delay_.is_on()) return first_queued_at_ + kGatherMax;
-  const bool under_load = last_batch_ >= kBatchUnderLoad;
+  const bool under_load = last_batch_ >= knobs.batch_under_load;
   return driver_.committing() || under_load ? proposed_at_ + kGatherMax : first_queued_at_;
 }
 

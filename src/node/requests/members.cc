@@ -3,13 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/knobs.h"
 #include "node/requests/forward.h"
 #include "node/startup/wire.h"
 
 namespace metasrv::node {
 namespace {
-
-constexpr std::size_t kRequestsMax = 64;
 
 bool IsSameChange(const pb::ForwardRequest& a, const pb::ForwardRequest& b) {
   if (a.has_join() && b.has_join()) {
@@ -70,7 +69,7 @@ void Members::Serve(pb::ForwardRequest request, OutcomeDone done) {
     (*last)->waiting.push_back(std::move(done));
     return StartReady();
   }
-  if (requests_.size() >= kRequestsMax) {
+  if (requests_.size() >= knobs.member_requests_max) {
     return done(Failed(pb::FORWARD_BUSY, "too many nodes are joining and leaving at once"));
   }
   const RequestPtr& added = requests_.emplace_back(std::make_shared<Request>());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "node/knobs.h"
 #include "node/snapshot/pin.h"
 #include "node/wire.h"
 
@@ -14,10 +15,6 @@ namespace {
 // large one is not flushed all the time.
 constexpr std::uint64_t kFlushShare = 10;
 constexpr std::uint64_t kFlushBytesMax = 64ULL << 20U;
-// Acknowledgements wait while the installer has more than this many chunks to write.
-constexpr std::uint64_t kUnwrittenChunksMax = 8;
-// More than a sender's window: only repeated chunks get beyond it, and they are dropped.
-constexpr std::size_t kUnverifiedBytesMax = std::size_t{12} << 20U;
 
 std::optional<pb::SnapshotStaging> ParseStaging(const std::optional<std::string>& mark) {
   pb::SnapshotStaging staging;
@@ -104,7 +101,7 @@ void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
     return peers_.Send(from, ack);
   }
   if (transfer_->stage != Stage::kCollecting || chunk.number() < transfer_->place.next()) return Ack();
-  if (unverified_bytes_ >= kUnverifiedBytesMax) return;
+  if (unverified_bytes_ >= knobs.unverified_bytes_max) return;
   const std::size_t bytes = chunk.rows().size();
   const std::uint64_t number = chunk.number();
   unverified_bytes_ += bytes;
@@ -229,7 +226,7 @@ void SnapshotReceiver::Forget() {
 
 void SnapshotReceiver::Ack() {
   owes_ack_ = transfer_ && transfer_->stage == Stage::kCollecting &&
-              unwritten_bytes_ > kUnwrittenChunksMax * context_.options.snapshot_chunk_bytes;
+              unwritten_bytes_ > knobs.unwritten_chunks_max * context_.options.snapshot_chunk_bytes;
   if (!transfer_ || owes_ack_) return;
   pb::SnapshotAck ack;
   ack.set_term(transfer_->term.value());

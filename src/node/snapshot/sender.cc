@@ -4,19 +4,15 @@
 #include <utility>
 
 #include "common/check.h"
+#include "node/knobs.h"
 
 namespace metasrv::node {
 namespace {
 
-// Unacknowledged chunks: enough to keep a link busy, and little enough that a heartbeat behind them is not late.
-constexpr std::size_t kWindowChunks = 4;
 constexpr std::size_t kWindowBytesInChunks = 2;
 // A chunk ends with the row that fills it, which may be larger than any message. Beyond this size it goes in parts.
 constexpr std::size_t kPartBytesInChunks = 2;
-// Chunks that are cut before the window has room for them.
-constexpr std::size_t kAheadChunks = 2;
 constexpr int kResendAfterHeartbeats = 2;
-constexpr std::size_t kPinsMax = 3;
 constexpr int kSkipAtOnce = 4;
 constexpr std::int64_t kMicrosPerSecond = 1'000'000;
 
@@ -126,7 +122,7 @@ void SnapshotSender::Keep(Transfer transfer, bool delivered) {
   kept.sent_end = sent_end_;
   if (!delivered) kept.pin = std::move(transfer.pin);
   kept_.insert_or_assign(transfer.to, std::move(kept));
-  if (kept_.size() > kPinsMax) {
+  if (kept_.size() > knobs.pins_max) {
     kept_.erase(std::min_element(kept_.begin(), kept_.end(),
                                  [](const auto& a, const auto& b) { return a.second.until < b.second.until; }));
   }
@@ -238,7 +234,7 @@ void SnapshotSender::Fill() {
 }
 
 bool SnapshotSender::HasRoom() const {
-  return transfer_->window.size() < kWindowChunks &&
+  return transfer_->window.size() < knobs.window_chunks &&
          transfer_->window_bytes < kWindowBytesInChunks * context_.options.snapshot_chunk_bytes;
 }
 
@@ -260,7 +256,7 @@ void SnapshotSender::CutAhead() {
   const std::size_t bytes_max =
       transfer.takes_parts ? kPartBytesInChunks * context_.options.snapshot_chunk_bytes : SIZE_MAX;
   // A whole chunk may be as large as a message.
-  const std::size_t ahead = transfer.takes_parts ? kAheadChunks : 1;
+  const std::size_t ahead = transfer.takes_parts ? knobs.ahead_chunks : 1;
   for (; !transfer.chunks && transfer.cutting + transfer.ready.size() < ahead; ++transfer.cutting) {
     context_.Compute(
         &thread_,

@@ -1,6 +1,7 @@
 #include "node/startup/identity_guard.h"
 
 #include "common/trace.h"
+#include "node/knobs.h"
 
 namespace metasrv::node {
 namespace {
@@ -98,7 +99,7 @@ void IdentityGuard::OnTrace(const TraceEvent& event) {
 }
 
 void IdentityGuard::WarnOnce(NodeId from, const std::string& cause) {
-  if (warned_.size() >= kWarningsMax || !warned_.emplace(from, cause).second) return;
+  if (warned_.size() >= knobs.stranger_warnings_max || !warned_.emplace(from, cause).second) return;
   context_.Warn(cause);
 }
 

@@ -41,8 +41,6 @@ class IdentityGuard {
   void OnTrace(const TraceEvent& event);
 
  private:
-  static constexpr std::size_t kWarningsMax = 64;  // strangers must not fill the memory
-
   void WarnOnce(NodeId from, const std::string& cause);
 
   const Context& context_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/knobs.h"
 #include "node/watch/watch_queue.h"
 #include "sm/bulk/change_log.h"
 
@@ -11,8 +12,6 @@ namespace {
 
 // A slice is this share of what one turn may do, since many watchers may get one in the same turn.
 constexpr std::size_t kSlicesPerTurn = 8;
-// A log may keep a snapshot alive, so that a watcher's buffer holds only so many.
-constexpr std::size_t kLogsMax = 32;
 constexpr Duration kPauseMin = Duration::Millis(1);
 constexpr Duration kPauseMax = Duration::Millis(64);
 
@@ -45,7 +44,7 @@ WatchFeed::WatchFeed(Context& context, const WatchSpec& spec, Watcher& watcher, 
 
 std::size_t WatchFeed::CostOf(const Item& item) const {
   if (const auto* message = std::get_if<SharedWatchMessage>(&item)) return (*message)->cost();
-  return std::get<Log>(item)->bytes() + context_.options.watch.buffer_bytes / kLogsMax;
+  return std::get<Log>(item)->bytes() + context_.options.watch.buffer_bytes / knobs.feed_logs_max;
 }
 
 bool WatchFeed::Add(Item item) {

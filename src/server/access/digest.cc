@@ -8,11 +8,10 @@
 #include <string>
 
 #include "common/check.h"
+#include "server/access/knobs.h"
 
 namespace metasrv::server::access {
 namespace {
-
-constexpr int kPasswordRounds = 200'000;
 
 const unsigned char* BytesOf(std::string_view text) { return reinterpret_cast<const unsigned char*>(text.data()); }
 
@@ -41,7 +40,7 @@ Signer::Signer(const Digest& key) : context_(NewHmac(), EVP_MAC_CTX_free) {
 Signer Signer::FromPassword(std::string_view password, std::string_view salt) {
   Digest key;
   CHECK_EQ(PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), BytesOf(salt),
-                             static_cast<int>(salt.size()), kPasswordRounds, EVP_sha256(),
+                             static_cast<int>(salt.size()), static_cast<int>(knobs.password_rounds), EVP_sha256(),
                              static_cast<int>(key.bytes_.size()), key.bytes_.data()),
            1);
   return Signer(key);

@@ -10,6 +10,7 @@
 #include "server/access/exposure.h"
 #include "server/access/gate.h"
 #include "server/api/observer.h"
+#include "sm/knobs.h"
 #include "sm/reply_room.h"
 
 namespace metasrv::server {
@@ -25,8 +26,8 @@ struct ApiContext {
   // Encodes large replies. It is the node's apply thread, so that the node cannot make them faster than they are
   // encoded.
   io::Aside& replies;
-  std::size_t batch_bytes = std::size_t{64} << 10U;    // of a long answer, made at once
-  std::uint64_t reply_bytes_max = sm::kReplyBytesMax;  // as in the node's options
+  std::size_t batch_bytes = std::size_t{64} << 10U;           // of a long answer, made at once
+  std::uint64_t reply_bytes_max = sm::knobs.reply_bytes_max;  // as in the node's options
   std::function<access::Report()> access = [] { return access::Report(); };
 };
 

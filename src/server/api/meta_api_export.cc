@@ -5,6 +5,7 @@
 #include "backup/exporter.h"
 #include "server/api/item_stream.h"
 #include "server/api/keys_layout.h"
+#include "server/api/knobs.h"
 #include "server/api/meta_api.h"
 #include "server/api/read_items.h"
 
@@ -12,9 +13,6 @@ namespace metasrv::server {
 namespace {
 
 constexpr std::uint64_t kDefaultChunkLines = 32;
-
-// A chunk ends early rather than come near the message limit; one longer line still goes alone.
-constexpr std::size_t kChunkBytesMax = std::size_t{4} * 1024 * 1024;
 
 backup::Source ToSource(node::ExportSource source) {
   return {source.node_id, source.hard_state,     source.committed,
@@ -33,7 +31,8 @@ class Chunks {
     meta::ExportedChunk chunk;
     std::string line;  // not a member: a stalled export would keep the capacity of its longest line
     std::size_t bytes = 0;
-    for (std::uint64_t i = 0; i < chunk_lines_ && bytes < kChunkBytesMax && exporter_->Next(&line); ++i) {
+    for (std::uint64_t i = 0; i < chunk_lines_ && bytes < api_knobs.export_chunk_bytes_max && exporter_->Next(&line);
+         ++i) {
       chunk.add_data(line);
       bytes += line.size();
     }

@@ -5,15 +5,13 @@
 
 #include "backup/request_json.h"
 #include "server/api/get_many_call.h"
+#include "server/api/knobs.h"
 #include "server/api/leader_hint.h"
 #include "server/api/meta_api.h"
 #include "server/api/read_items.h"
 
 namespace metasrv::server {
 namespace {
-
-// A shorter read has fewer keys than the lowest `read_keys_max` that can be configured.
-constexpr std::size_t kUncountedReadBytes = std::size_t{16} << 10U;
 
 // A short answer from rows in memory needs no other thread.
 void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter& meter, ItemKind kind, auto items) {
@@ -74,7 +72,7 @@ void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter&
 
 void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallName::kGet, bytes.size());
-  const bool is_long = bytes.size() > kUncountedReadBytes;
+  const bool is_long = bytes.size() > api_knobs.uncounted_read_bytes;
   meta::RaftRequest long_request;
   if (auto allowed = Admit(*call, bytes, is_long ? long_request : read_request_); !allowed)
     return reply.Fail(allowed.error());

@@ -7,6 +7,7 @@
 #include "backup/reply_json.h"
 #include "backup/request_json.h"
 #include "server/api/cluster_change.h"
+#include "server/api/knobs.h"
 #include "server/api/meta_api.h"
 #include "server/api/origin.h"
 #include "server/api/read_items.h"
@@ -31,9 +32,6 @@ pb::ForwardRequest ToNodeRequest(const backup::Join& join) {
   out.set_learner(join.learner);
   return request;
 }
-
-// What a peer takes as one message. A longer list can only be streamed.
-constexpr std::size_t kListBytesMax = std::size_t{32} << 20U;
 
 // At least what a record takes as JSON: each byte of its value is a number and a comma.
 std::size_t JsonBytes(const std::string& key, const meta::SeqV& record) {
@@ -60,7 +58,8 @@ class ReadAnswer {
     for (const std::string& key : mget.keys) {
       const auto& record = records.emplace_back(sm::GetRecord(*view_.state, key, view_.now));
       if (record) bytes += JsonBytes(key, *record);
-      if (bytes > bytes_max_ || (bytes > kListBytesMax && records.size() > 1)) return TooLong("mget_kv", key);
+      if (bytes > bytes_max_ || (bytes > api_knobs.json_list_bytes_max && records.size() > 1))
+        return TooLong("mget_kv", key);
     }
     return backup::MGetReplyJson(records);
   }
@@ -70,7 +69,7 @@ class ReadAnswer {
     std::size_t bytes = 0;
     while (auto item = scan.Next()) {
       bytes += JsonBytes(item->key(), item->value());
-      if (bytes > bytes_max_ || bytes > kListBytesMax) return TooLong("list_kv", list.prefix);
+      if (bytes > bytes_max_ || bytes > api_knobs.json_list_bytes_max) return TooLong("list_kv", list.prefix);
       records.emplace_back(std::move(*item->mutable_key()), std::move(*item->mutable_value()));
     }
     return backup::ListReplyJson(records);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <limits>
 #include <utility>
+#include "server/api/knobs.h"
 
 namespace metasrv::server {
 
@@ -73,7 +74,7 @@ void Reply::SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_m
                             std::function<std::string(const pb::ForwardReply& done)> render) const {
   const std::size_t size = done.ByteSizeLong();
   if (const auto error = ErrorOfLargeJson(size, request_bytes_max)) return Fail(*error);
-  SucceedWithWork(context_->replies, size >= kLargeAnswerBytes,
+  SucceedWithWork(context_->replies, size >= api_knobs.large_answer_bytes,
                   [done = std::move(done), render = std::move(render)] { return ToRaftReply(render(done)); });
 }
 

@@ -16,6 +16,7 @@
 #include "server/api/call_error.h"
 #include "server/api/context.h"
 #include "server/api/input/decode.h"
+#include "server/api/knobs.h"
 
 namespace metasrv::server {
 
@@ -76,7 +77,7 @@ class Reply {
   // As above; a message that would hold up the loop is encoded beside it.
   template <class Message>
   void SucceedWith(Message message, std::optional<std::string> leader_hint = {}) const {
-    if (message.ByteSizeLong() < kLargeAnswerBytes) return Succeed(message, std::move(leader_hint));
+    if (message.ByteSizeLong() < api_knobs.large_answer_bytes) return Succeed(message, std::move(leader_hint));
     SucceedAside(std::make_shared<Message>(std::move(message)), std::move(leader_hint));
   }
   // Answers with what `work` returns, which runs as in RunOrOffload.
@@ -92,7 +93,6 @@ class Reply {
   [[nodiscard]] net::ServerCall& call() const { return *call_; }
 
  private:
-  static constexpr std::size_t kLargeAnswerBytes = std::size_t{1} << 20U;
   void SucceedAside(std::shared_ptr<google::protobuf::MessageLite> message,
                     std::optional<std::string> leader_hint) const;
   void EndWell(std::size_t sent_bytes) const;

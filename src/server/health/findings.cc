@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <map>
 #include <utility>
+#include "server/knobs.h"
 
 namespace metasrv::server {
 namespace {
-
-// More than what is on its way to a member that keeps up.
-constexpr std::uint64_t kFarBehind = 5000;
 
 // All members are asked at once, and wait a second at most.
 constexpr std::uint64_t kClocksApartMs = 3000;
@@ -137,7 +135,7 @@ class Judge {
           "Compare /v1/cluster/state_hash of all nodes, and keep a backup of each.");
     }
     const std::uint64_t behind = entries - std::min(entries, member.applied);
-    if (behind > kFarBehind && !member.installing) {
+    if (behind > knobs.far_behind_entries && !member.installing) {
       Add(false, name + " is " + std::to_string(behind) + " entries behind.",
           "It catches up by itself. If the number grows, its disk or its network is too slow.");
     }

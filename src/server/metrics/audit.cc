@@ -3,12 +3,12 @@
 #include <iomanip>
 #include <sstream>
 #include <utility>
+#include "server/knobs.h"
 
 namespace metasrv::server {
 namespace {
 
 constexpr Duration kQuiet = Duration::Seconds(10);
-constexpr std::size_t kHostsMax = 100;
 
 // A caller's text: in quotes, so that it cannot pass for another field, and short.
 std::string Quoted(std::string_view text) {
@@ -27,7 +27,7 @@ std::string Fields(const access::Caller& caller) {
 std::optional<std::uint64_t> LineLimiter::Admit(std::string_view address, Instant now) {
   const std::string_view host = address.substr(0, address.rfind(':'));
   std::erase_if(quiet_until_, [now](const auto& entry) { return entry.second <= now; });
-  if (quiet_until_.size() < kHostsMax && quiet_until_.emplace(host, now + kQuiet).second) {
+  if (quiet_until_.size() < knobs.audited_hosts_max && quiet_until_.emplace(host, now + kQuiet).second) {
     return std::exchange(suppressed_, 0);
   }
   ++suppressed_;

@@ -2,6 +2,7 @@
 
 #include <cmath>
 #include <utility>
+#include "server/knobs.h"
 
 namespace metasrv::server {
 namespace {
@@ -27,7 +28,7 @@ CallHistory::Kind KindOfStep(const DurationTotals& before, const DurationTotals&
 
 void CallHistory::Add(DurationTotals reads, DurationTotals writes, Duration passed) {
   if (began_) steps_.push_back({KindOfStep(reads_, reads, passed), KindOfStep(writes_, writes, passed)});
-  if (steps_.size() > kStepsMax) steps_.pop_front();
+  if (steps_.size() > knobs.history_steps_max) steps_.pop_front();
   began_ = true;
   reads_ = std::move(reads);
   writes_ = std::move(writes);

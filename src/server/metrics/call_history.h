@@ -10,8 +10,6 @@ namespace metasrv::server {
 // What clients of this node did over the last minutes, a step of a few seconds at a time.
 class CallHistory {
  public:
-  static constexpr std::size_t kStepsMax = 150;
-
   struct Kind {
     double per_second = 0;
     double slow_millis = 0;  // 99 of 100 calls took at most so long; 0: there were none

@@ -4,19 +4,18 @@
 #include <cstdint>
 
 #include "common/prng.h"
+#include "server/knobs.h"
 
 namespace metasrv::server::top {
 
-// Chooses the calls that the tables count. In each second it takes every call until they have cost kStep, then one in
-// two for the next kStep, then one in four, and so on. So the work grows with the logarithm of the rate, and a
-// sample's weight makes each count an unbiased estimate.
+// Chooses the calls that the tables count. In each second it takes every call until they have cost
+// knobs.top_sample_step, then one in two for the next knobs.top_sample_step, then one in four, and so on. So the work
+// grows with the logarithm of the rate, and a sample's weight makes each count an unbiased estimate.
 class Sampler {
  public:
-  static constexpr std::uint64_t kStep = 1000;
-
   // The number of calls that this one stands for; 0: it is not sampled. A sample costs 1.
   [[nodiscard]] std::uint32_t Draw() {
-    const std::uint32_t weight = 1U << std::min(cost_ / kStep, kDoublingsMax);
+    const std::uint32_t weight = 1U << std::min(cost_ / knobs.top_sample_step, kDoublingsMax);
     if ((random_.Next() & (weight - 1)) != 0) return 0;
     ++cost_;
     return weight;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <string_view>
 #include <unordered_map>
+#include "server/knobs.h"
 
 namespace metasrv::server::top {
 namespace {
@@ -68,7 +69,7 @@ void Window::Reset(Instant now) {
 }
 
 void Window::AddSlow(TimedCall slow) {
-  if (slowest.size() == kSlowestMax) slowest.pop_back();
+  if (slowest.size() == knobs.top_slowest_max) slowest.pop_back();
   const auto faster =
       std::ranges::find_if(slowest, [&](const TimedCall& one) { return one.call.took < slow.call.took; });
   slowest.insert(faster, std::move(slow));
@@ -86,7 +87,7 @@ Summary Summarize(std::span<const Window* const> windows, Instant now, WallMilli
     }
   }
   std::ranges::sort(summary.slowest, std::greater(), &SlowCall::took);
-  summary.slowest.resize(std::min(summary.slowest.size(), Window::kSlowestMax));
+  summary.slowest.resize(std::min(summary.slowest.size(), knobs.top_slowest_max));
   summary.clients = HeaviestRows(windows, &Window::clients);
   summary.prefixes = HeaviestRows(windows, &Window::prefixes);
   summary.keys = HeaviestRows(windows, &Window::keys);

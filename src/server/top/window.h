@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "server/api/observer.h"
+#include "server/knobs.h"
 #include "server/top/space_saving.h"
 #include "server/top/summary.h"
 
@@ -17,8 +18,6 @@ namespace metasrv::server::top {
 
 // The calls that ended within a few seconds, in fixed memory.
 struct Window {
-  static constexpr std::size_t kSlowestMax = 20;
-
   struct CallTotal {
     std::uint64_t count = 0;
     Stats stats;
@@ -48,7 +47,7 @@ struct Window {
 
   void Reset(Instant now);
   [[nodiscard]] bool IsAmongSlowest(Duration took) const {
-    return slowest.size() < kSlowestMax || took > slowest.back().call.took;
+    return slowest.size() < knobs.top_slowest_max || took > slowest.back().call.took;
   }
   // Requires: IsAmongSlowest.
   void AddSlow(TimedCall slow);

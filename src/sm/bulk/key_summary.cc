@@ -1,6 +1,7 @@
 #include "sm/bulk/key_summary.h"
 
 #include <utility>
+#include "sm/knobs.h"
 
 namespace metasrv::sm {
 
@@ -8,7 +9,7 @@ void KeySummary::Add(std::string_view key) {
   const std::string_view prefix = key.substr(0, length_);
   if (prefixes_.contains(prefix)) return;
   prefixes_.emplace(prefix);
-  while (prefixes_.size() > kPrefixesMax) {
+  while (prefixes_.size() > knobs.summary_prefixes_max) {
     --length_;
     for (const std::string& longer : std::exchange(prefixes_, {})) prefixes_.insert(longer.substr(0, length_));
   }

@@ -16,8 +16,6 @@ class KeySummary {
   [[nodiscard]] bool MayContain(std::string_view begin, std::string_view end) const;
 
  private:
-  static constexpr std::size_t kPrefixesMax = 256;
-
   std::set<std::string, std::less<>> prefixes_;
   std::size_t length_ = 64;
 };

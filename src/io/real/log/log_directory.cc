@@ -6,6 +6,7 @@
 #include "common/result.h"
 #include "io/files.h"
 #include "io/real/disk_space.h"
+#include "io/real/knobs.h"
 #include "io/real/log/log_sectors.h"
 #include "io/real/stored_folder.h"
 
@@ -26,8 +27,7 @@ Result<void> WriteBlocks(File& file, std::uint64_t at, std::string_view bytes) {
 }
 
 Result<void> WriteZeros(File& file, std::uint64_t bytes) {
-  constexpr std::uint64_t kChunkBlocks = 256;
-  const std::vector<Block> blocks(std::min(kChunkBlocks, bytes / kBlockBytes + 1));
+  const std::vector<Block> blocks(std::min(knobs.zeroed_blocks, bytes / kBlockBytes + 1));
   const std::string_view zeros(reinterpret_cast<const char*>(blocks.data()), blocks.size() * kBlockBytes);
   PreferDirect(file);  // later direct writes would only have to evict the zeros from the page cache
   for (std::uint64_t at = 0; at < bytes; at += zeros.size()) {

@@ -6,11 +6,11 @@
 
 #include "common/crc32c.h"
 #include "common/result.h"
+#include "io/real/knobs.h"
 
 namespace metasrv::io {
 namespace {
 
-constexpr std::uint64_t kWindowBytes = std::uint64_t{256} << 10U;
 constexpr Sector kEmpty{};
 
 std::uint32_t SumOf(const Sector& sector, std::uint64_t place) {
@@ -40,7 +40,7 @@ std::expected<Sector, Error> SegmentReader::At(std::uint64_t place) {
   if (place >= segment_->sectors()) return std::unexpected(segment_->Corrupt(place, "is missing"));
   const std::uint64_t at = place * kSectorBytes;
   if (at < window_at_ || at >= window_at_ + window_.size()) {
-    ASSIGN_OR_RETURN(window_, segment_->file->Read(at, std::min(kWindowBytes, segment_->file->size() - at)));
+    ASSIGN_OR_RETURN(window_, segment_->file->Read(at, std::min(knobs.log_window_bytes, segment_->file->size() - at)));
     window_at_ = at;
   }
   Sector sector;

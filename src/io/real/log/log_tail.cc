@@ -6,14 +6,9 @@
 
 #include "common/check.h"
 #include "common/result.h"
+#include "io/real/knobs.h"
 
 namespace metasrv::io {
-namespace {
-
-// For writes of this size a commit of the file system's journal costs less than filling their blocks with zeros first.
-constexpr std::uint64_t kReserveFromBytes = std::uint64_t{128} << 10U;
-
-}  // namespace
 
 LogTail::LogTail(StoredLog log, LogDirectory& directory, LogTailOptions options, std::unique_ptr<Worker> file_worker)
     : log_(std::move(log)), directory_(directory), options_(options), file_worker_(std::move(file_worker)) {
@@ -72,7 +67,7 @@ Result<SharedSegment> LogTail::Make(std::uint64_t number, std::uint64_t bytes, s
   const std::string name = std::to_string(kTenDigits + number).substr(1) + std::string(kSegmentSuffix);
   ASSIGN_OR_RETURN(
       auto file,
-      directory_.Create(name, bytes, write_bytes >= kReserveFromBytes ? Blocks::kReserved : Blocks::kWritten));
+      directory_.Create(name, bytes, write_bytes >= knobs.reserve_from_bytes ? Blocks::kReserved : Blocks::kWritten));
   return std::make_shared<LogSegment>(LogSegment{name, std::move(file)});
 }
 

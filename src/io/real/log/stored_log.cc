@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "io/real/knobs.h"
 
 namespace metasrv::io {
 
@@ -34,13 +35,11 @@ std::deque<LogPlace>::const_iterator StoredLog::Find(LogIndex index) const {
 }
 
 std::vector<SharedSegment> StoredLog::TakeWaste(std::uint64_t segment_bytes, std::optional<std::uint64_t> free_bytes) {
-  // A purge frees several files at once, and a busy log needs as many again before the next one.
-  constexpr std::uint64_t kFreeFilesMax = 6;
   constexpr std::uint64_t kShareOfFreeSpace = 64;
   const std::uint64_t affordable = free_bytes.value_or(UINT64_MAX) / kShareOfFreeSpace / segment_bytes;
   // One large purge is no sign of a busy log, but two in a row are.
   const std::uint64_t needed = std::max(segments.size(), std::ranges::min(segments_at_purges));
-  const auto kept_max = std::clamp<std::uint64_t>(std::min(affordable, needed), 1, kFreeFilesMax);
+  const auto kept_max = std::clamp<std::uint64_t>(std::min(affordable, needed), 1, knobs.free_files_max);
   std::vector<SharedSegment> waste;
   std::size_t kept = 0;
   std::erase_if(free, [&](const SharedSegment& file) {

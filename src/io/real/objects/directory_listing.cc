@@ -9,14 +9,13 @@
 
 #include "common/result.h"
 #include "io/files.h"
+#include "io/real/knobs.h"
 
 namespace metasrv::io {
 namespace {
 
 constexpr std::string_view kUploadSuffix = ".upload";
-constexpr std::size_t kLargeFolderEntries = 4096;
 constexpr std::size_t kReadAheadGrowth = 4;
-constexpr std::size_t kReadAheadMax = 65'536;
 
 // The last component of the object whose temporary file is `entry`.
 std::optional<std::string_view> TargetOfDraft(std::string_view entry) {
@@ -80,7 +79,7 @@ class FolderWalk {
   // None if the folder has been removed meanwhile, or is a file.
   Result<std::vector<std::string>> Entries(const std::string& folder) {
     auto entries = files_.List(JoinPath(root_, folder));
-    if (entries) has_met_large_folder_ |= entries->size() >= kLargeFolderEntries;
+    if (entries) has_met_large_folder_ |= entries->size() >= knobs.large_folder_entries;
     if (entries || (entries.error().code != ENOENT && entries.error().code != ENOTDIR)) return entries;
     return std::vector<std::string>();
   }
@@ -123,7 +122,7 @@ Result<std::vector<ObjectInfo>> DirectoryListing::Page(const std::string& prefix
   // Only a new walk can tell that there are no more objects.
   if (cursor.ahead.size() < count) {
     const std::size_t batch =
-        std::max(count, std::min(cursor.batch, kReadAheadMax / kReadAheadGrowth) * kReadAheadGrowth);
+        std::max(count, std::min(cursor.batch, knobs.read_ahead_max / kReadAheadGrowth) * kReadAheadGrowth);
     FolderWalk walk(files_, root_, prefix, after);
     cursor.ahead.clear();
     RETURN_IF_ERROR(walk.FindObjects("", batch, cursor.ahead));

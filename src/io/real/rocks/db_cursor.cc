@@ -1,6 +1,7 @@
 #include "io/real/rocks/db_cursor.h"
 
 #include "common/check.h"
+#include "io/real/knobs.h"
 #include "io/real/rocks/database.h"
 
 namespace metasrv::io {
@@ -10,7 +11,8 @@ DbCursor::DbCursor(StateDatabase& database, const rocksdb::Snapshot& snapshot, G
   options_.snapshot = &snapshot;
   options_.iterate_upper_bound = &end_slice_;
   options_.fill_cache = mode != ReadMode::kUncached;
-  options_.max_skippable_internal_keys = mode == ReadMode::kNonBlocking ? kNonBlockingSkipsMax : kSkipsWithoutHintMax;
+  options_.max_skippable_internal_keys =
+      mode == ReadMode::kNonBlocking ? knobs.non_blocking_skips_max : knobs.skips_without_hint_max;
 }
 
 void DbCursor::Seek(std::string_view lower, std::string_view upper) {

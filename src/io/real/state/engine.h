@@ -24,11 +24,6 @@ enum class ReadMode : std::uint8_t {
   kNonBlocking,  // stops at data on the disk, and at a long run of tombstones
 };
 
-// A non-blocking scan skips at most this many entries in one step.
-inline constexpr std::size_t kNonBlockingSkipsMax = 512;
-// A scan that skips more entries than this in one step asks for their compaction.
-inline constexpr std::size_t kSkipsWithoutHintMax = 1024;
-
 // Iterates over FrozenRows in ascending order of keys. Used by one thread.
 class RowCursor {
  public:

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "io/real/knobs.h"
 
 namespace metasrv::io {
 
@@ -125,7 +126,7 @@ RowTable::Row* RowTable::LowerBound(std::string_view key, std::array<Link*, kHei
 
 RowTable::Change* RowTable::NewChange(std::optional<std::string> value, Version version) {
   const std::size_t size = value ? value->size() : 0;
-  const bool is_large = size > kCopiedBytesMax;
+  const bool is_large = size > knobs.copied_bytes_max;
   const std::size_t room = is_large ? 0 : size;
   auto* change = new (Allocate(sizeof(Change) + room)) Change;
   change->version = version;

@@ -72,8 +72,6 @@ class RowTable {
   };
 
   static constexpr std::size_t kHeightMax = 12;
-  // Larger values keep the memory they came with; smaller ones are copied beside their row.
-  static constexpr std::size_t kCopiedBytesMax = 4096;
 
   [[nodiscard]] static std::size_t Hash(std::string_view key);
   [[nodiscard]] Bucket& BucketOf(std::size_t hash) const { return buckets_[hash & (bucket_count_ - 1)]; }

@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <utility>
+#include "io/real/knobs.h"
 
 namespace metasrv::io {
 namespace {
-
-// Each row of a non-blocking chunk may lie behind many tombstones.
-constexpr std::size_t kNonBlockingRowsMax = 64;
 
 std::optional<RowTable::Value> FindInTables(const StateLayers& layers, std::string_view key,
                                             RowTable::Version version) {
@@ -53,10 +51,11 @@ class MergedWalk {
   // Finds the next row that is there: not deleted, and not newer than the version.
   void Settle() {
     for (std::size_t skipped = 0;; ++skipped, Leave()) {
-      blocked_ = (below_ && below_->blocked()) || (mode_ == ReadMode::kNonBlocking && skipped > kNonBlockingSkipsMax);
+      blocked_ =
+          (below_ && below_->blocked()) || (mode_ == ReadMode::kNonBlocking && skipped > knobs.non_blocking_skips_max);
       valid_ = !blocked_ && FindKey();
       if (!valid_ || FindValue()) return;
-      if (skipped == kSkipsWithoutHintMax) base_.HintTombstones(key_);
+      if (skipped == knobs.skips_without_hint_max) base_.HintTombstones(key_);
     }
   }
 
@@ -109,16 +108,14 @@ class AscendingLookup {
     for (std::size_t step = 0; step < steps_ && IsBefore(key); ++step) cursor_->Next();
     if (IsBefore(key)) {
       cursor_->Seek(key, end_);
-      steps_ = ++seeks_ % kSeeksPerProbe == 0 ? kStepsMax : 1;
+      steps_ = ++seeks_ % kSeeksPerProbe == 0 ? knobs.steps_per_seek : 1;
     } else {
-      steps_ = kStepsMax;
+      steps_ = knobs.steps_per_seek;
     }
     return cursor_->Valid() && cursor_->key() == key ? RowTable::Value(cursor_->value()) : std::nullopt;
   }
 
  private:
-  // A seek costs about as much as this many steps.
-  static constexpr std::size_t kStepsMax = 12;
   static constexpr std::size_t kSeeksPerProbe = 16;
 
   [[nodiscard]] bool IsBefore(std::string_view key) const { return cursor_->Valid() && cursor_->key() < key; }
@@ -126,7 +123,7 @@ class AscendingLookup {
   const FrozenRows& base_;
   const std::string end_;
   std::unique_ptr<RowCursor> cursor_;
-  std::size_t steps_ = kStepsMax;
+  std::size_t steps_ = knobs.steps_per_seek;
   std::size_t seeks_ = 0;
 };
 
@@ -161,7 +158,7 @@ void StateChunk::Load(const StateLayers& layers, RowTable::Version version, std:
   next_.reset();
   MergedWalk rows(layers, version, lower, upper, mode);
   for (; rows.Valid(); rows.Next()) {
-    if (bytes_.size() >= bytes || (mode == ReadMode::kNonBlocking && count() == kNonBlockingRowsMax)) {
+    if (bytes_.size() >= bytes || (mode == ReadMode::kNonBlocking && count() == knobs.non_blocking_rows_max)) {
       next_ = rows.key();
       break;
     }

@@ -1,6 +1,7 @@
 #include "io/real/state/state_rows.h"
 
 #include <utility>
+#include "io/real/knobs.h"
 
 namespace metasrv::io {
 
@@ -36,7 +37,7 @@ void StateRows::Write(sm::WriteBatch batch) {
 bool StateRows::has_many_tombstones() const {
   std::size_t count = newest_tombstones_;
   for (const SealedTable& table : sealed_) count += table.tombstones;
-  return count > kSkipsWithoutHintMax;
+  return count > knobs.skips_without_hint_max;
 }
 
 NewChanges StateRows::TakeChanges() {

@@ -7,18 +7,13 @@
 
 #include "common/check.h"
 #include "io/real/disk_space.h"
+#include "io/real/knobs.h"
 #include "io/real/state/flush_queue.h"
 #include "io/real/state/generations.h"
 #include "io/real/state/state_rows.h"
 #include "io/real/state/table_files.h"
 
 namespace metasrv::io {
-namespace {
-
-// See StateOptions::writes_may_block.
-constexpr std::size_t kUnfinishedFlushesMax = 4;
-
-}  // namespace
 
 class StateStore::Impl final : public InstallHost {
  public:
@@ -55,7 +50,7 @@ class StateStore::Impl final : public InstallHost {
     rows_.Write(std::move(batch));
     is_written_.store(true, std::memory_order_relaxed);
     if (!rows_.is_due()) return true;
-    if (waits) flushes_.WaitForJobs(kUnfinishedFlushesMax);
+    if (waits) flushes_.WaitForJobs(knobs.unfinished_flushes_max);
     QueueFlush(rows_.TakeChanges());
     return true;
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "io/real/knobs.h"
 
 namespace metasrv::io {
 
@@ -26,21 +27,13 @@ class StateView::ChunkIterator final : public sm::Iterator {
   [[nodiscard]] bool blocked() const override { return chunk_.blocked(); }
 
  private:
-  static constexpr std::size_t kFirstChunkBytes = std::size_t{4} << 10U;
-  static constexpr std::size_t kChunkBytesMax = std::size_t{64} << 10U;
-  // Each chunk costs a seek in every sorted run, and restarts the readahead. No client's scan is without an upper
-  // bound.
-  static constexpr std::size_t kUnboundedChunkBytesMax = std::size_t{256} << 10U;
-  // A longer scan must not push everything else out of the block cache.
-  static constexpr std::size_t kCachedBytesMax = std::size_t{1} << 20U;
-
   void Load(std::string_view lower) {
-    if (mode_ == ReadMode::kBlocking && scanned_ >= kCachedBytesMax) mode_ = ReadMode::kUncached;
+    if (mode_ == ReadMode::kBlocking && scanned_ >= knobs.cached_bytes_max) mode_ = ReadMode::kUncached;
     const HeldLayers held = view_->held();
     chunk_.Load(*held.layers, view_->version_, lower, upper_, chunk_bytes_, mode_);
     row_ = 0;
     scanned_ += chunk_.bytes();
-    chunk_bytes_ = std::min(2 * chunk_bytes_, upper_.empty() ? kUnboundedChunkBytesMax : kChunkBytesMax);
+    chunk_bytes_ = std::min(2 * chunk_bytes_, upper_.empty() ? knobs.unbounded_chunk_bytes_max : knobs.chunk_bytes_max);
   }
 
   const std::shared_ptr<const StateView> view_;
@@ -48,7 +41,7 @@ class StateView::ChunkIterator final : public sm::Iterator {
   ReadMode mode_;
   StateChunk chunk_;
   std::size_t row_ = 0;
-  std::size_t chunk_bytes_ = kFirstChunkBytes;
+  std::size_t chunk_bytes_ = knobs.first_chunk_bytes;
   std::size_t scanned_ = 0;
 };
 

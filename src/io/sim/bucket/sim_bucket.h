@@ -39,6 +39,7 @@ class SimBucket {
     std::string bytes;
     std::optional<WallMillis> modified;  // the world's true time
   };
+  using Objects = std::map<std::string, Object>;
   // Called after the change. Either may be empty.
   struct Observer {
     std::function<void(const std::string& name, std::string_view bytes)> on_put;  // for repeated writes too
@@ -67,7 +68,10 @@ class SimBucket {
   void Mend();
   void SetObserver(Observer observer) { observer_ = std::move(observer); }
 
-  [[nodiscard]] const std::map<std::string, Object>& objects() const { return objects_; }
+  // Replaces the content, and does not tell the observer.
+  void Load(Objects objects) { objects_ = std::move(objects); }
+
+  [[nodiscard]] const Objects& objects() const { return objects_; }
   [[nodiscard]] std::size_t unfinished_upload_count() const { return uploads_.size(); }
   // Late and repeated effects that have not happened yet.
   [[nodiscard]] std::size_t delayed_count() const { return delayed_.size(); }
@@ -90,7 +94,7 @@ class SimBucket {
   std::map<NodeId, std::optional<BucketFaults>> node_faults_;
   std::map<NodeId, std::uint64_t> call_counts_;
   Observer observer_;
-  std::map<std::string, Object> objects_;
+  Objects objects_;
   std::map<std::uint64_t, Upload> uploads_;
   std::map<std::uint64_t, EventId> delayed_;
   std::uint64_t last_id_ = 0;  // of uploads and delayed effects

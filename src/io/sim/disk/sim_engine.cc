@@ -173,7 +173,8 @@ Result<std::optional<std::string>> SimEngine::Get(Generation generation, std::st
 }
 
 std::unique_ptr<const FrozenRows> SimEngine::Freeze(Generation generation) {
-  return std::make_unique<SimFrozenRows>(generation, live_.RowsOf(generation), options_.would_block_ppm, prng_.Next());
+  return std::make_unique<SimFrozenRows>(generation, live_.RowsOf(generation), options_.faults.would_block_ppm,
+                                         prng_.Next());
 }
 
 std::unique_ptr<SortedFiles> SimEngine::NewFiles(FileUse /*use*/) { return std::make_unique<Files>(*this); }
@@ -182,14 +183,14 @@ Result<void> SimEngine::Write(Generation generation, std::span<const RowChange> 
   SimEngineImage next = live_;
   sm::PersistentMap& rows = next.generations[generation];
   for (const auto& [key, value] : changes) value ? rows.Put(std::string(key), std::string(*value)) : rows.Erase(key);
-  return Change(std::move(next), prng_.Chance(options_.early_flush_ppm));
+  return Change(std::move(next), prng_.Chance(options_.faults.early_flush_ppm));
 }
 
 Result<void> SimEngine::Drop(Generation first, Generation end) {
   SimEngineImage next = live_;
   const auto is_dropped = [first, end](const auto& entry) { return first <= entry.first && entry.first < end; };
   if (std::erase_if(next.generations, is_dropped) == 0) return status_;
-  return Change(std::move(next), prng_.Chance(options_.early_flush_ppm));
+  return Change(std::move(next), prng_.Chance(options_.faults.early_flush_ppm));
 }
 
 // As in RocksDB, some of the rows are gone from the disk before the earlier changes are on it.
@@ -217,7 +218,7 @@ Result<void> SimEngine::Change(SimEngineImage next, bool is_synced) {
   live_ = std::move(next);
   has_unsynced_ = !is_synced;
   has_changed_ = true;
-  if (is_synced && prng_.Chance(options_.round_ppm)) StartRound(/*is_hinted=*/prng_.Below(2) == 0);
+  if (is_synced && prng_.Chance(options_.faults.round_ppm)) StartRound(/*is_hinted=*/prng_.Below(2) == 0);
   return {};
 }
 

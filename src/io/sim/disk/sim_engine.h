@@ -12,6 +12,7 @@
 #include "io/file_system.h"
 #include "io/real/state/engine.h"
 #include "io/sim/disk/sim_engine_images.h"
+#include "io/sim/faults.h"
 
 namespace metasrv::io {
 
@@ -19,9 +20,7 @@ struct SimEngineOptions {
   std::string directory;  // created when missing
   bool read_only = false;
   std::uint64_t seed = 0;
-  std::uint32_t early_flush_ppm = 250'000;  // of the Writes and Drops are durable at once
-  std::uint32_t round_ppm = 100'000;        // of the durable changes are followed by a round of compaction
-  std::uint32_t would_block_ppm = 0;        // of the rows make a non-blocking read give up
+  EngineFaults faults = {};
   // Called after each successful fsync of CURRENT, the one of Open included; may be empty.
   std::function<void(SimEngineImages::Number)> on_synced;
 };

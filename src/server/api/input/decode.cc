@@ -3,14 +3,13 @@
 #include <google/protobuf/descriptor.h>
 
 #include "server/api/input/wire_scan.h"
+#include "server/api/knobs.h"
 
 namespace metasrv::server {
 namespace {
 
 // An operation is two objects with a string each; the other elements take less.
 constexpr std::size_t kElementBytes = 192;
-// So many elements take about 5 ms to decode.
-constexpr std::uint64_t kSlowElements = 20'000;
 
 }  // namespace
 
@@ -23,7 +22,7 @@ Decoded<DecodeCost> Measure(std::string_view bytes, const google::protobuf::Desc
   }
   if (auto error = ErrorOfLargeRequest(bytes.size(), limits)) return std::unexpected(*std::move(error));
   if (end == ScanEnd::kComplete) {
-    return DecodeCost{bytes.size() + count.total() * kElementBytes, count.total() > kSlowElements};
+    return DecodeCost{bytes.size() + count.total() * kElementBytes, count.total() > api_knobs.slow_elements};
   }
   if (end != ScanEnd::kTooDeep) return std::unexpected(ErrorOfMalformed(type->name()));
   return std::unexpected(net::Status{

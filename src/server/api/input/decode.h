@@ -14,6 +14,7 @@
 #include "net/server_call.h"
 #include "server/api/call_error.h"
 #include "server/api/input/element_count.h"
+#include "server/api/knobs.h"
 
 namespace google::protobuf {
 class Descriptor;
@@ -29,8 +30,6 @@ using Decoded = std::expected<T, net::Status>;
 
 // Protobuf's own limit.
 inline constexpr int kMessageDepthMax = 100;
-// Longer JSON may take more than 10 ms to parse.
-inline constexpr std::size_t kSlowJsonBytes = std::size_t{512} << 10U;
 
 // What decoding a message will cost.
 struct DecodeCost {
@@ -72,7 +71,7 @@ void DecodeJson(io::Aside& aside, const net::Cancelled& cancelled, std::string j
                 std::expected<T, backup::ParseError> (*parse)(std::string_view, const backup::CountElement&),
                 net::Code malformed, Then then) {
   if (const auto error = ErrorOfLargeRequest(json.size(), limits)) return then(Decoded<T>(std::unexpected(*error)));
-  const bool is_slow = json.size() > kSlowJsonBytes;
+  const bool is_slow = json.size() > api_knobs.slow_json_bytes;
   auto work = [json = std::move(json), limits, parse, malformed]() -> Decoded<T> {
     ElementCount count(limits);
     auto parsed = parse(json, [&count](Element element) { return count.Add(element); });

@@ -1,0 +1,314 @@
+#include "sim/checkers/reports.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <utility>
+
+#include "sim/checkers/histories.h"
+#include "sim/checkers/report_reading.h"
+#include "sim/checkers/rows_check.h"
+#include "sim/cluster/cluster.h"
+
+namespace metasrv::sim {
+namespace {
+
+using Json = nlohmann::json;
+using Values = std::map<std::string, Json>;  // by JSON pointer; null also stands for a missing value
+
+constexpr std::size_t kAnswerShownBytes = 2000;
+// `top` forgets older calls.
+constexpr Duration kTopMemory = Duration::Seconds(45);
+
+std::string Text(std::uint64_t number) { return std::to_string(number); }
+
+Json JsonOf(const std::optional<LogId>& id) {
+  if (!id) return {};
+  return {{"leader_id", {{"term", id->term.value()}, {"node_id", id->leader.value()}}}, {"index", id->index.value()}};
+}
+
+std::string AddressOf(const meta::Node& node) { return node.addr() + ":" + Text(node.port()); }
+
+Json JsonOf(const meta::Node& node) {
+  const bool has_grpc = node.has_grpc_api_advertise_address();
+  return {{"name", node.name()},
+          {"endpoint", {{"addr", node.addr()}, {"port", node.port()}}},
+          {"grpc_api_advertise_address", has_grpc ? Json(node.grpc_api_advertise_address()) : Json()}};
+}
+
+Json LineOf(const meta::Node& node) {
+  return "id=" + node.name() + " raft=" + AddressOf(node) + " grpc=" + node.grpc_api_advertise_address();
+}
+
+// The expected values of each page. Consensus has its own checkers, so its core is taken at its word.
+class Reporter {
+ public:
+  Reporter(Cluster& cluster, const RunOptions& options, const std::vector<NodeId>& survivors, NodeId machine)
+      : cluster_(cluster), options_(options), survivors_(survivors), machine_(machine) {}
+
+  // The node has applied all entries of the history, and knows its leader.
+  [[nodiscard]] bool IsAtRest() const {
+    return cluster_.histories().InMain(machine_) && raft_.leader && nodes_.contains(*raft_.leader) &&
+           nodes_.contains(raft_.id) && cluster_.ReadableEnd(machine_) == history_.end() &&
+           EndOf(raft_.last) == history_.end() && !cluster_.histories().main().judges.Rotten(machine_);
+  }
+
+  [[nodiscard]] Values Status() const {
+    Values values = State();
+    values.insert({{"/id", raft_.id.value()},
+                   {"/data_version", "V004"},
+                   {"/endpoint", AddressOf(nodes_.at(raft_.id))},
+                   {"/state", Role(raft_)},
+                   {"/is_leader", leads_},
+                   {"/current_term", raft_.hard_state.term.value()},
+                   {"/last_log_index", last_.index.value()},
+                   {"/last_applied", JsonOf(last_)},
+                   {"/purged", JsonOf(raft_.purged)},
+                   {"/last_seq", state_.last_seq},
+                   {"/waiting", {}}});
+    const std::size_t expiries = DecodeRows(history_.rows()).expiries.size();
+    values["/log_adds_up"] = true;
+    values["/snapshot_key_count"] = state_.records.size() + expiries;
+    Json& key_spaces = values["/snapshot_key_space_stat"];
+    if (expiries > 0) key_spaces["exp-"] = expiries;
+    if (!state_.records.empty()) key_spaces["kv--"] = state_.records.size();
+    if (!leads_) values["/replication"] = {};
+    for (const auto& [id, matched] : raft_.replication) values["/replication/" + Text(id.value())] = JsonOf(matched);
+    if (options_.archive == 0) values["/archive"] = {};
+    if (options_.archive != 0 && !leads_) values["/archive/is_writer"] = false;
+    if (options_.archive != 0 && options_.archive_keys == 0) values["/archive/key_id"] = {};
+    return values;
+  }
+
+  [[nodiscard]] Values State() const {
+    return {{"/voters", ListOf(raft_.membership.Voters(), JsonOf)},
+            {"/non_voters", ListOf(raft_.membership.Learners(), JsonOf)},
+            {"/leader", JsonOf(nodes_.at(*raft_.leader))}};
+  }
+
+  [[nodiscard]] Values Nodes() const {
+    Json list = Json::array();
+    for (const auto& [id, node] : nodes_) list.push_back(JsonOf(node));
+    return {{"", list}};
+  }
+
+  [[nodiscard]] Values StateHash() const {
+    std::array<char, 17> hash{};
+    std::snprintf(hash.data(), hash.size(), "%016llx",
+                  static_cast<unsigned long long>(DecodeRows(history_.rows()).hash));
+    return {{"/last_applied", JsonOf(last_)}, {"/last_seq", state_.last_seq}, {"/state_hash", hash.data()}};
+  }
+
+  [[nodiscard]] Values Features() const { return {{"/enabled", state_.features}}; }
+
+  // Protobuf's JSON has 64-bit numbers as strings.
+  [[nodiscard]] Values StatusCall() const {
+    const auto text_of = [](const std::optional<LogId>& id) {
+      return id ? Json("T" + Text(id->term.value()) + "-N" + Text(id->leader.value()) + "." + Text(id->index.value()))
+                : Json();
+    };
+    Values values = {{"/id", Text(raft_.id.value())},
+                     {"/data_version", "V004"},
+                     {"/endpoint", AddressOf(nodes_.at(raft_.id))},
+                     {"/state", Role(raft_)},
+                     {"/is_leader", leads_},
+                     {"/current_term", Text(raft_.hard_state.term.value())},
+                     {"/last_log_index", Text(last_.index.value())},
+                     {"/last_applied", text_of(last_)},
+                     {"/purged", text_of(raft_.purged)},
+                     {"/leader", LineOf(nodes_.at(*raft_.leader))},
+                     {"/voters", ListOf(raft_.membership.Voters(), LineOf)},
+                     {"/non_voters", ListOf(raft_.membership.Learners(), LineOf)},
+                     {"/last_seq", Text(state_.last_seq)}};
+    for (const auto& [id, matched] : raft_.replication) values["/replication/" + Text(id.value())] = text_of(matched);
+    return values;
+  }
+
+  [[nodiscard]] Values Metrics() const {
+    Values values = {{"/malformed", {}}};
+    const auto add = [&values](const std::string& name, std::uint64_t value) { values["/metasrv_" + name] = value; };
+    add("server_current_leader_id", raft_.leader->value());
+    add("server_is_leader", leads_ ? 1 : 0);
+    add("server_node_is_health", raft_.role == RoleName::kLearner ? 0 : 1);
+    add("server_proposals_applied", last_.index.value());
+    add("server_last_log_index", last_.index.value());
+    add("server_current_term", raft_.hard_state.term.value());
+    add("server_state_hash", DecodeRows(history_.rows()).hash % (std::uint64_t{1} << 48U));
+    add("server_state_quarantined", 0);
+    if (state_.last_seq < UINT32_MAX) add("server_last_seq", state_.last_seq);
+    for (const auto& [id, matched] : raft_.replication) {
+      add("raft_replication_lag{to=\"" + Text(id.value()) + "\"}", history_.end().value() - EndOf(matched).value());
+    }
+    for (const auto& [kind, count] : cluster_.EventsOf(machine_)) {
+      add(std::string("raft_events_total{kind=\"") + ToString(kind) + "\"}", count);
+    }
+    AddCalls(cluster_.CallsOf(machine_), add);
+    return values;
+  }
+
+  [[nodiscard]] Values Overview() const {
+    Values values = {{"/self", raft_.id.value()}, {"/versions", {}}};
+    if (cluster_.copy_count() > 0) return values;
+    for (const NodeId id : raft_.membership.nodes) {
+      const std::string said = "/said/" + Text(id.value());
+      if (Contains(cluster_.ids(), id) && !cluster_.StepOf(id)) values[said] = Json::array({"does not answer"});
+      if (!Serves(id)) continue;
+      values[said] = Json::array();
+      AddMember(id, values);
+    }
+    const NodeSet voters = raft_.membership.Voters();
+    if (!std::ranges::all_of(raft_.membership.nodes,
+                             [&](NodeId id) { return values.contains("/said/" + Text(id.value())); }))
+      return values;
+    values["/quorum"] =
+        QuorumFinding(static_cast<std::size_t>(std::ranges::count_if(voters, [this](NodeId id) { return Serves(id); })),
+                      voters.size());
+    if (options_.archive_keys < 2) values["/archives"] = {};
+    return values;
+  }
+
+  [[nodiscard]] Values Top() const {
+    Values values = {{"/unsorted", {}}};
+    if (options_.peer_streams == 0 && raft_.membership.nodes.size() > 1) return values;  // no raft port answers
+    std::uint64_t ended = 0;
+    std::uint64_t failed = 0;
+    for (const NodeId id : raft_.membership.nodes) {
+      if (cluster_.copy_count() > 0 || !Serves(id) ||
+          cluster_.machine(id).clock().Now() - cluster_.StartOf(id) > kTopMemory)
+        return values;
+      ended += cluster_.CallsOf(id).succeeded + cluster_.CallsOf(id).failed;
+      failed += cluster_.CallsOf(id).failed;
+    }
+    values["/missing"] = Json::array();
+    values["/sums/calls"] = values["/sums/clients"] = {ended, failed};
+    values["/has_slowest"] = ended > 0;
+    return values;
+  }
+
+ private:
+  static const char* Role(const RaftStatus& raft) {
+    constexpr std::array kRoles = {"Learner", "Follower", "Candidate", "Leader"};
+    return kRoles.at(std::to_underlying(raft.role));
+  }
+
+  static Json QuorumFinding(std::size_t answering, std::size_t voters) {
+    if (answering < voters && 2 * (answering - 1) <= voters) {
+      return "Only " + Text(answering) + " of " + Text(voters) + " voters answer: the next failure stops all writes.";
+    }
+    return voters == 2 ? Json("With two voters, the failure of either stops all writes.") : Json();
+  }
+
+  static void AddCalls(ClientPortObserver::Tally calls, const auto& add) {
+    using server::ItemKind;
+    add("server_read_failed_total", calls.failed_reads);
+    const std::array<std::pair<const char*, std::uint64_t>, 13> series = {{
+        {"req_inflights", calls.started - calls.succeeded - calls.failed},
+        {"req_success_total", calls.succeeded},
+        {"req_failed_total", calls.failed},
+        {"rpc_delay_ms_count", calls.succeeded + calls.failed},
+        {"recv_bytes_total", calls.received_bytes},
+        {"rpc_delay_read_ms_count", calls.ended[server::CallKind::kRead]},
+        {"rpc_delay_write_ms_count", calls.ended[server::CallKind::kWrite]},
+        {"sent_bytes_total", calls.sent_bytes},
+        {"stream_get_item_sent_total", calls.items[ItemKind::kGet]},
+        {"stream_mget_item_sent_total", calls.items[ItemKind::kMGet]},
+        {"stream_list_item_sent_total", calls.items[ItemKind::kList]},
+        {"watch_initialization_total", calls.items[ItemKind::kWatchInitial]},
+        {"watch_change_total", calls.items[ItemKind::kWatchChange]},
+    }};
+    for (const auto& [name, value] : series) add(std::string("meta_network_") + name, value);
+  }
+
+  void AddMember(NodeId id, Values& values) const {
+    const RaftStatus raft = cluster_.Find(id)->raft().status();
+    const std::string member = "/by_id/" + Text(id.value());
+    const auto add = [&](const char* name, Json value) { values[member + "/report/" + name] = std::move(value); };
+    values[member + "/silence"] = "";
+    add("state", Role(raft));
+    add("term", raft.hard_state.term.value());
+    add("leader", raft.leader ? Json(raft.leader->value()) : Json());
+    add("entries", EndOf(raft.last).value());
+    add("applied", cluster_.ReadableEnd(id).value());
+    add("quarantined", false);
+    add("cluster", Text(cluster_.Find(id)->raft().cluster().value()));
+    if (options_.logins == 1 || options_.logins == 2) add("open/client", {});
+    Json voters = Json::array();
+    for (const NodeId voter : raft.membership.Voters()) voters.push_back(voter.value());
+    add("voters", voters);
+  }
+
+  [[nodiscard]] bool Serves(NodeId id) const { return std::ranges::count(survivors_, id) > 0 && cluster_.Ready(id); }
+
+  [[nodiscard]] Json ListOf(const NodeSet& ids, Json (*render)(const meta::Node&)) const {
+    Json list = Json::array();
+    for (const NodeId id : ids) {
+      if (nodes_.contains(id)) list.push_back(render(nodes_.at(id)));
+    }
+    return list;
+  }
+
+  Cluster& cluster_;
+  const RunOptions& options_;
+  const std::vector<NodeId>& survivors_;
+  const NodeId machine_;
+  const RaftStatus raft_ = cluster_.Find(machine_)->raft().status();
+  const bool leads_ = raft_.role == RoleName::kLeader;
+  const History& history_ = cluster_.histories().main().judges.history();
+  const ModelState& state_ = history_.model().state();
+  const std::map<NodeId, meta::Node> nodes_ = history_.Nodes();
+  const LogId last_ = history_.At(history_.end().Prev()).id;
+};
+
+struct Page {
+  Values (Reporter::*expect)() const;
+  Json (*read)(const std::string& answer) = [](const std::string& answer) { return Json::parse(answer); };
+};
+
+const std::map<std::string, Page>& Pages() {
+  static const std::map<std::string, Page> kPages = {
+      {"/v1/cluster/status", {&Reporter::Status, ReadStatus}},
+      {"/v1/cluster/state", {&Reporter::State}},
+      {"/v1/cluster/nodes", {&Reporter::Nodes}},
+      {"/v1/cluster/state_hash", {&Reporter::StateHash}},
+      {"/v1/features/list", {&Reporter::Features}},
+      {"/v1/metrics", {&Reporter::Metrics, ReadMetrics}},
+      {"/v1/cluster/overview", {&Reporter::Overview, ReadOverview}},
+      {"/v1/cluster/top", {&Reporter::Top, ReadTop}},
+      {"/v1/cluster/top/keys", {&Reporter::Top, ReadTop}},
+      {kStatusCall, {&Reporter::StatusCall}},
+  };
+  return kPages;
+}
+
+}  // namespace
+
+std::vector<std::string> ReportedPages() {
+  std::vector<std::string> pages;
+  for (const auto& [name, page] : Pages()) {
+    if (name != kStatusCall) pages.push_back(name);
+  }
+  return pages;
+}
+
+ExpectedReport::ExpectedReport(Cluster& cluster, const RunOptions& options, const std::vector<NodeId>& survivors,
+                               NodeId machine, std::string page)
+    : machine_(machine), page_(std::move(page)) {
+  const Reporter reporter(cluster, options, survivors, machine);
+  if (!reporter.IsAtRest()) return;
+  for (const auto& [pointer, value] : (reporter.*Pages().at(page_).expect)()) values_[pointer] = value.dump();
+}
+
+void ExpectedReport::Check(const ExpectedReport& earlier, const std::string& answer, Verdict& verdict) const {
+  const Json report = Pages().at(page_).read(answer);
+  for (const auto& [name, expected] : values_) {
+    if (!earlier.values_.contains(name) || earlier.values_.at(name) != expected) continue;
+    if (report.contains("unpredictable") && report.at("unpredictable").contains(name)) continue;
+    const Json::json_pointer pointer(name);
+    const Json found = report.contains(pointer) ? report.at(pointer) : Json();
+    if (found == Json::parse(expected)) continue;
+    verdict.Broken(kReportsAreTrue, Name(machine_) + ", " + page_ + ": " + name + " is " + found.dump() + ", not " +
+                                        expected + ", in " + answer.substr(0, kAnswerShownBytes));
+  }
+}
+
+}  // namespace metasrv::sim

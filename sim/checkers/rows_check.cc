@@ -1,0 +1,117 @@
+#include "sim/checkers/rows_check.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "common/check.h"
+#include "common/prng.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr std::size_t kNumberBytes = 8;
+constexpr std::uint64_t kRequestCharge = 256;
+
+std::uint64_t BigEndian(std::string_view bytes) {
+  std::uint64_t number = 0;
+  for (const char byte : bytes.substr(0, kNumberBytes)) number = number << 8U | static_cast<unsigned char>(byte);
+  return number;
+}
+
+template <class Message>
+Message Decoded(std::string_view bytes) {
+  Message message;
+  CHECK(message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())));
+  return message;
+}
+
+void AddRow(char table, std::string_view name, std::string_view value, DecodedRows& rows) {
+  const std::string text(name);
+  if (table == 'k') rows.state.records[text] = Decoded<meta::SeqV>(value);
+  if (table == 'n') rows.state.nodes[BigEndian(name)] = Decoded<meta::Node>(value);
+  if (table == 'f') rows.state.features.insert(text);
+  if (table == 'r') rows.requests[text] = Decoded<pb::KnownRequest>(value);
+  if (table == 'q') rows.places[BigEndian(name)] = Decoded<pb::RequestPlace>(value);
+  if (table == 's') rows.scalars[text] = value;
+  if (table == 's' && name == "seq") rows.state.last_seq = std::stoull(std::string(value));
+  if (table != 'e') return;
+  rows.expiries[{BigEndian(name), BigEndian(name.substr(kNumberBytes))}] = Decoded<pb::ExpireValue>(value).key();
+}
+
+bool HasRightExpiries(const DecodedRows& rows) {
+  decltype(rows.expiries) expected;
+  for (const auto& [key, record] : rows.state.records) {
+    if (record.meta().has_expire_at()) expected[{ModelExpiryMillis(record), record.seq()}] = key;
+  }
+  return rows.expiries == expected;
+}
+
+// A request id may have an older place too, from before it was forgotten and used again.
+bool HasRightQueue(const DecodedRows& rows) {
+  const auto stored = rows.scalars.find("requests");
+  const auto ends = Decoded<pb::RequestPlaces>(stored == rows.scalars.end() ? "" : stored->second);
+  std::uint64_t next = ends.first();
+  std::uint64_t bytes = 0;
+  for (const auto& [number, place] : rows.places) {
+    if (number != next++) return false;
+    bytes += place.bytes();
+  }
+  const auto is_queued = [&](const auto& item) {
+    const auto& [id, request] = item;
+    const auto place = rows.places.find(request.number());
+    return place != rows.places.end() && place->second.id() == id && place->second.time_ms() == request.time_ms() &&
+           place->second.bytes() == request.reply().ByteSizeLong() + kRequestCharge;
+  };
+  const bool fits = rows.places.size() <= model_limits.requests_max &&
+                    (rows.places.size() <= 1 || bytes <= model_limits.request_bytes_max);
+  return next == ends.next() && bytes == ends.bytes() && fits && std::ranges::all_of(rows.requests, is_queued);
+}
+
+// An import stores no counters, so a missing one is right.
+bool IsScalar(const DecodedRows& rows, const std::string& name, const std::string& expected) {
+  return !rows.scalars.contains(name) || rows.scalars.at(name) == expected;
+}
+
+}  // namespace
+
+DecodedRows DecodeRows(const sm::Reader& rows) {
+  DecodedRows decoded;
+  for (auto row = rows.Scan("", ""); row->Valid(); row->Next()) {
+    const char table = row->key().front();
+    AddRow(table, row->key().substr(1), row->value(), decoded);
+    const bool is_hashed = table == 'k' || table == 'e' || (row->key() == "sseq" && row->value() != "0");
+    if (is_hashed) decoded.hash += Hash64(row->value(), Hash64(row->key()));
+  }
+  return decoded;
+}
+
+void CheckRowsAgree(const sm::Reader& rows, const std::string& where, Verdict& verdict) {
+  const DecodedRows found = DecodeRows(rows);
+  const auto demand = [&](bool holds, const char* what) {
+    if (!holds) verdict.Broken(kRowsAgree, std::string(what) + " " + where);
+  };
+  const std::string hash = std::to_string(found.hash);
+  const std::string counts = std::to_string(found.state.records.size()) + " " + std::to_string(found.expiries.size());
+  demand(IsScalar(found, "hash", hash), "the state hash");
+  demand(IsScalar(found, "counts", hash + " " + counts), "the row counts");
+  demand(HasRightExpiries(found), "the expiry index");
+  demand(HasRightQueue(found), "the queue of request ids");
+}
+
+void CheckRowsHold(const sm::Reader& rows, const Model& model, const std::string& where, Verdict& verdict) {
+  const DecodedRows found = DecodeRows(rows);
+  const auto demand = [&](bool holds, const char* what) {
+    if (!holds) verdict.Broken(kRowsHoldModel, std::string(what) + " " + where);
+  };
+  const auto is_same = [](const auto& a, const auto& b) {
+    return a.first == b.first && a.second.SerializeAsString() == b.second.SerializeAsString();
+  };
+  const auto is_stored = [&](const std::string& id) { return found.requests.contains(id); };
+  demand(std::ranges::equal(found.state.records, model.state().records, is_same), "the records");
+  demand(std::ranges::equal(found.state.nodes, model.state().nodes, is_same), "the node table");
+  demand(found.state.features == model.state().features, "the features");
+  demand(found.state.last_seq == model.state().last_seq, "the seq");
+  demand(std::ranges::all_of(model.KnownIds(), is_stored), "the request ids");
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,67 @@
+#include "sim/cluster/process/server_options.h"
+
+#include <utility>
+
+#include "sim/archive/archive_site.h"
+#include "sim/cluster/api_port.h"
+#include "sim/cluster/peers/peer_network.h"
+
+namespace metasrv::sim {
+namespace {
+
+server::access::GateOptions GateOf(const RunOptions& options, Secrecy secrecy) {
+  using server::access::Login;
+  server::access::GateOptions gate;
+  gate.setup.admin_callers_reach_clients = options.admin_apart == 0;
+  gate.setup.demands_secret = secrecy == Secrecy::kDemandsSecret;
+  if (secrecy != Secrecy::kNone) gate.own_secret = kRaftSecret;
+  if (secrecy == Secrecy::kSendsSecret) gate.accepted_secrets = {kRaftSecret};
+  if (options.logins == 0) return gate;
+  const auto source = static_cast<Login::Source>(options.logins - 1);
+  gate.logins = {{kWriter, kPassword, false, source}, {kReader, kPassword, true, source}};
+  gate.setup.has_logins = true;
+  gate.setup.checks_passwords = source != Login::Source::kLenientTable;
+  gate.setup.admin_login = static_cast<server::access::AdminLogin>(options.admin_login);
+  if (options.token_ttl_ms != 0) gate.token_ttl_ms = options.token_ttl_ms;
+  return gate;
+}
+
+}  // namespace
+
+// So few that they run out. The connections of the peers count too.
+std::size_t ClientConnectionsMax(const RunOptions& options) {
+  constexpr std::size_t kForClients = 6;
+  return kForClients + (options.peer_streams != 0 ? options.nodes - 1 : 0);
+}
+
+server::GrpcPortOptions ClientPortOf(const RunOptions& options) {
+  constexpr std::size_t kFewCalls = 10;
+  const std::size_t bytes = options.api_memory_bytes;
+  return {WithWindow({.message_bytes_max = ApiMessageBytesMax(options),
+                      .streams_max = kApiStreamsMax,
+                      .answers_bytes_max = options.api_answers_bytes,
+                      .room_bytes = options.api_room_bytes,
+                      .resets_max = kApiResetsMax,
+                      .frames_max = kApiFramesMax},
+                     options.api_window_bytes),
+          bytes != 0 ? bytes : 4 * ApiMessageBytesMax(options),
+          bytes != 0 ? net::PortLimits{bytes, bytes, kFewCalls} : net::PortLimits()};
+}
+
+server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptions node, Secrecy secrecy) {
+  server::ServerOptions server{
+      .node = std::move(node),
+      .peers = {.queue_bytes_max = options.peer_queue_bytes, .calls_max = options.peer_calls_max},
+      .raft_port = {WithWindow({}, options.peer_window_bytes)},
+      .client_port = ClientPortOf(options),
+      .client_limits = {ApiRequestLimits(options), kApiWatchesMax},
+      .batch_bytes = options.api_room_bytes,
+      .top_bytes = options.top_calls * server::top::Tracker::kSlotBytes,
+      .gate = GateOf(options, secrecy)};
+  server.access = Describe(server.gate.setup, {});
+  if (options.archive != 0) server.archive = {"sim://bucket", ArchiverOptionsOf(options)};
+  if (secrecy != Secrecy::kNone) server.peers.secret = kRaftSecret;
+  return server;
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,226 @@
+#include "sim/drill/drill.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "consensus/core.h"
+#include "sim/checkers/histories.h"
+#include "sm/mem_store.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kOrder("drill.order");
+constexpr io::DrawKind kNode("drill.node");
+constexpr io::DrawKind kByPage("drill.by_page");
+// `join` may name removed nodes first, and each is asked three times.
+constexpr Duration kSearchMax = Duration::Seconds(30);
+constexpr Duration kPollInterval = Duration::Millis(200);
+constexpr Duration kArchiveTimeout = Duration::Seconds(30);
+
+}  // namespace
+
+Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
+             Probes& probes, Await await)
+    : world_(world),
+      options_(options),
+      cluster_(cluster),
+      operator_(operator_in_charge),
+      probes_(probes),
+      await_(std::move(await)) {}
+
+void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
+  survivors_ = std::move(survivors);
+  join_patience_ = join_patience;
+  if (!std::ranges::all_of(survivors_, [this](NodeId id) { return cluster_.Ready(id); })) return;
+  const NodeId leader = *cluster_.Leader();
+  if (const auto probed = DrawFrom(survivors_); probed && !Get(*probed, "/v1/ready")) return;
+  switch (world_.draws().Between(kOrder, 0, 0, 13)) {
+    case 0: return Transfer(leader);
+    case 1: return StopLeader(leader);
+    case 2: return TakeSnapshot();
+    case 3: return MakeRoom();
+    case 4: return MoveAll();
+    case 5: return Wipe();
+    case 6: return SwapAddresses();
+    case 7: return options_.learners != 0 ? PromoteLearner() : ChangeConfiguration();
+    case 8: return SetFeature(leader);
+    case 9: return ForceSingleVoter(leader);
+    case 10: return MakeMistakes(leader);
+    case 11: return options_.archive != 0 ? RepairBucket(leader) : MakeMistakes(leader);
+    default:
+      // A deaf or mute node may ask to join at any time, and so undo a removal.
+      if (options_.healing_mode() == Healing::kAll) RemoveAndJoin(leader);
+      if (options_.healing_mode() == Healing::kCoreDead) RemoveDead(leader);
+  }
+}
+
+std::string Drill::IdOf(NodeId machine) const { return std::to_string(cluster_.NodeOf(machine).value()); }
+
+std::optional<AdminReply> Drill::Ask(NodeId machine, const std::string& target) {
+  const auto reply = std::make_shared<AdminReply>();
+  cluster_.admin().Get(machine, target, [reply](const AdminReply& answer) { *reply = answer; });
+  const bool is_answered =
+      await_([&] { return reply->status != 0; }, kOrderTimeout, Name(machine) + " does not answer " + target);
+  return is_answered ? std::optional(*reply) : std::nullopt;
+}
+
+std::optional<std::string> Drill::Get(NodeId machine, const std::string& target, int status) {
+  const auto reply = Ask(machine, target);
+  if (!reply) return std::nullopt;
+  const std::string complaint =
+      Name(machine) + ", " + target + ": " + std::to_string(reply->status) + " " + reply->body;
+  return await_([&] { return reply->status == status; }, Duration(), complaint) ? std::optional(reply->body)
+                                                                                : std::nullopt;
+}
+
+bool Drill::Poll(NodeId machine, const std::string& target, const std::function<bool(const AdminReply&)>& passes,
+                 Duration timeout) {
+  for (const Instant end = world_.now() + timeout;;) {
+    const auto reply = Ask(machine, target);
+    if (!reply || passes(*reply)) return reply.has_value();
+    const Instant next = world_.now() + kPollInterval;
+    const std::string complaint = Name(machine) + ", " + target + ": " + reply->body;
+    if (!await_([&] { return world_.now() >= next && next < end; }, kPollInterval * 2, complaint)) return false;
+  }
+}
+
+bool Drill::AwaitFinding(NodeId machine, const std::string& text) {
+  const auto has_finding = [&](const AdminReply& reply) {
+    return reply.body.find(text, reply.body.find("\"findings\":")) != std::string::npos;
+  };
+  return Poll(machine, "/v1/cluster/overview", has_finding, kOrderTimeout);
+}
+
+bool Drill::AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint) {
+  const auto is_ready = [this](NodeId id) {
+    return cluster_.Ready(id) && !cluster_.Stopping(id) && cluster_.histories().InMain(id);
+  };
+  return await_([&] { return std::ranges::all_of(machines, is_ready); }, kSearchMax + join_patience_, complaint);
+}
+
+bool Drill::Control(NodeId machine, NodeId subject, const std::string& target, const std::string& button) {
+  if (world_.draws().Between(kByPage, 0, 0, 1) == 0) return Get(machine, target).has_value();
+  return Get(DrawFrom(survivors_).value(), "/v1/ctrl/member?id=" + IdOf(subject) + "&order=" + button).has_value();
+}
+
+void Drill::Transfer(NodeId leader) {
+  const auto target = DrawFrom(VotersBeside(leader, leader));
+  if (!target) return;
+  world_.Note("the operator asks " + Name(leader) + " to let " + Name(*target) + " lead");
+  probes_.Hit(Probe::k_drill_transfer);
+  if (!Get(*target, "/v1/ctrl/trigger_transfer_leader", 404) ||
+      !Get(leader, "/v1/ctrl/trigger_transfer_leader?to=77", 400) ||
+      !Get(*target, "/v1/ctrl/member?id=77&order=lead", 409)) {
+    return;
+  }
+  if (!Control(leader, *target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(*target), "lead")) return;
+  await_([&] { return cluster_.Leader() == target; }, kOrderTimeout, Name(*target) + " does not become the leader");
+}
+
+void Drill::TakeSnapshot() {
+  const auto node = DrawFrom(survivors_);
+  if (!node) return;
+  world_.Note("the operator asks " + Name(*node) + " for a snapshot");
+  probes_.Hit(Probe::k_drill_snapshot);
+  const LogIndex applied = cluster_.ReadableEnd(*node);
+  const Storage& disk = cluster_.storage(*node);
+  if (!Get(*node, "/v1/ctrl/confirm_move", 409) || !Control(*node, *node, "/v1/ctrl/trigger_snapshot", "snapshot"))
+    return;
+  const auto is_durable = [&] { return EndOf(sm::ReadLastApplied(disk.DurableState())) >= applied; };
+  if (!await_(is_durable, kOrderTimeout, Name(*node) + " does not make its state durable")) return;
+  if (options_.keep_for_peers_bytes != 0) return;
+  // The last archived entry stays, and a follower learns of it only from its next listing.
+  const LogIndex held =
+      options_.archive != 0 ? cluster_.archive().check().LastWrite(cluster_.Find(*node)->cluster()) : applied;
+  const auto is_purged = [&] {
+    const auto& entries = disk.DurableLog().entries;
+    return entries.empty() || entries.front().id.index >= held ||
+           entries.front().id.index.value() + options_.keep_logs >= applied.value();
+  };
+  await_(is_purged, options_.archive != 0 ? kArchiveTimeout : kOrderTimeout,
+         Name(*node) + " does not purge its log behind the snapshot");
+}
+
+void Drill::MakeRoom() {
+  const auto node = DrawFrom(survivors_);
+  if (!node || options_.healing_mode() != Healing::kAll) return;
+  world_.Note("the disk of " + Name(*node) + " is full, and the operator makes room in two steps");
+  probes_.Hit(Probe::k_drill_room);
+  const std::array<std::pair<std::uint64_t, SpaceLevel>, 3> steps = {
+      {{0, SpaceLevel::kCritical},
+       {node::NodeOptions().disk_free_low - 1, SpaceLevel::kLow},
+       {UINT64_MAX, SpaceLevel::kEnough}}};
+  for (const auto& step : steps) {
+    cluster_.machine(*node).disk().SetFreeBytes(step.first);
+    const auto knows = [&] {
+      return cluster_.Running(*node) && cluster_.Find(*node)->raft().core().space() == step.second;
+    };
+    if (!await_(knows, kOrderTimeout, Name(*node) + " does not act on the room that its disk has")) return;
+    if (step.second == SpaceLevel::kLow && !AwaitFinding(*node, "Node " + IdOf(*node) + " is short of disk space"))
+      return;
+  }
+}
+
+void Drill::SetFeature(NodeId leader) {
+  world_.Note("the operator sets features at " + Name(leader));
+  probes_.Hit(Probe::k_drill_feature);
+  const auto& enabled = cluster_.histories().main().judges.history().model().state().features;
+  const std::string dummy = "/v1/features/set?feature=dummy&enable=";
+  if (const auto follower = DrawFrom(VotersBeside(leader, leader)); follower && !Get(*follower, dummy + "true", 404))
+    return;
+  for (const bool enables : {true, false}) {
+    const auto is_set = [&] { return enabled.contains("dummy") == enables; };
+    if (!Get(leader, dummy + (enables ? "true" : "false")) || !await_(is_set, Duration(), "the feature is as before"))
+      return;
+  }
+  // An operation that earlier versions lack needs the word of every member.
+  const std::string later = "/v1/features/set?feature=delete_first&enable=true";
+  const auto is_down = [this](NodeId id) { return !cluster_.StepOf(operator_.MemberOf(id)); };
+  if (cluster_.copy_count() == 0 && std::ranges::any_of(MembershipAt(leader).nodes, is_down)) Get(leader, later, 409);
+  if (IsWhole()) Get(leader, later);
+}
+
+void Drill::RepairBucket(NodeId leader) {
+  if (!IsWhole()) return;
+  world_.Note("the bucket is down until the operator sees the findings");
+  probes_.Hit(Probe::k_drill_outage);
+  io::SimBucket& bucket = cluster_.archive().bucket();
+  bucket.SetFaults({.fail_ppm = 1'000'000});
+  pb::Command write;
+  write.mutable_transaction();
+  cluster_.Write(leader, write, [](const node::Outcome&) {});
+  const auto shows = [&](const char* text) {
+    return Poll(
+        leader, "/v1/cluster/overview", [text](const AdminReply& reply) { return reply.body.contains(text); },
+        kArchiveTimeout);
+  };
+  if (!shows("Repair the archive at")) return;
+  // That warning takes 30 upload intervals.
+  if (options_.archive_upload_ms <= 100 && !shows("the archive lacks writes")) return;
+  bucket.Mend();
+  const auto is_sound = [](const AdminReply& reply) {
+    return reply.body.contains(R"("lag_seconds":0.0,"error":null)") && !reply.body.contains("lacks writes");
+  };
+  Poll(leader, "/v1/cluster/status", is_sound, kArchiveTimeout * 4);
+}
+
+bool Drill::IsWhole() const { return survivors_ == cluster_.nodes() && cluster_.copy_count() == 0; }
+
+const Membership& Drill::MembershipAt(NodeId node) const { return cluster_.Find(node)->raft().membership(); }
+
+std::vector<NodeId> Drill::VotersBeside(NodeId leader, NodeId other) const {
+  std::vector<NodeId> voters = survivors_;
+  std::erase_if(voters, [&](NodeId id) { return id == other || !MembershipAt(leader).IsVoter(cluster_.NodeOf(id)); });
+  return voters;
+}
+
+std::optional<NodeId> Drill::DrawFrom(const std::vector<NodeId>& nodes) {
+  if (nodes.empty()) return std::nullopt;
+  return nodes[world_.draws().Between(kNode, 0, 0, nodes.size() - 1)];
+}
+
+}  // namespace metasrv::sim

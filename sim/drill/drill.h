@@ -1,0 +1,105 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/checkers/verdict.h"
+#include "sim/cluster/admin_client.h"
+#include "sim/cluster/operator.h"
+#include "sim/world/options.h"
+#include "sim/world/probes.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kOrdersSucceed = {
+    "a healed cluster obeys its operator",
+    "Once a cluster has recovered, each procedure of the manual succeeds at the first try.", "docs/OPERATIONS.md"};
+
+inline constexpr Duration kOrderTimeout = Duration::Seconds(5);
+
+// An operator who gives orders to a healed cluster, and waits for their effect.
+class Drill {
+ public:
+  // Runs the world until `is_done` holds. When `patience` ends first, fails the run with `complaint`. False: the run is
+  // over.
+  using Await =
+      std::function<bool(const std::function<bool()>& is_done, Duration patience, const std::string& complaint)>;
+
+  // Everything borrowed outlives it.
+  Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge, Probes& probes,
+        Await await);
+
+  // Draws one order and sees it through. Does nothing while a survivor still starts, or when the order fits no node.
+  // `survivors`: the machines that have to serve. `join_patience`: how long a node may take to catch up. Requires: the
+  // survivors have a leader and agree.
+  void GiveOrder(std::vector<NodeId> survivors, Duration join_patience);
+
+  // Compares all that one survivor reports with what the simulator knows. Requires the same as GiveOrder.
+  void Inspect(std::vector<NodeId> survivors, Verdict& verdict);
+
+ private:
+  // drill.cc
+  // Each of these is false or none when the run is over.
+  std::optional<AdminReply> Ask(NodeId machine, const std::string& target);
+  std::optional<std::string> Get(NodeId machine, const std::string& target, int status = 200);
+  // Requests `target` of `machine`, or presses `button` for `subject` on the page of any survivor.
+  bool Control(NodeId machine, NodeId subject, const std::string& target, const std::string& button);
+  // Repeats the request until its answer passes.
+  bool Poll(NodeId machine, const std::string& target, const std::function<bool(const AdminReply&)>& passes,
+            Duration timeout);
+  bool AwaitFinding(NodeId machine, const std::string& text);
+  bool AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint);
+  void Transfer(NodeId leader);
+  void TakeSnapshot();
+  void MakeRoom();
+  void SetFeature(NodeId leader);
+  void RepairBucket(NodeId leader);
+
+  // inspection.cc
+  void InspectPage(NodeId machine, const std::string& target, Verdict& verdict);
+  void InspectLogFiles(NodeId machine, Verdict& verdict);
+  void InspectTop(NodeId machine, Verdict& verdict);
+  // The messages of the answer; none if the call has failed.
+  std::vector<std::string> Call(NodeId machine, const char* method, const std::string& request);
+  void InspectStatusCall(NodeId machine, Verdict& verdict);
+
+  // restarts.cc
+  void StopLeader(NodeId leader);
+  bool Restart(NodeId machine);
+  bool RollingRestart(const std::function<void(NodeId machine)>& reconfigure);
+  void ChangeConfiguration();
+  void PromoteLearner();
+  void MoveAll();
+  void SwapAddresses();
+  void Wipe();
+
+  // members.cc
+  void RemoveDead(NodeId leader);
+  void RemoveAndJoin(NodeId leader);
+  void ForceSingleVoter(NodeId leader);
+  void MakeMistakes(NodeId leader);
+  bool AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const std::string& reason);
+  bool Remove(NodeId leader, NodeId node);
+  bool AwaitFarewell(NodeId leader, NodeId node);
+
+  [[nodiscard]] std::string IdOf(NodeId machine) const;
+  // Every node survives, and has no other machine.
+  [[nodiscard]] bool IsWhole() const;
+  [[nodiscard]] const Membership& MembershipAt(NodeId node) const;
+  // The survivors that vote, without `other`.
+  [[nodiscard]] std::vector<NodeId> VotersBeside(NodeId leader, NodeId other) const;
+  [[nodiscard]] std::optional<NodeId> DrawFrom(const std::vector<NodeId>& nodes);
+
+  io::World& world_;
+  const RunOptions& options_;
+  Cluster& cluster_;
+  Operator& operator_;
+  std::vector<NodeId> survivors_;  // during an order
+  Duration join_patience_;
+  Probes& probes_;
+  const Await await_;
+};
+
+}  // namespace metasrv::sim

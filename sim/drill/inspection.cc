@@ -1,0 +1,99 @@
+// The operator reads all pages of a node.
+#include <google/protobuf/util/json_util.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "io/files.h"
+#include "sim/checkers/histories.h"
+#include "sim/checkers/report_reading.h"
+#include "sim/checkers/reports.h"
+#include "sim/drill/drill.h"
+#include "sim/workload/api_clients.h"
+
+namespace metasrv::sim {
+
+void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
+  survivors_ = std::move(survivors);
+  if (survivors_.empty()) return;
+  const NodeId machine = *DrawFrom(survivors_);
+  probes_.Hit(Probe::k_inspected);
+  for (const std::string& target : ReportedPages()) {
+    if (cluster_.Ready(machine) && !verdict.failed()) InspectPage(machine, target, verdict);
+  }
+  for (const auto inspect : {&Drill::InspectStatusCall, &Drill::InspectLogFiles, &Drill::InspectTop}) {
+    if (cluster_.Ready(machine) && !verdict.failed()) (this->*inspect)(machine, verdict);
+  }
+}
+
+void Drill::InspectPage(NodeId machine, const std::string& target, Verdict& verdict) {
+  const ExpectedReport before(cluster_, options_, survivors_, machine, target);
+  const auto reply = Ask(machine, target);
+  if (!reply || !cluster_.Ready(machine) || (reply->status == 403 && options_.admin_apart != 0)) return;
+  ExpectedReport(cluster_, options_, survivors_, machine, target).Check(before, reply->body, verdict);
+}
+
+// Beside the reported files, some are kept for reuse, one may be made ahead, and one may be about to be removed.
+void Drill::InspectLogFiles(NodeId machine, Verdict& verdict) {
+  io::SimFileSystem files(0);
+  files.Load(cluster_.machine(machine).disk().files());
+  const auto names = files.List(io::DataPaths(io::JoinPath(kRaftDir, io::kMetaDirName)).log).value();
+  const std::size_t reported = cluster_.Find(machine)->status().log.closed_wal_bytes.size() + 1;
+  const auto found = static_cast<std::size_t>(
+      std::ranges::count_if(names, [](const std::string& name) { return name.ends_with(".wal"); }));
+  if (found >= reported && found <= reported + 2 + options_.knobs.at("io.free_files_max")) return;
+  verdict.Broken(kReportsAreTrue, Name(machine) + " has " + std::to_string(found) + " log files, and reports " +
+                                      std::to_string(reported));
+}
+
+// A transaction whose condition fails shows in all tables, unless they are sampled or full.
+void Drill::InspectTop(NodeId machine, Verdict& verdict) {
+  meta::TxnRequest txn;
+  txn.add_condition()->set_key("seen/condition");
+  txn.mutable_condition(0)->set_seq(1);
+  txn.add_else_then()->mutable_delete_()->set_key("seen/deletion");
+  if (options_.admin_apart != 0 || Call(machine, "Transaction", txn.SerializeAsString()).empty()) return;
+  const NodeId asked = options_.peer_streams != 0 && IsWhole() ? *DrawFrom(survivors_) : machine;
+  const auto answer = Get(asked, "/v1/cluster/top/keys");
+  if (!answer) return;
+  const nlohmann::json top = ReadTop(*answer);
+  for (const auto& [table, name] : {std::pair("keys", "seen/condition"),
+                                    {"keys", "seen/deletion"},
+                                    {"prefixes", "seen/"},
+                                    {"failed_conditions", "seen/condition"}}) {
+    const nlohmann::json& rows = top.at(table);
+    const auto is_the_call = [&, name = name](const nlohmann::json& row) {
+      const std::string client = row.at("client");
+      return row.at("name") == name && row.at("count") == 1 && row.at("errors") == 0 && row.at("p99_ms") > 0 &&
+             row.at("received_bytes_per_second") > 0 && row.at("sent_bytes_per_second") > 0 && !client.empty() &&
+             !client.contains(':');
+    };
+    if (top.at("sampled") == true || rows.size() == kTopRowsMax || std::ranges::any_of(rows, is_the_call)) continue;
+    verdict.Broken(kReportsAreTrue, std::string(name) + " is missing in " + table + ": " + rows.dump());
+  }
+}
+
+// The port may have no room for another connection.
+std::vector<std::string> Drill::Call(NodeId machine, const char* method, const std::string& request) {
+  ApiClients client(world_, cluster_.streams(), options_);
+  const auto answer = std::make_shared<std::optional<std::vector<std::string>>>();
+  client.Ask(machine, {.method = method, .messages = {request}},
+             [answer](const net::CallEnd& /*end*/, const std::vector<std::string>& messages) { *answer = messages; });
+  await_([&] { return answer->has_value(); }, kOrderTimeout, Name(machine) + " does not answer " + method);
+  return answer->value_or(std::vector<std::string>());
+}
+
+void Drill::InspectStatusCall(NodeId machine, Verdict& verdict) {
+  const ExpectedReport before(cluster_, options_, survivors_, machine, kStatusCall);
+  const std::vector<std::string> answer = Call(machine, kStatusCall, "");
+  meta::ClusterStatus status;
+  if (answer.empty() || !cluster_.Ready(machine) || !status.ParseFromString(answer.front())) return;
+  google::protobuf::util::JsonPrintOptions format;
+  format.always_print_primitive_fields = format.preserve_proto_field_names = true;
+  std::string json;
+  CHECK(google::protobuf::util::MessageToJsonString(status, &json, format).ok());
+  ExpectedReport(cluster_, options_, survivors_, machine, kStatusCall).Check(before, json, verdict);
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,134 @@
+// The procedures that change the membership.
+#include <algorithm>
+#include <memory>
+
+#include "sim/checkers/histories.h"
+#include "sim/drill/drill.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kIsReplaced("drill.is_replaced");
+
+}  // namespace
+
+void Drill::RemoveDead(NodeId leader) {
+  // The removal of a dead learner may have to wait until its join has timed out.
+  NodeSet dead = MembershipAt(leader).Voters();
+  std::erase_if(dead, [this](NodeId id) { return cluster_.Running(id) || cluster_.WasCopied(id); });
+  const auto node = DrawFrom(dead);
+  if (!node || !AwaitFinding(leader, "Node " + std::to_string(node->value()) + " at ")) return;
+  if (Remove(leader, *node)) probes_.Hit(Probe::k_drill_remove_dead);
+}
+
+// The node returns with its directory, or a new machine at a new address takes its id.
+void Drill::RemoveAndJoin(NodeId leader) {
+  std::vector<NodeId> others = survivors_;
+  // A copy may join under the name of a removed node.
+  std::erase_if(others, [&](NodeId id) { return id == leader || cluster_.WasCopied(cluster_.NodeOf(id)); });
+  const auto node = DrawFrom(others);
+  if (!node) return;
+  // Nodes whose removal ended without an answer may be down, and voters all the same.
+  if (2 * VotersBeside(leader, *node).size() <= Without(MembershipAt(leader).Voters(), *node).size()) return;
+  if (!Remove(leader, *node) || !AwaitFarewell(leader, *node)) return;
+  if (world_.draws().Between(kIsReplaced, 0, 0, 1) == 0 && operator_.Tolerates(Hazard::kLoss, {*node})) {
+    probes_.Hit(Probe::k_drill_replace);
+    cluster_.Kill(*node);
+    cluster_.Move(*node);
+    cluster_.WipeDisk(*node);
+  }
+  world_.Note("the operator lets " + Name(*node) + " join again");
+  probes_.Hit(Probe::k_drill_rejoin);
+  operator_.Rejoin(*node);
+  AwaitReady({*node}, Name(*node) + " does not join again");
+}
+
+// The survivor has the whole log, so the history continues. With a shorter one it would lose writes, as the manual
+// says.
+void Drill::ForceSingleVoter(NodeId leader) {
+  if (!IsWhole()) return;
+  const NodeId survivor = DrawFrom(VotersBeside(leader, NodeId())).value();
+  const auto has_same_log = [&](NodeId id) {
+    return cluster_.storage(id).IssuedLog().last() == cluster_.storage(survivor).DurableLog().last();
+  };
+  if (VotersBeside(leader, survivor).empty() || !std::ranges::all_of(survivors_, has_same_log)) return;
+  if (!operator_.Tolerates(Hazard::kLoss, {})) return;
+  world_.Note("all nodes but " + Name(survivor) + " are lost, and the operator makes it the only voter");
+  probes_.Hit(Probe::k_drill_force);
+  const NodeSet lost = Without(survivors_, survivor);
+  for (const NodeId id : lost) {
+    cluster_.Crash(id);
+    cluster_.WipeDisk(id);
+    operator_.NameAllInJoin(id);
+  }
+  cluster_.HoldStartsUntil(Instant::Never());
+  const std::string target = "/v1/ctrl/force_single_voter?id=" + IdOf(survivor);
+  const auto is_forced = [](const AdminReply& reply) { return reply.status == 200; };
+  if (!Get(survivor, target, 409) || !Poll(survivor, target, is_forced, kOrderTimeout * 2)) return;
+  const History& history = cluster_.histories().main().judges.history();
+  const auto is_alone = [&] { return history.Nodes().size() == 1 && cluster_.Leader() == survivor; };
+  if (!await_(is_alone, kOrderTimeout, Name(survivor) + " does not give the others up")) return;
+  cluster_.HoldStartsUntil(Instant());
+  for (const NodeId id : lost) cluster_.Start(id);
+  AwaitReady(lost, "the wiped nodes do not join " + Name(survivor));
+}
+
+// Joins with the address or the id of a live voter, and the removal of the last voter.
+void Drill::MakeMistakes(NodeId leader) {
+  if (!IsWhole()) return;
+  world_.Note("the operator gives " + Name(leader) + " orders that it must refuse");
+  probes_.Hit(Probe::k_drill_mistakes);
+  const auto join_of = [](NodeId node, const Endpoint& address) {
+    pb::ForwardRequest request;
+    request.mutable_join()->set_node_id(node.value());
+    request.mutable_join()->set_host(address.host);
+    request.mutable_join()->set_port(address.port);
+    return request;
+  };
+  const NodeId voter = DrawFrom(VotersBeside(leader, leader)).value_or(leader);
+  const std::string id = std::to_string(voter.value());
+  const bool are_refused =
+      AwaitRefusal(leader, join_of(NodeId(77), cluster_.EndpointOf(voter)), "is already used by node " + id) &&
+      AwaitRefusal(leader, join_of(voter, {"elsewhere", 1}), "node id " + id + " is already a voter at") &&
+      AwaitRefusal(leader, join_of(NodeId(77), {"elsewhere", 0}), "is not usable");
+  if (!are_refused || !Get(leader, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(leader)) || voter != leader) return;
+  pb::ForwardRequest leave;
+  leave.mutable_leave()->set_node_id(leader.value());
+  AwaitRefusal(leader, leave, "via itself");
+}
+
+bool Drill::AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const std::string& reason) {
+  const auto reply = std::make_shared<std::optional<pb::ForwardReply>>();
+  cluster_.machine(leader).loop().Post([&cluster = cluster_, leader, request, reply] {
+    cluster.Find(leader)->Forward(request, [reply](const pb::ForwardReply& answer) { *reply = answer; });
+  });
+  if (!await_([&] { return reply->has_value(); }, kOrderTimeout, "no answer to " + request.ShortDebugString()))
+    return false;
+  const auto is_refused = [&] {
+    return (*reply)->error() == pb::FORWARD_REFUSED && (*reply)->detail().contains(reason);
+  };
+  return await_(is_refused, Duration(), request.ShortDebugString() + " gets " + (*reply)->ShortDebugString());
+}
+
+bool Drill::Remove(NodeId leader, NodeId node) {
+  const NodeId via = DrawFrom(VotersBeside(leader, node)).value_or(leader);
+  world_.Note("the operator asks " + Name(via) + " to remove " + Name(node));
+  operator_.Leave(node, via);
+  const auto is_gone = [&] {
+    return operator_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&
+           !cluster_.histories().main().judges.history().Nodes().contains(node);
+  };
+  return await_(is_gone, kOrderTimeout, Name(node) + " is not removed");
+}
+
+bool Drill::AwaitFarewell(NodeId leader, NodeId node) {
+  const auto is_over = [&] {
+    if (!cluster_.Running(leader) || !cluster_.Running(node)) return false;
+    // A removed node gets no snapshot in place of the entries that the leader has purged.
+    if (cluster_.Find(node)->raft().log().end() < cluster_.Find(leader)->raft().log().begin()) return true;
+    return !MembershipAt(node).Contains(node) && cluster_.Find(node)->status().watches.open == 0;
+  };
+  return await_(is_over, kOrderTimeout, Name(node) + " does not learn of its removal and end its watches");
+}
+
+}  // namespace metasrv::sim

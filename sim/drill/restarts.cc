@@ -1,0 +1,100 @@
+// The procedures that restart nodes: with another configuration, at other addresses, or on an empty volume.
+#include <algorithm>
+#include <memory>
+
+#include "sim/checkers/histories.h"
+#include "sim/drill/drill.h"
+
+namespace metasrv::sim {
+
+void Drill::StopLeader(NodeId leader) {
+  // The leader may take a deaf node, whose requests it hears, for a good successor.
+  if (options_.healing_mode() != Healing::kAll || VotersBeside(leader, leader).empty()) return;
+  world_.Note("the operator restarts " + Name(leader));
+  probes_.Hit(Probe::k_drill_stop);
+  const auto had_successor = std::make_shared<bool>(false);
+  cluster_.StopGracefully(leader, [&cluster = cluster_, leader, had_successor] {
+    *had_successor = cluster.Leader().has_value();
+    cluster.Start(leader);
+  });
+  await_([&] { return *had_successor; }, kOrderTimeout, Name(leader) + " does not hand over before it stops");
+}
+
+bool Drill::Restart(NodeId machine) {
+  cluster_.StopGracefully(machine, [&cluster = cluster_, machine] { cluster.Start(machine); });
+  const auto is_ready = [](const AdminReply& reply) { return reply.status == 200; };
+  return AwaitReady({machine}, Name(machine) + " does not restart") &&
+         Poll(machine, "/v1/ready", is_ready, kOrderTimeout);
+}
+
+bool Drill::RollingRestart(const std::function<void(NodeId machine)>& reconfigure) {
+  return std::ranges::all_of(survivors_, [&](NodeId id) {
+    reconfigure(id);
+    return Restart(id);
+  });
+}
+
+// An open cluster is closed in two rounds, and any other one is only restarted, as for an upgrade.
+void Drill::ChangeConfiguration() {
+  if (!IsWhole()) return;
+  world_.Note("the operator restarts one node after the other");
+  probes_.Hit(Probe::k_drill_rolling);
+  if (options_.peer_streams == 0 || options_.peer_secret != 0) return static_cast<void>(RollingRestart([](NodeId) {}));
+  probes_.Hit(Probe::k_drill_close);
+  for (const Secrecy secrecy : {Secrecy::kSendsSecret, Secrecy::kDemandsSecret}) {
+    if (!RollingRestart([&](NodeId id) { cluster_.SetSecrecy(id, secrecy); })) return;
+  }
+}
+
+void Drill::PromoteLearner() {
+  const NodeId learner = cluster_.nodes().back();
+  if (!IsWhole() || !cluster_.LearnsOnly(learner)) return;
+  world_.Note("the operator restarts " + Name(learner) + " without `learner`");
+  probes_.Hit(Probe::k_drill_promote);
+  cluster_.RemoveLearnerKey(learner);
+  Restart(learner);
+}
+
+// The moved directories must find each other, and continue without a confirmation.
+void Drill::MoveAll() {
+  if (!IsWhole()) return;
+  world_.Note("the operator moves all nodes");
+  probes_.Hit(Probe::k_drill_move_all);
+  operator_.SetConfirmsMoves(false);
+  for (const NodeId id : survivors_) {
+    cluster_.Kill(id);
+    cluster_.Move(id);
+  }
+  for (const NodeId id : survivors_) cluster_.Start(id);
+  AwaitReady(survivors_, "the moved nodes do not continue by themselves");
+  operator_.SetConfirmsMoves(true);
+}
+
+// Volumes are attached to the wrong machines, so each address passes to another process.
+void Drill::SwapAddresses() {
+  if (!IsWhole() || survivors_.size() < 2) return;
+  NodeSet moved = survivors_;
+  if (const NodeId spared = DrawFrom(moved).value(); moved.size() > 2) std::erase(moved, spared);
+  if (moved.size() > 3) moved.resize(2);
+  if (!operator_.Tolerates(Hazard::kMove, moved)) return;
+  world_.Note("the operator mixes up the volumes of " + std::to_string(moved.size()) + " nodes");
+  probes_.Hit(Probe::k_drill_swap);
+  for (const NodeId id : moved) cluster_.Kill(id);
+  cluster_.RotateAddresses(moved);
+  for (const NodeId id : moved) cluster_.Start(id);
+  AwaitReady(survivors_, "nodes that have swapped their addresses do not return");
+}
+
+// The first node comes back with `single`.
+void Drill::Wipe() {
+  const NodeId node = cluster_.nodes().front();
+  if (!IsWhole() || !operator_.Tolerates(Hazard::kLoss, {node})) return;
+  world_.Note(Name(node) + " restarts with an empty directory");
+  probes_.Hit(Probe::k_drill_wipe);
+  cluster_.Kill(node);
+  cluster_.WipeDisk(node);
+  cluster_.Start(node);
+  AwaitReady({node}, Name(node) + " does not join its cluster");
+}
+
+}  // namespace metasrv::sim

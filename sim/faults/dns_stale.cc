@@ -1,0 +1,36 @@
+#include "sim/faults/framework/fault.h"
+
+namespace metasrv::sim {
+namespace {
+
+class DnsStale final : public Fault {
+ public:
+  using Fault::Fault;
+  // A node that has yet to join cannot tell another cluster from the one that its `join` means.
+  void Strike() override {
+    const NodeId asker = tools_.DrawNode("asker");
+    const NodeId meant = tools_.DrawNode("meant");
+    const NodeId heir = tools_.DrawNode("heir");
+    if (!cluster_.Ready(asker) || meant == asker || heir == meant) return;
+    tools_.Hit();
+    io::SimNames& names = cluster_.network().names();
+    const io::Actor process = cluster_.machine(asker).loop().actor();
+    const std::string host = cluster_.EndpointOf(meant).host;
+    names.SetStale(process, host, heir);
+    tools_.Later(tools_.DrawCut(), [&names, process, host] { names.SetStale(process, host, std::nullopt); });
+    cluster_.network().ResetConnection(asker, meant);
+  }
+};
+
+}  // namespace
+
+extern const FaultKind k_dns_stale = {
+    .name = "dns_stale",
+    .group = FaultGroup::kOverTime,
+    .line = "a node has cached an address that has passed to another process, also of another cluster, or to itself",
+    .options = {EveryMs("dns_stale_every_ms", 200'000, 100, 1500)},
+    .needs = Carrier::kStreams,
+    .make = Make<DnsStale>,
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,83 @@
+#include "sim/tools/saved_backups.h"
+
+#include <bit>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+
+namespace metasrv::sim {
+namespace {
+
+using Json = nlohmann::json;  // it sorts the members of an object
+
+Json LineOf(const char* tree, const char* variant, Json key, Json value) {
+  return Json::array({tree, {{variant, {{"key", std::move(key)}, {"value", std::move(value)}}}}});
+}
+
+// export-format.md §5. The purged entry comes after the log.
+std::vector<Json> AsV003(const std::vector<Json>& lines) {
+  std::vector<Json> older;
+  std::vector<Json> last;
+  for (Json line : lines) {
+    const std::string variant = line[1].begin().key();
+    const Json content = line[1].front();
+    if (content.is_null()) continue;
+    if (variant == "DataHeader") line[1][variant]["value"] = {{"version", "V003"}, {"cleaning", false}};
+    if (variant == "NodeId") line = LineOf("raft_state", "RaftStateKV", "Id", {{"NodeId", content}});
+    if (variant == "Vote") line = LineOf("raft_state", "RaftStateKV", "HardState", {{"HardState", content}});
+    if (variant == "Committed") line = LineOf("raft_state", "RaftStateKV", "Committed", {{"Committed", content}});
+    if (variant == "LogEntry") line = LineOf("raft_log", "Logs", content["log_id"]["index"], content);
+    if (variant == "Purged") line = LineOf("raft_log", "LogMeta", "LastPurged", {{"LogId", content}});
+    (variant == "Purged" ? last : older).push_back(std::move(line));
+  }
+  older.insert(older.end(), last.begin(), last.end());
+  older.push_back(LineOf("raft_state", "RaftStateKV", "StateMachineId", {{"StateMachineId", {0, 0}}}));
+  older.push_back(LineOf("state_machine/0", "StateMachineMeta", "Initialized", {{"Bool", true}}));
+  return older;
+}
+
+// Requires: `text` is UTF-8.
+std::string AsUtf16(const std::string& text, bool is_big_endian) {
+  std::string bytes;
+  const auto add = [&](std::uint32_t unit) {
+    bytes +=
+        {static_cast<char>(is_big_endian ? unit >> 8U : unit), static_cast<char>(is_big_endian ? unit : unit >> 8U)};
+  };
+  for (std::size_t at = 0; at < text.size();) {
+    const auto first = static_cast<unsigned char>(text[at++]);
+    const int length = std::countl_one(first);
+    std::uint32_t code = first & (0xFFU >> length);
+    for (int more = 1; more < length; ++more) code = code << 6U | (static_cast<unsigned char>(text[at++]) & 0x3FU);
+    if (code > 0xFFFF) add(0xD800 + ((code - 0x10000) >> 10U));
+    add(code > 0xFFFF ? 0xDC00 + (code & 0x3FFU) : code);
+  }
+  return bytes;
+}
+
+}  // namespace
+
+std::vector<std::string> Respelled(const std::vector<std::string>& lines, Prng& prng) {
+  std::vector<Json> parsed;
+  for (const std::string& line : lines) {
+    Json& content = parsed.emplace_back(Json::parse(line))[1].front();
+    if (content.contains("key")) content["later"] = Json::parse(R"({"a":[1,-2.5,true,null,"é€😀"]})");
+  }
+  if (prng.Below(2) == 0) parsed = AsV003(parsed);
+  const bool escapes = prng.Below(2) == 0;
+  std::vector<std::string> respelled;
+  respelled.reserve(parsed.size());
+  for (const Json& line : parsed) respelled.push_back(" " + line.dump(-1, ' ', escapes));
+  return respelled;
+}
+
+std::string SavedText(const std::vector<std::string>& lines, Prng& prng) {
+  const std::string line_end = prng.Below(2) == 0 ? "\n" : "\r\n";
+  const std::uint64_t encoding = prng.Below(4);
+  std::string text = prng.Below(2) == 0 ? "\xEF\xBB\xBF" : "";
+  for (const std::string& line : lines) text += line + line_end;
+  const std::uint64_t ending = prng.Below(3);
+  if (ending == 1) text.resize(text.size() - line_end.size());
+  if (ending == 2) text += line_end + " \t";
+  return encoding < 2 ? text : AsUtf16(text, encoding == 3);
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,66 @@
+#include "sim/tools/takeover_check.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "common/check.h"
+#include "io/files.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr std::uint64_t kTakeoverCallsMax = 150;
+constexpr std::size_t kUpstreamFileBytesMax = std::size_t{1} << 30U;
+
+// Flips a bit of a log file or of the snapshot, or cuts the end of the file off.
+void DamageUpstreamFile(io::FileSystem& files, Prng& random) {
+  const io::DataPaths paths(io::JoinPath(kRaftDir, io::kMetaDirName));
+  const std::string& directory = random.Below(2) == 0 ? paths.log : paths.snapshot;
+  const auto names = files.List(directory).value();
+  if (names.empty()) return;
+  const std::string path = io::JoinPath(directory, names[random.Below(names.size())]);
+  std::string bytes = io::ReadFile(files, path, kUpstreamFileBytesMax).value();
+  const std::size_t at = random.Below(bytes.size());
+  bytes[at] ^= static_cast<char>(1U << random.Below(8));
+  if (random.Below(3) == 0) bytes.resize(at);
+  CHECK(io::ReplaceFile(files, path, bytes).has_value());
+}
+
+// A cut log cannot be told from a shorter one, but the state must be whole, and no entry may differ.
+bool IsPrefixOf(const DiskImage& found, const DiskImage& whole) {
+  const auto& entries = found.log.entries;
+  return HasSameContent({whole.log, found.state}, whole) &&
+         std::ranges::equal(entries, whole.log.entries | std::views::take(entries.size()));
+}
+
+}  // namespace
+
+void CheckTakeover(const std::vector<std::string>& lines, ToolMachine& machine, Verdict& verdict, Probes& probes) {
+  Prng& random = machine.random();
+  CHECK(WriteUpstreamDirectory(machine.files(), lines, random).has_value());
+  const DiskImage whole = ImportLines(lines).value();
+  const bool is_damaged = random.Below(2) == 0;
+  if (is_damaged) DamageUpstreamFile(machine.files(), random);
+  if (!is_damaged) {
+    ctl::ExportCommand command;
+    command.raft_dir = kRaftDir;
+    const auto exported = ctl::ExportFromDirectory(command, machine.open_directory(), machine.terminal());
+    if (!exported) return verdict.Broken(kTakeoverKeepsData, exported.error());
+    if (machine.TakeOutput() != lines) return verdict.Broken(kTakeoverKeepsData, "the export differs");
+  }
+  const auto start = [&] {
+    const auto started = StartAndStop(machine.backend());
+    return started ? ctl::CommandResult() : std::unexpected(started.error().detail);
+  };
+  const auto started = machine.Run({is_damaged ? 0 : kTakeoverCallsMax}, start, [] {});
+  if (!started && is_damaged) return;
+  if (!started) return verdict.Broken(kTakeoverKeepsData, started.error());
+  const auto found = machine.Read(kRaftDir);
+  if (!found) return verdict.Broken(kTakeoverKeepsData, found.error().detail);
+  if (!(is_damaged ? IsPrefixOf(*found, whole) : HasSameContent(*found, whole))) {
+    verdict.Broken(kTakeoverKeepsData, is_damaged ? "damage has changed the content" : "the content differs");
+  }
+  probes.Hit(Probe::k_tool_took_over);
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,382 @@
+#include "sim/world/experiment.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "consensus/core.h"
+#include "sim/checkers/rows_check.h"
+#include "sim/checkers/waits.h"
+#include "sim/cluster/shared_terms.h"
+#include "sim/drill/drill.h"
+#include "sim/world/story.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr Property kForms = {"a cluster forms", "Without faults every node joins within a bounded time.",
+                             "administration.md §2.2"};
+constexpr Duration kFeedPatience = Duration::Seconds(300);
+constexpr Property kFeedsDrain = {"watch feeds drain", "A watcher that reads gets all changes of a large entry.",
+                                  "decision 0041"};
+constexpr Property kBounded = {"bounded work", "A run does not take more events than a storm would.",
+                               "docs/SIMULATION.md, One run"};
+
+constexpr Duration kFormingMax = Duration::Seconds(40);
+constexpr Duration kArchivePatience = Duration::Seconds(120);
+constexpr Duration kQuietCheck = Duration::Seconds(1);
+constexpr std::uint64_t kEventsMax = 1'500'000;
+constexpr std::size_t kMarksMax = std::size_t{1} << 20U;
+
+io::World* world_under_way = nullptr;
+const NodeStates* states_under_way = nullptr;  // valid while there is such a world
+
+Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); }
+
+constexpr Duration kBackupRetry = Duration::Millis(20);
+constexpr Duration kBackupTimeout = Duration::Seconds(3);
+constexpr int kBackupAttempts = 200;
+constexpr io::DrawKind kBackupFrom("restore.from");
+
+// What the machines start with, if not with empty disks.
+std::optional<Restored> FirstDisks(const RunOptions& options, const Backup* backup) {
+  if (backup != nullptr) return Restore(backup->lines, NodeId(options.first_id), options.nodes);
+  return options.shared_terms != 0 ? std::optional(DisksWithSharedTerms(options)) : std::nullopt;
+}
+
+}  // namespace
+
+Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const Backup* backup)
+    : options_(options),
+      extras_(extras),
+      world_(options.seed),
+      histories_(
+          world_, [](const pb::Command& command) { return TokenOf(command); }, verdict_, probes_),
+      judges_(histories_.main().judges),
+      oracle_(histories_.main().oracle),
+      restored_(FirstDisks(options_, backup)),
+      cluster_(Prepared(), options_, histories_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
+      operator_(world_, options_, cluster_, probes_),
+      workload_(world_, options_, cluster_, probes_),
+      watchers_(world_, options_, cluster_, judges_, workload_, verdict_, probes_),
+      api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
+      backups_(world_, options_, cluster_, verdict_, probes_, BackupClient::User::kRestore),
+      nemesis_(world_, options_, cluster_, operator_, workload_, verdict_, probes_),
+      liveness_(world_, options_, cluster_, operator_, workload_, verdict_, probes_) {
+  cluster_.SetDownListener([this](NodeId node, std::uint32_t incarnation) {
+    workload_.OnNodeDown(node, incarnation);
+    watchers_.OnNodeDown(node, incarnation);
+  });
+  cluster_.network().SetDescriber(PacketStory);
+  oracle_.SetEndListener([this](Oracle::Token token, const char* outcome) {
+    if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAnswered, {}, {}, token, outcome);
+  });
+  if (backup != nullptr) oracle_.StartAfter(backup->operations);
+  world_under_way = &world_;
+  states_under_way = &states_;
+}
+
+Experiment::~Experiment() { world_under_way = nullptr; }
+
+RunResult Experiment::Go(const io::SimBucket::Objects* later_bucket) {
+  Form();
+  BeginFaults();
+  if (later_bucket != nullptr) RollBack(*later_bucket);
+  EndWorkload();
+  Recover();
+  BeQuiet();
+  Obey();
+  CheckArchive();
+  CountRestored();
+  CheckRowsAgree(judges_.history().rows(), "at the end", verdict_);
+  CheckRowsHold(judges_.history().rows(), judges_.history().model(), "at the end", verdict_);
+  return Result();
+}
+
+std::optional<Backup> Experiment::GoUntilBackup() {
+  Form();
+  BeginFaults();
+  RunFor(Millis(options_.restore_after_ms));
+  std::optional<std::vector<std::string>> lines;
+  const Instant give_up = world_.now() + kBackupRetry * kBackupAttempts;
+  for (int attempt = 0; world_.now() < give_up && !lines && !Over(); ++attempt) {
+    RunFor(kBackupRetry);
+    if (const auto from = DrawExportable(attempt)) lines = TakeBackup(*from);
+  }
+  if (!lines || Over()) return std::nullopt;
+  probes_.Hit(Probe::k_backup_taken);
+  Backup backup{*std::move(lines)};
+  RunFor(Millis(options_.restore_lag_ms));
+  if (Over()) return std::nullopt;
+  backup.operations = oracle_.begun();
+  return backup;
+}
+
+io::SimBucket::Objects Experiment::GoUntilRollback() {
+  Form();
+  BeginFaults();
+  RunFor(Millis(options_.restore_after_ms + options_.restore_lag_ms));
+  return cluster_.archive().bucket().objects();
+}
+
+RunResult Experiment::Result() {
+  RunResult result;
+  result.failure = verdict_.failure();
+  if (result.failure && result.failure->failure_class == FailureClass::kLiveness) result.waits = WaitsIn(cluster_);
+  world_.Mix(judges_.history().end().value());
+  if (judges_.history().end() > LogIndex(0)) world_.Mix(judges_.history().At(judges_.history().end().Prev()).row_sum);
+  result.digest = world_.digest();
+  result.checkpoints = world_.checkpoints();
+  result.events = world_.event_count();
+  result.simulated = world_.now() - Instant();
+  result.recovery = recovery_;
+  result.history_end = judges_.history().end();
+  result.operations = oracle_.counts();
+  const auto& network = cluster_.network().counts();
+  probes_.Hit(Probe::k_unknown_was_applied, result.operations.unknown_applied);
+  probes_.Hit(Probe::k_repeat_recognized, result.operations.repeats_applied);
+  probes_.Hit(Probe::k_record_expired, judges_.history().expired_count());
+  probes_.Hit(Probe::k_messages_lost, network.lost);
+  probes_.Hit(Probe::k_messages_duplicated, network.duplicated);
+  probes_.Hit(Probe::k_ghosts, network.ghosts);
+  result.probes = probes_;
+  result.story = world_.trace().Tail(extras_.trace_lines_max);
+  result.decisions = world_.draws().Recorded();
+  if (extras_.picture) result.picture = {world_.trace().All(), states_.changes()};
+  return result;
+}
+
+std::optional<NodeId> Experiment::DrawExportable(int attempt) {
+  std::vector<NodeId> able;
+  for (const NodeId id : cluster_.ids()) {
+    if (cluster_.Running(id) && histories_.InMain(id) && !judges_.Rotten(id)) able.push_back(id);
+  }
+  if (able.empty()) return std::nullopt;
+  return able[world_.draws().RawAt(kBackupFrom, 0, static_cast<std::uint64_t>(attempt)) % able.size()];
+}
+
+std::optional<std::vector<std::string>> Experiment::TakeBackup(NodeId from) {
+  if (cluster_.Leader() == from) probes_.Hit(Probe::k_backup_of_leader);
+  const RaftCore& core = cluster_.Find(from)->raft().core();
+  if (core.commit_end() < core.log().end()) probes_.Hit(Probe::k_backup_with_uncommitted);
+  if (options_.restore_offline != 0) {
+    std::vector<std::string> lines = ExportLines(*cluster_.Find(from));
+    JudgeBackup(lines, judges_.history(), verdict_);
+    ExpectedBackup(cluster_.Find(from)->Export(), judges_.history()).Check(lines, verdict_);
+    return lines;
+  }
+  const std::size_t epoch = histories_.Epoch(from);
+  const auto ended = std::make_shared<std::optional<std::optional<std::vector<std::string>>>>();
+  backups_.Take(from, [ended](auto lines) { ended->emplace(std::move(lines)); });
+  RunUntil(world_.now() + kBackupTimeout, [&] { return ended->has_value(); });
+  return histories_.Epoch(from) == epoch ? ended->value_or(std::nullopt) : std::nullopt;
+}
+
+void Experiment::CountRestored() {
+  if (!restored_ || Over()) return;
+  if (options_.shared_terms != 0) return probes_.Hit(Probe::k_leaders_shared_term, SharesTerm(*restored_) ? 1 : 0);
+  probes_.Hit(options_.first_id == kOtherIds ? Probe::k_restored_other_ids : Probe::k_restored_same_ids);
+  const LogIndex imported_end = restored_->disks.begin()->second.log.end();
+  const LogIndex state_end = restored_->applied ? restored_->applied->index.Next() : LogIndex(0);
+  const std::uint64_t added = 1 + restored_->disks.size();  // the membership, and the members' addresses
+  if (state_end.value() + added < imported_end.value()) probes_.Hit(Probe::k_restored_tail_applied);
+}
+
+io::World& Experiment::Prepared() {
+  world_.draws().Override(extras_.schedule.decisions);
+  if (extras_.schedule.only) world_.draws().LeaveNothingToChance();
+  world_.draws().Record(extras_.record);
+  if (extras_.trace_lines_max > io::TraceRing::kDefaultCapacity) world_.trace().SetCapacity(extras_.trace_lines_max);
+  if (extras_.picture) {
+    world_.trace().SetCapacity(kMarksMax);
+    world_.trace().SetDetailed();
+  }
+  return world_;
+}
+
+template <class Enough>
+void Experiment::RunUntil(Instant end, Enough enough) {
+  if (extras_.picture) states_.Look(world_, cluster_);  // a phase starts and stops nodes outside of events
+  while (!Over() && world_.NextEventTime() <= end) {
+    world_.StepOne();
+    histories_.AfterEvent();
+    if (extras_.picture) states_.Look(world_, cluster_);
+    if (enough()) return;
+    if (world_.event_count() > kEventsMax) verdict_.NotLive(kBounded, "more than " + std::to_string(kEventsMax));
+    if (extras_.until_event != 0 && world_.event_count() >= extras_.until_event) stopped_ = true;
+  }
+  if (!Over()) world_.RunUntil(end);
+}
+
+void Experiment::RunFor(Duration span) {
+  RunUntil(world_.now() + span, [] { return false; });
+}
+
+void Experiment::Await(const std::function<bool()>& is_done, Duration patience) {
+  Instant looked_at = world_.now();
+  RunUntil(looked_at + patience, [&] {
+    if (world_.now() - looked_at < Duration::Millis(10)) return false;
+    looked_at = world_.now();
+    return is_done();
+  });
+}
+
+void Experiment::AwaitRecovery(Duration patience) {
+  Await([this] { return liveness_.Done(); }, patience);
+}
+
+void Experiment::AwaitWatchFeeds() {
+  const auto are_drained = [this] {
+    return std::ranges::none_of(cluster_.ids(), [this](NodeId id) {
+      return cluster_.Running(id) && !world_.Paused(id) && cluster_.Find(id)->IsFeedingWatchers();
+    });
+  };
+  if (!are_drained()) RunUntil(world_.now() + kFeedPatience, are_drained);
+  if (!Over() && !are_drained()) verdict_.NotLive(kFeedsDrain, "a node still feeds its watchers");
+}
+
+void Experiment::DemandService() {
+  if (Over()) return;
+  liveness_.AskForService([this] { api_watchers_.OpenAnew(); });
+  AwaitRecovery(liveness_.Patience());
+  if (!Over()) liveness_.ReportMissing();
+}
+
+bool Experiment::AllReady() const {
+  const auto& ids = cluster_.ids();
+  return std::all_of(ids.begin(), ids.end(), [&](NodeId id) { return cluster_.Ready(id); });
+}
+
+void Experiment::Form() {
+  cluster_.Start(cluster_.ids().front());
+  // After an import nobody can lead alone.
+  if (options_.import_like == 0 && !restored_ && options_.join_under_faults < 2) {
+    RunUntil(world_.now() + kFormingMax, [this] { return cluster_.Ready(NodeId(1)); });
+  }
+  for (const NodeId id : cluster_.ids()) {
+    if (!Over()) cluster_.Start(id);
+  }
+  if (options_.join_under_faults != 0) return;
+  RunUntil(world_.now() + kFormingMax, [this] { return AllReady(); });
+  if (Over() || AllReady()) return;
+  // Slow disks are faults too. The log's one reader can be too slow for several joiners to catch up in time.
+  for (const NodeId id : cluster_.ids()) cluster_.machine(id).disk().Mend();
+  RunUntil(world_.now() + kFormingMax, [this] { return AllReady(); });
+  if (!Over() && !AllReady()) verdict_.NotLive(kForms, "after " + std::to_string(kFormingMax.millis()) + " ms");
+}
+
+void Experiment::BeginFaults() {
+  if (Over()) return;
+  world_.Note("the faults begin");
+  workload_.Start();
+  watchers_.Start();
+  api_watchers_.Start();
+  nemesis_.Start();
+}
+
+// The snapshots hold what a power cut leaves. The time in between has left its traces only in the bucket.
+void Experiment::RollBack(const io::SimBucket::Objects& later_bucket) {
+  RunFor(Millis(options_.restore_after_ms));
+  if (Over()) return;
+  world_.Note("all volumes return to snapshots of this moment");
+  probes_.Hit(Probe::k_rolled_back);
+  cluster_.HoldStartsUntil(world_.now() + Millis(options_.restore_lag_ms));
+  for (const NodeId id : NodeSet(cluster_.ids())) {
+    if (!cluster_.StepOf(id)) continue;
+    cluster_.Crash(id);
+    cluster_.Start(id);
+  }
+  cluster_.archive().bucket().Load(later_bucket);
+  cluster_.archive().check().OnRollback();
+  RunFor(Millis(options_.restore_lag_ms));
+}
+
+void Experiment::EndWorkload() {
+  const std::uint64_t tail = std::min(options_.quiet_tail_ms, options_.fault_ms);
+  RunFor(Millis(options_.fault_ms - tail));
+  workload_.Stop();
+  RunFor(Millis(tail));
+}
+
+void Experiment::Recover() {
+  if (Over()) return;
+  world_.Note("the faults end");
+  cluster_.archive().check().RestoreDrawnPoints();
+  nemesis_.EndAll();
+  liveness_.Heal();
+  const Instant began = world_.now();
+  DemandService();
+  recovery_ = world_.now() - began;
+}
+
+void Experiment::BeQuiet() {
+  watchers_.Stop();
+  api_watchers_.Stop();
+  const Duration patience = Millis(2 * (options_.write_timeout_ms + options_.leader_wait_ms) + 2000);
+  if (workload_.pending_count() > 0) RunFor(patience);
+  // What the last faults have set going ends by itself. A message of theirs may come seconds late.
+  const Duration late = cluster_.network().LastArrival() - world_.now();
+  RunFor(std::max(Millis(2 * options_.election_max_ms), late));
+  AwaitRecovery(liveness_.Patience());
+  AwaitWatchFeeds();
+  api_watchers_.BeginRest();
+  const std::uint64_t sent = cluster_.network().counts().sent;
+  if (!Over()) liveness_.BeginQuiet();
+  RunFor(kQuietCheck);
+  if (Over()) return;
+  liveness_.EndQuiet();
+  const std::uint64_t quiet = cluster_.network().counts().sent - sent;
+  if (quiet > liveness_.QuietMessagesMax()) {
+    verdict_.NotLive(kQuiet, std::to_string(quiet) + " messages in a quiet second; at most " +
+                                 std::to_string(liveness_.QuietMessagesMax()) + " are expected");
+  }
+  workload_.JudgeOverdue(patience);
+  watchers_.JudgeAtRest();
+  api_watchers_.JudgeAtRest();
+}
+
+void Experiment::Obey() {
+  Drill drill(world_, options_, cluster_, operator_, probes_,
+              [this](const std::function<bool()>& is_done, Duration patience, const std::string& complaint) {
+                Await(is_done, patience);
+                if (!Over() && !is_done()) verdict_.NotLive(kOrdersSucceed, complaint);
+                return !Over();
+              });
+  if (options_.drill_orders > 0 || options_.inspection != 0) DemandService();
+  for (std::uint64_t order = 0; order < options_.drill_orders && !Over(); ++order) {
+    drill.GiveOrder(liveness_.Core(), liveness_.Patience());
+    DemandService();
+  }
+  if (options_.inspection != 0 && !Over()) drill.Inspect(liveness_.Core(), verdict_);
+}
+
+void Experiment::CheckArchive() {
+  if (Over() || options_.archive == 0) return;
+  ArchiveCheck& check = cluster_.archive().check();
+  std::string missing;
+  const auto has_caught_up = [&] {
+    const auto leader = cluster_.Leader();
+    missing = leader ? check.WhatIsMissing(cluster_.Find(*leader)->cluster()) : "there is no leader";
+    return missing.empty();
+  };
+  const Instant give_up = world_.now() + kArchivePatience;
+  while (!Over() && !has_caught_up() && world_.now() < give_up) RunFor(Millis(options_.archive_upload_ms));
+  if (Over()) return;
+  if (!missing.empty()) return verdict_.NotLive(kArchiveCatchesUp, missing);
+  probes_.Hit(Probe::k_archive_caught_up);
+  check.RestoreDrawnPoints();
+}
+
+std::vector<std::string> StoryOfRunUnderWay(std::size_t lines_max) {
+  if (world_under_way == nullptr) return {};
+  return world_under_way->trace().Tail(lines_max);
+}
+
+std::vector<io::Decision> DecisionsOfRunUnderWay() {
+  return world_under_way == nullptr ? std::vector<io::Decision>() : world_under_way->draws().Recorded();
+}
+
+Picture PictureOfRunUnderWay() {
+  return world_under_way == nullptr ? Picture() : Picture{world_under_way->trace().All(), states_under_way->changes()};
+}
+
+}  // namespace metasrv::sim

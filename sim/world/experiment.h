@@ -1,0 +1,106 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/checkers/histories.h"
+#include "sim/checkers/liveness.h"
+#include "sim/cluster/cluster.h"
+#include "sim/cluster/operator.h"
+#include "sim/cluster/restore.h"
+#include "sim/faults/framework/nemesis.h"
+#include "sim/workload/api_watchers.h"
+#include "sim/workload/backups.h"
+#include "sim/workload/watchers.h"
+#include "sim/workload/workload.h"
+#include "sim/world/run.h"
+
+namespace metasrv::sim {
+
+// Where the ids of a restored cluster start that are not those of the old one.
+inline constexpr std::uint64_t kOtherIds = 11;
+
+// What outlives the cluster that a backup was taken of.
+struct Backup {
+  std::vector<std::string> lines;
+  std::uint64_t operations = 0;  // begun by the clients of that cluster
+};
+
+// One cluster, phase by phase. At most one exists at a time, and one of its Go functions is called once.
+class Experiment {
+ public:
+  // `backup`: what it is made of, if not null.
+  Experiment(const RunOptions& options, const RunExtras& extras, const Backup* backup = nullptr);
+  ~Experiment();
+  Experiment(const Experiment&) = delete;
+  Experiment& operator=(const Experiment&) = delete;
+
+  // With `later_bucket`, which GoUntilRollback has returned for the same arguments, all volumes return to snapshots.
+  RunResult Go(const io::SimBucket::Objects* later_bucket = nullptr);
+  // Goes on for so long that the cluster can be given up. None when no node gave a backup, or the run is over.
+  std::optional<Backup> GoUntilBackup();
+  // Goes on beyond the moment of the snapshots, and returns what the bucket then holds.
+  io::SimBucket::Objects GoUntilRollback();
+
+  // Without a verdict on what was not reached.
+  RunResult Result();
+
+ private:
+  // A machine that runs and whose state is right.
+  std::optional<NodeId> DrawExportable(int attempt);
+  // None when the call fails, or the node has left the main history meanwhile.
+  std::optional<std::vector<std::string>> TakeBackup(NodeId from);
+  void CountRestored();
+  io::World& Prepared();
+
+  [[nodiscard]] bool Over() const { return verdict_.failed() || stopped_; }
+  // Runs events until `end`, or until `enough` says so after one.
+  template <class Enough>
+  void RunUntil(Instant end, Enough enough);
+  void RunFor(Duration span);
+  // Looks every 10 ms.
+  void Await(const std::function<bool()>& is_done, Duration patience);
+  void AwaitRecovery(Duration patience);
+  void AwaitWatchFeeds();
+  void DemandService();
+  [[nodiscard]] bool AllReady() const;
+
+  // The phases.
+  void Form();
+  void BeginFaults();
+  void RollBack(const io::SimBucket::Objects& later_bucket);
+  void EndWorkload();
+  void Recover();
+  // No client asks anything. The cluster must settle, and every old request must have been answered.
+  void BeQuiet();
+  // Each order must succeed, and leave a cluster that serves.
+  void Obey();
+  // With a healthy bucket the archive reaches the end of the history, and any point of it can be restored.
+  void CheckArchive();
+
+  const RunOptions options_;
+  const RunExtras extras_;
+  Verdict verdict_;
+  Probes probes_;
+  io::World world_;
+  Histories histories_;
+  Judges& judges_;  // of the main history, as is the oracle
+  Oracle& oracle_;
+  const std::optional<Restored> restored_;
+  Cluster cluster_;
+  Operator operator_;
+  Workload workload_;
+  WatchClients watchers_;
+  ApiWatchers api_watchers_;
+  BackupClient backups_;
+  Nemesis nemesis_;
+  Liveness liveness_;
+  Duration recovery_;
+  NodeStates states_;
+  bool stopped_ = false;
+};
+
+}  // namespace metasrv::sim

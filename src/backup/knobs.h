@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstddef>
+
+namespace metasrv::backup {
+
+// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+struct Knobs {
+  // How much an import collects before it hands it to the sink.
+  std::size_t import_batch_bytes = 1024 * 1024;
+  // After a text larger than this the parser frees its buffers.
+  std::size_t kept_buffer_bytes = 8 * 1024 * 1024;
+  // The size of one read of upstream's files.
+  std::size_t read_bytes = std::size_t{1} << 20U;
+  // The first guess at the size of a record in those files.
+  std::size_t first_piece_bytes = std::size_t{64} << 10U;
+  // Entries that a replay applies at once: what they change is in memory meanwhile.
+  std::size_t replay_batch_entries = 256;
+  // Longer requests have a parser of their own.
+  std::size_t short_request_bytes = std::size_t{64} << 10U;
+};
+inline constinit Knobs knobs;
+
+}  // namespace metasrv::backup

@@ -1,0 +1,40 @@
+#include "io/sim/sim_names.h"
+
+#include <algorithm>
+
+namespace metasrv::io {
+namespace {
+
+template <class Map>
+typename Map::mapped_type ValueOrEmpty(const Map& map, const typename Map::key_type& key) {
+  const auto found = map.find(key);
+  return found == map.end() ? typename Map::mapped_type() : found->second;
+}
+
+}  // namespace
+
+void SimNames::Mend() {
+  resolvers_.clear();
+  stale_.clear();
+}
+
+SimNames::Answer SimNames::LookUp(Actor asker, const std::string& host, std::optional<NodeId> owner) const {
+  const Key key = KeyOf(asker, host);
+  if (const auto cached = ValueOrEmpty(stale_, key)) return {.delay = {}, .machines = {*cached}};
+  Answer answer = ValueOrEmpty(resolvers_, NodeId(asker.node));
+  if (answer.is_down || !owner) return answer;
+  answer.machines = ValueOrEmpty(others_, host);
+  answer.machines.push_back(*owner);
+  for (const std::string& address : ValueOrEmpty(demoted_, key)) {
+    std::ranges::stable_partition(answer.machines, [&](NodeId machine) { return AddressOf(machine) != address; });
+  }
+  return answer;
+}
+
+void SimNames::Demote(Actor asker, const std::string& host, const std::string& address) {
+  std::vector<std::string>& demoted = demoted_[KeyOf(asker, host)];
+  std::erase(demoted, address);
+  demoted.push_back(address);
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,38 @@
+#include <gtest/gtest.h>
+
+#include "io/sim/sim_names.h"
+
+namespace metasrv::io {
+namespace {
+
+using Machines = std::vector<NodeId>;
+
+constexpr Actor kAsker{1, 1};
+constexpr Actor kAskerRestarted{1, 2};
+
+TEST(SimNames, AStaleEntryBelongsToOneProcess) {
+  SimNames names;
+  names.SetStale(kAsker, "n2", NodeId(3));
+  EXPECT_EQ(names.LookUp(kAsker, "n2", NodeId(2)).machines, Machines{NodeId(3)});
+  EXPECT_EQ(names.LookUp(kAskerRestarted, "n2", NodeId(2)).machines, Machines{NodeId(2)});
+}
+
+TEST(SimNames, AnOutageFailsLookupsUntilItIsMended) {
+  SimNames names;
+  names.SetResolver(NodeId(1), Duration::Seconds(5), true);
+  EXPECT_TRUE(names.LookUp(kAsker, "n2", NodeId(2)).is_down);
+  EXPECT_EQ(names.LookUp(kAsker, "n2", NodeId(2)).delay, Duration::Seconds(5));
+  names.Mend();
+  EXPECT_EQ(names.LookUp(kAsker, "n2", NodeId(2)).machines, Machines{NodeId(2)});
+}
+
+TEST(SimNames, ADemotedAddressComesLast) {
+  SimNames names;
+  names.AddAddress("n2", NodeId(3));
+  EXPECT_EQ(names.LookUp(kAsker, "n2", NodeId(2)).machines, (Machines{NodeId(3), NodeId(2)}));
+  names.Demote(kAsker, "n2", SimNames::AddressOf(NodeId(3)));
+  EXPECT_EQ(names.LookUp(kAsker, "n2", NodeId(2)).machines, (Machines{NodeId(2), NodeId(3)}));
+}
+
+}  // namespace
+}  // namespace metasrv::io
