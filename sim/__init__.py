@@ -1,0 +1,1 @@
+"""The scripts that measure the simulator import its folders `coverage` and `mutants`."""
