@@ -15,7 +15,7 @@ class MetricsReader {
     if (line.starts_with("# HELP ")) return line.ends_with('.');
     if (line.starts_with("# TYPE ")) {
       std::istringstream(line.substr(7)) >> family_ >> type_;
-      return samples["# " + family_].is_null() && (samples["# " + family_] = type_, true);
+      return samples.emplace("# " + family_, type_).second;
     }
     const std::string series = line.substr(0, line.rfind(' '));
     const Json value = Json::parse(line.substr(series.size()), nullptr, false);

@@ -3,8 +3,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
-#include <map>
 #include <nlohmann/json.hpp>
 
 #include "common/check.h"
@@ -88,21 +88,22 @@ std::string RunJson(const Page& page, const Picture& picture, const Json& failur
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-// When a stalled node last applied an entry, in microseconds; null if no node is stalled.
+// When a waiting node last applied an entry, in microseconds. A node that did so within the last second only waits for
+// a write in flight. Null if no other node waits.
 Json StallJson(const RunResult& result) {
-  std::map<NodeId, LogIndex> applied_ends;
+  std::optional<Instant> stall;
   for (const Wait& wait : result.waits) {
-    if (wait.is_stalled) applied_ends[wait.machine];
+    Instant progress;
+    LogIndex applied_end;
+    for (const StateChange& change : result.picture.states) {
+      if (change.node != wait.machine || !change.state || change.state->applied_end <= applied_end) continue;
+      applied_end = change.state->applied_end;
+      progress = change.when;
+    }
+    const bool is_long_ago = progress + Duration::Seconds(1) < result.picture.marks.back().when;
+    if (wait.is_stalled && is_long_ago) stall = std::max(stall.value_or(progress), progress);
   }
-  Instant stall;
-  for (const StateChange& change : result.picture.states) {
-    const auto applied_end = applied_ends.find(change.node);
-    if (applied_end == applied_ends.end() || !change.state || change.state->applied_end <= applied_end->second)
-      continue;
-    applied_end->second = change.state->applied_end;
-    stall = change.when;
-  }
-  return applied_ends.empty() ? Json() : Json(stall.micros());
+  return stall ? Json(stall->micros()) : Json();
 }
 
 void WriteAll(int file, const std::string& text) {
