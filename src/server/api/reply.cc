@@ -1,5 +1,8 @@
 #include "server/api/reply.h"
 
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <limits>
@@ -30,9 +33,14 @@ std::expected<void, net::Status> ParseMeasured(std::string_view bytes, google::p
   return std::unexpected(ErrorOfMalformed(request.GetDescriptor()->name()));
 }
 
+// By default protobuf orders the entries of a map differently in each process.
 void SendMessage(net::ServerCall& call, const google::protobuf::MessageLite& message) {
-  call.Send(message.ByteSizeLong(),
-            [&message](char* to) { message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(to)); });
+  call.Send(message.ByteSizeLong(), [&message](char* to) {
+    google::protobuf::io::ArrayOutputStream array(to, message.GetCachedSize());
+    google::protobuf::io::CodedOutputStream out(&array);
+    out.SetSerializationDeterministic(true);
+    message.SerializeWithCachedSizes(&out);
+  });
 }
 
 meta::RaftReply ToRaftReply(std::expected<std::string, std::string> json) {
