@@ -44,7 +44,7 @@ TEST(Run, ThatMissesItsDeadlineSaysWhatEachNodeWaitsFor) {
   EXPECT_EQ(result.failure->failure_class, FailureClass::kLiveness);
   ASSERT_EQ(result.waits.size(), 3U);
   EXPECT_TRUE(result.waits[2].is_stalled);
-  EXPECT_TRUE(result.waits[2].text.starts_with("node 3 waits for a leader")) << result.waits[2].text;
+  EXPECT_EQ(result.waits[2].text, "node 3 waits for votes in term 1");
 }
 
 TEST(Run, StopsWhereItIsTold) {
