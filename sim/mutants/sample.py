@@ -89,7 +89,7 @@ def mutations_of(file: str, source: str) -> list[Mutation]:
     return mutations
 
 
-def pick(root: pathlib.Path, seed: int, count: int) -> list[Mutation]:
+def pick(root: pathlib.Path, seed: int, count: int, kinds: tuple[str, ...] = KINDS) -> list[Mutation]:
     """Takes the kinds in turn. Within a kind every site in scope is equally likely, and no two mutations share a line."""
     files = sorted(file for path in (root / "src").rglob("*.cc") if scope.folder_of(file := str(path.relative_to(root))))
     every = [mutation for file in files for mutation in mutations_of(file, (root / file).read_text(encoding="utf-8"))]
@@ -99,7 +99,7 @@ def pick(root: pathlib.Path, seed: int, count: int) -> list[Mutation]:
     for number in range(count):
         for mutation in every:
             lines = {(mutation.file, mutation.line + offset) for offset in range(mutation.text.count("\n") + 1)}
-            if mutation.kind == KINDS[number % len(KINDS)] and taken.isdisjoint(lines):
+            if mutation.kind == kinds[number % len(kinds)] and taken.isdisjoint(lines):
                 picked.append(mutation)
                 taken |= lines
                 break
