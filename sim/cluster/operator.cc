@@ -126,6 +126,8 @@ bool Operator::Tolerates(Hazard hazard, const NodeSet& machines) const {
 
 std::optional<Endpoint> Operator::RecordedAddress(NodeId node) const {
   const auto table = judges().history().Nodes();
+  // An import has recorded the first addresses, before any node has applied them.
+  if (table.empty() && !judges().Memberships().empty() && IsListed(node)) return FirstEndpointOf(node);
   const auto found = table.find(node);
   return found == table.end() ? std::nullopt : std::optional(node::EndpointOf(found->second));
 }
