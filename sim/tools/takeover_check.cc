@@ -26,9 +26,11 @@ void DamageUpstreamFile(io::FileSystem& files, Prng& random) {
   CHECK(io::ReplaceFile(files, path, bytes).has_value());
 }
 
-// A cut log cannot be told from a shorter one, but the state must be whole, and no entry may differ.
+// A cut log cannot be told from a shorter one, but the state must be whole, and no entry may differ. The cut may also
+// remove the truncation of the blank entries that the writer adds.
 bool IsPrefixOf(const DiskImage& found, const DiskImage& whole) {
-  const auto& entries = found.log.entries;
+  auto entries = found.log.entries;
+  while (!entries.empty() && entries.back().kind == EntryKind::kBlank) entries.pop_back();
   return HasSameContent({whole.log, found.state}, whole) &&
          std::ranges::equal(entries, whole.log.entries | std::views::take(entries.size()));
 }
