@@ -17,6 +17,8 @@ using BackupLines = std::vector<std::string>;
 using Json = nlohmann::json;
 
 constexpr std::size_t kLineHeadBytes = 70;  // that tell its kind
+constexpr std::size_t kShortLineBytes = 4096;
+constexpr int kDamagesOfShortLines = 4;
 constexpr std::string_view kEntryBegin = R"(["raft_log",{"LogEntry")";
 constexpr std::string_view kExpiryBegin = R"(["state_machine/0",{"Expire")";
 constexpr std::string_view kRecordBegin = R"(["state_machine/0",{"GenericKV")";
@@ -69,6 +71,16 @@ Edit InCopy(const Edit& edit) {
   };
 }
 
+void Repeat(BackupLines& lines, BackupLines::iterator line) { lines.insert(line, std::string(*line)); }
+void AddRecordsWithoutSeq(BackupLines& lines, BackupLines::iterator /*line*/) {
+  for (char key = 'a'; key <= 'z'; ++key) {
+    lines.push_back(std::string(kRecordBegin) + R"(:{"key":"~)" + key + R"(","value":{"seq":0,"data":[]}}}])");
+  }
+}
+void MoveToEnd(BackupLines& lines, BackupLines::iterator /*line*/) {
+  const auto last_expiry = LinesOf(lines, kExpiryBegin).end() - 1;
+  std::rotate(last_expiry, last_expiry + 1, lines.end());
+}
 void EraseLine(BackupLines& lines, BackupLines::iterator line) { lines.erase(line); }
 void EraseSecondEntry(BackupLines& lines, BackupLines::iterator /*line*/) {
   lines.erase(LinesOf(lines, kEntryBegin).begin() + 1);
@@ -88,10 +100,12 @@ const std::vector<Damage>& Damages() {
   constexpr std::string_view kCommitted = R"({"Committed":{)";
   constexpr std::string_view kApplied = R"("key":"LastApplied")";
   constexpr std::string_view kMembers = R"("key":"LastMembership")";
+  constexpr const char* kFirstConfig = "/1/StateMachineMeta/value/Membership/membership/configs/0";
   constexpr std::uint64_t kFar = std::uint64_t{1} << 40U;
   static const std::vector<Damage> kDamages = {
       {kHeader, SetValue("/1/DataHeader/value/version", "V001"), kImport, "invalid data version"},
       {kHeader, SetValue("/1/DataHeader/key", "other"), kImport, "has the key `other`"},
+      {kHeader, SetValue("/1", {{"NodeId", 1}}), kImport, "instead of DataHeader"},
       {kHeader, EraseLine, kImport, "invalid data version"},
       {kVote, InCopy(SetValue("/1/Vote/leader_id/term", 0)), kImport, "smaller than an earlier one"},
       {kVote, SetValue("/1/Vote/leader_id/term", 0), kVerify, "the vote is of term 0"},
@@ -100,16 +114,24 @@ const std::vector<Damage>& Damages() {
       {kCommitted, SetValue("/1/Committed/leader_id/term", kFar), kVerify, "beyond everything"},
       {kEntryBegin, EraseSecondEntry, kImport, "not consecutive"},
       {kEntryBegin, SetValue("/1/LogEntry/log_id/index", UINT64_MAX), kImport, "the greatest there is"},
+      {kEntryBegin, Repeat, kImport, "not consecutive"},
       {kEntryBegin, SetValue("/1/LogEntry/payload", "Other"), kImport, "unknown variant"},
       {kEntryBegin, SetValue("/0", "state_machine/0"), kImport, "does not contain LogEntry"},
       {kEntryBegin, CutLine, kImport, "(line "},
       {R"({"Sequences":)", SetValue("/1/Sequences/value", 1), kVerify, "above the last sequence number"},
       {kApplied, SetValue("/1/StateMachineMeta/value/LogId/index", kFar), kVerify, "the state is ahead of the log"},
       {kApplied, SetValue("/1/StateMachineMeta/key", "Other"), kImport, "unknown variant `Other`"},
+      {kApplied, SetValue("/1/StateMachineMeta/value/LogId/leader_id/node_id", kFar), kVerify, "but the log has"},
       {kApplied, EraseLine, kVerify, "no LastApplied"},
       {kMembers, SetValue("/1/StateMachineMeta/value/Membership/log_id/leader_id/term", kFar), kVerify,
        "which is not applied"},
       {kMembers, EraseLine, kVerify, "no members"},
+      {kMembers, SetValue(kFirstConfig, Json::array()), kVerify, "a voter set of the membership is empty"},
+      {kMembers, SetValue(kFirstConfig, Json::array({77})), kVerify, "voter 77 is not a member"},
+      {R"({"Nodes":)", SetValue("/1/Nodes/value/endpoint/port", 65536), kImport, "(line "},
+      {kExpiryBegin, MoveToEnd, kVerify, "comes after the records"},
+      {kRecordBegin, Repeat, kImport, "duplicate key"},
+      {kRecordBegin, AddRecordsWithoutSeq, kVerify, "20 findings are shown"},
       {kExpiryBegin, EraseLine, kVerify, "has no expiry entry"},
       {kExpiryBegin, EraseRecords, kVerify, "has no record"},
       {kExpiryBegin, SetValue("/1/Expire/value/key", "other"), kVerify, "has no record"},
@@ -145,14 +167,10 @@ std::string Complaints(const BackupLines& lines, NoticedBy noticed_by) {
   if (!report) return ToString(report.error());
   std::string findings;
   for (const backup::Finding& finding : report->findings) findings += finding.text + ". ";
-  return findings;
+  return findings + std::to_string(report->findings.size()) + " findings are shown";
 }
 
-}  // namespace
-
-void CheckDamageIsNoticed(std::vector<std::string> lines, Prng& prng, Verdict& verdict) {
-  if (LinesOf(lines, kEntryBegin).size() < 3 || LinesOf(lines, kRecordBegin).size() < 2) return;
-  const Damage& damage = Damages()[prng.Below(Damages().size())];
+void CheckDamage(BackupLines lines, const Damage& damage, Prng& prng, Verdict& verdict) {
   std::vector<BackupLines::iterator> candidates;
   for (auto line = lines.begin(); line != lines.end(); ++line) {
     if (std::string_view(*line).substr(0, kLineHeadBytes).contains(damage.part)) candidates.push_back(line);
@@ -162,6 +180,16 @@ void CheckDamageIsNoticed(std::vector<std::string> lines, Prng& prng, Verdict& v
   const std::string complaints = Complaints(lines, damage.noticed_by);
   if (complaints.contains(damage.words)) return;
   verdict.Broken(kDamagedBackupsAreNoticed, "\"" + std::string(damage.words) + "\" is missing in: " + complaints);
+}
+
+}  // namespace
+
+void CheckDamageIsNoticed(std::vector<std::string> lines, Prng& prng, Verdict& verdict) {
+  if (LinesOf(lines, kEntryBegin).size() < 3 || LinesOf(lines, kRecordBegin).size() < 2) return;
+  const auto is_short = [](const std::string& line) { return line.size() < kShortLineBytes; };
+  for (int left = std::ranges::all_of(lines, is_short) ? kDamagesOfShortLines : 1; left > 0; --left) {
+    CheckDamage(lines, Damages()[prng.Below(Damages().size())], prng, verdict);
+  }
 }
 
 void CheckReplay(std::vector<std::string> lines, const History& history, Prng& prng, Verdict& verdict) {

@@ -19,7 +19,7 @@ inline constexpr Property kReplayIsHistory = {
     "order its records came.",
     "export-format.md §11"};
 
-// Damages a sound backup in one drawn way, and gives it to import or `verify`.
+// Damages copies of a sound backup in drawn ways, and gives them to import or `verify`.
 void CheckDamageIsNoticed(std::vector<std::string> lines, Prng& prng, Verdict& verdict);
 
 // Does nothing unless the history has the last entry of the backup. Requires: no write was repeated under a request

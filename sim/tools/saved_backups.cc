@@ -1,5 +1,6 @@
 #include "sim/tools/saved_backups.h"
 
+#include <array>
 #include <bit>
 #include <cstdint>
 #include <nlohmann/json.hpp>
@@ -53,13 +54,69 @@ std::string AsUtf16(const std::string& text, bool is_big_endian) {
   return bytes;
 }
 
+std::string Joined(const std::vector<std::string>& lines, std::string_view without = "\n") {
+  std::string text;
+  for (const std::string& line : lines) {
+    if (!line.contains(without)) text += line + "\n";
+  }
+  return text;
+}
+
+// metactl.md §4.3
+BadInput WithBadMember(const std::string& text, Prng& prng) {
+  constexpr std::array<std::pair<const char*, const char*>, 11> kMembers = {{
+      {"new1:28004", "invalid peer str"},
+      {"=new1:28004", "empty string"},
+      {"1x=new1:28004", "invalid digit"},
+      {"18446744073709551616=new1:28004", "too large"},
+      {"1=a:1,b:2,c:3", "require 1 or 2 addresses"},
+      {"1=new1", "invalid peer raft addr"},
+      {"1=new1:65536", "invalid peer raft addr"},
+      {"1=[]:28004", "invalid peer raft addr"},
+      {"1=[::1:28004", "invalid peer raft addr"},
+      {"1=[: :]:28004", "invalid peer raft addr"},
+      {"1=new\x7f:28004", "invalid peer raft addr"},
+  }};
+  const auto& [member, words] = kMembers[prng.Below(kMembers.size())];
+  return {text, words, member};
+}
+
 }  // namespace
+
+BadInput DrawBadInput(const std::vector<std::string>& lines, Prng& prng) {
+  using namespace std::string_literals;
+  const std::string text = Joined(lines);
+  const std::string header = lines.front() + "\n";
+  const std::string utf16 = AsUtf16("\xEF\xBB\xBF" + header, false);
+  const std::string next_line = "(line " + std::to_string(lines.size() + 1) + ", column ";
+  const std::string id = R"({"leader_id":{"term":1,"node_id":1},"index":5})";
+  std::vector<BadInput> inputs = {
+      WithBadMember(header, prng),
+      WithBadMember(header, prng),
+      {"", "no data found"},
+      {text + lines.back().substr(0, lines.back().size() - 1), next_line},
+      {header + R"(["raft_log",{"Purged":)" + id + "}]\n", "what is between them is lost"},
+      {utf16 + "[", "it was cut short (line 2, column 1)"},
+      {utf16 + "[\0\0\xD8"s, "stands alone"},
+      {utf16 + "[\0\0\xDC[\0"s, "again as UTF-8 (line 2, column 2)"},
+      {.text = header, .words = "holds nothing", .is_importable = true},
+      {.text = header + R"(["raft_log",{"Committed":)" + id + "}]\n",
+       .words = "the log ends before",
+       .is_importable = true},
+  };
+  if (text.contains(R"({"GenericKV":)")) {
+    inputs.push_back({.text = Joined(lines, R"({"Sequences":)"), .words = "no `Sequences`", .is_importable = true});
+  }
+  return inputs[prng.Below(inputs.size())];
+}
 
 std::vector<std::string> Respelled(const std::vector<std::string>& lines, Prng& prng) {
   std::vector<Json> parsed;
   for (const std::string& line : lines) {
     Json& content = parsed.emplace_back(Json::parse(line))[1].front();
     if (content.contains("key")) content["later"] = Json::parse(R"({"a":[1,-2.5,true,null,"é€😀"]})");
+    const bool may_repeat = line.starts_with(R"(["raft_log")") && !content.contains("log_id");
+    if (may_repeat && prng.Below(4) == 0) parsed.push_back(Json(parsed.back()));
   }
   if (prng.Below(2) == 0) parsed = AsV003(parsed);
   const bool escapes = prng.Below(2) == 0;

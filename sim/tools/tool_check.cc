@@ -11,6 +11,7 @@
 #include "ctl/offline/backup_file.h"
 #include "ctl/offline/export_target.h"
 #include "io/files.h"
+#include "sim/checkers/import_check.h"
 #include "sim/tools/restore_check.h"
 #include "sim/tools/saved_backups.h"
 #include "sim/tools/takeover_check.h"
@@ -50,6 +51,7 @@ class ToolSession {
     if (!verdict_.failed() && OneIn(4)) ExportNothing();
     if (!verdict_.failed() && !db_.ends_with(".jsonl") && OneIn(2)) ImportTruncated();
     if (!verdict_.failed() && HasLineWith(R"({"GenericKV":)") && OneIn(8)) ExportOverMount();
+    if (!verdict_.failed()) RefuseBadInput();
     if (verdict_.failed()) return;
     if (OneIn(2)) return Restore();
     OneIn(2) ? Import() : ImportSaved();
@@ -177,6 +179,24 @@ class ToolSession {
     return ctl::ImportIntoDirectory({kRaftDir, db, {}, 0}, machine_.open_directory(), terminal_);
   }
 
+  void RefuseBadInput() {
+    const BadInput input = DrawBadInput(lines_, machine_.random());
+    machine_.SetInput(input.text);
+    const auto result =
+        input.is_importable || OneIn(2)
+            ? RestoreBy({.db = "",
+                         .initial_cluster = {input.member},
+                         .raft_dirs = {std::string("1=") + kRaftDir},
+                         .raft_dir_root = {},
+                         .overwrite = true,
+                         .bump_seq = {}})
+            : ctl::ImportIntoDirectory({kRaftDir, "", {input.member}, 1}, machine_.open_directory(), terminal_);
+    if (!result && !result.error().contains(input.words)) {
+      verdict_.Broken(kDamagedBackupsAreNoticed, "\"" + input.words + "\" is missing in: " + result.error());
+    }
+    Refuse("a command that should say \"" + input.words + "\"", result);
+  }
+
   void Import() {
     Replace({{kRaftDir, ImportLines(lines_).value()}}, [this] { return ImportFrom(db_); });
     probes_.Hit(Probe::k_tool_imported);
@@ -188,8 +208,8 @@ class ToolSession {
     ctl::ImportCommand command{kRaftDir, "", {}, 0};
     std::optional<backup::NewCluster> cluster;
     if (OneIn(2)) {
-      command = {kRaftDir, "", {"1=new1:28004", "2=[::1]:28004"}, 2};
-      cluster = {NodeId(2), {{NodeId(1), {"new1", 28004}}, {NodeId(2), {"[::1]", 28004}}}};
+      command = {kRaftDir, "", {"1=user@New~1:28004/,new1:9191", "2=[::1]:28004"}, 2};
+      cluster = {NodeId(2), {{NodeId(1), {"new~1", 28004}}, {NodeId(2), {"[::1]", 28004}}}};
     }
     Replace({{kRaftDir, ImportLines(lines_, cluster).value()}}, [&] {
       machine_.SetInput(text);

@@ -7,6 +7,7 @@
 #include "io/sim/sim_clock.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/import_check.h"
+#include "sim/checkers/line_check.h"
 #include "sim/cluster/restore.h"
 #include "sim/tools/tool_check.h"
 
@@ -75,6 +76,7 @@ std::vector<std::string> BackupClient::Check(const std::vector<std::string>& chu
   if (verdict_.failed()) return lines;
   const bool replays = options_.named_ppm == 0 && prng.Below(2) == 0;
   replays ? CheckReplay(lines, history, prng, verdict_) : CheckDamageIsNoticed(lines, prng, verdict_);
+  replays ? CheckChangedLines(lines, prng, verdict_) : CheckVerifyReport(lines, prng, verdict_);
   const bool is_large = std::ranges::any_of(lines, [](const auto& line) { return line.size() > kLargeLineBytes; });
   if (verdict_.failed() || (is_large && prng.Below(kLargeSampleRate) != 0)) return lines;
   const io::SimClock clock(world_);

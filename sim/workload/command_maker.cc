@@ -163,6 +163,8 @@ pb::Command CommandMaker::MakeWrite(Prng& prng, std::uint64_t token, std::uint64
 CommandMaker::Expiry CommandMaker::DrawExpiry(const Draft& draft) const {
   Prng& prng = draft.prng;
   if (options_.extremes != 0 && prng.Below(4) == 0) {
+    constexpr std::uint64_t kLargestSeconds = 100'000'000'000;
+    if (prng.Below(3) == 0) return {kLargestSeconds + prng.Below(2), std::nullopt};
     // Also where the sum of the time and the time to live just overflows.
     const std::uint64_t extreme = UINT64_MAX - prng.Below(2) * draft.now_ms - prng.Below(kShortLifeMs);
     return prng.Below(2) == 0 ? Expiry{extreme, std::nullopt} : Expiry{std::nullopt, extreme};
