@@ -32,11 +32,11 @@ groups:
           summary: 'The leader changed more than three times in a quarter of an hour.'
           action: 'Look for slow disks and lost packets between the nodes; raise `heartbeat_interval` if the network is slow by nature.'
       - alert: MetaMemberFarBehind
-        expr: 'metasrv_raft_replication_lag{job="databend-meta"} > 5000'
+        expr: 'max by (node) (metasrv_server_findings{job="databend-meta", code="far_behind"}) > 0'
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: 'Node {{ $labels.to }} is {{ $value }} entries behind.'
+          summary: 'Node {{ $labels.node }} is far behind the leader.'
           action: 'It catches up by itself. If the number grows, its disk or its network is too slow for the load.'
       - alert: MetaDiskSpaceLow
         expr: 'metasrv_server_disk_free_bytes{job="databend-meta"} > 0 < 1073741824'
@@ -46,18 +46,18 @@ groups:
           summary: '{{ $value | humanize1024 }}B are free on the disk of {{ $labels.instance }}.'
           action: 'Add space or remove other files. Below 512 MiB the node takes only deletions, below 256 MiB it stores nothing.'
       - alert: MetaDiskFull
-        expr: 'metasrv_server_disk_free_bytes{job="databend-meta"} > 0 < 536870912'
+        expr: 'max by (node) (metasrv_server_findings{job="databend-meta", code="low_space"}) > 0'
         for: 0m
         labels: {severity: critical}
         annotations:
-          summary: 'The disk of {{ $labels.instance }} is almost full: only deletions are accepted while it leads.'
+          summary: 'The disk of node {{ $labels.node }} is almost full. When that holds for a majority, only deletions are accepted.'
           action: 'Add space now, or delete keys. The node serves again by itself when there is room.'
       - alert: MetaDiskSlow
-        expr: 'metasrv_server_disk_slowness{job="databend-meta"} > 0'
+        expr: 'max by (node) (metasrv_server_findings{job="databend-meta", code=~"disk_slow|disk_stalled"}) > 0'
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: 'The log''s disk of {{ $labels.instance }} is slow or completes no writes.'
+          summary: 'The log''s disk of node {{ $labels.node }} is slow or completes no writes.'
           action: 'Look for what else uses it. A node whose disk hangs for a minute ends by itself: repair or replace the disk, then start it.'
       - alert: MetaWritesSlow
         expr: 'histogram_quantile(0.99, sum by (le, instance) (rate(metasrv_meta_network_rpc_delay_write_ms_bucket{job="databend-meta"}[5m]))) > 500'
@@ -81,26 +81,41 @@ groups:
           summary: '{{ $labels.instance }} ended watches whose clients did not keep up.'
           action: 'Look for clients that hang or are overloaded; they read and watch again by themselves.'
       - alert: MetaStateWrong
-        expr: 'metasrv_server_state_quarantined{job="databend-meta"} > 0'
+        expr: 'max by (node) (metasrv_server_findings{job="databend-meta", code="quarantined"}) > 0'
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} found its own state to be wrong and could not replace it for five minutes.'
+          summary: 'Node {{ $labels.node }} found its own state to be wrong and could not replace it for five minutes.'
           action: 'It needs a leader to fetch the state from. If it comes back, check the memory and the disk of the machine.'
       - alert: MetaStateDisputed
-        expr: 'increase(metasrv_server_state_disputes{job="databend-meta"}[1h]) > 0'
+        expr: 'max by (node) (metasrv_server_findings{job="databend-meta", code="states_differ"}) > 0'
         for: 0m
         labels: {severity: critical}
         annotations:
           summary: 'The voters'' states differed, and no majority agreed.'
           action: 'Take a backup of every node, and compare `/v1/cluster/state_hash` of all.'
       - alert: MetaVersionsDiffer
-        expr: 'count(count by (semver) (metasrv_server_version{job="databend-meta"})) > 1'
+        expr: 'max(metasrv_server_findings{job="databend-meta", code="versions_differ"}) > 0'
         for: 1d
         labels: {severity: warning}
         annotations:
           summary: 'The nodes have run different versions for a day.'
           action: 'Finish the upgrade, one node after the other.'
+      # Every other finding (docs/reference/findings.md). The excluded codes have an alert of their own in this file.
+      - alert: MetaFindingUrgent
+        expr: 'max by (code, node) (metasrv_server_findings{job="databend-meta", severity="urgent", code!~"no_leader|low_space|disk_stalled|states_differ"}) > 0'
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The cluster has the urgent finding {{ $labels.code }}{{ with $labels.node }} about node {{ . }}{{ end }}.'
+          action: '`databend-metactl status` prints the details and the remedy.'
+      - alert: MetaFindingWarning
+        expr: 'max by (code, node) (metasrv_server_findings{job="databend-meta", severity="warning", code!~"far_behind|disk_slow|quarantined|archive"}) > 0'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The cluster has the finding {{ $labels.code }}{{ with $labels.node }} about node {{ . }}{{ end }}.'
+          action: '`databend-metactl status` prints the details and the remedy.'
       # A node without the table [backup] exports no metrics of the archive, so these alerts stay silent.
       - alert: MetaArchiveBehind
         expr: 'metasrv_archive_lag_seconds{job="databend-meta"} > 30 * metasrv_archive_upload_interval_seconds{job="databend-meta"}'

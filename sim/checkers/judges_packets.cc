@@ -73,8 +73,10 @@ void Judges::OnAppendSent(const Watched& leader, const pb::PeerMessage& message)
   const RaftOptions& options = leader.raft->core().options();
   if (!making_way_.IsDue(leader.machine, now, options)) return;
   const Instant lately = now - options.election_timeout_min;
+  const auto* role = std::get_if<Leader>(&leader.raft->core().role());
   making_way_.OnLeads(leader.machine, now, options,
                       {.hears_quorum = removal_quorum_.HasHeard(ViewOf(leader), leader.membership, lately),
+                       .has_committed = role == nullptr || leader.raft->commit_end() > role->term_start,
                        .free_bytes = leader.device->disk().free_bytes(),
                        .space_change_count = leader.device->disk().space_change_count()});
 }

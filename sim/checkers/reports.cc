@@ -230,7 +230,8 @@ class Reporter {
     add("entries", EndOf(raft.last).value());
     add("applied", cluster_.ReadableEnd(id).value());
     add("quarantined", false);
-    add("cluster", Text(cluster_.Find(id)->raft().cluster().value()));
+    const ClusterId cluster = cluster_.Find(id)->raft().cluster();  // an imported single node has none
+    add("cluster", cluster == ClusterId() ? "" : Text(cluster.value()));
     if (options_.logins == 1 || options_.logins == 2) add("open/client", {});
     Json voters = Json::array();
     for (const NodeId voter : raft.membership.Voters()) voters.push_back(voter.value());

@@ -79,12 +79,12 @@ Cluster::Machine& Cluster::AddMachine(NodeId id, NodeId node) {
   machine.storage = std::make_unique<Storage>(
       StorageContext{world_, {options_.segment_bytes, options_.table_bytes, engine_images_}, verdict_, probes_},
       *machine.hardware,
-      Storage::Listener{on_step,
-                        {[this, &machine](const io::LogBatch& batch) { OnLogIssued(machine, batch); },
-                         [this, id] { JudgesOf(id).OnLogDurable(id); }, [this, id] { JudgesOf(id).OnLogFailed(id); }},
-                        [this, id](LogId last, std::uint64_t sum, bool installed) {
-                          JudgesOf(id).OnState(id, last, sum, installed);
-                        }});
+      Storage::Listener{
+          on_step,
+          {[this, &machine](const io::LogBatch& batch) { OnLogIssued(machine, batch); },
+           [this, id] { JudgesOf(id).OnLogDurable(id); }, [this, id] { JudgesOf(id).OnLogFailed(id); }},
+          [this, id](LogId last, std::uint64_t sum, bool installed) { JudgesOf(id).OnState(id, last, sum, installed); },
+          [this, &machine] { OnSetAside(machine); }});
   ids_.push_back(id);
   return machine;
 }

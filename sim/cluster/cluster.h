@@ -136,6 +136,8 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] Situation SituationOf(const Branch& branch) const;
   // A directory of the node `node` has been copied.
   [[nodiscard]] bool WasCopied(NodeId node) const;
+  // A fault has corrupted data of any machine.
+  [[nodiscard]] bool WasCorrupted() const;
   // The machine of the running leader with the highest term, in the main history.
   [[nodiscard]] std::optional<NodeId> Leader() const;
   [[nodiscard]] Histories& histories() const { return histories_; }
@@ -208,6 +210,7 @@ class Cluster : private io::NetworkObserver {
     Volume volume;
     Process process;
     std::optional<OldDisk> old_disk;
+    std::optional<Directory> set_aside;  // corrupt, and kept by the node
     Instant down_since;
     Secrecy secrecy{};
     bool keep_down = false;
@@ -242,6 +245,8 @@ class Cluster : private io::NetworkObserver {
   void MoveTo(NodeId id, const Endpoint& address);
   // What the checkers and the fault model must know of a directory that is about to be emptied.
   void NoteEmptied(Machine& machine);
+  void OnSetAside(Machine& machine);
+  void CheckSetAside(Machine& machine);
   [[nodiscard]] bool IsEmpty(const Machine& machine) const;
   [[nodiscard]] Health HealthOf(const Machine& machine) const;
 
@@ -272,6 +277,7 @@ class Cluster : private io::NetworkObserver {
   NodeSet ids_;
   std::map<NodeId, Machine> machines_;
   std::uint32_t move_count_ = 0;
+  bool has_set_aside_ = false;
   NodeSet former_learners_;
   Instant starts_held_until_;
   DownListener on_down_;

@@ -13,6 +13,9 @@
 namespace metasrv::sim {
 namespace {
 
+constexpr Property kExchangePrecedesDiscard = {
+    "corrupt data outlives its vote",
+    "A node removes its corrupt data only when a committed membership has replaced it.", "docs/decisions/0045"};
 constexpr std::uint64_t kFirstCopy = 100;  // above every node id
 constexpr io::DrawKind kCopyIsSynced("copy.is_synced");
 constexpr std::uint32_t kCopyIsSyncedPpm = 300'000;
@@ -71,6 +74,7 @@ void Cluster::NoteEmptied(Machine& machine) {
   const NodeId id = machine.id;
   Freeze(machine.volume);
   machine.old_disk.reset();
+  machine.set_aside.reset();
   if (HealthOf(machine) == Health::kSound && histories_.InMain(id)) {
     auto& partner = machine.volume.directory.partner;
     if (!partner) partner = PartnerOf(NodeOf(id), histories_.main().judges.Memberships());
@@ -79,6 +83,23 @@ void Cluster::NoteEmptied(Machine& machine) {
   machine.volume = {.directory = {.machine = id, .node = NodeOf(id)}};
   JudgesOf(id).OnDiskReplaced(id);
   histories_.Assign(id, histories_.main());
+}
+
+void Cluster::OnSetAside(Machine& machine) {
+  has_set_aside_ = true;
+  const Directory corrupt = machine.volume.directory;
+  const bool was_in_main = histories_.InMain(machine.id);
+  NoteEmptied(machine);
+  if (was_in_main) machine.set_aside = corrupt;
+}
+
+void Cluster::CheckSetAside(Machine& machine) {
+  if (!machine.set_aside || machine.storage->directory().repair().is_refilling()) return;
+  const Directory corrupt = *std::exchange(machine.set_aside, std::nullopt);
+  probes_.Hit(Probe::k_corrupt_data_replaced);
+  const std::vector<Membership> memberships = JudgesOf(machine.id).Memberships();
+  if (memberships.empty() || HoldsVote(corrupt, memberships.front()))
+    verdict_.Broken(kExchangePrecedesDiscard, Name(machine.id));
 }
 
 void Cluster::ReturnOldDisk(NodeId id) {
@@ -96,7 +117,7 @@ void Cluster::ReturnOldDisk(NodeId id) {
 void Cluster::PutBack(NodeId id, const Storage::Volume& image) {
   CHECK(!StepOf(id));
   Machine& machine = At(id);
-  machine.volume.forgotten_end = machine.storage->IssuedLog().end();
+  machine.volume.forgotten_end = std::max(machine.volume.forgotten_end, machine.storage->IssuedLog().end());
   machine.storage->Load(image, true);
   JudgesOf(id).OnDiskWentBack(id);
 }
@@ -202,6 +223,8 @@ Situation Cluster::SituationOf(const Branch& branch) const {
   }
   return situation;
 }
+
+bool Cluster::WasCorrupted() const { return has_set_aside_ || histories_.main().judges.EverRotten(); }
 
 bool Cluster::WasCopied(NodeId node) const {
   return std::ranges::any_of(machines_ | std::views::keys, [&](NodeId id) { return id != node && NodeOf(id) == node; });

@@ -52,7 +52,8 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
                            admin_.streams(),
                            peers_,
                            archive_,
-                           on_job},
+                           on_job,
+                           NodeOf(machine.id)},
       [&process]() -> const node::Node& { return *process.node; });
   // A server that is destroyed after a crash reports nothing.
   const auto while_alive = [this, &machine](auto handle) {
@@ -93,6 +94,7 @@ void Cluster::OnTrace(Machine& machine, const TraceEvent& event) {
     is_fatal ? probes_.Hit(Probe::k_node_fatal) : machine.process.stop_check->OnNodeStopped();
     JudgesOf(machine.id).OnFailed(machine.id);
   }
+  if (event.kind == TraceKind::kApplied && machine.hardware->running()) CheckSetAside(machine);
   if (on_trace_) on_trace_(machine.id, event);
 }
 

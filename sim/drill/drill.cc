@@ -38,7 +38,7 @@ void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
   if (!std::ranges::all_of(survivors_, [this](NodeId id) { return cluster_.Ready(id); })) return;
   const NodeId leader = *cluster_.Leader();
   if (const auto probed = DrawFrom(survivors_); probed && !Get(*probed, "/v1/ready")) return;
-  switch (world_.draws().Between(kOrder, 0, 0, 13)) {
+  switch (world_.draws().Between(kOrder, 0, 0, 18)) {
     case 0: return Transfer(leader);
     case 1: return StopLeader(leader);
     case 2: return TakeSnapshot();
@@ -51,10 +51,13 @@ void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
     case 9: return ForceSingleVoter(leader);
     case 10: return MakeMistakes(leader);
     case 11: return options_.archive != 0 ? RepairBucket(leader) : MakeMistakes(leader);
-    default:
+    case 12:
+    case 13:
       // A deaf or mute node may ask to join at any time, and so undo a removal.
       if (options_.healing_mode() == Healing::kAll) RemoveAndJoin(leader);
       if (options_.healing_mode() == Healing::kCoreDead) RemoveDead(leader);
+      return;
+    default: return Sicken(leader);
   }
 }
 
@@ -86,13 +89,6 @@ bool Drill::Poll(NodeId machine, const std::string& target, const std::function<
     const std::string complaint = Name(machine) + ", " + target + ": " + reply->body;
     if (!await_([&] { return world_.now() >= next && next < end; }, kPollInterval * 2, complaint)) return false;
   }
-}
-
-bool Drill::AwaitFinding(NodeId machine, const std::string& text) {
-  const auto has_finding = [&](const AdminReply& reply) {
-    return reply.body.find(text, reply.body.find("\"findings\":")) != std::string::npos;
-  };
-  return Poll(machine, "/v1/cluster/overview", has_finding, kOrderTimeout);
 }
 
 bool Drill::AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint) {
@@ -160,8 +156,7 @@ void Drill::MakeRoom() {
       return cluster_.Running(*node) && cluster_.Find(*node)->raft().core().space() == step.second;
     };
     if (!await_(knows, kOrderTimeout, Name(*node) + " does not act on the room that its disk has")) return;
-    if (step.second == SpaceLevel::kLow && !AwaitFinding(*node, "Node " + IdOf(*node) + " is short of disk space"))
-      return;
+    if (step.second == SpaceLevel::kLow && !AwaitFinding(*node, "low_space", *node)) return;
   }
 }
 

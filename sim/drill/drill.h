@@ -49,7 +49,6 @@ class Drill {
   // Repeats the request until its answer passes.
   bool Poll(NodeId machine, const std::string& target, const std::function<bool(const AdminReply&)>& passes,
             Duration timeout);
-  bool AwaitFinding(NodeId machine, const std::string& text);
   bool AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint);
   void Transfer(NodeId leader);
   void TakeSnapshot();
@@ -65,6 +64,21 @@ class Drill {
   std::vector<std::string> Call(NodeId machine, const char* method, const std::string& request);
   void InspectStatusCall(NodeId machine, Verdict& verdict);
 
+  // sickness.cc
+  void Sicken(NodeId leader);
+  void SlowDown(NodeId leader);
+  void FillAlmost(NodeId leader);
+  void SetClockAhead(NodeId leader);
+  void FailOverWithoutDns(NodeId leader);
+  void CutLink(NodeId leader);
+  void CorruptDirectory();
+  // Whether the node has acknowledged it.
+  bool Write(NodeId machine);
+  bool Pause(Duration span);
+  bool AwaitFinding(NodeId machine, const char* code, NodeId subject, Duration timeout = kOrderTimeout);
+  // Until every finding that is left has a cause in the run.
+  void AwaitHealth(NodeId machine);
+  [[nodiscard]] bool HasCause(const std::string& code, std::optional<NodeId> subject) const;
   // restarts.cc
   void StopLeader(NodeId leader);
   bool Restart(NodeId machine);

@@ -19,6 +19,7 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   if (survivors_.empty()) return;
   const NodeId machine = *DrawFrom(survivors_);
   probes_.Hit(Probe::k_inspected);
+  if (IsWhole() && options_.admin_apart == 0) AwaitHealth(machine);
   for (const std::string& target : ReportedPages()) {
     if (cluster_.Ready(machine) && !verdict.failed()) InspectPage(machine, target, verdict);
   }
@@ -34,17 +35,20 @@ void Drill::InspectPage(NodeId machine, const std::string& target, Verdict& verd
   ExpectedReport(cluster_, options_, survivors_, machine, target).Check(before, reply->body, verdict);
 }
 
-// Beside the reported files, some are kept for reuse, one may be made ahead, and one may be about to be removed.
+// Beside the reported files, some are kept for reuse, and one may be made ahead. Those of a purge go one by one.
 void Drill::InspectLogFiles(NodeId machine, Verdict& verdict) {
-  io::SimFileSystem files(0);
-  files.Load(cluster_.machine(machine).disk().files());
-  const auto names = files.List(io::DataPaths(io::JoinPath(kRaftDir, io::kMetaDirName)).log).value();
-  const std::size_t reported = cluster_.Find(machine)->status().log.closed_wal_bytes.size() + 1;
-  const auto found = static_cast<std::size_t>(
-      std::ranges::count_if(names, [](const std::string& name) { return name.ends_with(".wal"); }));
-  if (found >= reported && found <= reported + 2 + options_.knobs.at("io.free_files_max")) return;
-  verdict.Broken(kReportsAreTrue, Name(machine) + " has " + std::to_string(found) + " log files, and reports " +
-                                      std::to_string(reported));
+  const auto mismatch = [&] {
+    io::SimFileSystem files(0);
+    files.Load(cluster_.machine(machine).disk().files());
+    const auto names = files.List(io::DataPaths(io::JoinPath(kRaftDir, io::kMetaDirName)).log).value();
+    const std::size_t reported = cluster_.Find(machine)->status().log.closed_wal_bytes.size() + 1;
+    const auto found = static_cast<std::size_t>(
+        std::ranges::count_if(names, [](const std::string& name) { return name.ends_with(".wal"); }));
+    if (found >= reported && found <= reported + 2 + options_.knobs.at("io.free_files_max")) return std::string();
+    return Name(machine) + " has " + std::to_string(found) + " log files, and reports " + std::to_string(reported);
+  };
+  if (mismatch().empty() || !Pause(kOrderTimeout)) return;
+  if (const std::string lasting = mismatch(); !lasting.empty()) verdict.Broken(kReportsAreTrue, lasting);
 }
 
 // A transaction whose condition fails shows in all tables, unless they are sampled or full.

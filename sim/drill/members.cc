@@ -17,7 +17,7 @@ void Drill::RemoveDead(NodeId leader) {
   NodeSet dead = MembershipAt(leader).Voters();
   std::erase_if(dead, [this](NodeId id) { return cluster_.Running(id) || cluster_.WasCopied(id); });
   const auto node = DrawFrom(dead);
-  if (!node || !AwaitFinding(leader, "Node " + std::to_string(node->value()) + " at ")) return;
+  if (!node || !AwaitFinding(leader, "no_answer", *node)) return;
   if (Remove(leader, *node)) probes_.Hit(Probe::k_drill_remove_dead);
 }
 

@@ -19,9 +19,7 @@ class RotLog final : public Fault {
   // Whoever has to live on must not count on such a disk.
   void End() override {
     for (const NodeId id : cluster_.ids()) {
-      if (!cluster_.storage(id).is_corrupt()) continue;
-      cluster_.Crash(id);
-      cluster_.WipeDisk(id);
+      if (cluster_.storage(id).is_corrupt()) cluster_.Crash(id);
     }
   }
 };
@@ -31,9 +29,7 @@ class RotLog final : public Fault {
 extern const FaultKind k_rot_log = {
     .name = "rot_log",
     .group = FaultGroup::kOverTime,
-    .line =
-        "the log of a node, or what belongs to it, can not be read any more: the node says so and stops; its disk is "
-        "emptied, and it joins again",
+    .line = "a file of a node is corrupt, truncated or gone; the node refills its directory from the other voters",
     .options = {EveryMs("rot_log_every_ms", 80'000, 500, 4000)},
     .themes = {Theme::kDisks},
     .make = Make<RotLog>,

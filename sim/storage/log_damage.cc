@@ -48,8 +48,11 @@ void DamageLogSomewhere(io::FileSystem& files, Prng& random) {
   const WrittenSector& newest =
       *std::ranges::max_element(sectors, {}, [](const auto& one) { return one.sector.write; });
   const WrittenSector& victim = sectors[random.Below(sectors.size())];
-  const std::uint64_t how = random.Below(4);
-  if (how == 0 && victim.path != newest.path) return CHECK(files.Remove(victim.path).has_value());
+  const std::uint64_t how = random.Below(5);
+  const WrittenSector& cut = random.Below(2) == 0 ? victim : newest;
+  if (how == 0) return CHECK(files.Remove(cut.path).has_value());
+  if (how == 3)
+    return CHECK(io::ReplaceFile(files, cut.path, io::ReadFile(files, cut.path, cut.at).value()).has_value());
   if (how == 1 && victim.sector.write < newest.sector.write) return Overwrite(files, victim, {});
   // A misdirected write.
   if (how == 2 && victim.at != newest.at) return Overwrite(files, victim, newest.sector);
@@ -58,9 +61,9 @@ void DamageLogSomewhere(io::FileSystem& files, Prng& random) {
   Overwrite(files, victim, flipped);
 }
 
-void DamageLogForCertain(io::FileSystem& files) {
-  CHECK(
-      io::ReplaceFile(files, io::JoinPath(LogPath(), "9999999999.wal"), std::string(io::kBlockBytes, '?')).has_value());
+void DamageState(io::FileSystem& files) {
+  const io::DataPaths paths(io::JoinPath(kRaftDir, io::kMetaDirName));
+  CHECK(io::ReplaceFile(files, io::SimEngineImages::PathIn(paths.state), "?").has_value());
 }
 
 }  // namespace metasrv::sim

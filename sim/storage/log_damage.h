@@ -5,11 +5,11 @@
 
 namespace metasrv::sim {
 
-// Corrupts a drawn sector of the log in kRaftDir, or deletes one of its files. The newest write is spared from all but
-// flipped bits: no store can tell that its newest end is gone. The damage may be in space that the log does not need.
+// Corrupts a drawn sector of the log in kRaftDir, or truncates or deletes one of its files. The newest write is never
+// zeroed, which no store can tell from a torn write. The damage may be in space that the log does not need.
 void DamageLogSomewhere(io::FileSystem& files, Prng& random);
 
-// Adds a file whose first sector is corrupt, which every start must refuse.
-void DamageLogForCertain(io::FileSystem& files);
+// Corrupts the state, which every start must notice.
+void DamageState(io::FileSystem& files);
 
 }  // namespace metasrv::sim

@@ -40,6 +40,7 @@ class ObservedLogStore : public io::LogStore {
   }
   void BeginNow() override { inner_.BeginNow(); }
   [[nodiscard]] io::LogStats Stats() const override { return inner_.Stats(); }
+  [[nodiscard]] io::SyncLatency sync_latency() const override { return inner_.sync_latency(); }
   [[nodiscard]] std::optional<std::uint64_t> FreeBytes() const override { return inner_.FreeBytes(); }
   [[nodiscard]] bool HasRoom() override { return inner_.HasRoom(); }
 

@@ -6,6 +6,7 @@
 #include "io/files.h"
 #include "io/real/log/log_facts.h"
 #include "sim/upstream/upstream_writer.h"
+#include "sm/read.h"
 #include "stores/new_content.h"
 #include "stores/node_stores.h"
 
@@ -82,12 +83,13 @@ io::Result<DiskImage> ReadDirectory(const stores::Backend& backend, const io::Si
   if (!directory) return std::unexpected(directory.error());
   if ((*directory)->is_upstream()) return DiskImage();
   StoppedLoop loop;
-  const auto log = backend.OpenLog((*directory)->paths(), io::LogUse::kRead, loop);
+  auto state = ReadState(backend.files, images, (*directory)->paths());
+  if (!state) return std::unexpected(state.error());
+  const auto log =
+      backend.OpenLog((*directory)->paths(), io::LogUse::kRead, loop, {sm::ReadLastApplied(sm::MapReader(*state))});
   if (!log) return std::unexpected(log.error());
   auto contents = (*log)->Load();
   if (!contents) return std::unexpected(contents.error());
-  auto state = ReadState(backend.files, images, (*directory)->paths());
-  if (!state) return std::unexpected(state.error());
   return DiskImage{LogImage::Of(*std::move(contents)), *std::move(state)};
 }
 

@@ -7,6 +7,7 @@
 #include "sim/checkers/invariants/node_view.h"
 #include "sim/storage/log_damage.h"
 #include "sm/read.h"
+#include "stores/damage.h"
 
 namespace metasrv::sim {
 namespace {
@@ -47,8 +48,10 @@ void Storage::Broken(const Property& property, const std::string& detail) {
 
 // --- Processes
 
-bool Storage::Open(std::function<void()> on_durable) {
-  on_durable_ = std::move(on_durable);
+bool Storage::Open(std::function<void()> on_durable, NodeId id, std::vector<Endpoint> join) {
+  const auto ignore = [](const std::string&) {};
+  options_ = {.raft_dir = kRaftDir, .id = id, .join = std::move(join), .messages = {ignore, ignore}};
+  options_.on_durable = std::move(on_durable);
   if (!Start()) return false;
   // After a failed write the page cache may show more than the disk holds, and only a power cut tells them apart.
   if (std::exchange(follows_failed_call_, false) && random_.Chance(kCutAfterStartPpm)) {
@@ -69,7 +72,7 @@ bool Storage::Start() {
         stores_.reset();
         Recover();
       });
-  if (opened && is_corrupt_) Broken(kDamageStops, "it starts");
+  if (opened && is_corrupt_) OnSetAside();
   if (!opened && !is_corrupt_) Broken(kRestartable, opened.error().detail);
   if (!opened || context_.verdict.failed()) {
     stores_.reset();
@@ -86,17 +89,32 @@ io::Result<void> Storage::OpenStores() {
   durable_generation_.reset();
   const io::SimEngineOptions engine{.faults = disk_.faults().engine,
                                     .on_synced = [this](auto number) { OnEngineSynced(number); }};
-  const auto ignore = [](const std::string&) {};
-  stores::NodeStoresOptions options{.raft_dir = kRaftDir, .messages = {ignore, ignore}};
-  options.on_durable = on_durable_;
   auto opened = stores::NodeStores::Open(
-      MakeBackend(context_.shape, disk_.files(), disk_, machine_.clock(), random_, engine), options, machine_.loop());
+      MakeBackend(context_.shape, disk_.files(), disk_, machine_.clock(), random_, engine), options_, machine_.loop());
   if (!opened) return std::unexpected(opened.error());
   stores_ = *std::move(opened);
   auto contents = stores_->log().Load();
   if (!contents) return std::unexpected(contents.error());
   found_.log = LogImage::Of(*std::move(contents));
   return {};
+}
+
+void Storage::OnSetAside() {
+  const stores::RepairRecord& repair = stores_->repair();
+  if (!repair.is_refilling() || found_.log != LogImage()) return Broken(kDamageStops, "it starts");
+  io::SimFileSystem files(0);
+  files.Load(disk_.files());
+  files.CutPower();
+  files.Restart();
+  const io::DataPaths kept(
+      io::DataSwap::Of(files, io::JoinPath(kRaftDir, io::kMetaDirName))->damaged(repair.damaged.back()));
+  if (!io::DataSurvey::Of(files, kept)->HasState()) Broken(kDamageStops, "its corrupt data is gone");
+  context_.probes.Hit(Probe::k_corrupt_data_set_aside);
+  listener_.on_set_aside();
+  is_corrupt_ = false;
+  ledger_.Reset({});
+  promised_state_.reset();
+  Found({});
 }
 
 void Storage::Observe() {
@@ -220,11 +238,25 @@ void Storage::Damage() {
   damaged.Load(disk_.files());
   DamageLogSomewhere(damaged, random_);
   const auto read = ReadDirectory(ToolBackend(damaged), context_.shape.images);
-  if (read && read->log != whole->log) {
-    Broken(kDamageStops, "its log had " + Summary(whole->log) + ", and opens with " + Summary(read->log));
-  }
-  if (read) DamageLogForCertain(damaged);
+  if (read) CheckHarmless(damaged, *whole, *read);
+  if (read) DamageState(damaged);
+  if (random_.Below(4) == 0) static_cast<void>(stores::NoteDamage(damaged, kRaftDir, "as a running node has found"));
   disk_.files().Load(damaged);
+}
+
+// The log may have lost entries that the state contains, or a write that was never acknowledged.
+void Storage::CheckHarmless(io::SimFileSystem& damaged, const DiskImage& whole, const DiskImage& read) {
+  LogImage purged = whole.log;
+  io::LogBatch purge;
+  purge.purge_to = sm::ReadLastApplied(sm::MapReader(whole.state));
+  purged.Apply(purge);
+  if (read.log != purged && !ledger_.Permits(read.log)) {
+    return Broken(kDamageStops, "its log had " + Summary(whole.log) + ", and opens with " + Summary(read.log));
+  }
+  if (read.log == purged && read.log != whole.log) context_.probes.Hit(Probe::k_corrupt_entries_purged);
+  const auto started = StartAndStop(ToolBackend(damaged));
+  const auto again = ReadDirectory(ToolBackend(damaged), context_.shape.images);
+  if (!started || !again || !HasSameContent(*again, read)) Broken(kRestartable, "harmless damage changes a start");
 }
 
 bool Storage::RotState(const std::string& key, std::string value) {

@@ -21,7 +21,8 @@ namespace metasrv::sim {
 inline constexpr Property kRestartable = {
     "every disk opens", "A node can be started from whatever a crash left on its disk.", "docs/STORAGE.md"};
 inline constexpr Property kDamageStops = {
-    "a damaged log is not used", "A node whose log can not be read says so and does not start.", "docs/STORAGE.md, K7"};
+    "a damaged log is not used", "Damage to one file is harmless, or the node keeps its data aside or does not start.",
+    "docs/STORAGE.md, K7"};
 inline constexpr Property kLogKeepsAcknowledged = {
     "a log keeps what it acknowledged",
     "After a crash the files of a log hold every acknowledged batch, and a prefix of the later ones.",
@@ -75,6 +76,7 @@ class Storage {
     std::function<void(DiskStep step)> on_step;  // must not kill the node at once, but may schedule events
     ObservedLogStore::Listener log;
     ObservedStateStore::Changed on_state;
+    std::function<void()> on_set_aside = [] {};  // a start has replaced corrupt stores by empty ones
   };
 
   Storage(const StorageContext& context, io::SimMachine& machine, Listener listener);
@@ -90,8 +92,8 @@ class Storage {
   void Load(const Volume& volume, bool is_synced);
 
   // --- Processes. Starts that fail under a fault are repeated at once. ---
-  // False when the log is corrupt, or the verdict has failed. Requires: the machine was just powered on.
-  [[nodiscard]] bool Open(std::function<void()> on_durable);
+  // False when corrupt stores are not set aside, or the verdict has failed. Requires: the machine was just powered on.
+  [[nodiscard]] bool Open(std::function<void()> on_durable, NodeId id = {}, std::vector<Endpoint> join = {});
   [[nodiscard]] stores::NodeStores& directory() { return *stores_; }
   // Requires: the machine has ended its process, and the node is destroyed.
   void Close();
@@ -100,7 +102,7 @@ class Storage {
   [[nodiscard]] const ObservedStateStore& state() const { return *state_; }
 
   // --- Faults ---
-  // Reads of the log fail from now on, and its files are damaged when the process has ended. Requires: it runs.
+  // Reads of the log fail from now on, and a file is damaged when the process has ended. Requires: it runs.
   void CorruptLog();
   [[nodiscard]] bool is_corrupt() const { return is_corrupt_; }
   // Changes a row behind the node's back. False while a state is being installed.
@@ -122,6 +124,7 @@ class Storage {
   // storage.cc
   [[nodiscard]] bool Start();
   [[nodiscard]] io::Result<void> OpenStores();
+  void OnSetAside();
   void Observe();
   void OnEngineSynced(io::SimEngineImages::Number number);
   void OnStatePromised(const std::optional<LogId>& last);
@@ -130,6 +133,7 @@ class Storage {
   void Recover();
   void Found(DiskImage image);
   void Damage();
+  void CheckHarmless(io::SimFileSystem& damaged, const DiskImage& whole, const DiskImage& read);
 
   // storage_attempts.cc
   [[nodiscard]] stores::Backend ToolBackend(io::FileSystem& files);
@@ -159,7 +163,7 @@ class Storage {
   bool follows_failed_call_ = false;        // the last process met an injected error
   io::SimFileSystem::Image unsynced_copy_;  // until a start has synced it
 
-  std::function<void()> on_durable_;
+  stores::NodeStoresOptions options_;  // of the present process
   std::unique_ptr<stores::NodeStores> stores_;
   std::unique_ptr<ObservedLogStore> log_;
   std::unique_ptr<ObservedStateStore> state_;

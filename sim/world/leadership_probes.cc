@@ -37,6 +37,7 @@ void CountLeadershipEvent(const TraceEvent& event, Probes& probes) {
     case TraceKind::kHandOver:
       switch (static_cast<node::HandOverReason>(event.a)) {
         case node::HandOverReason::kSlowDisk: return probes.Hit(Probe::k_stall_hand_over);
+        case node::HandOverReason::kLowSpace:
         case node::HandOverReason::kFullDisk: return probes.Hit(Probe::k_space_hand_over);
         case node::HandOverReason::kOperator:
         case node::HandOverReason::kStopping: return;

@@ -29,6 +29,7 @@ namespace metasrv::sim {
   X(quarantine_survived_restart) X(state_scrubbed) X(divergence_seen) X(snapshot_doubted) X(transfer_started) \
   X(transfer_done) X(transfer_deposed) X(transfer_timed_out) X(timeout_now) X(write_held) X(stop_hand_over) \
   X(stop_handed_over) X(stall_hand_over) X(stall_step_down) X(stall_exit) X(slow_node_waited) X(old_disk_refused) \
+  X(corrupt_data_set_aside) X(corrupt_data_replaced) X(corrupt_entries_purged) \
   X(damaged_log_refused) X(disk_lied) X(silent_disk_refused) X(voter_refilled) X(vote_refused_by_disk) \
   X(watch_begun) X(watch_of_one_key) X(watch_on_follower) X(watch_on_learner) X(watch_begun_in_batch) X(api_write) \
   X(api_read) X(api_read_failed) X(api_unknown) X(api_not_reached) X(api_watch_begun) X(api_watch_event) \
@@ -45,6 +46,7 @@ namespace metasrv::sim {
   X(peer_dialled) X(peer_message) X(peer_call_answered) X(peer_call_not_sent) X(peer_call_unanswered) \
   X(peer_sender_rejected) X(api_cancelled) X(api_deadline_exceeded) X(api_tool_call) X(backup_compared) \
   X(imported) X(taken_over) X(start_killed) X(start_failed) X(power_cut_after_start) X(bulk_entry) \
+  X(drill_slow_leader) X(drill_full_leader) X(drill_clock) X(drill_dns) X(drill_link) X(drill_corruption) \
   X(drill_move_all) X(drill_wipe) X(drill_swap) X(drill_replace) X(drill_promote) X(drill_rolling) X(drill_close) \
   X(drill_feature) X(drill_force) X(drill_mistakes) X(drill_outage) X(inspected) X(rolled_back) X(archive_diverged) X(tool_took_over) \
   X(tool_exported) X(tool_imported) X(tool_restored) \

@@ -42,15 +42,14 @@ ClusterId NameOf(const NewCluster& cluster, const std::optional<LogId>& base, st
   return ClusterId(sm::RowHash(members, (base ? ToString(*base) : "") + " " + Text(state_hash)) | 1);
 }
 
-// What is lost between a state up to `applied` and a log that begins after `before`; empty: nothing.
+}  // namespace
+
 std::string WhatIsLost(const std::optional<LogId>& before, const std::optional<LogId>& applied) {
   if (!before || (applied && applied->index >= before->index)) return {};
   return "the log begins after index " + Text(before->index.value()) + ", but the state " +
          (applied ? "only has entries up to " + ToString(*applied) : "has no entries") +
          ": what is between them is lost";
 }
-
-}  // namespace
 
 std::string ToString(const ImportError& error) {
   if (error.line == 0) return error.reason;

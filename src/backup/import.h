@@ -167,4 +167,7 @@ class Importer {
   std::optional<sm::RowCounts> applied_counts_;  // after ApplyLog, in the place of those of `state_hash_`
 };
 
+// What lies between a state and a log whose first entry follows `before`, for the operator; empty if nothing does.
+[[nodiscard]] std::string WhatIsLost(const std::optional<LogId>& before, const std::optional<LogId>& applied);
+
 }  // namespace metasrv::backup

@@ -63,7 +63,7 @@ Result<std::unique_ptr<MetaClient>> MetaClient::Connect(const std::string& addre
 }
 
 Result<meta::ClusterStatus> MetaClient::Status() {
-  return Ask<meta::ClusterStatus>({"/meta.MetaService/GetClusterStatus", ""});
+  return Ask<meta::ClusterStatus>({"/meta.MetaService/GetClusterStatus", "", {{"x-databend-meta-diagnose", "1"}}});
 }
 
 Result<std::vector<std::string>> MetaClient::MemberList() {

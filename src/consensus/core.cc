@@ -71,9 +71,7 @@ void RaftCore::Handle(const Campaign&) {
 
 void RaftCore::Handle(Received received) {
   if (!ObserveTerm(received.from, received.message)) return;
-  if (IsSecondLeader(received.from, received.message)) {
-    return Trace(TraceKind::kSecondLeader, hard_state_.term.value(), received.from.value());
-  }
+  if (std::holds_alternative<AppendRequest>(received.message) && !AdmitLeader(received.from)) return;
   if (!AdmitAnswer(received)) return;
   std::visit([&](auto& message) { OnMessage(received.from, message); }, received.message);
   if (std::holds_alternative<VoteRequest>(received.message)) StampCandidate(received.incarnation);
@@ -81,9 +79,12 @@ void RaftCore::Handle(Received received) {
 
 // A term has one leader (thesis §3.4), unless copies of data directories run beside the originals: then nothing that a
 // second one says may be followed.
-bool RaftCore::IsSecondLeader(NodeId from, const Message& message) const {
-  return std::holds_alternative<AppendRequest>(message) && hard_state_.leader_established &&
-         hard_state_.voted_for != from;
+bool RaftCore::AdmitLeader(NodeId from) {
+  if (!hard_state_.leader_established || hard_state_.voted_for == from) return true;
+  Trace(TraceKind::kSecondLeader, hard_state_.term.value(), from.value());
+  // An empty node may have heard the first one in another cluster. It gets out of that term.
+  if (!log_.last()) BecomeFollower(Term(hard_state_.term.value() + 1), std::nullopt);
+  return false;
 }
 
 // The term rule (thesis §3.3). False: the message is not to be handled any further.
@@ -113,8 +114,7 @@ bool RaftCore::ObserveTerm(NodeId from, const Message& message) {
                                      .end = LogIndex(0),
                                      .hint_term = std::nullopt,
                                      .refused = std::get<AppendRequest>(message).prev,
-                                     .round = 0,
-                                     .disk = disk_.health()});
+                                     .round = 0});
   }
   return term == hard_state_.term;
 }
@@ -183,10 +183,10 @@ bool RaftCore::MayBeElected() const {
 
 bool RaftCore::IsOnlyVoter() const { return membership_.current().Voters() == NodeSet{options_.id}; }
 
-void RaftCore::ResetElectionTimer() {
+void RaftCore::ResetElectionTimer(std::int64_t factor) {
   const auto low = static_cast<std::uint64_t>(options_.election_timeout_min.micros());
   const auto high = static_cast<std::uint64_t>(options_.election_timeout_max.micros());
-  Instant at = step_.now + Duration::Micros(static_cast<std::int64_t>(prng_.Between(low, high - 1)));
+  Instant at = step_.now + Duration::Micros(static_cast<std::int64_t>(prng_.Between(low, high - 1))) * factor;
   // A node with a slow disk lets every healthy one try first.
   if (disk_.health() != DiskLevel::kOk) at = at + (options_.election_timeout_max - options_.election_timeout_min);
   election_.CampaignAt(at);
@@ -227,6 +227,7 @@ void RaftCore::BecomeFollower(Term term, std::optional<NodeId> leader) {
 
 void RaftCore::SetHardState(HardState state) {
   CHECK_GE(state.term, hard_state_.term);
+  if (state.term > hard_state_.term) election_.OnNewTerm();
   hard_state_ = state;
   step_.Write().hard_state = state;
 }
@@ -262,7 +263,7 @@ Output RaftCore::Finish() {
     ReplicateAll();
     StepDownWhenRemoved();
   }
-  StampRequests();
+  StampMessages();
   if (std::exchange(step_.has_write, false)) {
     Persist write = std::exchange(step_.write, Persist());
     const std::optional<LogIndex> cut = write.reset_to ? write.reset_to->index.Next() : write.truncate_from;

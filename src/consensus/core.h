@@ -65,6 +65,9 @@ class RaftCore {
   [[nodiscard]] bool IsIndispensable() const;
   // Its state and its storage allow this node to lead.
   [[nodiscard]] bool CanLead() const { return commit_.MayEmit() && disk_.CanCarryLeader(); }
+  [[nodiscard]] Fitness fitness() const;
+  // This node leads, and a quorum of voters that answer is fitter.
+  [[nodiscard]] bool HasFitterQuorum() const;
 
  private:
   friend class StateDigest;  // names every member, for the exhaustive test
@@ -78,13 +81,14 @@ class RaftCore {
   void Handle(const Compact& compact);
   void Handle(const Campaign& campaign);
   [[nodiscard]] bool ObserveTerm(NodeId from, const Message& message);
-  [[nodiscard]] bool IsSecondLeader(NodeId from, const Message& message) const;
+  [[nodiscard]] bool AdmitLeader(NodeId from);
   void BecomeFollower(Term term, std::optional<NodeId> leader);
   void LeaveRole();
   [[nodiscard]] bool MayCampaign() const;
   [[nodiscard]] bool MayBeElected() const;
   [[nodiscard]] bool IsOnlyVoter() const;
-  void ResetElectionTimer();
+  // `factor` lengthens the timeout.
+  void ResetElectionTimer(std::int64_t factor = 1);
   void SetHardState(HardState state);
   Entry& AppendToLog(Entry entry);
   void SendNow(NodeId to, Message message);
@@ -110,6 +114,7 @@ class RaftCore {
   void OnMessage(NodeId from, const AppendResponse& response);
   void FollowLeader(NodeId leader);
   [[nodiscard]] std::optional<AppendResponse> RefuseAppend(const AppendRequest& request) const;
+  [[nodiscard]] std::optional<LogId> FindContradicted(const AppendRequest& request) const;
   void StoreEntries(AppendRequest& request);
   void Replicate(NodeId to, Progress& progress);
   [[nodiscard]] bool MaySend(const Progress& progress) const;
@@ -176,7 +181,8 @@ class RaftCore {
   void OnMessage(NodeId from, const TimeoutNow& message);
   [[nodiscard]] std::optional<TransferResult> RefuseTransfer(std::optional<NodeId> to) const;
   [[nodiscard]] bool MayTakeOver(NodeId id) const;
-  [[nodiscard]] std::optional<NodeId> BestSuccessor(bool only_healthier) const;
+  [[nodiscard]] std::optional<NodeId> BestSuccessor(bool only_fitter) const;
+  [[nodiscard]] bool IsFitterMember(NodeId id) const;
   void AdvanceTransfer();
   void NoteSuccessor(NodeId from);
   void EndTransfer(TransferResult result);
@@ -187,7 +193,7 @@ class RaftCore {
   [[nodiscard]] bool MayVote(const VoteRequest& request);
   [[nodiscard]] bool AdmitVote(const Received& received, const VoteResponse& vote);
   void StampCandidate(Incarnation disk);
-  void StampRequests();
+  void StampMessages();
   void NoteRecordedDisk(const AppendRequest& request);
   [[nodiscard]] bool AdmitAnswer(const Received& received);
   [[nodiscard]] bool AdmitProgress(NodeId from, Incarnation disk, const AppendResponse* response);

@@ -29,7 +29,7 @@ void RaftCore::StartElection(bool transfer) {
   Trace(TraceKind::kTermChanged, hard_state_.term.value());
   Trace(TraceKind::kRoleChanged, hard_state_.term.value(), static_cast<std::uint64_t>(RoleName::kCandidate));
   role_ = Candidate{.votes = {}, .own_vote = durability_.next()};
-  ResetElectionTimer();
+  ResetElectionTimer(election_.backoff());
   const VoteRequest request{.term = hard_state_.term, .pre_vote = false, .last = log_.last(), .transfer = transfer};
   for (NodeId voter : membership_.current().Voters()) {
     if (voter == options_.id) continue;
@@ -88,7 +88,7 @@ void RaftCore::OnMessage(NodeId from, const VoteRequest& request) {
     SetHardState({.term = hard_state_.term, .voted_for = from, .leader_established = false});
     Trace(TraceKind::kVoteGranted, hard_state_.term.value(), from.value());
   }
-  ResetElectionTimer();
+  ResetElectionTimer(election_.backoff());
   SendDurable(from, response);
 }
 
@@ -118,7 +118,7 @@ void RaftCore::BecomeLeader() {
   leader.term_start = log_.end();
   leader.since = step_.now;
   leader.heartbeat_at = step_.now + options_.heartbeat_interval;
-  leader.quorum_check_at = step_.now + options_.election_timeout_min;
+  leader.quorum_check_at = step_.now + options_.election_timeout_min * election_.backoff();
   (void)leader.tracker.Follow(membership_.current(), log_.end(), step_.now, step_.now);
   role_ = std::move(leader);
   static_cast<void>(disk_.NoteRecorded(disk_.name()));

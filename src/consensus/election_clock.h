@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
 
 #include "common/time.h"
 
@@ -37,6 +38,13 @@ class ElectionClock {
   }
   [[nodiscard]] bool IsHurried(Instant now) const { return now < hurried_until_; }
 
+  // An election takes several fsyncs, which may outlast the timeout on slow disks. So it gets longer with each term
+  // that commits nothing. One split vote is no sign of that.
+  static constexpr std::int64_t kBackoffMax = 8;
+  void OnNewTerm() { futile_terms_ = std::min(futile_terms_, kBackoffMax) + 1; }
+  void OnCommitInTerm() { futile_terms_ = 0; }
+  [[nodiscard]] std::int64_t backoff() const { return std::max<std::int64_t>(futile_terms_ - 1, 1); }
+
   void EndedLeading(Instant now) { led_until_ = now; }
   // The last time that somebody may have led, as far as this node can tell.
   [[nodiscard]] Instant last_led() const { return std::max(loyal_until_, led_until_); }
@@ -48,6 +56,7 @@ class ElectionClock {
   Instant led_until_;
   Instant leased_until_;
   Instant hurried_until_;
+  std::int64_t futile_terms_ = 0;  // the present one included
 };
 
 }  // namespace metasrv

@@ -68,7 +68,7 @@ void RaftCore::StampCandidate(Incarnation disk) {
   }
 }
 
-void RaftCore::StampRequests() {
+void RaftCore::StampMessages() {
   const MembershipIdentity& identity = membership_.current().identity;
   for (Outgoing& outgoing : step_.out.messages) {
     if (auto* vote = std::get_if<VoteRequest>(&outgoing.message)) {
@@ -77,6 +77,8 @@ void RaftCore::StampRequests() {
     } else if (auto* append = std::get_if<AppendRequest>(&outgoing.message)) {
       append->recorded = identity.Recorded(outgoing.to);
       append->without_lease = !options_.lease;
+    } else if (auto* response = std::get_if<AppendResponse>(&outgoing.message)) {
+      response->fitness = fitness();
     }
   }
 }

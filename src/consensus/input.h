@@ -96,13 +96,14 @@ struct Compact {
 struct TransferLeadership {
   RequestId id;
   std::optional<NodeId> to;
-  bool only_healthier = false;  // without a target: only to a member whose disk does better than this node's
+  bool only_fitter = false;  // without a target: only to a member that is fitter than this node (fitness.h)
 };
 
 // How this node's disk does. A leader with a stalled disk steps down; a follower with one does not campaign, and one
 // with a slow disk waits longer before it does.
 struct DiskHealth {
   DiskLevel level{};
+  Duration sync_latency{};  // as in Fitness
 };
 
 // This node's state is wrong, though its log is right (docs/decisions/0022): it applies nothing and neither leads nor

@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "consensus/fitness.h"
 #include "consensus/types.h"
 
 namespace metasrv {
@@ -59,8 +60,8 @@ struct AppendResponse {
   std::optional<Term> hint_term;  // refusal only: term of entry end - 1, none when end is the start of the log
   std::optional<LogId> refused;   // refusal only: the `prev` that did not match
   std::uint64_t round = 0;
-  DiskLevel disk = DiskLevel::kOk;  // the follower's
-  bool no_space = false;            // the entries behind `end` were not taken: the disk is full
+  Fitness fitness{};      // the follower's
+  bool no_space = false;  // the entries behind `end` were not taken: the disk is full
 
   friend bool operator==(const AppendResponse&, const AppendResponse&) = default;
 };

@@ -114,6 +114,8 @@ struct Output {
   std::vector<LoadEntries> loads;
   std::vector<NodeId> cancel_snapshots;  // the peer no longer needs the running transfer
   std::optional<SnapshotMeta> install_snapshot;
+  // The leader has another entry in the place of this committed one. The node must stop, and do nothing of the above.
+  std::optional<LogId> contradicted;
   std::vector<TraceEvent> trace;
 };
 

@@ -15,6 +15,7 @@ class OwnDisk {
   [[nodiscard]] Incarnation name() const { return name_; }
   [[nodiscard]] DiskLevel health() const { return health_; }
   [[nodiscard]] SpaceLevel space() const { return space_; }
+  [[nodiscard]] Duration sync_latency() const { return sync_latency_; }
   // The leader counts on another disk under this node's name (docs/decisions/0013).
   [[nodiscard]] bool is_refused() const { return is_refused_; }
 
@@ -34,6 +35,7 @@ class OwnDisk {
     const bool is_refused = recorded != Incarnation() && recorded != name_;
     return !std::exchange(is_refused_, is_refused) && is_refused;
   }
+  void SetSyncLatency(Duration latency) { sync_latency_ = latency; }
   // Both return what was so before.
   DiskLevel SetHealth(DiskLevel health) { return std::exchange(health_, health); }
   SpaceLevel SetSpace(SpaceLevel space) { return std::exchange(space_, space); }
@@ -44,6 +46,7 @@ class OwnDisk {
   bool is_refused_ = false;
   DiskLevel health_ = DiskLevel::kOk;
   SpaceLevel space_ = SpaceLevel::kEnough;
+  Duration sync_latency_;
 };
 
 }  // namespace metasrv

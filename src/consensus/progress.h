@@ -36,10 +36,11 @@ class Progress {
 
   [[nodiscard]] LogIndex commit_told() const { return commit_told_; }  // newest commit point sent to it
 
-  [[nodiscard]] DiskLevel disk() const { return disk_; }  // as the member last reported it
+  // As the member last reported it; none before its first answer.
+  [[nodiscard]] const std::optional<Fitness>& fitness() const { return fitness_; }
 
   void Heard(Instant now, std::uint64_t round);
-  void ReportedDisk(DiskLevel level) { disk_ = level; }
+  void SetFitness(const Fitness& fitness) { fitness_ = fitness; }
   // The disk that the last answer came from, when it does not count; 0 when it does.
   [[nodiscard]] Incarnation stranger() const { return stranger_; }
   void ForgetStranger() { stranger_ = {}; }
@@ -90,7 +91,7 @@ class Progress {
   Load load_ = Load::kNone;
   Instant last_heard_;
   std::uint64_t round_ = 0;
-  DiskLevel disk_ = DiskLevel::kOk;
+  std::optional<Fitness> fitness_;
   std::uint64_t match_round_ = 0;  // the last round sent when match_end_ was learned
   std::uint64_t trusted_round_ = 0;
   Incarnation incarnation_;

@@ -75,6 +75,7 @@ bool Raft::CountsDisk(NodeId voter, Incarnation disk) const { return core_->Coun
 bool Raft::HearsOtherDisk(NodeId node, Incarnation disk) const { return core_->HearsOtherDisk(node, disk); }
 bool Raft::IsIndispensable() const { return core_->IsIndispensable(); }
 bool Raft::CanLead() const { return core_->CanLead(); }
+bool Raft::HasFitterQuorum() const { return core_->HasFitterQuorum(); }
 bool Raft::quarantined() const { return core_->quarantined(); }
 
 bool Raft::HasRoomFor(std::size_t bytes) const {

@@ -110,6 +110,8 @@ class Raft {
   [[nodiscard]] bool IsIndispensable() const;
   // Its state and its storage allow this node to lead.
   [[nodiscard]] bool CanLead() const;
+  // This node leads, and a quorum of voters that answer is fitter (fitness.h).
+  [[nodiscard]] bool HasFitterQuorum() const;
   // The state machine is known to be wrong and waits for another one.
   [[nodiscard]] bool quarantined() const;
   // Whether this leader would take a proposal of so many bytes now. Requires: leads().

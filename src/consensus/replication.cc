@@ -25,6 +25,8 @@ void RaftCore::FollowLeader(NodeId leader) {
 }
 
 void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
+  step_.out.contradicted = FindContradicted(request);
+  if (step_.out.contradicted) return;
   FollowLeader(from);
   // The lease of an earlier leader ended before this one was elected.
   election_.SetLeased(!request.without_lease);
@@ -33,8 +35,7 @@ void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
                           .end = LogIndex(0),
                           .hint_term = std::nullopt,
                           .refused = std::nullopt,
-                          .round = request.round,
-                          .disk = disk_.health()};
+                          .round = request.round};
   if (commit_.is_installing()) {
     SendDurable(from, response);  // alive, but the log is about to be replaced
     return;
@@ -57,6 +58,16 @@ void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
   }
 }
 
+// Every leader has all committed entries, unless a majority has lost them or an operator has given them up.
+std::optional<LogId> RaftCore::FindContradicted(const AppendRequest& request) const {
+  const auto differs = [this](const LogId& id) {
+    return id.index >= log_.begin() && id.index < commit_.end() && log_.IdAt(id.index) != id;
+  };
+  if (request.prev && differs(*request.prev)) return log_.IdAt(request.prev->index);
+  const auto entry = std::ranges::find_if(request.entries, differs, &Entry::id);
+  return entry == request.entries.end() ? std::nullopt : log_.IdAt(entry->id.index);
+}
+
 // None: the entry before the request's matches, so the whole prefix does (Log Matching, thesis §3.5).
 std::optional<AppendResponse> RaftCore::RefuseAppend(const AppendRequest& request) const {
   const LogIndex prev_end = EndOf(request.prev);
@@ -76,8 +87,7 @@ std::optional<AppendResponse> RaftCore::RefuseAppend(const AppendRequest& reques
                         .end = hint,
                         .hint_term = hint_term,
                         .refused = request.prev,
-                        .round = request.round,
-                        .disk = disk_.health()};
+                        .round = request.round};
 }
 
 // Appends what is new. A late or repeated request changes nothing: only an entry that differs cuts the log.
@@ -104,7 +114,12 @@ void RaftCore::StoreEntries(AppendRequest& request) {
 void RaftCore::SetCommitEnd(LogIndex end) {
   CHECK_LE(end, log_.end());
   if (!commit_.Raise(end)) return;
-  if (auto* leader = std::get_if<Leader>(&role_)) leader->uncommitted.CommitTo(end);
+  if (const auto last = log_.IdBefore(end); last && last->term == hard_state_.term) election_.OnCommitInTerm();
+  if (auto* leader = std::get_if<Leader>(&role_)) {
+    leader->uncommitted.CommitTo(end);
+    // The backoff of the election ends with the first commit.
+    leader->quorum_check_at = std::min(leader->quorum_check_at, step_.now + options_.election_timeout_min);
+  }
   Trace(TraceKind::kCommitted, commit_.end().value());
 }
 
@@ -115,7 +130,7 @@ void RaftCore::OnMessage(NodeId from, const AppendResponse& response) {
   Progress* progress = leader ? leader->tracker.Find(from) : nullptr;
   if (progress == nullptr) return;
   progress->Heard(step_.now, response.round);
-  progress->ReportedDisk(response.disk);
+  progress->SetFitness(response.fitness);
   if (response.success) {
     CHECK_LE(response.end, log_.end());
     progress->Acked(response.end, leader->round);

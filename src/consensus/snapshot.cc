@@ -21,7 +21,7 @@ void RaftCore::Handle(const SnapshotSent& sent) {
 void RaftCore::Handle(const SnapshotReceived& received) {
   if (received.term < hard_state_.term || commit_.is_installing()) return;
   if (received.term > hard_state_.term) BecomeFollower(received.term, received.from);
-  if (std::holds_alternative<Leader>(role_)) return;
+  if (std::holds_alternative<Leader>(role_) || !AdmitLeader(received.from)) return;
   FollowLeader(received.from);
   // What is committed here already is never replaced by something older; a wrong state by nothing that was applied
   // earlier, and the log brings the rest.

@@ -3,6 +3,7 @@
 
 #include "common/check.h"
 #include "consensus/core.h"
+#include "consensus/quorum.h"
 
 namespace metasrv {
 
@@ -34,7 +35,7 @@ bool RaftCore::LeaseIsForfeit() const {
 
 void RaftCore::Handle(const TransferLeadership& transfer) {
   std::optional<TransferResult> refused = RefuseTransfer(transfer.to);
-  const std::optional<NodeId> to = transfer.to || refused ? transfer.to : BestSuccessor(transfer.only_healthier);
+  const std::optional<NodeId> to = transfer.to || refused ? transfer.to : BestSuccessor(transfer.only_fitter);
   if (!refused && !to) refused = TransferResult::kNoTarget;
   if (refused) {
     step_.out.transfer_done.push_back({transfer.id, *refused, to});
@@ -61,18 +62,19 @@ bool RaftCore::MayTakeOver(NodeId id) const {
   return !now.configs.empty() && Contains(now.configs.back(), id);
 }
 
-// The healthiest, then the most caught-up, then the most recently heard of those that answer.
-std::optional<NodeId> RaftCore::BestSuccessor(bool only_healthier) const {
+// Of those that answer: the best disk, then the most caught-up, then the most recently heard.
+std::optional<NodeId> RaftCore::BestSuccessor(bool only_fitter) const {
   const auto& leader = std::get<Leader>(role_);
   const auto rank = [](const Progress& p) {
-    return std::tuple(p.disk() == DiskLevel::kOk, p.match_end(), p.last_heard());
+    const Fitness reported = p.fitness().value_or(Fitness());
+    return std::tuple(!reported.is_short_of_space, reported.disk == DiskLevel::kOk, p.match_end(), p.last_heard());
   };
   std::optional<NodeId> best;
   for (const auto& [id, progress] : leader.tracker.peers()) {
     const bool answers = progress.last_heard() + options_.election_timeout_min > step_.now;
-    const bool fit = progress.mode() != Progress::Mode::kSnapshot && progress.disk() != DiskLevel::kStalled;
-    const bool healthier = progress.disk() < disk_.health();
-    if (!MayTakeOver(id) || !answers || !fit || (only_healthier && !healthier)) continue;
+    const bool is_able =
+        progress.mode() != Progress::Mode::kSnapshot && progress.fitness().value_or(Fitness()).may_lead;
+    if (!MayTakeOver(id) || !answers || !is_able || (only_fitter && !IsFitterMember(id))) continue;
     if (!best || rank(progress) > rank(*leader.tracker.Find(*best))) best = id;
   }
   CHECK(best != options_.id);
@@ -123,7 +125,25 @@ void RaftCore::OnMessage(NodeId from, const TimeoutNow& message) {
 
 // --- disk
 
+Fitness RaftCore::fitness() const {
+  return {disk_.health(), CanLead(), disk_.space() != SpaceLevel::kEnough, disk_.sync_latency()};
+}
+
+// Requires: this node leads.
+bool RaftCore::IsFitterMember(NodeId id) const {
+  const Tracker& tracker = std::get<Leader>(role_).tracker;
+  const Progress* progress = tracker.Find(id);
+  return progress != nullptr && progress->fitness() && IsFitter(*progress->fitness(), fitness()) &&
+         tracker.Heard(id, step_.now - options_.election_timeout_min);
+}
+
+bool RaftCore::HasFitterQuorum() const {
+  return std::holds_alternative<Leader>(role_) &&
+         HasQuorum(membership_.current(), [this](NodeId id) { return IsFitterMember(id); });
+}
+
 void RaftCore::Handle(const DiskHealth& health) {
+  disk_.SetSyncLatency(health.sync_latency);
   if (health.level == disk_.SetHealth(health.level)) return;
   const bool led = std::holds_alternative<Leader>(role_);
   Trace(TraceKind::kDiskHealth, static_cast<std::uint64_t>(health.level), led ? 1 : 0);

@@ -8,7 +8,6 @@
 #include "ctl/commands.h"
 #include "ctl/print.h"
 #include "ctl/result_json.h"
-#include "ctl/status_findings.h"
 #include "ctl/value_text.h"
 
 namespace metasrv::ctl {
@@ -22,15 +21,50 @@ client::Result<std::unique_ptr<client::MetaClient>> Announce(const std::string& 
   return client::MetaClient::Connect(address, kTimeout);
 }
 
+// A sentence as a part of a line.
+std::string Clause(std::string sentence) {
+  if (sentence.ends_with('.')) sentence.pop_back();
+  if (!sentence.empty() && sentence[0] >= 'A' && sentence[0] <= 'Z') sentence[0] += 'a' - 'A';
+  return sentence;
+}
+
+// What the node says of itself, in every release; then the findings that do not repeat it.
+std::vector<std::string> FindingLines(const meta::ClusterStatus& status) {
+  std::vector<std::string> own;
+  if (status.has_waiting()) {
+    own.push_back(status.waiting());
+  } else if (status.voters().empty()) {
+    own.emplace_back("this node belongs to no cluster yet: let it found one with `single`, or name a member in `join`");
+  } else if (!status.has_leader()) {
+    own.emplace_back("this node knows no leader, so that nothing can be written");
+  }
+  own.insert(own.end(), status.access_warnings().begin(), status.access_warnings().end());
+  std::vector<std::string> lines = own;
+  for (const auto& finding : status.diagnosis().findings()) {
+    const auto repeats = [&](const std::string& line) { return line.ends_with(finding.remedy()); };
+    if (std::ranges::none_of(own, repeats)) lines.push_back(Clause(finding.text()) + ": " + Clause(finding.remedy()));
+  }
+  return lines;
+}
+
+std::expected<int, std::string> ExitStatusOf(const meta::ClusterStatus& status) {
+  constexpr int kWarning = 3;
+  constexpr int kUrgent = 4;
+  if (!status.has_diagnosis())
+    return std::unexpected("--check needs a later release of the server: upgrade it, or ask another node");
+  const auto& findings = status.diagnosis().findings();
+  if (findings.empty() || findings[0].severity() == "notice") return 0;
+  return findings[0].severity() == "warning" ? kWarning : kUrgent;
+}
+
 }  // namespace
 
-CommandResult Execute(const StatusCommand& command, const Terminal& terminal) {
+std::expected<int, std::string> ShowStatus(const StatusCommand& command, const Terminal& terminal) {
   auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
   if (!client) return std::unexpected(client.error());
   const auto status = (*client)->Status();
   if (!status) return std::unexpected(status.error());
-  std::vector<std::string> findings = FindTroubles(*status);
-  findings.insert(findings.end(), status->access_warnings().begin(), status->access_warnings().end());
+  const std::vector<std::string> findings = FindingLines(*status);
   command.json ? void(terminal.out << StatusJson(*status, findings)) : PrintStatus(*status, terminal.out);
   terminal.out.flush();
   if (!command.json && status->has_build()) PrintOneLine(terminal.err, "Build: " + status->build());
@@ -38,7 +72,7 @@ CommandResult Execute(const StatusCommand& command, const Terminal& terminal) {
     if (!command.json) PrintOneLine(terminal.err, "Access: " + port);
   }
   for (const std::string& finding : findings) PrintOneLine(terminal.err, "WARN: " + finding);
-  return {};
+  return command.check ? ExitStatusOf(*status) : 0;
 }
 
 CommandResult Execute(const GetCommand& command, const Terminal& terminal) {

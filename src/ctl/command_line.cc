@@ -106,6 +106,8 @@ class Parser {
   void DeclareClientCommands() {
     auto* status = Subcommand("status", "Print the cluster as one node sees it", StatusCommand{});
     AddGrpcAddress(status);
+    status->app->add_flag("--check", status->command.check,
+                          "Exit with 3 on a warning, and with 4 on an urgent finding");
     auto* get = Subcommand("get", "Print one key as JSON", GetCommand{});
     AddGrpcAddress(get);
     get->app->add_option("--key", get->command.key, "Key to read")->required()->check(TextOnly);
@@ -151,6 +153,8 @@ class Parser {
         ->add_flag("--allow-stale", backup->command.allow_stale,
                    "Export a node that is in no cluster, and replace a newer backup")
         ->excludes(strict);
+    backup->app->add_flag("--salvage", backup->command.salvage, "Export what is readable of a corrupt directory")
+        ->needs("--raft-dir");
     auto* from = AddArchivePoint(backup->app, backup->command.from, "the directory of --db, $TMPDIR or /var/tmp");
     from->excludes("--grpc-api-address", "--raft-dir", "--chunk-size", "--id", "--require-confirmed", "--allow-stale");
     backup->app->get_option("--output")->needs(from);

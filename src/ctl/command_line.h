@@ -29,6 +29,7 @@ struct TimelineSource {
 struct StatusCommand {
   std::string grpc_address;
   bool json = false;
+  bool check = false;
 };
 struct GetCommand {
   std::string grpc_address;

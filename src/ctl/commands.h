@@ -7,7 +7,8 @@
 namespace metasrv::ctl {
 
 // One function per subcommand (metactl.md §4); offline/commands.h has the others.
-[[nodiscard]] CommandResult Execute(const StatusCommand& command, const Terminal& terminal);
+// Returns the exit status.
+[[nodiscard]] std::expected<int, std::string> ShowStatus(const StatusCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const GetCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const UpsertCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const ListCommand& command, const Terminal& terminal);

@@ -80,7 +80,7 @@ CommandResult DumpLog(const DumpLogCommand& command, const OpenDirectory& open_d
   }
   auto directory = open_directory(command.raft_dir);
   if (!directory) return std::unexpected(directory.error().detail);
-  auto content = (*directory)->Load();
+  auto content = (*directory)->Load(nullptr);
   if (!content) return std::unexpected(content.error().detail);
   if (!content->warning.empty()) terminal.err << "WARN: " << content->warning << std::endl;
   const auto& log = content->log;

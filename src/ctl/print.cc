@@ -90,7 +90,8 @@ void PrintStatus(const meta::ClusterStatus& status, std::ostream& out) {
   Line(out, "SnapshotKeyCount", status.snapshot_key_count());
   Line(out, "Node", "id=" + std::to_string(status.id()) + " raft=" + status.endpoint());
   Line(out, "State", status.state());
-  if (status.has_leader()) Line(out, "Leader", status.leader());
+  // Scripts take this line for the end of a restart, so a node without its place has none.
+  if (status.has_leader() && !status.has_waiting()) Line(out, "Leader", status.leader());
   Line(out, "CurrentTerm", status.current_term());
   Line(out, "LastSeq", status.last_seq());
   Line(out, "LastLogIndex", status.last_log_index());

@@ -105,6 +105,14 @@ std::string StatusJson(const meta::ClusterStatus& status, const std::vector<std:
   if (status.has_build()) json["build"] = status.build();
   if (!status.access().empty()) json["access"] = status.access();
   json["findings"] = findings;
+  if (status.has_diagnosis()) json["diagnosis"] = Json::array();
+  for (const auto& finding : status.diagnosis().findings()) {
+    json["diagnosis"].push_back({{"code", finding.code()},
+                                 {"severity", finding.severity()},
+                                 {"node", finding.has_node() ? Json(finding.node()) : Json()},
+                                 {"text", finding.text()},
+                                 {"remedy", finding.remedy()}});
+  }
   return JsonLine(json);
 }
 

@@ -10,6 +10,7 @@
 
 #include "client/admin_client.h"
 #include "client/meta_client.h"
+#include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/archive/commands.h"
 #include "ctl/commands.h"
@@ -58,8 +59,9 @@ CommandResult RestoreAndReport(const RestoreCommand& command, const OpenDirector
   return {};
 }
 
+// Sets `exit_status` for a command that has one besides success and failure.
 CommandResult Dispatch(Command command, const OpenDirectory& open_directory, const ArchiveBackend& archives,
-                       const Terminal& terminal) {
+                       const Terminal& terminal, int& exit_status) {
   return std::visit(
       [&](auto& one) -> CommandResult {
         using T = std::decay_t<decltype(one)>;
@@ -73,6 +75,9 @@ CommandResult Dispatch(Command command, const OpenDirectory& open_directory, con
         if (auto chosen = ChooseServer(one); !chosen) return chosen;
         if constexpr (std::is_same_v<T, ExportCommand>) {
           return ExportFromServer(one, terminal);
+        } else if constexpr (std::is_same_v<T, StatusCommand>) {
+          ASSIGN_OR_RETURN(exit_status, ShowStatus(one, terminal));
+          return {};
         } else if constexpr (std::is_same_v<T, ImportCommand>) {
           return ImportIntoDirectory(one, open_directory, terminal);
         } else if constexpr (std::is_same_v<T, DumpLogCommand>) {
@@ -109,11 +114,12 @@ int Run(std::vector<std::string> arguments, const std::optional<std::string>& ad
     return command.error().exit_code;
   }
   CommandResult result;
+  int exit_status = 0;
   if (command) {
     // Backups and data directories hold secrets. The files of a Lua script are its own matter.
     if (!std::holds_alternative<LuaCommand>(*command)) umask(S_IRWXG | S_IRWXO);
     result = access.Apply();
-    if (result) result = Dispatch(*command, open_directory, archives, terminal);
+    if (result) result = Dispatch(*command, open_directory, archives, terminal, exit_status);
   } else {
     terminal.out << command.error().text;
   }
@@ -126,7 +132,7 @@ int Run(std::vector<std::string> arguments, const std::optional<std::string>& ad
     terminal.err << "Error: can not write to standard output" << std::endl;
     return 1;
   }
-  return 0;
+  return exit_status;
 }
 
 }  // namespace metasrv::ctl

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/time.h"
 #include "consensus/types.h"
 #include "io/directory_record.h"
 #include "io/error.h"
@@ -47,6 +48,12 @@ struct LogStats {
   std::uint64_t wal_offset = 0;  // bytes ever written by this process
   std::uint64_t entry_count = 0;
   std::vector<std::uint64_t> closed_wal_bytes{};  // of wal_bytes, those of each complete file, oldest first
+};
+
+// How long physical writes took to become durable; zeros before the first one.
+struct SyncLatency {
+  Duration last;
+  Duration median;  // of the last few
 };
 
 // Entries of a log as it was when the cursor was made, one at a time. Outlives later writes, and the store.
@@ -98,6 +105,7 @@ class LogStore {
   virtual void BeginNow() {}
 
   [[nodiscard]] virtual LogStats Stats() const = 0;
+  [[nodiscard]] virtual SyncLatency sync_latency() const { return {}; }
 
   // Bytes that may still be written to the disk of this store and of everything beside it; none when that is unknown.
   [[nodiscard]] virtual std::optional<std::uint64_t> FreeBytes() const { return std::nullopt; }

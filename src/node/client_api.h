@@ -86,6 +86,8 @@ struct WatchFigures {
   std::uint64_t ended_no_memory = 0;
 };
 
+enum class ReportDetail : std::uint8_t { kBrief, kFull };  // the latter for the cluster page
+
 // What a member says about itself, or why it does not.
 struct MemberReport {
   NodeId id;
@@ -103,7 +105,8 @@ struct NodeStatus {
   bool flushing = false;           // the state is being made durable
   std::uint64_t flushed_rows = 0;  // changes of rows that flushes of this process made durable
   std::uint64_t last_seq = 0;
-  WallMillis log_time;  // no applied entry has a later one
+  WallMillis log_time;       // no applied entry has a later one
+  WallMillis next_log_time;  // of an entry that this node would propose now
   Membership applied_membership;
   std::optional<LogId> applied_membership_id;
   std::map<NodeId, meta::Node> nodes;  // the replicated node table
@@ -116,20 +119,29 @@ struct NodeStatus {
   SnapshotFigures transfers;
   std::map<NodeId, std::uint64_t> received_bytes;  // of messages, by sender
   WatchFigures watches;
-  std::uint64_t state_hash = 0;      // sm/state_hash.h
-  bool quarantined = false;          // the state is known to be wrong
-  std::uint64_t state_disputes = 0;  // checkpoints at which the voters' states differed without a majority
-  NodeSet upstream_members;          // that still run databend-meta
-  DiskLevel disk{};                  // how quick the log's disk is
-  std::uint64_t free_bytes = 0;      // on that disk; 0: not known
-  std::string shortage;              // what this node does not do for want of room, with the remedy
-  ClusterId cluster;                 // 0: not known
-  std::string rival;                 // leads another cluster that has this node as a member; empty: nobody
-  std::string waiting;               // why this node has no place in a cluster yet, with the remedy; empty: it has
-  bool awaits_confirmation = false;  // Node::ConfirmMove would end that wait
-  std::optional<NodeId> sending_to;  // gets the whole state from this node
-  bool installing = false;           // takes over a whole state
+  std::uint64_t state_hash = 0;          // sm/state_hash.h
+  bool quarantined = false;              // the state is known to be wrong
+  std::uint64_t state_disputes = 0;      // checkpoints at which the voters' states differed without a majority
+  std::uint64_t recent_quarantines = 0;  // of this process, within 24 hours
+  NodeSet upstream_members;              // that still run databend-meta
+  DiskLevel disk{};                      // how quick the log's disk is
+  Duration sync_latency;                 // the median of its recent writes; 0: not known
+  std::uint64_t free_bytes = 0;          // on that disk; 0: not known
+  std::string shortage;                  // what this node does not do for want of room, with the remedy
+  ClusterId cluster;                     // 0: not known
+  std::string rival;                     // leads another cluster that has this node as a member; empty: nobody
+  std::string waiting;                   // why this node has no place in a cluster yet, with the remedy; empty: it has
+  bool awaits_confirmation = false;      // Node::ConfirmMove would end that wait
+  std::optional<NodeId> sending_to;      // gets the whole state from this node
+  bool installing = false;               // takes over a whole state
   bool stopped = false;
+};
+
+// Where a node belongs, as far as its log tells.
+struct Place {
+  ClusterId cluster;
+  std::vector<Endpoint> voters;  // the other ones
+  bool is_committed = false;     // a committed membership counts this directory, in the role that it asks for
 };
 
 // Everything a backup is made of, as of one moment: log and state agree with each other.

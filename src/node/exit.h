@@ -13,7 +13,7 @@ namespace metasrv::node {
 struct Exit {
   ExitReason reason{};
   std::string text;
-  io::ErrorKind error = io::ErrorKind::kIo;  // of kLogFailed
+  io::ErrorKind error = io::ErrorKind::kIo;  // of kLogFailed and kStateFailed
   std::optional<Endpoint> join{};            // of kDiscard: a member of the cluster to join
 };
 

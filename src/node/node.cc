@@ -174,6 +174,7 @@ void Node::Impl::OnFatal(const Exit& exit) {
 void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
   context.budget->CountWrite();
   if (applied.reply.has_node()) peers.OnNodeCommand(entry);
+  if (applied.reply.has_node() || entry.kind == EntryKind::kMembership) startup.OnMembersChanged();
   snapshots.compaction().OnApplied(entry, applied);
   if (change_hook) change_hook(applied);
   requests.proposals().OnApplied(applied);
@@ -182,6 +183,7 @@ void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
 
 void Node::Impl::OnInstalled(const SnapshotMeta& meta) {
   peers.addresses().Reload(context.env.state_store);
+  startup.OnMembersChanged();
   snapshots.OnInstalled(meta);
   if (install_hook) install_hook(*meta.last);
   requests.proposals().OnInstalled(*meta.last);
@@ -319,6 +321,8 @@ NodeStatus Node::status() const {
 }
 
 NodeSet Node::UpstreamMembers() const { return impl_->peers.UpstreamMembers(); }
+bool Node::stopped() const { return impl_->driver.stopped(); }
+
 std::optional<NodeId> Node::leader() const { return impl_->driver.view().leader; }
 const std::map<NodeId, meta::Node>& Node::nodes() const { return impl_->peers.addresses().table(); }
 ExportSource Node::Export() const { return impl_->driver.Export(); }
@@ -340,9 +344,11 @@ void Node::Unwatch(WatchId id) { impl_->watchers.Forget(id); }
 bool Node::IsFeedingWatchers() const { return impl_->watchers.is_feeding(); }
 void Node::StopWatches() { impl_->watchers.Stop(); }
 
-void Node::AskMembers(std::function<void(std::vector<MemberReport>)> done) const {
-  impl_->operator_calls.AskMembers(std::move(done));
+void Node::AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done) const {
+  impl_->operator_calls.AskMembers(detail, std::move(done));
 }
+
+NodeSet Node::AskedWithin(Duration span) const { return impl_->operator_calls.AskedWithin(span); }
 
 void Node::Order(NodeId at, pb::OrderRequest order, std::function<void(std::expected<void, std::string>)> done) {
   impl_->operator_calls.Order(at, std::move(order), std::move(done));

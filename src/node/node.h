@@ -32,11 +32,13 @@ struct Environment {
   // Called once when the node can not go on (disk error): nothing is acknowledged any more. The process should exit.
   std::function<void(const Exit& exit)> on_fatal;
   // What this node tells others about itself, for people (Node::AskMembers). On the loop. Empty: nothing.
-  std::function<std::string()> report = {};
+  std::function<std::string(ReportDetail detail)> report = {};
   // Where this node applies entries that would hold up its loop. Null: on the loop.
   io::Aside* aside = nullptr;
   // Where it reads many rows for other purposes: state transfers, the scrubber, watches. Null: on the loop.
   io::Aside* background = nullptr;
+  // Called at the start of a node that has a membership, and when that or an address may have changed. May be empty.
+  std::function<void(Place place)> on_place = {};
 };
 
 // What applied entries changed, in log order, after the change became readable; for watches and checks.
@@ -89,6 +91,7 @@ class Node {
   void Forward(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done);
 
   [[nodiscard]] NodeStatus status() const;
+  [[nodiscard]] bool stopped() const;
   [[nodiscard]] std::optional<NodeId> leader() const;
   // The replicated node table, from memory.
   [[nodiscard]] const std::map<NodeId, meta::Node>& nodes() const;
@@ -121,7 +124,10 @@ class Node {
   [[nodiscard]] std::shared_ptr<const sm::Snapshot> LocalState() const;
 
   // Asks every member how it is, this one included. `done` gets them in the order of their ids, after a second at most.
-  void AskMembers(std::function<void(std::vector<MemberReport>)> done) const;
+  // It is dropped when the node stops.
+  void AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done) const;
+  // The members that have asked this node.
+  [[nodiscard]] NodeSet AskedWithin(Duration span) const;
   // Passes an operator's order on to member `at`. `done` is told that it has begun, or why not.
   void Order(NodeId at, pb::OrderRequest order, std::function<void(std::expected<void, std::string>)> done);
 

@@ -13,7 +13,7 @@
 namespace metasrv::node {
 
 // Why a leader gives leadership away.
-enum class HandOverReason : std::uint8_t { kOperator, kStopping, kSlowDisk, kFullDisk };
+enum class HandOverReason : std::uint8_t { kOperator, kStopping, kSlowDisk, kFullDisk, kLowSpace };
 
 // How much watches may take of a node.
 struct WatchLimits {
@@ -34,6 +34,7 @@ struct NodeOptions {
   std::optional<std::string> raft_tls_advertise;  // host:port of the second raft port, published to peers
   bool single = false;                            // bootstrap a one-node cluster when the disk is empty
   std::vector<Endpoint> join;                     // members to ask for admission, in order
+  std::vector<Endpoint> former_voters;            // of a corrupt directory: joined only if they list this node
   bool learner = false;                           // join as a non-voting member
   Duration wait_leader_timeout = Duration::Seconds(180);
   // An empty node with `single` waits this long for a cluster that has it as a member, before it bootstraps its own.
@@ -49,7 +50,7 @@ struct NodeOptions {
   Duration disk_step_down_after = Duration::Seconds(10);
   // ... and after this long the node ends; 0: never.
   Duration disk_exit_after = Duration::Seconds(60);
-  // A leader with a slow disk tries to hand over no more often than this.
+  // A leader with a slow or almost full disk tries to hand over no more often than this.
   Duration disk_hand_over_pause = Duration::Seconds(5);
 
   std::uint64_t snapshot_logs_since_last = 1024;  // flush the state after this many applied entries

@@ -105,13 +105,16 @@ std::optional<Message> ToMessage(pb::RaftAppendRequest& m) {
 
 std::optional<Message> ToMessage(const pb::RaftAppendResponse& m) {
   if (m.disk() > static_cast<std::uint32_t>(DiskLevel::kStalled)) return std::nullopt;
+  const auto disk = static_cast<DiskLevel>(m.disk());
+  // Earlier releases report only `disk`.
+  const bool may_lead = !m.cannot_lead() && disk != DiskLevel::kStalled;
   AppendResponse response{Term(m.term()),
                           m.success(),
                           LogIndex(m.end()),
                           std::nullopt,
                           std::nullopt,
                           m.round(),
-                          static_cast<DiskLevel>(m.disk()),
+                          {disk, may_lead, m.is_short_of_space(), Duration::Micros(m.sync_micros())},
                           m.no_space()};
   if (m.has_hint_term()) response.hint_term = Term(m.hint_term());
   response.refused = MaybeId(m.has_refused(), m.refused());
@@ -156,7 +159,10 @@ void Fill(pb::PeerMessage& out, const AppendResponse& m) {
   if (m.hint_term) body->set_hint_term(m.hint_term->value());
   if (m.refused) *body->mutable_refused() = ToProto(*m.refused);
   body->set_round(m.round);
-  body->set_disk(static_cast<std::uint32_t>(m.disk));
+  body->set_disk(static_cast<std::uint32_t>(m.fitness.disk));
+  body->set_cannot_lead(!m.fitness.may_lead);
+  body->set_is_short_of_space(m.fitness.is_short_of_space);
+  body->set_sync_micros(static_cast<std::uint32_t>(m.fitness.sync_latency.micros()));
   body->set_no_space(m.no_space);
 }
 
@@ -309,6 +315,7 @@ pb::PeerMessage MessageEncoder::Header(NodeId to) const {
   out.set_incarnation(sender_.incarnation.value());
   out.set_cluster_id(sender_.cluster.value());
   out.set_forked(sender_.forked);
+  if (sender_.clock != nullptr) out.set_wall_ms(sender_.clock->WallNow().value());
   return out;
 }
 
@@ -405,7 +412,8 @@ std::optional<Decoded> Decode(std::string_view bytes) {
               Incarnation(message.incarnation()),
               ClusterId(message.cluster_id()),
               {},
-              message.forked()};
+              message.forked(),
+              WallMillis(message.wall_ms())};
   if (message.has_checkpoint_report()) {
     out.body = std::move(*message.mutable_checkpoint_report());
   } else if (message.has_snapshot_request()) {

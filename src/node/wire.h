@@ -9,6 +9,7 @@
 
 #include "common/ids.h"
 #include "consensus/message.h"
+#include "io/clock.h"
 #include "log.pb.h"
 #include "meta.pb.h"
 #include "peer.pb.h"
@@ -50,6 +51,7 @@ struct Sender {
   Incarnation incarnation{};
   ClusterId cluster{};
   bool forked = false;
+  const io::Clock* clock = nullptr;  // null: messages do not tell the time
 };
 
 // The small messages that do not belong to Raft.
@@ -109,6 +111,7 @@ struct Decoded {
                pb::SnapshotRequest, pb::Displaced>
       body;
   bool forked = false;  // `cluster` is a fork
+  WallMillis wall{};    // of the sender; 0: not told
 };
 
 // Errors: none when the bytes are not a message that a node of this cluster can have sent.

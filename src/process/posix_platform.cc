@@ -11,6 +11,7 @@
 #include "io/real/legacy/old_log.h"
 #include "io/real/legacy/raft_log.h"
 #include "io/real/rocks/rocks_engine.h"
+#include "process/exit.h"
 #include "process/file_limit.h"
 #include "process/large_pages.h"
 #include "process/profiler.h"
@@ -18,6 +19,7 @@
 #include "server/config/backup.h"
 #include "server/config/directory_help.h"
 #include "server/logging/log.h"
+#include "stores/damage.h"
 
 namespace metasrv {
 namespace {
@@ -41,20 +43,17 @@ class ProcessLogger final : public server::Logger {
   void WriteAudit(std::string_view message, Where where) override { server::LogAudit(message, where); }
 };
 
-void LogBeforeExit(const io::Error& error) {
-  server::LogError(error.detail);
-  server::AwaitLog();
+std::string WithRemedy(const io::Error& error) {
+  return error.detail + (error.kind == io::ErrorKind::kLocked ? "; stop that process, or name another directory" : "");
 }
 
-std::string WithRemedy(const io::Error& error) {
-  if (error.kind == io::ErrorKind::kLocked) return error.detail + "; stop that process, or name another directory";
-  if (error.kind != io::ErrorKind::kCorrupt) return error.detail;
-  return error.detail + "; move the directory away, then let the node join its cluster again or restore a backup";
-}
+// Enough to find the last applied entry of a state.
+constexpr int kFilesToReadState = 16;
 
 io::Result<bool> HoldsNode(stores::NodeStores& stores) {
   ASSIGN_OR_RETURN(const auto log, stores.log().Visit(nullptr));
-  return log.hard_state || log.purged || stores.log().Stats().entry_count > 0 || stores.state().Scan("", "")->Valid();
+  return stores.repair().is_refilling() || log.hard_state || log.purged || stores.log().Stats().entry_count > 0 ||
+         stores.state().Scan("", "")->Valid();
 }
 
 void LogArchive(const server::BackupConfig& backup, const std::optional<archive::Key>& key) {
@@ -111,7 +110,9 @@ std::uint64_t PosixPlatform::RandomSeed() {
 stores::Backend PosixPlatform::Backend(const std::function<void(Phase)>& on_phase) const {
   stores::Backend backend = RealBackend();
   backend.table_bytes = memory_.row_table;
-  backend.open_log = [on_phase](const io::SegmentLogOptions& options, const io::StorageEnv& env) {
+  const auto on_bad_read = std::bind_front(&PosixPlatform::ExitAfterBadRead, this);
+  backend.open_log = [on_phase, on_bad_read](io::SegmentLogOptions options, const io::StorageEnv& env) {
+    options.on_bad_read = on_bad_read;
     const bool is_old = io::IsOldLog(env.files, options.directory).value_or(false);
     if (is_old) on_phase(Phase::kConvertingLog);
     auto log = io::OpenRaftLog(options, env, [](std::uint64_t entries) {
@@ -120,16 +121,29 @@ stores::Backend PosixPlatform::Backend(const std::function<void(Phase)>& on_phas
     if (is_old) on_phase(Phase::kRecovering);
     return log;
   };
-  backend.open_engine = [this](const std::string& directory, bool read_only) {
+  backend.open_engine = [this, on_bad_read](const std::string& directory, bool read_only) {
     return io::OpenRocksEngine({.directory = directory,
                                 .block_cache_bytes = memory_.block_cache,
                                 .table_bytes = memory_.row_table,
                                 .read_only = read_only,
                                 .allocate_block = AllocateCacheBlock,
-                                .on_bad_read = LogBeforeExit,
-                                .open_files_max = FilesForState()});
+                                .on_bad_read = on_bad_read,
+                                .open_files_max = read_only ? kFilesToReadState : FilesForState()});
   };
   return backend;
+}
+
+std::string PosixPlatform::NoteDamage(const std::string& damage) const {
+  return damage + "; " + stores::NoteDamage(io::PosixFileSystem(), config_.raft.raft_dir, damage);
+}
+
+// The reader cannot return an error. The followers see their connections close, and elect a leader at once.
+void PosixPlatform::ExitAfterBadRead(const io::Error& error) const {
+  SetExitDeadline(kFailure);
+  const std::string text = error.kind == io::ErrorKind::kCorrupt ? NoteDamage(error.detail) : error.detail;
+  server::LogError(text);
+  server::AwaitLog();
+  io::DieOfFailedRead({error.kind, text});
 }
 
 std::unexpected<std::string> PosixPlatform::Unusable(const io::Error& error) const {
@@ -137,8 +151,10 @@ std::unexpected<std::string> PosixPlatform::Unusable(const io::Error& error) con
       server::ExplainDirectory(NameOf(config_, "raft_config.raft_dir"), config_.raft.raft_dir, WithRemedy(error)));
 }
 
-PosixPlatform::Result<server::Stores> PosixPlatform::OpenStores(server::StoreEvents events) {
+PosixPlatform::Result<server::Stores> PosixPlatform::OpenStores(std::vector<Endpoint> join,
+                                                                server::StoreEvents events) {
   stores::NodeStoresOptions options{.raft_dir = config_.raft.raft_dir, .id = NodeId(config_.raft.id)};
+  options.join = std::move(join);
   options.messages = {[](const std::string& line) { server::LogInfo(line); },
                       [](const std::string& line) { server::LogWarn(line); }};
   options.on_takeover = [on_phase = events.on_phase](bool is_running) {

@@ -20,6 +20,9 @@ class PosixPlatform final : public server::Platform {
   // Everything borrowed outlives this.
   PosixPlatform(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets);
 
+  // As stores::NoteDamage, for this node. Returns `damage` with the remedy.
+  [[nodiscard]] std::string NoteDamage(const std::string& damage) const;
+
   // --- After the loop has stopped
   // Ends the background threads. False: one hangs, and the process must exit without destroying the server or this.
   [[nodiscard]] bool EndLanes();
@@ -32,7 +35,7 @@ class PosixPlatform final : public server::Platform {
   [[nodiscard]] server::Logger& log() override;
   [[nodiscard]] TraceSink& trace() override { return *trace_; }
   [[nodiscard]] std::uint64_t RandomSeed() override;
-  [[nodiscard]] Result<server::Stores> OpenStores(server::StoreEvents events) override;
+  [[nodiscard]] Result<server::Stores> OpenStores(std::vector<Endpoint> join, server::StoreEvents events) override;
   [[nodiscard]] Result<server::Dialers> MakeDialers() override { return network_.MakeDialers(); }
   [[nodiscard]] Result<archive::Bucket> OpenBucket() override;
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override { return network_.Bind(port); }
@@ -42,6 +45,7 @@ class PosixPlatform final : public server::Platform {
 
  private:
   [[nodiscard]] stores::Backend Backend(const std::function<void(server::Phase)>& on_phase) const;
+  [[noreturn]] void ExitAfterBadRead(const io::Error& error) const;
   [[nodiscard]] std::unexpected<std::string> Unusable(const io::Error& error) const;
 
   const server::Config& config_;

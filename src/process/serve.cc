@@ -186,7 +186,7 @@ class ServerRun {
     }
     SetExitDeadline(kFailure);
     static_cast<void>(process_.output.WaitIdle(kOutputTimeout));  // the error is the last line
-    Fail(exit.text);
+    Fail(exit.error == io::ErrorKind::kCorrupt ? platform_.NoteDamage(exit.text) : exit.text);
   }
 
   [[noreturn]] static void FailToDiscard(const std::string& reason) {

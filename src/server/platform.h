@@ -100,7 +100,8 @@ class Platform {
   [[nodiscard]] virtual std::uint64_t RandomSeed() = 0;
 
   // --- Blocking: called in Lane::kStartup
-  [[nodiscard]] virtual Result<Stores> OpenStores(StoreEvents events) = 0;
+  // `join`: as in stores::NodeStoresOptions.
+  [[nodiscard]] virtual Result<Stores> OpenStores(std::vector<Endpoint> join, StoreEvents events) = 0;
   [[nodiscard]] virtual Result<Dialers> MakeDialers() = 0;
   // Requires: the archive is on. Makes no request, so that an unavailable bucket never stops a start.
   [[nodiscard]] virtual Result<archive::Bucket> OpenBucket() = 0;

@@ -30,6 +30,8 @@ bool HasPeers(const node::NodeStatus& status) { return status.raft.membership.no
 class Server::Impl {
  public:
   Impl(ServerOptions options, Platform& platform, Events events);
+  // The node answers its last requests when the archive is already gone.
+  ~Impl() { health_.DetachArchive(); }
 
   void Stop();
   [[nodiscard]] node::Node* node() { return grpc_ ? node_.get() : nullptr; }
@@ -57,6 +59,7 @@ class Server::Impl {
   void StopNode();
 
   [[nodiscard]] access::GateOptions GateOptions();
+  [[nodiscard]] node::NodeOptions NodeOptions() const;
 
   // How far the join has come. A bootstrap begins it before the client port opens, any other start afterwards.
   enum class Join : std::uint8_t { kNotBegun, kMayBootstrap, kRunning, kDone };
@@ -164,7 +167,11 @@ void Server::Impl::Fail(node::Exit exit) {
   // The node hears only that a write has failed.
   if (const auto cause = node() != nullptr ? stores_->directory.state().failure() : std::nullopt) {
     exit.text += ": " + cause->detail;
+    exit.error = cause->kind;
   }
+  const bool lacks_voters = exit.reason == ExitReason::kJoinFailed || exit.reason == ExitReason::kTimeout;
+  if (lacks_voters && stores_->directory.repair().is_refilling())
+    exit.text += "; " + stores_->directory.RemedyWithoutVoters();
   health_.SetPhase(exit.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping);
   events_.on_failure(exit);
   Enter(Step::kCloseClientPort);
@@ -193,9 +200,22 @@ Status Server::Impl::OpenStores() {
     stores_->directory.MarkSnapshot(io::SnapshotId(node_->status().snapshot, platform_.clock().WallNow()));
   };
   on_phase(Phase::kRecovering);
-  ASSIGN_OR_RETURN(auto opened, platform_.OpenStores({on_phase, on_durable}));
+  std::vector<Endpoint> join = options_.node.join;
+  std::erase(join, options_.node.raft_advertise);
+  ASSIGN_OR_RETURN(auto opened, platform_.OpenStores(std::move(join), {on_phase, on_durable}));
   stores_.emplace(std::move(opened));
   return {};
+}
+
+// A node that refills its directory must not bootstrap a cluster in the place of the one that has its data.
+node::NodeOptions Server::Impl::NodeOptions() const {
+  node::NodeOptions options = options_.node;
+  if (const stores::RepairRecord& repair = stores_->directory.repair(); repair.is_refilling()) {
+    options.raft.id = repair.node.value();
+    options.single = false;
+    options.former_voters = repair.voters;
+  }
+  return options;
 }
 
 Status Server::Impl::Recover() {
@@ -203,18 +223,29 @@ Status Server::Impl::Recover() {
   peers_ = std::make_unique<Peers>(options_.peers, platform_, dialers,
                                    [this]() -> const NodeTable& { return node_->nodes(); });
   platform_.log().Info(std::string("Starting MetaNode, is-single: ") + (options_.node.single ? "true" : "false"));
-  auto created = node::Node::Create(options_.node, {.clock = platform_.clock(),
-                                                    .loop = platform_.loop(),
-                                                    .transport = peers_->transport(),
-                                                    .log_store = stores_->log,
-                                                    .state_store = stores_->state,
-                                                    .trace = telemetry_.trace(),
-                                                    .random_seed = platform_.RandomSeed(),
-                                                    .on_fatal = [this](const node::Exit& exit) { Fail(exit); },
-                                                    .report = [this] { return health_.Report(); },
-                                                    .aside = &platform_.lane(Lane::kApply),
-                                                    .background = &platform_.lane(Lane::kBackground)});
-  if (!created) return std::unexpected(created.error().detail);
+  auto created = node::Node::Create(NodeOptions(),
+                                    {.clock = platform_.clock(),
+                                     .loop = platform_.loop(),
+                                     .transport = peers_->transport(),
+                                     .log_store = stores_->log,
+                                     .state_store = stores_->state,
+                                     .trace = telemetry_.trace(),
+                                     .random_seed = platform_.RandomSeed(),
+                                     .on_fatal = [this](const node::Exit& exit) { Fail(exit); },
+                                     .report = [this](node::ReportDetail detail) { return health_.Report(detail); },
+                                     .aside = &platform_.lane(Lane::kApply),
+                                     .background = &platform_.lane(Lane::kBackground),
+                                     .on_place =
+                                         [this](node::Place place) {
+                                           stores_->directory.NotePlace(node_->id(), place.cluster,
+                                                                        std::move(place.voters), place.is_committed);
+                                         }});
+  if (!created) {
+    const io::Error& error = created.error();
+    const bool is_corrupt = error.kind == io::ErrorKind::kCorrupt;
+    return std::unexpected(is_corrupt ? error.detail + "; " + stores_->directory.NoteDamage(error.detail)
+                                      : error.detail);
+  }
   node_ = *std::move(created);
   if (!options_.refusal_with_peers.empty() && HasPeers(node_->status())) {
     return std::unexpected(options_.refusal_with_peers);
@@ -227,7 +258,7 @@ Status Server::Impl::Recover() {
 
 void Server::Impl::Assemble() {
   grpc_ = std::make_unique<GrpcServices>(options_, platform_, *node_, gate_, telemetry_, *peers_, health_);
-  health_.Attach(*node_, archive_.get());
+  health_.Attach(*node_, stores_->directory, archive_.get());
 }
 
 void Server::Impl::StartNode() {
@@ -242,7 +273,7 @@ void Server::Impl::StartNode() {
   ports_.Accept(PortName::kRaftTls, grpc_->RaftSessions());
   grpc_->top().Start();
   peers_->Start();
-  if (options_.node.single && !node_->status().raft.last) join_ = Join::kMayBootstrap;
+  if (NodeOptions().single && !node_->status().raft.last) join_ = Join::kMayBootstrap;
   node_->Start();
   if (archive_) archive_->Start();
 }

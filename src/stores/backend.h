@@ -14,11 +14,16 @@ namespace metasrv::stores {
 using LogOpener =
     std::function<io::Result<std::unique_ptr<io::LogStore>>(const io::SegmentLogOptions&, const io::StorageEnv&)>;
 
+using OnLoss = std::function<void(const std::string& loss)>;
+using StateSalvager =
+    std::function<io::Result<std::shared_ptr<const sm::Reader>>(const std::string& directory, OnLoss)>;
+
 // What differs between the stores of a program and those of the simulator. The references outlive all stores.
 struct Backend {
   // Errors: kLocked, kCorrupt, kIo, kNoSpace, kIncompatible.
   [[nodiscard]] io::Result<std::unique_ptr<io::LogStore>> OpenLog(const io::DataPaths& paths, io::LogUse use,
                                                                   io::EventLoop& loop,
+                                                                  const io::RecoveryOptions& recovery = {},
                                                                   std::function<void()> on_write = {}) const;
   // Sets `table_bytes` of `options`. Errors: kCorrupt, kIo, kNoSpace, kIncompatible.
   [[nodiscard]] io::Result<std::unique_ptr<io::StateStore>> OpenState(const io::DataPaths& paths,
@@ -31,6 +36,8 @@ struct Backend {
   std::function<std::uint64_t()> random;
   LogOpener open_log;
   io::EngineOpener open_engine;
+  // As io::SalvageState; may be empty.
+  StateSalvager salvage_state{};
   std::uint64_t segment_bytes = io::SegmentLogOptions().segment_bytes;
   std::size_t table_bytes = io::StateOptions().table_bytes;
 };

@@ -13,7 +13,7 @@ namespace metasrv::stores {
 
 io::Result<std::unique_ptr<NewContent>> NewContent::Begin(const Backend& backend, io::DataDir& directory) {
   ASSIGN_OR_RETURN(auto import, directory.BeginImport());
-  ASSIGN_OR_RETURN(auto stores, OfflineStores::Open(backend, import->paths(), io::LogUse::kWrite));
+  ASSIGN_OR_RETURN(auto stores, OfflineStores::Open(backend, import->paths()));
   return std::unique_ptr<NewContent>(new NewContent(backend.files, std::move(import), std::move(stores)));
 }
 

@@ -2,9 +2,13 @@
 
 #include <utility>
 
+#include "backup/import.h"
 #include "common/result.h"
+#include "io/files.h"
 #include "io/real/directory/reserve.h"
 #include "io/real/snapshot_mark.h"
+#include "stores/damage.h"
+#include "stores/saved_data.h"
 
 namespace metasrv::stores {
 
@@ -12,11 +16,10 @@ io::Result<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend,
                                                          io::EventLoop& loop) {
   auto stores = std::make_unique<NodeStores>();
   stores->messages_ = options.messages;
+  stores->raft_dir_ = options.raft_dir;
   RETURN_IF_ERROR(stores->OpenDirectory(backend, options));
-  const io::DataPaths& paths = stores->directory_->paths();
-  ASSIGN_OR_RETURN(stores->log_, backend.OpenLog(paths, io::LogUse::kWrite, loop, std::move(options.on_log_write)));
-  ASSIGN_OR_RETURN(stores->state_, backend.OpenState(paths, {.on_durable = std::move(options.on_durable)}, loop));
-  io::KeepReserve(backend.files, paths.meta);
+  RETURN_IF_ERROR(stores->OpenOrRepair(backend, options, loop));
+  io::KeepReserve(backend.files, stores->directory_->paths().meta);
   stores->marker_ = backend.workers.Start("snapshot-mark");
   return stores;
 }
@@ -30,7 +33,78 @@ io::Result<void> NodeStores::OpenDirectory(const Backend& backend, const NodeSto
   if (auto synced = directory_->SyncFound(); !synced || !directory_->is_upstream()) return synced;
   auto converted = ConvertUpstreamData(backend, *directory_, options.id, messages_);
   if (converted && options.on_takeover) options.on_takeover(false);
+  if (!converted && converted.error().kind == io::ErrorKind::kCorrupt) {
+    converted.error().detail +=
+        "; move the directory away, then let the node join its cluster again or restore a backup";
+  }
   return converted;
+}
+
+io::Result<void> NodeStores::OpenOrRepair(const Backend& backend, const NodeStoresOptions& options,
+                                          io::EventLoop& loop) {
+  const std::string& meta = directory_->paths().meta;
+  ASSIGN_OR_RETURN(repair_, ReadRepairRecord(backend.files, meta));
+  RepairRecord record = repair_;
+  if (!record.node)
+    record = {.node = options.id, .cluster = {}, .voters = options.join, .damaged = {}, .repaired_at = {}};
+  ASSIGN_OR_RETURN(auto damage, ReadDamage(backend.files, meta));
+  // The last copy serves as far as it can.
+  if (damage && record.voters.empty()) RETURN_IF_ERROR(backend.files.Remove(io::JoinPath(meta, io::kDamagedName)));
+  if (!damage || record.voters.empty()) {
+    auto opened = OpenStores(backend, options, loop);
+    if (opened || opened.error().kind != io::ErrorKind::kCorrupt) return opened;
+    damage = opened.error().detail;
+    Close();
+  }
+  ASSIGN_OR_RETURN(repair_, SetAside(*directory_, raft_dir_, std::move(record), *damage, backend.clock.WallNow()));
+  messages_.warn("the data directory is corrupt: " + *damage +
+                 ". The node refills it from the other voters, and keeps the data in " +
+                 directory_->swap().damaged(repair_.damaged.back()) + " until it votes again. Check the disk");
+  return OpenStores(backend, options, loop);
+}
+
+// The state is read before it is opened for writing, which would delete the tables that a truncated MANIFEST lacks.
+io::Result<void> NodeStores::OpenStores(const Backend& backend, const NodeStoresOptions& options, io::EventLoop& loop) {
+  const io::DataPaths& paths = directory_->paths();
+  ASSIGN_OR_RETURN(const auto applied, SavedData::LastApplied(backend, paths));
+  ASSIGN_OR_RETURN(log_, backend.OpenLog(paths, io::LogUse::kWrite, loop, {applied}, options.on_log_write));
+  ASSIGN_OR_RETURN(const auto log, log_->Visit(nullptr));
+  if (std::string lost = backup::WhatIsLost(log.purged, applied); !lost.empty()) {
+    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, std::move(lost)});
+  }
+  ASSIGN_OR_RETURN(state_, backend.OpenState(paths, {.on_durable = options.on_durable}, loop));
+  return {};
+}
+
+std::string NodeStores::NoteDamage(const std::string& damage) const {
+  return stores::NoteDamage(directory_->files(), raft_dir_, damage);
+}
+
+std::string NodeStores::RemedyWithoutVoters() const {
+  return "this node refills a corrupt directory; if the other voters have lost their data, save what is readable with "
+         "`" +
+         SalvageCommand(directory_->swap().damaged(repair_.damaged.front())) + "`";
+}
+
+void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place) {
+  // A node that refills passes through earlier memberships.
+  if (repair_.is_refilling() && !has_place) return;
+  RepairRecord next{node, cluster, std::move(voters), {}, repair_.repaired_at};
+  if (next == repair_) return;
+  std::vector<std::uint64_t> replaced = repair_.damaged;
+  if (repair_.is_refilling() && repair_.cluster != ClusterId() && repair_.cluster != cluster) {
+    messages_.warn("the corrupt data in " + directory_->swap().damaged(replaced.front()) +
+                   " is of another cluster than the one that this node has joined, and is kept");
+    replaced.clear();
+  }
+  repair_ = next;
+  marker_->Add([this, next = std::move(next), replaced = std::move(replaced)] {
+    io::Result<void> done;
+    for (auto number = replaced.begin(); done && number != replaced.end(); ++number)
+      done = directory_->swap().RemoveDamaged(*number);
+    if (done) done = WriteRepairRecord(directory_->files(), directory_->paths().meta, next);
+    if (!done) messages_.warn("the record for repairs is out of date until the next start: " + done.error().detail);
+  });
 }
 
 void NodeStores::MarkSnapshot(std::string id) {

@@ -6,12 +6,10 @@
 
 namespace metasrv::stores {
 
-io::Result<std::unique_ptr<OfflineStores>> OfflineStores::Open(const Backend& backend, const io::DataPaths& paths,
-                                                               io::LogUse use) {
+io::Result<std::unique_ptr<OfflineStores>> OfflineStores::Open(const Backend& backend, const io::DataPaths& paths) {
   auto stores = std::make_unique<OfflineStores>();
-  ASSIGN_OR_RETURN(stores->log_, backend.OpenLog(paths, use, stores->loop_));
-  const io::StateOptions options{.read_only = use == io::LogUse::kRead, .writes_may_block = true};
-  ASSIGN_OR_RETURN(stores->state_, backend.OpenState(paths, options, stores->loop_));
+  ASSIGN_OR_RETURN(stores->log_, backend.OpenLog(paths, io::LogUse::kWrite, stores->loop_));
+  ASSIGN_OR_RETURN(stores->state_, backend.OpenState(paths, {.writes_may_block = true}, stores->loop_));
   return stores;
 }
 

@@ -7,13 +7,13 @@
 
 namespace metasrv::stores {
 
-// Both stores of a node that does not run, and a loop for their completions that runs on the caller's thread while it
-// waits.
+// Both stores of a node that does not run, open for writing, and a loop for their completions that runs on the caller's
+// thread while it waits.
 class OfflineStores {
  public:
   // Errors: those of the stores.
   [[nodiscard]] static io::Result<std::unique_ptr<OfflineStores>> Open(const Backend& backend,
-                                                                       const io::DataPaths& paths, io::LogUse use);
+                                                                       const io::DataPaths& paths);
 
   [[nodiscard]] io::LogStore& log() { return *log_; }
   [[nodiscard]] io::StateStore& state() { return *state_; }
@@ -21,7 +21,7 @@ class OfflineStores {
   [[nodiscard]] io::Error state_failure() const { return state_->failure().value_or(io::Error{}); }
   [[nodiscard]] WaitingLoop& loop() { return loop_; }
 
-  // Requires: opened for writing. Writes `last` and waits until it and everything before it are durable, in both
+  // Writes `last` and waits until it and everything before it are durable, in both
   // stores.
   [[nodiscard]] io::Result<void> WriteAndSync(io::LogBatch last);
 

@@ -61,7 +61,8 @@ foreach(layer ${layers})
   endif()
   # The stores and the offline commands run in the simulator too, but their threads share data.
   if(layer MATCHES "^(io_store|stores|ctl_offline)$")
-    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-locks $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
+    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-locks --with-json $<TARGET_FILE:metasrv_${layer}>
+              NEEDS metasrv_${layer})
   endif()
   if(layer IN_LIST file_system_layers)
     get_property(directories GLOBAL PROPERTY METASRV_LAYER_DIRS_${layer})

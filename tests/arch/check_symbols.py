@@ -30,9 +30,10 @@ def offences(archive):
 
 def main(archives):
     # nlohmann/json asks for the locale's decimal point only to replace it.
-    allowed = {"--with-locks": "lock", "--with-json": "localeconv"}.get(archives[0])
-    found = [f"{archive}: reaches for a {what}: {name}" for archive in archives[1 if allowed else 0:]
-             for name, what in offences(archive) if allowed not in (what, name)]
+    flags = {"--with-locks": "lock", "--with-json": "localeconv"}
+    allowed = {flags[flag] for flag in archives if flag in flags}
+    found = [f"{archive}: reaches for a {what}: {name}" for archive in archives if archive not in flags
+             for name, what in offences(archive) if not allowed & {what, name}]
     print("\n".join(found))
     return 1 if found else 0
 

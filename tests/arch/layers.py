@@ -28,7 +28,7 @@ THIRD_PARTY = {
     "rapidcheck": r"/rapidcheck",
 }
 
-VALUES_OF_CONSENSUS = r"src/consensus/(types|message|membership|identity)\.h"
+VALUES_OF_CONSENSUS = r"src/consensus/(types|message|membership|identity|fitness)\.h"
 MESSAGES = r"src/proto/\w+\.pb\.h"
 NET_STATUS = r"src/net/status\.h"
 ARCHIVE = r"src/archive/\w+\.h"  # without the archiver
@@ -60,7 +60,7 @@ LAYERS = {
                 VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "io_store": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", STORES, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "stores": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", VALUES_OF_CONSENSUS,
-                MESSAGES], {"protobuf"}),
+                MESSAGES], {"protobuf", "nlohmann"}),
     "io_posix": ([r"src/common/", r"src/io/\w+\.h", r"src/io/posix/", VALUES_OF_CONSENSUS], {"openssl"}),
     "io_real": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/posix/", r"src/io/real/",
                  VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "rocksdb"}),

@@ -22,6 +22,30 @@ tests:
       - expr: 'ALERTS{alertname="MetaNoLeader"}'
         eval_time: 1m
         exp_samples: [{labels: 'ALERTS{alertname="MetaNoLeader", alertstate="firing", severity="critical"}', value: 1}]
+  - name: findings that every node reports fire once, and notices never
+    interval: 1m
+    input_series:
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="link_down", severity="warning", node="2"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-2", code="link_down", severity="warning", node="2"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="repeated_corruption", severity="urgent", node="3"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="low_space", severity="urgent", node="3"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="disk_slow", severity="warning", node="1"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="far_behind", severity="warning", node="2"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="quarantined", severity="warning", node="2"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="states_differ", severity="urgent", node="1"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="repaired", severity="notice", node="1"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="no_quorum", severity="urgent", node=""}', values: '0x20'}
+    promql_expr_test:
+      - expr: 'count by (alertname, node) (ALERTS{alertname!="MetaNoLeader", alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="MetaFindingWarning", node="2"}', value: 1}
+          - {labels: '{alertname="MetaFindingUrgent", node="3"}', value: 1}
+          - {labels: '{alertname="MetaDiskFull", node="3"}', value: 1}
+          - {labels: '{alertname="MetaDiskSlow", node="1"}', value: 1}
+          - {labels: '{alertname="MetaMemberFarBehind", node="2"}', value: 1}
+          - {labels: '{alertname="MetaStateWrong", node="2"}', value: 1}
+          - {labels: '{alertname="MetaStateDisputed", node="1"}', value: 1}
   - name: one failed request to the archive, then an outage that ends with a gap
     interval: 1m
     input_series:

@@ -185,7 +185,7 @@ class Conversion : public testing::Test {
   void ExpectNothingOfTheOldLog() const {
     for (const auto& file : fs::directory_iterator(directory_)) {
       const std::string name = file.path().filename();
-      EXPECT_TRUE(name == "LOCK" || name.ends_with(".wal")) << name;
+      EXPECT_TRUE(name == "LOCK" || name.ends_with(".wal") || name.starts_with("DURABLE-")) << name;
     }
   }
 

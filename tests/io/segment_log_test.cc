@@ -164,6 +164,37 @@ TEST_F(SegmentLogTest, ALogThatLacksAFileOrHasOneTwiceIsRefused) {
   }
 }
 
+TEST_F(SegmentLogTest, TheLossOfTheNewestFileAfterACrashIsCorruption) {
+  for (std::uint64_t writes = 1; writes <= 20; ++writes) {
+    disk_->Load(nullptr);
+    Open();
+    for (std::uint64_t i = 0; i < writes; ++i) Write(Appending(TextEntries(1, i, 1)));
+    disk_->CutPower();
+    Close();
+    disk_->Restart();
+    std::string newest;
+    for (const auto& [name, bytes] : Image()) {
+      if (bytes.find_first_not_of('\0') != std::string::npos) newest = name;
+    }
+    ASSERT_TRUE(disk_->Remove("/log/" + newest).has_value());
+    const auto opened = TryOpen(io::LogUse::kWrite);
+    ASSERT_FALSE(opened.has_value()) << writes << " writes";
+    EXPECT_EQ(opened.error().kind, io::ErrorKind::kCorrupt);
+  }
+}
+
+TEST_F(SegmentLogTest, AZeroedLastWriteIsCorruptionAfterACleanClose) {
+  Open();
+  Write(Appending(TextEntries(1, 0, 1)));
+  const Files before = Image();
+  Write(Appending(TextEntries(1, 1, 1)));
+  Close();
+  for (const auto& [name, bytes] : before) ASSERT_TRUE(io::ReplaceFile(*disk_, "/log/" + name, bytes).has_value());
+  const auto opened = TryOpen(io::LogUse::kWrite);
+  ASSERT_FALSE(opened.has_value());
+  EXPECT_EQ(opened.error().kind, io::ErrorKind::kCorrupt);
+}
+
 TEST_F(SegmentLogTest, AFileWithDamageWhereNothingLiesIsNotUsedAgain) {
   Open();
   for (std::uint64_t i = 0; i < 10; ++i) Write(Appending(TextEntries(1, i, 1)));

@@ -127,7 +127,7 @@ TEST(Determinism, OneOverriddenDecisionChangesTheRun) {
 }
 
 // Golden: this number must not depend on the compiler, the library or the machine.
-TEST(Determinism, TheDigestOfASmallRunIsTheSameEverywhere) { EXPECT_EQ(RunSeed(7).digest, 14011333668182364008ULL); }
+TEST(Determinism, TheDigestOfASmallRunIsTheSameEverywhere) { EXPECT_EQ(RunSeed(7).digest, 7068281325382081902ULL); }
 
 }  // namespace
 }  // namespace metasrv::io

@@ -26,13 +26,5 @@ TEST(SimNames, AnOutageFailsLookupsUntilItIsMended) {
   EXPECT_EQ(names.LookUp(kAsker, "n2", NodeId(2)).machines, Machines{NodeId(2)});
 }
 
-TEST(SimNames, ADemotedAddressComesLast) {
-  SimNames names;
-  names.AddAddress("n2", NodeId(3));
-  EXPECT_EQ(names.LookUp(kAsker, "n2", NodeId(2)).machines, (Machines{NodeId(3), NodeId(2)}));
-  names.Demote(kAsker, "n2", SimNames::AddressOf(NodeId(3)));
-  EXPECT_EQ(names.LookUp(kAsker, "n2", NodeId(2)).machines, (Machines{NodeId(2), NodeId(3)}));
-}
-
 }  // namespace
 }  // namespace metasrv::io

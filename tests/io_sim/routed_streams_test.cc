@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "io/sim/sim_loop.h"
 #include "io/sim/sim_network.h"
 #include "io/sim/sim_pipe.h"
 #include "io/sim/sim_streams.h"
@@ -51,7 +52,10 @@ class RoutedStreams : public testing::Test {
     listener_.reset();
   }
   void Connect() {
-    client_.emplace(streams_.DialOver(network_, port_, dialler_));
+    const SimClock clock(world_);
+    SimLoop loop(world_, clock, dialler_);
+    NameCache names(loop, clock, streams_.ResolverOf(network_, dialler_));
+    client_.emplace(streams_.DialOver(network_, port_, dialler_, names));
     Wait(100);
   }
   void Wait(std::int64_t millis) { world_.RunFor(Duration::Millis(millis)); }

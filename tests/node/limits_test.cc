@@ -30,12 +30,12 @@ class Limits : public ::testing::Test {
   NodeWorld world;
 };
 
-TEST_F(Limits, WhileTheLeadersDiskIsAlmostFullOnlyDeletionsAndReadsGoOn) {
+TEST_F(Limits, WhileAMajorityOfTheDisksIsAlmostFullOnlyDeletionsAndReadsGoOn) {
   world.GrowTo(3);
   const std::uint64_t leader = world.AwaitLeader();
   const std::uint64_t other = leader == 1 ? 2 : 1;
   ASSERT_TRUE(world.Put(leader, "k", "v").ok());
-  world[leader].log.free_bytes = Low() - 1;
+  world[leader].log.free_bytes = world[other].log.free_bytes = Low() - 1;
   world.loop.RunFor(Duration::Seconds(1));
   for (const std::uint64_t via : {leader, other}) {
     const Outcome refused = Write(via, PutCommand("new", "v"));

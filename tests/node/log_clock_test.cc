@@ -12,45 +12,77 @@ using test::NodeWorld;
 
 constexpr std::uint64_t kNoon = 2'000'000'000'000;
 constexpr std::uint64_t kHour = 3'600'000;
+constexpr NodeId kSelf(1);
+
+Membership Voters(std::uint64_t count) {
+  NodeSet ids;
+  for (std::uint64_t id = 1; id <= count; ++id) ids.emplace_back(id);
+  return {{ids}, ids};
+}
 
 TEST(LogClock, FollowsTheWallClockWhileThatIsAheadOfTheLog) {
   test::ManualLoop loop;
   loop.SetWall(kNoon);
-  LogClock clock(loop, kNoon - kHour);
-  EXPECT_EQ(clock.Now(), WallMillis(kNoon));
+  LogClock clock(kSelf, loop, kNoon - kHour);
+  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(kNoon));
   loop.SetWall(kNoon + kHour);
-  EXPECT_EQ(clock.Now(), WallMillis(kNoon + kHour));
+  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(kNoon + kHour));
 }
 
 TEST(LogClock, GoesOnAlmostAsFastAsTimeWhileTheWallClockIsBehind) {
   test::ManualLoop loop;
   loop.SetWall(kNoon);
-  LogClock clock(loop, kNoon + kHour);
-  EXPECT_EQ(clock.Now(), WallMillis(kNoon + kHour));
+  LogClock clock(kSelf, loop, kNoon + kHour);
+  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(kNoon + kHour));
   loop.RunFor(Duration::Seconds(100));
-  EXPECT_EQ(clock.Now(), WallMillis(kNoon + kHour + 95'000));
+  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(kNoon + kHour + 95'000));
   // Log time and wall time meet, twenty hours later.
   loop.RunFor(Duration::Seconds(20 * 3600));
-  EXPECT_EQ(clock.Now(), loop.WallNow());
+  EXPECT_EQ(clock.Now(Voters(1)), loop.WallNow());
 }
 
 TEST(LogClock, NeverGoesBackBehindAnEntryNorByTheDelayOfEntries) {
   test::ManualLoop loop;
   loop.SetWall(kNoon);
-  LogClock clock(loop, kNoon + kHour);
+  LogClock clock(kSelf, loop, kNoon + kHour);
   loop.RunFor(Duration::Seconds(10));
-  const WallMillis before = clock.Now();
+  const WallMillis before = clock.Now(Voters(1));
   clock.Note(kNoon + kHour + 9000);  // written half a second ago by a leader whose clock goes on alike
-  EXPECT_EQ(clock.Now(), before);
+  EXPECT_EQ(clock.Now(Voters(1)), before);
   clock.Note(kNoon + 2 * kHour);
-  EXPECT_EQ(clock.Now(), WallMillis(kNoon + 2 * kHour));
+  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(kNoon + 2 * kHour));
 }
 
 TEST(LogClock, TakesAnyTimeThatABackupMayHold) {
   test::ManualLoop loop;
-  const LogClock clock(loop, UINT64_MAX);
+  const LogClock clock(kSelf, loop, UINT64_MAX);
   loop.RunFor(Duration::Seconds(10));
-  EXPECT_EQ(clock.Now(), WallMillis(UINT64_MAX));
+  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(UINT64_MAX));
+}
+
+TEST(LogClock, LeapsOnlyWithAMajorityOfTheWallClocks) {
+  test::ManualLoop loop;
+  loop.SetWall(kNoon + kHour);
+  LogClock clock(kSelf, loop, kNoon);
+  clock.NoteWallClock(NodeId(2), WallMillis(kNoon));
+  EXPECT_EQ(clock.Now(Voters(3)), WallMillis(kNoon)) << "a voter that was never heard does not agree";
+  clock.NoteWallClock(NodeId(4), WallMillis(kNoon + kHour));
+  EXPECT_EQ(clock.Now(Voters(3)), WallMillis(kNoon)) << "a learner does not count";
+  clock.NoteWallClock(NodeId(3), WallMillis(kNoon + kHour));
+  EXPECT_EQ(clock.Now(Voters(3)), WallMillis(kNoon + kHour));
+}
+
+TEST(LogClock, KeepsItsPaceWhileOneClockIsBehind) {
+  test::ManualLoop loop;
+  loop.SetWall(kNoon);
+  LogClock of_pair(kSelf, loop, kNoon);
+  of_pair.NoteWallClock(NodeId(2), WallMillis(kNoon - kHour));
+  LogClock of_three(kSelf, loop, kNoon);
+  for (const std::uint64_t peer : {2U, 3U}) of_three.NoteWallClock(NodeId(peer), WallMillis(kNoon));
+  loop.RunFor(Duration::Seconds(100));
+  EXPECT_EQ(of_pair.Now(Voters(2)), WallMillis(kNoon + 100'000));
+  loop.SetWall(kNoon - kHour);
+  EXPECT_EQ(of_three.Now(Voters(3)), WallMillis(kNoon + 100'000));
 }
 
 // Puts `key` with a time to live, and tells how long it lasts in virtual time.

@@ -48,13 +48,11 @@ AppendRequest AnyAppend() {
 }
 
 AppendResponse AnyResponse() {
-  AppendResponse response{Term(AnyNumber()),
-                          *rc::gen::arbitrary<bool>(),
-                          LogIndex(AnyNumber()),
-                          std::nullopt,
-                          MaybeLogId(),
-                          AnyNumber(),
-                          static_cast<DiskLevel>(*rc::gen::inRange(0, 3))};
+  AppendResponse response{
+      Term(AnyNumber()), *rc::gen::arbitrary<bool>(), LogIndex(AnyNumber()), std::nullopt, MaybeLogId(), AnyNumber()};
+  const auto disk = static_cast<DiskLevel>(*rc::gen::inRange(0, 3));
+  response.fitness = {disk, disk != DiskLevel::kStalled && *rc::gen::arbitrary<bool>(), *rc::gen::arbitrary<bool>(),
+                      Duration::Micros(*rc::gen::arbitrary<std::uint32_t>())};
   if (*rc::gen::arbitrary<bool>()) response.hint_term = Term(AnyNumber());
   response.no_space = *rc::gen::arbitrary<bool>();
   return response;

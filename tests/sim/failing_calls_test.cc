@@ -15,6 +15,8 @@
 #include "io/sim/world.h"
 #include "sim/storage/log_ledger.h"
 #include "sim/storage/offline.h"
+#include "sm/layout.h"
+#include "sm/row_codec.h"
 #include "stores/node_stores.h"
 #include "stores/waiting_loop.h"
 
@@ -135,6 +137,7 @@ TEST_P(EachFailingCall, OfWritesFlushesAndPurgesLosesNothingThatWasAcknowledged)
     loop.RunReady();
     sm::WriteBatch row;
     row.Put("row" + std::to_string(flushed_rows), "value");
+    row.Put(std::string(sm::kLastAppliedRow), sm::ToProto(*ledger.issued().last()).SerializeAsString());
     if (result && stores.state().Write(row)) stores.state().Flush([&](bool ok) { flushed_rows += ok ? 1 : 0; });
     loop.RunReady();
     const auto failure = stores.state().failure();

@@ -101,10 +101,12 @@ TEST(Run, DoesSomethingWorthJudging) {
 
 TEST(Run, DrillsAHealedClusterInEveryOrder) {
   Probes probes;
-  for (const auto& overrides :
-       std::vector<std::vector<const char*>>{{"peer_streams=1", "archive=1"}, {"learners=1"}, {"healing=1"}}) {
+  std::uint64_t seed = 0;
+  for (const auto& overrides : std::vector<std::vector<const char*>>{
+           {"peer_streams=1", "archive=1"}, {"learners=1"}, {"healing=1"}, {"peer_streams=1"}}) {
     RunOptions options;
     for (const char* assignment : overrides) ASSERT_TRUE(Override(options, assignment));
+    options.seed = ++seed;
     options.drill_orders = 60;
     const RunResult result = sim::Run(options);
     ASSERT_FALSE(result.failure) << result.failure->detail;

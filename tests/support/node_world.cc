@@ -83,6 +83,10 @@ void FakeLogStore::Write(io::LogBatch batch, Done done) {
     std::erase_if(entries, [&](const Entry& entry) { return entry.id.index <= batch.purge_to->index; });
     contents.purged = batch.purge_to;
   }
+  if (latency > Duration()) {
+    loop_.RunAt(loop_.Now() + latency, [done = std::move(done)]() mutable { done({}); });
+    return;
+  }
   if (hold) {
     held_.push_back(std::move(done));
   } else {

@@ -63,6 +63,7 @@ class FakeLogStore final : public io::LogStore {
 
   [[nodiscard]] std::optional<std::uint64_t> FreeBytes() const override { return free_bytes; }
   [[nodiscard]] bool HasRoom() override { return has_room; }
+  [[nodiscard]] io::SyncLatency sync_latency() const override { return {latency, latency}; }
 
   // Completes what was held back.
   void Release();
@@ -74,6 +75,7 @@ class FakeLogStore final : public io::LogStore {
   bool hold = false;     // writes do not complete
   bool fail = false;     // writes fail
   bool has_room = true;  // otherwise writes that append entries fail
+  Duration latency;      // of each write
   mutable std::size_t reads = 0;
   std::optional<std::uint64_t> free_bytes;
 

@@ -120,6 +120,7 @@ void RaftCluster::Step(NodeId id, Input input) {
 }
 
 void RaftCluster::Absorb(NodeId id, Output out) {
+  CHECK(!out.contradicted);
   const Incarnation own_disk = disks_.at(id).incarnation;
   for (const Outgoing& outgoing : out.messages) {
     InFlight message{.from = id,

@@ -11,6 +11,8 @@ namespace {
 
 // Looks that may come between a timer and what it does.
 constexpr std::int64_t kSpareLooks = 3;
+// After failed elections, the timeout is longer by this factor until the first commit.
+constexpr std::int64_t kBackoffMax = 8;
 
 }  // namespace
 
@@ -30,7 +32,8 @@ void MakingWay::OnLeads(NodeId leader, Instant now, const RaftOptions& options, 
   looks.unheard = condition.hears_quorum ? Duration() : looks.unheard + options.heartbeat_interval;
   const Duration spare = options.heartbeat_interval * kSpareLooks;
   // A new member has a whole election timeout to answer, and the leader checks twice in each.
-  if (looks.unheard > options.election_timeout_min * 3 / 2 + spare) {
+  const Duration patience = options.election_timeout_min * (condition.has_committed ? 1 : kBackoffMax);
+  if (looks.unheard > patience + options.election_timeout_min / 2 + spare) {
     verdict_.Broken(kLeadersMakeWay, Name(leader) + " leads on, and has not heard a majority for more than " +
                                          std::to_string(looks.unheard.millis()) + " ms");
   } else if (looks.full > kProduction.disk_check_interval + options.election_timeout_min + spare) {

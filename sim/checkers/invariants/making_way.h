@@ -21,7 +21,8 @@ class MakingWay {
  public:
   // How a leader is at one look.
   struct Condition {
-    bool hears_quorum = true;  // it has within an election timeout
+    bool hears_quorum = true;   // it has within an election timeout
+    bool has_committed = true;  // in its term
     std::uint64_t free_bytes = UINT64_MAX;
     std::uint64_t space_change_count = 0;  // of its disk
   };

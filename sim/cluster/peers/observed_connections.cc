@@ -121,7 +121,9 @@ class ObservedConnections::Listener final : public io::Listener {
 };
 
 ObservedConnections::ObservedConnections(PeerNetwork& peers, io::SimMachine& machine)
-    : peers_(peers), machine_(machine) {
+    : peers_(peers),
+      machine_(machine),
+      names_(machine.loop(), machine.clock(), peers.streams_.ResolverOf(peers.network_, machine.loop().actor())) {
   Tick();
 }
 
@@ -137,13 +139,11 @@ std::unique_ptr<io::Stream> ObservedConnections::Dial(const Endpoint& to) {
                                               std::to_string(pause.micros()) + " us");
   }
   ++address.dials;
-  return std::make_unique<Connection>(*this, peers_.streams_.DialOver(peers_.network_, to, machine_.loop().actor()),
-                                      to);
+  return std::make_unique<Connection>(
+      *this, peers_.streams_.DialOver(peers_.network_, to, machine_.loop().actor(), names_), to);
 }
 
-void ObservedConnections::Demote(const Endpoint& to, const std::string& address) {
-  peers_.network_.names().Demote(machine_.loop().actor(), to.host, address);
-}
+void ObservedConnections::Demote(const Endpoint& to, const std::string& address) { names_.Demote(to.host, address); }
 
 std::unique_ptr<io::Listener> ObservedConnections::Listen() {
   return std::make_unique<Listener>(*this, peers_.streams_.Listen(machine_.endpoint(), machine_.loop().actor()));

@@ -58,6 +58,7 @@ class ObservedConnections final : public io::Dialer {
 
   PeerNetwork& peers_;
   io::SimMachine& machine_;
+  io::NameCache names_;
   std::map<Endpoint, Address> addresses_;
   std::map<std::uint64_t, Connection*> open_;
   std::uint64_t last_connection_ = 0;

@@ -43,7 +43,8 @@ ObservedTransport::ObservedTransport(PeerNetwork& peers, io::SimMachine& machine
 ObservedTransport::Link& ObservedTransport::LinkTo(const Endpoint& to) {
   const auto [link, is_new] = links_.try_emplace(to);
   if (is_new) link->second.id = peers_.contract_.AddLink();
-  if (const auto machine = peers_.network_.MachineAt(to)) link->second.machine = machine;
+  const auto machine = peers_.network_.MachineAt(to);
+  if (machine && machine != link->second.machine) link->second.former = std::exchange(link->second.machine, machine);
   return link->second;
 }
 
@@ -123,7 +124,9 @@ void ObservedTransport::SetDisconnectHandler(DisconnectHandler on_disconnect) {
       return peers_.verdict_.Broken(kTransportReportsTruly,
                                     Name(machine_.node()) + " gets a disconnect hint for " + ToString(peer));
     }
-    peers_.network_.ReportDisconnect(machine_.node(), links_.at(peer).machine.value());
+    Link& link = links_.at(peer);
+    if (const auto former = std::exchange(link.former, {})) peers_.network_.ReportDisconnect(machine_.node(), *former);
+    peers_.network_.ReportDisconnect(machine_.node(), link.machine.value());
     on_disconnect(peer);
   });
 }

@@ -43,6 +43,7 @@ class ObservedTransport final : public io::Transport {
   struct Link {
     TransportContract::Link id = 0;
     std::optional<NodeId> machine = {};  // that had the address last
+    std::optional<NodeId> former = {};   // before that; the connection may still lead there
   };
 
   [[nodiscard]] bool IsAlive() const { return peers_.world_.Alive(actor_); }

@@ -33,6 +33,7 @@ class SimPlatform final : public server::Platform {
     PeerNetwork& peers;
     ArchiveSite& archive;
     std::function<Duration(server::Lane lane)> on_job;  // as SimAside::OnJob
+    NodeId id;                                          // in its configuration
   };
 
   // Requires: the machine was just powered on. `node` returns the server's node once calls arrive.
@@ -51,7 +52,7 @@ class SimPlatform final : public server::Platform {
   [[nodiscard]] server::Logger& log() override { return log_; }
   [[nodiscard]] TraceSink& trace() override { return context_.trace; }
   [[nodiscard]] std::uint64_t RandomSeed() override;
-  [[nodiscard]] Result<server::Stores> OpenStores(server::StoreEvents events) override;
+  [[nodiscard]] Result<server::Stores> OpenStores(std::vector<Endpoint> join, server::StoreEvents events) override;
   [[nodiscard]] Result<server::Dialers> MakeDialers() override;
   [[nodiscard]] Result<archive::Bucket> OpenBucket() override { return context_.archive.Connect(context_.machine); }
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override;

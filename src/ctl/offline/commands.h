@@ -38,6 +38,7 @@ struct ExportCommand {
   bool allow_stale = false;
   ArchiveSource from = {};
   bool json = false;
+  bool salvage = false;  // of `raft_dir`: all that is readable, even if that is not everything
 };
 struct ImportCommand {
   std::string raft_dir;

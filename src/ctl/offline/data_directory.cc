@@ -2,10 +2,13 @@
 
 #include <utility>
 
+#include "backup/import.h"
 #include "common/result.h"
 #include "io/real/data_dir.h"
+#include "sm/read.h"
 #include "stores/new_content.h"
 #include "stores/offline_stores.h"
+#include "stores/saved_data.h"
 #include "stores/takeover.h"
 
 namespace metasrv::ctl {
@@ -20,25 +23,30 @@ class DataDirectory final : public OfflineDirectory {
 
   bool IsEmpty() const override { return dir_->found().IsEmpty(); }
 
-  // Writes nothing where there is something to read, so that data can be saved from a disk that is full or read-only.
-  std::expected<Content, io::Error> Load() override {
+  std::expected<Content, io::Error> Load(const OnLoss& on_loss) override {
     if (dir_->is_upstream()) return LoadUpstream();
-    RETURN_IF_ERROR(CreateMissing());
-    ASSIGN_OR_RETURN(stores_, stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kRead));
-    LogIndex begin;
+    ASSIGN_OR_RETURN(data_, on_loss ? stores::SavedData::Salvage(backend_, dir_->paths(), on_loss)
+                                    : stores::SavedData::Open(backend_, dir_->paths()));
+    std::optional<LogId> first;
     LogIndex end;
-    ASSIGN_OR_RETURN(auto log, stores_->log().Visit([&](const Entry& entry) {
-      if (begin == end) begin = entry.id.index;
+    ASSIGN_OR_RETURN(auto log, data_->log().Visit([&](const Entry& entry) {
+      if (!first) first = entry.id;
       end = entry.id.index.Next();
     }));
-    const std::uint64_t rows = end.value() - begin.value() + stores_->state().FileStats().rows;
-    return Content{std::move(log), stores_->log().Scan(begin, end), stores_->state().NewSnapshot(), rows};
+    const LogIndex begin = first ? first->index : end;
+    const std::optional<LogId> before =
+        begin > LogIndex(0) ? LogId{first->term, first->leader, begin.Prev()} : log.purged;
+    return Content{.log = std::move(log),
+                   .entries = data_->log().Scan(begin, end),
+                   .state = data_->state(),
+                   .rows_estimate = end.value() - begin.value() + data_->rows_estimate(),
+                   .gap = backup::WhatIsLost(before, sm::ReadLastApplied(*data_->state()))};
   }
 
   Status SetNodeId(NodeId id) override {
     if (dir_->is_upstream()) return {};  // its conversion does that
     RETURN_IF_ERROR(dir_->SyncFound());
-    ASSIGN_OR_RETURN(auto stores, stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kWrite));
+    ASSIGN_OR_RETURN(auto stores, stores::OfflineStores::Open(backend_, dir_->paths()));
     return stores->WriteAndSync({.node_id = id});
   }
 
@@ -59,15 +67,9 @@ class DataDirectory final : public OfflineDirectory {
     return Content{std::move(data.log), std::move(data.entries), data.state, data.count, std::move(data.unfinished)};
   }
 
-  Status CreateMissing() {
-    if (dir_->found().HasStores()) return {};
-    auto stores = stores::OfflineStores::Open(backend_, dir_->paths(), io::LogUse::kWrite);
-    return stores ? Status() : std::unexpected(stores.error());
-  }
-
   const stores::Backend backend_;
   std::unique_ptr<io::DataDir> dir_;
-  std::unique_ptr<stores::OfflineStores> stores_;
+  std::unique_ptr<stores::SavedData> data_;
 };
 
 io::Result<std::unique_ptr<OfflineDirectory>> OpenDataDirectory(const stores::Backend& backend,

@@ -2,11 +2,13 @@
 #include <utility>
 
 #include "backup/exporter.h"
+#include "common/terminal_text.h"
 #include "ctl/offline/backup_texts.h"
 #include "ctl/offline/commands.h"
 #include "ctl/offline/export_target.h"
 #include "sm/mem_store.h"
 #include "sm/row_codec.h"
+#include "stores/damage.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -42,15 +44,27 @@ struct DirectorySource {
 
 DirectorySource EmptySource() { return {{NodeId(0), {}, {}, {}, nullptr, std::make_shared<sm::MemStore>()}}; }
 
+std::unexpected<std::string> Corrupt(const std::string& damage, const ExportCommand& command) {
+  return std::unexpected(damage + "; save what is readable with `" + stores::SalvageCommand(*command.raft_dir) + "`");
+}
+
+// Adds to `losses` what a salvage lacks.
 std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory, const ExportCommand& command,
-                                                     const Terminal& terminal) {
-  auto content = directory.Load();
-  if (!content) return std::unexpected(content.error().detail);
+                                                     const Terminal& terminal, std::vector<std::string>& losses) {
+  const OfflineDirectory::OnLoss on_loss = [&losses](const std::string& loss) { losses.push_back(loss); };
+  auto content = directory.Load(command.salvage ? on_loss : nullptr);
+  const bool is_corrupt = !content && content.error().kind == io::ErrorKind::kCorrupt && !command.salvage;
+  if (!content) return is_corrupt ? Corrupt(content.error().detail, command) : std::unexpected(content.error().detail);
+  if (!content->gap.empty() && !command.salvage) return Corrupt(content->gap, command);
+  if (!content->gap.empty())
+    on_loss(content->gap +
+            ". To restore the state alone, remove the file's lines with `LogEntry`, `Committed` and `Purged`");
   if (!content->warning.empty()) terminal.err << "WARN: " << content->warning << std::endl;
-  if (!content->log.node_id) {
+  // As upstream does: later exports and starts find the id (export-format.md §10.6).
+  if (!content->log.node_id && !command.salvage) {
     if (auto done = directory.SetNodeId(NodeId(command.id)); !done) return std::unexpected(done.error().detail);
-    content->log.node_id = NodeId(command.id);
   }
+  if (!content->log.node_id) content->log.node_id = NodeId(command.id);
   auto& log = content->log;
   auto entries = std::make_unique<CheckedEntries>(std::move(content->entries), terminal);
   return DirectorySource{
@@ -89,13 +103,17 @@ CommandResult ExportFromDirectory(const ExportCommand& command, const OpenDirect
   SayUpgradeCheck(terminal);
   terminal.err << "\nExport:\n    From: " << *command.raft_dir
                << "\n    To:   " << (command.db.empty() ? "<stdout>" : "File: " + command.db) << std::endl;
-  ASSIGN_OR_RETURN(auto from, directory ? SourceOf(*directory, command, terminal) : EmptySource());
+  std::vector<std::string> losses;
+  ASSIGN_OR_RETURN(auto from, directory ? SourceOf(*directory, command, terminal, losses) : EmptySource());
   ExportTarget target(command, terminal);
   RETURN_IF_ERROR(target.Open());
   ASSIGN_OR_RETURN(const auto count, target.WriteAll(std::move(from.source), from.lines_estimate));
   RETURN_IF_ERROR(target.Finish());
   terminal.err << "Exported " << count << " records" << std::endl;
-  return {};
+  if (losses.empty()) return {};
+  for (const std::string& loss : losses) PrintOneLine(terminal.err, "Missing: " + loss);
+  return std::unexpected(
+      "the export has all that is readable, and is incomplete. Prefer a backup or the archive if that is newer");
 }
 
 }  // namespace metasrv::ctl

@@ -26,7 +26,8 @@ class OfflineDirectory {
     std::unique_ptr<io::EntryCursor> entries;  // lives no longer than the directory
     std::shared_ptr<const sm::Reader> state;   // lives no longer than the directory
     std::uint64_t rows_estimate = 0;           // entries and rows, about
-    std::string warning;                       // for the operator; empty: none
+    std::string warning{};                     // for the operator; empty: none
+    std::string gap{};  // the entries between the state and the log are missing, for the operator; empty: none
   };
 
   virtual ~OfflineDirectory() = default;
@@ -34,8 +35,9 @@ class OfflineDirectory {
   // Whether nothing was ever stored in it. Before any other call.
   [[nodiscard]] virtual bool IsEmpty() const = 0;
 
-  // Everything in it; an empty directory becomes an empty store.
-  [[nodiscard]] virtual std::expected<Content, io::Error> Load() = 0;
+  // Everything in it. Changes nothing. With `on_loss`, all that is readable: it is told what is not.
+  using OnLoss = std::function<void(const std::string& loss)>;
+  [[nodiscard]] virtual std::expected<Content, io::Error> Load(const OnLoss& on_loss) = 0;
   // Gives a directory that has no identity one, durably. Called at most once, after Load().
   [[nodiscard]] virtual std::expected<void, io::Error> SetNodeId(NodeId id) = 0;
   // Called at most once, instead of Load().

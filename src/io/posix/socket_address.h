@@ -7,15 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "io/name_cache.h"
+
 namespace metasrv::io {
 
 // "10.0.0.1:5" or "[::1]:5"; an IPv4 address that came over IPv6 is written as one.
 [[nodiscard]] std::string AddressText(const sockaddr_storage& address);
-
-struct LookupError {
-  bool is_unknown = false;  // there is no such name; false: nobody could tell
-  std::string reason;
-};
 
 using Addresses = std::vector<sockaddr_storage>;
 

@@ -29,15 +29,29 @@ void NoticeDeadLink(int file) {
   set(IPPROTO_TCP, TCP_USER_TIMEOUT, 5000);
 }
 
+std::vector<HostAddress> HostAddresses(const Addresses& addresses) {
+  std::vector<HostAddress> hosts;
+  for (const sockaddr_storage& address : addresses) {
+    hosts.push_back({AddressText(address), {reinterpret_cast<const char*>(&address), sizeof address}});
+  }
+  return hosts;
+}
+
+Addresses NativeAddresses(const std::vector<HostAddress>& hosts) {
+  Addresses addresses;
+  for (const HostAddress& host : hosts) std::memcpy(&addresses.emplace_back(), host.native.data(), host.native.size());
+  return addresses;
+}
+
 // Tries addresses until one answers; owns itself meanwhile.
 class Attempt final : public FileHandler, public std::enable_shared_from_this<Attempt> {
  public:
-  Attempt(Sockets& shared, const SocketSecurity& security, DialerOptions options, std::shared_ptr<AddressOrder> order,
+  Attempt(Sockets& shared, const SocketSecurity& security, DialerOptions options, std::shared_ptr<NameCache> names,
           std::string host, std::shared_ptr<Socket> socket, Addresses addresses)
       : shared_(shared),
         security_(security),
         options_(std::move(options)),
-        order_(std::move(order)),
+        names_(std::move(names)),
         host_(std::move(host)),
         socket_(std::move(socket)),
         addresses_(std::move(addresses)) {}
@@ -89,7 +103,7 @@ class Attempt final : public FileHandler, public std::enable_shared_from_this<At
     }
     close(file_);
     // An address that refuses keeps its place: trying it costs no time, and its process may be restarting.
-    if (error != 0 && error != ECONNREFUSED) order_->Demote(host_, address);
+    if (error != 0 && error != ECONNREFUSED) names_->Demote(host_, address);
     Note(error);
     TryNext();
   }
@@ -103,7 +117,7 @@ class Attempt final : public FileHandler, public std::enable_shared_from_this<At
   Sockets& shared_;
   const SocketSecurity security_;
   const DialerOptions options_;
-  const std::shared_ptr<AddressOrder> order_;
+  const std::shared_ptr<NameCache> names_;
   const std::string host_;
   const std::shared_ptr<Socket> socket_;
   const Addresses addresses_;
@@ -148,6 +162,8 @@ SocketDialer::SocketDialer(Sockets& shared, SocketSecurity security, DialerOptio
     : shared_(shared),
       security_(std::move(security)),
       options_(std::move(options)),
+      names_(std::make_shared<NameCache>(shared.loop(), shared.clock(),
+                                         std::bind_front(&SocketDialer::LookUpAside, this), options_.lookup_patience)),
       mailbox_(std::make_shared<Mailbox>(shared.loop())) {}
 
 SocketDialer::~SocketDialer() { mailbox_->Close(); }
@@ -160,36 +176,36 @@ std::unique_ptr<Stream> SocketDialer::Dial(const Endpoint& to) {
     });
     return MakeStream(socket);
   }
-  try {
-    LookUpAside(socket, to);
-  } catch (const std::system_error& error) {
-    mailbox_->Post([socket, reason = std::string(error.what())] {
-      socket->Close(StreamEnd::kNotReached, "no thread to look the name up: " + reason);
+  names_->Resolve(to, [this, mailbox = mailbox_, socket, host = to.host](Lookup lookup) {
+    // The dialer lives as long as its mailbox takes tasks.
+    mailbox->Post([this, socket, host, lookup = std::move(lookup)] {
+      if (lookup) return Connect(socket, host, NativeAddresses(*lookup));
+      socket->Close(lookup.error().is_unknown ? StreamEnd::kNobody : StreamEnd::kNotReached, lookup.error().reason);
     });
-  }
+  });
   return MakeStream(socket);
 }
 
-void SocketDialer::Demote(const Endpoint& to, const std::string& address) { order_->Demote(to.host, address); }
+void SocketDialer::Demote(const Endpoint& to, const std::string& address) { names_->Demote(to.host, address); }
 
 void SocketDialer::Connect(std::shared_ptr<Socket> socket, const std::string& host, Addresses addresses) {
-  order_->Sort(host, addresses);
-  std::make_shared<Attempt>(shared_, security_, options_, order_, host, std::move(socket), std::move(addresses))
+  std::make_shared<Attempt>(shared_, security_, options_, names_, host, std::move(socket), std::move(addresses))
       ->TryNext();
 }
 
 // A resolver may take half a minute, which nobody waits for when the process ends.
-void SocketDialer::LookUpAside(std::shared_ptr<Socket> socket, const Endpoint& to) {
-  RunDetached("look-up",
-              [this, mailbox = mailbox_, look_up = options_.look_up, socket = std::move(socket), to]() mutable {
-                auto found = look_up(to.host, to.port);
-                // The dialer lives as long as its mailbox takes tasks.
-                mailbox->Post([this, socket = std::move(socket), found = std::move(found), to]() mutable {
-                  if (found) return Connect(socket, to.host, *std::move(found));
-                  const StreamEnd end = found.error().is_unknown ? StreamEnd::kNobody : StreamEnd::kNotReached;
-                  socket->Close(end, found.error().reason);
-                });
-              });
+void SocketDialer::LookUpAside(const Endpoint& name, NameCache::Done done) {
+  const auto answer = [mailbox = mailbox_, done = std::make_shared<NameCache::Done>(std::move(done))](Lookup lookup) {
+    mailbox->Post([done, lookup = std::move(lookup)] { (*done)(lookup); });
+  };
+  try {
+    RunDetached("look-up", [answer, name, look_up = options_.look_up] {
+      const auto found = look_up(name.host, name.port);
+      answer(found ? Lookup(HostAddresses(*found)) : std::unexpected(found.error()));
+    });
+  } catch (const std::system_error& error) {
+    answer(std::unexpected(LookupError{false, std::string("no thread to look the name up: ") + error.what()}));
+  }
 }
 
 }  // namespace metasrv::io

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "common/result.h"
 #include "io/files.h"
 #include "io/real/directory/sync.h"
 #include "io/real/disk_space.h"
@@ -35,19 +36,22 @@ Result<std::unique_ptr<DataDir>> DataDir::Open(FileSystem& files, const std::str
   // The lock is on the directory itself: it leaves no file behind, and an import cannot swap it away.
   auto lock = Locked(files.Open(raft_dir, {}), "Directory '" + raft_dir + "' is already locked by another process");
   if (!lock) return std::unexpected(lock.error());
-  auto swap = DataSwap::In(files, raft_dir);
+  // A df_meta that a node has set aside can be read where it is.
+  ASSIGN_OR_RETURN(const bool is_damaged_meta, Exists(files, JoinPath(raft_dir, kDamagedName)));
+  const DataPaths paths(is_damaged_meta && missing != Missing::kCreate ? raft_dir : JoinPath(raft_dir, kMetaDirName));
+  auto swap = DataSwap::Of(files, paths.meta);
   if (!swap) return std::unexpected(swap.error());
-  std::unique_ptr<DataDir> dir(new DataDir(files, raft_dir, *std::move(lock), *std::move(swap)));
+  std::unique_ptr<DataDir> dir(new DataDir(files, raft_dir, paths, *std::move(lock), *std::move(swap)));
   if (auto prepared = dir->Explained(dir->Prepare(missing)); !prepared) return std::unexpected(prepared.error());
   return dir;
 }
 
-DataDir::DataDir(FileSystem& files, std::string raft_dir, std::unique_ptr<File> lock, DataSwap swap)
+DataDir::DataDir(FileSystem& files, std::string raft_dir, DataPaths paths, std::unique_ptr<File> lock, DataSwap swap)
     : files_(files),
       raft_dir_(std::move(raft_dir)),
       lock_(std::move(lock)),
       swap_(std::move(swap)),
-      paths_(JoinPath(raft_dir_, kMetaDirName)) {}
+      paths_(std::move(paths)) {}
 
 Result<void> DataDir::Prepare(Missing missing) {
   // An import on another machine has one of these open.
@@ -89,7 +93,10 @@ Result<void> DataDir::LockUpstream() {
   return {};
 }
 
-Result<void> DataDir::SyncFound() { return Explained(SyncDataDirectory(files_, paths_, found_)); }
+Result<void> DataDir::SyncFound() {
+  if (found_.has_lost_marker) RETURN_IF_ERROR(Explained(CreateLayout(files_, paths_)));
+  return Explained(SyncDataDirectory(files_, paths_, found_));
+}
 
 Result<std::unique_ptr<DataImport>> DataDir::BeginImport() {
   std::unique_ptr<DataImport> import(new DataImport(*this));

@@ -22,7 +22,7 @@ class DataImport {
 
   // Puts the new directory in the place of the present one: after a crash at any moment the next Open finds one of the
   // two, whole. Requires: the stores in paths() are flushed and closed, as are those of the DataDir, which is still
-  // there; called once. What databend-meta wrote is not removed but put aside.
+  // there; called once. What databend-meta wrote, and damaged data, is not removed but put aside.
   // Errors: kIo, kNoSpace; the present data is then untouched or replaced, never mixed.
   [[nodiscard]] Result<void> Commit();
 
@@ -63,6 +63,8 @@ class DataDir {
   // Where a Commit puts databend-meta's files.
   [[nodiscard]] const std::string& upstream_files() const { return upstream_files_; }
 
+  [[nodiscard]] const DataSwap& swap() const { return swap_; }
+
   // What Open found.
   [[nodiscard]] const DataSurvey& found() const { return found_; }
   // Makes that durable. Required before the stores are written. Errors: kIo, kNoSpace.
@@ -78,7 +80,7 @@ class DataDir {
 
  private:
   friend class DataImport;
-  DataDir(FileSystem& files, std::string raft_dir, std::unique_ptr<File> lock, DataSwap swap);
+  DataDir(FileSystem& files, std::string raft_dir, DataPaths paths, std::unique_ptr<File> lock, DataSwap swap);
   [[nodiscard]] Result<void> Prepare(Missing missing);
   [[nodiscard]] Result<void> CreateMissing(Missing missing);
   [[nodiscard]] Result<void> LockUpstream();

@@ -25,16 +25,7 @@ SimNames::Answer SimNames::LookUp(Actor asker, const std::string& host, std::opt
   if (answer.is_down || !owner) return answer;
   answer.machines = ValueOrEmpty(others_, host);
   answer.machines.push_back(*owner);
-  for (const std::string& address : ValueOrEmpty(demoted_, key)) {
-    std::ranges::stable_partition(answer.machines, [&](NodeId machine) { return AddressOf(machine) != address; });
-  }
   return answer;
-}
-
-void SimNames::Demote(Actor asker, const std::string& host, const std::string& address) {
-  std::vector<std::string>& demoted = demoted_[KeyOf(asker, host)];
-  std::erase(demoted, address);
-  demoted.push_back(address);
 }
 
 }  // namespace metasrv::io

@@ -13,14 +13,14 @@
 
 namespace metasrv::io {
 
-// DNS as the processes of a world see it, and the order in which their dialers try the addresses of a name. An address
-// is a machine. Without a fault a name has one address: the machine that is registered under it.
+// DNS as the processes of a world see it. An address is a machine. Without a fault a name has one address: the machine
+// that is registered under it.
 class SimNames {
  public:
   struct Answer {
     Duration delay;
     bool is_down = false;
-    std::vector<NodeId> machines = {};  // in the order to try; none: the name is unknown
+    std::vector<NodeId> machines = {};  // none: the name is unknown
   };
 
   // --- Faults ---
@@ -38,8 +38,6 @@ class SimNames {
   // --- For dialers ---
   // `owner`: the machine that is registered under `host`.
   [[nodiscard]] Answer LookUp(Actor asker, const std::string& host, std::optional<NodeId> owner) const;
-  // As io::Dialer::Demote.
-  void Demote(Actor asker, const std::string& host, const std::string& address);
   // What a connection to `machine` shows as its peer.
   [[nodiscard]] static std::string AddressOf(NodeId machine) { return "ip-" + std::to_string(machine.value()); }
 
@@ -50,7 +48,6 @@ class SimNames {
   std::map<NodeId, Answer> resolvers_;
   std::map<Key, std::optional<NodeId>> stale_;
   std::map<std::string, std::vector<NodeId>> others_;
-  std::map<Key, std::vector<std::string>> demoted_;  // the most recent last
 };
 
 }  // namespace metasrv::io

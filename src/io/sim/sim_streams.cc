@@ -14,6 +14,16 @@ namespace {
 constexpr DrawKind kNoFiles("stream.no_files");
 constexpr Duration kPause = Duration::Millis(200);
 
+Lookup LookupOf(const SimNames::Answer& answer) {
+  if (answer.is_down) return std::unexpected(LookupError{false, "temporary failure in name resolution"});
+  if (answer.machines.empty()) return std::unexpected(LookupError{true, "unknown name"});
+  std::vector<HostAddress> addresses;
+  addresses.reserve(answer.machines.size());
+  for (const NodeId machine : answer.machines)
+    addresses.push_back({SimNames::AddressOf(machine), std::to_string(machine.value())});
+  return addresses;
+}
+
 }  // namespace
 
 // A port with the connections that wait to be accepted.
@@ -86,22 +96,29 @@ std::unique_ptr<Stream> SimStreams::DialInVain(const Endpoint& to, Actor owner) 
   return pipe->MakeStream(SimPipe::kDialler);
 }
 
-std::unique_ptr<Stream> SimStreams::DialOver(SimNetwork& network, const Endpoint& to, Actor owner) {
+std::unique_ptr<Stream> SimStreams::DialOver(SimNetwork& network, const Endpoint& to, Actor owner, NameCache& names) {
   const auto pipe = std::make_shared<SimPipe>(world_, faults_, world_.NextConnection(), owner, ToString(to), true);
-  const SimNames::Answer answer = network.names().LookUp(owner, to.host, network.MachineAt(to));
-  if (answer.delay == Duration() && !answer.machines.empty()) {
-    Connect(network, pipe, NodeId(owner.node), answer.machines);
-    return pipe->MakeStream(SimPipe::kDialler);
-  }
-  const Instant answered_at = world_.now() + std::max(answer.delay, faults_.delay_min);
-  network.ExpectArrival(answered_at);
-  world_.At(answered_at, owner, EventKind::kArrival, pipe->number(), [this, &network, pipe, owner, answer] {
+  names.Resolve(to, [this, &network, pipe, owner](const Lookup& lookup) {
     if (!pipe->is_opening()) return;
-    if (answer.is_down) return pipe->FailDial(StreamEnd::kNotReached, "temporary failure in name resolution");
-    if (answer.machines.empty()) return pipe->FailDial(StreamEnd::kNobody, "unknown name");
-    Connect(network, pipe, NodeId(owner.node), answer.machines);
+    if (!lookup)
+      return pipe->FailDial(lookup.error().is_unknown ? StreamEnd::kNobody : StreamEnd::kNotReached,
+                            lookup.error().reason);
+    std::vector<NodeId> machines;
+    for (const HostAddress& address : *lookup) machines.emplace_back(std::stoull(address.native));
+    Connect(network, pipe, NodeId(owner.node), machines);
   });
   return pipe->MakeStream(SimPipe::kDialler);
+}
+
+NameCache::Resolver SimStreams::ResolverOf(SimNetwork& network, Actor owner) {
+  return [this, &network, owner](const Endpoint& name, NameCache::Done done) {
+    const SimNames::Answer answer = network.names().LookUp(owner, name.host, network.MachineAt(name));
+    if (answer.delay == Duration() && !answer.machines.empty()) return done(LookupOf(answer));
+    const Instant answered_at = world_.now() + std::max(answer.delay, faults_.delay_min);
+    network.ExpectArrival(answered_at);
+    world_.At(answered_at, owner, EventKind::kArrival, 0,
+              [answer, done = std::move(done)]() mutable { done(LookupOf(answer)); });
+  };
 }
 
 // As production's dialer, it goes on to the next address when one refuses.

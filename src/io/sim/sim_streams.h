@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/ids.h"
+#include "io/name_cache.h"
 #include "io/sim/faults.h"
 #include "io/sim/world.h"
 #include "io/stream.h"
@@ -36,8 +37,11 @@ class SimStreams {
   [[nodiscard]] std::unique_ptr<Stream> Dial(const Endpoint& to, Actor owner, bool reads = true);
   // One that never stands, although the other side runs.
   [[nodiscard]] std::unique_ptr<Stream> DialInVain(const Endpoint& to, Actor owner);
-  // A connection from the machine of `owner` over `network`, which resolves the name and outlives this.
-  [[nodiscard]] std::unique_ptr<Stream> DialOver(SimNetwork& network, const Endpoint& to, Actor owner);
+  // A connection from the machine of `owner` over `network`, which outlives this.
+  [[nodiscard]] std::unique_ptr<Stream> DialOver(SimNetwork& network, const Endpoint& to, Actor owner,
+                                                 NameCache& names);
+  // The DNS of `network`, for the NameCache of `owner`.
+  [[nodiscard]] NameCache::Resolver ResolverOf(SimNetwork& network, Actor owner);
   // Those that `from` has dialled to `to` in this way, and still uses.
   [[nodiscard]] std::vector<std::shared_ptr<SimPipe>> Between(NodeId from, NodeId to) const;
 

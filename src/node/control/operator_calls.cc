@@ -21,11 +21,16 @@ OperatorCalls::OperatorCalls(Context& context, const RaftDriver& driver, const A
                              LeadershipTransfer& transfer, Snapshots& snapshots)
     : context_(context), driver_(driver), addresses_(addresses), transfer_(transfer), snapshots_(snapshots) {}
 
-std::optional<pb::ForwardReply> OperatorCalls::Answer(const pb::ForwardRequest& request) const {
+std::optional<pb::ForwardReply> OperatorCalls::Answer(const pb::ForwardRequest& request) {
   pb::ForwardReply reply;
   if (request.has_report()) {
     reply.mutable_process()->set_node_id(context_.id().value());
-    if (context_.env.report) reply.set_report(context_.env.report());
+    const pb::ReportRequest& asks = request.report();
+    const bool is_of_member = asks.has_asker() && ClusterId(asks.asker_cluster()) == context_.cluster &&
+                              driver_.raft().membership().Contains(NodeId(asks.asker()));
+    if (is_of_member) asked_at_[NodeId(asks.asker())] = context_.Now();
+    if (context_.env.report)
+      reply.set_report(context_.env.report(asks.is_brief() ? ReportDetail::kBrief : ReportDetail::kFull));
     return reply;
   }
   if (!request.has_order()) return std::nullopt;
@@ -51,24 +56,34 @@ std::expected<void, std::string> OperatorCalls::CarryOut(const pb::OrderRequest&
   return std::unexpected("leadership is being handed over already");
 }
 
-void OperatorCalls::Ask(NodeId member, const pb::ForwardRequest& request, std::function<void(Reply)> done) const {
+void OperatorCalls::Ask(NodeId member, const pb::ForwardRequest& request, std::function<void(Reply)> done) {
   if (member == context_.id()) return done(*Answer(request));
   const auto there = addresses_.Find(member);
   if (!there) return done(std::unexpected("its address is not known"));
+  if (context_.env.transport.IsUpstream(*there)) return done(std::unexpected("it still runs databend-meta"));
   context_.env.transport.Call(
       *there, request.SerializeAsString(), kCallTimeout,
-      context_.lifetime.Guard([member, done = std::move(done)](io::CallEnd end, const std::string& bytes) {
+      context_.lifetime.Guard([this, member, there, done = std::move(done)](io::CallEnd end, const std::string& bytes) {
         pb::ForwardReply reply;
         if (end != io::CallEnd::kAnswered) return done(std::unexpected(bytes.empty() ? "no answer" : bytes));
         if (!reply.ParseFromString(bytes)) return done(std::unexpected("its answer can not be read"));
         if (reply.has_process() && reply.process().node_id() != member.value()) {
+          context_.env.transport.Reconnect(*there);  // the name may have a better address
           return done(std::unexpected("its address leads to node " + std::to_string(reply.process().node_id())));
         }
         done(std::move(reply));
       }));
 }
 
-void OperatorCalls::AskMembers(std::function<void(std::vector<MemberReport>)> done) const {
+NodeSet OperatorCalls::AskedWithin(Duration span) const {
+  NodeSet askers;
+  for (const auto& [id, at] : asked_at_) {
+    if (id != context_.id() && context_.Now() <= at + span) askers.push_back(id);
+  }
+  return askers;
+}
+
+void OperatorCalls::AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done) {
   struct Round {
     std::vector<MemberReport> reports;
     std::size_t missing = 0;
@@ -83,7 +98,10 @@ void OperatorCalls::AskMembers(std::function<void(std::vector<MemberReport>)> do
   if (round->reports.empty()) return round->done({});  // it has still to join
   round->missing = round->reports.size();
   pb::ForwardRequest request;
-  request.mutable_report();
+  pb::ReportRequest& asks = *request.mutable_report();
+  asks.set_is_brief(detail == ReportDetail::kBrief);
+  asks.set_asker(context_.id().value());
+  asks.set_asker_cluster(context_.cluster.value());
   for (std::size_t i = 0; i < round->reports.size(); ++i) {
     Ask(round->reports[i].id, request, [round, i](const Reply& reply) {
       round->reports[i].report =
@@ -94,7 +112,7 @@ void OperatorCalls::AskMembers(std::function<void(std::vector<MemberReport>)> do
 }
 
 void OperatorCalls::Order(NodeId at, pb::OrderRequest order,
-                          std::function<void(std::expected<void, std::string>)> done) const {
+                          std::function<void(std::expected<void, std::string>)> done) {
   pb::ForwardRequest request;
   *request.mutable_order() = std::move(order);
   request.set_cluster_id(context_.cluster.value());

@@ -20,14 +20,15 @@ class OperatorCalls {
                 Snapshots& snapshots);
 
   // The answer to a report or an order that came from another node; none: it is another kind of request.
-  [[nodiscard]] std::optional<pb::ForwardReply> Answer(const pb::ForwardRequest& request) const;
+  [[nodiscard]] std::optional<pb::ForwardReply> Answer(const pb::ForwardRequest& request);
 
-  void AskMembers(std::function<void(std::vector<MemberReport>)> done) const;
-  void Order(NodeId at, pb::OrderRequest order, std::function<void(std::expected<void, std::string>)> done) const;
+  void AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done);
+  [[nodiscard]] NodeSet AskedWithin(Duration span) const;
+  void Order(NodeId at, pb::OrderRequest order, std::function<void(std::expected<void, std::string>)> done);
 
  private:
   using Reply = std::expected<pb::ForwardReply, std::string>;
-  void Ask(NodeId member, const pb::ForwardRequest& request, std::function<void(Reply)> done) const;
+  void Ask(NodeId member, const pb::ForwardRequest& request, std::function<void(Reply)> done);
   // Errors: why it is not possible on this node.
   [[nodiscard]] std::expected<void, std::string> CarryOut(const pb::OrderRequest& order) const;
 
@@ -36,6 +37,7 @@ class OperatorCalls {
   const Addresses& addresses_;
   LeadershipTransfer& transfer_;
   Snapshots& snapshots_;
+  std::map<NodeId, Instant> asked_at_;  // by members
 };
 
 }  // namespace metasrv::node

@@ -50,7 +50,7 @@ RaftDriver::RaftDriver(Context& context, DriverListener& listener, RecoveredDisk
       machine_(context.env.state_store),
       listener_(listener),
       clock_guard_(context.env.clock, context.options.raft),
-      log_clock_(context.env.clock, std::max(disk.log_time, machine_.log_time().value())),
+      log_clock_(context.id(), context.env.clock, std::max(disk.log_time, machine_.log_time().value())),
       tick_(context.env.loop),
       stored_(stored),
       written_committed_(stored_.committed),
@@ -148,6 +148,7 @@ void RaftDriver::RunStep(Input input) {
 
 // Any callback may stop the node; what is left of the output is then void.
 void RaftDriver::RunOutput(Output out) {
+  if (out.contradicted) return FailContradicted(*out.contradicted);
   for (const TraceEvent& event : out.trace) {
     context_.Emit(event);
     listener_.OnTrace(event);
@@ -255,6 +256,17 @@ void RaftDriver::OnStored(PersistSeq seq, Instant issued, const std::expected<vo
   Feed(Persisted{seq});
 }
 
+void RaftDriver::FailContradicted(const LogId& committed) {
+  const std::string& directory = context_.options.data_directory;
+  Fail({ExitReason::kContradicted,
+        "the leader of term " + std::to_string(raft_.term().value()) + " lacks the committed entry " +
+            ToString(committed) +
+            ": the other voters have lost acknowledged writes, or were forced or restored without this node. This node "
+            "keeps its data. Save it with `databend-metactl export --raft-dir " +
+            directory + " --db FILE`; then restore the cluster from that file, or empty " + directory +
+            " to follow the leader"});
+}
+
 void RaftDriver::FailLog(const io::Error& error) {
   Fail({ExitReason::kLogFailed, "log store: " + std::string(io::ToString(error.kind)) + ": " + error.detail,
         error.kind});
@@ -309,6 +321,7 @@ void RaftDriver::FillStatus(NodeStatus& status) const {
   status.last_applied = machine_.last_applied();
   status.last_seq = machine_.last_seq().value();
   status.log_time = machine_.log_time();
+  status.next_log_time = LogTime();
   status.state_hash = machine_.state_hash();
   if (auto applied = FromStored(machine_.last_applied(), machine_.last_membership())) {
     status.applied_membership = std::move(applied->membership);

@@ -100,6 +100,8 @@ class RaftDriver {
   // The installation that OnInstallSnapshot asked for has ended, and the machine is reloaded.
   void FinishInstall(const SnapshotMeta& meta);
 
+  void NoteWallClock(NodeId peer, WallMillis wall) { log_clock_.NoteWallClock(peer, wall); }
+
   // See Node::ReadApplied.
   void ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done);
 
@@ -125,7 +127,8 @@ class RaftDriver {
   [[nodiscard]] bool stopped() const { return stopped_; }
   // Number of applied entries; the first entry has index 0.
   [[nodiscard]] LogIndex applied_end() const;
-  [[nodiscard]] const LogClock& log_clock() const { return log_clock_; }
+  // The log time of an entry that is proposed now.
+  [[nodiscard]] WallMillis LogTime() const { return log_clock_.Now(raft_.membership()); }
 
  private:
   struct Batch;
@@ -140,6 +143,7 @@ class RaftDriver {
   void NoteStored(const io::LogBatch& batch);
   void OnStored(PersistSeq seq, Instant issued, const std::expected<void, io::Error>& result);
   void Write(io::LogBatch batch, PersistSeq seq);
+  void FailContradicted(const LogId& committed);
   void FailLog(const io::Error& error);
   void Load(const LoadEntries& load);
   void OnLoaded(const LoadEntries& load, std::expected<std::vector<Entry>, io::Error> result);

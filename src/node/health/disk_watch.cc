@@ -33,6 +33,17 @@ void DiskWatch::OnDone() {
   outstanding_.pop_front();
   waited_ = Duration();
   Refresh();
+  CompareWithQuorum();
+}
+
+// Only a slow write ends the leadership, because the median of an idle log may be out of date.
+void DiskWatch::CompareWithQuorum() {
+  if (!driver_.raft().HasFitterQuorum()) return slower_since_.reset();
+  const Instant now = context_.Now();
+  if (!slower_since_) slower_since_ = now;
+  const io::SyncLatency latency = context_.env.log_store.sync_latency();
+  const bool has_lasted = now - *slower_since_ >= context_.options.raft.election_timeout_min * 2;
+  if (has_lasted && latency.last * 2 >= latency.median) transfer_.YieldToFitter(HandOverReason::kSlowDisk);
 }
 
 // One write that hung for long must not count for more than a few that were slow.
@@ -59,7 +70,7 @@ void DiskWatch::Look() {
                                        "; the node ends, so that it can be started again once the disk works"});
   }
   Refresh();
-  if (level_ != DiskLevel::kOk) transfer_.AvoidLeading();
+  if (level_ != DiskLevel::kOk) transfer_.YieldToFitter(HandOverReason::kSlowDisk);
 }
 
 DiskLevel DiskWatch::Judge() const {
@@ -70,7 +81,13 @@ DiskLevel DiskWatch::Judge() const {
 
 void DiskWatch::Refresh() {
   const DiskLevel level = Judge();
-  if (std::exchange(level_, level) != level) driver_.Feed(DiskHealth{level});
+  // Rounded up to milliseconds, so that a fast disk causes no step.
+  const std::int64_t micros = context_.env.log_store.sync_latency().median.micros();
+  const Duration latency = Duration::Millis((micros + 999) / 1000);
+  if (level == level_ && latency == sync_latency_) return;
+  level_ = level;
+  sync_latency_ = latency;
+  driver_.Feed(DiskHealth{level, latency});
 }
 
 void DiskWatch::Stop() {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "node/health/leadership_transfer.h"
 
@@ -16,6 +17,7 @@ namespace metasrv::node {
 //   ... than disk_exit_after                                                          the node can not go on
 //
 // An average that was bad has to fall to half of that to be good again; it also falls while nothing is written.
+// A leader also transfers leadership when its writes stay much slower than a quorum's.
 class DiskWatch {
  public:
   DiskWatch(Context& context, RaftDriver& driver, LeadershipTransfer& transfer);
@@ -26,6 +28,7 @@ class DiskWatch {
   void Stop();
 
   [[nodiscard]] DiskLevel level() const { return level_; }
+  [[nodiscard]] Duration sync_latency() const { return sync_latency_; }
 
  private:
   [[nodiscard]] Duration SlowAfter() const { return context_.options.raft.election_timeout_min / 2; }
@@ -34,6 +37,7 @@ class DiskWatch {
   void AddSample(Duration latency);
   void Look();
   void Refresh();
+  void CompareWithQuorum();
 
   Context& context_;
   RaftDriver& driver_;
@@ -44,6 +48,8 @@ class DiskWatch {
   Instant looked_at_;
   Duration average_;
   DiskLevel level_ = DiskLevel::kOk;
+  Duration sync_latency_;                // that consensus was told
+  std::optional<Instant> slower_since_;  // than a quorum
   bool timer_runs_ = false;
 };
 

@@ -26,6 +26,7 @@ class Health {
 
   void FillStatus(NodeStatus& status) const {
     status.disk = disk_.level();
+    status.sync_latency = disk_.sync_latency();
     status.free_bytes = space_.free_bytes();
     status.shortage = space_.Shortage().value_or("");
   }

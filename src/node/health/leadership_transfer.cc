@@ -28,7 +28,8 @@ LeadershipTransfer::LeadershipTransfer(Context& context, RaftDriver& driver,
 void LeadershipTransfer::Start(HandOverReason reason, std::optional<NodeId> to) {
   context_.Emit({TraceKind::kHandOver, static_cast<std::uint64_t>(reason), 0, {}});
   transfer_ = driver_.NextRequestId();
-  driver_.Feed(TransferLeadership{*transfer_, to, reason == HandOverReason::kSlowDisk});
+  const bool only_fitter = reason == HandOverReason::kSlowDisk || reason == HandOverReason::kLowSpace;
+  driver_.Feed(TransferLeadership{*transfer_, to, only_fitter});
 }
 
 TransferReply LeadershipTransfer::Trigger(std::optional<NodeId> to) {
@@ -80,12 +81,12 @@ void LeadershipTransfer::FinishLeaving() {
   if (auto left = std::exchange(left_, nullptr)) left();
 }
 
-void LeadershipTransfer::AvoidLeading() {
+void LeadershipTransfer::YieldToFitter(HandOverReason reason) {
   const Instant now = context_.Now();
   if (!driver_.leads() || driver_.view().successor || left_) return;
   if (avoided_at_ && now < *avoided_at_ + context_.options.disk_hand_over_pause) return;
   avoided_at_ = now;
-  Start(HandOverReason::kSlowDisk, std::nullopt);
+  Start(reason, std::nullopt);
 }
 
 void LeadershipTransfer::MakeWay(std::function<void()> done) {

@@ -24,8 +24,8 @@ class LeadershipTransfer {
   // answered; or when that can not be had within two election timeouts. At once when it does not lead.
   void Leave(std::function<void()> done);
 
-  // The log disk is slow: looks for a follower with a better one, at most once per disk_hand_over_pause.
-  void AvoidLeading();
+  // Transfers to a fitter follower if there is one, at most once per disk_hand_over_pause.
+  void YieldToFitter(HandOverReason reason);
 
   // This node must not lead any more: calls `done` once another one does, or when nobody took over within an election
   // timeout. At once when it does not lead.

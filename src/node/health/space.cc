@@ -25,6 +25,7 @@ void Space::Look() {
   free_ = *free;
   on_free_(free_);
   const SpaceLevel level = LevelOf(free_);
+  if (level == SpaceLevel::kLow && driver_.raft().HasFitterQuorum()) transfer_.YieldToFitter(HandOverReason::kLowSpace);
   if (level == level_) return;
   level_ = level;
   Announce();

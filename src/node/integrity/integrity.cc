@@ -1,5 +1,6 @@
 #include "node/integrity/integrity.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sm/read.h"
@@ -8,6 +9,8 @@ namespace metasrv::node {
 namespace {
 
 constexpr int kAskAfterHeartbeats = 2;
+constexpr std::size_t kCountedQuarantinesMax = 100;
+constexpr Duration kDay = Duration::Seconds(86'400);
 
 }  // namespace
 
@@ -62,6 +65,8 @@ void Integrity::Quarantine(const std::string& reason, bool after_restart) {
                 ". It serves no reads and does not lead until it has fetched the state from the leader; if that does "
                 "not happen by itself, see to it that a majority of the other voters is up, and check memory and disk");
   context_.Emit({TraceKind::kQuarantined, last ? last->index.value() : 0, after_restart ? 1U : 0U, {}});
+  quarantined_at_.push_back(context_.Now());
+  if (quarantined_at_.size() > kCountedQuarantinesMax) quarantined_at_.pop_front();
   driver_.Feed(metasrv::Quarantine{});
   AskForSnapshot();
 }
@@ -94,6 +99,8 @@ void Integrity::Bar(bool barred) {
 
 void Integrity::FillStatus(NodeStatus& status) const {
   status.quarantined = quarantined_;
+  status.recent_quarantines = static_cast<std::uint64_t>(
+      std::ranges::count_if(quarantined_at_, [this](Instant at) { return context_.Now() < at + kDay; }));
   status.state_disputes = audit_.disputes();
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <string>
 
 #include "node/integrity/scrubber.h"
@@ -47,6 +48,7 @@ class Integrity {
   Scrubber scrubber_;
   Timer ask_again_{context_.env.loop};
   bool quarantined_;
+  std::deque<Instant> quarantined_at_;  // the last few times
 };
 
 }  // namespace metasrv::node

@@ -12,6 +12,7 @@ enum class ExitReason : std::uint8_t {
   kStateFailed,
   kDiskStalled,
   kNoSpace,
+  kContradicted,      // the leader lacks an entry that this node knows to be committed
   kCopy,              // another process runs as this node
   kDirectoryRefused,  // the cluster records another directory for this node
   kRemoved,

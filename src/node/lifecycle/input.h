@@ -22,9 +22,10 @@ struct Setup {
   bool single = false;
   bool learner = false;
   std::vector<Endpoint> join{};
-  Duration bootstrap_delay{};  // an empty `single` node waits this long for a cluster to claim it
-  Duration grace{};            // a moved node leaves the original this long to start
-  Duration timeout{};          // of a start that makes no progress
+  Duration bootstrap_delay{};             // an empty `single` node waits this long for a cluster to claim it
+  Duration grace{};                       // a moved node leaves the original this long to start
+  Duration timeout{};                     // of a start that makes no progress
+  std::vector<Endpoint> former_voters{};  // as in NodeOptions
 };
 
 // The node as it is at the moment of a step.

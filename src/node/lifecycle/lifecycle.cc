@@ -9,11 +9,12 @@
 namespace metasrv::lifecycle {
 namespace {
 
-// A learner is promoted only on request: by `join` or `single`, or because a move has made it one.
+// A learner is promoted only on request: by `join` or `single`, or because a move or a repair has made it one.
 bool WantsVote(const Setup& setup, const Directory& directory, const Membership& membership) {
   if (membership.IsVoter(setup.node)) return true;
   const bool has_moved = directory.record.former != Incarnation() || directory.record.follows != ClusterId();
-  return !setup.learner && (!setup.join.empty() || setup.single || has_moved || !membership.IsLearner(setup.node));
+  const bool asks = !setup.join.empty() || setup.single || !setup.former_voters.empty();
+  return !setup.learner && (asks || has_moved || !membership.IsLearner(setup.node));
 }
 
 }  // namespace

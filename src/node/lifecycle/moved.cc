@@ -192,9 +192,12 @@ void Lifecycle::Advance(Forking&, const View& view) {
 // Members of forks of this directory's cluster.
 std::vector<Lifecycle::Sighting> Lifecycle::Forks(const Raft& raft) const {
   std::vector<Sighting> forks;
-  for (const Sighting& sighting : Sightings()) {
-    const Profile& peer = sighting.profile();
-    if (peer.fork && peer.cluster != cluster(raft) && Admits(peer.fork->parent, false, raft)) forks.push_back(sighting);
+  for (const auto& [address, surveyed] : survey_.peers()) {
+    // One failed question does not count: connections to swapped addresses fail again and again.
+    if (!surveyed.answer && (!surveyed.last_answer || now_ > surveyed.answered_at + kSurveyTimeout)) continue;
+    const Profile& peer = surveyed.last_answer->profile;
+    if (peer.fork && peer.cluster != cluster(raft) && Admits(peer.fork->parent, false, raft))
+      forks.push_back({address, *surveyed.last_answer, surveyed.last_answer->claims});
   }
   return forks;
 }
@@ -228,7 +231,7 @@ std::optional<Wait> Lifecycle::FindFork(const Raft& raft) const {
 
 // Requires: the parent does not record `id`.
 void Lifecycle::Follow(const Endpoint& peer, Incarnation id) {
-  const ClusterId fork = survey_.Find(peer)->answer->profile.cluster;
+  const ClusterId fork = survey_.Find(peer)->last_answer->profile.cluster;
   CHECK(fork != ClusterId());
   Tell({Note::Kind::kFollows, peer});
   // The fork has refused this directory as long as it belonged to the parent.

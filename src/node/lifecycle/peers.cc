@@ -55,6 +55,9 @@ Targets Lifecycle::TargetsOf(const View& view) const {
     for (const Endpoint& address : setup_.join)
       targets[address] = {.interval = is_calm ? kSlowInterval : kSurveyInterval};
   }
+  for (const Endpoint& address : setup_.former_voters) {
+    if (!is_calm) targets[address] = {};
+  }
   // A snapshot may take the old address out of the node table.
   if (const auto* moved = std::get_if<Moved>(&state_)) targets[moved->from] = {};
   for (const auto* addresses : {&view.recorded, &view.addresses}) {

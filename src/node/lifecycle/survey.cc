@@ -40,6 +40,10 @@ const Survey::Peer& Survey::OnResult(Instant now, const Endpoint& address, std::
   peer.timed_out = !result && now - *peer.asked_at >= kSurveyTimeout / 2;
   peer.error = result ? std::string() : std::move(result.error());
   peer.answer = result ? std::optional(*std::move(result)) : std::nullopt;
+  if (peer.answer) {
+    peer.last_answer = peer.answer;
+    peer.answered_at = now;
+  }
   return peer;
 }
 

@@ -26,9 +26,11 @@ using Targets = std::map<Endpoint, Target>;
 class Survey {
  public:
   struct Peer {
-    std::optional<Answer> answer;  // none: the last question failed, or the first one is outstanding
-    std::string error;             // of that failure
-    bool timed_out = false;        // as above
+    std::optional<Answer> answer;       // none: the last question failed, or the first one is outstanding
+    std::optional<Answer> last_answer;  // also after a failure
+    Instant answered_at;
+    std::string error;       // of that failure
+    bool timed_out = false;  // as above
     bool was_tried = false;
     bool is_hint = false;
     bool has_claimed = false;  // the process there has treated this node as a member of its cluster

@@ -25,7 +25,8 @@ Peers::Peers(Context& context, RaftDriver& driver, Addresses addresses)
     : context_(context),
       driver_(driver),
       addresses_(std::move(addresses)),
-      encoder_({context.id(), context.options.raft_advertise, driver.raft().incarnation(), {}}),
+      encoder_(
+          {context.id(), context.options.raft_advertise, driver.raft().incarnation(), {}, false, &context.env.clock}),
       outbox_(context, [this](NodeId to, const Message& message) { SendRaftMessage(to, message); }) {}
 
 void Peers::Stop() {
@@ -79,6 +80,7 @@ void Peers::OnReceived(const Decoded& message, std::size_t bytes) {
   addresses_.Learn(message.from, message.sender);
   received_bytes_[message.from] += bytes;
   last_heard_[message.from] = context_.Now();
+  if (message.wall != WallMillis()) driver_.NoteWallClock(message.from, message.wall);
   if (const auto* raft = std::get_if<Message>(&message.body)) replication_times_.OnReceive(message.from, *raft);
 }
 

@@ -157,9 +157,11 @@ void Members::NextJoinStep(const RequestPtr& request) {
 void Members::OnJoinFailed(const RequestPtr& request, const MembershipDone& ended) {
   const NodeId node = NodeOf(request->body);
   Outcome outcome = ToOutcome(ended, "node " + std::to_string(node.value()) + " can not join");
-  const bool leaves_record = request->added_record && outcome.reply.error() == pb::FORWARD_REFUSED;
-  // The name of a node that asks for itself may not resolve here yet, so it is worth another attempt.
   const lifecycle::JoinRequest join = DecodeJoin(request->body);
+  // A directory of this cluster would take the loss of its record for a removal, and give up.
+  const bool leaves_record =
+      request->added_record && outcome.reply.error() == pb::FORWARD_REFUSED && join.cluster == ClusterId();
+  // The name of a node that asks for itself may not resolve here yet, so it is worth another attempt.
   if (ended.result == MembershipResult::kNotCaughtUp && join.directory != Incarnation() &&
       !lifecycle::IsFixed(join.address)) {
     outcome.reply.set_error(pb::FORWARD_IN_PROGRESS);

@@ -51,7 +51,7 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
 
 // Writes of one batch, and batches that are not in the log yet, must not go back among themselves either.
 std::string Proposals::Serialize(pb::Command command) {
-  last_time_ = std::max(last_time_, driver_.log_clock().Now().value());
+  last_time_ = std::max(last_time_, driver_.LogTime().value());
   command.set_time_ms(last_time_);
   return sm::Serialize(command);
 }

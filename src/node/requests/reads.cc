@@ -107,7 +107,7 @@ void Reads::End(Batch batch, ReadStatus status) {
   result.leader = driver_.view().leader;
   if (status == ReadStatus::kReady) {
     result.state = context_.env.state_store.NewSnapshot();
-    result.now = driver_.log_clock().Now();
+    result.now = driver_.LogTime();
     result.applied_end = driver_.applied_end();
   }
   for (ReadDone& done : batch.readers) done(result);

@@ -36,6 +36,7 @@ void SnapshotSender::Start(const SendSnapshot& order) {
   waiting_.push_back(order);
   if (transfer_) {
     context_.Emit({TraceKind::kSnapshotSendQueued, order.to.value(), transfer_->to.value(), {}});
+    if (BlocksOthers()) watch_.Set(context_.Now(), [this] { OnTimer(); });
     return;
   }
   StartNext();
@@ -43,10 +44,22 @@ void SnapshotSender::Start(const SendSnapshot& order) {
 
 void SnapshotSender::StartNext() {
   if (transfer_ || waiting_.empty()) return;
-  const SendSnapshot order = waiting_.front();
-  waiting_.pop_front();
+  const auto heard = FirstHeard();
+  const auto next = heard == waiting_.end() ? waiting_.cbegin() : heard;
+  const SendSnapshot order = *next;
+  waiting_.erase(next);
   Begin(order);
 }
+
+bool SnapshotSender::IsHeard(NodeId peer) const {
+  return Contains(peers_.HeardWithin(context_.options.raft.election_timeout_min), peer);
+}
+
+std::deque<SendSnapshot>::const_iterator SnapshotSender::FirstHeard() const {
+  return std::ranges::find_if(waiting_, [this](const SendSnapshot& order) { return IsHeard(order.to); });
+}
+
+bool SnapshotSender::BlocksOthers() const { return !IsHeard(transfer_->to) && FirstHeard() != waiting_.end(); }
 
 void SnapshotSender::Begin(const SendSnapshot& order) {
   Transfer& transfer = transfer_.emplace(Transfer{});
@@ -301,7 +314,7 @@ void SnapshotSender::OnTimer() {
   // Waiting for the own rate limit is not the peer's fault.
   const bool waits_for_peer = transfer_->stage != Stage::kSending || !transfer_->window.empty();
   const bool stalled = waits_for_peer && context_.Now() >= transfer_->progress_at + context_.options.snapshot_stall;
-  if (transfer_->stage == Stage::kRefused || stalled) return End(false, {}, std::nullopt);
+  if (transfer_->stage == Stage::kRefused || stalled || BlocksOthers()) return End(false, {}, std::nullopt);
   Watch();
   Resend();
 }

@@ -16,10 +16,10 @@
 namespace metasrv::node {
 
 // Streams the whole state to peers that the log can no longer bring up to date (docs/decisions/0017). One transfer at a
-// time; others wait for their turn. The rows of a frozen state go out in chunks, a few of them unacknowledged, at most
-// at the configured rate. What gets lost is sent again. A peer that makes no progress for a while is given up, but its
-// pin is kept, so that the next attempt goes on where this one ended. The pin is read on the background
-// thread only.
+// time; others wait for their turn, but not for a silent peer. The rows of a frozen state go out in chunks, a few of
+// them unacknowledged, at most at the configured rate. What gets lost is sent again. A peer that makes no progress for
+// a while is given up, but its pin is kept, so that the next attempt goes on where this one ended. The pin is read on
+// the background thread only.
 class SnapshotSender {
  public:
   // A peer says that the rows are not what this node announced.
@@ -85,6 +85,10 @@ class SnapshotSender {
   };
 
   void StartNext();
+  [[nodiscard]] bool IsHeard(NodeId peer) const;
+  [[nodiscard]] std::deque<SendSnapshot>::const_iterator FirstHeard() const;
+  // The transfer's peer is silent, and one that answers waits.
+  [[nodiscard]] bool BlocksOthers() const;
   void Begin(const SendSnapshot& order);
   [[nodiscard]] std::shared_ptr<SnapshotPin> PinFor(NodeId to);
   void Offer();

@@ -25,7 +25,8 @@ lifecycle::Setup SetupOf(const Context& context) {
           .join = std::move(join),
           .bootstrap_delay = options.bootstrap_delay,
           .grace = std::max(kGraceMin, options.raft.election_timeout_max * 2),
-          .timeout = options.wait_leader_timeout};
+          .timeout = options.wait_leader_timeout,
+          .former_voters = options.former_voters};
 }
 
 Published PublishedBy(const NodeOptions& options) { return {options.grpc_advertise, options.raft_tls_advertise}; }
@@ -48,6 +49,7 @@ Startup::Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& r
 }
 
 void Startup::Start() {
+  has_new_place_ = !driver_.raft().membership().nodes.empty();
   Step(lifecycle::DirectoryStored{});
   tick_.Set(context_.Now() + lifecycle::kSurveyInterval, [this] { Tick(); });
 }
@@ -88,6 +90,21 @@ void Startup::OnQuiet() {
   const Raft& raft = driver_.raft();
   context_.cluster = lifecycle_.cluster(raft);
   peers_.encoder().SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.IsForked(raft));
+  if (std::exchange(has_new_place_, false) && context_.env.on_place) context_.env.on_place(CurrentPlace());
+}
+
+Place Startup::CurrentPlace() const {
+  const Raft& raft = driver_.raft();
+  const Membership& membership = raft.membership();
+  Place place{.cluster = context_.cluster, .voters = {}};
+  for (const NodeId voter : Without(membership.Voters(), context_.id())) {
+    if (const auto address = peers_.addresses().Find(voter)) place.voters.push_back(*address);
+  }
+  const bool counts = membership.IsVoter(context_.id())
+                          ? raft.CountsDisk(context_.id(), raft.incarnation())
+                          : context_.options.learner && membership.Contains(context_.id());
+  place.is_committed = counts && EndOf(raft.membership_id()) <= raft.commit_end();
+  return place;
 }
 
 pb::ForwardReply Startup::Answer(const pb::IdentifyRequest& request) {

@@ -41,6 +41,8 @@ class Startup {
   void OnView() { Post(lifecycle::Tick{}); }
   // Raft may have learned its cluster.
   void OnQuiet();
+  // The applied membership or node table has changed.
+  void OnMembersChanged() { has_new_place_ = true; }
   [[nodiscard]] pb::ForwardReply Answer(const pb::IdentifyRequest& request);
   // Errors: why there is nothing to confirm.
   [[nodiscard]] std::expected<void, std::string> ConfirmMove();
@@ -52,6 +54,7 @@ class Startup {
 
  private:
   void Tick();
+  [[nodiscard]] Place CurrentPlace() const;
   // Steps with `event` once the present callback has returned.
   void Post(lifecycle::Event event);
   void Step(lifecycle::Event event);
@@ -82,6 +85,7 @@ class Startup {
   Progress progress_;
   Done done_;
   std::function<void()> after_bootstrap_;
+  bool has_new_place_ = false;     // which the environment has not been told
   bool is_bootstrapping_ = false;  // from its first entry until the node has registered
   std::string reported_wait_;
   Exit exit_{ExitReason::kStopped, "this node is stopping"};  // what Run reports once the node has stopped

@@ -18,6 +18,7 @@ struct Reach {
 struct Warning {
   std::string text;
   std::string remedy;
+  bool is_fault = false;  // not a setting that the operator may have chosen
 };
 
 // On one line.

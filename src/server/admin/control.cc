@@ -165,7 +165,7 @@ void SetFeature(const AdminCall& call) {
   log.Info(IdField(call) + " Received set_feature request: feature=" + feature + ", enable=" + enable);
   if (node.leader() == node.id()) log.Info(IdField(call) + " Begin to set feature: " + feature + " to " + enable);
   if (enable == "false" || !Has(sm::LaterOperations(), feature)) return WriteFeature(call, feature, enable == "true");
-  node.AskMembers([call, feature](const std::vector<node::MemberReport>& members) {
+  node.AskMembers(node::ReportDetail::kFull, [call, feature](const std::vector<node::MemberReport>& members) {
     if (auto reason = WhyNotEverywhere(members, feature)) return call.answer({409, *std::move(reason)});
     WriteFeature(call, feature, true);
   });

@@ -51,9 +51,10 @@ void StatusRoute(const AdminCall& call) {
 }
 
 void OverviewRoute(const AdminCall& call) {
-  call.server.node.AskMembers([call](const std::vector<node::MemberReport>& members) {
-    call.AnswerInBackground([members, self = call.server.node.id(), &options = call.server.options] {
-      return JsonReply(OverviewJson(self, members, options.orders_refused));
+  call.server.node.AskMembers(node::ReportDetail::kFull, [call](const std::vector<node::MemberReport>& members) {
+    call.AnswerInBackground([members, findings = call.server.health.FindingsOf(members), self = call.server.node.id(),
+                             &options = call.server.options] {
+      return JsonReply(OverviewJson(self, members, findings, options.orders_refused));
     });
   });
 }
@@ -73,7 +74,8 @@ void MetricsRoute(const AdminCall& call) {
                       .peers = server.peers.Stats(),
                       .tls_addresses = server.peers.dialers().tls_addresses(),
                       .loop = server.platform.MeasureLoop(),
-                      .archive = server.health.Archive()};
+                      .archive = server.health.Archive(),
+                      .findings = server.health.PolledFindings()};
   call.AnswerInBackground([&server, figures = std::move(figures)]() mutable {
     figures.state = server.state.FileStats();
     return net::HttpReply{200, server.telemetry.Render(figures)};

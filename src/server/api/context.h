@@ -29,6 +29,8 @@ struct ApiContext {
   std::size_t batch_bytes = std::size_t{64} << 10U;           // of a long answer, made at once
   std::uint64_t reply_bytes_max = sm::knobs.reply_bytes_max;  // as in the node's options
   std::function<access::Report()> access = [] { return access::Report(); };
+  // For the answers of Node::AskMembers.
+  std::function<meta::Diagnosis(const std::vector<node::MemberReport>& answers)> diagnose = {};
 };
 
 }  // namespace metasrv::server

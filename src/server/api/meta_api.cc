@@ -7,6 +7,7 @@ namespace metasrv::server {
 void MetaApi::AddTo(net::Methods& methods) {
   methods.KeepHeader(kRequestIdHeader);
   methods.KeepHeader(kQueryIdHeader);
+  methods.KeepHeader(kDiagnoseHeader);
   const auto one = [&](const char* name, Answer answer, bool streams_promptly = false) {
     methods.Add(
         std::string("/meta.MetaService/") + name,

@@ -58,7 +58,12 @@ void MetaApi::GetClusterStatus(const CallRef& call, std::string_view bytes) {
   for (const std::string& port : report.ports) status.add_access(port);
   for (const access::Warning& warning : report.warnings)
     status.add_access_warnings(EscapeControls(ToString(warning), LineFeeds::kEscaped));
-  reply.Succeed(status);
+  // A diagnosis waits for every member, which other callers should not have to.
+  if (!call->head().Find(kDiagnoseHeader)) return reply.Succeed(status);
+  context_.node.AskMembers(node::ReportDetail::kBrief, [this, reply, status](const auto& answers) mutable {
+    *status.mutable_diagnosis() = context_.diagnose(answers);
+    reply.Succeed(status);
+  });
 }
 
 void MetaApi::GetClientInfo(const CallRef& call, std::string_view bytes) {

@@ -21,6 +21,7 @@
 namespace metasrv::server {
 
 inline constexpr const char* kLeaderHintHeader = "x-databend-meta-leader-grpc-endpoint";
+inline constexpr const char* kDiagnoseHeader = "x-databend-meta-diagnose";
 inline constexpr const char* kRequestIdHeader = "x-databend-meta-request-id";
 // The limit on a request of the handshake and of reflection, which copy their input several times and echo it.
 inline constexpr std::size_t kEchoedBytesMax = std::size_t{1} << 20U;

@@ -19,10 +19,10 @@ using Json = nlohmann::ordered_json;
 
 constexpr Duration kHistoryStep = Duration::Seconds(2);
 
-Json Ids(const NodeSet& ids) {
-  Json list = Json::array();
-  for (const NodeId id : ids) list.push_back(id.value());
-  return list;
+std::set<std::uint64_t> Ids(const NodeSet& ids) {
+  std::set<std::uint64_t> numbers;
+  for (const NodeId id : ids) numbers.insert(id.value());
+  return numbers;
 }
 
 Json IdOrNull(const std::optional<NodeId>& id) { return id ? Json(id->value()) : Json(nullptr); }
@@ -63,26 +63,36 @@ Json HistoryJson(const CallHistory& history) {
 }  // namespace
 
 Health::Health(const ServerOptions& options, Platform& platform, const Metrics& metrics)
-    : configured_access_(options.access),
+    : directory_(options.node.data_directory),
+      configured_access_(options.access),
       platform_(platform),
       metrics_(metrics),
       timer_(platform.loop()),
-      readiness_(platform.loop(), platform.clock()) {}
+      read_probe_(platform.loop(), platform.clock()),
+      poller_(platform.loop(), platform.clock()) {}
 
-void Health::Attach(node::Node& node, ArchiveService* archive) {
+void Health::Attach(node::Node& node, const stores::NodeStores& stores, ArchiveService* archive) {
   node_ = &node;
+  stores_ = &stores;
   archive_ = archive;
 }
 
 void Health::Start() {
+  started_at_ = platform_.clock().Now();
+  CountCalls();
+  poller_.Start(*node_);
+}
+
+void Health::CountCalls() {
   const Instant now = platform_.clock().Now();
   history_.Add(metrics_.calls().Totals(CallKind::kRead), metrics_.calls().Totals(CallKind::kWrite),
                now - std::exchange(counted_at_, now));
-  timer_.Set(now + kHistoryStep, [this] { Start(); });
+  timer_.Set(now + kHistoryStep, [this] { CountCalls(); });
 }
 
 void Health::CheckReadiness(std::function<void(const FailedChecks& failed)> done) {
-  readiness_.Check(phase_, *node_, std::move(done));
+  auto answer = [this, done = std::move(done)] { done(ChecksOf(phase_, OwnReport(node_->status()))); };
+  node_->leader() ? read_probe_.Read(*node_, std::move(answer)) : answer();
 }
 
 std::optional<ArchiveReport> Health::Archive() const {
@@ -93,7 +103,7 @@ access::Report Health::Access() const {
   access::Report report = configured_access_;
   for (const std::string& problem : platform_.CertificateProblems()) {
     report.warnings.push_back(
-        {problem, "The last good files stay in use, but a restart would fail: correct the files."});
+        {problem, "The last good files stay in use, but a restart would fail: correct the files.", true});
   }
   return report;
 }
@@ -104,49 +114,83 @@ access::Report Health::Warnings() const {
   return report;
 }
 
-std::string Health::Report() {
-  const node::NodeStatus status = node_->status();
-  Json json = {{"version", kProductVersion},
-               {"revision", kGitSha},
-               {"clock_ms", platform_.clock().WallNow().value()},
-               {"state", StateText(status)},
-               {"term", status.raft.hard_state.term.value()},
-               {"leader", IdOrNull(status.raft.leader)},
-               {"voters", Ids(status.raft.membership.Voters())},
-               {"cluster", ClusterText(status.cluster)},
-               {"rival", status.rival},
-               {"entries", EndOf(status.raft.last).value()},
-               {"applied", EndOf(status.last_applied).value()},
+HealthReport Health::OwnReport(const node::NodeStatus& status) const {
+  const io::Clock& clock = platform_.clock();
+  const std::optional<ArchiveReport> archive = Archive();
+  return {.id = status.raft.id.value(),
+          .address = {},
+          .silence = {},
+          .version = kProductVersion,
+          .revision = kGitSha,
+          .uptime_ms = static_cast<std::uint64_t>((clock.Now() - started_at_).millis()),
+          .state = StateText(status),
+          .term = status.raft.hard_state.term.value(),
+          .voters = Ids(status.raft.membership.Voters()),
+          .cluster = ClusterText(status.cluster),
+          .rival = status.rival,
+          .waiting = status.waiting,
+          .read_error = status.raft.leader ? read_probe_.RecentError().value_or("") : "this node knows no leader",
+          .entries = EndOf(status.raft.last).value(),
+          .committed = status.raft.commit_end.value(),
+          .applied = EndOf(status.last_applied).value(),
+          .installing = status.installing,
+          .unreachable = poller_.Unreachable(),
+          .asked_by = Ids(node_->AskedWithin(Poller::kInterval * 3 / 2)),
+          .directory = directory_,
+          .disk = DiskText(status.disk),
+          .sync_ms = static_cast<std::uint64_t>(status.sync_latency.millis()),
+          .shortage = status.shortage,
+          .quarantined = status.quarantined,
+          .disputes = status.state_disputes,
+          .repairs = stores_->repair().RecentRepairs(clock.WallNow()).size() + status.recent_quarantines,
+          .clock_ms = clock.WallNow().value(),
+          .log_time_ms = status.next_log_time.value(),
+          .access_warnings = Access().warnings,
+          .archive_url = archive ? archive->url : "",
+          .archive_key_id = archive ? archive->key_id : "",
+          .archive_warnings = archive ? archive->warnings : std::vector<access::Warning>()};
+}
+
+void Health::AddForPage(const node::NodeStatus& status, const HealthReport& report, Json& json) {
+  json.update({{"leader", IdOrNull(status.raft.leader)},
                {"lag", LagJson(status)},
                {"keys", status.snapshot_rows.records},
                {"watchers", status.watches.open},
                {"log_bytes", status.log.wal_bytes},
                {"free_bytes", status.free_bytes},
-               {"disk", DiskText(status.disk)},
-               {"shortage", status.shortage},
-               {"quarantined", status.quarantined},
-               {"disputes", status.state_disputes},
                {"flushing", status.flushing},
                {"sending_to", IdOrNull(status.sending_to)},
-               {"installing", status.installing},
                {"operations", sm::LaterOperations()},
                {"step_seconds", kHistoryStep.millis() / 1000},
-               {"history", HistoryJson(history_)}};
-  const access::Report access = Access();
-  json["access"] = access.ports;
-  json["open"] = Json::object();
-  for (const access::Exposure& exposure : access.exposures) {
+               {"history", HistoryJson(history_)},
+               {"access", configured_access_.ports},
+               {"open", Json::object()}});
+  for (const access::Exposure& exposure : configured_access_.exposures) {
     if (exposure.is_open) json["open"][exposure.port].push_back(exposure.ability);
   }
-  if (const auto failed = readiness_.LastCheck(phase_, *node_)) {
-    json["failed_checks"] = std::map<std::string, std::string>(failed->begin(), failed->end());
-  }
-  for (const access::Warning& warning : access.warnings) {
-    json["access_warnings"].push_back({{"text", warning.text}, {"remedy", warning.remedy}});
+  read_probe_.ReadLater(*node_);
+  if (const FailedChecks failed = ChecksOf(phase_, report); !failed.empty() || read_probe_.RecentError()) {
+    json["failed_checks"] = std::map<std::string, std::string>(failed.begin(), failed.end());
   }
   if (const auto archive = Archive()) json["archive"] = ArchiveJson(*archive);
-  if (!status.waiting.empty()) json["waiting"] = status.waiting;
+}
+
+std::string Health::Report(node::ReportDetail detail) {
+  const node::NodeStatus status = node_->status();
+  const HealthReport report = OwnReport(status);
+  Json json = ToJson(report);
+  if (detail == node::ReportDetail::kFull) AddForPage(status, report, json);
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+std::vector<Finding> Health::FindingsOf(const std::vector<node::MemberReport>& answers) const {
+  std::vector<HealthReport> reports;
+  reports.reserve(answers.size());
+  for (const node::MemberReport& answer : answers) reports.push_back(ReportOf(answer, ParseAnswer(answer)));
+  const bool has_own = std::ranges::count(answers, node_->id(), &node::MemberReport::id) > 0;
+  if (!has_own) reports.push_back(OwnReport(node_->status()));
+  if (answers.empty()) reports.front().voters.clear();  // no quorum can be counted
+  return Diagnose(reports);
 }
 
 }  // namespace metasrv::server

@@ -6,6 +6,8 @@
 
 #include "node/context.h"
 #include "server/archive/service.h"
+#include "server/health/findings.h"
+#include "server/health/poller.h"
 #include "server/health/readiness.h"
 #include "server/metrics/call_history.h"
 #include "server/metrics/metrics.h"
@@ -24,32 +26,44 @@ class Health {
   [[nodiscard]] Phase phase() const { return phase_; }
   void SetPhase(Phase phase) { phase_ = phase; }
   // `archive`: null while it is off.
-  void Attach(node::Node& node, ArchiveService* archive);
-  // Counts calls from now on.
+  void Attach(node::Node& node, const stores::NodeStores& stores, ArchiveService* archive);
+  void DetachArchive() { archive_ = nullptr; }
+  // Counts calls and polls the members from now on.
   void Start();
 
   // None before Attach, or while the archive is off.
   [[nodiscard]] std::optional<ArchiveReport> Archive() const;
-  // The access report with every other lasting warning, which `databend-metactl status` prints as findings.
+  // The access report with every other lasting warning, for the `databend-metactl status` of earlier releases.
   [[nodiscard]] access::Report Warnings() const;
-  // Both require Attach.
+
+  // --- These require Attach
   void CheckReadiness(std::function<void(const FailedChecks& failed)> done);
-  // JSON for Node::AskMembers; overview.h reads it.
-  [[nodiscard]] std::string Report();
+  // JSON for Node::AskMembers (report.h).
+  [[nodiscard]] std::string Report(node::ReportDetail detail);
+  // Diagnose for answers of Node::AskMembers, and for this node if it is not among them.
+  [[nodiscard]] std::vector<Finding> FindingsOf(const std::vector<node::MemberReport>& answers) const;
+  [[nodiscard]] std::vector<Finding> PolledFindings() const { return FindingsOf(poller_.answers()); }
 
  private:
   [[nodiscard]] access::Report Access() const;
+  [[nodiscard]] HealthReport OwnReport(const node::NodeStatus& status) const;
+  void AddForPage(const node::NodeStatus& status, const HealthReport& report, nlohmann::ordered_json& json);
+  void CountCalls();
 
+  const std::string& directory_;
   const access::Report& configured_access_;
   Platform& platform_;
   const Metrics& metrics_;
   node::Node* node_ = nullptr;
+  const stores::NodeStores* stores_ = nullptr;
   ArchiveService* archive_ = nullptr;
   Phase phase_ = Phase::kOpening;
   node::Timer timer_;
   Instant counted_at_;
   CallHistory history_;
-  Readiness readiness_;
+  Instant started_at_;
+  ReadProbe read_probe_;
+  Poller poller_;
 };
 
 }  // namespace metasrv::server

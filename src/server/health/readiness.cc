@@ -2,6 +2,8 @@
 
 #include <memory>
 
+#include "server/health/findings.h"
+
 namespace metasrv::server {
 namespace {
 
@@ -32,25 +34,6 @@ const char* ReadError(node::ReadStatus status) {
   return "";
 }
 
-FailedChecks CheckNode(Phase phase, const node::NodeStatus& status, std::string read_error) {
-  FailedChecks failed = CheckPhase(phase);
-  if (!status.waiting.empty()) failed.emplace_back("member", status.waiting);
-  if (status.quarantined) {
-    failed.emplace_back("state", "the state is corrupt and quarantined until a snapshot replaces it");
-  }
-  if (!status.raft.leader) read_error = "this node knows no leader";
-  if (!read_error.empty()) failed.emplace_back("read", read_error);
-  // A successful read proves that the node has applied every earlier commit, so lag counts only when the read failed.
-  const LogIndex applied = EndOf(status.last_applied);
-  if (status.installing) {
-    failed.emplace_back("caught_up", "the node is installing a snapshot");
-  } else if (!read_error.empty() && applied < status.raft.commit_end) {
-    const std::uint64_t lag = status.raft.commit_end.value() - applied.value();
-    failed.emplace_back("caught_up", std::to_string(lag) + " committed entries are not applied yet");
-  }
-  return failed;
-}
-
 }  // namespace
 
 std::string Describe(Phase phase) { return std::string("the process is ") + PhaseText(phase); }
@@ -60,23 +43,25 @@ FailedChecks CheckPhase(Phase phase) {
   return {{phase == Phase::kStopping ? "running" : "started", Describe(phase)}};
 }
 
-void Readiness::Check(const Phase& phase, node::Node& node, std::function<void(const FailedChecks&)> done) {
-  if (!node.leader()) return done(CheckNode(phase, node.status(), ""));
-  Read(node, [this, &phase, &node, done = std::move(done)] { done(CheckNode(phase, node.status(), read_error_)); });
-}
-
-std::optional<FailedChecks> Readiness::LastCheck(Phase phase, node::Node& node) {
-  const Instant now = clock_.Now();
-  if (!std::exchange(is_reading_for_page_, true)) {
-    // In a task of its own, because the node is the caller.
-    timer_.Set(now, [this, &node] { Read(node, [this] { is_reading_for_page_ = false; }); });
+FailedChecks ChecksOf(Phase phase, const HealthReport& member) {
+  FailedChecks failed = CheckPhase(phase);
+  for (const Finding& finding : DiagnoseMember(member)) {
+    if (!finding.code.check.empty()) failed.emplace_back(finding.code.check, finding.reason);
   }
-  const bool is_recent = read_at_ && now - *read_at_ <= kReadValidity;
-  FailedChecks failed = CheckNode(phase, node.status(), is_recent ? read_error_ : "");
-  return failed.empty() && !is_recent ? std::nullopt : std::optional(std::move(failed));
+  return failed;
 }
 
-void Readiness::Read(node::Node& node, std::function<void()> done) {
+void ReadProbe::ReadLater(node::Node& node) {
+  if (std::exchange(is_reading_for_page_, true)) return;
+  // In a task of its own, because the node is the caller.
+  timer_.Set(clock_.Now(), [this, &node] { Read(node, [this] { is_reading_for_page_ = false; }); });
+}
+
+std::optional<std::string> ReadProbe::RecentError() const {
+  return read_at_ && clock_.Now() - *read_at_ <= kReadValidity ? std::optional(read_error_) : std::nullopt;
+}
+
+void ReadProbe::Read(node::Node& node, std::function<void()> done) {
   const auto end = [this, waiting = std::make_shared<std::function<void()>>(std::move(done))](std::string error) {
     if (!*waiting) return;
     read_at_ = clock_.Now();

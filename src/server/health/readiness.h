@@ -9,6 +9,7 @@
 #include "io/clock.h"
 #include "node/context.h"
 #include "server/health/phase.h"
+#include "server/health/report.h"
 
 namespace metasrv::server {
 
@@ -20,28 +21,29 @@ using FailedChecks = std::vector<std::pair<std::string, std::string>>;
 // The checks that need no node.
 [[nodiscard]] FailedChecks CheckPhase(Phase phase);
 
-// Decides whether a node is ready, with a linearizable read. Lives on the loop, and outlives the node.
-class Readiness {
+// Those of the phase, and the findings about `member` that concern a check.
+[[nodiscard]] FailedChecks ChecksOf(Phase phase, const HealthReport& member);
+
+// Tries linearizable reads for the readiness of a node. Lives on the loop, and outlives the node.
+class ReadProbe {
  public:
   // Both outlive this.
-  Readiness(io::EventLoop& loop, const io::Clock& clock) : loop_(loop), clock_(clock), timer_(loop) {}
+  ReadProbe(io::EventLoop& loop, const io::Clock& clock) : loop_(loop), clock_(clock), timer_(loop) {}
 
-  // Calls `done` within Kubernetes' default probe timeout of one second, with `phase` as it is then.
-  void Check(const Phase& phase, node::Node& node, std::function<void(const FailedChecks& failed)> done);
-  // For the status page, which cannot wait: uses the last read, and starts one for the next call. None: no check fails
-  // so far, but no read has ended recently.
-  [[nodiscard]] std::optional<FailedChecks> LastCheck(Phase phase, node::Node& node);
+  // Calls `done` within Kubernetes' default probe timeout of one second. Afterwards RecentError tells the result.
+  void Read(node::Node& node, std::function<void()> done);
+  // For the status page, which cannot wait: starts a read for its next request.
+  void ReadLater(node::Node& node);
+  // Why the last read has failed; empty if it has not. None: no read has ended recently.
+  [[nodiscard]] std::optional<std::string> RecentError() const;
 
  private:
-  // Sets `read_at_` and `read_error_`, and calls `done`.
-  void Read(node::Node& node, std::function<void()> done);
-
   io::EventLoop& loop_;
   const io::Clock& clock_;
   node::Timer timer_;
   bool is_reading_for_page_ = false;
   std::optional<Instant> read_at_;
-  std::string read_error_;  // empty: it succeeded
+  std::string read_error_;
 };
 
 }  // namespace metasrv::server

@@ -165,6 +165,24 @@ void AppendTransferFamilies(const node::SnapshotFigures& transfers, std::vector<
   add("resumed", "Transfers that went on where an earlier one had ended", transfers.resumed);
 }
 
+// Ours. `node` is empty for a finding about the cluster. That series always exists, so that 0 differs from absent.
+MetricFamily FindingsFamily(const std::vector<Finding>& findings) {
+  std::map<std::array<std::string, 3>, double> counts;
+  for (const FindingCode& code : codes::kAll) counts[{std::string(code.name), ToString(code.severity), ""}] = 0;
+  for (const Finding& finding : findings) {
+    ++counts[{std::string(finding.code.name), ToString(finding.code.severity),
+              finding.node ? std::to_string(*finding.node) : ""}];
+  }
+  MetricFamily family{
+      "metasrv_server_findings", "Findings about the cluster, as this node sees it", MetricType::Gauge, {}};
+  for (const auto& [labels, count] : counts) {
+    auto& metric = family.metric.emplace_back();
+    metric.label = {{"code", labels[0]}, {"severity", labels[1]}, {"node", labels[2]}};
+    metric.gauge.value = count;
+  }
+  return family;
+}
+
 // Node and trace know peers by their ids; administration.md §4.3 wants to see where they are.
 void NameSenders(const std::map<NodeId, meta::Node>& nodes, std::vector<MetricFamily>& families) {
   for (MetricFamily& family : families) {
@@ -229,6 +247,7 @@ std::string Metrics::Render(const NodeFigures& figures, const TraceMetrics& even
   AppendTransferFamilies(figures.status.transfers, families);
   families.push_back(
       HistogramFamily("metasrv_server_loop_turn_ms", "Duration of turns of the event loop", figures.loop));
+  families.push_back(FindingsFamily(figures.findings));
   if (figures.archive) AppendArchiveFamilies(*figures.archive, families);
   std::ranges::move(events.Collect(), std::back_inserter(families));
   NameSenders(figures.status.nodes, families);

@@ -14,6 +14,7 @@
 #include "rpc/peer_transport.h"
 #include "server/access/exposure.h"
 #include "server/archive/monitor.h"
+#include "server/health/findings.h"
 #include "server/metrics/call_counts.h"
 #include "server/metrics/trace_metrics.h"
 
@@ -27,6 +28,7 @@ struct NodeFigures {
   io::StateFileStats state = {};
   DurationTotals loop = {};
   std::optional<ArchiveReport> archive = {};  // none: it is off
+  std::vector<Finding> findings = {};
 };
 
 enum class AccessCounter : std::uint8_t { kAuthenticated, kPasswordWaived, kSecretWaived, kSecretRefused, kRefused };

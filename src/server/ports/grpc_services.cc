@@ -3,7 +3,26 @@
 #include <string>
 #include <utility>
 
+#include "common/escape.h"
+
 namespace metasrv::server {
+namespace {
+
+// A text may quote a path or a peer, and protobuf takes only UTF-8.
+meta::Diagnosis DiagnosisOf(const std::vector<Finding>& findings) {
+  meta::Diagnosis diagnosis;
+  for (const Finding& finding : findings) {
+    meta::Diagnosis::Finding& added = *diagnosis.add_findings();
+    added.set_code(std::string(finding.code.name));
+    added.set_severity(ToString(finding.code.severity));
+    if (finding.node) added.set_node(*finding.node);
+    added.set_text(EscapeControls(finding.text, LineFeeds::kEscaped));
+    added.set_remedy(EscapeControls(finding.remedy, LineFeeds::kEscaped));
+  }
+  return diagnosis;
+}
+
+}  // namespace
 
 GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, node::Node& node, access::Gate& gate,
                            Telemetry& telemetry, Peers& peers, const Health& health)
@@ -17,7 +36,8 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
                .replies = platform.lane(Lane::kApply),
                .batch_bytes = options.batch_bytes,
                .reply_bytes_max = options.node.reply_bytes_max,
-               .access = [&health] { return health.Warnings(); }},
+               .access = [&health] { return health.Warnings(); },
+               .diagnose = [&health](const auto& answers) { return DiagnosisOf(health.FindingsOf(answers)); }},
       meta_api_(context_, options.client_limits),
       reflection_({"meta.MetaService"}),
       raft_api_(context_, options.client_limits.requests),

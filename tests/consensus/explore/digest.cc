@@ -93,8 +93,8 @@ void StateDigest::Add(const AppendRequest& m) {
 }
 
 void StateDigest::Add(const AppendResponse& m) {
-  const auto& [term, success, end, hint_term, refused, round, disk, no_space] = m;
-  Each(term, success, end, hint_term, refused, round, disk, no_space);
+  const auto& [term, success, end, hint_term, refused, round, fitness, no_space] = m;
+  Each(term, success, end, hint_term, refused, round, fitness, no_space);
 }
 
 void StateDigest::Add(const ReadIndexRequest& m) {
@@ -149,8 +149,8 @@ void StateDigest::Add(const MembershipHistory::Item& item) {
 
 void StateDigest::Add(const Progress& progress) {
   const auto& [mode, match_end, next, commit_told, probe_sent, in_flight, in_flight_bytes, load, last_heard, round,
-               disk, match_round, trusted_round, incarnation, stranger] = progress;
-  Each(mode, match_end, next, commit_told, probe_sent, in_flight, in_flight_bytes, load, last_heard, round, disk,
+               fitness, match_round, trusted_round, incarnation, stranger] = progress;
+  Each(mode, match_end, next, commit_told, probe_sent, in_flight, in_flight_bytes, load, last_heard, round, fitness,
        match_round, trusted_round, incarnation, stranger);
 }
 
@@ -262,8 +262,13 @@ void StateDigest::Add(const RunningTransfer& transfer) {
 }
 
 void StateDigest::Add(const OwnDisk& disk) {
-  const auto& [name, is_refused, health, space] = disk;
-  Each(name, is_refused, health, space);
+  const auto& [name, is_refused, health, space, sync_latency] = disk;
+  Each(name, is_refused, health, space, sync_latency);
+}
+
+void StateDigest::Add(const Fitness& fitness) {
+  const auto& [disk, may_lead, is_short_of_space, sync_latency] = fitness;
+  Each(disk, may_lead, is_short_of_space, sync_latency);
 }
 
 void StateDigest::Add(const CommitPoint& commit) {

@@ -139,6 +139,7 @@ class StateDigest {
   void Add(const Lease::Round& round);
   void Add(const RunningTransfer& transfer);
   void Add(const OwnDisk& disk);
+  void Add(const Fitness& fitness);
   void Add(const CommitPoint& commit);
   void Add(const ForwardedReads& reads);
   void Add(const ForwardedReads::Waiting& read);

@@ -23,6 +23,13 @@ bool HasNameLike(const std::vector<std::string>& names, std::string_view prefix,
       names, [&](const std::string& name) { return name.starts_with(prefix) && name.ends_with(suffix); });
 }
 
+// Of any version of any program.
+bool IsMarker(std::string_view text) {
+  const std::string_view head = kVersionMarker.substr(0, kVersionMarker.find('V') + 1);
+  const std::size_t end = text.find_first_not_of("0123456789", head.size());
+  return text.starts_with(head) && text.ends_with('}') && text[end] == '"';
+}
+
 std::unexpected<Error> Foreign(const std::string& raft_dir, const std::string& why) {
   return std::unexpected(
       Error{ErrorKind::kIncompatible,
@@ -64,9 +71,13 @@ Result<DataSurvey> DataSurvey::Of(FileSystem& files, const DataPaths& paths) {
   RETURN_IF_ERROR(ListStore(files, survey.stores, paths.log, survey.log));
   RETURN_IF_ERROR(ListStore(files, survey.stores, paths.state, survey.state));
   RETURN_IF_ERROR(ListStore(files, survey.stores, paths.snapshot, survey.snapshot));
-  if (!HasName(survey.meta, "VERSION")) return survey;
-  ASSIGN_OR_RETURN(survey.version, ReadFile(files, JoinPath(paths.meta, "VERSION"), kMarkerBytesMax));
+  if (HasName(survey.meta, "VERSION")) {
+    ASSIGN_OR_RETURN(survey.version, ReadFile(files, JoinPath(paths.meta, "VERSION"), kMarkerBytesMax));
+  }
   std::erase_if(survey.version, [](char c) { return std::string_view(" \t\n\v\f\r").contains(c); });
+  survey.has_lost_marker =
+      !IsMarker(survey.version) && survey.HasState() && HasNameLike(survey.log, "0", kSegmentSuffix);
+  if (survey.has_lost_marker) survey.version = kVersionMarker;
   return survey;
 }
 
@@ -74,10 +85,8 @@ bool DataSurvey::IsUpstream() const {
   return (HasNameLike(log, "r-", ".wal") || HasNameLike(snapshot, "", ".snap")) && !HasName(stores, "state");
 }
 
-// RocksDB writes the file CURRENT last when it creates a database, as the log was before it had files of its own.
-bool DataSurvey::HasStores() const {
-  return (HasNameLike(log, "", kSegmentSuffix) || HasName(log, "CURRENT")) && HasName(state, "CURRENT");
-}
+// RocksDB writes the file CURRENT last when it creates a database, and tables only afterwards.
+bool DataSurvey::HasState() const { return HasName(state, "CURRENT") || HasNameLike(state, "", ".sst"); }
 
 Result<void> DataSurvey::CheckWriter(const std::string& raft_dir) const {
   if (version.contains("\"upgrading\"")) {

@@ -11,6 +11,9 @@ namespace metasrv::io {
 // The folder in `raft_dir` that holds the data.
 inline constexpr std::string_view kMetaDirName = "df_meta";
 
+// A file in df_meta: its stores are corrupt, and the file says how.
+inline constexpr std::string_view kDamagedName = "DAMAGED";
+
 // Where the stores of one node live below one data directory.
 struct DataPaths {
   explicit DataPaths(const std::string& meta_dir);
@@ -31,12 +34,13 @@ struct DataSurvey {
   [[nodiscard]] bool IsUpstream() const;
   // No store was ever opened in it.
   [[nodiscard]] bool IsEmpty() const { return log.empty() && state.empty(); }
-  // Both stores were created, and can be opened for reading.
-  [[nodiscard]] bool HasStores() const;
+  // A state was created in it, whatever is left of that.
+  [[nodiscard]] bool HasState() const;
   // Errors: kIncompatible for data of another program or version, with the remedy.
   [[nodiscard]] Result<void> CheckWriter(const std::string& raft_dir) const;
 
-  std::string version;  // the marker without blanks; empty when there is none
+  std::string version;           // the marker without blanks; empty when there is none
+  bool has_lost_marker = false;  // beside stores of this program, so `version` is theirs
   // The names in each of the DataPaths, without the lost+found of a mount point.
   std::vector<std::string> meta, stores, log, state, snapshot;
 };

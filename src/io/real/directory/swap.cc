@@ -1,5 +1,6 @@
 #include "io/real/directory/swap.h"
 
+#include <algorithm>
 #include <cerrno>
 
 #include "common/result.h"
@@ -7,9 +8,9 @@
 
 namespace metasrv::io {
 
-Result<DataSwap> DataSwap::In(FileSystem& files, const std::string& raft_dir) {
+Result<DataSwap> DataSwap::Of(FileSystem& files, const std::string& meta) {
   constexpr int kLinksMax = 40;
-  std::string path = JoinPath(raft_dir, kMetaDirName);
+  std::string path = meta;
   for (int links = 0; links < kLinksMax; ++links) {
     ASSIGN_OR_RETURN(const auto info, files.Stat(path, Links::kDoNotFollow));
     if (info.kind != FileKind::kLink) return DataSwap(files, path);
@@ -17,7 +18,7 @@ Result<DataSwap> DataSwap::In(FileSystem& files, const std::string& raft_dir) {
     path = target.starts_with('/') ? target : JoinPath(ParentOf(path), target);
     while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   }
-  return FailedCall(ELOOP, "open", JoinPath(raft_dir, kMetaDirName));
+  return FailedCall(ELOOP, "open", meta);
 }
 
 Result<std::string> DataSwap::PlaceForUpstream() const {
@@ -27,6 +28,20 @@ Result<std::string> DataSwap::PlaceForUpstream() const {
     ASSIGN_OR_RETURN(const auto info, files_.Stat(path, Links::kDoNotFollow));
     if (info.kind == FileKind::kAbsent) return path;
   }
+}
+
+std::string DataSwap::damaged(std::uint64_t number) const { return current_ + ".damaged." + std::to_string(number); }
+
+Result<std::uint64_t> DataSwap::NumberForDamaged() const {
+  for (std::uint64_t number = 1;; ++number) {
+    ASSIGN_OR_RETURN(const bool is_taken, Exists(files_, damaged(number)));
+    if (!is_taken) return number;
+  }
+}
+
+Result<void> DataSwap::RemoveDamaged(std::uint64_t number) const {
+  RETURN_IF_ERROR(RemoveTree(files_, damaged(number)));
+  return SyncPath(files_, ParentOf(current_));
 }
 
 Result<void> DataSwap::RenameDurably(const std::string& from, const std::string& to) const {
@@ -81,6 +96,10 @@ Result<void> DataSwap::Commit() const {
 Result<void> DataSwap::Retire() const {
   const DataPaths old = replaced();
   ASSIGN_OR_RETURN(const auto survey, DataSurvey::Of(files_, old));
+  if (std::ranges::count(survey.meta, kDamagedName) > 0) {
+    ASSIGN_OR_RETURN(const auto number, NumberForDamaged());
+    return RenameDurably(old.meta, damaged(number));
+  }
   if (survey.IsUpstream()) {
     const auto place = PlaceForUpstream();
     return place ? RenameDurably(old.meta, *place) : std::unexpected(place.error());

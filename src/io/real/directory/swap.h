@@ -12,7 +12,7 @@ namespace metasrv::io {
 // kNoSpace.
 class DataSwap {
  public:
-  [[nodiscard]] static Result<DataSwap> In(FileSystem& files, const std::string& raft_dir);
+  [[nodiscard]] static Result<DataSwap> Of(FileSystem& files, const std::string& meta);
 
   // Being built or removed: worthless after a crash.
   [[nodiscard]] DataPaths importing() const { return DataPaths(current_ + ".importing"); }
@@ -21,13 +21,19 @@ class DataSwap {
   // An unused name for the files of databend-meta, after their conversion.
   [[nodiscard]] Result<std::string> PlaceForUpstream() const;
 
+  // Damaged data is kept in numbered folders, each of which the tools take as a `raft_dir`.
+  [[nodiscard]] std::string damaged(std::uint64_t number) const;
+  // The number that the next damaged data gets.
+  [[nodiscard]] Result<std::uint64_t> NumberForDamaged() const;
+  [[nodiscard]] Result<void> RemoveDamaged(std::uint64_t number) const;
+
   // Brings the directory back to one df_meta after a crash. Every step may be cut short and repeated (K13).
   [[nodiscard]] Result<void> Recover() const;
   // Creates an empty importing(). Errors: also kIncompatible, if the swap would drop a link or a mount point.
   [[nodiscard]] Result<void> Begin() const;
   // Requires: the stores in importing() have synced their files.
   [[nodiscard]] Result<void> Commit() const;
-  // After Commit: removes what was replaced, unless databend-meta wrote it. That is the way back to it.
+  // After Commit: removes what was replaced, unless it is marked as damaged, or databend-meta wrote it.
   [[nodiscard]] Result<void> Retire() const;
 
  private:

@@ -57,7 +57,10 @@ Result<void> LogDirectory::TakeForWriting() {
   RETURN_IF_ERROR(lock_.Take(files_, path_, LogLock::Missing::kCreate));
   ASSIGN_OR_RETURN(const auto names, List());
   for (const std::string& name : names) {
-    if (!name.ends_with(kDraftSuffix)) continue;
+    if (ParseLogMark(name) > ParseLogMark(mark_name_)) mark_name_ = name;
+  }
+  for (const std::string& name : names) {
+    if (!name.ends_with(kDraftSuffix) && (!ParseLogMark(name) || name == mark_name_)) continue;
     RETURN_IF_ERROR(RemoveIfPresent(files_, JoinPath(path_, name)));
   }
   return SyncPath(files_, path_);
@@ -117,6 +120,22 @@ Result<void> LogDirectory::Write(const std::string& name, std::uint64_t at, std:
   }
   auto written = WriteBlocks(*written_, at, bytes);
   return written ? written : Explained(written.error(), kOpenBytes);
+}
+
+Result<void> LogDirectory::SetMark(const LogMark& mark) {
+  const std::string name = NameOf(mark);
+  if (name == mark_name_) return {};
+  const std::string path = JoinPath(path_, name);
+  Result<void> set = mark_name_.empty() ? std::unexpected(Error{ErrorKind::kNotFound, {}})
+                                        : files_.Rename(JoinPath(path_, mark_name_), path);
+  if (!set && set.error().kind == ErrorKind::kNotFound) {
+    const auto file = files_.Open(path, {.write = true, .create = true});
+    set = file ? (*file)->Sync() : std::unexpected(file.error());
+  }
+  if (set) set = SyncPath(files_, path_);
+  if (!set) return Explained(set.error(), kOpenBytes);
+  mark_name_ = name;
+  return {};
 }
 
 std::unexpected<Error> LogDirectory::Explained(Error error, std::uint64_t needed) const {

@@ -9,6 +9,7 @@
 
 #include "io/file_system.h"
 #include "io/real/log/log_lock.h"
+#include "io/real/log/log_mark.h"
 #include "io/stored_files.h"
 
 namespace metasrv::io {
@@ -47,6 +48,8 @@ class LogDirectory {
   [[nodiscard]] Result<void> Remove(const std::string& name) const;
   // Durable on return. Requires: `at`, size and memory are multiples of kBlockBytes.
   [[nodiscard]] Result<void> Write(const std::string& name, std::uint64_t at, std::string_view bytes);
+  // Replaces the mark, durably. Counts as a Write.
+  [[nodiscard]] Result<void> SetMark(const LogMark& mark);
 
  private:
   LogDirectory(FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
@@ -56,7 +59,8 @@ class LogDirectory {
 
   FileSystem& files_;
   const std::string path_;
-  LogLock lock_;  // held: the files may be written to
+  LogLock lock_;           // held: the files may be written to
+  std::string mark_name_;  // empty: there is none
   // The file of the last Write. The others need one descriptor each, for reads.
   std::string written_name_;
   std::unique_ptr<File> written_;

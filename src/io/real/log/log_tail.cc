@@ -52,6 +52,10 @@ Result<void> LogTail::Write(const std::vector<LogChange>& changes) {
   return directory_.Write(file_->name, sector_ * kSectorBytes, bytes);
 }
 
+std::optional<LogMark> LogTail::MarkOfNewFile() const {
+  return sector_ == 0 ? std::optional(LogMark{log_.last_write + 1, file_->file->size()}) : std::nullopt;
+}
+
 Result<SharedSegment> LogTail::NextFile(std::uint64_t bytes) {
   TakeSpare();
   const auto found = std::ranges::find_if(

@@ -29,6 +29,9 @@ class LogTail {
   // Never blocks. `free_bytes`: of the disk, if known.
   void Follow(const std::vector<LogChange>& changes, std::optional<std::uint64_t> free_bytes);
 
+  // Between Write and Follow: the mark for a write that has begun a file.
+  [[nodiscard]] std::optional<LogMark> MarkOfNewFile() const;
+
   [[nodiscard]] const StoredLog& log() const { return log_; }
 
  private:

@@ -12,6 +12,7 @@
 #include "io/real/log/free_space.h"
 #include "io/real/log/log_recovery.h"
 #include "io/real/log/log_tail.h"
+#include "io/real/log/recent_latencies.h"
 
 namespace metasrv::io {
 namespace {
@@ -27,16 +28,19 @@ auto While(std::shared_ptr<const bool> alive, auto call) {
 
 class StoredCursor final : public EntryCursor {
  public:
-  explicit StoredCursor(StoredEntries entries) : entries_(std::move(entries)) {}
+  StoredCursor(StoredEntries entries, std::function<void(const Error&)> on_bad_read)
+      : entries_(std::move(entries)), on_bad_read_(std::move(on_bad_read)) {}
   [[nodiscard]] std::optional<Entry> Next() override {
     if (entries_.AtEnd()) return std::nullopt;
     auto entry = entries_.Next();
+    if (!entry && on_bad_read_) on_bad_read_(entry.error());
     if (!entry) DieOfFailedRead(entry.error());
     return *std::move(entry);
   }
 
  private:
   StoredEntries entries_;
+  const std::function<void(const Error&)> on_bad_read_;
 };
 
 std::expected<std::vector<Entry>, Error> TakeSome(StoredEntries& entries, std::size_t bytes_max) {
@@ -48,6 +52,12 @@ std::expected<std::vector<Entry>, Error> TakeSome(StoredEntries& entries, std::s
     taken.push_back(std::move(entry));
   }
   return taken;
+}
+
+LogBatch PurgeOf(const LogId& last) {
+  LogBatch batch;
+  batch.purge_to = last;
+  return batch;
 }
 
 std::vector<std::string> VolumesOf(const SegmentLogOptions& options) {
@@ -62,6 +72,7 @@ class SegmentLog final : public LogStore {
       : options_(options),
         directory_(std::move(directory)),
         loop_(env.loop),
+        clock_(env.clock),
         space_(env, VolumesOf(options)),
         issued_(found.facts),
         tail_(std::move(found), *directory_, {options.segment_bytes, static_cast<std::uint32_t>(env.seed)},
@@ -73,7 +84,20 @@ class SegmentLog final : public LogStore {
     *alive_ = false;
     writer_->WaitForJobs(0);
     if (written_) Follow(*written_);
-    while (TakeGroup()) Follow(tail_.Write(group_));
+    while (TakeGroup()) Follow(WriteGroup());
+    // If this fails, the last write can pass for a torn one, as after a crash.
+    if (!failure_) static_cast<void>(MarkLastWrite());
+  }
+
+  // The node acts on what recovery has found, so that must not pass for a torn write later.
+  [[nodiscard]] Outcome Prepare() {
+    if (const auto purge = tail_.log().due_purge; purge && options_.use == LogUse::kWrite) {
+      const LogBatch batch = PurgeOf(*purge);
+      CHECK(issued_.Apply(batch));
+      group_.push_back({batch, issued_.extent});
+      Follow(WriteGroup());
+    }
+    return failure_ ? std::unexpected(*failure_) : MarkLastWrite();
   }
 
   void Write(LogBatch batch, Done done) override {
@@ -105,7 +129,7 @@ class SegmentLog final : public LogStore {
 
   [[nodiscard]] std::unique_ptr<EntryCursor> Scan(LogIndex begin, LogIndex end) const override {
     CHECK(begin == end || (stored().first <= begin && end <= stored().end));
-    return std::make_unique<StoredCursor>(StoredEntries(tail_.log(), begin, end));
+    return std::make_unique<StoredCursor>(StoredEntries(tail_.log(), begin, end), options_.on_bad_read);
   }
 
   // What is on the disk, and then what is on its way there.
@@ -133,6 +157,7 @@ class SegmentLog final : public LogStore {
     return stats;
   }
 
+  [[nodiscard]] SyncLatency sync_latency() const override { return latencies_.summary(); }
   [[nodiscard]] std::optional<std::uint64_t> FreeBytes() const override { return space_.Bytes(); }
   [[nodiscard]] bool HasRoom() override { return told_room_.emplace(DiskHasRoom()); }
 
@@ -175,11 +200,27 @@ class SegmentLog final : public LogStore {
     }
   }
 
+  // The first write to a file is acknowledged only once the loss of that file would be noticed.
+  [[nodiscard]] Outcome WriteGroup() {
+    RETURN_IF_ERROR(tail_.Write(group_));
+    const std::optional<LogMark> mark = tail_.MarkOfNewFile();
+    return mark ? directory_->SetMark(*mark) : Outcome();
+  }
+
+  [[nodiscard]] Outcome MarkLastWrite() {
+    const StoredLog& log = tail_.log();
+    if (options_.use == LogUse::kRead || log.segments.empty()) return {};
+    return directory_->SetMark({log.last_write, log.segments.back()->file->size()});
+  }
+
   // Even io_submit can block, on a frozen file system for one, so the loop hands every write to a thread.
   void Begin() {
-    writer_->Add([this] {
-      written_ = tail_.Write(group_);
-      loop_.Post(While(alive_, [this] { End(*std::exchange(written_, std::nullopt)); }));
+    writer_->Add([this, began = clock_.Now()] {
+      written_ = WriteGroup();
+      loop_.Post(While(alive_, [this, latency = clock_.Now() - began] {
+        latencies_.Add(latency);
+        End(*std::exchange(written_, std::nullopt));
+      }));
     });
     if (options_.on_write) options_.on_write();
   }
@@ -206,6 +247,7 @@ class SegmentLog final : public LogStore {
   const SegmentLogOptions options_;
   const std::unique_ptr<LogDirectory> directory_;
   EventLoop& loop_;
+  const Clock& clock_;
   mutable FreeSpace space_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 
@@ -216,6 +258,7 @@ class SegmentLog final : public LogStore {
   std::optional<Error> refusal_;
   std::optional<Error> failure_;
   std::uint64_t written_bytes_ = 0;
+  RecentLatencies latencies_;
 
   LogTail tail_;
   std::vector<LogChange> group_;    // the write that is under way
@@ -235,13 +278,16 @@ Result<std::unique_ptr<LogStore>> OpenSegmentLog(const SegmentLogOptions& option
 
 Result<std::unique_ptr<LogStore>> OpenSegmentLog(const SegmentLogOptions& options, const StorageEnv& env,
                                                  std::unique_ptr<LogDirectory> directory) {
-  ASSIGN_OR_RETURN(auto found, RecoverLog(*directory));
+  ASSIGN_OR_RETURN(auto found, RecoverLog(*directory, options.recovery));
+  if (found.due_purge && options.use == LogUse::kRead) CHECK(found.facts.Apply(PurgeOf(*found.due_purge)));
   const auto free_bytes = FreeDiskBytes(env.files, options.directory);
   for (const SharedSegment& file : found.TakeWaste(options.segment_bytes, free_bytes)) {
     if (options.use == LogUse::kRead) break;
     RETURN_IF_ERROR(directory->Remove(file->name));
   }
-  return std::make_unique<SegmentLog>(options, env, std::move(directory), std::move(found));
+  auto log = std::make_unique<SegmentLog>(options, env, std::move(directory), std::move(found));
+  RETURN_IF_ERROR(log->Prepare());
+  return log;
 }
 
 }  // namespace metasrv::io

@@ -9,6 +9,7 @@
 #include "io/log_store.h"
 #include "io/real/disk_space.h"
 #include "io/real/log/log_directory.h"
+#include "io/real/log/log_recovery.h"
 #include "io/storage_env.h"
 
 namespace metasrv::io {
@@ -21,6 +22,9 @@ struct SegmentLogOptions {
   std::uint64_t segment_bytes = std::uint64_t{16} << 20U;  // larger writes get a file of their own
   std::size_t group_bytes_max = std::size_t{4} << 20U;     // what one write carries, unless one batch is larger
   std::function<void()> on_write;                          // called on the loop when a write begins; may be empty
+  RecoveryOptions recovery{};                              // `on_loss` requires kRead
+  // Called on the reading thread when a cursor's read fails, before the process exits with status 1; may be empty.
+  std::function<void(const Error&)> on_bad_read{};
 };
 
 // Opens or creates the Raft log in files of a fixed size, which are written from begin to end and then used again

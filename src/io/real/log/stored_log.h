@@ -32,6 +32,9 @@ struct StoredLog {
   std::uint64_t last_write = 0;
   std::uint64_t next_sector = 0;  // of the last segment, where the next write goes
 
+  // Corrupt files have left only the entries after this one, which is to be purged before anything is read.
+  std::optional<LogId> due_purge;
+
   // Follows the next write, which continues the last segment or begins `segment`. False: the log would not be what the
   // changes say.
   [[nodiscard]] bool Apply(const SharedSegment& segment, const RecordHead& head, const std::vector<LogChange>& changes);

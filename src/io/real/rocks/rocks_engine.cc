@@ -139,12 +139,6 @@ Result<std::shared_ptr<StateEngine>> OpenRocksEngine(const RocksStateOptions& op
   return std::make_shared<RocksEngine>(std::move(database), options);
 }
 
-EngineOpener RocksEngineOpener() {
-  return [](const std::string& directory, bool read_only) {
-    return OpenRocksEngine({.directory = directory, .read_only = read_only});
-  };
-}
-
 Result<std::unique_ptr<StateStore>> OpenRocksState(const RocksStateOptions& options, EventLoop& loop) {
   static const OsClock kClock;
   ASSIGN_OR_RETURN(auto engine, OpenRocksEngine(options));

@@ -40,9 +40,6 @@ struct RocksStateOptions {
 // The state's engine on RocksDB. Errors: as of an EngineOpener.
 [[nodiscard]] Result<std::shared_ptr<StateEngine>> OpenRocksEngine(const RocksStateOptions& options);
 
-// The same with default options, for tools.
-[[nodiscard]] EngineOpener RocksEngineOpener();
-
 // A store on that engine, with threads as its workers. `loop` runs the completions and must outlive the store.
 [[nodiscard]] Result<std::unique_ptr<StateStore>> OpenRocksState(const RocksStateOptions& options, EventLoop& loop);
 

@@ -120,7 +120,7 @@ Duration SimDisk::DrawLatency(DiskPart part) {
   if (part == DiskPart::kState && draws.BetweenAt(kStateJobSize, actor, number, 0, 2) != 0) {
     return between(kind, faults_.read_min, faults_.read_max) * slowdown_;
   }
-  const Duration base = part == DiskPart::kLog ? between(kind, faults_.sync_min, faults_.sync_max)
+  const Duration base = part == DiskPart::kLog ? between(kind, faults_.sync_min, faults_.sync_max) + extra_latency_
                                                : between(kind, faults_.flush_min, faults_.flush_max);
   return base * slowdown_ * (draws.ChanceAt(slow, actor, number, faults_.slow_ppm) ? faults_.slow_factor : 1);
 }

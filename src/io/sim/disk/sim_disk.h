@@ -52,6 +52,8 @@ class SimDisk final : public Workers {
   [[nodiscard]] const DiskFaults& faults() const { return faults_; }
   // Jobs take `factor` times as long from the next one on. Requires: factor > 0.
   void SetSlowdown(std::uint32_t factor);
+  // Each write of the log takes this much longer.
+  void SetExtraLatency(Duration latency) { extra_latency_ = latency; }
   // While stalled, no job of that part completes; those that are due complete when the stall ends.
   void SetStalled(bool stalled, DiskPart part);
   // The writes of both stores.
@@ -112,6 +114,7 @@ class SimDisk final : public Workers {
   bool has_call_fault_ = false;  // also after it has struck
   std::uint64_t space_change_count_ = 0;
   std::uint32_t slowdown_ = 1;
+  Duration extra_latency_;
   bool has_failed_ = false;
   bool has_run_out_of_space_ = false;
 };

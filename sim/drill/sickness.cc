@@ -1,0 +1,162 @@
+// One member of a healed cluster falls sick. The cluster must cope without the operator, and its findings name the
+// member.
+#include <algorithm>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "sim/checkers/judges.h"
+#include "sim/drill/drill.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kSickness("drill.sickness");
+constexpr Duration kRecoveryMax = Duration::Seconds(10);
+// Polls must fail several times, and a node must have run for a while, before a link counts as down.
+constexpr Duration kLinkFindingMax = Duration::Seconds(20);
+constexpr Duration kPollRound = Duration::Seconds(3);
+constexpr std::int64_t kLeapMillis = std::int64_t{8} * 3600 * 1000;
+
+nlohmann::json FindingsIn(const AdminReply& reply) { return nlohmann::json::parse(reply.body).at("findings"); }
+
+}  // namespace
+
+void Drill::Sicken(NodeId leader) {
+  if (!IsWhole() || VotersBeside(leader, leader).size() < 2) return;
+  switch (world_.draws().Between(kSickness, 0, 0, 5)) {
+    case 0: return SlowDown(leader);
+    case 1: return FillAlmost(leader);
+    case 2: return SetClockAhead(leader);
+    case 3: return options_.peer_streams != 0 ? FailOverWithoutDns(leader) : CorruptDirectory();
+    case 4: return CutLink(leader);
+    default: return CorruptDirectory();
+  }
+}
+
+bool Drill::Write(NodeId machine) {
+  pb::Command write;
+  write.mutable_transaction();
+  const auto is_ok = std::make_shared<std::optional<bool>>();
+  cluster_.Write(machine, write, [is_ok](const node::Outcome& outcome) { *is_ok = outcome.ok(); });
+  return await_([&] { return is_ok->has_value(); }, kRecoveryMax, Name(machine) + " does not answer a write") &&
+         **is_ok;
+}
+
+bool Drill::Pause(Duration span) {
+  const Instant end = world_.now() + span;
+  world_.At(end, [] {});
+  return await_([&] { return world_.now() >= end; }, span * 2, "time stands still");
+}
+
+bool Drill::AwaitFinding(NodeId machine, const char* code, NodeId subject, Duration timeout) {
+  const auto is_it = [&](const nlohmann::json& finding) {
+    return finding.at("code") == code && finding.at("node") == cluster_.NodeOf(subject).value();
+  };
+  const auto has_it = [&](const AdminReply& reply) { return std::ranges::any_of(FindingsIn(reply), is_it); };
+  return Poll(machine, "/v1/cluster/overview", has_it, timeout);
+}
+
+void Drill::SlowDown(NodeId leader) {
+  world_.Note("the disk of " + Name(leader) + " becomes slow");
+  probes_.Hit(Probe::k_drill_slow_leader);
+  io::SimDisk& disk = cluster_.machine(leader).disk();
+  disk.SetExtraLatency(disk.faults().sync_max * 4 + Duration::Millis(40));
+  const NodeId client = VotersBeside(leader, leader).front();
+  const Instant end = world_.now() + kRecoveryMax;
+  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader) != leader; };
+  while (!has_yielded() && world_.now() < end && Pause(Duration::Millis(50))) Write(client);
+  if (!await_(has_yielded, Duration(), Name(leader) + " leads on with a slow disk")) return;
+  disk.SetExtraLatency(Duration());
+}
+
+void Drill::FillAlmost(NodeId leader) {
+  world_.Note("the disk of " + Name(leader) + " is almost full");
+  probes_.Hit(Probe::k_drill_full_leader);
+  io::SimDisk& disk = cluster_.machine(leader).disk();
+  disk.SetFreeBytes(node::NodeOptions().disk_free_low - 1);
+  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader) != leader; };
+  if (!await_(has_yielded, kRecoveryMax, Name(leader) + " leads on, and refuses writes")) return;
+  if (!AwaitFinding(*cluster_.Leader(), "low_space", leader)) return;
+  disk.SetFreeBytes(UINT64_MAX);
+  AwaitHealth(leader);
+}
+
+void Drill::SetClockAhead(NodeId leader) {
+  world_.Note("the clock of " + Name(leader) + " is eight hours ahead for one write");
+  probes_.Hit(Probe::k_drill_clock);
+  const auto log_time = [&] { return cluster_.Find(leader)->status().log_time.value(); };
+  std::uint64_t latest = log_time();
+  for (const NodeId id : survivors_) latest = std::max(latest, cluster_.machine(id).clock().WallNow().value());
+  cluster_.machine(leader).clock().JumpWall(kLeapMillis);
+  Write(leader);
+  const auto has_stayed = [&] { return log_time() < latest + kLeapMillis / 100; };
+  if (await_(has_stayed, Duration(), "log time has leapt with one clock"))
+    AwaitFinding(leader, "clocks_differ", leader);
+  cluster_.machine(leader).clock().JumpWall(-kLeapMillis);
+}
+
+void Drill::FailOverWithoutDns(NodeId leader) {
+  // A member that has just started, or has lost its connections, needs a poll to know every address.
+  if (!Pause(kPollRound) || cluster_.Leader() != leader) return;
+  world_.Note("DNS is down, and " + Name(leader) + " dies");
+  probes_.Hit(Probe::k_drill_dns);
+  io::SimNames& names = cluster_.network().names();
+  const std::vector<NodeId> others = VotersBeside(leader, leader);
+  for (const NodeId id : others) names.SetResolver(id, kOrderTimeout, true);
+  cluster_.network().ResetConnection(others.front(), others.back());
+  cluster_.Kill(leader);
+  if (!await_([&] { return cluster_.Leader().has_value(); }, kOrderTimeout, "no node leads while DNS is down")) return;
+  names.Mend();
+  cluster_.Start(leader);
+}
+
+void Drill::CutLink(NodeId leader) {
+  const std::vector<NodeId> followers = VotersBeside(leader, leader);
+  world_.Note("the link between " + Name(followers.front()) + " and " + Name(followers.back()) + " fails");
+  probes_.Hit(Probe::k_drill_link);
+  cluster_.network().CutBothWays(followers.front(), followers.back());
+  if (!Pause(kRecoveryMax) || !AwaitFinding(leader, "link_down", followers.front(), kLinkFindingMax)) return;
+  cluster_.network().CutBothWays(followers.front(), followers.back(), false);
+  AwaitHealth(leader);
+}
+
+// The restart makes sure that no failed call has left the node's record for repairs out of date.
+void Drill::CorruptDirectory() {
+  const NodeId node = DrawFrom(survivors_).value();
+  if (!cluster_.storage(node).directory().repair().repaired_at.empty() || !Restart(node) ||
+      !Pause(Duration::Seconds(1)))
+    return;
+  if (!operator_.Tolerates(Hazard::kCorruptLog, {node})) return;
+  world_.Note("a file of " + Name(node) + " is corrupt");
+  probes_.Hit(Probe::k_drill_corruption);
+  cluster_.storage(node).CorruptLog();
+  cluster_.Kill(node);
+  cluster_.machine(node).disk().Mend();  // CorruptLog has also made the next read fail
+  cluster_.Start(node);
+  // A directory that the operator had to empty would remember no repair.
+  if (AwaitReady({node}, Name(node) + " does not refill its directory")) AwaitFinding(node, "repaired", node);
+}
+
+bool Drill::HasCause(const std::string& code, std::optional<NodeId> subject) const {
+  const auto is_off = [this](NodeId id) { return cluster_.machine(id).clock().WallSkew() != 0; };
+  if (code == "repaired" || code == "repeated_corruption" || code == "states_differ") return cluster_.WasCorrupted();
+  if (code == "clocks_differ") return std::ranges::any_of(survivors_, is_off);
+  if (code == "two_voters") return MembershipAt(survivors_.front()).Voters().size() == 2;
+  if (code == "archive" || code == "archives_differ") return options_.archive != 0;
+  // The median of a log's last writes stays as it is while nothing is written.
+  if (code == "disk_slow")
+    return cluster_.Find(*subject)->status().sync_latency > cluster_.machine(*subject).disk().faults().sync_max;
+  return code == "configuration" || code == "log_time_ahead";
+}
+
+void Drill::AwaitHealth(NodeId machine) {
+  const auto has_cause = [this](const nlohmann::json& finding) {
+    const nlohmann::json& node = finding.at("node");
+    return HasCause(finding.at("code"),
+                    node.is_null() ? std::nullopt : std::optional(NodeId(node.get<std::uint64_t>())));
+  };
+  const auto is_healthy = [&](const AdminReply& reply) { return std::ranges::all_of(FindingsIn(reply), has_cause); };
+  Poll(machine, "/v1/cluster/overview", is_healthy, kLinkFindingMax);
+}
+
+}  // namespace metasrv::sim

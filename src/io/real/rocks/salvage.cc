@@ -1,0 +1,142 @@
+#include "io/real/rocks/salvage.h"
+
+#include <rocksdb/db.h>
+
+#include <utility>
+
+#include "common/escape.h"
+#include "io/real/rocks/frozen_env.h"
+#include "io/real/rocks/rocks_db.h"
+#include "io/real/state/row_key.h"
+#include "sm/layout.h"
+
+namespace metasrv::io {
+namespace {
+
+// The end of an unreadable range is searched in so many bytes more than its first key has.
+constexpr std::size_t kSearchedBytes = 64;
+constexpr int kSalvageFilesMax = 64;
+
+// "key `a`" for a record, for the operator.
+std::string DescribeRow(std::string_view row_key) {
+  const std::string_view row = row_key.substr(std::min(row_key.size(), sizeof(Generation)));
+  const std::string records = sm::RecordRow("");
+  if (row.starts_with(records)) return "key `" + EscapeControls(row.substr(records.size()), LineFeeds::kEscaped) + "`";
+  return row < records ? "an internal row before all keys" : "an internal row after all keys";
+}
+
+class SalvagedRows final : public sm::Reader {
+ public:
+  using OnLoss = std::function<void(const std::string&)>;
+
+  SalvagedRows(std::shared_ptr<rocksdb::Env> env, std::unique_ptr<rocksdb::DB> db, OnLoss on_loss)
+      : env_(std::move(env)), db_(std::move(db)), on_loss_(std::move(on_loss)), prefix_(FindGeneration()) {}
+
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override {
+    std::string value;
+    return db_->Get({}, prefix_ + std::string(key), &value).ok() ? std::optional(value) : std::nullopt;
+  }
+  [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override {
+    return std::make_unique<Cursor>(*this, prefix_ + std::string(lower),
+                                    upper.empty() ? sm::PrefixEnd(prefix_) : prefix_ + std::string(upper));
+  }
+
+ private:
+  class Cursor final : public sm::Iterator {
+   public:
+    Cursor(const SalvagedRows& owner, std::string lower, std::string upper)
+        : owner_(owner), position_(std::move(lower)), upper_(std::move(upper)) {
+      if (!SeeksTo(position_)) SkipCorruption();
+    }
+
+    [[nodiscard]] bool Valid() const override { return rows_->Valid() && rows_->key().ToStringView() < upper_; }
+    void Next() override {
+      position_ = rows_->key().ToString();
+      rows_->Next();
+      if (!rows_->status().ok()) SkipCorruption();
+    }
+    [[nodiscard]] std::string_view key() const override {
+      return rows_->key().ToStringView().substr(sizeof(Generation));
+    }
+    [[nodiscard]] std::string_view value() const override { return rows_->value().ToStringView(); }
+
+   private:
+    // With a new iterator, because one that has failed may keep its error.
+    bool SeeksTo(const std::string& target) {
+      rows_.reset(owner_.db_->NewIterator({}));
+      rows_->Seek(target);
+      return rows_->status().ok();
+    }
+    bool SeeksBehind(const std::string& prefix) { return SeeksTo(std::min(sm::PrefixEnd(prefix), upper_)); }
+
+    // Seeks fail up to the end of the corrupt block or file. Shortens the last key until a seek behind all keys with
+    // that prefix succeeds, and then bisects each further byte of the last target that fails.
+    void SkipCorruption() {
+      const std::string cause = rows_->status().ToString();
+      std::string prefix = position_;
+      while (prefix.size() > sizeof(Generation) && !SeeksBehind(prefix)) prefix.pop_back();
+      while (prefix.size() < position_.size() + kSearchedBytes) prefix.push_back(FirstByteThatSeeks(prefix));
+      static_cast<void>(SeeksBehind(prefix));
+      owner_.on_loss_("the rows of the state between " + DescribeRow(position_) + " and " +
+                      (Valid() ? DescribeRow(rows_->key().ToStringView()) : "its end") + ": " + cause);
+    }
+
+    char FirstByteThatSeeks(const std::string& prefix) {
+      unsigned low = 0;
+      for (unsigned high = UINT8_MAX; low < high;) {
+        const unsigned middle = (low + high) / 2;
+        const std::string longer = prefix + static_cast<char>(middle);
+        const bool seeks = sm::PrefixEnd(longer) > position_ && SeeksBehind(longer);
+        seeks ? high = middle : low = middle + 1;
+      }
+      return static_cast<char>(low);
+    }
+
+    const SalvagedRows& owner_;
+    std::string position_;  // the last key that was read
+    const std::string upper_;
+    std::unique_ptr<rocksdb::Iterator> rows_;
+  };
+
+  // Without the row that names it, the generation is that of the last row.
+  [[nodiscard]] std::string FindGeneration() const {
+    std::string prefix;
+    const rocksdb::Status status = db_->Get({}, RowKey(kNoGeneration, kCurrentRow), &prefix);
+    if (status.ok()) return prefix;
+    const std::unique_ptr<rocksdb::Iterator> rows(db_->NewIterator({}));
+    if (!status.IsNotFound()) rows->SeekToLast();
+    return rows->Valid() ? rows->key().ToString().substr(0, sizeof(Generation)) : GenerationPrefix(kFirstGeneration);
+  }
+
+  const std::shared_ptr<rocksdb::Env> env_;
+  const std::unique_ptr<rocksdb::DB> db_;
+  const OnLoss on_loss_;
+  const std::string prefix_;
+};
+
+// `goes_back`: to the last version whose files are all there.
+Result<std::shared_ptr<const sm::Reader>> OpenCorrupt(const std::string& directory, bool goes_back,
+                                                      const SalvagedRows::OnLoss& on_loss) {
+  const auto env = std::make_shared<FrozenEnv>(*rocksdb::Env::Default(), std::nullopt);
+  rocksdb::Options options = BaseOptions(env.get());
+  options.paranoid_checks = false;
+  options.best_efforts_recovery = goes_back;
+  options.skip_stats_update_on_db_open = true;
+  options.max_open_files = kSalvageFilesMax;
+  auto db = OpenDbToRead(options, directory);
+  if (!db) return std::unexpected(db.error());
+  return std::make_shared<SalvagedRows>(env, *std::move(db), on_loss);
+}
+
+}  // namespace
+
+Result<std::shared_ptr<const sm::Reader>> SalvageState(const std::string& directory,
+                                                       std::function<void(const std::string& loss)> on_loss) {
+  const auto has_position = [](const auto& rows) { return rows && (*rows)->Get(sm::kLastAppliedRow); };
+  auto newest = OpenCorrupt(directory, false, on_loss);
+  if (has_position(newest)) return newest;
+  auto earlier = OpenCorrupt(directory, true, on_loss);
+  return has_position(earlier) ? earlier : newest;
+}
+
+}  // namespace metasrv::io

@@ -1,0 +1,243 @@
+"""Each kind of file, damaged in each way, on a follower, a leader and a single node (docs/STORAGE.md, "Damaged files")."""
+
+import hashlib
+import json
+import os
+import re
+import shlex
+import shutil
+import unittest
+from pathlib import Path
+
+from harness import TEMPLATE, ClusterTest, metactl, wait_for
+
+BLOCK = 4096
+EXPECTED = {f"key/{number}": hashlib.sha256(str(number).encode()).hexdigest() * 3 for number in range(400)}
+KEYS = list(EXPECTED)
+# Writes more than one log file holds, and leaves no record.
+FILL_A_LOG_FILE = """
+for _ = 1, 17 do assert(client:upsert("filler", string.rep("\\1", 1 << 20))) end
+assert(client:upsert("filler", ""))
+"""
+
+
+def written_bytes(path):
+    return len(path.read_bytes().rstrip(b"\0"))
+
+
+def flip_a_bit(path):
+    if length := written_bytes(path):
+        with path.open("r+b") as file:
+            os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, length // 2)[0] ^ 4]), length // 2)
+
+
+def zero_a_block(path):
+    begin = written_bytes(path) // 2 // BLOCK * BLOCK
+    with path.open("r+b") as file:
+        os.pwrite(file.fileno(), bytes(min(BLOCK, path.stat().st_size - begin)), begin)
+
+
+def truncate(path):
+    os.truncate(path, written_bytes(path) // 2)
+
+
+def delete(path):
+    path.unlink()
+
+
+DAMAGES = (flip_a_bit, zero_a_block, truncate, delete)
+
+
+def files_by_kind(node):
+    meta = Path(node.raft_dir, "df_meta")
+    state = meta / "V004" / "state"
+    logs = sorted(meta.glob("V004/log/*.wal"))
+    kinds = {
+        "newest log file": [log for log in logs if EXPECTED[KEYS[-1]].encode()[:32] in log.read_bytes()],
+        "older log file": logs[:1],
+        "log mark": list(meta.glob("V004/log/DURABLE-*")),
+        "table": [max(state.glob("*.sst"), key=lambda path: path.stat().st_size)],
+        "MANIFEST": [state / (state / "CURRENT").read_text().strip()],
+        "CURRENT": [state / "CURRENT"],
+        "VERSION": [meta / "VERSION"],
+        "REPAIR": [meta / "REPAIR"],
+    }
+    assert all(len(paths) == 1 for paths in kinds.values()), kinds
+    named = {paths[0] for paths in kinds.values()} | set(state.glob("*.sst"))
+    return kinds | {"all others": [path for path in meta.rglob("*") if path.is_file() and path not in named]}
+
+
+HOLD_DATA = ("newest log file", "older log file", "table", "MANIFEST", "CURRENT")
+KINDS = (*HOLD_DATA, "log mark", "VERSION", "REPAIR", "all others")
+# The state has the entries of an older log file.
+NEEDED = set(HOLD_DATA) - {"older log file"}
+
+
+def lua(node, script):
+    return metactl("lua", stdin=f'local client = metactl.new_grpc_client("{node.grpc_address}")\n{script}')
+
+
+def read_keys(node):
+    """None if a read fails."""
+    result = lua(node, f"""for number = 0, {len(KEYS) - 1} do
+        local record, problem = client:get("key/" .. number)
+        if problem then error(problem) end
+        if type(record) == "table" then print("key/" .. number .. "=" .. metactl.to_string(record.data)) end
+    end""")
+    return dict(re.findall(r'^(key/\d+)="?(\w*)', result.stdout, re.MULTILINE)) if result.returncode == 0 else None
+
+
+def fingerprint(directory):
+    return {path: (path.stat().st_size, path.stat().st_mtime_ns) for path in Path(directory).rglob("*") if path.is_file()}
+
+
+class DamageTest(ClusterTest):
+    def write_keys(self, node, keys):
+        result = lua(node, "".join(f'assert(client:upsert("{key}", "{EXPECTED[key]}"))\n' for key in keys))
+        self.assertEqual(0, result.returncode, result.stderr)
+
+    def prepare(self, size):
+        """Saves the directories of a cluster with two log files and a flushed state."""
+        first = self.node(1, single=True).start().wait_ready()
+        for node_id in range(2, size + 1):
+            self.node(node_id, join=[f"localhost:{first.raft}"]).start().wait_ready()
+        self.assertEqual(0, lua(first, FILL_A_LOG_FILE).returncode)
+        self.write_keys(first, KEYS[:-20])
+        for node in self.nodes:
+            self.assertEqual(EXPECTED[KEYS[-21]].encode(), node.get(KEYS[-21]))
+        for node in self.nodes:
+            self.assertEqual(0, node.stop())
+            os.rename(node.raft_dir, f"{node.raft_dir}.saved")
+
+    def crash_and_damage(self, is_leader, kind, damage):
+        """Starts the saved cluster, and returns the damaged node. The last keys are only in the logs."""
+        for node in self.nodes:
+            node.kill()
+        for node in self.nodes:
+            shutil.rmtree(node.raft_dir, ignore_errors=True)
+            shutil.copytree(f"{node.raft_dir}.saved", node.raft_dir)
+            node.start()
+        leader = self.wait_for_leader([node.wait_started() for node in self.nodes])
+        victim = next(node for node in self.nodes if (node is leader) == is_leader)
+        self.write_keys(leader, KEYS[-20:])
+        self.assertEqual(EXPECTED[KEYS[-1]].encode(), victim.get(KEYS[-1]))
+        victim.kill()
+        for path in files_by_kind(victim)[kind]:
+            damage(path)
+        return victim
+
+    def try_to_read(self, node):
+        found = read_keys(node) if node.failed_checks() == {} else None
+        self.assertIn(found, (None, EXPECTED))
+        return found
+
+
+class InACluster(DamageTest):
+    def supervise(self, node):
+        if node.process.poll() is not None:
+            self.assertEqual(1, node.process.returncode, node.output())
+            self.assertIn("start the node again", node.output())
+            node.start()
+        return True
+
+    def is_whole(self):
+        voters = [[voter["name"] for voter in node.cluster_status().get("voters", ())] for node in self.nodes]
+        hashes = {node.http("/v1/cluster/state_hash") for node in self.nodes}
+        return voters == [["1", "2", "3"]] * 3 and len(hashes) == 1 and hashes.pop()[0] == 200
+
+    def expect_repair(self, victim, is_refilled):
+        victim.start()
+        wait_for("all keys on the damaged node", lambda: self.supervise(victim) and self.try_to_read(victim))
+        wait_for("three voters with equal hashes", self.is_whole)
+        wait_for("the removal of the corrupt data", lambda: os.listdir(victim.raft_dir) == ["df_meta"])
+        findings = json.loads(victim.http("/v1/cluster/overview")[1])["findings"]
+        self.assertEqual([victim.id] * is_refilled, [one["node"] for one in findings if one["code"] == "repaired"])
+        # The quorum now needs the repaired node.
+        other = next(node for node in self.nodes if node is not victim)
+        other.stop()
+        wait_for("a write", lambda: victim.put("after", "x"))
+
+    def run_matrix(self, is_leader):
+        self.prepare(3)
+        for kind in KINDS:
+            for damage in DAMAGES:
+                with self.subTest(kind=kind, damage=damage.__name__):
+                    self.expect_repair(self.crash_and_damage(is_leader, kind, damage), kind in NEEDED)
+
+
+class Follower(InACluster):
+    def test_a_damaged_follower_is_a_voter_with_all_data_again_without_a_command(self):
+        self.run_matrix(is_leader=False)
+
+    def test_a_node_stops_refilling_a_disk_that_corrupts_its_data_again_and_again(self):
+        self.prepare(3)
+        victim = self.crash_and_damage(False, "CURRENT", delete)
+        for _ in range(3):
+            victim.start().wait_ready()
+            wait_for("the removal of the corrupt data", lambda: os.listdir(victim.raft_dir) == ["df_meta"])
+            status = victim.ctl("status", "--check")
+            victim.kill()
+            flip_a_bit(Path(victim.raft_dir, "df_meta", "V004", "state", "CURRENT"))
+        self.assertEqual(4, status.returncode)
+        self.assertRegex(status.stderr, rf"node {victim.id} has met corrupt data 3 times in 24 hours: replace the disk of")
+        self.assertEqual(1, victim.start().wait_exit())
+        self.assertIn("3 times in 24 hours: replace the disk of", victim.error())
+
+
+class Leader(InACluster):
+    def test_a_damaged_leader_is_a_voter_with_all_data_again_without_a_command(self):
+        self.run_matrix(is_leader=True)
+
+
+class Single(DamageTest):
+    def restored(self, node, backup):
+        """The keys of a node that is restored from `backup`."""
+        shutil.rmtree(node.raft_dir)
+        imported = metactl("import", "--raft-dir", node.raft_dir, "--id", "1", "--initial-cluster", f"1=localhost:{node.raft}", "--db", backup)
+        self.assertEqual(0, imported.returncode, imported.stderr)
+        return read_keys(node.start().wait_ready())
+
+    def expect_salvage(self, node):
+        """Runs the command that the error names. Returns whether that saves everything."""
+        command = shlex.split(re.search(r"`databend-metactl (export [^`]*)`", node.output())[1])
+        backup = self.path(command.pop())
+        command[command.index("--raft-dir") + 1] = node.raft_dir
+        before = fingerprint(node.raft_dir)
+        self.assertEqual(1, metactl("export", "--raft-dir", node.raft_dir, "--db", backup).returncode)
+        salvaged = metactl(*command, backup)
+        self.assertEqual(before, fingerprint(node.raft_dir))
+        found = self.restored(node, backup)
+        self.assertLessEqual(found.items(), EXPECTED.items())
+        self.assertEqual(salvaged.returncode, int("Missing: " in salvaged.stderr), salvaged.stderr)
+        self.assertTrue(found == EXPECTED or salvaged.returncode == 1)
+        return salvaged.returncode == 0
+
+    def test_a_single_node_serves_all_data_or_names_the_command_that_saves_what_is_readable(self):
+        self.prepare(1)
+        for kind in KINDS:
+            for damage in DAMAGES:
+                with self.subTest(kind=kind, damage=damage.__name__):
+                    node = self.crash_and_damage(True, kind, damage).start()
+                    wait_for("all keys, or an exit", lambda node=node: node.process.poll() is not None or self.try_to_read(node))
+                    self.assertEqual(1 if kind in NEEDED else None, node.process.poll(), node.output())
+                    if kind in NEEDED:
+                        # The log is complete from its first entry, so it can replace the state.
+                        self.assertEqual(kind != "newest log file", self.expect_salvage(node))
+
+    def test_a_salvage_without_the_log_lacks_only_the_keys_that_it_names(self):
+        node = self.node(1, single=True, template=TEMPLATE + "max_applied_log_to_keep = 0\n").start().wait_ready()
+        self.write_keys(node, KEYS)
+        node.http("/v1/ctrl/trigger_snapshot")
+        wait_for("a purge", lambda: (node.cluster_status()["purged"] or {"index": 0})["index"] > len(KEYS))
+        node.stop()
+        flip_a_bit(max(Path(node.raft_dir).rglob("*.sst"), key=lambda path: path.stat().st_size))
+        salvaged = metactl("export", "--raft-dir", node.raft_dir, "--salvage", "--db", self.path("salvaged.jsonl"))
+        self.assertEqual(1, salvaged.returncode, salvaged.stderr)
+        [(last, first)] = re.findall(r"Missing: the rows of the state between key `(\S+)` and key `(\S+)`", salvaged.stderr)
+        kept = {key: value for key, value in EXPECTED.items() if not last < key < first}
+        self.assertGreater(len(kept), len(KEYS) // 2)
+        self.assertEqual(kept, self.restored(node, self.path("salvaged.jsonl")))
+
+
+if __name__ == "__main__":
+    unittest.main()

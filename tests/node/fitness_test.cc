@@ -1,0 +1,127 @@
+// The fittest node leads, and a sick member does not hold up the others.
+#include <gtest/gtest.h>
+
+#include "consensus/fitness.h"
+#include "tests/support/node_world.h"
+
+namespace metasrv::node {
+namespace {
+
+using test::NodeWorld;
+
+constexpr std::uint64_t kLowSpace = std::uint64_t{400} << 20U;
+
+TEST(Fitness, NeverHoldsBothWays) {
+  std::vector<Fitness> all;
+  for (int flags = 0; flags < 12; ++flags) {
+    for (const std::int64_t millis : {0, 1, 30, 400}) {
+      all.push_back({static_cast<DiskLevel>(flags / 4), flags % 2 == 0, flags % 4 < 2, Duration::Millis(millis)});
+    }
+  }
+  for (const Fitness& one : all) {
+    for (const Fitness& other : all) EXPECT_FALSE(IsFitter(one, other) && IsFitter(other, one));
+  }
+}
+
+class ThreeNodes : public testing::Test {
+ protected:
+  ThreeNodes() { world.GrowTo(3); }
+
+  void SetLatencies(std::int64_t first_ms, std::int64_t second_ms, std::int64_t third_ms) {
+    world[1].log.latency = Duration::Millis(first_ms);
+    world[2].log.latency = Duration::Millis(second_ms);
+    world[3].log.latency = Duration::Millis(third_ms);
+  }
+  void WriteFor(Duration span) {
+    for (const Instant end = world.loop.Now() + span; world.loop.Now() < end;) {
+      world.Put(2, "k", "v");
+      world.loop.RunFor(Duration::Millis(100));
+    }
+  }
+  [[nodiscard]] Term term() { return world.node(1).raft().term(); }
+
+  NodeWorld world;
+};
+
+TEST_F(ThreeNodes, ALeaderThatStaysMuchSlowerThanBothFollowersTransfersLeadershipOnce) {
+  const Term before = term();
+  SetLatencies(200, 1, 1);
+  WriteFor(Duration::Seconds(1));
+  EXPECT_EQ(world.AwaitLeader(), 1U);
+  WriteFor(Duration::Seconds(3));
+  EXPECT_NE(world.AwaitLeader(), 1U);
+  WriteFor(Duration::Seconds(30));
+  EXPECT_EQ(term().value(), before.value() + 1);
+}
+
+TEST_F(ThreeNodes, ALeaderStaysWhileAMajorityIsAsSlow) {
+  const Term before = term();
+  SetLatencies(200, 150, 1);
+  WriteFor(Duration::Seconds(30));
+  EXPECT_EQ(term(), before);
+}
+
+TEST_F(ThreeNodes, ALeaderThatRefusesWritesTransfersLeadershipOnlyIfAMajorityHasRoom) {
+  world[1].log.free_bytes = world[2].log.free_bytes = kLowSpace;
+  world.loop.RunFor(Duration::Seconds(10));
+  EXPECT_EQ(world.AwaitLeader(), 1U);
+  world[2].log.free_bytes = UINT64_MAX;
+  world.loop.RunFor(Duration::Seconds(3));
+  EXPECT_TRUE(world.Put(1, "k", "v").ok());
+}
+
+TEST_F(ThreeNodes, ElectALeaderThoughEveryFsyncOutlastsTheElectionTimeout) {
+  SetLatencies(2500, 2500, 2500);
+  world.Crash(1);
+  EXPECT_TRUE(world.RunUntil([&] { return world.Put(2, "k", "v").ok(); }, Duration::Seconds(90)));
+}
+
+TEST_F(ThreeNodes, ANodeWhoseCommittedEntriesTheLeaderLacksStopsAndKeepsThem) {
+  world.Crash(3);
+  const io::LogContents earlier = world[2].log.contents;
+  world.Crash(2);
+  // Node 2 acknowledges a write, and its disk then forgets it.
+  world.Start(2);
+  ASSERT_TRUE(world.RunUntil([&] { return world.Put(1, "k", "acknowledged").ok(); }));
+  const std::vector<Entry> kept = world[1].log.contents.entries;
+  world.network.cut_off = {world[1].endpoint};
+  world.Crash(2);
+  world[2].log.contents = earlier;
+  world[2].state = sm::MemStore();
+  world.Start(2);
+  world.Start(3);
+  ASSERT_TRUE(world.RunUntil([&] { return world.Put(3, "k", "other").ok(); }));
+  world.network.cut_off.clear();
+  ASSERT_TRUE(world.RunUntil([&] { return world[1].exit.has_value(); }));
+  EXPECT_EQ(world[1].exit->reason, ExitReason::kContradicted);
+  EXPECT_TRUE(world[1].exit->text.contains("databend-metactl export --raft-dir")) << world[1].exit->text;
+  EXPECT_EQ(world[1].log.contents.entries, kept);
+}
+
+TEST(SnapshotQueue, ADeadMemberDoesNotDelayAnother) {
+  NodeWorld world;
+  test::Machine& leader = world.Add(1);
+  leader.options.single = true;
+  leader.options.max_applied_log_to_keep = leader.options.keep_for_peers_bytes = 0;
+  world.Start(1);
+  for (const std::uint64_t id : {2U, 3U}) {
+    test::Machine& learner = world.Add(id);
+    learner.options.join = {leader.endpoint};
+    learner.options.learner = true;
+    world.Start(id);
+    ASSERT_TRUE(world.RunUntil([&] { return learner.started.has_value(); }));
+  }
+  world.network.cut_off = {world[2].endpoint, world[3].endpoint};
+  for (int i = 0; i < 100; ++i) world.Put(1, "k", "v");
+  world.node(1).TriggerSnapshot();
+  ASSERT_TRUE(world.RunUntil([&] { return world.node(1).status().sending_to.has_value(); }));
+  const std::uint64_t other = 5 - world.node(1).status().sending_to->value();
+  world.network.cut_off.erase(world[other].endpoint);
+  const auto has_caught_up = [&] {
+    return world.node(other).status().last_applied == world.node(1).status().last_applied;
+  };
+  EXPECT_TRUE(world.RunUntil(has_caught_up, Duration::Seconds(3)));
+}
+
+}  // namespace
+}  // namespace metasrv::node

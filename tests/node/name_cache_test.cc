@@ -1,0 +1,60 @@
+// A dialer does not depend on DNS for a name that it has resolved before.
+#include "io/name_cache.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/support/node_world.h"
+
+namespace metasrv::io {
+namespace {
+
+class NameCacheTest : public testing::Test {
+ protected:
+  NameCacheTest() {
+    Dial();
+    Resolve(std::vector<HostAddress>{{"first", ""}, {"second", ""}});
+  }
+  void Dial() {
+    dialled_.clear();
+    names_.Resolve({"name", 1},
+                   [this](const Lookup& lookup) { dialled_ = lookup ? lookup->front().text : lookup.error().reason; });
+  }
+  void Resolve(Lookup lookup) { std::exchange(lookups_, {}).at(0)(std::move(lookup)); }
+
+  test::ManualLoop loop_;
+  std::vector<NameCache::Done> lookups_;
+  NameCache names_{loop_, loop_,
+                   [this](const Endpoint& /*name*/, NameCache::Done done) { lookups_.push_back(std::move(done)); }};
+  std::string dialled_;
+};
+
+TEST_F(NameCacheTest, DialsUseTheAddressThatWorkedWhileOneLookupHangs) {
+  names_.Demote("name", "first");
+  for (int dial = 0; dial < 3; ++dial) {
+    Dial();
+    loop_.RunFor(NameCache::kPatience);
+    EXPECT_EQ(dialled_, "second");
+  }
+  EXPECT_EQ(lookups_.size(), 1U);
+}
+
+TEST_F(NameCacheTest, ALateAnswerServesTheNextDial) {
+  Dial();
+  loop_.RunFor(NameCache::kPatience);
+  Resolve(std::vector<HostAddress>{{"moved", ""}});
+  Dial();
+  Resolve(std::unexpected(LookupError{false, "the resolver is down"}));
+  EXPECT_EQ(dialled_, "moved");
+}
+
+TEST_F(NameCacheTest, ANameThatNoLongerExistsIsForgotten) {
+  Dial();
+  Resolve(std::unexpected(LookupError{true, "no such name"}));
+  EXPECT_EQ(dialled_, "no such name");
+  Dial();
+  loop_.RunFor(Duration::Seconds(1));
+  EXPECT_EQ(dialled_, "");
+}
+
+}  // namespace
+}  // namespace metasrv::io
