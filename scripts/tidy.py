@@ -27,7 +27,8 @@ BANNED = [
     (r"^src/", r"\bknobs(\.\w+)? [-+*/]?= ", "only the simulator and tests change a knob"),
     (r"\.h$", r"^using namespace", "no using namespace in headers"),
     (r"^(src|sim|tests)/", r"\bassert\(", "use CHECK: it is always on"),
-    (r"^tests/", r"sleep_for|sleep_until|\busleep\(|DISABLED_|GTEST_SKIP", "no sleeps and no disabled tests"),
+    # The shim's sleeps are the latency that it injects.
+    (r"^tests/(?!e2e/fault_shim)", r"sleep_for|sleep_until|\busleep\(|DISABLED_|GTEST_SKIP", "no sleeps and no disabled tests"),
     (r"", r"\b(TODO|FIXME|XXX)\b", "finish it, or write an issue"),
 ]
 

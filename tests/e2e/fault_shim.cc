@@ -1,12 +1,15 @@
 // Makes system calls fail in a process that has this library in LD_PRELOAD. A symbolic link `fail-NAME` in the working
 // directory, whose target is an errno, fails every call NAME; `fail-once-NAME` fails the next call and is removed.
+// The files `slow-PID` and `full-PID` make the disk of one process slow or almost full.
 #include <dirent.h>
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <pthread.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <array>
@@ -28,6 +31,8 @@ bool Fails(const char* name) {
   errno = fails ? static_cast<int>(std::strtol(code.data(), nullptr, 10)) : before;
   return fails;
 }
+
+bool IsMarked(const std::string& prefix) { return access((prefix + std::to_string(getpid())).c_str(), F_OK) == 0; }
 
 template <class Function>
 Function* Real(Function* /*own*/, const char* name) {
@@ -70,7 +75,22 @@ ssize_t pwrite(int file, const void* bytes, size_t count, off_t at) {
     }
     close(fifo);
   }
+  if (IsMarked("slow-")) usleep(400'000);
   return Real(pwrite, "pwrite")(file, bytes, count, at);
+}
+
+int statvfs(const char* path, struct statvfs* found) noexcept {
+  const int result = Real<int(const char*, struct statvfs*)>(nullptr, "statvfs")(path, found);
+  if (result == 0 && IsMarked("full-")) found->f_bavail = (413U << 20U) / found->f_frsize;
+  return result;
+}
+
+// Fails after a timeout, as with a name server that is down.
+int getaddrinfo(const char* host, const char* port, const addrinfo* hints, addrinfo** found) {
+  const bool is_numeric = hints != nullptr && (hints->ai_flags & AI_NUMERICHOST) != 0;
+  if (is_numeric || !Fails("getaddrinfo")) return Real(getaddrinfo, "getaddrinfo")(host, port, hints, found);
+  usleep(5'000'000);
+  return EAI_AGAIN;
 }
 
 int listen(int file, int backlog) noexcept { return Fails("listen") ? -1 : Real(listen, "listen")(file, backlog); }
