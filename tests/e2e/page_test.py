@@ -41,7 +41,7 @@ class PageTest(ClusterTest):
         leader, watched, third = self.start_cluster()
         browser = self.open_page(watched)
         wait_for("the cluster on the page", lambda: self.states(browser) == ["Leader", "Follower", "Follower"])
-        self.assertEqual("Healthy", self.health(browser))
+        wait_for("the findings of the formation to pass", lambda: self.health(browser) == "Healthy")
         facts = "return [...document.querySelectorAll('.member dl')].map(list => list.textContent)"
         wait_for("readiness", lambda: all(text.startswith("Readyyes") for text in browser.run(facts)))
         self.assertIn("ArchiveoffOpen without loginclient, raft, admin", browser.run(facts)[0])
