@@ -6,8 +6,8 @@
 #include <string_view>
 #include <variant>
 
-#include "backup/encode.h"
-#include "backup/request_json.h"
+#include "backup/format/encode.h"
+#include "backup/json/request_json.h"
 #include "common/check.h"
 
 namespace metasrv::backup {

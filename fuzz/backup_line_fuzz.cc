@@ -9,8 +9,8 @@
 #include <string_view>
 #include <variant>
 
-#include "backup/encode.h"
-#include "backup/parse.h"
+#include "backup/format/encode.h"
+#include "backup/format/parse.h"
 #include "common/check.h"
 #include "fuzz/words.h"
 

@@ -10,9 +10,9 @@
 #include <utility>
 #include <variant>
 
-#include "backup/encode.h"
-#include "backup/parse.h"
-#include "backup/reply_json.h"
+#include "backup/format/encode.h"
+#include "backup/format/parse.h"
+#include "backup/json/reply_json.h"
 #include "common/check.h"
 #include "sim/model/model.h"
 #include "sm/growth.h"

@@ -1,4 +1,4 @@
-// Any records as the log of databend-meta (backup/upstream_log.h): refused, or a log whose entries can be exported.
+// Any records as the log of databend-meta (backup/upstream/log.h): refused, or a log whose entries can be exported.
 // Nearly no bytes have the right checksums, so each record gets one: the input is records of a byte for the type and
 // what is special about it, two for the length, and the values.
 #include <algorithm>
@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "backup/parse.h"
+#include "backup/format/parse.h"
 #include "common/check.h"
 #include "tests/backup/upstream_lines.h"
 

@@ -1,4 +1,4 @@
-// Any rows and system data as a snapshot of databend-meta (backup/upstream_snapshot.h): refused, or a state that can be
+// Any rows and system data as a snapshot of databend-meta (backup/upstream/snapshot.h): refused, or a state that can be
 // exported and imported. Checksums are right: the input is pieces of two bytes for the length and the bytes, first the
 // system data and then the blocks.
 #include <algorithm>

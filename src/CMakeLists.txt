@@ -21,8 +21,8 @@ metasrv_layer(NAME rpc DEPS metasrv_io metasrv_net metasrv_proto)
 metasrv_layer(NAME lifecycle DIR "${CMAKE_CURRENT_SOURCE_DIR}/node/lifecycle" DEPS metasrv_consensus metasrv_io NO_EXCEPTIONS)
 metasrv_layer(NAME node FOLDERS control driver health integrity peers requests snapshot startup watch
               DEPS metasrv_io metasrv_sm metasrv_consensus metasrv_lifecycle metasrv_proto)
-metasrv_layer(NAME backup DEPS metasrv_io metasrv_sm metasrv_proto simdjson::simdjson nlohmann_json::nlohmann_json
-              ZLIB::ZLIB)
+metasrv_layer(NAME backup FOLDERS format import json upstream
+              DEPS metasrv_io metasrv_sm metasrv_proto simdjson::simdjson nlohmann_json::nlohmann_json ZLIB::ZLIB)
 metasrv_layer(NAME archive DEPS metasrv_backup zstd::zstd OpenSSL::Crypto)
 metasrv_layer(NAME archiver DIR "${CMAKE_CURRENT_SOURCE_DIR}/archive/archiver" DEPS metasrv_archive metasrv_node)
 metasrv_layer(NAME io_sim DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/sim" FOLDERS bucket disk DEPS metasrv_io_store)
@@ -34,12 +34,13 @@ metasrv_layer(NAME io_http DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/http" DEPS absl::
 metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" DEPS metasrv_io metasrv_io_http OpenSSL::Crypto pugixml::pugixml)
 metasrv_layer(NAME io_objects DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/objects" DEPS metasrv_io_store metasrv_io_s3)
 metasrv_layer(NAME stores DEPS metasrv_io_store metasrv_backup nlohmann_json::nlohmann_json)
+metasrv_layer(NAME replay DEPS metasrv_stores metasrv_archive)
 metasrv_layer(NAME server_access DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/access" DEPS metasrv_io metasrv_net OpenSSL::Crypto)
 metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"
               FOLDERS input
               DEPS metasrv_node metasrv_backup metasrv_net metasrv_server_access metasrv_version nlohmann_json::nlohmann_json)
 metasrv_layer(NAME server FOLDERS admin archive health metrics peers ports top
-              DEPS metasrv_server_api metasrv_archiver metasrv_rpc metasrv_stores prometheus-cpp::core)
+              DEPS metasrv_server_api metasrv_archiver metasrv_rpc metasrv_replay prometheus-cpp::core)
 metasrv_layer(NAME server_config DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/config" FOLDERS ../logging ../memory
               DEPS metasrv_server_api metasrv_archive metasrv_client metasrv_io_objects metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus
               CLI11::CLI11 OpenSSL::Crypto Threads::Threads)
@@ -48,11 +49,11 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/admin/clus
 configure_file(server/admin/cluster_page.cc.in cluster_page.cc @ONLY)
 target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/cluster_page.cc")
 metasrv_layer(NAME server_commands DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/commands" DEPS metasrv_server_config)
-metasrv_layer(NAME ctl_offline DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/offline"
-              DEPS metasrv_stores zstd::zstd ZLIB::ZLIB)
-metasrv_layer(NAME ctl FOLDERS archive history top
-              DEPS metasrv_ctl_offline metasrv_archive metasrv_backup metasrv_io_posix metasrv_client metasrv_usage nlohmann_json::nlohmann_json CLI11::CLI11
-              absl::str_format absl::strings absl::time lua::lua Threads::Threads)
+metasrv_layer(NAME ctl_offline DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/backup"
+              FOLDERS ../archive ../files ../history ../sources ../tenant ../terminal ../values
+              DEPS metasrv_replay zstd::zstd ZLIB::ZLIB nlohmann_json::nlohmann_json absl::str_format absl::strings absl::time)
+metasrv_layer(NAME ctl DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/cli" FOLDERS ../bucket ../cluster ../dump ../lua ../top
+              DEPS metasrv_ctl_offline metasrv_io_posix metasrv_client metasrv_usage CLI11::CLI11 lua::lua Threads::Threads)
 metasrv_layer(NAME bench FOLDERS catalog DEPS metasrv_backup metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix
               absl::str_format absl::time nlohmann_json::nlohmann_json CLI11::CLI11 Threads::Threads)
 

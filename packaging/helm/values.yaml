@@ -49,6 +49,8 @@ backup:
   fullInterval: ""
   uploadInterval: ""
   logKeep: ""
+  # What the pods do when all volumes are lost: start, refuse or restore.
+  ifEmpty: ""
   # A Secret whose key `key` encrypts the archive.
   keySecretName: ""
   # A Secret whose key `credentials` is an AWS credentials file.

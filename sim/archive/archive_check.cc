@@ -5,13 +5,17 @@
 #include <utility>
 
 #include "archive/full_upload.h"
-#include "archive/replay.h"
 #include "common/check.h"
+#include "io/files.h"
 #include "io/sim/disk/inline_workers.h"
 #include "io/sim/sim_clock.h"
+#include "replay/archive_source.h"
+#include "replay/replay.h"
+#include "sim/archive/archive_site.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/rows_check.h"
 #include "sim/cluster/restore.h"
+#include "sim/tools/past_check.h"
 #include "sm/mem_store.h"
 
 namespace metasrv::sim {
@@ -20,6 +24,7 @@ namespace {
 constexpr io::DrawKind kArchivePoint("archive.point");
 constexpr io::DrawKind kArchiveMirror("archive.mirror");
 constexpr io::DrawKind kArchiveDamage("archive.damage");
+constexpr io::DrawKind kArchiveTools("archive.tools");
 constexpr std::size_t kRestoresMax = 2;
 // More than the log of any run.
 constexpr std::uint64_t kAmpleKeepBytes = std::uint64_t{1} << 30U;
@@ -44,10 +49,10 @@ std::vector<std::string> LinesOf(const sm::MemStore& state) {
   return lines;
 }
 
-io::Result<archive::Replayed> ReplayInto(sm::MemStore& rows, const archive::Bucket& bucket, const archive::Plan& plan) {
-  archive::ScratchState state(rows, [](const auto& is_done) { CHECK(is_done()); });
-  const auto reader = io::InlineWorkers().Start("archive-read");
-  return archive::Replay(bucket, plan, state, *reader);
+io::Result<replay::Replayed> ReplayInto(sm::MemStore& rows, const archive::Bucket& bucket, const archive::Plan& plan) {
+  replay::ScratchState state(rows, [](const auto& is_done) { CHECK(is_done()); });
+  replay::ArchiveSource source(bucket, plan);
+  return replay::Replay(source, plan.target, state, *io::InlineWorkers().Start("archive-read"));
 }
 
 // The last entry of the interval that `target` includes, by the oracle's own times.
@@ -94,6 +99,7 @@ void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
     return;
   }
   world_.Note("the bucket gets " + name);
+  if (const auto origin = archive::ParseOriginName(name)) return CheckOrigin(*origin);
   const auto history = archive::ParseHistory(name);
   if (!history || histories_.Find(history->cluster) == nullptr) {
     return verdict_.Broken(kArchivedIsCommitted, name + " belongs to no cluster");
@@ -123,10 +129,16 @@ void ArchiveCheck::OnRollback() {
     if (mirror_ && !names_.objects().contains(name)) mirror_->Put(name, object.bytes);
     if (!content_hashes_.emplace(name, Hash64(object.bytes)).second) continue;
     NoteEnd(name);
-    const archive::HistoryId history = archive::ParseHistory(name).value();
-    abandoned_[history] = ArchivedEnd(history);
+    if (const auto history = archive::ParseHistory(name)) abandoned_[*history] = ArchivedEnd(*history);
   }
   names_.Load(std::move(names));
+}
+
+void ArchiveCheck::CheckOrigin(const archive::Origin& origin) {
+  const Branch* const branch = histories_.Find(origin.cluster);
+  if (branch == nullptr) return verdict_.Broken(kArchivedIsCommitted, NameOf(origin) + " belongs to no cluster");
+  const bool is_copy = branch->parent != nullptr || branch->judges.history().IsImported(LogIndex());
+  if (is_copy && !origin.parent) verdict_.Broken(kOriginIsRecorded, NameOf(origin));
 }
 
 void ArchiveCheck::CheckLogObject(const archive::LogObject& log) {
@@ -239,6 +251,7 @@ void ArchiveCheck::RestoreDrawnPoints() {
   CheckChoice(catalog, *intervals.back(), {});
   Restore(objects, *intervals.back(), {});
   RestoreDamaged(*intervals.back());
+  if (!verdict_.failed()) RunTools(*intervals.back());
   for (std::size_t i = 0; i < kRestoresMax && !verdict_.failed(); ++i) {
     const archive::Interval& interval = *intervals[world_.draws().Between(kArchivePoint, 0, 0, intervals.size() - 1)];
     const archive::Target target = DrawTarget(interval);
@@ -275,6 +288,20 @@ void ArchiveCheck::CheckChoice(const archive::Catalog& catalog, const archive::I
   demand(chosen.size() == 1 && chosen.front()->history() == interval.history(), "--history chooses another history");
   const std::uint64_t used = histories_.Find(interval.history().cluster)->judges.history().model().state().last_seq;
   demand(archive::SeqAfterRestore(catalog) > used, "a restore would use a seq again");
+}
+
+void ArchiveCheck::RunTools(const archive::Interval& interval) {
+  const io::SimClock clock(world_);
+  ToolMachine machine(options_, clock, world_.draws().Between(kArchiveTools, 0, 0, UINT32_MAX));
+  machine.backends().open_store = [this](const std::string& /*url*/) { return bucket_.Connect(); };
+  const Judges& judges = histories_.Find(interval.history().cluster)->judges;
+  ctl::SourceOptions source{
+      .url = "sim://bucket", .history = ShortName(interval.history()), .ignore_state_hash = judges.EverRotten()};
+  for (std::size_t i = 0; i < keys_.size(); ++i) {
+    if (keys_[i].id() != interval.history().key_id) continue;
+    CHECK(io::ReplaceFile(machine.files(), source.key_file.emplace("/var/key"), KeyText(i)).has_value());
+  }
+  PastCheck(judges.history(), machine, verdict_, probes_).Run(source, interval.from().index, interval.to.index);
 }
 
 void ArchiveCheck::RestoreDamaged(const archive::Interval& interval) {

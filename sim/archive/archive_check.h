@@ -36,6 +36,9 @@ inline constexpr Property kRetentionKeeps = {
 inline constexpr Property kNoNeedlessGap = {
     "the archive has no needless gap", "A history ends only when a limit, a full disk or a snapshot has cost entries.",
     "docs/decisions/0043"};
+inline constexpr Property kOriginIsRecorded = {
+    "a history records its origin", "A cluster that began with the data of another one says so in the archive.",
+    "docs/decisions/0047"};
 inline constexpr Property kArchiveCatchesUp = {
     "the archive catches up", "With a leader and a healthy bucket the last command becomes restorable.",
     "docs/decisions/0043"};
@@ -63,6 +66,7 @@ class ArchiveCheck {
  private:
   void OnPut(const std::string& name, std::string_view bytes);
   void NoteEnd(const std::string& name);
+  void CheckOrigin(const archive::Origin& origin);
   void CheckLogObject(const archive::LogObject& log);
   void CheckReason(const archive::HistoryId& history);
   void OnDelete(const std::string& name);
@@ -70,6 +74,7 @@ class ArchiveCheck {
   [[nodiscard]] archive::Target DrawTarget(const archive::Interval& interval);
   void CheckChoice(const archive::Catalog& catalog, const archive::Interval& interval, const archive::Target& target);
   void Restore(io::ObjectStore& objects, const archive::Interval& interval, const archive::Target& target);
+  void RunTools(const archive::Interval& interval);
   void RestoreDamaged(const archive::Interval& interval);
   [[nodiscard]] archive::Bucket BucketOf(io::ObjectStore& store, const archive::HistoryId& history) const;
 
@@ -79,7 +84,7 @@ class ArchiveCheck {
   Histories& histories_;
   Verdict& verdict_;
   Probes& probes_;
-  const io::SimBucket& bucket_;
+  io::SimBucket& bucket_;
   const std::unique_ptr<io::ObjectStore> store_;
   std::optional<DirectoryMirror> mirror_;                // in some runs; restores then read from it
   std::map<std::string, std::uint64_t> content_hashes_;  // of all objects that ever existed

@@ -11,12 +11,14 @@ constexpr std::size_t kDeleteStepObjects = 5;
 std::vector<archive::Key> MakeKeys(std::uint64_t count) {
   std::vector<archive::Key> keys;
   for (std::uint64_t i = 0; i < count; ++i) {
-    keys.push_back(archive::Key::Parse(std::string(kKeyDigits, static_cast<char>('1' + i % 9))).value());
+    keys.push_back(archive::Key::Parse(KeyText(i)).value());
   }
   return keys;
 }
 
 }  // namespace
+
+std::string KeyText(std::size_t number) { return std::string(kKeyDigits, static_cast<char>('1' + number % 9)); }
 
 archive::ArchiverOptions ArchiverOptionsOf(const RunOptions& options) {
   const auto millis = [](std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); };

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "archive/archiver/options.h"
@@ -11,6 +12,9 @@
 namespace metasrv::sim {
 
 [[nodiscard]] archive::ArchiverOptions ArchiverOptionsOf(const RunOptions& options);
+
+// Of the key with this number.
+[[nodiscard]] std::string KeyText(std::size_t number);
 
 // The bucket that all machines of a run share, those of other clusters too, and its checker.
 class ArchiveSite {

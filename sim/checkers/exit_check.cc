@@ -8,7 +8,7 @@ namespace metasrv::sim {
 
 bool RejectsDirectory(ExitReason reason) {
   return reason == ExitReason::kCopy || reason == ExitReason::kDirectoryRefused ||
-         reason == ExitReason::kForeignCluster || reason == ExitReason::kSuperseded || reason == ExitReason::kDiscard;
+         reason == ExitReason::kForeignCluster || reason == ExitReason::kDiscard;
 }
 
 void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict) {

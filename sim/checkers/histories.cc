@@ -3,6 +3,8 @@
 #include <ranges>
 #include <utility>
 
+#include "sim/cluster/restore.h"
+
 namespace metasrv::sim {
 namespace {
 
@@ -23,7 +25,8 @@ Branch& Histories::Add() {
 }
 
 void Histories::OnStep(Branch& branch, const History::Step& step) {
-  if (step.token == 0) return;
+  // A backup does not keep request ids, so its log may apply a repeated write again.
+  if (step.token == 0 || (branch.is_import && step.id.index < branch.own_begin)) return;
   branch.oracle.OnEntry(step.token, step.id.index);
   if (step.id.index < branch.own_begin) return;
   if (&branch != &main()) probes_.Hit(Probe::k_write_in_other_cluster);
@@ -69,6 +72,15 @@ void Histories::Clone(NodeId machine, const Entry& fork, LogIndex copied_end) {
   Assign(machine, clone);
 }
 
+Branch& Histories::Import(const Restored& restored) {
+  Branch& branch = Add();
+  branch.is_import = true;
+  branch.own_begin = restored.disks.begin()->second.log.end();
+  branch.judges.OnRestored(restored);
+  Register(restored.membership.identity.cluster, branch);
+  return branch;
+}
+
 void Histories::Assign(NodeId machine, Branch& branch) {
   if (&Of(machine) == &branch) return;
   Of(machine).judges.HandOver(machine, branch.judges);
@@ -93,6 +105,9 @@ void Histories::Name(Oracle::Token attempt, Oracle::Token first) {
 }
 
 Branch& Histories::OfWrite(Oracle::Token token, NodeId machine, std::size_t epoch) {
+  // A node forwards to its leader before it has that leader's snapshot.
+  const auto owner = owners_.find(token);
+  if (owner != owners_.end() && owner->second->is_import != Of(machine).is_import) return *owner->second;
   if (epoch == Epoch(machine)) return Of(machine);
   for (Branch* branch : trails_.at(machine) | std::views::drop(epoch)) {
     if (branch->oracle.HasEntry(token)) return *branch;

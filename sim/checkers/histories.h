@@ -28,6 +28,7 @@ struct Branch {
   Judges judges;
   Oracle oracle;
   const Branch* parent = nullptr;  // of a clone
+  bool is_import = false;          // it began with a backup of another history
   LogIndex own_begin;              // the entries before it are the parent's
 };
 
@@ -55,6 +56,8 @@ class Histories {
   void Bootstrap(NodeId machine);
   // `machine` begins a clone with the entry `fork`. Its directories were copied after `copied_end` commits.
   void Clone(NodeId machine, const Entry& fork, LogIndex copied_end);
+  // A history that begins with a backup of another one. `restored` outlives this.
+  Branch& Import(const Restored& restored);
   // The empty directory of `machine` belongs to `branch`.
   void Assign(NodeId machine, Branch& branch);
   // The directory of `machine`, which holds data, binds itself to `branch`.
@@ -81,7 +84,7 @@ class Histories {
   std::list<Branch> branches_;
   std::map<ClusterId, Branch*> by_cluster_;
   std::map<NodeId, std::vector<Branch*>> trails_;  // of the machines that have left the main history, oldest first
-  std::map<Oracle::Token, const Branch*> owners_;  // of the writes
+  std::map<Oracle::Token, Branch*> owners_;        // of the writes
 };
 
 }  // namespace metasrv::sim

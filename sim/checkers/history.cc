@@ -32,6 +32,15 @@ bool SameChanges(const std::vector<ModelChange>& expected, const std::vector<sm:
                     });
 }
 
+// The entry's time still makes records expire.
+Entry WithoutFormerMembers(const Entry& entry) {
+  if (entry.kind != EntryKind::kNormal) return Entry::Blank(entry.id);
+  pb::Command command = ModelCommandOf(*entry.payload);
+  if (!command.has_add_node() && !command.has_remove_node()) return entry;
+  command.mutable_transaction();
+  return Entry::Normal(entry.id, command.SerializeAsString());
+}
+
 }  // namespace
 
 std::uint64_t ChangesHash(const sm::Applied& applied) {
@@ -53,8 +62,9 @@ History::History(const LogMatching& stored, TokenOf token_of, Verdict& verdict)
       replica_store_(rows_, {}),
       replica_(replica_store_) {}
 
-void History::StartFrom(const sm::PersistentMap& rows, const std::optional<LogId>& applied) {
+void History::StartFrom(const sm::PersistentMap& rows, const std::optional<LogId>& applied, LogIndex import_point) {
   CHECK(steps_.empty());
+  import_point_ = import_point;
   sm::WriteBatch batch;
   for (auto row = rows.LowerBound(""); row.Valid(); row.Next()) batch.Put(row.row().first, row.row().second);
   CHECK(replica_store_.Write(std::move(batch)));
@@ -86,7 +96,9 @@ void History::AdvanceTo(LogId last) {
     leader = known->before;
     if (index == LogIndex(0)) break;
   }
-  for (auto entry = path.rbegin(); entry != path.rend() && !verdict_.failed(); ++entry) Execute(**entry);
+  for (auto entry = path.rbegin(); entry != path.rend() && !verdict_.failed(); ++entry) {
+    Execute((*entry)->id.index < import_point_ ? WithoutFormerMembers(**entry) : **entry);
+  }
 }
 
 void History::Execute(const Entry& entry) {

@@ -59,9 +59,9 @@ class History : public WatchReference {
 
   void SetListener(Listener listener) { listener_ = std::move(listener); }
 
-  // The history goes on from a state that was imported: these rows, after the entries up to `applied`. Once, before
-  // anything else.
-  void StartFrom(const sm::PersistentMap& rows, const std::optional<LogId>& applied);
+  // The history goes on from a state that was imported: these rows, after the entries up to `applied`. The entries
+  // before `import_point` change neither members nor nodes. Once, before anything else.
+  void StartFrom(const sm::PersistentMap& rows, const std::optional<LogId>& applied, LogIndex import_point);
 
   // Some node has applied the entries up to and including `last`.
   void AdvanceTo(LogId last);
@@ -70,6 +70,7 @@ class History : public WatchReference {
   [[nodiscard]] LogIndex begin() const { return begin_; }
   // The entry is part of that state, so its effects are not known.
   [[nodiscard]] bool IsImported(LogIndex index) const { return index < imported_end_; }
+  [[nodiscard]] LogIndex import_point() const { return import_point_; }
   // The number of applied entries.
   [[nodiscard]] LogIndex end() const override { return LogIndex(begin_.value() + steps_.size()); }
   // Requires: begin() <= index < end().
@@ -106,6 +107,7 @@ class History : public WatchReference {
   Listener listener_;
   LogIndex begin_;  // of steps_; more than 0 after StartFrom
   LogIndex imported_end_;
+  LogIndex import_point_;
   std::vector<Step> steps_;
   std::map<std::string, std::vector<Version>> versions_;
   Model model_;

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
-#include "backup/replay.h"
-#include "backup/verify.h"
+#include "backup/import/verify.h"
+#include "sim/storage/disk_image.h"
 
 namespace metasrv::sim {
 namespace {
@@ -28,15 +28,6 @@ std::ranges::subrange<BackupLines::iterator> LinesOf(BackupLines& lines, std::st
   const auto is_of_kind = [begin](const std::string& line) { return line.starts_with(begin); };
   const auto first = std::ranges::find_if(lines, is_of_kind);
   return {first, std::find_if_not(first, lines.end(), is_of_kind)};
-}
-
-// Requires: `lines` are not empty.
-BackupLines::iterator DrawLine(std::ranges::subrange<BackupLines::iterator> lines, Prng& prng) {
-  return lines.begin() + static_cast<std::ptrdiff_t>(prng.Below(lines.size()));
-}
-
-bool AddAll(const BackupLines& lines, auto& reader) {
-  return std::ranges::all_of(lines, [&](const std::string& line) { return reader.Add(line).has_value(); });
 }
 
 // Where the damage must show, and with which words.
@@ -156,13 +147,14 @@ const std::vector<Damage>& Damages() {
 
 // The error of an import, or the findings of `verify`.
 std::string Complaints(const BackupLines& lines, NoticedBy noticed_by) {
-  backup::Replay replay;
+  if (noticed_by == NoticedBy::kImport) {
+    const auto image = ImportLines(lines);
+    return image ? "" : image.error();
+  }
   backup::Verifier verifier;
   for (const std::string& line : lines) {
-    const auto added = noticed_by == NoticedBy::kImport ? replay.Add(line) : verifier.Add(line);
-    if (!added) return ToString(added.error());
+    if (const auto added = verifier.Add(line); !added) return ToString(added.error());
   }
-  if (noticed_by == NoticedBy::kImport) return "";
   const auto report = verifier.Finish(false);
   if (!report) return ToString(report.error());
   std::string findings;
@@ -190,26 +182,6 @@ void CheckDamageIsNoticed(std::vector<std::string> lines, Prng& prng, Verdict& v
   for (int left = std::ranges::all_of(lines, is_short) ? kDamagesOfShortLines : 1; left > 0; --left) {
     CheckDamage(lines, Damages()[prng.Below(Damages().size())], prng, verdict);
   }
-}
-
-void CheckReplay(std::vector<std::string> lines, const History& history, Prng& prng, Verdict& verdict) {
-  if (const auto records = LinesOf(lines, kRecordBegin); !records.empty()) {
-    std::iter_swap(records.begin(), DrawLine(records, prng));
-  }
-  backup::Replay replay;
-  if (!AddAll(lines, replay) || !replay.Finish()) return verdict.Broken(kReplayIsHistory, "the backup is refused");
-  std::optional<LogId> last;
-  std::vector<std::pair<std::string, meta::SeqV>> records;
-  backup::Exporter replayed = replay.Lines();
-  while (auto record = replayed.NextRecord()) {
-    if (const auto* entry = std::get_if<backup::EntryLine>(&*record)) last = entry->entry.id;
-    if (auto* kv = std::get_if<backup::KvLine>(&*record)) records.emplace_back(kv->key, std::move(kv->record));
-  }
-  if (!last || last->index < history.begin() || last->index >= history.end()) return;
-  if (history.At(last->index).id != *last) return;
-  const auto same = [](const auto& a, const auto& b) { return a.first == b.first && SameRecord(a.second, b.second); };
-  if (std::ranges::equal(records, history.ListAt("", last->index.Next()), same)) return;
-  verdict.Broken(kReplayIsHistory, "the records after " + ToString(*last) + " differ");
 }
 
 }  // namespace metasrv::sim

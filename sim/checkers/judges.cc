@@ -373,7 +373,7 @@ void Judges::JudgeDisk(Watched& node, const NodeView& view) {
   disk_truth_.OnView(view, node.device->IssuedLog());
   if (std::exchange(node.membership_written, false) || node.membership_id != node.raft->membership_id()) {
     disk_truth_.OnMemberships(view, node.raft->core().membership(), node.device->IssuedLog(),
-                              node.device->IssuedState());
+                              node.device->IssuedState(), history_.import_point());
   }
 }
 

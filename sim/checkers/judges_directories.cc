@@ -22,12 +22,16 @@ const DiskLedger* Judges::DiskOf(NodeId node) const {
 }
 
 const DiskLedger* Judges::DiskOf(NodeId id, Incarnation recorded) const {
+  // An import has had several names if a crash has taken the first ones back.
+  const DiskLedger* longest = nullptr;
   for (const Watched& node : nodes_ | std::views::values) {
     if (node.id != id) continue;
     if (node.disk_name != Incarnation() && MatchesRecord(recorded, node.disk_name)) return &node.disk;
     for (const auto& [name, disk] : node.drawer) {
-      if (MatchesRecord(recorded, name)) return &disk;
+      const bool is_longer = longest == nullptr || disk.issued().end() > longest->issued().end();
+      if (MatchesRecord(recorded, name) && is_longer) longest = &disk;
     }
+    if (longest != nullptr) return longest;
   }
   return nullptr;
 }
@@ -87,7 +91,7 @@ void Judges::OnRestored(const Restored& restored) {
   for (const auto& [id, disk] : restored.disks) end = std::max(end, disk.log.end());
   membership_rule_.StartWith(end, restored.membership);
   for (const auto& [id, disk] : restored.disks) OnImported(id, {disk.log.entries.begin(), disk.log.entries.end()});
-  history_.StartFrom(restored.disks.begin()->second.state, restored.applied);
+  history_.StartFrom(restored.disks.begin()->second.state, restored.applied, restored.import_point);
   committed_.StartWith(restored.committed);
 }
 
@@ -101,7 +105,8 @@ LogIndex Judges::SharedEnd(NodeId node) const {
 void Judges::StartAsFork(const Judges& parent, NodeId founder, const Entry& fork) {
   parent_ = &parent;
   restored_ = parent.restored_;
-  if (restored_ != nullptr) history_.StartFrom(restored_->disks.begin()->second.state, restored_->applied);
+  if (restored_ != nullptr)
+    history_.StartFrom(restored_->disks.begin()->second.state, restored_->applied, restored_->import_point);
   log_matching_.StartWith(parent.log_matching_, fork.id.index);
   membership_rule_.StartWith(fork.id.index.Next(), *fork.membership);
   std::vector<LeaderId> committed;

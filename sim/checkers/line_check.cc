@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-#include "backup/parse.h"
-#include "backup/verify.h"
+#include "backup/format/parse.h"
+#include "backup/import/verify.h"
 
 namespace metasrv::sim {
 namespace {

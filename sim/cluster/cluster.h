@@ -1,9 +1,11 @@
 #pragma once
 
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "io/sim/sim_machine.h"
@@ -16,6 +18,7 @@
 #include "sim/cluster/api_port.h"
 #include "sim/cluster/process/server_options.h"
 #include "sim/cluster/process/sim_platform.h"
+#include "sim/cluster/restore.h"
 #include "sim/model/fault_model.h"
 #include "sim/storage/storage.h"
 #include "sim/world/options.h"
@@ -24,7 +27,6 @@
 namespace metasrv::sim {
 
 class Judges;
-struct Restored;
 
 // Configures processes and reacts to their exits.
 class Supervisor {
@@ -97,6 +99,12 @@ class Cluster : private io::NetworkObserver {
   void RotateAddresses(const NodeSet& ids);
   // An empty machine for `node` of an unrelated cluster: the one of `beside`, or a new one. It is down.
   NodeId AddNeighbour(NodeId node, std::optional<NodeId> beside);
+  // The machines of a new cluster of `nodes` that is made of a backup, beside the original. They are down.
+  NodeSet AddRestoredCluster(const std::vector<std::string>& backup, const NodeSet& nodes);
+  // The directory is replaced by a plain import of an export of its node.
+  void ImportOwnExport(NodeId id, const std::vector<std::string>& backup);
+  // All directories are lost, and the end of the archive has `records`. Before the first Start.
+  void ExpectRestore(std::map<std::string, meta::SeqV> records) { archived_records_ = std::move(records); }
   // Gives what is durable on `id` to a new machine at a new address, which is down. Returns that machine.
   NodeId Copy(NodeId id);
   // The machine is switched off for good, and leaves ids().
@@ -236,7 +244,7 @@ class Cluster : private io::NetworkObserver {
   void CheckExitOf(const Machine& machine);
   void AwaitEnd(Machine& machine, int seconds_left);
   void EndProcess(Machine& machine);
-  void TakeDown(Machine& machine);
+  void TakeDown(Machine& machine, bool commits_restore = false);
 
   // cluster_directories.cc
   // Every node starts with the same entry, as after an import: all are members and no disk is recorded.
@@ -250,6 +258,9 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] bool IsEmpty(const Machine& machine) const;
   [[nodiscard]] Health HealthOf(const Machine& machine) const;
 
+  // cluster_restores.cc
+  void OnRestoredItself(Machine& machine);
+  void CheckContact(const io::Packet& packet);
   // cluster_lineage.cc
   void OnLogIssued(Machine& machine, const io::LogBatch& batch);
   void OnBootstrap(const Machine& machine);
@@ -263,7 +274,11 @@ class Cluster : private io::NetworkObserver {
   Histories& histories_;
   Verdict& verdict_;
   Probes& probes_;
-  const bool is_imported_;
+  bool is_imported_;
+  server::IfEmpty if_empty_ = static_cast<server::IfEmpty>(options_.if_empty);
+  std::optional<std::map<std::string, meta::SeqV>> archived_records_;  // until a node has restored them
+  std::list<Restored> imports_;                                        // of this run
+  std::set<const Branch*> called_;                                     // by a machine that is no neighbour
   Supervisor* supervisor_ = nullptr;
   io::SimEngineImages engine_images_;
   io::SimNetwork network_;

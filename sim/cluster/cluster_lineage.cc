@@ -9,6 +9,11 @@
 namespace metasrv::sim {
 namespace {
 
+constexpr Property kArchiveIsNotIgnored = {
+    "an empty cluster does not ignore its archive",
+    "With `backup.if_empty` set, no node bootstraps a cluster while the archive holds a lost one.",
+    "docs/decisions/0047"};
+
 // Followers store this entry too, but it records the directory that wrote it first.
 bool Bootstraps(const Entry& entry, const Directory& directory) {
   const bool is_own = std::ranges::count(directory.ids, RecordOf(*entry.membership, directory.node)) > 0;
@@ -50,6 +55,7 @@ void Cluster::OnLogIssued(Machine& machine, const io::LogBatch& batch) {
 }
 
 void Cluster::OnBootstrap(const Machine& machine) {
+  if (archived_records_) verdict_.Broken(kArchiveIsNotIgnored, Name(machine.id) + " bootstraps a cluster");
   Judges& main = histories_.main().judges;
   const bool is_first = !is_imported_ && main.committed_end() == LogIndex(0) && Contains(nodes_, machine.id);
   is_first ? main.OnBootstrapped() : histories_.Bootstrap(machine.id);
@@ -70,7 +76,10 @@ void Cluster::OnFork(const Machine& founder, const Entry& entry) {
   histories_.Clone(founder.id, entry, copied_end);
 }
 
-void Cluster::OnLeave(const io::Packet& packet) { JudgesOf(packet.from).OnLeave(packet); }
+void Cluster::OnLeave(const io::Packet& packet) {
+  CheckContact(packet);
+  JudgesOf(packet.from).OnLeave(packet);
+}
 
 void Cluster::OnDisconnect(NodeId node, NodeId peer) { JudgesOf(node).OnDisconnect(node, peer); }
 

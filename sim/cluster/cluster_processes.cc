@@ -1,4 +1,5 @@
 // The processes of a cluster: how they start, exit and go down.
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -62,7 +63,7 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
     };
   };
   process.server = std::make_unique<server::Server>(
-      ServerOptionsOf(options_, std::move(options), machine.secrecy), *process.platform,
+      ServerOptionsOf(options_, std::move(options), machine.secrecy, if_empty_), *process.platform,
       server::Server::Events{while_alive(&Cluster::OnStep), [](const std::string&) {},
                              while_alive(&Cluster::OnFailure)});
 }
@@ -147,13 +148,19 @@ void Cluster::OnFailure(Machine& machine, const node::Exit& exit) {
 
 void Cluster::CheckExitOf(const Machine& machine) {
   const io::SimDisk& disk = machine.hardware->disk();
-  CheckExit(*machine.process.failure,
-            {.directory = DirectoryOf(machine.id),
-             .memberships = histories_.main().judges.Memberships(),
-             .has_disk_error = disk.has_failed(),
-             .has_no_space = disk.has_run_out_of_space(),
-             .has_client_data = !histories_.Of(machine.id).judges.history().versions().empty()},
-            verdict_);
+  const Branch& branch = histories_.Of(machine.id);
+  // The cluster has replaced this import, so it has all of its writes.
+  const bool is_old_import = machine.volume.directory.is_imported && histories_.InMain(machine.id);
+  const LogIndex own_begin = branch.is_import ? branch.own_begin : LogIndex();
+  const auto has_own_write = [own_begin](const auto& key) { return key.second.back().end > own_begin; };
+  CheckExit(
+      *machine.process.failure,
+      {.directory = DirectoryOf(machine.id),
+       .memberships = histories_.main().judges.Memberships(),
+       .has_disk_error = disk.has_failed(),
+       .has_no_space = disk.has_run_out_of_space(),
+       .has_client_data = !is_old_import && std::ranges::any_of(branch.judges.history().versions(), has_own_write)},
+      verdict_);
 }
 
 // Counts on the process's own loop, so that a pause does not count.
@@ -175,7 +182,8 @@ void Cluster::EndProcess(Machine& machine) {
   const bool cuts_power =
       failure && BlamesDisk(failure->reason) && world_.draws().Chance(kPowerCycle, io::ActorOf(id), kPowerCyclePpm);
   cuts_power ? machine.hardware->Crash() : machine.hardware->Shutdown();
-  TakeDown(machine);
+  const bool restores = failure && failure->reason == ExitReason::kRestore;
+  TakeDown(machine, restores);
   if (!failure) {
     probes_.Hit(Probe::k_graceful_stop);
     return after_stop();
@@ -183,6 +191,11 @@ void Cluster::EndProcess(Machine& machine) {
   if (!has_run) {
     probes_.Hit(Probe::k_damaged_log_refused);
     return supervisor_->OnCorruptLog(id);
+  }
+  if (restores && !IsEmpty(machine)) OnRestoredItself(machine);
+  if (failure->reason == ExitReason::kArchiveHasData) {
+    probes_.Hit(Probe::k_restore_demanded);
+    if_empty_ = server::IfEmpty::kRestore;  // the operator's answer
   }
   if (!discards) return supervisor_->OnExit(id, failure->reason);
   probes_.Hit(Probe::k_bootstrap_discarded);
@@ -224,7 +237,7 @@ void Cluster::StopGracefully(NodeId id, std::function<void()> then) {
   machine(id).loop().Post([&process] { process.server->Stop(); });
 }
 
-void Cluster::TakeDown(Machine& machine) {
+void Cluster::TakeDown(Machine& machine, bool commits_restore) {
   JudgesOf(machine.id).OnFailed(machine.id);
   machine.down_since = world_.now();
   // The node answers its requests when it is destroyed. The clients must not get these answers.
@@ -232,7 +245,7 @@ void Cluster::TakeDown(Machine& machine) {
   if (on_down_) on_down_(machine.id, Incarnation(machine.id));
   remains.server.reset();
   remains.platform.reset();
-  machine.storage->Close();
+  commits_restore ? machine.storage->CloseWithReplacement() : machine.storage->Close();
   JudgesOf(machine.id).OnDied(machine.id, machine.storage->IssuedLog().ToContents());
 }
 

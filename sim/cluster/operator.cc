@@ -25,14 +25,6 @@ Duration WithinStart(const RunOptions& options, Duration span) {
   return std::min(span, Duration::Millis(static_cast<std::int64_t>(options.start_timeout_ms / 3)));
 }
 
-// A limit of the product: a restore replaces the members in the state only, so an empty node that replays the old log
-// from its first entry arrives at other rows.
-bool HasWholeImportedLog(Cluster& cluster) {
-  return std::ranges::any_of(cluster.nodes(), [&](NodeId id) {
-    return cluster.DirectoryOf(id).is_imported && cluster.storage(id).DurableLog().Find(LogIndex(0)) != nullptr;
-  });
-}
-
 // A fork finds the members of its parent that its founder knew. Any other directory of an earlier cluster looks for a
 // leader until its start times out.
 bool IsUnknownToFork(NodeId node, ClusterId bound, const std::vector<Membership>& memberships) {
@@ -119,8 +111,6 @@ Situation Operator::situation() const {
 
 bool Operator::Tolerates(Hazard hazard, const NodeSet& machines) const {
   const auto is_ours = [this](NodeId machine) { return IsMember(machine) && cluster_.histories().InMain(machine); };
-  const bool may_end_empty = hazard != Hazard::kRemoval && hazard != Hazard::kCorruptState;
-  if (may_end_empty && options_.restore != 0 && HasWholeImportedLog(cluster_)) return false;
   return std::ranges::all_of(machines, is_ours) && sim::Tolerates(situation(), hazard, machines);
 }
 
@@ -209,7 +199,6 @@ void Operator::OnExit(NodeId machine, ExitReason reason) {
   if (reason == ExitReason::kJoinFailed) probes_.Hit(Probe::k_join_retried);
   if (reason == ExitReason::kCopy) probes_.Hit(Probe::k_copy_refused);
   if (reason == ExitReason::kDirectoryRefused) probes_.Hit(Probe::k_old_disk_refused);
-  if (reason == ExitReason::kSuperseded) probes_.Hit(Probe::k_bootstrap_superseded);
   world_.After(kRestartPause, [this, machine] { cluster_.Start(machine); });
   if (!IsMember(machine)) {
     if (RejectsDirectory(reason) && world_.draws().Chance(kRetire, io::ActorOf(machine), kRetirePpm)) Retire(machine);
@@ -321,12 +310,19 @@ bool Operator::NeedsHelp(NodeId machine) {
     return is_misplaced ||
            IsUnknownToFork(cluster_.NodeOf(machine), cluster_.Find(machine)->cluster(), judges().Memberships());
   }
-  // A cluster stops the second one of an empty `single` node by itself, if it expects the node at that address. Once
-  // other nodes have joined the second one, that takes a leader.
+  // A restored member returns by itself, unless its export is a cluster of one. Without a leader nothing tells it that
+  // its export has entries that are lost.
+  if (branch.is_import) {
+    if (branch.judges.committed_end() > branch.own_begin) return true;
+    const bool is_stuck = !cluster_.Leader() || cluster_.Find(machine)->status().awaits_confirmation;
+    return is_stuck && world_.now() >= Of(machine).started_at + WithinStart(options_, kStartPatienceMax);
+  }
+  // The second cluster of an empty `single` node gives way by itself only while it has nothing to lose, and only if the
+  // first one expects the node at that address.
   const std::vector<Membership> own = branch.judges.Memberships();
-  const bool has_grown = !own.empty() && own.back().nodes.size() > 1;
-  return branch.parent != nullptr || !Of(machine).has_single || !IsExpected(machine) ||
-         (has_grown && !cluster_.Leader());
+  const bool is_used =
+      (!own.empty() && own.back().nodes.size() > 1) || branch.judges.history().model().state().last_seq != 0;
+  return branch.parent != nullptr || !Of(machine).has_single || !IsExpected(machine) || is_used;
 }
 
 void Operator::Help(NodeId machine) {

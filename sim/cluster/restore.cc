@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/exporter.h"
-#include "backup/import.h"
-#include "backup/recluster.h"
-#include "backup/verify.h"
+#include "backup/format/exporter.h"
+#include "backup/import/import.h"
+#include "backup/import/recluster.h"
+#include "backup/import/verify.h"
 #include "common/check.h"
 #include "sim/checkers/history.h"
 #include "sim/checkers/rows_check.h"
@@ -79,6 +79,23 @@ void JudgeRecords(const DiskImage& image, History& history, Verdict& verdict) {
   if (at != expected.end()) verdict.Broken(kBackupIsHistory, at->first + " is missing");
 }
 
+Restored DescribeDisks(std::map<NodeId, DiskImage> disks, LogIndex import_point, LogIndex committed_end) {
+  Restored restored{.disks = std::move(disks), .import_point = import_point};
+  const DiskImage& one = restored.disks.begin()->second;
+  const sm::MapReader state(one.state);
+  restored.applied = sm::ReadLastApplied(state);
+  const pb::StoredMembership stored = sm::ReadLastMembership(state);
+  restored.membership = backup::FromProto(stored.membership());
+  restored.membership.identity.cluster = ClusterId(stored.identity().cluster_id());
+  const LogId purged = one.log.purged.value_or(restored.applied.value_or(LogId()));
+  const LogIndex end = std::max({committed_end, EndOf(restored.applied), EndOf(one.log.committed)});
+  for (LogIndex index; index < end; index = index.Next()) {
+    const Entry* entry = one.log.Find(index);
+    restored.committed.push_back((entry == nullptr ? purged : entry->id).leader_id());
+  }
+  return restored;
+}
+
 }  // namespace
 
 std::vector<std::string> ExportLines(const node::Node& node) {
@@ -101,31 +118,25 @@ void JudgeBackup(const std::vector<std::string>& lines, History& history, Verdic
 }
 
 Restored Restore(const std::vector<std::string>& lines, NodeId first, std::uint64_t count) {
-  backup::NewCluster cluster{first, {}};
-  for (std::uint64_t i = 0; i < count; ++i) {
-    const NodeId id(first.value() + i);
-    cluster.members[id] = FirstEndpointOf(id);
-  }
-  Restored restored;
-  restored.membership = cluster.MembershipOf();
-  for (const auto& [id, endpoint] : cluster.members) {
-    cluster.self = id;
-    auto image = ImportLines(lines, cluster);
-    CHECK(image.has_value());
-    restored.disks[id] = *std::move(image);
-  }
-  const DiskImage& one = restored.disks.begin()->second;
-  for (const Entry& entry : one.log.entries) {  // the import has chosen the cluster id
-    if (entry.kind == EntryKind::kMembership) restored.membership.identity.cluster = entry.membership->identity.cluster;
-  }
-  restored.applied = sm::ReadLastApplied(sm::MapReader(one.state));
-  const LogId purged = one.log.purged.value_or(restored.applied.value_or(LogId()));
-  const auto end = [](const std::optional<LogId>& last) { return last ? last->index.Next() : LogIndex(0); };
-  for (LogIndex index; index < std::max(end(restored.applied), end(one.log.committed)); index = index.Next()) {
-    const Entry* entry = one.log.Find(index);
-    restored.committed.push_back((entry == nullptr ? purged : entry->id).leader_id());
-  }
-  return restored;
+  std::map<NodeId, Endpoint> members;
+  for (std::uint64_t id = first.value(); id < first.value() + count; ++id)
+    members[NodeId(id)] = FirstEndpointOf(NodeId(id));
+  return Restore(lines, members);
 }
+
+Restored Restore(const std::vector<std::string>& lines, const std::map<NodeId, Endpoint>& members) {
+  std::map<NodeId, DiskImage> disks;
+  for (const auto& [id, endpoint] : members) disks[id] = ImportLines(lines, {{id, members}}).value();
+  return NewClusterOn(std::move(disks));
+}
+
+// The log ends with the membership and the members' addresses. Every voter has it, so it counts as committed up to that
+// membership.
+Restored NewClusterOn(std::map<NodeId, DiskImage> disks) {
+  const LogIndex import_point(disks.begin()->second.log.end().value() - disks.size() - 1);
+  return DescribeDisks(std::move(disks), import_point, import_point.Next());
+}
+
+Restored OldMemberOn(NodeId node, DiskImage disk) { return DescribeDisks({{node, std::move(disk)}}, {}, {}); }
 
 }  // namespace metasrv::sim

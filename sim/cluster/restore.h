@@ -29,6 +29,7 @@ struct Restored {
   std::optional<LogId> applied;     // what the state stands for, which is the same on all
   std::vector<LeaderId> committed;  // of the entries that a leader is known to have committed, by index
   Membership membership;
+  LogIndex import_point;  // of the membership that an import has appended; 0: there is none
 };
 
 // The lines of a backup of `node`.
@@ -39,5 +40,11 @@ void JudgeBackup(const std::vector<std::string>& lines, History& history, Verdic
 
 // Makes a new cluster of `count` members, from `first` on, of a backup that was judged.
 [[nodiscard]] Restored Restore(const std::vector<std::string>& lines, NodeId first, std::uint64_t count);
+
+[[nodiscard]] Restored Restore(const std::vector<std::string>& lines, const std::map<NodeId, Endpoint>& members);
+
+// What is known of the disks that one import with --initial-cluster has made, or of one that a plain import has.
+[[nodiscard]] Restored NewClusterOn(std::map<NodeId, DiskImage> disks);
+[[nodiscard]] Restored OldMemberOn(NodeId node, DiskImage disk);
 
 }  // namespace metasrv::sim

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "backup/recluster.h"
-#include "backup/record.h"
+#include "backup/format/record.h"
+#include "backup/import/recluster.h"
 #include "common/prng.h"
 #include "sim/cluster/cluster.h"
 
@@ -128,7 +128,7 @@ Restored DisksWithSharedTerms(const RunOptions& options) {
     const NodeId id(options.first_id + i);
     members.members[id] = FirstEndpointOf(id);
   }
-  Restored restored;
+  Restored restored{};
   restored.membership = members.MembershipOf();
   Prng draws = Prng(options.seed).Fork("shared_terms");
   for (int attempt = 0; attempt < kAttempts && !SharesTerm(restored); ++attempt) {

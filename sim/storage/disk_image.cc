@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "backup/exporter.h"
-#include "backup/import.h"
+#include "backup/format/exporter.h"
+#include "backup/import/import.h"
 #include "sm/mem_store.h"
 
 namespace metasrv::sim {

@@ -178,6 +178,19 @@ void Storage::Close() {
   Recover();
 }
 
+void Storage::CloseWithReplacement() {
+  state_.reset();
+  log_.reset();
+  if (stores_->CommitReplacement()) disk_.files().CutPower();
+  stores_.reset();
+  disk_.files().Halt();
+  auto image = ReadBack();
+  if (!image) return Broken(kImportIsAtomic, image.error().detail);
+  ledger_.Reset(image->log);
+  promised_state_.reset();
+  Found(*std::move(image));
+}
+
 // --- What the files hold
 
 // On a copy, so that the next start still has to finish an interrupted import.

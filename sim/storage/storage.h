@@ -97,6 +97,10 @@ class Storage {
   [[nodiscard]] stores::NodeStores& directory() { return *stores_; }
   // Requires: the machine has ended its process, and the node is destroyed.
   void Close();
+  // The same for a node that has restored the archive beside its empty stores.
+  void CloseWithReplacement();
+  // For stores that take no virtual time.
+  [[nodiscard]] stores::Backend ToolBackend(io::FileSystem& files);
   [[nodiscard]] io::LogStore& log() { return *log_; }
   [[nodiscard]] ObservedStateStore& state() { return *state_; }
   [[nodiscard]] const ObservedStateStore& state() const { return *state_; }
@@ -111,6 +115,8 @@ class Storage {
   // --- What there is ---
   [[nodiscard]] const io::SimDisk& disk() const { return disk_; }
   [[nodiscard]] Volume TakeVolume() const;
+  // What a start would find. Requires: no process runs.
+  [[nodiscard]] const DiskImage& found() const { return found_; }
   // While no process runs, these four tell what a start would find.
   [[nodiscard]] const LogImage& IssuedLog() const { return stores_ ? ledger_.issued() : found_.log; }
   [[nodiscard]] const LogImage& DurableLog() const { return stores_ ? ledger_.acknowledged() : found_.log; }
@@ -136,7 +142,6 @@ class Storage {
   void CheckHarmless(io::SimFileSystem& damaged, const DiskImage& whole, const DiskImage& read);
 
   // storage_attempts.cc
-  [[nodiscard]] stores::Backend ToolBackend(io::FileSystem& files);
   // Repeats `attempt` until no fault has struck it; `after_failure` checks what a failed one has left. The fault
   // strikes one of the first `calls_max` calls.
   io::Result<void> UnderFaults(std::uint64_t calls_max, const Attempt& attempt,

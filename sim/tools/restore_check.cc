@@ -8,22 +8,27 @@
 namespace metasrv::sim {
 namespace {
 
-// A restore skips the entries that add nodes, since it replaces the node table.
 void ApplyRestOfLog(const DiskImage& backup, Model& model) {
   const LogIndex applied_end = EndOf(sm::ReadLastApplied(sm::MapReader(backup.state)));
   for (const Entry& entry : backup.log.entries) {
     if (entry.id.index < applied_end || entry.kind != EntryKind::kNormal) continue;
-    const pb::Command command = ModelCommandOf(*entry.payload);
-    if (!command.has_add_node()) model.Apply(command);
+    model.Apply(ModelCommandOf(*entry.payload));
   }
 }
 
 }  // namespace
 
+bool IsStateBehind(const DiskImage& backup) {
+  const LogIndex applied_end = EndOf(sm::ReadLastApplied(sm::MapReader(backup.state)));
+  return std::ranges::any_of(backup.log.entries, [applied_end](const Entry& entry) {
+    return entry.id.index >= applied_end && entry.kind == EntryKind::kNormal;
+  });
+}
+
 void CheckRestored(const DiskImage& restored, const DiskImage& backup, const std::map<NodeId, Endpoint>& members,
                    std::uint64_t seq_bump, Verdict& verdict) {
   Model model(ModelStateOf(backup.state));
-  if (seq_bump > 0) ApplyRestOfLog(backup, model);
+  ApplyRestOfLog(backup, model);
   const ModelState found = ModelStateOf(restored.state);
   const auto is_record = [](const auto& a, const auto& b) {
     return a.first == b.first && SameRecord(a.second, b.second);

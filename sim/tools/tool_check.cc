@@ -6,10 +6,10 @@
 #include <map>
 #include <utility>
 
-#include "backup/parse.h"
+#include "backup/format/parse.h"
 #include "common/check.h"
-#include "ctl/offline/backup_file.h"
-#include "ctl/offline/export_target.h"
+#include "ctl/backup/export_target.h"
+#include "ctl/files/backup_file.h"
 #include "io/files.h"
 #include "sim/checkers/import_check.h"
 #include "sim/tools/restore_check.h"
@@ -239,9 +239,7 @@ class ToolSession {
   }
 
   [[nodiscard]] ctl::CommandResult RestoreBy(const ctl::RestoreCommand& command) const {
-    const auto open_source = [&] { return ctl::OpenFileSource(command, terminal_); };
-    const auto restored = ctl::RestoreCluster(command, machine_.open_directory(), open_source, terminal_);
-    return restored ? ctl::CommandResult() : std::unexpected(restored.error());
+    return ctl::Execute(command, machine_.backends(), terminal_);
   }
 
   void Restore() {
@@ -250,9 +248,9 @@ class ToolSession {
     if (!directories_.empty()) Refuse("a restore without --overwrite", RestoreBy(command));
     command.overwrite = true;
     if (OneIn(2)) command.bump_seq = machine_.random().Between(1, kSeqBumpMax);
-    command.bump_seq ? RestoreWithBump(command) : RestoreUnderFaults(command, members);
-    if (verdict_.failed()) return;
     const DiskImage backup = ImportLines(lines_).value();
+    command.bump_seq || IsStateBehind(backup) ? RestoreWithReplay(command) : RestoreUnderFaults(command, members);
+    if (verdict_.failed()) return;
     for (const auto& [id, endpoint] : members) {
       const auto restored = machine_.Read(DirectoryOf(id));
       if (!restored) return verdict_.Broken(kToolImportIsAtomic, restored.error().detail);
@@ -268,7 +266,7 @@ class ToolSession {
   }
 
   // No call fails, because this restore reads its log back, and a failed read ends the real process.
-  void RestoreWithBump(const ctl::RestoreCommand& command) {
+  void RestoreWithReplay(const ctl::RestoreCommand& command) {
     const auto done = machine_.Run({}, [&] { return RestoreBy(command); }, {});
     if (!done) verdict_.Broken(kRestoreKeepsState, done.error());
   }

@@ -3,7 +3,9 @@
 #include <array>
 #include <cerrno>
 
-#include "ctl/offline/data_directory.h"
+#include "common/check.h"
+#include "ctl/sources/data_directory.h"
+#include "io/files.h"
 
 namespace metasrv::sim {
 namespace {
@@ -18,7 +20,9 @@ ToolMachine::ToolMachine(const RunOptions& options, const io::Clock& clock, std:
       files_(random_.Next()),
       backend_(MakeBackend({options.segment_bytes, options.table_bytes, images_}, files_, workers_, clock, random_)),
       terminal_{files_, workers_, clock, {kToolMemoryBytes, {}}, in_, out_, err_},
-      open_directory_(ctl::DirectoryOpener(backend_)) {}
+      backends_{ctl::DirectoryOpener(backend_), backend_, backend_, {}, [](Duration) {}} {
+  CHECK(io::CreateDirectories(files_, terminal_.temp_dir).has_value());
+}
 
 io::SimFileSystem::Interceptor ToolMachine::DrawFault(const Faults& faults, bool& has_struck) {
   const bool halts = faults.below.empty() && random_.Below(2) == 0;

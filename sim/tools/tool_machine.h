@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "ctl/offline/commands.h"
+#include "ctl/backup/commands.h"
 #include "io/sim/disk/sim_file_system.h"
 #include "sim/storage/offline.h"
 #include "sim/world/options.h"
@@ -46,7 +46,8 @@ class ToolMachine {
   [[nodiscard]] Prng& random() { return random_; }
   [[nodiscard]] const stores::Backend& backend() const { return backend_; }
   [[nodiscard]] const ctl::Terminal& terminal() const { return terminal_; }
-  [[nodiscard]] const ctl::OpenDirectory& open_directory() const { return open_directory_; }
+  [[nodiscard]] const ctl::OpenDirectory& open_directory() const { return backends_.open_directory; }
+  [[nodiscard]] ctl::Backends& backends() { return backends_; }
 
  private:
   // Sets `has_struck` when its call comes.
@@ -61,7 +62,7 @@ class ToolMachine {
   std::ostringstream err_;
   const stores::Backend backend_;
   const ctl::Terminal terminal_;
-  const ctl::OpenDirectory open_directory_;
+  ctl::Backends backends_;
 };
 
 }  // namespace metasrv::sim

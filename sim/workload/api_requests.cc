@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "backup/encode.h"
-#include "backup/request_json.h"
+#include "backup/format/encode.h"
+#include "backup/json/request_json.h"
 #include "common/check.h"
 #include "meta.pb.h"
 #include "sim/checkers/expected_json.h"

@@ -9,6 +9,7 @@
 #include "sim/checkers/import_check.h"
 #include "sim/checkers/line_check.h"
 #include "sim/cluster/restore.h"
+#include "sim/tools/past_check.h"
 #include "sim/tools/tool_check.h"
 
 namespace metasrv::sim {
@@ -75,13 +76,16 @@ std::vector<std::string> BackupClient::Check(const std::vector<std::string>& chu
   if (!verdict_.failed()) JudgeBackup(lines, history, verdict_);
   if (verdict_.failed()) return lines;
   const bool replays = options_.named_ppm == 0 && prng.Below(2) == 0;
-  replays ? CheckReplay(lines, history, prng, verdict_) : CheckDamageIsNoticed(lines, prng, verdict_);
+  if (!replays) CheckDamageIsNoticed(lines, prng, verdict_);
   replays ? CheckChangedLines(lines, prng, verdict_) : CheckVerifyReport(lines, prng, verdict_);
   const bool is_large = std::ranges::any_of(lines, [](const auto& line) { return line.size() > kLargeLineBytes; });
   if (verdict_.failed() || (is_large && prng.Below(kLargeSampleRate) != 0)) return lines;
   const io::SimClock clock(world_);
   ToolMachine machine(options_, clock, prng.Next());
   CheckTools(lines, machine, verdict_, probes_);
+  if (!replays || verdict_.failed()) return lines;
+  ToolMachine another(options_, clock, prng.Next());
+  PastCheck(history, another, verdict_, probes_).Run(lines);
   return lines;
 }
 

@@ -157,7 +157,7 @@ void Workload::SendWrite(NodeId node, pb::Command command, Oracle::Token token, 
   if (WriteOverApi(node, command, token, done)) return;
   cluster_.Write(node, std::move(command), [this, node, token, done = std::move(done)](const node::Outcome& result) {
     pending_.erase(token);
-    Branch& branch = histories_.Of(node);
+    Branch& branch = histories_.OfWrite(token, node, histories_.Epoch(node));
     // A leader with a rotten state answers from it; what is committed is right all the same.
     histories_.End(token, branch).OnWriteDone(token, result, !branch.judges.EverRotten());
     if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(result));

@@ -35,6 +35,7 @@ Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::
 constexpr Duration kBackupRetry = Duration::Millis(20);
 constexpr Duration kBackupTimeout = Duration::Seconds(3);
 constexpr int kBackupAttempts = 200;
+constexpr io::DrawKind kRestoreCrash("restore.crash");
 constexpr io::DrawKind kBackupFrom("restore.from");
 
 // What the machines start with, if not with empty disks.
@@ -116,6 +117,31 @@ io::SimBucket::Objects Experiment::GoUntilRollback() {
   BeginFaults();
   RunFor(Millis(options_.restore_after_ms + options_.restore_lag_ms));
   return cluster_.archive().bucket().objects();
+}
+
+LostCluster Experiment::GoUntilLoss() {
+  LostCluster lost{GoUntilRollback(), {}, world_.now(), oracle_.begun()};
+  const archive::Catalog catalog = archive::ReadCatalog(*cluster_.archive().bucket().Connect()).value();
+  const auto ends = archive::FindIntervals(catalog, {});
+  if (Over() || ends.empty() || ends.back()->to.seq == 0) return lost;
+  const auto records = judges_.history().ListAt("", ends.back()->to.index.Next());
+  lost.records.emplace(records.begin(), records.end());
+  return lost;
+}
+
+RunResult Experiment::GoAfterLoss(const LostCluster& lost) {
+  oracle_.StartAfter(lost.operations);
+  RunFor(lost.end - world_.now());
+  cluster_.archive().bucket().Load(lost.bucket);
+  cluster_.archive().check().OnRollback();
+  if (lost.records) cluster_.ExpectRestore(*lost.records);
+  for (const NodeId id : cluster_.ids()) cluster_.Start(id);
+  // The power may fail at any step of the restore.
+  const Duration restore_span = Millis(6 * options_.archive_upload_ms);
+  RunFor(
+      Duration::Micros(static_cast<std::int64_t>(world_.draws().Between(kRestoreCrash, 0, 0, restore_span.micros()))));
+  if (lost.records) cluster_.Crash(cluster_.ids().front());
+  return Go();
 }
 
 RunResult Experiment::Result() {

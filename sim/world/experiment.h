@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,6 +30,14 @@ struct Backup {
   std::uint64_t operations = 0;  // begun by the clients of that cluster
 };
 
+// What outlives a cluster that has lost all volumes.
+struct LostCluster {
+  io::SimBucket::Objects bucket;
+  std::optional<std::map<std::string, meta::SeqV>> records;  // at the end of the archive; none: it has no write
+  Instant end;
+  std::uint64_t operations = 0;
+};
+
 // One cluster, phase by phase. At most one exists at a time, and one of its Go functions is called once.
 class Experiment {
  public:
@@ -44,6 +53,11 @@ class Experiment {
   std::optional<Backup> GoUntilBackup();
   // Goes on beyond the moment of the snapshots, and returns what the bucket then holds.
   io::SimBucket::Objects GoUntilRollback();
+
+  // Goes on until all volumes are lost.
+  LostCluster GoUntilLoss();
+  // Starts the same nodes again, empty.
+  RunResult GoAfterLoss(const LostCluster& lost);
 
   // Without a verdict on what was not reached.
   RunResult Result();

@@ -5,10 +5,11 @@
 
 #include "archive/knobs.h"
 #include "backup/knobs.h"
-#include "ctl/offline/knobs.h"
+#include "ctl/files/knobs.h"
 #include "io/real/knobs.h"
 #include "net/knobs.h"
 #include "node/knobs.h"
+#include "replay/knobs.h"
 #include "rpc/knobs.h"
 #include "server/access/knobs.h"
 #include "server/api/knobs.h"
@@ -32,19 +33,19 @@ constexpr Drawn Shrunk(std::uint64_t low, std::uint64_t high) { return {.low = l
 constexpr auto kKnobs = std::to_array<Knob>({
     {"archive.page_objects", &archive::knobs.page_objects, Shrunk(1, 4)},
     {"archive.shipped_entries_max", &archive::knobs.shipped_entries_max, Shrunk(2, 16)},
-    {"archive.parsed_batch_bytes", &archive::knobs.parsed_batch_bytes, Shrunk(1, 2000)},
     {"archive.decompress_bytes_max", &archive::knobs.decompress_bytes_max, Shrunk(16, 2000)},
-    {"archive.arena_bytes_max", &archive::knobs.arena_bytes_max, Shrunk(0, 2000)},
-    {"archive.claimed_rows", &archive::knobs.claimed_rows, Shrunk(1, 4)},
-    {"archive.prefetched_bytes_max", &archive::knobs.prefetched_bytes_max, Shrunk(1, 500)},
     {"archive.request_batch_bytes", &archive::knobs.request_batch_bytes, Shrunk(1, 1000)},
-    {"archive.replay_batch_entries", &archive::knobs.replay_batch_entries, Shrunk(1, 4)},
-    {"archive.replay_batch_rows", &archive::knobs.replay_batch_rows, Shrunk(1, 24)},
+    {"replay.parsed_batch_bytes", &replay::knobs.parsed_batch_bytes, Shrunk(1, 2000)},
+    {"replay.arena_bytes_max", &replay::knobs.arena_bytes_max, Shrunk(0, 2000)},
+    {"replay.claimed_rows", &replay::knobs.claimed_rows, Shrunk(1, 4)},
+    {"replay.prefetched_bytes_max", &replay::knobs.prefetched_bytes_max, Shrunk(1, 500)},
+    {"replay.batch_entries", &replay::knobs.batch_entries, Shrunk(1, 4)},
+    {"replay.batch_rows", &replay::knobs.batch_rows, Shrunk(1, 24)},
+    {"replay.chunk_bytes", &replay::knobs.chunk_bytes, Shrunk(1, 2000)},
     {"backup.import_batch_bytes", &backup::knobs.import_batch_bytes, Shrunk(1, 2000)},
     {"backup.kept_buffer_bytes", &backup::knobs.kept_buffer_bytes, Shrunk(64, 500)},
     {"backup.read_bytes", &backup::knobs.read_bytes, Shrunk(1, 500)},
     {"backup.first_piece_bytes", &backup::knobs.first_piece_bytes, Shrunk(1, 200)},
-    {"backup.replay_batch_entries", &backup::knobs.replay_batch_entries, Shrunk(1, 4)},
     {"backup.short_request_bytes", &backup::knobs.short_request_bytes, Shrunk(0, 200)},
     {"ctl.file_block_bytes", &ctl::knobs.file_block_bytes, Shrunk(64, 2000)},
     {"ctl.kept_line_bytes", &ctl::knobs.kept_line_bytes, Shrunk(64, 500)},
@@ -123,9 +124,10 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"stores.records_per_report", &stores::knobs.records_per_report, Shrunk(1, 10)},
 });
 static_assert(kKnobs.size() * sizeof(std::size_t) ==
-                  sizeof(archive::Knobs) + sizeof(backup::Knobs) + sizeof(ctl::Knobs) + sizeof(io::Knobs) +
-                      sizeof(net::Knobs) + sizeof(node::Knobs) + sizeof(rpc::Knobs) + sizeof(server::access::Knobs) +
-                      sizeof(server::ApiKnobs) + sizeof(server::Knobs) + sizeof(sm::Knobs) + sizeof(stores::Knobs),
+                  sizeof(archive::Knobs) + sizeof(replay::Knobs) + sizeof(backup::Knobs) + sizeof(ctl::Knobs) +
+                      sizeof(io::Knobs) + sizeof(net::Knobs) + sizeof(node::Knobs) + sizeof(rpc::Knobs) +
+                      sizeof(server::access::Knobs) + sizeof(server::ApiKnobs) + sizeof(server::Knobs) +
+                      sizeof(sm::Knobs) + sizeof(stores::Knobs),
               "every knob is in the table");
 
 void SetKnobs(const KnobValues& values) {

@@ -28,6 +28,7 @@ constexpr std::array kFields = {
     FIELD(restore_offline),
     FIELD(restore_nodes),
     FIELD(rollback),
+    FIELD(if_empty),
     FIELD(heartbeat_ms),
     FIELD(election_min_ms),
     FIELD(election_max_ms),

@@ -45,6 +45,7 @@ struct RunOptions {
   std::uint64_t restore_offline = 0;      // 1: the backup is read from the node's stores, not through `Export`
   std::uint64_t restore_nodes = 0;        // of the restored cluster, with other ids; 0: as before
   std::uint64_t rollback = 0;             // 1: in place of that, all volumes return to snapshots of that moment
+  std::uint64_t if_empty = 0;  // an IfEmpty; above 0 the run begins with the archive of a cluster that lost all volumes
   std::uint64_t heartbeat_ms = 50;
   std::uint64_t election_min_ms = 200;
   std::uint64_t election_max_ms = 400;

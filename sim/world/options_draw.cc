@@ -322,6 +322,14 @@ void Prepare(OptionDraws& draw, RunOptions& o) {
   }
 }
 
+void PerhapsLoseAllVolumes(OptionDraws& draw, RunOptions& o) {
+  if (o.archive == 0 || o.restore != 0 || o.rollback != 0) return;
+  o.if_empty = draw.Maybe("if_empty", 150'000, 1, 2);
+  if (o.if_empty == 0) return;
+  o.import_like = o.shared_terms = o.join_under_faults = 0;
+  o.archive_keys = std::min<std::uint64_t>(o.archive_keys, 1);  // the first node must be able to read all objects
+}
+
 }  // namespace
 
 RunOptions DeriveOptions(std::uint64_t seed) {
@@ -353,6 +361,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   Prepare(draw, options);
   // Without an archive, the cluster cannot tell a rollback from a power cut.
   if (options.archive != 0 && options.restore == 0) options.rollback = draw.Maybe("rollback", 150'000, 1, 1);
+  PerhapsLoseAllVolumes(draw, options);
   return options;
 }
 

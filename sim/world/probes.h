@@ -40,7 +40,7 @@ namespace metasrv::sim {
   X(restored_other_ids) X(restored_tail_applied) X(leaders_shared_term) X(power_cut) X(first_missing) \
   X(log_time_checked) X(node_moved) X(moved_node_counted) X(copy_made) X(copy_refused) X(copy_taken_in) \
   X(fork_after_move) X(fork_of_copies) X(move_confirmed) X(fork_confirmed) X(second_cluster) X(bootstrap_discarded) \
-  X(bootstrap_superseded) X(write_in_other_cluster) X(clone_served) X(disconnect_seen) X(reset_by_leader) \
+  X(restored_itself) X(restore_demanded) X(write_in_other_cluster) X(clone_served) X(disconnect_seen) X(reset_by_leader) \
   X(answer_of_other_disk) X(disks_recorded) X(disk_replaced_in_pair) X(foreign_cluster) \
   X(drill_transfer) X(drill_stop) X(drill_snapshot) X(drill_room) X(drill_remove_dead) X(drill_rejoin) \
   X(peer_dialled) X(peer_message) X(peer_call_answered) X(peer_call_not_sent) X(peer_call_unanswered) \
@@ -49,7 +49,7 @@ namespace metasrv::sim {
   X(drill_slow_leader) X(drill_full_leader) X(drill_clock) X(drill_dns) X(drill_link) X(drill_corruption) \
   X(drill_move_all) X(drill_wipe) X(drill_swap) X(drill_replace) X(drill_promote) X(drill_rolling) X(drill_close) \
   X(drill_feature) X(drill_force) X(drill_mistakes) X(drill_outage) X(inspected) X(rolled_back) X(archive_diverged) X(tool_took_over) \
-  X(tool_exported) X(tool_imported) X(tool_restored) \
+  X(tool_exported) X(tool_imported) X(tool_restored) X(tool_restored_point) X(tool_undid) X(tool_saw_conflict) \
   X(archive_log_object) X(archive_full) X(archive_overlap) X(archive_gap) X(archive_rekey) X(archive_expired) \
   X(archive_restored) X(archive_restored_to_time) X(archive_caught_up)
 // clang-format on

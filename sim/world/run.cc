@@ -64,12 +64,28 @@ RunResult RunWithRollback(const RunOptions& options, const RunExtras& extras) {
   return Experiment(options, extras).Go(&later_bucket);
 }
 
+// The first cluster has no faults: after a move or a fork, only an operator can tell which history is meant.
+RunResult RunWithLoss(const RunOptions& options, const RunExtras& extras) {
+  std::optional<LostCluster> lost;
+  {
+    RunOptions calm = options;
+    calm.faults = {};
+    calm.orders.clear();
+    calm.seed = MixHash(options.seed, options.if_empty);
+    Experiment first(calm, {});
+    lost = first.GoUntilLoss();
+    if (RunResult result = first.Result(); result.failure) return result;
+  }
+  return Experiment(options, extras).GoAfterLoss(*lost);
+}
+
 }  // namespace
 
 RunResult Run(const RunOptions& options, const RunExtras& extras) {
   const google::protobuf::LogSilencer quiet;  // about the malformed requests
   const ScopedKnobs knobs(options.knobs);
   if (options.restore != 0) return RunWithRestore(options, extras);
+  if (options.if_empty != 0) return RunWithLoss(options, extras);
   return options.rollback != 0 ? RunWithRollback(options, extras) : Experiment(options, extras).Go();
 }
 

@@ -8,11 +8,25 @@
 namespace metasrv::archive {
 namespace {
 
-// Greater than every name in the history's folder.
-std::string BehindFolder(const HistoryId& history) {
-  std::string name = PrefixOf(history);
+// Greater than every name in the folder.
+std::string BehindFolder(const auto& folder) {
+  std::string name = PrefixOf(folder);
   ++name.back();
   return name;
+}
+
+// The folders below `prefix` that `parse` knows, from the name `position` on.
+template <class Folder>
+io::Result<std::vector<Folder>> ListFolders(io::ObjectStore& store, const std::string& prefix, std::string position,
+                                            std::optional<Folder> (*parse)(std::string_view)) {
+  std::vector<Folder> folders;
+  while (true) {
+    ASSIGN_OR_RETURN(const auto next, store.List(prefix, position, 1));
+    if (next.empty()) return folders;
+    const std::optional<Folder> folder = parse(next.front().name);
+    if (folder) folders.push_back(*folder);
+    position = folder ? BehindFolder(*folder) : next.front().name;
+  }
 }
 
 }  // namespace
@@ -28,15 +42,11 @@ io::Result<void> VisitObjects(io::ObjectStore& store, const std::string& prefix,
 
 io::Result<std::vector<HistoryId>> ListHistories(io::ObjectStore& store, ClusterId cluster,
                                                  const std::optional<HistoryId>& after) {
-  std::vector<HistoryId> histories;
-  std::string position = after ? BehindFolder(*after) : "";
-  while (true) {
-    ASSIGN_OR_RETURN(const auto next, store.List(PrefixOf(cluster), position, 1));
-    if (next.empty()) return histories;
-    const auto history = ParseHistory(next.front().name);
-    if (history) histories.push_back(*history);
-    position = history ? BehindFolder(*history) : next.front().name;
-  }
+  return ListFolders(store, PrefixOf(cluster), after ? BehindFolder(*after) : "", ParseHistory);
+}
+
+io::Result<std::vector<ClusterId>> ListClusters(io::ObjectStore& store) {
+  return ListFolders(store, "", "", ParseCluster);
 }
 
 std::vector<FullBackup> CompleteFullBackups(const std::vector<io::ObjectInfo>& objects) {

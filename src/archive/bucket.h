@@ -23,6 +23,9 @@ struct Bucket {
 [[nodiscard]] io::Result<void> VisitObjects(io::ObjectStore& store, const std::string& prefix, std::string after,
                                             const std::function<bool(const io::ObjectInfo&)>& visit);
 
+// One call to the store for each.
+[[nodiscard]] io::Result<std::vector<ClusterId>> ListClusters(io::ObjectStore& store);
+
 // The histories of `cluster` whose names are greater than `after`, oldest first. One call to the store for each.
 [[nodiscard]] io::Result<std::vector<HistoryId>> ListHistories(io::ObjectStore& store, ClusterId cluster,
                                                                const std::optional<HistoryId>& after = std::nullopt);

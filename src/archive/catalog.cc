@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "archive/bucket.h"
+#include "archive/lineage.h"
 
 namespace metasrv::archive {
 namespace {
@@ -22,6 +23,7 @@ struct Listing {
     if (const auto log = ParseLogName(object.name)) {
       logs.push_back(*log);
       history.log_end = log->last;
+      if (object.modified) history.uploads.push_back({log->last, *object.modified});
       history.seq_max = std::max(history.seq_max, log->last.seq);
     } else if (const auto full = ParseFullName(object.name); full || ParseRequestsName(object.name)) {
       full_folder.push_back(object);
@@ -77,30 +79,6 @@ bool Holds(const Interval& interval, const Target& target) {
          (!target.index || *target.index <= interval.to.index);
 }
 
-// Whether `later` continues the data of `earlier`, so that a restore to the end does not mean `earlier`. Seqs only
-// grow, also across a restore: a smaller one gives away a cluster that has started empty, or from old disks.
-bool Supersedes(const Interval& later, const Interval& earlier) {
-  if (later.history() == earlier.history()) return later.to.index > earlier.to.index;
-  if (later.to.seq < earlier.to.seq) return false;
-  if (later.history().cluster == earlier.history().cluster) return later.history() > earlier.history();
-  return later.from().time > earlier.to.time;
-}
-
-// Whether `later` serves as well as `earlier` for a point that both hold. A history between them that is deleted may
-// have diverged.
-bool Agree(const Catalog& catalog, const Interval& earlier, const Interval& later) {
-  if (earlier.history() == later.history()) return later.to.index > earlier.to.index;
-  if (earlier.history().cluster != later.history().cluster || earlier.history() > later.history()) return false;
-  std::uint32_t ordinal = earlier.history().ordinal;
-  for (const History& history : catalog.histories) {
-    if (history.id <= earlier.history() || history.id > later.history()) continue;
-    const bool continues = history.id.reason == Reason::kGap || history.id.reason == Reason::kRekey;
-    if (!continues || history.id.ordinal - ordinal > 1) return false;
-    ordinal = history.id.ordinal;
-  }
-  return true;
-}
-
 }  // namespace
 
 io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const std::function<void(std::uint64_t)>& on_progress) {
@@ -109,7 +87,11 @@ io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const std::function<void
   std::uint64_t count = 0;
   const auto listed = VisitObjects(store, "", "", [&](const io::ObjectInfo& object) {
     const auto history = ParseHistory(object.name);
-    if (!history || !listings[*history].Add(object)) ++catalog.foreign_objects;
+    if (const auto origin = history ? std::nullopt : ParseOriginName(object.name)) {
+      catalog.origins.emplace(origin->cluster, *origin);
+    } else if (!history || !listings[*history].Add(object)) {
+      ++catalog.foreign_objects;
+    }
     if (on_progress) on_progress(++count);
     return true;
   });
@@ -123,6 +105,11 @@ io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const std::function<void
   return catalog;
 }
 
+std::optional<Mark> UnreachableEnd(const History& history) {
+  if (history.intervals.empty() || !history.log_end) return std::nullopt;
+  return history.log_end->index > history.intervals.back().to.index ? history.log_end : std::nullopt;
+}
+
 std::vector<const Interval*> FindIntervals(const Catalog& catalog, const Target& target) {
   std::vector<const Interval*> holding;
   for (const History& history : catalog.histories) {
@@ -130,11 +117,13 @@ std::vector<const Interval*> FindIntervals(const Catalog& catalog, const Target&
       if (Holds(interval, target)) holding.push_back(&interval);
     }
   }
+  if (const Interval* own = target.cluster ? InPastOf(catalog, *target.cluster, holding, target) : nullptr)
+    return {own};
   const bool is_end = !target.time && !target.index;
   std::vector<const Interval*> meant;
   for (const Interval* interval : holding) {
     const auto replaces = [&](const Interval* other) {
-      return is_end ? Supersedes(*other, *interval) : Agree(catalog, *interval, *other);
+      return is_end ? Supersedes(catalog, *other, *interval) : Agree(catalog, *interval, *other);
     };
     if (std::ranges::none_of(holding, replaces)) meant.push_back(interval);
   }
@@ -166,6 +155,10 @@ Plan PlanFrom(const Interval& interval, const FullBackup& base, const Target& ta
 std::optional<std::uint64_t> SeqAfterRestore(const Catalog& catalog) {
   std::uint64_t seq_max = 0;
   for (const History& history : catalog.histories) seq_max = std::max(seq_max, history.seq_max);
+  return SeqAfterRestore(seq_max);
+}
+
+std::optional<std::uint64_t> SeqAfterRestore(std::uint64_t seq_max) {
   const std::uint64_t strides = seq_max / kSeqStride + 2;
   return strides < UINT64_MAX / kSeqStride ? std::optional(strides * kSeqStride) : std::nullopt;
 }

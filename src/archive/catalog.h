@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -20,11 +21,18 @@ struct Interval {
   [[nodiscard]] const Mark& from() const { return fulls.front().at; }
 };
 
+// A log object, and the store's time of its upload.
+struct Upload {
+  Mark last;
+  WallMillis stored_at;
+};
+
 struct History {
   HistoryId id;
   // Ascending. None: its first full backup is not complete. More than one: log objects are missing.
   std::vector<Interval> intervals;
   std::optional<Mark> log_end;  // of its newest log object, also if no interval reaches that
+  std::vector<Upload> uploads;  // ascending; empty if the store tells no times
   std::uint64_t objects = 0;
   std::uint64_t bytes = 0;
   std::uint64_t seq_max = 0;  // that any of its objects records
@@ -32,8 +40,9 @@ struct History {
 
 // What an archive holds, from the names of its objects.
 struct Catalog {
-  std::vector<History> histories;     // by cluster, and oldest first
-  std::uint64_t foreign_objects = 0;  // whose names this version does not know
+  std::vector<History> histories;       // by cluster, and oldest first
+  std::map<ClusterId, Origin> origins;  // release b26aab3 stores none
+  std::uint64_t foreign_objects = 0;    // whose names this version does not know
 };
 
 // `on_progress` is told the number of objects so far. Needs no key.
@@ -45,7 +54,11 @@ struct Target {
   std::optional<WallMillis> time = std::nullopt;
   std::optional<LogIndex> index = std::nullopt;
   std::optional<std::uint32_t> history = std::nullopt;  // its tag; none: any
+  std::optional<ClusterId> cluster = std::nullopt;      // a running one, whose past is meant
 };
+
+// The newest log object of `history` if no interval reaches it, because an earlier object is missing.
+[[nodiscard]] std::optional<Mark> UnreachableEnd(const History& history);
 
 // The intervals that may be meant by `target`. More than one: histories that disagree hold it, and the operator must
 // choose. The result points into `catalog`.
@@ -68,5 +81,7 @@ struct Plan {
 // have used, unless that has used more than 10^12 after its last archived entry. It is a round number, so that it stays
 // the same for all nodes of a restore while the old cluster still writes. None: it would overflow.
 [[nodiscard]] std::optional<std::uint64_t> SeqAfterRestore(const Catalog& catalog);
+// The same for a source that has used no seq above `seq_max`.
+[[nodiscard]] std::optional<std::uint64_t> SeqAfterRestore(std::uint64_t seq_max);
 
 }  // namespace metasrv::archive

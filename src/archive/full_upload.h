@@ -10,7 +10,7 @@
 #include "archive/bucket.h"
 #include "archive/object_encoder.h"
 #include "archive/requests.h"
-#include "backup/exporter.h"
+#include "backup/format/exporter.h"
 
 namespace metasrv::archive {
 

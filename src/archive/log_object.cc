@@ -5,7 +5,7 @@
 #include "archive.pb.h"
 #include "archive/object_encoder.h"
 #include "archive/object_reader.h"
-#include "backup/record.h"
+#include "backup/format/record.h"
 #include "common/result.h"
 
 namespace metasrv::archive {

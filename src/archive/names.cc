@@ -105,11 +105,20 @@ std::string PrefixOf(const HistoryId& history) {
          std::string(ToString(history.reason)) + (history.key_id ? "-" + Hex32(*history.key_id) : "") + "/";
 }
 
+std::string OriginPrefixOf(ClusterId cluster) { return PrefixOf(cluster) + "0000000000-origin/"; }
 std::string FullPrefixOf(const HistoryId& history) { return PrefixOf(history) + "full/"; }
 std::string LogPrefixOf(const HistoryId& history) { return PrefixOf(history) + "log/"; }
 
 std::string BeforeLogAt(const HistoryId& history, LogIndex index) {
   return LogPrefixOf(history) + Sortable(index.value());
+}
+
+std::string NameOf(const Origin& origin) {
+  const std::string stem =
+      OriginPrefixOf(origin.cluster) + Digits(origin.time.value(), kDecimal, 13) + "-" + std::to_string(origin.seq);
+  if (!origin.parent) return stem + ".origin";
+  const auto& [cluster, history, index] = *origin.parent;
+  return stem + "-" + Hex64(cluster.value()) + "-" + Hex32(history) + "-" + std::to_string(index.value()) + ".origin";
 }
 
 std::string NameOf(const LogObject& log) {
@@ -123,6 +132,25 @@ std::string RequestsNameOf(const FullBackup& full) { return StemOf(full) + Suffi
 std::optional<HistoryId> ParseHistory(std::string_view name) {
   const HistoryId history = Fields(name).History();
   return name.starts_with(PrefixOf(history)) ? std::optional(history) : std::nullopt;
+}
+
+std::optional<ClusterId> ParseCluster(std::string_view name) {
+  const ClusterId cluster(Fields(name).Number(kHex));
+  return name.starts_with(PrefixOf(cluster)) ? std::optional(cluster) : std::nullopt;
+}
+
+std::optional<Origin> ParseOriginName(std::string_view name) {
+  Fields fields(name);
+  Origin origin;
+  origin.cluster = ClusterId(fields.Number(kHex));
+  fields.Word();
+  fields.Word();
+  origin.time = WallMillis(fields.Number(kDecimal));
+  origin.seq = fields.Number(kDecimal);
+  if (NameOf(origin) == name) return origin;
+  origin.parent = {ClusterId(fields.Number(kHex)), static_cast<std::uint32_t>(fields.Number(kHex)),
+                   LogIndex(fields.Number(kDecimal))};
+  return NameOf(origin) == name ? std::optional(origin) : std::nullopt;
 }
 
 std::optional<LogObject> ParseLogName(std::string_view name) {

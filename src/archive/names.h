@@ -58,6 +58,25 @@ struct FullBackup {
   std::uint64_t tag = 0;  // as above
 };
 
+// How a cluster began. Its first leader stores it as an empty object.
+struct Origin {
+  // The point of another cluster that it began with.
+  struct Parent {
+    ClusterId cluster;          // 0: not known, as for a backup file
+    std::uint32_t history = 0;  // its tag; 0: the source was no archive
+    LogIndex index;
+
+    friend bool operator==(const Parent&, const Parent&) = default;
+  };
+
+  ClusterId cluster;
+  WallMillis time;               // when it began to archive ...
+  std::uint64_t seq = 0;         // ... and its seq then
+  std::optional<Parent> parent;  // none: it began empty
+
+  friend bool operator==(const Origin&, const Origin&) = default;
+};
+
 // The tag as operators see it and pass it to --history.
 [[nodiscard]] std::string ShortName(const HistoryId& history);
 [[nodiscard]] std::string KeyIdText(std::uint32_t key_id);
@@ -65,17 +84,21 @@ struct FullBackup {
 // Each ends with "/".
 [[nodiscard]] std::string PrefixOf(ClusterId cluster);
 [[nodiscard]] std::string PrefixOf(const HistoryId& history);
+[[nodiscard]] std::string OriginPrefixOf(ClusterId cluster);  // before all histories
 [[nodiscard]] std::string FullPrefixOf(const HistoryId& history);
 [[nodiscard]] std::string LogPrefixOf(const HistoryId& history);
 // The names of the log objects that end at or after `index` are greater than this, and no others of the history.
 [[nodiscard]] std::string BeforeLogAt(const HistoryId& history, LogIndex index);
 
+[[nodiscard]] std::string NameOf(const Origin& origin);
 [[nodiscard]] std::string NameOf(const LogObject& log);
 [[nodiscard]] std::string NameOf(const FullBackup& full);
 [[nodiscard]] std::string RequestsNameOf(const FullBackup& full);
 
-// None when `name` is not that of such an object. ParseHistory looks at the folders only.
+// None when `name` is not that of such an object. ParseHistory and ParseCluster look at the folders only.
 [[nodiscard]] std::optional<HistoryId> ParseHistory(std::string_view name);
+[[nodiscard]] std::optional<ClusterId> ParseCluster(std::string_view name);
+[[nodiscard]] std::optional<Origin> ParseOriginName(std::string_view name);
 [[nodiscard]] std::optional<LogObject> ParseLogName(std::string_view name);
 [[nodiscard]] std::optional<FullBackup> ParseFullName(std::string_view name);
 [[nodiscard]] std::optional<FullBackup> ParseRequestsName(std::string_view name);

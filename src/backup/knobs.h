@@ -14,8 +14,6 @@ struct Knobs {
   std::size_t read_bytes = std::size_t{1} << 20U;
   // The first guess at the size of a record in those files.
   std::size_t first_piece_bytes = std::size_t{64} << 10U;
-  // Entries that a replay applies at once: what they change is in memory meanwhile.
-  std::size_t replay_batch_entries = 256;
   // Longer requests have a parser of their own.
   std::size_t short_request_bytes = std::size_t{64} << 10U;
 };

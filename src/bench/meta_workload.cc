@@ -6,7 +6,7 @@
 #include <optional>
 #include <stdexcept>
 
-#include "backup/request_json.h"
+#include "backup/json/request_json.h"
 #include "bench/catalog/meta_kv_client.h"
 #include "bench/catalog/table_operations.h"
 #include "bench/semaphore.h"

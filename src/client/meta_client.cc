@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "backup/coverage.h"
+#include "backup/json/coverage.h"
 #include "common/result.h"
 
 namespace metasrv::client {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "backup/request_json.h"
+#include "backup/json/request_json.h"
 #include "client/session.h"
 #include "meta.pb.h"
 
@@ -46,8 +46,8 @@ class MetaClient : public Session {
   [[nodiscard]] Done Read(const backup::ReadRequest& request, OnReply<meta::StreamItem> on_item);
   [[nodiscard]] Done List(const std::string& prefix, OnReply<meta::StreamItem> on_item);
   [[nodiscard]] Done KeysLayout(std::optional<std::uint32_t> depth, OnReply<meta::KeysCount> on_item);
-  // `on_coverage` comes before the first line, with a value of backup/coverage.h; empty from a server that sends none.
-  // Requires: the client is open.
+  // `on_coverage` comes before the first line, with a value of backup/json/coverage.h; empty from a server that sends
+  // none. Requires: the client is open.
   [[nodiscard]] Done Export(std::optional<std::uint64_t> chunk_size,
                             const std::function<Done(std::string_view coverage)>& on_coverage,
                             const std::function<Done(const std::string& line)>& on_line);

@@ -25,6 +25,7 @@ RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now,
       role_(Follower{}),
       disk_(recovered.incarnation),
       commit_(EndOf(recovered.state.last)),
+      imported_end_(recovered.imported_end),
       election_(now) {
   step_.now = now;
   CHECK(options_.Validate());

@@ -235,6 +235,7 @@ class RaftCore {
   Role role_;
   OwnDisk disk_;
   CommitPoint commit_;
+  LogIndex imported_end_;  // as in Recovered
   ElectionClock election_;
   ForwardedReads forwarded_reads_;
   StepOutcome step_;

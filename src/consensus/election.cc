@@ -1,4 +1,6 @@
 // Elections: thesis §3.4 (votes), §3.6.1 (up-to-date rule), §4.2.3 (stickiness), §9.6 (pre-vote).
+#include <algorithm>
+
 #include "common/check.h"
 #include "consensus/core.h"
 
@@ -114,6 +116,8 @@ void RaftCore::OnMessage(NodeId from, const VoteResponse& response) {
 void RaftCore::BecomeLeader() {
   CHECK(std::holds_alternative<Candidate>(role_));
   CHECK(hard_state_.voted_for == options_.id);
+  // A pair that has lost a directory commits nothing before that has a snapshot with these entries.
+  SetCommitEnd(std::min(imported_end_, log_.end()));
   Leader leader(options_.id, Lease(options_.lease ? options_.LeaseSpan() : Duration()));
   leader.term_start = log_.end();
   leader.since = step_.now;

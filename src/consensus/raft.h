@@ -24,6 +24,9 @@ struct Recovered {
   SnapshotMeta state;              // what the durable state machine contains
   Incarnation incarnation{};       // of this disk
   LogIndex committed_end{};        // of what the disk knows to be committed; may be behind `state`
+  // The entries before it came with an import, so every voter has them. Their replay would not give the imported
+  // state: a peer that lacks one gets a snapshot.
+  LogIndex imported_end{};
 };
 
 enum class RoleName : std::uint8_t { kLearner, kFollower, kCandidate, kLeader };

@@ -36,7 +36,8 @@ void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
                           .hint_term = std::nullopt,
                           .refused = std::nullopt,
                           .round = request.round};
-  if (commit_.is_installing()) {
+  // An import that is not counted refills: its state lacks what an export omits, so it must apply nothing.
+  if (commit_.is_installing() || (disk_.is_refused() && !StartedEmpty(disk_.name()))) {
     SendDurable(from, response);  // alive, but the log is about to be replaced
     return;
   }
@@ -210,12 +211,13 @@ void RaftCore::Replicate(NodeId to, Progress& progress) {
   const auto& leader = std::get<Leader>(role_);
   if (leader.tracker.IsHeldBack(to, commit_.end())) return;
   if (commit_.end() <= leader.term_start && membership_.current().IsLearner(to)) return;
-  const bool reachable_by_log =
-      progress.next() >= log_.begin() && (progress.next() == LogIndex(0) || log_.IdBefore(progress.next()).has_value());
+  const bool reachable_by_log = progress.next() >= std::max(log_.begin(), imported_end_) &&
+                                (progress.next() == LogIndex(0) || log_.IdBefore(progress.next()).has_value());
   if (!reachable_by_log) {
     // Only a probe has to wait for its turn: no answer to what is in flight can lead back into the log.
     if (progress.mode() == Progress::Mode::kProbe && !MaySend(progress)) return;
     if (leader.tracker.IsGone(to)) return;  // a removed member is told, not repaired
+    if (commit_.emitted_end() < imported_end_) return;
     progress.StartSnapshot();
     step_.out.send_snapshots.push_back({to, hard_state_.term});
     return;

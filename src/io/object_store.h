@@ -66,6 +66,9 @@ class ObjectStore {
 
   // For shutdown: calls that wait for the network fail promptly, now and from now on. Never blocks.
   virtual void Cancel() = 0;
+
+  // A hint: the caller will get `names` in this order, or stop early. Replaces the previous one.
+  virtual void Prefetch(std::vector<std::string> /*names*/) {}
 };
 
 }  // namespace metasrv::io

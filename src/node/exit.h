@@ -15,6 +15,10 @@ struct Exit {
   std::string text;
   io::ErrorKind error = io::ErrorKind::kIo;  // of kLogFailed and kStateFailed
   std::optional<Endpoint> join{};            // of kDiscard: a member of the cluster to join
+  NodeId node{};  // of kDiscard: the id in the directory, which may differ from the configured one
+
+  // The process changes its directory, and starts again.
+  [[nodiscard]] bool restarts() const { return reason == ExitReason::kDiscard || reason == ExitReason::kRestore; }
 };
 
 }  // namespace metasrv::node

@@ -60,6 +60,12 @@ std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Env
   const bool empty = !contents->hard_state && !contents->purged && log.empty() && !meta->last;
   // A start that failed may have left an id. Nothing was promised under it, so it does not bind.
   findings.id = empty ? options.raft.id : contents->node_id.value_or(options.raft.id);
+  if (sm::WriteBatch former = log.import_point().FormerMembers(environment.state_store); !former.changes.empty()) {
+    if (!environment.state_store.Write(std::move(former))) {
+      return std::unexpected(io::Error{io::ErrorKind::kIo, "state store: a write failed"});
+    }
+    findings.addresses.ReloadTable(environment.state_store);
+  }
   auto disk = Recover(*contents, std::move(log), std::move(*meta));
   if (!disk) return std::unexpected(std::move(disk.error()));
   findings.disk = std::move(*disk);
@@ -249,7 +255,10 @@ void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respo
   if (request.has_identify()) return respond(startup.Answer(request.identify()).SerializeAsString());
   // A stale address or name may lead to a copy of the node that was meant, or to its successor in another cluster.
   const ClusterId sender(request.cluster_id());
-  const bool is_foreign = sender != ClusterId() && !startup.lifecycle().Admits(sender, false, driver.raft());
+  // A leader without a cluster id has not given the sender its id: it may be an import of an old export.
+  const bool leads_unbound = driver.raft().leads() && driver.raft().cluster() == ClusterId();
+  const bool is_foreign =
+      sender != ClusterId() && (leads_unbound || !startup.lifecycle().Admits(sender, false, driver.raft()));
   if (const auto reply = is_foreign ? std::nullopt : operator_calls.Answer(request))
     return respond(reply->SerializeAsString());
   if (is_foreign || startup.lifecycle().IsDeaf()) {

@@ -14,6 +14,7 @@
 #include "io/transport.h"
 #include "node/client_api.h"
 #include "node/exit.h"
+#include "node/lifecycle/input.h"
 #include "node/options.h"
 #include "node/watch.h"
 #include "sm/applied.h"
@@ -39,6 +40,8 @@ struct Environment {
   io::Aside* background = nullptr;
   // Called at the start of a node that has a membership, and when that or an address may have changed. May be empty.
   std::function<void(Place place)> on_place = {};
+  // Called before an empty node bootstraps a cluster; `report` may be called many times. Empty: it does not ask.
+  std::function<void(std::function<void(lifecycle::ArchiveRead)> report)> read_archive = {};
 };
 
 // What applied entries changed, in log order, after the change became readable; for watches and checks.

@@ -169,11 +169,12 @@ PosixPlatform::Result<server::Stores> PosixPlatform::OpenStores(std::vector<Endp
   if (!holds_node) return Unusable(holds_node.error());
   if (!*holds_node) server::LogInfo("Initialize on-disk data at " + config_.raft.raft_dir);
   RETURN_IF_ERROR(ValidateRaft(config_, *holds_node));
-  return server::Stores{*stores_, stores_->log(), stores_->state(), [this] { store_loop_.Release(); }};
+  return server::Stores{*stores_, stores_->log(), stores_->state(), [this] { store_loop_.Release(); }, RealBackend()};
 }
 
-PosixPlatform::Result<void> PosixPlatform::DiscardStores() {
-  if (const auto emptied = stores_->Discard(); !emptied) return std::unexpected(WithRemedy(emptied.error()));
+PosixPlatform::Result<void> PosixPlatform::ReplaceStores(ExitReason reason) {
+  const auto replaced = reason == ExitReason::kRestore ? stores_->CommitReplacement() : stores_->Discard();
+  if (!replaced) return std::unexpected(WithRemedy(replaced.error()));
   return {};
 }
 

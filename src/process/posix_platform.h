@@ -6,6 +6,7 @@
 #include "io/posix/epoll_loop.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/thread_aside.h"
+#include "node/lifecycle/exit_reason.h"
 #include "process/held_loop.h"
 #include "process/network.h"
 #include "server/config/config.h"
@@ -26,8 +27,9 @@ class PosixPlatform final : public server::Platform {
   // --- After the loop has stopped
   // Ends the background threads. False: one hangs, and the process must exit without destroying the server or this.
   [[nodiscard]] bool EndLanes();
-  // Empties the data directory before its lock is released. Requires: the server is destroyed.
-  [[nodiscard]] Result<void> DiscardStores();
+  // Empties or replaces the data directory, as `reason` asks, before its lock is released. Requires: the server is
+  // destroyed.
+  [[nodiscard]] Result<void> ReplaceStores(ExitReason reason);
 
   [[nodiscard]] io::Clock& clock() override { return clock_; }
   [[nodiscard]] io::EpollLoop& loop() override { return loop_; }

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "ctl/archive/backend.h"
+#include "ctl/sources/backends.h"
 
 namespace metasrv {
 
 // Directories and S3 as object stores, and RocksDB for replays: what databend-metactl hands to its commands.
-[[nodiscard]] ctl::ArchiveBackend RealArchiveBackend();
+[[nodiscard]] ctl::Backends RealBackends();
 
 }  // namespace metasrv

@@ -122,16 +122,16 @@ class ServerRun {
   // Returns why the server has failed; none after a signal. Exits if a background thread hangs.
   std::optional<node::Exit> Run() {
     RunLoop();
-    const bool discards = failure_ && failure_->reason == ExitReason::kDiscard;
+    const bool restarts = failure_ && failure_->restarts();
     // A conversion or a recovery cannot be interrupted either. Both survive a crash at any moment.
     if (!platform_.EndLanes()) {
-      if (discards) FailToDiscard(kStillRunning);
+      if (restarts) FailToReplace(kStillRunning);
       _exit(failure_ ? kFailure : ReportShutdown(process_));
     }
     server_.reset();
-    if (const auto emptied = discards ? platform_.DiscardStores() : PosixPlatform::Result<void>(); !emptied) {
-      FailToDiscard(emptied.error());
-    }
+    if (!restarts) return failure_;
+    const auto replaced = platform_.ReplaceStores(failure_->reason);
+    if (!replaced) FailToReplace(replaced.error());
     return failure_;
   }
 
@@ -177,7 +177,7 @@ class ServerRun {
   // After a crash during a discard the next start finds the old or an empty directory, and is claimed again.
   void OnFailure(const node::Exit& exit) {
     failure_ = exit;
-    if (exit.reason == ExitReason::kDiscard) {
+    if (exit.restarts()) {
       server::LogWarn(exit.text);
       return process_.Report(exit.text);
     }
@@ -189,9 +189,9 @@ class ServerRun {
     Fail(exit.error == io::ErrorKind::kCorrupt ? platform_.NoteDamage(exit.text) : exit.text);
   }
 
-  [[noreturn]] static void FailToDiscard(const std::string& reason) {
+  [[noreturn]] static void FailToReplace(const std::string& reason) {
     SetExitDeadline(kFailure);
-    _exit(Fail("the data directory was not emptied: " + reason));
+    _exit(Fail("the data directory was not replaced: " + reason));
   }
 
   // What has stopped the loop may also stop this thread. SIGALRM then ends the process.
@@ -239,8 +239,9 @@ int Serve(server::Config config) {
   while (!process.is_signalled) {
     const auto failure = ServerRun(config, memory, admin_sockets, process).Run();
     if (!failure) break;
-    if (failure->reason != ExitReason::kDiscard) return kFailure;
-    // The node had bootstrapped a cluster without data, and then heard from the cluster that has it as a member.
+    if (!failure->restarts()) return kFailure;
+    if (failure->reason != ExitReason::kDiscard) continue;
+    config.raft.id = failure->node.value();
     config.raft.single = false;
     config.raft.join = {ToString(failure->join.value())};
   }

@@ -100,7 +100,10 @@ std::optional<server::ArchiveOptions> ToArchiveOptions(const server::BackupConfi
   archive::ArchiverOptions options = server::ArchiverOptionsOf(backup);
   options.log_object_bytes = memory.archive_object;
   options.full_step_bytes = std::min(options.full_step_bytes, options.log_object_bytes);
-  return server::ArchiveOptions{backup.url, options};
+  server::IfEmpty if_empty = server::IfEmpty::kStart;
+  if (backup.if_empty == "refuse") if_empty = server::IfEmpty::kRefuse;
+  if (backup.if_empty == "restore") if_empty = server::IfEmpty::kRestore;
+  return server::ArchiveOptions{backup.url, options, if_empty};
 }
 
 }  // namespace

@@ -23,9 +23,13 @@ struct GrpcPortOptions {
   net::PortLimits limits = {};
 };
 
+// What a node does instead of a bootstrap when the archive holds an earlier cluster.
+enum class IfEmpty : std::uint8_t { kStart, kRefuse, kRestore };
+
 struct ArchiveOptions {
   std::string url;  // as reports name it
   archive::ArchiverOptions archiver;
+  IfEmpty if_empty = IfEmpty::kStart;
 };
 
 // What a Server does, free of files and sockets. The program derives it from the configuration, and a seed draws it.

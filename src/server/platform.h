@@ -65,6 +65,8 @@ struct Stores {
   sm::Store& state;
   // The stores run no task on the loop before this call, because the recovery reads them on another thread.
   std::function<void()> attach;
+  // For other stores in the same file system, which a blocking job fills.
+  stores::Backend offline;
 };
 
 // Samples the stacks of the process until Finish or its destruction.

@@ -6,6 +6,7 @@
 #include "common/result.h"
 #include "io/snapshot_id.h"
 #include "server/admin/service.h"
+#include "server/archive/predecessor.h"
 #include "server/archive/service.h"
 #include "server/health/health.h"
 #include "server/metrics/telemetry.h"
@@ -60,6 +61,7 @@ class Server::Impl {
 
   [[nodiscard]] access::GateOptions GateOptions();
   [[nodiscard]] node::NodeOptions NodeOptions() const;
+  [[nodiscard]] node::Environment NodeEnvironment();
 
   // How far the join has come. A bootstrap begins it before the client port opens, any other start afterwards.
   enum class Join : std::uint8_t { kNotBegun, kMayBootstrap, kRunning, kDone };
@@ -81,6 +83,7 @@ class Server::Impl {
   std::unique_ptr<GrpcServices> grpc_;  // while null, the startup lane may still set its neighbours
   std::unique_ptr<node::Node> node_;
   std::unique_ptr<ArchiveService> archive_;  // null while it is off
+  std::unique_ptr<PredecessorSearch> predecessor_;
   Ports ports_{platform_};
 };
 
@@ -173,6 +176,7 @@ void Server::Impl::Fail(node::Exit exit) {
   if (lacks_voters && stores_->directory.repair().is_refilling())
     exit.text += "; " + stores_->directory.RemedyWithoutVoters();
   health_.SetPhase(exit.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping);
+  if (exit.reason == ExitReason::kRestore) predecessor_.reset();  // the replacement must not change any more
   events_.on_failure(exit);
   Enter(Step::kCloseClientPort);
 }
@@ -218,28 +222,38 @@ node::NodeOptions Server::Impl::NodeOptions() const {
   return options;
 }
 
+node::Environment Server::Impl::NodeEnvironment() {
+  node::Environment environment{.clock = platform_.clock(),
+                                .loop = platform_.loop(),
+                                .transport = peers_->transport(),
+                                .log_store = stores_->log,
+                                .state_store = stores_->state,
+                                .trace = telemetry_.trace(),
+                                .random_seed = platform_.RandomSeed(),
+                                .on_fatal = [this](const node::Exit& exit) { Fail(exit); },
+                                .report = [this](node::ReportDetail detail) { return health_.Report(detail); },
+                                .aside = &platform_.lane(Lane::kApply),
+                                .background = &platform_.lane(Lane::kBackground),
+                                .on_place =
+                                    [this](node::Place place) {
+                                      stores_->directory.NotePlace(node_->id(), place.cluster, std::move(place.voters),
+                                                                   place.is_committed);
+                                    }};
+  if (!options_.archive || options_.archive->if_empty == IfEmpty::kStart) return environment;
+  environment.read_archive = [this](PredecessorSearch::Report report) {
+    predecessor_ = std::make_unique<PredecessorSearch>(
+        PredecessorSearch::Environment{options_, platform_, stores_->directory, stores_->offline, archive_->bucket()},
+        std::move(report));
+  };
+  return environment;
+}
+
 Status Server::Impl::Recover() {
   ASSIGN_OR_RETURN(const auto dialers, platform_.MakeDialers());
   peers_ = std::make_unique<Peers>(options_.peers, platform_, dialers,
                                    [this]() -> const NodeTable& { return node_->nodes(); });
   platform_.log().Info(std::string("Starting MetaNode, is-single: ") + (options_.node.single ? "true" : "false"));
-  auto created = node::Node::Create(NodeOptions(),
-                                    {.clock = platform_.clock(),
-                                     .loop = platform_.loop(),
-                                     .transport = peers_->transport(),
-                                     .log_store = stores_->log,
-                                     .state_store = stores_->state,
-                                     .trace = telemetry_.trace(),
-                                     .random_seed = platform_.RandomSeed(),
-                                     .on_fatal = [this](const node::Exit& exit) { Fail(exit); },
-                                     .report = [this](node::ReportDetail detail) { return health_.Report(detail); },
-                                     .aside = &platform_.lane(Lane::kApply),
-                                     .background = &platform_.lane(Lane::kBackground),
-                                     .on_place =
-                                         [this](node::Place place) {
-                                           stores_->directory.NotePlace(node_->id(), place.cluster,
-                                                                        std::move(place.voters), place.is_committed);
-                                         }});
+  auto created = node::Node::Create(NodeOptions(), NodeEnvironment());
   if (!created) {
     const io::Error& error = created.error();
     const bool is_corrupt = error.kind == io::ErrorKind::kCorrupt;
@@ -265,7 +279,8 @@ void Server::Impl::StartNode() {
   stores_->attach();
   health_.SetPhase(Phase::kJoining);
   health_.Start();
-  admin_.Serve({options_, platform_, *node_, stores_->directory.state(), health_, telemetry_, *peers_, grpc_->top()},
+  admin_.Serve({options_, platform_, *node_, stores_->directory.state(), health_, telemetry_, *peers_, grpc_->top(),
+                archive_.get()},
                gate_);
   ports_.Accept(PortName::kAdmin, admin_.AdminSessions());
   ports_.Accept(PortName::kMetrics, admin_.MetricSessions());
@@ -281,7 +296,10 @@ void Server::Impl::StartNode() {
 // The client port stays closed until a bootstrap has ended, because scripts take that port for readiness.
 void Server::Impl::Bootstrap() {
   if (join_ != Join::kMayBootstrap) return Next()();
-  node_->AfterBootstrap(Next());
+  node_->AfterBootstrap([this, next = Next()] {
+    if (predecessor_) predecessor_->Abandon();
+    next();
+  });
   Register();
 }
 
@@ -304,6 +322,7 @@ void Server::Impl::CloseClientPort() {
 }
 
 void Server::Impl::StopNode() {
+  predecessor_.reset();
   if (archive_) archive_->Stop();
   node_->Stop();
   peers_->Stop();

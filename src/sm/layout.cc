@@ -1,5 +1,6 @@
 #include "sm/layout.h"
 
+#include "common/big_endian.h"
 #include "common/check.h"
 
 namespace metasrv::sm {
@@ -8,17 +9,6 @@ namespace {
 constexpr std::size_t kWordBytes = 8;
 // Numbers above this are milliseconds already (kv-semantics.md §4.1).
 constexpr std::uint64_t kLargestSeconds = 100'000'000'000;
-
-void AppendBigEndian(std::string& row, std::uint64_t number) {
-  for (int shift = 56; shift >= 0; shift -= 8) row.push_back(static_cast<char>((number >> shift) & 0xff));
-}
-
-std::uint64_t BigEndianAt(std::string_view row, std::size_t offset) {
-  CHECK_LE(offset + kWordBytes, row.size());
-  std::uint64_t number = 0;
-  for (const char byte : row.substr(offset, kWordBytes)) number = (number << 8) | static_cast<unsigned char>(byte);
-  return number;
-}
 
 std::string TableRow(char table, std::string_view name) {
   std::string row;

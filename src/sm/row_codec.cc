@@ -1,5 +1,7 @@
 #include "sm/row_codec.h"
 
+#include "sm/message_fields.h"
+
 #include <google/protobuf/io/coded_stream.h>
 
 #include <cstdint>
@@ -70,6 +72,20 @@ bool ParseCommand(std::string_view bytes, google::protobuf::MessageLite& message
                                                 static_cast<int>(bytes.size()));
   stream.SetRecursionLimit(kCommandLevelsMax);
   return message.ParseFromCodedStream(&stream) && stream.ConsumedEntireMessage();
+}
+
+bool MayChangeNodes(std::string_view command) {
+  return !ReadFields(command, [](int field, std::string_view) {
+    return field != pb::Command::kAddNodeFieldNumber && field != pb::Command::kRemoveNodeFieldNumber;
+  });
+}
+
+std::optional<std::string> WithoutNodeChange(std::string_view command) {
+  pb::Command parsed;
+  if (!MayChangeNodes(command) || !ParseCommand(command, parsed)) return std::nullopt;
+  if (!parsed.has_add_node() && !parsed.has_remove_node()) return std::nullopt;
+  parsed.mutable_transaction();
+  return Serialize(parsed);
 }
 
 }  // namespace metasrv::sm

@@ -3,6 +3,7 @@
 #include <google/protobuf/message_lite.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -34,6 +35,10 @@ template <class Message>
 // Decodes the payload of a normal entry; false when the bytes are something else.
 [[nodiscard]] bool ParseCommand(std::string_view bytes, pb::Command& command);
 
+// Whether the bytes of a Command add or remove a node, or are malformed. Skips the content of all fields.
+[[nodiscard]] bool MayChangeNodes(std::string_view command);
+// For a command that adds or removes a node: one that only advances the log time as that does. None for any other.
+[[nodiscard]] std::optional<std::string> WithoutNodeChange(std::string_view command);
 // Decodes a message around a Command: a predicate that a client may send nests deeper in it than protobuf's default
 // limit allows.
 [[nodiscard]] bool ParseCommand(std::string_view bytes, google::protobuf::MessageLite& message);

@@ -4,8 +4,6 @@
 
 #include "common/result.h"
 #include "io/real/snapshot_mark.h"
-#include "sm/machine.h"
-#include "sm/row_codec.h"
 #include "stores/knobs.h"
 #include "stores/offline_stores.h"
 
@@ -36,23 +34,12 @@ std::expected<void, std::string> NewContent::WriteState(std::vector<sm::Row> row
   return written;
 }
 
-std::expected<backup::StateTotals, std::string> NewContent::ApplyLog(LogIndex begin, LogIndex end) {
-  const auto synced = stores_->WriteAndSync({});
-  if (const auto error = failure()) return std::unexpected(error->detail);
-  if (!synced) return std::unexpected(synced.error().detail);
-  sm::Machine machine(stores_->state());
-  const auto entries = stores_->log().Scan(begin, end);
-  pb::Command command;
-  while (const std::optional<Entry> entry = entries->Next()) {
-    sm::LogEntry next{.id = entry->id, .command = {}, .is_awaited = false};
-    // The import writes the node table of the new cluster.
-    if (entry->kind == EntryKind::kNormal && sm::ParseCommand(*entry->payload, command) && !command.has_add_node()) {
-      next.command = *entry->payload;
-    }
-    stores_->loop().RunReady();
-    if (!machine.Apply({&next, 1})) return std::unexpected(stores_->state_failure().detail);
-  }
-  return backup::StateTotals{machine.last_seq().value(), machine.state_hash(), machine.row_counts()};
+io::Result<OfflineStores*> NewContent::Sync() {
+  auto synced = stores_->WriteAndSync({});
+  // The first error has the reason.
+  if (const auto error = failure()) return std::unexpected(*error);
+  RETURN_IF_ERROR(synced);
+  return stores_.get();
 }
 
 std::optional<io::Error> NewContent::failure() const {
@@ -60,10 +47,7 @@ std::optional<io::Error> NewContent::failure() const {
 }
 
 io::Result<void> NewContent::Commit(const std::string& snapshot_id) {
-  auto synced = stores_->WriteAndSync({});
-  // The first error has the reason.
-  if (const auto error = failure()) return std::unexpected(*error);
-  if (!synced) return synced;
+  RETURN_IF_ERROR(Sync());
   stores_.reset();
   RETURN_IF_ERROR(io::MarkSnapshot(files_, import_->paths().snapshot, snapshot_id));
   return import_->Commit();

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/store_sink.h"
+#include "backup/import/store_sink.h"
 #include "io/real/data_dir.h"
 #include "stores/backend.h"
 
@@ -24,9 +24,10 @@ class NewContent final : public backup::ImportSink {
 
   std::expected<void, std::string> WriteLog(io::LogBatch batch) override;
   std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override;
-  std::expected<backup::StateTotals, std::string> ApplyLog(LogIndex begin, LogIndex end) override;
   [[nodiscard]] bool HasRow(std::string_view key) const override { return sink_.HasRow(key); }
 
+  // The stores, once all that was written is durable. Errors: the first one of the disk.
+  [[nodiscard]] io::Result<OfflineStores*> Sync();
   // The disk error that has made a write fail, if any.
   [[nodiscard]] std::optional<io::Error> failure() const;
   // Makes everything durable and puts it in the place of the present content, atomically, the state being the snapshot

@@ -2,36 +2,39 @@
 
 #include <utility>
 
-#include "backup/import.h"
+#include "backup/import/import.h"
 #include "common/result.h"
 #include "io/files.h"
 #include "io/real/directory/reserve.h"
 #include "io/real/snapshot_mark.h"
+#include "io/snapshot_id.h"
+#include "sm/read.h"
 #include "stores/damage.h"
+#include "stores/offline_stores.h"
 #include "stores/saved_data.h"
 
 namespace metasrv::stores {
 
 io::Result<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend, NodeStoresOptions options,
                                                          io::EventLoop& loop) {
-  auto stores = std::make_unique<NodeStores>();
+  auto stores = std::make_unique<NodeStores>(backend);
   stores->messages_ = options.messages;
   stores->raft_dir_ = options.raft_dir;
-  RETURN_IF_ERROR(stores->OpenDirectory(backend, options));
-  RETURN_IF_ERROR(stores->OpenOrRepair(backend, options, loop));
+  RETURN_IF_ERROR(stores->OpenDirectory(options));
+  RETURN_IF_ERROR(stores->OpenOrRepair(options, loop));
   io::KeepReserve(backend.files, stores->directory_->paths().meta);
   stores->marker_ = backend.workers.Start("snapshot-mark");
   return stores;
 }
 
-io::Result<void> NodeStores::OpenDirectory(const Backend& backend, const NodeStoresOptions& options) {
-  ASSIGN_OR_RETURN(directory_, io::DataDir::Open(backend.files, options.raft_dir, io::DataDir::Missing::kCreate));
-  if (io::ReleaseReserve(backend.files, directory_->paths().meta)) {
+io::Result<void> NodeStores::OpenDirectory(const NodeStoresOptions& options) {
+  ASSIGN_OR_RETURN(directory_, io::DataDir::Open(backend_.files, options.raft_dir, io::DataDir::Missing::kCreate));
+  if (io::ReleaseReserve(backend_.files, directory_->paths().meta)) {
     messages_.warn("disk of raft_dir full: the reserve was given up for this start; add space");
   }
   if (directory_->is_upstream() && options.on_takeover) options.on_takeover(true);
   if (auto synced = directory_->SyncFound(); !synced || !directory_->is_upstream()) return synced;
-  auto converted = ConvertUpstreamData(backend, *directory_, options.id, messages_);
+  auto converted = ConvertUpstreamData(backend_, *directory_, options.id, messages_);
   if (converted && options.on_takeover) options.on_takeover(false);
   if (!converted && converted.error().kind == io::ErrorKind::kCorrupt) {
     converted.error().detail +=
@@ -40,39 +43,38 @@ io::Result<void> NodeStores::OpenDirectory(const Backend& backend, const NodeSto
   return converted;
 }
 
-io::Result<void> NodeStores::OpenOrRepair(const Backend& backend, const NodeStoresOptions& options,
-                                          io::EventLoop& loop) {
+io::Result<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop) {
   const std::string& meta = directory_->paths().meta;
-  ASSIGN_OR_RETURN(repair_, ReadRepairRecord(backend.files, meta));
+  ASSIGN_OR_RETURN(repair_, ReadRepairRecord(backend_.files, meta));
   RepairRecord record = repair_;
   if (!record.node)
     record = {.node = options.id, .cluster = {}, .voters = options.join, .damaged = {}, .repaired_at = {}};
-  ASSIGN_OR_RETURN(auto damage, ReadDamage(backend.files, meta));
+  ASSIGN_OR_RETURN(auto damage, ReadDamage(backend_.files, meta));
   // The last copy serves as far as it can.
-  if (damage && record.voters.empty()) RETURN_IF_ERROR(backend.files.Remove(io::JoinPath(meta, io::kDamagedName)));
+  if (damage && record.voters.empty()) RETURN_IF_ERROR(backend_.files.Remove(io::JoinPath(meta, io::kDamagedName)));
   if (!damage || record.voters.empty()) {
-    auto opened = OpenStores(backend, options, loop);
+    auto opened = OpenStores(options, loop);
     if (opened || opened.error().kind != io::ErrorKind::kCorrupt) return opened;
     damage = opened.error().detail;
     Close();
   }
-  ASSIGN_OR_RETURN(repair_, SetAside(*directory_, raft_dir_, std::move(record), *damage, backend.clock.WallNow()));
+  ASSIGN_OR_RETURN(repair_, SetAside(*directory_, raft_dir_, std::move(record), *damage, backend_.clock.WallNow()));
   messages_.warn("the data directory is corrupt: " + *damage +
                  ". The node refills it from the other voters, and keeps the data in " +
                  directory_->swap().damaged(repair_.damaged.back()) + " until it votes again. Check the disk");
-  return OpenStores(backend, options, loop);
+  return OpenStores(options, loop);
 }
 
 // The state is read before it is opened for writing, which would delete the tables that a truncated MANIFEST lacks.
-io::Result<void> NodeStores::OpenStores(const Backend& backend, const NodeStoresOptions& options, io::EventLoop& loop) {
+io::Result<void> NodeStores::OpenStores(const NodeStoresOptions& options, io::EventLoop& loop) {
   const io::DataPaths& paths = directory_->paths();
-  ASSIGN_OR_RETURN(const auto applied, SavedData::LastApplied(backend, paths));
-  ASSIGN_OR_RETURN(log_, backend.OpenLog(paths, io::LogUse::kWrite, loop, {applied}, options.on_log_write));
+  ASSIGN_OR_RETURN(const auto applied, SavedData::LastApplied(backend_, paths));
+  ASSIGN_OR_RETURN(log_, backend_.OpenLog(paths, io::LogUse::kWrite, loop, {applied}, options.on_log_write));
   ASSIGN_OR_RETURN(const auto log, log_->Visit(nullptr));
   if (std::string lost = backup::WhatIsLost(log.purged, applied); !lost.empty()) {
     return std::unexpected(io::Error{io::ErrorKind::kCorrupt, std::move(lost)});
   }
-  ASSIGN_OR_RETURN(state_, backend.OpenState(paths, {.on_durable = options.on_durable}, loop));
+  ASSIGN_OR_RETURN(state_, backend_.OpenState(paths, {.on_durable = options.on_durable}, loop));
   return {};
 }
 
@@ -122,8 +124,21 @@ void NodeStores::Close() {
 }
 
 io::Result<void> NodeStores::Discard() {
+  DropReplacement();
   Close();
   return directory_->Discard();
+}
+
+io::Result<NewContent*> NodeStores::BeginReplacement(const Backend& backend) {
+  DropReplacement();
+  ASSIGN_OR_RETURN(replacement_, NewContent::Begin(backend, *directory_));
+  return replacement_.get();
+}
+
+io::Result<void> NodeStores::CommitReplacement() {
+  Close();
+  ASSIGN_OR_RETURN(OfflineStores* const stores, replacement_->Sync());
+  return replacement_->Commit(io::SnapshotId(sm::ReadLastApplied(stores->state()), backend_.clock.WallNow()));
 }
 
 }  // namespace metasrv::stores

@@ -3,10 +3,12 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "common/ids.h"
 #include "io/real/data_dir.h"
 #include "stores/backend.h"
+#include "stores/new_content.h"
 #include "stores/repair_record.h"
 #include "stores/takeover.h"
 
@@ -26,6 +28,8 @@ struct NodeStoresOptions {
 // The data directory of a running node, with both stores open.
 class NodeStores {
  public:
+  explicit NodeStores(Backend backend) : backend_(std::move(backend)) {}
+
   // Locks or creates the directory, makes what it finds durable, takes over the files of databend-meta, and recovers
   // both stores. Corrupt stores are set aside for empty ones, if other voters can refill them. Blocks. Errors: those of
   // DataDir, of the takeover and of the stores.
@@ -48,18 +52,25 @@ class NodeStores {
   // As in damage.h.
   [[nodiscard]] std::string NoteDamage(const std::string& damage) const;
 
+  [[nodiscard]] const std::string& raft_dir() const { return raft_dir_; }
+  // Begins new content beside the running node's, in the place of any earlier one. These two block, and are called off
+  // the loop, one at a time. Errors: those of NewContent::Begin.
+  [[nodiscard]] io::Result<NewContent*> BeginReplacement(const Backend& backend);
+  void DropReplacement() { replacement_.reset(); }
+
   // Closes the stores, and keeps the lock. Called on the loop, or after it stopped.
   void Close();
   // Closes, and empties the directory. Errors: those of DataDir::Discard.
   [[nodiscard]] io::Result<void> Discard();
+  // Closes, and puts the replacement in place. Requires: it is complete. Errors: those of NewContent::Commit.
+  [[nodiscard]] io::Result<void> CommitReplacement();
 
  private:
-  [[nodiscard]] io::Result<void> OpenDirectory(const Backend& backend, const NodeStoresOptions& options);
-  [[nodiscard]] io::Result<void> OpenOrRepair(const Backend& backend, const NodeStoresOptions& options,
-                                              io::EventLoop& loop);
-  [[nodiscard]] io::Result<void> OpenStores(const Backend& backend, const NodeStoresOptions& options,
-                                            io::EventLoop& loop);
+  [[nodiscard]] io::Result<void> OpenDirectory(const NodeStoresOptions& options);
+  [[nodiscard]] io::Result<void> OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop);
+  [[nodiscard]] io::Result<void> OpenStores(const NodeStoresOptions& options, io::EventLoop& loop);
 
+  const Backend backend_;
   std::string raft_dir_;
   RepairRecord repair_;
   Messages messages_;
@@ -67,6 +78,7 @@ class NodeStores {
   std::unique_ptr<io::LogStore> log_;
   std::unique_ptr<io::StateStore> state_;
   std::unique_ptr<io::Worker> marker_;
+  std::unique_ptr<NewContent> replacement_;
 };
 
 }  // namespace metasrv::stores

@@ -36,6 +36,7 @@ MEMORY_LIMIT = r"src/client/memory_limit\.h"  # for its structs
 START_CHECKS = r"src/io/(objects/\w+|s3/location|posix/(posix_file_system|tls))\.h"  # what server/config asks before a start
 SERVER = r"src/server/(?!config/|memory/|commands/|logging/(?!logger|filter))"  # what runs on every platform
 STORES = r"src/io/real/((directory|log|objects|state)/)?\w+\.h"  # without RocksDB
+OFFLINE_COMMANDS = r"src/ctl/(archive|backup|files|history|sources|tenant|terminal|values)/"
 
 # layer -> (own headers it may see, third-party families it may see). A layer always sees its own directory.
 LAYERS = {
@@ -61,6 +62,8 @@ LAYERS = {
     "io_store": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", STORES, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "stores": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", VALUES_OF_CONSENSUS,
                 MESSAGES], {"protobuf", "nlohmann"}),
+    "replay": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", ARCHIVE, r"src/replay/",
+                VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "io_posix": ([r"src/common/", r"src/io/\w+\.h", r"src/io/posix/", VALUES_OF_CONSENSUS], {"openssl"}),
     "io_real": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/posix/", r"src/io/real/",
                  VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "rocksdb"}),
@@ -71,7 +74,8 @@ LAYERS = {
     "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
                     r"src/net/", r"src/server/(access|api)/", MESSAGES], {"protobuf", "nlohmann"}),
     "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/", r"src/net/",
-                r"src/rpc/", r"src/archive/", STORES, r"src/stores/", SERVER, MESSAGES], {"protobuf", "prometheus", "nlohmann"}),
+                r"src/rpc/", r"src/archive/", STORES, r"src/stores/", r"src/replay/", SERVER, MESSAGES],
+               {"protobuf", "prometheus", "nlohmann"}),
     "server_config": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/", r"src/net/",
                        r"src/client/", r"src/usage/", r"src/server/(access|api|config|logging|memory|top)/", ARCHIVE,
                        r"src/archive/archiver/options\.h", r"src/io/posix/thread_workers\.h", START_CHECKS, MESSAGES],
@@ -80,16 +84,18 @@ LAYERS = {
                          r"src/net/", r"src/client/", r"src/server/", r"src/archive/", MESSAGES],
                         {"protobuf", "absl", "nlohmann"}),
     "ctl_offline": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", MEMORY_LIMIT,
-                     r"src/ctl/offline/", VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "nlohmann", "zstd", "zlib"}),
+                     ARCHIVE, r"src/replay/", OFFLINE_COMMANDS, VALUES_OF_CONSENSUS, MESSAGES],
+                    {"protobuf", "absl", "nlohmann", "zstd", "zlib"}),
     "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", r"src/client/",
-             r"src/usage/", r"src/ctl/", r"src/io/(http/|posix/thread_workers\.h)", NET_STATUS, ARCHIVE, MESSAGES],
+             r"src/usage/", r"src/ctl/", r"src/io/(http/|posix/thread_workers\.h)", NET_STATUS, ARCHIVE, STORES,
+             r"src/stores/", r"src/replay/", MESSAGES],
             {"protobuf", "absl", "cli11", "lua", "simdjson", "nlohmann", "zlib"}),
     "bench": ([r"src/common/", r"src/backup/", r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES],
               {"protobuf", "absl", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
                     r"src/backup/", r"src/net/", r"src/rpc/", SERVER, STORES, r"src/stores/",
-                    r"src/archive/", r"src/ctl/offline/", MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),
+                    r"src/archive/", r"src/replay/", OFFLINE_COMMANDS, MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),
 }
 
 # Layers that run the same in both worlds, or are the virtual one: time, randomness, threads and the outside are arguments.

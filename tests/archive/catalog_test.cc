@@ -126,7 +126,9 @@ TEST_F(Catalogs, TakeARestoredClusterForTheEndButNeverAnEmptyOne) {
   EXPECT_EQ(Meant({}), "201:32-32");
   EXPECT_EQ(AtTime(200), "501:10-30");
   NameFull(HistoryNumber(1, Reason::kFirst, 7), 3, 500, 0);
-  EXPECT_EQ(Meant({}), "201:32-32 701:3-3");
+  EXPECT_EQ(Meant({}), "201:32-32");
+  NameLog(HistoryNumber(1, Reason::kFirst, 7), 4, 5, 600, 1);
+  EXPECT_EQ(Meant({}), "201:32-32 701:3-5");
 }
 
 TEST_F(Catalogs, PlanOnlyTheLogObjectsBetweenBaseAndTarget) {

@@ -53,6 +53,16 @@ RC_GTEST_PROP(Names, OfFullBackupsAreReadAsWritten, ()) {
   RC_ASSERT(!ParseFullName(RequestsNameOf(full)) && !ParseRequestsName(NameOf(full)) && !ParseLogName(NameOf(full)));
 }
 
+RC_GTEST_PROP(Names, OfOriginsAreReadAsWrittenAndPrecedeAllHistories, ()) {
+  const HistoryId history = AnyHistory();
+  Origin origin{history.cluster, WallMillis(AnyWidthNumber()), AnyWidthNumber(), std::nullopt};
+  if (*rc::gen::arbitrary<bool>())
+    origin.parent = {ClusterId(AnyWidthNumber()), AnyWidthNumber<std::uint32_t>(), AnyMark().index};
+  RC_ASSERT(ParseOriginName(NameOf(origin)) == origin);
+  RC_ASSERT(!ParseHistory(NameOf(origin)) && io::CheckObjectName(NameOf(origin)));
+  if (history.ordinal > 0) RC_ASSERT(NameOf(origin) < PrefixOf(history));
+}
+
 RC_GTEST_PROP(Names, SortByHistoryAndThenByLastEntry, ()) {
   const HistoryId history = AnyHistory();
   HistoryId other = AnyHistory();

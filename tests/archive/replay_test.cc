@@ -1,4 +1,4 @@
-#include "archive/replay.h"
+#include "replay/replay.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -11,8 +11,9 @@
 
 #include "archive.pb.h"
 #include "archive/full_upload.h"
-#include "backup/verify.h"
+#include "backup/import/verify.h"
 #include "io/sim/disk/inline_workers.h"
+#include "replay/full_reader.h"
 #include "sm/dedup.h"
 #include "sm/knobs.h"
 #include "sm/layout.h"
@@ -26,6 +27,8 @@ namespace metasrv::archive {
 namespace {
 
 using io::ErrorKind;
+using replay::ReadFull;
+using replay::Replayed;
 
 std::size_t Between(std::size_t low, std::size_t high) {
   return *rc::gen::resize(100, rc::gen::inRange(low, high + 1));

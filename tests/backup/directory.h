@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "backup/exporter.h"
-#include "backup/import.h"
-#include "backup/recluster.h"
-#include "backup/store_sink.h"
+#include "backup/format/exporter.h"
+#include "backup/import/import.h"
+#include "backup/import/recluster.h"
+#include "backup/import/store_sink.h"
 #include "io/log_store.h"
 #include "sm/mem_store.h"
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "backup/encode.h"
-#include "backup/json_write.h"
+#include "backup/format/encode.h"
+#include "backup/json/json_write.h"
 
 namespace metasrv::backup {
 namespace {

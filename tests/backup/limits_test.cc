@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "backup/encode.h"
-#include "backup/parse.h"
-#include "backup/request_json.h"
+#include "backup/format/encode.h"
+#include "backup/format/parse.h"
+#include "backup/json/request_json.h"
 #include "common/check.h"
 
 namespace metasrv::backup {

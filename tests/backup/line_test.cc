@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "backup/encode.h"
-#include "backup/parse.h"
+#include "backup/format/encode.h"
+#include "backup/format/parse.h"
 
 namespace metasrv::backup {
 namespace {

@@ -1,4 +1,4 @@
-#include "backup/msgpack_json.h"
+#include "backup/json/msgpack_json.h"
 
 #include <gtest/gtest.h>
 

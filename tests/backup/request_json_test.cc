@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "backup/reply_json.h"
-#include "backup/request_json.h"
+#include "backup/json/reply_json.h"
+#include "backup/json/request_json.h"
 
 namespace metasrv::backup {
 namespace {

@@ -2,7 +2,7 @@
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
-#include "backup/parse.h"
+#include "backup/format/parse.h"
 #include "tests/backup/document.h"
 #include "tests/backup/random_records.h"
 

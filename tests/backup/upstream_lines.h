@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
-#include "backup/exporter.h"
-#include "backup/upstream.h"
+#include "backup/format/exporter.h"
+#include "backup/upstream/upstream.h"
 #include "sim/upstream/upstream_writer.h"
 #include "tests/backup/directory.h"
 

@@ -1,4 +1,4 @@
-#include "backup/verify.h"
+#include "backup/import/verify.h"
 
 #include <gtest/gtest.h>
 
@@ -122,6 +122,8 @@ TEST(Verify, FindsALogThatDoesNotFitItsState) {
   ExpectFinding(applied, R"("LogId":{"leader_id":{"term":3,"node_id":2},"index":42})", "ahead of the log");
   ExpectFinding(applied, R"("LogId":{"leader_id":{"term":2,"node_id":2},"index":40})",
                 "LastApplied is T2-N2.40, but the log has T3-N2.40 there");
+  ExpectFinding(applied, R"("LogId":{"leader_id":{"term":2,"node_id":2},"index":39})",
+                "but the log has T2-N1.39 there");
   ExpectFinding(LineWith("LastApplied"), "", "records but no LastApplied");
   ExpectFinding(R"(["raft_log",{"Committed":{"leader_id":{"term":3,"node_id":2},"index":41})",
                 R"(["raft_log",{"Committed":{"leader_id":{"term":3,"node_id":2},"index":44})", "beyond everything");

@@ -7,8 +7,8 @@
 #include <mutex>
 #include <sstream>
 
-#include "ctl/archive/prefetching_store.h"
-#include "ctl/archive/retrying_store.h"
+#include "ctl/bucket/prefetching_store.h"
+#include "ctl/bucket/retrying_store.h"
 #include "io/sim/bucket/sim_bucket.h"
 
 namespace metasrv::ctl {

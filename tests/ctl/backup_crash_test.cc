@@ -6,7 +6,7 @@
 #include <sstream>
 #include <string>
 
-#include "ctl/offline/backup_file.h"
+#include "ctl/files/backup_file.h"
 #include "io/files.h"
 #include "io/sim/disk/sim_file_system.h"
 

@@ -1,4 +1,4 @@
-#include "ctl/offline/backup_file.h"
+#include "ctl/files/backup_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,8 +12,8 @@
 #include <tuple>
 
 #include "common/prng.h"
-#include "ctl/offline/packing.h"
-#include "ctl/offline/progress.h"
+#include "ctl/files/packing.h"
+#include "ctl/terminal/progress.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/thread_workers.h"

@@ -1,4 +1,4 @@
-#include "ctl/command_line.h"
+#include "ctl/cli/command_line.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

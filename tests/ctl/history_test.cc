@@ -3,24 +3,21 @@
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
-#include <fstream>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <sstream>
 #include <string>
 #include <vector>
 
-#include "backup/exporter.h"
+#include "backup/format/exporter.h"
+#include "ctl/cli/run.h"
 #include "ctl/history/undo_plan.h"
-#include "ctl/run.h"
-#include "io/posix/os_clock.h"
-#include "io/posix/posix_file_system.h"
-#include "io/posix/thread_workers.h"
+#include "io/files.h"
 #include "sim/model/model.h"
 #include "tests/archive/recording.h"
+#include "tests/ctl/tool_backends.h"
 #include "tests/sm/random_commands.h"
 #include "tests/sm/scanner.h"
-#include "tests/support/temp_dir.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -29,16 +26,6 @@ using ::testing::HasSubstr;
 using Arguments = std::vector<std::string>;
 using Lines = std::vector<nlohmann::json>;
 using Records = std::map<std::string, meta::SeqV>;
-
-class MemoryScratch final : public ScratchStore {
- public:
-  sm::Store& store() override { return store_; }
-  void WaitUntil(const std::function<bool()>& is_done) override { CHECK(is_done()); }
-  io::Error failure() const override { return {}; }
-
- private:
-  sm::MemStore store_;
-};
 
 std::size_t Between(std::size_t low, std::size_t high) {
   return *rc::gen::resize(100, rc::gen::inRange(low, high + 1));
@@ -53,7 +40,9 @@ class Past {
     std::uint64_t time_ms = 0;
   };
 
-  Past() { source_.archive.temp_dir = directory_.path(); }
+  Past() {
+    tool_.backends.open_store = [this](const std::string&) { return archive_.objects.Connect(); };
+  }
 
   void Add(const pb::Command& command) {
     recording_.Add(command);
@@ -80,7 +69,13 @@ class Past {
       const std::size_t first = std::exchange(end, Between(end + 1, last())) + 1;
       recording_.WriteLog(archive_, first, end);
     }
-    source_.archive.url = "memory";
+    source_.url = "memory://";
+  }
+
+  void WriteWholeArchive() {
+    recording_.WriteFull(archive_, 1);
+    recording_.WriteLog(archive_, 2, last());
+    source_.url = "memory://";
   }
 
   void WriteBackup(std::size_t first_entry, std::size_t state) {
@@ -90,29 +85,30 @@ class Past {
     const auto purged = first_entry == 0 ? std::nullopt : std::optional(recording_.entries()[first_entry - 1].entry.id);
     backup::Exporter exporter({NodeId(1), std::nullopt, entries.back().id, purged,
                                std::make_unique<io::VectorCursor>(entries), recording_.StateAt(state).NewSnapshot()});
-    source_.db = directory_ / "backup";
-    std::ofstream file(source_.db);
-    for (std::string line; exporter.Next(&line);) file << line << "\n";
+    std::string text;
+    for (std::string line; exporter.Next(&line);) text += line + "\n";
+    source_.url = "/backup";
+    CHECK(io::ReplaceFile(tool_.files, source_.url, text).has_value());
   }
 
   // None after an error, which errors() has.
   std::optional<Lines> Run(Arguments arguments) {
-    const bool is_file = !source_.db.empty();
-    arguments.insert(arguments.end(), {is_file ? "--db" : "--archive", is_file ? source_.db : source_.archive.url,
-                                       "--temp-dir", directory_.path(), "--output", "json", "--show-secrets"});
+    arguments.insert(arguments.end(), {source_.url == "/backup" ? "--db" : "--archive", source_.url, "--temp-dir", "/",
+                                       "--output", "json", "--show-secrets"});
     std::stringstream out;
-    const Terminal terminal{
-        io::PosixFileSystem(), io::ThreadWorkers(), clock_, client::ReadSystemMemory(), in_, out, err_};
-    if (ctl::Run(std::move(arguments), std::nullopt, {}, backend_, terminal) != 0) return std::nullopt;
+    if (ctl::Run(std::move(arguments), std::nullopt, tool_.backends, TerminalTo(out)) != 0) return std::nullopt;
     Lines lines;
     for (std::string line; std::getline(out, line);) lines.push_back(nlohmann::json::parse(line));
     return lines;
   }
 
-  std::expected<UndoPlan, std::string> PlanUndo(std::size_t index, std::uint64_t now_ms = 0) {
-    const Terminal terminal{
-        io::PosixFileSystem(), io::ThreadWorkers(), clock_, client::ReadSystemMemory(), in_, err_, err_};
-    return UndoPlan::Make(*Timeline::Open(source_, backend_, terminal).value(), LogIndex(index), WallMillis(now_ms));
+  std::expected<UndoPlan, std::string> PlanUndo(const std::string& entries, const UndoFilter& filter = {},
+                                                const UndoPlan::Limits& limits = {}) {
+    const Terminal terminal = TerminalTo(err_);
+    const auto timeline = Timeline::Open({source_, tool_.backends, terminal, "/"}).value();
+    const UndoSelection selection = UndoSelection::Of({.entries = entries, .filter = filter}, terminal).value();
+    RETURN_IF_ERROR(timeline->Select(selection.last));
+    return UndoPlan::Make(*timeline, selection, limits);
   }
 
   // A point as the operator gives it, and the records that the model shows there.
@@ -136,14 +132,15 @@ class Past {
   [[nodiscard]] std::string errors() const { return err_.str(); }
 
  private:
-  test::TempDir directory_;
+  Terminal TerminalTo(std::ostream& out) {
+    return {tool_.files, tool_.workers, tool_.clock, client::ReadSystemMemory(), in_, out, err_};
+  }
+
+  ToolBackends tool_;
   archive::Recording recording_;
   archive::TestArchive archive_;
   std::vector<Step> steps_{2};  // by log index
-  TimelineSource source_;
-  const ArchiveBackend backend_{.open_store = [this](const std::string&) { return archive_.objects.Connect(); },
-                                .open_scratch = [](const std::string&) { return std::make_unique<MemoryScratch>(); }};
-  io::OsClock clock_;
+  SourceOptions source_;
   std::istringstream in_;
   std::ostringstream err_;
 };
@@ -230,27 +227,27 @@ std::map<std::string, std::pair<std::string, std::uint64_t>> ValuesAndExpiries(c
   return values;
 }
 
-RC_GTEST_PROP(AnyPast, UndoOfTheLastEntryRestoresEveryValue, ()) {
+RC_GTEST_PROP(AnyPast, UndoOfTheLastEntriesRestoresEveryValue, ()) {
   Past past;
   past.AddAnyCommands();
   past.WriteAnySource();
+  const std::size_t first = Between(2, past.last());
   const std::uint64_t now_ms = past.step(past.last()).time_ms + Between(0, 70);
   sim::Model live = past.step(past.last()).model;
-  if (const auto plan = past.PlanUndo(past.last(), now_ms)) {
+  if (const auto plan = past.PlanUndo(std::to_string(first) + "..", {}, {WallMillis(now_ms)})) {
     pb::Command undo;
     undo.set_time_ms(now_ms);
     for (const auto& [key, one] : plan->keys) {
       const auto record = live.Get(key, now_ms);
-      RC_ASSERT(one.StatusIn(record, WallMillis(now_ms)) == KeyUndo::Status::kPending);
-      const bool has_effect = one.old == nullptr ? record.has_value() : sim::ModelVisible(*one.old, now_ms);
-      RC_ASSERT(has_effect);
+      const KeyUndo::Status status = one.StatusIn(record ? &*record : nullptr, WallMillis(now_ms));
+      RC_ASSERT(status == (one.IsRewrite() ? KeyUndo::Status::kReverted : KeyUndo::Status::kPending));
       one.AddTo(*undo.mutable_transaction(), key, record ? record->seq() : 0);
     }
     RC_ASSERT(live.Apply(undo).reply.transaction().success());
   } else {
     RC_ASSERT(plan.error().contains("has changed no key"));
   }
-  RC_ASSERT(ValuesAndExpiries(live, now_ms) == ValuesAndExpiries(past.step(past.last() - 1).model, now_ms));
+  RC_ASSERT(ValuesAndExpiries(live, now_ms) == ValuesAndExpiries(past.step(first - 1).model, now_ms));
 }
 
 pb::Command DeleteAt(std::uint64_t time_ms, const std::string& key) {
@@ -260,28 +257,94 @@ pb::Command DeleteAt(std::uint64_t time_ms, const std::string& key) {
   return command;
 }
 
-TEST(Undo, SeesThatADeletedKeyWasWrittenAndDeletedAgain) {
-  Past past;
-  for (const std::uint64_t time_ms : {1000, 2000}) {
-    past.Add(archive::PutAt(time_ms, "k", std::to_string(time_ms)));
-    past.Add(DeleteAt(time_ms, "k"));
+// Entries 2 and 3 give "a" and "b" the value "old".
+class Undoing : public ::testing::Test {
+ protected:
+  Undoing() {
+    for (const char* key : {"a", "b"}) Write("setup", key, "old");
   }
-  past.WriteBackup(0, past.last());
-  const UndoPlan plan = past.PlanUndo(3).value();
-  EXPECT_EQ(plan.keys.at("k").StatusIn(std::nullopt, WallMillis(3000)), KeyUndo::Status::kConflict);
-  EXPECT_EQ(plan.keys.at("k").later, LogIndex(4));
-  EXPECT_EQ(plan.later_count, 2U);
+
+  void Write(const std::string& query, const std::string& key, const std::string& value,
+             const std::string& address = "10.0.0.1:5") {
+    pb::Command command = archive::PutAt(1000, key, value);
+    command.mutable_origin()->set_query_id(query);
+    command.mutable_origin()->set_address(address);
+    past_.Add(command);
+  }
+
+  std::expected<UndoPlan, std::string> Plan(const std::string& entries, const UndoFilter& filter = {},
+                                            const UndoPlan::Limits& limits = {}) {
+    past_.WriteWholeArchive();
+    return past_.PlanUndo(entries, filter, limits);
+  }
+
+  // Of "a", when the cluster has `value` there.
+  static KeyUndo::Status StatusWith(const UndoPlan& plan, const std::string& value) {
+    meta::SeqV live;
+    live.set_data(value);
+    return plan.keys.at("a").StatusIn(&live, WallMillis(2000));
+  }
+
+  Past past_;
+};
+
+TEST_F(Undoing, AQueryRevertsItsNetEffectAndNoOtherWrite) {
+  Write("q", "a", "first");
+  Write("other", "b", "wanted");
+  Write("q", "a", "second");
+  const UndoPlan plan = Plan("", {.query = "q"}).value();
+  EXPECT_EQ(plan.keys.size(), 1U);
+  EXPECT_EQ(plan.keys.at("a").old->data(), "old");
+  EXPECT_EQ(StatusWith(plan, "second"), KeyUndo::Status::kPending);
+  EXPECT_EQ(StatusWith(plan, "old"), KeyUndo::Status::kReverted);
+  EXPECT_EQ(StatusWith(plan, "first"), KeyUndo::Status::kConflict);
 }
 
-TEST(Undo, DoesNotTakeTheSameSeqOfAnotherClusterForItsOwnWrite) {
-  Past past;
-  past.Add(archive::PutAt(1000, "k", "mistake"));
-  past.WriteBackup(0, past.last());
-  const KeyUndo undo = past.PlanUndo(2).value().keys.at("k");
-  meta::SeqV live = *undo.written;
-  EXPECT_EQ(undo.StatusIn(live, WallMillis(2000)), KeyUndo::Status::kPending);
-  live.set_data("precious");
-  EXPECT_EQ(undo.StatusIn(live, WallMillis(2000)), KeyUndo::Status::kConflict);
+TEST_F(Undoing, AKeyThatWasChangedAndChangedBackIsNoConflict) {
+  for (const char* value : {"mistake", "later", "mistake"}) Write(value, "a", value);
+  EXPECT_EQ(StatusWith(Plan("4").value(), "mistake"), KeyUndo::Status::kPending);
+}
+
+TEST_F(Undoing, AWriteOfAnotherClientBetweenTwoOfTheStatementIsAConflict) {
+  Write("q", "a", "first");
+  Write("other", "a", "wanted");
+  Write("q", "a", "second");
+  const UndoPlan plan = Plan("", {.query = "q"}).value();
+  EXPECT_EQ(StatusWith(plan, "second"), KeyUndo::Status::kConflict);
+  EXPECT_EQ(plan.keys.at("a").later, LogIndex(5));
+}
+
+TEST_F(Undoing, ARangeTakesOnlyTheClientAndThePrefixOfItsFilter) {
+  Write("", "a", "mistake");
+  Write("", "b", "wanted", "10.0.0.10:5");
+  EXPECT_EQ(Plan("4..5", {.client = "10.0.0.1"}).value().keys.begin()->first, "a");
+  EXPECT_EQ(Plan("4..5", {.client = "10.0.0.1"}).value().keys.size(), 1U);
+  EXPECT_EQ(Plan("4..5", {.prefix = "b"}).value().keys.begin()->first, "b");
+  EXPECT_THAT(Plan("4..5", {.login = "nobody"}).error(), HasSubstr("has changed no key"));
+}
+
+TEST_F(Undoing, OneEntryNamesTheOthersOfItsStatementOrItsConnection) {
+  Write("q", "a", "1");
+  Write("", "c", "1");
+  Write("q", "b", "1");
+  Write("", "d", "1");
+  EXPECT_THAT(Plan("6").value().siblings, HasSubstr("(1):\n  entry 4: a\nRevert all with `undo --query q`"));
+  EXPECT_THAT(Plan("5").value().siblings, HasSubstr("entry 7: d\nRevert all with `undo 5..7 --client 10.0.0.1:5`"));
+}
+
+TEST_F(Undoing, LeavesIdGeneratorsAndWarnsOfAVacuum) {
+  Write("q", "__fd_id_gen/table_id", "1");
+  Write("q", "__fd_table_by_id/7", "meta");
+  Write("vacuum", "__fd_table_lvt/7", "now");
+  EXPECT_THAT(Plan("4").error(), HasSubstr("only locks, leases and id generators"));
+  const UndoPlan plan = Plan("", {.query = "q"}).value();
+  EXPECT_EQ(plan.keys.size(), 1U);
+  EXPECT_THAT(plan.warnings.at("__fd_table_by_id/7"), HasSubstr("vacuum of this table began at entry 6"));
+}
+
+TEST_F(Undoing, ThatDoesNotFitIntoMemoryIsRefused) {
+  Write("q", "a", std::string(5000, 'x'));
+  EXPECT_THAT(Plan("4", {}, {WallMillis(), 4000}).error(), HasSubstr("Undo it in parts"));
 }
 
 TEST(PurgedBackup, HasRequestsBeforeItsStateAndChangesAfterIt) {
@@ -296,8 +359,8 @@ TEST(PurgedBackup, HasRequestsBeforeItsStateAndChangesAfterIt) {
   EXPECT_EQ(DescribeJson(past.Run({"get", "--key", "k", "--at", "@2.5"}).value().at(0)), "2:in the state");
   EXPECT_FALSE(past.Run({"get", "--key", "k", "--at", "@1.5"}));
   EXPECT_THAT(past.errors(), HasSubstr("the backup has no state at"));
-  EXPECT_THAT(past.PlanUndo(3).error(), HasSubstr("the backup has no state at entry 2"));
-  EXPECT_EQ(past.PlanUndo(4).value().keys.at("k").old->data(), "in the state");
+  EXPECT_THAT(past.PlanUndo("3").error(), HasSubstr("the backup has no state at entry 2"));
+  EXPECT_EQ(past.PlanUndo("4").value().keys.at("k").old->data(), "in the state");
 }
 
 }  // namespace

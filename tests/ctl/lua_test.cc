@@ -3,9 +3,9 @@
 
 #include <sstream>
 
-#include "ctl/commands.h"
-#include "ctl/lua_environment.h"
-#include "ctl/lua_transaction.h"
+#include "ctl/cli/commands.h"
+#include "ctl/lua/environment.h"
+#include "ctl/lua/transaction.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/thread_workers.h"

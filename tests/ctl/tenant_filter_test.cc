@@ -1,6 +1,6 @@
 // metactl.md §4.15.
 
-#include "ctl/tenant_filter.h"
+#include "ctl/tenant/filter.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,6 +9,8 @@
 #include <sstream>
 #include <string>
 #include <vector>
+
+#include "tests/ctl/tool_backends.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -67,19 +69,28 @@ struct Outcome {
   std::string summary;
 };
 
+// Moves to its temporary state within the first few lines.
+struct SmallTable {
+  ToolBackends tool;
+  SpillTable rows{[this] { return replay::TempState::Create(tool.stores, "/", {}); }, 500};
+};
+
 Outcome Filter(const Lines& lines, const TenantFilterOptions& options) {
-  TenantFilter filter(options);
+  SmallTable table;
+  TenantFilter filter(options, table.rows);
   for (std::size_t i = 0; i < lines.size(); ++i) {
     if (const auto added = filter.Add(i + 1, LineOf(lines[i])); !added) return {.error = added.error()};
   }
   filter.Finish();
-  Outcome outcome{.summary = filter.Summary()};
-  if (!filter.problems().empty()) outcome.error = filter.problems().front();
+  Outcome outcome{.summary = filter.Summary(filter.log_lines())};
+  EXPECT_FALSE(table.rows.failure());
+  outcome.error = filter.problems().At(0);
   for (std::size_t i = 1; i <= lines.size(); ++i) {
     if (filter.Keeps(i)) outcome.kept += (outcome.kept.empty() ? "" : " ") + std::to_string(i);
   }
-  for (const std::string& note : filter.notes())
+  filter.notes().ForEach([&](std::uint64_t, std::string_view note) {
     outcome.orphans += note.starts_with("filter-tenant: drop snapshot orphan at line ") ? 1 : 0;
+  });
   return outcome;
 }
 
@@ -172,7 +183,8 @@ TEST(TenantFilter, TheCompleteRunOfTheSpecificationKeepsItsLines) {
                        "__fd_database_id_to_name/11 = -",
                        "__fd_id_gen/database_id = -",
                        "__fd_token/tb/x = -"};
-  TenantFilter filter({.tenant = "ta"});
+  SmallTable table;
+  TenantFilter filter({.tenant = "ta"}, table.rows);
   std::string kept;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     ASSERT_TRUE(filter.Add(i + 1, lines[i] == "[]" ? "" : LineOf(lines[i])).has_value());
@@ -182,7 +194,7 @@ TEST(TenantFilter, TheCompleteRunOfTheSpecificationKeepsItsLines) {
   EXPECT_EQ("5 7 9 10 11 ", kept);
   EXPECT_EQ(Lines{lines.front()}, filter.headers());
   EXPECT_EQ("filter-tenant: total=11, header=1, raft_log_skipped=2, state_machine=8, kept=5, dropped=3",
-            filter.Summary());
+            filter.Summary(filter.log_lines()));
 }
 
 TEST(TenantFilter, WhatNobodyClaimsCanBeKeptOrDropped) {

@@ -1,6 +1,6 @@
 // metactl.md §4.14.
 
-#include "ctl/value_text.h"
+#include "ctl/values/value_text.h"
 
 #include <gtest/gtest.h>
 

@@ -2,11 +2,13 @@
 
 import http.server
 import os
+import re
 import threading
 
+import archives
 from client import Client, Watch
-from fixture import ROOT, UPSTREAM, DatabendTest, EngineError, main_in_own_network
-from harness import read
+from fixture import ROOT, STABLE_LEADER, UPSTREAM, DatabendTest, EngineError, main_in_own_network
+from harness import metactl, read, wait_for
 
 # The statements write a key with each of these first segments, after "__fd_".
 KINDS = """
@@ -51,7 +53,9 @@ class Objects(DatabendTest):
     def test_statements_on_every_kind_of_object_have_the_same_results_on_both_servers(self):
         self.start_iceberg_catalog()
         self.start_upstream()
-        endpoints = self.start_cluster()
+        url = self.path("archive")
+        endpoints = self.start_cluster(archives.template(url=url) + STABLE_LEADER)
+        wait_for("the first full backup", lambda: archives.status(url))
         watch = Watch(self.enterContext(Client(endpoints[2])), {"key": "", "key_end": "~"}, "end")
         upstream, ours = self.start_engine([UPSTREAM], "on-upstream").Session(), self.start_engine(endpoints).Session()
         for statement, error in statements():
@@ -60,6 +64,10 @@ class Objects(DatabendTest):
             self.assertEqual(expected, outcome(ours, statement), statement)
         written = {message["event"]["key"].split("/")[0].removeprefix("__fd_") for message in watch.finish()[:-1]}
         self.assertEqual(KINDS, sorted(written))
+        archives.archived_write(self.nodes, url, "archived")
+        history = metactl("history", "--prefix", "", "--archive", url).stdout
+        self.assertIn("schema: (id Int32 NULL, name String NULL, price Decimal(8, 2) NULL DEFAULT 1.5", history)
+        self.assertEqual([], re.findall(r".*(?:unknown-prefix|decode-error|\d bytes>).*", history))
 
 
 if __name__ == "__main__":

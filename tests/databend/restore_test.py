@@ -1,4 +1,4 @@
-"""A restore to a time, while the engine and its caches keep running."""
+"""Restores while the engine and its caches keep running."""
 
 import shutil
 import unittest
@@ -54,6 +54,22 @@ class Restore(DatabendTest):
         self.assertGreater(table_id(session, "later"), discarded_id)  # the id names the directory of the table's files
         session.execute("INSERT INTO changed SELECT n FROM later")
         self.assertEqual([0, 1, 2, 9], numbers(session, "SELECT n FROM changed ORDER BY n"))
+
+    def test_three_nodes_that_lose_all_directories_come_back_by_themselves(self):
+        url = self.path("archive")
+        endpoints = self.start_cluster(archives.template(url=url, if_empty="restore", upload_interval="200ms") + STABLE_LEADER)
+        session = self.start_engine(endpoints).Session()
+        session.execute("CREATE TABLE kept AS SELECT number AS n FROM numbers(3)")
+        archives.archived_write(self.nodes, url, "end")
+        for node in self.nodes:
+            node.kill()
+            shutil.rmtree(node.raft_dir)
+        for node in self.nodes:
+            node.start()
+        for node in self.nodes:
+            node.wait_ready()
+        session.execute("INSERT INTO kept VALUES (3)")
+        self.assertEqual([0, 1, 2, 3], numbers(session, "SELECT n FROM kept ORDER BY n"))
 
 
 if __name__ == "__main__":

@@ -106,7 +106,7 @@ class ArchiveTest(ClusterTest):
 
     def copy_history(self, folder):
         """As a second leader or cluster would have written it."""
-        history, = glob.glob(f"{self.root}/*/*")
+        history, = glob.glob(f"{self.root}/*/*-first")
         return shutil.copytree(history, os.path.join(os.path.dirname(history), folder))
 
     def test_status_prints_the_interval_the_full_backups_the_size_and_foreign_objects(self):
@@ -114,7 +114,8 @@ class ArchiveTest(ClusterTest):
         text = metactl("backup", "status", self.url).stdout
         end = f"{self.after['e']['time']} (entry {self.index('e')})"
         self.assertRegex(text, rf"  History {self.history}\n    Began: .*new.*\n    Encryption: none\n    Size: .* in \d+ objects\n"
-                               rf"    Restorable: .* to {re.escape(end)}, .*s ago\n(      Full backup: .*\n){{2}}Size: ")
+                               rf"    Restorable: .* to {re.escape(end)}, .*s ago\n(      Full backup: .*\n){{2}}"
+                               rf"Lineage:\n  {self.history}: began empty\nSize: ")
         self.assertIn(f"Foreign objects: 1, which are ignored\nEnd: {end} of history {self.history}, ", text)
         self.assertEqual(sum(os.path.getsize(path) for path in glob.glob(f"{self.root}/*/*/*/*")), archives.status(self.url)["bytes"])
 

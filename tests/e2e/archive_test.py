@@ -168,11 +168,12 @@ class Disaster(Archived):
 
         new = archives.result_of("upsert", "--grpc-api-address", self.nodes[1].grpc_address, "--key", "new", "--value", "v")["result"]
         self.assertGreater(new["seq"], max(seq for seq, _ in at_end.values()) + len(writer.begun))
-        wait_for("the new history", lambda: archives.end_of(self.url)["time_ms"] >= new["meta"]["proposed_at_ms"])
+        wait_for("the new history", lambda: any(interval["to"]["time_ms"] >= new["meta"]["proposed_at_ms"]
+                                                for history in archives.histories_of(self.url) for interval in history["intervals"]))
         self.destroy_disks()
         first, *_, second = archives.histories_of(self.url)
         self.assertEqual((old["history"], old["objects"], "first"), (first["history"], first["objects"], second["reason"]))
-        result, keys = self.restored_keys("second")
+        result, keys = self.restored_keys("second", "--history", second["history"])
         self.assertEqual((second["history"], {**restored, "new": (new["seq"], b"v")}), (result["archive"]["history"], keys))
         self.assertGreater(result["last_seq"], new["seq"] + 10**11)
         result, keys = self.restored_keys("again", *moment)
@@ -272,7 +273,8 @@ class InS3(Disaster, ClusterTest):
         self.server.start()
 
     def check_objects(self, history):
-        listed = [line.split()[2:] for line in self.server.aws("s3", "ls", "--recursive", "s3://backups/meta/").decode().splitlines()]
+        listed = [line.split()[2:] for line in self.server.aws("s3", "ls", "--recursive", "s3://backups/meta/").decode().splitlines()
+                  if not line.endswith(".origin")]
         self.assertEqual((history["objects"], history["bytes"]), (len(listed), sum(int(size) for size, _ in listed)))
         full = history["intervals"][0]["full_backups"][0]
         self.server.aws("s3", "cp", f"s3://backups/meta/{full['object']}", self.path("full.jsonl.zst"))

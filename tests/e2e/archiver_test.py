@@ -51,7 +51,7 @@ class ArchiverTest(ClusterTest):
 
     def histories(self):
         """The reason for each history, oldest first."""
-        return [os.path.basename(path).split("-")[2] for path in self.objects("*")]
+        return [os.path.basename(path).split("-")[2] for path in self.objects("*-*-*")]
 
     def log_ranges(self):
         """(first, last) of each log object, by the last."""

@@ -52,10 +52,10 @@ class HistoryTest(ClusterTest):
         self.start_all()
         self.transact(put(ROLE, field(1, b"analyst") + field(2, VERSIONS) + VERSIONS))
 
-    def transact(self, request, node=None):
+    def transact(self, request, node=None, query_id=QUERY_ID):
         port = (node or self.nodes[0]).grpc
         with Connection(port) as connection:
-            connection.ask("Transaction", request, log_in(port), queryid=QUERY_ID.encode())
+            connection.ask("Transaction", request, log_in(port), queryid=query_id.encode())
             self.assertIsNotNone(connection.first_message())
         self.wait_archived()
 
@@ -120,6 +120,18 @@ class Undo(HistoryTest):
                             rf"__fd_table/42/books: by entry {later['index']}\n.*\(entry {later['index']}\), by root at .*{QUERY_ID}")
         self.assertEqual(before, records_of(self.nodes[0]))
 
+    def test_a_query_is_undone_in_one_transaction_without_waiting_for_the_archive(self):
+        self.start_from_backup(1)
+        node, = self.nodes
+        before = records_of(node)
+        for request in (delete("__fd_table/42/books"), put("__fd_id_gen/table_id", b""), delete(ROLE)):
+            with Connection(node.grpc) as connection:
+                connection.ask("Transaction", request, log_in(node.grpc), queryid=b"several")
+                self.assertIsNotNone(connection.first_message())
+        *_, summary = self.rows("undo", "--query", "several", "--grpc-api-address", node.grpc_address, "--apply")
+        self.assertEqual((3, 2, 1), (summary["entries"], summary["reverted"], summary["transactions"]))
+        self.assertEqual(before, records_of(node))
+
     def test_another_cluster_is_refused(self):
         self.start_from_backup(1)
         self.transact(delete(ROLE))
@@ -152,7 +164,6 @@ class Undo(HistoryTest):
         deleted, = self.rows("history", first)
         self.expect_refusal(self.undo(deleted["index"], "--apply"), "too large for one transaction.*--in-steps")
         self.transact(put(first, before[first]))  # as an interrupted undo leaves it
-        self.expect_refusal(self.undo(deleted["index"], "--apply"), "have their old values again")
         *_, summary = self.rows("undo", str(deleted["index"]), "--grpc-api-address", node.grpc_address, "--apply", "--in-steps")
         self.assertEqual((count - 1, 0), (summary["reverted"], summary["pending"]))
         self.assertGreater(summary["transactions"], 20)
@@ -191,11 +202,12 @@ class Manual(HistoryTest):
     def test_undo_a_mistake_works_as_written(self):
         self.start_from_backup(1)
         role = self.nodes[0].get(ROLE)
-        self.transact(delete(ROLE))
+        self.transact(delete(ROLE), query_id="drop-role")
         find, _, undo = blocks_of("Undo a mistake")
         index = self.rows("history", ROLE)[-1]["index"]
         names = {"file:///mnt/backups/meta": self.url, "meta-1:9191": self.nodes[0].grpc_address, "default": "test_tenant",
-                 "--key-file /etc/databend/backup.key": f"--temp-dir {self.directory}", "48213": str(index), "48212": str(index - 1)}
+                 "--key-file /etc/databend/backup.key": f"--temp-dir {self.directory}", "7c0e5e0a-5b0f-4c5e-9a53-0d6f3c1e8b42": "drop-role",
+                 "48212": str(index - 1)}
         script = re.sub("|".join(map(re.escape, names)), lambda found: names[found[0]], find + undo)
         done = subprocess.run(["bash", "-ec", script], capture_output=True, text=True, timeout=PATIENCE_SECONDS,
                               env={**os.environ, "PATH": BIN + os.pathsep + os.environ["PATH"]})

@@ -161,15 +161,12 @@ class LostVolume(Lifecycle):
         self.assertEqual(0, nodes[0].stop())
         self.expect_served([nodes[0].start().wait_ready()], expected)
 
-    def test_a_late_claim_stops_a_node_that_has_acknowledged_a_write_and_keeps_that_write(self) -> None:
+    def test_a_late_claim_does_not_stop_a_node_that_has_acknowledged_a_write(self) -> None:
         nodes = self.cluster(3)
         expected = self.write(nodes[0], 3, "before")
         self.bootstrap_unseen(nodes, write_meanwhile=True)
-        self.assertEqual(1, nodes[0].wait_exit())
-        self.assertIn("export", nodes[0].error())
-        with nodes[1].frozen(), nodes[2].frozen():
-            self.assertEqual(1, nodes[0].start().wait_exit())
-        self.assertEqual(["meanwhile"], list(keys_of(metactl("export", "--raft-dir", nodes[0].raft_dir).stdout)))
+        wait_for("the finding", lambda: "runs as another cluster" in nodes[1].ctl("status").stderr)
+        self.assertEqual(["meanwhile"], list(keys_of(nodes[0].export())))
         self.expect_served(nodes[1:], expected)
         self.lose_volume(nodes[0])
         self.expect_to_return(nodes[0], "before/0")

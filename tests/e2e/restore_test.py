@@ -43,7 +43,7 @@ class Restore(ClusterTest):
         wait_for("every node to export the same state",
                  lambda: len({json.dumps(sorted(keys_of(node.export()).items()), default=str) for node in nodes}) == 1)
 
-    def test_a_member_that_the_restore_left_out_ends_soon_and_says_why(self):
+    def test_a_member_that_the_restore_left_out_does_not_serve_and_says_why(self):
         nodes = self.restored_cluster()
         for node in nodes:
             node.start()
@@ -57,8 +57,8 @@ class Restore(ClusterTest):
             self.restore(node, nodes, backup)
         for node in nodes:
             node.start()
-        self.assertEqual(1, nodes[2].process.wait(timeout=30), nodes[2].output())
-        self.assertIn("node 3 belongs to another cluster than node ", nodes[2].output())
+        wait_for("the reason", lambda: nodes[2].must_live() and "node 3 belongs to another cluster than " in nodes[2].output())
+        self.assertTrue(nodes[2].failed_checks())
 
 
 if __name__ == "__main__":

@@ -44,7 +44,9 @@ class FilterTenant(ClusterTest):
         self.assertEqual(expected, keys_of(read(output)))
         self.assertEqual(4, len(expected))
         restored = metactl("restore", "--db", crashed, "--raft-dir", f"1={self.path('new')}", "--initial-cluster", f"1=localhost:{node.raft}")
-        self.assertIn("their state hash may be another one", restored.stdout)
+        state_hash, = (line for line in metactl("verify", "--from", crashed).stdout.splitlines() if line.startswith("StateHash"))
+        self.assertIn(state_hash, restored.stdout)
+        self.assertEqual(5, len(keys_of(metactl("export", "--raft-dir", self.path("new")).stdout)))
 
     def test_a_failure_leaves_the_output_as_it_was_and_prints_no_line(self):
         record = '["state_machine/0",{"GenericKV":{"key":"__other/101","value":{"seq":1,"meta":null,"data":[]}}}]\n'

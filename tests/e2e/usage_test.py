@@ -45,7 +45,7 @@ class UsageTest(unittest.TestCase):
     def test_the_commands_of_a_command_are_completed_and_in_the_manual_page(self):
         self.assertEqual(["status", "verify"], complete("databend-metactl", "backup", "")[:2])
         self.assertEqual(["--key-file"], complete("databend-metactl", "backup", "verify", "file:///a", "--k"))
-        self.assertEqual([], complete("databend-metactl", "verify", "--k"))
+        self.assertEqual([], complete("databend-metactl", "backup", "verify", "--state"))
         self.assertEqual(["json"], complete("databend-metactl", "backup", "status", "--output", "j"))
         self.assertRegex(help_as("databend-metactl", "man"), r"\.SS backup verify\n.*\n\.TP\n\\fIURL")
 

@@ -27,7 +27,7 @@ TEST_P(LogStoreContract, TheNameOfTheDiskStaysAndANewStoreHasNone) {
 TEST_P(LogStoreContract, TheDirectoryRecordStaysAndANewStoreHasNone) {
   EXPECT_EQ(world_->store().Load()->record, std::nullopt);
   io::LogBatch batch;
-  batch.record = {{"meta-1", 28004}, Incarnation(1), Incarnation(2), ClusterId(3), ClusterId(4), true};
+  batch.record = {{"meta-1", 28004}, Incarnation(1), Incarnation(2), ClusterId(3), ClusterId(4)};
   Write(batch);
   Write(Appending(TextEntries(1, 0, 1)));
   CrashAndOpen();

@@ -142,19 +142,15 @@ TEST(EmptySingleNode, ThatIsClaimedBeforeAnyWriteAsksToBeDiscarded) {
   EXPECT_TRUE(machine.exit->join == world[2].endpoint || machine.exit->join == world[3].endpoint);
 }
 
-TEST(EmptySingleNode, ThatIsClaimedAfterAWriteStopsServingForGood) {
+TEST(EmptySingleNode, ThatIsClaimedAfterAWriteKeepsServingItsData) {
   NodeWorld world;
   const Machine& machine = BootstrapInAPartition(world);
-  ASSERT_TRUE(world.Put(1, "lost", "1").ok());
+  ASSERT_TRUE(world.Put(1, "own", "1").ok());
   world.network.cut_off.clear();
-  ASSERT_TRUE(world.RunUntil([&] { return machine.exit.has_value(); }));
-  EXPECT_EQ(machine.exit->reason, ExitReason::kSuperseded);
-  EXPECT_TRUE(machine.exit->text.contains("databend-metactl export --raft-dir")) << machine.exit->text;
-  world.Crash(1);
-  world.network.cut_off = {machine.endpoint};
-  world.Start(1);
-  EXPECT_FALSE(Started(world, 1));
-  EXPECT_EQ(world.Get(1, "lost"), "?");
+  world.loop.RunFor(Duration::Seconds(30));
+  EXPECT_FALSE(machine.exit);
+  EXPECT_EQ(world.Get(1, "own"), "1");
+  EXPECT_EQ(world.Get(2, "k"), "v");
 }
 
 TEST(Bootstrap, IgnoresAClusterThatReachesItUnderAnotherMembersName) {

@@ -228,7 +228,7 @@ TEST(RestartAfterALeave, LearnsOfTheRemovalByAskingWhenTheLeaderHasStoppedTellin
   EXPECT_FALSE(world.node(1).status().nodes.contains(NodeId(3)));
 }
 
-TEST(StartWithOldData, EndsWithinSecondsWhenTheOthersAreAnotherClusterByNow) {
+TEST(StartWithOldData, WaitsAndSaysWhyWhenTheOthersAreAnotherClusterByNow) {
   NodeWorld world;
   world.GrowTo(3);
   for (std::uint64_t id = 1; id <= 3; ++id) world.Crash(id);
@@ -247,10 +247,11 @@ TEST(StartWithOldData, EndsWithinSecondsWhenTheOthersAreAnotherClusterByNow) {
   request.mutable_join()->set_port(world[3].endpoint.port);
   world.node(1).Forward(request, [](const pb::ForwardReply&) {});
   world.Start(3);
-  ASSERT_TRUE(world.RunUntil([&] { return world[3].started.has_value(); }, Duration::Seconds(10)));
-  ASSERT_FALSE(world[3].started->has_value());
-  const std::string why = world[3].started->error();
-  EXPECT_TRUE(why.contains("node 3 belongs to another cluster than node 1 at host-1:28003")) << why;
+  const auto says_why = [&] {
+    return world[3].trace.Has("node 3 belongs to another cluster than the node at host-1:28003");
+  };
+  EXPECT_TRUE(world.RunUntil(says_why, Duration::Seconds(10)));
+  EXPECT_FALSE(world[3].started);
   EXPECT_EQ(world.node(1).status().rival, "") << "node 3 leads nobody";
 }
 

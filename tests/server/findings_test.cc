@@ -70,6 +70,13 @@ std::vector<Fault> FaultsOfMembers() {
   };
 }
 
+// Returns the report of the archive's writer.
+HealthReport& LeaveHistoryBehind(Members& members) {
+  for (HealthReport& member : members) member.archive_url = "/a";
+  members[0].left_behind = "history 0a";
+  return members[0];
+}
+
 std::vector<Fault> FaultsOfTheCluster() {
   return {
       {[](auto& m) { m[2].silence = "Connection refused"; }, "last_quorum no_answer:3",
@@ -101,6 +108,8 @@ std::vector<Fault> FaultsOfTheCluster() {
          m[0].archive_warnings = m[2].archive_warnings = {{"the archive is away", "Repair it."}};
        },
        "archive", "Nodes 1, 3: the archive is away."},
+      {[](auto& m) { LeaveHistoryBehind(m).began_empty = true; }, "archive_predecessor", "an earlier one: history 0a."},
+      {[](auto& m) { LeaveHistoryBehind(m); }, "archive_ahead", "the archive has: history 0a."},
       {[](auto& m) { m[0].archive_url = m[1].archive_url = "/a", m[1].archive_key_id = "0a"; }, "archives_differ",
        "/a with key 0a on node 2; /a without a key on node 1; off on node 3."},
       {[](auto& m) { m[2].version = "2.0"; }, "versions_differ", "different versions: 1.0, 2.0."},

@@ -4,7 +4,7 @@
 #include <random>
 #include <string>
 
-#include "backup/request_json.h"
+#include "backup/json/request_json.h"
 #include "peer.pb.h"
 #include "server/api/input/decode.h"
 #include "server/config/config.h"

@@ -52,6 +52,7 @@ std::string OtherValue(const Setting& row, const std::string& secret_file) {
   if (IsList(row)) return "['10.1.1.1:5']";
   if (row.key.ends_with("_file")) return "'" + secret_file + "'";
   if (row.key.ends_with("_address")) return "'10.1.1.1:5'";
+  if (row.key == "backup.if_empty") return "'refuse'";
   if (IsText(row)) return row.key == "backup.url" ? "'/other'" : "'other'";
   const auto* bounds = std::get_if<Bounds>(&row.rule);
   return std::to_string(13 + (bounds == nullptr ? 0 : bounds->min));

@@ -48,7 +48,7 @@ class TestServer::TestPlatform final : public Platform {
                   RealBackend(),
                   {.raft_dir = directory_.path(), .messages = {ignore, ignore}, .on_durable = events.on_durable}, loop_)
                   .value();
-    return Stores{*stores_, stores_->log(), stores_->state(), [] {}};
+    return Stores{*stores_, stores_->log(), stores_->state(), [] {}, RealBackend()};
   }
 
   Result<BoundPort> Bind(PortName port) override {

@@ -45,7 +45,6 @@ TEST_F(AnExit, DiscardsOnlyAClusterWithoutClientData) {
   EXPECT_EQ(Check(ExitReason::kDiscard), "");
   facts_.has_client_data = true;
   EXPECT_EQ(Check(ExitReason::kDiscard), kDiscardLosesNothing.name);
-  EXPECT_EQ(Check(ExitReason::kSuperseded), "");
 }
 
 }  // namespace

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "io/sim/sim_clock.h"
 #include "sim/checkers/expected_backup.h"
 #include "sim/checkers/history.h"
 #include "sim/checkers/import_check.h"
+#include "sim/tools/past_check.h"
 #include "sim/world/run.h"
 #include "sm/mem_store.h"
 #include "sm/read.h"
@@ -151,11 +153,20 @@ TEST_F(BackupOfANode, IsWrongWithAnotherCommandInAnEntry) {
 }
 
 TEST_F(BackupOfANode, IsReplayedToTheHistorysRecordsOnlyWithTheHistorysCommands) {
-  CheckReplay(lines_, history_, prng_, verdict_);
+  const io::World world(1);
+  const io::SimClock clock(world);
+  Probes probes;
+  const auto check = [&] {
+    for (std::uint64_t seed = 0; seed < 30 && !verdict_.failed(); ++seed) {
+      ToolMachine machine({}, clock, seed);
+      PastCheck(history_, machine, verdict_, probes).Run(lines_);
+    }
+  };
+  check();
   EXPECT_FALSE(verdict_.failed());
   lines_[8] = PutEntry(3, "d");
-  CheckReplay(lines_, history_, prng_, verdict_);
-  EXPECT_STREQ(verdict_.failure().value().property.name, kReplayIsHistory.name);
+  check();
+  EXPECT_TRUE(verdict_.failed());
 }
 
 TEST_F(BackupOfANode, IsRefusedWhenItIsDamaged) {
@@ -166,7 +177,7 @@ TEST_F(BackupOfANode, IsRefusedWhenItIsDamaged) {
 TEST(Restore, GivesEveryMemberTheSameDiskButForItsId) {
   const Restored restored = Restore(BackupLines(), NodeId(11), 3);
   ASSERT_EQ(restored.disks.size(), 3U);
-  EXPECT_EQ(restored.committed.size(), 3U);
+  EXPECT_EQ(restored.committed.size(), 5U);
   EXPECT_EQ(restored.applied.value().index, LogIndex(2));
   for (const auto& [id, disk] : restored.disks) {
     EXPECT_EQ(disk.log.node_id, id);

@@ -55,7 +55,7 @@ read_only = {{ .readOnly | default false }}
 {{- end }}
 
 [backup]
-{{- range $key, $value := pick . "url" "retention" "fullInterval" "uploadInterval" "logKeep" }}
+{{- range $key, $value := pick . "url" "retention" "fullInterval" "uploadInterval" "logKeep" "ifEmpty" }}
 {{- if $value }}
 {{ snakecase $key }} = {{ quote $value }}
 {{- end }}

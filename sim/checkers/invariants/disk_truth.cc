@@ -35,11 +35,12 @@ std::string Text(const std::vector<Membership>& memberships, bool with_disks) {
 }
 
 // From the newest one back to the one that is committed.
-std::vector<Membership> StoredMemberships(const LogImage& log, const sm::Reader& state, LogIndex commit_end) {
+std::vector<Membership> StoredMemberships(const LogImage& log, const sm::Reader& state, LogIndex commit_end,
+                                          LogIndex import_point) {
   std::vector<Membership> stored;
   const std::optional<LogId> applied = sm::ReadLastApplied(state);
   for (auto entry = log.entries.rbegin(); entry != log.entries.rend(); ++entry) {
-    if (applied && entry->id.index <= applied->index) break;
+    if (entry->id.index < std::max(EndOf(applied), import_point)) break;
     if (entry->kind != EntryKind::kMembership) continue;
     stored.push_back(*entry->membership);
     if (entry->id.index < commit_end) return stored;
@@ -66,13 +67,13 @@ void DiskTruth::OnView(const NodeView& view, const LogImage& log) {
 }
 
 void DiskTruth::OnMemberships(const NodeView& view, const MembershipHistory& known, const LogImage& log,
-                              const sm::Reader& state) {
+                              const sm::Reader& state, LogIndex import_point) {
   std::vector<Membership> believed;
   static_cast<void>(known.AnyInEffectFrom(view.commit_end, [&](const Membership& membership) {
     believed.push_back(membership);
     return false;
   }));
-  const std::vector<Membership> stored = StoredMemberships(log, state, view.commit_end);
+  const std::vector<Membership> stored = StoredMemberships(log, state, view.commit_end, import_point);
   const bool same_members = believed == stored;
   if (same_members && std::ranges::equal(believed, stored, {}, &Membership::identity, &Membership::identity)) return;
   verdict_.Broken(kMembershipOfLog, Name(view.id) + " counts on " + Text(believed, same_members) + "; its disk holds " +

@@ -39,8 +39,9 @@ class DiskTruth {
   void OnView(const NodeView& view, const LogImage& log);
   // Judges the membership in effect, and those that a truncation can bring back. Reads all entries that are not
   // applied.
-  void OnMemberships(const NodeView& view, const MembershipHistory& known, const LogImage& log,
-                     const sm::Reader& state);
+  // The memberships before `import_point` are another cluster's.
+  void OnMemberships(const NodeView& view, const MembershipHistory& known, const LogImage& log, const sm::Reader& state,
+                     LogIndex import_point = {});
   // `node` drops the entries up to and including `last`.
   void OnPurge(NodeId node, const LogId& last, const sm::Reader& durable_state);
   // The node has `staged_rows` of a snapshot. Requires: a call whenever `is_full` changes.

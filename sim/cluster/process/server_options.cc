@@ -48,7 +48,8 @@ server::GrpcPortOptions ClientPortOf(const RunOptions& options) {
           bytes != 0 ? net::PortLimits{bytes, bytes, kFewCalls} : net::PortLimits()};
 }
 
-server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptions node, Secrecy secrecy) {
+server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptions node, Secrecy secrecy,
+                                      server::IfEmpty if_empty) {
   server::ServerOptions server{
       .node = std::move(node),
       .peers = {.queue_bytes_max = options.peer_queue_bytes, .calls_max = options.peer_calls_max},
@@ -59,7 +60,7 @@ server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptio
       .top_bytes = options.top_calls * server::top::Tracker::kSlotBytes,
       .gate = GateOf(options, secrecy)};
   server.access = Describe(server.gate.setup, {});
-  if (options.archive != 0) server.archive = {"sim://bucket", ArchiverOptionsOf(options)};
+  if (options.archive != 0) server.archive = {"sim://bucket", ArchiverOptionsOf(options), if_empty};
   if (secrecy != Secrecy::kNone) server.peers.secret = kRaftSecret;
   return server;
 }

@@ -12,7 +12,8 @@ namespace metasrv::sim {
 enum class Secrecy : std::uint8_t { kNone, kSendsSecret, kDemandsSecret };
 
 // What the seed makes of the options of a server whose node has `node`.
-[[nodiscard]] server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptions node, Secrecy secrecy);
+[[nodiscard]] server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptions node, Secrecy secrecy,
+                                                    server::IfEmpty if_empty);
 
 [[nodiscard]] server::GrpcPortOptions ClientPortOf(const RunOptions& options);
 [[nodiscard]] std::size_t ClientConnectionsMax(const RunOptions& options);

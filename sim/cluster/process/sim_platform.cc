@@ -83,7 +83,8 @@ SimPlatform::Result<server::Stores> SimPlatform::OpenStores(std::vector<Endpoint
     return std::unexpected("the data directory cannot be opened");
   state_.emplace(storage.state(), context_.machine.node(), CostsOf(context_.options), world(),
                  context_.checkers.verdict);
-  return server::Stores{storage.directory(), storage.log(), *state_, [] {}};
+  return server::Stores{storage.directory(), storage.log(), *state_, [] {},
+                        storage.ToolBackend(context_.machine.disk().files())};
 }
 
 SimPlatform::Result<server::Dialers> SimPlatform::MakeDialers() {

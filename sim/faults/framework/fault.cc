@@ -1,5 +1,7 @@
 #include "sim/faults/framework/fault.h"
 
+#include "sim/checkers/histories.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -169,6 +171,11 @@ void FaultTools::Hit(std::string_view probe) {
 
 void Fault::Start() {
   if (tools_.kind().rate().name.ends_with("_every_ms")) tools_.Every(tools_.Rate(), [this] { Strike(); });
+}
+
+bool FaultTools::IsExportable(NodeId node) const {
+  Histories& histories = context_.cluster.histories();
+  return context_.cluster.Running(node) && histories.InMain(node) && !histories.main().judges.Rotten(node);
 }
 
 bool FaultTools::Leads(NodeId node) const {

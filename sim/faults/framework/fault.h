@@ -92,6 +92,8 @@ class FaultTools {
   // ... and the removal of this node, which serves.
   [[nodiscard]] bool MayLeave(NodeId node) const;
   [[nodiscard]] bool Leads(NodeId node) const;
+  // It runs in the main history, and its state is right.
+  [[nodiscard]] bool IsExportable(NodeId node) const;
 
   // A client writes something to this node, besides what the others do.
   void Write(NodeId node) {

@@ -66,6 +66,7 @@ void Archiver::Step() {
   if (status.stopped) return Stop();
   NoteNode(status);
   if (fulls_.Poll(status)) needed_ = status.last_applied.value().index;
+  lineage_.Poll(term_ && cursor_ && fulls_.newest() ? std::optional(cursor_->history) : std::nullopt);
   if (is_busy_) return;
   if (on_drained_ && (!cursor_ || !retries_.error().empty())) return EndDrain();
   const Instant now = context_.env.clock.Now();
@@ -217,6 +218,7 @@ ArchiveStatus Archiver::status() const {
     status.lag = Duration::Millis(static_cast<std::int64_t>(std::min(waited, age)));
   }
   status.error = retries_.error().empty() && term_ ? fulls_.error() : retries_.error();
+  status.left_behind = lineage_.left_behind();
   status.failures = context_.failures;
   status.gaps = gaps_;
   status.uploaded_bytes = context_.uploaded_bytes;

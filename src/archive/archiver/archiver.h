@@ -6,6 +6,7 @@
 
 #include "archive/archiver/context.h"
 #include "archive/archiver/full_backups.h"
+#include "archive/archiver/lineage_watch.h"
 #include "archive/archiver/log_shipper.h"
 #include "archive/archiver/status.h"
 
@@ -50,6 +51,7 @@ class Archiver {
   ArchiverContext context_;
   LogShipper shipper_{context_};
   FullBackups fulls_{context_};
+  LineageWatch lineage_{context_};
   Retries retries_;
   node::Timer tick_{context_.env.loop};
   node::Timer drain_timeout_{context_.env.loop};

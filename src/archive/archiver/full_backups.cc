@@ -40,12 +40,16 @@ void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& ne
 }
 
 bool FullBackups::Poll(const node::NodeStatus& status) {
-  if (!history_ || running_ || is_expiring_) return false;
+  if (!history_ || running_ || is_deleting_) return false;
   if (IsDue(status) && upload_retries_.may_try()) {
     Begin(status);
     return true;
   }
-  if (must_expire_ && expiry_retries_.may_try()) Expire();
+  if (must_expire_ && expiry_retries_.may_try()) {
+    Expire();
+  } else if (!cleanup_retries_.error().empty() && cleanup_retries_.may_try()) {
+    RetryCleanup();
+  }
   return false;
 }
 
@@ -106,13 +110,24 @@ void FullBackups::OnComplete(const FullBackup& full) {
 }
 
 void FullBackups::Expire() {
-  is_expiring_ = true;
+  is_deleting_ = true;
   const auto expire = [history = *history_, now = context_.env.clock.WallNow(), options = context_.options](
                           const Bucket& bucket) { return ExpireSome(bucket.store, history, now, options); };
   context_.Run(context_.env.full_thread, expire, [this](const io::Result<bool>& has_more) {
-    is_expiring_ = false;
+    is_deleting_ = false;
     has_more ? expiry_retries_.Succeed() : expiry_retries_.Fail(has_more.error());
     must_expire_ = has_more.value_or(true);
+  });
+}
+
+void FullBackups::RetryCleanup() {
+  is_deleting_ = true;
+  const auto abort = [history = *history_](const Bucket& bucket) {
+    return bucket.store.AbortUploads(FullPrefixOf(history));
+  };
+  context_.Run(context_.env.full_thread, abort, [this](const io::Result<void>& aborted) {
+    is_deleting_ = false;
+    aborted ? cleanup_retries_.Succeed() : cleanup_retries_.Fail(aborted.error());
   });
 }
 

@@ -37,6 +37,7 @@ class FullBackups {
   void Abort(const Upload& upload);
   void OnComplete(const FullBackup& full);
   void Expire();
+  void RetryCleanup();
 
   ArchiverContext& context_;
   Retries upload_retries_;
@@ -47,7 +48,7 @@ class FullBackups {
   Instant due_at_;
   std::optional<HistoryId> running_;
   bool must_expire_ = false;
-  bool is_expiring_ = false;
+  bool is_deleting_ = false;
 };
 
 }  // namespace metasrv::archive

@@ -5,6 +5,8 @@
 
 #include "archive/knobs.h"
 #include "node/wire.h"
+#include "sm/layout.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::archive {
 namespace {
@@ -31,6 +33,19 @@ Cursor CursorAt(const Head& head) {
   return cursor;
 }
 
+// None: the cluster began empty.
+std::optional<Origin::Parent> ParentIn(const sm::Reader& state, const node::NodeStatus& status) {
+  const MembershipIdentity& identity = status.raft.membership.identity;
+  if (identity.fork) return Origin::Parent{identity.fork->parent, 0, identity.fork->entry.index.Prev()};
+  if (const auto row = state.Get(sm::kParentRow)) {
+    const auto parent = sm::ParseRow<pb::ClusterParent>(*row);
+    return Origin::Parent{ClusterId(parent.cluster_id()), parent.history(), LogIndex(parent.index())};
+  }
+  // An import that kept the members, or was made by a release, has left no record but the directory ids.
+  if (std::ranges::all_of(identity.disks, StartedEmpty, &RecordedDisk::disk)) return std::nullopt;
+  return Origin::Parent{ClusterId(), 0, status.last_applied.value().index};
+}
+
 }  // namespace
 
 // After a confirmed read this node has applied all that any leader had archived when `head` was listed. A deposed
@@ -44,12 +59,26 @@ void LogShipper::Attach(ClusterId cluster, const std::optional<Head>& head, Atta
 
 void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done) {
   if (!context_.env.node.status().last_applied) return done(std::nullopt);
-  if (!head) return done(NewHistory(cluster, head, Reason::kFirst));
+  if (!head) return BeginCluster(cluster, done);
   if (!head->tail()) return done(NewHistory(cluster, head, head->history.reason));
   Compare(*head, [this, cluster, head, done](std::optional<Reason> reason) {
     if (reason == Reason::kGap) return AttachBehindGap(*head, done);
     if (!reason && head->history.key_id != context_.env.bucket.key_id()) reason = Reason::kRekey;
     done(reason ? NewHistory(cluster, head, *reason) : CursorAt(*head));
+  });
+}
+
+void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
+  const node::NodeStatus status = context_.env.node.status();
+  const Origin origin{cluster, std::max(context_.env.clock.WallNow(), status.log_time), status.last_seq, std::nullopt};
+  const auto store = [origin, status, state = context_.env.node.LocalState()](const Bucket& bucket) {
+    Origin complete = origin;
+    complete.parent = ParentIn(*state, status);
+    return bucket.store.Put(NameOf(complete), "");
+  };
+  context_.Run(context_.env.log_thread, store, [this, cluster, done](const io::Result<void>& stored) {
+    if (!stored) return done(std::unexpected(stored.error()));
+    done(NewHistory(cluster, std::nullopt, Reason::kFirst));
   });
 }
 

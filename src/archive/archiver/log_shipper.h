@@ -24,7 +24,7 @@ class LogShipper {
  public:
   explicit LogShipper(ArchiverContext& context) : context_(context) {}
 
-  using Attached = std::function<void(std::optional<Cursor>)>;
+  using Attached = std::function<void(io::Result<std::optional<Cursor>>)>;
   // Decides whether this node continues the newest history or begins the next one: a history is continued only by a
   // node that has its last entry. None: the node cannot tell now.
   void Attach(ClusterId cluster, const std::optional<Head>& head, Attached done);
@@ -39,6 +39,8 @@ class LogShipper {
 
  private:
   void AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done);
+  // Stores the cluster's origin, and begins its first history.
+  void BeginCluster(ClusterId cluster, const Attached& done);
   // Tells why this node cannot continue `head`; none: it can. Requires: `head` has a tail.
   void Compare(const Head& head, std::function<void(std::optional<Reason>)> done);
   void AttachBehindGap(const Head& head, const Attached& done);

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "archive/bucket.h"
+#include "archive/catalog.h"
 
 namespace metasrv::archive {
 
@@ -23,6 +24,10 @@ struct Head {
 
 // The history of `cluster` whose tail is furthest; of equals the newest. None when no history has a tail. Blocks.
 [[nodiscard]] io::Result<std::optional<Head>> FindFurthest(io::ObjectStore& store, ClusterId cluster);
+
+// The origins and the ends of all histories, in a few calls for each. A history has one interval, without its log
+// objects, or none. Blocks.
+[[nodiscard]] io::Result<Catalog> SurveyAll(io::ObjectStore& store);
 
 // The last log object's mark, of those that end at or after `from`.
 [[nodiscard]] io::Result<std::optional<Mark>> FindLogEnd(io::ObjectStore& store, const HistoryId& history,

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "backup/request_json.h"
+#include "backup/json/request_json.h"
 #include "bench/connection.h"
 #include "meta.pb.h"
 

@@ -1,19 +1,27 @@
 #pragma once
 
-#include "ctl/archive/backend.h"
-#include "ctl/commands.h"
+#include <string>
 
-// The commands that read an archive (metactl.md §4.20).
+#include "ctl/sources/backends.h"
+#include "ctl/sources/options.h"
+#include "ctl/terminal/terminal.h"
+
+// The commands about an archive as a whole (metactl.md §4.19).
 namespace metasrv::ctl {
 
-[[nodiscard]] CommandResult ShowArchive(const BackupStatusCommand& command, const ArchiveBackend& backend,
-                                        const Terminal& terminal);
-[[nodiscard]] CommandResult VerifyArchive(const BackupVerifyCommand& command, const ArchiveBackend& backend,
-                                          const Terminal& terminal);
-[[nodiscard]] CommandResult ExportFromArchive(const ExportCommand& command, const ArchiveBackend& backend,
-                                              const Terminal& terminal);
-// For `restore --from`. The arguments outlive the result.
-[[nodiscard]] OpenedRestoreSource OpenArchiveSource(const RestoreCommand& command, const ArchiveBackend& backend,
-                                                    const Terminal& terminal);
+struct BackupStatusCommand {
+  std::string url;
+  bool json = false;
+};
+
+struct BackupVerifyCommand {
+  SourceOptions from;
+  bool json = false;
+};
+
+[[nodiscard]] CommandResult Execute(const BackupStatusCommand& command, const Backends& backends,
+                                    const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const BackupVerifyCommand& command, const Backends& backends,
+                                    const Terminal& terminal);
 
 }  // namespace metasrv::ctl

@@ -4,10 +4,11 @@
 #include <vector>
 
 #include "ctl/archive/commands.h"
-#include "ctl/archive/open_archive.h"
-#include "ctl/archive/selection.h"
-#include "ctl/archive/texts.h"
-#include "ctl/offline/backup_texts.h"
+#include "ctl/archive/lineage_view.h"
+#include "ctl/sources/open_archive.h"
+#include "ctl/sources/selection.h"
+#include "ctl/terminal/archive_texts.h"
+#include "ctl/terminal/backup_texts.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -140,7 +141,7 @@ void PrintArchive(const archive::Catalog& catalog, const archive::Interval* end,
     out << "Cluster " << ClusterText(cluster.front().history->id.cluster) << "\n";
     for (const HistoryStatus& history : cluster) PrintHistory(history, now, out);
   }
-  out << "Size: " << SizeText(BytesOf(catalog)) << "\n";
+  out << LineageText(catalog) << "Size: " << SizeText(BytesOf(catalog)) << "\n";
   if (catalog.foreign_objects > 0) out << "Foreign objects: " << catalog.foreign_objects << ", which are ignored\n";
   if (end == nullptr) return;
   out << "End: " << PointText(end->to) << " of history " << ShortName(end->history()) << ", "
@@ -162,6 +163,7 @@ StatusValue ArchiveJson(const archive::Catalog& catalog, const archive::Interval
     last["age_ms"] = AgeMillis(end->to.time, now);
   }
   return {{"clusters", std::move(clusters)},
+          {"lineage", LineageJson(catalog)},
           {"bytes", BytesOf(catalog)},
           {"foreign_objects", catalog.foreign_objects},
           {"end", std::move(last)}};
@@ -169,15 +171,15 @@ StatusValue ArchiveJson(const archive::Catalog& catalog, const archive::Interval
 
 }  // namespace
 
-CommandResult ShowArchive(const BackupStatusCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
-  const auto opened = OpenArchive::Open(command.url, std::nullopt, backend, terminal);
+CommandResult Execute(const BackupStatusCommand& command, const Backends& backends, const Terminal& terminal) {
+  const auto opened = OpenArchive::Open(command.url, std::nullopt, backends, terminal);
   if (!opened) return std::unexpected(opened.error());
   const archive::Catalog& catalog = (*opened)->catalog();
   const auto end = SelectInterval(catalog, {});
   if (command.json) {
-    terminal.out << JsonLine(ArchiveJson(catalog, end.value_or(nullptr), SystemTime()));
+    terminal.out << JsonLine(ArchiveJson(catalog, end.value_or(nullptr), terminal.clock.WallNow()));
   } else {
-    PrintArchive(catalog, end.value_or(nullptr), SystemTime(), terminal.out);
+    PrintArchive(catalog, end.value_or(nullptr), terminal.clock.WallNow(), terminal.out);
   }
   if (end) return {};
   const auto is_empty = [](const archive::History& history) { return history.intervals.empty(); };

@@ -4,12 +4,14 @@
 #include <utility>
 #include <vector>
 
+#include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/archive/commands.h"
-#include "ctl/archive/selection.h"
-#include "ctl/archive/temp_state.h"
-#include "ctl/archive/texts.h"
-#include "ctl/offline/progress.h"
+#include "ctl/sources/replaying.h"
+#include "ctl/sources/selection.h"
+#include "ctl/terminal/archive_texts.h"
+#include "ctl/terminal/progress.h"
+#include "replay/full_reader.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -93,10 +95,10 @@ class ArchiveVerifier {
   std::expected<std::size_t, std::string> ReplayFrom(const archive::Interval& interval,
                                                      std::span<const archive::FullBackup> fulls) {
     const archive::FullBackup& base = fulls.front();
-    const auto state = TempState::Replay(archive_, PlanFrom(interval, base, {}), temp_dir_,
-                                         [this](const archive::TimedEntry&, const sm::Applied&) { ++entries_; });
+    const auto state = ReplayPlan(archive_, PlanFrom(interval, base, {}), temp_dir_,
+                                  [this](const archive::TimedEntry&, const sm::Applied&) { ++entries_; });
     if (state) {
-      const archive::Replayed& replayed = (*state)->replayed();
+      const replay::Replayed& replayed = (*state)->replayed();
       ++good_fulls_;
       hashes_ += replayed.hashes_compared;
       for (const std::string& name : replayed.mismatches) {
@@ -107,10 +109,10 @@ class ArchiveVerifier {
       ranges_.push_back({base, interval.to.index, interval.to.time});
       return fulls.size();
     }
-    const ReplayFailure& failure = state.error();
-    if (failure.part == ReplayFailure::Part::kTempState) return std::unexpected(failure.error.detail);
+    const replay::Failure& failure = state.error();
+    if (failure.part == replay::Failure::Part::kTempState) return std::unexpected(Explain(failure));
     AddFinding(failure.error.detail);
-    if (failure.part == ReplayFailure::Part::kFullBackup) return 1;
+    if (failure.part == replay::Failure::Part::kBase) return 1;
     ++good_fulls_;
     ranges_.push_back({base, failure.last_good_index, std::max(base.at.time, failure.last_good_time)});
     return std::ranges::count_if(fulls, [&](const auto& full) { return full.at.index <= failure.last_good_index; });
@@ -120,8 +122,8 @@ class ArchiveVerifier {
     io::Result<void> read;
     {
       Progress progress(archive_.terminal(), "Full backup: ", "lines");
-      read = ReadFull(archive_.bucket(), full, nullptr, *archive_.terminal().workers.Start("archive-read"),
-                      [&] { progress.Advance([] { return std::nullopt; }); });
+      read = replay::ReadFull(archive_.bucket(), full, nullptr, *archive_.terminal().workers.Start("archive-read"),
+                              [&] { progress.Advance([] { return std::nullopt; }); });
     }
     if (!read) return AddFinding(read.error().detail);
     ++good_fulls_;
@@ -146,18 +148,16 @@ class ArchiveVerifier {
 
 }  // namespace
 
-CommandResult VerifyArchive(const BackupVerifyCommand& command, const ArchiveBackend& backend,
-                            const Terminal& terminal) {
-  const ArchiveSource& source = command.from;
-  ASSIGN_OR_RETURN(const auto target, TargetOf(source));
-  ASSIGN_OR_RETURN(const auto opened, OpenArchive::Open(source.url, source.key_file, backend, terminal));
-  RETURN_IF_ERROR(CheckHistory(opened->catalog(), target));
-  const std::string temp_dir = source.temp_dir.value_or(DefaultTempDir());
+CommandResult Execute(const BackupVerifyCommand& command, const Backends& backends, const Terminal& terminal) {
+  const SourceOptions& source = command.from;
+  ASSIGN_OR_RETURN(const auto opened, OpenArchive::Open(source.url, source.key_file, backends, terminal));
+  ASSIGN_OR_RETURN(const auto tag, HistoryOf(source, opened->catalog()));
+  const std::string temp_dir = source.temp_dir.value_or(terminal.temp_dir);
   terminal.err << "\nVerify:\n    From: " << source.url << "\n";
   SayTempDir(temp_dir, terminal);
   ArchiveVerifier verifier(*opened, temp_dir);
   for (const archive::History& history : opened->catalog().histories) {
-    if (target.history && *target.history != history.id.tag) continue;
+    if (tag && *tag != history.id.tag) continue;
     RETURN_IF_ERROR(verifier.VerifyHistory(history));
   }
   if (command.json) {

@@ -1,11 +1,11 @@
 #include <optional>
 #include <utility>
 
-#include "ctl/archive/selection.h"
+#include "common/result.h"
 #include "ctl/history/changes.h"
 #include "ctl/history/commands.h"
 #include "ctl/history/report.h"
-#include "ctl/history/timeline.h"
+#include "ctl/sources/timeline.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -64,24 +64,17 @@ class HistoryPrinter {
   bool has_unreplayable_ = false;
 };
 
-// The last point before the entries from `since` on.
-Point JustBefore(const Point& since) {
-  const auto less = [](auto value) { return decltype(value)(value.value() - (value.value() > 0 ? 1 : 0)); };
-  if (since.target.time) return {{.time = less(*since.target.time)}};
-  return {{.index = less(since.target.index.value_or(LogIndex()))}};
-}
-
 }  // namespace
 
-CommandResult Execute(const HistoryCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const auto since, Point::Parse(command.since, "--since"));
-  ASSIGN_OR_RETURN(const auto until, Point::Parse(command.until, "--until"));
+CommandResult Execute(const HistoryCommand& command, const Backends& backends, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto since, Point::Parse(command.since, "--since", terminal));
+  ASSIGN_OR_RETURN(const auto until, Point::Parse(command.until, "--until", terminal));
   if (until.IsBefore(since)) return std::unexpected("--since is after --until; exchange them");
-  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open(command.source, backend, terminal));
-  if (since.target.time) terminal.err << "    --since: " << TargetText(since.target) << std::endl;
-  RETURN_IF_ERROR(timeline->Select(until));
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({command.source.from, backends, terminal}));
+  if (since.target.time) terminal.err << "    --since: " << since.Text() << std::endl;
+  RETURN_IF_ERROR(timeline->Announce(until));
   HistoryPrinter printer(command, since, terminal);
-  RETURN_IF_ERROR(timeline->Replay(JustBefore(since), until,
+  RETURN_IF_ERROR(timeline->Replay(since.JustBefore(), until,
                                    {.on_applied = std::bind_front(&HistoryPrinter::OnApplied, &printer),
                                     .on_unreplayable = std::bind_front(&HistoryPrinter::OnUnreplayable, &printer)}));
   terminal.out.flush();

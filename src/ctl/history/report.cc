@@ -1,16 +1,15 @@
 #include "ctl/history/report.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <vector>
 
 #include "common/escape.h"
-#include "ctl/archive/texts.h"
 #include "ctl/history/changes.h"
-#include "ctl/offline/progress.h"
-#include "ctl/value_text.h"
+#include "ctl/terminal/archive_texts.h"
+#include "ctl/terminal/progress.h"
+#include "ctl/values/details.h"
+#include "ctl/values/value_text.h"
 #include "sm/layout.h"
 
 namespace metasrv::ctl {
@@ -38,6 +37,21 @@ nlohmann::ordered_json OriginJson(const std::optional<pb::Origin>& origin) {
           {"query_id", text_or_null(origin->query_id())}};
 }
 
+std::vector<FieldChange> ChangedFieldsOf(const ChangeRow& row) {
+  if (row.before == nullptr || row.after == nullptr) return {};
+  return ChangedFields(row.key, row.before->data(), row.after->data());
+}
+
+nlohmann::ordered_json FieldsJson(const ChangeRow& row) {
+  using Value = nlohmann::ordered_json;
+  const auto text_or_null = [](const std::optional<std::string>& text) { return text ? Value(*text) : Value(nullptr); };
+  auto json = Value::array();
+  for (const auto& [name, before, after] : ChangedFieldsOf(row)) {
+    json.push_back({{"name", name}, {"old", text_or_null(before)}, {"new", text_or_null(after)}});
+  }
+  return json;
+}
+
 }  // namespace
 
 std::string Printable(std::string_view text) { return EscapeControls(text, LineFeeds::kEscaped); }
@@ -55,8 +69,7 @@ std::string_view ChangeKind(const meta::SeqV* before, const meta::SeqV* after) {
 }
 
 void ChangeReport::Add(const ChangeRow& row) {
-  static const bool kIsOutputATerminal = isatty(STDOUT_FILENO) == 1;
-  std::ostream* const watched = kIsOutputATerminal ? terminal_.watched() : nullptr;
+  std::ostream* const watched = terminal_.out_is_terminal ? terminal_.watched() : nullptr;
   WipeProgress(watched);
   if (json_) {
     terminal_.out << JsonLine(RowJson(row));
@@ -87,12 +100,16 @@ void ChangeReport::AddText(const ChangeRow& row) const {
   }
   out << Padded(row.kind, kKindWidth) << Printable(row.key) << (row.is_prefix ? "*\n" : "\n");
   if (row.entry != nullptr && row.entry->origin) out << "    by:  " << OriginText(*row.entry->origin) << "\n";
+  for (const auto& [name, before, after] : ChangedFieldsOf(row)) {
+    out << "    changed: " << Printable(name + ": " + before.value_or("absent") + " -> " + after.value_or("absent"))
+        << "\n";
+  }
   if (row.before != nullptr) out << "    old: " << RecordText(row.key, *row.before) << "\n";
   if (row.after != nullptr) out << "    new: " << RecordText(row.key, *row.after) << "\n";
 }
 
 std::string ChangeReport::RecordText(std::string_view key, const meta::SeqV& record) const {
-  const std::string value = ReadableValueText(key, record.data());
+  const std::string value = DetailedValueText(key, record.data());
   std::string details = record.seq() == 0 ? "" : "seq " + std::to_string(record.seq());
   const auto add = [&details](const std::string& text) { details += (details.empty() ? "" : ", ") + text; };
   if (record.meta().has_expire_at())
@@ -107,7 +124,7 @@ nlohmann::ordered_json ChangeReport::RecordJson(std::string_view key, const meta
   const meta::KVMeta& meta = record->meta();
   Value json = {{"seq", record->seq() == 0 ? Value(nullptr) : Value(record->seq())},
                 {"expire_at_ms", meta.has_expire_at() ? Value(sm::ExpireMillis(meta.expire_at())) : Value(nullptr)},
-                {"text", ReadableValueText(key, record->data())}};
+                {"text", DetailedValueText(key, record->data())}};
   if (show_secrets_) json["data"] = std::vector<unsigned char>(record->data().begin(), record->data().end());
   return json;
 }
@@ -122,6 +139,7 @@ nlohmann::ordered_json ChangeReport::RowJson(const ChangeRow& row) const {
   json[row.is_prefix ? "prefix" : "key"] = row.key;
   json["old"] = RecordJson(row.key, row.before);
   json["new"] = RecordJson(row.key, row.after);
+  json["fields"] = FieldsJson(row);
   return json;
 }
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "archive/log_object.h"
-#include "ctl/run.h"
+#include "ctl/terminal/terminal.h"
 #include "log.pb.h"
 
 namespace metasrv::ctl {

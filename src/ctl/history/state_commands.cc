@@ -1,10 +1,11 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/result.h"
 #include "ctl/history/commands.h"
 #include "ctl/history/report.h"
-#include "ctl/history/timeline.h"
-#include "ctl/offline/progress.h"
+#include "ctl/sources/timeline.h"
+#include "ctl/terminal/progress.h"
 #include "sm/read.h"
 
 namespace metasrv::ctl {
@@ -34,21 +35,24 @@ void ReportDifferences(sm::PrefixScan& old_scan, sm::PrefixScan& new_scan, Chang
 
 }  // namespace
 
-CommandResult GetAt(const GetCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const auto point, Point::Parse(command.at, "--at"));
-  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open(command.source, backend, terminal));
+CommandResult Execute(const GetAtCommand& command, const Backends& backends, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto point, Point::Parse(command.at, "--at", terminal));
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({command.source.from, backends, terminal}));
+  RETURN_IF_ERROR(timeline->Announce(point));
   ASSIGN_OR_RETURN(const auto past, timeline->StateAt(point));
   const auto record = sm::GetRecord(*past.state->Snapshot(), command.key, past.now);
   ChangeReport(command.json, command.source.show_secrets, terminal).AddRecord(command.key, record ? &*record : nullptr);
   return {};
 }
 
-CommandResult Execute(const DiffCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
+CommandResult Execute(const DiffCommand& command, const Backends& backends, const Terminal& terminal) {
   if (command.from.contains("://")) return std::unexpected("--from is a time here; give the URL with --archive");
-  ASSIGN_OR_RETURN(const auto from, Point::Parse(command.from, "--from"));
-  ASSIGN_OR_RETURN(const auto to, Point::Parse(command.to, "--to"));
-  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open(command.source, backend, terminal));
+  ASSIGN_OR_RETURN(const auto from, Point::Parse(command.from, "--from", terminal));
+  ASSIGN_OR_RETURN(const auto to, Point::Parse(command.to, "--to", terminal));
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({command.source.from, backends, terminal}));
+  RETURN_IF_ERROR(timeline->Announce(from));
   ASSIGN_OR_RETURN(const auto before, timeline->StateAt(from));
+  RETURN_IF_ERROR(timeline->Announce(to));
   ASSIGN_OR_RETURN(const auto after, timeline->StateAt(to));
 
   const auto old_rows = before.state->Snapshot();

@@ -5,11 +5,11 @@
 #include <utility>
 #include <vector>
 
-#include "client/meta_client.h"
-#include "ctl/archive/texts.h"
+#include "common/result.h"
 #include "ctl/history/commands.h"
 #include "ctl/history/undo_plan.h"
-#include "ctl/offline/progress.h"
+#include "ctl/terminal/archive_texts.h"
+#include "ctl/terminal/progress.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -22,7 +22,6 @@ struct TransactionLimit {
 // Well within the default limits of a node.
 constexpr TransactionLimit kWholeUndo{20'000, std::size_t{8} << 20U};
 constexpr TransactionLimit kUndoStep{2'000, std::size_t{1} << 20U};
-constexpr Duration kUndoCallTimeout = Duration::Seconds(30);
 constexpr std::size_t kKeysPerRead = 1'000;
 constexpr std::size_t kPlanRowsMax = 100;
 constexpr std::size_t kConflictsNamedMax = 10;
@@ -30,7 +29,6 @@ constexpr std::size_t kConflictsNamedMax = 10;
 struct LiveKey {
   const std::string* key;
   const KeyUndo* undo;
-  KeyUndo::Status status;
   std::uint64_t seq;  // 0: absent
 
   // Of the request, and of the reply, which returns both values.
@@ -50,20 +48,24 @@ std::size_t CountWithin(std::span<const LiveKey> keys, TransactionLimit limit) {
   return count;
 }
 
+// Whether both are the result of one write. Two clusters may use a seq for different ones.
+bool IsSameWrite(const meta::SeqV& a, const meta::SeqV& b) {
+  return a.seq() == b.seq() && a.meta().proposed_at_ms() == b.meta().proposed_at_ms() && a.data() == b.data();
+}
+
 // Compares a plan with the live cluster, and carries it out.
 class Undoer {
  public:
-  Undoer(const UndoCommand& command, const UndoPlan& plan, client::MetaClient& client, const Terminal& terminal)
-      : command_(command), plan_(plan), client_(client), terminal_(terminal) {}
+  Undoer(const UndoCommand& command, const UndoSelection& selection, const UndoPlan& plan, LiveCluster& cluster,
+         const Terminal& terminal)
+      : command_(command), selection_(selection), plan_(plan), cluster_(cluster), terminal_(terminal) {}
 
-  CommandResult Run() {
-    terminal_.err << "    Undo: " << plan_.entry.Text() << std::endl;
-    RETURN_IF_ERROR(CheckCluster());
+  CommandResult Run(const meta::ClusterStatus& status) {
+    PrintEntries();
+    RETURN_IF_ERROR(CheckCluster(status));
     RETURN_IF_ERROR(ReadLiveKeys());
-    const bool is_undone = std::ranges::all_of(changed_, IsReverted);
-    if (pending_.empty() && is_undone) return Summarize("Nothing to do: all keys have their old values.");
-    if (command_.in_steps) std::erase_if(changed_, IsReverted);
-    if (!changed_.empty()) return std::unexpected(ConflictText());
+    if (!conflicts_.empty()) return std::unexpected(ConflictText());
+    if (pending_.empty()) return Summarize("Nothing to do: all keys have their old values.");
     PrintPlan();
     if (!command_.in_steps && CountWithin(pending_, kWholeUndo) < pending_.size()) {
       return std::unexpected("this undo of " + KeyCount(pending_.size()) +
@@ -78,32 +80,39 @@ class Undoer {
   }
 
  private:
-  static bool IsReverted(const LiveKey& key) { return key.status == KeyUndo::Status::kReverted; }
   static std::string KeyCount(std::size_t count) { return std::to_string(count) + (count == 1 ? " key" : " keys"); }
 
+  void PrintEntries() const {
+    std::ostream& err = terminal_.err;
+    for (const EntryStamp& entry : plan_.entries) err << "    Undo: " << entry.Text() << "\n";
+    if (plan_.entry_count > plan_.entries.size()) err << "    ... " << plan_.entry_count << " entries in all\n";
+    if (plan_.kept_writes > 0)
+      err << "NOTE: locks, leases and id generators stay as they are: " << KeyCount(plan_.kept_writes) << "\n";
+    err << plan_.siblings << std::flush;
+  }
+
   // A deleted key is absent in every cluster, so its condition does not protect against a wrong address.
-  CommandResult CheckCluster() const {
+  CommandResult CheckCluster(const meta::ClusterStatus& status) const {
     if (command_.any_cluster) return {};
-    ASSIGN_OR_RETURN(const auto is_recognized, plan_.samples.empty() ? IsKnownNode() : HasSample());
-    if (is_recognized) return {};
+    ASSIGN_OR_RETURN(const bool has_sample, HasSample());
+    if (has_sample || (plan_.samples.empty() && IsKnownNode(status))) return {};
     return std::unexpected("the cluster at " + command_.grpc_address + " shares no sampled record with this history, " +
                            "so it may be another one. Check --grpc-api-address, or add --any-cluster");
   }
 
-  [[nodiscard]] client::Result<bool> HasSample() const {
+  [[nodiscard]] std::expected<bool, std::string> HasSample() const {
+    if (plan_.samples.empty()) return false;
     const auto names = std::views::keys(plan_.samples);
     bool has_sample = false;
-    RETURN_IF_ERROR(
-        client_.Read(backup::MGetKv{{names.begin(), names.end()}}, [&](const meta::StreamItem& item) -> CommandResult {
-          const auto sample = plan_.samples.find(item.key());
-          has_sample |= sample != plan_.samples.end() && IsSameWrite(sample->second, item.value());
-          return {};
-        }));
+    RETURN_IF_ERROR(cluster_.Read({names.begin(), names.end()}, [&](const meta::StreamItem& item) -> CommandResult {
+      const auto sample = plan_.samples.find(item.key());
+      has_sample |= sample != plan_.samples.end() && IsSameWrite(sample->second, item.value());
+      return {};
+    }));
     return has_sample;
   }
 
-  [[nodiscard]] client::Result<bool> IsKnownNode() const {
-    ASSIGN_OR_RETURN(const auto status, client_.Status());
+  [[nodiscard]] bool IsKnownNode(const meta::ClusterStatus& status) const {
     const auto node = plan_.nodes.find(NodeId(status.id()));
     return node != plan_.nodes.end() &&
            status.endpoint() == node->second.addr() + ":" + std::to_string(node->second.port());
@@ -118,7 +127,7 @@ class Undoer {
       std::vector<std::string> keys;
       for (auto key = next; key != plan_.keys.end() && keys.size() < kKeysPerRead; ++key) keys.push_back(key->first);
       const auto end = std::next(next, static_cast<std::ptrdiff_t>(keys.size()));
-      RETURN_IF_ERROR(client_.Read(backup::MGetKv{std::move(keys)}, [&](const meta::StreamItem& item) -> CommandResult {
+      RETURN_IF_ERROR(cluster_.Read(std::move(keys), [&](const meta::StreamItem& item) -> CommandResult {
         if (next == end || item.key() != next->first) return std::unexpected("the node has answered for another key");
         Classify(*next++, item);
         progress.Advance(done);
@@ -130,28 +139,32 @@ class Undoer {
   }
 
   void Classify(const std::pair<const std::string, KeyUndo>& key, const meta::StreamItem& item) {
-    const KeyUndo::Status status = key.second.StatusIn(client::RecordOf(item), SystemTime());
-    auto& list = status == KeyUndo::Status::kPending ? pending_ : changed_;
-    list.push_back({&key.first, &key.second, status, item.value().seq()});
+    const auto& [name, undo] = key;
+    const KeyUndo::Status status = undo.StatusIn(item.has_value() ? &item.value() : nullptr, terminal_.clock.WallNow());
+    const LiveKey live{&name, &undo, item.value().seq()};
+    if (undo.IsRewrite()) {
+      if (status == KeyUndo::Status::kReverted && item.has_value()) rewritten_.push_back(live);
+    } else if (status != KeyUndo::Status::kReverted) {
+      (status == KeyUndo::Status::kPending ? pending_ : conflicts_).push_back(live);
+    }
   }
 
   [[nodiscard]] std::string ConflictText() const {
-    std::string text = "entry " + std::to_string(command_.index) + " cannot be undone, because " +
-                       KeyCount(changed_.size()) + " changed since. Nothing was changed.";
-    for (const LiveKey& key : changed_ | std::views::take(kConflictsNamedMax)) {
+    std::string text = selection_.name + " cannot be undone, because " + KeyCount(conflicts_.size()) +
+                       " changed since. Nothing was changed.";
+    for (const LiveKey& key : conflicts_ | std::views::take(kConflictsNamedMax)) {
       const auto& later = key.undo->later;
       text += "\n  " + Printable(*key.key) +
               (later ? ": by entry " + std::to_string(later->value()) : ": after the end of the history");
     }
     if (plan_.later_count > 0)
       text += "\nLater entries that wrote its keys (" + std::to_string(plan_.later_count) + "):";
-    for (const auto& [index, entry] : plan_.later_entries) text += "\n  " + entry.Text();
-    if (std::ranges::all_of(changed_, IsReverted)) {
-      return text + "\nThese keys have their old values again. Add --in-steps to revert the others.";
-    }
-    return text + "\nRead the old values with `get --at " + std::to_string(command_.index - 1) +
-           "`, and write what is still wanted.";
+    for (const EntryStamp& entry : plan_.later_entries) text += "\n  " + entry.Text();
+    return text + "\nUndo those too, with FROM..TO. Or read the old values with `get --at " +
+           std::to_string(first() - 1) + "`, and write what is still wanted.";
   }
+
+  [[nodiscard]] std::uint64_t first() const { return plan_.entries.front().index.value(); }
 
   void PrintPlan() const {
     ChangeReport report(command_.json, command_.source.show_secrets, terminal_);
@@ -167,6 +180,8 @@ class Undoer {
       report.Add({ChangeKind(live, after), *key.key, live, after});
     }
     terminal_.out.flush();
+    for (const auto& [key, text] : plan_.warnings)
+      terminal_.err << "WARN: " << Printable(key + ": " + text) << std::endl;
   }
 
   CommandResult Apply() {
@@ -182,7 +197,8 @@ class Undoer {
         key.undo->AddTo(transaction, *key.key, key.seq);
         progress.Advance(done);
       }
-      const auto reply = client_.Transact(transaction, "undo-" + std::to_string(command_.index));
+      if (reverted_ + step.size() == pending_.size()) AddRewrites(transaction);
+      const auto reply = cluster_.Transact(transaction, "undo-" + std::to_string(first()));
       if (!reply) return Stopped(reply.error() + ". That transaction may or may not have taken effect");
       if (!reply->success()) return Stopped("a client has changed one of the keys meanwhile");
       reverted_ += step.size();
@@ -191,37 +207,66 @@ class Undoer {
     return {};
   }
 
+  // Databend rewrites a database's record with each change of its table list, so that concurrent statements retry.
+  void AddRewrites(meta::TxnRequest& transaction) const {
+    if (rewritten_.empty()) return;
+    for (const LiveKey& key : std::span(rewritten_).first(CountWithin(rewritten_, kUndoStep))) {
+      key.undo->AddTo(transaction, *key.key, key.seq);
+    }
+  }
+
   [[nodiscard]] CommandResult Stopped(const std::string& reason) const {
     return std::unexpected("the undo stopped after " + std::to_string(reverted_) + " of " + KeyCount(pending_.size()) +
                            ": " + reason + ". Repeat the command: it is safe, and goes on where it stopped");
   }
 
   [[nodiscard]] CommandResult Summarize(const std::string& text) const {
-    terminal_.out << (command_.json ? JsonLine({{"index", command_.index},
+    terminal_.out << (command_.json ? JsonLine({{"index", first()},
+                                                {"entries", plan_.entry_count},
                                                 {"pending", pending_.size() - reverted_},
                                                 {"reverted", reverted_},
-                                                {"transactions", transactions_}})
+                                                {"transactions", transactions_},
+                                                {"warnings", plan_.warnings}})
                                     : text + "\n");
     return {};
   }
 
   const UndoCommand& command_;
+  const UndoSelection& selection_;
   const UndoPlan& plan_;
-  client::MetaClient& client_;
+  LiveCluster& cluster_;
   const Terminal& terminal_;
   std::vector<LiveKey> pending_;
-  std::vector<LiveKey> changed_;  // since the entry
+  std::vector<LiveKey> conflicts_;
+  std::vector<LiveKey> rewritten_;  // with the value that they still have
   std::size_t reverted_ = 0;
   std::size_t transactions_ = 0;
 };
 
+// Half of the memory, if that is known.
+std::uint64_t PlanBytesMax(const client::SystemMemory& memory) {
+  const std::uint64_t bytes = memory.limit ? memory.limit->bytes : memory.ram_bytes;
+  return bytes == 0 ? UINT64_MAX : bytes / 2;
+}
+
 }  // namespace
 
-CommandResult Execute(const UndoCommand& command, const ArchiveBackend& backend, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const auto client, client::MetaClient::Connect(command.grpc_address, kUndoCallTimeout));
-  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open(command.source, backend, terminal));
-  ASSIGN_OR_RETURN(const auto plan, UndoPlan::Make(*timeline, LogIndex(command.index), SystemTime()));
-  return Undoer(command, plan, *client, terminal).Run();
+CommandResult Undo(const UndoCommand& command, LiveCluster& cluster, const Backends& backends,
+                   const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto selection, UndoSelection::Of(command, terminal));
+  ASSIGN_OR_RETURN(const auto status, cluster.Status());
+  SourceOptions source = command.source.from;
+  if (!command.any_cluster && status.cluster_id() != 0) source.cluster = ClusterId(status.cluster_id());
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({source, backends, terminal}));
+  // The last entries of a statement may not be uploaded yet.
+  ASSIGN_OR_RETURN(const bool is_current, timeline->Await(LogIndex(status.last_log_index())));
+  if (!is_current)
+    terminal.err << "WARN: the archive lacks the cluster's newest entries; this undo does not see them\n";
+  if (selection.first.target.time) terminal.err << "    FROM: " << selection.first.Text() << "\n";
+  RETURN_IF_ERROR(timeline->Announce(selection.last));
+  ASSIGN_OR_RETURN(const auto plan,
+                   UndoPlan::Make(*timeline, selection, {terminal.clock.WallNow(), PlanBytesMax(terminal.memory)}));
+  return Undoer(command, selection, plan, cluster, terminal).Run(status);
 }
 
 }  // namespace metasrv::ctl

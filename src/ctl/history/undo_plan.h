@@ -5,41 +5,53 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "ctl/history/report.h"
-#include "ctl/history/timeline.h"
+#include "ctl/history/undo_selection.h"
+#include "ctl/sources/timeline.h"
 
 namespace metasrv::ctl {
 
-// What an entry did to one key, all its operations taken together, and what later entries did.
+// The net effect of the selected entries on one key, and what other entries did to it.
 struct KeyUndo {
   enum class Status : std::uint8_t {
-    kPending,   // as the entry left it
-    kReverted,  // changed since, to its old value
-    kConflict,  // changed since, to something else
+    kPending,   // has the value that the entries left
+    kReverted,  // has its old value
+    kConflict,  // has a value that another write has contributed to
   };
 
   sm::SharedRecord old;
   sm::SharedRecord written;
-  std::optional<LogIndex> later = {};  // the first later entry that wrote the key
+  std::optional<LogIndex> later = {};  // the first other entry that changed the value
+  bool is_interleaved = false;         // a selected entry has built on that change
 
-  // `live`: the key's record in the cluster at `now`.
-  [[nodiscard]] Status StatusIn(const std::optional<meta::SeqV>& live, WallMillis now) const;
+  // The entries have written the old value again.
+  [[nodiscard]] bool IsRewrite() const;
+  // `live`: the key's record in the cluster at `now`, or null.
+  [[nodiscard]] Status StatusIn(const meta::SeqV* live, WallMillis now) const;
   // Adds what gives `key` its old value and expiry, on the condition that its seq is still `live_seq`.
   void AddTo(meta::TxnRequest& transaction, const std::string& key, std::uint64_t live_seq) const;
 };
 
-// Whether both are the result of one write. Two clusters may use a seq for different ones.
-[[nodiscard]] bool IsSameWrite(const meta::SeqV& a, const meta::SeqV& b);
-
-// All that the timeline says about undoing one entry. Holds the old and new values of its keys.
+// All that the timeline says about undoing some entries. Holds the old and new values of their keys.
 struct UndoPlan {
-  // Replays from before the entry to the end of the timeline. An old record that has expired by `now` counts as absent.
-  [[nodiscard]] static std::expected<UndoPlan, std::string> Make(Timeline& timeline, LogIndex index, WallMillis now);
+  struct Limits {
+    WallMillis now;                        // an old record that has expired by then counts as absent
+    std::uint64_t bytes_max = UINT64_MAX;  // of the keys and values
+  };
 
-  EntryStamp entry = {};
+  // Replays from before the entries to the end of the timeline. Requires: Select(selection.last).
+  [[nodiscard]] static std::expected<UndoPlan, std::string> Make(Timeline& timeline, const UndoSelection& selection,
+                                                                 const Limits& limits);
+
+  std::vector<EntryStamp> entries = {};  // the first few that changed a key
+  std::uint64_t entry_count = 0;
   std::map<std::string, KeyUndo> keys = {};
-  std::map<LogIndex, EntryStamp> later_entries = {};  // the first few that wrote one of the keys
+  std::uint64_t kept_writes = 0;                     // that are not revertible
+  std::map<std::string, std::string> warnings = {};  // by key
+  std::string siblings = {};                         // as Siblings::Text
+  std::vector<EntryStamp> later_entries = {};        // the first few that changed one of the keys
   std::uint64_t later_count = 0;
   // Some records at the end of the timeline, by which the cluster can be recognized.
   std::map<std::string, meta::SeqV> samples = {};

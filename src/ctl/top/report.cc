@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/escape.h"
-#include "ctl/time_text.h"
+#include "ctl/terminal/time_text.h"
 
 namespace metasrv::ctl::top {
 namespace {

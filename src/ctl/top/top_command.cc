@@ -8,7 +8,7 @@
 #include "client/access.h"
 #include "client/admin_client.h"
 #include "common/escape.h"
-#include "ctl/commands.h"
+#include "ctl/cli/commands.h"
 #include "ctl/top/report.h"
 
 namespace metasrv::ctl {

@@ -51,7 +51,7 @@ struct RaftDriver::Batch {
 
 // Consensus may give out entries before it knows that the state is busy.
 void RaftDriver::Apply(std::vector<Entry> entries) {
-  std::ranges::move(entries, std::back_inserter(unapplied_));
+  for (Entry& entry : entries) unapplied_.push_back(AsApplied(std::move(entry), import_point_));
   if (aside_) return;
   ApplyWaiting();
   if (aside_) Feed(StateBusy{true});

@@ -48,6 +48,7 @@ RaftDriver::RaftDriver(Context& context, DriverListener& listener, RecoveredDisk
       raft_(RaftOptionsOf(context.options), std::move(disk.recovered), context.Now(),
             Prng(context.env.random_seed).Fork("raft")),
       machine_(context.env.state_store),
+      import_point_(disk.import_point),
       listener_(listener),
       clock_guard_(context.env.clock, context.options.raft),
       log_clock_(context.id(), context.env.clock, std::max(disk.log_time, machine_.log_time().value())),

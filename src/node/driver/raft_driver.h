@@ -169,6 +169,7 @@ class RaftDriver {
   Context& context_;
   Raft raft_;
   sm::Machine machine_;
+  const std::optional<LogId> import_point_;
   DriverListener& listener_;
   ClockGuard clock_guard_;
   LogClock log_clock_;

@@ -65,6 +65,7 @@ void StoredLog::Add(Entry entry) {
   has_gap_ = has_gap_ || (!empty() && entry.id.index != log_.end());
   if (has_gap_) return;
   if (entry.kind == EntryKind::kNormal) time_ = std::max(time_, PeekTime(*entry.payload).value_or(0));
+  import_point_.Add(entry);
   if (entry.id.index >= applied_end_) {
     if (entry.kind == EntryKind::kMembership) memberships_.push_back(entry);
     on_unapplied_(entry);
@@ -100,6 +101,10 @@ std::expected<RecoveredDisk, io::Error> Recover(const io::LogContents& contents,
   RecoveredDisk out;
   out.log_time = log.time();
   out.recovered = {hard_state, log.TakeLog(before), log.TakeMemberships(), std::move(state)};
+  out.recovered.imported_end = log.import_point().imported_end();
+  out.import_point = log.import_point().entry();
+  std::erase_if(out.recovered.memberships,
+                [&](const Entry& entry) { return AsApplied(entry, out.import_point).kind != EntryKind::kMembership; });
   const std::optional<LogId>& committed = contents.committed;
   if (committed && out.recovered.log.IdAt(committed->index) == committed) {
     out.recovered.committed_end = committed->index.Next();

@@ -10,6 +10,7 @@
 #include "consensus/raft.h"
 #include "io/error.h"
 #include "io/log_store.h"
+#include "node/driver/import_point.h"
 #include "sm/store.h"
 
 namespace metasrv::node {
@@ -29,6 +30,7 @@ class StoredLog {
   [[nodiscard]] bool empty() const { return log_.begin() == log_.end(); }
   [[nodiscard]] bool has_gap() const { return has_gap_; }
   [[nodiscard]] const Log& log() const { return log_; }
+  [[nodiscard]] const ImportPoint& import_point() const { return import_point_; }
   // Of the newest entry that has a time.
   [[nodiscard]] std::uint64_t time() const { return time_; }
   // The log behind entry `before`, when there is one. Requires: `before` precedes the first entry.
@@ -39,6 +41,7 @@ class StoredLog {
   LogIndex applied_end_;
   LogCacheLimits cache_;
   Listener on_unapplied_;
+  ImportPoint import_point_{applied_end_};
   Log log_;
   std::vector<Entry> memberships_;  // that the state does not contain
   std::uint64_t time_ = 0;
@@ -51,6 +54,7 @@ struct RecoveredDisk {
   std::optional<io::LogBatch> repair;  // to be written before anything else
   std::optional<LogId> reset_later;    // the log's start, to be written with its first entries and not on its own
   std::uint64_t log_time = 0;          // of the newest entry that has a time
+  std::optional<LogId> import_point;   // ImportPoint::entry
   std::string note;                    // for the operator, when something was put right
 };
 

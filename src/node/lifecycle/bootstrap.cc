@@ -17,6 +17,7 @@ void Lifecycle::Advance(Listening& listening, const View& view) {
   }
   const auto may_claim = [](const auto& item) { return item.second.has_claimed && !item.second.was_tried; };
   if (now_ < listening.until || std::ranges::any_of(survey_.peers(), may_claim) || !view.raft.CanLead()) return;
+  if (setup_.asks_archive && AwaitsArchive(listening)) return;
   if (directory_.record.bootstrapped == ClusterId()) {
     Directory next = directory_;
     next.record.bootstrapped = ClusterId(random_.Next() | 1);
@@ -32,23 +33,49 @@ void Lifecycle::Handle(const Bootstrapped&, const View& view) {
   view.raft.log().last() ? Enter(Idle{.must_register = true}) : Enter(Listening{now_});
 }
 
-// A cluster that has this node at this address is older than this directory. It stops a cluster that has grown only
-// through its leader and with a recorded directory: the operator may have given it up, or restored it elsewhere.
+bool Lifecycle::AwaitsArchive(Listening& listening) {
+  out_.reads_archive = !listening.archive;
+  const ArchiveRead& read = listening.archive ? *listening.archive : listening.archive.emplace();
+  if (read.result == ArchiveRead::Result::kNoData) return false;
+  const std::optional<Endpoint> voter = FindVoterWithData(read);
+  wait_ = {voter && survey_.WasTried(*voter) ? Wait::Reason::kFormerVoter : Wait::Reason::kArchive,
+           voter.value_or(Endpoint()), read.detail};
+  return true;
+}
+
+// Silence proves nothing: the voter may be cut off, and still write to the archive.
+std::optional<Endpoint> Lifecycle::FindVoterWithData(const ArchiveRead& read) const {
+  for (const Endpoint& address : read.voters) {
+    if (address == setup_.address) continue;
+    const Survey::Peer* peer = survey_.Find(address);
+    if (peer == nullptr || !peer->answer) return address;
+    const Profile& profile = peer->answer->profile;
+    if (profile.standing != Standing::kOutside || profile.last) return address;
+  }
+  return std::nullopt;
+}
+
+// The listing that permits a restore must be newer than the answers of the empty voters, hence two reports.
+void Lifecycle::Handle(ArchiveRead read, const View& /*view*/) {
+  auto* listening = std::get_if<Listening>(&state_);
+  if (listening == nullptr) return;
+  if (read.result == ArchiveRead::Result::kRefused) return Fail({ExitReason::kArchiveHasData, {}, {read.detail}});
+  const bool are_empty = !read.voters.empty() && !FindVoterWithData(read);
+  const bool were_empty = std::exchange(listening->were_empty, are_empty);
+  if (read.result == ArchiveRead::Result::kRestorable && are_empty && were_empty) {
+    return Fail({ExitReason::kRestore, {}, {read.detail}});
+  }
+  listening->archive = std::move(read);
+}
+
+// A cluster that has this node at this address is older than this directory, or is a restored copy. It cannot be told
+// which, so only a node that has nothing to lose gives way.
 void Lifecycle::YieldToOlderCluster(const View& view) {
   const Raft& raft = view.raft;
   if (raft.cluster() == ClusterId() || raft.cluster() != directory_.record.bootstrapped) return;
-  const bool is_unused = raft.membership().nodes.size() == 1 && !view.has_client_data;
-  const bool has_grown = raft.membership().Voters().size() > 1;
+  if (raft.membership().nodes.size() > 1 || view.has_client_data) return;
   for (const Sighting& sighting : Sightings()) {
-    const Profile& claimant = sighting.profile();
-    if (!sighting.claims || IsOurs(claimant, raft)) continue;
-    if (is_unused) return Fail({ExitReason::kDiscard, sighting.address});
-    const bool is_release = claimant.standing == Standing::kUnknown;  // it does not tell which address it means
-    if (is_release || (has_grown && (!claimant.leads || sighting.answer.recorded == Incarnation()))) continue;
-    Directory next = directory_;
-    next.record.is_superseded = true;
-    Tell({Note::Kind::kClaimed, sighting.address});
-    return Store(std::move(next));
+    if (sighting.claims && !IsOurs(sighting.profile(), raft)) return Fail({ExitReason::kDiscard, sighting.address});
   }
 }
 

@@ -18,10 +18,11 @@ enum class ExitReason : std::uint8_t {
   kRemoved,
   kForeignCluster,  // this node's members belong to another cluster now
   kJoinFailed,
-  kTimeout,  // no leader within wait_leader_timeout
-  // The node bootstrapped a cluster, and an older one has it as a member.
-  kDiscard,     // ... The directory holds no client data: the process empties it and joins the older cluster.
-  kSuperseded,  // ... The directory holds client data, or has other members.
+  kTimeout,         // no leader within wait_leader_timeout
+  kArchiveHasData,  // the node is empty, and must not bootstrap a cluster in the place of the archive's
+  // The process changes its directory, and starts again.
+  kDiscard,  // A cluster has this node as a member, and has all that its directory holds: the node joins it empty.
+  kRestore,  // Every voter of the archive's cluster is empty: the restored state replaces the directory.
 };
 
 }  // namespace metasrv

@@ -26,6 +26,7 @@ struct Setup {
   Duration grace{};                       // a moved node leaves the original this long to start
   Duration timeout{};                     // of a start that makes no progress
   std::vector<Endpoint> former_voters{};  // as in NodeOptions
+  bool asks_archive = false;              // before a bootstrap
 };
 
 // The node as it is at the moment of a step.
@@ -79,11 +80,24 @@ struct RegistrationEnded {
   std::optional<std::string> error{};
 };
 
+// What the archive holds of an earlier cluster. Follows Output::reads_archive, and repeats while it may change.
+struct ArchiveRead {
+  enum class Result : std::uint8_t {
+    kNoData,
+    kPending,     // it cannot be read, is being written, or is being restored
+    kRefused,     // it has data, and the operator must restore it
+    kRestorable,  // its state is ready to replace the directory, and a listing has just shown no newer write
+  };
+  Result result = Result::kPending;
+  std::string detail{};            // for the operator
+  std::vector<Endpoint> voters{};  // of that cluster, once they are known
+};
+
 // The operator states that the old processes are gone for good. Requires: Lifecycle::wait().is_confirmable().
 struct Confirmed {};
 
 using Event = std::variant<Tick, Begin, DirectoryStored, Bootstrapped, Surveyed, Questioned, Contacted, Displaced,
-                           JoinEnded, RegistrationEnded, Confirmed>;
+                           JoinEnded, RegistrationEnded, ArchiveRead, Confirmed>;
 
 struct Input {
   const View& view;

@@ -33,6 +33,7 @@ Lifecycle::Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant
   CHECK_NE(setup_.life, 0U);
   const bool is_empty = !raft.log().last() && raft.term() == Term(0);
   if (setup_.single && is_empty) state_ = Listening{now + setup_.bootstrap_delay};
+  if (IsUnrecordedImport(raft)) state_ = Idle{.must_compare = true};
 }
 
 Output Lifecycle::Step(Instant now, Input input) {
@@ -50,7 +51,6 @@ Output Lifecycle::Step(Instant now, Input input) {
 // A state that is entered acts in the same step, unless the view is out of date by then.
 void Lifecycle::Advance(const View& view) {
   CHECK(directory_.id == view.raft.incarnation());
-  if (directory_.record.is_superseded) return Fail({ExitReason::kSuperseded});
   if (const auto original = FindOriginal(view)) return Fail({ExitReason::kCopy, *original});
   std::size_t before = 0;
   do {
@@ -87,6 +87,7 @@ void Lifecycle::Handle(const Confirmed&, const View&) {
 void Lifecycle::Advance(Idle& idle, const View& view) {
   if (!has_begun_) return;
   leader_seen_at_ = now_;
+  if (idle.must_compare) return Enter(Imported{});
   if (HasMoved(view)) {
     const auto from = view.addresses.find(setup_.node);
     Moved moved{.from = from == view.addresses.end() ? setup_.address : from->second,
@@ -169,12 +170,21 @@ bool Lifecycle::Admits(NodeId node, ClusterId sender, bool sender_is_forked, con
   return Admits(sender, sender_is_forked, raft);
 }
 
+// A node that loses its directory returns with a new one that began empty. A second import of it has either no cluster
+// id yet, or that of an earlier restore of the same backup.
+bool Lifecycle::IsOtherImport(NodeId node, Incarnation directory, ClusterId sender, const Raft& raft) {
+  const Incarnation recorded = raft.membership().identity.Recorded(node);
+  if (directory == Incarnation() || StartedEmpty(directory) || Counts(recorded, directory)) return false;
+  return EndOf(raft.membership_id()) <= raft.commit_end() && (sender == ClusterId() || !StartedEmpty(recorded));
+}
+
 bool Lifecycle::IsDeaf() const {
   const bool has_no_cluster =
       std::holds_alternative<Listening>(state_) || std::holds_alternative<Bootstrapping>(state_);
   if (is_storing_ || has_no_cluster || std::holds_alternative<Failed>(state_)) return true;
   if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->listens;
-  return std::holds_alternative<Idle>(state_) && HasNewId();
+  if (const auto* idle = std::get_if<Idle>(&state_)) return idle->must_compare || HasNewId();
+  return std::holds_alternative<Imported>(state_);
 }
 
 }  // namespace metasrv::lifecycle

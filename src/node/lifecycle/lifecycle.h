@@ -34,6 +34,8 @@ class Lifecycle {
   // As above, for a process of `node`. A cluster that began empty has no unbound directories but those of its new
   // members.
   [[nodiscard]] bool Admits(NodeId node, ClusterId sender, bool sender_is_forked, const Raft& raft) const;
+  // The directory is another import than the one that counts for `node`, so a cluster that it leads is another one.
+  [[nodiscard]] static bool IsOtherImport(NodeId node, Incarnation directory, ClusterId sender, const Raft& raft);
   // An empty `single` node that has not decided yet between bootstrapping and joining.
   [[nodiscard]] bool IsListening() const { return std::holds_alternative<Listening>(state_); }
   // The node neither takes nor sends Raft messages for now.
@@ -83,6 +85,8 @@ class Lifecycle {
   [[nodiscard]] Standing StandingOf(const View& view) const;
   [[nodiscard]] std::vector<Endpoint> PeersFor(const Profile& asker, const View& view) const;
   [[nodiscard]] std::vector<Sighting> Sightings() const;
+  // The same, with the last answer of a process that has just failed to give one.
+  [[nodiscard]] std::vector<Sighting> RecentSightings() const;
   [[nodiscard]] bool IsOurs(const Profile& profile, const Raft& raft) const;
   [[nodiscard]] std::optional<Endpoint> FindOriginal(const View& view) const;
 
@@ -90,7 +94,15 @@ class Lifecycle {
   void Handle(const Bootstrapped&, const View& view);
   void Advance(Listening& listening, const View& view);
   void Advance(Bootstrapping&, const View&) {}
+  void Handle(ArchiveRead read, const View& view);
+  [[nodiscard]] bool AwaitsArchive(Listening& listening);
+  [[nodiscard]] std::optional<Endpoint> FindVoterWithData(const ArchiveRead& read) const;
   void YieldToOlderCluster(const View& view);
+
+  // imported.cc
+  void Advance(Imported& imported, const View& view);
+  [[nodiscard]] bool IsUnrecordedImport(const Raft& raft) const;
+  [[nodiscard]] std::optional<Sighting> FindSurvivor(const Raft& raft) const;
 
   // moved.cc
   void Advance(Moved& moved, const View& view);
@@ -111,6 +123,7 @@ class Lifecycle {
   void Handle(const RegistrationEnded& ended, const View& view);
   void Advance(Joining& joining, const View& view);
   void Advance(Registering& registering, const View& view);
+  [[nodiscard]] std::optional<Endpoint> FindRival(const View& view) const;
   void Advance(Serving& serving, const View& view);
   [[nodiscard]] bool NeedsJoin(const Raft& raft) const;
   [[nodiscard]] bool EndangersImport(const Sighting& sighting, const Raft& raft) const;

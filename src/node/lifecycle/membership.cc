@@ -208,20 +208,25 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
   const Raft& raft = view.raft;
   if (!view.upstream.empty()) ExtendDeadline();  // the operator may take a day to replace all members
   if (IsLeftBehind(view)) return;
+  if (IsUnrecordedImport(raft) && FindSurvivor(raft)) return Enter(Imported{});
+  const std::optional<Endpoint> rival = FindRival(view);
   if (now_ >= deadline_) {
+    if (rival) return Fail({ExitReason::kForeignCluster, *rival});
     const bool has_error = registering.error && raft.leader();
     return Fail({ExitReason::kTimeout, {}, has_error ? std::vector{*registering.error} : ImportErrors(raft)});
   }
   if (!HasLeader(raft)) {
-    // The rival may have stopped since its last message, so a survey must find it too.
-    const auto is_rival = [&](const Sighting& peer) { return peer.claims && !IsOurs(peer.profile(), raft); };
-    if (view.has_rival && IsLonely() && std::ranges::any_of(Sightings(), is_rival))
-      return Fail({ExitReason::kForeignCluster});
+    if (rival) wait_ = {Wait::Reason::kRival, *rival};
     // The cluster may have removed this node while it was down, or it has just chosen a fork.
     if (IsLonely() || cluster(raft) != raft.cluster()) AskToJoin(view);
     return;
   }
   if (raft.disk_refused()) {
+    // A survey must tell first whether the leader is a survivor. A release tells nothing.
+    const auto tells = [](const Sighting& peer) {
+      return peer.profile().has_leader || peer.profile().standing == Standing::kUnknown;
+    };
+    if (IsUnrecordedImport(raft) && std::ranges::none_of(Sightings(), tells)) return;
     // A directory that has moved has had two ids, and the leader may have recorded the other one.
     const bool was_replaced = IsMember(raft) && directory_.record.former == Incarnation();
     return was_replaced ? Fail({ExitReason::kDirectoryRefused}) : Enter(Joining{});
@@ -229,6 +234,15 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
   if (calls_.registration != Registration::kNone || now_ < registering.retry_at) return;
   Tell({Note::Kind::kRegisters});
   out_.registration = calls_.registration = registering.must_write ? Registration::kWrite : Registration::kRead;
+}
+
+// The rival may have stopped since its last message, so a survey must find it too.
+std::optional<Endpoint> Lifecycle::FindRival(const View& view) const {
+  if (!view.has_rival || !IsLonely()) return std::nullopt;
+  for (const Sighting& peer : Sightings()) {
+    if (peer.claims && !IsOurs(peer.profile(), view.raft)) return peer.address;
+  }
+  return std::nullopt;
 }
 
 // A node that starts where it always was writes nothing.

@@ -192,12 +192,9 @@ void Lifecycle::Advance(Forking&, const View& view) {
 // Members of forks of this directory's cluster.
 std::vector<Lifecycle::Sighting> Lifecycle::Forks(const Raft& raft) const {
   std::vector<Sighting> forks;
-  for (const auto& [address, surveyed] : survey_.peers()) {
-    // One failed question does not count: connections to swapped addresses fail again and again.
-    if (!surveyed.answer && (!surveyed.last_answer || now_ > surveyed.answered_at + kSurveyTimeout)) continue;
-    const Profile& peer = surveyed.last_answer->profile;
-    if (peer.fork && peer.cluster != cluster(raft) && Admits(peer.fork->parent, false, raft))
-      forks.push_back({address, *surveyed.last_answer, surveyed.last_answer->claims});
+  for (const Sighting& sighting : RecentSightings()) {
+    const Profile& peer = sighting.profile();
+    if (peer.fork && peer.cluster != cluster(raft) && Admits(peer.fork->parent, false, raft)) forks.push_back(sighting);
   }
   return forks;
 }

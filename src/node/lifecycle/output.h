@@ -17,18 +17,28 @@ namespace metasrv::lifecycle {
 struct Wait {
   enum class Reason : std::uint8_t {
     kNone,
-    kJoin,             // it has asked a member, or looks for one
-    kExchange,         // it has moved, and the leader is to count it
-    kGathering,        // it has moved, and so has a quorum, or it does not know yet
-    kNoQuorum,         // it has moved, and finds neither a leader nor a quorum of moved voters
-    kPledgeIsOpen,     // it has pledged to a moved voter that does not answer any more
-    kLeftBehind,       // it has not moved, and a fork runs at `peer`
-    kDivergedFromFork  // a fork runs at `peer`, and lacks entries of this directory
+    kJoin,              // it has asked a member, or looks for one
+    kExchange,          // it has moved, and the leader is to count it
+    kGathering,         // it has moved, and so has a quorum, or it does not know yet
+    kNoQuorum,          // it has moved, and finds neither a leader nor a quorum of moved voters
+    kPledgeIsOpen,      // it has pledged to a moved voter that does not answer any more
+    kLeftBehind,        // it has not moved, and a fork runs at `peer`
+    kDivergedFromFork,  // a fork runs at `peer`, and lacks entries of this directory
+    kSurvivor,          // it is an import, and the member at `peer` has more data, but no leader
+    kRival,             // it has no leader, and the leader of another cluster, at `peer`, has it as a member
+    kArchive,           // it is empty, and the archive may hold its cluster
+    kFormerVoter,       // as above; the voter at `peer` may still have data
   };
   Reason reason{};
   Endpoint peer{};
   std::string detail{};  // the last error
 
+  // The wait may last until the operator acts.
+  [[nodiscard]] bool needs_operator() const {
+    return is_confirmable() || reason == Reason::kDivergedFromFork || reason == Reason::kSurvivor ||
+           reason == Reason::kRival || reason == Reason::kFormerVoter ||
+           (reason == Reason::kArchive && !detail.empty());
+  }
   // Only the operator can end this wait, unless another process starts.
   [[nodiscard]] bool is_confirmable() const {
     return reason == Reason::kNoQuorum || reason == Reason::kPledgeIsOpen || reason == Reason::kLeftBehind;
@@ -83,6 +93,7 @@ struct Output {
   std::vector<std::pair<Endpoint, Question>> surveys;
   std::optional<std::pair<Endpoint, JoinRequest>> join;
   Registration registration = Registration::kNone;
+  bool reads_archive = false;
   bool has_started = false;
   std::optional<Failure> exit;  // the last output
 };

@@ -58,6 +58,9 @@ Targets Lifecycle::TargetsOf(const View& view) const {
   for (const Endpoint& address : setup_.former_voters) {
     if (!is_calm) targets[address] = {};
   }
+  if (const auto* listening = std::get_if<Listening>(&state_); listening != nullptr && listening->archive) {
+    for (const Endpoint& address : listening->archive->voters) targets[address] = {};
+  }
   // A snapshot may take the old address out of the node table.
   if (const auto* moved = std::get_if<Moved>(&state_)) targets[moved->from] = {};
   for (const auto* addresses : {&view.recorded, &view.addresses}) {
@@ -84,7 +87,8 @@ void Lifecycle::Handle(Surveyed surveyed, const View& view) {
   const Profile& profile = answer.profile;
   const bool is_self = profile.life == setup_.life;
   // A name that is not the process's own may be stale, or stand for several processes of which another one is useful.
-  const bool is_useful = peer.expected ? peer.expected == profile.node : profile.has_leader;
+  const bool is_useful =
+      peer.expected ? peer.expected == profile.node && profile.standing != Standing::kOutside : profile.has_leader;
   const bool is_by_alias = profile.standing != Standing::kUnknown && profile.address != surveyed.address;
   if (is_self || (is_by_alias && !is_useful)) out_.reconnect.push_back(surveyed.address);
   if (is_self || !(IsOurs(profile, view.raft) || profile.fork)) return;
@@ -126,7 +130,18 @@ std::vector<Lifecycle::Sighting> Lifecycle::Sightings() const {
   return sightings;
 }
 
+// One failed question does not count: connections to swapped addresses fail again and again.
+std::vector<Lifecycle::Sighting> Lifecycle::RecentSightings() const {
+  std::vector<Sighting> sightings;
+  for (const auto& [address, peer] : survey_.peers()) {
+    if (!peer.last_answer || (!peer.answer && now_ > peer.answered_at + kSurveyTimeout)) continue;
+    sightings.push_back({address, *peer.last_answer, peer.last_answer->claims});
+  }
+  return sightings;
+}
+
 bool Lifecycle::IsOurs(const Profile& profile, const Raft& raft) const {
+  if (profile.has_leader && IsOtherImport(profile.node, profile.directory, profile.cluster, raft)) return false;
   return profile.life == 0 || Admits(profile.node, profile.cluster, profile.fork.has_value(), raft);
 }
 
@@ -198,8 +213,9 @@ Answer Lifecycle::AnswerTo(const Question& question, const View& view) const {
   const Raft& raft = view.raft;
   Answer answer{.profile = ProfileOf(view), .peers = PeersFor(asker, view)};
   if (answer.profile.standing != Standing::kMember) return answer;
-  const bool is_listed =
-      Has(view.addresses, asker.node, asker.address) || Has(view.recorded, asker.node, asker.address);
+  // The node table keeps a node until its removal is applied.
+  const bool is_recorded = Has(view.recorded, asker.node, asker.address) && view.addresses.contains(asker.node);
+  const bool is_listed = is_recorded || Has(view.addresses, asker.node, asker.address);
   answer.claims = is_listed && asker.node != setup_.node && !IsOfParent(raft, {asker.node, asker.address});
   answer.recorded = raft.membership().identity.Recorded(asker.node);
   const auto is_asker = [&](const FormerAddress& former) { return former.node == asker.node; };

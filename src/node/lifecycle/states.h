@@ -7,6 +7,7 @@
 
 #include "common/ids.h"
 #include "common/time.h"
+#include "node/lifecycle/input.h"
 
 // The states of a Lifecycle; docs/CONSENSUS.md has their diagram.
 namespace metasrv::lifecycle {
@@ -14,6 +15,8 @@ namespace metasrv::lifecycle {
 // An empty `single` node waits for a cluster to claim it.
 struct Listening {
   Instant until;
+  std::optional<ArchiveRead> archive{};  // none: it has not asked
+  bool were_empty = false;               // all voters of the archive's cluster, at its last report
 };
 
 struct Bootstrapping {};
@@ -21,7 +24,11 @@ struct Bootstrapping {};
 // Waits for Begin.
 struct Idle {
   bool must_register = false;
+  bool must_compare = false;  // it enters Imported first
 };
+
+// The directory is an import that its cluster has not recorded. It looks for a member that has more.
+struct Imported {};
 
 // The directory is at another address than its log says, and does not count.
 struct Moved {
@@ -57,6 +64,7 @@ struct Serving {
 
 struct Failed {};
 
-using State = std::variant<Listening, Bootstrapping, Idle, Moved, Forking, Joining, Registering, Serving, Failed>;
+using State =
+    std::variant<Listening, Bootstrapping, Idle, Imported, Moved, Forking, Joining, Registering, Serving, Failed>;
 
 }  // namespace metasrv::lifecycle

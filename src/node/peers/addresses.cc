@@ -1,26 +1,13 @@
 #include "node/peers/addresses.h"
 
 #include <cstdint>
-#include <string_view>
 #include <utility>
 
 #include "log.pb.h"
-#include "sm/message_fields.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::node {
-namespace {
-
-// Whether the bytes of a Command add or remove a node, or are malformed. Skips the content of all fields: a start asks
-// this of every entry that was not applied.
-bool MayChangeNodes(std::string_view command) {
-  return !sm::ReadFields(command, [](int field, std::string_view) {
-    return field != pb::Command::kAddNodeFieldNumber && field != pb::Command::kRemoveNodeFieldNumber;
-  });
-}
-
-}  // namespace
 
 Endpoint EndpointOf(const meta::Node& node) { return {node.addr(), static_cast<std::uint16_t>(node.port())}; }
 
@@ -36,10 +23,12 @@ void Addresses::Reload(const sm::Reader& state) {
   removals_.clear();
 }
 
+void Addresses::ReloadTable(const sm::Reader& state) { table_ = sm::ReadNodes(state); }
+
 void Addresses::Foresee(const Entry& entry) {
   foreseen_end_ = entry.id.index.Next();
   pb::Command command;
-  if (entry.kind != EntryKind::kNormal || !MayChangeNodes(*entry.payload)) return;
+  if (entry.kind != EntryKind::kNormal || !sm::MayChangeNodes(*entry.payload)) return;
   if (!sm::ParseCommand(*entry.payload, command)) return;
   if (command.has_remove_node()) removals_[NodeId(command.remove_node().node_id())] = entry.id.index;
   if (!command.has_add_node()) return;
@@ -49,7 +38,7 @@ void Addresses::Foresee(const Entry& entry) {
 }
 
 void Addresses::OnApplied(LogIndex index, const pb::Command& command, const sm::Reader& state) {
-  table_ = sm::ReadNodes(state);
+  ReloadTable(state);
   std::erase_if(removals_, [index](const auto& removal) { return removal.second <= index; });
   const auto added = table_.find(NodeId(command.add_node().node_id()));
   if (index < foreseen_end_ || !command.has_add_node() || added == table_.end()) return;

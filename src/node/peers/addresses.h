@@ -20,6 +20,8 @@ class Addresses {
   // was replaced.
   void Reload(const sm::Reader& state);
 
+  // Records have been deleted from `state`.
+  void ReloadTable(const sm::Reader& state);
   // Takes over what an entry of the stored log says about a member before it is applied. After a power cut the state
   // may be far behind its log, and without an address nobody could be asked for the vote that lets the log be applied.
   void Foresee(const Entry& entry);

@@ -14,6 +14,14 @@ bool IsFromLeader(const Decoded& message) {
   return raft != nullptr && std::holds_alternative<AppendRequest>(*raft);
 }
 
+// The sender is a leader or a candidate.
+bool LeadsOrCampaigns(const Decoded& message) {
+  const auto* raft = std::get_if<Message>(&message.body);
+  return IsFromLeader(message) || (raft != nullptr && std::holds_alternative<VoteRequest>(*raft)) ||
+         std::holds_alternative<pb::SnapshotOffer>(message.body) ||
+         std::holds_alternative<pb::SnapshotChunk>(message.body);
+}
+
 }  // namespace
 
 std::string DescribeRefusedDisk(NodeId node) {
@@ -39,7 +47,12 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
     }
     return Verdict::kMisrouted;
   }
-  if (lifecycle.Admits(message.from, message.cluster, message.forked, driver_.raft())) return Verdict::kAdmitted;
+  const Raft& raft = driver_.raft();
+  const bool is_other_import =
+      LeadsOrCampaigns(message) &&
+      lifecycle::Lifecycle::IsOtherImport(message.from, message.incarnation, message.cluster, raft);
+  if (!is_other_import && lifecycle.Admits(message.from, message.cluster, message.forked, raft))
+    return Verdict::kAdmitted;
   context_.Emit({TraceKind::kForeignCluster, message.from.value(), message.cluster.value(), {}});
   // A fork and its parent have the same members, and neither has replaced the other.
   const std::optional<Fork>& fork = driver_.raft().membership().identity.fork;

@@ -74,8 +74,8 @@ std::string DescribeCopy(const NodeOptions& options, const Endpoint& there) {
          NameOf(options) + " is to move here. " + kHowToSeparate;
 }
 
-std::string DescribeRival(const Situation& situation) {
-  return NameOf(situation.options) + " belongs to another cluster than " + situation.rival +
+std::string DescribeRival(const NodeOptions& options, const std::string& rival) {
+  return NameOf(options) + " belongs to another cluster than " + rival +
          ", which has it as a member. If the others were restored from a backup, restore this node from the same one; "
          "or remove its df_meta, name a member in its `join`, instead of `single`, and start it again";
 }
@@ -127,15 +127,11 @@ std::string DescribeFailedJoin(const Failure& failure, const NodeOptions& option
          "], errors: " + errors;
 }
 
-std::string DescribeSuperseded(const NodeOptions& options) {
-  return NameOf(options) +
-         " began a new cluster on an empty directory, although an older cluster has it as a member. " +
-         "It serves no more, because the older cluster lacks what was written here. Save that with `databend-metactl "
-         "export --raft-dir " +
-         options.data_directory + "`, then empty " + options.data_directory +
-         " and start the node again: it joins the older cluster. To keep the new cluster instead, stop the older one "
-         "for "
-         "good and import that export";
+std::string DescribeSurvivor(const NodeOptions& options, const std::string& survivor) {
+  return NameOf(options) + " was restored from an export, and the member at " + survivor +
+         " has newer data, but no quorum. Start the other members that have data. If there are none, keep that "
+         "member's data: see \"When the quorum is lost\" in the operations manual. To return to the export instead, "
+         "stop that member and restore it too";
 }
 
 }  // namespace
@@ -190,6 +186,12 @@ std::string Describe(const Wait& wait, const NodeOptions& options) {
              " has not moved. If those are copies, start the originals. If the processes at the old addresses are gone "
              "for good, run " +
              ConfirmCommand(options);
+    case Wait::Reason::kSurvivor: return DescribeSurvivor(options, peer);
+    case Wait::Reason::kRival: return DescribeRival(options, "the node at " + peer);
+    case Wait::Reason::kArchive: return NameOf(options) + " is empty, and does not begin a cluster yet" + detail;
+    case Wait::Reason::kFormerVoter:
+      return NameOf(options) + " is empty, and restores the archive once every voter of its cluster is. The one at " +
+             peer + " does not answer, or has data. Start it; if it is gone for good, use `databend-metactl restore`";
     case Wait::Reason::kDivergedFromFork: break;
   }
   return fork +
@@ -204,12 +206,15 @@ std::string Describe(const Failure& failure, const Situation& situation) {
     case ExitReason::kCopy: return DescribeCopy(options, failure.peer);
     case ExitReason::kDirectoryRefused: return DescribeRefusedDisk(options.raft.id);
     case ExitReason::kRemoved: return NameOf(options) + " was removed from its cluster. " + kHowToReturn;
-    case ExitReason::kForeignCluster: return DescribeRival(situation);
+    case ExitReason::kForeignCluster: return DescribeRival(options, situation.rival);
     case ExitReason::kJoinFailed: return DescribeFailedJoin(failure, options);
-    case ExitReason::kSuperseded: return DescribeSuperseded(options);
+    case ExitReason::kArchiveHasData: return NameOf(options) + " is empty, and " + failure.errors.back();
+    case ExitReason::kRestore: return "every voter of the archive's cluster is empty; " + failure.errors.back();
     case ExitReason::kDiscard:
-      return "the cluster of " + ToString(failure.peer) + " has " + NameOf(options) +
-             " as a member. The cluster that this node began holds no data, so the node discards it and joins that one";
+      return "the cluster of " + ToString(failure.peer) + " has " + NameOf(options) + " as a member" +
+             (StartedEmpty(situation.view.raft.incarnation())
+                  ? ". The cluster that this node began holds no data, so the node discards it and joins that one"
+                  : ", and has all data of the export that it was restored from. The node refills from that cluster");
     default: return DescribeTimeout(failure, situation);
   }
 }

@@ -26,7 +26,8 @@ lifecycle::Setup SetupOf(const Context& context) {
           .bootstrap_delay = options.bootstrap_delay,
           .grace = std::max(kGraceMin, options.raft.election_timeout_max * 2),
           .timeout = options.wait_leader_timeout,
-          .former_voters = options.former_voters};
+          .former_voters = options.former_voters,
+          .asks_archive = context.env.read_archive != nullptr};
 }
 
 Published PublishedBy(const NodeOptions& options) { return {options.grpc_advertise, options.raft_tls_advertise}; }
@@ -211,7 +212,8 @@ void Startup::Step(lifecycle::Event event) {
     const bool is_discard = out.exit->reason == ExitReason::kDiscard;
     return End({.reason = out.exit->reason,
                 .text = Describe(*out.exit, SituationOf(view)),
-                .join = is_discard ? std::optional(out.exit->peer) : std::nullopt});
+                .join = is_discard ? std::optional(out.exit->peer) : std::nullopt,
+                .node = context_.id()});
   }
   OnQuiet();
   CarryOut(std::move(out));
@@ -222,6 +224,9 @@ void Startup::CarryOut(lifecycle::Output out) {
   for (const Endpoint& address : out.reconnect) context_.env.transport.Reconnect(address);
   if (out.store) Store(*out.store);
   if (out.bootstrap) Bootstrap(*out.bootstrap);
+  if (out.reads_archive) {
+    context_.env.read_archive(context_.lifetime.Guard([this](lifecycle::ArchiveRead read) { Post(std::move(read)); }));
+  }
   if (out.fork) Fork(*std::move(out.fork));
   for (const auto& [address, question] : out.surveys) Survey(address, question);
   if (out.join) Join(out.join->first, out.join->second);
@@ -326,7 +331,7 @@ void Startup::Print(const Lines& lines) const {
 // Only waits that may last, and each once.
 void Startup::ReportWait() {
   const lifecycle::Wait& wait = lifecycle_.wait();
-  const bool needs_operator = wait.is_confirmable() || wait.reason == lifecycle::Wait::Reason::kDivergedFromFork;
+  const bool needs_operator = wait.needs_operator();
   if (!needs_operator && wait.detail.empty()) return;
   const std::string text = Describe(wait, context_.options);
   if (std::exchange(reported_wait_, text) == text) return;

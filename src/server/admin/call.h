@@ -24,6 +24,7 @@ struct AdminContext {
   const Telemetry& telemetry;
   const Peers& peers;
   const top::Service& top;
+  ArchiveService* archive;  // null while it is off
 };
 
 // One request to an admin route. The route runs on the loop, never blocks, and calls `answer` once: at once, or from

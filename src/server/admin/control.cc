@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/admin/routes.h"
+#include "server/archive/service.h"
 #include "sm/later_operations.h"
 #include "sm/read.h"
 
@@ -136,9 +137,17 @@ void ForceSingleVoter(const AdminCall& call) {
     return call.answer(
         {400, "this gives up all other voters for good; confirm it with id=" + id + ", the id of this node"});
   }
-  call.server.node.ForceSingleVoter([answer = call.answer, id](const Accepted& forced) {
-    answer(forced ? JsonReply(R"({"single_voter":)" + id + "}") : HttpReply{409, "refused: " + forced.error()});
-  });
+  const auto force = [&node = call.server.node, answer = call.answer, id](const Accepted& checked) {
+    if (!checked)
+      return answer({409, "refused: " + checked.error() + ". To go on without them, add discard_archived=true"});
+    node.ForceSingleVoter([answer, id](const Accepted& forced) {
+      answer(forced ? JsonReply(R"({"single_voter":)" + id + "}") : HttpReply{409, "refused: " + forced.error()});
+    });
+  };
+  // A node that has a leader refuses for that reason.
+  const bool checks = call.server.archive != nullptr && call.Text("discard_archived") != "true" &&
+                      !call.server.node.raft().LeaderIsFresh();
+  checks ? call.server.archive->CheckLogHasAll(force) : force({});
 }
 
 void ConfirmMove(const AdminCall& call) {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "backup/request_json.h"
+#include "backup/json/request_json.h"
 
 namespace metasrv::server {
 

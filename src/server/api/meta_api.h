@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "backup/request_json.h"
+#include "backup/json/request_json.h"
 #include "net/methods.h"
 #include "server/api/context.h"
 #include "server/api/input/decode.h"

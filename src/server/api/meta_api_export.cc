@@ -1,8 +1,8 @@
 #include <memory>
 #include <utility>
 
-#include "backup/coverage.h"
-#include "backup/exporter.h"
+#include "backup/format/exporter.h"
+#include "backup/json/coverage.h"
 #include "server/api/item_stream.h"
 #include "server/api/keys_layout.h"
 #include "server/api/knobs.h"

@@ -3,7 +3,7 @@
 #include <variant>
 #include <vector>
 
-#include "backup/request_json.h"
+#include "backup/json/request_json.h"
 #include "server/api/get_many_call.h"
 #include "server/api/knobs.h"
 #include "server/api/leader_hint.h"

@@ -1,5 +1,5 @@
-#include "backup/reply_json.h"
-#include "backup/request_json.h"
+#include "backup/json/reply_json.h"
+#include "backup/json/request_json.h"
 #include "server/api/leader_hint.h"
 #include "server/api/meta_api.h"
 #include "server/api/origin.h"

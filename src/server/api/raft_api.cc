@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "backup/reply_json.h"
-#include "backup/request_json.h"
+#include "backup/json/reply_json.h"
+#include "backup/json/request_json.h"
 #include "server/api/cluster_change.h"
 #include "server/api/knobs.h"
 #include "server/api/meta_api.h"

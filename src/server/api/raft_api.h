@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "backup/request_json.h"
+#include "backup/json/request_json.h"
 #include "net/methods.h"
 #include "peer.pb.h"
 #include "server/api/context.h"

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/units.h"
+#include "server/archive/predecessor.h"
 
 namespace metasrv::server {
 namespace {
@@ -31,6 +32,11 @@ ArchiveReport ArchiveMonitor::Observe(const archive::ArchiveStatus& status, Inst
   if (status.end && status.end->time != WallMillis()) report.entry_age = AgeOf(status.end->time, wall_now);
   if (status.full_time) report.full_age = AgeOf(*status.full_time, wall_now);
   report.warnings = Warnings(report, now);
+  if (const auto& left = status.left_behind) {
+    report.left_behind = "history " + ShortName(left->history) + ", up to entry " +
+                         std::to_string(left->end.index.value()) + " (folder " + PrefixOf(left->history) + ")";
+    report.restore_command = RestoreCommandFor(report.url, left->history);
+  }
   return report;
 }
 

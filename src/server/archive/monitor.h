@@ -21,6 +21,8 @@ struct ArchiveReport {
   std::optional<Duration> full_age = {};   // of the newest full backup
   // Their texts hold no measured value, so that members with the same trouble share one finding.
   std::vector<access::Warning> warnings = {};
+  std::string left_behind = {};      // status.left_behind, for the operator ...
+  std::string restore_command = {};  // ... and what brings it back
 };
 
 // Turns the archiver's status into reports. It times the conditions that are normal for a while.

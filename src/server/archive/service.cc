@@ -6,10 +6,12 @@ ArchiveService::ArchiveService(const ArchiveOptions& options, Platform& platform
                                const archive::Bucket& bucket)
     : clock_(platform.clock()),
       observe_interval_(options.archiver.survey_interval),
-      store_(bucket.store),
+      node_(node),
+      log_lane_(platform.lane(Lane::kArchiveLog)),
+      bucket_(bucket),
       full_lane_(node.Pace(platform.lane(Lane::kArchiveFull))),
-      archiver_(options.archiver, {node, clock_, platform.loop(), trace, bucket, platform.lane(Lane::kArchiveLog),
-                                   *full_lane_, platform.RandomSeed()}),
+      archiver_(options.archiver,
+                {node, clock_, platform.loop(), trace, bucket, log_lane_, *full_lane_, platform.RandomSeed()}),
       monitor_(options.url, bucket.key_id(), options.archiver),
       timer_(platform.loop()) {}
 
@@ -26,7 +28,27 @@ void ArchiveService::ObserveRegularly() {
 void ArchiveService::Stop() {
   timer_.Cancel();
   archiver_.Stop();
-  store_.Cancel();
+  bucket_.store.Cancel();
+}
+
+void ArchiveService::CheckLogHasAll(std::function<void(std::expected<void, std::string>)> done) {
+  const auto head = std::make_shared<io::Result<std::optional<archive::Head>>>();
+  const auto compare = [this, head, done = std::move(done)] {
+    if (!*head)
+      return done(std::unexpected("the archive may have newer writes, and cannot be listed: " + head->error().detail));
+    const std::optional<archive::Head>& found = **head;
+    const LogId own = node_.status().raft.last.value_or(LogId());
+    for (const auto& mark : {found ? found->log_end : std::nullopt, found ? found->last_full : std::nullopt}) {
+      if (!mark || (mark->index <= own.index && mark->term <= own.term)) continue;
+      return done(std::unexpected("history " + ShortName(found->history) + " of the archive goes on to entry " +
+                                  std::to_string(mark->index.value()) + ", and this node's log ends at " +
+                                  ToString(own) + ". `databend-metactl restore --from` keeps those writes"));
+    }
+    done({});
+  };
+  log_lane_.Run(
+      [head, &store = bucket_.store, cluster = node_.cluster()] { *head = archive::Survey(store, cluster, {}); },
+      lifetime_.Guard(compare));
 }
 
 ArchiveReport ArchiveService::Report() { return monitor_.Observe(archiver_.status(), clock_.Now(), clock_.WallNow()); }

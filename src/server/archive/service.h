@@ -1,7 +1,9 @@
 #pragma once
 
+#include <expected>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "archive/archiver/archiver.h"
@@ -22,13 +24,20 @@ class ArchiveService {
   void Drain(std::function<void()> done) { archiver_.Drain(std::move(done)); }
   void Stop();
   ArchiveReport Report();
+  [[nodiscard]] const archive::Bucket& bucket() const { return bucket_; }
+
+  // Errors: the archive has entries that this node's log lacks, or cannot be listed.
+  void CheckLogHasAll(std::function<void(std::expected<void, std::string>)> done);
 
  private:
   void ObserveRegularly();
 
   const io::Clock& clock_;
   const Duration observe_interval_;
-  io::ObjectStore& store_;
+  node::Node& node_;
+  io::Aside& log_lane_;
+  const archive::Bucket bucket_;
+  node::Lifetime lifetime_;
   const std::unique_ptr<io::Aside> full_lane_;
   archive::Archiver archiver_;
   ArchiveMonitor monitor_;

@@ -3,8 +3,8 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
-#include "backup/encode.h"
-#include "backup/request_json.h"
+#include "backup/format/encode.h"
+#include "backup/json/request_json.h"
 #include "client/meta_client.h"
 #include "common/result.h"
 #include "server/commands/commands.h"

@@ -1,7 +1,7 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
-#include "backup/request_json.h"
+#include "backup/json/request_json.h"
 #include "client/session.h"
 #include "common/result.h"
 #include "common/terminal_text.h"

@@ -116,6 +116,7 @@ struct BackupConfig {
   std::optional<std::string> upload_interval;
   std::optional<std::string> log_keep;
   std::optional<std::string> key_file;
+  std::optional<std::string> if_empty;
 
   [[nodiscard]] bool is_on() const { return !url.empty(); }
 };

@@ -66,6 +66,11 @@ JudgedText DurationText(const std::string& text) {
   return text;
 }
 
+JudgedText IfEmptyText(const std::string& text) {
+  if (text == "start" || text == "refuse" || text == "restore") return text;
+  return std::unexpected(Shown(text) + " is none of `start`, `refuse` and `restore`");
+}
+
 JudgedText SizeText(const std::string& text) {
   if (const auto size = ParseSize(text); !size) return std::unexpected(size.error());
   return text;

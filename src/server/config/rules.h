@@ -62,6 +62,8 @@ struct Bounds {
 [[nodiscard]] JudgedText DurationText(const std::string& text);
 [[nodiscard]] JudgedText SizeText(const std::string& text);
 
+[[nodiscard]] JudgedText IfEmptyText(const std::string& text);
+
 // The text up to its first line end.
 [[nodiscard]] std::string FirstLine(const std::string& text);
 // Without leading and trailing white space.

@@ -252,7 +252,10 @@ Rows BackupRows(BackupConfig& b, const archive::ArchiverOptions& archiver) {
           {"backup.log_keep", &b.log_keep, kDefaultLogKeep, kSizeText, Flag("METASRV_BACKUP_LOG_KEEP"), Always(),
            "Log kept on disk while the archive is unreachable", TextRule{SizeText}},
           {"backup.key_file", &b.key_file, "", kPlain, Flag("METASRV_BACKUP_KEY_FILE"), Always(),
-           "File with the key that encrypts the archive", TextRule{LineText}}};
+           "File with the key that encrypts the archive", TextRule{LineText}},
+          {"backup.if_empty", &b.if_empty, "start", kPlain, Flag("METASRV_BACKUP_IF_EMPTY"), IfSet(),
+           "What an empty first node does when the archive holds a cluster: start, refuse or restore",
+           TextRule{IfEmptyText}}};
 }
 
 Rows ArgumentRows(KvApiArguments& k) {

@@ -52,14 +52,17 @@ inline constexpr FindingCode kLogTimeAhead{"log_time_ahead", Severity::kWarning}
 inline constexpr FindingCode kConfiguration{"configuration", Severity::kNotice};
 inline constexpr FindingCode kCertificate{"certificate", Severity::kWarning};
 inline constexpr FindingCode kArchive{"archive", Severity::kWarning};
+inline constexpr FindingCode kArchivePredecessor{"archive_predecessor", Severity::kUrgent};
+inline constexpr FindingCode kArchiveAhead{"archive_ahead", Severity::kWarning};
 inline constexpr FindingCode kArchivesDiffer{"archives_differ", Severity::kWarning};
 inline constexpr FindingCode kVersionsDiffer{"versions_differ", Severity::kNotice};
 
 inline constexpr std::array kAll = {
-    kNoQuorum,      kNoLeader,    kLastQuorum,  kTwoVoters,      kNoAnswer,      kLinkDown,     kNotMember,
-    kOtherCluster,  kLowSpace,    kDiskStalled, kDiskSlow,       kQuarantined,   kRepaired,     kRepeatedCorruption,
-    kStatesDiffer,  kNoReads,     kInstalling,  kUnapplied,      kFarBehind,     kClocksDiffer, kLogTimeAhead,
-    kConfiguration, kCertificate, kArchive,     kArchivesDiffer, kVersionsDiffer};
+    kNoQuorum,           kNoLeader,           kLastQuorum,     kTwoVoters,     kNoAnswer,    kLinkDown,
+    kNotMember,          kOtherCluster,       kLowSpace,       kDiskStalled,   kDiskSlow,    kQuarantined,
+    kRepaired,           kRepeatedCorruption, kStatesDiffer,   kNoReads,       kInstalling,  kUnapplied,
+    kFarBehind,          kClocksDiffer,       kLogTimeAhead,   kConfiguration, kCertificate, kArchive,
+    kArchivePredecessor, kArchiveAhead,       kArchivesDiffer, kVersionsDiffer};
 }  // namespace codes
 
 }  // namespace metasrv::server

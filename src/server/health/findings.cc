@@ -65,6 +65,7 @@ class Judge {
     }
     JudgeWarnings(&HealthReport::access_warnings, codes::kConfiguration, codes::kCertificate);
     JudgeWarnings(&HealthReport::archive_warnings, codes::kArchive, codes::kArchive);
+    JudgeLineage();
     JudgeArchiveSettings();
     JudgeVersions();
     JudgeClocks();
@@ -196,6 +197,22 @@ class Judge {
           std::string(list.contains(',') ? "Nodes " : "Node ").append(list).append(": ").append(text).append("."),
           remedy);
     }
+  }
+
+  void JudgeLineage() {
+    const auto writer =
+        std::ranges::find_if(members_, [](const HealthReport& one) { return !one.left_behind.empty(); });
+    if (writer == members_.end()) return;
+    const std::string remedy = "To get that data, stop all nodes and run `" + writer->restore_command +
+                               "`. To give it up, delete that folder of " + writer->archive_url + ".";
+    if (writer->began_empty) {
+      return Add(codes::kArchivePredecessor,
+                 "This cluster began empty, but its archive holds an earlier one: " + writer->left_behind + ".",
+                 remedy);
+    }
+    Add(codes::kArchiveAhead,
+        "This cluster continues older data, and lacks writes that the archive has: " + writer->left_behind + ".",
+        remedy);
   }
 
   void JudgeArchiveSettings() {

@@ -148,7 +148,10 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
           .access_warnings = Access().warnings,
           .archive_url = archive ? archive->url : "",
           .archive_key_id = archive ? archive->key_id : "",
-          .archive_warnings = archive ? archive->warnings : std::vector<access::Warning>()};
+          .archive_warnings = archive ? archive->warnings : std::vector<access::Warning>(),
+          .left_behind = archive ? archive->left_behind : "",
+          .restore_command = archive ? archive->restore_command : "",
+          .began_empty = archive && archive->status.left_behind && archive->status.left_behind->began_empty};
 }
 
 void Health::AddForPage(const node::NodeStatus& status, const HealthReport& report, Json& json) {

@@ -40,6 +40,9 @@ void ForEachArchiveField(auto& report, const auto& visit) {
   visit("url", report.archive_url);
   visit("key_id", report.archive_key_id);
   visit("warnings", report.archive_warnings);
+  visit("left_behind", report.left_behind);
+  visit("restore_command", report.restore_command);
+  visit("began_empty", report.began_empty);
 }
 
 Json FieldJson(const auto& value) { return value; }

@@ -287,8 +287,8 @@ void StateDigest::Add(const ForwardedReads::Waiting& read) {
 }
 
 void StateDigest::Add(const RaftCore& core) {
-  const auto& [options, prng, hard_state, log, durability, membership, role, disk, commit, election, forwarded_reads,
-               step] = core;
+  const auto& [options, prng, hard_state, log, durability, membership, role, disk, commit, imported_end, election,
+               forwarded_reads, step] = core;
   Each(options.id, hard_state, log, durability, membership, role, disk, commit, forwarded_reads);
 }
 

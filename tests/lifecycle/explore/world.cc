@@ -193,11 +193,10 @@ Digest World::digest() const {
     digest.Add(machine.process && machine.process->raft().leads());
     digest.Add(machine.process ? machine.process->lifecycle().wait().is_confirmable() : false);
     if (!machine.volume || !machine.volume->directory) continue;
-    const auto& [home, former, pledge, follows, bootstrapped, is_superseded] = machine.volume->directory->record;
+    const auto& [home, former, pledge, follows, bootstrapped] = machine.volume->directory->record;
     digest.Add(home);
     for (const Incarnation id : {machine.volume->directory->id, former, pledge}) digest.Add(id);
     for (const ClusterId id : {follows, bootstrapped}) digest.Add(id);
-    digest.Add(is_superseded);
     digest.Add(machine.volume->hard_state);
     digest.Add(machine.volume->log);
   }

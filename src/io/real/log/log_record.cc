@@ -41,7 +41,8 @@ void Members(auto& code, Is<Endpoint> auto& endpoint) { code(endpoint.host, endp
 void Members(auto& code, Is<FormerAddress> auto& former) { code(former.node, former.address); }
 void Members(auto& code, Is<Fork> auto& fork) { code(fork.parent, fork.entry, fork.former); }
 void Members(auto& code, Is<DirectoryRecord> auto& record) {
-  code(record.home, record.former, record.pledge, record.follows, record.bootstrapped, record.is_superseded);
+  bool unused = false;  // release b26aab3 does not start on a directory that has it set
+  code(record.home, record.former, record.pledge, record.follows, record.bootstrapped, unused);
 }
 void Members(auto& code, Is<Membership> auto& membership) {
   code(membership.configs, membership.nodes, membership.identity.cluster, membership.identity.disks);

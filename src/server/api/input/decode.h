@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "backup/parse.h"
+#include "backup/format/parse.h"
 #include "io/aside.h"
 #include "net/server_call.h"
 #include "server/api/call_error.h"
@@ -65,7 +65,7 @@ void RunOrOffload(io::Aside& aside, const net::Cancelled& cancelled, bool is_slo
       });
 }
 
-// Parses `json` with one of the parsers of backup/request_json.h, and calls `then(Decoded<T>)` on the event loop.
+// Parses `json` with one of the parsers of backup/json/request_json.h, and calls `then(Decoded<T>)` on the event loop.
 template <class T, class Then>
 void DecodeJson(io::Aside& aside, const net::Cancelled& cancelled, std::string json, const RequestLimits& limits,
                 std::expected<T, backup::ParseError> (*parse)(std::string_view, const backup::CountElement&),

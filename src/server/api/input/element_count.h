@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "backup/elements.h"
+#include "backup/json/elements.h"
 #include "server/api/limits.h"
 
 namespace metasrv::server {

@@ -1,0 +1,76 @@
+// Directories that are made of backups while the cluster runs, or of the archive by a node itself.
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "peer.pb.h"
+#include "sim/checkers/histories.h"
+#include "sim/cluster/cluster.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr Property kSelfRestoreHasArchive = {
+    "a cluster that restores itself has its archive's data",
+    "A node restores the archive only after all directories are lost, and then has the records of its last entry.",
+    "docs/decisions/0047"};
+constexpr Property kNoFormerMember = {"a new cluster owes nothing to the old one",
+                                      "A node of a restored cluster never looks for a member of the original.",
+                                      "docs/decisions/0047"};
+
+}  // namespace
+
+NodeSet Cluster::AddRestoredCluster(const std::vector<std::string>& backup, const NodeSet& nodes) {
+  NodeSet machines;
+  std::map<NodeId, Endpoint> members;
+  for (const NodeId node : nodes) members[node] = EndpointOf(machines.emplace_back(AddNeighbour(node, std::nullopt)));
+  const Restored& restored = imports_.emplace_back(Restore(backup, members));
+  Branch& branch = histories_.Import(restored);
+  for (const NodeId id : machines) {
+    histories_.Assign(id, branch);
+    storage(id).Import(restored.disks.at(NodeOf(id)));
+  }
+  return machines;
+}
+
+void Cluster::ImportOwnExport(NodeId id, const std::vector<std::string>& backup) {
+  WipeDisk(id);
+  const Restored& restored = imports_.emplace_back(OldMemberOn(NodeOf(id), ImportLines(backup).value()));
+  histories_.Assign(id, histories_.Import(restored));
+  storage(id).Import(restored.disks.begin()->second);
+}
+
+void Cluster::OnRestoredItself(Machine& machine) {
+  const auto expected = std::exchange(archived_records_, std::nullopt);
+  if (!expected) return verdict_.Broken(kSelfRestoreHasArchive, Name(machine.id) + " restores beside its cluster");
+  probes_.Hit(Probe::k_restored_itself);
+  const Restored& restored = imports_.emplace_back(NewClusterOn({{NodeOf(machine.id), machine.storage->found()}}));
+  is_imported_ = true;
+  machine.volume = {.directory = {.machine = machine.id, .node = NodeOf(machine.id), .is_imported = true}};
+  Branch& main = histories_.main();
+  main.judges.OnDiskReplaced(machine.id);
+  main.judges.OnRestored(restored);
+  histories_.Register(restored.membership.identity.cluster, main);
+  const auto is_same = [](const auto& a, const auto& b) {
+    return a.first == b.first && SameRecord(a.second, b.second);
+  };
+  if (!std::ranges::equal(main.judges.history().model().state().records, *expected, is_same)) {
+    verdict_.Broken(kSelfRestoreHasArchive, "the records differ");
+  }
+}
+
+// A cluster may look for a node that has called it. Only for packets: on connections a stale address leads anywhere.
+void Cluster::CheckContact(const io::Packet& packet) {
+  if (options_.peer_streams != 0 || !machines_.contains(packet.to)) return;
+  const Machine& from = At(packet.from);
+  if (!from.is_neighbour) called_.insert(&histories_.Of(packet.to));
+  const Branch& branch = histories_.Of(from.id);
+  if (!from.is_neighbour || At(packet.to).is_neighbour || !branch.is_import || called_.contains(&branch)) return;
+  // A node surveys every address that it knows and does not hear. Faults send other packets from any machine.
+  pb::ForwardRequest request;
+  if (packet.kind != io::PacketKind::kRequest || !request.ParseFromString(std::string(packet.bytes))) return;
+  if (request.has_identify()) verdict_.Broken(kNoFormerMember, Name(packet.from) + " calls " + Name(packet.to));
+}
+
+}  // namespace metasrv::sim

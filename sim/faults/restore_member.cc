@@ -1,0 +1,58 @@
+#include <algorithm>
+
+#include "sim/checkers/histories.h"
+#include "sim/faults/framework/fault.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr std::uint64_t kExportAgeMaxMs = 1500;
+
+class RestoreMember final : public Fault {
+ public:
+  using Fault::Fault;
+
+  void Strike() override {
+    const NodeId machine = tools_.DrawNode();
+    if (!tools_.IsExportable(machine) || !cluster_.Ready(machine)) return;
+    tools_.Later(tools_.DrawSpan("age", kExportAgeMaxMs), [this, machine, address = cluster_.EndpointOf(machine),
+                                                           backup = ExportLines(*cluster_.Find(machine))] {
+      if (cluster_.EndpointOf(machine) == address) Import(machine, backup);
+    });
+  }
+
+ private:
+  void Import(NodeId machine, const std::vector<std::string>& backup) {
+    // Until a node has the committed record of the directories, it cannot tell two imports apart (decision 0013).
+    const auto is_recorded = [&](const Membership& membership) {
+      return RecordOf(membership, cluster_.NodeOf(machine)) != Incarnation();
+    };
+    const auto knows_record = [&](NodeId peer) {
+      if (!cluster_.DirectoryOf(peer).is_imported) return true;
+      if (!cluster_.Running(peer)) return false;
+      const Raft& raft = cluster_.Find(peer)->raft();
+      return is_recorded(raft.membership()) && EndOf(raft.membership_id()) <= raft.commit_end();
+    };
+    if (!tools_.MayLoseDisk(machine) || !std::ranges::all_of(operator_.situation().memberships, is_recorded)) return;
+    if (!std::ranges::all_of(operator_.Members(), knows_record)) return;
+    if (cluster_.machine(machine).disk().free_bytes() != UINT64_MAX) return;  // an import refuses a full disk
+    tools_.Hit();
+    cluster_.Crash(machine);
+    cluster_.ImportOwnExport(machine, backup);
+    tools_.StartAfter(machine, tools_.DrawDown());
+  }
+};
+
+}  // namespace
+
+extern const FaultKind k_restore_member = {
+    .name = "restore_member",
+    .group = FaultGroup::kOverTime,
+    .line =
+        "the directory of a node is replaced by an import of its own earlier export at the same address, and the node "
+        "joins again",
+    .options = {EveryMs("restore_member_every_ms", 60'000, 1000, 4000)},
+    .make = Make<RestoreMember>,
+};
+
+}  // namespace metasrv::sim

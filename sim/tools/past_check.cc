@@ -1,0 +1,166 @@
+#include "sim/tools/past_check.h"
+
+#include <algorithm>
+#include <map>
+#include <ranges>
+#include <utility>
+
+#include "common/check.h"
+#include "ctl/history/commands.h"
+#include "io/files.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr const char* kRestoredDir = "/data/restored";
+constexpr std::uint64_t kRestoredCallsMax = 150;
+
+// Data and expiry; none: absent.
+using LiveValue = std::optional<std::pair<std::string, std::uint64_t>>;
+using LiveValues = std::map<std::string, LiveValue>;
+
+LiveValue ValueAt(const std::optional<meta::SeqV>& record, std::uint64_t now_ms) {
+  if (!record || !ModelVisible(*record, now_ms)) return std::nullopt;
+  return std::pair(record->data(), ModelExpiryMillis(*record));
+}
+
+// The reference model in the place of the cluster, while the clock stands still.
+class ModelCluster final : public ctl::LiveCluster {
+ public:
+  ModelCluster(Model model, std::uint64_t now_ms) : model_(std::move(model)), now_ms_(now_ms) {}
+
+  std::expected<meta::ClusterStatus, std::string> Status() override { return {}; }
+
+  ctl::CommandResult Read(std::vector<std::string> keys, const OnItem& on_item) override {
+    for (std::string& key : keys) {
+      meta::StreamItem item;
+      if (const auto record = model_.Get(key, now_ms_)) *item.mutable_value() = *record;
+      item.set_key(std::move(key));
+      RETURN_IF_ERROR(on_item(item));
+    }
+    return {};
+  }
+
+  std::expected<meta::TxnReply, std::string> Transact(const meta::TxnRequest& request,
+                                                      const std::string& /*query_id*/) override {
+    pb::Command command;
+    command.set_time_ms(now_ms_);
+    *command.mutable_transaction() = request;
+    return model_.Apply(command).reply.transaction();
+  }
+
+  [[nodiscard]] LiveValues Values(const LiveValues& keys) const {
+    LiveValues values;
+    for (const std::string& key : std::views::keys(keys)) values[key];
+    for (const meta::StreamItem& item : model_.List("", now_ms_)) values[item.key()] = ValueAt(item.value(), now_ms_);
+    return values;
+  }
+
+ private:
+  Model model_;
+  const std::uint64_t now_ms_;
+};
+
+struct NetEffect {
+  LiveValues old;
+  LiveValues written;
+};
+
+NetEffect NetEffectOf(const History& history, LogIndex from, LogIndex to, std::uint64_t now_ms) {
+  NetEffect effect;
+  for (LogIndex index = from; index <= to; index = index.Next()) {
+    for (const auto& [key, before, after] : history.At(index).changes) {
+      if (before && !after && !ModelVisible(*before, history.At(index).log_time)) continue;
+      effect.old.emplace(key, ValueAt(before, now_ms));
+      effect.written[key] = ValueAt(after, now_ms);
+    }
+  }
+  return effect;
+}
+
+}  // namespace
+
+void PastCheck::Run(const ctl::SourceOptions& source, LogIndex first, LogIndex last) {
+  Prng& random = machine_.random();
+  if (first == last || random.Below(2) == 0)
+    return Restore(source, LogIndex(random.Between(first.value(), last.value())));
+  constexpr std::uint64_t kEntriesMax = 4;
+  const std::uint64_t to = random.Below(2) == 0 ? last.value() : random.Between(first.value() + 1, last.value());
+  Undo(source, LogIndex(to - random.Below(std::min(to - first.value(), kEntriesMax))), LogIndex(to));
+}
+
+void PastCheck::Run(std::vector<std::string> backup) {
+  const DiskImage image = ImportLines(backup).value();
+  const auto applied = sm::ReadLastApplied(sm::MapReader(image.state));
+  const auto last = image.log.last();
+  if (!applied || !last || last->index < applied->index || applied->index < history_.begin()) return;
+  if (last->index >= history_.end() || history_.At(last->index).id != *last) return;
+  if (machine_.random().Below(2) == 0) {
+    CHECK(ImportImage(machine_.backend(), image).has_value());
+    return Run({kRaftDir}, applied->index, last->index);
+  }
+  const auto records =
+      std::ranges::find_if(backup, [](const std::string& line) { return line.contains(R"({"GenericKV":)"); });
+  if (records != backup.end()) std::iter_swap(records, backup.end() - 1);
+  std::string text;
+  for (const std::string& line : backup) text += line + "\n";
+  CHECK(io::ReplaceFile(machine_.files(), "/var/backup", text).has_value());
+  Run({"/var/backup"}, applied->index, last->index);
+}
+
+void PastCheck::Restore(ctl::SourceOptions source, LogIndex index) {
+  const std::string& temp_dir = machine_.terminal().temp_dir;
+  source.to_index = index.value();
+  source.temp_dir = temp_dir;
+  const ctl::RestoreCommand command{.db = "",
+                                    .initial_cluster = {"1=new1:28004"},
+                                    .raft_dirs = {std::string("1=") + kRestoredDir},
+                                    .raft_dir_root = {},
+                                    .overwrite = true,
+                                    .bump_seq = {},
+                                    .from = source};
+  const auto restore = [&] {
+    const auto done = ctl::Execute(command, machine_.backends(), machine_.terminal());
+    if (done && !machine_.files().List(temp_dir).value().empty())
+      verdict_.Broken(kReplayIsHistory, "a temporary state remains");
+    return done;
+  };
+  if (const auto done = machine_.Run({kRestoredCallsMax, kRestoredDir}, restore, [] {}); !done) {
+    return verdict_.Broken(kReplayIsHistory, done.error());
+  }
+  const auto image = machine_.Read(kRestoredDir);
+  if (!image) return verdict_.Broken(kReplayIsHistory, image.error().detail);
+  const auto is_same = [](const auto& a, const auto& b) {
+    return a.first == b.first && SameRecord(a.second, b.second);
+  };
+  if (!std::ranges::equal(ModelStateOf(image->state).records, history_.ListAt("", index.Next()), is_same)) {
+    verdict_.Broken(kReplayIsHistory, "the records after entry " + std::to_string(index.value()) + " differ");
+  }
+  probes_.Hit(Probe::k_tool_restored_point);
+}
+
+void PastCheck::Undo(const ctl::SourceOptions& source, LogIndex from, LogIndex to) {
+  const std::uint64_t now_ms = machine_.terminal().clock.WallNow().value();
+  ModelCluster cluster(history_.model(), now_ms);
+  const NetEffect effect = NetEffectOf(history_, from, to, now_ms);
+  const LiveValues before = cluster.Values(effect.old);
+  LiveValues reverted = before;
+  bool has_conflict = false;
+  for (const auto& [key, old] : effect.old) {
+    if (old == effect.written.at(key)) continue;
+    has_conflict |= before.at(key) != old && before.at(key) != effect.written.at(key);
+    reverted[key] = old;
+  }
+  const std::string range = std::to_string(from.value()) + (from == to ? "" : ".." + std::to_string(to.value()));
+  const auto done = ctl::Undo({.source = {source}, .entries = range, .apply = true, .any_cluster = true}, cluster,
+                              machine_.backends(), machine_.terminal());
+  const std::string outcome = "undo " + range + ": " + (done ? "succeeds" : done.error());
+  if (cluster.Values(effect.old) != (has_conflict ? before : reverted) ||
+      (has_conflict && !outcome.contains("changed since"))) {
+    verdict_.Broken(kUndoRevertsNetEffect, outcome);
+  }
+  if (has_conflict || reverted != before) probes_.Hit(has_conflict ? Probe::k_tool_saw_conflict : Probe::k_tool_undid);
+}
+
+}  // namespace metasrv::sim

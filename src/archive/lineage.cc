@@ -1,0 +1,113 @@
+#include "archive/lineage.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "common/check.h"
+
+namespace metasrv::archive {
+
+namespace {
+
+bool IsPastTrial(WallMillis begin, WallMillis end) {
+  return end > begin && end.value() - begin.value() >= static_cast<std::uint64_t>(kTrialPeriod.millis());
+}
+
+bool MayBeParent(const Origin::Parent& parent, const HistoryId& history) {
+  return parent.cluster == history.cluster && (parent.history == 0 || parent.history == history.tag);
+}
+
+// Whether the cluster of `origin` began with every write of `earlier`.
+bool BeganAtEndOf(const Origin& origin, const Interval& earlier) {
+  const Origin::Parent& parent = origin.parent.value();
+  return (parent.cluster == ClusterId() || MayBeParent(parent, earlier.history())) &&
+         parent.index >= earlier.to.index && origin.seq >= earlier.to.seq;
+}
+
+}  // namespace
+
+Origin OriginOf(const Catalog& catalog, ClusterId cluster) {
+  if (const auto recorded = catalog.origins.find(cluster); recorded != catalog.origins.end()) return recorded->second;
+  const auto first = std::ranges::find_if(catalog.histories, [cluster](const History& history) {
+    return history.id.cluster == cluster && !history.intervals.empty();
+  });
+  CHECK(first != catalog.histories.end());
+  const Mark& from = first->intervals.front().from();
+  return {cluster, from.time, from.seq, Origin::Parent{.cluster = {}, .history = 0, .index = from.index}};
+}
+
+const History* ParentOf(const Catalog& catalog, const History& history) {
+  const auto origin = catalog.origins.find(history.id.cluster);
+  const auto parent = origin == catalog.origins.end() ? std::nullopt : origin->second.parent;
+  const History* ancestor = nullptr;
+  for (const History& other : std::views::reverse(catalog.histories)) {
+    if (other.id.cluster == history.id.cluster) {
+      if (other.id < history.id) return &other;
+    } else if (ancestor == nullptr && parent && MayBeParent(*parent, other.id)) {
+      ancestor = &other;
+    }
+  }
+  return ancestor;
+}
+
+// A history between them that is deleted may have diverged.
+bool Agree(const Catalog& catalog, const Interval& earlier, const Interval& later) {
+  if (earlier.history() == later.history()) return later.to.index > earlier.to.index;
+  if (earlier.history().cluster != later.history().cluster || earlier.history() > later.history()) return false;
+  std::uint32_t ordinal = earlier.history().ordinal;
+  for (const History& history : catalog.histories) {
+    if (history.id <= earlier.history() || history.id > later.history()) continue;
+    if (history.id.reason == Reason::kDiverged || history.id.ordinal - ordinal > 1) return false;
+    ordinal = history.id.ordinal;
+  }
+  return true;
+}
+
+// Seqs only grow, also across a restore: a smaller one gives away a cluster that has started empty, or from old disks.
+bool Supersedes(const Catalog& catalog, const Interval& later, const Interval& earlier) {
+  if (later.history() == earlier.history()) return later.to.index > earlier.to.index;
+  if (later.to.seq < earlier.to.seq) return false;
+  if (earlier.to.seq == 0 && later.to.seq > 0) return true;
+  if (later.history().cluster == earlier.history().cluster) {
+    return later.history() > earlier.history() &&
+           (Agree(catalog, earlier, later) || IsPastTrial(later.from().time, later.to.time));
+  }
+  const Origin origin = OriginOf(catalog, later.history().cluster);
+  if (!origin.parent || origin.time <= earlier.to.time) return false;
+  return BeganAtEndOf(origin, earlier) || IsPastTrial(origin.time, later.to.time);
+}
+
+const Interval* InPastOf(const Catalog& catalog, ClusterId cluster, std::span<const Interval* const> intervals,
+                         const Target& target) {
+  Origin::Parent line{.cluster = cluster, .history = 0, .index = LogIndex(UINT64_MAX)};
+  // Names can make a circle.
+  for (std::size_t generation = 0; generation <= catalog.origins.size(); ++generation) {
+    for (const Interval* interval : std::views::reverse(intervals)) {
+      if (MayBeParent(line, interval->history()) && target.index <= line.index) return interval;
+    }
+    const auto origin = catalog.origins.find(line.cluster);
+    if (origin == catalog.origins.end() || !origin->second.parent) break;
+    line = *origin->second.parent;
+  }
+  return nullptr;
+}
+
+std::optional<LeftBehind> FindLeftBehind(const Catalog& catalog, const HistoryId& current) {
+  const auto own = std::ranges::find(catalog.histories, current, &History::id);
+  if (own == catalog.histories.end() || own->intervals.empty()) return std::nullopt;
+  const Origin origin = OriginOf(catalog, current.cluster);
+  const Interval& present = own->intervals.back();
+  std::optional<LeftBehind> newest;
+  for (const Interval* other : FindIntervals(catalog, {})) {
+    const bool is_own = other->history().cluster == current.cluster;
+    const bool began_empty = !is_own && !origin.parent;
+    const bool has_ended = is_own ? other->history() < current : other->to.time < origin.time;
+    const bool is_chosen = !is_own && origin.parent && origin.parent->history != 0;
+    const bool is_settled = !began_empty && IsPastTrial(is_own ? present.from().time : origin.time, present.to.time);
+    if (!has_ended || is_chosen || is_settled || other->to.seq == 0) continue;
+    if (!newest || newest->end.time < other->to.time) newest = {other->history(), other->to, began_empty};
+  }
+  return newest;
+}
+
+}  // namespace metasrv::archive

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <google/protobuf/message.h>
+
+#include "backup/json/json_read.h"
+#include "backup/json/json_write.h"
+#include "backup/json/shape.h"
+
+namespace metasrv::backup {
+
+// Messages as JSON and back, by the one table of shape.cc. Internal to this directory.
+
+void WriteMessage(JsonWriter& w, const Shape& shape, const google::protobuf::Message& message);
+// Fills `out`, which must be empty; false after an error.
+bool ReadMessage(Cursor c, const Shape& shape, google::protobuf::Message* out);
+
+template <class Message>
+void WriteMessage(JsonWriter& w, const Message& message) {
+  WriteMessage(w, ShapeOf<Message>(), message);
+}
+template <class Message>
+bool ReadMessage(Cursor c, Message* out) {
+  return ReadMessage(c, ShapeOf<Message>(), out);
+}
+
+}  // namespace metasrv::backup

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "common/check.h"
+
+// Numbers of 8 bytes in keys, which then sort as the numbers do.
+namespace metasrv {
+
+inline void AppendBigEndian(std::string& row, std::uint64_t number) {
+  for (int shift = 56; shift >= 0; shift -= 8) row.push_back(static_cast<char>((number >> shift) & 0xff));
+}
+
+[[nodiscard]] inline std::uint64_t BigEndianAt(std::string_view row, std::size_t offset) {
+  CHECK_LE(offset + sizeof(std::uint64_t), row.size());
+  std::uint64_t number = 0;
+  for (const char byte : row.substr(offset, sizeof(number))) number = (number << 8) | static_cast<unsigned char>(byte);
+  return number;
+}
+
+}  // namespace metasrv

@@ -1,0 +1,86 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/result.h"
+#include "ctl/backup/restore_source.h"
+#include "ctl/sources/backends.h"
+#include "ctl/sources/options.h"
+#include "ctl/terminal/terminal.h"
+
+// The subcommands that write data directories and backup files (metactl.md §4).
+namespace metasrv::ctl {
+
+struct ExportCommand {
+  std::string grpc_address;
+  std::optional<std::string> raft_dir;  // set: from this directory instead of a running node
+  std::optional<std::uint64_t> chunk_size;
+  std::string db;  // file to write; empty: standard output
+  std::uint64_t id = 0;
+  bool require_confirmed = false;
+  bool allow_stale = false;
+  SourceOptions from = {};
+  bool json = false;
+  bool salvage = false;  // of `raft_dir`: all that is readable, even if that is not everything
+};
+struct ImportCommand {
+  std::string raft_dir;
+  std::string db;  // file to read; empty: standard input
+  std::vector<std::string> initial_cluster;
+  std::uint64_t id = 0;
+};
+struct RestoreCommand {
+  std::string db;  // file to read; empty: standard input
+  std::vector<std::string> initial_cluster;
+  std::vector<std::string> raft_dirs;        // "<id>=<directory>" of each node to prepare, or ...
+  std::optional<std::string> raft_dir_root;  // ... below which every member gets "meta<id>"
+  bool overwrite = false;
+  bool allow_incomplete = false;
+  std::optional<std::uint64_t> bump_seq;
+  SourceOptions from = {};
+  bool json = false;
+};
+
+struct VerifyCommand {
+  std::string db;                         // file to read; empty: standard input
+  std::optional<std::string> state_hash;  // what it must have
+  bool json = false;
+  SourceOptions from = {};
+};
+
+using OpenedRestoreSource = std::expected<std::unique_ptr<RestoreSource>, std::string>;
+
+// The directories to prepare, by node.
+using Directories = std::map<NodeId, std::string>;
+
+struct Restored {
+  backup::ImportReport report;
+  backup::NewCluster cluster;
+  Directories directories;
+  std::unique_ptr<RestoreSource> source;
+};
+
+// For `restore --db` and `restore --from`. The arguments outlive the results.
+[[nodiscard]] OpenedRestoreSource OpenFileSource(const RestoreCommand& command, const Terminal& terminal);
+[[nodiscard]] OpenedRestoreSource OpenPointSource(const RestoreCommand& command, const std::string& temp_dir,
+                                                  const Backends& backends, const Terminal& terminal);
+// What was restored, and what the operator does next.
+void ReportRestore(const RestoreCommand& command, const Restored& restored, const Terminal& terminal);
+
+[[nodiscard]] CommandResult Execute(const RestoreCommand& command, const Backends& backends, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const VerifyCommand& command, const Backends& backends, const Terminal& terminal);
+[[nodiscard]] CommandResult ExportFromPoint(const ExportCommand& command, const Backends& backends,
+                                            const Terminal& terminal);
+[[nodiscard]] CommandResult ExportFromDirectory(const ExportCommand& command, const OpenDirectory& open_directory,
+                                                const Terminal& terminal);
+[[nodiscard]] CommandResult ImportIntoDirectory(const ImportCommand& command, const OpenDirectory& open_directory,
+                                                const Terminal& terminal);
+
+}  // namespace metasrv::ctl

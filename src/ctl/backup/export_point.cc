@@ -1,0 +1,36 @@
+#include <nlohmann/json.hpp>
+
+#include "archive/full_upload.h"
+#include "ctl/backup/commands.h"
+#include "ctl/backup/export_target.h"
+#include "ctl/sources/replaying.h"
+#include "ctl/sources/timeline.h"
+#include "ctl/terminal/archive_texts.h"
+
+namespace metasrv::ctl {
+
+CommandResult ExportFromPoint(const ExportCommand& command, const Backends& backends, const Terminal& terminal) {
+  if (command.json && command.db.empty()) {
+    return std::unexpected("--output json needs --db: without it the backup goes to standard output");
+  }
+  ASSIGN_OR_RETURN(const auto selected,
+                   SelectedPoint::Open({command.from, backends, terminal, TempDirBeside(command.db, terminal)}));
+  terminal.err << "\nExport:\n"
+               << selected.preamble << "    To:   " << (command.db.empty() ? "<stdout>" : "File: " + command.db)
+               << "\n";
+  ExportTarget target(command, terminal);
+  RETURN_IF_ERROR(target.Open());
+  ASSIGN_OR_RETURN(const auto state, selected.Replay());
+  ASSIGN_OR_RETURN(const auto count, target.WriteAll(archive::BackupOfState(state->Snapshot()), state->rows()));
+  RETURN_IF_ERROR(target.Finish());
+  const replay::Replayed& replayed = state->replayed();
+  const Timeline& timeline = *selected.timeline;
+  terminal.err << timeline.Text(replayed) << "Exported " << count << " records\nNOTE: this backup has the seq of that "
+               << "instant. Restore it with `restore --bump-seq";
+  if (const auto seq = timeline.ProvenanceOf(replayed).next_seq) terminal.err << " " << *seq - replayed.seq;
+  terminal.err << "`, or new tables may get the ids and directories of later ones." << std::endl;
+  if (command.json) terminal.out << JsonLine({{"records", count}, {"archive", timeline.Json(replayed)}});
+  return {};
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,107 @@
+#include <utility>
+
+#include "backup/format/version.h"
+#include "backup/import/import.h"
+#include "backup/import/recluster.h"
+#include "common/terminal_text.h"
+#include "ctl/backup/commands.h"
+#include "ctl/backup/feed.h"
+#include "ctl/backup/threaded_sink.h"
+#include "ctl/files/backup_file.h"
+#include "ctl/terminal/backup_texts.h"
+#include "io/snapshot_id.h"
+#include "stores/new_content.h"
+
+namespace metasrv::ctl {
+namespace {
+
+constexpr std::string_view kDataVersion = backup::kDataVersion;
+
+void SayImportParameters(const ImportCommand& command, const Terminal& terminal) {
+  terminal.err << "\nImport:\n    Into Meta Dir: '" << command.raft_dir
+               << "'\n    Initialize Cluster with Id: " << command.id << ", cluster: {\n";
+  std::string peers;
+  for (const auto& peer : command.initial_cluster) {
+    terminal.err << "        Peer: " << peer << "\n";
+    peers += (peers.empty() ? "" : ", ") + Quoted(peer);
+  }
+  terminal.err << "    }\nInitialize Cluster: id=" << command.id << ", [" << peers << "]" << std::endl;
+}
+
+void SayNewCluster(const backup::NewCluster& cluster, const Terminal& terminal) {
+  for (const auto& [id, endpoint] : cluster.members) {
+    terminal.err << "peer:" << id.value() << "=" << ToString(endpoint) << "\nnew cluster node:id=" << id.value()
+                 << " raft=" << ToString(endpoint) << " grpc=\n";
+  }
+}
+
+struct Imported {
+  backup::ImportReport report;
+  std::string snapshot_id;
+};
+
+void SayImported(const Imported& imported, const ImportCommand& command, const Terminal& terminal) {
+  const auto& [report, snapshot] = imported;
+  terminal.err << kDataVersion << ": Imported " << report.record_count << " records, snapshot: " << snapshot
+               << "; snapshot_path: " << command.raft_dir << "/df_meta/" << kDataVersion << "/snapshot/" << snapshot
+               << ".snap; state_hash: " << StateHashText(report.state_hash) << "\n"
+               << kDataVersion << ": written on-disk header: " << kDataVersion << "\n";
+  SayUpgradeCheck(terminal);
+  terminal.err << "Finished import, max_log_id: '" << (report.max_log_id ? ToString(*report.max_log_id) : "None") << "'"
+               << std::endl;
+}
+
+// Reads the whole document into a replacement of the directory and puts it in place; a failure leaves the old data.
+std::expected<Imported, std::string> Import(BackupReader& lines, const ImportCommand& command,
+                                            const std::optional<backup::NewCluster>& cluster,
+                                            const OpenDirectory& open_directory, const Terminal& terminal) {
+  const auto text = [](const io::Error& error) { return std::unexpected(error.detail); };
+  auto directory = open_directory(command.raft_dir);
+  if (!directory) return text(directory.error());
+  auto replacement = (*directory)->Replace();
+  if (!replacement) return text(replacement.error());
+  ThreadedSink sink(**replacement, terminal.workers);
+  const auto refused = [&](const std::string& error) {
+    return std::unexpected(RefusedBackup(error, sink, command.db, "The data in '" + command.raft_dir + "' is"));
+  };
+  backup::Importer importer(sink);
+  const auto fed = FeedLines(lines, terminal, [&](std::string_view line) { return importer.Add(line); });
+  if (!fed) return refused(fed.error());
+  auto report = importer.Finish(cluster);
+  if (!report) return refused(OnOneLine(terminal.err, ToString(report.error())));
+  if (!report->IsUsable()) return refused(report->lost);
+  if (auto written = sink.Drain(); !written) return std::unexpected(written.error());
+  const std::string snapshot_id = io::SnapshotId(report->last_applied, terminal.clock.WallNow());
+  if (auto done = (*replacement)->Commit(snapshot_id); !done) return text(done.error());
+  return Imported{*report, snapshot_id};
+}
+
+}  // namespace
+
+std::string RefusedBackup(const std::string& error, const ThreadedSink& sink, const std::string& db,
+                          const std::string& untouched) {
+  if (const auto written = sink.Drain(); !written) return written.error() + "\n\n" + untouched + " as before.";
+  return error + "\n\n" + untouched + " as before. Correct the backup or use another one; `databend-metactl verify" +
+         (db.empty() ? "" : " --db " + db) + "` checks a backup without importing it.";
+}
+
+CommandResult ImportIntoDirectory(const ImportCommand& command, const OpenDirectory& open_directory,
+                                  const Terminal& terminal) {
+  SayImportParameters(command, terminal);
+  std::optional<backup::NewCluster> cluster;
+  if (!command.initial_cluster.empty()) {
+    auto parsed = backup::ParseNewCluster(command.initial_cluster, NodeId(command.id));
+    if (!parsed) return std::unexpected(WithMemberHelp(parsed.error()));
+    cluster = std::move(*parsed);
+    SayNewCluster(*cluster, terminal);
+  }
+  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory);
+  if (!lines) return std::unexpected(lines.error());
+  terminal.err << "    From: " << (*lines)->name() << std::endl;
+  const auto imported = Import(**lines, command, cluster, open_directory, terminal);
+  if (!imported) return std::unexpected(imported.error());
+  SayImported(*imported, command, terminal);
+  return {};
+}
+
+}  // namespace metasrv::ctl

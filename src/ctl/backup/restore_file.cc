@@ -1,0 +1,89 @@
+#include <utility>
+
+#include "backup/import/outline.h"
+#include "common/terminal_text.h"
+#include "ctl/backup/commands.h"
+#include "ctl/backup/feed.h"
+#include "ctl/files/backup_file.h"
+
+namespace metasrv::ctl {
+namespace {
+
+// Empty when the backup shows no sign of being incomplete.
+std::string WhyIncomplete(const backup::Outline& outline) {
+  const std::string why = outline.WhyCutShort();
+  if (!why.empty()) return why + ": the backup may be cut short";
+  return outline.IsBlank() ? "the backup holds nothing" : "";
+}
+
+class FileRestoreSource final : public RestoreSource {
+ public:
+  FileRestoreSource(const RestoreCommand& command, std::unique_ptr<BackupReader> lines, const Terminal& terminal)
+      : command_(command), lines_(std::move(lines)), terminal_(terminal) {}
+
+  std::string Preamble() const override { return "    From: " + lines_->name() + "\n"; }
+
+  std::expected<backup::ImportReport, std::string> Import(ThreadedSink& sink,
+                                                          const backup::NewCluster& cluster) override {
+    const auto refused = [&](const std::string& error) {
+      return std::unexpected(RefusedBackup(error, sink, command_.db, "All directories are"));
+    };
+    backup::Outline outline;
+    backup::Importer importer(sink, &outline);
+    const auto fed = FeedLines(*lines_, terminal_, [&](std::string_view line) { return importer.Add(line); });
+    if (!fed) return refused(fed.error());
+    auto report = importer.Finish(cluster, command_.bump_seq.value_or(0));
+    if (!report) return refused(OnOneLine(terminal_.err, ToString(report.error())));
+    if (!report->IsUsable()) return refused(report->lost);
+    if (const std::string why = OnOneLine(terminal_.err, WhyIncomplete(outline)); !why.empty()) {
+      if (!command_.allow_incomplete) return refused(why + ". To restore it as it is, add --allow-incomplete");
+      terminal_.err << "WARN: " << why << std::endl;
+    }
+    // Editors and a shell's $(...) drop it. A cut within a line does not parse, so the import has refused that.
+    if (lines_->ends_within_a_line()) {
+      terminal_.err << "WARN: the last line of the backup is complete but has no line feed: check that no lines are "
+                       "missing after it"
+                    << std::endl;
+    }
+    return *std::move(report);
+  }
+
+  std::vector<std::string> SourceArguments() const override {
+    if (command_.db.empty()) return {};
+    return {"--db", command_.db};
+  }
+
+  std::vector<std::string> OtherArguments() const override {
+    std::vector<std::string> arguments;
+    if (command_.bump_seq) arguments = {"--bump-seq", std::to_string(*command_.bump_seq)};
+    if (command_.allow_incomplete) arguments.emplace_back("--allow-incomplete");
+    return arguments;
+  }
+
+  std::string ResultText(const backup::ImportReport& report) const override {
+    return command_.bump_seq ? "LastSeq: " + std::to_string(report.last_seq) + "\n" : "";
+  }
+
+  void AddResult(nlohmann::ordered_json& /*result*/) const override {}
+
+  std::string Note() const override {
+    if (command_.bump_seq) return "";
+    return "if Databend wrote after this backup, restore with --bump-seq, or new tables may get the ids "
+           "and directories of lost ones; table files that a vacuum has removed do not come back.";
+  }
+
+ private:
+  const RestoreCommand& command_;
+  const std::unique_ptr<BackupReader> lines_;
+  const Terminal& terminal_;
+};
+
+}  // namespace
+
+OpenedRestoreSource OpenFileSource(const RestoreCommand& command, const Terminal& terminal) {
+  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory);
+  if (!lines) return std::unexpected(lines.error());
+  return std::make_unique<FileRestoreSource>(command, *std::move(lines), terminal);
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,112 @@
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "ctl/backup/commands.h"
+#include "ctl/backup/threaded_sink.h"
+#include "ctl/sources/timeline.h"
+#include "ctl/terminal/progress.h"
+#include "replay/restore.h"
+
+namespace metasrv::ctl {
+
+namespace {
+
+class PointRestoreSource final : public RestoreSource {
+ public:
+  PointRestoreSource(const RestoreCommand& command, SelectedPoint selected, const Terminal& terminal)
+      : command_(command), selected_(std::move(selected)), terminal_(terminal) {}
+
+  std::string Preamble() const override { return selected_.preamble; }
+
+  std::expected<backup::ImportReport, std::string> Import(ThreadedSink& sink,
+                                                          const backup::NewCluster& cluster) override {
+    const auto refused = [](const std::string& error) {
+      return std::unexpected(error + "\n\nAll directories are as before.");
+    };
+    const auto state = selected_.Replay();
+    if (!state) return refused(state.error());
+    replayed_ = (*state)->replayed();
+    provenance_ = selected_.timeline->ProvenanceOf(replayed_);
+    if (auto chosen = ChooseBump(); !chosen) return refused(chosen.error());
+    auto report = Copy(**state, sink, cluster);
+    if (report) return *std::move(report);
+    const auto written = sink.Drain();
+    return refused(written ? ToString(report.error()) : written.error());
+  }
+
+  // By index, because a time may be relative, and the end of an archive moves.
+  std::vector<std::string> SourceArguments() const override {
+    std::vector<std::string> arguments = {"--from", command_.from.url};
+    arguments.insert(arguments.end(), provenance_.arguments.begin(), provenance_.arguments.end());
+    arguments.insert(arguments.end(), {"--to-index", std::to_string(replayed_.index.value())});
+    if (command_.from.key_file) arguments.insert(arguments.end(), {"--key-file", *command_.from.key_file});
+    return arguments;
+  }
+
+  std::vector<std::string> OtherArguments() const override {
+    std::vector<std::string> arguments = {"--bump-seq", std::to_string(bump_)};
+    if (command_.from.ignore_state_hash) arguments.emplace_back("--ignore-state-hash");
+    return arguments;
+  }
+
+  std::string ResultText(const backup::ImportReport& report) const override {
+    return "LastSeq: " + std::to_string(report.last_seq) + "\n" + selected_.timeline->Text(replayed_);
+  }
+
+  void AddResult(nlohmann::ordered_json& result) const override {
+    result["archive"] = selected_.timeline->Json(replayed_);
+  }
+
+  std::string Note() const override {
+    return "table files that a vacuum has removed since this point do not come back: queries of such tables fail.";
+  }
+
+ private:
+  CommandResult ChooseBump() {
+    if (command_.bump_seq) {
+      bump_ = *command_.bump_seq;
+      WarnOfUsedSeqs();
+      return {};
+    }
+    const std::optional<std::uint64_t>& seq = provenance_.next_seq;
+    if (!seq || *seq < replayed_.seq) {
+      return std::unexpected("the seqs in the archive leave no room above them: choose one with --bump-seq");
+    }
+    bump_ = *seq - replayed_.seq;
+    return {};
+  }
+
+  void WarnOfUsedSeqs() const {
+    const std::uint64_t used = provenance_.seq_used;
+    if (used <= replayed_.seq || used - replayed_.seq <= bump_) return;
+    terminal_.err << "WARN: this history has used seqs up to " << used << ", and --bump-seq continues below that: new "
+                  << "tables may get the ids and directories of lost ones. Omit --bump-seq to prevent it" << std::endl;
+  }
+
+  std::expected<backup::ImportReport, backup::ImportError> Copy(const replay::TempState& state, ThreadedSink& sink,
+                                                                backup::NewCluster cluster) const {
+    cluster.parent = provenance_.parent;
+    Progress progress(terminal_, "Writing the directories: ", "records");
+    const auto done = [&progress, rows = static_cast<double>(state.rows() + 1)] {
+      return std::optional(static_cast<double>(progress.lines()) / rows);
+    };
+    return replay::WriteMember(state, cluster, bump_, sink, [&] { progress.Advance(done); });
+  }
+
+  const RestoreCommand& command_;
+  const SelectedPoint selected_;
+  const Terminal& terminal_;
+  replay::Replayed replayed_;
+  Provenance provenance_;
+  std::uint64_t bump_ = 0;
+};
+
+}  // namespace
+
+OpenedRestoreSource OpenPointSource(const RestoreCommand& command, const std::string& temp_dir,
+                                    const Backends& backends, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(auto selected, SelectedPoint::Open({command.from, backends, terminal, temp_dir}));
+  return std::make_unique<PointRestoreSource>(command, std::move(selected), terminal);
+}
+
+}  // namespace metasrv::ctl

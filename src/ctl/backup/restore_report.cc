@@ -1,0 +1,89 @@
+#include <nlohmann/json.hpp>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "backup/format/encode.h"
+#include "ctl/backup/commands.h"
+#include "ctl/terminal/archive_texts.h"
+#include "ctl/terminal/backup_texts.h"
+
+namespace metasrv::ctl {
+namespace {
+
+// As a shell takes it as one word.
+std::string ShellWord(const std::string& text) {
+  constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_@%+=:,./-";
+  if (!text.empty() && text.find_first_not_of(kPlain) == std::string::npos) return text;
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return word + "'";
+}
+
+// The commands that restore the members which have no directory here.
+std::vector<std::string> CommandsElsewhere(const backup::NewCluster& cluster, const Directories& directories,
+                                           const RestoreCommand& command, const RestoreSource& source) {
+  std::string common = "databend-metactl restore";
+  for (const auto& argument : source.SourceArguments()) common += " " + ShellWord(argument);
+  for (const auto& peer : command.initial_cluster) common += " --initial-cluster " + ShellWord(peer);
+  for (const auto& argument : source.OtherArguments()) common += " " + ShellWord(argument);
+  std::vector<std::string> commands;
+  for (const auto& [id, endpoint] : cluster.members) {
+    const std::string node = std::to_string(id.value());
+    if (!directories.contains(id))
+      commands.push_back(common + " --raft-dir " + node + "=<directory of node " + node + ">");
+  }
+  return commands;
+}
+
+nlohmann::ordered_json RestoreJson(const backup::ImportReport& report, const Directories& directories,
+                                   const std::vector<std::string>& elsewhere, const RestoreSource& source) {
+  using Value = nlohmann::ordered_json;
+  Value restored = Value::array();
+  for (const auto& [id, path] : directories) restored.push_back({{"id", id.value()}, {"raft_dir", path}});
+  Value result = {
+      {"restored", std::move(restored)},
+      {"records", report.record_count},
+      {"last_applied", report.last_applied ? Value::parse(backup::ToJson(*report.last_applied)) : Value(nullptr)},
+      {"last_seq", report.last_seq},
+      {"state_hash", StateHashText(report.state_hash)},
+      {"other_members", elsewhere}};
+  source.AddResult(result);
+  return result;
+}
+
+void SayNextSteps(const backup::ImportReport& report, const backup::NewCluster& cluster, const Directories& directories,
+                  const std::vector<std::string>& elsewhere, const RestoreSource& source, std::ostream& out) {
+  for (const auto& [id, path] : directories) out << "Restored: id=" << id.value() << " raft-dir=" << path << "\n";
+  out << "Records: " << report.record_count
+      << "\nLastApplied: " << (report.last_applied ? ToString(*report.last_applied) : "None")
+      << "\nStateHash: " << StateHashText(report.state_hash) << "\n";
+  out << source.ResultText(report);
+  if (!elsewhere.empty()) {
+    out << "\nRestore the other members from the same backup, where they are:\n";
+    for (const std::string& line : elsewhere) out << "  " << line << "\n";
+  }
+  out << "\nStart every node with its own configuration, without --single and --join; it must say the same as:\n";
+  for (const auto& [id, path] : directories) {
+    const Endpoint& endpoint = cluster.members.at(id);
+    out << "  databend-meta --id " << id.value() << " --raft-dir " << ShellWord(path) << " --raft-advertise-host "
+        << ShellWord(endpoint.host) << " --raft-api-port " << endpoint.port << "\n";
+  }
+  out << "\nUntil a key is written or expires, every node shows the state hash above:\n"
+      << "  curl http://<admin address of a node>/v1/cluster/state_hash\n";
+}
+
+}  // namespace
+
+void ReportRestore(const RestoreCommand& command, const Restored& restored, const Terminal& terminal) {
+  const auto& [report, cluster, directories, source] = restored;
+  const auto elsewhere = CommandsElsewhere(cluster, directories, command, *source);
+  if (command.json) {
+    terminal.out << JsonLine(RestoreJson(report, directories, elsewhere, *source));
+  } else {
+    SayNextSteps(report, cluster, directories, elsewhere, *source, terminal.out);
+  }
+  if (const std::string note = source->Note(); !note.empty()) terminal.err << "NOTE: " << note << std::endl;
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,135 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "client/access_flags.h"
+#include "ctl/archive/commands.h"
+#include "ctl/backup/commands.h"
+#include "ctl/history/commands.h"
+#include "ctl/tenant/command.h"
+
+namespace metasrv::ctl {
+
+// One struct per subcommand (metactl.md §2). An address is "host:port"; of several, separated by commas, the first that
+// answers serves. `json`: results are written as result_json.h says.
+
+struct StatusCommand {
+  std::string grpc_address;
+  bool json = false;
+  bool check = false;
+};
+struct GetCommand {
+  std::string grpc_address;
+  std::string key;
+  bool decode = false;  // the value as text instead of the record
+  bool json = false;
+  std::optional<std::string> at = {};  // set: from `source` instead of a node
+  TimelineSource source = {};
+};
+struct UpsertCommand {
+  std::string grpc_address;
+  std::string key;
+  std::string value;
+  bool json = false;
+};
+struct ListCommand {
+  std::string grpc_address;
+  std::string prefix;
+  bool decode = false;  // each value as text, too
+  bool json = false;
+};
+struct DeleteCommand {
+  std::string grpc_address;
+  std::string key;
+  bool json = false;
+};
+struct WatchCommand {
+  std::string grpc_address;
+  std::string prefix;
+  bool decode = false;  // each new value as text, too
+  bool json = false;
+};
+struct MemberListCommand {
+  std::string grpc_address;
+  bool json = false;
+};
+struct KeysLayoutCommand {
+  std::string grpc_address;
+  std::optional<std::uint32_t> depth;
+  bool json = false;
+};
+struct TransferLeaderCommand {
+  std::string admin_address;
+  std::optional<std::uint64_t> to;
+  bool json = false;
+};
+struct TriggerSnapshotCommand {
+  std::string admin_address;
+  bool json = false;
+};
+struct ConfirmMoveCommand {
+  std::string admin_address;  // of one node: the confirmation is about that node
+  bool json = false;
+};
+struct SetFeatureCommand {
+  std::string admin_address;
+  std::string feature;
+  bool enable = false;
+  bool json = false;
+};
+struct ListFeaturesCommand {
+  std::string admin_address;
+  bool json = false;
+};
+struct MetricsCommand {
+  std::string admin_address;
+  bool json = false;
+};
+struct TopCommand {
+  std::string admin_address;
+  bool once = false;  // no live view, even in a terminal
+  bool json = false;
+};
+struct BenchConnectionsCommand {
+  std::string grpc_address;
+  std::uint64_t count = 10'000;
+};
+struct LuaCommand {
+  struct Source {
+    bool is_file = false;
+    std::string text;  // path or code
+  };
+  std::vector<Source> sources;  // in the order of the command line; none: standard input is the script
+};
+struct DumpLogCommand {
+  std::string raft_dir;
+  bool decode_values = false;
+  bool raw = false;
+  bool json = false;
+};
+
+using Command =
+    std::variant<StatusCommand, ListCommand, DeleteCommand, TopCommand, GetCommand, UpsertCommand, WatchCommand,
+                 MemberListCommand, KeysLayoutCommand, ExportCommand, ImportCommand, RestoreCommand, VerifyCommand,
+                 FilterTenantCommand, TransferLeaderCommand, TriggerSnapshotCommand, ConfirmMoveCommand,
+                 SetFeatureCommand, ListFeaturesCommand, MetricsCommand, BenchConnectionsCommand, LuaCommand,
+                 DumpLogCommand, BackupStatusCommand, BackupVerifyCommand, HistoryCommand, DiffCommand, UndoCommand>;
+
+// The command line asked for a text instead of an action: help, version or a usage error.
+struct Message {
+  int exit_code = 0;  // 0: `text` belongs on standard output; 2: on standard error
+  std::string text;
+};
+
+// Reads the arguments after the program's name, both forms: subcommands (§4) and the flag-only form of old (§3), for
+// which alone METASRV_GRPC_API_ADDRESS (`address_from_environment`) counts. `access`, if any, gets those flags.
+[[nodiscard]] std::expected<Command, Message> ParseCommandLine(
+    std::vector<std::string> arguments, const std::optional<std::string>& address_from_environment,
+    client::AccessFlags* access = nullptr);
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,38 @@
+#pragma once
+
+#include "ctl/backup/commands.h"
+#include "ctl/cli/command_line.h"
+#include "ctl/cli/run.h"
+
+namespace metasrv::ctl {
+
+// One function per subcommand (metactl.md §4); the folders of the offline commands declare theirs.
+// Returns the exit status.
+[[nodiscard]] std::expected<int, std::string> ShowStatus(const StatusCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const GetCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const UpsertCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const ListCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const DeleteCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const WatchCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const MemberListCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal);
+
+[[nodiscard]] CommandResult Execute(const TransferLeaderCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const TriggerSnapshotCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const ConfirmMoveCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const SetFeatureCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const ListFeaturesCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const MetricsCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const TopCommand& command, const Terminal& terminal);
+
+[[nodiscard]] CommandResult Execute(const BenchConnectionsCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const LuaCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult DumpLog(const DumpLogCommand& command, const OpenDirectory& open_directory,
+                                    const Terminal& terminal);
+
+[[nodiscard]] CommandResult Execute(const UndoCommand& command, const Backends& backends, const Terminal& terminal);
+// Sets the cluster of `source` if the operator has named a node. Warns if that does not answer.
+void AskForCluster(TimelineSource& source, const Terminal& terminal);
+[[nodiscard]] CommandResult ExportFromServer(const ExportCommand& command, const Terminal& terminal);
+
+}  // namespace metasrv::ctl

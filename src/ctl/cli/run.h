@@ -1,0 +1,18 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ctl/cli/command_line.h"
+#include "ctl/sources/backends.h"
+#include "ctl/terminal/terminal.h"
+
+namespace metasrv::ctl {
+
+// The whole tool: reads the arguments after the program's name, does what they say and returns the exit code: 0, 1 for
+// an error at run time, 2 for wrong usage (§1.2).
+[[nodiscard]] int Run(std::vector<std::string> arguments, const std::optional<std::string>& address_from_environment,
+                      const Backends& backends, const Terminal& terminal);
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,67 @@
+#include "ctl/cli/source_flags.h"
+
+#include "usage/decimal.h"
+
+namespace metasrv::ctl {
+namespace {
+
+CLI::Option* AddIgnoreStateHash(CLI::App* app, SourceOptions& source) {
+  return app->add_flag("--ignore-state-hash", source.ignore_state_hash,
+                       "Accept a replay that misses the last recorded hash");
+}
+
+CLI::Option* AddPath(CLI::App* app, const char* name, SourceOptions& source, SourceOptions::Kind kind,
+                     const char* help) {
+  const auto take = [&source, kind](const std::string& path) {
+    source.url = path;
+    source.kind = kind;
+  };
+  return app->add_option_function<std::string>(name, take, help)->check(NotEmpty);
+}
+
+}  // namespace
+
+std::string NotEmpty(const std::string& text) { return text.empty() ? "the value is empty" : ""; }
+
+std::vector<CLI::Option*> AddReplayOptions(CLI::App* app, SourceOptions& source, const std::string& temp_dir) {
+  return {app->add_option("--history", source.history, "Read only this history, as `backup status` names it")
+              ->check(NotEmpty),
+          app->add_option("--key-file", source.key_file, "Key of an encrypted archive, as in backup.key_file")
+              ->check(NotEmpty),
+          app->add_option("--temp-dir", source.temp_dir, "Directory for the temporary state; by default " + temp_dir)
+              ->check(NotEmpty)};
+}
+
+CLI::Option* AddSourcePoint(CLI::App* app, SourceOptions& source, const std::string& temp_dir) {
+  auto* from =
+      app->add_option("--from", source.url,
+                      "Source to replay: an archive's URL as in backup.url, a backup file, or a data directory")
+          ->check(NotEmpty);
+  auto* time = app->add_option("--to-time", source.to_time,
+                               "Replay up to this time: RFC 3339, '2026-12-24 13:05' (local time), or '10m ago'");
+  time->check(NotEmpty)->needs(from);
+  app->add_option("--to-index", source.to_index, "Replay up to this log entry; without a target, to the end")
+      ->transform(usage::Decimal())
+      ->needs(from)
+      ->excludes(time);
+  for (CLI::Option* option : AddReplayOptions(app, source, temp_dir)) option->needs(from);
+  AddIgnoreStateHash(app, source)->needs(from);
+  return from;
+}
+
+std::vector<CLI::Option*> AddTimeline(CLI::App* app, TimelineSource& source) {
+  using Kind = SourceOptions::Kind;
+  auto* archive = AddPath(app, "--archive", source.from, Kind::kAny, kArchiveUrl);
+  auto* db = AddPath(app, "--db", source.from, Kind::kFile, "Backup file to read instead, as far as its log reaches");
+  auto* directory =
+      AddPath(app, "--raft-dir", source.from, Kind::kDirectory, "Data directory of a stopped node, likewise");
+  db->excludes(archive);
+  directory->excludes(archive, db);
+  std::vector<CLI::Option*> options = AddReplayOptions(app, source.from, "$TMPDIR or /var/tmp");
+  options.insert(options.end(),
+                 {archive, db, directory, AddIgnoreStateHash(app, source.from),
+                  app->add_flag("--show-secrets", source.show_secrets, "Also print the stored bytes of each value")});
+  return options;
+}
+
+}  // namespace metasrv::ctl

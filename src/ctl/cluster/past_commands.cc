@@ -1,0 +1,54 @@
+#include <memory>
+#include <utility>
+
+#include "client/meta_client.h"
+#include "common/result.h"
+#include "ctl/cli/commands.h"
+
+namespace metasrv::ctl {
+namespace {
+
+constexpr Duration kUndoCallTimeout = Duration::Seconds(30);
+constexpr Duration kNamingTimeout = Duration::Seconds(5);
+
+class ConnectedCluster final : public LiveCluster {
+ public:
+  explicit ConnectedCluster(std::unique_ptr<client::MetaClient> client) : client_(std::move(client)) {}
+
+  std::expected<meta::ClusterStatus, std::string> Status() override { return client_->Status(); }
+  CommandResult Read(std::vector<std::string> keys, const OnItem& on_item) override {
+    return client_->Read(backup::MGetKv{std::move(keys)}, on_item);
+  }
+  std::expected<meta::TxnReply, std::string> Transact(const meta::TxnRequest& request,
+                                                      const std::string& query_id) override {
+    return client_->Transact(request, query_id);
+  }
+
+ private:
+  const std::unique_ptr<client::MetaClient> client_;
+};
+
+}  // namespace
+
+void AskForCluster(TimelineSource& source, const Terminal& terminal) {
+  if (source.cluster_address.empty()) return;
+  const auto ask = [&source](const std::string& address) -> CommandResult {
+    ASSIGN_OR_RETURN(const auto client, client::MetaClient::Connect(address, kNamingTimeout));
+    ASSIGN_OR_RETURN(const auto status, client->Status());
+    if (status.cluster_id() != 0) source.from.cluster = ClusterId(status.cluster_id());
+    return {};
+  };
+  const auto address = client::FirstThatAnswers(source.cluster_address, ask);
+  const CommandResult asked = !address              ? std::unexpected(address.error())
+                              : source.from.cluster ? CommandResult()
+                                                    : ask(*address);
+  if (!asked) terminal.err << "WARN: the cluster cannot say which history is its own: " << asked.error() << std::endl;
+}
+
+CommandResult Execute(const UndoCommand& command, const Backends& backends, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, kUndoCallTimeout));
+  ConnectedCluster cluster(std::move(client));
+  return Undo(command, cluster, backends, terminal);
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,41 @@
+#include "ctl/files/byte_stream.h"
+
+#include <cerrno>
+#include <cstring>
+
+namespace metasrv::ctl {
+namespace {
+
+class PrependedSource final : public ByteSource {
+ public:
+  PrependedSource(std::string first, std::unique_ptr<ByteSource> rest)
+      : first_(std::move(first)), rest_(std::move(rest)) {}
+
+  std::expected<std::size_t, std::string> Read(std::span<char> to) override {
+    if (given_ == first_.size()) return rest_ ? rest_->Read(to) : 0;
+    const std::size_t count = first_.copy(to.data(), to.size(), given_);
+    given_ += count;
+    return count;
+  }
+
+ private:
+  std::string first_;
+  std::size_t given_ = 0;
+  std::unique_ptr<ByteSource> rest_;
+};
+
+}  // namespace
+
+std::unique_ptr<ByteSource> Prepend(std::string first, std::unique_ptr<ByteSource> rest) {
+  return std::make_unique<PrependedSource>(std::move(first), std::move(rest));
+}
+
+std::expected<std::size_t, std::string> ReadSome(std::istream& stream, std::span<char> to, const std::string& name) {
+  errno = 0;
+  stream.read(to.data(), static_cast<std::streamsize>(to.size()));
+  // A directory opens, and then reads as empty with an error.
+  if (stream.bad() || errno == EISDIR) return std::unexpected("can not read " + name + ": " + std::strerror(errno));
+  return static_cast<std::size_t>(stream.gcount());
+}
+
+}  // namespace metasrv::ctl

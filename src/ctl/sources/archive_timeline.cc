@@ -1,0 +1,165 @@
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "common/result.h"
+#include "ctl/sources/clock_check.h"
+#include "ctl/sources/replaying.h"
+#include "ctl/sources/selection.h"
+#include "ctl/sources/timeline.h"
+#include "ctl/terminal/archive_texts.h"
+#include "ctl/terminal/backup_texts.h"
+
+namespace metasrv::ctl {
+
+namespace {
+
+// More than two uploads at the default interval.
+constexpr int kAwaitListings = 25;
+constexpr Duration kAwaitPause = Duration::Millis(200);
+
+class ArchiveTimeline final : public Timeline {
+ public:
+  ArchiveTimeline(const Context& context, std::optional<std::uint32_t> tag, std::unique_ptr<OpenArchive> opened)
+      : Timeline(context), tag_(tag), archive_(std::move(opened)) {}
+
+  std::expected<bool, std::string> Await(LogIndex index) override {
+    const auto ends = FindIntervals(archive_->catalog(), {.history = tag_, .cluster = source().cluster});
+    if (ends.empty() || ends.back()->history().cluster != source().cluster || ends.back()->to.index >= index)
+      return true;
+    const archive::HistoryId history = ends.back()->history();
+    bool has_it = false;
+    for (int listing = 0; listing < kAwaitListings && !has_it; ++listing) {
+      context().backends.sleep(kAwaitPause);
+      const auto next = archive_->bucket().store.List(LogPrefixOf(history), BeforeLogAt(history, index), 1);
+      if (!next) return std::unexpected("cannot list the archive: " + next.error().detail);
+      has_it = !next->empty();
+    }
+    RETURN_IF_ERROR(archive_->List(source().url));
+    return has_it;
+  }
+
+  std::expected<std::string, std::string> Select(const Point& point) override {
+    point_ = point;
+    point_.target.history = tag_;
+    point_.target.cluster = source().cluster;
+    RETURN_IF_ERROR(CheckClock(archive_->catalog(), point_));
+    const auto ends_before = [&](const archive::Interval* interval) { return interval->to.time < point.target.time; };
+    const bool is_after_end = !point.flag.empty() && point.target.time && std::ranges::all_of(Intervals(), ends_before);
+    if (is_after_end) point_.target.time.reset();
+    ASSIGN_OR_RETURN(interval_, SelectInterval(archive_->catalog(), point_));
+    RETURN_IF_ERROR(archive_->CheckKey(interval_->history()));
+    return (point.flag.empty() ? RestoreLines() : InquiryLines(point, is_after_end)) + ClockWarning(history(), point);
+  }
+
+  TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) override {
+    std::vector<archive::FullBackup> bases = BasesFor(*interval_, base.target);
+    if (bases.empty()) bases = {interval_->fulls.front()};
+    const Terminal& terminal = context().terminal;
+    SayTempDir(context().TempDir(), terminal);
+    const auto replay = [&](const archive::FullBackup& full) {
+      const archive::Plan plan = PlanFrom(*interval_, full, until.target);
+      terminal.err << "    Full backup: " << PointText(full.at) << "; log objects: " << plan.logs.size() << std::endl;
+      return ReplayPlan(*archive_, plan, context().TempDir(), observer.on_applied);
+    };
+    replay::Filled state = replay::ReplayFromAny(bases, replay, WarningsTo(terminal));
+    if (!state) return std::unexpected(WithRemedy(state.error()));
+    RETURN_IF_ERROR(CheckHashes((*state)->replayed()));
+    return *std::move(state);
+  }
+
+  // Only the restored history counts for `seq_used`: the archive may already hold that of the new cluster.
+  Provenance ProvenanceOf(const replay::Replayed& /*replayed*/) const override {
+    Provenance provenance{{}, history().seq_max, SeqAfterRestore(archive_->catalog()), {"--history", name()}};
+    provenance.parent.set_cluster_id(history().id.cluster.value());
+    provenance.parent.set_history(history().id.tag);
+    return provenance;
+  }
+
+  std::string Text(const replay::Replayed& replayed) const override {
+    return "History: " + name() + "\nReached: " + PointText(replayed.index, replayed.time) +
+           "\nArchivedStateHash: " + StateHashText(replayed.state_hash) + "\n";
+  }
+
+  nlohmann::ordered_json Json(const replay::Replayed& replayed) const override {
+    using Value = nlohmann::ordered_json;
+    return {{"url", source().url},
+            {"cluster", ClusterText(history().id.cluster)},
+            {"history", name()},
+            {"to_time", point_.target.time ? Value(TimeText(*point_.target.time)) : Value(nullptr)},
+            {"reached", PointJson(replayed.index, replayed.time)},
+            {"seq", replayed.seq},
+            {"state_hash", StateHashText(replayed.state_hash)},
+            {"hashes_compared", replayed.hashes_compared},
+            {"hash_mismatches", replayed.mismatches}};
+  }
+
+ private:
+  [[nodiscard]] const SourceOptions& source() const { return context().source; }
+  [[nodiscard]] std::string name() const { return ShortName(interval_->history()); }
+  [[nodiscard]] const archive::History& history() const {
+    return *std::ranges::find(archive_->catalog().histories, interval_->history(), &archive::History::id);
+  }
+  [[nodiscard]] std::vector<const archive::Interval*> Intervals() const {
+    return IntervalsOf(archive_->catalog(), tag_);
+  }
+
+  [[nodiscard]] std::string RestoreLines() const {
+    std::string lines = "    From: " + source().url + ", history " + name() + "\n    Up to: " + point_.Text() + "\n";
+    if (!point_.is_end() || tag_) return lines;
+    for (const archive::History& other : archive_->catalog().histories) {
+      if (!other.intervals.empty() || !other.log_end || other.log_end->time <= interval_->to.time) continue;
+      lines += "WARN: history " + ShortName(other.id) + " goes on to " + PointText(*other.log_end) +
+               ", but has no complete full backup and cannot be restored\n";
+    }
+    return lines;
+  }
+
+  [[nodiscard]] std::string InquiryLines(const Point& point, bool is_after_end) const {
+    std::string lines = "    From: " + source().url + ", " + IntervalText(*interval_) + "\n";
+    if (point.target.time) lines += "    " + point.flag + ": " + point.Text() + "\n";
+    if (is_after_end) lines += "NOTE: the archive ends before " + point.flag + "; later writes, if any, are missing\n";
+    if (Intervals().size() < 2) return lines;
+    return lines + "NOTE: this is one of " + std::to_string(Intervals().size()) +
+           " intervals, which `backup status` lists; choose another with " + point.flag + " or --history\n";
+  }
+
+  [[nodiscard]] std::string WithRemedy(const replay::Failure& failure) const {
+    if (!failure.IsOfSource()) return Explain(failure);
+    if (failure.part == replay::Failure::Part::kBase) {
+      return "history " + name() +
+             " has no good full backup before this point. `backup verify` shows what can be restored";
+    }
+    return failure.error.detail + ". The replay is good up to " +
+           PointText(failure.last_good_index, failure.last_good_time) + ": get that with --history " + name() + " " +
+           (point_.flag.empty() ? "--to-index" : point_.flag) + " " + std::to_string(failure.last_good_index.value()) +
+           ". `backup verify` shows whether a later full backup can be restored";
+  }
+
+  [[nodiscard]] CommandResult CheckHashes(const replay::Replayed& replayed) const {
+    for (const std::string& object : replayed.mismatches) {
+      context().terminal.err << "WARN: '" << object << "' records another state hash than the replay has there"
+                             << std::endl;
+    }
+    if (replayed.has_last_hash_matched || source().ignore_state_hash) return {};
+    return std::unexpected(
+        "the replay does not arrive at the last recorded state hash, so its state may not be the one that the cluster "
+        "had. Choose a point before the first object named above, or accept this state with --ignore-state-hash");
+  }
+
+  const std::optional<std::uint32_t> tag_;  // of --history
+  const std::unique_ptr<OpenArchive> archive_;
+  Point point_;                                  // as selected
+  const archive::Interval* interval_ = nullptr;  // of the archive's catalog
+};
+
+}  // namespace
+
+std::expected<std::unique_ptr<Timeline>, std::string> OpenArchiveTimeline(const Timeline::Context& context) {
+  const SourceOptions& source = context.source;
+  ASSIGN_OR_RETURN(auto opened, OpenArchive::Open(source.url, source.key_file, context.backends, context.terminal));
+  ASSIGN_OR_RETURN(const auto tag, HistoryOf(source, opened->catalog()));
+  return std::make_unique<ArchiveTimeline>(context, tag, std::move(opened));
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,103 @@
+#include "ctl/sources/data_directory.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/import/import.h"
+#include "common/result.h"
+#include "io/real/data_dir.h"
+#include "sm/read.h"
+#include "stores/new_content.h"
+#include "stores/offline_stores.h"
+#include "stores/saved_data.h"
+#include "stores/takeover.h"
+
+namespace metasrv::ctl {
+namespace {
+
+using Status = std::expected<void, io::Error>;
+
+class DataDirectory final : public OfflineDirectory {
+ public:
+  DataDirectory(stores::Backend backend, std::unique_ptr<io::DataDir> dir)
+      : backend_(std::move(backend)), dir_(std::move(dir)) {}
+
+  bool IsEmpty() const override { return dir_->found().IsEmpty(); }
+
+  std::expected<Content, io::Error> Load(const OnLoss& on_loss) override {
+    if (dir_->is_upstream()) return LoadUpstream();
+    data_.reset();
+    ASSIGN_OR_RETURN(data_, on_loss ? stores::SavedData::Salvage(backend_, dir_->paths(), on_loss)
+                                    : stores::SavedData::Open(backend_, dir_->paths()));
+    std::optional<LogId> first;
+    LogIndex end;
+    ASSIGN_OR_RETURN(auto log, data_->log().Visit([&](const Entry& entry) {
+      if (!first) first = entry.id;
+      end = entry.id.index.Next();
+    }));
+    const LogIndex begin = first ? first->index : end;
+    const std::optional<LogId> before =
+        begin > LogIndex(0) ? LogId{first->term, first->leader, begin.Prev()} : log.purged;
+    return Content{.log = std::move(log),
+                   .entries = data_->log().Scan(begin, end),
+                   .state = data_->state(),
+                   .rows_estimate = end.value() - begin.value() + data_->rows_estimate(),
+                   .gap = backup::WhatIsLost(before, sm::ReadLastApplied(*data_->state()))};
+  }
+
+  Status SetNodeId(NodeId id) override {
+    if (dir_->is_upstream()) return {};  // its conversion does that
+    RETURN_IF_ERROR(dir_->SyncFound());
+    ASSIGN_OR_RETURN(auto stores, stores::OfflineStores::Open(backend_, dir_->paths()));
+    return stores->WriteAndSync({.node_id = id});
+  }
+
+  std::expected<std::unique_ptr<stores::NewContent>, io::Error> Replace() override {
+    if (dir_->is_upstream()) {
+      return std::unexpected(
+          io::Error{io::ErrorKind::kIncompatible,
+                    "the directory holds the data of databend-meta, which was not converted yet: start this program's "
+                    "databend-meta on it, which keeps them, or import into another directory"});
+    }
+    RETURN_IF_ERROR(dir_->SyncFound());
+    return stores::NewContent::Begin(backend_, *dir_);
+  }
+
+ private:
+  std::expected<Content, io::Error> LoadUpstream() {
+    ASSIGN_OR_RETURN(auto data, stores::ReadUpstreamData(*dir_, io::DieOfFailedRead));
+    return Content{std::move(data.log), std::move(data.entries), data.state, data.count, std::move(data.unfinished)};
+  }
+
+  const stores::Backend backend_;
+  std::unique_ptr<io::DataDir> dir_;
+  std::unique_ptr<stores::SavedData> data_;
+};
+
+io::Result<std::unique_ptr<OfflineDirectory>> OpenDataDirectory(const stores::Backend& backend,
+                                                                const std::string& raft_dir) {
+  auto dir = io::DataDir::Open(backend.files, raft_dir, io::DataDir::Missing::kCreate);
+  if (!dir) {
+    io::Error error = dir.error();
+    if (error.kind == io::ErrorKind::kLocked) {
+      error.detail += "; stop the node that runs on it first, or let `export` ask it with --grpc-api-address";
+    }
+    return std::unexpected(std::move(error));
+  }
+  return std::make_unique<DataDirectory>(backend, std::move(*dir));
+}
+
+}  // namespace
+
+std::expected<bool, std::string> IsDataDirectory(io::FileSystem& files, const std::string& path) {
+  const auto names = files.List(path);
+  if (!names && names.error().kind == io::ErrorKind::kNotFound) return false;
+  if (!names) return std::unexpected(names.error().detail);
+  return std::ranges::any_of(*names, [](const std::string& name) { return name.contains("df_meta"); });
+}
+
+OpenDirectory DirectoryOpener(stores::Backend backend) {
+  return std::bind_front(OpenDataDirectory, std::move(backend));
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "common/ids.h"
+
+namespace metasrv::ctl {
+
+// An archive, a backup file or a data directory, and the point of it to read (metactl.md §4.20).
+struct SourceOptions {
+  enum class Kind : std::uint8_t { kAny, kFile, kDirectory };
+
+  std::string url = {};  // or path; empty: none
+  Kind kind = Kind::kAny;
+  std::optional<std::string> to_time = {};
+  std::optional<std::uint64_t> to_index = {};
+  std::optional<std::string> history = {};
+  std::optional<std::string> key_file = {};
+  std::optional<std::string> temp_dir = {};
+  bool ignore_state_hash = false;
+  std::optional<ClusterId> cluster = {};  // a running one, whose past is meant
+  bool skips_blank_lines = false;         // of a file
+};
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,73 @@
+#include "ctl/sources/replaying.h"
+
+#include <optional>
+
+#include "common/result.h"
+#include "common/terminal_text.h"
+#include "ctl/terminal/archive_texts.h"
+#include "ctl/terminal/progress.h"
+#include "io/files.h"
+#include "replay/archive_source.h"
+
+namespace metasrv::ctl {
+
+namespace {
+
+// About: a target in time may lie within the last object.
+std::uint64_t EntriesOf(const archive::Plan& plan) {
+  if (plan.logs.empty()) return 0;
+  return plan.target.index.value_or(plan.logs.back().last.index).value() - plan.base.at.index.value();
+}
+
+}  // namespace
+
+std::string TempDirBeside(const std::string& path, const Terminal& terminal) {
+  if (path.empty()) return terminal.temp_dir;
+  const auto info = terminal.files.Stat(path, io::Links::kDoNotFollow);
+  const bool is_file = info && (info->kind == io::FileKind::kFile || info->kind == io::FileKind::kAbsent);
+  return is_file && terminal.files.MayCreateIn(io::ParentOf(path)).value_or(false) ? io::ParentOf(path)
+                                                                                   : terminal.temp_dir;
+}
+
+void SayTempDir(const std::string& parent, const Terminal& terminal) {
+  const auto free = terminal.files.FreeBytes(parent);
+  terminal.err << "    Temporary state: in '" << parent << "'" << (free ? ", " + SizeText(*free) + " free" : "")
+               << std::endl;
+}
+
+replay::Warn WarningsTo(const Terminal& terminal) {
+  return [&err = terminal.err](const std::string& text) { PrintOneLine(err, "WARN: " + text); };
+}
+
+std::string Explain(const replay::Failure& failure) {
+  const bool is_own = failure.part == replay::Failure::Part::kTempState;
+  return failure.error.detail + (is_own ? ". Choose another directory with --temp-dir" : "");
+}
+
+std::expected<void, replay::Failure> ReplayWithProgress(replay::TempState& state, replay::Source& source,
+                                                        const archive::Target& until, std::uint64_t entries,
+                                                        const replay::ScratchState::OnApplied& on_applied,
+                                                        const Terminal& terminal) {
+  std::optional<Progress> progress(std::in_place, terminal, "Full backup: ", "lines");
+  const auto done = [&] {
+    return std::optional(static_cast<double>(progress->lines()) / static_cast<double>(entries));
+  };
+  const auto on_entry = [&](const archive::TimedEntry& entry, const sm::Applied& applied) {
+    progress->Advance(done);
+    if (on_applied) on_applied(entry, applied);
+  };
+  return state.Replay(source, until,
+                      {.on_row = [&] { progress->Advance([] { return std::nullopt; }); },
+                       .on_loaded = [&] { progress.emplace(terminal, "Replay: ", "entries"); },
+                       .on_applied = on_entry});
+}
+
+replay::Filled ReplayPlan(const OpenArchive& from, const archive::Plan& plan, const std::string& parent,
+                          const replay::ScratchState::OnApplied& on_applied) {
+  ASSIGN_OR_RETURN(auto state, replay::TempState::Create(from.backends().scratch, parent, WarningsTo(from.terminal())));
+  replay::ArchiveSource source(from.bucket(), plan);
+  RETURN_IF_ERROR(ReplayWithProgress(*state, source, plan.target, EntriesOf(plan), on_applied, from.terminal()));
+  return state;
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,113 @@
+#include <utility>
+
+#include "backup/import/outline.h"
+#include "common/result.h"
+#include "common/terminal_text.h"
+#include "ctl/files/backup_file.h"
+#include "ctl/sources/replaying.h"
+#include "ctl/sources/saved_log.h"
+#include "ctl/terminal/progress.h"
+#include "replay/state_sink.h"
+
+namespace metasrv::ctl {
+
+namespace {
+
+// Loads the state, and finds the log's range.
+class LogRangeSink final : public replay::StateSink {
+ public:
+  using StateSink::StateSink;
+
+  std::expected<void, std::string> WriteLog(io::LogBatch batch) override {
+    if (batch.reset_to) begin_ = end_ = batch.reset_to->index.Next();
+    if (!batch.append.empty()) {
+      if (begin_ == end_) begin_ = batch.append.front().id.index;
+      end_ = batch.append.back().id.index.Next();
+    }
+    if (batch.purge_to) begin_ = batch.purge_to->index.Next();
+    return {};
+  }
+
+  [[nodiscard]] LogIndex begin() const { return begin_; }
+  [[nodiscard]] LogIndex end() const { return end_; }
+
+ private:
+  LogIndex begin_;
+  LogIndex end_;
+};
+
+class SavedFile final : public SavedLog {
+ public:
+  explicit SavedFile(const Timeline::Context& context) : source_(context.source), terminal_(context.terminal) {}
+
+  std::expected<Extent, std::string> Load(replay::TempState& state) override {
+    RETURN_IF_ERROR(Rewind());
+    LogRangeSink sink(&state.scratch());
+    backup::Outline outline;
+    backup::Importer importer(sink, &outline);
+    const auto refused = [&](const std::string& error) {
+      return std::unexpected(sink.has_failed() ? Explain(state.failure())
+                                               : "'" + source_.url + "': " + OnOneLine(terminal_.err, error));
+    };
+    for (Progress progress(terminal_);; progress.Advance([this] { return lines_->share_read(); })) {
+      ASSIGN_OR_RETURN(const auto line, NextLine());
+      if (!line) break;
+      if (const auto added = importer.Add(*line); !added) return refused(ToString(added.error()));
+    }
+    const auto report = importer.Finish();
+    if (!report) return refused(ToString(report.error()));
+    if (!report->lost.empty()) return refused(report->lost);
+    const LogIndex state_end = report->last_applied ? report->last_applied->index.Next() : sink.begin();
+    return Extent{sink.begin(), sink.end(), state_end, report->state_hash, ClusterId(), outline.WhyCutShort()};
+  }
+
+  // An export has the entries before the state.
+  std::expected<replay::EntryReader, std::string> Entries(const Extent& extent) override {
+    RETURN_IF_ERROR(Rewind());
+    return [this, next = extent.log_begin, end = extent.log_end]() mutable -> io::Result<std::optional<Entry>> {
+      while (next < end) {
+        const auto text = NextLine();
+        if (!text) return std::unexpected(io::Error{io::ErrorKind::kIo, text.error()});
+        auto line = parser_.Parse(text->value_or(""));
+        if (!line)
+          return std::unexpected(io::Error{io::ErrorKind::kIo, "'" + source_.url + "' has changed while it was read"});
+        auto* const found = std::get_if<backup::EntryLine>(&line->record);
+        if (found == nullptr || found->entry.id.index != next) continue;
+        next = next.Next();
+        return std::move(found->entry);
+      }
+      return std::nullopt;
+    };
+  }
+
+ private:
+  CommandResult Rewind() {
+    ASSIGN_OR_RETURN(lines_, BackupReader::Open(terminal_.files, source_.url, terminal_.in, terminal_.memory));
+    return {};
+  }
+
+  std::expected<std::optional<std::string_view>, std::string> NextLine() {
+    if (!source_.skips_blank_lines) return lines_->Next();
+    auto line = lines_->NextLine();
+    while (line && *line && (*line == "" || *line == "\r")) line = lines_->NextLine();
+    return line;
+  }
+
+  const SourceOptions& source_;
+  const Terminal& terminal_;
+  std::unique_ptr<BackupReader> lines_;
+  backup::LineParser parser_;
+};
+
+}  // namespace
+
+std::expected<std::unique_ptr<SavedLog>, std::string> OpenSavedFile(const Timeline::Context& context) {
+  const std::string& path = context.source.url;
+  const auto info = context.terminal.files.Stat(path, io::Links::kFollow);
+  if (info && info->kind != io::FileKind::kFile && info->kind != io::FileKind::kAbsent) {
+    return std::unexpected("--db '" + path + "' must be a regular file, because it is read several times");
+  }
+  return std::make_unique<SavedFile>(context);
+}
+
+}  // namespace metasrv::ctl

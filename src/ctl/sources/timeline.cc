@@ -1,0 +1,57 @@
+#include "ctl/sources/timeline.h"
+
+#include <utility>
+
+#include "common/result.h"
+#include "ctl/sources/data_directory.h"
+
+namespace metasrv::ctl {
+
+namespace {
+
+SourceOptions::Kind KindOf(const SourceOptions& source, io::FileSystem& files) {
+  if (source.kind != SourceOptions::Kind::kAny || source.url.contains("://")) return source.kind;
+  const auto info = files.Stat(source.url, io::Links::kFollow);
+  if (info && info->kind == io::FileKind::kFile) return SourceOptions::Kind::kFile;
+  return IsDataDirectory(files, source.url).value_or(false) ? SourceOptions::Kind::kDirectory : source.kind;
+}
+
+}  // namespace
+
+std::expected<std::unique_ptr<Timeline>, std::string> Timeline::Open(const Context& context) {
+  const SourceOptions& source = context.source;
+  if (source.url.empty()) {
+    return std::unexpected(
+        "name the source: --archive URL, as in backup.url, or --db FILE for a backup, or --raft-dir DIRECTORY");
+  }
+  const SourceOptions::Kind kind = KindOf(source, context.terminal.files);
+  return kind == SourceOptions::Kind::kAny ? OpenArchiveTimeline(context) : OpenSavedTimeline(context, kind);
+}
+
+CommandResult Timeline::Announce(const Point& point) {
+  ASSIGN_OR_RETURN(const std::string lines, Select(point));
+  context_.terminal.err << lines << std::flush;
+  return {};
+}
+
+std::expected<PastState, std::string> Timeline::StateAt(const Point& point) {
+  RETURN_IF_ERROR(CheckHasState(point));
+  ASSIGN_OR_RETURN(auto state, Replay(point, point, {}));
+  const WallMillis now = point.target.time.value_or(state->replayed().time);
+  return PastState{std::move(state), now};
+}
+
+std::expected<SelectedPoint, std::string> SelectedPoint::Open(const Timeline::Context& context) {
+  ASSIGN_OR_RETURN(Point point, Point::Of(context.source, context.terminal));
+  ASSIGN_OR_RETURN(auto timeline, Timeline::Open(context));
+  ASSIGN_OR_RETURN(std::string preamble, timeline->Select(point));
+  return SelectedPoint{std::move(timeline), std::move(point), std::move(preamble)};
+}
+
+TempStateOrError SelectedPoint::Replay() const {
+  ASSIGN_OR_RETURN(PastState past, timeline->StateAt(point));
+  if (past.state->scratch().machine().last_applied()) return std::move(past.state);
+  return std::unexpected("the source has no log entry up to this point; choose a later one, or another source");
+}
+
+}  // namespace metasrv::ctl

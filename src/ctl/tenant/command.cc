@@ -1,0 +1,189 @@
+#include "ctl/tenant/command.h"
+
+#include <array>
+#include <cstring>
+#include <functional>
+
+#include "archive/full_upload.h"
+#include "common/result.h"
+#include "common/terminal_text.h"
+#include "ctl/files/backup_file.h"
+#include "ctl/files/byte_stream.h"
+#include "ctl/sources/replaying.h"
+#include "ctl/sources/timeline.h"
+#include "ctl/terminal/progress.h"
+#include "io/files.h"
+
+namespace metasrv::ctl {
+namespace {
+
+std::unexpected<std::string> NotKept(const std::string& name, const io::Error& error) {
+  return std::unexpected("can not keep standard input in " + name + ": " +
+                         (error.kind == io::ErrorKind::kNoSpace ? "is its disk full?" : std::strerror(error.code)));
+}
+
+// The filter's table stays in memory up to this size.
+constexpr std::size_t kTableMemoryBytes = std::size_t{4} << 20U;
+
+// Hands every line of a backup to `take`, without its end. Can be called again.
+using TakeLine = std::function<CommandResult(std::uint64_t number, std::string_view line)>;
+using ReadLines = std::function<CommandResult(const TakeLine& take)>;
+
+// Copies everything from standard input to `file`.
+CommandResult Keep(std::istream& in, io::File& file, const std::string& name) {
+  std::array<char, 65536> piece{};
+  for (std::uint64_t size = 0;;) {
+    ASSIGN_OR_RETURN(const auto count, ReadSome(in, piece, "<stdin>"));
+    if (count == 0) break;
+    if (auto written = io::WriteAll(file, size, {piece.data(), count}); !written) return NotKept(name, written.error());
+    size += count;
+  }
+  // A network file system may report a failed write only now.
+  const auto synced = file.Sync();
+  return synced ? CommandResult() : NotKept(name, synced.error());
+}
+
+CommandResult ReadFileLines(const std::string& path, const Terminal& terminal, const TakeLine& take) {
+  ASSIGN_OR_RETURN(auto lines, BackupReader::Open(terminal.files, path, terminal.in, terminal.memory));
+  Progress progress(terminal);
+  for (std::uint64_t number = 1;; ++number) {
+    ASSIGN_OR_RETURN(const auto line, lines->NextLine());
+    if (!line) return {};
+    std::string_view text = *line;
+    if (text.ends_with('\r')) text.remove_suffix(1);
+    RETURN_IF_ERROR(take(number, text));
+    progress.Advance([&] { return lines->share_read(); });
+  }
+}
+
+CommandResult ReadStateLines(const replay::TempState& state, const Terminal& terminal, const TakeLine& take) {
+  backup::Exporter lines(archive::BackupOfState(state.Snapshot()));
+  Progress progress(terminal);
+  for (std::string line; lines.Next(&line);) {
+    progress.Advance(
+        [&] { return std::optional(static_cast<double>(progress.lines()) / static_cast<double>(state.rows() + 1)); });
+    RETURN_IF_ERROR(take(progress.lines(), line));
+  }
+  return {};
+}
+
+// One run of the filter over a backup, which it reads twice.
+class Cut {
+ public:
+  Cut(const FilterTenantCommand& command, const Timeline::Context& context, ReadLines read)
+      : command_(command),
+        terminal_(context.terminal),
+        read_(std::move(read)),
+        table_(
+            [&context] {
+              return replay::TempState::Create(context.backends.scratch, context.TempDir(),
+                                               WarningsTo(context.terminal));
+            },
+            kTableMemoryBytes),
+        filter_({command.tenant, command.unmarked, command.missing}, table_) {}
+
+  CommandResult Read() {
+    return read_([this](std::uint64_t number, std::string_view line) {
+      const CommandResult added = filter_.Add(number, line);
+      return added ? CheckTable() : added;
+    });
+  }
+
+  [[nodiscard]] const TenantFilter& filter() const { return filter_; }
+
+  // Requires: Read.
+  CommandResult Finish(std::uint64_t log_lines) {
+    std::ostream& err = terminal_.err;
+    filter_.Finish();
+    RETURN_IF_ERROR(CheckTable());
+    filter_.notes().ForEach([&](std::uint64_t, std::string_view note) { PrintOneLine(err, std::string(note)); });
+    if (command_.dry_run) {
+      filter_.PrintOverview(terminal_.out);
+      RETURN_IF_ERROR(CheckTable());
+      filter_.problems().ForEach([&](std::uint64_t, std::string_view problem) {
+        PrintOneLine(err, "filter-tenant: problem: " + std::string(problem));
+      });
+    }
+    if (filter_.problems().size() > 0) return std::unexpected(OnOneLine(err, filter_.problems().At(0)));
+    if (!command_.dry_run) RETURN_IF_ERROR(WriteKept());
+    err << filter_.Summary(log_lines) << std::endl;
+    return {};
+  }
+
+ private:
+  [[nodiscard]] CommandResult CheckTable() const {
+    const auto& failure = table_.failure();
+    return failure ? std::unexpected(Explain(*failure)) : CommandResult();
+  }
+
+  [[nodiscard]] CommandResult WriteKept() const {
+    ASSIGN_OR_RETURN(auto output, BackupWriter::Open(terminal_.files, command_.output, terminal_.out));
+    for (const std::string& header : filter_.headers()) RETURN_IF_ERROR(output->Write(header));
+    RETURN_IF_ERROR(read_([&](std::uint64_t number, std::string_view line) {
+      return filter_.Keeps(number) ? output->Write(line) : CommandResult();
+    }));
+    return output->Finish();
+  }
+
+  const FilterTenantCommand& command_;
+  const Terminal& terminal_;
+  const ReadLines read_;
+  SpillTable table_;
+  TenantFilter filter_;
+};
+
+CommandResult CutState(const FilterTenantCommand& command, const Timeline::Context& context,
+                       const replay::TempState& state, std::uint64_t log_lines) {
+  Cut cut(command, context, [&](const TakeLine& take) { return ReadStateLines(state, context.terminal, take); });
+  RETURN_IF_ERROR(cut.Read());
+  return cut.Finish(log_lines);
+}
+
+CommandResult CutFile(const FilterTenantCommand& command, const Timeline::Context& context, const std::string& path) {
+  const Terminal& terminal = context.terminal;
+  std::uint64_t log_lines = 0;
+  {
+    Cut cut(command, context, [&](const TakeLine& take) { return ReadFileLines(path, terminal, take); });
+    RETURN_IF_ERROR(cut.Read());
+    log_lines = cut.filter().log_lines();
+    if (!cut.filter().IsStateBehind()) return cut.Finish(log_lines);
+  }
+  terminal.err << "filter-tenant: the log goes on behind the state; it is applied first, and line numbers are those of "
+                  "the new state"
+               << std::endl;
+  const SourceOptions file{.url = path, .kind = SourceOptions::Kind::kFile, .skips_blank_lines = true};
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({file, context.backends, terminal, context.TempDir()}));
+  const Point end{.flag = "--input"};
+  RETURN_IF_ERROR(timeline->Select(end));
+  ASSIGN_OR_RETURN(const auto past, timeline->StateAt(end));
+  return CutState(command, context, *past.state, log_lines);
+}
+
+CommandResult CutStandardInput(const FilterTenantCommand& command, const Timeline::Context& context) {
+  const Terminal& terminal = context.terminal;
+  const auto directory =
+      replay::TempDirectory::Create(context.backends.scratch, context.TempDir(), WarningsTo(terminal));
+  if (!directory) return NotKept(context.TempDir(), directory.error());
+  const std::string path = (*directory)->path() + "/input";
+  const auto file = terminal.files.Open(path, {.write = true, .create = true, .exclusive = true, .permissions = 0600});
+  if (!file) return NotKept(path, file.error());
+  RETURN_IF_ERROR(Keep(terminal.in, **file, path));
+  return CutFile(command, context, path);
+}
+
+}  // namespace
+
+CommandResult Execute(const FilterTenantCommand& command, const Backends& backends, const Terminal& terminal) {
+  const Backends small{backends.open_directory, backends.small_scratch, backends.small_scratch, backends.open_store,
+                       backends.sleep};
+  const Timeline::Context context{command.from, small, terminal, TempDirBeside(command.output, terminal)};
+  if (command.from.url.empty()) {
+    return command.input.empty() ? CutStandardInput(command, context) : CutFile(command, context, command.input);
+  }
+  ASSIGN_OR_RETURN(const auto selected, SelectedPoint::Open(context));
+  terminal.err << selected.preamble;
+  ASSIGN_OR_RETURN(const auto state, selected.Replay());
+  return CutState(command, context, *state, 0);
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+
+#include "ctl/sources/backends.h"
+#include "ctl/sources/options.h"
+#include "ctl/tenant/filter.h"
+#include "ctl/terminal/terminal.h"
+
+namespace metasrv::ctl {
+
+struct FilterTenantCommand {
+  std::string tenant;
+  std::string input;   // file to read; empty: standard input
+  std::string output;  // file to write; empty: standard output
+  bool dry_run = false;
+  Unmarked unmarked = Unmarked::kFail;
+  Missing missing = Missing::kFail;
+  SourceOptions from = {};  // instead of `input`
+};
+
+[[nodiscard]] CommandResult Execute(const FilterTenantCommand& command, const Backends& backends,
+                                    const Terminal& terminal);
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,215 @@
+#include "ctl/tenant/filter.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <variant>
+
+#include "common/terminal_text.h"
+
+namespace metasrv::ctl {
+namespace {
+
+constexpr std::size_t kNamedMax = 20;
+
+std::string At(std::uint64_t line, std::string_view key) {
+  return "line " + std::to_string(line) + ": " + std::string(key);
+}
+
+std::string_view MarkText(Mark mark) { return mark == Mark::kKeep ? "kept" : "dropped"; }
+
+std::string Because(std::string_view cause) {
+  return cause.empty() ? "by its own key" : "because of " + std::string(cause);
+}
+
+Mark MarkOf(Unmarked choice) {
+  if (choice == Unmarked::kFail) return Mark::kNone;
+  return choice == Unmarked::kKeep ? Mark::kKeep : Mark::kDrop;
+}
+
+using Counts = std::array<std::uint64_t, 3>;  // by Mark
+
+Counts DecodeCounts(std::string_view row) {
+  Counts counts{};
+  for (std::size_t i = 0; i < row.size() / 8; ++i) counts.at(i) = BigEndianAt(row, 8 * i);
+  return counts;
+}
+
+}  // namespace
+
+std::expected<void, std::string> TenantFilter::Add(std::uint64_t number, std::string_view text) {
+  if (text.empty()) return {};
+  ++total_;
+  auto line = parser_.Parse(text);
+  if (!line) return std::unexpected(At(number, line.error().reason));
+  if (line->tree == "header") {
+    headers_.emplace_back(text);
+    return {};
+  }
+  if (!line->tree.starts_with("state_machine/")) {
+    ++log_lines_;
+    const auto* const line_of_entry = std::get_if<backup::EntryLine>(&line->record);
+    if (line_of_entry != nullptr && line_of_entry->entry.kind == EntryKind::kNormal) {
+      last_command_ = line_of_entry->entry.id;
+    }
+    return {};
+  }
+  return AddState(number, *std::move(line));
+}
+
+std::expected<void, std::string> TenantFilter::AddState(std::uint64_t number, backup::Line line) {
+  if (line.part == backup::Part::kLog) {
+    return std::unexpected(At(number, line.variant + " belongs to the log and can not be in the tree " + line.tree));
+  }
+  if (auto* record = std::get_if<backup::KvLine>(&line.record)) {
+    if (const auto known = records_.Find(record->key); !known) {
+      records_.Add(record->key, number, record->record.data());
+    } else if (duplicate_.empty()) {
+      duplicate_ = "duplicate key " + record->key + " in lines " + std::to_string(known->line) + " and " +
+                   std::to_string(number);
+    }
+  } else if (const auto* expiry = std::get_if<backup::ExpireLine>(&line.record)) {
+    expiries_.Put(number, expiry->value.key());
+  } else {
+    if (const auto* applied = std::get_if<backup::LastAppliedLine>(&line.record)) last_applied_ = applied->id;
+    CountLine(number, Mark::kKeep);
+  }
+  return {};
+}
+
+void TenantFilter::CountLine(std::uint64_t line, Mark mark) {
+  if (line >= keeps_.size()) keeps_.resize(line + 1);
+  keeps_[line] = mark == Mark::kKeep;
+  ++(mark == Mark::kKeep ? kept_ : dropped_);
+}
+
+void TenantFilter::Finish() {
+  if (total_ == 0) problems_.Append("no data found");
+  if (!duplicate_.empty()) problems_.Append(duplicate_);
+  MarkByKeys();
+  Spread();
+  DropOrphans();
+  Spread();
+  CountLines();
+  JudgeRest();
+}
+
+void TenantFilter::Set(std::string_view key, TenantRecord record, Mark mark, std::string_view cause) {
+  if (record.mark == mark) return;
+  if (record.mark != Mark::kNone) {
+    problems_.Append(At(record.line, key) + " belongs to two tenants: it is " + std::string(MarkText(record.mark)) +
+                     " " + Because(record.cause) + ", and " + std::string(MarkText(mark)) + " " + Because(cause));
+    return;
+  }
+  record.mark = mark;
+  record.cause = cause;
+  records_.Update(key, record);
+  if (TenantRecords::MayNameOthers(key)) marked_.Append(std::string(key));
+}
+
+void TenantFilter::MarkByKeys() {
+  bool is_known = false;
+  records_.ForEach([&](std::string_view key, TenantRecord record) {
+    const Mark mark = tenant_.Classify(key);
+    if (mark != Mark::kNone) Set(key, std::move(record), mark, {});
+    is_known = is_known || tenant_.Is(TenantSegmentOf(key));
+  });
+  if (!is_known) notes_.Append("filter-tenant: tenant \"" + tenant_.name() + "\" has no key in the input");
+}
+
+void TenantFilter::Spread() {
+  for (; followed_ < marked_.size() && !table_.failure(); ++followed_) {
+    const std::string key = marked_.At(followed_);
+    if (const auto record = records_.Find(key)) Follow(key, *record);
+  }
+}
+
+void TenantFilter::Follow(const std::string& key, const TenantRecord& record) {
+  const TenantValue value = ReadTenantValue(key, record.value);
+  if (!value.error.empty()) {
+    const std::string what = At(record.line, key) + ": its value can not be read: " + value.error;
+    if (record.mark == Mark::kKeep) return problems_.Append(what);
+    notes_.Append("filter-tenant: " + what + "; it is dropped");
+  }
+  records_.ForEachReference(key, value, [&](const std::string& named, bool is_required) {
+    if (auto target = records_.Find(named)) {
+      Set(named, *std::move(target), record.mark, key);
+    } else if (record.mark == Mark::kKeep && is_required) {
+      const std::string what = "required key not found: " + named + " (named by " + At(record.line, key) + ")";
+      options_.missing == Missing::kFail ? problems_.Append(what) : notes_.Append("filter-tenant: " + what);
+    }
+  });
+}
+
+// All are found before the first one spreads, so that two that name each other are both told.
+void TenantFilter::DropOrphans() {
+  records_.ForEach([this](std::string_view key, TenantRecord record) {
+    const std::string why = record.mark == Mark::kNone ? records_.WhyOrphan(key, record) : "";
+    if (why.empty()) return;
+    notes_.Append("filter-tenant: drop snapshot orphan at " + At(record.line, key) + ": " + why);
+    Set(key, std::move(record), Mark::kDrop, {});
+  });
+}
+
+void TenantFilter::CountLines() {
+  const Mark of_rest = MarkOf(options_.unmarked);
+  const auto count = [&](std::uint64_t line, Mark mark, std::string_view kind, std::string_view key) {
+    if (mark == Mark::kNone) unmarked_.Put(line, std::string(kind).append(key));
+    if (mark != Mark::kNone || of_rest != Mark::kNone) CountLine(line, mark == Mark::kNone ? of_rest : mark);
+  };
+  records_.ForEach([&](std::string_view key, const TenantRecord& record) { count(record.line, record.mark, "", key); });
+  expiries_.ForEach([&](std::uint64_t line, std::string_view key) {
+    count(line, records_.Find(key).value_or(TenantRecord()).mark, "expire:", key);
+  });
+}
+
+void TenantFilter::JudgeRest() {
+  if (unmarked_.size() == 0) return;
+  if (options_.unmarked != Unmarked::kFail) {
+    const std::string what = options_.unmarked == Unmarked::kKeep ? "keep " : "drop ";
+    return unmarked_.ForEach([&](std::uint64_t line, std::string_view key) {
+      notes_.Append("filter-tenant: " + what + At(line, key) + ", which no tenant claims");
+    });
+  }
+  std::string problem = "did not mark all state machine entries: ";
+  std::size_t named = 0;
+  unmarked_.ForEach([&](std::uint64_t line, std::string_view key) {
+    if (named < kNamedMax) problem += (named++ == 0 ? "" : "; ") + At(line, key);
+  });
+  if (unmarked_.size() > named) problem += "; and " + std::to_string(unmarked_.size() - named) + " more";
+  problems_.Append(problem);
+}
+
+std::string TenantFilter::Summary(std::uint64_t log_lines) const {
+  const std::uint64_t of_state = total_ - headers_.size() - log_lines_;
+  return "filter-tenant: total=" + std::to_string(headers_.size() + log_lines + of_state) +
+         ", header=" + std::to_string(headers_.size()) + ", raft_log_skipped=" + std::to_string(log_lines) +
+         ", state_machine=" + std::to_string(of_state) + ", kept=" + std::to_string(kept_) +
+         ", dropped=" + std::to_string(dropped_);
+}
+
+void TenantFilter::PrintOverview(std::ostream& out) {
+  const auto count = [this](const std::string& row, Mark mark) {
+    Counts counts = DecodeCounts(table_.Get(row).value_or(""));
+    ++counts[static_cast<std::size_t>(mark)];
+    std::string value;
+    for (const std::uint64_t one : counts) AppendBigEndian(value, one);
+    table_.Put(row, std::move(value));
+  };
+  records_.ForEach([&](std::string_view key, const TenantRecord& record) {
+    count(RowOf(Shelf::kSegments, key.substr(0, key.find('/'))),
+          record.mark == Mark::kNone ? MarkOf(options_.unmarked) : record.mark);
+    if (const std::string_view tenant = TenantSegmentOf(key); !tenant.empty())
+      count(RowOf(Shelf::kTenants, tenant), Mark::kNone);
+  });
+  table_.ForEach(RowOf(Shelf::kSegments), [&](std::string_view segment, std::string_view row) {
+    const Counts counts = DecodeCounts(row);
+    out << OnOneLine(out, segment) << " kept=" << counts[1] << " dropped=" << counts[2] << " unmarked=" << counts[0]
+        << "\n";
+  });
+  table_.ForEach(RowOf(Shelf::kTenants), [&](std::string_view tenant, std::string_view row) {
+    out << "tenant " << OnOneLine(out, tenant) << ": " << DecodeCounts(row)[0] << " keys\n";
+  });
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,115 @@
+#include "ctl/tenant/keys.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+
+#include "common/hex.h"
+
+namespace metasrv::ctl {
+namespace {
+
+// First segments after which the tenant comes.
+constexpr auto kOfTenant = std::to_array<std::string_view>({
+    "autoincrement_storage",
+    "background_job",
+    "catalog",
+    "connection",
+    "database",
+    "datamask",
+    "datamask_id_list",
+    "db_id_list",
+    "dictionaries",
+    "file_formats",
+    "index",
+    "mask_policy_apply_table_id",
+    "materialized_view_by_source",
+    "materialized_view_definition",
+    "materialized_view_source_binding_version",
+    "network_policies",
+    "object_owners",
+    "object_tag_ref",
+    "password_policies",
+    "procedure",
+    "quotas",
+    "roles",
+    "row_access_policy",
+    "row_access_policy_apply_table_id",
+    "row_access_policy_by_id",
+    "row_access_policy_id_to_name",
+    "sequence",
+    "sequence_storage",
+    "session",
+    "settings",
+    "share",
+    "stage_files",
+    "stages",
+    "table_count",
+    "table_lock",
+    "table_lock_v2",
+    "tag",
+    "tag_by_id",
+    "tag_id_to_name",
+    "tag_object_ref",
+    "task_messages",
+    "tasks",
+    "tenant",
+    "token",
+    "udfs",
+    "users",
+    "vacuum_watermark_ts",
+    "virtual_column",
+    "workloads",
+});
+
+constexpr std::string_view kPrefix = "__fd_";
+
+// Where a key names its tenant; none: it does not.
+std::optional<std::size_t> TenantPlace(const std::vector<std::string_view>& segments) {
+  const std::string_view first = segments.front();
+  const bool is_ours = first.starts_with(kPrefix);
+  if (!is_ours && segments.size() > 1) {
+    if (segments[1].starts_with("history_log_") || segments[1] == "task_run_prepare") return 0;
+    if (first == "_result_cache") return 1;
+  }
+  if (first == "__fd_warehouses")
+    return segments.size() > 2 && segments[1] == "v1" ? std::optional<std::size_t>(2) : std::nullopt;
+  if (first.starts_with("__fd_clusters")) return 1;
+  if (is_ours && std::ranges::find(kOfTenant, first.substr(kPrefix.size())) != kOfTenant.end()) return 1;
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<std::string_view> SegmentsOf(std::string_view key) {
+  std::vector<std::string_view> segments;
+  while (true) {
+    const std::size_t slash = key.find('/');
+    segments.push_back(key.substr(0, slash));
+    if (slash == key.npos) return segments;
+    key.remove_prefix(slash + 1);
+  }
+}
+
+std::string EscapeSegment(std::string_view name) { return PercentEscape(name, "_", HexCase::kLower); }
+
+std::string_view TenantSegmentOf(std::string_view key) {
+  const std::vector<std::string_view> segments = SegmentsOf(key);
+  const auto place = TenantPlace(segments);
+  return place && *place < segments.size() ? segments[*place] : std::string_view();
+}
+
+Mark Tenant::Classify(std::string_view key) const {
+  const std::vector<std::string_view> segments = SegmentsOf(key);
+  const std::string_view first = segments.front();
+  const bool has_more = segments.size() > 1;
+  if (first == "_txn_id" && has_more) return Mark::kDrop;
+  if ((first == "__fd_queries_queue" || first == "__fd_workload_queries_queue") && has_more) return Mark::kDrop;
+  if (first == "__fd_explain_perf" || key == "__fd_table_lock_v2_seq") return Mark::kKeep;
+  if (first == "__fd_id_gen" && has_more) return Mark::kKeep;
+  const auto place = TenantPlace(segments);
+  if (!place || *place >= segments.size()) return Mark::kNone;
+  return Is(segments[*place]) ? Mark::kKeep : Mark::kDrop;
+}
+
+}  // namespace metasrv::ctl

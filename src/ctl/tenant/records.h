@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "ctl/tenant/keys.h"
+#include "ctl/tenant/spill_table.h"
+#include "ctl/tenant/values.h"
+
+namespace metasrv::ctl {
+
+// One record of a backup.
+struct TenantRecord {
+  std::uint64_t line = 0;
+  std::string value = {};  // empty unless HasTenantValue
+  Mark mark = Mark::kNone;
+  std::string cause = {};  // the key that led to the mark; empty: its own
+};
+
+// The records of a backup, and which of them each names (metactl.md §4.15).
+class TenantRecords {
+ public:
+  using Visitor = std::function<void(std::string_view key, TenantRecord record)>;
+  using ReferenceVisitor = std::function<void(const std::string& key, bool is_required)>;
+
+  // `table` outlives this.
+  explicit TenantRecords(SpillTable& table) : table_(table) {}
+
+  // Requires: the key is new.
+  void Add(std::string_view key, std::uint64_t line, std::string_view value);
+  void Update(std::string_view key, const TenantRecord& record);
+  [[nodiscard]] std::optional<TenantRecord> Find(std::string_view key) const;
+  // In ascending order. `visit` may update the record that it gets.
+  void ForEach(const Visitor& visit) const;
+
+  [[nodiscard]] static bool MayNameOthers(std::string_view key);
+  // In ascending order.
+  void ForEachReference(std::string_view key, const TenantValue& value, const ReferenceVisitor& visit) const;
+  // Why a record is a leftover of an object that is gone; empty: it is none.
+  [[nodiscard]] std::string WhyOrphan(std::string_view key, const TenantRecord& record) const;
+
+ private:
+  class Collector;
+  [[nodiscard]] bool HasObject(std::string_view kind, std::string_view id) const;
+
+  SpillTable& table_;
+};
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstddef>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "replay/temp_state.h"
+#include "sm/mem_store.h"
+
+namespace metasrv::ctl {
+
+// An ordered map that begins in memory, and moves to a temporary state when it outgrows `memory_bytes`.
+class SpillTable {
+ public:
+  using Open = std::function<std::expected<std::unique_ptr<replay::TempState>, replay::Failure>()>;
+  using Visitor = std::function<void(std::string_view rest_of_key, std::string_view value)>;
+
+  SpillTable(Open open, std::size_t memory_bytes) : open_(std::move(open)), memory_bytes_(memory_bytes) {}
+
+  void Put(std::string key, std::string value);
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const { return rows().Get(key); }
+  // In ascending order. `visit` may write; whether it then sees its own writes is not defined.
+  void ForEach(const std::string& prefix, const Visitor& visit) const;
+
+  // After a failure, writes have no effect.
+  [[nodiscard]] const std::optional<replay::Failure>& failure() const { return failure_; }
+
+ private:
+  [[nodiscard]] const sm::Reader& rows() const;
+  void Spill();
+
+  const Open open_;
+  const std::size_t memory_bytes_;
+  std::size_t written_bytes_ = 0;
+  std::optional<sm::MemStore> memory_{std::in_place};
+  std::unique_ptr<replay::TempState> disk_;
+  std::optional<replay::Failure> failure_;
+};
+
+}  // namespace metasrv::ctl

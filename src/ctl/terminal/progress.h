@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <ostream>
+#include <string>
+
+#include "ctl/terminal/terminal.h"
+
+namespace metasrv::ctl {
+
+// "12,000 lines, 4,000 lines/s, 40 % done, 5 s left". `done`: the part of the work that is done, 0 to 1, when known.
+[[nodiscard]] std::string ProgressText(std::uint64_t lines, double seconds, std::optional<double> done,
+                                       const std::string& unit = "lines");
+
+// Makes way for other output while a Progress is shown. `terminal` may be null.
+void WipeProgress(std::ostream* terminal);
+
+// Tells a person at a terminal twice a second how far a long piece of work is, in one line that is wiped at the end;
+// says nothing to a file.
+class Progress {
+ public:
+  // `terminal` must outlive the object. `stage` begins the line.
+  explicit Progress(const Terminal& terminal, const char* stage = "", const char* unit = "lines")
+      : terminal_(terminal.watched()), clock_(terminal.clock), stage_(stage), unit_(unit) {}
+  ~Progress();
+  Progress(const Progress&) = delete;
+  Progress& operator=(const Progress&) = delete;
+
+  // One more line is done. `done` is only asked when it is shown.
+  void Advance(const auto& done) {
+    ++lines_;
+    if (terminal_ != nullptr && lines_ % kLinesBetweenLooks == 0 && clock_.Now() >= next_) Show(done());
+  }
+  [[nodiscard]] std::uint64_t lines() const { return lines_; }
+
+ private:
+  static constexpr Duration kPeriod = Duration::Millis(500);
+  static constexpr std::uint64_t kLinesBetweenLooks = 256;
+
+  void Show(std::optional<double> done);
+
+  std::ostream* terminal_;
+  const io::Clock& clock_;
+  const char* stage_;
+  const char* unit_;
+  Instant begin_ = clock_.Now();
+  Instant next_ = begin_ + kPeriod;
+  std::uint64_t lines_ = 0;
+  bool shown_ = false;
+};
+
+}  // namespace metasrv::ctl

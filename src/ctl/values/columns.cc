@@ -1,0 +1,89 @@
+#include "ctl/values/columns.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "ctl/values/wire_fields.h"
+
+namespace metasrv::ctl {
+namespace {
+
+// A type is a message with one of these fields.
+enum TypeField : std::uint8_t { kNumber = 35, kNullable = 38, kArray = 39, kMap = 40, kTuple = 41, kDecimal = 43 };
+constexpr auto kPlainTypes = std::to_array<std::pair<int, std::string_view>>({
+    {31, "NULL"},
+    {32, "Array(Nothing)"},
+    {33, "Boolean"},
+    {34, "String"},
+    {36, "Timestamp"},
+    {37, "Date"},
+    {42, "Variant"},
+    {44, "Map(Nothing)"},
+    {45, "Bitmap"},
+    {46, "Binary"},
+    {47, "Geometry"},
+    {48, "Geography"},
+    {49, "Interval"},
+});
+// By field, from 1.
+constexpr auto kNumberTypes = std::to_array<std::string_view>(
+    {"UInt8", "UInt16", "UInt32", "UInt64", "Int8", "Int16", "Int32", "Int64", "Float32", "Float64"});
+constexpr int kDecimalWidths = 3;
+constexpr int kTypeDepthMax = 32;
+
+WireFields FieldsOrNone(std::string_view bytes) { return WireFields::Parse(bytes).value_or(WireFields()); }
+
+std::optional<std::string> NumericTypeText(const WireFields& type) {
+  const WireFields number = FieldsOrNone(type.Text(kNumber));
+  for (std::size_t i = 0; i < kNumberTypes.size(); ++i) {
+    if (number.Has(static_cast<int>(i) + 1)) return std::string(kNumberTypes[i]);
+  }
+  const WireFields decimal = FieldsOrNone(type.Text(kDecimal));
+  for (int width = 1; width <= kDecimalWidths; ++width) {
+    if (!decimal.Has(width)) continue;
+    const WireFields size = FieldsOrNone(decimal.Text(width));
+    return "Decimal(" + std::to_string(size.Number(1)) + ", " + std::to_string(size.Number(2)) + ")";
+  }
+  return std::nullopt;
+}
+
+std::string TypeText(std::string_view bytes, int depth) {
+  const WireFields type = depth < kTypeDepthMax ? FieldsOrNone(bytes) : WireFields();
+  if (type.Has(kNullable)) return TypeText(type.Text(kNullable), depth + 1) + " NULL";
+  if (type.Has(kArray)) return "Array(" + TypeText(type.Text(kArray), depth + 1) + ")";
+  if (type.Has(kMap)) return "Map(" + TypeText(type.Text(kMap), depth + 1) + ")";
+  if (type.Has(kTuple)) {
+    std::string members;
+    for (const std::string& member : FieldsOrNone(type.Text(kTuple)).Texts(2)) {
+      members += (members.empty() ? "" : ", ") + TypeText(member, depth + 1);
+    }
+    return "Tuple(" + members + ")";
+  }
+  const auto* const plain =
+      std::ranges::find_if(kPlainTypes, [&type](const auto& known) { return type.Has(known.first); });
+  if (plain != kPlainTypes.end()) return std::string(plain->second);
+  return NumericTypeText(type).value_or("<" + std::to_string(bytes.size()) + " bytes>");
+}
+
+}  // namespace
+
+std::vector<Column> ColumnsOf(std::string_view schema) {
+  std::vector<Column> columns;
+  for (const std::string& bytes : FieldsOrNone(schema).Texts(1)) {
+    const WireFields column = FieldsOrNone(bytes);
+    columns.push_back(
+        {column.Text(1), TypeText(column.Text(3), 0) + (column.Has(2) ? " DEFAULT " + column.Text(2) : "")});
+  }
+  return columns;
+}
+
+std::string ColumnsText(std::string_view schema) {
+  std::string text;
+  for (const Column& column : ColumnsOf(schema))
+    text += (text.empty() ? "" : ", ") + column.name + " " + column.definition;
+  return "(" + text + ")";
+}
+
+}  // namespace metasrv::ctl

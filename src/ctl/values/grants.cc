@@ -1,0 +1,134 @@
+#include "ctl/values/grants.h"
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "ctl/values/stored_value.h"
+#include "ctl/values/value_text.h"
+
+namespace metasrv::ctl {
+namespace {
+
+using SortedJson = nlohmann::json;
+
+// The kinds of objects, by the field of GrantObject that is set. Their names come first, then their ids.
+struct Kind {
+  int field;
+  std::string_view object;
+  int names;
+  int ids;
+};
+
+constexpr std::array<Kind, 13> kKinds = {{{1, "Global", 0, 0},
+                                          {2, "Database", 2, 0},
+                                          {3, "Table", 3, 0},
+                                          {4, "UDF", 1, 0},
+                                          {5, "Stage", 1, 0},
+                                          {6, "DatabaseById", 1, 1},
+                                          {7, "TableById", 1, 2},
+                                          {8, "Warehouse", 1, 0},
+                                          {9, "Connection", 1, 0},
+                                          {10, "Sequence", 1, 0},
+                                          {11, "Procedure", 0, 1},
+                                          {12, "MaskingPolicy", 0, 1},
+                                          {13, "RowAccessPolicy", 0, 1}}};
+
+// A message of which this reader may read the fields.
+std::optional<WireFields> ReadPart(std::string_view bytes) {
+  auto part = WireFields::Parse(bytes);
+  return part && CheckVersion(*part) ? std::optional(*std::move(part)) : std::nullopt;
+}
+
+std::optional<Grant> ReadEntry(std::string_view bytes) {
+  const auto entry = ReadPart(bytes);
+  if (!entry) return std::nullopt;
+  const auto object = ReadPart(entry->Text(1));
+  if (!object) return std::nullopt;
+  const auto kind = std::ranges::find_if(kKinds, [&](const Kind& known) { return object->Has(known.field); });
+  if (kind == kKinds.end()) return std::nullopt;
+  const auto content = WireFields::Parse(object->Text(kind->field));
+  if (!content) return std::nullopt;
+  Grant grant{kind->object, {}, {}, entry->Number(2)};
+  for (int field = 1; field <= kind->names; ++field) grant.names.push_back(content->Text(field));
+  for (int i = 1; i <= kind->ids; ++i) grant.ids.push_back(content->Number(kind->names + i));
+  return grant;
+}
+
+std::optional<Grant> OfJson(const SortedJson& entry) {
+  const SortedJson& object = entry.at("object");
+  const std::string name = object.is_string() ? object.get<std::string>() : object.items().begin().key();
+  const auto kind = std::ranges::find(kKinds, name, &Kind::object);
+  if (kind == kKinds.end()) return std::nullopt;
+  Grant grant{kind->object, {}, {}, entry.value("privileges", std::uint64_t{0})};
+  if (object.is_string()) return grant;
+  const SortedJson& content = object.items().begin().value();
+  for (const SortedJson& value : content.is_array() ? content : SortedJson::array({content})) {
+    value.is_string() ? grant.names.push_back(value) : grant.ids.push_back(value);
+  }
+  const bool is_whole = std::cmp_equal(grant.names.size(), kind->names) && std::cmp_equal(grant.ids.size(), kind->ids);
+  return is_whole ? std::optional(std::move(grant)) : std::nullopt;
+}
+
+std::optional<Grants> OfJson(std::string_view value) {
+  try {
+    const SortedJson json = SortedJson::parse(value);
+    Grants grants;
+    const SortedJson found = json.value("grants", SortedJson::object());
+    for (const SortedJson& entry : found.value("entries", SortedJson::array())) {
+      if (auto grant = OfJson(entry)) grants.entries.push_back(*std::move(grant));
+    }
+    for (const SortedJson& role : found.value("roles", SortedJson::array()))
+      grants.roles.insert(role.get<std::string>());
+    return grants;
+  } catch (const SortedJson::exception&) {
+    return std::nullopt;
+  }
+}
+
+}  // namespace
+
+std::expected<Grants, std::string> ReadGrants(std::string_view value, int field) {
+  const auto message = ReadStoredValue(value);
+  const auto version = message ? CheckVersion(*message) : std::unexpected(message.error());
+  if (version) return GrantsOf(message->Text(field));
+  if (auto grants = OfJson(value)) return *std::move(grants);
+  return std::unexpected(version.error());
+}
+
+Grants GrantsOf(std::string_view message) {
+  Grants grants;
+  const auto set = ReadPart(message);
+  if (!set) return grants;
+  for (const std::string& entry : set->Texts(1)) {
+    if (auto grant = ReadEntry(entry)) grants.entries.push_back(*std::move(grant));
+  }
+  for (const std::string& role : set->Texts(2)) {
+    if (const auto pair = WireFields::Parse(role)) grants.roles.insert(pair->Text(1));
+  }
+  return grants;
+}
+
+std::string GrantsText(const Grants& grants) {
+  std::string text = "UserGrantSet { entries: [";
+  for (const Grant& grant : grants.entries) {
+    if (!text.ends_with('[')) text += ", ";
+    std::string parts;
+    for (const std::string& name : grant.names) parts += (parts.empty() ? "" : ", ") + QuotedText(name);
+    for (const std::uint64_t id : grant.ids) parts += (parts.empty() ? "" : ", ") + std::to_string(id);
+    text.append(grant.object);
+    if (!parts.empty()) text += "(" + parts + ")";
+    text += ": 0b";
+    for (int bit = std::max<int>(static_cast<int>(std::bit_width(grant.privileges)), 1) - 1; bit >= 0; --bit) {
+      text += (grant.privileges >> static_cast<unsigned>(bit) & 1U) != 0 ? '1' : '0';
+    }
+  }
+  text += "], roles: {";
+  for (const std::string& role : grants.roles) text += (text.ends_with('{') ? "" : ", ") + QuotedText(role);
+  return text + "} }";
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,294 @@
+#include "ctl/values/value_text.h"
+
+#include <absl/strings/str_format.h>
+#include <absl/strings/str_join.h>
+#include <absl/time/civil_time.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <expected>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "common/parse.h"
+#include "common/result.h"
+#include "ctl/values/columns.h"
+#include "ctl/values/grants.h"
+#include "ctl/values/stored_value.h"
+#include "ctl/values/value_types.h"
+
+namespace metasrv::ctl {
+namespace {
+
+using Text = std::expected<std::string, std::string>;
+
+std::string Joined(const std::vector<std::string>& parts, std::string_view open, std::string_view close) {
+  return std::string(open) + absl::StrJoin(parts, ", ") + std::string(close);
+}
+
+// --- Times
+
+// "+08:00" as minutes.
+std::optional<int> ZoneOffsetOf(std::string_view text) {
+  if (text == "Z" || text == "z" || text == " UTC") return 0;
+  if (text.size() != 6 || (text[0] != '+' && text[0] != '-') || text[3] != ':') return std::nullopt;
+  const auto hours = ParseNumber<int>(text.substr(1, 2));
+  const auto minutes = ParseNumber<int>(text.substr(4));
+  if (!hours || !minutes) return std::nullopt;
+  return (text[0] == '-' ? -1 : 1) * (60 * *hours + *minutes);
+}
+
+// "2024-01-01 00:00:00 UTC", with or without a fraction, or RFC 3339.
+Text StoredTimeText(std::string_view stored) {
+  constexpr std::size_t kSecondsEnd = 19;
+  const auto bad = std::unexpected("`" + std::string(stored) + "` is no time");
+  if (stored.size() <= kSecondsEnd) return bad;
+  const auto part = [stored](std::size_t at, std::size_t size) { return ParseNumber<int>(stored.substr(at, size)); };
+  const auto year = part(0, 4), month = part(5, 2), day = part(8, 2), hour = part(11, 2), minute = part(14, 2),
+             second = part(17, 2);
+  if (!year || !month || !day || !hour || !minute || !second) return bad;
+  std::string_view rest = stored.substr(kSecondsEnd);
+  std::string fraction;
+  if (rest.starts_with('.')) {
+    const std::size_t end = std::min(rest.find_first_not_of("0123456789", 1), rest.size());
+    fraction = rest.substr(1, end - 1);
+    rest.remove_prefix(end);
+  }
+  const auto offset = ZoneOffsetOf(rest);
+  const absl::CivilDay date(*year, *month, *day);
+  if (!offset || date.month() != *month || date.day() != *day) return bad;
+  const absl::CivilSecond time(*year, *month, *day, *hour, *minute - *offset, *second);
+  fraction.resize(9, '0');
+  while (fraction.ends_with("000")) fraction.resize(fraction.size() - 3);
+  return absl::StrFormat("%04d-%02d-%02dT%02d:%02d:%02d", time.year(), time.month(), time.day(), time.hour(),
+                         time.minute(), time.second()) +
+         (fraction.empty() ? "" : "." + fraction) + "Z";
+}
+
+// --- Members
+
+struct MemberSpec {
+  std::string_view name;
+  int field = 0;
+  char type = 's';
+  std::string_view of;  // in brackets behind the type
+  bool is_optional = false;
+  bool is_list = false;
+  bool is_set = false;
+};
+
+// "name:20t?", "type:2e(1=A)".
+MemberSpec ParseMember(std::string_view text) {
+  MemberSpec member;
+  member.name = TakeUntil(text, ':');
+  const std::size_t digits = text.find_first_not_of("0123456789");
+  member.field = ParseNumber<int>(text.substr(0, digits)).value_or(0);
+  member.type = text[digits];
+  text.remove_prefix(digits + 1);
+  if (text.starts_with('(')) {
+    text.remove_prefix(1);
+    member.of = TakeUntil(text, ')');
+  }
+  member.is_optional = text == "?";
+  member.is_list = text == "[]";
+  member.is_set = text == "{}";
+  return member;
+}
+
+Text MessageText(std::string_view name, std::string_view members, const WireFields& message);
+
+Text NamedText(std::string_view name, std::string_view bytes) {
+  const auto message = WireFields::Parse(bytes);
+  if (!message) return std::unexpected("failed to decode Protobuf message: " + message.error());
+  return MessageText(name, FindNamedType(name), *message);
+}
+
+Text EnumText(std::uint64_t value, std::string_view names) {
+  while (!names.empty()) {
+    std::string_view name = TakeUntil(names, ',');
+    if (ParseNumber(TakeUntil(name, '=')) == value) return std::string(name);
+  }
+  return std::unexpected(std::to_string(value) + " is no value of that enumeration");
+}
+
+std::map<std::string, std::string> MapOf(const WireFields& message, int field) {
+  std::map<std::string, std::string> map;
+  for (const std::string& bytes : message.Texts(field)) {
+    if (const auto pair = WireFields::Parse(bytes)) map[pair->Text(1)] = pair->Text(2);
+  }
+  return map;
+}
+
+std::string MapText(const WireFields& message, const MemberSpec& member) {
+  std::vector<std::string> parts;
+  for (const auto& [key, value] : MapOf(message, member.field)) {
+    parts.push_back(QuotedText(key) + ": " + QuotedText(member.type == 'x' ? "***" : value));
+  }
+  return Joined(parts, "{", "}");
+}
+
+std::string PairsText(const WireFields& message, const MemberSpec& member) {
+  std::vector<std::string> parts;
+  const auto add = [&parts](const std::string& a, const std::string& b) {
+    parts.push_back("(" + QuotedText(a) + ", " + QuotedText(b) + ")");
+  };
+  for (const std::string& bytes : message.Texts(member.field)) {
+    if (const auto pair = WireFields::Parse(bytes)) add(pair->Text(1), pair->Text(2));
+  }
+  if (parts.empty()) {
+    for (const auto& [a, b] : MapOf(message, ParseNumber<int>(member.of).value_or(0))) add(a, b);
+  }
+  return Joined(parts, "[", "]");
+}
+
+// Tasks that are sent to whom runs them: the task, or only the name of one that was deleted.
+Text TaskMessageText(int field, std::string_view name, const std::string& bytes) {
+  constexpr int kOnlyName = 3;
+  constexpr int kMessageWithName = 5;
+  Text content;
+  if (field == kOnlyName) {
+    content = QuotedText(bytes);
+  } else if (field == kMessageWithName) {
+    ASSIGN_OR_RETURN(const auto message, WireFields::Parse(bytes));
+    content = QuotedText(message.Text(1));
+  } else {
+    content = NamedText("Task", bytes);
+  }
+  return content ? Text(std::string(name) + "(" + *content + ")") : content;
+}
+
+Text OneOfText(const WireFields& message, const MemberSpec& member) {
+  std::string_view alternatives = FindNamedType(member.of);
+  while (!alternatives.empty()) {
+    std::string_view name = TakeUntil(alternatives, ' ');
+    const int field = ParseNumber<int>(TakeUntil(name, '=')).value_or(0);
+    if (!message.Has(field)) continue;
+    return member.of == "TaskMessage" ? TaskMessageText(field, name, message.Text(field))
+                                      : NamedText(name, message.Text(field));
+  }
+  return std::unexpected(std::string(member.name) + " is missing");
+}
+
+// One value of a type that may come several times.
+std::string PlainText(char type, std::uint64_t number) {
+  if (type == 'b') return number != 0 ? "true" : "false";
+  return type == 'i' ? std::to_string(static_cast<std::int64_t>(number)) : std::to_string(number);
+}
+
+std::string ManyText(const WireFields& message, const MemberSpec& member) {
+  std::vector<std::string> parts;
+  if (member.type == 's') {
+    for (const std::string& text : message.Texts(member.field)) parts.push_back(QuotedText(text));
+    return Joined(parts, "[", "]");
+  }
+  std::vector<std::uint64_t> numbers = message.Numbers(member.field);
+  if (member.is_set) {
+    const std::set<std::uint64_t> set(numbers.begin(), numbers.end());
+    numbers.assign(set.begin(), set.end());
+  }
+  for (const std::uint64_t number : numbers) parts.push_back(PlainText(member.type, number));
+  return member.is_set ? Joined(parts, "{", "}") : Joined(parts, "[", "]");
+}
+
+// Requires: not a list, and there if it is optional.
+Text OneText(const WireFields& message, const MemberSpec& member) {
+  switch (member.type) {
+    case 's': return QuotedText(message.Text(member.field));
+    case 't': {
+      const std::string time = message.Text(member.field);
+      return time.empty() ? std::unexpected(std::string(member.name) + " is missing") : StoredTimeText(time);
+    }
+    case 'm':
+    case 'x': return MapText(message, member);
+    case 'e': return EnumText(message.Number(member.field), member.of);
+    case 'M': return NamedText(member.of, message.Text(member.field));
+    case 'O': {
+      if (member.field == 0) return OneOfText(message, member);
+      const auto object = WireFields::Parse(message.Text(member.field));
+      return object ? OneOfText(*object, member) : std::unexpected(object.error());
+    }
+    case 'G': return GrantsText(GrantsOf(message.Text(member.field)));
+    case 'C': return ColumnsText(message.Text(member.field));
+    case 'h': return QuotedText(message.Text(member.field).empty() ? "" : "***");
+    case 'p': return PairsText(message, member);
+    default: return PlainText(member.type, message.Number(member.field));
+  }
+}
+
+Text SpecifiedText(const WireFields& message, const MemberSpec& member) {
+  if (member.is_list || member.is_set) return ManyText(message, member);
+  const bool is_there = message.Has(member.field);
+  if (member.type == 'N') {
+    return is_there ? "<" + std::to_string(message.Text(member.field).size()) + " bytes>" : std::string("None");
+  }
+  if (member.type == 'l') {
+    const auto list = WireFields::Parse(message.Text(member.field));
+    if (!is_there || !list) return std::string("None");
+    return "Some(" + ManyText(*list, {.name = {}, .field = 1}) + ")";
+  }
+  if (!member.is_optional) return OneText(message, member);
+  if (!is_there) return std::string("None");
+  const auto text = OneText(message, member);
+  return text ? Text("Some(" + *text + ")") : text;
+}
+
+Text MessageText(std::string_view name, std::string_view members, const WireFields& message) {
+  std::vector<std::string> parts;
+  while (!members.empty()) {
+    const MemberSpec member = ParseMember(TakeUntil(members, ' '));
+    const auto text = SpecifiedText(message, member);
+    if (!text || name.empty()) return text;
+    parts.push_back(std::string(member.name) + ": " + *text);
+  }
+  return parts.empty() ? std::string(name) : Joined(parts, std::string(name) + " { ", " }");
+}
+
+}  // namespace
+
+Text MemberText(const WireFields& message, std::string_view member) {
+  return SpecifiedText(message, ParseMember(member));
+}
+
+std::string ByteListText(std::string_view bytes) {
+  return "[" + absl::StrJoin(std::vector<unsigned char>(bytes.begin(), bytes.end()), ", ") + "]";
+}
+
+std::string QuotedText(std::string_view text) {
+  std::string quoted = "\"";
+  for (const char c : text) {
+    switch (c) {
+      case '"': quoted += "\\\""; break;
+      case '\\': quoted += "\\\\"; break;
+      case '\n': quoted += "\\n"; break;
+      case '\r': quoted += "\\r"; break;
+      case '\t': quoted += "\\t"; break;
+      case '\0': quoted += "\\0"; break;
+      default:
+        static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? quoted += absl::StrFormat("\\u{%x}", c) : quoted += c;
+    }
+  }
+  return quoted + "\"";
+}
+
+std::string StoredValueText(std::string_view key, std::string_view value) {
+  const StoredType* const type = FindStoredType(key);
+  if (type == nullptr) return "unknown-prefix(" + std::to_string(value.size()) + " bytes)";
+  const auto decode = [&]() -> Text {
+    ASSIGN_OR_RETURN(const auto message, ReadStoredValue(value));
+    const auto version = type->has_version ? CheckVersion(message) : std::expected<void, std::string>();
+    return version ? MessageText(type->name, type->members, message) : std::unexpected(version.error());
+  };
+  const auto text = decode();
+  if (text) return *text;
+  return "decode-error(" + std::string(key.substr(0, key.find('/') + 1)) + "): PbDecodeError: " + text.error();
+}
+
+std::string ReadableValueText(std::string_view key, std::string_view value) {
+  const bool is_text =
+      std::ranges::all_of(value, [](char c) { return static_cast<unsigned char>(c) >= 0x20 && c != 0x7f; });
+  return FindStoredType(key) == nullptr && is_text ? std::string(value) : StoredValueText(key, value);
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,159 @@
+#include "server/archive/predecessor.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "archive/archiver/survey.h"
+#include "archive/object_reader.h"
+#include "common/result.h"
+#include "node/peers/addresses.h"
+#include "replay/archive_source.h"
+#include "replay/restore.h"
+#include "sm/read.h"
+
+namespace metasrv::server {
+
+namespace {
+
+using Read = lifecycle::ArchiveRead;
+template <class Value>
+using OrText = std::expected<Value, std::string>;
+
+// A writer at the same addresses in another network shows only by its uploads.
+constexpr int kQuietSurveysMin = 3;
+
+template <class Value>
+OrText<Value> WithText(io::Result<Value> result) {
+  if (!result) return std::unexpected(result.error().detail);
+  return *std::move(result);
+}
+
+std::vector<Endpoint> VotersIn(const sm::Reader& state) {
+  const NodeSet voters = backup::FromProto(sm::ReadLastMembership(state).membership()).Voters();
+  std::vector<Endpoint> addresses;
+  for (const auto& [id, record] : sm::ReadNodes(state)) {
+    if (Contains(voters, id)) addresses.push_back(node::EndpointOf(record));
+  }
+  return addresses;
+}
+
+replay::Filled ReplayEnd(const PredecessorSearch::Environment& env, const archive::Interval& interval) {
+  const replay::Warn warn = [&log = env.platform.log()](const std::string& text) { log.Warn("archive: " + text); };
+  const auto replay = [&](const archive::FullBackup& base) -> replay::Filled {
+    ASSIGN_OR_RETURN(auto state, replay::TempState::Create(env.offline, env.stores.raft_dir(), warn));
+    const archive::Plan plan = PlanFrom(interval, base, {});
+    replay::ArchiveSource source(env.bucket, plan);
+    RETURN_IF_ERROR(state->Replay(source, {}));
+    return state;
+  };
+  return replay::ReplayFromAny(BasesFor(interval, {}), replay, warn);
+}
+
+// Restores `history` as a cluster of this node alone, which the others join. Returns its former voters. Blocks.
+OrText<std::vector<Endpoint>> RestoreAside(const PredecessorSearch::Environment& env, const archive::HistoryId& id) {
+  ASSIGN_OR_RETURN(const archive::Catalog catalog, WithText(archive::ReadCatalog(env.bucket.store)));
+  const auto history = std::ranges::find(catalog.histories, id, &archive::History::id);
+  if (history == catalog.histories.end() || history->intervals.empty() || UnreachableEnd(*history)) {
+    return std::unexpected("objects of history " + ShortName(id) + " are missing");
+  }
+  const replay::Filled state = ReplayEnd(env, history->intervals.back());
+  if (!state) return std::unexpected(state.error().error.detail);
+  const replay::Replayed& replayed = (*state)->replayed();
+  if (!replayed.has_last_hash_matched) return std::unexpected("the replay does not arrive at the recorded state hash");
+  const std::optional<std::uint64_t> seq = SeqAfterRestore(catalog);
+  if (seq < replayed.seq) return std::unexpected("the seqs in the archive leave no room above them");
+  const node::NodeOptions& own = env.options.node;
+  backup::NewCluster cluster{own.raft.id, {{own.raft.id, own.raft_advertise}}};
+  cluster.parent.set_cluster_id(id.cluster.value());
+  cluster.parent.set_history(id.tag);
+  ASSIGN_OR_RETURN(stores::NewContent* const content, WithText(env.stores.BeginReplacement(env.offline)));
+  const auto written = replay::WriteMember(**state, cluster, seq.value() - replayed.seq, *content);
+  if (!written) return std::unexpected(ToString(written.error()));
+  RETURN_IF_ERROR(WithText(content->Sync()));
+  return VotersIn(*(*state)->Snapshot());
+}
+
+}  // namespace
+
+std::string RestoreCommandFor(const std::string& url, const archive::HistoryId& history) {
+  return "databend-metactl restore --from " + url + " --history " + ShortName(history) +
+         (history.key_id ? " --key-file FILE" : "") + " --raft-dir ID=DIRECTORY --initial-cluster ID=HOST:PORT";
+}
+
+PredecessorSearch::PredecessorSearch(Environment environment, Report report)
+    : env_(std::move(environment)), report_(std::move(report)) {
+  Survey();
+}
+
+void PredecessorSearch::Abandon() {
+  lifetime_.End();
+  timer_.Cancel();
+  env_.platform.lane(Lane::kArchiveFull).Run([&stores = env_.stores] { stores.DropReplacement(); }, [] {});
+}
+
+template <class Work, class Then>
+void PredecessorSearch::Run(Work work, Then then) {
+  const auto result = std::make_shared<std::optional<std::invoke_result_t<Work, const Environment&>>>();
+  lifetime_.RunOn(
+      env_.platform.loop(), &env_.platform.lane(Lane::kArchiveFull),
+      [result, env = env_, work] { result->emplace(work(env)); },
+      [this, result, then] {
+        const auto& value = result->value();
+        if (value) return then(*value);
+        ReportAndRepeat({.detail = "the archive cannot be restored: " + value.error()});
+      });
+}
+
+void PredecessorSearch::ReportAndRepeat(Read read) {
+  report_(std::move(read));
+  timer_.Set(env_.platform.clock().Now() + env_.options.archive.value().archiver.upload_interval, [this] { Survey(); });
+}
+
+void PredecessorSearch::Survey() {
+  Run([](const Environment& env) { return WithText(archive::SurveyAll(env.bucket.store)); },
+      [this](const archive::Catalog& catalog) { OnSurveyed(catalog); });
+}
+
+void PredecessorSearch::OnSurveyed(const archive::Catalog& catalog) {
+  const ArchiveOptions& options = env_.options.archive.value();
+  std::vector<const archive::Interval*> ends = FindIntervals(catalog, {});
+  std::erase_if(ends, [](const archive::Interval* end) { return end->to.seq == 0; });
+  if (ends.empty()) return report_({.result = Read::Result::kNoData});
+  const archive::Interval& newest =
+      *std::ranges::max(ends, {}, [](const archive::Interval* end) { return end->to.time; });
+  const End end{newest.history(), newest.to};
+  const std::string status = "`databend-metactl backup status " + options.url + "`";
+  if (options.if_empty == IfEmpty::kRefuse) {
+    return report_({Read::Result::kRefused,
+                    "the archive holds the data of an earlier cluster, so `backup.if_empty` forbids a new one. " +
+                        status + " shows it. Restore it with `" + RestoreCommandFor(options.url, end.history) +
+                        "`, or give the new cluster another `backup.url`"});
+  }
+  if (ends.size() > 1) {
+    return ReportAndRepeat({.detail = "the archive has several histories that could be meant. " + status +
+                                      " shows them; restore one with `--history`"});
+  }
+  const bool is_first = !seen_;
+  quiet_surveys_ = std::exchange(seen_, end) == end ? quiet_surveys_ + 1 : 0;
+  if (!is_first && quiet_surveys_ == 0) return ReportAndRepeat({.detail = "another process still writes the archive"});
+  if (restored_ != end) return is_first || quiet_surveys_ >= kQuietSurveysMin ? Restore(end) : ReportAndRepeat({});
+  if (quiet_surveys_ < kQuietSurveysMin) return ReportAndRepeat({.voters = voters_});
+  ReportAndRepeat({Read::Result::kRestorable,
+                   "this node restores history " + ShortName(end.history) + " up to entry " +
+                       std::to_string(end.mark.index.value()),
+                   voters_});
+}
+
+void PredecessorSearch::Restore(const End& end) {
+  restored_.reset();
+  report_({.detail = "it is reading history " + ShortName(end.history) + " of the archive"});
+  Run([history = end.history](const Environment& env) { return RestoreAside(env, history); },
+      [this, end](const std::vector<Endpoint>& voters) {
+        restored_ = end;
+        voters_ = voters;
+        ReportAndRepeat({.voters = voters_});
+      });
+}
+
+}  // namespace metasrv::server

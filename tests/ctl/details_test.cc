@@ -1,0 +1,102 @@
+#include "ctl/values/details.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "ctl/history/databend_rules.h"
+
+namespace metasrv::ctl {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+// Requires: `field` and the size are below 2^11.
+std::string Bytes(unsigned field, const std::string& content) {
+  const auto varint = [](std::size_t number) {
+    return number < 128 ? std::string(1, static_cast<char>(number))
+                        : std::string{static_cast<char>(number | 128U), static_cast<char>(number >> 7U)};
+  };
+  return varint(field << 3U | 2U) + varint(content.size()) + content;
+}
+
+std::string Versioned(const std::string& fields) { return fields + "\xa0\x06\x18\xa8\x06\x18"; }
+std::string Option(const std::string& name, const std::string& value) {
+  return Bytes(5, Bytes(1, name) + Bytes(2, value));
+}
+std::string ColumnOf(const std::string& name, const std::string& type) {
+  return Bytes(1, Bytes(1, name) + Bytes(3, type));
+}
+
+std::string Table(const std::string& columns, const std::string& more) {
+  const std::string time = "2026-01-01 00:00:00 UTC";
+  return Versioned(Bytes(1, columns) + Bytes(20, time) + Bytes(21, time) + more);
+}
+
+meta::SeqV Record(const std::string& data) {
+  meta::SeqV record;
+  record.set_data(data);
+  return record;
+}
+
+std::string Changes(const std::string& key, const std::string& before, const std::string& after) {
+  std::string text;
+  for (const auto& [name, old, now] : ChangedFields(key, before, after))
+    text += name + ": " + old.value_or("-") + " > " + now.value_or("-") + "; ";
+  return text;
+}
+
+TEST(Details, OfATableNameItsColumnsAndOptions) {
+  const std::string id = ColumnOf("id", Bytes(35, Bytes(7, "")));
+  const std::string tags = ColumnOf("tags", Bytes(38, Bytes(39, Bytes(34, ""))));
+  const std::string before = Table(id + tags, Option("a", "1") + Option("b", "2"));
+  const std::string after = Table(id + ColumnOf("new", Bytes(99, "")), Option("a", "1") + Option("b", "3"));
+  EXPECT_THAT(DetailedValueText("__fd_table_by_id/1", before),
+              HasSubstr("schema: (id Int32, tags Array(String) NULL), "));
+  EXPECT_EQ(Changes("__fd_table_by_id/1", before, after),
+            R"(schema.tags: Array(String) NULL > -; schema.new: - > <3 bytes>; options.b: "2" > "3"; )");
+}
+
+TEST(Details, ShowThatASecretHasChangedButNotTheSecret) {
+  const auto stage = [](const std::string& secret) {
+    return Versioned(Bytes(1, "s") + Bytes(3, Bytes(1, Bytes(1, Bytes(4, secret) + Bytes(5, "lake")))));
+  };
+  const std::string text = Changes("__fd_stages/t/s", stage("hunter2"), stage("hunter3"));
+  EXPECT_THAT(text, HasSubstr(R"(bucket: "lake")"));
+  EXPECT_THAT(text, HasSubstr(R"(secret_access_key: "***")"));
+  EXPECT_THAT(text, Not(HasSubstr("hunter")));
+  EXPECT_EQ(DetailedValueText("__fd_clusters_v6/t/n", R"({"secret":"hunter2","id":1})"), R"({"secret":"***","id":1})");
+}
+
+TEST(Details, OfAnUnknownFormLeaveTheSize) {
+  EXPECT_THAT(DetailedValueText("__fd_stages/t/s", Versioned(Bytes(3, Bytes(1, Bytes(77, "x"))))),
+              HasSubstr("stage_params: <6 bytes>"));
+  EXPECT_EQ(Changes("__fd_stages/t/s", "\xff", Versioned("")), "");
+}
+
+TEST(DatabendRules, ACounterComesBackWithItsObjectButNeverCountsBackwards) {
+  const meta::SeqV record = Record("5");
+  EXPECT_TRUE(IsRevertible("__fd_sequence_storage/t/s", &record, nullptr));
+  EXPECT_FALSE(IsRevertible("__fd_sequence_storage/t/s", &record, &record));
+  for (const char* key : {"__fd_id_gen/table_id", "__fd_table_lock/t/1/2", "__fd_clusters_v6/t/n"}) {
+    EXPECT_FALSE(IsRevertible(key, &record, nullptr)) << key;
+  }
+}
+
+TEST(DatabendRules, OnlySomeChangesOfATableDeleteItsFiles) {
+  const auto warning = [](const std::string& more) {
+    const meta::SeqV before = Record(Table("", Option("snapshot_location", "old")));
+    const meta::SeqV after = Record(Table("", more));
+    return DeletedFilesText("__fd_table_by_id/1", &before, &after);
+  };
+  const std::string dropped = Bytes(24, "2026-01-02 00:00:00 UTC");
+  EXPECT_EQ(warning(Option("snapshot_location", "new")), "");
+  EXPECT_EQ(warning(Option("snapshot_location", "old") + dropped), "");
+  EXPECT_THAT(warning(Option("snapshot_location", "new") + dropped), HasSubstr("DROP TABLE ALL"));
+  EXPECT_THAT(warning(Option("snapshot_location", "new") + Option("TRANSIENT", "T")), HasSubstr("transient"));
+}
+
+}  // namespace
+}  // namespace metasrv::ctl

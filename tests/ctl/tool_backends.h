@@ -1,0 +1,30 @@
+#pragma once
+
+#include "common/prng.h"
+#include "ctl/sources/backends.h"
+#include "ctl/sources/data_directory.h"
+#include "io/posix/os_clock.h"
+#include "io/sim/disk/inline_workers.h"
+#include "io/sim/disk/sim_engine.h"
+#include "io/sim/disk/sim_file_system.h"
+
+namespace metasrv::ctl {
+
+// A file system and stores in memory.
+struct ToolBackends {
+  io::SimFileSystem files{1};
+  io::InlineWorkers workers;
+  io::OsClock clock;
+  io::SimEngineImages images;
+  Prng random{1};
+  stores::Backend stores{
+      .files = files,
+      .workers = workers,
+      .clock = clock,
+      .random = [this] { return random.Next(); },
+      .open_log = [](const auto& options, const auto& env) { return io::OpenSegmentLog(options, env); },
+      .open_engine = io::SimEngineOpener({}, images, files)};
+  Backends backends{DirectoryOpener(stores), stores, stores, {}, {}};
+};
+
+}  // namespace metasrv::ctl

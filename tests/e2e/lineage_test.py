@@ -1,0 +1,152 @@
+"""Restores beside other data: a running original, newer archived writes, and members that are complete."""
+
+import json
+import os
+import re
+import shutil
+import stat
+import subprocess
+import unittest
+
+import archives
+import large_state
+from harness import BIN, ClusterTest, keys_of, metactl, wait_for, write
+
+
+class LineageTest(ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.url = f"file://{self.path('archive')}"
+
+    def start_cluster(self, count, **settings):
+        template = archives.template(url=self.url, upload_interval="100ms", **settings)
+        first = self.node(1, single=True, template=template).start().wait_ready()
+        for node_id in range(2, count + 1):
+            self.node(node_id, join=[f"localhost:{first.raft}"], template=template).start().wait_ready()
+        wait_for("all voters", lambda: len(first.cluster_status()["voters"]) == count)
+        self.archive("early")
+        return first
+
+    def archive(self, key):
+        return archives.archived_write([node for node in self.nodes if node.process.poll() is None], self.url, key)
+
+    @staticmethod
+    def lose(*nodes):
+        for node in nodes:
+            node.kill()
+        for node in nodes:
+            shutil.rmtree(node.raft_dir)
+
+    def restore(self, node, *source):
+        return metactl("restore", *source, "--overwrite", "--raft-dir", f"{node.id}={node.raft_dir}", *archives.members([node]))
+
+    def finding(self, node, code):
+        def find():
+            findings = json.loads(node.ctl("status", "--output", "json").stdout or "{}").get("diagnosis", [])
+            return next((finding for finding in findings if finding["code"] == code), None)
+
+        return wait_for(f"the finding {code}", find)
+
+
+class EmptyCluster(LineageTest):
+    def test_by_default_it_starts_and_names_the_command_that_restores_its_predecessor(self):
+        node = self.start_cluster(1)
+        self.lose(node)
+        finding = self.finding(node.start().wait_ready(), "archive_predecessor")
+        self.assertEqual("urgent", finding["severity"])
+        node.kill()
+        source = re.search(r"databend-metactl restore (.*) --raft-dir", finding["remedy"])[1].split()
+        self.assertEqual(0, self.restore(node, *source).returncode)
+        self.assertEqual(b"v", node.start().wait_ready().get("early"))
+
+    def test_with_refuse_it_exits_and_names_that_command(self):
+        node = self.start_cluster(1, if_empty="refuse")
+        self.lose(node)
+        self.assertEqual(1, node.start().wait_exit())
+        self.assertIn(f"restore --from {self.url} --history", node.error())
+
+    def test_with_restore_it_waits_for_every_voter_and_then_has_all_data(self):
+        first = self.start_cluster(3, if_empty="restore")
+        self.archive("late")
+        self.lose(*self.nodes)
+        for node in self.nodes[:2]:
+            node.start()
+        wait_for("the wait for node 3", lambda: f":{self.nodes[2].raft} does not answer" in first.output())
+        self.assertFalse(first.put("premature", "v"))
+        self.nodes[2].start()
+        for node in self.nodes:
+            self.assertEqual(b"v", node.wait_ready().get("late"))
+        self.archive("new")
+        self.assertEqual(2, len(archives.histories_of(self.url)))
+
+    def test_with_restore_it_does_not_choose_between_a_trial_and_its_original(self):
+        node = self.start_cluster(1, if_empty="restore")
+        point = archives.end_of(self.url)
+        self.archive("late")
+        self.lose(node)
+        self.assertEqual(0, self.restore(node, "--from", self.url, "--to-index", str(point["index"])).returncode)
+        node.start().wait_ready()
+        wait_for("the trial's history", lambda: len([one for one in archives.histories_of(self.url) if one["intervals"]]) == 2)
+        self.lose(node)
+        self.assertRegex(self.restore(node, "--from", self.url).stderr, r"(?s)ambiguous.*history.*history.*--history")
+        self.assertRegex(metactl("backup", "status", self.url).stdout, rf"(?s)Lineage.*{point['history']}.*entry {point['index']}")
+        node.start()
+        wait_for("the refusal to choose", lambda: "several histories" in node.output())
+
+
+class NewerWrites(LineageTest):
+    def test_a_restore_of_an_older_file_has_a_finding(self):
+        node = self.start_cluster(1)
+        write(self.path("old.jsonl"), node.export())
+        history = self.archive("late")["history"]
+        node.kill()
+        self.assertEqual(0, self.restore(node, "--db", self.path("old.jsonl"), "--bump-seq").returncode)
+        self.assertIn(f"--history {history}", self.finding(node.start().wait_ready(), "archive_ahead")["remedy"])
+
+    def test_a_quorum_is_forced_on_a_shorter_log_only_when_the_operator_gives_them_up(self):
+        self.start_cluster(3)
+        behind = self.nodes[2]
+        self.assertEqual(0, behind.stop())
+        self.archive("late")
+        self.lose(*self.nodes[:2])
+        behind.start()
+        force = "/v1/ctrl/force_single_voter?id=3"
+        wait_for("the refusal", lambda: "discard_archived=true" in behind.http(force)[1])
+        wait_for("the forced quorum", lambda: behind.http(force + "&discard_archived=true")[0] == 200)
+        self.assertIsNone(behind.wait_ready().get("late"))
+
+
+class Sources(LineageTest):
+    def test_every_command_reads_an_archive_a_file_and_a_directory(self):
+        node = self.start_cluster(1)
+        key = "__fd_settings/t/a"
+        index = str(self.archive(key)["index"])
+        self.archive("__fd_settings/t/later")
+        write(self.path("backup.jsonl"), node.export())
+        self.assertEqual(0, node.stop())
+        for flag, source in (("--archive", self.url), ("--db", self.path("backup.jsonl")), ("--raft-dir", node.raft_dir)):
+            with self.subTest(flag):
+                point = ("--from", source, "--to-index", index)
+                self.assertEqual({"early", key}, set(keys_of(metactl("export", *point).stdout)))
+                self.assertEqual({key}, set(keys_of(metactl("filter-tenant", "--tenant", "t", "--unmarked", "drop", *point).stdout)))
+                self.assertEqual(2, archives.result_of("verify", *point)["generic_kv"])
+                self.assertEqual(int(index), archives.result_of("history", key, flag, source)["index"])
+                self.assertEqual("__fd_settings/t/later", archives.result_of("diff", "--from", index, flag, source)["key"])
+                target = self.path("restored" + flag)
+                archives.result_of("restore", *point, "--raft-dir", f"1={target}", *archives.members([node]))
+                self.assertEqual({"early", key}, set(keys_of(metactl("export", "--raft-dir", target).stdout)))
+
+    def test_a_temporary_state_is_private_and_the_next_run_removes_that_of_a_killed_one(self):
+        temp = self.path("temp")
+        os.mkdir(temp)
+        command = [f"{BIN}/databend-metactl", "filter-tenant", "--tenant", "t", "--unmarked", "drop", "--temp-dir", temp]
+        with subprocess.Popen(command, stdin=subprocess.PIPE) as killed:
+            left, = wait_for("the temporary directory", lambda: os.listdir(temp))
+            self.assertEqual(0o700, stat.S_IMODE(os.stat(os.path.join(temp, left)).st_mode))
+            killed.kill()
+        self.assertEqual(0, metactl(*command[1:], stdin="".join(large_state.backup_lines(1, None))).returncode)
+        self.assertEqual([], os.listdir(temp))
+
+
+if __name__ == "__main__":
+    unittest.main()
