@@ -9,6 +9,7 @@
 
 #include "ctl/bucket/prefetching_store.h"
 #include "ctl/bucket/retrying_store.h"
+#include "ctl/bucket/tool_store.h"
 #include "io/sim/bucket/sim_bucket.h"
 
 namespace metasrv::ctl {
@@ -72,6 +73,14 @@ class ArchiveStores : public testing::Test {
                           {[this] { return std::chrono::steady_clock::time_point(slept_); },
                            [this](std::chrono::milliseconds time) { slept_ += time; }}};
 };
+
+TEST_F(ArchiveStores, TheToolsStoreRetriesAFailedRead) {
+  const auto names = PutObjects(1);
+  auto inner = std::make_unique<WatchedStore>(*connection_);
+  inner->Fail(1);
+  const auto store = WithPrefetchAndRetries(std::move(inner), warnings_);
+  EXPECT_EQ(names[0], store->Get(names[0], 0, kWhole).value_or("the read failed"));
+}
 
 TEST_F(ArchiveStores, PrefetchingFetchesEachObjectOnce) {
   const auto names = PutObjects(200);

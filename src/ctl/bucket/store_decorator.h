@@ -13,6 +13,9 @@ namespace metasrv::ctl {
 class StoreDecorator : public io::ObjectStore {
  public:
   explicit StoreDecorator(io::ObjectStore& inner) : inner_(inner) {}
+  // A copy of a decorator would skip that decorator.
+  StoreDecorator(const StoreDecorator&) = delete;
+  StoreDecorator& operator=(const StoreDecorator&) = delete;
 
   io::Result<void> Put(const std::string& name, std::string_view bytes) override { return inner_.Put(name, bytes); }
   io::Result<std::unique_ptr<io::ObjectUpload>> BeginUpload(const std::string& name) override {

@@ -24,7 +24,8 @@ struct StoreStack {
 
 class ToolStore final : public StoreDecorator {
  public:
-  explicit ToolStore(std::unique_ptr<StoreStack> stack) : StoreDecorator(stack->retrying), stack_(std::move(stack)) {}
+  explicit ToolStore(std::unique_ptr<StoreStack> stack)
+      : StoreDecorator(static_cast<io::ObjectStore&>(stack->retrying)), stack_(std::move(stack)) {}
 
  private:
   const std::unique_ptr<StoreStack> stack_;
