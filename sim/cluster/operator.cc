@@ -310,8 +310,8 @@ bool Operator::NeedsHelp(NodeId machine) {
     return is_misplaced ||
            IsUnknownToFork(cluster_.NodeOf(machine), cluster_.Find(machine)->cluster(), judges().Memberships());
   }
-  // A restored member returns by itself, unless its export is a cluster of one. Without a leader nothing tells it that
-  // its export has entries that are lost.
+  // A restored member returns by itself, unless its export is a cluster of one and no claim reaches it in time. Without
+  // a leader nothing tells it that its export has entries that are lost.
   if (branch.is_import) {
     if (branch.judges.committed_end() > branch.own_begin) return true;
     const bool is_stuck = !cluster_.Leader() || cluster_.Find(machine)->status().awaits_confirmation;

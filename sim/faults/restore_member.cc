@@ -27,14 +27,7 @@ class RestoreMember final : public Fault {
     const auto is_recorded = [&](const Membership& membership) {
       return RecordOf(membership, cluster_.NodeOf(machine)) != Incarnation();
     };
-    const auto knows_record = [&](NodeId peer) {
-      if (!cluster_.DirectoryOf(peer).is_imported) return true;
-      if (!cluster_.Running(peer)) return false;
-      const Raft& raft = cluster_.Find(peer)->raft();
-      return is_recorded(raft.membership()) && EndOf(raft.membership_id()) <= raft.commit_end();
-    };
     if (!tools_.MayLoseDisk(machine) || !std::ranges::all_of(operator_.situation().memberships, is_recorded)) return;
-    if (!std::ranges::all_of(operator_.Members(), knows_record)) return;
     if (cluster_.machine(machine).disk().free_bytes() != UINT64_MAX) return;  // an import refuses a full disk
     tools_.Hit();
     cluster_.Crash(machine);

@@ -70,6 +70,11 @@ void RaftCore::Handle(const Campaign&) {
   if (!std::holds_alternative<Leader>(role_) && MayCampaign()) StartPreVote();
 }
 
+void RaftCore::Handle(const Abstain& abstain) {
+  election_.SetAbstains(abstain.abstains);
+  if (MayCampaign() && IsOnlyVoter()) election_.CampaignAt(step_.now);
+}
+
 void RaftCore::Handle(Received received) {
   if (!ObserveTerm(received.from, received.message)) return;
   if (std::holds_alternative<AppendRequest>(received.message) && !AdmitLeader(received.from)) return;
@@ -169,7 +174,7 @@ void RaftCore::Handle(const Compact& compact) {
   Trace(TraceKind::kLogPurged, begin.value());
 }
 
-bool RaftCore::MayCampaign() const { return CanLead() && MayBeElected(); }
+bool RaftCore::MayCampaign() const { return CanLead() && MayBeElected() && !election_.abstains(); }
 
 // A voter; or one of the configuration before, while the one that leaves this node out is not known to be committed: it
 // may be the only node whose log is long enough, and then only it can bring that configuration to an end (thesis

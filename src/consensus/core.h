@@ -80,6 +80,7 @@ class RaftCore {
   void Handle(const StateBusy& state);
   void Handle(const Compact& compact);
   void Handle(const Campaign& campaign);
+  void Handle(const Abstain& abstain);
   [[nodiscard]] bool ObserveTerm(NodeId from, const Message& message);
   [[nodiscard]] bool AdmitLeader(NodeId from);
   void BecomeFollower(Term term, std::optional<NodeId> leader);

@@ -16,6 +16,8 @@ class ElectionClock {
   // Unless a leader is heard before.
   void CampaignAt(Instant at) { campaign_at_ = at; }
   [[nodiscard]] Instant campaign_at() const { return campaign_at_; }
+  void SetAbstains(bool abstains) { abstains_ = abstains; }
+  [[nodiscard]] bool abstains() const { return abstains_; }
 
   // A leader was heard, or may have been heard in a former life.
   void BeLoyalUntil(Instant until) {
@@ -51,6 +53,7 @@ class ElectionClock {
 
  private:
   Instant campaign_at_;
+  bool abstains_ = false;
   Instant loyal_until_;
   Instant started_until_;
   Instant led_until_;

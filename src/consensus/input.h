@@ -171,9 +171,14 @@ struct Disconnected {
 // owes to its leader: not to be fed while that may hold a lease.
 struct Campaign {};
 
+// While it abstains, the node does not campaign. The only voter would otherwise lead as soon as it starts.
+struct Abstain {
+  bool abstains = false;
+};
+
 using Input = std::variant<Tick, Received, Propose, Read, ChangeMembership, ForceSingleVoter, Persisted, SnapshotSent,
                            SnapshotReceived, SnapshotInstalled, StateBusy, Compact, EntriesLoaded, TransferLeadership,
                            DiskHealth, DiskSpace, ClockJumped, RenameDisk, Campaign, Quarantine, SnapshotWanted,
-                           Bootstrap, ForkCluster, Disconnected>;
+                           Bootstrap, ForkCluster, Disconnected, Abstain>;
 
 }  // namespace metasrv

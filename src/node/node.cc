@@ -152,6 +152,7 @@ void Node::Impl::Start() {
   ListenToPeers();
   driver.Start([this] { startup.Start(); });
   if (driver.stopped()) return;
+  startup.Abstain();
   integrity.Start();
   health.space().Start();
   driver.Feed(Tick{});  // applies what the disk knows to be committed

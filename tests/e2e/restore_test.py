@@ -60,6 +60,20 @@ class Restore(ClusterTest):
         wait_for("the reason", lambda: nodes[2].must_live() and "node 3 belongs to another cluster than " in nodes[2].output())
         self.assertTrue(nodes[2].failed_checks())
 
+    def test_a_member_from_an_export_of_one_voter_rejoins_the_cluster_that_has_grown_since(self):
+        first = self.node(1, single=True).start().wait_ready()
+        backup = self.path("backup")
+        self.assertEqual(0, first.ctl("export", "--db", backup).returncode)
+        others = [self.node(node_id, join=[f"localhost:{first.raft}"]).start().wait_ready() for node_id in (2, 3)]
+        wait_for("all voters", lambda: len(first.cluster_status()["voters"]) == 3)
+        self.assertTrue(first.put("after/export", "x"))
+        first.kill()
+        shutil.rmtree(first.raft_dir)
+        self.assertEqual(0, metactl("import", "--raft-dir", first.raft_dir, "--db", backup, "--id=1").returncode)
+        first.start().wait_ready()
+        self.assertEqual(b"x", first.get("after/export"))
+        self.wait_for_leader([first, *others])
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -75,6 +75,7 @@ std::string_view FindWrongVote(RaftCore& voter, Instant now) {
 }
 
 bool Campaigns(RaftCore follower, Instant now) {
+  static_cast<void>(follower.Step(now, Abstain{false}));  // the check of the start shows an abstention without end
   static_cast<void>(follower.Step(now, Tick{}));
   return !std::holds_alternative<Follower>(follower.role());
 }

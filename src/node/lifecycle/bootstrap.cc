@@ -15,8 +15,7 @@ void Lifecycle::Advance(Listening& listening, const View& view) {
     Tell({Note::Kind::kClaimed, sighting.address});
     return Enter(Idle{});
   }
-  const auto may_claim = [](const auto& item) { return item.second.has_claimed && !item.second.was_tried; };
-  if (now_ < listening.until || std::ranges::any_of(survey_.peers(), may_claim) || !view.raft.CanLead()) return;
+  if (now_ < listening.until || AwaitsClaim() || !view.raft.CanLead()) return;
   if (setup_.asks_archive && AwaitsArchive(listening)) return;
   if (directory_.record.bootstrapped == ClusterId()) {
     Directory next = directory_;

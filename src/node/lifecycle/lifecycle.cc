@@ -87,7 +87,7 @@ void Lifecycle::Handle(const Confirmed&, const View&) {
 void Lifecycle::Advance(Idle& idle, const View& view) {
   if (!has_begun_) return;
   leader_seen_at_ = now_;
-  if (idle.must_compare) return Enter(Imported{});
+  if (idle.must_compare) return Enter(Imported{now_ + setup_.bootstrap_delay});
   if (HasMoved(view)) {
     const auto from = view.addresses.find(setup_.node);
     Moved moved{.from = from == view.addresses.end() ? setup_.address : from->second,
@@ -183,8 +183,7 @@ bool Lifecycle::IsDeaf() const {
       std::holds_alternative<Listening>(state_) || std::holds_alternative<Bootstrapping>(state_);
   if (is_storing_ || has_no_cluster || std::holds_alternative<Failed>(state_)) return true;
   if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->listens;
-  if (const auto* idle = std::get_if<Idle>(&state_)) return idle->must_compare || HasNewId();
-  return std::holds_alternative<Imported>(state_);
+  return IsComparing() || (std::holds_alternative<Idle>(state_) && HasNewId());
 }
 
 }  // namespace metasrv::lifecycle

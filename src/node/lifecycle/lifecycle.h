@@ -40,6 +40,8 @@ class Lifecycle {
   [[nodiscard]] bool IsListening() const { return std::holds_alternative<Listening>(state_); }
   // The node neither takes nor sends Raft messages for now.
   [[nodiscard]] bool IsDeaf() const;
+  // An import that looks for a survivor. It must not campaign, even as the only voter.
+  [[nodiscard]] bool IsComparing() const;
 
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] const Wait& wait() const { return wait_; }
@@ -87,6 +89,8 @@ class Lifecycle {
   [[nodiscard]] std::vector<Sighting> Sightings() const;
   // The same, with the last answer of a process that has just failed to give one.
   [[nodiscard]] std::vector<Sighting> RecentSightings() const;
+  // A process has treated this node as a member, and has not been surveyed yet.
+  [[nodiscard]] bool AwaitsClaim() const;
   [[nodiscard]] bool IsOurs(const Profile& profile, const Raft& raft) const;
   [[nodiscard]] std::optional<Endpoint> FindOriginal(const View& view) const;
 
@@ -101,6 +105,7 @@ class Lifecycle {
 
   // imported.cc
   void Advance(Imported& imported, const View& view);
+  void AwaitRefuser();
   [[nodiscard]] bool IsUnrecordedImport(const Raft& raft) const;
   [[nodiscard]] std::optional<Sighting> FindSurvivor(const Raft& raft) const;
 

@@ -208,7 +208,8 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
   const Raft& raft = view.raft;
   if (!view.upstream.empty()) ExtendDeadline();  // the operator may take a day to replace all members
   if (IsLeftBehind(view)) return;
-  if (IsUnrecordedImport(raft) && FindSurvivor(raft)) return Enter(Imported{});
+  const bool is_refused = raft.disk_refused() && IsMember(raft);
+  if (IsUnrecordedImport(raft) && (is_refused || FindSurvivor(raft))) return Enter(Imported{now_});
   const std::optional<Endpoint> rival = FindRival(view);
   if (now_ >= deadline_) {
     if (rival) return Fail({ExitReason::kForeignCluster, *rival});
@@ -222,11 +223,6 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
     return;
   }
   if (raft.disk_refused()) {
-    // A survey must tell first whether the leader is a survivor. A release tells nothing.
-    const auto tells = [](const Sighting& peer) {
-      return peer.profile().has_leader || peer.profile().standing == Standing::kUnknown;
-    };
-    if (IsUnrecordedImport(raft) && std::ranges::none_of(Sightings(), tells)) return;
     // A directory that has moved has had two ids, and the leader may have recorded the other one.
     const bool was_replaced = IsMember(raft) && directory_.record.former == Incarnation();
     return was_replaced ? Fail({ExitReason::kDirectoryRefused}) : Enter(Joining{});

@@ -140,6 +140,11 @@ std::vector<Lifecycle::Sighting> Lifecycle::RecentSightings() const {
   return sightings;
 }
 
+bool Lifecycle::AwaitsClaim() const {
+  return std::ranges::any_of(std::views::values(survey_.peers()),
+                             [](const Survey::Peer& peer) { return peer.has_claimed && !peer.was_tried; });
+}
+
 bool Lifecycle::IsOurs(const Profile& profile, const Raft& raft) const {
   if (profile.has_leader && IsOtherImport(profile.node, profile.directory, profile.cluster, raft)) return false;
   return profile.life == 0 || Admits(profile.node, profile.cluster, profile.fork.has_value(), raft);
@@ -218,6 +223,7 @@ Answer Lifecycle::AnswerTo(const Question& question, const View& view) const {
   const bool is_listed = is_recorded || Has(view.addresses, asker.node, asker.address);
   answer.claims = is_listed && asker.node != setup_.node && !IsOfParent(raft, {asker.node, asker.address});
   answer.recorded = raft.membership().identity.Recorded(asker.node);
+  answer.has_no_vote = !raft.membership().IsVoter(asker.node);
   const auto is_asker = [&](const FormerAddress& former) { return former.node == asker.node; };
   answer.left_behind = std::ranges::any_of(FormerAddresses(raft), is_asker) && !raft.membership().IsVoter(asker.node);
   if (Continues(raft.log(), asker.committed)) answer.holds_end = EndOf(asker.committed);

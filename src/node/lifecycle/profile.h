@@ -53,6 +53,7 @@ struct Answer {
   Incarnation recorded{};               // the directory that counts for the asker's node; 0: none is recorded
   std::optional<LogIndex> holds_end{};  // the asker's commit index, if this log continues those committed entries
   std::vector<Endpoint> peers{};        // further addresses that are worth a survey
+  bool has_no_vote = false;             // the asker's node is no voter of its cluster
 };
 
 }  // namespace metasrv::lifecycle

@@ -28,7 +28,10 @@ struct Idle {
 };
 
 // The directory is an import that its cluster has not recorded. It looks for a member that has more.
-struct Imported {};
+struct Imported {
+  Instant until;                       // the only voter has no peer to ask, and waits this long for a claim
+  std::optional<Endpoint> survivor{};  // once seen, it counts until it answers otherwise
+};
 
 // The directory is at another address than its log says, and does not count.
 struct Moved {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/knobs.h"
+#include "node/requests/members.h"
 #include "sm/growth.h"
 #include "sm/later_operations.h"
 #include "sm/validate.h"
@@ -66,7 +67,8 @@ std::optional<Outcome> Forwarder::Refuse(const pb::ForwardRequest& request) cons
   if (!request.has_write() && !request.has_join() && !request.has_leave())
     return Failed(pb::FORWARD_REFUSED, "unknown request");
   if (!request.has_write()) {
-    if (pending_changes_ < context_.options.pending_changes_max) return std::nullopt;
+    const std::size_t limit = context_.options.pending_changes_max * (RepairsPair(request, driver_.raft()) ? 2 : 1);
+    if (pending_changes_ < limit) return std::nullopt;
     return Failed(pb::FORWARD_BUSY, "too many changes of the membership are waiting");
   }
   if (auto reason = sm::WhyInvalid(request.write())) return Failed(pb::FORWARD_REFUSED, *reason);

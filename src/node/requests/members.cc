@@ -58,6 +58,10 @@ std::string WarningOfOwnAddress(const Endpoint& own) {
 
 }  // namespace
 
+bool RepairsPair(const pb::ForwardRequest& request, const Raft& raft) {
+  return request.has_join() && ReplacesVoter(DecodeJoin(request), raft) && raft.membership().Voters().size() == 2;
+}
+
 Members::Members(Context& context, RaftDriver& driver, Addresses& addresses, Forwarder& forwarder)
     : context_(context), driver_(driver), addresses_(addresses), forwarder_(forwarder), changes_(context) {}
 
@@ -69,7 +73,7 @@ void Members::Serve(pb::ForwardRequest request, OutcomeDone done) {
     (*last)->waiting.push_back(std::move(done));
     return StartReady();
   }
-  if (requests_.size() >= knobs.member_requests_max) {
+  if (requests_.size() >= knobs.member_requests_max * (RepairsPair(request, driver_.raft()) ? 2 : 1)) {
     return done(Failed(pb::FORWARD_BUSY, "too many nodes are joining and leaving at once"));
   }
   const RequestPtr& added = requests_.emplace_back(std::make_shared<Request>());
@@ -82,10 +86,7 @@ Members::RequestPtr Members::NextToStart() const {
   for (auto at = requests_.begin(); at != requests_.end(); ++at) {
     const NodeId node = NodeOf((*at)->body);
     const bool must_wait = std::any_of(requests_.begin(), at, [&](const auto& r) { return NodeOf(r->body) == node; });
-    // A pair commits nothing until it counts the new disk, so an earlier request would never end.
-    const bool repairs_pair = (*at)->body.has_join() && ReplacesVoter(DecodeJoin((*at)->body), driver_.raft()) &&
-                              Effective().Voters().size() == 2;
-    if (!(*at)->started && (!must_wait || repairs_pair)) return *at;
+    if (!(*at)->started && (!must_wait || RepairsPair((*at)->body, driver_.raft()))) return *at;
   }
   return nullptr;
 }

@@ -20,6 +20,9 @@ namespace metasrv::node {
 
 class Forwarder;
 
+// A pair commits nothing until it counts a voter's new directory. That join must pass the requests that wait for it.
+[[nodiscard]] bool RepairsPair(const pb::ForwardRequest& request, const Raft& raft);
+
 // Join and leave, as the leader serves them (administration.md §2.2, §2.4): a record in the node table and a membership
 // change. Requests for different nodes run side by side, consensus puts their changes in order; those for one node
 // follow one another, and a repeated request joins the one that is there.

@@ -49,6 +49,11 @@ Startup::Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& r
   OnQuiet();
 }
 
+void Startup::Abstain() {
+  const bool abstains = lifecycle_.IsComparing();
+  if (std::exchange(abstains_, abstains) != abstains) driver_.Feed(metasrv::Abstain{abstains});
+}
+
 void Startup::Start() {
   has_new_place_ = !driver_.raft().membership().nodes.empty();
   Step(lifecycle::DirectoryStored{});
@@ -222,6 +227,7 @@ void Startup::Step(lifecycle::Event event) {
 void Startup::CarryOut(lifecycle::Output out) {
   for (const auto& [node, address] : out.addresses) peers_.addresses().Learn(node, address);
   for (const Endpoint& address : out.reconnect) context_.env.transport.Reconnect(address);
+  Abstain();
   if (out.store) Store(*out.store);
   if (out.bootstrap) Bootstrap(*out.bootstrap);
   if (out.reads_archive) {

@@ -25,6 +25,8 @@ class Startup {
   Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& requests, const Space& space,
           const SnapshotReceiver& receiver, lifecycle::Directory directory);
 
+  // Tells Raft whether the lifecycle lets it campaign. Called before the first tick.
+  void Abstain();
   // What the start had to write is durable.
   void Start();
   // Joins and registers. `done` is called once.
@@ -85,6 +87,7 @@ class Startup {
   Progress progress_;
   Done done_;
   std::function<void()> after_bootstrap_;
+  bool abstains_ = false;
   bool has_new_place_ = false;     // which the environment has not been told
   bool is_bootstrapping_ = false;  // from its first entry until the node has registered
   std::string reported_wait_;
