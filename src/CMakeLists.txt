@@ -31,7 +31,8 @@ metasrv_layer(NAME io_store DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real" FOLDERS di
 metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real/rocks" FOLDERS ../legacy
               DEPS metasrv_io_store metasrv_io_posix RocksDB::rocksdb-shared Threads::Threads)
 metasrv_layer(NAME io_http DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/http" DEPS absl::strings CURL::libcurl)
-metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" DEPS metasrv_io metasrv_io_http OpenSSL::Crypto pugixml::pugixml)
+metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" FOLDERS credentials
+              DEPS metasrv_io metasrv_io_http OpenSSL::Crypto pugixml::pugixml nlohmann_json::nlohmann_json)
 metasrv_layer(NAME io_objects DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/objects" DEPS metasrv_io_store metasrv_io_s3)
 metasrv_layer(NAME stores DEPS metasrv_io_store metasrv_backup nlohmann_json::nlohmann_json)
 metasrv_layer(NAME replay DEPS metasrv_stores metasrv_archive)

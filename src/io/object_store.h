@@ -64,6 +64,9 @@ class ObjectStore {
   // An absent object is no error.
   [[nodiscard]] virtual Result<void> Delete(const std::string& name) = 0;
 
+  // Whether a deletion has left a delete marker, as in a bucket with versioning. Listings then pay for what is deleted.
+  [[nodiscard]] virtual bool leaves_markers() const { return false; }
+
   // For shutdown: calls that wait for the network fail promptly, now and from now on. Never blocks.
   virtual void Cancel() = 0;
 

@@ -68,7 +68,7 @@ LAYERS = {
     "io_real": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/posix/", r"src/io/real/",
                  VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "rocksdb"}),
     "io_http": ([r"src/io/http/"], {"absl", "curl"}),
-    "io_s3": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|s3)/"], {"openssl", "pugixml"}),
+    "io_s3": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|s3)/"], {"openssl", "pugixml", "nlohmann"}),
     "io_objects": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|objects|real/objects|s3)/"], set()),
     "server_access": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/server/access/"], {"openssl"}),
     "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",

@@ -67,11 +67,9 @@ class ArchiveStores : public testing::Test {
   std::unique_ptr<io::ObjectStore> connection_ = bucket_.Connect();
   WatchedStore watched_{*connection_};
   std::ostringstream warnings_;
-  std::chrono::milliseconds slept_{0};
-  RetryingStore retrying_{watched_,
-                          warnings_,
-                          {[this] { return std::chrono::steady_clock::time_point(slept_); },
-                           [this](std::chrono::milliseconds time) { slept_ += time; }}};
+  Duration slept_;
+  RetryingStore retrying_{
+      watched_, warnings_, {[this] { return Instant() + slept_; }, [this](Duration span) { slept_ = slept_ + span; }}};
 };
 
 TEST_F(ArchiveStores, TheToolsStoreRetriesAFailedRead) {
@@ -137,7 +135,7 @@ TEST_F(ArchiveStores, AStoreThatStaysAwayCostsOneMinuteInAll) {
   EXPECT_TRUE(retrying_.List("", "", 1));
   watched_.Fail(1000);
   for (int i = 0; i < 3; ++i) EXPECT_FALSE(retrying_.Get("a", 0, kWhole));
-  EXPECT_THAT(slept_.count(), testing::AllOf(testing::Ge(60'000), testing::Le(70'000)));
+  EXPECT_THAT(slept_.millis(), testing::AllOf(testing::Ge(60'000), testing::Le(70'000)));
 }
 
 TEST_F(ArchiveStores, AnAbsentOrForbiddenObjectIsNotRetried) {

@@ -11,7 +11,7 @@ metasrv_python_test(e2e_object_store object_store_test.py ARGUMENTS $<TARGET_FIL
 metasrv_python_test(e2e_simulator_page simulator_page_test.py NEEDS metasim)
 
 # One test for each story, so that they wait in parallel.
-foreach(story InDirectory InS3 RolledBack)
+foreach(story InDirectory InS3 InSeaweed RolledBack)
   string(REGEX REPLACE "([A-Z])" "_\\1" name "e2e_archive${story}")
   string(TOLOWER "${name}" name)
   metasrv_python_test(${name} archive_test.py ARGUMENTS ${story} NEEDS databend-metabench)

@@ -258,9 +258,10 @@ class RolledBack(Archived, ClusterTest):
 
 class InS3(Disaster, ClusterTest):
     settings, key_flags = {}, ()
+    server_class = s3_server.S3Server
 
     def setUp(self):
-        self.server = self.enterContext(s3_server.S3Server())
+        self.server = self.enterContext(self.server_class())
         super().setUp()
         self.server.make_bucket("backups")
         self.url = self.server.url("backups", "meta")
@@ -282,8 +283,12 @@ class InS3(Disaster, ClusterTest):
         self.assertEqual(0, verified.returncode, verified.stderr)
 
 
+class InSeaweed(InS3):
+    server_class = s3_server.SeaweedServer
+
+
 if __name__ == "__main__":
-    if sys.argv[1:] in ([], ["InS3"]) and not s3_server.is_available():
+    if sys.argv[1:] in ([], ["InS3"], ["InSeaweed"]) and not s3_server.is_available():
         print(f"left out: {s3_server.MISSING}")
         if sys.argv[1:]:
             sys.exit(77)

@@ -20,6 +20,7 @@ import tomllib
 import unittest
 
 BIN = os.environ["METASRV_BIN"]
+os.environ["AWS_EC2_METADATA_DISABLED"] = "true"  # a program without credentials would ask the instance metadata
 DATA = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "data")
 V003 = os.path.join(DATA, "databend-export-v003.jsonl")
 V004 = os.path.join(DATA, "databend-export-v004.jsonl")

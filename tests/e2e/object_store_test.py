@@ -1,4 +1,4 @@
-"""The contract of the object stores against a real S3 server: object_store_test.py PATH_OF_io_object_store_test."""
+"""The contract of the object stores against real S3 servers: object_store_test.py PATH_OF_io_object_store_test."""
 
 import subprocess
 import sys
@@ -7,12 +7,15 @@ import unittest
 import s3_server
 
 
-class RealServer(unittest.TestCase):
+class OnMinio(unittest.TestCase):
+    server_class = s3_server.S3Server
+    tests = "Server/*"
+
     def test_the_contract_holds_and_awscli_reads_what_survives_a_restart(self):
         # Not the default region: the tests that name none must learn it.
-        with s3_server.S3Server(region="eu-central-1") as server:
+        with self.server_class(region="eu-central-1") as server:
             server.make_bucket("contract")
-            suite = subprocess.run([sys.argv[1], "--gtest_filter=Server/*"], capture_output=True, text=True, timeout=600,
+            suite = subprocess.run([sys.argv[1], f"--gtest_filter={self.tests}"], capture_output=True, text=True, timeout=600,
                                    env={**server.environment(), "METASRV_TEST_S3_PORT": str(server.port)})
             print(suite.stdout, suite.stderr)
             self.assertEqual(0, suite.returncode)
@@ -20,6 +23,12 @@ class RealServer(unittest.TestCase):
             server.stop()
             server.start()
             self.assertEqual(b"a" * 9_000_000 + b"end", server.aws("s3", "cp", "s3://contract/kept/in parts", "-"))
+
+
+class OnSeaweed(OnMinio):
+    server_class = s3_server.SeaweedServer
+    # It lists the folder "a" before the name "a-b", which no archive has, and a write creates an absent bucket.
+    tests = "Server/*-*InByteOrder*:*AnAbsentBucket*"
 
 
 if __name__ == "__main__":

@@ -49,7 +49,7 @@ class Pod:
         number = next(self.numbers)
         self.address = f"10.9.0.{number}"
         root, user = self.cluster.image, ROOT | self.template["spec"]["securityContext"]
-        variables = {"PATH": "/usr/bin"} | {item["name"]: self.value_of(item) for item in self.container["env"]}
+        variables = {"PATH": "/usr/bin", "AWS_EC2_METADATA_DISABLED": "true"} | {item["name"]: self.value_of(item) for item in self.container["env"]}
         steps = [isolation.connect(number), shlex.join(["mount", "-Br", root, root])]
         mounts = [(path, path, "--rbind") for path in (*LIBRARIES, "/dev", "/proc")]
         for mount in self.container["volumeMounts"]:

@@ -1,6 +1,7 @@
-"""A real S3 server (MinIO) on loopback, which checks signatures."""
+"""Real S3 servers on loopback, which check signatures: MinIO and SeaweedFS."""
 
 import http.client
+import json
 import os
 import secrets
 import shutil
@@ -10,12 +11,12 @@ import tempfile
 
 from harness import PATIENCE_SECONDS, free_port, wait_for
 
-MISSING = "minio is not on the PATH; `scripts/install-conda build/conda minio-server` installs it"
+MISSING = "minio or weed is not on the PATH; `scripts/install-conda build/conda minio-server seaweedfs` installs them"
 
 
 def is_available():
-    """Whether S3Server can start. With METASRV_REQUIRE_S3=1 a missing server is a failure."""
-    if shutil.which("minio"):
+    """Whether both servers can start. With METASRV_REQUIRE_S3=1 a missing server is a failure."""
+    if shutil.which("minio") and shutil.which("weed"):
         return True
     if os.environ.get("METASRV_REQUIRE_S3") == "1":
         raise AssertionError(f"METASRV_REQUIRE_S3=1, but {MISSING}")
@@ -23,7 +24,9 @@ def is_available():
 
 
 class S3Server:
-    """`with S3Server() as server` starts it, and afterwards stops it and removes its data. It also answers as BUCKET.localhost."""
+    """MinIO. `with S3Server() as server` starts it, and afterwards stops it and removes its data. It also answers as BUCKET.localhost."""
+
+    HEALTH_PATH = "/minio/health/cluster"
 
     def __init__(self, region="us-east-1"):
         self.region = region
@@ -33,6 +36,7 @@ class S3Server:
         self.endpoint = f"http://127.0.0.1:{self.port}"
         self._console_port = free_port()
         self._directory = tempfile.TemporaryDirectory(prefix="metasrv-s3-")
+        self.data = os.path.join(self._directory.name, "data")
         self._process = None
 
     def __enter__(self):
@@ -49,15 +53,18 @@ class S3Server:
     def start(self):
         """Returns when it serves. After stop() it has the same port and data."""
         home = self._directory.name
-        environment = {"PATH": os.environ["PATH"], "HOME": home, "MINIO_ROOT_USER": self.access_key,
-                       "MINIO_ROOT_PASSWORD": self.secret_key, "MINIO_SITE_REGION": self.region, "MINIO_DOMAIN": "localhost",
-                       "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", "MINIO_CALLHOME_ENABLE": "off"}
+        command, variables = self._command()
         with open(os.path.join(home, "log"), "ab") as log:
-            self._process = subprocess.Popen(
-                ["minio", "server", "--quiet", "--address", f"127.0.0.1:{self.port}", "--console-address",
-                 f"127.0.0.1:{self._console_port}", os.path.join(home, "data")],
-                env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self._process = subprocess.Popen(command, env={"PATH": os.environ["PATH"], "HOME": home, **variables}, cwd=home,
+                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         wait_for("the S3 server", self._is_ready)
+
+    def _command(self):
+        variables = {"MINIO_ROOT_USER": self.access_key, "MINIO_ROOT_PASSWORD": self.secret_key, "MINIO_SITE_REGION": self.region,
+                     "MINIO_DOMAIN": "localhost", "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", "MINIO_CALLHOME_ENABLE": "off",
+                     "MINIO_PROMETHEUS_AUTH_TYPE": "public"}
+        return ["minio", "server", "--quiet", "--address", f"127.0.0.1:{self.port}", "--console-address",
+                f"127.0.0.1:{self._console_port}", self.data], variables
 
     def stop(self):
         """Kills it: connections are refused."""
@@ -102,12 +109,33 @@ class S3Server:
     def _is_ready(self):
         if self._process.poll() is not None:
             with open(os.path.join(self._directory.name, "log"), errors="replace") as log:
-                raise AssertionError(f"minio has exited with status {self._process.returncode}: {log.read()}")
+                raise AssertionError(f"the S3 server has exited with status {self._process.returncode}: {log.read()}")
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=5)
         try:
-            connection.request("GET", "/minio/health/cluster")
+            connection.request("GET", self.HEALTH_PATH)
             return connection.getresponse().status == 200
         except (OSError, http.client.HTTPException):
             return False
         finally:
             connection.close()
+
+
+class SeaweedServer(S3Server):
+    """SeaweedFS, with master, volume server, filer and S3 gateway in one process."""
+
+    HEALTH_PATH = "/status"
+
+    def __init__(self, region="us-east-1"):
+        super().__init__(region)
+        parts = ("master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc")
+        self._port_flags = [f"-{part}={free_port()}" for part in parts]
+
+    def _command(self):
+        os.makedirs(self.data, exist_ok=True)
+        config = os.path.join(self._directory.name, "s3.json")
+        with open(config, "w") as file:
+            json.dump({"identities": [{"name": "test", "actions": ["Admin", "Read", "Write", "List"],
+                                       "credentials": [{"accessKey": self.access_key, "secretKey": self.secret_key}]}]}, file)
+        return ["weed", "server", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", f"-dir={self.data}", "-master.telemetry=false",
+                "-master.volumeSizeLimitMB=64", "-volume.max=100", "-s3", f"-s3.port={self.port}", "-s3.port.iceberg=0",
+                f"-s3.config={config}", "-s3.domainName=localhost", *self._port_flags], {}

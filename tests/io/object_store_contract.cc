@@ -52,6 +52,30 @@ TEST_P(ObjectStoreContract, AnAbsentObjectIsNotFoundAndCanBeDeleted) {
   EXPECT_EQ(NamesIn(*store_), ObjectNames());
 }
 
+// The shape of an archive's log folders.
+TEST_P(ObjectStoreContract, AListingOfNestedFoldersBeginsAnywhereAlsoBehindDeletedObjects) {
+  const auto name_of = [](int number) {
+    const std::string digits = std::to_string(1000 + number);
+    return "log/" + digits.substr(1, 1) + "/" + digits.substr(2, 1) + "/" + digits;
+  };
+  ObjectNames names;
+  for (const int number : {1, 2, 15, 31, 32, 205, 217, 450, 451, 452, 470})
+    ASSERT_TRUE(Succeeds(store_->Put(names.emplace_back(name_of(number)), "x")));
+  for (const int number : {1, 2, 15, 205, 217}) {
+    ASSERT_TRUE(Succeeds(store_->Delete(name_of(number))));
+    std::erase(names, name_of(number));
+  }
+  for (const int start : {0, 2, 20, 31, 39, 100, 210, 300, 450, 452, 460, 470, 900}) {
+    for (const std::size_t count : {1, 2, 100}) {
+      ObjectNames expected(std::ranges::upper_bound(names, name_of(start)), names.end());
+      expected.resize(std::min(expected.size(), count));
+      EXPECT_EQ(NamesIn(*store_, "log/", name_of(start), count), expected) << count << " after " << start;
+    }
+  }
+  EXPECT_EQ(NamesIn(*store_, "", "", 1), ObjectNames{name_of(31)});
+  EXPECT_EQ(NamesIn(*store_, "log/", "log/00", 1), ObjectNames{name_of(450)});
+}
+
 TEST_P(ObjectStoreContract, AListingIsInByteOrderForEveryPrefixAndStart) {
   const ObjectNames names = {"B", "a-b", "a.b/c", "a/b/c", "a/b0", "a/c", "a0", "b/a", "\xc3\xa9"};
   for (const std::string& name : names) ASSERT_TRUE(Succeeds(store_->Put(name, "x")));

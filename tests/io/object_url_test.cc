@@ -48,6 +48,8 @@ TEST(ObjectUrl, OpeningMakesNoCallAndTheStoreIsAtThePath) {
 }
 
 TEST(ObjectUrl, TheAddressFollowsBucketRegionAndEndpoint) {
+  EXPECT_EQ(LocationOf("s3://b?sse=aws:kms&sse_kms_key_id=alias/a").sse_kms_key_id, "alias/a");
+  EXPECT_EQ(ParseObjectUrl("s3://b?sse_kms_key_id=a").error(), "sse_kms_key_id needs sse=aws:kms");
   EXPECT_EQ(Resolved("s3://b"), "https://b.s3.us-east-1.amazonaws.com/");
   EXPECT_EQ(Resolved("S3://b//p%20q/r/?region=cn-north-1&"), "https://b.s3.cn-north-1.amazonaws.com.cn/p q/r/");
   EXPECT_EQ(Resolved("s3://a.b/p"), "https://s3.us-east-1.amazonaws.com/a.b/p/");
@@ -100,54 +102,6 @@ TEST(ObjectUrl, AMistakeIsRefusedWithItsRemedyAndWithoutASecret) {
     EXPECT_TRUE(checked.error().contains(remedy) && !checked.error().contains("hush"))
         << url << ": " << checked.error();
   }
-}
-
-TEST(S3Credentials, AreReadAsEditorsAndTheAwsToolsWriteThem) {
-  const std::string amazon(40, 's');
-  const std::string keys = "aws_access_key_id = a\naws_secret_access_key = b\n";
-  const std::map<std::string, std::string> files{
-      {"; note\n\n  [default] # note\n\taws_access_key_id=a\n\t\taws_secret_access_key=b\n\n\n", "a/b/"},
-      {"[default]\raws_access_key_id: a\raws_secret_access_key: b=:\r", "a/b=:/"},
-      {"[default]\n" + keys + "s3 =\n  aws_access_key_id = nested\naws_session_token = c=\n", "a/b/c="},
-      {"[default]\naws_session_token =\n  aws_access_key_id = a\n  aws_secret_access_key = b", "a/b/"},
-      {"[profile default]\n" + keys, "a/b/"},
-      {"[default]\n" + keys + "[profile default]\naws_access_key_id = other\n", "a/b/"},
-      {"export AWS_ACCESS_KEY_ID=a\nexport AWS_SECRET_ACCESS_KEY=b\nexport AWS_SESSION_TOKEN=c\n", "a/b/c"},
-      {"[default]\naws_access_key_id = a # note\naws_secret_access_key = " + amazon + " ; note", "a/" + amazon + "/"},
-      {"[default]\naws_access_key_id = a\naws_secret_access_key = my #1 secret", "a/my #1 secret/"}};
-  for (const auto& [text, expected] : files) {
-    SimFileSystem disk(1);
-    ASSERT_TRUE(ReplaceFile(disk, "/keys", text));
-    const auto read = CredentialSource(disk, LocationOf("s3://b?credentials_file=/keys"), EnvironmentOf({})).Load();
-    EXPECT_EQ(read ? read->access_key + "/" + read->secret_key + "/" + read->session_token : read.error(), expected)
-        << text;
-  }
-}
-
-TEST(S3Credentials, TheUrlComesBeforeTheVariablesAndTheyBeforeTheSharedFile) {
-  SimFileSystem files(1);
-  ASSERT_TRUE(CreateDirectories(files, "/home/.aws"));
-  ASSERT_TRUE(ReplaceFile(
-      files, "/home/.aws/credentials",
-      "\xef\xbb\xbf[default]\r\naws_access_key_id=d\r\n#aws_access_key_id=x\r\naws_secret_access_key = e\r\n"
-      "[ other ]\nAWS_ACCESS_KEY_ID = o\naws_secret_access_key = p\naws_session_token = q==\n[half]\n"));
-  const auto load = [&](std::string_view url, Variables variables) {
-    variables["HOME"] = "/home";
-    const auto keys = CredentialSource(files, LocationOf(url), EnvironmentOf(variables)).Load();
-    return keys ? keys->access_key + keys->secret_key + keys->session_token : keys.error();
-  };
-  const Variables keys = {{"AWS_ACCESS_KEY_ID", "a"}, {"AWS_SECRET_ACCESS_KEY", "b\n"}, {"AWS_SESSION_TOKEN", "c"}};
-  EXPECT_EQ(load("s3://b", keys), "abc");
-  EXPECT_EQ(load("s3://b?profile=other", keys), "opq==");
-  EXPECT_EQ(load("s3://b?credentials_file=~/.aws/credentials", keys), "de");
-  EXPECT_EQ(load("s3://b", {}), "de");
-  EXPECT_EQ(load("s3://b", {{"AWS_PROFILE", "other"}}), "opq==");
-  EXPECT_TRUE(load("s3://b", {{"AWS_SHARED_CREDENTIALS_FILE", "/absent"}}).starts_with("no credentials (open /absent"));
-  EXPECT_TRUE(load("s3://b", {{"AWS_ACCESS_KEY_ID", "a"}}).starts_with("AWS_SECRET_ACCESS_KEY is missing"));
-  EXPECT_TRUE(
-      load("s3://b", {{"AWS_ACCESS_KEY_ID", "a\nb"}, {"AWS_SECRET_ACCESS_KEY", "c"}}).contains("not printable"));
-  EXPECT_TRUE(load("s3://b?profile=half", {}).starts_with("aws_access_key_id is missing in the profile [half]"));
-  EXPECT_TRUE(load("s3://b?profile=absent", {}).contains("has no profile [absent]"));
 }
 
 // The four examples of "Signature Calculations for the Authorization Header" in the S3 API reference.

@@ -79,6 +79,7 @@ class S3Client : public testing::Test {
 
   void Open(ObjectAccess access = ObjectAccess::kWrite) {
     const auto environment = [](std::string_view name) -> std::string {
+      if (name == "AWS_EC2_METADATA_DISABLED") return "true";
       if (name == "AWS_SESSION_TOKEN") return "token";
       return name == "AWS_ACCESS_KEY_ID" || name == "AWS_SECRET_ACCESS_KEY" ? "key" : "";
     };
@@ -104,7 +105,7 @@ class S3Client : public testing::Test {
   }
 
   Location location_{.bucket = "bucket", .prefix = "p/"};
-  Timeouts timeouts_{.backoff = 1ms};
+  Timeouts timeouts_{.pause_percent = 1};
   std::unique_ptr<httplib::Server> server_ = std::make_unique<httplib::Server>();
   std::unique_ptr<ObjectStore> store_;
 
@@ -158,7 +159,6 @@ TEST_F(S3Client, AWebServerThatAcceptsEverythingIsNoBucket) {
   EXPECT_TRUE(FailsWith(store_->Put("a", "x"), ErrorKind::kIo, "S3 API"));
   EXPECT_TRUE(FailsWith(store_->Delete("a"), ErrorKind::kIo, "S3 API"));
   EXPECT_TRUE(FailsWith(store_->List("", "", 1), ErrorKind::kIo, "S3 API"));
-  EXPECT_TRUE(FailsWith(store_->Get("a", 2, 100), ErrorKind::kIo, "not the requested range"));
 }
 
 TEST_F(S3Client, TheClockOfTheServerIsKeptAfterARefusal) {
@@ -224,11 +224,51 @@ TEST_F(S3Client, AbortUploadsReadsAllPagesAndSparesOtherPrefixes) {
 TEST_F(S3Client, ASilentServerTimesOutAndAStoppedOneIsNamed) {
   timeouts_.stall = 100ms;
   Serve({Hang()});
-  EXPECT_TRUE(FailsWith(store_->Put("a", "x"), ErrorKind::kIo, "no progress for 100 ms"));
+  EXPECT_TRUE(FailsWith(store_->Put("a", "x"), ErrorKind::kIo, "no progress for "));
   server_->stop();
-  timeouts_ = {.backoff = 1ms};
+  timeouts_ = {.pause_percent = 1};
   Open();
   EXPECT_TRUE(FailsWith(store_->Put("a", "x"), ErrorKind::kIo, "check the endpoint"));
+}
+
+TEST_F(S3Client, EachTimeoutDoublesTheNextOne) {
+  timeouts_.stall = 50ms;
+  Serve({Hang()});
+  Open(ObjectAccess::kRead);
+  for (const char* limit : {"for 50 ms", "for 100 ms", "for 200 ms"})
+    EXPECT_TRUE(FailsWith(store_->List("", "", 1), ErrorKind::kIo, limit));
+}
+
+TEST_F(S3Client, ARangeBehindTheFirstByteEndsWithinTheObject) {
+  Serve({[](const httplib::Request&, httplib::Response& response) { response.set_content("abcdef", "text/plain"); }});
+  EXPECT_EQ(store_->Get("a", 4, 100), "ef");
+  EXPECT_EQ(Seen(1).get_header_value("Range"), "bytes=4-5");
+  EXPECT_EQ(store_->Get("a", 6, 100), "");
+  EXPECT_EQ(SeenCount(), 3U);
+}
+
+TEST_F(S3Client, AnAnswerThatIgnoresTheRangeIsRefused) {
+  Serve({[](const httplib::Request&, httplib::Response& response) { response.set_content("abcdef", "text/plain"); },
+         Reply(200, "abcdef")});
+  EXPECT_TRUE(FailsWith(store_->Get("a", 2, 100), ErrorKind::kIo, "not the requested range"));
+}
+
+TEST_F(S3Client, OnlyRequestsThatCreateAnObjectCarryTheEncryptionHeaders) {
+  location_.sse = "aws:kms";
+  location_.sse_kms_key_id = "alias/meta";
+  ServeUpload({Reply(200, "<CompleteMultipartUploadResult/>"), Stored()});
+  ASSERT_TRUE(Succeeds(PutTwoParts()));
+  ASSERT_TRUE(Succeeds(store_->Put("b", "")));
+  for (std::size_t i = 0; i < 5; ++i) {
+    const bool creates = i == 0 || i == 4;
+    EXPECT_EQ(Seen(i).get_header_value("x-amz-server-side-encryption"), creates ? "aws:kms" : "");
+    EXPECT_EQ(Seen(i).get_header_value("x-amz-server-side-encryption-aws-kms-key-id"), creates ? "alias/meta" : "");
+  }
+}
+
+TEST_F(S3Client, ARefusalOfThePathStyleNamesTheParameter) {
+  Serve({Refuse(403, "SecondLevelDomainForbidden")});
+  EXPECT_TRUE(FailsWith(store_->List("", "", 1), ErrorKind::kIo, "addressing=virtual"));
 }
 
 TEST_F(S3Client, CancelEndsACallThatWaitsForTheAnswer) {

@@ -1,51 +1,40 @@
 #include "ctl/bucket/retrying_store.h"
 
-#include <algorithm>
-#include <cerrno>
+#include <chrono>
 #include <thread>
 #include <utility>
 
 namespace metasrv::ctl {
 namespace {
 
-constexpr std::chrono::seconds kRetryPeriod{60};
-constexpr std::chrono::milliseconds kSilentPeriod{1500};
-constexpr std::chrono::milliseconds kBackoffMin{250};
-constexpr std::chrono::milliseconds kBackoffMax{4000};
-
-// EAGAIN comes from a bucket. The other codes are those of a network file system.
-bool IsTransient(const io::Error& error) {
-  return error.kind == io::ErrorKind::kIo &&
-         (error.code == EAGAIN || error.code == ESTALE || error.code == ETIMEDOUT || error.code == EIO);
-}
+constexpr std::int64_t kPatienceSeconds = 60;
 
 }  // namespace
 
 RetryingStore::Timer RetryingStore::SystemTimer() {
-  return {std::chrono::steady_clock::now, [](std::chrono::milliseconds time) { std::this_thread::sleep_for(time); }};
+  using std::chrono::microseconds;
+  const auto now = [] {
+    const auto time = std::chrono::steady_clock::now().time_since_epoch();
+    return Instant() + Duration::Micros(std::chrono::duration_cast<microseconds>(time).count());
+  };
+  return {now, [](Duration span) { std::this_thread::sleep_for(microseconds(span.micros())); }};
 }
 
 RetryingStore::RetryingStore(io::ObjectStore& inner, std::ostream& warnings, Timer timer)
-    : StoreDecorator(inner), warnings_(warnings.rdbuf()), timer_(std::move(timer)) {}
+    : StoreDecorator(inner),
+      warnings_(warnings.rdbuf()),
+      retrier_({std::move(timer.now), std::move(timer.sleep), Duration::Seconds(kPatienceSeconds),
+                [this](const io::Error& error) {
+                  warnings_ << "WARN: " << error.detail << "; retrying for " << kPatienceSeconds << " s" << std::endl;
+                }}) {}
 
 template <class T>
 io::Result<T> RetryingStore::Retry(const std::function<io::Result<T>()>& call) {
-  const auto start = timer_.now();
-  io::Result<T> result = call();
-  const auto is_unanswered = [&result] { return !result && IsTransient(result.error()); };
-  auto backoff = kBackoffMin;
-  const auto retry_until = [&](std::chrono::steady_clock::time_point deadline) {
-    for (; is_unanswered() && timer_.now() < deadline; backoff = std::min(2 * backoff, kBackoffMax)) {
-      timer_.sleep(backoff);
-      result = call();
-    }
-  };
-  retry_until(start + kSilentPeriod);
-  if (has_answered_ && is_unanswered()) {
-    warnings_ << "WARN: " << result.error().detail << "; retrying for " << kRetryPeriod.count() << " s" << std::endl;
-    retry_until(timer_.now() + kRetryPeriod);
-  }
-  has_answered_ = !is_unanswered();
+  io::Result<T> result;
+  retrier_.Run([&] {
+    result = call();
+    return result ? nullptr : &result.error();
+  });
   return result;
 }
 

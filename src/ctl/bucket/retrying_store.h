@@ -1,24 +1,22 @@
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <ostream>
 #include <string>
 #include <vector>
 
 #include "ctl/bucket/store_decorator.h"
+#include "io/retrier.h"
 
 namespace metasrv::ctl {
 
-// The tools' retry policy. Retries a read whose failure may pass: for a minute if the previous call got an answer, so
-// that a short outage does not end a long replay. Otherwise only briefly: a wrong URL fails soon, and a store that
-// stays away costs one wait. One call at a time.
+// Retries the reads of a tool for a minute, so that a short outage does not end a long replay. One call at a time.
 class RetryingStore final : public StoreDecorator {
  public:
   // Tests replace it.
   struct Timer {
-    std::function<std::chrono::steady_clock::time_point()> now;
-    std::function<void(std::chrono::milliseconds)> sleep;
+    std::function<Instant()> now;
+    std::function<void(Duration)> sleep;
   };
   [[nodiscard]] static Timer SystemTimer();
 
@@ -33,8 +31,7 @@ class RetryingStore final : public StoreDecorator {
   io::Result<T> Retry(const std::function<io::Result<T>()>& call);
 
   std::ostream warnings_;  // not tied to standard output, which another thread may be writing
-  const Timer timer_;
-  bool has_answered_ = false;
+  io::Retrier retrier_;
 };
 
 }  // namespace metasrv::ctl

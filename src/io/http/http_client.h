@@ -56,6 +56,8 @@ struct HttpFailure {
   };
   Kind kind{};
   std::string cause;
+
+  [[nodiscard]] bool may_pass() const { return kind != Kind::kUntrusted && kind != Kind::kPermanent; }
 };
 
 // HTTP/1.1 and TLS through libcurl. Keeps connections open between requests, and follows no redirect. Thread-safe.

@@ -22,12 +22,14 @@ struct UrlParameter {
   std::string_view name;
   std::string s3::Location::*field;
 };
-constexpr std::array<UrlParameter, 6> kUrlParameters = {{{"endpoint", &s3::Location::endpoint},
+constexpr std::array<UrlParameter, 8> kUrlParameters = {{{"endpoint", &s3::Location::endpoint},
                                                          {"region", &s3::Location::region},
                                                          {"addressing", &s3::Location::addressing},
                                                          {"credentials_file", &s3::Location::credentials_file},
                                                          {"profile", &s3::Location::profile},
-                                                         {"ca_file", &s3::Location::ca_file}}};
+                                                         {"ca_file", &s3::Location::ca_file},
+                                                         {"sse", &s3::Location::sse},
+                                                         {"sse_kms_key_id", &s3::Location::sse_kms_key_id}}};
 
 std::string Quoted(std::string_view text) { return "'" + EscapeControls(text, LineFeeds::kEscaped) + "'"; }
 
@@ -67,8 +69,9 @@ std::expected<void, std::string> SetParameter(std::string_view pair, s3::Locatio
     if (std::ranges::any_of(secrets, [&](const char* word) { return name.contains(word); })) {
       return std::unexpected(kSecretInUrl);
     }
-    return std::unexpected("unknown parameter " + Quoted(spelled) +
-                           ": use endpoint, region, addressing, credentials_file, profile or ca_file");
+    return std::unexpected(
+        "unknown parameter " + Quoted(spelled) +
+        ": use endpoint, region, addressing, credentials_file, profile, ca_file, sse or sse_kms_key_id");
   }
   std::string& field = location.*known->field;
   if (!field.empty()) return std::unexpected("the parameter " + name + " is given twice: remove one");

@@ -8,15 +8,17 @@
 #include <utility>
 
 #include "common/escape.h"
+#include "common/parse.h"
 #include "common/text_encoding.h"
-#include "io/files.h"
 #include "io/s3/text.h"
 #include "io/s3/xml.h"
 
 namespace metasrv::io::s3 {
 namespace {
 
-constexpr int kAttemptsMax = 4;
+constexpr int kCorrectionsMax = 3;
+constexpr int kTimeoutGrowthMax = 16;
+constexpr Duration kGrowthPeriod = Duration::Seconds(600);
 constexpr std::size_t kDocumentBytesMax = std::size_t{8} << 20U;
 constexpr std::size_t kQuotedBytesMax = 300;
 // S3 tolerates 15 minutes. A refusal with less skew than this has another cause.
@@ -26,8 +28,11 @@ bool IsOneOf(std::string_view code, std::initializer_list<std::string_view> code
   return std::ranges::find(codes, code) != codes.end();
 }
 
-std::int64_t UnixSeconds() {
-  return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch()).count();
+std::int64_t UnixSeconds() { return static_cast<std::int64_t>(SystemTime().value() / 1000); }
+
+Instant SteadyNow() {
+  const auto time = std::chrono::steady_clock::now().time_since_epoch();
+  return Instant() + Duration::Micros(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
 }
 
 bool IsSuccess(const Request& request, const HttpResponse& response) {
@@ -58,13 +63,27 @@ std::string RemedyFor(HttpFailure::Kind kind) {
   return kind == kConnect || kind == kConnectTimeout ? "; check the endpoint and the network" : "";
 }
 
-std::string RemedyFor(const std::string& code, long status, const CredentialSource& credentials) {
+bool IsAboutKeys(std::string_view code) {
+  return IsOneOf(code, {"InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "InvalidTokenId"});
+}
+
+bool IsExpiry(std::string_view code) { return IsOneOf(code, {"ExpiredToken", "TokenRefreshRequired"}); }
+
+// `source`: of the credentials.
+std::string RemedyFor(const Request& request, const ErrorDocument& said, long status, const std::string& source) {
+  const std::string& code = said.code;
   if (code == "NoSuchBucket") return "create the bucket, or correct its name";
-  if (IsOneOf(code, {"InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "InvalidTokenId"})) {
-    return "check the credentials in " + credentials.Describe();
+  if (IsOneOf(code, {"SecondLevelDomainForbidden", "PathStyleDomainForbidden"}) ||
+      Lowercase(said.message).contains("virtual")) {
+    return "add addressing=virtual to the URL";
   }
-  if (IsOneOf(code, {"ExpiredToken", "TokenRefreshRequired"})) return "renew the token in " + credentials.Describe();
-  if (code == "AccessDenied") return "allow this action for the access key in " + credentials.Describe();
+  if (IsAboutKeys(code)) return "check the credentials in " + source;
+  if (IsExpiry(code)) return "renew the token in " + source;
+  if (code == "AccessDenied") {
+    const bool creates = IsOneOf(request.action, {"PutObject", "CreateMultipartUpload"});
+    return "allow this action for the access key in " + source +
+           (creates ? ". If a policy demands server-side encryption, add sse=AES256 or sse=aws:kms to the URL" : "");
+  }
   if (code == "RequestTimeTooSkewed") return "set the clock of this machine";
   if (code == "AuthorizationHeaderMalformed" || status / 100 == 3)
     return "give the bucket's region and endpoint in the URL";
@@ -85,47 +104,53 @@ Client::Client(FileSystem& files, Location location, const Environment& environm
       location_(std::move(location)),
       timeouts_(timeouts),
       retries_(retries),
-      credentials_(files, location_, environment),
+      credentials_({files, http_, location_, environment}),
+      retrier_({SteadyNow,
+                [this](Duration pause) {
+                  const auto jitter = static_cast<std::int64_t>(50 + RandomNumber() % 51);
+                  http_.Pause(std::chrono::milliseconds(pause.millis() * jitter * timeouts_.pause_percent / 10'000));
+                }}),
       region_(location_.region) {}
 
 Answer Client::Send(const Request& request) {
-  bool may_time_out = request.retries_timeout;
-  for (int attempt = 1;; ++attempt) {
+  if (!retries_) return Attempt(request);
+  Answer answer;
+  retrier_.Run([&] {
+    answer = Attempt(request);
+    return answer ? nullptr : &answer.error().error;
+  });
+  return answer;
+}
+
+Answer Client::Attempt(const Request& request) {
+  if (http_.is_cancelled()) return std::unexpected(Failure{ErrorOf(request, "cancelled").error()});
+  const auto found = credentials_.Load();
+  if (!found) {
+    Failure failure{ErrorOf(request, found.error().detail).error()};
+    if (found.error().code == EAGAIN) failure.error.code = EAGAIN;
+    return std::unexpected(std::move(failure));
+  }
+  for (int corrections = 0;; ++corrections) {
     const std::string region = Region();
     const std::int64_t now = UnixSeconds() + clock_offset_seconds_;
-    auto response = SendOnce(request, region, now);
-    if (response && IsSuccess(request, *response)) return *std::move(response);
-    Failure failure;
-    bool retries = false;
-    if (response) {
-      failure = FailureOf(request, *response);
-      if (Learn(*response, region, now) && attempt < kAttemptsMax) continue;
-      retries = IsTransient(failure);
-      // An expired token passes when the operator renews the credentials file.
-      if (retries || failure.code == "ExpiredToken") failure.error.code = EAGAIN;
-    } else {
-      using enum HttpFailure::Kind;
-      const auto& [kind, cause] = response.error();
-      failure.error = ErrorOf(request, cause + RemedyFor(kind)).error();
-      retries = kind != kUntrusted && kind != kPermanent;
-      if (retries) failure.error.code = EAGAIN;
-      if (kind == kTimeout || kind == kConnectTimeout) retries = std::exchange(may_time_out, false);
-    }
-    if (!retries_ || !retries || attempt == kAttemptsMax) return std::unexpected(std::move(failure));
-    const auto percent = static_cast<int>(50 + RandomNumber() % 51);
-    http_.Pause(timeouts_.backoff * (1 << (attempt - 1)) * percent / 100);
+    auto response = SendOnce(request, found->keys, region, now);
+    if (!response) return std::unexpected(FailureOf(request, response.error()));
+    if (IsSuccess(request, *response)) return *std::move(response);
+    if (!Learn(*response, region, now) || corrections == kCorrectionsMax)
+      return std::unexpected(FailureOf(request, *response, found->source));
   }
 }
 
-std::expected<HttpResponse, HttpFailure> Client::SendOnce(const Request& request, const std::string& region,
-                                                          std::int64_t unix_seconds) {
-  const auto refuse = [](std::string cause) {
-    return std::unexpected(HttpFailure{HttpFailure::Kind::kPermanent, std::move(cause)});
-  };
-  if (http_.is_cancelled()) return refuse("cancelled");
-  const auto credentials = credentials_.Load();
-  if (!credentials) return refuse(credentials.error());
+Headers Client::EncryptionHeaders() const {
+  Headers headers;
+  if (!location_.sse.empty()) headers["x-amz-server-side-encryption"] = location_.sse;
+  if (!location_.sse_kms_key_id.empty())
+    headers["x-amz-server-side-encryption-aws-kms-key-id"] = location_.sse_kms_key_id;
+  return headers;
+}
 
+std::expected<HttpResponse, HttpFailure> Client::SendOnce(const Request& request, const Credentials& keys,
+                                                          const std::string& region, std::int64_t unix_seconds) {
   const Address address = AddressOf(location_, region);
   std::string path = address.path;
   if (path.empty() || !request.key.empty()) path += "/" + PercentEncode(request.key, "/");
@@ -136,19 +161,19 @@ std::expected<HttpResponse, HttpFailure> Client::SendOnce(const Request& request
   if (method == "PUT" || method == "POST") headers.emplace("content-type", "application/octet-stream");
   // A bucket with Object Lock requires it, in addition to the signed SHA-256.
   if (const auto md5 = method == "PUT" ? ContentMd5(request.body) : std::nullopt) headers["content-md5"] = *md5;
-  auto signed_headers =
-      Sign({method, path, query, request.body, region, unix_seconds}, std::move(headers), *credentials);
-  if (!signed_headers) return refuse("OpenSSL cannot compute HMAC-SHA256: check its configuration");
+  auto signed_headers = Sign({method, path, query, request.body, region, unix_seconds}, std::move(headers), keys);
+  if (!signed_headers) return std::unexpected(HttpFailure{HttpFailure::Kind::kPermanent, kCannotSign});
 
+  const int growth = TimeoutGrowth();
   return http_.Send({.method = request.method,
                      .url = address.scheme + "://" + address.host + path + (query.empty() ? "" : "?") + query,
                      .headers = *std::move(signed_headers),
                      .body = request.body,
-                     .ca_file = address.scheme == "https" ? CaFile() : "",
+                     .ca_file = address.scheme == "https" ? CaFileOrSystem(files_, location_.ca_file) : "",
                      .answer_bytes_max = std::max(request.object_bytes, kDocumentBytesMax),
-                     .connect_timeout = timeouts_.connect,
-                     .stall_timeout = timeouts_.stall * request.timeout_factor,
-                     .timeout = timeouts_.request * request.timeout_factor});
+                     .connect_timeout = timeouts_.connect * growth,
+                     .stall_timeout = timeouts_.stall * std::max(growth, request.timeout_factor),
+                     .timeout = timeouts_.request * std::max(growth, request.timeout_factor)});
 }
 
 bool Client::Learn(const HttpResponse& refusal, const std::string& region, std::int64_t unix_seconds) {
@@ -169,18 +194,33 @@ bool Client::Learn(const HttpResponse& refusal, const std::string& region, std::
   return has_learned;
 }
 
-Failure Client::FailureOf(const Request& request, const HttpResponse& response) const {
+Failure Client::FailureOf(const Request& request, const HttpResponse& response, const std::string& source) {
   const ErrorDocument document = ParseError(response.body).value_or(ErrorDocument());
   std::string said =
       document.code.empty() ? "without the answer that S3 gives" : document.code + ": " + document.message;
   if (said.ends_with('.')) said.pop_back();
   std::string cause = "HTTP " + std::to_string(response.status) + " " + said.substr(0, kQuotedBytesMax);
-  const std::string remedy = RemedyFor(document.code, response.status, credentials_);
+  const std::string remedy = RemedyFor(request, document, response.status, source);
   if (!remedy.empty()) cause += "; " + remedy;
   Error error = ErrorOf(request, cause).error();
   if (document.code == "NoSuchKey" && request.expect == Expect::kObject) error.kind = ErrorKind::kNotFound;
   if (response.status == 507 || document.code.ends_with("QuotaExceeded")) error.kind = ErrorKind::kNoSpace;
-  return {std::move(error), response.status, document.code};
+  Failure failure{std::move(error), response.status, document.code};
+  if (IsAboutKeys(document.code) || IsExpiry(document.code)) credentials_.OnRefused();
+  if (IsTransient(failure) || IsExpiry(document.code)) failure.error.code = EAGAIN;
+  return failure;
+}
+
+Failure Client::FailureOf(const Request& request, const HttpFailure& failure) {
+  Error error = ErrorOf(request, failure.cause + RemedyFor(failure.kind)).error();
+  if (failure.may_pass()) error.code = EAGAIN;
+  if (failure.kind == HttpFailure::Kind::kTimeout || failure.kind == HttpFailure::Kind::kConnectTimeout) {
+    const int growth = std::min(2 * TimeoutGrowth(), kTimeoutGrowthMax);
+    const std::scoped_lock lock(mutex_);
+    timeout_growth_ = growth;
+    timed_out_at_ = SteadyNow();
+  }
+  return {std::move(error)};
 }
 
 std::unexpected<Error> Client::ErrorOf(const Request& request, const std::string& cause) const {
@@ -192,14 +232,9 @@ std::unexpected<Error> Client::ErrorOf(const Request& request, const std::string
                                            LineFeeds::kEscaped)});
 }
 
-// The static programs also run on systems that keep their CA certificates in another place than Debian.
-std::string Client::CaFile() const {
-  if (!location_.ca_file.empty()) return location_.ca_file;
-  for (const char* path : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
-                           "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
-    if (Exists(files_, path).value_or(false)) return path;
-  }
-  return "";
+int Client::TimeoutGrowth() const {
+  const std::scoped_lock lock(mutex_);
+  return SteadyNow() < timed_out_at_ + kGrowthPeriod ? timeout_growth_ : 1;
 }
 
 std::string Client::Region() const {

@@ -10,17 +10,19 @@
 
 #include "io/error.h"
 #include "io/http/http_client.h"
-#include "io/s3/credentials.h"
+#include "io/retrier.h"
+#include "io/s3/credentials/chain.h"
 #include "io/s3/location.h"
 #include "io/s3/signature.h"
 
 namespace metasrv::io::s3 {
 
+// Each timeout doubles all three, up to 16 times, until none has occurred for ten minutes.
 struct Timeouts {
-  std::chrono::milliseconds connect{5'000};
-  std::chrono::milliseconds stall{10'000};
+  std::chrono::milliseconds connect{12'000};  // a resolver waits 5 s for each name server that is down
+  std::chrono::milliseconds stall{15'000};
   std::chrono::milliseconds request{60'000};
-  std::chrono::milliseconds backoff{200};  // the longest wait before the first retry; it doubles
+  int pause_percent = 100;  // of the pauses between retries; tests shorten them
 };
 
 // What a successful answer looks like. Anything else is an error, even with the status 200.
@@ -36,14 +38,13 @@ struct Request {
   Expect expect = Expect::kNothing;
   std::string_view root;         // of kDocument
   std::size_t object_bytes = 0;  // of kObject: at most so many
-  bool retries_timeout = false;  // once: for a request whose failure wastes much work
   int timeout_factor = 1;
 };
 
 struct Failure {
   Error error;
-  long status = 0;   // 0: no answer
-  std::string code;  // S3's, such as NoSuchKey
+  long status = 0;     // 0: no answer
+  std::string code{};  // S3's, such as NoSuchKey
 };
 using Answer = std::expected<HttpResponse, Failure>;
 
@@ -59,26 +60,33 @@ class Client {
 
   // An error that names the request.
   [[nodiscard]] std::unexpected<Error> ErrorOf(const Request& request, const std::string& cause) const;
+  // What a request that creates an object must carry.
+  [[nodiscard]] Headers EncryptionHeaders() const;
   [[nodiscard]] const std::string& prefix() const { return location_.prefix; }
 
  private:
-  [[nodiscard]] std::expected<HttpResponse, HttpFailure> SendOnce(const Request& request, const std::string& region,
-                                                                  std::int64_t unix_seconds);
+  [[nodiscard]] Answer Attempt(const Request& request);
+  [[nodiscard]] std::expected<HttpResponse, HttpFailure> SendOnce(const Request& request, const Credentials& keys,
+                                                                  const std::string& region, std::int64_t unix_seconds);
   // Whether a refusal has shown that the request had the wrong region or time.
   [[nodiscard]] bool Learn(const HttpResponse& refusal, const std::string& region, std::int64_t unix_seconds);
-  [[nodiscard]] Failure FailureOf(const Request& request, const HttpResponse& response) const;
-  [[nodiscard]] std::string CaFile() const;
+  [[nodiscard]] Failure FailureOf(const Request& request, const HttpResponse& response, const std::string& source);
+  [[nodiscard]] Failure FailureOf(const Request& request, const HttpFailure& failure);
+  [[nodiscard]] int TimeoutGrowth() const;
   [[nodiscard]] std::string Region() const;
 
   FileSystem& files_;
   const Location location_;
   const Timeouts timeouts_;
   const bool retries_;
-  const CredentialSource credentials_;
   HttpClient http_;
+  CredentialChain credentials_;
+  Retrier retrier_;
   std::atomic<std::int64_t> clock_offset_seconds_ = 0;
   mutable std::mutex mutex_;
   std::string region_;
+  int timeout_growth_ = 1;
+  Instant timed_out_at_;
 };
 
 // Not reproducible: for jitter, and for names that no other process has.

@@ -6,6 +6,7 @@
 
 #include "common/parse.h"
 #include "common/text_encoding.h"
+#include "io/files.h"
 #include "io/s3/text.h"
 
 namespace metasrv::io::s3 {
@@ -47,6 +48,18 @@ std::expected<Address, std::string> ParseEndpoint(std::string_view endpoint) {
   return Address{std::string(scheme), std::string(host.substr(2)), ""};
 }
 
+std::string DomainOf(const std::string& region) {
+  return region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com";
+}
+
+std::expected<void, std::string> CheckEncryption(const Location& location) {
+  const bool is_kms = location.sse == "aws:kms" || location.sse == "aws:kms:dsse";
+  if (!is_kms && !location.sse.empty() && location.sse != "AES256")
+    return std::unexpected("sse must be AES256, aws:kms or aws:kms:dsse");
+  if (!is_kms && !location.sse_kms_key_id.empty()) return std::unexpected("sse_kms_key_id needs sse=aws:kms");
+  return {};
+}
+
 }  // namespace
 
 bool IsRegionName(std::string_view text) { return text.size() < 64 && IsName(text, "_"); }
@@ -72,7 +85,7 @@ std::expected<void, std::string> CheckLocation(const Location& location) {
   if (!location.addressing.empty() && location.addressing != "path" && location.addressing != "virtual") {
     return std::unexpected("addressing must be path or virtual");
   }
-  return {};
+  return CheckEncryption(location);
 }
 
 std::expected<Location, std::string> WithDefaults(Location location, const Environment& environment) {
@@ -90,7 +103,7 @@ std::expected<Location, std::string> WithDefaults(Location location, const Envir
 }
 
 Address AddressOf(const Location& location, const std::string& region) {
-  const std::string domain = region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com";
+  const std::string domain = DomainOf(region);
   Address address = ParseEndpoint(location.endpoint).value_or(Address{"https", "s3." + region + domain, ""});
   // A wildcard certificate covers one label, so a name with dots goes into the path.
   const bool prefers_host = address.host.ends_with(domain) && ConsistsOf(location.bucket, kLabelCharacters);
@@ -100,6 +113,26 @@ Address AddressOf(const Location& location, const std::string& region) {
     address.path = "/" + location.bucket;
   }
   return address;
+}
+
+std::expected<Address, std::string> StsAddressOf(const std::string& region, const Environment& environment) {
+  for (const char* variable : {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"}) {
+    const std::string endpoint(TrimSpace(environment(variable)));
+    if (endpoint.empty()) continue;
+    auto address = ParseEndpoint(endpoint);
+    return address ? address : std::unexpected(variable + (": " + address.error()));
+  }
+  return Address{"https", "sts." + region + DomainOf(region), ""};
+}
+
+// The static programs also run on systems that keep their CA certificates in another place than Debian.
+std::string CaFileOrSystem(FileSystem& files, const std::string& ca_file) {
+  if (!ca_file.empty()) return ca_file;
+  for (const char* path : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
+                           "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+    if (Exists(files, path).value_or(false)) return path;
+  }
+  return "";
 }
 
 }  // namespace metasrv::io::s3

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "io/file_system.h"
+
 namespace metasrv::io::s3 {
 
 // The parts of an s3:// URL (docs/reference/archive-storage.md). Empty: not given.
@@ -17,6 +19,8 @@ struct Location {
   std::string credentials_file;
   std::string profile;
   std::string ca_file;
+  std::string sse;
+  std::string sse_kms_key_id;
 };
 
 // The value of an environment variable; empty if it is not set.
@@ -36,5 +40,10 @@ struct Address {
 };
 // Requires: CheckLocation has passed.
 [[nodiscard]] Address AddressOf(const Location& location, const std::string& region);
+// Of the Security Token Service. Errors: they name the variable.
+[[nodiscard]] std::expected<Address, std::string> StsAddressOf(const std::string& region,
+                                                               const Environment& environment);
+// `ca_file`, or if that is empty the system's CA certificates.
+[[nodiscard]] std::string CaFileOrSystem(FileSystem& files, const std::string& ca_file);
 
 }  // namespace metasrv::io::s3

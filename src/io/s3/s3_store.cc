@@ -1,9 +1,10 @@
 #include "io/s3/s3_store.h"
 
 #include <algorithm>
-#include <charconv>
+#include <atomic>
 #include <utility>
 
+#include "common/parse.h"
 #include "common/result.h"
 #include "io/s3/text.h"
 #include "io/s3/upload.h"
@@ -17,15 +18,19 @@ constexpr std::size_t kKeysPerPageMax = 1000;  // S3's limit
 constexpr std::uint64_t kOffsetMax = std::uint64_t{1} << 60U;
 constexpr const char* kInvalidListing = "the listing is malformed, out of order, or does not advance";
 
+// Of the whole object. None: the answer does not tell.
+std::optional<std::uint64_t> SizeIn(const HttpResponse& response) {
+  if (response.status != 206) return response.body.size();
+  return ParseNumber(SplitAt(response.Header("content-range"), '/').second);  // bytes FIRST-LAST/SIZE
+}
+
 // Whether the answer holds what the object has of `bytes` from `offset` on.
 bool IsWholeRange(const HttpResponse& response, std::uint64_t offset, std::uint64_t bytes) {
-  if (response.status != 206) return offset == 0 && response.body.size() <= bytes;
-  const std::string range = response.Header("content-range");  // bytes FIRST-LAST/SIZE
-  const std::string_view digits = SplitAt(range, '/').second;
-  std::uint64_t size = 0;
-  if (std::from_chars(digits.begin(), digits.end(), size).ec != std::errc() || size < offset) return false;
-  return range.starts_with("bytes " + std::to_string(offset) + "-") &&
-         response.body.size() == std::min(bytes, size - offset);
+  const auto size = SizeIn(response);
+  const bool begins_there = response.status == 206
+                                ? response.Header("content-range").starts_with("bytes " + std::to_string(offset) + "-")
+                                : offset == 0;
+  return begins_there && size >= offset && response.body.size() == std::min(bytes, *size - offset);
 }
 
 class S3Store final : public ObjectStore {
@@ -79,22 +84,16 @@ class S3Store final : public ObjectStore {
   Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) override {
     RETURN_IF_ERROR(CheckObjectName(name));
     offset = std::min(offset, kOffsetMax);
-    const std::uint64_t asked = std::clamp<std::uint64_t>(bytes, 1, kOffsetMax);  // no range is empty
-    const Request request{
-        .action = "GetObject",
-        .method = "GET",
-        .key = KeyOf(name),
-        .headers = {{"range", "bytes=" + std::to_string(offset) + "-" + std::to_string(offset + asked - 1)}},
-        .expect = Expect::kObject,
-        .object_bytes = asked,
-        .retries_timeout = true};
-    auto answer = client_.Send(request);
-    if (!answer && answer.error().status == 416) return "";
-    if (!answer) return std::unexpected(answer.error().error);
-    if (!IsWholeRange(*answer, offset, asked)) {
-      return client_.ErrorOf(request, "the answer is not the requested range; check that no proxy drops Range headers");
+    std::uint64_t asked = std::clamp<std::uint64_t>(bytes, 1, kOffsetMax);  // no range is empty
+    // Some stores answer a range that ends beyond the object with all of it. Only from offset 0 is that the same.
+    if (offset > 0) {
+      ASSIGN_OR_RETURN(const HttpResponse first_byte, GetRange(name, 0, 1));
+      const std::uint64_t size = SizeIn(first_byte).value();
+      if (size <= offset) return "";
+      asked = std::min(asked, size - offset);
     }
-    return bytes == 0 ? "" : std::move(answer->body);
+    ASSIGN_OR_RETURN(HttpResponse answer, GetRange(name, offset, asked));
+    return bytes == 0 ? "" : std::move(answer.body);
   }
 
   Result<std::vector<ObjectInfo>> List(const std::string& prefix, const std::string& after,
@@ -133,12 +132,30 @@ class S3Store final : public ObjectStore {
     RETURN_IF_ERROR(CheckWrite(name));
     const auto answer = client_.Send({.action = "DeleteObject", .method = "DELETE", .key = KeyOf(name)});
     if (!answer && answer.error().code != "NoSuchKey") return std::unexpected(answer.error().error);
+    if (answer && answer->Header("x-amz-delete-marker") == "true") leaves_markers_ = true;
     return {};
   }
+
+  [[nodiscard]] bool leaves_markers() const override { return leaves_markers_; }
 
   void Cancel() override { client_.Cancel(); }
 
  private:
+  Result<HttpResponse> GetRange(const std::string& name, std::uint64_t offset, std::uint64_t bytes) {
+    const Request request{
+        .action = "GetObject",
+        .method = "GET",
+        .key = KeyOf(name),
+        .headers = {{"range", "bytes=" + std::to_string(offset) + "-" + std::to_string(offset + bytes - 1)}},
+        .expect = Expect::kObject,
+        .object_bytes = bytes};
+    auto answer = client_.Send(request);
+    if (!answer && answer.error().status == 416) return HttpResponse();
+    if (!answer) return std::unexpected(answer.error().error);
+    if (IsWholeRange(*answer, offset, bytes)) return *std::move(answer);
+    return client_.ErrorOf(request, "the answer is not the requested range; check that no proxy drops Range headers");
+  }
+
   [[nodiscard]] std::string KeyOf(const std::string& name) const { return client_.prefix() + name; }
 
   [[nodiscard]] Result<void> CheckWritable() const {
@@ -153,6 +170,7 @@ class S3Store final : public ObjectStore {
 
   Client client_;
   const ObjectAccess access_;
+  std::atomic<bool> leaves_markers_ = false;
 };
 
 }  // namespace

@@ -12,7 +12,7 @@
 namespace metasrv::io::s3 {
 
 // Reads the environment, and nothing else yet. `files` is for the credentials file. Requires: CheckLocation has passed.
-// A store for reading does not retry: the tools have one policy for every kind of store (ctl/bucket/retrying_store.h).
+// A store for reading does not retry: the tools apply io/retrier.h to every kind of store (ctl/bucket).
 // Errors: a variable is invalid.
 [[nodiscard]] std::expected<std::unique_ptr<ObjectStore>, std::string> OpenStore(FileSystem& files,
                                                                                  const Location& location,

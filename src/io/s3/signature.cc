@@ -72,7 +72,7 @@ std::optional<Headers> Sign(const SignedParts& parts, Headers headers, const Cre
   std::string key = "AWS4" + credentials.secret_key;
   std::string scope;
   for (const std::string& step :
-       {time.substr(0, 8), std::string(parts.region), std::string("s3"), std::string("aws4_request")}) {
+       {time.substr(0, 8), std::string(parts.region), std::string(parts.service), std::string("aws4_request")}) {
     key = Hmac(key, step);
     scope += (scope.empty() ? "" : "/") + step;
   }

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "io/http/http_client.h"
-#include "io/s3/credentials.h"
+#include "io/s3/credentials/credentials.h"
 
 // AWS Signature Version 4. CURLOPT_AWS_SIGV4 of libcurl 7.88 does not canonicalize the query, and knows no clock
 // offset.
@@ -22,7 +22,10 @@ struct SignedParts {
   std::string_view body;
   std::string_view region;
   std::int64_t unix_seconds = 0;
+  std::string_view service = "s3";
 };
+
+inline constexpr const char* kCannotSign = "OpenSSL cannot compute HMAC-SHA256: check its configuration";
 
 // Requires: no name needs encoding.
 [[nodiscard]] std::string CanonicalQuery(const Query& query);

@@ -1,6 +1,7 @@
 #include "io/s3/text.h"
 
 #include <charconv>
+#include <ctime>
 
 #include "common/hex.h"
 
@@ -30,6 +31,20 @@ std::optional<std::string> PercentDecode(std::string_view text) {
     decoded += static_cast<char>(byte);
   }
   return decoded;
+}
+
+std::optional<WallMillis> ParseTime(const std::string& text) {
+  std::tm parts{};
+  const char* rest = strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
+  if (rest == nullptr) return std::nullopt;
+  std::int64_t millis = 0;
+  if (*rest == '.') ++rest;
+  for (std::int64_t unit = 100; *rest >= '0' && *rest <= '9'; unit /= 10, ++rest) millis += unit * (*rest - '0');
+  std::tm zone{};
+  rest = strptime(rest, "%z", &zone);
+  millis += (timegm(&parts) - zone.tm_gmtoff) * 1000;
+  if (rest == nullptr || *rest != '\0' || millis < 0) return std::nullopt;
+  return WallMillis(static_cast<std::uint64_t>(millis));
 }
 
 }  // namespace metasrv::io::s3

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "common/time.h"
+
 namespace metasrv::io::s3 {
 
 // What is before the first `separator`, and what is after it. Without one: everything, and nothing.
@@ -14,5 +16,8 @@ namespace metasrv::io::s3 {
 [[nodiscard]] std::string PercentEncode(std::string_view text, std::string_view kept = "");
 // nullopt: a % without two hexadecimal digits.
 [[nodiscard]] std::optional<std::string> PercentDecode(std::string_view text);
+
+// RFC 3339, as in 2026-12-24T13:05:00.123Z or 2026-12-24T14:05:00+01:00.
+[[nodiscard]] std::optional<WallMillis> ParseTime(const std::string& text);
 
 }  // namespace metasrv::io::s3

@@ -14,8 +14,12 @@ constexpr int kCompleteTimeoutFactor = 10;
 }  // namespace
 
 Result<void> PutObject(Client& client, const std::string& key, std::string_view bytes) {
-  const auto answer =
-      client.Send({.action = "PutObject", .method = "PUT", .key = key, .body = bytes, .expect = Expect::kETag});
+  const auto answer = client.Send({.action = "PutObject",
+                                   .method = "PUT",
+                                   .key = key,
+                                   .headers = client.EncryptionHeaders(),
+                                   .body = bytes,
+                                   .expect = Expect::kETag});
   if (!answer) return std::unexpected(answer.error().error);
   return {};
 }
@@ -49,7 +53,6 @@ Result<void> MultipartUpload::Complete() {
                                     .body = parts,
                                     .expect = Expect::kDocument,
                                     .root = "CompleteMultipartUploadResult",
-                                    .retries_timeout = true,
                                     .timeout_factor = kCompleteTimeoutFactor});
   // The retry of an attempt that has succeeded, and whose answer was lost, finds no upload any more.
   if (answer || (answer.error().code == "NoSuchUpload" && HasCompleted())) return {};
@@ -59,11 +62,13 @@ Result<void> MultipartUpload::Complete() {
 Result<void> MultipartUpload::Abort() { return name_.id.empty() ? Result<void>() : AbortUpload(client_, name_); }
 
 Result<void> MultipartUpload::Create() {
+  Headers headers = client_.EncryptionHeaders();
+  headers[kTokenHeader] = token_;
   const Request request{.action = "CreateMultipartUpload",
                         .method = "POST",
                         .key = name_.key,
                         .query = {{"uploads", ""}},
-                        .headers = {{kTokenHeader, token_}},
+                        .headers = headers,
                         .expect = Expect::kDocument,
                         .root = "InitiateMultipartUploadResult"};
   const auto answer = client_.Send(request);
@@ -81,8 +86,7 @@ Result<void> MultipartUpload::SendPart() {
                         .key = name_.key,
                         .query = {{"partNumber", std::to_string(etags_.size() + 1)}, {"uploadId", name_.id}},
                         .body = buffer_,
-                        .expect = Expect::kETag,
-                        .retries_timeout = true};
+                        .expect = Expect::kETag};
   if (etags_.size() == kPartsMax) return client_.ErrorOf(request, "the object is larger than the limit of 484 GiB");
   const auto answer = client_.Send(request);
   if (!answer) return std::unexpected(answer.error().error);

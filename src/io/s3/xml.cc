@@ -1,7 +1,6 @@
 #include "io/s3/xml.h"
 
 #include <algorithm>
-#include <ctime>
 #include <pugixml.hpp>
 #include <sstream>
 
@@ -29,26 +28,12 @@ std::optional<std::string> KeyOf(pugi::xml_node root, std::string_view text) {
   return PercentDecode(key);
 }
 
-// 2026-12-24T13:05:00.123Z
-std::optional<WallMillis> ParseModified(const char* text) {
-  std::tm parts{};
-  const char* rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &parts);
-  if (rest == nullptr || !std::string_view(rest).ends_with('Z')) return std::nullopt;
-  const std::time_t seconds = timegm(&parts);
-  if (seconds < 0) return std::nullopt;
-  std::uint64_t millis = static_cast<std::uint64_t>(seconds) * 1000;
-  if (*rest == '.') ++rest;
-  for (std::uint64_t unit = 100; unit > 0 && *rest >= '0' && *rest <= '9'; unit /= 10, ++rest) {
-    millis += unit * static_cast<std::uint64_t>(*rest - '0');
-  }
-  return WallMillis(millis);
-}
-
 }  // namespace
 
 std::optional<ErrorDocument> ParseError(std::string_view xml) {
   pugi::xml_document document;
-  const pugi::xml_node root = LoadRoot(document, xml, "Error");
+  pugi::xml_node root = LoadRoot(document, xml, "Error");
+  if (!root) root = document.child("ErrorResponse").child("Error");  // of STS
   if (!root) return std::nullopt;
   return ErrorDocument{root.child_value("Code"), root.child_value("Message"), root.child_value("Region")};
 }
@@ -67,7 +52,7 @@ std::optional<ObjectPage> ParseObjectPage(std::string_view xml) {
     auto key = KeyOf(root, TextOf(content, "Key"));
     const auto size = ParseNumber(TextOf(content, "Size"));
     if (!key || !size) return std::nullopt;
-    page.objects.push_back({*std::move(key), *size, ParseModified(content.child_value("LastModified"))});
+    page.objects.push_back({*std::move(key), *size, ParseTime(content.child_value("LastModified"))});
   }
   if (TextOf(root, "IsTruncated") == "false") return page;
   page.next_token = TextOf(root, "NextContinuationToken");
@@ -95,6 +80,16 @@ std::optional<std::string> ParseUploadId(std::string_view xml) {
   pugi::xml_document document;
   const std::string_view id = TextOf(LoadRoot(document, xml, "InitiateMultipartUploadResult"), "UploadId");
   return id.empty() ? std::nullopt : std::optional(std::string(id));
+}
+
+std::optional<Credentials> ParseRoleCredentials(std::string_view xml, const std::string& action) {
+  pugi::xml_document document;
+  const pugi::xml_node keys =
+      LoadRoot(document, xml, action + "Response").child((action + "Result").c_str()).child("Credentials");
+  const auto expiry = ParseTime(keys.child_value("Expiration"));
+  if (!expiry) return std::nullopt;
+  return Credentials{keys.child_value("AccessKeyId"), keys.child_value("SecretAccessKey"),
+                     keys.child_value("SessionToken"), expiry};
 }
 
 std::string FormatPartList(const std::vector<std::string>& etags) {

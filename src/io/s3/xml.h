@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/object_store.h"
+#include "io/s3/credentials/credentials.h"
 
 // The XML documents of S3. A parser returns nullopt for a document that is malformed, or of another kind.
 namespace metasrv::io::s3 {
@@ -38,6 +39,8 @@ struct UploadPage {
 [[nodiscard]] std::optional<UploadPage> ParseUploadPage(std::string_view xml);
 
 [[nodiscard]] std::optional<std::string> ParseUploadId(std::string_view xml);
+// The answer of STS to `action`.
+[[nodiscard]] std::optional<Credentials> ParseRoleCredentials(std::string_view xml, const std::string& action);
 // The body of CompleteMultipartUpload for the parts 1, 2, ...
 [[nodiscard]] std::string FormatPartList(const std::vector<std::string>& etags);
 

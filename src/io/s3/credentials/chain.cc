@@ -1,0 +1,196 @@
+#include "io/s3/credentials/chain.h"
+
+#include <algorithm>
+#include <cerrno>
+
+#include "common/result.h"
+#include "common/text_encoding.h"
+#include "io/s3/credentials/profiles.h"
+#include "io/secret_file.h"
+
+namespace metasrv::io::s3 {
+namespace {
+
+constexpr const char* kRemedy =
+    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, add credentials_file=/PATH to the URL, or attach a role";
+constexpr std::uint64_t kRenewBeforeMillis = 5 * std::uint64_t{60'000};
+constexpr std::uint64_t kRenewPauseMillis = 10'000;
+constexpr int kRoleDepthMax = 8;
+
+std::string ValueOf(const Profile& profile, const char* key) { return profile.contains(key) ? profile.at(key) : ""; }
+
+bool NamesCredentials(const Profile& profile) {
+  const auto keys = {"aws_access_key_id",  "aws_secret_access_key", "role_arn",
+                     "credential_process", "sso_session",           "sso_start_url"};
+  return std::ranges::any_of(keys, [&](const char* key) { return profile.contains(key); });
+}
+
+bool FitsHeader(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+}
+
+Result<FoundCredentials> From(std::string source, const Result<Credentials>& keys) {
+  if (!keys) return std::unexpected(keys.error());
+  if (FitsHeader(keys->access_key) && FitsHeader(keys->session_token))
+    return FoundCredentials{*keys, std::move(source)};
+  return NoCredentials("the access key or the session token in " + source +
+                       " has a space or a character that is not printable ASCII: remove it");
+}
+
+// One pass along the chain. A source that is configured and fails ends it: the next one may be another identity.
+class Search {
+ public:
+  explicit Search(const IssuerContext& context) : context_(context) {}
+
+  Result<FoundCredentials> Run() {
+    const Location& url = context_.location;
+    const bool is_in_url = !url.credentials_file.empty() || !url.profile.empty();
+    if (!is_in_url && !(context_.Variable("AWS_ACCESS_KEY_ID") + context_.Variable("AWS_SECRET_ACCESS_KEY")).empty())
+      return FromVariables();
+    RETURN_IF_ERROR(ReadFiles());
+    const std::string named = url.profile.empty() ? context_.Variable("AWS_PROFILE") : url.profile;
+    const std::string name = named.empty() ? "default" : named;
+    const std::optional<Profile> profile = ProfileOf(name);
+    if (is_in_url || (profile ? NamesCredentials(*profile) : !named.empty())) return FromProfile(name, 0);
+    if (const std::string file = context_.Variable("AWS_WEB_IDENTITY_TOKEN_FILE"); !file.empty()) {
+      const Role role{context_.Variable("AWS_ROLE_ARN"), context_.Variable("AWS_ROLE_SESSION_NAME")};
+      if (role.arn.empty()) return NoCredentials("AWS_WEB_IDENTITY_TOKEN_FILE is set without AWS_ROLE_ARN: set it");
+      return From("the role " + role.arn, AssumeRoleWithToken(context_, role, file));
+    }
+    if (HasContainerEndpoint(context_)) return FromContainer();
+    auto found = FromInstance();
+    if (found) return found;
+    return NoCredentials("no credentials (" + unread_ + found.error().detail + "): " + kRemedy);
+  }
+
+ private:
+  Result<void> ReadFiles() {
+    const std::string& own = context_.location.credentials_file;
+    keys_path_ = PathOf(own.empty() ? context_.Variable("AWS_SHARED_CREDENTIALS_FILE") : own, "~/.aws/credentials");
+    RETURN_IF_ERROR(Read(keys_path_, keys_));
+    if (own.empty()) return Read(PathOf(context_.Variable("AWS_CONFIG_FILE"), "~/.aws/config"), config_);
+    return {};
+  }
+
+  [[nodiscard]] std::string PathOf(const std::string& given, const char* otherwise) const {
+    std::string path = given.empty() ? otherwise : given;
+    const std::string home = context_.Variable("HOME");
+    if (path.starts_with("~/") && !home.empty()) path.replace(0, 1, home);
+    return path;
+  }
+
+  // A service may have no home, or no right to enter it.
+  Result<void> Read(const std::string& path, Profiles& profiles) {
+    const auto bytes = ReadSecretFile(context_.files, path);
+    if (!bytes) {
+      const int code = bytes.error().code;
+      const bool is_absent = code == ENOENT || code == ENOTDIR || (code == EACCES && path.contains("/.aws/"));
+      if (!is_absent || !context_.location.credentials_file.empty())
+        return NoCredentials("no credentials (" + bytes.error().detail + "): " + kRemedy);
+      if (path == keys_path_) unread_ = bytes.error().detail + "; ";
+      return {};
+    }
+    const auto text = DecodeText(*bytes);
+    if (!text) return NoCredentials(path + ": " + text.error());
+    profiles = ParseProfiles(*text);
+    return {};
+  }
+
+  [[nodiscard]] std::optional<Profile> ProfileOf(const std::string& name) const {
+    std::optional<Profile> merged;
+    for (const Profile* part : {FindProfile(keys_, name), FindProfile(config_, name)}) {
+      if (part == nullptr) continue;
+      if (!merged) merged.emplace();
+      merged->insert(part->begin(), part->end());
+    }
+    return merged;
+  }
+
+  Result<FoundCredentials> FromProfile(const std::string& name, int depth) {
+    const std::optional<Profile> profile = ProfileOf(name);
+    if (!profile) {
+      return NoCredentials(
+          unread_ + keys_path_ + " has no profile [" + name +
+          "]: add it, with aws_access_key_id and aws_secret_access_key, or add profile=NAME to the URL");
+    }
+    const std::string source = "the profile [" + name + "] of " + keys_path_;
+    // The source of a role uses its own keys, even if it names a role too.
+    const bool has_keys = profile->contains("aws_access_key_id");
+    if (profile->contains("role_arn") && (depth == 0 || !has_keys)) return FromRole(*profile, source, depth);
+    if (!has_keys && profile->contains("credential_process"))
+      return From(source, RunCredentialProcess(context_, profile->at("credential_process")));
+    if (!has_keys && (profile->contains("sso_session") || profile->contains("sso_start_url"))) {
+      return NoCredentials(source + " uses IAM Identity Center: use another one with `credential_process = aws " +
+                           "configure export-credentials --profile " + name + "`");
+    }
+    for (const char* key : {"aws_access_key_id", "aws_secret_access_key"}) {
+      if (!profile->contains(key)) return NoCredentials(key + (" is missing in " + source) + ": set it");
+    }
+    return From(source, Credentials{profile->at("aws_access_key_id"), profile->at("aws_secret_access_key"),
+                                    ValueOf(*profile, "aws_session_token")});
+  }
+
+  Result<FoundCredentials> FromRole(const Profile& profile, const std::string& source, int depth) {
+    const Role role{profile.at("role_arn"), ValueOf(profile, "role_session_name"), ValueOf(profile, "external_id")};
+    const std::string name = "the role " + role.arn;
+    if (profile.contains("web_identity_token_file"))
+      return From(name, AssumeRoleWithToken(context_, role, profile.at("web_identity_token_file")));
+    ASSIGN_OR_RETURN(const FoundCredentials caller, CallerOf(profile, source, depth));
+    return From(name, AssumeRole(context_, role, caller.keys));
+  }
+
+  Result<FoundCredentials> CallerOf(const Profile& profile, const std::string& source, int depth) {
+    if (depth == kRoleDepthMax) return NoCredentials("source_profile leads in a circle through " + source);
+    if (profile.contains("source_profile")) return FromProfile(profile.at("source_profile"), depth + 1);
+    const std::string kind = ValueOf(profile, "credential_source");
+    if (kind == "Environment") return FromVariables();
+    if (kind == "EcsContainer") return FromContainer();
+    if (kind == "Ec2InstanceMetadata") return FromInstance();
+    return NoCredentials(source +
+                         " has a role_arn: add source_profile, web_identity_token_file, or a credential_source of "
+                         "Environment, EcsContainer or Ec2InstanceMetadata");
+  }
+
+  Result<FoundCredentials> FromVariables() {
+    for (const char* name : {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"}) {
+      if (context_.Variable(name).empty())
+        return NoCredentials(name + std::string(" is missing in the environment: set it"));
+    }
+    return From("the environment",
+                Credentials{context_.Variable("AWS_ACCESS_KEY_ID"), context_.Variable("AWS_SECRET_ACCESS_KEY"),
+                            context_.Variable("AWS_SESSION_TOKEN")});
+  }
+
+  Result<FoundCredentials> FromContainer() { return From("the container's role", AskContainerEndpoint(context_)); }
+  Result<FoundCredentials> FromInstance() { return From("the instance's role", AskInstanceMetadata(context_)); }
+
+  const IssuerContext& context_;
+  std::string keys_path_;
+  std::string unread_;  // why the credentials file does not count, and "; "
+  Profiles keys_;
+  Profiles config_;
+};
+
+}  // namespace
+
+Result<FoundCredentials> CredentialChain::Load(WallMillis now) {
+  const std::scoped_lock lock(mutex_);
+  if (temporary_ && now < renew_at_) return *temporary_;
+  auto found = Search(context_).Run();
+  if (found) temporary_ = found->keys.expires_at ? std::optional(*found) : std::nullopt;
+  if (!temporary_) return found;
+  const std::uint64_t expiry = temporary_->keys.expires_at.value().value();
+  const std::uint64_t left = expiry - std::min(expiry, now.value());
+  // An outage of the issuer does no harm while the old credentials are valid.
+  if (!found && left == 0) return found;
+  const std::uint64_t early = left - std::min(left / 2, kRenewBeforeMillis);
+  renew_at_ = WallMillis(now.value() + (found ? early : std::min(left, kRenewPauseMillis)));
+  return *temporary_;
+}
+
+void CredentialChain::OnRefused() {
+  const std::scoped_lock lock(mutex_);
+  renew_at_ = WallMillis();
+}
+
+}  // namespace metasrv::io::s3

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "io/s3/credentials/issuers.h"
+
+namespace metasrv::io::s3 {
+
+struct FoundCredentials {
+  Credentials keys;
+  std::string source;  // for error messages
+};
+
+// The AWS credential chain (archive-storage.md §3). Keys in variables and files are read at every call, so that a
+// rotation takes effect at once. Temporary credentials are renewed before they expire. Thread-safe.
+class CredentialChain {
+ public:
+  explicit CredentialChain(IssuerContext context) : context_(std::move(context)) {}
+
+  // Errors: as in issuers.h.
+  [[nodiscard]] Result<FoundCredentials> Load(WallMillis now = SystemTime());
+  // The server has refused the credentials: the next Load renews them.
+  void OnRefused();
+
+ private:
+  const IssuerContext context_;
+  std::mutex mutex_;
+  std::optional<FoundCredentials> temporary_;
+  WallMillis renew_at_;
+};
+
+}  // namespace metasrv::io::s3

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace metasrv::io::s3 {
+
+using Profile = std::map<std::string, std::string>;  // keys in lower case; no value is empty
+using Profiles = std::map<std::string, Profile>;
+
+// The INI dialect of the AWS tools. Keys above the first section, as from `aws configure export-credentials`, form the
+// section "".
+[[nodiscard]] Profiles ParseProfiles(std::string_view text);
+
+// The section [NAME] or [profile NAME]; null if there is none.
+[[nodiscard]] const Profile* FindProfile(const Profiles& profiles, const std::string& name);
+
+}  // namespace metasrv::io::s3
