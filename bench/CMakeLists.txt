@@ -27,3 +27,7 @@ target_link_libraries(list-client PRIVATE metasrv_warnings metasrv_client)
 # watch-bench: the client of bench/watch-fanout.
 add_executable(watch-bench watch_bench.cc)
 target_link_libraries(watch-bench PRIVATE metasrv_warnings metasrv_malloc metasrv_bench)
+
+# aged-archive: the generator of bench/archive-age.
+add_executable(aged-archive aged_archive.cc)
+target_link_libraries(aged-archive PRIVATE metasrv_warnings metasrv_malloc metasrv_archiver metasrv_io_sim)

@@ -150,5 +150,12 @@ groups:
         for: 0m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} purged entries that were not archived: an interval cannot be restored.'
+          summary: '{{ $labels.instance }} has purged entries that the archive lacks: an interval cannot be restored.'
           action: '`databend-metactl backup status` shows the restorable intervals. To outlast a longer outage of the storage, raise `backup.log_keep`.'
+      - alert: MetaArchiveFull
+        expr: 'increase(metasrv_archive_early_deletions_total{job="databend-meta"}[1h]) > 0'
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The storage of the archive was full, so {{ $labels.instance }} deleted backups within the retention period.'
+          action: 'Add space, shorten `backup.retention`, or run `databend-metactl backup prune`.'

@@ -4,7 +4,9 @@
 #include <ranges>
 #include <utility>
 
+#include "archive/archiver/auditor.h"
 #include "archive/full_upload.h"
+#include "archive/knobs.h"
 #include "common/check.h"
 #include "io/files.h"
 #include "io/sim/disk/inline_workers.h"
@@ -24,6 +26,7 @@ namespace {
 constexpr io::DrawKind kArchivePoint("archive.point");
 constexpr io::DrawKind kArchiveMirror("archive.mirror");
 constexpr io::DrawKind kArchiveDamage("archive.damage");
+constexpr io::DrawKind kBucketDamage("archive.bucket_damage");
 constexpr io::DrawKind kArchiveTools("archive.tools");
 constexpr std::size_t kRestoresMax = 2;
 // More than the log of any run.
@@ -75,7 +78,8 @@ ArchiveCheck::ArchiveCheck(io::World& world, const RunOptions& options, io::SimB
       verdict_(verdict),
       probes_(probes),
       bucket_(bucket),
-      store_(bucket.Connect()) {
+      store_(bucket.Connect()),
+      damage_(bucket, Prng(world.draws().RawAt(kBucketDamage, 0, 0))) {
   Prng random(world.draws().RawAt(kArchiveMirror, 0, 0));
   if (random.Below(4) == 0) mirror_.emplace(world, options, random.Next(), verdict);
   bucket.SetObserver({[this](const std::string& name, std::string_view bytes) { OnPut(name, bytes); },
@@ -91,6 +95,7 @@ archive::Bucket ArchiveCheck::BucketOf(io::ObjectStore& store, const archive::Hi
 
 void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
   CheckDeletions();
+  damage_.OnPut(name);
   CHECK(names_store_->Put(name, "").has_value());
   if (mirror_) mirror_->Put(name, bytes);
   const auto [known, is_new] = content_hashes_.emplace(name, Hash64(bytes));
@@ -104,6 +109,8 @@ void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
   if (!history || histories_.Find(history->cluster) == nullptr) {
     return verdict_.Broken(kArchivedIsCommitted, name + " belongs to no cluster");
   }
+  if (name == TombstoneOf(*history)) return;
+  if (!keys_.empty() && !history->key_id) verdict_.Broken(kStaysEncrypted, name);
   CheckReason(*history);
   if (const auto log = archive::ParseLogName(name)) CheckLogObject(*log);
   if (archive::ParseFullName(name)) probes_.Hit(Probe::k_archive_full);
@@ -155,9 +162,10 @@ void ArchiveCheck::CheckLogObject(const archive::LogObject& log) {
   }
   const auto [end, is_first] = log_ends_.emplace(log.history, log.first);
   // A late object can land before or after its successor's, but a leader goes on only from one that has landed.
-  if (log.first > end->second && log.first > full_ends_[log.history]) {
+  if (log.first > end->second && log.first > full_ends_[log.history] && !expects_damage_) {
     verdict_.Broken(kNoNeedlessGap, "entries are missing before " + NameOf(log));
   }
+  if (log.tier == archive::Tier::kMerged) return probes_.Hit(Probe::k_archive_merged);
   if (!is_first && log.first < end->second) probes_.Hit(Probe::k_archive_overlap);
 }
 
@@ -170,8 +178,8 @@ void ArchiveCheck::CheckReason(const archive::HistoryId& history) {
   const bool was_disk_full =
       probes_[Probe::k_space_low] > 0 || probes_[Probe::k_space_critical] > 0 || probes_[Probe::k_space_hand_over] > 0;
   // An install can become durable without the node reporting it, if the node crashes.
-  const bool may_lack_entries =
-      options_.archive_keep_bytes < kAmpleKeepBytes || probes_[Probe::k_install_begun] > 0 || was_disk_full;
+  const bool may_lack_entries = options_.archive_keep_bytes < kAmpleKeepBytes || probes_[Probe::k_install_begun] > 0 ||
+                                was_disk_full || expects_damage_;
   if (history.reason == archive::Reason::kDiverged || (history.reason == archive::Reason::kGap && !may_lack_entries)) {
     verdict_.Broken(kNoNeedlessGap, "a leader has begun " + PrefixOf(history));
   }
@@ -188,13 +196,13 @@ void ArchiveCheck::OnDelete(const std::string& name) {
 }
 
 void ArchiveCheck::CheckDeletions() {
-  if (deleted_.empty()) return;
+  if (deleted_.empty() || expects_damage_) return;
   const archive::Catalog before = archive::ReadCatalog(*names_store_).value();
   for (const std::string& name : std::exchange(deleted_, {})) CHECK(names_store_->Delete(name).has_value());
   const archive::Catalog after = archive::ReadCatalog(*names_store_).value();
   const auto true_now =
       io::SimClock::kWallEpochMillis + static_cast<std::uint64_t>((world_.now() - Instant()).millis());
-  const WallMillis cutoff(true_now - options_.archive_retention_ms);
+  const WallMillis cutoff(may_be_full_ ? UINT64_MAX : true_now - options_.archive_retention_ms);
   const auto intervals = IntervalsOf(before);
   for (auto at = intervals.begin(); at != intervals.end(); ++at) {
     const archive::Interval& was = **at;
@@ -239,7 +247,46 @@ std::string ArchiveCheck::WhatIsMissing(ClusterId cluster) {
   return last > newest->to.index ? "entry " + std::to_string(last.value()) + " is not in " + Describe(*newest) : "";
 }
 
+void ArchiveCheck::ExpectDamage() {
+  expects_damage_ = true;
+  mirror_.reset();
+}
+
+Duration ArchiveCheck::CheckPeriod(const archive::HistoryId& history) const {
+  const archive::Bucket bucket = BucketOf(*store_, history);
+  std::int64_t log_reads = 0;
+  std::int64_t full_reads = 0;
+  for (const std::string& name : std::views::keys(bucket_.objects())) {
+    if (archive::ParseHistory(name) != history) continue;
+    archive::ObjectReader reader(bucket, history, name);
+    std::int64_t steps = 1;
+    while (reader.Skip(archive::knobs.scan_step_bytes).value_or(false)) ++steps;
+    archive::ParseLogName(name) ? ++log_reads : full_reads = std::max(full_reads, 2 * steps);
+  }
+  const std::int64_t listings = (log_reads + full_reads) / std::int64_t{archive::Auditor::kRereadsPerListing} + 3;
+  // A listing begins at a tick after its time, and takes a few calls.
+  return Duration::Millis(static_cast<std::int64_t>(options_.archive_survey_ms + options_.archive_upload_ms)) *
+         listings;
+}
+
+void ArchiveCheck::RestoreDespiteDamage(const archive::HistoryId& history, LogIndex index) {
+  const archive::Catalog catalog = archive::ReadCatalog(*store_).value();
+  const archive::Target target{.index = index, .history = history.tag};
+  std::string error = "no interval has it";
+  for (const archive::Interval* interval : archive::FindIntervals(catalog, target)) {
+    for (const archive::FullBackup& base : archive::BasesFor(*interval, target)) {
+      sm::MemStore rows;
+      const auto replayed = ReplayInto(rows, BucketOf(*store_, history), archive::PlanFrom(*interval, base, target));
+      if (replayed && replayed->index == index)
+        return JudgeBackup(LinesOf(rows), histories_.Find(history.cluster)->judges.history(), verdict_);
+      error = replayed ? "the replay ends elsewhere" : replayed.error().detail;
+    }
+  }
+  verdict_.Broken(kClaimIsRestorable, "entry " + std::to_string(index.value()) + ": " + error);
+}
+
 void ArchiveCheck::RestoreDrawnPoints() {
+  if (expects_damage_) return;
   if (mirror_) mirror_->CompareWith(bucket_);
   if (verdict_.failed()) return;
   const std::unique_ptr<io::ObjectStore> directory = mirror_ ? mirror_->Open() : nullptr;
@@ -293,13 +340,13 @@ void ArchiveCheck::CheckChoice(const archive::Catalog& catalog, const archive::I
 void ArchiveCheck::RunTools(const archive::Interval& interval) {
   const io::SimClock clock(world_);
   ToolMachine machine(options_, clock, world_.draws().Between(kArchiveTools, 0, 0, UINT32_MAX));
-  machine.backends().open_store = [this](const std::string& /*url*/) { return bucket_.Connect(); };
+  machine.backends().open_store = [this](const std::string& /*url*/, io::ObjectAccess) { return bucket_.Connect(); };
   const Judges& judges = histories_.Find(interval.history().cluster)->judges;
   ctl::SourceOptions source{
       .url = "sim://bucket", .history = ShortName(interval.history()), .ignore_state_hash = judges.EverRotten()};
   for (std::size_t i = 0; i < keys_.size(); ++i) {
     if (keys_[i].id() != interval.history().key_id) continue;
-    CHECK(io::ReplaceFile(machine.files(), source.key_file.emplace("/var/key"), KeyText(i)).has_value());
+    CHECK(io::ReplaceFile(machine.files(), source.key_files.emplace_back("/var/key"), KeyText(i)).has_value());
   }
   PastCheck(judges.history(), machine, verdict_, probes_).Run(source, interval.from().index, interval.to.index);
 }
@@ -324,8 +371,9 @@ void ArchiveCheck::RestoreDamaged(const archive::Interval& interval) {
   sm::MemStore rows;
   const auto replayed = ReplayInto(rows, bucket, plan);
   if (!replayed) return;
-  // Some bits of a zstd frame's header change nothing.
-  if (kind <= 2 || replayed->index != interval.to.index) return verdict_.Broken(kDamageIsRefused, name);
+  // Some bits of a zstd frame's header change nothing, and another log object may have the same entries.
+  const bool may_pass = kind > 2 || (kind < 2 && archive::ParseLogName(name));
+  if (!may_pass || replayed->index != interval.to.index) return verdict_.Broken(kDamageIsRefused, name);
   JudgeBackup(LinesOf(rows), histories_.Find(interval.history().cluster)->judges.history(), verdict_);
 }
 

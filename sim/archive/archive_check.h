@@ -9,6 +9,7 @@
 #include "archive/bucket.h"
 #include "archive/catalog.h"
 #include "io/sim/bucket/sim_bucket.h"
+#include "sim/archive/bucket_damage.h"
 #include "sim/archive/directory_mirror.h"
 #include "sim/checkers/verdict.h"
 #include "sim/world/options.h"
@@ -42,6 +43,12 @@ inline constexpr Property kOriginIsRecorded = {
 inline constexpr Property kArchiveCatchesUp = {
     "the archive catches up", "With a leader and a healthy bucket the last command becomes restorable.",
     "docs/decisions/0043"};
+inline constexpr Property kClaimIsRestorable = {
+    "a green archive can be restored",
+    "What a leader calls restorable is so; after damage, within the time that one pass of its checks takes.",
+    "docs/decisions/0048"};
+inline constexpr Property kStaysEncrypted = {
+    "encryption fails closed", "A node without the key adds nothing to an encrypted archive.", "docs/decisions/0048"};
 
 // Checks every change of the bucket as it happens, and restores from it on request.
 class ArchiveCheck {
@@ -54,6 +61,16 @@ class ArchiveCheck {
 
   // The bucket has got the content that it has in a future which all volumes have left.
   void OnRollback();
+  // From now on objects may be lost. No protocol can then keep the past restorable, so only the end is checked.
+  void ExpectDamage();
+  // From now on the bucket may be full, and retention keeps only the end.
+  void ExpectFullBucket() { may_be_full_ = true; }
+  [[nodiscard]] bool expects_damage() const { return expects_damage_; }
+  [[nodiscard]] BucketDamage& damage() { return damage_; }
+  // Within this time the writer of `history` has read each of its objects, if the bucket works.
+  [[nodiscard]] Duration CheckPeriod(const archive::HistoryId& history) const;
+  // Restores the entry `index` from any full backup that serves.
+  void RestoreDespiteDamage(const archive::HistoryId& history, LogIndex index);
   // Restores a drawn point of some intervals, and the end of the last one.
   void RestoreDrawnPoints();
   // Why the last command of `cluster` cannot be restored; empty if it can.
@@ -90,6 +107,9 @@ class ArchiveCheck {
   std::map<std::string, std::uint64_t> content_hashes_;  // of all objects that ever existed
   std::map<archive::HistoryId, LogIndex> log_ends_;      // of the histories that ever had a log object
   std::map<archive::HistoryId, LogIndex> full_ends_;
+  BucketDamage damage_;
+  bool expects_damage_ = false;
+  bool may_be_full_ = false;
   bool is_rolled_back_ = false;
   // Histories that the rollback has left with entries of which the checkers know nothing, with their ends. A leader
   // that continues one vouches for it.

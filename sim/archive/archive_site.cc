@@ -29,19 +29,22 @@ archive::ArchiverOptions ArchiverOptionsOf(const RunOptions& options) {
           .survey_interval = millis(options.archive_survey_ms),
           .log_object_bytes = options.archive_object_bytes,
           .full_step_bytes = options.archive_object_bytes,
-          .delete_step_objects = kDeleteStepObjects};
+          .delete_step_objects = kDeleteStepObjects,
+          .merge_objects = options.archive_merge_objects};
 }
 
 ArchiveSite::ArchiveSite(io::World& world, const RunOptions& options, Histories& histories, Verdict& verdict,
                          Probes& probes)
     : keys_(MakeKeys(options.archive != 0 ? options.archive_keys : 0)),
       bucket_(world),
-      check_(world, options, bucket_, keys_, histories, verdict, probes) {}
+      check_(world, options, bucket_, keys_, histories, verdict, probes) {
+  bucket_.SetVersioned(options.archive_versioned != 0);
+}
 
 archive::Bucket ArchiveSite::Connect(io::SimMachine& machine) {
   archive::Bucket bucket{*connections_.emplace_back(bucket_.Connect(machine.node(), machine.disk().files())),
                          std::nullopt};
-  if (!keys_.empty()) bucket.key = keys_[machine.node().value() % keys_.size()];
+  if (!keys_.empty() && machine.node() != keyless_) bucket.key = keys_[machine.node().value() % keys_.size()];
   return bucket;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,11 +26,15 @@ class ArchiveSite {
   // For the process that is starting on `machine`.
   [[nodiscard]] archive::Bucket Connect(io::SimMachine& machine);
 
+  // From its next start on, the configuration of this machine lacks the key.
+  void SetKeyless(std::optional<NodeId> machine) { keyless_ = machine; }
+
   [[nodiscard]] io::SimBucket& bucket() { return bucket_; }
   [[nodiscard]] ArchiveCheck& check() { return check_; }
 
  private:
   const std::vector<archive::Key> keys_;
+  std::optional<NodeId> keyless_;
   io::SimBucket bucket_;
   std::vector<std::unique_ptr<io::ObjectStore>> connections_;  // they outlive the jobs that a crash leaves behind
   ArchiveCheck check_;

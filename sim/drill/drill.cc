@@ -49,7 +49,7 @@ void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
     case 7: return options_.learners != 0 ? PromoteLearner() : ChangeConfiguration();
     case 8: return SetFeature(leader);
     case 9: return ForceSingleVoter(leader);
-    case 10: return MakeMistakes(leader);
+    case 10: return options_.archive != 0 ? TakeBackup(leader) : MakeMistakes(leader);
     case 11: return options_.archive != 0 ? RepairBucket(leader) : MakeMistakes(leader);
     case 12:
     case 13:
@@ -115,6 +115,23 @@ void Drill::Transfer(NodeId leader) {
   }
   if (!Control(leader, *target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(*target), "lead")) return;
   await_([&] { return cluster_.Leader() == target; }, kOrderTimeout, Name(*target) + " does not become the leader");
+}
+
+void Drill::TakeBackup(NodeId leader) {
+  const auto node = DrawFrom(survivors_);
+  if (!node) return;
+  world_.Note("the operator asks " + Name(*node) + " for a full backup");
+  probes_.Hit(Probe::k_drill_backup);
+  const io::SimBucket::Objects before = cluster_.archive().bucket().objects();
+  if (!Get(*node, "/v1/ctrl/trigger_backup")) return;
+  const auto leads = [&] { return cluster_.Leader() == leader; };
+  const auto is_done = [&] { return !leads() || !cluster_.ArchiveStatusOf(leader).is_full_ordered; };
+  if (!await_(is_done, kArchiveTimeout, Name(leader) + " does not finish the backup")) return;
+  const auto is_new = [&](const auto& object) {
+    return archive::ParseFullName(object.first) && !before.contains(object.first);
+  };
+  await_([&] { return !leads() || std::ranges::any_of(cluster_.archive().bucket().objects(), is_new); }, Duration(),
+         Name(leader) + " reports a backup that the bucket lacks");
 }
 
 void Drill::TakeSnapshot() {

@@ -52,6 +52,7 @@ class Drill {
   bool AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint);
   void Transfer(NodeId leader);
   void TakeSnapshot();
+  void TakeBackup(NodeId leader);
   void MakeRoom();
   void SetFeature(NodeId leader);
   void RepairBucket(NodeId leader);

@@ -116,7 +116,7 @@ io::SimBucket::Objects Experiment::GoUntilRollback() {
   Form();
   BeginFaults();
   RunFor(Millis(options_.restore_after_ms + options_.restore_lag_ms));
-  return cluster_.archive().bucket().objects();
+  return cluster_.archive().check().damage().SoundObjects();
 }
 
 LostCluster Experiment::GoUntilLoss() {
@@ -375,9 +375,38 @@ void Experiment::Obey() {
   if (options_.inspection != 0 && !Over()) drill.Inspect(liveness_.Core(), verdict_);
 }
 
+void Experiment::AwaitRestorable() {
+  ArchiveCheck& check = cluster_.archive().check();
+  const Instant began = world_.now();
+  for (Duration period; !Over(); RunFor(Millis(options_.archive_upload_ms))) {
+    const auto leader = cluster_.Leader();
+    const archive::ArchiveStatus status = leader ? cluster_.ArchiveStatusOf(*leader) : archive::ArchiveStatus();
+    if (status.history && check.expects_damage()) period = std::max(period, check.CheckPeriod(*status.history));
+    if (status.is_writer && status.restorable) {
+      const LogIndex claim = status.restorable->index;
+      const bool is_true = check.damage().RestorableEnd(status.history.value()) >= claim;
+      if (!is_true && world_.now() >= began + period)
+        return verdict_.Broken(kClaimIsRestorable,
+                               Name(*leader) + " vouches for entry " + std::to_string(claim.value()));
+      if (is_true && claim >= check.LastWrite(status.history->cluster) && status.lag == Duration() &&
+          status.error.empty())
+        return check.RestoreDespiteDamage(*status.history, claim);
+    }
+    if (world_.now() > began + period + kArchivePatience)
+      return verdict_.NotLive(kArchiveCatchesUp, "no leader vouches for the last write: " + status.error);
+  }
+}
+
 void Experiment::CheckArchive() {
   if (Over() || options_.archive == 0) return;
   ArchiveCheck& check = cluster_.archive().check();
+  AwaitRestorable();
+  if (Over()) return;
+  if (check.expects_damage()) {
+    world_.Note("in the bucket, " + check.damage().Strike(cluster_.ArchiveStatusOf(cluster_.Leader().value()).history));
+    AwaitRestorable();
+    return probes_.Hit(Probe::k_archive_repaired);
+  }
   std::string missing;
   const auto has_caught_up = [&] {
     const auto leader = cluster_.Leader();

@@ -94,6 +94,8 @@ class Experiment {
   void Obey();
   // With a healthy bucket the archive reaches the end of the history, and any point of it can be restored.
   void CheckArchive();
+  // Until the leader rightly calls the last write restorable.
+  void AwaitRestorable();
 
   const RunOptions options_;
   const RunExtras extras_;

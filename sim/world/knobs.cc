@@ -34,6 +34,7 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"archive.page_objects", &archive::knobs.page_objects, Shrunk(1, 4)},
     {"archive.shipped_entries_max", &archive::knobs.shipped_entries_max, Shrunk(2, 16)},
     {"archive.decompress_bytes_max", &archive::knobs.decompress_bytes_max, Shrunk(16, 2000)},
+    {"archive.scan_step_bytes", &archive::knobs.scan_step_bytes, Shrunk(500, 8000)},
     {"archive.request_batch_bytes", &archive::knobs.request_batch_bytes, Shrunk(1, 1000)},
     {"replay.parsed_batch_bytes", &replay::knobs.parsed_batch_bytes, Shrunk(1, 2000)},
     {"replay.arena_bytes_max", &replay::knobs.arena_bytes_max, Shrunk(0, 2000)},

@@ -67,6 +67,8 @@ constexpr std::array kFields = {
     FIELD(archive_retention_ms),
     FIELD(archive_keep_bytes),
     FIELD(archive_object_bytes),
+    FIELD(archive_merge_objects),
+    FIELD(archive_versioned),
     FIELD(snapshot_chunk_bytes),
     FIELD(mixed_chunks),
     FIELD(snapshot_rate_bytes),

@@ -108,6 +108,8 @@ struct RunOptions {
   std::uint64_t archive_retention_ms = 4000;
   std::uint64_t archive_keep_bytes = 1 << 30;    // of the log, while the archive lacks them
   std::uint64_t archive_object_bytes = 8 << 20;  // of entries in one object, and of one step of a full backup
+  std::uint64_t archive_merge_objects = 256;
+  std::uint64_t archive_versioned = 0;  // 1: deletions in the bucket leave markers
 
   // Phases.
   std::uint64_t fault_ms = 8000;

@@ -236,6 +236,9 @@ void DeriveArchive(OptionDraws& draw, RunOptions& o) {
   o.archive_survey_ms = o.archive_upload_ms * draw.Between("archive_survey_ms", 2, 8);
   o.archive_full_ms = draw.Between("archive_full_ms", 700, 5000);
   o.archive_retention_ms = o.archive_full_ms + draw.Between("archive_retention_ms", 0, 5000);
+  if (draw.Chance("archive_merge_objects", 800'000))
+    o.archive_merge_objects = draw.Between("archive_merge_objects", 1, 5);
+  o.archive_versioned = draw.Between("archive_versioned", 0, 1);
   if (draw.Chance("archive_full_entries", 200'000))
     o.archive_full_entries = draw.Between("archive_full_entries", 20, 200);
   if (draw.Chance("archive_keep_bytes", 250'000)) o.archive_keep_bytes = draw.Between("archive_keep_bytes", 1, 20'000);

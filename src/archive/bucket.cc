@@ -1,6 +1,8 @@
 #include "archive/bucket.h"
 
 #include <algorithm>
+#include <map>
+#include <ranges>
 
 #include "archive/knobs.h"
 #include "common/result.h"
@@ -15,21 +17,40 @@ std::string BehindFolder(const auto& folder) {
   return name;
 }
 
-// The folders below `prefix` that `parse` knows, from the name `position` on.
+// A larger page would make the store pass the delete markers of the next folder, so it grows only among other objects.
+constexpr std::size_t kOthersPerPageObject = 4;
+
+// The folders below `prefix` that `parse` knows, from the name `position` on, each with its first object.
 template <class Folder>
-io::Result<std::vector<Folder>> ListFolders(io::ObjectStore& store, const std::string& prefix, std::string position,
-                                            std::optional<Folder> (*parse)(std::string_view)) {
-  std::vector<Folder> folders;
-  while (true) {
-    ASSIGN_OR_RETURN(const auto next, store.List(prefix, position, 1));
-    if (next.empty()) return folders;
-    const std::optional<Folder> folder = parse(next.front().name);
-    if (folder) folders.push_back(*folder);
-    position = folder ? BehindFolder(*folder) : next.front().name;
+io::Result<std::map<Folder, std::string>> ListFolders(io::ObjectStore& store, const std::string& prefix,
+                                                      std::string position,
+                                                      std::optional<Folder> (*parse)(std::string_view),
+                                                      const OnObject& on_other) {
+  std::map<Folder, std::string> folders;
+  for (std::size_t others = 0;;) {
+    const std::size_t count = std::min(1 + others / kOthersPerPageObject, knobs.page_objects);
+    ASSIGN_OR_RETURN(const auto page, store.List(prefix, position, count));
+    if (page.empty()) return folders;
+    for (const io::ObjectInfo& object : page) {
+      const std::optional<Folder> folder = parse(object.name);
+      position = folder ? BehindFolder(*folder) : object.name;
+      others = folder ? 0 : others + 1;
+      if (folder) {
+        folders.emplace(*folder, object.name);
+        break;
+      }
+      if (on_other) on_other(object);
+    }
   }
 }
 
 }  // namespace
+
+const Key* Bucket::KeyOf(const HistoryId& history) const {
+  if (key && key->id() == history.key_id) return &*key;
+  const auto found = std::ranges::find_if(more_keys, [&](const Key& one) { return one.id() == history.key_id; });
+  return found == more_keys.end() ? nullptr : &*found;
+}
 
 io::Result<void> VisitObjects(io::ObjectStore& store, const std::string& prefix, std::string after,
                               const std::function<bool(const io::ObjectInfo&)>& visit) {
@@ -41,12 +62,30 @@ io::Result<void> VisitObjects(io::ObjectStore& store, const std::string& prefix,
 }
 
 io::Result<std::vector<HistoryId>> ListHistories(io::ObjectStore& store, ClusterId cluster,
-                                                 const std::optional<HistoryId>& after) {
-  return ListFolders(store, PrefixOf(cluster), after ? BehindFolder(*after) : "", ParseHistory);
+                                                 const std::optional<HistoryId>& after, const OnObject& on_other) {
+  ASSIGN_OR_RETURN(const auto folders,
+                   ListFolders(store, PrefixOf(cluster), after ? BehindFolder(*after) : "", ParseHistory, on_other));
+  std::vector<HistoryId> histories;
+  for (const auto& [history, first_object] : folders) {
+    if (first_object == TombstoneOf(history)) {
+      // A leader may go on in a history that an operator has deleted.
+      ASSIGN_OR_RETURN(const auto fulls, store.List(FullPrefixOf(history), "", 1));
+      if (fulls.empty()) continue;
+    }
+    histories.push_back(history);
+  }
+  return histories;
 }
 
-io::Result<std::vector<ClusterId>> ListClusters(io::ObjectStore& store) {
-  return ListFolders(store, "", "", ParseCluster);
+io::Result<std::vector<ClusterId>> ListClusters(io::ObjectStore& store, const OnObject& on_other) {
+  ASSIGN_OR_RETURN(const auto folders, ListFolders(store, "", "", ParseCluster, on_other));
+  const auto clusters = std::views::keys(folders);
+  return std::vector(clusters.begin(), clusters.end());
+}
+
+std::optional<FullBackup> FullOf(const io::ObjectInfo& object) {
+  const auto full = ParseFullName(object.name);
+  return full ? full : ParseRequestsName(object.name);
 }
 
 std::vector<FullBackup> CompleteFullBackups(const std::vector<io::ObjectInfo>& objects) {
@@ -71,6 +110,10 @@ io::Result<std::vector<io::ObjectInfo>> ListFullFolder(io::ObjectStore& store, c
 
 std::unexpected<io::Error> Corrupt(const std::string& name, const std::string& cause) {
   return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "the object '" + name + "' is corrupt: " + cause});
+}
+
+bool IsLost(const io::Error& error) {
+  return error.kind == io::ErrorKind::kNotFound || error.kind == io::ErrorKind::kCorrupt;
 }
 
 }  // namespace metasrv::archive

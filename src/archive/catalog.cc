@@ -1,70 +1,75 @@
 #include "archive/catalog.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "archive/bucket.h"
 #include "archive/lineage.h"
+#include "archive/object_reader.h"
+#include "common/result.h"
 
 namespace metasrv::archive {
 namespace {
 
 constexpr std::uint64_t kSeqStride = 1'000'000'000'000;
 
-// One history while it is listed.
-struct Listing {
-  History history;
-  std::vector<io::ObjectInfo> full_folder;
-  std::vector<LogObject> logs;
-
-  // False for a foreign object.
-  bool Add(const io::ObjectInfo& object) {
-    if (const auto log = ParseLogName(object.name)) {
-      logs.push_back(*log);
-      history.log_end = log->last;
-      if (object.modified) history.uploads.push_back({log->last, *object.modified});
-      history.seq_max = std::max(history.seq_max, log->last.seq);
-    } else if (const auto full = ParseFullName(object.name); full || ParseRequestsName(object.name)) {
-      full_folder.push_back(object);
-      history.seq_max = std::max(history.seq_max, full ? full->at.seq : 0);
-    } else {
-      return false;
-    }
-    ++history.objects;
-    history.bytes += object.size;
-    return true;
-  }
-};
-
-void Extend(Mark& to, const Mark& mark) {
+void Advance(Mark& to, const Mark& mark) {
   const WallMillis time = std::max(to.time, mark.time);
   if (mark.index >= to.index) to = mark;
   to.time = time;
 }
 
-// Log objects ascend by their last entries. They may overlap, because two leaders may have written at once.
-Interval IntervalFrom(const FullBackup& full, const std::vector<LogObject>& logs) {
-  Interval interval{{full}, {}, full.at};
-  for (const LogObject& log : logs) {
-    if (log.last.index <= interval.to.index || log.first > interval.to.index.Next()) continue;
-    interval.logs.push_back(log);
-    Extend(interval.to, log.last);
-  }
-  return interval;
-}
-
-std::vector<Interval> IntervalsOf(const Listing& listing) {
+std::vector<Interval> IntervalsOf(const std::vector<FullBackup>& fulls, const ListedLogs& logs) {
   std::vector<Interval> intervals;
-  for (const FullBackup& full : CompleteFullBackups(listing.full_folder)) {
+  for (const FullBackup& full : fulls) {
     if (intervals.empty() || full.at.index > intervals.back().to.index) {
-      intervals.push_back(IntervalFrom(full, listing.logs));
-      continue;
+      intervals.emplace_back(Interval{{full}, {}, full.at}).Extend(logs);
+    } else {
+      intervals.back().Add(full);
     }
-    intervals.back().fulls.push_back(full);
-    Extend(intervals.back().to, full.at);
   }
   return intervals;
+}
+
+io::Result<History> ReadHistory(io::ObjectStore& store, const HistoryId& id, const OnObject& on_foreign,
+                                const std::function<void()>& on_log) {
+  ASSIGN_OR_RETURN(const auto full_folder, ListFullFolder(store, id));
+  const std::vector<FullBackup> fulls = CompleteFullBackups(full_folder);
+  const LogIndex from = fulls.empty() ? LogIndex() : fulls.front().at.index;
+  ASSIGN_OR_RETURN(const ListedLogs logs, ListLogs(store, id, from, {}, on_foreign, on_log));
+  History history;
+  history.id = id;
+  history.intervals = IntervalsOf(fulls, logs);
+  const auto count = [&history](const Mark& mark, std::uint64_t bytes) {
+    ++history.objects;
+    history.bytes += bytes;
+    history.seq_max = std::max(history.seq_max, mark.seq);
+  };
+  for (const io::ObjectInfo& object : full_folder) {
+    const auto full = FullOf(object);
+    full ? count(full->at, object.size) : on_foreign(object);
+  }
+  for (const auto& [log, bytes, stored_at] : logs) {
+    count(log.last, bytes);
+    history.log_end = log.last;
+    if (stored_at) history.uploads.push_back({log.last, *stored_at, log.tier == Tier::kMerged});
+  }
+  return history;
+}
+
+// Whether `earlier` now includes `later`. A new key's history has log objects from before its first full backup.
+io::Result<bool> Append(const Bucket& bucket, Interval& earlier, const Interval& later) {
+  const HistoryId& before = earlier.fulls.back().history;
+  const HistoryId& next = later.history();
+  const bool follows = next.cluster == before.cluster && next.ordinal == before.ordinal + 1;
+  if (!follows || next.reason != Reason::kRekey || !CheckKey(bucket, before) || !CheckKey(bucket, next)) return false;
+  ASSIGN_OR_RETURN(const ListedLogs logs, ListLogs(bucket.store, next, earlier.to.index));
+  Interval joined = earlier;
+  joined.Extend(logs);
+  if (joined.to.index < later.to.index || later.from().index < earlier.fulls.back().at.index) return false;
+  for (const FullBackup& full : later.fulls) joined.Add(full);
+  earlier = std::move(joined);
+  return true;
 }
 
 bool Precedes(const Mark& mark, const Target& target) {
@@ -81,28 +86,47 @@ bool Holds(const Interval& interval, const Target& target) {
 
 }  // namespace
 
+void Interval::Extend(const ListedLogs& listed) {
+  for (const LogObject& log : ChainAfter(to.index, listed)) Advance(to, logs.emplace_back(log).last);
+}
+
+void Interval::Add(const FullBackup& full) { Advance(to, fulls.emplace_back(full).at); }
+
 io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const std::function<void(std::uint64_t)>& on_progress) {
   Catalog catalog;
-  std::map<HistoryId, Listing> listings;
   std::uint64_t count = 0;
-  const auto listed = VisitObjects(store, "", "", [&](const io::ObjectInfo& object) {
-    const auto history = ParseHistory(object.name);
-    if (const auto origin = history ? std::nullopt : ParseOriginName(object.name)) {
-      catalog.origins.emplace(origin->cluster, *origin);
-    } else if (!history || !listings[*history].Add(object)) {
-      ++catalog.foreign_objects;
-    }
+  const auto advance = [&] {
     if (on_progress) on_progress(++count);
-    return true;
-  });
-  if (!listed) return std::unexpected(listed.error());
-  for (auto& [id, listing] : listings) {
-    if (listing.history.objects == 0) continue;
-    listing.history.id = id;
-    listing.history.intervals = IntervalsOf(listing);
-    catalog.histories.push_back(std::move(listing.history));
+  };
+  const OnObject on_other = [&](const io::ObjectInfo& object) {
+    const auto origin = ParseOriginName(object.name);
+    if (origin) catalog.origins.emplace(origin->cluster, *origin);
+    if (!origin) ++catalog.foreign_objects;
+    advance();
+  };
+  ASSIGN_OR_RETURN(const auto clusters, ListClusters(store, on_other));
+  for (const ClusterId cluster : clusters) {
+    ASSIGN_OR_RETURN(const auto ids, ListHistories(store, cluster, std::nullopt, on_other));
+    for (const HistoryId& id : ids) {
+      ASSIGN_OR_RETURN(History history, ReadHistory(store, id, on_other, advance));
+      if (history.objects > 0) catalog.histories.push_back(std::move(history));
+    }
   }
   return catalog;
+}
+
+io::Result<Interval> JoinAcrossKeys(const Bucket& bucket, const Catalog& catalog, const Interval& interval) {
+  std::optional<Interval> joined;
+  bool has_it = false;
+  for (const History& history : catalog.histories) {
+    for (const Interval& next : history.intervals) {
+      ASSIGN_OR_RETURN(const bool is_joined, joined ? Append(bucket, *joined, next) : false);
+      if (!is_joined && has_it) return std::move(joined).value();
+      if (!is_joined) joined = next;
+      has_it = has_it || &next == &interval;
+    }
+  }
+  return std::move(joined).value();
 }
 
 std::optional<Mark> UnreachableEnd(const History& history) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "archive/log_listing.h"
 #include "archive/names.h"
 #include "io/object_store.h"
 
@@ -19,12 +20,18 @@ struct Interval {
 
   [[nodiscard]] const HistoryId& history() const { return fulls.front().history; }
   [[nodiscard]] const Mark& from() const { return fulls.front().at; }
+
+  // Adds those of `listed` that continue it.
+  void Extend(const ListedLogs& listed);
+  // Requires: it reaches `full`, which follows its other ones.
+  void Add(const FullBackup& full);
 };
 
 // A log object, and the store's time of its upload.
 struct Upload {
   Mark last;
   WallMillis stored_at;
+  bool is_merged = false;  // it stands for all uploads since the previous one
 };
 
 struct History {
@@ -33,7 +40,7 @@ struct History {
   std::vector<Interval> intervals;
   std::optional<Mark> log_end;  // of its newest log object, also if no interval reaches that
   std::vector<Upload> uploads;  // ascending; empty if the store tells no times
-  std::uint64_t objects = 0;
+  std::uint64_t objects = 0;    // from the first full backup on
   std::uint64_t bytes = 0;
   std::uint64_t seq_max = 0;  // that any of its objects records
 };
@@ -42,12 +49,17 @@ struct History {
 struct Catalog {
   std::vector<History> histories;       // by cluster, and oldest first
   std::map<ClusterId, Origin> origins;  // release b26aab3 stores none
-  std::uint64_t foreign_objects = 0;    // whose names this version does not know
+  std::uint64_t foreign_objects = 0;    // that the listing has met, and whose names this version does not know
 };
 
 // `on_progress` is told the number of objects so far. Needs no key.
 [[nodiscard]] io::Result<Catalog> ReadCatalog(io::ObjectStore& store,
                                               const std::function<void(std::uint64_t)>& on_progress = {});
+
+// `interval`, continued in both directions across the changes of the key that have cost no entry, as far as `bucket`
+// has the keys.
+[[nodiscard]] io::Result<Interval> JoinAcrossKeys(const Bucket& bucket, const Catalog& catalog,
+                                                  const Interval& interval);
 
 // The point to restore: the last entry that is not later than `time`, the entry `index`, or with neither the end.
 struct Target {

@@ -107,10 +107,18 @@ std::string PrefixOf(const HistoryId& history) {
 
 std::string OriginPrefixOf(ClusterId cluster) { return PrefixOf(cluster) + "0000000000-origin/"; }
 std::string FullPrefixOf(const HistoryId& history) { return PrefixOf(history) + "full/"; }
-std::string LogPrefixOf(const HistoryId& history) { return PrefixOf(history) + "log/"; }
+std::string TombstoneOf(const HistoryId& history) { return PrefixOf(history) + "deleted"; }
 
-std::string BeforeLogAt(const HistoryId& history, LogIndex index) {
-  return LogPrefixOf(history) + Sortable(index.value());
+std::string LogPrefixOf(const HistoryId& history, Tier tier) {
+  return PrefixOf(history) + (tier == Tier::kRecent ? "log/recent/" : tier == Tier::kMerged ? "log/merged/" : "log/0");
+}
+
+// No folder has more than 1,000 indexes or subfolders.
+std::string BeforeLogAt(const HistoryId& history, Tier tier, LogIndex index) {
+  const std::string digits = Sortable(index.value());
+  if (tier == Tier::kFlat) return PrefixOf(history) + "log/" + digits;
+  return LogPrefixOf(history, tier) + digits.substr(0, 11) + "/" + digits.substr(11, 3) + "/" + digits.substr(14, 3) +
+         "/" + digits;
 }
 
 std::string NameOf(const Origin& origin) {
@@ -122,8 +130,9 @@ std::string NameOf(const Origin& origin) {
 }
 
 std::string NameOf(const LogObject& log) {
-  return BeforeLogAt(log.history, log.last.index) + "-" + std::to_string(log.first.value()) + "-" +
-         TimeTermSeq(log.last) + "-" + Hex64(log.tag) + Suffix(log.history, "log");
+  const std::string stored_at = log.tier == Tier::kMerged ? "-" + std::to_string(log.stored_at.value()) : "";
+  return BeforeLogAt(log.history, log.tier, log.last.index) + "-" + std::to_string(log.first.value()) + "-" +
+         TimeTermSeq(log.last) + "-" + Hex64(log.tag) + stored_at + Suffix(log.history, "log");
 }
 
 std::string NameOf(const FullBackup& full) { return StemOf(full) + Suffix(full.history, "jsonl"); }
@@ -154,14 +163,17 @@ std::optional<Origin> ParseOriginName(std::string_view name) {
 }
 
 std::optional<LogObject> ParseLogName(std::string_view name) {
-  Fields fields(name);
   LogObject log;
-  log.history = fields.History();
-  fields.Word();
+  log.history = Fields(name).History();
+  const std::size_t folders_end = name.rfind('/') + 1;
+  const std::string_view folders = name.substr(0, folders_end);
+  log.tier = folders.ends_with("/log/") ? Tier::kFlat : folders.contains("/merged/") ? Tier::kMerged : Tier::kRecent;
+  Fields fields(name.substr(folders_end));
   const LogIndex last(fields.Number(kDecimal));
   log.first = LogIndex(fields.Number(kDecimal));
   log.last = fields.MarkAt(last);
   log.tag = fields.Number(kHex);
+  if (log.tier == Tier::kMerged) log.stored_at = WallMillis(fields.Number(kDecimal));
   return IsUsable(last) && log.first <= last && NameOf(log) == name ? std::optional(log) : std::nullopt;
 }
 

@@ -42,12 +42,22 @@ struct Mark {
   friend bool operator==(const Mark&, const Mark&) = default;
 };
 
+// The folder of a log object. In a bucket with versioning a listing pays for every deleted object that it passes, so
+// the many objects that are soon merged have a folder of their own.
+enum class Tier : std::uint8_t {
+  kRecent,
+  kMerged,
+  kFlat,  // format 1, which release b26aab3 writes
+};
+
 // Entries [first, last.index].
 struct LogObject {
   HistoryId history;
   LogIndex first;
   Mark last;              // its time is that of the newest command; 0 if the history has had none
   std::uint64_t tag = 0;  // random, so that no name is used for two contents
+  Tier tier = Tier::kRecent;
+  WallMillis stored_at{};  // kMerged: the store's time of the last object in it; 0: not known
 };
 
 // The state after an entry. It consists of two objects: the V004 backup, and the known requests (requests.h).
@@ -86,9 +96,12 @@ struct Origin {
 [[nodiscard]] std::string PrefixOf(const HistoryId& history);
 [[nodiscard]] std::string OriginPrefixOf(ClusterId cluster);  // before all histories
 [[nodiscard]] std::string FullPrefixOf(const HistoryId& history);
-[[nodiscard]] std::string LogPrefixOf(const HistoryId& history);
-// The names of the log objects that end at or after `index` are greater than this, and no others of the history.
-[[nodiscard]] std::string BeforeLogAt(const HistoryId& history, LogIndex index);
+// Of the names of the log objects in `tier`.
+[[nodiscard]] std::string LogPrefixOf(const HistoryId& history, Tier tier);
+// The names of the log objects that end at or after `index` are greater than this, and no others of the tier.
+[[nodiscard]] std::string BeforeLogAt(const HistoryId& history, Tier tier, LogIndex index);
+// An empty object that precedes all others of a deleted history, so that no listing must pass their delete markers.
+[[nodiscard]] std::string TombstoneOf(const HistoryId& history);
 
 [[nodiscard]] std::string NameOf(const Origin& origin);
 [[nodiscard]] std::string NameOf(const LogObject& log);

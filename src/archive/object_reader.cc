@@ -13,29 +13,34 @@
 namespace metasrv::archive {
 namespace {
 
+constexpr std::size_t kStep = ChunkCipher::kChunkBytes + ChunkCipher::kTagBytes;
 constexpr std::size_t kVarintBytesMax = 10;
 constexpr std::size_t kDecompressBytesMin = 4096;
 
 }  // namespace
 
 io::Result<void> CheckKey(const Bucket& bucket, const HistoryId& history) {
-  const auto given = bucket.key_id();
-  if (given == history.key_id) return {};
+  if (history.key_id ? bucket.KeyOf(history) != nullptr : !bucket.key || bucket.allows_unencrypted) return {};
   std::string text = "history " + ShortName(history);
   if (!history.key_id) {
-    text += " is not encrypted, so the key cannot authenticate it; omit the key file to read it";
+    text += " is not encrypted, so the key cannot authenticate it; omit the key file or add --allow-unencrypted";
   } else {
-    text += " is encrypted with the key " + KeyIdText(*history.key_id) +
-            (given ? ", and the given key is " + KeyIdText(*given) : "") +
-            "; pass the file that backup.key_file named when it was written";
+    text += " is encrypted with the key " + KeyIdText(*history.key_id);
+    if (bucket.key) text += ", and the given key is " + KeyIdText(bucket.key->id());
+    for (const Key& key : bucket.more_keys) text += " or " + KeyIdText(key.id());
+    text += "; pass the file that backup.key_file named when it was written";
   }
   return std::unexpected(io::Error{io::ErrorKind::kIncompatible, std::move(text)});
 }
 
-ObjectReader::ObjectReader(const Bucket& bucket, const HistoryId& history, std::string name)
-    : bucket_(bucket), history_(history), name_(std::move(name)), zstd_(ZSTD_createDCtx(), ZSTD_freeDCtx) {
+ObjectReader::ObjectReader(const Bucket& bucket, const HistoryId& history, std::string name, std::size_t fetch_bytes)
+    : bucket_(bucket),
+      history_(history),
+      name_(std::move(name)),
+      fetch_bytes_(std::clamp(fetch_bytes / kStep * kStep, kStep, kFetchBytes)),
+      zstd_(ZSTD_createDCtx(), ZSTD_freeDCtx) {
   CHECK(zstd_ != nullptr);
-  if (bucket.key) cipher_.emplace(*bucket.key, name_);
+  if (const Key* key = bucket.KeyOf(history)) cipher_.emplace(*key, name_);
 }
 
 io::Result<std::optional<std::string_view>> ObjectReader::NextLine() {
@@ -68,6 +73,15 @@ io::Result<bool> ObjectReader::NextRecord(google::protobuf::MessageLite& record)
   return true;
 }
 
+io::Result<bool> ObjectReader::Skip(std::size_t bytes) {
+  for (std::size_t skipped = 0; skipped < bytes; content_read_ = content_.size()) {
+    ASSIGN_OR_RETURN(const bool has_more, Need(1));
+    if (!has_more) return false;
+    skipped += unread().size();
+  }
+  return true;
+}
+
 io::Result<bool> ObjectReader::Need(std::size_t bytes) {
   if (bytes > kContentBytesMax) return Corrupt(name_, "a line or record exceeds the limit of 1 GiB");
   while (unread().size() < bytes) {
@@ -97,16 +111,15 @@ io::Result<void> ObjectReader::Decompress() {
 
 io::Result<void> ObjectReader::Fetch() {
   RETURN_IF_ERROR(CheckKey(bucket_, history_));
-  ASSIGN_OR_RETURN(auto bytes, bucket_.store.Get(name_, fetched_bytes_, kFetchBytes));
+  ASSIGN_OR_RETURN(auto bytes, bucket_.store.Get(name_, fetched_bytes_, fetch_bytes_));
   fetched_bytes_ += bytes.size();
-  is_fetched_ = bytes.size() < kFetchBytes;
+  is_fetched_ = bytes.size() < fetch_bytes_;
   compressed_read_ = 0;
   if (!cipher_) {
     compressed_ = std::move(bytes);
     return {};
   }
   compressed_.clear();
-  constexpr std::size_t kStep = ChunkCipher::kChunkBytes + ChunkCipher::kTagBytes;
   const std::size_t chunks = bytes.size() / kStep + (is_fetched_ ? 1 : 0);
   for (std::size_t i = 0; i < chunks; ++i) {
     if (!cipher_->Decrypt(std::string_view(bytes).substr(i * kStep, kStep), compressed_)) {

@@ -17,22 +17,24 @@ namespace metasrv::archive {
 
 // Of one line or record, and of all records of a log object.
 inline constexpr std::size_t kContentBytesMax = std::size_t{1} << 30U;
-// An object is fetched in ranges of this size.
+// An object is fetched in ranges of at most this size.
 inline constexpr std::size_t kFetchBytes = 64 * (ChunkCipher::kChunkBytes + ChunkCipher::kTagBytes);
 
 // Reads the content of one object as lines or as records, in memory that does not depend on the object's size. The
 // checksum is at the end: what was read is valid only once the end has been reported.
 //
-// Errors: those of the store; kCorrupt; kIncompatible when the bucket's key is not that of the history.
+// Errors: those of the store; kCorrupt; kIncompatible when the bucket lacks the history's key.
 class ObjectReader {
  public:
-  // `bucket` outlives the reader.
-  ObjectReader(const Bucket& bucket, const HistoryId& history, std::string name);
+  // `bucket` outlives the reader. `fetch_bytes` is rounded to whole chunks.
+  ObjectReader(const Bucket& bucket, const HistoryId& history, std::string name, std::size_t fetch_bytes = kFetchBytes);
 
   // Without its "\n"; valid until the next call. None at the end.
   [[nodiscard]] io::Result<std::optional<std::string_view>> NextLine();
   // False at the end.
   [[nodiscard]] io::Result<bool> NextRecord(google::protobuf::MessageLite& record);
+  // Passes over at least `bytes`. False at the end.
+  [[nodiscard]] io::Result<bool> Skip(std::size_t bytes);
 
   [[nodiscard]] const std::string& name() const { return name_; }
 
@@ -46,6 +48,7 @@ class ObjectReader {
   const Bucket& bucket_;
   const HistoryId history_;
   const std::string name_;
+  const std::size_t fetch_bytes_;
   std::optional<ChunkCipher> cipher_;
   std::unique_ptr<ZSTD_DCtx_s, std::size_t (*)(ZSTD_DCtx_s*)> zstd_;
   std::uint64_t fetched_bytes_ = 0;

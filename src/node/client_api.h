@@ -99,11 +99,12 @@ struct MemberReport {
 struct NodeStatus {
   RaftStatus raft;
   std::optional<LogId> last_applied;
-  std::optional<LogId> committed;  // as the export reports it
-  std::optional<LogId> snapshot;   // what the durable state covers, once a flush or an install was made
-  RowCounts snapshot_rows;         // at that time
-  bool flushing = false;           // the state is being made durable
-  std::uint64_t flushed_rows = 0;  // changes of rows that flushes of this process made durable
+  std::optional<LogId> committed;   // as the export reports it
+  std::optional<LogId> snapshot;    // what the durable state covers, once a flush or an install was made
+  RowCounts snapshot_rows;          // at that time
+  bool flushing = false;            // the state is being made durable
+  std::uint64_t flushed_rows = 0;   // changes of rows that flushes of this process made durable
+  std::uint64_t backup_orders = 0;  // full backups that operators have ordered of this process
   std::uint64_t last_seq = 0;
   WallMillis log_time;       // no applied entry has a later one
   WallMillis next_log_time;  // of an entry that this node would propose now

@@ -327,6 +327,7 @@ NodeStatus Node::status() const {
   impl_->integrity.FillStatus(status);
   impl_->snapshots.FillStatus(status);
   impl_->startup.FillStatus(status);
+  impl_->operator_calls.FillStatus(status);
   return status;
 }
 

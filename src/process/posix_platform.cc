@@ -81,6 +81,7 @@ PosixPlatform::PosixPlatform(const server::Config& config, const server::MemoryP
   if (!config.backup.is_on()) return;
   lanes_.try_emplace(Lane::kArchiveLog, loop_, io::ThreadOptions{.name = "archive-log"});
   lanes_.try_emplace(Lane::kArchiveFull, loop_, io::ThreadOptions{.name = "archive-full", .in_background = true});
+  lanes_.try_emplace(Lane::kArchiveCheck, loop_, io::ThreadOptions{.name = "archive-check"});
 }
 
 // The admin routes have no background work before the node runs, so the start borrows their thread.
@@ -89,7 +90,7 @@ io::Aside& PosixPlatform::lane(Lane lane) { return lanes_.at(lane == Lane::kStar
 bool PosixPlatform::EndLanes() {
   const auto hangs = [this](Lane lane) { return lanes_.contains(lane) && !lanes_.at(lane).WaitIdle(kLaneTimeout); };
   if (hangs(Lane::kAdmin)) return false;
-  if (hangs(Lane::kArchiveLog) || hangs(Lane::kArchiveFull)) {
+  if (hangs(Lane::kArchiveLog) || hangs(Lane::kArchiveFull) || hangs(Lane::kArchiveCheck)) {
     server::LogWarn("archive: a call to its storage has not returned; stopping without it");
     return false;
   }

@@ -40,8 +40,9 @@ stores::Backend ScratchBackend(std::size_t table_bytes, std::size_t cache_bytes)
   return backend;
 }
 
-std::expected<std::unique_ptr<io::ObjectStore>, std::string> OpenStoreForReading(const std::string& url) {
-  ASSIGN_OR_RETURN(auto store, io::OpenObjectStore(url, RealBackend().files, io::ObjectAccess::kRead));
+std::expected<std::unique_ptr<io::ObjectStore>, std::string> OpenToolStore(const std::string& url,
+                                                                           io::ObjectAccess access) {
+  ASSIGN_OR_RETURN(auto store, io::OpenObjectStore(url, RealBackend().files, access));
   return ctl::WithPrefetchAndRetries(std::move(store), std::cerr);
 }
 
@@ -51,7 +52,7 @@ ctl::Backends RealBackends() {
   return {.open_directory = ctl::DirectoryOpener(RealBackend()),
           .scratch = ScratchBackend(ScratchTableBytes(), kScratchCacheBytes),
           .small_scratch = ScratchBackend(kSmallScratchBytes, kSmallScratchBytes),
-          .open_store = OpenStoreForReading,
+          .open_store = OpenToolStore,
           .sleep = [](Duration span) { std::this_thread::sleep_for(std::chrono::microseconds(span.micros())); }};
 }
 

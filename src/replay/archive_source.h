@@ -4,12 +4,13 @@
 
 #include "archive/bucket.h"
 #include "archive/catalog.h"
+#include "archive/log_reader.h"
 #include "replay/source.h"
 
 namespace metasrv::replay {
 
 // A full backup and the log objects after it.
-// Errors: those of ObjectReader; kCorrupt when a log object does not continue the entries before it.
+// Errors: those of ObjectReader and LogReader.
 class ArchiveSource final : public Source {
  public:
   // Both outlive the source.
@@ -19,14 +20,10 @@ class ArchiveSource final : public Source {
   io::Result<Chunk> Next() override;
 
  private:
-  [[nodiscard]] bool IsContinuedBy(const archive::LogContent& content, std::size_t known) const;
-
   const archive::Bucket& bucket_;
   const archive::Plan& plan_;
-  std::span<const archive::LogObject> logs_ = plan_.logs;                 // not yet read
+  archive::LogReader logs_{bucket_, plan_.logs, plan_.base.at.index, plan_.base.at.term};
   std::span<const archive::FullBackup> checkpoints_ = plan_.checkpoints;  // not yet reached
-  LogId last_;                                                            // that was read
-  WallMillis time_;                                                       // of the previous log object; 0: not known
 };
 
 }  // namespace metasrv::replay

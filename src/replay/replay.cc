@@ -16,15 +16,16 @@ namespace {
 constexpr std::size_t kMismatchesMax = 20;
 
 // Parses the chunks of a source and prefetches their rows, one chunk ahead of the caller.
-class LogReader {
+class ChunkReader {
  public:
-  LogReader(Source& source, ScratchState& state, io::Worker& worker) : source_(source), state_(state), worker_(worker) {
+  ChunkReader(Source& source, ScratchState& state, io::Worker& worker)
+      : source_(source), state_(state), worker_(worker) {
     ParseAhead();
     PrefetchAhead({});
   }
-  ~LogReader() { worker_.WaitForJobs(0); }
-  LogReader(const LogReader&) = delete;
-  LogReader& operator=(const LogReader&) = delete;
+  ~ChunkReader() { worker_.WaitForJobs(0); }
+  ChunkReader(const ChunkReader&) = delete;
+  ChunkReader& operator=(const ChunkReader&) = delete;
 
   // Gives the chunk's rows to the state. The result is valid until the next call, and empty at the end.
   [[nodiscard]] io::Result<ParsedLog*> Next() {
@@ -77,7 +78,7 @@ class Replayer {
       : until_(until), state_(state), observer_(observer) {}
 
   io::Result<void> ApplyAll(Source& source, io::Worker& reader) {
-    LogReader chunks(source, state_, reader);
+    ChunkReader chunks(source, state_, reader);
     while (!until_.index || EndOf(state_.machine().last_applied()) <= *until_.index) {
       ASSIGN_OR_RETURN(ParsedLog* const chunk, chunks.Next());
       ASSIGN_OR_RETURN(const bool goes_on, Add(*chunk));

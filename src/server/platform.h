@@ -38,6 +38,7 @@ enum class Lane : std::uint8_t {
   kAdmin,
   kArchiveLog,
   kArchiveFull,
+  kArchiveCheck,
 };
 
 enum class PortName : std::uint8_t { kRaft, kRaftTls, kAdmin, kMetrics, kClient };

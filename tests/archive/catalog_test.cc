@@ -72,8 +72,8 @@ TEST_F(Catalogs, IgnoreAFullBackupThatLacksOneOfItsObjects) {
 
 TEST_F(Catalogs, CountForeignObjectsAndMakeNoHistoryOfThem) {
   Put("README", "text");
-  Put(PrefixOf(HistoryNumber(2)) + "notes");
-  Put(LogPrefixOf(history) + "notes");
+  Put(FullPrefixOf(HistoryNumber(2)) + "notes");
+  Put(LogPrefixOf(history, Tier::kRecent) + "notes");
   Put(NameOf(NameLog(history, 1, 2, 3)), "12345");
   const Catalog catalog = List();
   EXPECT_EQ(catalog.foreign_objects, 3U);

@@ -109,7 +109,7 @@ void CheckLogByHand(const std::string& content, const std::string& value) {
   EXPECT_EQ(entries[3].membership().nodes_size(), 2);
 }
 
-void CheckByHand(const TestArchive& archive, const std::string& value) {
+void CheckByHand(const TestArchive& archive, const std::string& value, const std::string& log_folder) {
   const std::vector<std::string> names = archive.Names();
   ASSERT_EQ(names.size(), 3U);
   std::string key_id;
@@ -119,7 +119,7 @@ void CheckByHand(const TestArchive& archive, const std::string& value) {
   const std::string folder = "0{15}1/0{9}1-00000101-first" + (archive.bucket.key ? "-" + key_id : "");
   const std::string full = folder + "/full/0{19}3-1798113601000-1-2-[0-9a-f]{16}-[0-9a-f]{16}";
   const std::string patterns[] = {full + "\\.jsonl", full + "\\.requests",
-                                  folder + "/log/0{19}8-4-1798113603000-2-4-[0-9a-f]{16}\\.log"};
+                                  folder + log_folder + "0{19}8-4-1798113603000-2-4-[0-9a-f]{16}\\.log"};
   std::vector<std::string> contents;
   for (std::size_t i = 0; i < names.size(); ++i) {
     const std::regex pattern(patterns[i] + (archive.bucket.key ? "\\.zst\\.enc" : "\\.zst"));
@@ -155,7 +155,7 @@ TEST_P(Format, OfNewObjectsIsTheDocumentedOne) {
   std::string several_chunks;
   for (Prng random(1); several_chunks.size() < 150'000;) several_chunks += static_cast<char>(random.Next());
   WriteExample(archive_, several_chunks);
-  CheckByHand(archive_, several_chunks);
+  CheckByHand(archive_, several_chunks, "/log/recent/0{11}/000/000/");
 }
 
 TEST_P(Format, OfAStoredArchiveIsStillRestored) {
@@ -166,7 +166,7 @@ TEST_P(Format, OfAStoredArchiveIsStillRestored) {
     std::ifstream in(file.path(), std::ios::binary);
     archive_.Put(file.path().lexically_relative(root), {std::istreambuf_iterator<char>(in), {}});
   }
-  CheckByHand(archive_, "two");
+  CheckByHand(archive_, "two", "/log/");
   EXPECT_EQ(RecordsAt(archive_, {.index = LogIndex(4)}), "a=one lease=held ");
   EXPECT_EQ(RecordsAt(archive_, {.time = WallMillis(kNoon + 2999)}), "a=two lease=held ");
   EXPECT_EQ(RecordsAt(archive_, {}), "a=two b=three ");

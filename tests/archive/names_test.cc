@@ -68,11 +68,13 @@ RC_GTEST_PROP(Names, SortByHistoryAndThenByLastEntry, ()) {
   HistoryId other = AnyHistory();
   if (*rc::gen::arbitrary<bool>()) other.cluster = history.cluster;
   if (other.ordinal != history.ordinal) RC_ASSERT((PrefixOf(history) < PrefixOf(other)) == (history < other));
-  const LogObject a = AnyLogOf(history);
-  const LogObject b = AnyLogOf(history);
+  LogObject a = AnyLogOf(history);
+  LogObject b = AnyLogOf(history);
+  a.tier = b.tier = *rc::gen::element(Tier::kRecent, Tier::kMerged, Tier::kFlat);
+  RC_ASSERT(ParseLogName(NameOf(a)).value().tier == a.tier);
   if (a.last.index < b.last.index) RC_ASSERT(NameOf(a) < NameOf(b));
-  RC_ASSERT((NameOf(a) > BeforeLogAt(history, b.last.index)) == (a.last.index >= b.last.index));
-  RC_ASSERT(NameOf(a) > BeforeLogAt(history, a.last.index));
+  RC_ASSERT((NameOf(a) > BeforeLogAt(history, a.tier, b.last.index)) == (a.last.index >= b.last.index));
+  RC_ASSERT(NameOf(a) > BeforeLogAt(history, a.tier, a.last.index));
 }
 
 TEST(Names, OfFoldersStateTheReasonAndTheKey) {

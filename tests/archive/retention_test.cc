@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "archive/archiver/survey.h"
@@ -97,7 +98,7 @@ TEST_F(Retention, KeepsTheLastFullBackupBeforeThePeriodAndAllAfterIt) {
 TEST_F(Retention, DeletesExpiredHistoriesButNoNewerOneNoOtherClusterAndNoForeignObject) {
   NameSchedule(HistoryNumber(1, Reason::kFirst, 2), 10, 20);
   NameLog(HistoryNumber(4, Reason::kGap), 1, 2, 3);
-  Put(LogPrefixOf(HistoryNumber(1)) + "0-notes");
+  Put(LogPrefixOf(HistoryNumber(1), Tier::kRecent) + "0-notes");
   Put(FullPrefixOf(HistoryNumber(1)) + "notes");
   history = HistoryNumber(3, Reason::kGap);
   NameSchedule(history, 60, 90);
@@ -156,6 +157,33 @@ TEST_F(Retention, SurvivesASecondLeapOfTheClock) {
   NameSchedule(history, 70, 90);
   Expire(2 * kLeapMs);
   EXPECT_EQ(OldestIndex(), 50U);
+}
+
+TEST_F(Retention, OnAFullStorageGivesUpAllButTheLastFullBackupOldestFirst) {
+  NameSchedule(history, 10, 20);
+  history = HistoryNumber(2, Reason::kGap);
+  NameSchedule(history, 50, 60);
+  for (const std::uint64_t oldest : {20, 50, 60}) {
+    ASSERT_TRUE(ExpireOldest(*store, history).value());
+    EXPECT_EQ(OldestIndex(), oldest);
+  }
+  EXPECT_FALSE(ExpireOldest(*store, history).value());
+  EXPECT_EQ(List().histories.at(0).intervals.at(0).to.index, LogIndex(70));
+}
+
+TEST_F(Retention, LeavesATombstoneWhereDeletionsLeaveMarkers) {
+  objects.SetVersioned(true);
+  const HistoryId old = std::exchange(history, HistoryNumber(2, Reason::kGap));
+  NameSchedule(old, 10, 20);
+  NameSchedule(history, 60, 90);
+  while (
+      ExpireSome(*store, history, WallMillis(900), {Duration::Millis(kRetentionMs), Duration::Millis(kFullIntervalMs)})
+          .value()) {
+  }
+  EXPECT_EQ(Names().front(), TombstoneOf(old));
+  EXPECT_EQ(ListHistories(*store, old.cluster).value(), std::vector{history});
+  NameFull(old, 30, 300);
+  EXPECT_EQ(List().histories.size(), 2U);
 }
 
 // A leader that writes, begins histories and expires, at random.

@@ -28,7 +28,7 @@ TEST_F(Surveys, FindTheEndsOfTheNewestHistory) {
   const LogObject log = NameLog(newest, 11, 15, 150);
   const FullBackup last = NameFull(newest, 20, 200);  // ahead of the log
   ASSERT_TRUE(store->Delete(NameOf(NameFull(newest, 30, 300))));
-  Put(LogPrefixOf(newest) + "notes");
+  Put(LogPrefixOf(newest, Tier::kRecent) + "notes");
   Put(PrefixOf(history.cluster) + "notes");
   const Head head = Look().value();
   EXPECT_EQ(head.history, newest);

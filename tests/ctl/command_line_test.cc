@@ -222,7 +222,10 @@ TEST(CommandLine, AGlobalAddressServesTheSubcommandButTheEnvironmentDoesNot) {
 
 TEST(CommandLine, TheCommandsOfBackupAreNotThoseOfTheSameName) {
   EXPECT_EQ("file:///a", Parsed<BackupStatusCommand>({"backup", "status", "file:///a"}).url);
-  EXPECT_EQ("k", Parsed<BackupVerifyCommand>({"backup", "verify", "file:///a", "--key-file", "k"}).from.key_file);
+  EXPECT_THAT(Parsed<BackupVerifyCommand>({"backup", "verify", "--key-file", "k", "--key-file", "l", "file:///a"})
+                  .from.key_files,
+              testing::ElementsAre("k", "l"));
+  EXPECT_EQ(2, Refused({"backup", "prune", "file:///a", "--apply"}).exit_code);
   EXPECT_EQ(2, Refused({"backup"}).exit_code);
   EXPECT_THAT(Refused({"backup", "status"}).text, StartsWith("error: URL is required"));
   EXPECT_THAT(Refused({"help", "backup", "verify"}).text, HasSubstr("--temp-dir"));

@@ -41,7 +41,7 @@ class Past {
   };
 
   Past() {
-    tool_.backends.open_store = [this](const std::string&) { return archive_.objects.Connect(); };
+    tool_.backends.open_store = [this](const std::string&, io::ObjectAccess) { return archive_.objects.Connect(); };
   }
 
   void Add(const pb::Command& command) {

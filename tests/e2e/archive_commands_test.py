@@ -1,4 +1,4 @@
-"""`backup status`, `backup verify`, `restore --from` and `export --from` on copies of one small archive, some of them damaged."""
+"""`backup status`, `verify` and `prune`, `restore --from` and `export --from` on copies of one small archive, some of them damaged."""
 
 import ctypes
 import fcntl
@@ -8,11 +8,12 @@ import os
 import pathlib
 import re
 import shutil
+import subprocess
 import tempfile
 import unittest
 
 import archives
-from harness import ClusterTest, Node, keys_of, metactl, read, wait_for, write
+from harness import BIN, ClusterTest, Node, keys_of, metactl, read, wait_for, write
 
 
 def restart(node, full_interval):
@@ -67,7 +68,7 @@ class ArchiveTest(ClusterTest):
         return str(self.after[key]["index"])
 
     def log_object(self, key):
-        path, = glob.glob(f"{self.root}/*/*/log/{self.after[key]['index']:020}-*")
+        path, = glob.glob(f"{self.root}/*/*/log/**/{self.after[key]['index']:020}-*", recursive=True)
         return path
 
     def restore(self, *flags, **options):
@@ -117,7 +118,7 @@ class ArchiveTest(ClusterTest):
                                rf"    Restorable: .* to {re.escape(end)}, .*s ago\n(      Full backup: .*\n){{2}}"
                                rf"Lineage:\n  {self.history}: began empty\nSize: ")
         self.assertIn(f"Foreign objects: 1, which are ignored\nEnd: {end} of history {self.history}, ", text)
-        self.assertEqual(sum(os.path.getsize(path) for path in glob.glob(f"{self.root}/*/*/*/*")), archives.status(self.url)["bytes"])
+        self.assertEqual(sum(os.path.getsize(path) for path in glob.glob(f"{self.root}/**/*.zst", recursive=True)), archives.status(self.url)["bytes"])
 
     def test_an_absent_or_empty_archive_and_a_bad_url_are_errors_that_create_nothing(self):
         os.mkdir(self.path("empty"))
@@ -183,16 +184,57 @@ class ArchiveTest(ClusterTest):
         self.assertIn("Restorable: nothing, because no full backup is complete", shown.stdout)
         for done in (shown, self.restore()):
             self.expect_error(done, "no complete full backup")
-        self.assertEqual((1, [], []), self.verify())
+        self.assertEqual((1, []), self.verify()[:2])
+
+    def test_verify_fails_if_the_newest_writes_have_no_full_backup_or_are_too_old(self):
+        self.assertEqual(0, self.verify("--max-age", "1h")[0])
+        self.assertIn("--max-age is 10ms", self.verify("--max-age", "10ms")[2][0])
+        shutil.rmtree(self.copy_history("0000000002-0000abcd-gap") + "/full")
+        self.assertEqual(0, self.verify()[0])
+        os.remove(glob.glob(f"{self.root}/*/*-first/log/**/{self.after['e']['index']:020}-*", recursive=True)[0])
+        status, _, (finding,) = self.verify()
+        self.assertEqual(1, status)
+        self.assertIn("0000abcd has no complete full backup", finding)
+
+    def test_verify_takes_no_offence_at_retention_that_runs_meanwhile(self):
+        os.mkfifo(self.path("stderr"))
+        reader = os.open(self.path("stderr"), os.O_RDWR | os.O_NONBLOCK)
+        self.addCleanup(os.close, reader)
+        os.write(reader, b" " * fcntl.fcntl(reader, fcntl.F_GETPIPE_SZ))  # the tool's first line, after its listing, must wait
+        with open(self.path("stderr"), "w") as stderr:
+            tool = subprocess.Popen([os.path.join(BIN, "databend-metactl"), "backup", "verify", self.url], stdout=subprocess.PIPE, stderr=stderr)
+        self.addCleanup(tool.kill)
+        wait_for("the listing", lambda: "pipe" in read(f"/proc/{tool.pid}/wchan"))
+        archives.result_of("backup", "prune", self.url, "--keep", "10ms", "--apply")
+        os.read(reader, 1 << 20)
+        self.assertIn(b"FullBackups: 1\n", tool.communicate()[0])
+        self.assertEqual(0, tool.returncode)
+
+    def test_prune_prints_a_plan_first_and_keeps_the_last_restorable_state(self):
+        self.assertEqual("Nothing to delete.\n", metactl("backup", "prune", self.url, "--keep", "1d").stdout)
+        self.assertRegex(metactl("backup", "prune", self.url, "--keep", "10ms").stdout, f"History {self.history} .*what precedes .*\n.*--apply")
+        self.assertEqual(2, len(fulls_in(self.root)))
+        self.assertTrue(archives.result_of("backup", "prune", self.url, "--keep", "10ms", "--apply")["applied"])
+        self.assertEqual(1, len(fulls_in(self.root)))
+        self.expect_restored("abcde")
+        self.expect_error(metactl("backup", "prune", self.url, "--history", self.history, "--apply"), "no other history")
+
+    def test_prune_deletes_a_former_clusters_history_only_by_name_while_a_restore_may_mean_it(self):
+        former = f"{self.root}/{'0' * 15}1"
+        shutil.copytree(glob.glob(f"{self.root}/*/*-first")[0], f"{former}/0000000001-0000abcd-first")
+        self.assertIn("0000abcd keeps its end", metactl("backup", "prune", self.url, "--keep", "10ms", "--apply").stderr)
+        archives.result_of("backup", "prune", self.url, "--history", "0000abcd", "--apply")
+        self.assertFalse(os.path.exists(former))
+        self.expect_restored("abcde")
 
     def test_a_corrupt_full_backup_gives_way_to_an_older_one(self):
         older, newer = fulls_in(self.root)
         self.truncate(newer)
         self.assertRegex(self.expect_restored("abcde").stderr, f"WARN: .*{os.path.basename(newer)}.*older full backup")
-        status, ends, (finding,) = self.verify()
-        self.assertEqual((1, [self.after["e"]["index"]]), (status, ends))
-        self.assertIn(os.path.basename(newer), finding)
+        self.assertEqual((0, [self.after["e"]["index"]], []), self.verify())
+        self.assertRegex(metactl("backup", "verify", self.url).stderr, f"WARN: .*{os.path.basename(newer)}")
         self.truncate(older)
+        self.assertEqual(1, self.verify()[0])
         self.expect_error(self.restore(), "no good full backup.*All directories are as before")
         self.assertEqual("abcde", self.restored_keys())
 

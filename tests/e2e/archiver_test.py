@@ -47,7 +47,7 @@ class ArchiverTest(ClusterTest):
         return self.node(node_id, single=not join, join=join, template=template).start().wait_started()
 
     def objects(self, pattern):
-        return sorted(glob.glob(self.path(f"volume/*/{pattern}")))
+        return sorted(glob.glob(self.path(f"volume/*/{pattern}"), recursive=True))
 
     def histories(self):
         """The reason for each history, oldest first."""
@@ -55,7 +55,7 @@ class ArchiverTest(ClusterTest):
 
     def log_ranges(self):
         """(first, last) of each log object, by the last."""
-        return [(int(first), int(last)) for last, first, *_ in (os.path.basename(path).split("-") for path in self.objects("*/log/*"))]
+        return [(int(first), int(last)) for last, first, *_ in (os.path.basename(path).split("-") for path in self.objects("*/log/**/*.zst"))]
 
     def put(self, node):
         """Writes a key. Returns an index that no archive reaches without the write."""
@@ -193,7 +193,7 @@ class ArchiverTest(ClusterTest):
         key_id = status_of(node)["archive"]["key_id"]
         for history, is_plain in (("*-first", True), (f"*-rekey-{key_id}", False)):
             self.assertTrue(self.objects(history + "/full/*"), history)
-            for path in self.objects(history + "/*/*"):
+            for path in self.objects(history + "/**/*.zst*"):
                 with open(path, "rb") as file:
                     self.assertEqual(is_plain, file.read(4) == ZSTD_MAGIC, path)
 

@@ -28,7 +28,8 @@ std::string Explain(const HistoryId& history, LogIndex index) {
 
 Archiver::Archiver(const ArchiverOptions& options, ArchiverEnvironment environment)
     : context_{options, environment},
-      retries_(context_, "archiving the log", options.upload_interval / kTicksPerUpload, options.upload_interval) {}
+      retries_(context_, "archiving the log", options.upload_interval / kTicksPerUpload, options.upload_interval),
+      recheck_retries_(context_, "archiving the log", options.upload_interval, options.survey_interval) {}
 
 void Archiver::Start() { Tick(); }
 
@@ -41,7 +42,7 @@ void Archiver::Drain(std::function<void()> done) {
 
 void Archiver::Stop() {
   // A former leader does not warn, since its successor uploads the same entries.
-  if (term_ && IsBehind(context_.env.node.status())) {
+  if (term_ && context_.env.node.status().log_time > ArchivedTime()) {
     context_.Log(TraceKind::kWarning,
                  "stopping before the last writes are archived. Keep raft_dir until a leader has uploaded them");
   }
@@ -65,15 +66,34 @@ void Archiver::Step() {
   const node::NodeStatus status = context_.env.node.status();
   if (status.stopped) return Stop();
   NoteNode(status);
-  if (fulls_.Poll(status)) needed_ = status.last_applied.value().index;
-  lineage_.Poll(term_ && cursor_ && fulls_.newest() ? std::optional(cursor_->history) : std::nullopt);
-  if (is_busy_) return;
-  if (on_drained_ && (!cursor_ || !retries_.error().empty())) return EndDrain();
+  PollFullBackups(status);
+  const auto history = term_ && cursor_ ? std::optional(cursor_->history) : std::nullopt;
+  lineage_.Poll(fulls_.newest() ? history : std::nullopt);
+  merger_.Poll(history);
+  auditor_.Poll();
   const Instant now = context_.env.clock.Now();
+  if (history && !recheck_ && now >= survey_at_ && recheck_retries_.may_try()) BeginRecheck();
+  if (is_busy_) return;
+  if (recheck_ && recheck_->head) EndRecheck();
+  if (on_drained_ && (!cursor_ || !retries_.error().empty())) return EndDrain();
   if (cluster_ == ClusterId() || !retries_.may_try()) return;
   if (cursor_ && (!term_ || on_drained_)) return Ship();
-  if (now >= survey_at_) return Survey();
-  if (cursor_ && now >= upload_at_) Ship();
+  if (!cursor_) return now >= survey_at_ ? Survey() : void();
+  if (const auto fault = auditor_.TakeFault(); fault && Repair(*fault)) return;
+  if (now >= upload_at_) Ship();
+}
+
+void Archiver::PollFullBackups(const node::NodeStatus& status) {
+  if (const auto full = fulls_.TakeCompleted()) {
+    auditor_.OnCompleted(*full);
+    if (order_ == Order::kBegun) order_ = Order::kWritten;
+  }
+  if (std::exchange(orders_, status.backup_orders) != status.backup_orders) order_ = Order::kGiven;
+  if (!term_ || (order_ == Order::kWritten && auditor_.is_newest_full_sound())) order_ = Order::kNone;
+  if (order_ == Order::kGiven) fulls_.Demand();
+  if (!fulls_.Poll(status, auditor_.is_newest_full_sound())) return;
+  needed_ = status.last_applied.value().index;
+  if (order_ != Order::kNone) order_ = Order::kBegun;
 }
 
 void Archiver::NoteNode(const node::NodeStatus& status) {
@@ -83,6 +103,8 @@ void Archiver::NoteNode(const node::NodeStatus& status) {
   if (is_other_cluster) head_.reset();
   if (std::exchange(term_, term) != term || is_other_cluster) {
     fulls_.Resign();
+    auditor_.Resign();
+    recheck_.reset();
     // Another leader may have written meanwhile.
     if (term_ || is_other_cluster) {
       cursor_.reset();
@@ -90,8 +112,8 @@ void Archiver::NoteNode(const node::NodeStatus& status) {
       HoldLog();
     }
   }
-  if (!IsBehind(status)) behind_since_.reset();
-  if (IsBehind(status) && !behind_since_) behind_since_ = context_.env.clock.Now();
+  const bool is_behind = status.log_time > RestorableTime();
+  behind_since_ = is_behind ? std::optional(behind_since_.value_or(context_.env.clock.Now())) : std::nullopt;
 }
 
 // A result from before a change of the cluster or of the leadership is dropped.
@@ -112,34 +134,79 @@ void Archiver::Survey() {
   const auto survey = [cluster = cluster_, known = head_](const Bucket& bucket) {
     return archive::Survey(bucket.store, cluster, known);
   };
-  const auto then = [this, full = fulls_.newest()](const std::optional<Head>& head) { OnSurveyed(head, full); };
-  context_.Run(context_.env.log_thread, survey, BeginOperation<std::optional<Head>>(then));
+  context_.Run(context_.env.log_thread, survey,
+               BeginOperation<std::optional<Head>>([this](const std::optional<Head>& head) { OnSurveyed(head); }));
 }
 
-// `full_before`: the newest full backup that was complete when the listing began.
-void Archiver::OnSurveyed(const std::optional<Head>& head, const std::optional<Mark>& full_before) {
-  const Instant now = context_.env.clock.Now();
-  survey_at_ = now + context_.options.survey_interval;
+void Archiver::OnSurveyed(const std::optional<Head>& head) {
+  survey_at_ = context_.env.clock.Now() + (term_ ? context_.options.upload_interval : context_.options.survey_interval);
   head_ = head;
-  if (!term_) retries_.Succeed();
-  if (cursor_ && !IsCursorAt(head)) cursor_.reset();
   HoldLog();
-  if (cursor_) {
-    const bool has_full = head && head->history == cursor_->history && head->last_full;
-    if (!has_full && full_before == fulls_.newest()) fulls_.OnLost();
-  } else if (term_) {
-    survey_at_ = now + context_.options.upload_interval;
-    shipper_.Attach(cluster_, head, BeginOperation<std::optional<Cursor>>([this](const std::optional<Cursor>& cursor) {
-                      if (cursor) OnAttached(*cursor);
-                    }));
+  if (!term_) return retries_.Succeed();
+  shipper_.Attach(cluster_, head, BeginOperation<std::optional<Cursor>>([this](const std::optional<Cursor>& cursor) {
+                    if (cursor) OnAttached(*cursor);
+                  }));
+}
+
+void Archiver::BeginRecheck() {
+  recheck_ = std::make_shared<Recheck>(Recheck{cursor_.value()});
+  const auto survey = [cluster = cluster_, known = head_](const Bucket& bucket) {
+    return archive::Survey(bucket.store, cluster, known);
+  };
+  context_.Run(context_.env.check_thread, survey,
+               [recheck = recheck_](io::Result<std::optional<Head>> head) { recheck->head = std::move(head); });
+}
+
+// Requires: no upload is in flight, so the cursor has passed every object of this node.
+void Archiver::EndRecheck() {
+  const std::shared_ptr<Recheck> recheck = std::exchange(recheck_, nullptr);
+  const io::Result<std::optional<Head>>& head = recheck->head.value();
+  if (!head) return recheck_retries_.Fail(head.error());
+  recheck_retries_.Succeed();
+  if (!cursor_) return;
+  if (IsCursorAt(*head, recheck->before)) {
+    survey_at_ = context_.env.clock.Now() + context_.options.survey_interval;
+    if (*head && head->value().history == cursor_->history) head_ = *head;
+    if (head_ && cursor_->is_log_object) head_->log_end = cursor_->last;
+    return;
   }
+  cursor_.reset();
+  survey_at_ = Instant();
 }
 
 // Not if objects have appeared that this node does not know of, or its own are gone.
-bool Archiver::IsCursorAt(const std::optional<Head>& head) const {
-  if (!head || head->history < cursor_->history) return !cursor_->is_log_object;
+bool Archiver::IsCursorAt(const std::optional<Head>& head, const Cursor& before) const {
+  if (!head || head->history < cursor_->history) return !before.is_log_object;
   if (head->history != cursor_->history) return false;
-  return cursor_->is_log_object ? head->log_end && head->log_end->index == cursor_->last.index : !head->log_end;
+  if (!head->log_end) return !before.is_log_object;
+  const LogIndex end = head->log_end->index;
+  return cursor_->is_log_object && end <= cursor_->last.index && (!before.is_log_object || end >= before.last.index);
+}
+
+bool Archiver::Repair(const Auditor::Fault& fault) {
+  const Instant now = context_.env.clock.Now();
+  const LogIndex end = fault.hole ? fault.hole->last.index : LogIndex();
+  if (fulls_.running() || (now < repair_at_ && end <= repaired_end_)) return false;
+  repair_at_ = now + context_.options.survey_interval;
+  repaired_end_ = end;
+  ++context_.failures;
+  if (!fault.hole) {
+    context_.Log(TraceKind::kWarning, "the newest full backup is missing or corrupt; taking another one");
+    fulls_.Demand();
+    return false;
+  }
+  const std::string loss = "the log object after entry " + std::to_string(end.value()) + " is missing or corrupt";
+  shipper_.Ship(*fault.hole, fault.needed, BeginOperation<LogShipper::Shipped>([this, loss](const auto& shipped) {
+    if (shipped.object) {
+      context_.Log(TraceKind::kWarning, loss + "; uploaded its entries again");
+      if (cursor_ && shipped.object->last.index > cursor_->last.index) cursor_ = shipped.cursor;
+      return OnUploaded(*shipped.object);
+    }
+    context_.Log(TraceKind::kWarning, loss + ", and this node has purged its entries; taking a full backup");
+    ++gaps_;
+    fulls_.Demand();
+  }));
+  return true;
 }
 
 void Archiver::OnAttached(const Cursor& cursor) {
@@ -155,6 +222,9 @@ void Archiver::OnAttached(const Cursor& cursor) {
   cursor_ = cursor;
   needed_ = newest_full.value_or(Mark()).index;
   fulls_.Follow(cursor.history, newest_full);
+  auditor_.Follow(cursor, newest_full);
+  recheck_.reset();
+  if (order_ != Order::kNone) order_ = Order::kGiven;
   survey_at_ = context_.env.clock.Now() + context_.options.survey_interval;
   upload_at_ = Instant();
   HoldLog();
@@ -175,13 +245,17 @@ void Archiver::OnShipped(const LogShipper::Shipped& shipped, bool was_last) {
   retries_.Succeed();
   if (term_ || shipped.has_more) cursor_ = shipped.cursor;
   if (!shipped.cursor) survey_at_ = Instant();
-  if (shipped.cursor && shipped.cursor->is_log_object) {
-    if (!head_ || head_->history != shipped.cursor->history) head_ = Head{shipped.cursor->history, {}, {}, {}};
-    head_->log_end = shipped.cursor->last;
-  }
+  if (shipped.object) OnUploaded(*shipped.object);
   if (shipped.has_more) upload_at_ = Instant();
   HoldLog();
   if (was_last && !shipped.has_more) EndDrain();
+}
+
+void Archiver::OnUploaded(const LogObject& log) {
+  if (!head_ || head_->history != log.history) head_ = Head{log.history, {}, {}, {}};
+  if (!head_->log_end || head_->log_end->index < log.last.index) head_->log_end = log.last;
+  auditor_.OnUploaded(log);
+  merger_.OnUploaded();
 }
 
 // The last archived entry stays too: it proves to this node, once it leads, that the history is its own.
@@ -196,7 +270,19 @@ WallMillis Archiver::ArchivedTime() const {
   return std::max(full.value_or(Mark()).time, log.value_or(Mark()).time);
 }
 
-bool Archiver::IsBehind(const node::NodeStatus& status) const { return status.log_time > ArchivedTime(); }
+// A follower does not check the chain.
+WallMillis Archiver::RestorableTime() const {
+  return auditor_.has_listed() ? auditor_.restorable().value_or(Mark()).time : ArchivedTime();
+}
+
+std::string Archiver::FirstError() const {
+  if (!term_) return retries_.error();
+  for (const std::string* error :
+       {&retries_.error(), &fulls_.error(), &recheck_retries_.error(), &auditor_.error(), &merger_.error()}) {
+    if (!error->empty()) return *error;
+  }
+  return "";
+}
 
 ArchiveStatus Archiver::status() const {
   ArchiveStatus status;
@@ -214,10 +300,13 @@ ArchiveStatus Archiver::status() const {
     // Under continuous writes a node is always behind, by the age of the newest archived command.
     const std::uint64_t now = std::max(context_.env.clock.WallNow(), context_.env.node.status().log_time).value();
     const auto waited = static_cast<std::uint64_t>((context_.env.clock.Now() - *behind_since_).millis());
-    const std::uint64_t age = now - std::min(now, ArchivedTime().value());
+    const std::uint64_t age = now - std::min(now, RestorableTime().value());
     status.lag = Duration::Millis(static_cast<std::int64_t>(std::min(waited, age)));
   }
-  status.error = retries_.error().empty() && term_ ? fulls_.error() : retries_.error();
+  status.error = FirstError();
+  status.restorable = auditor_.restorable();
+  status.is_full_ordered = order_ != Order::kNone || orders_ != context_.env.node.status().backup_orders;
+  status.early_deletions = context_.early_deletions;
   status.left_behind = lineage_.left_behind();
   status.failures = context_.failures;
   status.gaps = gaps_;

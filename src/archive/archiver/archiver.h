@@ -2,12 +2,16 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
+#include <string>
 
+#include "archive/archiver/auditor.h"
 #include "archive/archiver/context.h"
 #include "archive/archiver/full_backups.h"
 #include "archive/archiver/lineage_watch.h"
 #include "archive/archiver/log_shipper.h"
+#include "archive/archiver/merger.h"
 #include "archive/archiver/status.h"
 
 namespace metasrv::archive {
@@ -30,29 +34,47 @@ class Archiver {
   [[nodiscard]] ArchiveStatus status() const;
 
  private:
+  // Of a full backup that an operator has ordered.
+  enum class Order : std::uint8_t { kNone, kGiven, kBegun, kWritten };
+  // A writer's listing, which runs beside its uploads.
+  struct Recheck {
+    Cursor before;  // when it began
+    std::optional<io::Result<std::optional<Head>>> head{};
+  };
+
   void Tick();
   // Begins what is due.
   void Step();
   void NoteNode(const node::NodeStatus& status);
+  void PollFullBackups(const node::NodeStatus& status);
   void Survey();
-  void OnSurveyed(const std::optional<Head>& head, const std::optional<Mark>& full_before);
-  [[nodiscard]] bool IsCursorAt(const std::optional<Head>& head) const;
+  void OnSurveyed(const std::optional<Head>& head);
+  void BeginRecheck();
+  void EndRecheck();
+  [[nodiscard]] bool IsCursorAt(const std::optional<Head>& head, const Cursor& before) const;
+  // True: it has begun an upload.
+  bool Repair(const Auditor::Fault& fault);
   void OnAttached(const Cursor& cursor);
   void Ship();
   void OnShipped(const LogShipper::Shipped& shipped, bool was_last);
+  void OnUploaded(const LogObject& log);
   // Wraps the continuation of an operation on the log thread: ends it, and handles its failure.
   template <class Value, class Then>
   [[nodiscard]] std::function<void(io::Result<Value>)> BeginOperation(Then then);
   void HoldLog();
   void EndDrain();
-  [[nodiscard]] bool IsBehind(const node::NodeStatus& status) const;
   [[nodiscard]] WallMillis ArchivedTime() const;
+  [[nodiscard]] WallMillis RestorableTime() const;
+  [[nodiscard]] std::string FirstError() const;
 
   ArchiverContext context_;
   LogShipper shipper_{context_};
   FullBackups fulls_{context_};
   LineageWatch lineage_{context_};
+  Auditor auditor_{context_};
+  Merger merger_{context_};
   Retries retries_;
+  Retries recheck_retries_;
   node::Timer tick_{context_.env.loop};
   node::Timer drain_timeout_{context_.env.loop};
   std::function<void()> on_drained_;
@@ -67,6 +89,11 @@ class Archiver {
   Instant upload_at_;
   std::optional<Instant> behind_since_;
   std::uint64_t gaps_ = 0;
+  std::shared_ptr<Recheck> recheck_;
+  Instant repair_at_;         // a storage that loses all it gets must not be rewritten without a pause ...
+  LogIndex repaired_end_;     // ... but a hole after this entry is progress
+  std::uint64_t orders_ = 0;  // as in NodeStatus
+  Order order_ = Order::kNone;
 };
 
 }  // namespace metasrv::archive

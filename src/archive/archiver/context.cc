@@ -6,6 +6,7 @@ namespace metasrv::archive {
 namespace {
 
 constexpr Duration kWarningInterval = Duration::Seconds(60);
+constexpr std::int64_t kSlowPauseMaxInUploadIntervals = 32;
 
 }  // namespace
 
@@ -13,6 +14,7 @@ void Retries::Fail(const io::Error& error) {
   const Instant now = context_.env.clock.Now();
   const bool is_first = error_.empty();
   ++context_.failures;
+  if (error.kind == io::ErrorKind::kNoSpace) context_.lacks_space = true;
   error_ = std::string(activity_) + " failed: " + error.detail;
   pause_ = is_first ? first_pause_ : std::min(pause_ * 2, pause_max_);
   retry_at_ = now + pause_;
@@ -24,6 +26,11 @@ void Retries::Fail(const io::Error& error) {
 void Retries::Succeed() {
   if (!error_.empty()) context_.Log(TraceKind::kInfo, std::string(activity_) + " has recovered");
   error_.clear();
+}
+
+Retries SlowRetries(ArchiverContext& context, const char* activity) {
+  const Duration interval = context.options.upload_interval;
+  return {context, activity, interval, interval * kSlowPauseMaxInUploadIntervals};
 }
 
 }  // namespace metasrv::archive

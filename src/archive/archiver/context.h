@@ -13,16 +13,17 @@
 
 namespace metasrv::archive {
 
-// Everything borrowed outlives the archiver, and the bucket's store outlives the jobs of both threads.
+// Everything borrowed outlives the archiver, and the bucket's store outlives the jobs of all threads.
 struct ArchiverEnvironment {
   node::Node& node;
   const io::Clock& clock;
   io::EventLoop& loop;
   TraceSink& trace;
   Bucket bucket;
-  // Calls to the bucket block. Full backups have their own thread, so that they never delay the log.
+  // Calls to the bucket block. Nothing else runs on a writer's log thread, so that nothing delays an upload.
   io::Aside& log_thread;
-  io::Aside& full_thread;
+  io::Aside& full_thread;         // full backups, merges and retention
+  io::Aside& check_thread;        // a writer's listings and read-backs
   std::uint64_t random_seed = 0;  // different at every start
 };
 
@@ -34,6 +35,8 @@ struct ArchiverContext {
   node::Lifetime lifetime = {};
   std::uint64_t failures = 0;
   std::uint64_t uploaded_bytes = 0;
+  std::uint64_t early_deletions = 0;
+  bool lacks_space = false;  // a write has found the storage full
 
   void Log(TraceKind level, const std::string& text) const {
     env.trace.Emit(env.node.id(), {level, 0, 0, "archive: " + text});
@@ -72,5 +75,8 @@ class Retries {
   Instant warn_at_;
   std::string error_;
 };
+
+// For work whose failed attempt may have read much, so that the pauses grow long.
+[[nodiscard]] Retries SlowRetries(ArchiverContext& context, const char* activity);
 
 }  // namespace metasrv::archive

@@ -8,14 +8,6 @@
 namespace metasrv::archive {
 namespace {
 
-// A failed attempt may have read the whole state, so the pauses grow long.
-constexpr std::int64_t kPauseMaxInUploadIntervals = 32;
-
-Retries RetriesFor(ArchiverContext& context, const char* activity) {
-  const Duration interval = context.options.upload_interval;
-  return {context, activity, interval, interval * kPauseMaxInUploadIntervals};
-}
-
 WallMillis NowOf(const ArchiverContext& context, const node::NodeStatus& status) {
   return std::max(context.env.clock.WallNow(), status.log_time);
 }
@@ -24,13 +16,15 @@ WallMillis NowOf(const ArchiverContext& context, const node::NodeStatus& status)
 
 FullBackups::FullBackups(ArchiverContext& context)
     : context_(context),
-      upload_retries_(RetriesFor(context, "the full backup")),
-      expiry_retries_(RetriesFor(context, "deleting expired objects")),
-      cleanup_retries_(RetriesFor(context, "aborting unfinished uploads")) {}
+      upload_retries_(SlowRetries(context, "the full backup")),
+      expiry_retries_(SlowRetries(context, "deleting expired objects")),
+      cleanup_retries_(SlowRetries(context, "aborting unfinished uploads")) {}
 
 void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& newest) {
   if (std::exchange(history_, history) == history) return;
   newest_ = newest;
+  completed_.reset();
+  is_demanded_ = false;
   must_expire_ = newest.has_value();
   if (!newest) return;
   const std::uint64_t now = NowOf(context_, context_.env.node.status()).value();
@@ -39,8 +33,12 @@ void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& ne
   due_at_ = context_.env.clock.Now() + Duration::Millis(interval - static_cast<std::int64_t>(age));
 }
 
-bool FullBackups::Poll(const node::NodeStatus& status) {
+bool FullBackups::Poll(const node::NodeStatus& status, bool is_newest_sound) {
   if (!history_ || running_ || is_deleting_) return false;
+  if (context_.lacks_space && is_newest_sound && expiry_retries_.may_try()) {
+    MakeRoom();
+    return false;
+  }
   if (IsDue(status) && upload_retries_.may_try()) {
     Begin(status);
     return true;
@@ -61,13 +59,14 @@ const std::string& FullBackups::error() const {
 }
 
 bool FullBackups::IsDue(const node::NodeStatus& status) const {
-  if (!newest_ || context_.env.clock.Now() >= due_at_) return true;
+  if (!newest_ || is_demanded_ || context_.env.clock.Now() >= due_at_) return true;
   const std::uint64_t entries_max = std::max(context_.options.full_after_entries, status.snapshot_rows.total());
   return EndOf(status.last_applied).value() > newest_->index.value() + entries_max;
 }
 
 void FullBackups::Begin(const node::NodeStatus& status) {
   running_ = history_;
+  is_demanded_ = false;
   due_at_ = context_.env.clock.Now();
   const auto begin = [history = *history_, state = context_.env.node.LocalState(), time = NowOf(context_, status),
                       tag = context_.random.Next()](const Bucket& bucket) {
@@ -105,6 +104,7 @@ void FullBackups::OnComplete(const FullBackup& full) {
   context_.Log(TraceKind::kInfo, "wrote the full backup " + NameOf(full));
   if (std::exchange(running_, std::nullopt) != history_) return;
   newest_ = full.at;
+  completed_ = full;
   due_at_ = due_at_ + context_.options.full_interval;
   must_expire_ = true;
 }
@@ -117,6 +117,24 @@ void FullBackups::Expire() {
     is_deleting_ = false;
     has_more ? expiry_retries_.Succeed() : expiry_retries_.Fail(has_more.error());
     must_expire_ = has_more.value_or(true);
+  });
+}
+
+// One backup at a time: the next write shows whether that was enough.
+void FullBackups::MakeRoom() {
+  is_deleting_ = true;
+  const auto expire = [history = *history_](const Bucket& bucket) { return ExpireOldest(bucket.store, history); };
+  context_.Run(context_.env.full_thread, expire, [this](const io::Result<std::optional<FullBackup>>& deleted) {
+    is_deleting_ = false;
+    if (!deleted) expiry_retries_.Fail(deleted.error());
+    context_.lacks_space = false;
+    if (!deleted) return;
+    expiry_retries_.Succeed();
+    if (const std::optional<FullBackup>& full = *deleted) {
+      context_.Log(TraceKind::kWarning, "the storage is full: deleted the oldest full backup, " + NameOf(*full) +
+                                            ", and its log. Add space, or shorten backup.retention");
+      ++context_.early_deletions;
+    }
   });
 }
 

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "archive/archiver/context.h"
 #include "archive/full_upload.h"
@@ -18,10 +19,12 @@ class FullBackups {
   void Follow(const HistoryId& history, const std::optional<Mark>& newest);
   // It writes none any more. A running backup is aborted.
   void Resign() { history_.reset(); }
-  // The bucket has no full backup of the history, contrary to newest().
-  void OnLost() { newest_.reset(); }
-  // Begins a backup if one is due. True: it has begun.
-  bool Poll(const node::NodeStatus& status);
+  // The next backup is due now, even if one is running.
+  void Demand() { is_demanded_ = true; }
+  // Begins a backup if one is due. True: it has begun. `is_newest_sound`: older backups may make room.
+  bool Poll(const node::NodeStatus& status, bool is_newest_sound);
+  // A backup that has been completed since the last call.
+  [[nodiscard]] std::optional<FullBackup> TakeCompleted() { return std::exchange(completed_, std::nullopt); }
 
   // The history of the backup that is running.
   [[nodiscard]] const std::optional<HistoryId>& running() const { return running_; }
@@ -37,6 +40,7 @@ class FullBackups {
   void Abort(const Upload& upload);
   void OnComplete(const FullBackup& full);
   void Expire();
+  void MakeRoom();
   void RetryCleanup();
 
   ArchiverContext& context_;
@@ -47,6 +51,8 @@ class FullBackups {
   std::optional<Mark> newest_;
   Instant due_at_;
   std::optional<HistoryId> running_;
+  std::optional<FullBackup> completed_;
+  bool is_demanded_ = false;
   bool must_expire_ = false;
   bool is_deleting_ = false;
 };

@@ -14,7 +14,7 @@ void LineageWatch::Poll(const std::optional<HistoryId>& history) {
   if (!history || is_busy_ || context_.env.clock.Now() < due_at_) return;
   is_busy_ = true;
   context_.Run(
-      context_.env.full_thread, [](const Bucket& bucket) { return SurveyAll(bucket.store); },
+      context_.env.check_thread, [](const Bucket& bucket) { return SurveyAll(bucket.store); },
       [this, id = *history](const io::Result<Catalog>& catalog) { OnSurveyed(id, catalog); });
 }
 

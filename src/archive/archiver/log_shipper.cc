@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "archive/knobs.h"
+#include "common/result.h"
 #include "node/wire.h"
 #include "sm/layout.h"
 #include "sm/row_codec.h"
@@ -15,16 +16,14 @@ WallMillis TimeOf(const Entry& entry) {
   return WallMillis(entry.kind == EntryKind::kNormal ? node::PeekTime(*entry.payload).value_or(0) : 0);
 }
 
-// Why this node cannot continue `head`. `own`: its entry at the head's tail, unless that is purged.
-std::optional<Reason> WhyNotContinue(const Head& head, const std::vector<Entry>& own,
-                                     const std::optional<LogId>& purged) {
-  const Mark tail = head.tail().value();
-  if (own.empty() && (!purged || purged->index != tail.index)) return Reason::kGap;
-  if ((own.empty() ? purged->term : own.front().id.term) != tail.term) return Reason::kDiverged;
-  // Terms repeat when all disks are rolled back; the milliseconds of commands do not.
-  const WallMillis time = own.empty() ? WallMillis() : TimeOf(own.front());
-  if (head.log_end && time != WallMillis() && time != tail.time) return Reason::kDiverged;
-  return std::nullopt;
+// Entries without a command come singly, or a few after an election.
+constexpr int kTimelessEntriesMax = 64;
+
+std::unexpected<io::Error> WouldBeUnencrypted(const HistoryId& encrypted) {
+  return std::unexpected(io::Error{
+      io::ErrorKind::kIncompatible,
+      "history " + ShortName(encrypted) + " is encrypted, and this node has no key, so it uploads nothing. Set " +
+          "backup.key_file; to archive in plain text from now on, set backup.allow_unencrypted = true"});
 }
 
 Cursor CursorAt(const Head& head) {
@@ -60,18 +59,27 @@ void LogShipper::Attach(ClusterId cluster, const std::optional<Head>& head, Atta
 void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done) {
   if (!context_.env.node.status().last_applied) return done(std::nullopt);
   if (!head) return BeginCluster(cluster, done);
+  if (head->history.key_id && !MayFollowEncrypted()) return done(WouldBeUnencrypted(head->history));
   if (!head->tail()) return done(NewHistory(cluster, head, head->history.reason));
   Compare(*head, [this, cluster, head, done](std::optional<Reason> reason) {
     if (reason == Reason::kGap) return AttachBehindGap(*head, done);
-    if (!reason && head->history.key_id != context_.env.bucket.key_id()) reason = Reason::kRekey;
-    done(reason ? NewHistory(cluster, head, *reason) : CursorAt(*head));
+    if (reason) return done(NewHistory(cluster, head, *reason));
+    if (head->history.key_id == context_.env.bucket.key_id()) return done(CursorAt(*head));
+    // The new key's log begins where the old one's ends, so that a reader with both keys misses no entry.
+    done(Cursor{NewHistory(cluster, head, Reason::kRekey).history, CursorAt(*head).last, false});
   });
 }
+
+bool LogShipper::MayFollowEncrypted() const { return context_.env.bucket.key || context_.options.allows_unencrypted; }
 
 void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
   const node::NodeStatus status = context_.env.node.status();
   const Origin origin{cluster, std::max(context_.env.clock.WallNow(), status.log_time), status.last_seq, std::nullopt};
-  const auto store = [origin, status, state = context_.env.node.LocalState()](const Bucket& bucket) {
+  const auto store = [origin, status, state = context_.env.node.LocalState(),
+                      may_follow = MayFollowEncrypted()](const Bucket& bucket) -> io::Result<void> {
+    // A restored cluster has a new id.
+    ASSIGN_OR_RETURN(const auto encrypted, may_follow ? std::optional<HistoryId>() : FindEncrypted(bucket.store));
+    if (encrypted) return WouldBeUnencrypted(*encrypted);
     Origin complete = origin;
     complete.parent = ParentIn(*state, status);
     return bucket.store.Put(NameOf(complete), "");
@@ -83,13 +91,36 @@ void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
 }
 
 void LogShipper::Compare(const Head& head, std::function<void(std::optional<Reason>)> done) {
-  const node::NodeStatus status = context_.env.node.status();
-  const LogIndex tail = head.tail().value().index;
-  if (tail >= EndOf(status.last_applied)) return done(Reason::kDiverged);
-  const auto decide = [head, purged = status.raft.purged, done = std::move(done)](const std::vector<Entry>& own) {
-    done(WhyNotContinue(head, own, purged));
+  const Mark tail = head.tail().value();
+  const std::optional<LogId> purged = context_.env.node.status().raft.purged;
+  if (purged && purged->index > tail.index) return done(Reason::kGap);
+  Matches(tail, head.log_end.has_value(), [this, tail, full = head.last_full, done = std::move(done)](bool matches) {
+    const auto decide = [done](bool is_own) { done(is_own ? std::nullopt : std::optional(Reason::kDiverged)); };
+    // A full backup can be ahead of the log.
+    matches&& full && full->index > tail.index ? Matches(*full, false, decide) : decide(matches);
+  });
+}
+
+// Terms repeat when all disks are rolled back; the milliseconds of commands do not.
+void LogShipper::Matches(const Mark& mark, bool is_exact, const std::function<void(bool)>& done) {
+  if (mark.index >= EndOf(context_.env.node.status().last_applied)) return done(false);
+  const auto on_read = [this, mark, is_exact, done](const std::vector<Entry>& own) {
+    const std::optional<LogId> id = own.empty() ? context_.env.node.status().raft.purged : own.front().id;
+    if (id && id->index == mark.index && id->term != mark.term) return done(false);
+    FindTime(mark.index, kTimelessEntriesMax, [mark, is_exact, done](WallMillis time) {
+      done(time == WallMillis() || mark.time == WallMillis() || (is_exact ? time == mark.time : time <= mark.time));
+    });
   };
-  context_.env.node.ReadApplied(tail, 1, 1, context_.lifetime.Guard(decide));
+  context_.env.node.ReadApplied(mark.index, 1, 1, context_.lifetime.Guard(on_read));
+}
+
+void LogShipper::FindTime(LogIndex index, int count, const std::function<void(WallMillis)>& done) {
+  const auto on_read = [this, index, count, done](const std::vector<Entry>& own) {
+    const WallMillis time = own.empty() ? WallMillis() : TimeOf(own.front());
+    const bool is_last = own.empty() || time != WallMillis() || count == 1 || index == LogIndex();
+    is_last ? done(time) : FindTime(index.Prev(), count - 1, done);
+  };
+  context_.env.node.ReadApplied(index, 1, 1, context_.lifetime.Guard(on_read));
 }
 
 // A deposed leader's history may appear after its successor has continued an older one, and purged what that holds.
@@ -154,7 +185,7 @@ void LogShipper::Upload(const Cursor& from, std::vector<Entry> entries, const no
                 context_.random.Next()};
   LogContent content{from.last.term, from.last.time, {}, std::nullopt};
   if (!has_more && !status.quarantined) content.state_hash = status.state_hash;
-  using Uploaded = io::Result<std::pair<Mark, std::size_t>>;
+  using Uploaded = io::Result<std::pair<LogObject, std::size_t>>;
   auto upload = [log, content = std::move(content), entries = std::move(entries)](const Bucket& bucket) mutable {
     for (Entry& entry : entries) {
       const WallMillis time = TimeOf(entry);
@@ -163,13 +194,14 @@ void LogShipper::Upload(const Cursor& from, std::vector<Entry> entries, const no
     }
     const std::string bytes = EncodeLog(bucket.key, log, std::exchange(content, {}));
     const auto put = bucket.store.Put(NameOf(log), bytes);
-    return put ? Uploaded(std::pair(log.last, bytes.size())) : std::unexpected(put.error());
+    return put ? Uploaded(std::pair(log, bytes.size())) : std::unexpected(put.error());
   };
   context_.Run(context_.env.log_thread, std::move(upload),
-               [this, history = from.history, has_more, done = std::move(done)](const Uploaded& uploaded) {
+               [this, has_more, done = std::move(done)](const Uploaded& uploaded) {
                  if (!uploaded) return done(std::unexpected(uploaded.error()));
                  context_.uploaded_bytes += uploaded->second;
-                 done(Shipped{Cursor{history, uploaded->first, true}, has_more});
+                 const LogObject& object = uploaded->first;
+                 done(Shipped{Cursor{object.history, object.last, true}, has_more, object});
                });
 }
 

@@ -26,12 +26,14 @@ class LogShipper {
 
   using Attached = std::function<void(io::Result<std::optional<Cursor>>)>;
   // Decides whether this node continues the newest history or begins the next one: a history is continued only by a
-  // node that has its last entry. None: the node cannot tell now.
+  // node that has its last entry. None: the node cannot tell now. Errors: also for a node without a key, if the archive
+  // is encrypted.
   void Attach(ClusterId cluster, const std::optional<Head>& head, Attached done);
 
   struct Shipped {
     std::optional<Cursor> cursor;  // none: the next entry is purged
     bool has_more = false;
+    std::optional<LogObject> object{};  // that was uploaded
   };
   // Uploads one object with the entries after `from`, if there are any. An object ends with a command where it can,
   // because only a command has a time to identify it; but entries up to `needed` are never left out.
@@ -39,10 +41,15 @@ class LogShipper {
 
  private:
   void AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done);
+  [[nodiscard]] bool MayFollowEncrypted() const;
   // Stores the cluster's origin, and begins its first history.
   void BeginCluster(ClusterId cluster, const Attached& done);
   // Tells why this node cannot continue `head`; none: it can. Requires: `head` has a tail.
   void Compare(const Head& head, std::function<void(std::optional<Reason>)> done);
+  // Tells the newest time of this node's entries up to `index`, looking back at most `count` of them; 0: not known.
+  void FindTime(LogIndex index, int count, const std::function<void(WallMillis)>& done);
+  // Whether this node's log leads to `mark`, as far as it can tell. `is_exact`: the time is that of a command.
+  void Matches(const Mark& mark, bool is_exact, const std::function<void(bool)>& done);
   void AttachBehindGap(const Head& head, const Attached& done);
   // Ships from `from` up to the entry at which `next` begins, and then attaches to `next`.
   void Bridge(const Cursor& from, const Cursor& next, const Attached& done);

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <span>
-#include <tuple>
 #include <vector>
 
-#include "archive/archiver/survey.h"
+#include "archive/expiry.h"
+#include "archive/log_listing.h"
 #include "common/result.h"
 
 namespace metasrv::archive {
@@ -48,11 +48,6 @@ WallMillis CutoffOf(const std::vector<FullFolder>& folders, WallMillis now, cons
   return std::min(WallMillis(now.value() - std::min(now.value(), retention)), *base);
 }
 
-std::optional<FullBackup> FullOf(const io::ObjectInfo& object) {
-  const auto full = ParseFullName(object.name);
-  return full ? full : ParseRequestsName(object.name);
-}
-
 // The newest time in the history. An incomplete full backup counts, because a former leader may still be uploading it.
 io::Result<WallMillis> EndTimeOf(io::ObjectStore& store, const FullFolder& folder) {
   ASSIGN_OR_RETURN(const auto end, FindLogEnd(store, folder.history,
@@ -76,24 +71,9 @@ io::Result<std::optional<Mark>> FirstKept(io::ObjectStore& store, const FullFold
   return base == folder.fulls.rend() ? Mark() : base->at;
 }
 
-// Full backups come before the log, so that no full backup is left without the log that follows it.
-io::Result<void> CollectExpired(io::ObjectStore& store, const FullFolder& folder, const std::optional<Mark>& kept,
-                                std::size_t count_max, std::vector<std::string>& names) {
-  for (const io::ObjectInfo& object : folder.objects) {
-    const auto full = FullOf(object);
-    if (!full || names.size() >= count_max) continue;
-    // The full backups of an idle cluster differ in their time only.
-    if (!kept || std::tie(full->at.index, full->at.time) < std::tie(kept->index, kept->time)) {
-      names.push_back(object.name);
-    }
-  }
-  return VisitObjects(store, LogPrefixOf(folder.history), "", [&](const io::ObjectInfo& object) {
-    const auto log = ParseLogName(object.name);
-    if (!log) return true;
-    if ((kept && log->last.index >= kept->index) || names.size() >= count_max) return false;
-    names.push_back(object.name);
-    return true;
-  });
+io::Result<void> DeleteUpTo(io::ObjectStore& store, const HistoryId& history, const std::optional<Mark>& kept) {
+  ASSIGN_OR_RETURN(const Expired expired, ListExpired(store, history, kept, SIZE_MAX));
+  return Delete(store, expired);
 }
 
 }  // namespace
@@ -103,13 +83,25 @@ io::Result<bool> ExpireSome(io::ObjectStore& store, const HistoryId& current, Wa
   ASSIGN_OR_RETURN(const auto folders, ListFolders(store, current));
   if (folders.empty() || folders.back().history != current || folders.back().fulls.empty()) return false;
   const WallMillis cutoff = CutoffOf(folders, now, options);
-  std::vector<std::string> names;
   for (const FullFolder& folder : folders) {
     ASSIGN_OR_RETURN(const auto first_kept, FirstKept(store, folder, folder.history != current, cutoff));
-    RETURN_IF_ERROR(CollectExpired(store, folder, first_kept, options.delete_step_objects, names));
+    if (first_kept == Mark()) continue;
+    ASSIGN_OR_RETURN(const Expired expired,
+                     ListExpired(store, folder.history, first_kept, options.delete_step_objects));
+    RETURN_IF_ERROR(Delete(store, expired));
+    if (expired.has_more) return true;
   }
-  for (const std::string& name : names) RETURN_IF_ERROR(store.Delete(name));
-  return names.size() == options.delete_step_objects;
+  return false;
+}
+
+io::Result<std::optional<FullBackup>> ExpireOldest(io::ObjectStore& store, const HistoryId& current) {
+  ASSIGN_OR_RETURN(const auto folders, ListFolders(store, current));
+  std::vector<FullBackup> fulls;
+  for (const FullFolder& folder : folders) fulls.insert(fulls.end(), folder.fulls.begin(), folder.fulls.end());
+  if (fulls.size() < 2) return std::nullopt;
+  const bool goes_on = fulls[1].history == fulls[0].history;
+  RETURN_IF_ERROR(DeleteUpTo(store, fulls[0].history, goes_on ? std::optional(fulls[1].at) : std::nullopt));
+  return fulls[0];
 }
 
 }  // namespace metasrv::archive

@@ -15,13 +15,16 @@ struct ArchiveStatus {
   std::optional<Mark> end;                // of that history's log
   std::optional<WallMillis> full_time;    // of its newest full backup; none: the history cannot be restored yet
   std::optional<LeftBehind> left_behind;  // only the writer knows
+  std::optional<Mark> restorable;         // likewise: the newest point that its checks vouch for
   bool is_full_running = false;
-  Duration lag;       // for how long an applied command has waited to be archived; 0: none waits
-  std::string error;  // of the last attempt; empty: it succeeded
+  bool is_full_ordered = false;  // by an operator, and not yet written and read back
+  Duration lag;                  // for how long an applied command has waited to be restorable; 0: none waits
+  std::string error;             // of the last attempt; empty: it succeeded
   // Since this process started:
   std::uint64_t failures = 0;
-  std::uint64_t gaps = 0;  // histories that this node began because entries were purged before they were archived
+  std::uint64_t gaps = 0;  // entries that were purged before they were archived, or lost there afterwards
   std::uint64_t uploaded_bytes = 0;
+  std::uint64_t early_deletions = 0;  // full backups that made room on a full storage
 };
 
 }  // namespace metasrv::archive

@@ -8,7 +8,7 @@
 namespace metasrv::archive {
 namespace {
 
-// The log may have hundreds of thousands of objects, so the listing starts as late as it can.
+// The listing of the log starts as late as it can.
 io::Result<Head> HeadOf(io::ObjectStore& store, const HistoryId& history, const std::optional<Mark>& known_end) {
   ASSIGN_OR_RETURN(const auto objects, ListFullFolder(store, history));
   const std::vector<FullBackup> fulls = CompleteFullBackups(objects);
@@ -62,11 +62,10 @@ io::Result<Catalog> SurveyAll(io::ObjectStore& store) {
   Catalog catalog;
   ASSIGN_OR_RETURN(const auto clusters, ListClusters(store));
   for (const ClusterId cluster : clusters) {
-    RETURN_IF_ERROR(VisitObjects(store, OriginPrefixOf(cluster), "", [&](const io::ObjectInfo& object) {
+    const auto on_other = [&](const io::ObjectInfo& object) {
       if (const auto origin = ParseOriginName(object.name)) catalog.origins.emplace(cluster, *origin);
-      return true;
-    }));
-    ASSIGN_OR_RETURN(const auto histories, ListHistories(store, cluster));
+    };
+    ASSIGN_OR_RETURN(const auto histories, ListHistories(store, cluster, std::nullopt, on_other));
     for (const HistoryId& history : histories) {
       ASSIGN_OR_RETURN(const auto head, HeadOf(store, history, {}));
       catalog.histories.push_back(OutlineOf(head));
@@ -75,14 +74,13 @@ io::Result<Catalog> SurveyAll(io::ObjectStore& store) {
   return catalog;
 }
 
-io::Result<std::optional<Mark>> FindLogEnd(io::ObjectStore& store, const HistoryId& history, LogIndex from) {
-  std::optional<Mark> end;
-  RETURN_IF_ERROR(
-      VisitObjects(store, LogPrefixOf(history), BeforeLogAt(history, from), [&](const io::ObjectInfo& object) {
-        if (const auto log = ParseLogName(object.name)) end = log->last;
-        return true;
-      }));
-  return end;
+io::Result<std::optional<HistoryId>> FindEncrypted(io::ObjectStore& store) {
+  ASSIGN_OR_RETURN(const auto clusters, ListClusters(store));
+  for (const ClusterId cluster : clusters) {
+    ASSIGN_OR_RETURN(const auto histories, ListHistories(store, cluster));
+    if (!histories.empty() && histories.back().key_id) return histories.back();
+  }
+  return std::nullopt;
 }
 
 }  // namespace metasrv::archive

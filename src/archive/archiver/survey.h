@@ -18,7 +18,7 @@ struct Head {
   [[nodiscard]] std::optional<Mark> tail() const { return log_end ? log_end : first_full; }
 };
 
-// None when the cluster has no history. `known`: an earlier result, which makes this take three calls. Blocks.
+// None when the cluster has no history. `known`: an earlier result, which makes this take five calls. Blocks.
 [[nodiscard]] io::Result<std::optional<Head>> Survey(io::ObjectStore& store, ClusterId cluster,
                                                      const std::optional<Head>& known);
 
@@ -29,8 +29,7 @@ struct Head {
 // objects, or none. Blocks.
 [[nodiscard]] io::Result<Catalog> SurveyAll(io::ObjectStore& store);
 
-// The last log object's mark, of those that end at or after `from`.
-[[nodiscard]] io::Result<std::optional<Mark>> FindLogEnd(io::ObjectStore& store, const HistoryId& history,
-                                                         LogIndex from);
+// An encrypted history that is the newest one of its cluster, if the archive has one. Blocks.
+[[nodiscard]] io::Result<std::optional<HistoryId>> FindEncrypted(io::ObjectStore& store);
 
 }  // namespace metasrv::archive

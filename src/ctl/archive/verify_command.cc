@@ -6,6 +6,7 @@
 
 #include "common/result.h"
 #include "common/terminal_text.h"
+#include "common/units.h"
 #include "ctl/archive/commands.h"
 #include "ctl/sources/replaying.h"
 #include "ctl/sources/selection.h"
@@ -23,6 +24,25 @@ struct VerifiedRange {
   WallMillis to_time;
 };
 
+// Why some points cannot be restored.
+struct Finding {
+  std::string text;
+  // It is void if these have expired meanwhile.
+  std::optional<archive::HistoryId> history{};
+  std::optional<LogIndex> after{};  // the entries after this one
+  std::optional<std::uint64_t> full_tag{};
+};
+
+bool HasExpired(const Finding& finding, const archive::Catalog& catalog) {
+  if (!finding.history) return false;
+  const auto history = std::ranges::find(catalog.histories, *finding.history, &archive::History::id);
+  if (history == catalog.histories.end() || history->intervals.empty()) return true;
+  if (finding.after) return history->intervals.front().from().index > *finding.after;
+  return std::ranges::none_of(history->intervals, [&](const archive::Interval& interval) {
+    return std::ranges::count(interval.fulls, finding.full_tag, &archive::FullBackup::tag) > 0;
+  });
+}
+
 // Reads every object that a restore may need. Errors: only those of the temporary state; all else is a finding.
 class ArchiveVerifier {
  public:
@@ -32,15 +52,18 @@ class ArchiveVerifier {
   CommandResult VerifyHistory(const archive::History& history) {
     const std::string name = "history " + ShortName(history.id);
     if (history.intervals.empty()) {
-      err_ << "WARN: " << name << " has no complete full backup, so nothing can be restored from it" << std::endl;
+      const std::string text = name + " has no complete full backup, so nothing can be restored from it";
+      if (HoldsCurrentState(history)) AddFinding({text + ", and it has the newest writes of its cluster"});
+      if (!HoldsCurrentState(history)) err_ << "WARN: " << text << std::endl;
       return {};
     }
     if (const auto fits = archive_.CheckKey(history.id); !fits) {
-      AddFinding(fits.error() + "; --history verifies a single history");
+      AddFinding({fits.error() + "; repeat --key-file for each key, or verify a single history with --history"});
       return {};
     }
     const auto missing = [&](const archive::Mark& after, const archive::Mark& before) {
-      AddFinding(name + " lacks log objects between " + PointText(after) + " and " + PointText(before));
+      AddFinding({name + " lacks log objects between " + PointText(after) + " and " + PointText(before), history.id,
+                  after.index});
     };
     for (std::size_t i = 0; i < history.intervals.size(); ++i) {
       if (i > 0) missing(history.intervals[i - 1].to, history.intervals[i].from());
@@ -48,6 +71,28 @@ class ArchiveVerifier {
     }
     if (const auto end = UnreachableEnd(history)) missing(history.intervals.back().to, *end);
     return {};
+  }
+
+  // Retention may have deleted objects while they were read. Lists the archive again.
+  CommandResult DropExpiredFindings(const std::string& url) {
+    if (std::ranges::none_of(findings_, [](const Finding& finding) { return finding.history.has_value(); })) return {};
+    RETURN_IF_ERROR(archive_.List(url));
+    std::erase_if(findings_, [this](const Finding& finding) { return HasExpired(finding, archive_.catalog()); });
+    return {};
+  }
+
+  // `now`: when the archive was listed.
+  void CheckAge(Duration age_max, WallMillis now) {
+    if (ranges_.empty()) return;
+    const std::uint64_t end = std::ranges::max(ranges_, {}, &VerifiedRange::to_time).to_time.value();
+    const std::uint64_t age = std::max(now.value(), end) - end;
+    if (age <= static_cast<std::uint64_t>(age_max.millis())) return;
+    AddFinding(
+        {"the newest restorable point is " + AgeText(age) + " old, and --max-age is " + FormatDuration(age_max)});
+  }
+
+  void PrintFindings() const {
+    for (const Finding& finding : findings_) PrintOneLine(err_, "finding: " + finding.text);
   }
 
   void Print(std::ostream& out) const {
@@ -66,11 +111,13 @@ class ArchiveVerifier {
                         {"from", PointJson(base.at.index, base.at.time)},
                         {"to", PointJson(index, time)}});
     }
+    auto findings = nlohmann::ordered_json::array();
+    for (const Finding& finding : findings_) findings.push_back(finding.text);
     return {{"restorable", std::move(ranges)},
             {"full_backups", good_fulls_},
             {"entries", entries_},
             {"state_hashes", hashes_},
-            {"findings", findings_}};
+            {"findings", std::move(findings)}};
   }
 
   [[nodiscard]] CommandResult Verdict() const {
@@ -81,6 +128,13 @@ class ArchiveVerifier {
   }
 
  private:
+  [[nodiscard]] bool HoldsCurrentState(const archive::History& history) const {
+    return history.log_end && std::ranges::none_of(archive_.catalog().histories, [&](const archive::History& other) {
+             if (other.id.cluster != history.id.cluster || other.intervals.empty()) return false;
+             return other.id > history.id || other.intervals.back().to.time >= history.log_end->time;
+           });
+  }
+
   CommandResult VerifyInterval(const archive::Interval& interval) {
     err_ << "    Replaying " << IntervalText(interval) << std::endl;
     for (std::span<const archive::FullBackup> fulls = interval.fulls; !fulls.empty();) {
@@ -102,7 +156,7 @@ class ArchiveVerifier {
       ++good_fulls_;
       hashes_ += replayed.hashes_compared;
       for (const std::string& name : replayed.mismatches) {
-        AddFinding("'" + name + "' records another state hash than the replay has there");
+        AddFinding({"'" + name + "' records another state hash than the replay has there"});
       }
       // The newest full backup may lead to the recorded hash where this one does not.
       if (!replayed.has_last_hash_matched) return std::max<std::size_t>(fulls.size() - 1, 1);
@@ -111,13 +165,17 @@ class ArchiveVerifier {
     }
     const replay::Failure& failure = state.error();
     if (failure.part == replay::Failure::Part::kTempState) return std::unexpected(Explain(failure));
-    AddFinding(failure.error.detail);
-    if (failure.part == replay::Failure::Part::kBase) return 1;
+    if (failure.part == replay::Failure::Part::kBase) {
+      AddFinding({failure.error.detail, base.history, std::nullopt, base.tag});
+      return 1;
+    }
+    AddFinding({failure.error.detail, base.history, failure.last_good_index});
     ++good_fulls_;
     ranges_.push_back({base, failure.last_good_index, std::max(base.at.time, failure.last_good_time)});
     return std::ranges::count_if(fulls, [&](const auto& full) { return full.at.index <= failure.last_good_index; });
   }
 
+  // A replay from an older full backup has passed this one, so no point depends on it.
   void Read(const archive::FullBackup& full) {
     io::Result<void> read;
     {
@@ -125,22 +183,20 @@ class ArchiveVerifier {
       read = replay::ReadFull(archive_.bucket(), full, nullptr, *archive_.terminal().workers.Start("archive-read"),
                               [&] { progress.Advance([] { return std::nullopt; }); });
     }
-    if (!read) return AddFinding(read.error().detail);
-    ++good_fulls_;
+    if (read) ++good_fulls_;
+    if (!read) PrintOneLine(err_, "WARN: " + read.error().detail + "; a restore takes the full backup before it");
   }
 
   // Two replays may fail at the same object.
-  void AddFinding(std::string text) {
-    if (std::ranges::find(findings_, text) != findings_.end()) return;
-    PrintOneLine(err_, "finding: " + text);
-    findings_.push_back(std::move(text));
+  void AddFinding(Finding finding) {
+    if (std::ranges::count(findings_, finding.text, &Finding::text) == 0) findings_.push_back(std::move(finding));
   }
 
   OpenArchive& archive_;
   std::ostream& err_;
   const std::string temp_dir_;
   std::vector<VerifiedRange> ranges_;
-  std::vector<std::string> findings_;
+  std::vector<Finding> findings_;
   std::uint64_t good_fulls_ = 0;
   std::uint64_t entries_ = 0;
   std::uint64_t hashes_ = 0;
@@ -150,7 +206,10 @@ class ArchiveVerifier {
 
 CommandResult Execute(const BackupVerifyCommand& command, const Backends& backends, const Terminal& terminal) {
   const SourceOptions& source = command.from;
-  ASSIGN_OR_RETURN(const auto opened, OpenArchive::Open(source.url, source.key_file, backends, terminal));
+  const auto age_max = ParseDuration(command.max_age.value_or("1s"));
+  if (!age_max) return std::unexpected("--max-age: " + age_max.error());
+  const WallMillis now = terminal.clock.WallNow();
+  ASSIGN_OR_RETURN(const auto opened, OpenArchive::Open(source, backends, terminal));
   ASSIGN_OR_RETURN(const auto tag, HistoryOf(source, opened->catalog()));
   const std::string temp_dir = source.temp_dir.value_or(terminal.temp_dir);
   terminal.err << "\nVerify:\n    From: " << source.url << "\n";
@@ -160,6 +219,9 @@ CommandResult Execute(const BackupVerifyCommand& command, const Backends& backen
     if (tag && *tag != history.id.tag) continue;
     RETURN_IF_ERROR(verifier.VerifyHistory(history));
   }
+  RETURN_IF_ERROR(verifier.DropExpiredFindings(source.url));
+  if (command.max_age) verifier.CheckAge(*age_max, now);
+  verifier.PrintFindings();
   if (command.json) {
     terminal.out << JsonLine(verifier.Json());
   } else {

@@ -39,7 +39,8 @@ class PointRestoreSource final : public RestoreSource {
     std::vector<std::string> arguments = {"--from", command_.from.url};
     arguments.insert(arguments.end(), provenance_.arguments.begin(), provenance_.arguments.end());
     arguments.insert(arguments.end(), {"--to-index", std::to_string(replayed_.index.value())});
-    if (command_.from.key_file) arguments.insert(arguments.end(), {"--key-file", *command_.from.key_file});
+    for (const std::string& path : command_.from.key_files) arguments.insert(arguments.end(), {"--key-file", path});
+    if (command_.from.allows_unencrypted) arguments.emplace_back("--allow-unencrypted");
     return arguments;
   }
 

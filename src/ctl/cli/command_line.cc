@@ -201,7 +201,8 @@ class Parser {
   }
 
   void DeclareArchiveCommands() {
-    CLI::App* group = app_.add_subcommand("backup", "Inspect the archive that a cluster writes")->require_subcommand(1);
+    CLI::App* group =
+        app_.add_subcommand("backup", "Inspect and maintain the archive that a cluster writes")->require_subcommand(1);
     auto* status =
         Subcommand("status", "Print what can be restored; needs no cluster and no key", BackupStatusCommand{}, group);
     status->app->add_option("URL", status->command.url, kArchiveUrl)->required();
@@ -210,7 +211,19 @@ class Parser {
         Subcommand("verify", "Replay the archive and compare its state hashes", BackupVerifyCommand{}, group);
     verify->app->add_option("URL", verify->command.from.url, kArchiveUrl)->required();
     AddReplayOptions(verify->app, verify->command.from, "$TMPDIR or /var/tmp");
+    verify->app->add_option("--max-age", verify->command.max_age,
+                            "Fail if the newest restorable point is older, as in 10m");
     AddOutput(verify);
+    auto* now = Subcommand("now", "Take a full backup, and wait until it is restorable", BackupNowCommand{}, group);
+    now->app->add_option("--timeout", now->command.timeout, "Give up waiting after this time")->capture_default_str();
+    AddAdminAddress(now, kAdminDefault);
+    auto* prune = Subcommand("prune", "Delete old backups, also of former clusters", BackupPruneCommand{}, group);
+    prune->app->add_option("URL", prune->command.from.url, kArchiveUrl)->required();
+    auto* what = prune->app->add_option_group("what")->require_option(1);
+    what->add_option("--keep", prune->command.keep, "Keep what a restore within this period needs, as in 7d");
+    what->add_option("--history", prune->command.from.history, "Delete this history, as `backup status` names it");
+    prune->app->add_flag("--apply", prune->command.apply, "Carry the plan out; without it, only print it");
+    AddOutput(prune);
   }
 
   void DeclareHistoryCommands() {

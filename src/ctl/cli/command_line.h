@@ -72,6 +72,11 @@ struct TriggerSnapshotCommand {
   std::string admin_address;
   bool json = false;
 };
+struct BackupNowCommand {
+  std::string admin_address;
+  std::string timeout = "1h";
+  bool json = false;
+};
 struct ConfirmMoveCommand {
   std::string admin_address;  // of one node: the confirmation is about that node
   bool json = false;
@@ -118,7 +123,8 @@ using Command =
                  MemberListCommand, KeysLayoutCommand, ExportCommand, ImportCommand, RestoreCommand, VerifyCommand,
                  FilterTenantCommand, TransferLeaderCommand, TriggerSnapshotCommand, ConfirmMoveCommand,
                  SetFeatureCommand, ListFeaturesCommand, MetricsCommand, BenchConnectionsCommand, LuaCommand,
-                 DumpLogCommand, BackupStatusCommand, BackupVerifyCommand, HistoryCommand, DiffCommand, UndoCommand>;
+                 DumpLogCommand, BackupStatusCommand, BackupVerifyCommand, BackupPruneCommand, BackupNowCommand,
+                 HistoryCommand, DiffCommand, UndoCommand>;
 
 // The command line asked for a text instead of an action: help, version or a usage error.
 struct Message {

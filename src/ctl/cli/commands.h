@@ -19,6 +19,8 @@ namespace metasrv::ctl {
 
 [[nodiscard]] CommandResult Execute(const TransferLeaderCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const TriggerSnapshotCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const BackupNowCommand& command, const Backends& backends,
+                                    const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const ConfirmMoveCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const SetFeatureCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const ListFeaturesCommand& command, const Terminal& terminal);

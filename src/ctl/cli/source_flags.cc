@@ -24,12 +24,17 @@ CLI::Option* AddPath(CLI::App* app, const char* name, SourceOptions& source, Sou
 std::string NotEmpty(const std::string& text) { return text.empty() ? "the value is empty" : ""; }
 
 std::vector<CLI::Option*> AddReplayOptions(CLI::App* app, SourceOptions& source, const std::string& temp_dir) {
-  return {app->add_option("--history", source.history, "Read only this history, as `backup status` names it")
-              ->check(NotEmpty),
-          app->add_option("--key-file", source.key_file, "Key of an encrypted archive, as in backup.key_file")
-              ->check(NotEmpty),
-          app->add_option("--temp-dir", source.temp_dir, "Directory for the temporary state; by default " + temp_dir)
-              ->check(NotEmpty)};
+  return {
+      app->add_option("--history", source.history, "Read only this history, as `backup status` names it")
+          ->check(NotEmpty),
+      app->add_option("--key-file", source.key_files,
+                      "Key of an encrypted archive, as in backup.key_file; repeat it for older keys")
+          ->allow_extra_args(false)
+          ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+          ->check(NotEmpty),
+      app->add_flag("--allow-unencrypted", source.allows_unencrypted, "With a key, also read histories in plain text"),
+      app->add_option("--temp-dir", source.temp_dir, "Directory for the temporary state; by default " + temp_dir)
+          ->check(NotEmpty)};
 }
 
 CLI::Option* AddSourcePoint(CLI::App* app, SourceOptions& source, const std::string& temp_dir) {

@@ -31,9 +31,9 @@ class ArchiveTimeline final : public Timeline {
     bool has_it = false;
     for (int listing = 0; listing < kAwaitListings && !has_it; ++listing) {
       context().backends.sleep(kAwaitPause);
-      const auto next = archive_->bucket().store.List(LogPrefixOf(history), BeforeLogAt(history, index), 1);
+      const auto next = FindLogEnd(archive_->bucket().store, history, index);
       if (!next) return std::unexpected("cannot list the archive: " + next.error().detail);
-      has_it = !next->empty();
+      has_it = next->has_value();
     }
     RETURN_IF_ERROR(archive_->List(source().url));
     return has_it;
@@ -49,16 +49,21 @@ class ArchiveTimeline final : public Timeline {
     if (is_after_end) point_.target.time.reset();
     ASSIGN_OR_RETURN(interval_, SelectInterval(archive_->catalog(), point_));
     RETURN_IF_ERROR(archive_->CheckKey(interval_->history()));
+    // A question about the past may span a change of the key.
+    auto span =
+        point.flag.empty() || tag_ ? *interval_ : JoinAcrossKeys(archive_->bucket(), archive_->catalog(), *interval_);
+    if (!span) return std::unexpected("cannot list the archive: " + span.error().detail);
+    span_ = *std::move(span);
     return (point.flag.empty() ? RestoreLines() : InquiryLines(point, is_after_end)) + ClockWarning(history(), point);
   }
 
   TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) override {
-    std::vector<archive::FullBackup> bases = BasesFor(*interval_, base.target);
-    if (bases.empty()) bases = {interval_->fulls.front()};
+    std::vector<archive::FullBackup> bases = BasesFor(span_, base.target);
+    if (bases.empty()) bases = {span_.fulls.front()};
     const Terminal& terminal = context().terminal;
     SayTempDir(context().TempDir(), terminal);
     const auto replay = [&](const archive::FullBackup& full) {
-      const archive::Plan plan = PlanFrom(*interval_, full, until.target);
+      const archive::Plan plan = PlanFrom(span_, full, until.target);
       terminal.err << "    Full backup: " << PointText(full.at) << "; log objects: " << plan.logs.size() << std::endl;
       return ReplayPlan(*archive_, plan, context().TempDir(), observer.on_applied);
     };
@@ -116,10 +121,13 @@ class ArchiveTimeline final : public Timeline {
   }
 
   [[nodiscard]] std::string InquiryLines(const Point& point, bool is_after_end) const {
-    std::string lines = "    From: " + source().url + ", " + IntervalText(*interval_) + "\n";
+    std::string lines = "    From: " + source().url + ", " + IntervalText(span_) + "\n";
     if (point.target.time) lines += "    " + point.flag + ": " + point.Text() + "\n";
     if (is_after_end) lines += "NOTE: the archive ends before " + point.flag + "; later writes, if any, are missing\n";
-    if (Intervals().size() < 2) return lines;
+    const auto is_outside = [this](const archive::Interval* other) {
+      return std::ranges::count(span_.fulls, other->fulls.front().tag, &archive::FullBackup::tag) == 0;
+    };
+    if (std::ranges::none_of(Intervals(), is_outside)) return lines;
     return lines + "NOTE: this is one of " + std::to_string(Intervals().size()) +
            " intervals, which `backup status` lists; choose another with " + point.flag + " or --history\n";
   }
@@ -151,13 +159,14 @@ class ArchiveTimeline final : public Timeline {
   const std::unique_ptr<OpenArchive> archive_;
   Point point_;                                  // as selected
   const archive::Interval* interval_ = nullptr;  // of the archive's catalog
+  archive::Interval span_;                       // that interval, with those that a replay can join to it
 };
 
 }  // namespace
 
 std::expected<std::unique_ptr<Timeline>, std::string> OpenArchiveTimeline(const Timeline::Context& context) {
   const SourceOptions& source = context.source;
-  ASSIGN_OR_RETURN(auto opened, OpenArchive::Open(source.url, source.key_file, context.backends, context.terminal));
+  ASSIGN_OR_RETURN(auto opened, OpenArchive::Open(source, context.backends, context.terminal));
   ASSIGN_OR_RETURN(const auto tag, HistoryOf(source, opened->catalog()));
   return std::make_unique<ArchiveTimeline>(context, tag, std::move(opened));
 }

@@ -18,8 +18,9 @@ struct Backends {
   stores::Backend scratch;
   // The same with small buffers, for a command whose memory must not grow with its input.
   stores::Backend small_scratch;
-  // For reading. Errors do not repeat the URL, which may hold a secret; one that opens holds none.
-  std::function<std::expected<std::unique_ptr<io::ObjectStore>, std::string>(const std::string& url)> open_store;
+  // Errors do not repeat the URL, which may hold a secret; one that opens holds none.
+  std::function<std::expected<std::unique_ptr<io::ObjectStore>, std::string>(const std::string& url, io::ObjectAccess)>
+      open_store;
   std::function<void(Duration span)> sleep;
 };
 

@@ -9,13 +9,13 @@ namespace metasrv::ctl {
 
 namespace {
 
-// The store's clock may differ by this much, and S3 tells whole seconds.
-constexpr std::uint64_t kClocksAgreeMillis = 5'000;
-// An entry is normally uploaded within this time.
-constexpr std::uint64_t kUploadDelayMillis = 60'000;
+using archive::Dating;
 
-bool IsMoreThan(std::uint64_t millis, WallMillis later, WallMillis earlier) {
-  return later > earlier && later.value() - earlier.value() > millis;
+Dating DatingOf(const archive::Upload& upload) { return archive::DatingOf(upload.last.time, upload.stored_at); }
+
+// The upload at which the entries of `upload` begin.
+const archive::Upload& StartOf(const archive::Upload& upload, const archive::History& history) {
+  return upload.is_merged && &upload != history.uploads.data() ? *std::prev(&upload) : upload;
 }
 
 // The entry at which the uploads had arrived at `time`, as a remedy.
@@ -33,12 +33,12 @@ std::string IndexRemedy(const archive::History& history, WallMillis time) {
 CommandResult CheckClock(const archive::Catalog& catalog, const Point& point) {
   if (!point.target.time) return {};
   const WallMillis time = *point.target.time;
-  const auto is_misdated = [time](const archive::Upload& upload) {
-    return IsMoreThan(kClocksAgreeMillis, upload.last.time, upload.stored_at) && time < upload.last.time &&
-           !IsMoreThan(kUploadDelayMillis, upload.stored_at, time);
-  };
   for (const archive::History& history : catalog.histories) {
     if (point.target.history && *point.target.history != history.id.tag) continue;
+    const auto is_misdated = [&](const archive::Upload& upload) {
+      return DatingOf(upload) == Dating::kAhead && time < upload.last.time &&
+             StartOf(upload, history).stored_at.value() <= time.value() + archive::kUploadDelayMillis;
+    };
     const auto misdated = std::ranges::find_if(history.uploads, is_misdated);
     if (misdated == history.uploads.end()) continue;
     return std::unexpected(point.Text() + " cannot be found in history " + ShortName(history.id) +
@@ -51,11 +51,9 @@ CommandResult CheckClock(const archive::Catalog& catalog, const Point& point) {
 std::string ClockWarning(const archive::History& history, const Point& point) {
   if (!point.target.time) return {};
   const WallMillis time = *point.target.time;
-  const auto is_late = [](const archive::Upload& upload) {
-    return upload.last.time != WallMillis() && IsMoreThan(kUploadDelayMillis, upload.stored_at, upload.last.time);
-  };
+  const auto is_late = [](const archive::Upload& upload) { return DatingOf(upload) == Dating::kLate; };
   const auto late = std::ranges::find_if(history.uploads, [&](const archive::Upload& upload) {
-    return is_late(upload) && upload.last.time <= time && time < upload.stored_at;
+    return is_late(upload) && StartOf(upload, history).last.time <= time && time < upload.stored_at;
   });
   // All objects of a copied archive are late.
   if (late == history.uploads.end() || std::ranges::all_of(history.uploads, is_late)) return {};

@@ -11,34 +11,35 @@
 namespace metasrv::ctl {
 namespace {
 
-std::expected<std::optional<archive::Key>, std::string> ReadKey(io::FileSystem& files,
-                                                                const std::optional<std::string>& path) {
-  if (!path) return std::nullopt;
-  const auto content = io::ReadSecretFile(files, *path);
-  if (!content)
-    return std::unexpected("cannot read --key-file '" + *path + "': " + std::strerror(content.error().code));
+std::expected<archive::Key, std::string> ReadKey(io::FileSystem& files, const std::string& path) {
+  const auto content = io::ReadSecretFile(files, path);
+  if (!content) return std::unexpected("cannot read --key-file '" + path + "': " + std::strerror(content.error().code));
   const auto key = archive::Key::Parse(*content);
-  if (!key) return std::unexpected("--key-file '" + *path + "': " + key.error());
+  if (!key) return std::unexpected("--key-file '" + path + "': " + key.error());
   return *key;
 }
 
 }  // namespace
 
-std::expected<std::unique_ptr<OpenArchive>, std::string> OpenArchive::Open(const std::string& url,
-                                                                           const std::optional<std::string>& key_file,
+std::expected<std::unique_ptr<OpenArchive>, std::string> OpenArchive::Open(const SourceOptions& source,
                                                                            const Backends& backends,
-                                                                           const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const auto key, ReadKey(terminal.files, key_file));
-  auto store = backends.open_store(url);
+                                                                           const Terminal& terminal,
+                                                                           io::ObjectAccess access) {
+  auto store = backends.open_store(source.url, access);
   if (!store) return std::unexpected("invalid archive URL: " + store.error());
-  std::unique_ptr<OpenArchive> opened(new OpenArchive(*std::move(store), key, backends, terminal));
-  RETURN_IF_ERROR(opened->List(url));
+  archive::Bucket bucket{**store, std::nullopt, {}, source.allows_unencrypted};
+  for (const std::string& path : source.key_files) {
+    ASSIGN_OR_RETURN(const archive::Key key, ReadKey(terminal.files, path));
+    bucket.key ? bucket.more_keys.push_back(key) : void(bucket.key = key);
+  }
+  std::unique_ptr<OpenArchive> opened(new OpenArchive(*std::move(store), std::move(bucket), backends, terminal));
+  RETURN_IF_ERROR(opened->List(source.url));
   return opened;
 }
 
-OpenArchive::OpenArchive(std::unique_ptr<io::ObjectStore> store, const std::optional<archive::Key>& key,
-                         const Backends& backends, const Terminal& terminal)
-    : backends_(backends), terminal_(terminal), store_(std::move(store)), bucket_{*store_, key} {}
+OpenArchive::OpenArchive(std::unique_ptr<io::ObjectStore> store, archive::Bucket bucket, const Backends& backends,
+                         const Terminal& terminal)
+    : backends_(backends), terminal_(terminal), store_(std::move(store)), bucket_(std::move(bucket)) {}
 
 std::expected<void, std::string> OpenArchive::List(const std::string& url) {
   Progress progress(terminal_, "Listing: ", "objects");

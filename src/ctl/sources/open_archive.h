@@ -2,24 +2,24 @@
 
 #include <expected>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "archive/bucket.h"
 #include "archive/catalog.h"
 #include "ctl/sources/backends.h"
+#include "ctl/sources/options.h"
 #include "ctl/terminal/terminal.h"
 
 namespace metasrv::ctl {
 
-// An archive that is open for reading, and what it held at that moment.
+// An open archive, and what it held at that moment.
 class OpenArchive {
  public:
-  // Reads the key file and lists the archive. `backends` and `terminal` outlive the result.
+  // Reads the key files and lists the archive. `backends` and `terminal` outlive the result.
   // Errors: also for an archive without a history.
   [[nodiscard]] static std::expected<std::unique_ptr<OpenArchive>, std::string> Open(
-      const std::string& url, const std::optional<std::string>& key_file, const Backends& backends,
-      const Terminal& terminal);
+      const SourceOptions& source, const Backends& backends, const Terminal& terminal,
+      io::ObjectAccess access = io::ObjectAccess::kRead);
   ~OpenArchive() = default;
   OpenArchive(const OpenArchive&) = delete;
   OpenArchive& operator=(const OpenArchive&) = delete;
@@ -29,13 +29,13 @@ class OpenArchive {
   [[nodiscard]] const Backends& backends() const { return backends_; }
   [[nodiscard]] const Terminal& terminal() const { return terminal_; }
 
-  // Errors: the key is not that of `history`.
+  // Errors: no key is that of `history`.
   [[nodiscard]] std::expected<void, std::string> CheckKey(const archive::HistoryId& history) const;
   // Lists the archive again. Pointers into catalog() become invalid.
   [[nodiscard]] CommandResult List(const std::string& url);
 
  private:
-  OpenArchive(std::unique_ptr<io::ObjectStore> store, const std::optional<archive::Key>& key, const Backends& backends,
+  OpenArchive(std::unique_ptr<io::ObjectStore> store, archive::Bucket bucket, const Backends& backends,
               const Terminal& terminal);
 
   const Backends& backends_;

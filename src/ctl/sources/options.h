@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "common/ids.h"
 
@@ -17,7 +18,8 @@ struct SourceOptions {
   std::optional<std::string> to_time = {};
   std::optional<std::uint64_t> to_index = {};
   std::optional<std::string> history = {};
-  std::optional<std::string> key_file = {};
+  std::vector<std::string> key_files = {};
+  bool allows_unencrypted = false;
   std::optional<std::string> temp_dir = {};
   bool ignore_state_hash = false;
   std::optional<ClusterId> cluster = {};  // a running one, whose past is meant

@@ -41,7 +41,11 @@ std::optional<pb::ForwardReply> OperatorCalls::Answer(const pb::ForwardRequest& 
   return reply;
 }
 
-std::expected<void, std::string> OperatorCalls::CarryOut(const pb::OrderRequest& order) const {
+std::expected<void, std::string> OperatorCalls::CarryOut(const pb::OrderRequest& order) {
+  if (order.take_full_backup()) {
+    ++backup_orders_;
+    return {};
+  }
   if (order.take_snapshot()) {
     snapshots_.Trigger();
     return {};

@@ -25,12 +25,13 @@ class OperatorCalls {
   void AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done);
   [[nodiscard]] NodeSet AskedWithin(Duration span) const;
   void Order(NodeId at, pb::OrderRequest order, std::function<void(std::expected<void, std::string>)> done);
+  void FillStatus(NodeStatus& status) const { status.backup_orders = backup_orders_; }
 
  private:
   using Reply = std::expected<pb::ForwardReply, std::string>;
   void Ask(NodeId member, const pb::ForwardRequest& request, std::function<void(Reply)> done);
   // Errors: why it is not possible on this node.
-  [[nodiscard]] std::expected<void, std::string> CarryOut(const pb::OrderRequest& order) const;
+  [[nodiscard]] std::expected<void, std::string> CarryOut(const pb::OrderRequest& order);
 
   Context& context_;
   const RaftDriver& driver_;
@@ -38,6 +39,7 @@ class OperatorCalls {
   LeadershipTransfer& transfer_;
   Snapshots& snapshots_;
   std::map<NodeId, Instant> asked_at_;  // by members
+  std::uint64_t backup_orders_ = 0;
 };
 
 }  // namespace metasrv::node

@@ -54,6 +54,7 @@ constexpr std::array kRules{
     Admin("/debug/home", Action::kStatus),
     Admin("/debug/pprof/profile", Action::kStatus),
     Admin("/v1/ctrl/trigger_snapshot", Action::kOrder),
+    Audited(Admin("/v1/ctrl/trigger_backup", Action::kOrder)),
     Audited(Admin("/v1/ctrl/trigger_transfer_leader", Action::kOrder)),
     Audited(Admin("/v1/ctrl/member", Action::kOrder)),
     Audited(Admin("/v1/ctrl/force_single_voter", Action::kOrder)),

@@ -89,6 +89,19 @@ void TriggerSnapshot(const AdminCall& call) {
   call.answer(JsonReply("null"));
 }
 
+// Answers when the leader has the order. Its `is_full_backup_ordered` shows when the backup is done.
+void TriggerBackup(const AdminCall& call) {
+  if (call.server.archive == nullptr) return call.answer({409, "this node has no archive: set `backup.url`"});
+  const std::optional<NodeId> leader = call.server.node.leader();
+  if (!leader) return call.answer({409, "the cluster has no leader, and only a leader takes backups"});
+  pb::OrderRequest order;
+  order.set_take_full_backup(true);
+  call.server.node.Order(*leader, order, [answer = call.answer, leader](const Accepted& accepted) {
+    if (accepted) return answer(JsonReply(Json{{"leader", leader->value()}}.dump()));
+    answer({409, "node " + std::to_string(leader->value()) + " has not taken the order: " + accepted.error()});
+  });
+}
+
 // Answers when the transfer has begun, not when it is done (administration.md §2.5).
 void TransferLeader(const AdminCall& call) {
   Logger& log = call.server.platform.log();

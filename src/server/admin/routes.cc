@@ -108,6 +108,7 @@ const Routes& AdminRoutes() {
       {"/v1/cluster/top/keys", TopRoute<top::KeyNames::kShown>},
       {"/v1/ctrl/member", ControlMember},
       {"/v1/ctrl/trigger_snapshot", TriggerSnapshot},
+      {"/v1/ctrl/trigger_backup", TriggerBackup},
       {"/v1/ctrl/trigger_transfer_leader", TransferLeader},
       {"/v1/ctrl/force_single_voter", ForceSingleVoter},
       {"/v1/ctrl/confirm_move", ConfirmMove},

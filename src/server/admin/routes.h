@@ -20,6 +20,7 @@ using Routes = std::map<std::string_view, Route>;  // by path
 
 // control.cc: the routes that act on the cluster
 void TriggerSnapshot(const AdminCall& call);
+void TriggerBackup(const AdminCall& call);
 void TransferLeader(const AdminCall& call);
 void ControlMember(const AdminCall& call);
 void ForceSingleVoter(const AdminCall& call);

@@ -17,8 +17,9 @@ struct ArchiveReport {
   std::string key_id;  // empty: not encrypted
   archive::ArchiverOptions options;
   archive::ArchiveStatus status = {};
-  std::optional<Duration> entry_age = {};  // of the newest archived entry
-  std::optional<Duration> full_age = {};   // of the newest full backup
+  std::optional<Duration> entry_age = {};       // of the newest archived entry
+  std::optional<Duration> restorable_age = {};  // of status.restorable
+  std::optional<Duration> full_age = {};        // of the newest full backup
   // Their texts hold no measured value, so that members with the same trouble share one finding.
   std::vector<access::Warning> warnings = {};
   std::string left_behind = {};      // status.left_behind, for the operator ...
@@ -40,6 +41,8 @@ class ArchiveMonitor {
   std::optional<Instant> without_full_since_;
   std::uint64_t gaps_ = 0;
   Instant gap_shown_until_;
+  std::uint64_t early_deletions_ = 0;
+  Instant deletion_shown_until_;
 };
 
 }  // namespace metasrv::server

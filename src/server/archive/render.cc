@@ -22,6 +22,9 @@ nlohmann::ordered_json ArchiveJson(const ArchiveReport& report) {
                 {"last_entry_age_seconds", report.entry_age ? Value(InSeconds(*report.entry_age)) : Value()},
                 {"full_backup_age_seconds", report.full_age ? Value(InSeconds(*report.full_age)) : Value()},
                 {"is_full_backup_running", status.is_full_running},
+                {"is_full_backup_ordered", status.is_full_ordered},
+                {"restorable_index", status.restorable ? Value(status.restorable->index.value()) : Value()},
+                {"restorable_age_seconds", report.restorable_age ? Value(InSeconds(*report.restorable_age)) : Value()},
                 {"lag_seconds", InSeconds(status.lag)},
                 {"error", status.error.empty() ? Value() : Value(status.error)},
                 {"failures", status.failures},
@@ -51,12 +54,14 @@ void AppendArchiveFamilies(const ArchiveReport& report, std::vector<prometheus::
   flag("is_writer", "1 while this node uploads to the archive", status.is_writer);
   flag("has_full_backup", "1 when the newest history has a full backup", report.full_age.has_value());
   seconds("last_entry_age_seconds", "Age of the newest archived entry", report.entry_age);
+  seconds("restorable_age_seconds", "Age of the newest point that the writer has checked", report.restorable_age);
   seconds("full_backup_age_seconds", "Age of the newest full backup", report.full_age);
-  seconds("lag_seconds", "Time that an applied write has waited to be archived, 0 if none waits", status.lag);
+  seconds("lag_seconds", "Time that an applied write has waited to be restorable, 0 if none waits", status.lag);
   seconds("upload_interval_seconds", "The setting backup.upload_interval", report.options.upload_interval);
   seconds("full_interval_seconds", "The setting backup.full_interval", report.options.full_interval);
   counter("failures", "Failed operations on the archive", status.failures);
-  counter("gaps", "Histories begun because entries were purged before they were archived", status.gaps);
+  counter("gaps", "Gaps from entries that were purged before they were archived, or were lost there", status.gaps);
+  counter("early_deletions", "Full backups deleted early because the storage was full", status.early_deletions);
   counter("uploaded_bytes", "Bytes uploaded to the archive", status.uploaded_bytes);
 }
 

@@ -10,8 +10,8 @@ ArchiveService::ArchiveService(const ArchiveOptions& options, Platform& platform
       log_lane_(platform.lane(Lane::kArchiveLog)),
       bucket_(bucket),
       full_lane_(node.Pace(platform.lane(Lane::kArchiveFull))),
-      archiver_(options.archiver,
-                {node, clock_, platform.loop(), trace, bucket, log_lane_, *full_lane_, platform.RandomSeed()}),
+      archiver_(options.archiver, {node, clock_, platform.loop(), trace, bucket, log_lane_, *full_lane_,
+                                   platform.lane(Lane::kArchiveCheck), platform.RandomSeed()}),
       monitor_(options.url, bucket.key_id(), options.archiver),
       timer_(platform.loop()) {}
 

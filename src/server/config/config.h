@@ -117,6 +117,7 @@ struct BackupConfig {
   std::optional<std::string> log_keep;
   std::optional<std::string> key_file;
   std::optional<std::string> if_empty;
+  bool allow_unencrypted = false;
 
   [[nodiscard]] bool is_on() const { return !url.empty(); }
 };

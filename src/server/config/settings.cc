@@ -253,6 +253,8 @@ Rows BackupRows(BackupConfig& b, const archive::ArchiverOptions& archiver) {
            "Log kept on disk while the archive is unreachable", TextRule{SizeText}},
           {"backup.key_file", &b.key_file, "", kPlain, Flag("METASRV_BACKUP_KEY_FILE"), Always(),
            "File with the key that encrypts the archive", TextRule{LineText}},
+          {"backup.allow_unencrypted", &b.allow_unencrypted, "", kPlain, Switch("METASRV_BACKUP_ALLOW_UNENCRYPTED"),
+           IfSet(), "Without a key, go on in plain text in an encrypted archive"},
           {"backup.if_empty", &b.if_empty, "start", kPlain, Flag("METASRV_BACKUP_IF_EMPTY"), IfSet(),
            "What an empty first node does when the archive holds a cluster: start, refuse or restore",
            TextRule{IfEmptyText}}};

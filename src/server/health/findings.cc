@@ -204,7 +204,8 @@ class Judge {
         std::ranges::find_if(members_, [](const HealthReport& one) { return !one.left_behind.empty(); });
     if (writer == members_.end()) return;
     const std::string remedy = "To get that data, stop all nodes and run `" + writer->restore_command +
-                               "`. To give it up, delete that folder of " + writer->archive_url + ".";
+                               "`. To give it up, run `databend-metactl backup prune " + writer->archive_url +
+                               "` with that `--history`.";
     if (writer->began_empty) {
       return Add(codes::kArchivePredecessor,
                  "This cluster began empty, but its archive holds an earlier one: " + writer->left_behind + ".",

@@ -25,11 +25,12 @@ client::MemoryLimit BudgetOf(const Config& config, const client::SystemMemory& s
   return {share, "the default share of " + std::to_string(system.ram_bytes / kMiB) + " MiB of RAM"};
 }
 
-// A log object is in memory four times: as entries, encoded, compressed and encrypted. A full backup holds one part of
-// a multipart upload (8 MiB) and two copies of a step, which is no larger than a log object. Each has a compressor.
+// A log object is in memory four times: as entries, encoded, compressed and encrypted. So is a merged one, and one that
+// is read back is there once. A full backup holds one part of a multipart upload (8 MiB) and two copies of a step,
+// which is no larger than a log object; its read-back holds one more. The rest is for the compressors.
 void PlanArchive(MemoryPlan& plan) {
-  plan.archive_object = std::clamp(plan.budget / 512, 64 * kKiB, 8 * kMiB);
-  plan.archive = 4 * plan.archive_object + 2 * std::min(plan.archive_object, kMiB) + 10 * kMiB;
+  plan.archive_object = std::clamp((plan.budget - std::min(plan.budget, 96 * kMiB)) / 512, 64 * kKiB, 8 * kMiB);
+  plan.archive = 9 * plan.archive_object + 3 * std::min(plan.archive_object, kMiB) + 10 * kMiB;
   plan.block_cache -= std::min(plan.archive, plan.block_cache / 8 * 7);
 }
 

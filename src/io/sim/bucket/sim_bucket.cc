@@ -30,6 +30,18 @@ const BucketFaults& SimBucket::FaultsOf(NodeId node) const {
   return own ? *own : faults_;
 }
 
+std::uint64_t SimBucket::used_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const auto& [name, object] : objects_) bytes += object.bytes.size();
+  for (const auto& [id, upload] : uploads_) bytes += upload.bytes.size();
+  return bytes;
+}
+
+Result<void> SimBucket::CheckRoom(const std::string& name, std::size_t bytes) const {
+  if (capacity_ == UINT64_MAX || used_bytes() + bytes <= capacity_) return {};
+  return std::unexpected(Error{ErrorKind::kNoSpace, "write " + name + ": the bucket is full"});
+}
+
 void SimBucket::Store(const std::string& name, std::string bytes) {
   Object& object = objects_[name];
   object.bytes = std::move(bytes);

@@ -66,12 +66,16 @@ class SimBucket {
   [[nodiscard]] const BucketFaults& faults() const { return faults_; }
   // Takes back the faults of the bucket and of all nodes.
   void Mend();
+  // A write that would make the objects and the unfinished uploads larger than this fails with kNoSpace.
+  void SetCapacity(std::uint64_t bytes) { capacity_ = bytes; }
+  void SetVersioned(bool is_versioned) { is_versioned_ = is_versioned; }
   void SetObserver(Observer observer) { observer_ = std::move(observer); }
 
   // Replaces the content, and does not tell the observer.
   void Load(Objects objects) { objects_ = std::move(objects); }
 
   [[nodiscard]] const Objects& objects() const { return objects_; }
+  [[nodiscard]] std::uint64_t used_bytes() const;
   [[nodiscard]] std::size_t unfinished_upload_count() const { return uploads_.size(); }
   // Late and repeated effects that have not happened yet.
   [[nodiscard]] std::size_t delayed_count() const { return delayed_.size(); }
@@ -85,6 +89,7 @@ class SimBucket {
   };
 
   [[nodiscard]] const BucketFaults& FaultsOf(NodeId node) const;
+  [[nodiscard]] Result<void> CheckRoom(const std::string& name, std::size_t bytes) const;
   void Store(const std::string& name, std::string bytes);
   void Erase(const std::string& name);
   void Delay(Duration delay, std::function<void()> effect);
@@ -93,6 +98,8 @@ class SimBucket {
   BucketFaults faults_;
   std::map<NodeId, std::optional<BucketFaults>> node_faults_;
   std::map<NodeId, std::uint64_t> call_counts_;
+  std::uint64_t capacity_ = UINT64_MAX;
+  bool is_versioned_ = false;
   Observer observer_;
   Objects objects_;
   std::map<std::uint64_t, Upload> uploads_;

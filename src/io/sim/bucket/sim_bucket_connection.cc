@@ -31,6 +31,7 @@ class SimBucketUpload final : public ObjectUpload {
   // A part has a number, so that sending it again changes nothing.
   Result<void> Append(std::string_view bytes) override {
     RETURN_IF_ERROR(CallIfOpen("upload a part of ", {}));
+    RETURN_IF_ERROR(bucket_.CheckRoom(name_, bytes.size()));
     bucket_.uploads_[id_].bytes += bytes;
     return {};
   }
@@ -61,6 +62,7 @@ class SimBucketUpload final : public ObjectUpload {
 
 Result<void> SimBucketConnection::Put(const std::string& name, std::string_view bytes) {
   RETURN_IF_ERROR(CheckObjectName(name));
+  RETURN_IF_ERROR(bucket_.CheckRoom(name, bytes.size()));
   return Call("put " + name, [&bucket = bucket_, name, copy = std::string(bytes)] { bucket.Store(name, copy); });
 }
 

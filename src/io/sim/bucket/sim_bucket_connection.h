@@ -28,6 +28,7 @@ class SimBucketConnection final : public ObjectStore {
   [[nodiscard]] Result<std::vector<ObjectInfo>> List(const std::string& prefix, const std::string& after,
                                                      std::size_t count) override;
   [[nodiscard]] Result<void> Delete(const std::string& name) override;
+  [[nodiscard]] bool leaves_markers() const override { return bucket_.is_versioned_; }
   void Cancel() override { is_closed_ = true; }
 
  private:

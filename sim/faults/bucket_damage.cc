@@ -1,0 +1,48 @@
+#include "sim/faults/framework/fault.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr std::uint64_t kHourMs = 3'600'000;
+
+class DamageInBucket final : public Fault {
+ public:
+  using Fault::Fault;
+
+  void Start() override {
+    // That run begins with the archive alone, and nothing can repair it.
+    if (options_.if_empty != 0 || options_.archive == 0) return;
+    cluster_.archive().check().ExpectDamage();
+    Fault::Start();
+  }
+  void Strike() override {
+    const std::string what = damage().Strike();
+    if (what.empty()) return;
+    tools_.Hit();
+    world_.Note("in the bucket, " + what);
+    tools_.Later(tools_.DrawCut(), [this] { damage().Unhide(); });
+  }
+
+ private:
+  BucketDamage& damage() { return cluster_.archive().check().damage(); }
+};
+
+// A scheduled full backup would hide a repair that is missing.
+void Prepare(OptionDraws& draw, RunOptions& options) {
+  options.archive = 1;
+  if (draw.Chance("bucket_damage_rare_fulls", 700'000))
+    options.archive_full_ms = options.archive_retention_ms = kHourMs;
+}
+
+}  // namespace
+
+extern const FaultKind k_bucket_damage = {
+    .name = "bucket_damage",
+    .group = FaultGroup::kOverTime,
+    .line = "an object of the archive is deleted, corrupted, or hidden for a while",
+    .options = {EveryMs("bucket_damage_every_ms", 60'000, 300, 3000)},
+    .prepare = Prepare,
+    .make = Make<DamageInBucket>,
+};
+
+}  // namespace metasrv::sim

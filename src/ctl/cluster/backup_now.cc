@@ -1,0 +1,96 @@
+// `backup now`: the leader takes a full backup, and any node tells how far it is.
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "client/admin_client.h"
+#include "common/result.h"
+#include "common/terminal_text.h"
+#include "common/units.h"
+#include "ctl/cli/commands.h"
+
+namespace metasrv::ctl {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr Duration kPollInterval = Duration::Millis(200);
+
+Json FieldOf(const Json& object, const char* name) { return object.contains(name) ? object[name] : Json(); }
+
+struct Leader {
+  Json term;
+  Json archive;  // as in /v1/cluster/status
+};
+
+// None: no leader answers.
+std::expected<std::optional<Leader>, std::string> AskLeader(const std::string& address) {
+  ASSIGN_OR_RETURN(const std::string body, client::AdminClient().Get(address, "/v1/cluster/overview"));
+  std::optional<Leader> leader;
+  for (const Json& member : FieldOf(Json::parse(body, nullptr, /*allow_exceptions=*/false), "members")) {
+    const Json report = FieldOf(member, "report");
+    const bool leads = report.is_object() && FieldOf(report, "leader") == FieldOf(member, "id");
+    if (leads && (!leader || leader->term < FieldOf(report, "term")))
+      leader = {FieldOf(report, "term"), FieldOf(report, "archive")};
+  }
+  return leader;
+}
+
+// Follows one backup. A new leader knows nothing of the order, and gets another one.
+class BackupWatch {
+ public:
+  BackupWatch(const std::string& address, const Terminal& terminal) : address_(address), err_(terminal.err) {}
+
+  // The leader's archive, once the backup is restorable.
+  std::expected<std::optional<Json>, std::string> Poll() {
+    ASSIGN_OR_RETURN(const auto leader, AskLeader(address_));
+    if (!leader) return Wait("the cluster has no leader");
+    if (!leader->archive.is_object()) return std::unexpected("the leader has no archive: set `backup.url`");
+    const Json is_ordered = FieldOf(leader->archive, "is_full_backup_ordered");
+    if (!is_ordered.is_boolean()) return std::unexpected("the leader runs a release without this command: upgrade it");
+    if (leader->term != ordered_in_) {
+      RETURN_IF_ERROR(client::AdminClient().Get(address_, "/v1/ctrl/trigger_backup"));
+      ordered_in_ = leader->term;
+      return std::nullopt;
+    }
+    if (is_ordered == false && FieldOf(leader->archive, "is_writer") == true)
+      return std::optional<Json>(leader->archive);
+    const Json error = FieldOf(leader->archive, "error");
+    return Wait(error.is_string() ? error.get<std::string>() : "the leader is writing and reading back the backup");
+  }
+
+  [[nodiscard]] const std::string& state() const { return state_; }
+
+ private:
+  std::optional<Json> Wait(const std::string& state) {
+    if (std::exchange(state_, state) != state) PrintOneLine(err_, "waiting: " + state);
+    return std::nullopt;
+  }
+
+  const std::string& address_;
+  std::ostream& err_;
+  Json ordered_in_;
+  std::string state_ = "the leader has the order";
+};
+
+}  // namespace
+
+CommandResult Execute(const BackupNowCommand& command, const Backends& backends, const Terminal& terminal) {
+  const auto timeout = ParseDuration(command.timeout);
+  if (!timeout) return std::unexpected("--timeout: " + timeout.error());
+  BackupWatch watch(command.admin_address, terminal);
+  for (const Instant end = terminal.clock.Now() + *timeout; terminal.clock.Now() < end; backends.sleep(kPollInterval)) {
+    ASSIGN_OR_RETURN(const auto archive, watch.Poll());
+    if (!archive) continue;
+    const Json result = {{"history", FieldOf(*archive, "history")}, {"index", FieldOf(*archive, "restorable_index")}};
+    if (command.json) terminal.out << result.dump() << '\n';
+    if (!command.json) {
+      terminal.out << "Restorable: history " << archive->value("history", "") << ", up to entry " << result["index"]
+                   << '\n';
+    }
+    return {};
+  }
+  return std::unexpected("the backup is not restorable after " + command.timeout + ": " + watch.state());
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,111 @@
+"""What keeps an archive restorable: merges, checks and repairs, `backup now`, and keys."""
+
+import glob
+import json
+import os
+import unittest
+
+import archives
+from harness import ClusterTest, keys_of, metactl, wait_for, write
+
+
+class Upkeep(ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.url = f"file://{self.path('archive')}"
+
+    def start(self, node_id=1, join=(), upload_interval="50ms", **settings):
+        template = archives.template(url=self.url, upload_interval=upload_interval, **settings)
+        return self.node(node_id, single=not join, join=join, template=template).start().wait_ready()
+
+    def objects(self, pattern):
+        return sorted(glob.glob(self.path(f"archive/**/{pattern}"), recursive=True))
+
+    def restorable_write(self, node, key):
+        archives.acknowledged_write(node, key)
+        index = archives.last_applied([node])
+        wait_for(f"{key} to be restorable", lambda: (node.cluster_status()["archive"]["restorable_index"] or 0) >= index)
+        return index
+
+    def archived_keys(self, *flags):
+        return sorted(keys_of(metactl("export", "--from", self.url, *flags).stdout))
+
+    def key_file(self, name):
+        write(self.path(name), os.urandom(32).hex())
+        return self.path(name)
+
+    def test_small_objects_are_merged_and_each_write_stays_a_point(self):
+        node = self.start(upload_interval="10ms")
+        first = self.restorable_write(node, "first")
+        wait_for("a merge", lambda: node.put("later", "v") and self.objects("merged/**/*.zst"))
+        wait_for("its sources to go", lambda: not self.objects(f"recent/**/{first:020}-*"))
+        self.assertEqual(["first"], self.archived_keys("--to-index", str(first)))
+        archives.result_of("backup", "verify", self.url)
+
+    def test_a_deleted_and_a_corrupt_log_object_are_uploaded_again(self):
+        node = self.start()
+        indexes = [self.restorable_write(node, key) for key in "abc"]
+        for count, damage in enumerate((os.remove, lambda path: os.truncate(path, 5)), 1):
+            damage(self.objects(f"{indexes[-2]:020}-*.log.zst")[0])
+            wait_for("the repair", lambda: node.logged().count("uploaded its entries again") == count)
+            indexes += [self.restorable_write(node, key) for key in "de"]
+        self.assertEqual(list("abcde"), self.archived_keys())
+        self.assertEqual(1, archives.result_of("backup", "verify", self.url)["full_backups"])
+
+    def test_a_corrupt_full_backup_is_replaced_at_once(self):
+        node = self.start()
+        self.restorable_write(node, "a")
+        os.truncate(self.objects("*.jsonl.zst")[0], 5)
+        wait_for("a sound full backup", lambda: self.archived_keys() == ["a"])
+
+    def test_backup_now_asks_any_node_and_returns_when_the_backup_is_restorable(self):
+        first = self.start(upload_interval="1s")
+        follower = self.start(2, join=[f"localhost:{first.raft}"], upload_interval="1s")
+        archives.acknowledged_write(first, "a")
+        index = archives.last_applied([first])
+        result = archives.result_of("backup", "now", "--admin-api-address", follower.admin_address)
+        self.assertGreaterEqual(result["index"], index)
+        self.assertGreaterEqual(int(os.path.basename(self.objects("*.jsonl.zst")[-1]).split("-")[0]), index)
+
+    def test_backup_now_names_what_stops_it(self):
+        plain = self.node(2, single=True).start().wait_ready()
+        self.assertIn("set `backup.url`", metactl("backup", "now", "--admin-api-address", plain.admin_address).stderr)
+        write(self.path("archive"), "")
+        node = self.start()
+        wait_for("the error", lambda: node.cluster_status()["archive"]["error"])
+        done = metactl("backup", "now", "--admin-api-address", node.admin_address, "--timeout", "1s")
+        self.assertEqual(1, done.returncode)
+        self.assertIn("not restorable after 1s", done.stderr)
+
+    def test_a_node_without_the_key_uploads_plain_text_only_if_it_is_allowed(self):
+        key = self.key_file("key")
+        node = self.node(1, single=True, template=archives.template(url=self.url, upload_interval="50ms"))
+        self.restorable_write(node.start("--backup-key-file", key).wait_ready(), "a")
+        node.stop()
+        node.start().wait_ready()
+        wait_for("the refusal", lambda: "backup.allow_unencrypted" in (node.cluster_status()["archive"]["error"] or ""))
+        self.assertEqual([], self.objects("*.zst"))
+        node.stop()
+        self.restorable_write(node.start("--backup-allow-unencrypted").wait_ready(), "b")
+        self.assertEqual(1, metactl("backup", "verify", self.url, "--key-file", key).returncode)
+        archives.result_of("backup", "verify", self.url, "--key-file", key, "--allow-unencrypted")
+
+    def test_with_both_keys_history_and_undo_cross_a_rotation(self):
+        keys = [self.key_file("old"), self.key_file("new")]
+        node = self.node(1, single=True, template=archives.template(url=self.url, upload_interval="50ms"))
+        indexes = []
+        for key in keys:
+            node.start("--backup-key-file", key).wait_ready()
+            wait_for("a full backup", lambda: len(self.objects("*.jsonl.zst.enc")) > len(indexes))
+            indexes.append(self.restorable_write(node, os.path.basename(key)))
+            if key != keys[-1]:
+                node.stop()
+        flags = ["--archive", self.url, "--key-file", keys[1], "--key-file", keys[0]]
+        changes = metactl("history", "--prefix", "", "--output", "json", *flags).stdout.splitlines()
+        self.assertEqual(["old", "new"], [json.loads(line)["key"] for line in changes])
+        undone = node.ctl("undo", str(indexes[0]), "--apply", *flags)
+        self.assertEqual((0, ["new"]), (undone.returncode, list(keys_of(node.export()))), undone.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
