@@ -118,7 +118,8 @@ class ArchiveTest(ClusterTest):
                                rf"    Restorable: .* to {re.escape(end)}, .*s ago\n(      Full backup: .*\n){{2}}"
                                rf"Lineage:\n  {self.history}: began empty\nSize: ")
         self.assertIn(f"Foreign objects: 1, which are ignored\nEnd: {end} of history {self.history}, ", text)
-        self.assertEqual(sum(os.path.getsize(path) for path in glob.glob(f"{self.root}/**/*.zst", recursive=True)), archives.status(self.url)["bytes"])
+        objects = glob.glob(f"{self.root}/**/*.zst", recursive=True)
+        self.assertEqual(sum(map(os.path.getsize, objects)), archives.status(self.url)["bytes"])
 
     def test_an_absent_or_empty_archive_and_a_bad_url_are_errors_that_create_nothing(self):
         os.mkdir(self.path("empty"))

@@ -101,6 +101,7 @@ void FullBackups::Abort(const Upload& upload) {
 
 void FullBackups::OnComplete(const FullBackup& full) {
   upload_retries_.Succeed();
+  context_.lacks_space = false;
   context_.Log(TraceKind::kInfo, "wrote the full backup " + NameOf(full));
   if (std::exchange(running_, std::nullopt) != history_) return;
   newest_ = full.at;

@@ -53,8 +53,8 @@ Result<Credentials> ParseJsonCredentials(const std::string& text, const std::str
     return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
   };
   const std::string expiry = field("Expiration");
-  const Credentials keys{field("AccessKeyId"), field("SecretAccessKey"), field("SessionToken") + field("Token"),
-                         expiry.empty() ? WallMillis(SystemTime().value() + kLifeMillis) : ParseTime(expiry)};
+  Credentials keys{field("AccessKeyId"), field("SecretAccessKey"), field("SessionToken") + field("Token"),
+                   expiry.empty() ? WallMillis(SystemTime().value() + kLifeMillis) : ParseTime(expiry)};
   if (!keys.access_key.empty() && !keys.secret_key.empty() && keys.expires_at) return keys;
   return NoCredentials(issuer + " must give JSON with AccessKeyId and SecretAccessKey, and any Expiration in RFC 3339");
 }
