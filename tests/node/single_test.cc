@@ -466,6 +466,8 @@ TEST(ImportedNode, TellsAnEmptyLogWhereItStartsTogetherWithItsFirstEntry) {
   machine.log.contents.node_id = NodeId(1);
   world.StartBare(1);
   EXPECT_EQ(world.node(1).Export().purged, std::nullopt);
+  world.Join(1);
+  world.AwaitLeader();
   ASSERT_TRUE(world.Put(1, "k", "v").ok());
   EXPECT_EQ(machine.log.contents.purged, applied);
   EXPECT_EQ(machine.log.contents.entries.front().id, (LogId{Term(4), NodeId(1), LogIndex(41)}));
