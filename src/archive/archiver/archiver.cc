@@ -285,8 +285,10 @@ std::string Archiver::FirstError() const {
 }
 
 ArchiveStatus Archiver::status() const {
+  const node::NodeStatus node = context_.env.node.status();
   ArchiveStatus status;
-  status.is_writer = term_ && cursor_;
+  // term_ is as old as the last tick.
+  status.is_writer = term_ && cursor_ && node.raft.role == RoleName::kLeader;
   if (status.is_writer) {
     status.history = cursor_->history;
     if (fulls_.newest()) status.full_time = fulls_.newest()->time;
@@ -298,14 +300,14 @@ ArchiveStatus Archiver::status() const {
   status.is_full_running = fulls_.running().has_value();
   if (behind_since_) {
     // Under continuous writes a node is always behind, by the age of the newest archived command.
-    const std::uint64_t now = std::max(context_.env.clock.WallNow(), context_.env.node.status().log_time).value();
+    const std::uint64_t now = std::max(context_.env.clock.WallNow(), node.log_time).value();
     const auto waited = static_cast<std::uint64_t>((context_.env.clock.Now() - *behind_since_).millis());
     const std::uint64_t age = now - std::min(now, RestorableTime().value());
     status.lag = Duration::Millis(static_cast<std::int64_t>(std::min(waited, age)));
   }
   status.error = FirstError();
   status.restorable = auditor_.restorable();
-  status.is_full_ordered = order_ != Order::kNone || orders_ != context_.env.node.status().backup_orders;
+  status.is_full_ordered = order_ != Order::kNone || orders_ != node.backup_orders;
   status.early_deletions = context_.early_deletions;
   status.left_behind = lineage_.left_behind();
   status.failures = context_.failures;

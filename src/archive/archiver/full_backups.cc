@@ -43,6 +43,8 @@ bool FullBackups::Poll(const node::NodeStatus& status, bool is_newest_sound) {
     Begin(status);
     return true;
   }
+  // The failed backup has arrived all the same, or another leader has taken one since.
+  if (!IsDue(status)) upload_retries_.Succeed();
   if (must_expire_ && expiry_retries_.may_try()) {
     Expire();
   } else if (!cleanup_retries_.error().empty() && cleanup_retries_.may_try()) {
