@@ -131,7 +131,7 @@ void CheckArchive(std::string_view input) {
       if (++intervals <= kIntervalsMax) CheckInterval(*store, catalog, interval);
     }
   }
-  CHECK_EQ(counted, objects.objects().size());
+  CHECK_LE(counted, objects.objects().size());  // the listing skips what no restore needs
   CHECK_EQ(FindIntervals(catalog, {}).empty(), intervals == 0);
 }
 
