@@ -37,7 +37,8 @@ class Upkeep(ClusterTest):
     def test_small_objects_are_merged_and_each_write_stays_a_point(self):
         node = self.start(upload_interval="10ms")
         first = self.restorable_write(node, "first")
-        wait_for("a merge", lambda: node.put("later", "v") and self.objects("merged/**/*.zst"))
+        while not self.objects("merged/**/*.zst") and archives.last_applied([node]) < 2000:
+            archives.acknowledged_write(node, "later")
         wait_for("its sources to go", lambda: not self.objects(f"recent/**/{first:020}-*"))
         self.assertEqual(["first"], self.archived_keys("--to-index", str(first)))
         archives.result_of("backup", "verify", self.url)
