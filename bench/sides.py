@@ -1,4 +1,4 @@
-"""Clusters of three nodes on this machine: ours and etcd's, for the benchmarks. Ends only what it started."""
+"""Clusters on this machine: ours, etcd's and upstream's, for the benchmarks. Ends only what it started."""
 
 import contextlib
 import itertools
@@ -28,7 +28,8 @@ def build_ours(binaries, *more):
     targets = ["databend-metabench", "etcd-bench", "register-client", "list-client", *more]
     if os.path.realpath(binaries) == os.path.join(RELEASE, "src", "bin"):
         targets += ["databend-meta", "databend-metactl"]
-    subprocess.run([os.path.join(ROOT, "scripts", "build"), "release", *targets], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([os.path.join(ROOT, "scripts", "build"), "release", *targets], check=True, stdout=subprocess.DEVNULL,
+                   env={"METASRV_OPTIMIZED_ROCKSDB": "ON", **os.environ})
 
 
 class Ours:
@@ -150,12 +151,45 @@ class Etcd:
             process.wait()
 
 
+class Upstream:
+    """One node of upstream's server with its logging off, inside an idle SQL engine. Its ports are fixed, so the caller needs a
+    network namespace of its own, and scripts/install-databend."""
+
+    ADDRESS = "127.0.0.1:19007"  # of a server that the engine leaves empty
+
+    def __init__(self, directory: str, build: str = RELEASE) -> None:
+        self.client = [os.path.join(build, "src", "bin", "databend-metabench")]
+        self.directory = directory
+        self.processes: list[subprocess.Popen[bytes]] = []
+
+    def start(self) -> "Upstream":
+        program = "import engine, sys; engine.start(sys.argv[1], []); print(flush=True); sys.stdin.read()"
+        process = subprocess.Popen([os.path.join(ROOT, "build", "databend", "bin", "python"), "-B", "-c", program, self.directory],
+                                   cwd=os.path.join(ROOT, "scripts", "databend"), stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.processes.append(process)
+        if not process.stdout or not process.stdout.readline():
+            raise SystemExit("upstream's server did not start")
+        return self
+
+    def leader_address(self) -> str:
+        return self.ADDRESS
+
+    def pids(self) -> list[int]:
+        return [process.pid for process in self.processes]
+
+    def stop(self) -> None:
+        for process in self.processes:
+            process.kill()
+            process.communicate()
+
+
 @contextlib.contextmanager
 def running(kind, keep=False, nodes=3, etcd_flags=(), build=RELEASE, archive=False):
-    """A cluster of `kind`: "etcd", or the directory of a build's programs; ours has `nodes`. Its data goes with it."""
+    """A cluster of `kind`: "etcd", "upstream", or the directory of a build's programs; ours has `nodes`. Its data goes with it."""
     os.makedirs(os.path.join(ROOT, "build", "bench"), exist_ok=True)
     directory = tempfile.mkdtemp(prefix="data-", dir=os.path.join(ROOT, "build", "bench"))
-    side = Etcd(directory, etcd_flags, build) if kind == "etcd" else Ours(directory, kind, count=nodes, build=build, archive=archive)
+    others = {"etcd": lambda: Etcd(directory, etcd_flags, build), "upstream": lambda: Upstream(directory, build)}
+    side = others[kind]() if kind in others else Ours(directory, kind, count=nodes, build=build, archive=archive)
     try:
         yield side.start()
     finally:

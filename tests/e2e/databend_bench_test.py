@@ -21,7 +21,8 @@ def databend(*arguments):
 class DatabendBench(unittest.TestCase):
     def test_every_phase_runs_without_a_failed_call(self):
         with tempfile.NamedTemporaryFile("r", encoding="utf-8") as file:
-            done = databend("--tables", "300", "--nodes", "3", "--rate", "400", "--seconds", "0.5", "--json", file.name)
+            done = databend("--tables", "300", "--nodes", "3", "--rate", "400", "--seconds", "0.5", "--phases", "quiet,copy,list,flush,backup",
+                            "--json", file.name)
             self.assertEqual(0, done.returncode, done.stderr)
             ours = json.load(file)["sides"]["ours"]
         self.assertEqual(0, ours["paced"]["error"])
@@ -31,6 +32,12 @@ class DatabendBench(unittest.TestCase):
             for operation in ("lookup", "commit"):
                 self.assertGreater(figures["operations"][operation]["succeeded"], 0, phase)
                 self.assertRegex(done.stdout, rf"(?m)^{phase} +{operation}( +\d+\.\d){{3}}$")
+
+    def test_the_peak_rate_is_searched_on_a_cluster(self):
+        done = databend("--against", "etcd", "--tables", "100", "--nodes", "2", "--rate", "8000", "--seconds", "0.2", "--phases", "peak",
+                        "--json", os.devnull)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertRegex(done.stdout, r"(?s)a cluster of 3\n.*lookup p99 under 20 ms +\d+\n")
 
     def test_an_unknown_phase_is_refused_before_a_cluster_starts(self):
         done = databend("--phases", "quiet,loud")
