@@ -4,7 +4,8 @@ WORKDIR /src
 COPY scripts/install-deps scripts/
 RUN scripts/install-deps --package
 COPY . .
-RUN scripts/build release databend-meta databend-metactl && packaging/image/make_root.py build/release/src/bin /image
+RUN METASRV_OPTIMIZED_ROCKSDB=ON scripts/build release databend-meta databend-metactl
+RUN packaging/image/make_root.py build/release/src/bin /image
 
 # packaging/image/make_archive.py reads the settings of this stage. It has no USER: upstream's chart mounts a volume that belongs to root.
 FROM scratch

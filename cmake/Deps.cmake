@@ -4,12 +4,7 @@ find_package(Threads REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
-find_package(RocksDB CONFIG REQUIRED)
-# The state store depends on how RocksDB handles I/O errors and crashes, which tests/io verifies at both ends of this range.
-if(RocksDB_VERSION VERSION_LESS 7.8 OR RocksDB_VERSION VERSION_GREATER_EQUAL 9.11)
-  message(FATAL_ERROR "RocksDB ${RocksDB_VERSION} (${RocksDB_DIR}) is not supported. Install a version from 7.8 to 9.10, "
-                      "as Debian 12 and 13 have, and name its CMake directory with -DRocksDB_DIR=.")
-endif()
+include(RocksDb)
 find_package(simdjson CONFIG REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
 find_package(CLI11 CONFIG REQUIRED)

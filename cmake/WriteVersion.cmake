@@ -1,4 +1,4 @@
-# Writes the identity of the build: cmake -DSOURCE=<tree> -DOUTPUT=<file> -P WriteVersion.cmake
+# Writes the identity of the build: cmake -DSOURCE=<tree> -DOUTPUT=<file> -DROCKSDB=<name> -P WriteVersion.cmake
 # It runs at every build, and touches the file only if the identity has changed.
 file(READ "${SOURCE}/RELEASE" declared)
 if(NOT declared MATCHES "\nrelease ([1-9][0-9]*)\n")

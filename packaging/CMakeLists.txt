@@ -12,6 +12,11 @@ install(DIRECTORY monitoring DESTINATION share/doc/databend-meta COMPONENT syste
 install(FILES "${PROJECT_SOURCE_DIR}/docs/OPERATIONS.md" "${PROJECT_SOURCE_DIR}/docs/SECURITY.md"
         DESTINATION share/doc/databend-meta COMPONENT system)
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/docs/reference" DESTINATION share/doc/databend-meta COMPONENT system)
+if(METASRV_OPTIMIZED_ROCKSDB)
+  set(license /usr/share/doc/librocksdb-dev/copyright)
+  install(FILES ${license} DESTINATION share/doc/databend-meta/licenses RENAME librocksdb-dev COMPONENT system)
+  install(FILES ${license} DESTINATION licenses RENAME librocksdb-dev COMPONENT archive EXCLUDE_FROM_ALL)
+endif()
 
 # What the programs say about themselves, for `man` and for shells.
 function(install_help program kind file)

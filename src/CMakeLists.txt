@@ -4,6 +4,7 @@ add_subdirectory(proto)
 set(version_source "${CMAKE_CURRENT_BINARY_DIR}/version.cc")
 add_custom_target(write_version BYPRODUCTS "${version_source}" COMMENT "Reading the revision" VERBATIM
                   COMMAND "${CMAKE_COMMAND}" "-DSOURCE=${PROJECT_SOURCE_DIR}" "-DOUTPUT=${version_source}"
+                          "-DROCKSDB=${METASRV_ROCKSDB_NAME}"
                           -P "${PROJECT_SOURCE_DIR}/cmake/WriteVersion.cmake")
 add_library(metasrv_version STATIC "${version_source}")
 target_include_directories(metasrv_version PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -29,7 +30,7 @@ metasrv_layer(NAME io_sim DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/sim" FOLDERS bucke
 metasrv_layer(NAME io_posix DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/posix" DEPS metasrv_io OpenSSL::SSL Threads::Threads)
 metasrv_layer(NAME io_store DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real" FOLDERS directory log objects state DEPS metasrv_io metasrv_sm)
 metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real/rocks" FOLDERS ../legacy
-              DEPS metasrv_io_store metasrv_io_posix RocksDB::rocksdb-shared Threads::Threads)
+              DEPS metasrv_io_store metasrv_io_posix metasrv_rocksdb Threads::Threads)
 metasrv_layer(NAME io_http DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/http" DEPS absl::strings CURL::libcurl)
 metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" FOLDERS credentials
               DEPS metasrv_io metasrv_io_http OpenSSL::Crypto pugixml::pugixml nlohmann_json::nlohmann_json)

@@ -125,6 +125,8 @@ def main() -> None:
         copy(path, root / path[1:])
     add_certificates(root)
     packages = packages_of(libraries | {f"/usr/bin/{tool}" for tool in TOOLS})
+    if "-optimized-" in output(options.programs / "databend-meta", "--version"):
+        packages.add("librocksdb-dev")  # scripts/build-rocksdb has put its source into the programs
     add_package_records(root, sorted({*packages, *PACKAGE_FILES, "ca-certificates"}))
 
 

@@ -15,6 +15,7 @@ inline constexpr std::uint64_t kProtocolVersionDigits = 260'304'000'000;
 // that equal sources give equal programs. The library metasrv_version has the generated definitions.
 extern const char* const kGitSha;
 extern const char* const kBuildTime;
+extern const char* const kRocksDbBuild;  // see cmake/RocksDb.cmake
 #ifdef __clang__
 inline constexpr const char* kCompiler = "clang-" __clang_version__;
 #else

@@ -1,7 +1,7 @@
 # Contract suites: the same tests on the real and on the simulated implementation of each I/O interface.
 add_library(metasrv_lying_fs STATIC "${PROJECT_SOURCE_DIR}/tests/support/lying_fs.cc")
 target_include_directories(metasrv_lying_fs PUBLIC "${PROJECT_SOURCE_DIR}")
-target_link_libraries(metasrv_lying_fs PUBLIC metasrv_common RocksDB::rocksdb-shared PRIVATE metasrv_warnings)
+target_link_libraries(metasrv_lying_fs PUBLIC metasrv_common metasrv_rocksdb PRIVATE metasrv_warnings)
 
 add_library(metasrv_faulty_files STATIC "${PROJECT_SOURCE_DIR}/tests/support/faulty_files.cc")
 target_include_directories(metasrv_faulty_files PUBLIC "${PROJECT_SOURCE_DIR}")

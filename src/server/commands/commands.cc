@@ -25,7 +25,7 @@ void PrintUsage(const std::string& command) {
 }  // namespace
 
 std::string VersionLines() {
-  return "databend-meta v" + BuildName() + "(" + kCompiler + "-" + kBuildTime + ")\n" +
+  return "databend-meta v" + BuildName() + "(" + kCompiler + "-" + kRocksDbBuild + "-" + kBuildTime + ")\n" +
          "min-compatible-client-version: " + kMinClientVersion + "\n" + "data-version: " + kDataVersionLong + "\n";
 }
 
