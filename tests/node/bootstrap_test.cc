@@ -176,6 +176,22 @@ TEST(Bootstrap, DoesNotTakeInAnImportedMemberOfAnotherCluster) {
   EXPECT_TRUE(imported.exit->text.contains("does not list this node")) << imported.exit->text;
 }
 
+TEST(Bootstrap, DoesNotTakeInAnImportWhoseEntriesItHasPurged) {
+  NodeWorld world;
+  Machine& first = world.Add(1);
+  first.options.single = true;
+  first.options.max_applied_log_to_keep = 0;
+  world.Start(1);
+  ASSERT_TRUE(Started(world, 1));
+  for (int i = 0; i < 60; ++i) ASSERT_TRUE(world.Put(1, "k", "v").ok());
+  world.node(1).TriggerSnapshot();
+  ASSERT_TRUE(world.RunUntil([&] { return world.node(1).raft().log().begin() > LogIndex(50); }));
+  const Machine& imported = StartImportedThird(world, {Term(1), NodeId(2), LogIndex(40)});
+  const auto has_joined = [&] { return world.node(1).raft().membership().Contains(NodeId(3)); };
+  ASSERT_TRUE(world.RunUntil([&] { return imported.started || has_joined(); }, Duration::Seconds(300)));
+  EXPECT_FALSE(has_joined());
+}
+
 TEST(Bootstrap, TakesInANodeThatWasRestoredFromItsOwnBackup) {
   NodeWorld world;
   world.GrowTo(1);

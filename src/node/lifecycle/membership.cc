@@ -28,14 +28,14 @@ bool Lifecycle::NeedsJoin(const Raft& raft) const {
 
 // An imported directory is unbound until an entry with the cluster id is committed, and any cluster would accept it and
 // replace its data. So it needs evidence that a bound peer is of its own cluster. A restored backup has only the
-// operator's `join` and its committed entries for that.
+// operator's `join` and its committed entries for that, which a log that has purged them cannot confirm.
 bool Lifecycle::EndangersImport(const Sighting& sighting, const Raft& raft) const {
   const Profile& peer = sighting.profile();
   const bool is_import = cluster(raft) == ClusterId() && raft.log().last();
   if (!is_import || peer.cluster == ClusterId() || peer.standing == Standing::kUnknown || sighting.claims) return false;
   const ClusterId uncommitted = raft.membership().identity.cluster;
   if (uncommitted != ClusterId()) return uncommitted != peer.cluster;
-  return !IsIn(setup_.join, sighting.address) || !sighting.answer.holds_end;
+  return !IsIn(setup_.join, sighting.address) || !sighting.answer.holds_end || sighting.answer.has_purged_end;
 }
 
 // The configured addresses come first. An empty directory asks others only if they claim it.

@@ -227,6 +227,7 @@ Answer Lifecycle::AnswerTo(const Question& question, const View& view) const {
   const auto is_asker = [&](const FormerAddress& former) { return former.node == asker.node; };
   answer.left_behind = std::ranges::any_of(FormerAddresses(raft), is_asker) && !raft.membership().IsVoter(asker.node);
   if (Continues(raft.log(), asker.committed)) answer.holds_end = EndOf(asker.committed);
+  answer.has_purged_end = asker.committed && asker.committed->index.Next() < raft.log().begin();
   return answer;
 }
 

@@ -54,6 +54,7 @@ struct Answer {
   std::optional<LogIndex> holds_end{};  // the asker's commit index, if this log continues those committed entries
   std::vector<Endpoint> peers{};        // further addresses that are worth a survey
   bool has_no_vote = false;             // the asker's node is no voter of its cluster
+  bool has_purged_end = false;  // `holds_end` is assumed: this log cannot compare the asker's last committed entry
 };
 
 }  // namespace metasrv::lifecycle

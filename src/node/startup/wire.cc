@@ -86,6 +86,7 @@ pb::ForwardReply EncodeAnswer(const lifecycle::Answer& answer) {
   out.set_left_behind(answer.left_behind);
   out.set_has_no_vote(answer.has_no_vote);
   out.set_recorded(answer.recorded.value());
+  out.set_has_purged_end(answer.has_purged_end);
   if (answer.holds_end) out.set_holds_end(answer.holds_end->value());
   for (const Endpoint& peer : answer.peers) *out.add_peers() = ToProto(peer);
   return reply;
@@ -101,6 +102,7 @@ std::expected<lifecycle::Answer, std::string> DecodeAnswer(const Endpoint& addre
   const pb::SurveyAnswer& in = reply->survey();
   lifecycle::Answer answer{Decode(reply->process()), in.claims(), in.left_behind(), Incarnation(in.recorded())};
   answer.has_no_vote = in.has_no_vote();
+  answer.has_purged_end = in.has_purged_end();
   if (in.has_holds_end()) answer.holds_end = LogIndex(in.holds_end());
   for (const pb::RaftAddress& peer : in.peers()) answer.peers.push_back(FromProto(peer));
   return answer;
