@@ -195,6 +195,11 @@ bool Judges::MayTrustRead(NodeId id) {
   return !node.rotten;
 }
 
+void Judges::OnReadPassed(LogId last) {
+  probes_.Hit(Probe::k_read_passed_entries);
+  history_.AdvanceTo(last);
+}
+
 void Judges::OnReadServed(NodeId id, std::uint64_t asked) {
   const Watched& node = nodes_.at(id);
   const bool is_settled = node.raft != nullptr && node.leads && node.settled_since < asked;

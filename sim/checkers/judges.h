@@ -123,6 +123,8 @@ class Judges {
   // A read was served from `node`'s state. False: nothing follows from what it says.
   [[nodiscard]] bool MayTrustRead(NodeId node);
 
+  // A read has passed the entries up to `last`, which may be committed and applied nowhere yet.
+  void OnReadPassed(LogId last);
   // Names the present moment for OnReadServed.
   [[nodiscard]] std::uint64_t Moment() const { return read_rounds_.now(); }
   // A node that leads has served a read, which a round that began after the moment `asked` must have confirmed.

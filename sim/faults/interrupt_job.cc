@@ -4,7 +4,7 @@ namespace metasrv::sim {
 namespace {
 
 constexpr FaultOption kRate = AtEach("interrupt_job_ppm", 250'000, 20'000, 500'000);
-constexpr FaultOption kLane = {"interrupt_job_lane", "the server::Lane whose jobs it follows", Between(1, 7)};
+constexpr FaultOption kLane = {"interrupt_job_lane", "the server::Lane whose jobs it follows", Between(1, 9)};
 constexpr Duration kJobPauseMin = Duration::Millis(500);  // between two, so that the cluster still gets work done
 
 class InterruptJob final : public Fault {

@@ -131,12 +131,12 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
 
   node::SharedWatchMessage NextMessage() {
     if (!flush_) return queue_.Pop();
-    auto step = flush_->Next();
-    if (step.is_marker) {
+    pb::StoredWatchResponse response;
+    if (!flush_->Next(response)) {
       flush_.reset();
       owner_.probes_.Hit(Probe::k_watch_flushed);
     }
-    return std::move(step.message);
+    return std::make_shared<node::WatchMessage>(response, nullptr);
   }
 
   void Tell(const node::WatchMessage& message) {

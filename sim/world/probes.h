@@ -20,7 +20,7 @@ namespace metasrv::sim {
   X(lease_dropped_by_transfer) X(vote_refused_after_start) X(write_repeated) X(write_repeated_elsewhere) \
   X(repeat_recognized) X(op_get) X(op_put) X(op_delete) X(op_delete_by_prefix) X(op_fetch_increase) \
   X(op_put_sequential) X(expired_on_arrival) X(upsert_refused) X(branch_taken) X(list_cut_short) X(read_streamed) \
-  X(stream_broken) X(export_checked) X(follower_read) X(client_gave_up) X(record_expired) X(read_hid_expired) \
+  X(stream_broken) X(export_checked) X(follower_read) X(read_passed_entries) X(client_gave_up) X(record_expired) X(read_hid_expired) \
   X(messages_lost) X(proposal_refused) X(space_low) X(space_critical) X(space_hand_over) X(space_again) \
   X(growth_refused) X(relief_passed) X(loaded_for_peer) X(loaded_to_apply) X(load_purged) X(load_replaced) \
   X(messages_duplicated) X(ghosts) X(healed_all) X(healed_core_dead) X(healed_core_deaf) X(healed_core_mute) X(cut_from_leader) \

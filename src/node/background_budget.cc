@@ -7,6 +7,7 @@ namespace {
 
 // The time that one unit of CPU time pays for.
 constexpr std::int64_t kLowPriorityPrice = 20;
+constexpr std::int64_t kBackupPrice = 4;
 constexpr std::int64_t kHighPriorityPrice = 2;
 // The write rate is measured over at least this many times busy_write_gap.
 constexpr std::int64_t kGapsMeasured = 20;
@@ -19,10 +20,15 @@ Instant BackgroundBudget::Charge(Priority priority, Duration cpu_time, Instant n
     measured_at_ = now;
   }
   if (!is_busy_) return now;
-  const Duration cost = cpu_time * (priority == Priority::kHigh ? kHighPriorityPrice : kLowPriorityPrice);
-  const auto pay = [&](Instant& paid_at) { return paid_at = std::max(paid_at, now - cpu_time) + cost; };
-  pay(paid_at_);
-  return priority == Priority::kHigh ? pay(high_paid_at_) : paid_at_;
+  const auto pay = [&](Instant& paid_at, std::int64_t price) {
+    paid_at = std::max(paid_at, now - cpu_time) + cpu_time * price;
+    return paid_at;
+  };
+  if (priority == Priority::kLow) return pay(low_paid_at_, kLowPriorityPrice);
+  const bool is_high = priority == Priority::kHigh;
+  const std::int64_t price = is_high ? kHighPriorityPrice : kBackupPrice;
+  pay(low_paid_at_, price);
+  return pay(is_high ? high_paid_at_ : backup_paid_at_, price);
 }
 
 void PacedAside::Run(io::Task work, io::Task then) {

@@ -14,8 +14,9 @@ namespace metasrv::node {
 class BackgroundBudget {
  public:
   enum class Priority : std::uint8_t {
-    kLow,   // exports, full backups and the scrubber: together a twentieth of a core, less what transfers use
-    kHigh,  // snapshot transfers, which restore redundancy: half a core
+    kLow,     // the scrubber: a twentieth of a core, less what the others use
+    kBackup,  // exports and full backups: together a quarter of a core
+    kHigh,    // snapshot transfers, which restore redundancy: half a core
   };
 
   explicit BackgroundBudget(Duration busy_write_gap) : busy_write_gap_(busy_write_gap) {}
@@ -29,8 +30,10 @@ class BackgroundBudget {
   Instant measured_at_;
   std::int64_t writes_ = 0;  // since then
   bool is_busy_ = false;
-  Instant paid_at_;       // when all steps so far are within their share
-  Instant high_paid_at_;  // the same for kHigh alone
+  // When the steps so far are within their share.
+  Instant low_paid_at_;
+  Instant backup_paid_at_;
+  Instant high_paid_at_;
 };
 
 // A background thread whose work is charged to the budget: `then` is delayed until the budget allows the next step.

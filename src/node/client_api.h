@@ -14,6 +14,7 @@
 #include "consensus/raft.h"
 #include "io/log_store.h"
 #include "log.pb.h"
+#include "node/lag.h"
 #include "peer.pb.h"
 #include "sm/state_hash.h"
 #include "sm/store.h"
@@ -42,6 +43,8 @@ enum class ReadStatus : std::uint8_t {
   kStopped
 };
 
+class FullView;
+
 // A linearizable view: it contains every write that was acknowledged anywhere before the read was asked for.
 struct ReadResult {
   ReadStatus status{};
@@ -49,6 +52,9 @@ struct ReadResult {
   WallMillis now;                             // decides which expired records are hidden
   LogIndex applied_end;                       // number of entries in the view
   std::optional<NodeId> leader;               // as known to this node
+  // Only of Node::ReadEarly. With a lag, the view is valid only for the keys that the lag does not write.
+  std::shared_ptr<const Lag> lag;
+  std::shared_ptr<FullView> full_view;  // for Node::AwaitFullView
 };
 
 using EntriesDone = std::move_only_function<void(std::vector<Entry>)>;

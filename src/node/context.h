@@ -89,6 +89,11 @@ struct Context {
         env.loop, thread, [result, work = std::move(work)]() mutable { result->emplace(work()); },
         [result, then = std::move(then)]() mutable { then(*std::move(*result)); });
   }
+  // Destroys `garbage` on the apply thread, behind the work that is queued there.
+  void Discard(auto garbage) const {
+    lifetime.RunOn(
+        env.loop, env.aside, [garbage = std::move(garbage)] {}, [] {});
+  }
   // `stage` began at `start` and has just ended.
   void Measure(Stage stage, Instant start) const { env.trace.Measure(id(), stage, id(), Now() - start); }
 };

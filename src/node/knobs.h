@@ -18,8 +18,10 @@ struct Knobs {
   std::size_t audit_notes_max = 64;
   // Appends to one peer whose round trips are being measured.
   std::size_t timed_appends_max = 128;
-  // Batches of so many writes say that many clients are at work.
-  std::size_t batch_under_load = 4;
+  // An entry of this size is parsed off the loop, and applied to a draft while it is being replicated.
+  std::size_t large_entry_bytes = std::size_t{12} << 10U;
+  // Memory for the keys of committed entries that are not applied yet. Beyond it, all reads wait for them.
+  std::size_t pending_key_bytes_max = std::size_t{16} << 20U;
   // Joins and removals that a leader serves at once.
   std::size_t member_requests_max = 64;
   // Acknowledgements wait while the installer has more than this many chunks to write.

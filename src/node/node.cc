@@ -121,7 +121,10 @@ class Node::Impl final : public DriverListener {
   void OnSend(NodeId to, const Message& message) override { peers.Enqueue(to, message); }
   [[nodiscard]] bool IsAwaited(const LogId& entry) override { return requests.proposals().IsAwaited(entry); }
   void OnApplied(const Entry& entry, sm::Applied& applied) override;
-  void OnBatchApplied() override { integrity.OnBatchApplied(); }
+  void OnBatchApplied() override {
+    integrity.OnBatchApplied();
+    requests.reads().ServeApplied();
+  }
   void OnReadReady(const ReadReady& read) override { requests.reads().OnReadReady(read); }
   void OnMembershipDone(const MembershipDone& done) override { requests.members().OnMembershipDone(done); }
   void OnTransferDone(const TransferDone& done) override { health.transfer().OnTransferDone(done); }
@@ -310,7 +313,17 @@ void Node::WriteHere(pb::Command command, std::function<void(Outcome)> done) {
   impl_->requests.forwarder().Write(std::move(command), Forwarder::Reach::kHere, std::move(done));
 }
 
-void Node::Read(std::move_only_function<void(ReadResult)> done) { impl_->requests.reads().Add(std::move(done)); }
+void Node::Read(std::move_only_function<void(ReadResult)> done) {
+  impl_->requests.reads().Add(Reads::View::kFull, std::move(done));
+}
+
+void Node::ReadEarly(std::move_only_function<void(ReadResult)> done) {
+  impl_->requests.reads().Add(Reads::View::kEarly, std::move(done));
+}
+
+void Node::AwaitFullView(const ReadResult& early, std::move_only_function<void(ReadResult)> done) {
+  impl_->requests.reads().Await(*early.full_view, std::move(done));
+}
 
 void Node::Forward(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done) {
   impl_->requests.forwarder().Route(std::move(request), Forwarder::Reach::kAnywhere,
@@ -338,7 +351,7 @@ std::optional<NodeId> Node::leader() const { return impl_->driver.view().leader;
 const std::map<NodeId, meta::Node>& Node::nodes() const { return impl_->peers.addresses().table(); }
 ExportSource Node::Export() const { return impl_->driver.Export(); }
 std::unique_ptr<io::Aside> Node::Pace(io::Aside& thread) {
-  return std::make_unique<PacedAside>(impl_->context, &thread, BackgroundBudget::Priority::kLow);
+  return std::make_unique<PacedAside>(impl_->context, &thread, BackgroundBudget::Priority::kBackup);
 }
 void Node::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {
   impl_->driver.ReadApplied(begin, count_max, bytes_max, std::move(done));

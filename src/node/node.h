@@ -38,6 +38,8 @@ struct Environment {
   io::Aside* aside = nullptr;
   // Where it reads many rows for other purposes: state transfers, the scrubber, watches. Null: on the loop.
   io::Aside* background = nullptr;
+  // Where it does work for which reads wait. Null: on the loop.
+  io::Aside* short_reads = nullptr;
   // Called at the start of a node that has a membership, and when that or an address may have changed. May be empty.
   std::function<void(Place place)> on_place = {};
   // Called before an empty node bootstraps a cluster; `report` may be called many times. Empty: it does not ask.
@@ -78,6 +80,11 @@ class Node {
 
   // A linearizable view, from any node (thesis §6.4; a follower asks the leader for the index).
   void Read(std::move_only_function<void(ReadResult)> done);
+  // The same without waiting for entries that are still being applied: the view may have a lag.
+  void ReadEarly(std::move_only_function<void(ReadResult)> done);
+  // The view right after the lag of `early`, or a later one if a snapshot has replaced the state. Requires: it has a
+  // lag.
+  void AwaitFullView(const ReadResult& early, std::move_only_function<void(ReadResult)> done);
 
   // Watches a range of keys on this node, whatever its role (grpc-api.md §7): `watcher` gets every change from now on,
   // until its End is called or Unwatch. Requires: the range is not empty.

@@ -16,7 +16,7 @@ bool Passes(meta::WatchRequest::FilterType filter, bool leaves_record) {
   return true;
 }
 
-WatchMessage::WatchMessage(const meta::WatchResponse& response, std::shared_ptr<WatchLedger> ledger)
+WatchMessage::WatchMessage(const google::protobuf::MessageLite& response, std::shared_ptr<WatchLedger> ledger)
     : bytes_(response.SerializeAsString()), ledger_(std::move(ledger)) {
   if (ledger_) ledger_->fetch_add(cost(), std::memory_order_relaxed);
 }

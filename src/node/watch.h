@@ -47,7 +47,7 @@ using WatchLedger = std::atomic<std::size_t>;
 class WatchMessage {
  public:
   // `ledger` may be null.
-  WatchMessage(const meta::WatchResponse& response, std::shared_ptr<WatchLedger> ledger);
+  WatchMessage(const google::protobuf::MessageLite& response, std::shared_ptr<WatchLedger> ledger);
   ~WatchMessage();
   WatchMessage(const WatchMessage&) = delete;
   WatchMessage& operator=(const WatchMessage&) = delete;

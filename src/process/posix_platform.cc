@@ -73,14 +73,16 @@ PosixPlatform::PosixPlatform(const server::Config& config, const server::MemoryP
       trace_(server::MakeLogTraceSink()),
       network_(config, memory.connections, loop_, clock_, admin_sockets) {
   if (config.raft.busy_poll) loop_.AllowBusyPoll();
+  using enum io::ThreadPriority;
   lanes_.try_emplace(Lane::kAdmin, loop_, io::ThreadOptions{.name = "admin"});
-  lanes_.try_emplace(Lane::kApply, loop_, io::ThreadOptions{.name = "apply"});
+  lanes_.try_emplace(Lane::kApply, loop_, io::ThreadOptions{.name = "apply", .priority = kBulk});
   lanes_.try_emplace(Lane::kBackground, loop_, io::ThreadOptions{.name = "background"});
-  lanes_.try_emplace(Lane::kLists, loop_, io::ThreadOptions{.name = "lists"}, kListsAhead);
-  lanes_.try_emplace(Lane::kExports, loop_, io::ThreadOptions{.name = "exports", .in_background = true});
+  lanes_.try_emplace(Lane::kLists, loop_, io::ThreadOptions{.name = "lists", .priority = kBulk}, kListsAhead);
+  lanes_.try_emplace(Lane::kShortReads, loop_, io::ThreadOptions{.name = "short-reads"}, kListsAhead);
+  lanes_.try_emplace(Lane::kExports, loop_, io::ThreadOptions{.name = "exports", .priority = kBulk});
   if (!config.backup.is_on()) return;
   lanes_.try_emplace(Lane::kArchiveLog, loop_, io::ThreadOptions{.name = "archive-log"});
-  lanes_.try_emplace(Lane::kArchiveFull, loop_, io::ThreadOptions{.name = "archive-full", .in_background = true});
+  lanes_.try_emplace(Lane::kArchiveFull, loop_, io::ThreadOptions{.name = "archive-full", .priority = kBulk});
   lanes_.try_emplace(Lane::kArchiveCheck, loop_, io::ThreadOptions{.name = "archive-check"});
 }
 
@@ -161,7 +163,7 @@ PosixPlatform::Result<server::Stores> PosixPlatform::OpenStores(std::vector<Endp
   options.on_takeover = [on_phase = events.on_phase](bool is_running) {
     on_phase(is_running ? Phase::kConvertingUpstreamData : Phase::kRecovering);
   };
-  options.on_log_write = [this] { loop_.NoteDiskWrite(); };
+  options.on_single_append = [this] { loop_.NoteDiskWrite(); };
   options.on_durable = std::move(events.on_durable);
   auto opened = stores::NodeStores::Open(Backend(events.on_phase), std::move(options), store_loop_);
   if (!opened) return Unusable(opened.error());

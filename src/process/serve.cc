@@ -138,7 +138,7 @@ class ServerRun {
  private:
   void RunLoop() {
     io::EpollLoop& loop = platform_.loop();
-    io::ThreadWorker thread({.name = "meta-loop"});
+    io::ThreadWorker thread({.name = "meta-loop", .priority = io::ThreadPriority::kUrgent});
     thread.Add([&loop] { loop.Run(); });
     const auto seconds = static_cast<int>(node::NodeOptions().disk_exit_after.millis() / 1000);
     // An idle loop ends a turn every second.

@@ -33,12 +33,13 @@ enum class Lane : std::uint8_t {
   kStartup,
   kApply,
   kBackground,  // state transfers, the scrubber, the feeds of watches
-  kLists,
+  kLists,       // long answers, and the decoding of large requests
   kExports,
   kAdmin,
   kArchiveLog,
   kArchiveFull,
   kArchiveCheck,
+  kShortReads,  // gets, and the beginning of each list
 };
 
 enum class PortName : std::uint8_t { kRaft, kRaftTls, kAdmin, kMetrics, kClient };

@@ -234,6 +234,7 @@ node::Environment Server::Impl::NodeEnvironment() {
                                 .report = [this](node::ReportDetail detail) { return health_.Report(detail); },
                                 .aside = &platform_.lane(Lane::kApply),
                                 .background = &platform_.lane(Lane::kBackground),
+                                .short_reads = &platform_.lane(Lane::kShortReads),
                                 .on_place =
                                     [this](node::Place place) {
                                       stores_->directory.NotePlace(node_->id(), place.cluster, std::move(place.voters),

@@ -1,6 +1,8 @@
 #include "sm/expire.h"
 
-#include <optional>
+#include <algorithm>
+#include <string_view>
+#include <vector>
 
 #include "sm/layout.h"
 
@@ -17,12 +19,13 @@ bool Names(const ExpireEntry& row, const SharedRecord& record) {
 
 void SweepExpired(const EntryContext& entry) {
   entry.state.SweepInBulk(entry.time_ms);
-  while (const std::optional<ExpireEntry> row = entry.state.FirstExpiring(entry.time_ms)) {
-    if (Names(*row, entry.state.FindRecord(row->key))) {
-      entry.state.ReplaceRecord(row->key, nullptr);
-    } else {
-      entry.state.DropExpireRow(row->time_ms, row->seq);
-    }
+  const std::vector<ExpireEntry> rows = entry.state.TakeExpiring(entry.time_ms);
+  std::vector<std::string_view> keys(rows.size());
+  std::ranges::transform(rows, keys.begin(), &ExpireEntry::key);
+  entry.state.Preload(keys);
+  for (const ExpireEntry& row : rows) {
+    if (entry.state.meter().is_exhausted()) return;
+    if (Names(row, entry.state.FindRecord(row.key))) entry.state.ReplaceRecord(row.key, nullptr);
   }
 }
 

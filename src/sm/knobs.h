@@ -11,6 +11,10 @@ struct Knobs {
   // A sweep looks this far beyond its time for the next expiry. Further on, it would walk over the tombstones of
   // deleted records again and again; without a look ahead, every entry would need a scan.
   std::size_t expiry_look_ahead_ms = 64;
+  // From this many keys on, an entry looks them up together ...
+  std::size_t preload_keys_min = 64;
+  // ... so many at a time. The limit of its work is checked in between.
+  std::size_t preload_step_keys = 1024;
 
   // The knobs below decide what entries do, so all nodes of all releases need the same values.
 

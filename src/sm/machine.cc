@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "sm/bulk/bulk_entry.h"
 #include "sm/cluster_commands.h"
+#include "sm/command_keys.h"
 #include "sm/expire.h"
 #include "sm/knobs.h"
 #include "sm/layout.h"
@@ -21,6 +22,9 @@ namespace metasrv::sm {
 namespace {
 
 void RunCommand(const EntryContext& entry, pb::Command& command, pb::AppliedState& reply) {
+  std::vector<std::string_view> keys;
+  AddNamedKeys(command, keys);
+  entry.state.Preload(keys);
   switch (command.cmd_case()) {
     case pb::Command::kUpsertKv: return RunUpsert(entry, *command.mutable_upsert_kv(), *reply.mutable_kv());
     case pb::Command::kTransaction:

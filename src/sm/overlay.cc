@@ -5,35 +5,71 @@
 #include "common/check.h"
 #include "log.pb.h"
 #include "sm/bulk/bulk_entry.h"
+#include "sm/key_order.h"
 #include "sm/knobs.h"
 #include "sm/layout.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sm {
+namespace {
+
+// Room for the rows that Machine adds to each batch.
+constexpr std::size_t kScalarRows = 6;
+
+}  // namespace
 
 Overlay::Overlay(const Reader& store, WorkMeter& meter, std::uint64_t last_seq, std::uint64_t expire_floor_ms,
                  BulkEntry* bulk)
     : store_(store), meter_(meter), bulk_(bulk), last_seq_(last_seq), expire_floor_ms_(expire_floor_ms) {}
 
-Overlay::Records::iterator Overlay::Load(std::string_view key) {
-  auto place = records_.lower_bound(key);
-  if (place != records_.end() && place->first == key) return place;
-  CachedRecord cached;
-  const std::string row = RecordRow(key);
-  if (const auto stored = store_.Get(row)) {
-    cached.record = std::make_shared<const meta::SeqV>(ParseRow<meta::SeqV>(*stored));
-    cached.in_store = true;
-    cached.stored_hash = RowHash(row, *stored);
+Overlay::CachedRecord Overlay::Stored(std::string_view row, std::string_view value) {
+  return {.record = std::make_shared<const meta::SeqV>(ParseRow<meta::SeqV>(value)),
+          .in_store = true,
+          .stored_hash = RowHash(row, value)};
+}
+
+void Overlay::Preload(std::span<const std::string_view> keys) {
+  if (bulk_ != nullptr || keys.size() < knobs.preload_keys_min) return;
+  const std::vector<std::size_t> order = AscendingOrder(keys);
+  preloaded_.assign(keys.size(), records_.end());
+  next_preloaded_ = 0;
+  auto place = records_.lower_bound(keys[order.front()]);
+  for (auto named = order.begin(); named != order.end() && !meter_.is_exhausted();) {
+    std::vector<std::string> rows;
+    std::vector<CachedRecord*> absent;
+    for (; named != order.end() && rows.size() < knobs.preload_step_keys; ++named) {
+      const std::string_view key = keys[*named];
+      const std::size_t known = records_.size();
+      if (place == records_.end() || place->first != key) place = records_.try_emplace(place, std::string(key));
+      preloaded_[*named] = place;
+      if (records_.size() == known) continue;
+      rows.push_back(RecordRow(key));
+      absent.push_back(&place->second);
+    }
+    store_.GetMany(rows, [&](std::size_t i, std::string_view value) { *absent[i] = Stored(rows[i], value); });
   }
-  place = records_.emplace_hint(place, std::string(key), std::move(cached));
+}
+
+Overlay::Records::iterator Overlay::Load(std::string_view key) {
+  const auto has_key = [&](Records::iterator record) { return record != records_.end() && record->first == key; };
+  if (next_preloaded_ < preloaded_.size() && has_key(preloaded_[next_preloaded_])) {
+    return last_used_ = preloaded_[next_preloaded_++];
+  }
+  if (has_key(last_used_)) return last_used_;  // most writes read their key first
+  auto place = records_.lower_bound(key);
+  if (has_key(place)) return last_used_ = place;
+  const std::string row = RecordRow(key);
+  const auto stored = store_.Get(row);
+  place = records_.emplace_hint(place, std::string(key), stored ? Stored(row, *stored) : CachedRecord());
   if (bulk_ != nullptr) {
     EvictUnchanged();
     last_loaded_ = place;
   }
-  return place;
+  return last_used_ = place;
 }
 
 void Overlay::EvictUnchanged() {
+  last_used_ = records_.end();
   const auto loaded = std::exchange(last_loaded_, std::nullopt);
   if (loaded && !(*loaded)->second.changed) records_.erase(*loaded);
 }
@@ -124,13 +160,7 @@ std::vector<std::string> Overlay::LoadKeys(std::string_view prefix, std::uint64_
   VisitKeys(prefix, [&](std::string_view key, const std::string_view* stored) {
     keys.emplace_back(key);
     // The walk has passed this key in the cache, so that adding it does not disturb the walk.
-    if (stored != nullptr) {
-      records_.emplace(keys.back(),
-                       CachedRecord{.record = std::make_shared<const meta::SeqV>(ParseRow<meta::SeqV>(*stored)),
-                                    .in_store = true,
-                                    .changed = false,
-                                    .stored_hash = RowHash(RecordRow(key), *stored)});
-    }
+    if (stored != nullptr) records_.emplace(keys.back(), Stored(RecordRow(key), *stored));
     return keys.size() < max;
   });
   return keys;
@@ -185,15 +215,25 @@ std::optional<ExpireEntry> Overlay::FirstExpiring(std::uint64_t before_ms) {
   return ExpireEntry{first->first, first->second, std::move(key)};
 }
 
+std::vector<ExpireEntry> Overlay::TakeExpiring(std::uint64_t before_ms) {
+  std::vector<ExpireEntry> rows;
+  while (std::optional<ExpireEntry> row = FirstExpiring(before_ms)) {
+    DropExpireRow(row->time_ms, row->seq);
+    rows.push_back(*std::move(row));
+    meter_.Foresee(rows.size() * (1 + kRowsPerChange));
+  }
+  return rows;
+}
+
 void Overlay::AddExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::string key) {
   removed_expiries_.erase({time_ms, seq});
-  added_expiries_.insert_or_assign({time_ms, seq}, std::move(key));
+  added_expiries_.insert_or_assign(added_expiries_.end(), {time_ms, seq}, std::move(key));
   expire_floor_ms_ = std::min(expire_floor_ms_, time_ms);
 }
 
 void Overlay::DropExpireRow(std::uint64_t time_ms, std::uint64_t seq) {
   added_expiries_.erase({time_ms, seq});
-  removed_expiries_.insert({time_ms, seq});
+  removed_expiries_.insert(removed_expiries_.end(), {time_ms, seq});
 }
 
 std::optional<std::string> Overlay::GetRow(std::string_view row) const {
@@ -201,16 +241,24 @@ std::optional<std::string> Overlay::GetRow(std::string_view row) const {
   return own != rows_.end() ? own->second : store_.Get(row);
 }
 
-void Overlay::Move(std::uint64_t& state_hash, std::uint64_t& count, std::string_view row,
-                   const std::string* value) const {
-  if (const auto stored = store_.Get(row)) {
-    state_hash -= RowHash(row, *stored);
+void Overlay::TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, std::uint64_t& count) {
+  std::vector<std::string> rows;
+  for (const auto& [time_ms, seq] : removed_expiries_) batch.Delete(rows.emplace_back(ExpireRow(time_ms, seq)));
+  pb::ExpireValue value;
+  value.set_seq(kExpiryValueSeq);
+  for (auto& [row, key] : added_expiries_) {
+    value.set_key(std::move(key));
+    std::string bytes = Serialize(value);
+    state_hash += RowHash(rows.emplace_back(ExpireRow(row.first, row.second)), bytes);
+    batch.Put(rows.back(), std::move(bytes));
+  }
+  count += added_expiries_.size();
+  const auto subtract = [&](std::size_t i, std::string_view stored) {
+    state_hash -= RowHash(rows[i], stored);
     --count;
-  }
-  if (value != nullptr) {
-    state_hash += RowHash(row, *value);
-    ++count;
-  }
+  };
+  std::ranges::inplace_merge(rows, rows.begin() + std::ssize(removed_expiries_));
+  rows.size() < knobs.preload_keys_min ? store_.Reader::GetMany(rows, subtract) : store_.GetMany(rows, subtract);
 }
 
 WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
@@ -219,6 +267,7 @@ WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
     for (const RecordHead& row : bulk_->EndDeletions(state_hash, counts)) DropExpireRow(*row.expiry_ms, row.seq);
   }
   WriteBatch batch;
+  batch.changes.reserve(records_.size() + removed_expiries_.size() + added_expiries_.size() + kScalarRows);
   for (const auto& [key, cached] : records_) {
     if (!cached.changed) continue;
     state_hash -= cached.stored_hash;
@@ -232,20 +281,7 @@ WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
       batch.Delete(RecordRow(key));
     }
   }
-  for (const auto& [time_ms, seq] : removed_expiries_) {
-    std::string row = ExpireRow(time_ms, seq);
-    Move(state_hash, counts.expiries, row, nullptr);
-    batch.Delete(std::move(row));
-  }
-  for (auto& [row, key] : added_expiries_) {
-    pb::ExpireValue value;
-    value.set_seq(kExpiryValueSeq);
-    value.set_key(std::move(key));
-    std::string name = ExpireRow(row.first, row.second);
-    std::string bytes = value.SerializeAsString();
-    Move(state_hash, counts.expiries, name, &bytes);
-    batch.Put(std::move(name), std::move(bytes));
-  }
+  TakeExpiryChanges(batch, state_hash, counts.expiries);
   for (auto& [row, value] : rows_) batch.changes.push_back({row, std::move(value)});
   return batch;
 }

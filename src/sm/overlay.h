@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,6 +40,10 @@ class Overlay {
   Overlay(const Reader& store, WorkMeter& meter, std::uint64_t last_seq, std::uint64_t expire_floor_ms,
           BulkEntry* bulk);
 
+  // Looks up many `keys` together and in order, which is faster than one by one. They may repeat, and are
+  // found fastest if they are used in the given order.
+  void Preload(std::span<const std::string_view> keys);
+
   // The reference is valid until another key is used.
   [[nodiscard]] const SharedRecord& FindRecord(std::string_view key);
 
@@ -54,9 +59,8 @@ class Overlay {
 
   // Lets the BulkEntry, if there is one, remove all that expires before `before_ms`. Requires: nothing has changed yet.
   void SweepInBulk(std::uint64_t before_ms);
-  // The smallest row of the expiry index if its time is smaller than `before_ms`.
-  [[nodiscard]] std::optional<ExpireEntry> FirstExpiring(std::uint64_t before_ms);
-  void DropExpireRow(std::uint64_t time_ms, std::uint64_t seq);
+  // Removes the rows of the expiry index whose time is smaller than `before_ms`, and returns them in order.
+  [[nodiscard]] std::vector<ExpireEntry> TakeExpiring(std::uint64_t before_ms);
 
   // Takes the next sequence number (kv-semantics.md §5.3).
   std::uint64_t NextSeq() { return ++last_seq_; }
@@ -91,6 +95,7 @@ class Overlay {
   // `stored` is the row's value, or null for a record that this batch has read or written. False ends the walk.
   using KeyVisitor = std::function<bool(std::string_view key, const std::string_view* stored)>;
 
+  [[nodiscard]] static CachedRecord Stored(std::string_view row, std::string_view value);
   Records::iterator Load(std::string_view key);
   void EvictUnchanged();
   void NoteChange(Change change, bool before_is_stored);
@@ -98,8 +103,10 @@ class Overlay {
   [[nodiscard]] std::vector<std::string> LoadKeys(std::string_view prefix, std::uint64_t max);
   [[nodiscard]] std::uint64_t DeleteKeysInBulk(std::string_view prefix, std::uint64_t max);
   void VisitKeys(std::string_view prefix, const KeyVisitor& visit) const;
-  // Moves `state_hash` and `count` from the stored row, if there is one, to its new value, if there is one.
-  void Move(std::uint64_t& state_hash, std::uint64_t& count, std::string_view row, const std::string* value) const;
+  void TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, std::uint64_t& count);
+  // The smallest row of the expiry index if its time is smaller than `before_ms`.
+  [[nodiscard]] std::optional<ExpireEntry> FirstExpiring(std::uint64_t before_ms);
+  void DropExpireRow(std::uint64_t time_ms, std::uint64_t seq);
   void AddExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::string key);
   // Steps over stored index rows that the batch has replaced or removed.
   void SkipChangedExpireRows();
@@ -112,6 +119,9 @@ class Overlay {
   std::uint64_t expire_floor_ms_;
   Records records_;
   std::optional<Records::iterator> last_loaded_;  // in a bulk entry: the one cached record that may be unchanged
+  Records::iterator last_used_ = records_.end();
+  std::vector<Records::iterator> preloaded_;  // in the order in which they were named
+  std::size_t next_preloaded_ = 0;
   std::vector<Change> changes_;
   std::unique_ptr<Iterator> stored_expiries_;  // opened by the first sweep that may find something ...
   std::uint64_t scanned_before_ms_ = 0;        // ... with this upper bound

@@ -64,23 +64,21 @@ PrefixScan::PrefixScan(const Reader& state, std::string_view key, std::string_vi
 
 PrefixScan::~PrefixScan() = default;
 
-std::optional<pb::StoredItem> PrefixScan::NextItem() {
+bool PrefixScan::NextItem(pb::StoredItem& item) {
   while (rows_->Valid() && !IsVisible(rows_->value(), now_)) rows_->Next();
-  if (!rows_->Valid()) return std::nullopt;
-  const std::string_view key = KeyOfRecordRow(rows_->key());
-  pb::StoredItem item;
-  item.set_key(key.data(), key.size());
-  item.set_value(rows_->value().data(), rows_->value().size());
+  if (!rows_->Valid()) return false;
+  item.mutable_key()->assign(KeyOfRecordRow(rows_->key()));
+  item.mutable_value()->assign(rows_->value());
   rows_->Next();
-  return item;
+  return true;
 }
 
 std::optional<meta::StreamItem> PrefixScan::Next() {
-  std::optional<pb::StoredItem> stored = NextItem();
-  if (!stored) return std::nullopt;
+  pb::StoredItem stored;
+  if (!NextItem(stored)) return std::nullopt;
   meta::StreamItem item;
-  item.set_key(std::move(*stored->mutable_key()));
-  *item.mutable_value() = ParseRow<meta::SeqV>(stored->value());
+  item.set_key(std::move(*stored.mutable_key()));
+  *item.mutable_value() = ParseRow<meta::SeqV>(stored.value());
   return item;
 }
 

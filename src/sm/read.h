@@ -37,8 +37,8 @@ class PrefixScan {
   ~PrefixScan();
   // The next visible record, or none at the end.
   [[nodiscard]] std::optional<meta::StreamItem> Next();
-  // The same as it is stored.
-  [[nodiscard]] std::optional<pb::StoredItem> NextItem();
+  // The same as it is stored, into the memory of `item`. False at the end.
+  [[nodiscard]] bool NextItem(pb::StoredItem& item);
 
  private:
   std::unique_ptr<Iterator> rows_;

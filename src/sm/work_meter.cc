@@ -50,6 +50,16 @@ std::optional<std::string> MeteredReader::Get(std::string_view key) const {
   return value;
 }
 
+void MeteredReader::GetMany(std::span<const std::string> keys, const RowVisitor& visit) const {
+  if (mode_ == Mode::kNonBlocking || meter_.is_exhausted()) return Reader::GetMany(keys, visit);
+  for (const std::string& key : keys) meter_.Charge(1, key.size());
+  rows_.GetMany(keys, [&](std::size_t index, std::string_view value) {
+    if (meter_.is_exhausted()) return;
+    meter_.Charge(0, value.size());
+    visit(index, value);
+  });
+}
+
 std::unique_ptr<Iterator> MeteredReader::Scan(std::string_view lower, std::string_view upper) const {
   std::unique_ptr<Iterator> rows;
   if (!meter_.is_exhausted()) rows = mode_ == Mode::kBlocking ? rows_.Scan(lower, upper) : rows_.TryScan(lower, upper);

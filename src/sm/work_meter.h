@@ -25,6 +25,10 @@ class WorkMeter {
     rows_ += rows;
     bytes_ += bytes;
   }
+  // At least `rows` more will be charged: ends the attempt now if they do not fit.
+  void Foresee(std::size_t rows) {
+    if (rows_ + rows > limit_.rows) rows_ += rows;
+  }
   // A read would have blocked, and its row was reported absent.
   void NoteBlocked() { is_blocked_ = true; }
   // For work that is proportional to what was charged already.
@@ -59,6 +63,7 @@ class MeteredReader final : public Reader {
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<Iterator> Scan(std::string_view lower, std::string_view upper) const override;
+  void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override;
 
  private:
   const Reader& rows_;

@@ -69,7 +69,7 @@ io::Result<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::
 io::Result<void> NodeStores::OpenStores(const NodeStoresOptions& options, io::EventLoop& loop) {
   const io::DataPaths& paths = directory_->paths();
   ASSIGN_OR_RETURN(const auto applied, SavedData::LastApplied(backend_, paths));
-  ASSIGN_OR_RETURN(log_, backend_.OpenLog(paths, io::LogUse::kWrite, loop, {applied}, options.on_log_write));
+  ASSIGN_OR_RETURN(log_, backend_.OpenLog(paths, io::LogUse::kWrite, loop, {applied}, options.on_single_append));
   ASSIGN_OR_RETURN(const auto log, log_->Visit(nullptr));
   if (std::string lost = backup::WhatIsLost(log.purged, applied); !lost.empty()) {
     return std::unexpected(io::Error{io::ErrorKind::kCorrupt, std::move(lost)});

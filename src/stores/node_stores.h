@@ -21,7 +21,7 @@ struct NodeStoresOptions {
   Messages messages;
   // A conversion of databend-meta's files begins or has succeeded; may be empty.
   std::function<void(bool is_running)> on_takeover;
-  std::function<void()> on_log_write;  // as in SegmentLogOptions
+  std::function<void()> on_single_append;  // as in SegmentLogOptions
   std::function<void()> on_durable;    // as in StateOptions
 };
 

@@ -28,15 +28,15 @@ class BusyPollTest : public testing::Test {
 TEST_F(BusyPollTest, OnlyWritesThatMostlyFollowEachOtherCloselyMakeTheLoopPoll) {
   EXPECT_EQ(Polls({50'000}), 0) << "single writes";
   EXPECT_EQ(Polls({3000}), 0) << "a slow disk";
-  EXPECT_EQ(Polls({800, 1200}), 0) << "batches of many clients, as a follower gets them";
+  EXPECT_EQ(Polls({667}), 0) << "1,500 paced writes a second";
   EXPECT_EQ(Polls({400, 400, 400, 50'000}), 0) << "short bursts";
   EXPECT_GT(Polls({400}), 980) << "one client";
   EXPECT_EQ(Polls({400, 400, 400, 400, 400, 400, 400, 400, 400, 3000}), 1000) << "one client, and hiccups";
 }
 
-TEST_F(BusyPollTest, PollingEndsAMillisecondAfterTheLastWrite) {
+TEST_F(BusyPollTest, PollingEndsSoonAfterTheLastWrite) {
   Polls({400});
-  EXPECT_TRUE(poll_.IsOn(now_ + Duration::Micros(900)));
+  EXPECT_TRUE(poll_.IsOn(now_ + Duration::Micros(500)));
   EXPECT_FALSE(poll_.IsOn(now_ + Duration::Millis(1)));
 }
 
@@ -47,7 +47,7 @@ TEST_F(BusyPollTest, ALoopThatHadToWaitForItsProcessorSleepsForAWhile) {
   poll_.NoteYield(now_ - Duration::Millis(4), now_);
   EXPECT_NEAR(Polls({400}), 800, 1) << "a busy program had its slice";
   poll_.NoteYield(now_ - Duration::Seconds(60), now_);
-  EXPECT_NEAR(Polls({900}) + Polls({900}), 889, 1) << "the process was stopped: a second is enough";
+  EXPECT_NEAR(Polls({500}) + Polls({500}) + Polls({500}), 1000, 1) << "the process was stopped: a second is enough";
 }
 
 }  // namespace

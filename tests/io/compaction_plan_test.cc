@@ -93,14 +93,11 @@ TEST_F(CompactionPlan, MergesTheRunsOfAShardWhenNoLevelIsFree) {
   EXPECT_EQ(PlanForReads(input_).value().output_level, kBottomLevel);
 }
 
-TEST_F(CompactionPlan, MergesNewRowsOfANarrowRangeAtOnceAndCompressesOnlyWhatHasCompressed) {
-  Add("appended", 5, "u", "v", 30).raw_bytes = 31 * kMiB;
+TEST_F(CompactionPlan, MergesNewRowsOfANarrowRangeAtOnce) {
+  Add("appended", 5, "u", "v", 30);
   const Compaction step = PlanForReads(input_).value();
   EXPECT_EQ(step.files, Names{"appended"});
   EXPECT_EQ(step.output_level, kBottomLevel);
-  EXPECT_FALSE(step.compresses);
-  input_.files.back().raw_bytes = 60 * kMiB;
-  EXPECT_TRUE(PlanForReads(input_).value().compresses);
 }
 
 TEST_F(CompactionPlan, ReclaimsTheShardWithTheMostGarbageFirstAndOnlyIfItFits) {

@@ -332,7 +332,7 @@ TEST_F(RocksFiles, AnEngineKeepsToItsLimitOfOpenFilesAndANonBlockingReadOpensNon
     files->Ingest();
   }
   const auto rows = engine->Freeze(3);
-  for (std::uint64_t i = 0; i < 64; ++i) EXPECT_EQ(rows->Get(Numbered("k", i)), "v");
+  for (std::uint64_t i = 0; i < 64; ++i) EXPECT_EQ(rows->Get(Numbered("k", i), io::ReadMode::kBlocking), "v");
   EXPECT_LE(open_files() - before, 32);
   std::uint64_t blocked = 0;
   for (std::uint64_t i = 0; i < 64; ++i) blocked += rows->TryGet(Numbered("k", i)).has_value() ? 0 : 1;

@@ -161,7 +161,7 @@ TEST_P(StateEngineContract, FrozenRowsOutliveChangesTheirGenerationAndTheEngine)
   ASSERT_TRUE(engine_->Flush());
   engine_.reset();
   EXPECT_EQ(ShowRows(*frozen), "a=1");
-  EXPECT_EQ(frozen->Get("a"), "1");
+  EXPECT_EQ(frozen->Get("a", io::ReadMode::kBlocking), "1");
 }
 
 TEST_P(StateEngineContract, FilesAreInvisibleUntilIngestedAndTheLaterRowWins) {

@@ -67,6 +67,26 @@ TEST_F(AppliedAside, LaterWritesAndReadsWaitForALargeWriteAndTheLoopDoesNot) {
   EXPECT_EQ(answers, (std::vector<std::string>{"large applied", "small applied", "read s"}));
 }
 
+TEST_F(AppliedAside, AnEarlyViewNamesThePendingKeysAndItsFullViewHasNoLaterWrite) {
+  Write("large", std::string(2000, 'x'));
+  Write("small", "before");
+  std::vector<ReadResult> views;
+  const auto keep = [&](ReadResult view) { views.push_back(std::move(view)); };
+  world.node(1).ReadEarly(keep);
+  world.loop.RunReady();
+  ASSERT_EQ(views.size(), 1);
+  const std::shared_ptr<const Lag> lag = views[0].lag;
+  EXPECT_TRUE(lag->MayWrite("large") && lag->MayWrite("small") && lag->MayWriteUnder("sm"));
+  EXPECT_FALSE(lag->MayWrite("sm") || lag->MayWriteUnder("other"));
+  Write("small", "after");
+  aside.DoNext();
+  world.loop.RunReady();
+  ASSERT_EQ(answers.size(), 3);
+  world.node(1).AwaitFullView(views[0], keep);
+  ASSERT_EQ(views.size(), 2);
+  EXPECT_EQ(sm::GetRecord(*views[1].state, "small", views[1].now).value().data(), "before");
+}
+
 TEST_F(AppliedAside, AStopAnswersWhoWaitsAndForgetsTheWork) {
   Write("large", std::string(2000, 'x'));
   world.node(1).Stop();

@@ -97,6 +97,16 @@ TEST_F(BackgroundBudgetTest, ATransferKeepsHalfACoreAndOtherJobsYieldWithoutStar
   EXPECT_LT(other.steps, 10);
 }
 
+TEST_F(BackgroundBudgetTest, BackupsShareAQuarterOfACoreAlsoBesideATransfer) {
+  Begin(Priority::kHigh);
+  const EndlessJob& first = Begin(Priority::kBackup);
+  const EndlessJob& second = Begin(Priority::kBackup);
+  RunBeside(10'000);
+  RunBeside(10'000);
+  EXPECT_NEAR(first.steps, 125, 1);
+  EXPECT_NEAR(second.steps, 125, 1);
+}
+
 TEST_F(BackgroundBudgetTest, ContinuationsKeepTheirOrderWhenTheNodeBecomesIdle) {
   const auto paced = Paced(Priority::kLow);
   std::vector<int> order;
@@ -147,7 +157,7 @@ class BusyNodeTest : public testing::Test {
   test::Machine& leader_ = world_.Add(1);
 };
 
-TEST_F(BusyNodeTest, TheScrubberAndAnExportShareOneBudget) {
+TEST_F(BusyNodeTest, TheScrubberYieldsToAnExport) {
   leader_.options.state_scrub_interval = Duration::Millis(100);
   StartLeader();
   WriteFor(3);
@@ -155,8 +165,8 @@ TEST_F(BusyNodeTest, TheScrubberAndAnExportShareOneBudget) {
   const EndlessJob exporting(world_.node(1).Pace(thread));
   leader_.trace.events.clear();
   WriteFor(10);
-  EXPECT_NEAR(exporting.steps, 5, 1);
-  EXPECT_NEAR(std::ranges::count(leader_.trace.events, TraceKind::kStateScrubbed, &TraceEvent::kind), 5, 1);
+  EXPECT_NEAR(exporting.steps, 50, 1);
+  EXPECT_NEAR(std::ranges::count(leader_.trace.events, TraceKind::kStateScrubbed, &TraceEvent::kind), 3, 1);
 }
 
 TEST_F(BusyNodeTest, ASnapshotIsSentWithHalfACoreAndAtFullSpeedOnceTheWritesEnd) {

@@ -97,9 +97,9 @@ class WatchTest : public testing::Test {
     WatchFlush flush(collector.start->state, ToWatchSpec(request).range);
     Texts texts;
     for (bool ended = false; !ended;) {
-      auto step = flush.Next();
-      texts.push_back(Text(step.message));
-      ended = step.is_marker;
+      pb::StoredWatchResponse response;
+      ended = !flush.Next(response);
+      texts.push_back(Text(std::make_shared<WatchMessage>(response, nullptr)));
     }
     return texts;
   }

@@ -62,7 +62,7 @@ TEST_P(Cancellation, SkipsWorkThatWaitsForItsThread) {
 
 TEST_P(Cancellation, EndsABatchThatIsBeingMade) {
   BatchMaker maker(*this, *call_, 1000, [this](Batch& batch) {
-    batch.Add("item");
+    batch.Add(meta::StreamItem());
     if (batch.count == 3) Depart();
     return true;
   });

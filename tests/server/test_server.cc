@@ -20,8 +20,8 @@ namespace metasrv::server {
 class TestServer::TestPlatform final : public Platform {
  public:
   TestPlatform() {
-    for (const Lane lane :
-         {Lane::kStartup, Lane::kApply, Lane::kBackground, Lane::kLists, Lane::kExports, Lane::kAdmin}) {
+    for (const Lane lane : {Lane::kStartup, Lane::kApply, Lane::kBackground, Lane::kLists, Lane::kShortReads,
+                            Lane::kExports, Lane::kAdmin}) {
       lanes_.try_emplace(lane, loop_, io::ThreadOptions());
     }
     thread_.Add([this] { loop_.Run(); });

@@ -79,9 +79,12 @@ TEST(StoredItem, ReadsAsTheRecordThatItHolds) {
   for (const WallMillis now : {WallMillis(0), WallMillis(kT0 + 10), WallMillis(kT0 + 11)}) {
     sm::PrefixScan decoded(store, "", now);
     sm::PrefixScan stored(store, "", now);
-    while (const auto item = decoded.Next())
-      EXPECT_EQ(OnTheWire(stored.NextItem().value()).SerializeAsString(), item->SerializeAsString());
-    EXPECT_FALSE(stored.NextItem().has_value());
+    pb::StoredItem next;
+    while (const auto item = decoded.Next()) {
+      ASSERT_TRUE(stored.NextItem(next));
+      EXPECT_EQ(OnTheWire(next).SerializeAsString(), item->SerializeAsString());
+    }
+    EXPECT_FALSE(stored.NextItem(next));
     for (const char* key : {"a", "é", "k", "absent"}) {
       const auto record = sm::GetRecord(store, key, now);
       const meta::StreamItem item = OnTheWire(sm::GetItem(store, key, now));

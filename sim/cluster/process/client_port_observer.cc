@@ -88,7 +88,10 @@ void ClientPortObserver::ReadServed(const net::ServerCall& call, const node::Rea
   const auto operation = OperationOf(call);
   if (!operation) return;
   Branch& branch = context_.histories.Of(machine_);
-  context_.ledger.reads[*operation] = {view.applied_end, view.now, sm::ReadLastApplied(*view.state),
+  // The answer from an early view must be that of the state after its lag.
+  if (view.lag) branch.judges.OnReadPassed(view.lag->last);
+  context_.ledger.reads[*operation] = {view.lag ? view.lag->last.index.Next() : view.applied_end, view.now,
+                                       view.lag ? view.lag->last : sm::ReadLastApplied(*view.state),
                                        branch.judges.MayTrustRead(machine_), &branch};
 }
 

@@ -5,8 +5,9 @@
 namespace metasrv::io {
 namespace {
 
-// Less than what lies between the batches of many clients (docs/decisions/0019).
-constexpr Duration kClose = Duration::Micros(950);
+// With longer gaps, the wake-ups are too small a part of a write.
+constexpr Duration kClose = Duration::Micros(600);
+constexpr Duration kLongYield = Duration::Millis(1);
 // Polling goes on while four writes of five are close.
 constexpr int kCreditOn = 16;
 constexpr int kCreditMax = 32;
@@ -24,7 +25,7 @@ void BusyPoll::NoteWrite(Instant now) {
 }
 
 void BusyPoll::NoteYield(Instant began, Instant now) {
-  if (now - began >= kClose) paused_until_ = now + std::min((now - began) * kPausePerWait, kPauseMax);
+  if (now - began >= kLongYield) paused_until_ = now + std::min((now - began) * kPausePerWait, kPauseMax);
 }
 
 bool BusyPoll::IsOn(Instant now) const {

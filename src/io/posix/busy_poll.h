@@ -5,8 +5,8 @@
 namespace metasrv::io {
 
 // Decides when a loop polls for work instead of sleeping. A client that sends each write when the last one is answered
-// waits for five wake-ups per write, which is a fifth of its time on a quick disk. Nobody else gains by polling: single
-// writes are too rare, and batches of many clients or of a slow disk too far apart.
+// waits for five wake-ups per write, which is a fifth of its time on a quick disk. Only writes of one entry are noted:
+// many clients keep the loop busy anyway.
 class BusyPoll {
  public:
   void NoteWrite(Instant now);

@@ -6,6 +6,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <string_view>
@@ -14,9 +15,6 @@
 
 namespace metasrv::io {
 namespace {
-
-// About a seventieth of what a thread with normal priority gets when both want a core.
-constexpr int kBackgroundNice = 19;
 
 constexpr std::uint64_t kShortTimeSliceNs = 100'000;
 
@@ -42,16 +40,31 @@ void RequestShortTimeSlice() {
   static_cast<void>(syscall(SYS_sched_setattr, 0, &attributes, 0));
 }
 
+// On Linux this affects only the calling thread. It never raises the priority that the process was started with.
+void SetNice(int nice) {
+  static_cast<void>(setpriority(PRIO_PROCESS, 0, std::max(getpriority(PRIO_PROCESS, 0), nice)));
+}
+
+void SetPriority(ThreadPriority priority) {
+  switch (priority) {
+    case ThreadPriority::kUrgent: return RequestShortTimeSlice();
+    case ThreadPriority::kNormal: return;
+    case ThreadPriority::kBulk: return SetNice(5);
+    case ThreadPriority::kCompaction: return SetNice(10);
+  }
+}
+
 // For top, gdb and perf.
 void NameThisThread(const char* name) { pthread_setname_np(pthread_self(), name); }
 
 class ThreadStarter final : public Workers {
  public:
   std::unique_ptr<Worker> Start(const char* name) override {
-    auto worker = std::make_unique<ThreadWorker>(ThreadOptions{.name = name});
+    ThreadOptions options{.name = name};
     // Every commit waits for this thread, which wakes three times for each write.
-    if (name == std::string_view("raft-log")) worker->Add(RequestShortTimeSlice);
-    return worker;
+    if (name == std::string_view("raft-log")) options.priority = ThreadPriority::kUrgent;
+    if (name == std::string_view("state-flush")) options.priority = ThreadPriority::kBulk;
+    return std::make_unique<ThreadWorker>(options);
   }
 };
 
@@ -100,8 +113,7 @@ bool ThreadWorker::WaitIdle(Duration timeout) {
 
 void ThreadWorker::Run() {
   NameThisThread(options_.name);
-  // On Linux this affects only the calling thread. If it fails, the jobs merely keep the normal priority.
-  if (options_.in_background) static_cast<void>(setpriority(PRIO_PROCESS, 0, kBackgroundNice));
+  SetPriority(options_.priority);
   std::unique_lock lock(mutex_);
   for (;;) {
     wake_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });

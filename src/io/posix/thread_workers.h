@@ -2,6 +2,7 @@
 
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <mutex>
 #include <thread>
@@ -12,10 +13,18 @@
 
 namespace metasrv::io {
 
+// What a thread gets of a core that others want too. If the kernel refuses, the thread keeps the normal priority.
+enum class ThreadPriority : std::uint8_t {
+  kUrgent,  // a normal share, but it preempts the others when it wakes
+  kNormal,
+  kBulk,        // a third of a normal share
+  kCompaction,  // a ninth
+};
+
 struct ThreadOptions {
   const char* name = "worker";  // at most 15 characters
   std::size_t threads_max = 1;  // all but the first start on demand; only a single thread keeps the order of the jobs
-  bool in_background = false;   // runs at the lowest CPU priority
+  ThreadPriority priority = ThreadPriority::kNormal;
 };
 
 // A queue of jobs, and the threads of the operating system that run them.

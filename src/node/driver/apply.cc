@@ -1,5 +1,5 @@
 // Applying committed entries: on the loop while that takes little and needs no disk, otherwise on the apply thread
-// (decision 0041). Consensus hands out nothing more meanwhile.
+// (decision 0041). Consensus hands out nothing more meanwhile. A large entry is drafted while it is being replicated.
 #include <algorithm>
 #include <atomic>
 #include <iterator>
@@ -17,6 +17,10 @@ namespace {
 // Commands take this share of the bytes of a batch, which leaves room for the records that they replace.
 constexpr std::size_t kCommandShare = 4;
 
+bool IsLarge(const Entry& entry) {
+  return entry.kind == EntryKind::kNormal && entry.payload->size() >= knobs.large_entry_bytes;
+}
+
 std::string DescribeUnreadable(const Entry& entry) {
   return "log entry " + ToString(entry.id) + " holds a command that can not be read, of " +
          std::to_string(entry.payload->size()) + " bytes; every node skips it, and a backup shows it as a blank entry";
@@ -32,6 +36,8 @@ struct RaftDriver::Batch {
   Instant start;
   std::optional<sm::Machine::Draft> draft;
   std::atomic<bool> cancelled = false;
+  bool has_large_entry = false;
+  bool is_drafted = false;  // by the apply thread
 
   void Add(Entry entry, bool is_awaited, std::uint64_t reply_bytes_max) {
     sm::LogEntry& added = log_entries.emplace_back();
@@ -45,6 +51,7 @@ struct RaftDriver::Batch {
       added.identity = &stored.identity();
     }
     bytes += added.command.size();
+    has_large_entry |= IsLarge(entry);
     entries.push_back(std::move(entry));
   }
 };
@@ -59,6 +66,7 @@ void RaftDriver::Apply(std::vector<Entry> entries) {
 
 void RaftDriver::ApplyWaiting() {
   while (!unapplied_.empty() && !aside_ && !stopped_) {
+    if (ResumeAhead()) return;
     const std::shared_ptr<Batch> batch = TakeBatch();
     if (context_.env.state_store.IsBacklogged()) return AwaitFlush(batch);
     TryOnLoop(*batch);
@@ -66,9 +74,44 @@ void RaftDriver::ApplyWaiting() {
   }
 }
 
+// A draft changes nothing until it is adopted, so its entry need not be committed.
+void RaftDriver::DraftAhead() {
+  const Log& log = raft_.log();
+  const LogIndex next = applied_end();
+  if (ahead_ && log.IdAt(next) != ahead_->entries.front().id) DropAhead();
+  if (ahead_ || aside_ || next >= log.end() || next < log.cached_begin() || !IsLarge(log.At(next))) return;
+  if (installing_ || raft_.quarantined() || context_.env.state_store.IsBacklogged()) return;
+  ahead_ = std::make_shared<Batch>();
+  ahead_->start = context_.Now();
+  const Entry& entry = log.At(next);
+  ahead_->Add(AsApplied(entry, import_point_), listener_.IsAwaited(entry.id), context_.options.reply_bytes_max);
+  BeginDraft(ahead_);
+}
+
+// False if the next committed entry is not the one that was drafted.
+bool RaftDriver::ResumeAhead() {
+  if (ahead_ && ahead_->entries.front().id != unapplied_.front().id) DropAhead();
+  if (!ahead_) return false;
+  unapplied_.pop_front();
+  aside_ = std::exchange(ahead_, nullptr);
+  if (aside_->is_drafted) context_.env.loop.Post(context_.lifetime.Guard([this, batch = aside_] { OnDrafted(batch); }));
+  return true;
+}
+
+void RaftDriver::DropAhead() {
+  if (ahead_) std::exchange(ahead_, nullptr)->cancelled = true;
+}
+
+std::optional<LogIndex> RaftDriver::applying_end() const {
+  if (!aside_) return std::nullopt;
+  return aside_->entries.back().id.index.Next();
+}
+
+void RaftDriver::EndBatchAt(LogIndex end) { batch_ends_.insert(end); }
+
 // One turn may feed many inputs, so the budget is refilled in a later one: when half of it is spent.
 void RaftDriver::TryOnLoop(Batch& batch) {
-  if (batch.bytes >= std::min(context_.options.apply_aside_bytes, loop_budget_.bytes)) return;
+  if (batch.has_large_entry || batch.bytes >= std::min(context_.options.apply_aside_bytes, loop_budget_.bytes)) return;
   const sm::WorkLimit& full = context_.options.loop_work;
   const auto is_low = [&] { return 2 * loop_budget_.rows < full.rows || 2 * loop_budget_.bytes < full.bytes; };
   const bool was_low = is_low();
@@ -85,6 +128,9 @@ std::shared_ptr<RaftDriver::Batch> RaftDriver::TakeBatch() {
   if (const std::uint64_t interval = options.checkpoint_interval; interval > 0) {
     count = std::min(count, interval - unapplied_.front().id.index.value() % interval);
   }
+  const LogIndex begin = unapplied_.front().id.index;
+  batch_ends_.erase(batch_ends_.begin(), batch_ends_.upper_bound(begin));
+  if (!batch_ends_.empty()) count = std::min(count, batch_ends_.begin()->value() - begin.value());
   auto batch = std::make_shared<Batch>();
   batch->start = context_.Now();
   batch->entries.reserve(count);
@@ -108,6 +154,10 @@ void RaftDriver::AwaitFlush(const std::shared_ptr<Batch>& batch) {
 
 void RaftDriver::ApplyAside(const std::shared_ptr<Batch>& batch) {
   aside_ = batch;
+  BeginDraft(batch);
+}
+
+void RaftDriver::BeginDraft(const std::shared_ptr<Batch>& batch) {
   batch->draft = machine_.Begin();
   const sm::WorkLimit limit = context_.options.batch_work;
   context_.lifetime.RunOn(
@@ -117,6 +167,7 @@ void RaftDriver::ApplyAside(const std::shared_ptr<Batch>& batch) {
 }
 
 void RaftDriver::OnDrafted(const std::shared_ptr<Batch>& batch) {
+  batch->is_drafted = true;
   if (aside_ != batch) return;
   if (raft_.quarantined()) return DropUnapplied();
   if (!batch->draft->needs_commit()) return FinishAside();
@@ -140,6 +191,7 @@ void RaftDriver::FinishAside() {
 
 void RaftDriver::DropUnapplied() {
   unapplied_.clear();
+  DropAhead();
   if (!aside_) return;
   std::exchange(aside_, nullptr)->cancelled = true;
   Feed(StateBusy{false});
@@ -158,6 +210,7 @@ void RaftDriver::Report(Batch& batch) {
     listener_.OnApplied(batch.entries[i], (*applied)[i]);
   }
   if (!stopped_) listener_.OnBatchApplied();
+  if (batch.has_large_entry) context_.Discard(*std::move(applied));
 }
 
 }  // namespace metasrv::node

@@ -128,6 +128,7 @@ void RaftDriver::Feed(Input input) {
       RunStep(std::move(next));
     }
     if (stopped_) break;
+    DraftAhead();
     if (std::exchange(reported_view_, view_) != view_) listener_.OnView(view_);
     listener_.OnQuiet();
   }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -102,6 +103,10 @@ class RaftDriver {
 
   void NoteWallClock(NodeId peer, WallMillis wall) { log_clock_.NoteWallClock(peer, wall); }
 
+  // OnBatchApplied will be called when exactly `end` entries are applied, unless a snapshot replaces the state.
+  // Requires: applying_end() <= end.
+  void EndBatchAt(LogIndex end);
+
   // See Node::ReadApplied.
   void ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done);
 
@@ -127,6 +132,10 @@ class RaftDriver {
   [[nodiscard]] bool stopped() const { return stopped_; }
   // Number of applied entries; the first entry has index 0.
   [[nodiscard]] LogIndex applied_end() const;
+  // The end of the batch that is being applied beside the loop, if there is one.
+  [[nodiscard]] std::optional<LogIndex> applying_end() const;
+  // The next entry is large, and not committed yet.
+  [[nodiscard]] bool is_drafting_ahead() const { return ahead_ != nullptr; }
   // The log time of an entry that is proposed now.
   [[nodiscard]] WallMillis LogTime() const { return log_clock_.Now(raft_.membership()); }
 
@@ -154,9 +163,13 @@ class RaftDriver {
   void Apply(std::vector<Entry> entries);
   void ApplyWaiting();
   [[nodiscard]] std::shared_ptr<Batch> TakeBatch();
+  void DraftAhead();
+  [[nodiscard]] bool ResumeAhead();
+  void DropAhead();
   void TryOnLoop(Batch& batch);
   void AwaitFlush(const std::shared_ptr<Batch>& batch);
   void ApplyAside(const std::shared_ptr<Batch>& batch);
+  void BeginDraft(const std::shared_ptr<Batch>& batch);
   void OnDrafted(const std::shared_ptr<Batch>& batch);
   void FinishAside();
   void Report(Batch& batch);
@@ -186,9 +199,11 @@ class RaftDriver {
   PersistSeq issued_;
   PersistSeq durable_;
   std::deque<Input> inputs_;
-  std::deque<Outgoing> held_;                                     // wait for their write, in order
-  std::shared_ptr<Batch> aside_;                                  // what is being applied beside the loop ...
-  std::deque<Entry> unapplied_;                                   // ... and what waits for that
+  std::deque<Outgoing> held_;     // wait for their write, in order
+  std::shared_ptr<Batch> aside_;  // what is being applied beside the loop ...
+  std::deque<Entry> unapplied_;   // ... and what waits for that
+  std::shared_ptr<Batch> ahead_;  // the next entry, drafted before its commit
+  std::set<LogIndex> batch_ends_;
   sm::WorkLimit loop_budget_ = context_.options.loop_work;        // what is left for applying in this turn
   std::deque<std::pair<LogIndex, MembershipDone>> changes_done_;  // wait until so much is applied
   std::vector<io::LogBatch> start_writes_;                        // until Start

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/knobs.h"
 #include "node/requests/members.h"
 #include "sm/growth.h"
 #include "sm/later_operations.h"
@@ -45,14 +44,15 @@ void Forwarder::Write(pb::Command command, Reach reach, OutcomeDone done) {
 }
 
 void Forwarder::Route(pb::ForwardRequest request, Reach reach, OutcomeDone done) {
-  if (auto refusal = Refuse(request)) {
+  const std::size_t bytes = request.write().ByteSizeLong();
+  if (auto refusal = Refuse(request, bytes)) {
     if (request.has_write()) ++failed_writes_;
     return done(std::move(*refusal));
   }
   ++(request.has_write() ? pending_writes_ : pending_changes_);
   const Instant now = context_.Now();
   auto job = std::make_unique<Job>();
-  if (request.has_write()) job->bytes = request.write().ByteSizeLong();
+  job->bytes = bytes;
   pending_bytes_.Add(job->bytes);
   job->request = std::move(request);
   job->reach = reach;
@@ -62,7 +62,7 @@ void Forwarder::Route(pb::ForwardRequest request, Reach reach, OutcomeDone done)
   Attempt(std::move(job));
 }
 
-std::optional<Outcome> Forwarder::Refuse(const pb::ForwardRequest& request) const {
+std::optional<Outcome> Forwarder::Refuse(const pb::ForwardRequest& request, std::size_t bytes) const {
   if (driver_.stopped()) return Stopped();
   if (!request.has_write() && !request.has_join() && !request.has_leave())
     return Failed(pb::FORWARD_REFUSED, "unknown request");
@@ -75,7 +75,6 @@ std::optional<Outcome> Forwarder::Refuse(const pb::ForwardRequest& request) cons
   if (auto reason = sm::WhyNotYet(request.write(), context_.env.state_store)) {
     return Failed(pb::FORWARD_REFUSED, *reason);
   }
-  const std::size_t bytes = request.write().ByteSizeLong();
   if (bytes > context_.options.command_bytes_max) {
     return Failed(pb::FORWARD_REFUSED,
                   "the command is larger than " + std::to_string(context_.options.command_bytes_max) + " bytes");
@@ -132,9 +131,6 @@ void Forwarder::RunHere(JobPtr job) {
   if (auto reason = space_.WhyRefused(job->request.write())) {
     return Finish(std::move(job), Failed(pb::FORWARD_NO_SPACE, std::move(*reason)));
   }
-  const Instant now = context_.Now();
-  commit_delay_.OnWrite(now, !queued_.empty() || driver_.committing());
-  if (queued_.empty()) first_queued_at_ = now;
   queued_bytes_ += job->bytes;
   queued_.push_back(std::move(job));
   ProposeSoon();
@@ -157,28 +153,20 @@ void Forwarder::ProposeSoon() {
   }));
 }
 
-// Natural group commit: what arrives while the batch before is on its way goes together, as one write and one message
-// for each peer. While the disk is busy, because nothing could become durable sooner; until the batch before is
-// committed, but not for long, so that commits of far peers overlap. Under load there is no hurry at all: what a batch
-// costs, its wake-ups, messages and syncs on all nodes, is better shared by many. When the disk hangs the leader makes
-// way, and what has gathered goes to the next one.
+// Group commit (decision 0019): writes that arrive while a batch is in flight form the next one. They wait while the
+// disk is busy, because nothing could become durable sooner, and briefly while the last batch is uncommitted, so that
+// batches to distant peers still overlap. A leader whose disk hangs transfers leadership, and the writes follow it.
 bool Forwarder::ShouldGather() const {
   if (!driver_.leads()) return false;
   // More than consensus would take on must not pile up here: it refuses the rest at once.
   if (!driver_.HasRoomFor(queued_bytes_)) return false;
-  return driver_.storing() || context_.Now() < GatherEnd();
-}
-
-Instant Forwarder::GatherEnd() const {
-  if (queued_.size() == 1 && commit_delay_.is_on()) return first_queued_at_ + kGatherMax;
-  const bool under_load = last_batch_ >= knobs.batch_under_load;
-  return driver_.committing() || under_load ? proposed_at_ + kGatherMax : first_queued_at_;
+  return driver_.storing() || (driver_.committing() && context_.Now() < proposed_at_ + kGatherMax);
 }
 
 void Forwarder::ProposeOrGather() {
   if (queued_.empty()) return;
   if (!ShouldGather()) return ProposeQueued();
-  if (!driver_.storing()) gather_timer_.SetAtLatest(GatherEnd(), [this] { ProposeOrGather(); });
+  if (!driver_.storing()) gather_timer_.SetAtLatest(proposed_at_ + kGatherMax, [this] { ProposeOrGather(); });
 }
 
 void Forwarder::OnQuiet() {
@@ -189,8 +177,6 @@ void Forwarder::OnQuiet() {
 void Forwarder::ProposeQueued() {
   proposed_at_ = context_.Now();
   gather_timer_.Cancel();
-  last_batch_ = queued_.size();
-  if (last_batch_ == 1) commit_delay_.OnSingleWrite();
   queued_bytes_ = 0;
   auto jobs = std::exchange(queued_, {});
   if (!driver_.leads() || driver_.view().successor) {

@@ -10,7 +10,6 @@
 #include "node/health/space.h"
 #include "node/outcome.h"
 #include "node/peers/addresses.h"
-#include "node/requests/commit_delay.h"
 #include "node/requests/members.h"
 #include "node/requests/pending_bytes.h"
 #include "node/requests/proposals.h"
@@ -58,14 +57,12 @@ class Forwarder {
   };
   using JobPtr = std::unique_ptr<Job>;
 
-  [[nodiscard]] std::optional<Outcome> Refuse(const pb::ForwardRequest& request) const;
+  [[nodiscard]] std::optional<Outcome> Refuse(const pb::ForwardRequest& request, std::size_t bytes) const;
   void Attempt(JobPtr job);
   void RunHere(JobPtr job);
   // Why the node that registers with this leader can not, if it can not.
   [[nodiscard]] std::optional<Outcome> RefuseStranger(const Job& job) const;
   [[nodiscard]] bool ShouldGather() const;
-  // Until when the queued writes wait for more, once the disk is idle.
-  [[nodiscard]] Instant GatherEnd() const;
   void ProposeSoon();
   void ProposeOrGather();
   void ProposeQueued();
@@ -85,11 +82,8 @@ class Forwarder {
   const Space& space_;
   std::vector<JobPtr> queued_;  // to be proposed here, together
   std::size_t queued_bytes_ = 0;
-  Instant first_queued_at_;
-  CommitDelay commit_delay_;
   bool propose_posted_ = false;
   Instant proposed_at_;
-  std::size_t last_batch_ = 0;  // writes proposed then
   Timer gather_timer_;
   Timer unanswered_timer_;                  // since the last change of leadership
   Waiting<std::uint64_t, JobPtr> waiting_;  // for a leader, the next attempt or another node's answer, as they came

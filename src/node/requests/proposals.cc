@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "node/knobs.h"
 #include "sm/growth.h"
 #include "sm/row_codec.h"
 
@@ -29,11 +30,13 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
     std::size_t size;
   };
   std::vector<TooLarge> refused;
+  std::vector<pb::Command> large;
   metasrv::Propose batch;
   batch.proposals.reserve(writes.size());
   for (LocalWrite& write : writes) {
     const bool exempt = !sm::MayGrow(write.command);
-    std::string payload = Serialize(std::move(write.command));
+    std::string payload = Serialize(write.command);
+    if (payload.size() >= knobs.large_entry_bytes) large.push_back(std::move(write.command));
     if (payload.size() > context_.options.command_bytes_max) {
       refused.push_back({std::move(write.done), payload.size()});
       continue;
@@ -43,6 +46,7 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
     batch.proposals.push_back({id, std::move(payload), exempt});
   }
   if (!batch.proposals.empty()) driver_.Feed(std::move(batch));
+  if (!large.empty()) context_.Discard(std::move(large));
   for (TooLarge& write : refused) {
     write.done(Failed(pb::FORWARD_REFUSED, "the command has " + std::to_string(write.size) + " bytes, allowed are " +
                                                std::to_string(context_.options.command_bytes_max)));
@@ -50,7 +54,7 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
 }
 
 // Writes of one batch, and batches that are not in the log yet, must not go back among themselves either.
-std::string Proposals::Serialize(pb::Command command) {
+std::string Proposals::Serialize(pb::Command& command) {
   last_time_ = std::max(last_time_, driver_.LogTime().value());
   command.set_time_ms(last_time_);
   return sm::Serialize(command);

@@ -46,7 +46,7 @@ class Proposals {
   using Place = std::pair<LogIndex, Term>;  // two terms may have proposed at one index
   static Place LastAt(LogIndex index) { return {index, Term(UINT64_MAX)}; }
 
-  [[nodiscard]] std::string Serialize(pb::Command command);
+  [[nodiscard]] std::string Serialize(pb::Command& command);
   [[nodiscard]] Outcome OutcomeOf(sm::Applied& applied) const;
 
   Context& context_;

@@ -1,6 +1,7 @@
 #include "node/requests/reads.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace metasrv::node {
@@ -15,26 +16,34 @@ Reads::Reads(Context& context, RaftDriver& driver)
     : context_(context),
       driver_(driver),
       batches_(context, [this](Batch batch) { GoOn(std::move(batch)); }),
-      questions_(context) {}
+      questions_(context),
+      pending_(context, driver, [this] { ServeEarly(); }) {}
 
-void Reads::Add(ReadDone done) {
-  const bool is_busy = readers_ >= context_.options.pending_reads_max;
-  if (driver_.stopped() || barred_ || is_busy) {
-    ReadResult refusal;
-    refusal.status = driver_.stopped() ? ReadStatus::kStopped : barred_ ? ReadStatus::kNoLeader : ReadStatus::kBusy;
-    refusal.leader = driver_.view().leader;
-    return done(std::move(refusal));
-  }
+bool Reads::Refuse(ReadDone& done) const {
+  if (!driver_.stopped() && !barred_ && readers_ < context_.options.pending_reads_max) return false;
+  done(ResultOf(driver_.stopped() ? ReadStatus::kStopped : barred_ ? ReadStatus::kNoLeader : ReadStatus::kBusy));
+  return true;
+}
+
+void Reads::Add(View view, ReadDone done) {
+  if (Refuse(done)) return;
   ++readers_;
-  arriving_.push_back(std::move(done));
-  if (arriving_.size() == 1) context_.env.loop.Post(context_.lifetime.Guard([this] { AskNew(); }));
+  had_early_reader_ |= view == View::kEarly;
+  if (arriving_.empty()) context_.env.loop.Post(context_.lifetime.Guard([this] { AskNew(); }));
+  (view == View::kEarly ? arriving_.early_readers : arriving_.readers).push_back(std::move(done));
+}
+
+void Reads::Await(FullView& view, ReadDone done) {
+  if (view.result_) return done(*view.result_);
+  if (Refuse(done)) return;
+  ++readers_;
+  view.waiting_.push_back(std::move(done));
 }
 
 void Reads::AskNew() {
   if (arriving_.empty()) return;
-  Batch batch;
+  Batch batch = std::exchange(arriving_, {});
   batch.number = ++last_batch_;
-  batch.readers = std::exchange(arriving_, {});
   batch.since = context_.Now();
   batch.give_up = context_.Now() + context_.options.leader_wait;
   Ask(std::move(batch));
@@ -84,6 +93,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
   if (driver_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
   // A leader answered; from here on it is a matter of catching up.
   batch->give_up = context_.Now() + context_.options.write_timeout;
+  if (!batch->early_readers.empty()) early_batches_.emplace(*ready.end, *number);
   AwaitEntries(*std::move(batch));
 }
 
@@ -93,30 +103,87 @@ void Reads::OnView(const RaftView& view) {
 }
 
 void Reads::OnQuiet() {
+  ServeApplied();
+  ServeEarly();
+}
+
+void Reads::ServeApplied() {
   const LogIndex applied = driver_.applied_end();
   if (std::exchange(served_end_, applied) == applied) return;
+  pending_.Trim();
   const auto is_ready = [&](const Batch& batch, Instant) { return batch.end && *batch.end <= applied; };
   for (Batch& batch : batches_.TakeIf(is_ready)) End(std::move(batch), ReadStatus::kReady);
 }
 
-void Reads::End(Batch batch, ReadStatus status) {
-  readers_ -= batch.readers.size();
-  for (const RequestId id : batch.asked) static_cast<void>(questions_.Take(id));
+// A lag includes the batch that is being applied, so that the state will stand exactly at its end.
+void Reads::ServeEarly() {
+  // A node that serves reads collects the keys of a large entry before that is committed.
+  if (driver_.is_drafting_ahead() && std::exchange(had_early_reader_, false)) pending_.Extend();
+  if (early_batches_.empty() || !driver_.applying_end()) return;
+  pending_.Extend();
+  const LogIndex end = std::min(pending_.end(), driver_.raft().commit_end());
+  if (end < std::max(*driver_.applying_end(), early_batches_.begin()->first)) return;
+  const ReadResult view = EarlyView(end);
+  std::vector<ReadDone> readers;
+  while (!early_batches_.empty() && early_batches_.begin()->first <= end) {
+    std::optional<Batch> batch = batches_.Take(early_batches_.extract(early_batches_.begin()).value().second);
+    if (!batch) continue;  // it is being answered
+    std::ranges::move(std::exchange(batch->early_readers, {}), std::back_inserter(readers));
+    batch->empty() ? Forget(*batch) : Keep(*std::move(batch));
+  }
+  Tell(std::move(readers), view);
+}
+
+ReadResult Reads::EarlyView(LogIndex end) {
+  ReadResult view = ResultOf(ReadStatus::kReady);
+  view.lag = std::make_shared<const Lag>(Lag{*driver_.raft().log().IdBefore(end), pending_.keys()});
+  if (last_full_view_.first == end) view.full_view = last_full_view_.second.lock();
+  if (view.full_view && !view.full_view->result_) return view;
+  Batch batch;
+  batch.number = ++last_batch_;
+  batch.full_view = view.full_view = std::make_shared<FullView>();
+  batch.end = end;
+  batch.give_up = context_.Now() + context_.options.write_timeout;
+  last_full_view_ = {end, view.full_view};
+  driver_.EndBatchAt(end);
+  AwaitEntries(std::move(batch));
+  return view;
+}
+
+ReadResult Reads::ResultOf(ReadStatus status) const {
   ReadResult result;
   result.status = status;
   result.leader = driver_.view().leader;
-  if (status == ReadStatus::kReady) {
-    result.state = context_.env.state_store.NewSnapshot();
-    result.now = driver_.LogTime();
-    result.applied_end = driver_.applied_end();
+  if (status != ReadStatus::kReady) return result;
+  result.state = context_.env.state_store.NewSnapshot();
+  result.now = driver_.LogTime();
+  result.applied_end = driver_.applied_end();
+  return result;
+}
+
+void Reads::Tell(std::vector<ReadDone> readers, const ReadResult& result) {
+  readers_ -= readers.size();
+  for (ReadDone& done : readers) done(result);
+}
+
+void Reads::Forget(const Batch& batch) {
+  for (const RequestId id : batch.asked) static_cast<void>(questions_.Take(id));
+  if (batch.end) early_batches_.erase({*batch.end, batch.number});
+}
+
+void Reads::End(Batch batch, ReadStatus status) {
+  Forget(batch);
+  const ReadResult result = ResultOf(status);
+  if (batch.full_view) {
+    batch.full_view->result_ = result;
+    Tell(std::move(batch.full_view->waiting_), result);
   }
-  for (ReadDone& done : batch.readers) done(result);
+  Tell(std::move(batch.readers), result);
+  Tell(std::move(batch.early_readers), result);
 }
 
 void Reads::FailAll(ReadStatus status) {
-  Batch arriving;
-  arriving.readers = std::exchange(arriving_, {});
-  End(std::move(arriving), status);
+  End(std::exchange(arriving_, {}), status);
   for (Batch& batch : batches_.Drain()) End(std::move(batch), status);
 }
 

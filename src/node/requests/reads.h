@@ -1,32 +1,48 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "node/answer.h"
 #include "node/client_api.h"
 #include "node/driver/raft_driver.h"
+#include "node/requests/pending_writes.h"
 #include "node/requests/waiting.h"
 
 namespace metasrv::node {
 
 using ReadDone = Answer<ReadResult>;
 
+// The view that follows an early one. All readers of one lag share it.
+class FullView {
+  friend class Reads;
+  std::optional<ReadResult> result_;
+  std::vector<ReadDone> waiting_;
+};
+
 // Linearizable reads: each waits for a read index from the leader and until the state contains that many entries. Reads
 // that arrive in one turn of the loop share everything. While nobody confirms, the question is asked again until
 // leader_wait has passed; a repeated question can only name a later index, so any answer to any of them will do.
-// What is missing up to it is waited for while a leader speaks to this node.
+// What is missing up to it is waited for while a leader speaks to this node. While a batch is applied beside the loop,
+// a reader that accepts an early view gets the present state, with the keys that the missing entries may write.
 class Reads {
  public:
   Reads(Context& context, RaftDriver& driver);
 
-  void Add(ReadDone done);
+  enum class View : std::uint8_t { kFull, kEarly };
+
+  void Add(View view, ReadDone done);
+  void Await(FullView& view, ReadDone done);
   void OnReadReady(const ReadReady& ready);
   // Leadership has changed.
   void OnView(const RaftView& view);
-  // Entries may have been applied.
+  // Entries may have been committed or applied.
   void OnQuiet();
+  void ServeApplied();
   void Stop();
   // While barred every read fails as if nobody led: the state here is known to be wrong, other nodes' is not.
   void SetBarred(bool barred);
@@ -35,29 +51,44 @@ class Reads {
   struct Batch {
     std::uint64_t number = 0;
     std::vector<ReadDone> readers;
+    std::vector<ReadDone> early_readers;
+    std::shared_ptr<FullView> full_view;  // that this batch completes
     std::vector<RequestId> asked;
     Instant since;
     Instant go_on_at;  // to ask again; once answered, to see whether a leader still speaks
     Instant give_up;
     std::optional<LogIndex> end;  // answered: the index to wait for
+
+    [[nodiscard]] bool empty() const { return readers.empty() && early_readers.empty() && !full_view; }
   };
 
+  // True if it has answered `done` with a refusal.
+  [[nodiscard]] bool Refuse(ReadDone& done) const;
   void AskNew();
   void Ask(Batch batch);
   void Keep(Batch batch);
   void GoOn(Batch batch);
   void AwaitEntries(Batch batch);
+  void ServeEarly();
+  [[nodiscard]] ReadResult EarlyView(LogIndex end);
+  [[nodiscard]] ReadResult ResultOf(ReadStatus status) const;
+  void Tell(std::vector<ReadDone> readers, const ReadResult& result);
+  void Forget(const Batch& batch);
   void End(Batch batch, ReadStatus status);
   void FailAll(ReadStatus status);
 
   Context& context_;
   RaftDriver& driver_;
-  std::vector<ReadDone> arriving_;
+  Batch arriving_;
   std::size_t readers_ = 0;  // that are not answered, those that arrive included
   std::uint64_t last_batch_ = 0;
   Waiting<std::uint64_t, Batch> batches_;
   Waiting<RequestId, std::uint64_t> questions_;  // the batches that they were asked for
   LogIndex served_end_;
+  PendingWrites pending_;
+  std::set<std::pair<LogIndex, std::uint64_t>> early_batches_;  // answered, with early readers: their ends and numbers
+  std::pair<LogIndex, std::weak_ptr<FullView>> last_full_view_;
+  bool had_early_reader_ = false;  // since the last large entry
   bool barred_ = false;
 };
 

@@ -310,7 +310,7 @@ void Startup::Register(lifecycle::Registration registration) {
   };
   if (registration == lifecycle::Registration::kRead) {
     return requests_.reads().Add(
-        [end](const ReadResult& read) { end(read.status == ReadStatus::kReady, "no leader"); });
+        Reads::View::kFull, [end](const ReadResult& read) { end(read.status == ReadStatus::kReady, "no leader"); });
   }
   pb::ForwardRequest request;
   request.set_hops(1);

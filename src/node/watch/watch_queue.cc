@@ -32,16 +32,11 @@ SharedWatchMessage WatchQueue::Pop() {
 WatchFlush::WatchFlush(std::shared_ptr<const sm::Snapshot> state, const KeyRange& range)
     : state_(std::move(state)), range_(range) {}
 
-WatchFlush::Step WatchFlush::Next() {
-  meta::WatchResponse response;
+bool WatchFlush::Next(pb::StoredWatchResponse& response) {
   if (!records_) records_.emplace(*state_, range_.begin, range_.end, WallMillis(0));
-  auto item = records_->Next();
-  if (item) {
-    response.set_is_initialization(true);
-    response.mutable_event()->set_key(std::move(*item->mutable_key()));
-    *response.mutable_event()->mutable_current() = std::move(*item->mutable_value());
-  }
-  return {std::make_shared<WatchMessage>(response, nullptr), !item};
+  response.set_is_initialization(records_->NextItem(*response.mutable_event()));
+  if (!response.is_initialization()) response.clear_event();
+  return response.is_initialization();
 }
 
 }  // namespace metasrv::node

@@ -46,12 +46,8 @@ class WatchFlush {
  public:
   WatchFlush(std::shared_ptr<const sm::Snapshot> state, const KeyRange& range);
 
-  struct Step {
-    SharedWatchMessage message;
-    bool is_marker = false;  // nothing follows
-  };
-  // Requires: the marker was not returned yet.
-  [[nodiscard]] Step Next();
+  // Overwrites `response`, whose memory is reused. False: it is the marker, and nothing follows.
+  [[nodiscard]] bool Next(pb::StoredWatchResponse& response);
 
  private:
   std::shared_ptr<const sm::Snapshot> state_;

@@ -21,8 +21,10 @@ struct ApiContext {
   access::Gate& gate;
   CallObserver& observer;
   const io::Clock& clock;
-  io::Aside& lists;    // makes answers that may have to wait for the disk
-  io::Aside& exports;  // ... and may take what is left over
+  // These make answers that may have to wait for the disk. Short ones do not queue behind long ones.
+  io::Aside& short_reads;
+  io::Aside& lists;
+  io::Aside& exports;  // paced
   // Encodes large replies. It is the node's apply thread, so that the node cannot make them faster than they are
   // encoded.
   io::Aside& replies;

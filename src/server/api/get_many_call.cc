@@ -18,14 +18,31 @@ void GetManyCall::OnMessage(std::string_view message) {
   meta::KvGetManyRequest request;
   if (auto parsed = Parse(message, request); !parsed) return EndWith(parsed.error());
   context_.observer.KeysRead(meter_.id(), CallName::kMGet, {&request.key(), 1});
+  if (view_.lag && !awaits_view_ && view_.lag->MayWrite(request.key())) AwaitFullView();
   // Also for a key that has to wait, since it prefetches the row.
   Batch batch;
   const bool is_read = KeyItems(view_, {request.key()}).TryFirst(context_.batch_bytes, batch);
-  if (is_read && !maker_ && waiting_.empty())
+  if (is_read && !awaits_view_ && !maker_ && waiting_.empty())
     return SendBatch(context_, *call_, meter_.id(), ItemKind::kMGet, std::move(batch));
   waiting_bytes_ += request.key().size() + kWaitingKeyCharge;
   waiting_.push_back(std::move(*request.mutable_key()));
   MakeNext();
+}
+
+// Only the view right after the lag agrees with the answers so far, and hides the writes since the call began.
+void GetManyCall::AwaitFullView() {
+  awaits_view_ = true;
+  context_.node.AwaitFullView(view_, [self = shared_from_this()](node::ReadResult full) {
+    const bool is_ready = full.status == node::ReadStatus::kReady;
+    if (!is_ready || full.applied_end != self->view_.lag->last.index.Next()) {
+      self->context_.observer.ReadFailed();
+      return self->call_->End(ErrorOfRead(is_ready ? node::ReadStatus::kNoLeader : full.status));
+    }
+    full.now = self->view_.now;
+    self->view_ = std::move(full);
+    self->awaits_view_ = false;
+    self->MakeNext();
+  });
 }
 
 void GetManyCall::EndWith(net::Status status) {
@@ -35,14 +52,14 @@ void GetManyCall::EndWith(net::Status status) {
 
 void GetManyCall::MakeNext() {
   call_->SetHandlerBytes(making_bytes_ + waiting_bytes_);
-  if (is_making_ || !call_->listening()) return;
+  if (is_making_ || awaits_view_ || !call_->listening()) return;
   if (!maker_ && waiting_.empty()) {
     if (end_) call_->End(*end_);
     return;
   }
   if (!call_->has_room()) return;
   if (!maker_) {
-    maker_.emplace(context_.lists, *call_, context_.batch_bytes, KeyItems(view_, std::exchange(waiting_, {})));
+    maker_.emplace(context_.short_reads, *call_, context_.batch_bytes, KeyItems(view_, std::exchange(waiting_, {})));
     making_bytes_ = std::exchange(waiting_bytes_, 0);
   }
   is_making_ = true;

@@ -13,7 +13,8 @@
 namespace metasrv::server {
 
 // Answers keys as they arrive, all from the view taken when the call began (grpc-api.md §3.4). A key whose row needs
-// the disk is read off the loop, and the keys behind it wait for their turn.
+// the disk is read off the loop, and one that a pending entry may write waits for that entry. The keys behind it wait
+// for their turn.
 class GetManyCall final : public net::CallHandler, public std::enable_shared_from_this<GetManyCall> {
  public:
   GetManyCall(const ApiContext& context, CallRef call, const CallMeter& meter, node::ReadResult view);
@@ -24,6 +25,7 @@ class GetManyCall final : public net::CallHandler, public std::enable_shared_fro
   void OnRequestEnd() override { EndWith({}); }
   void OnRoom() override { MakeNext(); }
   void OnOver(bool was_answered) override { meter_.EndStream(was_answered); }
+  void AwaitFullView();
   void EndWith(net::Status status);
   void MakeNext();
   void Take(Batch batch, bool is_last);
@@ -37,6 +39,7 @@ class GetManyCall final : public net::CallHandler, public std::enable_shared_fro
   std::size_t making_bytes_ = 0;
   std::size_t waiting_bytes_ = 0;
   bool is_making_ = false;
+  bool awaits_view_ = false;
   std::optional<net::Status> end_;  // follows the answers
 };
 

@@ -18,12 +18,6 @@ void Batch::Add(const google::protobuf::MessageLite& message) {
   ++count;
 }
 
-void Batch::Add(const std::string& serialized) {
-  net::AppendMessageHead(serialized.size(), bytes);
-  bytes += serialized;
-  ++count;
-}
-
 void SendBatch(const ApiContext& context, net::ServerCall& call, CallId id, ItemKind kind, Batch batch) {
   if (kind != ItemKind::kNone) context.observer.ItemsSent(kind, batch.count);
   context.observer.Sent(id, batch.bytes.size());
@@ -38,12 +32,12 @@ struct BatchMaker::Work {
 };
 
 BatchMaker::BatchMaker(io::Aside& aside, net::ServerCall& call, std::size_t batch_bytes, Make make)
-    : aside_(aside),
+    : aside_(&aside),
       batch_bytes_(batch_bytes),
       work_(std::make_shared<Work>(Work{std::move(make), call.cancelled()})) {}
 
 void BatchMaker::Next(Done done) {
-  aside_.Run(
+  aside_->Run(
       [work = work_, batch_bytes = batch_bytes_] {
         while (!work->is_last && work->batch.bytes.size() < batch_bytes && !*work->cancelled) {
           work->is_last = !work->make(work->batch);
@@ -76,6 +70,7 @@ void ItemStream::Take(Batch batch, bool is_last) {
   is_making_ = false;
   SendBatch(context_, *call_, meter_.id(), kind_, std::move(batch));
   if (is_last) return call_->End();
+  if (kind_ == ItemKind::kList) maker_.MoveTo(context_.lists);
   if (call_->has_room()) MakeNext();
 }
 

@@ -12,13 +12,15 @@
 
 namespace metasrv::server {
 
+// A stream reuses the memory of its last value up to this size. A stalled one would keep a larger one uncounted.
+inline constexpr std::size_t kReusedValueBytesMax = 4096;
+
 // Messages of an answer, as they go out.
 struct Batch {
   std::string bytes = {};
   std::size_t count = 0;
 
   void Add(const google::protobuf::MessageLite& message);
-  void Add(const std::string& serialized);
 };
 
 void SendBatch(const ApiContext& context, net::ServerCall& call, CallId id, ItemKind kind, Batch batch);
@@ -35,10 +37,12 @@ class BatchMaker {
 
   // Makes the next batch; `done` runs on the loop. Requires: none is being made, and the last one was not.
   void Next(Done done);
+  // The batches that follow are made in `aside`, which outlives this.
+  void MoveTo(io::Aside& aside) { aside_ = &aside; }
 
  private:
   struct Work;
-  io::Aside& aside_;
+  io::Aside* aside_;
   const std::size_t batch_bytes_;
   const std::shared_ptr<Work> work_;
 };

@@ -12,6 +12,8 @@ struct ApiKnobs {
   std::size_t slow_json_bytes = std::size_t{512} << 10U;
   // A shorter read has fewer keys than the lowest `read_keys_max` that can be configured.
   std::size_t uncounted_read_bytes = std::size_t{16} << 10U;
+  // A read of more keys waits for all pending entries: comparing them would block the loop.
+  std::size_t compared_keys_max = 4096;
   // What a peer takes as one message. A longer list can only be streamed.
   std::size_t json_list_bytes_max = std::size_t{32} << 20U;
   // A chunk ends early rather than come near the message limit; one longer line still goes alone.

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -19,7 +20,7 @@ void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter&
   Batch first;
   if (!items.TryFirst(context.batch_bytes, first)) {
     const auto stream =
-        std::make_shared<ItemStream>(context, call, meter, kind, context.lists, std::move(items).Rest(*call));
+        std::make_shared<ItemStream>(context, call, meter, kind, context.short_reads, std::move(items).Rest(*call));
     return stream->Begin(std::move(first));
   }
   SendBatch(context, *call, meter.id(), kind, std::move(first));
@@ -28,13 +29,36 @@ void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter&
   meter.EndStream(is_answered);
 }
 
-// Calls `answer(view)` once the read is confirmed, or fails `reply`.
-void ReadThen(const ApiContext& context, const Reply& reply, auto answer) {
-  context.node.Read([&context, reply, answer = std::move(answer)](const node::ReadResult& view) mutable {
+// Calls `answer(meter, view)` if the read is confirmed, or fails `reply`.
+auto IfReady(const ApiContext& context, const Reply& reply, auto answer) {
+  return [&context, reply, answer = std::move(answer)](const node::ReadResult& view) mutable {
     if (view.status == node::ReadStatus::kReady) return answer(reply.meter(), view);
     context.observer.ReadFailed();
     reply.Fail(ErrorOfRead(view.status), LeaderHint(context.node));
-  });
+  };
+}
+
+struct DependsOn {
+  const node::Lag& lag;
+
+  bool operator()(const backup::GetKv& get) const { return lag.MayWrite(get.key); }
+  bool operator()(const backup::MGetKv& mget) const {
+    return mget.keys.size() > api_knobs.compared_keys_max ||
+           std::ranges::any_of(mget.keys, [this](const std::string& key) { return lag.MayWrite(key); });
+  }
+  bool operator()(const backup::ListKv& list) const { return lag.MayWriteUnder(list.prefix); }
+};
+
+// Calls `answer(meter, view, read)` with a view that is valid for `read`, or fails `reply`.
+void ReadThen(const ApiContext& context, const Reply& reply, backup::ReadRequest read, auto answer) {
+  auto on_view = [&context, reply, read = std::move(read), answer = std::move(answer)](
+                     const CallMeter& meter, const node::ReadResult& view) mutable {
+    if (!view.lag || !std::visit(DependsOn{*view.lag}, read)) return answer(meter, view, std::move(read));
+    auto on_full_view = [read = std::move(read), answer = std::move(answer)](
+                            const CallMeter& same, const auto& full) mutable { answer(same, full, std::move(read)); };
+    context.node.AwaitFullView(view, IfReady(context, reply, std::move(on_full_view)));
+  };
+  context.node.ReadEarly(IfReady(context, reply, std::move(on_view)));
 }
 
 void AnswerWithItems(const ApiContext& context, const CallRef& call, const CallMeter& meter,
@@ -79,8 +103,8 @@ void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
   const auto serve = [this, reply, call](Decoded<backup::ReadRequest> request) {
     if (!request) return reply.Fail(request.error());
     std::visit(ReportKeys{context_.observer, reply.id()}, *request);
-    ReadThen(context_, reply,
-             [this, call, read = *std::move(request)](const CallMeter& meter, const auto& view) mutable {
+    ReadThen(context_, reply, *std::move(request),
+             [this, call](const CallMeter& meter, const auto& view, backup::ReadRequest read) {
                AnswerRead(context_, call, meter, view, std::move(read));
              });
   };
@@ -98,25 +122,27 @@ void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
   meta::KvListRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   context_.observer.KeysRead(reply.id(), CallName::kList, {&request.prefix(), 1});
-  ReadThen(context_, reply, [this, call, request = std::move(request)](const CallMeter& meter, const auto& view) {
+  const auto limit = request.has_limit() ? std::optional(request.limit()) : std::nullopt;
+  const auto on_view = [this, call, limit](const CallMeter& meter, const auto& view, backup::ReadRequest read) {
     context_.observer.ReadServed(*call, view);
-    const auto limit = request.has_limit() ? std::optional(request.limit()) : std::nullopt;
-    auto answer = [this, call, meter, list = ListItems(view, request.prefix(), limit)]() mutable {
+    std::string& prefix = std::get<backup::ListKv>(read).prefix;
+    auto answer = [this, call, meter, list = ListItems(view, std::move(prefix), limit)]() mutable {
       AnswerWith(context_, call, meter, ItemKind::kList, std::move(list));
     };
     if (call->may_answer()) return answer();
     call->Postpone(std::move(answer));
-  });
+  };
+  ReadThen(context_, reply, backup::ListKv{request.prefix()}, on_view);
 }
 
 void MetaApi::KvGetMany(const CallRef& call) {
   const Reply reply(context_, call, CallName::kMGet, 0);
-  ReadThen(context_, reply, [this, call](const CallMeter& meter, const auto& view) {
+  context_.node.ReadEarly(IfReady(context_, reply, [this, call](const CallMeter& meter, const auto& view) {
     context_.observer.ReadServed(*call, view);
     // The client sends no key before it has the head (rule R1).
     call->SendHead();
     call->SetHandler(std::make_shared<GetManyCall>(context_, call, meter, view));
-  });
+  }));
 }
 
 }  // namespace metasrv::server

@@ -48,13 +48,10 @@ bool ListItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
   sm::WorkMeter meter = MeterFor(batch_bytes);
   const sm::MeteredReader rows(*state_, meter, sm::MeteredReader::Mode::kNonBlocking);
   sm::PrefixScan scan(rows, prefix_, now_);
-  for (; left_ > 0; --left_) {
-    auto item = scan.NextItem();
-    if (!item) return meter.is_complete();
-    batch.Add(*item);
-    last_key_ = std::move(*item->mutable_key());
-  }
-  return true;
+  pb::StoredItem item;
+  for (; left_ > 0 && scan.NextItem(item); --left_) batch.Add(item);
+  if (batch.count > 0) last_key_ = item.key();
+  return left_ == 0 || meter.is_complete();
 }
 
 BatchMaker::Make ListItems::Rest(net::ServerCall& call) && {
@@ -65,10 +62,10 @@ BatchMaker::Make ListItems::Rest(net::ServerCall& call) && {
 bool ListItems::operator()(Batch& batch) {
   if (left_ == 0) return false;
   if (!scan_) scan_ = std::make_unique<sm::PrefixScan>(*state_, prefix_, now_, last_key_ ? *last_key_ + '\0' : prefix_);
-  const auto item = scan_->NextItem();
-  if (!item) return false;
+  if (!scan_->NextItem(item_)) return false;
   --left_;
-  batch.Add(*item);
+  batch.Add(item_);
+  if (item_.value().size() > kReusedValueBytesMax) item_ = pb::StoredItem();
   return true;
 }
 

@@ -55,24 +55,23 @@ void Reply::Succeed(const google::protobuf::MessageLite& message, std::optional<
   EndWell(static_cast<std::size_t>(message.GetCachedSize()));
 }
 
-void Reply::SucceedAside(std::shared_ptr<google::protobuf::MessageLite> message,
+void Reply::SucceedAside(std::size_t size, std::shared_ptr<google::protobuf::MessageLite> message,
                          std::optional<std::string> leader_hint) const {
   constexpr std::size_t kEncodableBytes = std::numeric_limits<int>::max();
-  if (const std::size_t size = message->ByteSizeLong(); size > kEncodableBytes) {
+  if (size > kEncodableBytes) {
     return Fail(ErrorOfLargeAnswer(size, kEncodableBytes));
   }
   if (leader_hint) call_->AddHeader(kLeaderHintHeader, *std::move(leader_hint));
   RunOrOffload(
       context_->replies, call_->cancelled(), true,
-      [message = std::move(message)]() mutable -> Decoded<std::string> {
+      [size, message = std::move(message)]() mutable -> Decoded<std::string> {
         std::string framed;
-        net::AppendMessageHead(static_cast<std::size_t>(message->GetCachedSize()), framed);
+        net::AppendMessageHead(size, framed);
         std::exchange(message, nullptr)->AppendToString(&framed);
         return framed;
       },
-      [reply = *this](Decoded<std::string> framed) {
+      [size, reply = *this](Decoded<std::string> framed) {
         if (!framed) return reply.Fail(framed.error());
-        const std::size_t size = framed->size() - net::kMessageHead;
         reply.call_->SendFramed(*std::move(framed));
         reply.EndWell(size);
       });

@@ -78,8 +78,9 @@ class Reply {
   // As above; a message that would hold up the loop is encoded beside it.
   template <class Message>
   void SucceedWith(Message message, std::optional<std::string> leader_hint = {}) const {
-    if (message.ByteSizeLong() < api_knobs.large_answer_bytes) return Succeed(message, std::move(leader_hint));
-    SucceedAside(std::make_shared<Message>(std::move(message)), std::move(leader_hint));
+    const std::size_t size = message.ByteSizeLong();
+    if (size < api_knobs.large_answer_bytes) return Succeed(message, std::move(leader_hint));
+    SucceedAside(size, std::make_shared<Message>(std::move(message)), std::move(leader_hint));
   }
   // Answers with what `work` returns, which runs as in RunOrOffload.
   void SucceedWithWork(io::Aside& aside, bool is_slow, std::move_only_function<Decoded<meta::RaftReply>()> work) const;
@@ -94,7 +95,7 @@ class Reply {
   [[nodiscard]] net::ServerCall& call() const { return *call_; }
 
  private:
-  void SucceedAside(std::shared_ptr<google::protobuf::MessageLite> message,
+  void SucceedAside(std::size_t size, std::shared_ptr<google::protobuf::MessageLite> message,
                     std::optional<std::string> leader_hint) const;
   void EndWell(std::size_t sent_bytes) const;
 

@@ -11,11 +11,12 @@ namespace {
 
 // The records, then the marker that ends them (grpc-api.md §7.3).
 BatchMaker::Make MakeRecords(std::shared_ptr<const sm::Snapshot> state, const node::KeyRange& range) {
-  return [flush = std::make_unique<node::WatchFlush>(std::move(state), range)](Batch& batch) mutable {
+  return [flush = std::make_unique<node::WatchFlush>(std::move(state), range),
+          response = pb::StoredWatchResponse()](Batch& batch) mutable {
     if (flush == nullptr) return false;
-    const auto step = flush->Next();
-    batch.Add(step.message->bytes());
-    if (step.is_marker) flush.reset();
+    if (!flush->Next(response)) flush.reset();
+    batch.Add(response);
+    if (response.event().value().size() > kReusedValueBytesMax) response.clear_event();
     return true;
   };
 }

@@ -31,6 +31,7 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
                .gate = gate,
                .observer = platform.Observe(telemetry.calls()),
                .clock = platform.clock(),
+               .short_reads = platform.lane(Lane::kShortReads),
                .lists = platform.lane(Lane::kLists),
                .exports = *exports_,
                .replies = platform.lane(Lane::kApply),

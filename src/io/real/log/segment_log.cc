@@ -215,6 +215,9 @@ class SegmentLog final : public LogStore {
 
   // Even io_submit can block, on a frozen file system for one, so the loop hands every write to a thread.
   void Begin() {
+    if (options_.on_single_append && group_.size() == 1 && group_.front().batch.append.size() == 1) {
+      options_.on_single_append();
+    }
     writer_->Add([this, began = clock_.Now()] {
       written_ = WriteGroup();
       loop_.Post(While(alive_, [this, latency = clock_.Now() - began] {
@@ -222,7 +225,6 @@ class SegmentLog final : public LogStore {
         End(*std::exchange(written_, std::nullopt));
       }));
     });
-    if (options_.on_write) options_.on_write();
   }
 
   void End(const Outcome& outcome) {

@@ -211,7 +211,6 @@ class Planner {
 
   [[nodiscard]] Compaction Step(const Files& files, int level, std::vector<std::string> cuts = {}) const {
     Compaction step{.output_level = level, .cuts = std::move(cuts), .file_bytes = file_bytes_};
-    step.compresses = 8 * Bytes(files) < 7 * Sum(files, &SstFile::raw_bytes);
     for (const SstFile* file : files) step.files.push_back(file->name);
     return step;
   }

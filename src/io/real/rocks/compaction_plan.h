@@ -33,7 +33,6 @@ struct Compaction {
   int output_level = kBottomLevel;  // never 0
   std::vector<std::string> cuts;    // ascending keys that begin an output file
   std::uint64_t file_bytes = 0;     // limit of an output file
-  bool compresses = true;           // false when the input did not compress: the attempt is a quarter of the work
 };
 
 // Level 0 becomes a run when it has this many files: kLevel0FilesPerRun, or more while its rows are large.

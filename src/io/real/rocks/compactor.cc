@@ -2,7 +2,6 @@
 
 #include <rocksdb/convenience.h>
 #include <rocksdb/file_system.h>
-#include <sys/resource.h>
 
 #include <algorithm>
 #include <utility>
@@ -17,8 +16,6 @@ namespace {
 constexpr std::size_t kLevel0RunsMax = 4;
 // This many flushes between two rounds are about one row table.
 constexpr std::size_t kBusyFlushes = 4;
-// Requests get nine tenths of a contended core. Writers cannot starve compaction: they wait for it in WaitForBacklog.
-constexpr int kNice = 10;
 
 std::size_t Level0Files(rocksdb::DB& db) {
   std::string count;
@@ -84,8 +81,6 @@ void Compactor::ReleaseWaiters() {
 }
 
 void Compactor::Run() {
-  // Applies to this thread only. After a failure it runs at the normal priority.
-  static_cast<void>(setpriority(PRIO_PROCESS, 0, std::max(getpriority(PRIO_PROCESS, 0), kNice)));
   std::unique_lock lock(mutex_);
   rocksdb::Status status;
   while (status.ok() && !stopping_) {
@@ -184,7 +179,7 @@ rocksdb::Status Compactor::Observe(CompactionInput& input, const GarbageSurvey& 
 rocksdb::Status Compactor::Compact(Compaction step) {
   database_.cutter->CutBefore(std::move(step.cuts));
   rocksdb::CompactionOptions how;
-  how.compression = step.compresses ? database_.options.compression : rocksdb::kNoCompression;
+  how.compression = database_.options.compression;
   how.output_file_size_limit = step.file_bytes;
   const auto lock = database_.compaction_lock.Acquire();
   rocksdb::Status status =

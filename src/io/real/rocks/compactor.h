@@ -74,7 +74,8 @@ class Compactor final : public BackgroundCompaction {
   bool is_working_ = false;
   bool holds_flushes_ = true;
   bool stopping_ = false;
-  ThreadWorker worker_{{.name = "state-compact"}};  // last: its job uses the rest
+  // Last: its job uses the rest. Writers cannot starve it: they wait for it in WaitForBacklog.
+  ThreadWorker worker_{{.name = "state-compact", .priority = ThreadPriority::kCompaction}};
 };
 
 }  // namespace metasrv::io

@@ -53,21 +53,22 @@ DbSnapshot::DbSnapshot(std::shared_ptr<StateDatabase> database, Generation gener
 
 DbSnapshot::~DbSnapshot() { database_->db->ReleaseSnapshot(snapshot_); }
 
-rocksdb::Status DbSnapshot::Read(std::string_view key, std::string& value) const {
+rocksdb::Status DbSnapshot::Read(std::string_view key, ReadMode mode, std::string& value) const {
   rocksdb::ReadOptions options;
   options.snapshot = snapshot_;
+  options.fill_cache = mode != ReadMode::kUncached;
   return database_->db->Get(options, RowKey(generation(), key), &value);
 }
 
-std::optional<std::string> DbSnapshot::Get(std::string_view key) const {
+std::optional<std::string> DbSnapshot::Get(std::string_view key, ReadMode mode) const {
   std::string value;
-  return ValueOrDie(*database_, Read(key, value), value);
+  return ValueOrDie(*database_, Read(key, mode, value), value);
 }
 
 std::expected<std::optional<std::string>, sm::WouldBlock> DbSnapshot::TryGet(std::string_view key) const {
   const ReadLimit limit(ReadLimit::Source::kPageCache, kNonBlockingBytesMax);
   std::string value;
-  const rocksdb::Status status = Read(key, value);
+  const rocksdb::Status status = Read(key, ReadMode::kNonBlocking, value);
   if (ReadLimit::WasHit()) return std::unexpected(sm::WouldBlock());
   return ValueOrDie(*database_, status, value);
 }

@@ -23,7 +23,7 @@ class DbSnapshot final : public FrozenRows {
   DbSnapshot(std::shared_ptr<StateDatabase> database, Generation generation);
   ~DbSnapshot() override;
 
-  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key, ReadMode mode) const override;
   [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<RowCursor> Scan(std::string_view lower, std::string_view upper,
                                                 ReadMode mode) const override;
@@ -38,7 +38,7 @@ class DbSnapshot final : public FrozenRows {
     std::string upper;
   };
 
-  [[nodiscard]] rocksdb::Status Read(std::string_view key, std::string& value) const;
+  [[nodiscard]] rocksdb::Status Read(std::string_view key, ReadMode mode, std::string& value) const;
   [[nodiscard]] std::unique_ptr<DbCursor> NewCursor(ReadMode mode) const;
   [[nodiscard]] std::unique_ptr<RowCursor> TryScan(std::string_view lower, std::string_view upper) const;
   void RememberGap(Gap gap, bool look_ahead, DbCursor& cursor) const;

@@ -48,7 +48,8 @@ class FrozenRows {
   FrozenRows(const FrozenRows&) = delete;
   FrozenRows& operator=(const FrozenRows&) = delete;
 
-  [[nodiscard]] virtual std::optional<std::string> Get(std::string_view key) const = 0;
+  // Requires: `mode` may block.
+  [[nodiscard]] virtual std::optional<std::string> Get(std::string_view key, ReadMode mode) const = 0;
   [[nodiscard]] virtual std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(
       std::string_view key) const = 0;
   // A cursor at the first row with lower <= key < upper; may be null when there is none. It must not outlive this.

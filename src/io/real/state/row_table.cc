@@ -161,8 +161,13 @@ void RowTable::Put(std::string_view key, std::optional<std::string> value, Versi
   CHECK_LE(last_, version);
   last_ = version;
   const std::size_t hash = Hash(key);
+  __builtin_prefetch(&BucketOf(hash));
+  if (FollowsLastAdded(key)) return AddRow(key, hash, std::move(value), version);
   Row* row = FindRow(key, hash);
-  if (row == nullptr) return AddRow(key, hash, std::move(value), version);
+  if (row == nullptr) {
+    static_cast<void>(LowerBound(key, &before_));
+    return AddRow(key, hash, std::move(value), version);
+  }
   auto* newest = const_cast<Change*>(row->newest.load(std::memory_order_relaxed));
   // Only the writer makes holds, so that there is none until this returns if there is none now.
   const bool is_held = newest->version <= held_ && holds_.load(std::memory_order_acquire) > 0;
@@ -172,9 +177,13 @@ void RowTable::Put(std::string_view key, std::optional<std::string> value, Versi
   row->newest.store(change, std::memory_order_release);
 }
 
+bool RowTable::FollowsLastAdded(std::string_view key) const {
+  if (last_added_ == nullptr || key <= last_added_->key()) return false;
+  const Row* const next = last_added_->next(0).load(std::memory_order_relaxed);
+  return next == nullptr || key < next->key();
+}
+
 void RowTable::AddRow(std::string_view key, std::size_t hash, std::optional<std::string> value, Version version) {
-  std::array<Link*, kHeightMax> before;
-  static_cast<void>(LowerBound(key, &before));
   std::size_t height = 1;
   for (std::uint64_t draw = heights_.Next(); height < kHeightMax && (draw & 3U) == 0; draw >>= 2U) ++height;
   void* const place = Allocate(Row::Bytes(height, key.size()));
@@ -183,11 +192,14 @@ void RowTable::AddRow(std::string_view key, std::size_t hash, std::optional<std:
   Row* row = new (place) Row{change, bucket.first.load(std::memory_order_relaxed), hash,
                              static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(height)};
   for (std::size_t level = 0; level < height; ++level) {
-    new (&row->next(level)) Link(before[level]->load(std::memory_order_relaxed));
+    new (&row->next(level)) Link(before_[level]->load(std::memory_order_relaxed));
   }
   std::memcpy(reinterpret_cast<char*>(&row->next(height)), key.data(), key.size());
   // The row is complete: readers may find it from here on.
-  for (std::size_t level = 0; level < height; ++level) before[level]->store(row, std::memory_order_release);
+  for (std::size_t level = 0; level < height; ++level) {
+    std::exchange(before_[level], &row->next(level))->store(row, std::memory_order_release);
+  }
+  last_added_ = row;
   bucket.filter.store(bucket.filter.load(std::memory_order_relaxed) | FilterBit(hash), std::memory_order_relaxed);
   bucket.first.store(row, std::memory_order_release);
 }

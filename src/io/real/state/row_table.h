@@ -79,6 +79,9 @@ class RowTable {
   // The first row that is not smaller than `key`, or null. `before`: the links that lead behind smaller rows, per
   // height; may be null.
   [[nodiscard]] Row* LowerBound(std::string_view key, std::array<Link*, kHeightMax>* before) const;
+  // Whether `key` lies right behind the row that was added last, before every other.
+  [[nodiscard]] bool FollowsLastAdded(std::string_view key) const;
+  // Requires: `before_` leads to the place of `key`.
   void AddRow(std::string_view key, std::size_t hash, std::optional<std::string> value, Version version);
   [[nodiscard]] Change* NewChange(std::optional<std::string> value, Version version);
   // Whether `change`, which nobody else reads, could take the value; if not, it has given its memory back.
@@ -91,6 +94,9 @@ class RowTable {
   const std::size_t block_bytes_;
   const std::size_t bucket_count_;  // a power of two
   mutable std::array<Link, kHeightMax> first_{};
+  // Batches are sorted, and new keys come in runs: the next row then needs no search.
+  const Row* last_added_ = nullptr;
+  std::array<Link*, kHeightMax> before_{};  // the links that lead behind it, per height
   Prng heights_;
   std::size_t bytes_ = 0;
   std::vector<std::unique_ptr<std::byte[]>> blocks_;

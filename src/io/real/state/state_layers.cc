@@ -96,42 +96,72 @@ class MergedWalk {
   std::string_view value_;
 };
 
-// Looks up ascending keys with one cursor. It steps to a key that is near, and seeks one that is far.
+// Looks up ascending keys in the engine. A cursor steps to a key that is near, and knows a gap without a step. Keys
+// that lie far apart get point lookups, which the filters make cheaper than a seek in every sorted run.
 class AscendingLookup {
  public:
   // `last`: the greatest key that will be asked for.
   AscendingLookup(const FrozenRows& base, const std::string& last) : base_(base), end_(last + '\0') {}
 
+  // Valid until the next call.
   [[nodiscard]] RowTable::Value Find(std::string_view key) {
     if (!cursor_) cursor_ = base_.Scan(key, end_, ReadMode::kUncached);
     if (!cursor_) return std::nullopt;
-    for (std::size_t step = 0; step < steps_ && IsBefore(key); ++step) cursor_->Next();
-    if (IsBefore(key)) {
-      cursor_->Seek(key, end_);
-      steps_ = ++seeks_ % kSeeksPerProbe == 0 ? knobs.steps_per_seek : 1;
+    const std::size_t steps_max = far_keys_ > 1 ? 0 : knobs.steps_per_seek;
+    for (std::size_t step = 0; step < steps_max && IsBefore(key); ++step) cursor_->Next();
+    if (!IsBefore(key)) {
+      far_keys_ = 0;
+    } else if (far_keys_++ % kFarKeysPerSeek > 1) {
+      found_ = base_.Get(key, ReadMode::kUncached);
+      return found_;
     } else {
-      steps_ = knobs.steps_per_seek;
+      cursor_->Seek(key, end_);
+      far_keys_ %= kFarKeysPerSeek;
     }
     return cursor_->Valid() && cursor_->key() == key ? RowTable::Value(cursor_->value()) : std::nullopt;
   }
 
  private:
-  static constexpr std::size_t kSeeksPerProbe = 16;
+  static constexpr std::size_t kFarKeysPerSeek = 32;
 
   [[nodiscard]] bool IsBefore(std::string_view key) const { return cursor_->Valid() && cursor_->key() < key; }
 
   const FrozenRows& base_;
   const std::string end_;
   std::unique_ptr<RowCursor> cursor_;
-  std::size_t steps_ = knobs.steps_per_seek;
-  std::size_t seeks_ = 0;
+  std::size_t far_keys_ = 0;  // in a row
+  std::optional<std::string> found_;
+};
+
+// Looks up ascending keys in a table. Keys in a gap between its rows cost one comparison.
+class AscendingTableLookup {
+ public:
+  AscendingTableLookup(const RowTable& table, std::string_view first) : table_(&table), rows_(table, first) {}
+
+  [[nodiscard]] std::optional<RowTable::Value> Find(std::string_view key, RowTable::Version version) {
+    if (IsBefore(key)) rows_.Next();
+    if (IsBefore(key)) {
+      if (far_keys_++ % kFarKeysPerSeek != 0) return table_->Find(key, version);
+      rows_ = RowTable::Cursor(*table_, key);
+    }
+    return rows_.Valid() && rows_.key() == key ? rows_.Find(0, version) : std::nullopt;
+  }
+
+ private:
+  static constexpr std::size_t kFarKeysPerSeek = 8;
+
+  [[nodiscard]] bool IsBefore(std::string_view key) const { return rows_.Valid() && rows_.key() < key; }
+
+  const RowTable* table_;
+  RowTable::Cursor rows_;
+  std::size_t far_keys_ = 0;
 };
 
 }  // namespace
 
 std::optional<std::string> StateLayers::Get(std::string_view key, RowTable::Version version) const {
   const auto found = FindInTables(*this, key, version);
-  return found ? std::optional<std::string>(*found) : base->Get(key);
+  return found ? std::optional<std::string>(*found) : base->Get(key, ReadMode::kBlocking);
 }
 
 std::expected<std::optional<std::string>, sm::WouldBlock> StateLayers::TryGet(std::string_view key,
@@ -144,8 +174,11 @@ void StateLayers::GetMany(std::span<const std::string> keys, RowTable::Version v
                           const sm::Reader::RowVisitor& visit) const {
   if (keys.empty()) return;
   AscendingLookup below(*base, keys.back());
+  std::vector<AscendingTableLookup> lookups;
+  for (const auto& table : tables) lookups.emplace_back(*table, keys.front());
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    const auto above = FindInTables(*this, keys[i], version);
+    std::optional<RowTable::Value> above;
+    for (auto table = lookups.begin(); !above && table != lookups.end(); ++table) above = table->Find(keys[i], version);
     if (const RowTable::Value value = above ? *above : below.Find(keys[i])) visit(i, *value);
   }
 }

@@ -15,13 +15,13 @@ class SimFrozenRows final : public FrozenRows {
   SimFrozenRows(Generation generation, sm::PersistentMap rows, std::uint32_t would_block_ppm, std::uint64_t seed)
       : FrozenRows(generation), rows_(std::move(rows)), would_block_ppm_(would_block_ppm), prng_(seed) {}
 
-  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override {
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key, ReadMode /*mode*/) const override {
     const std::string* value = rows_.Find(key);
     return value == nullptr ? std::nullopt : std::optional(*value);
   }
   [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override {
     if (DrawBlock()) return std::unexpected(sm::WouldBlock());
-    return Get(key);
+    return Get(key, ReadMode::kBlocking);
   }
   [[nodiscard]] std::unique_ptr<RowCursor> Scan(std::string_view lower, std::string_view upper,
                                                 ReadMode mode) const override {

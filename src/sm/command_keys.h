@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "log.pb.h"
+#include "sm/key_set.h"
+
+namespace metasrv::sm {
+
+// Both functions cover every branch of a transaction, because the state decides which one runs.
+
+// Adds the keys that `command` looks up by name. They point into `command`, and may repeat.
+void AddNamedKeys(const pb::Command& command, std::vector<std::string_view>& keys);
+
+// Adds every key whose record `command` may change, other than by its expiry.
+void AddWrittenKeys(const pb::Command& command, KeySet::Items& items);
+
+}  // namespace metasrv::sm
