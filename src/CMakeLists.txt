@@ -41,7 +41,7 @@ metasrv_layer(NAME server_access DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/access"
 metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"
               FOLDERS input
               DEPS metasrv_node metasrv_backup metasrv_net metasrv_server_access metasrv_version nlohmann_json::nlohmann_json)
-metasrv_layer(NAME server FOLDERS admin archive health metrics peers ports top
+metasrv_layer(NAME server FOLDERS admin archive health metrics orchestration peers ports top
               DEPS metasrv_server_api metasrv_archiver metasrv_rpc metasrv_replay prometheus-cpp::core)
 metasrv_layer(NAME server_config DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/config" FOLDERS ../logging ../memory
               DEPS metasrv_server_api metasrv_archive metasrv_client metasrv_io_objects metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus

@@ -38,6 +38,7 @@ constexpr std::array kFields = {
     FIELD(inflight_bytes_max),
     FIELD(log_cache_items),
     FIELD(apply_bytes_max),
+    FIELD(stop_wait_ms),
     FIELD(apply_aside_bytes),
     FIELD(loop_rows),
     FIELD(batch_rows),

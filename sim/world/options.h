@@ -55,6 +55,7 @@ struct RunOptions {
   std::uint64_t inflight_bytes_max = 8 << 20;
   std::uint64_t log_cache_items = 1'000'000;  // entries in memory; what is older is read back
   std::uint64_t apply_bytes_max = 4 << 20;
+  std::uint64_t stop_wait_ms = 0;  // ServerOptions::stop_wait
   std::uint64_t apply_aside_bytes = 1 << 20;
   std::uint64_t loop_rows = 8192;    // NodeOptions::loop_work
   std::uint64_t batch_rows = 81920;  // NodeOptions::batch_work

@@ -33,6 +33,7 @@ void DeriveCluster(OptionDraws& draw, RunOptions& o) {
     o.log_cache_items = draw.Pick("log_cache_items", std::array<std::uint64_t, 4>{0, 1, 4, 32});
     o.apply_bytes_max = draw.Between("apply_bytes_max", 1, 2000);
   }
+  if (draw.Chance("stop_wait_ms", 200'000)) o.stop_wait_ms = draw.Between("stop_wait_ms", 1, 3000);
   if (draw.Chance("apply_aside_bytes", 300'000)) o.apply_aside_bytes = draw.Between("apply_aside_bytes", 0, 300);
   if (draw.Chance("uncommitted_bytes_max", 250'000)) {
     o.uncommitted_bytes_max = draw.Between("uncommitted_bytes_max", 1, 1000);

@@ -106,8 +106,11 @@ Network::Result<BoundPort> Network::BindAdmin() {
   const std::string failure = "Failed to start http server";
   const auto address = server::NormalListenAddress(config_.admin_api_address);
   if (!address) return std::unexpected(failure + ": " + address.error());
-  const PortPlan plan{EndpointOf(*address), NameOf(config_, "admin_api_address"), failure,
-                      server::AdminTlsFiles(config_)};
+  const PortPlan plan{.address = EndpointOf(*address),
+                      .setting = NameOf(config_, "admin_api_address"),
+                      .failure = failure,
+                      .tls = server::AdminTlsFiles(config_),
+                      .plain_text_too = config_.api_tls_optional};
   auto bound = Listen(PortName::kAdmin, plan);
   if (!bound) return bound;
   plan.tls.enabled() ? LogInfo("Http API TLS enabled") : LogWarn("Http API TLS not set");
@@ -131,11 +134,17 @@ Network::Result<BoundPort> Network::BindMetrics() {
 Network::Result<BoundPort> Network::BindClient() {
   const auto address = SplitHostPort(config_.grpc_api_address);
   if (!address) return std::unexpected("invalid socket address syntax while parsing " + config_.grpc_api_address);
-  const PortPlan plan{*address, NameOf(config_, "grpc_api_address"), "Databend meta service error",
-                      server::ClientTlsFiles(config_)};
+  const PortPlan plan{.address = *address,
+                      .setting = NameOf(config_, "grpc_api_address"),
+                      .failure = "Databend meta service error",
+                      .tls = server::ClientTlsFiles(config_),
+                      .plain_text_too = config_.api_tls_optional};
   auto bound = Listen(PortName::kClient, plan);
   if (!bound) return bound;
   if (plan.tls.enabled()) LogInfo("gRPC TLS enabled");
+  if (plan.tls.enabled() && plan.plain_text_too) {
+    LogWarn("The client and admin ports also allow plain text; unset `api_tls_optional` when every client has TLS");
+  }
   LogInfo("Databend meta server listening on " + config_.grpc_api_address);
   return bound;
 }

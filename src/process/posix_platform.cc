@@ -4,8 +4,11 @@
 #include <random>
 #include <utility>
 
+#include "common/parse.h"
 #include "common/result.h"
+#include "common/text_encoding.h"
 #include "common/units.h"
+#include "io/files.h"
 #include "io/objects/open.h"
 #include "io/posix/posix_file_system.h"
 #include "io/real/legacy/old_log.h"
@@ -88,6 +91,15 @@ PosixPlatform::PosixPlatform(const server::Config& config, const server::MemoryP
 
 // The admin routes have no background work before the node runs, so the start borrows their thread.
 io::Aside& PosixPlatform::lane(Lane lane) { return lanes_.at(lane == Lane::kStartup ? Lane::kAdmin : lane); }
+
+PosixPlatform::Result<std::uint64_t> PosixPlatform::ReadClusterSize() {
+  constexpr std::size_t kBytesMax = 64;
+  const std::string& path = config_.raft.cluster_size_file;
+  const auto text = io::ReadFile(io::PosixFileSystem(), path, kBytesMax);
+  if (!text) return std::unexpected("`raft_config.cluster_size_file`: " + text.error().detail);
+  if (const auto size = ParseNumber(TrimSpace(*text)); size > 0U) return *size;
+  return std::unexpected("`raft_config.cluster_size_file`: " + path + " does not hold a positive number");
+}
 
 bool PosixPlatform::EndLanes() {
   const auto hangs = [this](Lane lane) { return lanes_.contains(lane) && !lanes_.at(lane).WaitIdle(kLaneTimeout); };

@@ -44,6 +44,7 @@ class PosixPlatform final : public server::Platform {
   [[nodiscard]] std::vector<std::string> CertificateProblems() override { return network_.CertificateProblems(); }
   [[nodiscard]] DurationTotals MeasureLoop() override { return loop_.turns().Totals(); }
   [[nodiscard]] Result<std::unique_ptr<server::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
+  [[nodiscard]] Result<std::uint64_t> ReadClusterSize() override;
 
  private:
   [[nodiscard]] stores::Backend Backend(const std::function<void(server::Phase)>& on_phase) const;

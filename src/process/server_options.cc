@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/units.h"
 #include "server/config/access.h"
 #include "server/config/backup.h"
 #include "server/config/raft_tls.h"
@@ -119,6 +120,8 @@ server::ServerOptions ToServerOptions(const server::Config& config, const server
           .top_bytes = memory.top,
           .gate = server::GateOptionsOf(config),
           .archive = ToArchiveOptions(config.backup, memory),
+          .stop_wait = config.raft.stop_wait ? ParseDuration(*config.raft.stop_wait).value() : Duration(),
+          .has_declared_size = !config.raft.cluster_size_file.empty(),
           .access = server::DescribeAccess(config),
           .config_dump = ShowConfig(config),
           .orders_refused = server::WhyNoOrdersForOthers(config),

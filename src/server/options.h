@@ -45,6 +45,8 @@ struct ServerOptions {
   std::size_t top_bytes = top::Tracker::kBytesMax;
   access::GateOptions gate = {};               // without the scopes of tokens
   std::optional<ArchiveOptions> archive = {};  // none: it is off
+  Duration stop_wait = {};                     // at most, for a quorum without this node; 0: a stop does not wait
+  bool has_declared_size = false;              // see Platform::ReadClusterSize
 
   // What operators are shown:
   access::Report access = {};

@@ -120,6 +120,8 @@ class Platform {
   [[nodiscard]] virtual Result<std::unique_ptr<CpuProfile>> BeginProfile(Duration /*duration*/, int /*frequency*/) {
     return std::unexpected("this platform has no profiler");
   }
+  // The number of members that the operator has declared. Blocking: called in Lane::kAdmin.
+  [[nodiscard]] virtual Result<std::uint64_t> ReadClusterSize() { return std::unexpected("no size is declared"); }
 
   // --- For the simulator's checkers. Production keeps the defaults.
   [[nodiscard]] virtual io::Transport& Observe(rpc::PeerTransport& transport) { return transport; }

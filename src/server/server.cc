@@ -10,6 +10,8 @@
 #include "server/archive/service.h"
 #include "server/health/health.h"
 #include "server/metrics/telemetry.h"
+#include "server/orchestration/size_enforcer.h"
+#include "server/orchestration/stop_guard.h"
 #include "server/peers/peers.h"
 #include "server/ports/grpc_services.h"
 #include "server/ports/ports.h"
@@ -46,6 +48,7 @@ class Server::Impl {
   [[nodiscard]] std::function<void()> Next();
   // Runs `work` in the startup lane, then `then` on the loop, then the next step.
   void InBackground(std::function<Status()> work, std::function<void()> then = {});
+  void BeginStop();
   void Fail(node::Exit exit);
 
   // The steps
@@ -84,6 +87,8 @@ class Server::Impl {
   std::unique_ptr<node::Node> node_;
   std::unique_ptr<ArchiveService> archive_;  // null while it is off
   std::unique_ptr<PredecessorSearch> predecessor_;
+  std::optional<SizeEnforcer> size_enforcer_;
+  std::optional<StopGuard> stop_guard_;
   Ports ports_{platform_};
 };
 
@@ -107,6 +112,7 @@ access::GateOptions Server::Impl::GateOptions() {
 void Server::Impl::Enter(Step step) {
   step_ = step;
   if (step == Step::kServe) health_.SetPhase(Phase::kServing);
+  if (step > Step::kServe) health_.SetStop(kStopping);
   events_.on_step(step);
   platform_.loop().Post([this, step] {
     if (step_ == step) Run();
@@ -160,8 +166,14 @@ void Server::Impl::InBackground(std::function<Status()> work, std::function<void
 
 void Server::Impl::Stop() {
   if (step_ > Step::kServe) return;
-  is_graceful_ = true;
   health_.SetPhase(Phase::kStopping);
+  if (step_ < Step::kServe || options_.stop_wait == Duration()) return BeginStop();
+  if (!stop_guard_) stop_guard_.emplace(platform_, *node_, health_, options_.stop_wait, [this] { BeginStop(); });
+}
+
+void Server::Impl::BeginStop() {
+  if (step_ > Step::kServe) return;
+  is_graceful_ = true;
   Enter(Step::kTransferLeadership);
 }
 
@@ -292,6 +304,7 @@ void Server::Impl::StartNode() {
   if (NodeOptions().single && !node_->status().raft.last) join_ = Join::kMayBootstrap;
   node_->Start();
   if (archive_) archive_->Start();
+  if (options_.has_declared_size) size_enforcer_.emplace(platform_, *node_, health_);
 }
 
 // The client port stays closed until a bootstrap has ended, because scripts take that port for readiness.
@@ -323,6 +336,8 @@ void Server::Impl::CloseClientPort() {
 }
 
 void Server::Impl::StopNode() {
+  stop_guard_.reset();
+  size_enforcer_.reset();
   predecessor_.reset();
   if (archive_) archive_->Stop();
   node_->Stop();

@@ -23,7 +23,7 @@ class Server {
   struct Events {
     std::function<void(Step step)> on_step;  // it runs in a later task of the loop
     std::function<void(const std::string& line)> on_progress;
-    // The server stops by itself. At most once, and not after Stop.
+    // The server stops by itself. At most once, and not after the steps of a stop have begun.
     std::function<void(const node::Exit& exit)> on_failure;
   };
 
@@ -34,7 +34,8 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  // Begins a graceful stop, unless the server is stopping already. After Step::kEnd the caller stops the loop.
+  // Begins a graceful stop, unless the server is stopping already; it may first wait for ServerOptions::stop_wait.
+  // After Step::kEnd the caller stops the loop.
   void Stop();
 
   // Null before Step::kStartNode.

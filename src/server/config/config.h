@@ -85,6 +85,8 @@ struct RaftConfig {
   bool read_lease = false;
   std::uint64_t clock_drift_bound_ppm = 0;
   bool busy_poll = false;
+  std::optional<std::string> stop_wait;
+  std::string cluster_size_file;
 };
 
 // One of [[grpc_auth.credentials]].
@@ -147,6 +149,7 @@ struct Config {
   std::string grpc_tls_server_cert;
   std::string grpc_tls_server_key;
   std::string grpc_tls_client_ca;
+  bool api_tls_optional = false;
   std::optional<std::string> grpc_api_user;
   std::optional<std::string> grpc_api_password;
   std::optional<std::string> grpc_api_password_file;

@@ -66,7 +66,8 @@ std::string RemedyOfOwner(const std::string& dir, const fs::path& nearest) {
   const std::string self = UserName(geteuid());
   const std::string problem =
       foreign->string() + " belongs to " + OwnerOf(*foreign) + ", and this process runs as " + self;
-  if (exists) return problem + ": run it as that user, or `chown -R " + self + " " + dir + "`";
+  const std::string login = self.starts_with("user ") ? std::to_string(geteuid()) : self;
+  if (exists) return problem + ": run it as that user, or `chown -R " + login + " " + dir + "`";
   return problem + ", who may not make a directory there: make " + dir + " and give it to " + self;
 }
 

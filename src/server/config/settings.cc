@@ -63,6 +63,8 @@ Rows ClientPortRows(Config& c) {
            Always("service.grpc.tls.key"), "PEM private key", kLine},
           {"grpc_tls_client_ca", &c.grpc_tls_client_ca, "", kPlain, Flag("GRPC_TLS_CLIENT_CA"),
            IfSet("service.grpc.tls.client_ca"), "PEM CAs; clients must present a certificate from them", kLine},
+          {"api_tls_optional", &c.api_tls_optional, "", kPlain, kFileOnly, IfSet("service.grpc.tls.optional"),
+           "The client and admin ports also allow plain text, while not every client has TLS"},
           {"grpc_api_max_message_size", &c.grpc_api_max_message_size, to_string(net::ServerOptions().message_bytes_max),
            kBytes, Flag(), Always("service.grpc.max_message_size"), "Largest request of a client", kMessageBytes},
           {"grpc_api_user", &c.grpc_api_user, "", kPlain, kFileOnly, IfSet("service.grpc.login.user"),
@@ -204,7 +206,11 @@ Rows TuningRows(RaftConfig& r, const node::NodeOptions& node) {
       {"raft_config.clock_drift_bound_ppm", &r.clock_drift_bound_ppm, to_string(node.raft.clock_drift_bound_ppm),
        ValueKind{"ppm"}, kFileOnly, IfSet(), "Largest clock drift of any node, for read_lease; at most 100000"},
       {"raft_config.busy_poll", &r.busy_poll, "true", kPlain, kFileOnly, IfSet(),
-       "Do not sleep while writes follow each other within a millisecond"},
+       "Do not sleep while single writes follow each other within 0.6 ms"},
+      {"raft_config.stop_wait", &r.stop_wait, "", kDurationText, kFileOnly, IfSet(),
+       "Longest delay of a stop while the quorum needs this node; unset: none", TextRule{DurationText}},
+      {"raft_config.cluster_size_file", &r.cluster_size_file, "", kPlain, kFileOnly, IfSet(),
+       "File with a number N: the leader removes members from id N on when they stop", kLine},
       {"raft_config.snapshot_send_rate", &r.snapshot_send_rate, "", ValueKind{"bytes/s"}, Flag(), IfSet(),
        "Rate of outgoing snapshots; 0: no limit", kSignedMax}};
 }

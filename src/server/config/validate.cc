@@ -54,6 +54,9 @@ Result ValidateSecurity(const Config& config) {
   if (!config.admin_tls_client_ca.empty() && !admin_tls) {
     return std::unexpected("`admin_tls_client_ca` needs `admin_tls_server_cert` and `admin_tls_server_key`");
   }
+  if (config.api_tls_optional && (!config.grpc_tls_client_ca.empty() || !config.admin_tls_client_ca.empty())) {
+    return std::unexpected("`api_tls_optional` would admit callers without a certificate; unset it, or the client CAs");
+  }
   return ValidateLogins(config);
 }
 

@@ -134,6 +134,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
           .committed = status.raft.commit_end.value(),
           .applied = EndOf(status.last_applied).value(),
           .installing = status.installing,
+          .stop = stop_,
           .unreachable = poller_.Unreachable(),
           .asked_by = Ids(node_->AskedWithin(Poller::kInterval * 3 / 2)),
           .directory = directory_,
@@ -187,9 +188,7 @@ std::string Health::Report(node::ReportDetail detail) {
 }
 
 std::vector<Finding> Health::FindingsOf(const std::vector<node::MemberReport>& answers) const {
-  std::vector<HealthReport> reports;
-  reports.reserve(answers.size());
-  for (const node::MemberReport& answer : answers) reports.push_back(ReportOf(answer, ParseAnswer(answer)));
+  std::vector<HealthReport> reports = ReportsOf(answers);
   const bool has_own = std::ranges::count(answers, node_->id(), &node::MemberReport::id) > 0;
   if (!has_own) reports.push_back(OwnReport(node_->status()));
   if (answers.empty()) reports.front().voters.clear();  // no quorum can be counted

@@ -25,6 +25,9 @@ class Health {
 
   [[nodiscard]] Phase phase() const { return phase_; }
   void SetPhase(Phase phase) { phase_ = phase; }
+  // See HealthReport::stop.
+  void SetStop(const char* stop) { stop_ = stop; }
+  [[nodiscard]] const Poller& poller() const { return poller_; }
   // `archive`: null while it is off.
   void Attach(node::Node& node, const stores::NodeStores& stores, ArchiveService* archive);
   void DetachArchive() { archive_ = nullptr; }
@@ -58,6 +61,7 @@ class Health {
   const stores::NodeStores* stores_ = nullptr;
   ArchiveService* archive_ = nullptr;
   Phase phase_ = Phase::kOpening;
+  const char* stop_ = "";
   node::Timer timer_;
   Instant counted_at_;
   CallHistory history_;

@@ -22,6 +22,7 @@ void ForEachField(auto& report, const auto& visit) {
   visit("committed", report.committed);
   visit("applied", report.applied);
   visit("installing", report.installing);
+  visit("stop", report.stop);
   visit("unreachable", report.unreachable);
   visit("asked_by", report.asked_by);
   visit("directory", report.directory);
@@ -93,6 +94,7 @@ Json ToJson(const HealthReport& report) {
   ForEachField(report, FieldWriter(json));
   // The page and scripts test for the presence of these.
   if (report.waiting.empty()) json.erase("waiting");
+  if (report.stop.empty()) json.erase("stop");
   if (report.access_warnings.empty()) json.erase("access_warnings");
   if (!report.archive_url.empty()) ForEachArchiveField(report, FieldWriter(json["archive"]));
   return json;
@@ -107,6 +109,13 @@ HealthReport ReportOf(const node::MemberReport& member, const Json& json) {
   ForEachField(report, FieldReader(json));
   if (json.contains("archive")) ForEachArchiveField(report, FieldReader(json.at("archive")));
   return report;
+}
+
+std::vector<HealthReport> ReportsOf(const std::vector<node::MemberReport>& answers) {
+  std::vector<HealthReport> reports;
+  reports.reserve(answers.size());
+  for (const node::MemberReport& answer : answers) reports.push_back(ReportOf(answer, ParseAnswer(answer)));
+  return reports;
 }
 
 Json ParseAnswer(const node::MemberReport& member) {

@@ -11,6 +11,10 @@
 
 namespace metasrv::server {
 
+// The values of HealthReport::stop.
+inline constexpr const char* kWaitsToStop = "waiting";
+inline constexpr const char* kStopping = "stopping";
+
 // A member as it describes itself: the only input of Diagnose. What an earlier release does not tell is 0 or empty.
 struct HealthReport {
   // Known to the node that asks. A member that does not answer has nothing else.
@@ -34,6 +38,7 @@ struct HealthReport {
   std::uint64_t committed = 0;
   std::uint64_t applied = 0;
   bool installing = false;
+  std::string stop = {};  // empty: it was not asked to stop
 
   std::set<std::uint64_t> unreachable;  // members that have not answered its last polls
   std::set<std::uint64_t> asked_by;     // members whose polls have reached it lately
@@ -62,6 +67,7 @@ struct HealthReport {
 [[nodiscard]] nlohmann::ordered_json ToJson(const HealthReport& report);
 // `json`: the member's answer, parsed. A field that is missing or has another type counts as not told.
 [[nodiscard]] HealthReport ReportOf(const node::MemberReport& member, const nlohmann::ordered_json& json);
+[[nodiscard]] std::vector<HealthReport> ReportsOf(const std::vector<node::MemberReport>& answers);
 // Null unless the member has answered with an object.
 [[nodiscard]] nlohmann::ordered_json ParseAnswer(const node::MemberReport& member);
 

@@ -1,0 +1,93 @@
+#include <gtest/gtest.h>
+#include <rapidcheck.h>
+#include <rapidcheck/gtest.h>
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+#include <vector>
+
+#include "server/orchestration/decisions.h"
+
+namespace metasrv::server {
+namespace {
+
+// One letter for each voter: it runs (r), is down (d), refills its directory (f), waits to stop (w) or stops (s).
+struct Voters {
+  explicit Voters(std::string_view states) {
+    NodeSet ids;
+    for (const char state : states) {
+      ids.emplace_back(reports.size());
+      HealthReport& report = reports.emplace_back();
+      report.id = ids.back().value();
+      report.silence = state == 'd' ? "refused" : "";
+      report.waiting = state == 'f' ? "it catches up" : "";
+      if (state == 'w' || state == 's') report.stop = state == 'w' ? kWaitsToStop : kStopping;
+    }
+    membership = UniformMembership(ids);
+  }
+
+  // Of the last voter.
+  [[nodiscard]] StopVerdict Verdict() const { return JudgeStop(NodeId(reports.size() - 1), membership, reports); }
+
+  std::vector<HealthReport> reports;
+  Membership membership;
+};
+
+TEST(StopGuard, ANodeStopsIfTheOthersHaveAQuorum) {
+  for (const char* states : {"s", "rrs", "rws", "rrrds"})
+    EXPECT_EQ(Voters(states).Verdict(), StopVerdict::kSafe) << states;
+}
+
+TEST(StopGuard, ANodeWaitsWhileAStayingVoterNeedsIt) {
+  for (const char* states : {"rs", "drs", "frs", "rss", "rssss", "rrdds"}) {
+    EXPECT_EQ(Voters(states).Verdict(), StopVerdict::kNeeded) << states;
+  }
+}
+
+TEST(StopGuard, WaitingIsFutileWithoutAQuorumOrIfAllStop) {
+  for (const char* states : {"dds", "dws", "sss", "rddds"})
+    EXPECT_EQ(Voters(states).Verdict(), StopVerdict::kFutile) << states;
+}
+
+TEST(StopGuard, ANodeStopsIfTheLeaderHasRemovedIt) {
+  Voters voters("rs");
+  voters.reports[0].state = "Leader";
+  voters.reports[0].voters = {0};
+  EXPECT_EQ(voters.Verdict(), StopVerdict::kSafe);
+}
+
+// Node 0 stays. Each of the others announces its stop, collects the reports one by one, and decides.
+RC_GTEST_PROP(StopGuard, NoInterleavingOfStopsTakesTheQuorum, ()) {
+  Voters voters(*rc::gen::element<std::string>("rww", "rwwww", "rrwww"));
+  const std::size_t size = voters.reports.size();
+  std::map<std::size_t, std::vector<HealthReport>> collected;
+  for (int step = 0; step < 200; ++step) {
+    const std::size_t node = *rc::gen::resize(100, rc::gen::inRange<std::size_t>(1, size));
+    HealthReport& own = voters.reports[node];
+    if (own.stop.empty() || !own.silence.empty()) continue;
+    own.stop = kStopping;
+    std::vector<HealthReport>& reports = collected[node];
+    reports.push_back(voters.reports[reports.size()]);
+    if (reports.size() < size) continue;
+    const StopVerdict verdict = JudgeStop(NodeId(node), voters.membership, std::exchange(reports, {}));
+    verdict == StopVerdict::kNeeded ? own.stop = kWaitsToStop : own.silence = "stopped";
+  }
+  RC_ASSERT(2 * std::ranges::count(voters.reports, "", &HealthReport::silence) > std::ssize(voters.reports));
+}
+
+TEST(SizeEnforcer, RemovesSurplusMembersThatStopAndThoseThatAreDownFirst) {
+  const auto next = [](std::string_view states, const std::set<std::uint64_t>& unreachable) {
+    const Voters voters(states);
+    return NextToRemove(3, voters.membership, voters.reports, unreachable);
+  };
+  EXPECT_EQ(next("rrrwr", {}), NodeId(3));
+  EXPECT_EQ(next("rrrdw", {3}), NodeId(3));
+  EXPECT_EQ(next("rrrwd", {4}), NodeId(4));
+  EXPECT_EQ(next("rrrrr", {}), std::nullopt) << "the size may be stale";
+  EXPECT_EQ(next("rrrrd", {}), std::nullopt) << "one missed poll";
+  EXPECT_EQ(next("rdwrr", {1}), std::nullopt) << "members within the size";
+}
+
+}  // namespace
+}  // namespace metasrv::server
