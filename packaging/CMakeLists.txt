@@ -8,7 +8,7 @@ install(FILES systemd/tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME databend-m
 install(FILES etc/databend-meta.toml DESTINATION /etc/databend COMPONENT system)
 install(FILES etc/default DESTINATION /etc/default RENAME databend-meta COMPONENT system)
 install(DIRECTORY examples/ DESTINATION share/doc/databend-meta/examples COMPONENT system)
-install(DIRECTORY monitoring DESTINATION share/doc/databend-meta COMPONENT system)
+install(FILES helm/files/rules.yml helm/files/grafana.json DESTINATION share/doc/databend-meta/monitoring COMPONENT system)
 install(FILES "${PROJECT_SOURCE_DIR}/docs/OPERATIONS.md" "${PROJECT_SOURCE_DIR}/docs/SECURITY.md"
         DESTINATION share/doc/databend-meta COMPONENT system)
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/docs/reference" DESTINATION share/doc/databend-meta COMPONENT system)

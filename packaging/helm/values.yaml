@@ -1,15 +1,18 @@
-# 1, 3 or 5. Change it with `helm upgrade`, never with `kubectl scale`.
+# 1, 3 or 5. The members follow this value, not `kubectl scale`.
 replicaCount: 3
 
-# Required: no public registry has the image.
 image:
+  # Required: no public registry has the image.
   repository: ""
+  # Empty: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
 # True only for the upgrade that replaces upstream's chart: readiness then does not wait for a quorum.
 takeover: false
+# With `takeover`, an init container runs as root and gives the files to the pod's user: some volumes ignore fsGroup.
+takeoverChown: true
 # False if the release came from upstream's chart and its Service has a cluster IP, which Kubernetes cannot remove.
 headless: true
 
@@ -25,10 +28,10 @@ resources:
 auth:
   # Turns on logins and the raft secret. The Secret has the key `raft-secret`, and each user's password under the user's name.
   secretName: ""
-  # The chart's scripts log in as the first user, which must not be `readOnly`.
+  # databend-metactl in the pods logs in as the first user, which must not be `readOnly`.
   users:
     - {name: root, readOnly: false}
-  # False still admits callers without credentials, while you close a running cluster.
+  # False still admits callers without credentials, and the user root, while you close a running cluster.
   strict: true
 
 tls:
@@ -36,7 +39,7 @@ tls:
   secretName: ""
   # A DNS name in the certificate.
   domain: databend-meta
-  # False lets nodes speak plain text too, while you close a running cluster.
+  # False allows plain text too on all ports, while you close a running cluster.
   strict: true
   # The client port and the admin port also use the certificate.
   clients: true
@@ -75,9 +78,17 @@ clusterDomain: cluster.local
 listenHost: 0.0.0.0
 # The pause of a rolling update after each pod. DNS caches must learn the pod's new address before the next pod stops.
 minReadySeconds: 30
+# A deleted pod keeps serving for up to this long while the other pods need it for their quorum. 0: it stops at once.
+stopWaitSeconds: 86400
 
 nameOverride: ""
 fullnameOverride: ""
+serviceAccount:
+  create: false
+  # Empty: the release's full name with `create`, otherwise `serviceAccountName`.
+  name: ""
+  # For example eks.amazonaws.com/role-arn, for the archive's bucket.
+  annotations: {}
 serviceAccountName: default
 podAnnotations: {}
 podLabels: {}
@@ -98,3 +109,8 @@ nodeSelector: {}
 tolerations: []
 topologySpreadConstraints: []
 priorityClassName: ""
+extraContainers: []
+extraInitContainers: []
+extraVolumes: []
+# Of the node's container.
+extraVolumeMounts: []

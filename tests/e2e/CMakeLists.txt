@@ -20,10 +20,6 @@ foreach(story Follower Leader Single)
   string(TOLOWER "e2e_damage_${story}" name)
   metasrv_python_test(${name} damage_test.py ARGUMENTS ${story})
 endforeach()
-foreach(story Closed Migration Single)
-  string(TOLOWER "e2e_chart_${story}" name)
-  metasrv_python_test(${name} chart_pods_test.py ARGUMENTS ${story} NEEDS upstream-files)
-endforeach()
 
 metasrv_other_python_tests(NEEDS databend-metabench fault_shim upstream-files)
 

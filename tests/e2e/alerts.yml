@@ -11,9 +11,9 @@ tests:
       - {series: 'metasrv_server_is_leader{job="databend-meta", instance="meta-2"}', values: '0x8 stale'}
     promql_expr_test:
       - {expr: 'count(ALERTS)', eval_time: 2m, exp_samples: []}
-      - expr: 'ALERTS{alertname="MetaNoLeader"}'
-        eval_time: 3m
-        exp_samples: [{labels: 'ALERTS{alertname="MetaNoLeader", alertstate="firing", severity="critical"}', value: 1}]
+      - expr: 'ALERTS{severity="critical"}'
+        eval_time: 4m
+        exp_samples: [{labels: 'ALERTS{alertname="MetaNoMetrics", alertstate="firing", job="databend-meta", severity="critical"}', value: 1}]
   - name: a node that runs without a leader
     interval: 15s
     input_series:
@@ -21,7 +21,7 @@ tests:
     promql_expr_test:
       - expr: 'ALERTS{alertname="MetaNoLeader"}'
         eval_time: 1m
-        exp_samples: [{labels: 'ALERTS{alertname="MetaNoLeader", alertstate="firing", severity="critical"}', value: 1}]
+        exp_samples: [{labels: 'ALERTS{alertname="MetaNoLeader", alertstate="firing", job="databend-meta", severity="critical"}', value: 1}]
   - name: findings that every node reports fire once, and notices never
     interval: 1m
     input_series:
@@ -36,7 +36,7 @@ tests:
       - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="repaired", severity="notice", node="1"}', values: '1x20'}
       - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-1", code="no_quorum", severity="urgent", node=""}', values: '0x20'}
     promql_expr_test:
-      - expr: 'count by (alertname, node) (ALERTS{alertname!="MetaNoLeader", alertstate="firing"})'
+      - expr: 'count by (alertname, node) (ALERTS{alertname!="MetaNoMetrics", alertstate="firing"})'
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="MetaFindingWarning", node="2"}', value: 1}

@@ -1,1 +1,175 @@
-../../monitoring/rules.yml
+# Alerts for a cluster whose nodes Prometheus scrapes as job `databend-meta`, at /v1/metrics of their admin ports.
+groups:
+  - name: databend-meta
+    rules:
+      - alert: MetaNodeDown
+        expr: 'up{job="databend-meta"} == 0'
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.instance }} does not answer.'
+          action: 'Start it, or look at its log and the network. With a majority of the nodes gone nothing can be written.'
+      - alert: MetaNoLeader
+        expr: 'max by (job, namespace) (metasrv_server_is_leader{job="databend-meta"}) == 0'
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node leads: nothing can be written.'
+          action: 'Start the nodes that are down until a majority runs. If a majority is lost for good, restore a backup (docs/OPERATIONS.md, "When the quorum is lost").'
+      - alert: MetaNoMetrics
+        expr: 'absent(metasrv_server_is_leader{job="databend-meta"})'
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node reports metrics: the whole cluster is down, or Prometheus does not reach it.'
+          action: 'Run `databend-metactl status`. If the cluster serves, check the targets of Prometheus: no other alert can fire meanwhile.'
+      - alert: MetaMemberMissing
+        # A pod without an address is no target, so `up` is absent. The other members miss it.
+        expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="no_answer"}) > 0'
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} does not answer the other members.'
+          action: 'Start it. On Kubernetes, check that its pod has a machine and a volume.'
+      - alert: MetaNodeNotServing
+        expr: 'metasrv_server_node_is_health{job="databend-meta"} == 0 and metasrv_server_current_leader_id{job="databend-meta"} == 0'
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.instance }} runs, but knows no leader.'
+          action: 'Look at `databend-metactl status` of this node: the others may be down, or out of its reach.'
+      - alert: MetaLeaderChangesOften
+        expr: 'increase(metasrv_server_leader_changes_total{job="databend-meta"}[15m]) > 3'
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The leader changed more than three times in a quarter of an hour.'
+          action: 'Look for slow disks and lost packets between the nodes; raise `heartbeat_interval` if the network is slow by nature.'
+      - alert: MetaMemberFarBehind
+        expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="far_behind"}) > 0'
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} is far behind the leader.'
+          action: 'It catches up by itself. If the number grows, its disk or its network is too slow for the load.'
+      - alert: MetaDiskSpaceLow
+        expr: 'metasrv_server_disk_free_bytes{job="databend-meta"} > 0 < 1073741824'
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value | humanize1024 }}B are free on the disk of {{ $labels.instance }}.'
+          action: 'Add space or remove other files. Below 512 MiB the node takes only deletions, below 256 MiB it stores nothing.'
+      - alert: MetaDiskFull
+        expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="low_space"}) > 0'
+        for: 0m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The disk of node {{ $labels.node }} is almost full. When that holds for a majority, only deletions are accepted.'
+          action: 'Add space now, or delete keys. The node serves again by itself when there is room.'
+      - alert: MetaDiskSlow
+        expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code=~"disk_slow|disk_stalled"}) > 0'
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The log''s disk of node {{ $labels.node }} is slow or completes no writes.'
+          action: 'Look for what else uses it. A node whose disk hangs for a minute ends by itself: repair or replace the disk, then start it.'
+      - alert: MetaWritesSlow
+        expr: 'histogram_quantile(0.99, sum by (job, namespace, instance, le) (rate(metasrv_meta_network_rpc_delay_write_ms_bucket{job="databend-meta"}[5m]))) > 500'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'One of a hundred writes through {{ $labels.instance }} takes more than half a second.'
+          action: 'Compare the stages in the dashboard: a slow disk, a slow network, or more load than the machines can take.'
+      - alert: MetaCallsFail
+        expr: 'rate(metasrv_meta_network_req_failed_total{job="databend-meta"}[5m]) > 0.05 * (rate(metasrv_meta_network_req_failed_total{job="databend-meta"}[5m]) + rate(metasrv_meta_network_req_success_total{job="databend-meta"}[5m]))'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'More than one call of twenty to {{ $labels.instance }} fails.'
+          action: 'The answers say why: look at the clients'' logs. Wrong logins, requests above a limit, and writes without a leader are the usual reasons.'
+      - alert: MetaWatchesTooSlow
+        expr: 'increase(metasrv_server_watches_ended_too_slow_total{job="databend-meta"}[15m]) > 0'
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} ended watches whose clients did not keep up.'
+          action: 'Look for clients that hang or are overloaded; they read and watch again by themselves.'
+      - alert: MetaStateWrong
+        expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="quarantined"}) > 0'
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Node {{ $labels.node }} found its own state to be wrong and could not replace it for five minutes.'
+          action: 'It needs a leader to fetch the state from. If it comes back, check the memory and the disk of the machine.'
+      - alert: MetaStateDisputed
+        expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="states_differ"}) > 0'
+        for: 0m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The voters'' states differed, and no majority agreed.'
+          action: 'Take a backup of every node, and compare `/v1/cluster/state_hash` of all.'
+      - alert: MetaVersionsDiffer
+        expr: 'max by (job, namespace) (metasrv_server_findings{job="databend-meta", code="versions_differ"}) > 0'
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: 'The nodes have run different versions for a day.'
+          action: 'Finish the upgrade, one node after the other.'
+      # Every other finding (docs/reference/findings.md). The excluded codes have an alert of their own in this file.
+      - alert: MetaFindingUrgent
+        expr: 'max by (job, namespace, code, node) (metasrv_server_findings{job="databend-meta", severity="urgent", code!~"no_leader|low_space|disk_stalled|states_differ"}) > 0'
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The cluster has the urgent finding {{ $labels.code }}{{ with $labels.node }} about node {{ . }}{{ end }}.'
+          action: '`databend-metactl status` prints the details and the remedy.'
+      - alert: MetaFindingWarning
+        expr: 'max by (job, namespace, code, node) (metasrv_server_findings{job="databend-meta", severity="warning", code!~"no_answer|far_behind|disk_slow|quarantined|archive"}) > 0'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The cluster has the finding {{ $labels.code }}{{ with $labels.node }} about node {{ . }}{{ end }}.'
+          action: '`databend-metactl status` prints the details and the remedy.'
+      # A node without the table [backup] exports no metrics of the archive, so these alerts stay silent.
+      - alert: MetaArchiveBehind
+        expr: 'metasrv_archive_lag_seconds{job="databend-meta"} > 30 * metasrv_archive_upload_interval_seconds{job="databend-meta"}'
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has writes that the archive has lacked for {{ $value | humanizeDuration }}.'
+          action: 'Check the leader''s log and the storage. If only followers alert, they do not see the storage that the leader writes to.'
+      - alert: MetaArchiveFails
+        expr: 'increase(metasrv_archive_failures_total{job="databend-meta"}[5m]) > 0'
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Requests of {{ $labels.instance }} to the archive keep failing.'
+          action: '`databend-metactl status` of this node shows the error. Repair the storage or the credentials; the node retries.'
+      - alert: MetaArchiveWithoutFullBackup
+        expr: 'max by (job, namespace) (metasrv_archive_has_full_backup{job="databend-meta"}) == 0'
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node finds a full backup of the current history, so the current state cannot be restored.'
+          action: 'Check the leader''s log. Until the archive works, take backups with `databend-metactl export`.'
+      - alert: MetaArchiveFullBackupOld
+        expr: 'min by (job, namespace) (metasrv_archive_full_backup_age_seconds{job="databend-meta"}) > 2 * max by (job, namespace) (metasrv_archive_full_interval_seconds{job="databend-meta"})'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The last full backup is {{ $value | humanizeDuration }} old.'
+          action: 'Check the leader''s log. Without new full backups a restore takes longer and the archive grows.'
+      - alert: MetaArchiveGap
+        expr: 'increase(metasrv_archive_gaps_total{job="databend-meta"}[1h]) > 0'
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has purged entries that the archive lacks: an interval cannot be restored.'
+          action: '`databend-metactl backup status` shows the restorable intervals. To outlast a longer outage of the storage, raise `backup.log_keep`.'
+      - alert: MetaArchiveFull
+        expr: 'increase(metasrv_archive_early_deletions_total{job="databend-meta"}[1h]) > 0'
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The storage of the archive was full, so {{ $labels.instance }} deleted backups within the retention period.'
+          action: 'Add space, shorten `backup.retention`, or run `databend-metactl backup prune`.'

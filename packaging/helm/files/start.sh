@@ -1,8 +1,18 @@
-# Starts the node of this pod. Its id is the pod's ordinal.
+# Starts the node of this pod, whose id is the pod's ordinal. It may use only bash, coreutils and the two programs.
+set -euo pipefail
+trap 'exit 143' TERM # process 1 ignores a signal that has no handler
+# The node drops the line end of a password file too.
+[[ ! -v METACTL_PASSWORD ]] || METACTL_PASSWORD=${METACTL_PASSWORD%$'\n'}
+
+host() { echo "$STATEFUL_SET-$1.$STATEFUL_SET.$POD_NAMESPACE.svc.$CLUSTER_DOMAIN"; }
+
+# status ID: prints the cluster as that pod sees it, or why the pod does not answer.
+status() { timeout 3 databend-metactl status --grpc-api-address "$(host "$1"):9191" 2>&1; }
+
 id=${POD_NAME##*-}
-replicas=$(</etc/databend/config/replicas)
+replicas=$(</etc/databend/size/replicas)
 if ((id >= replicas)); then
-  echo "Error: $POD_NAME is beyond replicaCount=$replicas; scale with helm upgrade, not with kubectl scale" >&2
+  echo "Error: $POD_NAME is beyond replicaCount=$replicas; change that value instead of using kubectl scale" >&2
   exit 1
 fi
 
@@ -34,5 +44,5 @@ else
     ((peer == id)) || mode+=("$(host $peer):28004")
   done
 fi
-exec databend-meta --config-file $config --id "$id" --raft-advertise-host "$(host "$id")" \
-  --grpc-api-advertise-host "$(host "$id")" "${mode[@]}"
+exec databend-meta --config-file /etc/databend/config/databend-meta.toml --id "$id" \
+  --raft-advertise-host "$(host "$id")" --grpc-api-advertise-host "$(host "$id")" "${mode[@]}"

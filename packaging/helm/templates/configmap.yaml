@@ -1,11 +1,18 @@
+# The declared size. It is not in the pod template, so that scaling restarts no pod.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  # Not the name in upstream's chart: an update would remove the file that its pods need until they are replaced.
-  name: {{ include "meta.fullname" . }}-config
+  name: {{ include "meta.fullname" . }}-size
   labels: {{- include "meta.labels" . | nindent 4 }}
 data:
-  # Not in the pod template, so that scaling restarts no pod.
   replicas: {{ quote .Values.replicaCount }}
-  databend-meta.toml: |
-    {{- include "meta.config" . | nindent 4 }}
+{{- with lookup "v1" "ConfigMap" .Release.Namespace (print (include "meta.fullname" .) "-config") }}
+---
+# Of b26aab3's chart, unchanged: its pods and the hook of a rollback mount it.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .metadata.name }}
+  labels: {{- include "meta.labels" $ | nindent 4 }}
+data: {{ toJson .data }}
+{{- end }}

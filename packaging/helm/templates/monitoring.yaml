@@ -1,8 +1,8 @@
 {{- $name := include "meta.fullname" . }}
 {{- /* Each release is a job of its own, because some alerts aggregate over the job. */}}
 {{- $job := print .Release.Namespace "/" $name }}
-{{- $labels := merge (include "meta.labels" . | fromYaml) .Values.monitoring.labels }}
-{{- if .Values.monitoring.enabled }}
+{{- $labels := merge (include "meta.labels" . | fromYaml) ((.Values.monitoring).labels | default dict) }}
+{{- if (.Values.monitoring).enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
@@ -17,7 +17,7 @@ spec:
       scheme: {{ include "meta.scheme" . }}
       {{- if eq (include "meta.scheme" .) "https" }}
       tlsConfig:
-        serverName: {{ quote .Values.tls.domain }}
+        serverName: {{ include "meta.tlsDomain" . | quote }}
         ca:
           secret: {name: {{ quote .Values.tls.secretName }}, key: ca.crt}
       {{- end }}
@@ -31,9 +31,14 @@ kind: PrometheusRule
 metadata:
   name: {{ $name }}
   labels: {{ toJson $labels }}
-spec: {{- .Files.Get "files/rules.yml" | replace "job=\"databend-meta\"" (printf "job=%q" $job) | fromYaml | toYaml | nindent 2 }}
+{{- $rules := .Files.Get "files/rules.yml" | replace "job=\"databend-meta\"" (printf "job=%q" $job) | fromYaml }}
+{{- /* An absent series has no namespace that the alert could inherit. */}}
+{{- range (first $rules.groups).rules }}
+{{- if hasPrefix "absent(" .expr }}{{ $_ := set .labels "namespace" $.Release.Namespace }}{{ end }}
 {{- end }}
-{{- if .Values.monitoring.dashboard }}
+spec: {{- toYaml $rules | nindent 2 }}
+{{- end }}
+{{- if (.Values.monitoring).dashboard }}
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -5,7 +5,7 @@ metadata:
   name: {{ include "meta.fullname" . }}
   labels: {{- include "meta.labels" . | nindent 4 }}
 spec:
-  {{- if .Values.headless }}
+  {{- if include "meta.isOn" .Values.headless | eq "true" }}
   clusterIP: None
   {{- end }}
   publishNotReadyAddresses: true

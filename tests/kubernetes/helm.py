@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from collections.abc import Sequence
 
 from harness import PATIENCE_SECONDS, write
 
@@ -14,13 +15,12 @@ CHART = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "pa
 RELEASE, NAMESPACE = "prod", "warehouse"
 NAME = "prod-databend-meta"
 IMAGE = {"image": {"repository": "registry.example/metasrv", "tag": "1"}}
-MISSING = "helm is not on the PATH; `scripts/install-conda build/conda kubernetes-helm` installs it"
 CLOSED = {
     "auth": {"secretName": "logins", "users": [{"name": "query"}, {"name": "reader", "readOnly": True}]},
     "tls": {"secretName": "certificate"},
     "backup": {"url": "file:///archive/meta", "claimName": "shared", "keySecretName": "archive", "uploadInterval": "500ms"},
     "monitoring": {"enabled": True, "dashboard": True},
-    "resources": {"limits": {"memory": "600Mi", "cpu": "500m"}},
+    "resources": {"requests": {"memory": "600Mi"}, "limits": {"memory": "600Mi", "cpu": "500m"}},
 }
 
 # Python has no YAML parser, so a second chart converts the manifests to JSON.
@@ -31,10 +31,10 @@ TO_JSON = """
 """
 
 
-def require() -> None:
-    """Exits with status 77 if helm is missing; with METASRV_REQUIRE_HELM=1 that is a failure."""
-    if not shutil.which("helm"):
-        print(MISSING)
+def require(programs: Sequence[str] = ("helm",)) -> None:
+    """Exits with status 77 if a program is missing; with METASRV_REQUIRE_HELM=1 that is a failure."""
+    if missing := [program for program in programs if not shutil.which(program)]:
+        print(f"{', '.join(missing)}: not on the PATH; with micromamba, `scripts/test -L kubernetes` installs them")
         sys.exit(1 if os.environ.get("METASRV_REQUIRE_HELM") == "1" else 77)
 
 
@@ -49,7 +49,7 @@ def run(command: str, *arguments: str, values: dict | None = None) -> str:
 
 
 def render(values: dict) -> dict[tuple[str, str], dict]:
-    """(kind, name) -> manifest, hooks included."""
+    """(kind, name) -> manifest."""
     items = json.loads(render_json(json.dumps(values)))["items"]
     return {(item["kind"], item["metadata"]["name"]): item for item in items if item}
 

@@ -2,13 +2,22 @@
 
 import json
 import os
+import shutil
+import tempfile
 import tomllib
 import unittest
 
 import helm
-import pods
-from harness import read
+from harness import read, write
 from helm import CLOSED, NAME
+
+
+def pod_of(values):
+    return helm.render(values)["StatefulSet", NAME]["spec"]["template"]
+
+
+def config_of(values):
+    return tomllib.loads(pod_of(values)["metadata"]["annotations"]["databend-meta/config"])
 
 
 class Manifests(unittest.TestCase):
@@ -20,7 +29,7 @@ class Manifests(unittest.TestCase):
         for values, named in (({"replicaCount": 2}, "replicaCount"), ({"tls": {"secret": "a"}}, "secret"),
                               ({"backup": {"url": "file:///archive/meta"}}, "backup.claimName"),
                               ({"auth": {"secretName": "a", "users": [{"name": "b", "readOnly": True}]}}, "auth.users"),
-                              ({"fullnameOverride": "a" * 53}, "fullnameOverride"), ({"image": {"repository": "a"}}, "image.tag")):
+                              ({"fullnameOverride": "a" * 53}, "fullnameOverride"), ({"image": {"tag": "a"}}, "image.repository")):
             with self.subTest(named), self.assertRaisesRegex(ValueError, named):
                 helm.run("template", helm.CHART, values=values)
 
@@ -35,20 +44,18 @@ class Manifests(unittest.TestCase):
         self.assertEqual("None", helm.render({"takeover": True})["Service", NAME]["spec"]["clusterIP"])
         self.assertNotIn("clusterIP", helm.render({"headless": False})["Service", NAME]["spec"])
 
-    def test_a_takeover_replaces_upstreams_account_and_neither_updates_its_config_map_nor_runs_a_hook(self):
+    def test_a_takeover_replaces_upstreams_account_and_does_not_update_its_config_map(self):
         manifests = helm.render({"takeover": True})
         self.assertEqual("default", manifests["StatefulSet", NAME]["spec"]["template"]["spec"]["serviceAccountName"])
         self.assertNotIn(("ConfigMap", NAME), manifests)
-        self.assertNotIn("Job", {kind for kind, _ in manifests})
 
-    def test_services_budget_and_monitor_select_the_nodes_but_not_the_hook(self):
+    def test_services_budget_and_monitor_select_the_nodes(self):
         manifests = helm.render(CLOSED)
         budget = manifests["PodDisruptionBudget", NAME]["spec"]
-        self.assertEqual(1, budget["maxUnavailable"])
+        self.assertEqual((1, "AlwaysAllow"), (budget["maxUnavailable"], budget["unhealthyPodEvictionPolicy"]))
         for selector in (budget["selector"]["matchLabels"], manifests["PodMonitor", NAME]["spec"]["selector"]["matchLabels"],
                          manifests["Service", NAME]["spec"]["selector"], manifests["Service", f"{NAME}-client"]["spec"]["selector"]):
-            self.assertTrue(pods.selects(selector, manifests["StatefulSet", NAME]["spec"]["template"]))
-            self.assertFalse(pods.selects(selector, manifests["Job", f"{NAME}-shrink"]["spec"]["template"]))
+            self.assertLessEqual(selector.items(), pod_of(CLOSED)["metadata"]["labels"].items())
 
     def test_the_alerts_name_the_job_of_the_monitor(self):
         manifests = helm.render(CLOSED)
@@ -61,8 +68,34 @@ class Manifests(unittest.TestCase):
 
     def test_a_cpu_limit_below_one_core_turns_polling_off(self):
         for limit, polls in (("500m", False), (2, True)):
-            config = helm.render({"resources": {"limits": {"cpu": limit}}})["ConfigMap", f"{NAME}-config"]["data"]["databend-meta.toml"]
-            self.assertEqual(polls, tomllib.loads(config)["raft_config"]["busy_poll"])
+            self.assertEqual(polls, config_of({"resources": {"limits": {"cpu": limit}}})["raft_config"]["busy_poll"])
+
+    def test_a_numeric_tag_keeps_its_digits_and_labels_are_valid_for_any_tag(self):
+        self.assertEqual("a:20260101", pod_of({"image": {"repository": "a", "tag": 20260101}})["spec"]["containers"][0]["image"])
+        labels = helm.render({"image": {"repository": "a", "tag": "1@sha256:" + "0" * 64}})["StatefulSet", NAME]["metadata"]["labels"]
+        for value in labels.values():
+            self.assertRegex(value, r"\A\w([-.\w]{0,61}\w)?\Z")
+
+    def test_null_removes_any_optional_value_and_switches_no_protection_off(self):
+        optional = json.loads(read(os.path.join(helm.CHART, "values.schema.json")))["properties"].keys() - {"replicaCount", "image", "persistence"}
+        self.assertIn("stop_wait", config_of(dict.fromkeys(sorted(optional)))["raft_config"])
+        config = config_of({"auth": {"secretName": "a", "strict": None, "users": None},
+                            "tls": {"secretName": "b", "strict": None, "clients": None, "domain": None}})
+        self.assertEqual((True, False), (config["grpc_auth"]["strict"], config["api_tls_optional"]))
+
+    def test_an_account_for_a_role_and_further_containers_reach_the_pod(self):
+        values = {"serviceAccount": {"create": True, "annotations": {"role": "archive"}}, "extraContainers": [{"name": "proxy"}]}
+        self.assertEqual({"role": "archive"}, helm.render(values)["ServiceAccount", NAME]["metadata"]["annotations"])
+        spec = pod_of(values)["spec"]
+        self.assertEqual((NAME, ["databend-meta", "proxy"]), (spec["serviceAccountName"], [item["name"] for item in spec["containers"]]))
+
+    def test_a_copy_without_links_serves_as_a_dependency(self):
+        with tempfile.TemporaryDirectory() as parent:
+            shutil.copytree(helm.CHART, os.path.join(parent, "charts", "databend-meta"), symlinks=True)
+            dependency = {"name": "databend-meta", "version": "*", "alias": "meta", "condition": "meta.enabled"}
+            write(os.path.join(parent, "Chart.yaml"), json.dumps({"apiVersion": "v2", "name": "a", "version": "1.0.0", "dependencies": [dependency]}))
+            rendered = helm.run("template", "prod", parent, values={"meta": helm.IMAGE | CLOSED | {"enabled": True}})
+        self.assertIn("alert: MetaNoLeader", rendered)
 
 
 if __name__ == "__main__":
