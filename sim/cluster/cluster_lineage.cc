@@ -89,7 +89,8 @@ void Cluster::OnArrive(const io::Packet& packet) {
     pb::PeerMessage message;
     CHECK(message.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
     Branch* sender = histories_.Find(ClusterId(message.cluster_id()));
-    const bool is_unbound = Find(packet.to)->cluster() == ClusterId();
+    // A node that installs a snapshot has chosen its history, although its disk does not show it yet.
+    const bool is_unbound = Find(packet.to)->cluster() == ClusterId() && !Find(packet.to)->status().installing;
     if (is_unbound && NodeId(message.to()) == NodeOf(packet.to))
       histories_.Assign(packet.to, sender != nullptr ? *sender : histories_.main());
   }

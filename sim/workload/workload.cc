@@ -155,16 +155,18 @@ Oracle& Workload::EndWithoutAnswer(Oracle::Token token) { return histories_.End(
 void Workload::SendWrite(NodeId node, pb::Command command, Oracle::Token token, std::function<void(bool)> done) {
   if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, node, {}, token, QuestionStory(command));
   if (WriteOverApi(node, command, token, done)) return;
-  cluster_.Write(node, std::move(command), [this, node, token, done = std::move(done)](const node::Outcome& result) {
-    pending_.erase(token);
-    Branch& branch = histories_.OfWrite(token, node, histories_.Epoch(node));
-    // A leader with a rotten state answers from it; what is committed is right all the same.
-    histories_.End(token, branch).OnWriteDone(token, result, !branch.judges.EverRotten());
-    if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(result));
-    CountWrite(result);
-    LearnFrom(result);
-    done(result.ok());
-  });
+  const std::size_t epoch = histories_.Epoch(node);
+  cluster_.Write(node, std::move(command),
+                 [this, node, epoch, token, done = std::move(done)](const node::Outcome& result) {
+                   pending_.erase(token);
+                   Branch& branch = histories_.OfWrite(token, node, epoch);
+                   // A leader with a rotten state answers from it; what is committed is right all the same.
+                   histories_.End(token, branch).OnWriteDone(token, result, !branch.judges.EverRotten());
+                   if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(result));
+                   CountWrite(result);
+                   LearnFrom(result);
+                   done(result.ok());
+                 });
 }
 
 void Workload::SendRead(NodeId node, const ReadPlan& plan, std::function<void(bool)> done) {

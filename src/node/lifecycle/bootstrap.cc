@@ -51,6 +51,10 @@ std::optional<Endpoint> Lifecycle::FindVoterWithData(const ArchiveRead& read) co
     const Profile& profile = peer->answer->profile;
     if (profile.standing != Standing::kOutside || profile.last) return address;
   }
+  // The archive lags, so it may lack voters that were added since.
+  for (const Sighting& sighting : Sightings()) {
+    if (sighting.profile().last) return sighting.address;
+  }
   return std::nullopt;
 }
 

@@ -93,6 +93,7 @@ class Lifecycle {
   [[nodiscard]] bool AwaitsClaim() const;
   [[nodiscard]] bool IsOurs(const Profile& profile, const Raft& raft) const;
   [[nodiscard]] std::optional<Endpoint> FindOriginal(const View& view) const;
+  [[nodiscard]] bool HoldsFormerPlace(const Profile& other, const Raft& raft) const;
 
   // bootstrap.cc
   void Handle(const Bootstrapped&, const View& view);

@@ -158,11 +158,18 @@ std::optional<Endpoint> Lifecycle::FindOriginal(const View& view) const {
     const bool has_own_name =
         sighting.address == setup_.address && other.cluster != ClusterId() && other.cluster == cluster(view.raft);
     const bool has_own_id = other.directory == directory_.id && !std::holds_alternative<Serving>(state_);
-    const bool has_place = other.standing == Standing::kMember || other.standing == Standing::kUnknown ||
-                           other.directory == directory_.record.former;
-    if (has_own_name || has_own_id || (has_place && std::holds_alternative<Moved>(state_))) return sighting.address;
+    if (has_own_name || has_own_id || HoldsFormerPlace(other, view.raft)) return sighting.address;
   }
   return std::nullopt;
+}
+
+// Without a cluster id, only the address tells this node's original from the same node id in another cluster.
+bool Lifecycle::HoldsFormerPlace(const Profile& other, const Raft& raft) const {
+  const auto* moved = std::get_if<Moved>(&state_);
+  if (moved == nullptr) return false;
+  if (other.directory == directory_.record.former || other.standing == Standing::kUnknown) return true;
+  const bool may_be_foreign = cluster(raft) == ClusterId() && other.cluster != ClusterId();
+  return other.standing == Standing::kMember && (!may_be_foreign || other.address == moved->from);
 }
 
 // --- answering
