@@ -22,7 +22,7 @@ struct NodeStoresOptions {
   // A conversion of databend-meta's files begins or has succeeded; may be empty.
   std::function<void(bool is_running)> on_takeover;
   std::function<void()> on_single_append;  // as in SegmentLogOptions
-  std::function<void()> on_durable;    // as in StateOptions
+  std::function<void()> on_durable;        // as in StateOptions
 };
 
 // The data directory of a running node, with both stores open.

@@ -22,7 +22,7 @@ struct SegmentLogOptions {
   std::uint64_t segment_bytes = std::uint64_t{16} << 20U;  // larger writes get a file of their own
   std::size_t group_bytes_max = std::size_t{4} << 20U;     // what one write carries, unless one batch is larger
   std::function<void()> on_single_append;  // called on the loop when a write of one entry begins; may be empty
-  RecoveryOptions recovery{};                              // `on_loss` requires kRead
+  RecoveryOptions recovery{};              // `on_loss` requires kRead
   // Called on the reading thread when a cursor's read fails, before the process exits with status 1; may be empty.
   std::function<void(const Error&)> on_bad_read{};
 };
