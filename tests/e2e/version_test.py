@@ -47,7 +47,8 @@ class Identity(ClusterTest):
         environment = {"PATH": os.environ["PATH"], "GIT_COMMITTER_DATE": "2026-01-02T04:04:05+01:00"}
         commit = subprocess.check_output(["sh", "-ec", script], cwd=clone, env=environment, text=True)
         for tree in clone, clone / "archive":
-            self.assertEqual(["1.2.934-cpp.7", commit[:10], "2026-01-02T03:04:05Z"], re.findall(r'= "(.*)";', self.generated_for(tree)))
+            version, revision, time, _ = re.findall(r'= "(.*)";', self.generated_for(tree))
+            self.assertEqual(("1.2.934-cpp.7", commit[:10], "2026-01-02T03:04:05Z"), (version, revision, time))
 
 
 if __name__ == "__main__":
