@@ -78,9 +78,15 @@ class Release(unittest.TestCase):
         return {"METACTL_TLS_CA": certificates.file("ca.crt"), "METACTL_TLS_DOMAIN": "databend-meta",
                 "METACTL_USERNAME": "query", "METACTL_PASSWORD": "to write"}
 
+    def delete_pods(self, *ordinals):
+        """kubectl's own wait can hang when the StatefulSet creates a pod of the same name at once."""
+        pods = [self.pod(ordinal) for ordinal in ordinals]
+        self.kubectl("delete", "--wait=false", *(f"pod/{pod.name}" for pod in pods))
+        wait_for("the pods to end", lambda: not any(pod.thread.is_alive() for pod in pods))
+
     def lose_volumes(self, *ordinals):
         self.kubectl("delete", "--wait=false", *(f"pvc/data-{NAME}-{ordinal}" for ordinal in ordinals))
-        self.kubectl("delete", *(f"pod/{NAME}-{ordinal}" for ordinal in ordinals))
+        self.delete_pods(*ordinals)
 
     def make_leader(self, ordinal):
         def leads():

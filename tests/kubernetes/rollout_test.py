@@ -53,7 +53,7 @@ class Faults(Release):
 
     def upgrade_while_pod_0_has_no_machine(self):
         self.machine.unschedulable.add(f"{NAME}-0")
-        self.kubectl("delete", "pod", f"{NAME}-0")
+        self.delete_pods(0)
         old = self.pod(2)
         before = len(read(old.log))
         self.begin_upgrade({"logLevel": "Info"})
