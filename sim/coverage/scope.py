@@ -10,7 +10,7 @@ CORE = ("consensus/**", "node/**", "sm/**")
 OTHER = ("archive/**", "backup/**", "common", "ctl/backup", "ctl/files", "ctl/history", "ctl/sources",
          "io", "io/real", "io/real/directory", "io/real/log", "io/real/objects", "io/real/state",
          "net", "replay", "rpc", "server", "server/access", "server/admin", "server/api/**", "server/archive", "server/health",
-         "server/metrics", "server/peers", "server/ports", "server/top", "stores")
+         "server/metrics", "server/orchestration", "server/peers", "server/ports", "server/top", "stores")
 
 # Functions that only print a value or report a failed assertion.
 PRINTING = re.compile(r"\b(ToString|CheckFailed|CheckText|Print|Printer)\b|operator<<")
