@@ -90,6 +90,7 @@ void Cluster::OnSetAside(Machine& machine) {
   const Directory corrupt = machine.volume.directory;
   const bool was_in_main = histories_.InMain(machine.id);
   NoteEmptied(machine);
+  machine.volume.directory.is_moved = corrupt.is_moved;
   if (was_in_main) machine.set_aside = corrupt;
 }
 

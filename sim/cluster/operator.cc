@@ -175,7 +175,9 @@ node::NodeOptions Operator::Configure(NodeId machine) {
     FollowExchanges();
     const auto recorded = RecordedAddress(node);
     const bool is_new = cluster_.DirectoryOf(machine).health == Health::kEmpty;
-    if (recorded && is_new && IsMember(machine)) cluster_.machine(machine).MoveTo(*recorded);
+    const auto has_it = [&](NodeId other) { return cluster_.EndpointOf(other) == recorded; };
+    const bool is_free = recorded && std::ranges::none_of(cluster_.ids(), has_it);
+    if (is_free && is_new && IsMember(machine)) cluster_.machine(machine).MoveTo(*recorded);
   }
   node::NodeOptions options = options_.ToNodeOptions(node);
   options.raft_advertise = cluster_.EndpointOf(machine);

@@ -147,6 +147,13 @@ std::vector<std::string> Lifecycle::ImportErrors(const Raft& raft) const {
 std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining, const Raft& raft) const {
   std::vector<std::string> errors = ImportErrors(raft);
   for (const auto& [address, refusal] : joining.refusals) errors.push_back(refusal);
+  for (const Sighting& peer : Sightings()) {
+    const bool votes_elsewhere = peer.answer.recorded != Incarnation() && !peer.claims;
+    if (raft.log().last() || peer.profile().has_leader || !votes_elsewhere) continue;
+    errors.push_back("the cluster of " + ToString(peer.address) +
+                     " has no leader, and has this node as a voter at another address. Start the other members, or "
+                     "start this node at its former address");
+  }
   for (const Endpoint& address : setup_.join) {
     const Survey::Peer* peer = survey_.Find(address);
     if (peer != nullptr && !peer->error.empty()) errors.push_back(peer->error);

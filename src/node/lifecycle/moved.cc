@@ -89,7 +89,8 @@ void Lifecycle::WatchMembers(Moved& moved, const View& view) const {
   bool has_leader = false;
   for (const Sighting& sighting : Sightings()) {
     if (!IsOurs(sighting.profile(), view.raft)) continue;
-    has_leader |= sighting.profile().has_leader;
+    // An import never asks a leader that may be of another cluster, so it must not wait for one.
+    has_leader |= sighting.profile().has_leader && !EndangersImport(sighting, view.raft);
     moved.listens |= sighting.answer.recorded == directory_.id;
   }
   moved.listens |= OwnsFormerAddress();
