@@ -128,7 +128,10 @@ class Node::Impl final : public DriverListener {
   void OnReadReady(const ReadReady& read) override { requests.reads().OnReadReady(read); }
   void OnMembershipDone(const MembershipDone& done) override { requests.members().OnMembershipDone(done); }
   void OnTransferDone(const TransferDone& done) override { health.transfer().OnTransferDone(done); }
-  void OnLogWrite() override { health.disk().OnIssued(); }
+  void OnLogWrite(std::span<const Entry> appended) override {
+    health.disk().OnIssued();
+    for (const Entry& entry : appended) peers.addresses().OnAppended(entry);
+  }
   void OnLogWritten() override { health.disk().OnDone(); }
   [[nodiscard]] SpaceLevel CheckSpace() override { return health.space().Check(); }
   void OnCancelSnapshot(NodeId to) override { snapshots.sender().Cancel(to); }

@@ -9,6 +9,7 @@
 
 #include "common/check.h"
 #include "node/knobs.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::node {
 namespace {
@@ -432,6 +433,13 @@ std::optional<Decoded> Decode(std::string_view bytes) {
     out.body = std::move(*body);
   }
   return out;
+}
+
+pb::Command NodeCommandIn(const Entry& entry) {
+  pb::Command command;
+  const bool has_one = entry.kind == EntryKind::kNormal && sm::MayChangeNodes(*entry.payload) &&
+                       sm::ParseCommand(*entry.payload, command);
+  return has_one ? command : pb::Command();
 }
 
 std::optional<std::uint64_t> PeekTime(std::string_view command) {

@@ -117,6 +117,9 @@ struct Decoded {
 // Errors: none when the bytes are not a message that a node of this cluster can have sent.
 [[nodiscard]] std::optional<Decoded> Decode(std::string_view bytes);
 
+// Empty unless the entry adds or removes a node.
+[[nodiscard]] pb::Command NodeCommandIn(const Entry& entry);
+
 // The leader's time in a serialized pb::Command, without parsing the rest.
 [[nodiscard]] std::optional<std::uint64_t> PeekTime(std::string_view command);
 

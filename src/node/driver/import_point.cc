@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/wire.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
@@ -10,14 +11,6 @@
 namespace metasrv::node {
 
 namespace {
-
-// Empty unless the entry adds or removes a node.
-pb::Command NodeCommandIn(const Entry& entry) {
-  pb::Command command;
-  const bool has_one = entry.kind == EntryKind::kNormal && sm::MayChangeNodes(*entry.payload) &&
-                       sm::ParseCommand(*entry.payload, command);
-  return has_one ? command : pb::Command();
-}
 
 bool IsImportedRecord(const pb::Command& command, NodeId member) {
   const meta::CmdAddNode& add = command.add_node();

@@ -202,7 +202,7 @@ void RaftDriver::WriteCommittedWhenQuiet() {
   awaits_quiet_ = false;
   io::LogBatch batch;
   batch.committed = written_committed_ = stored_.committed;
-  listener_.OnLogWrite();
+  listener_.OnLogWrite({});
   context_.env.log_store.Write(std::move(batch), context_.lifetime.Guard([this](const auto& result) {
     if (stopped_) return;
     result ? listener_.OnLogWritten() : FailLog(result.error());
@@ -231,7 +231,7 @@ void RaftDriver::Store(Persist persist) {
 }
 
 void RaftDriver::Write(io::LogBatch batch, PersistSeq seq) {
-  listener_.OnLogWrite();
+  listener_.OnLogWrite(batch.append);
   context_.env.log_store.Write(std::move(batch),
                                context_.lifetime.Guard([this, seq, issued = context_.Now()](const auto& result) {
                                  OnStored(seq, issued, result);

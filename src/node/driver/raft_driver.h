@@ -58,7 +58,7 @@ class DriverListener {
   // Everything that was fed has been worked off.
   virtual void OnQuiet() = 0;
   // The log store was given a write; it has completed one, in order.
-  virtual void OnLogWrite() = 0;
+  virtual void OnLogWrite(std::span<const Entry> appended) = 0;
   virtual void OnLogWritten() = 0;
   // The disk failed; the driver has stopped.
   virtual void OnFatal(const Exit& exit) = 0;

@@ -23,7 +23,7 @@ struct JoinRequest {
 
 // What the leader knows about the requested node and address, besides its Raft state.
 struct JoinFacts {
-  std::optional<Endpoint> recorded;  // in the node table
+  std::optional<Endpoint> recorded;  // in the node table, or in an entry that is not applied yet
   std::optional<Endpoint> known;     // at which the node is reached now
   std::optional<NodeId> other_user;  // another node that is recorded or joining at the requested address
   bool table_is_current = false;     // the node table is as new as the membership

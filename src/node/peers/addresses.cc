@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "log.pb.h"
+#include "node/wire.h"
 #include "sm/read.h"
-#include "sm/row_codec.h"
 
 namespace metasrv::node {
 
@@ -26,15 +26,20 @@ void Addresses::Reload(const sm::Reader& state) {
 void Addresses::ReloadTable(const sm::Reader& state) { table_ = sm::ReadNodes(state); }
 
 void Addresses::Foresee(const Entry& entry) {
+  OnAppended(entry);
   foreseen_end_ = entry.id.index.Next();
-  pb::Command command;
-  if (entry.kind != EntryKind::kNormal || !sm::MayChangeNodes(*entry.payload)) return;
-  if (!sm::ParseCommand(*entry.payload, command)) return;
+  const pb::Command command = NodeCommandIn(entry);
   if (command.has_remove_node()) removals_[NodeId(command.remove_node().node_id())] = entry.id.index;
   if (!command.has_add_node()) return;
   const NodeId added(command.add_node().node_id());
   removals_.erase(added);
   Learn(added, EndpointOf(command.add_node().node()));
+}
+
+void Addresses::OnAppended(const Entry& entry) {
+  const pb::Command command = NodeCommandIn(entry);
+  const meta::CmdAddNode& add = command.add_node();
+  if (add.overriding()) overrides_[NodeId(add.node_id())] = {entry.id, EndpointOf(add.node())};
 }
 
 void Addresses::OnApplied(LogIndex index, const pb::Command& command, const sm::Reader& state) {
@@ -54,6 +59,15 @@ void Addresses::Learn(NodeId id, const Endpoint& endpoint) {
 std::optional<Endpoint> Addresses::Find(NodeId id) const {
   const auto found = endpoints_.find(id);
   return found == endpoints_.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::optional<Endpoint> Addresses::Recorded(NodeId id, const Log& log, LogIndex applied_end) const {
+  if (!table_.contains(id)) return std::nullopt;
+  if (const auto found = overrides_.find(id); found != overrides_.end()) {
+    const auto& [entry, address] = found->second;
+    if (entry.index >= applied_end && log.IdAt(entry.index) == entry) return address;
+  }
+  return EndpointOf(table_.at(id));
 }
 
 std::optional<NodeId> Addresses::OtherUserOf(const Endpoint& endpoint, NodeId id) const {

@@ -2,8 +2,10 @@
 
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "common/ids.h"
+#include "consensus/log.h"
 #include "consensus/types.h"
 #include "meta.pb.h"
 #include "peer.pb.h"
@@ -25,6 +27,7 @@ class Addresses {
   // Takes over what an entry of the stored log says about a member before it is applied. After a power cut the state
   // may be far behind its log, and without an address nobody could be asked for the vote that lets the log be applied.
   void Foresee(const Entry& entry);
+  void OnAppended(const Entry& entry);
 
   // `command` of the entry at `index` was applied and changed the node table in `state`. What was foreseen is no news:
   // members may have named a newer address since.
@@ -34,6 +37,9 @@ class Addresses {
   void Learn(NodeId id, const Endpoint& endpoint);
 
   [[nodiscard]] std::optional<Endpoint> Find(NodeId id) const;
+
+  // The address that the node table has for `id`, or will have once `log` is applied from `applied_end` on.
+  [[nodiscard]] std::optional<Endpoint> Recorded(NodeId id, const Log& log, LogIndex applied_end) const;
 
   // The replicated node table.
   [[nodiscard]] const std::map<NodeId, meta::Node>& table() const { return table_; }
@@ -47,7 +53,8 @@ class Addresses {
  private:
   std::map<NodeId, meta::Node> table_;
   std::map<NodeId, Endpoint> endpoints_;
-  std::map<NodeId, LogIndex> removals_;  // foreseen, with their entries
+  std::map<NodeId, LogIndex> removals_;                     // foreseen, with their entries
+  std::map<NodeId, std::pair<LogId, Endpoint>> overrides_;  // the last one appended for each node
   LogIndex foreseen_end_;
 };
 

@@ -102,11 +102,11 @@ void Members::StartReady() {
 // --- joining
 
 lifecycle::JoinFacts Members::FactsFor(const lifecycle::JoinRequest& join, bool table_is_current) const {
-  lifecycle::JoinFacts facts{.recorded = {},
+  // The leader of a pair applies nothing until it has replaced the other voter's directory, so its log decides.
+  lifecycle::JoinFacts facts{.recorded = addresses_.Recorded(join.node, driver_.raft().log(), driver_.applied_end()),
                              .known = addresses_.Find(join.node),
                              .other_user = addresses_.OtherUserOf(join.address, join.node),
                              .table_is_current = table_is_current};
-  if (addresses_.table().contains(join.node)) facts.recorded = EndpointOf(addresses_.table().at(join.node));
   for (const RequestPtr& other : requests_) {
     const bool joins = other->started && other->body.has_join() && NodeOf(other->body) != join.node;
     if (joins && EndpointOf(other->body.join()) == join.address) facts.other_user = NodeOf(other->body);
