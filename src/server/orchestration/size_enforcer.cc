@@ -40,7 +40,8 @@ void SizeEnforcer::Enforce(std::uint64_t size) {
          " are down. Only a quorum can remove them: go back to the former size, then shrink again");
   }
   const auto member = NextToRemove(size, membership, ReportsOf(health_.poller().answers()), unreachable);
-  member&& node_.raft().leads() ? Remove(*member, size) : ReadLater();
+  if (member && node_.raft().leads()) return Remove(*member, size);
+  ReadLater();
 }
 
 void SizeEnforcer::Remove(NodeId member, std::uint64_t size) {
