@@ -13,6 +13,11 @@ bool MayConfirmReads(const RaftCore& core) {
          core.quarantined() || core.space() == SpaceLevel::kCritical;
 }
 
+bool AnnouncesFork(std::string_view reply) {
+  pb::ForwardReply parsed;
+  return parsed.ParseFromArray(reply.data(), static_cast<int>(reply.size())) && parsed.process().has_fork();
+}
+
 }  // namespace
 
 const Log* Judges::LeaderLog(NodeId id, Term term) const {
@@ -25,7 +30,12 @@ const Log* Judges::LeaderLog(NodeId id, Term term) const {
 
 void Judges::OnLeave(const io::Packet& packet) {
   Watched& sender = At(packet.from);
-  if (packet.kind == io::PacketKind::kReply) --sender.open_calls;
+  if (packet.kind == io::PacketKind::kReply) {
+    --sender.open_calls;
+    if (sender.own_fork && !sender.disk.SurvivesCrash(*sender.own_fork) && AnnouncesFork(packet.bytes)) {
+      verdict_.Broken(kLeadDurable, Name(packet.from) + " announces a fork that a crash can take back");
+    }
+  }
   if (packet.kind != io::PacketKind::kMessage) return;
   CHECK(message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
   const bool is_forged = message_.cluster_id() == kForeignClusterId;  // what becomes of it is what is judged

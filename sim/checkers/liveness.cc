@@ -7,6 +7,7 @@
 
 #include "consensus/core.h"
 #include "sim/checkers/histories.h"
+#include "sim/checkers/log_size_check.h"
 #include "sim/checkers/status_check.h"
 
 namespace metasrv::sim {
@@ -177,12 +178,12 @@ void Liveness::AskForService(std::function<void()> on_asking) {
   on_asking_ = std::move(on_asking);
   served_writes_.clear();
   served_reads_.clear();
-  world_.Cancel(next_ask_);
   Ask();
 }
 
 void Liveness::Ask() {
-  if (Done() || verdict_.failed()) return;
+  next_ask_ = world_.After(kAskAgain, [this] { Ask(); });
+  if (Done()) return;
   on_asking_();
   for (const NodeId id : Core()) AskNode(id);
   for (const NodeSet& clone : Clones()) {
@@ -192,7 +193,6 @@ void Liveness::Ask() {
   for (const NodeId id : Alive()) {
     if (cluster_.Running(id)) operator_.RemovePhantom(id);
   }
-  next_ask_ = world_.After(kAskAgain, [this] { Ask(); });
 }
 
 void Liveness::AskNode(NodeId id) {
@@ -313,7 +313,22 @@ void Liveness::PerhapsDisturbFollower() {
   cluster_.network().CutBothWays(*leader, other);
 }
 
+// A node purges after a flush. Only a leader sends snapshots, which hold its log.
+void Liveness::JudgeLogSize(NodeId id) {
+  const node::NodeStatus status = cluster_.Find(id)->status();
+  LogBounds bounds;
+  if (options_.snapshot_pause_ms == 0 && !status.flushing) bounds.flush_at = options_.snapshot_logs;
+  const bool is_held =
+      options_.keep_for_peers_bytes > 0 || options_.archive != 0 || status.raft.role == RoleName::kLeader;
+  if (!is_held && status.flushed_rows > 0) bounds.flushed_max = options_.keep_logs;
+  const LogExtent log{cluster_.Find(id)->raft().log().begin(), EndOf(status.snapshot), EndOf(status.last_applied)};
+  CheckLogSize(id, log, bounds, verdict_);
+}
+
 void Liveness::EndQuiet() {
+  for (const NodeId id : Core()) {
+    if (cluster_.Running(id)) JudgeLogSize(id);
+  }
   if (cut_) cluster_.network().CutBothWays(cut_->first, cut_->second, false);
   if (const std::string now = Leadership(); now != leadership_) {
     verdict_.NotLive(kSettled,
@@ -322,6 +337,7 @@ void Liveness::EndQuiet() {
 }
 
 void Liveness::ReportMissing() {
+  world_.Cancel(next_ask_);
   const std::string missing = Missing();
   if (missing.empty()) return;
   std::string who;

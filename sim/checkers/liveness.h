@@ -43,7 +43,7 @@ class Liveness {
   // Asks for service anew; then Done tells whether all of it came. `on_asking` runs before each attempt.
   void AskForService(std::function<void()> on_asking);
   [[nodiscard]] bool Done() const;
-  // Fails the run for what is missing.
+  // Stops asking, and fails the run for what is missing.
   void ReportMissing();
 
   // Remembers who leads, then fails the run if that changed in between. Meanwhile one voter may lose its link with the
@@ -63,6 +63,7 @@ class Liveness {
   void Ask();
   void AskNode(NodeId node);
   void PerhapsDisturbFollower();
+  void JudgeLogSize(NodeId machine);
   // The machines that are connected, or will be.
   [[nodiscard]] NodeSet Alive() const;
   // The machines of the clones that have to serve, by clone.

@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "common/prng.h"
 #include "sim/checkers/histories.h"
+#include "sim/checkers/invariants/watch_silence.h"
 
 namespace metasrv::sim {
 namespace {
@@ -67,6 +68,7 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
     judged.flush = plan_.flush;
     judged.start = start.applied_end;
     judge_.emplace(std::move(judged), owner_.judges_.history(), owner_.verdict_);
+    PollSilence();
     if (!plan_.flush) return;
     flush_.emplace(std::move(start.state), plan_.spec.range);
     TakeSoon();
@@ -82,6 +84,7 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   }
   void End(node::WatchEnd reason) override {
     if (dropped_) return;
+    if (reason == node::WatchEnd::kOutOfTouch) silence_.OnEndedAsOutOfTouch(HasLeader());
     queue_.End(reason);
     // A node that dies ends its watches as one that stops, and nobody is there to hear it.
     graceful_ = reason != node::WatchEnd::kStopped || owner_.cluster_.Running(plan_.node);
@@ -101,6 +104,18 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   }
 
  private:
+  // Consensus has its own checkers, so it is taken at its word.
+  [[nodiscard]] bool HasLeader() const { return owner_.cluster_.Find(plan_.node)->raft().LeaderIsFresh(); }
+
+  void PollSilence() {
+    if (dropped_ || queue_.end() || !owner_.cluster_.Running(plan_.node)) return;
+    silence_.OnPoll(HasLeader());
+    io::SimMachine& machine = owner_.cluster_.machine(plan_.node);
+    const Duration election = Duration::Millis(static_cast<std::int64_t>(owner_.options_.election_max_ms));
+    machine.loop().RunAt(machine.clock().Now() + election / WatchSilence::kPollsPerElection,
+                         [self = shared_from_this()] { self->PollSilence(); });
+  }
+
   void TakeSoon() {
     if (std::exchange(taking_, true)) return;
     Duration pace;
@@ -165,6 +180,7 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   node::WatchQueue queue_;
   std::optional<node::WatchFlush> flush_;
   std::optional<WatchJudge> judge_;
+  WatchSilence silence_{plan_.node, owner_.verdict_};
   std::uint64_t takes_ = 0;
   bool taking_ = false;
   bool graceful_ = true;

@@ -66,7 +66,7 @@ void Compaction::OnFlushed(bool ok, std::optional<LogId> covers, const RowCounts
     durable_rows_ = rows;
   }
   Purge();
-  if (std::exchange(again_, false)) Trigger();
+  std::exchange(again_, false) ? Trigger() : TriggerWhenDue();
 }
 
 void Compaction::Purge() {
