@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,12 @@ namespace metasrv::sm {
 [[nodiscard]] std::optional<meta::SeqV> GetRecord(const Reader& state, std::string_view key, WallMillis now);
 // The same as a client gets it, without a value when there is no such record.
 [[nodiscard]] pb::StoredItem GetItem(const Reader& state, std::string key, WallMillis now);
+
+// The items of `keys`, in their order. Faster than GetItem for each if keys lie near each other, and leaves the cache
+// alone. None if their records exceed `bytes_max`.
+[[nodiscard]] std::optional<std::vector<pb::StoredItem>> GetItems(const Reader& state,
+                                                                  std::span<const std::string> keys, WallMillis now,
+                                                                  std::size_t bytes_max);
 
 // Walks the visible records whose key starts with `prefix`, or those with key <= k < key_end, in key order; holds one
 // row at a time.

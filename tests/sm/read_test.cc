@@ -96,6 +96,28 @@ TEST(StoredItem, ReadsAsTheRecordThatItHolds) {
   }
 }
 
+TEST(GetItems, AnswersEachKeyInTheGivenOrderLikeGetItem) {
+  const auto store = StoreWith("S=7; a#1=\"x\", b#2=\"\", k#5=\"v\"^T0+10");
+  std::vector<std::string> keys;
+  while (keys.size() < 100) keys.insert(keys.end(), {"k", "absent", "b", "a", "k"});
+  for (const WallMillis now : {WallMillis(kT0 + 10), WallMillis(kT0 + 11)}) {
+    const auto items = sm::GetItems(store, keys, now, 10'000);
+    ASSERT_TRUE(items.has_value());
+    ASSERT_EQ(items->size(), keys.size());
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      EXPECT_EQ((*items)[i].SerializeAsString(), sm::GetItem(store, keys[i], now).SerializeAsString());
+    }
+  }
+}
+
+TEST(GetItems, GivesUpWhenTheRecordsExceedTheLimit) {
+  const auto store = StoreWith("S=7; a#1=\"x\"");
+  const std::vector<std::string> keys = {"a", "a"};
+  const std::size_t bytes = 2 * sm::GetItem(store, "a", WallMillis(kT0)).value().size();
+  EXPECT_TRUE(sm::GetItems(store, keys, WallMillis(kT0), bytes).has_value());
+  EXPECT_FALSE(sm::GetItems(store, keys, WallMillis(kT0), bytes - 1).has_value());
+}
+
 TEST(ScalarReads, AnEmptyStateHasNothing) {
   const sm::MemStore store;
   EXPECT_FALSE(sm::ReadLastApplied(store).has_value());

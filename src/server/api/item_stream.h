@@ -28,7 +28,7 @@ void SendBatch(const ApiContext& context, net::ServerCall& call, CallId id, Item
 // Makes the messages of a long answer off the loop, a batch at a time. Lives on the loop, but for what `make` does.
 class BatchMaker {
  public:
-  // Adds the next message; false, and nothing was added, at the end. Runs off the loop, one at a time.
+  // Adds the next messages; false, and nothing was added, at the end. Runs off the loop, one at a time.
   using Make = std::move_only_function<bool(Batch& batch)>;
   using Done = std::move_only_function<void(Batch batch, bool is_last)>;
 

@@ -14,6 +14,10 @@ struct ApiKnobs {
   std::size_t uncounted_read_bytes = std::size_t{16} << 10U;
   // A read of more keys waits for all pending entries: comparing them would block the loop.
   std::size_t compared_keys_max = 4096;
+  // A multi-get looks up this many keys together, off the loop ...
+  std::size_t group_keys = 128;
+  // ... until the records of one group exceed this.
+  std::size_t group_bytes_max = std::size_t{512} << 10U;
   // What a peer takes as one message. A longer list can only be streamed.
   std::size_t json_list_bytes_max = std::size_t{32} << 20U;
   // A chunk ends early rather than come near the message limit; one longer line still goes alone.

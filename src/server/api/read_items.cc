@@ -1,7 +1,10 @@
 #include "server/api/read_items.h"
 
+#include <algorithm>
+#include <span>
 #include <utility>
 
+#include "net/messages.h"
 #include "sm/work_meter.h"
 
 namespace metasrv::server {
@@ -26,6 +29,7 @@ std::shared_ptr<const sm::Reader> UntilCancelled(std::shared_ptr<const sm::Reade
 }
 
 bool KeyItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
+  if (is_grouped_) return false;
   sm::WorkMeter meter = MeterFor(batch_bytes);
   const sm::MeteredReader rows(*state_, meter, sm::MeteredReader::Mode::kNonBlocking);
   // The reads behind one that would block only prefetch their rows.
@@ -40,7 +44,20 @@ bool KeyItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
 
 bool KeyItems::operator()(Batch& batch) {
   if (next_ == keys_.size()) return false;
-  batch.Add(sm::GetItem(*state_, std::move(keys_[next_++]), now_));
+  is_grouped_ = is_grouped_ && AddGroup(batch);
+  if (!is_grouped_) batch.Add(sm::GetItem(*state_, std::move(keys_[next_++]), now_));
+  return true;
+}
+
+bool KeyItems::AddGroup(Batch& batch) {
+  const auto group = std::span(keys_).subspan(next_, std::min(api_knobs.group_keys, keys_.size() - next_));
+  const auto items = sm::GetItems(*state_, group, now_, api_knobs.group_bytes_max);
+  if (!items) return false;
+  std::size_t bytes = batch.bytes.size();
+  for (const pb::StoredItem& item : *items) bytes += net::kMessageHead + item.ByteSizeLong();
+  batch.bytes.reserve(bytes);
+  for (const pb::StoredItem& item : *items) batch.Add(item);
+  next_ += group.size();
   return true;
 }
 

@@ -9,6 +9,7 @@
 
 #include "node/client_api.h"
 #include "server/api/item_stream.h"
+#include "server/api/knobs.h"
 #include "sm/read.h"
 
 namespace metasrv::server {
@@ -31,10 +32,13 @@ class KeyItems {
   bool operator()(Batch& batch);
 
  private:
+  [[nodiscard]] bool AddGroup(Batch& batch);
+
   std::shared_ptr<const sm::Snapshot> state_;
   WallMillis now_;
   std::vector<std::string> keys_;
   std::size_t next_ = 0;
+  bool is_grouped_ = keys_.size() > api_knobs.group_keys / 2;
 };
 
 // The records with a prefix.
