@@ -1,7 +1,9 @@
 #include "sm/key_order.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
+#include <cstring>
 #include <utility>
 
 namespace metasrv::sm {
@@ -16,22 +18,37 @@ struct Item {
 
 // Seven bytes, and then how many of them the key has: digits compare as their keys do.
 std::uint64_t DigitOf(std::string_view rest) {
-  std::uint64_t digit = 0;
-  for (std::size_t i = 0; i < kDigitBytes; ++i) {
-    digit = digit << 8U | (i < rest.size() ? static_cast<unsigned char>(rest[i]) : 0U);
+  static_assert(std::endian::native == std::endian::little);
+  std::uint64_t bytes = 0;
+  if (rest.size() >= sizeof(bytes)) {
+    std::memcpy(&bytes, rest.data(), sizeof(bytes));
+  } else {
+    rest.copy(reinterpret_cast<char*>(&bytes), rest.size());
   }
-  return digit << 8U | std::min(rest.size(), kDigitBytes);
+  return (std::byteswap(bytes) & ~std::uint64_t{0xFF}) | std::min(rest.size(), kDigitBytes);
+}
+
+// The length of the prefix that all keys of `group` share. They share `offset` bytes at least.
+std::size_t SharedBytes(std::span<const std::string_view> keys, std::span<const Item> group, std::size_t offset) {
+  std::string_view shared = keys[group.front().position].substr(offset);
+  for (const Item& item : group.subspan(1)) {
+    const std::string_view rest = keys[item.position].substr(offset);
+    if (!rest.starts_with(shared)) shared = {shared.begin(), std::ranges::mismatch(shared, rest).in1};
+  }
+  return offset + shared.size();
 }
 
 }  // namespace
 
-// Sorts by the first digit, then each group of equal digits by the next.
+// Sorts by the first digit in which keys differ, then each group of equal digits likewise.
 std::vector<std::size_t> AscendingOrder(std::span<const std::string_view> keys) {
   std::vector<Item> items(keys.size());
   for (std::size_t i = 0; i < keys.size(); ++i) items[i].position = i;
-  std::vector<std::pair<std::span<Item>, std::size_t>> groups{{items, 0}};
+  std::vector<std::pair<std::span<Item>, std::size_t>> groups;
+  if (!items.empty()) groups.emplace_back(items, 0);
   while (!groups.empty()) {
-    const auto [group, offset] = groups.back();
+    const std::span<Item> group = groups.back().first;
+    const std::size_t offset = SharedBytes(keys, group, groups.back().second);
     groups.pop_back();
     for (Item& item : group) item.digit = DigitOf(keys[item.position].substr(offset));
     if (!std::ranges::is_sorted(group, {}, &Item::digit)) std::ranges::stable_sort(group, {}, &Item::digit);

@@ -114,7 +114,8 @@ bool Machine::MarkQuarantined(const std::string& reason) {
 std::optional<std::vector<Applied>> Machine::Apply(std::span<const LogEntry> entries) {
   if (entries.empty()) return std::vector<Applied>();
   WorkMeter unlimited;
-  return Adopt(Draft(Run(store_, facts_, entries, unlimited)));
+  Scratch scratch;
+  return Adopt(Draft(Run(store_, facts_, entries, unlimited, scratch)));
 }
 
 std::optional<Machine::Draft> Machine::TryDraft(std::span<const LogEntry> entries, WorkLimit& budget) const {
@@ -124,7 +125,9 @@ std::optional<Machine::Draft> Machine::TryDraft(std::span<const LogEntry> entrie
 std::optional<Machine::Draft> Machine::TryDraft(const Reader& rows, std::span<const LogEntry> entries,
                                                 WorkLimit& budget) const {
   WorkMeter meter(budget);
-  Outcome outcome = Run(MeteredReader(rows, meter, MeteredReader::Mode::kNonBlocking), facts_, entries, meter);
+  const MeteredReader metered(rows, meter, MeteredReader::Mode::kNonBlocking);
+  Scratch scratch;
+  Outcome outcome = Run(metered, facts_, entries, meter, scratch);
   budget = meter.LeftOf(budget);
   if (!meter.is_complete()) return std::nullopt;
   return Draft(std::move(outcome));
@@ -141,8 +144,11 @@ void Machine::Draft::Apply(std::span<const LogEntry> entries, WorkLimit limit, c
   const LogEntry& first = entries.front();
   while (!entries.empty()) {
     WorkMeter meter(limit, &cancelled);
-    Outcome outcome = Run(MeteredReader(*view_, meter, MeteredReader::Mode::kBlocking), outcome_.facts, entries, meter);
+    const MeteredReader rows(*view_, meter, MeteredReader::Mode::kBlocking);
+    const auto scratch = std::make_shared<Scratch>();
+    Outcome outcome = Run(rows, outcome_.facts, entries, meter, *scratch);
     if (meter.is_complete()) {
+      scratch_ = scratch;
       outcome_ = std::move(outcome);
       bulk_write_.reset();
       break;
@@ -156,7 +162,7 @@ void Machine::Draft::Apply(std::span<const LogEntry> entries, WorkLimit limit, c
 void Machine::Draft::ApplyInBulk(const LogEntry& entry, WorkLimit limit, const std::atomic<bool>& cancelled) {
   WorkMeter meter({}, &cancelled);
   BulkEntry bulk(view_, *bulk_write_, limit, meter);
-  outcome_ = Run(bulk.survivors(), outcome_.facts, {&entry, 1}, meter, &bulk);
+  outcome_ = Run(bulk.survivors(), outcome_.facts, {&entry, 1}, meter, *std::make_unique<Scratch>(), &bulk);
   if (!meter.is_complete()) return;
   outcome_.applied.front().bulk_changes = bulk.log();
   if (auto small = bulk.Finish(std::exchange(outcome_.changes, {}))) {
@@ -173,15 +179,14 @@ std::optional<std::vector<Applied>> Machine::Adopt(Draft draft) {
 }
 
 Machine::Outcome Machine::Run(const Reader& stored, const Facts& facts, std::span<const LogEntry> entries,
-                              WorkMeter& meter, BulkEntry* bulk) {
+                              WorkMeter& meter, Scratch& scratch, BulkEntry* bulk) {
   Outcome outcome{facts};
   outcome.applied.reserve(entries.size());
   const std::uint64_t floor_ms = facts.row_counts.expiries == 0 ? UINT64_MAX : facts.expire_floor_ms;
-  Overlay state(stored, meter, facts.last_seq, floor_ms, bulk);
-  pb::Command command;  // keeps its memory between entries
+  Overlay& state = scratch.state.emplace(stored, meter, facts.last_seq, floor_ms, bulk);
   for (const LogEntry& entry : entries) {
     meter.Charge(1, 0);
-    Applied applied = RunEntry(state, outcome.facts, entry, command);
+    Applied applied = RunEntry(state, outcome.facts, entry, scratch.command);
     if (meter.is_exhausted()) return outcome;
     outcome.applied.push_back(std::move(applied));
   }

@@ -103,9 +103,14 @@ class Machine {
     std::vector<Applied> applied = {};
     WriteBatch changes = {};
   };
+  // What an attempt needs only while it runs.
+  struct Scratch {
+    std::optional<Overlay> state;
+    pb::Command command;  // keeps its memory between entries
+  };
   // `facts` are those of `stored`. `bulk`: see Overlay.
   [[nodiscard]] static Outcome Run(const Reader& stored, const Facts& facts, std::span<const LogEntry> entries,
-                                   WorkMeter& meter, BulkEntry* bulk = nullptr);
+                                   WorkMeter& meter, Scratch& scratch, BulkEntry* bulk = nullptr);
   [[nodiscard]] static Applied RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, pb::Command& buffer);
   [[nodiscard]] static WriteBatch TakeRows(Overlay& state, const Facts& before, Facts& facts);
 
@@ -124,6 +129,9 @@ class Machine::Draft {
   // What Adopt writes. A write-back cache takes its rows out.
   [[nodiscard]] WriteBatch& changes() { return outcome_.changes; }
 
+  // The working memory of Apply. Freeing that of a large entry takes milliseconds, for which no reply should wait.
+  [[nodiscard]] std::shared_ptr<const void> TakeScratch() { return std::move(scratch_); }
+
   // Its rows are in a BulkWrite. Commit makes them visible, so `done` must adopt the draft.
   [[nodiscard]] bool needs_commit() const { return bulk_write_ != nullptr; }
   // See BulkWrite::Commit. The draft must live until `done` runs.
@@ -137,6 +145,7 @@ class Machine::Draft {
   Outcome outcome_;
   std::shared_ptr<const Snapshot> view_;  // let go as soon as it was read
   std::unique_ptr<BulkWrite> bulk_write_;
+  std::shared_ptr<const void> scratch_;
 };
 
 }  // namespace metasrv::sm

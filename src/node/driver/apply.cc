@@ -199,6 +199,7 @@ void RaftDriver::DropUnapplied() {
 
 // Entries that the draft had no room for wait again.
 void RaftDriver::Report(Batch& batch) {
+  if (auto scratch = batch.draft->TakeScratch()) context_.Discard(std::move(scratch));
   auto applied = machine_.Adopt(*std::move(batch.draft));
   if (!applied) return Fail({ExitReason::kStateFailed, "state store: a write failed"});
   const auto rest = std::span(batch.entries).subspan(applied->size());
