@@ -203,7 +203,7 @@ def cpu_seconds(*pids: int) -> float:
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
-def wait_until_idle(side: Ours) -> None:
+def wait_until_idle(side: Ours | Etcd | Upstream) -> None:
     """Waits for the compactions that follow a fill. Those that reclaim space begin up to 8 s after it."""
 
     def is_idle() -> bool:
