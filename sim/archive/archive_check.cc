@@ -136,17 +136,17 @@ void ArchiveCheck::OnRollback() {
     if (mirror_ && !names_.objects().contains(name)) mirror_->Put(name, object.bytes);
     if (!content_hashes_.emplace(name, Hash64(object.bytes)).second) continue;
     NoteEnd(name);
-    if (const auto log = archive::ParseLogName(name)) NoteAbandonedBlanks(*log);
+    if (const auto log = archive::ParseLogName(name)) NoteAbandonedEntries(*log);
     if (const auto history = archive::ParseHistory(name)) abandoned_[*history] = ArchivedEnd(*history);
   }
   names_.Load(std::move(names));
 }
 
-void ArchiveCheck::NoteAbandonedBlanks(const archive::LogObject& log) {
+void ArchiveCheck::NoteAbandonedEntries(const archive::LogObject& log) {
   const auto content = archive::ReadLog(BucketOf(*store_, log.history), log);
   if (!content) return verdict_.Broken(kArchivedIsCommitted, content.error().detail);
   for (const auto& [entry, time] : content->entries) {
-    if (entry.kind == EntryKind::kBlank) abandoned_blanks_.insert(entry.id);
+    if (entry.kind == EntryKind::kBlank || expects_damage_) abandoned_entries_.insert(entry.id);
   }
 }
 
@@ -164,7 +164,7 @@ void ArchiveCheck::CheckLogObject(const archive::LogObject& log) {
   if (!content) return verdict_.Broken(kArchivedIsCommitted, content.error().detail);
   for (const auto& [entry, time] : content->entries) {
     const LogIndex index = entry.id.index;
-    if (log.tier == archive::Tier::kMerged && abandoned_blanks_.contains(entry.id)) continue;
+    if (log.tier == archive::Tier::kMerged && abandoned_entries_.contains(entry.id)) continue;
     if (index >= std::min(judges.committed_end(), judges.history().end()) ||
         judges.history().At(index).id != entry.id) {
       return verdict_.Broken(kArchivedIsCommitted, ToString(entry.id) + " in " + NameOf(log));

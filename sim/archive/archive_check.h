@@ -84,7 +84,7 @@ class ArchiveCheck {
  private:
   void OnPut(const std::string& name, std::string_view bytes);
   void NoteEnd(const std::string& name);
-  void NoteAbandonedBlanks(const archive::LogObject& log);
+  void NoteAbandonedEntries(const archive::LogObject& log);
   void CheckOrigin(const archive::Origin& origin);
   void CheckLogObject(const archive::LogObject& log);
   void CheckReason(const archive::HistoryId& history);
@@ -116,8 +116,9 @@ class ArchiveCheck {
   // Histories that the rollback has left with entries of which the checkers know nothing, with their ends. A leader
   // that continues one vouches for it.
   std::map<archive::HistoryId, LogIndex> abandoned_;
-  // Their blank entries, which may name another leader of the same term than the present log. A merge copies them.
-  std::set<LogId> abandoned_blanks_;
+  // Their entries that a leader cannot tell from its own log: blank ones, and those of objects that listings omit. A
+  // merge copies them.
+  std::set<LogId> abandoned_entries_;
   // The names in the bucket, but for the deletions that are not checked yet.
   io::SimBucket names_;
   const std::unique_ptr<io::ObjectStore> names_store_ = names_.Connect();
