@@ -189,8 +189,9 @@ Membership RaftCore::WithIdentity(Membership next) {
     if (disk != Incarnation()) identity.Record(id, disk);
   }
   if (identity.fork) {
-    const auto is_promoted = [&](const FormerAddress& at) { return next.IsVoter(at.node) && !now.IsVoter(at.node); };
-    std::erase_if(identity.fork->former, is_promoted);
+    // A node that is promoted or removed is not left behind, also for the next fork.
+    const auto is_settled = [&](const FormerAddress& at) { return next.IsVoter(at.node) != now.IsVoter(at.node); };
+    std::erase_if(identity.fork->former, is_settled);
   }
   CHECK(now.identity.cluster == ClusterId() || identity.cluster == now.identity.cluster);
   CHECK_LE(identity.disks.size(), next.Voters().size());

@@ -267,6 +267,24 @@ TEST(MovedMajority, KeepsNoPlaceForANodeWhoseRemovalItHasNotAppliedYet) {
   EXPECT_EQ(std::ranges::count(fork->former, NodeId(3), &FormerAddress::node), 0);
 }
 
+TEST(MovedMajority, KeepsNoPlaceForOneOfItsVotersAfterItsRemoval) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  StopAndCopy(world, 3);
+  StartAll(world, {11, 12});
+  const auto places_of_2 = [&] {
+    const Fork fork = world.node(11).status().raft.membership.identity.fork.value();
+    return std::ranges::count(fork.former, NodeId(2), &FormerAddress::node);
+  };
+  ASSERT_TRUE(world.node(11).status().raft.role == RoleName::kLeader);
+  ASSERT_EQ(places_of_2(), 1);
+  pb::ForwardRequest leave;
+  leave.set_hops(1);
+  leave.mutable_leave()->set_node_id(2);
+  ASSERT_EQ(world.Ask(11, leave).error(), pb::FORWARD_OK);
+  EXPECT_EQ(places_of_2(), 0);
+}
+
 TEST(MovedMajority, KeepsAWriteThatOnlyOneOfItsDirectoriesHas) {
   NodeWorld world;
   GrowWithData(world, 3);
