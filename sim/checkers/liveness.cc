@@ -313,13 +313,13 @@ void Liveness::PerhapsDisturbFollower() {
   cluster_.network().CutBothWays(*leader, other);
 }
 
-// A node purges after a flush. Only a leader sends snapshots, which hold its log.
+// A node purges after a flush. A snapshot that it has sent holds its log for a while.
 void Liveness::JudgeLogSize(NodeId id) {
   const node::NodeStatus status = cluster_.Find(id)->status();
   LogBounds bounds;
   if (options_.snapshot_pause_ms == 0 && !status.flushing) bounds.flush_at = options_.snapshot_logs;
-  const bool is_held =
-      options_.keep_for_peers_bytes > 0 || options_.archive != 0 || status.raft.role == RoleName::kLeader;
+  const bool has_sent = cluster_.EventsOf(id).contains(TraceKind::kSnapshotSendStarted);
+  const bool is_held = options_.keep_for_peers_bytes > 0 || options_.archive != 0 || has_sent;
   if (!is_held && status.flushed_rows > 0) bounds.flushed_max = options_.keep_logs;
   const LogExtent log{cluster_.Find(id)->raft().log().begin(), EndOf(status.snapshot), EndOf(status.last_applied)};
   CheckLogSize(id, log, bounds, verdict_);
