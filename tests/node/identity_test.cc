@@ -92,6 +92,20 @@ TEST(EmptiedVoter, OfAPairCountsAgainInOneStep) {
   EXPECT_EQ(world.node(1).status().raft.membership.identity.Recorded(NodeId(2)), DiskOf(world, 2));
 }
 
+TEST(EmptiedVoter, OfAPairAtAnotherAddressSaysThatItNeedsItsFormerOne) {
+  NodeWorld world;
+  world.GrowTo(2);
+  world.Crash(2);
+  world.loop.RunFor(Duration::Seconds(5));
+  Machine& machine = world.Add(12);
+  machine.options.raft.id = NodeId(2);
+  machine.options.join = {world[1].endpoint};
+  world.Start(12);
+  ASSERT_TRUE(world.RunUntil([&] { return machine.started.has_value(); }, Duration::Seconds(200)));
+  ASSERT_FALSE(machine.started->has_value());
+  EXPECT_TRUE(machine.started->error().contains("start this node at its former address")) << machine.started->error();
+}
+
 TEST(EmptiedVoter, AtAnotherAddressIsRefusedAndTheVoterStays) {
   NodeWorld world;
   world.GrowTo(2);

@@ -347,16 +347,6 @@ TEST(MovedPair, RefillsAMemberThatLosesItsVolumeAfterwards) {
   EXPECT_EQ(world.Get(12, "k"), "v");
 }
 
-TEST(EmptyVoterOfAPair, SaysThatItNeedsItsFormerAddress) {
-  NodeWorld world;
-  GrowWithData(world, 2);
-  world.Crash(2);
-  world.loop.RunFor(Duration::Seconds(5));
-  world.Add(12).options.raft.id = NodeId(2);
-  world[12].options.join = {world[1].endpoint};
-  EXPECT_TRUE(StartCopy(world, 2).contains("start this node at its former address"));
-}
-
 TEST(MovedCopy, SendsNoRaftMessageBeforeALeaderIsToCountIt) {
   NodeWorld world;
   GrowWithData(world, 3);
