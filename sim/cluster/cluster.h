@@ -105,6 +105,8 @@ class Cluster : private io::NetworkObserver {
   void ImportOwnExport(NodeId id, const std::vector<std::string>& backup);
   // All directories are lost, and the end of the archive has `records`. Before the first Start.
   void ExpectRestore(std::map<std::string, meta::SeqV> records) { archived_records_ = std::move(records); }
+  // The empty directory has heard of a leader, but has got no entry. Before the first Start.
+  void LeaveTerm(NodeId id, Term term);
   // Gives what is durable on `id` to a new machine at a new address, which is down. Returns that machine.
   NodeId Copy(NodeId id);
   // The machine is switched off for good, and leaves ids().

@@ -60,6 +60,16 @@ void Cluster::Import(Machine& machine) {
   machine.storage->Import(disk);
 }
 
+void Cluster::LeaveTerm(NodeId id, Term term) {
+  DiskImage disk;
+  disk.log.node_id = id;
+  disk.log.hard_state = {.term = term};
+  disk.log.incarnation = MakeIncarnation(MixHash(options_.seed, id.value()), true);
+  disk.log.record = {.home = EndpointOf(id)};
+  At(id).volume.directory.ids.push_back(*disk.log.incarnation);
+  storage(id).Import(disk);
+}
+
 void Cluster::Freeze(Volume& volume) {
   if (!volume.frozen_end) volume.frozen_end = histories_.main().judges.committed_end();
 }

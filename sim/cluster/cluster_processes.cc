@@ -202,7 +202,7 @@ void Cluster::EndProcess(Machine& machine) {
   NoteEmptied(machine);
   machine.storage->Discard();
   node::NodeOptions options = supervisor_->Configure(id);
-  options.single = false;
+  options.single = options.bootstrap_if_empty = false;
   options.join = {failure->join.value()};
   Launch(machine, std::move(options));
 }

@@ -187,6 +187,11 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   const bool is_neighbour = cluster_.IsNeighbour(machine) && !IsMember(machine);
   options.single = is_neighbour ? groups_.at(machine).front() == machine : member.has_single;
   if (!options.single && (is_neighbour || !StaysOutside(member))) options.join = JoinOf(machine);
+  if (options.single && !is_neighbour && options_.bootstrap_if_empty != 0) {
+    options.join = JoinOf(machine);
+    options.bootstrap_if_empty = !options.join.empty();
+    options.single = options.join.empty();
+  }
   if (IsMember(machine)) {
     member.join = options.join;
     member.started_at = world_.now();

@@ -36,6 +36,8 @@ constexpr Duration kBackupRetry = Duration::Millis(20);
 constexpr Duration kBackupTimeout = Duration::Seconds(3);
 constexpr int kBackupAttempts = 200;
 constexpr io::DrawKind kRestoreCrash("restore.crash");
+constexpr io::DrawKind kLostTerm("restore.lost_term");
+constexpr std::uint32_t kLostTermPpm = 600'000;
 constexpr io::DrawKind kBackupFrom("restore.from");
 
 // What the machines start with, if not with empty disks.
@@ -135,7 +137,14 @@ RunResult Experiment::GoAfterLoss(const LostCluster& lost) {
   cluster_.archive().bucket().Load(lost.bucket);
   cluster_.archive().check().OnRollback();
   if (lost.records) cluster_.ExpectRestore(*lost.records);
-  for (const NodeId id : cluster_.ids()) cluster_.Start(id);
+  for (const NodeId id : cluster_.ids()) {
+    // With `single` and nothing to restore, a term rightly forbids the bootstrap.
+    const bool may_have_term = options_.lost_term != 0 && (lost.records || options_.bootstrap_if_empty != 0);
+    if (may_have_term && world_.draws().Chance(kLostTerm, io::ActorOf(id), kLostTermPpm)) {
+      cluster_.LeaveTerm(id, Term(options_.lost_term));
+    }
+    cluster_.Start(id);
+  }
   // The power may fail at any step of the restore.
   const Duration restore_span = Millis(6 * options_.archive_upload_ms);
   RunFor(
@@ -275,7 +284,7 @@ bool Experiment::AllReady() const {
 void Experiment::Form() {
   cluster_.Start(cluster_.ids().front());
   // After an import nobody can lead alone.
-  if (options_.import_like == 0 && !restored_ && options_.join_under_faults < 2) {
+  if (options_.import_like == 0 && !restored_ && options_.join_under_faults < 2 && options_.bootstrap_if_empty == 0) {
     RunUntil(world_.now() + kFormingMax, [this] { return cluster_.Ready(NodeId(1)); });
   }
   for (const NodeId id : cluster_.ids()) {

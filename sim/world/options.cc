@@ -29,6 +29,8 @@ constexpr std::array kFields = {
     FIELD(restore_nodes),
     FIELD(rollback),
     FIELD(if_empty),
+    FIELD(lost_term),
+    FIELD(bootstrap_if_empty),
     FIELD(heartbeat_ms),
     FIELD(election_min_ms),
     FIELD(election_max_ms),

@@ -330,6 +330,10 @@ void PerhapsLoseAllVolumes(OptionDraws& draw, RunOptions& o) {
   if (o.archive == 0 || o.restore != 0 || o.rollback != 0) return;
   o.if_empty = draw.Maybe("if_empty", 150'000, 1, 2);
   if (o.if_empty == 0) return;
+  if (o.nodes > 1) {
+    o.lost_term = draw.Maybe("lost_term", 500'000, 1, 5);
+    o.bootstrap_if_empty = draw.Maybe("bootstrap_if_empty", 500'000, 1, 1);
+  }
   o.import_like = o.shared_terms = o.join_under_faults = 0;
   o.archive_keys = std::min<std::uint64_t>(o.archive_keys, 1);  // the first node must be able to read all objects
 }

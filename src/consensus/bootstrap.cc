@@ -8,7 +8,7 @@
 namespace metasrv {
 
 void RaftCore::Handle(const Bootstrap& bootstrap) {
-  if (log_.last() || hard_state_.term != Term(0) || !CanLead()) return;
+  if (log_.last() || !CanLead()) return;
   CHECK(bootstrap.cluster != ClusterId());
   Membership membership = UniformMembership({options_.id});
   membership.identity = {.cluster = bootstrap.cluster, .disks = {{options_.id, disk_.name()}}};

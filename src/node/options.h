@@ -34,6 +34,7 @@ struct NodeOptions {
   std::optional<std::string> raft_tls_advertise;  // host:port of the second raft port, published to peers
   bool single = false;                            // bootstrap a one-node cluster when the disk is empty
   std::vector<Endpoint> join;                     // members to ask for admission, in order
+  bool bootstrap_if_empty = false;                // as `single`, but only if all nodes of `join` are empty too
   std::vector<Endpoint> former_voters;            // of a corrupt directory: joined only if they list this node
   bool learner = false;                           // join as a non-voting member
   Duration wait_leader_timeout = Duration::Seconds(180);

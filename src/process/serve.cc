@@ -242,7 +242,7 @@ int Serve(server::Config config) {
     if (!failure->restarts()) return kFailure;
     if (failure->reason != ExitReason::kDiscard) continue;
     config.raft.id = failure->node.value();
-    config.raft.single = false;
+    config.raft.single = config.raft.bootstrap_if_empty = false;
     config.raft.join = {ToString(failure->join.value())};
   }
   return ReportShutdown(process);

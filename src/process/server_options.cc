@@ -49,6 +49,7 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
   options.join = ToEndpoints(server::JoinOthers(config));
   options.bootstrap_delay = node::kBootstrapDelay;
   options.admin_address = server::AdminAddressForTools(config);
+  options.bootstrap_if_empty = raft.bootstrap_if_empty;
   options.learner = raft.learner;
   options.wait_leader_timeout = Millis(raft.wait_leader_timeout);
   options.snapshot_logs_since_last = std::max<std::uint64_t>(raft.snapshot_logs_since_last, 1);

@@ -228,7 +228,7 @@ node::NodeOptions Server::Impl::NodeOptions() const {
   node::NodeOptions options = options_.node;
   if (const stores::RepairRecord& repair = stores_->directory.repair(); repair.is_refilling()) {
     options.raft.id = repair.node.value();
-    options.single = false;
+    options.single = options.bootstrap_if_empty = false;
     options.former_voters = repair.voters;
   }
   return options;
@@ -301,7 +301,8 @@ void Server::Impl::StartNode() {
   ports_.Accept(PortName::kRaftTls, grpc_->RaftSessions());
   grpc_->top().Start();
   peers_->Start();
-  if (NodeOptions().single && !node_->status().raft.last) join_ = Join::kMayBootstrap;
+  const node::NodeOptions options = NodeOptions();
+  if ((options.single || options.bootstrap_if_empty) && !node_->status().raft.last) join_ = Join::kMayBootstrap;
   node_->Start();
   if (archive_) archive_->Start();
   if (options_.has_declared_size) size_enforcer_.emplace(platform_, *node_, health_);

@@ -79,6 +79,23 @@ class EmptyCluster(LineageTest):
         self.archive("new")
         self.assertEqual(2, len(archives.histories_of(self.url)))
 
+    def test_with_restore_it_has_all_data_although_the_leader_outlived_the_other_volumes(self):
+        leader = self.start_cluster(3, if_empty="restore")
+        self.assertEqual(0, metactl("transfer-leader", "--to", "3", "--admin-api-address", f"127.0.0.1:{leader.admin}").returncode)
+        *emptied, leader = self.nodes
+        self.archive("late")
+        self.lose(*emptied)
+        for node in emptied:
+            node.start()
+        for node in emptied:
+            wait_for("the leader's term", lambda: re.search("CurrentTerm: [1-9]", node.ctl("status").stdout))
+        self.lose(leader)
+        emptied[0].kill()
+        for node in (emptied[0], leader):
+            node.start()
+        for node in self.nodes:
+            self.assertEqual(b"v", node.wait_ready().get("late"))
+
     def test_with_restore_it_does_not_choose_between_a_trial_and_its_original(self):
         node = self.start_cluster(1, if_empty="restore")
         point = archives.end_of(self.url)

@@ -48,7 +48,7 @@ class LostVolumes(Release):
         write(key, "5a" * 32)
         source = ("--from", os.path.join(self.machine.claim("shared"), "meta"), "--key-file", key)
         self.wait_for_archive(source)
-        self.lose_volumes(0, 1, 2)
+        self.lose_all_volumes_with_the_leaders_last()
         self.expect_members(3)
         self.wait_for_archive(source)
         self.restore_by_hand(source)
@@ -64,6 +64,13 @@ class LostVolumes(Release):
         self.assertFalse(self.pod(0).is_ready(), "pod 0 serves an empty cluster of its own")
         self.machine.resolves = True
         self.expect_members(3)
+
+    def lose_all_volumes_with_the_leaders_last(self):
+        self.make_leader(2)
+        self.lose_volumes(0, 1)
+        for ordinal in (0, 1):
+            wait_for("the leader's term", lambda: self.status(ordinal).get("current_term"))
+        self.lose_volumes(2)
 
     def restore_by_hand(self, source):
         self.kubectl("scale", "statefulset", NAME, "--replicas=0")

@@ -184,6 +184,7 @@ TEST(Validation, WhatToDoFollowsOnALineOfItsOwn) {
        {Row{{"--single", "--log-file-format", "xml"}, {"`log.file.format` (flag --log-file-format)", "write json"}},
         Row{{"--raft-dir", "d"}, {"`d`, `raft_dir` (flag --raft-dir), holds no data", "mount", "set `single`"}},
         Row{{"--single", "--join", "a:1"}, {"both are: `single` (flag --single) and `join` (flag --join)"}},
+        Row{{"--single", "--bootstrap-if-empty"}, {"(flag --bootstrap-if-empty)", "name all other nodes"}},
         Row{{"--join", "127.0.0.1:28004"}, {"`join` (flag --join)", "name other nodes"}}}) {
     const Config config = Load(row.arguments);
     auto done = ValidateLogFormats(config);

@@ -19,7 +19,6 @@ ports:
   - {name: grpc, containerPort: 9191}
   - {name: admin, containerPort: 28002}
   - {name: raft, containerPort: 28004}
-# With an empty volume, pod 0 waits for the other pods before it starts its node.
 startupProbe:
   httpGet: {path: /v1/health, port: admin, scheme: {{ $scheme }}}
   periodSeconds: 2

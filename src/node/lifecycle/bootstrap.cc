@@ -1,4 +1,5 @@
-// An empty node with `single`: the first node of a new cluster, or a member that has lost its volume.
+// An empty node with `single` or `bootstrap_if_empty`: the first node of a new cluster, or a member that has lost its
+// volume.
 #include <algorithm>
 #include <utility>
 
@@ -6,17 +7,32 @@
 #include "node/lifecycle/lifecycle.h"
 
 namespace metasrv::lifecycle {
+namespace {
+
+bool IsEmpty(const Profile& profile) { return profile.standing == Standing::kOutside && !profile.last; }
+
+}  // namespace
+
+// A node without entries is empty. If it has a term, a leader has reached it, so `single` alone must not bootstrap.
+bool Lifecycle::MayBeFirst(const Raft& raft) const {
+  if (raft.log().last()) return false;
+  if (setup_.single) return raft.term() == Term(0) || setup_.asks_archive;
+  return setup_.bootstrap_if_empty && directory_.record.follows == ClusterId();
+}
 
 // The delay only saves work. A claim that comes later has the same effect, through YieldToOlderCluster.
 void Lifecycle::Advance(Listening& listening, const View& view) {
   CHECK(!view.raft.log().last());
   for (const Sighting& sighting : Sightings()) {
+    if (!setup_.single && !IsEmpty(sighting.profile())) return Enter(Idle{});
     if (!sighting.claims) continue;
     Tell({Note::Kind::kClaimed, sighting.address});
     return Enter(Idle{});
   }
   if (now_ < listening.until || AwaitsClaim() || !view.raft.CanLead()) return;
+  if (!setup_.single && AwaitsPeers(listening, view.raft)) return;
   if (setup_.asks_archive && AwaitsArchive(listening)) return;
+  if (setup_.single && view.raft.term() != Term(0)) return Enter(Idle{});
   if (directory_.record.bootstrapped == ClusterId()) {
     Directory next = directory_;
     next.record.bootstrapped = ClusterId(random_.Next() | 1);
@@ -32,24 +48,32 @@ void Lifecycle::Handle(const Bootstrapped&, const View& view) {
   view.raft.log().last() ? Enter(Idle{.must_register = true}) : Enter(Listening{now_});
 }
 
+// The exit lets a supervisor apply a corrected `join`. A restore that has begun is not given up.
+bool Lifecycle::AwaitsPeers(const Listening& listening, const Raft& raft) {
+  const std::optional<Endpoint> silent = FindPeerWithData();
+  if (!silent) return false;
+  if (survey_.WasTried(*silent)) wait_ = {Wait::Reason::kSilentPeer, *silent, survey_.Find(*silent)->error};
+  if (now_ >= deadline_ && !listening.archive) Fail({ExitReason::kJoinFailed, {}, JoinErrors({}, raft)});
+  return true;
+}
+
 bool Lifecycle::AwaitsArchive(Listening& listening) {
   out_.reads_archive = !listening.archive;
   const ArchiveRead& read = listening.archive ? *listening.archive : listening.archive.emplace();
   if (read.result == ArchiveRead::Result::kNoData) return false;
-  const std::optional<Endpoint> voter = FindVoterWithData(read);
+  const std::optional<Endpoint> voter = FindPeerWithData(read.voters);
   wait_ = {voter && survey_.WasTried(*voter) ? Wait::Reason::kFormerVoter : Wait::Reason::kArchive,
            voter.value_or(Endpoint()), read.detail};
   return true;
 }
 
-// Silence proves nothing: the voter may be cut off, and still write to the archive.
-std::optional<Endpoint> Lifecycle::FindVoterWithData(const ArchiveRead& read) const {
-  for (const Endpoint& address : read.voters) {
+// Among `voters` and `join`. Silence proves nothing: the peer may be cut off, and still write to the archive.
+std::optional<Endpoint> Lifecycle::FindPeerWithData(std::vector<Endpoint> voters) const {
+  voters.insert(voters.end(), setup_.join.begin(), setup_.join.end());
+  for (const Endpoint& address : voters) {
     if (address == setup_.address) continue;
     const Survey::Peer* peer = survey_.Find(address);
-    if (peer == nullptr || !peer->answer) return address;
-    const Profile& profile = peer->answer->profile;
-    if (profile.standing != Standing::kOutside || profile.last) return address;
+    if (peer == nullptr || !peer->answer || !IsEmpty(peer->answer->profile)) return address;
   }
   // The archive lags, so it may lack voters that were added since.
   for (const Sighting& sighting : Sightings()) {
@@ -63,7 +87,7 @@ void Lifecycle::Handle(ArchiveRead read, const View& /*view*/) {
   auto* listening = std::get_if<Listening>(&state_);
   if (listening == nullptr) return;
   if (read.result == ArchiveRead::Result::kRefused) return Fail({ExitReason::kArchiveHasData, {}, {read.detail}});
-  const bool are_empty = !read.voters.empty() && !FindVoterWithData(read);
+  const bool are_empty = !read.voters.empty() && !FindPeerWithData(read.voters);
   const bool were_empty = std::exchange(listening->were_empty, are_empty);
   if (read.result == ArchiveRead::Result::kRestorable && are_empty && were_empty) {
     return Fail({ExitReason::kRestore, {}, {read.detail}});

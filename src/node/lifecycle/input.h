@@ -20,6 +20,7 @@ struct Setup {
   Endpoint address;
   std::optional<std::string> client_address{};
   bool single = false;
+  bool bootstrap_if_empty = false;
   bool learner = false;
   std::vector<Endpoint> join{};
   Duration bootstrap_delay{};             // an empty `single` node waits this long for a cluster to claim it

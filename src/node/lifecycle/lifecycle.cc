@@ -31,8 +31,7 @@ Lifecycle::Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant
   CHECK(directory_.id == raft.incarnation());
   CHECK(directory_.record.home == setup_.address);
   CHECK_NE(setup_.life, 0U);
-  const bool is_empty = !raft.log().last() && raft.term() == Term(0);
-  if (setup_.single && is_empty) state_ = Listening{now + setup_.bootstrap_delay};
+  if (MayBeFirst(raft)) state_ = Listening{now + setup_.bootstrap_delay};
   if (IsUnrecordedImport(raft)) state_ = Idle{.must_compare = true};
 }
 

@@ -36,7 +36,7 @@ class Lifecycle {
   [[nodiscard]] bool Admits(NodeId node, ClusterId sender, bool sender_is_forked, const Raft& raft) const;
   // The directory is another import than the one that counts for `node`, so a cluster that it leads is another one.
   [[nodiscard]] static bool IsOtherImport(NodeId node, Incarnation directory, ClusterId sender, const Raft& raft);
-  // An empty `single` node that has not decided yet between bootstrapping and joining.
+  // An empty node that has not decided yet between bootstrapping and joining.
   [[nodiscard]] bool IsListening() const { return std::holds_alternative<Listening>(state_); }
   // The node neither takes nor sends Raft messages for now.
   [[nodiscard]] bool IsDeaf() const;
@@ -100,8 +100,10 @@ class Lifecycle {
   void Advance(Listening& listening, const View& view);
   void Advance(Bootstrapping&, const View&) {}
   void Handle(ArchiveRead read, const View& view);
+  [[nodiscard]] bool MayBeFirst(const Raft& raft) const;
+  [[nodiscard]] bool AwaitsPeers(const Listening& listening, const Raft& raft);
   [[nodiscard]] bool AwaitsArchive(Listening& listening);
-  [[nodiscard]] std::optional<Endpoint> FindVoterWithData(const ArchiveRead& read) const;
+  [[nodiscard]] std::optional<Endpoint> FindPeerWithData(std::vector<Endpoint> voters = {}) const;
   void YieldToOlderCluster(const View& view);
 
   // imported.cc

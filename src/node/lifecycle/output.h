@@ -26,6 +26,7 @@ struct Wait {
     kDivergedFromFork,  // a fork runs at `peer`, and lacks entries of this directory
     kSurvivor,          // it is an import, and the member at `peer` has more data, but no leader
     kRival,             // it has no leader, and the leader of another cluster, at `peer`, has it as a member
+    kSilentPeer,        // it is empty, and does not know whether the node at `peer` is
     kArchive,           // it is empty, and the archive may hold its cluster
     kFormerVoter,       // as above; the voter at `peer` may still have data
   };

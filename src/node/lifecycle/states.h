@@ -12,7 +12,7 @@
 // The states of a Lifecycle; docs/CONSENSUS.md has their diagram.
 namespace metasrv::lifecycle {
 
-// An empty `single` node waits for a cluster to claim it.
+// An empty node that may bootstrap waits for a cluster to claim it.
 struct Listening {
   Instant until;
   std::optional<ArchiveRead> archive{};  // none: it has not asked

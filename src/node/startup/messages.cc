@@ -188,6 +188,9 @@ std::string Describe(const Wait& wait, const NodeOptions& options) {
              ConfirmCommand(options);
     case Wait::Reason::kSurvivor: return DescribeSurvivor(options, peer);
     case Wait::Reason::kRival: return DescribeRival(options, "the node at " + peer);
+    case Wait::Reason::kSilentPeer:
+      return NameOf(options) + " is empty, and waits to learn whether a cluster exists: " + peer + " does not answer" +
+             detail;
     case Wait::Reason::kArchive: return NameOf(options) + " is empty, and does not begin a cluster yet" + detail;
     case Wait::Reason::kFormerVoter:
       return NameOf(options) + " is empty, and restores the archive once every voter of its cluster is. The one at " +

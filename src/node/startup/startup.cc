@@ -21,6 +21,7 @@ lifecycle::Setup SetupOf(const Context& context) {
           .address = options.raft_advertise,
           .client_address = options.grpc_advertise,
           .single = options.single,
+          .bootstrap_if_empty = options.bootstrap_if_empty,
           .learner = options.learner,
           .join = std::move(join),
           .bootstrap_delay = options.bootstrap_delay,

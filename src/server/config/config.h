@@ -47,6 +47,7 @@ struct RaftConfig {
   std::string cluster_name;
   bool single = false;
   std::vector<std::string> join;
+  bool bootstrap_if_empty = false;
   bool learner = false;
   std::vector<std::string> leave_via;
   std::optional<std::uint64_t> leave_id;

@@ -153,6 +153,8 @@ Rows MembershipRows(RaftConfig& r, const node::NodeOptions& node) {
            "Bootstrap a one-node cluster on an empty raft_dir"},
           {"raft_config.join", &r.join, "", kPlain, Flag("METASRV_JOIN"), Always(), "Raft addresses of members to join",
            kPeerAddress},
+          {"raft_config.bootstrap_if_empty", &r.bootstrap_if_empty, "", kPlain, Switch("METASRV_BOOTSTRAP_IF_EMPTY"),
+           IfSet(), "Bootstrap a cluster if this node and all nodes of `join` are empty"},
           {"raft_config.learner", &r.learner, "", kPlain, Switch("METASRV_LEARNER"), Always(), "Join without a vote"},
           {"raft_config.leave_via", &r.leave_via, "", kPlain, Flag(), Always(),
            "Members to ask for removal of leave_id", kPeerAddress},

@@ -98,6 +98,11 @@ Result ValidateTopology(const Config& config, bool initialised) {
                               NameOf(config, "raft_config.join") +
                               "; keep `single` for the first node of a new cluster, `join` for every other one");
   }
+  if (raft.bootstrap_if_empty && (!joining || raft.learner)) {
+    return Refuse("`bootstrap_if_empty` needs `join`, and excludes `learner`",
+                  NameOf(config, "raft_config.bootstrap_if_empty") +
+                      ": set it on one voter, and name all other nodes in its `join`");
+  }
   if (!raft.single && !joining && !initialised) {
     return Refuse(demand, Shown(raft.raft_dir) + ", " + NameOf(config, "raft_config.raft_dir") +
                               ", holds no data: if it should, correct the path or mount its volume; else set `single` "
