@@ -146,8 +146,12 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
 
   node::SharedWatchMessage NextMessage() {
     if (!flush_) return queue_.Pop();
-    pb::StoredWatchResponse response;
-    if (!flush_->Next(response)) {
+    meta::WatchResponse response;
+    if (const auto record = flush_->Next()) {
+      response.set_is_initialization(true);
+      response.mutable_event()->mutable_key()->assign(record->key);
+      CHECK(response.mutable_event()->mutable_current()->ParseFromString(std::string(record->value)));
+    } else {
       flush_.reset();
       owner_.probes_.Hit(Probe::k_watch_flushed);
     }

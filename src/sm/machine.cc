@@ -186,7 +186,7 @@ Machine::Outcome Machine::Run(const Reader& stored, const Facts& facts, std::spa
   Overlay& state = scratch.state.emplace(stored, meter, facts.last_seq, floor_ms, bulk);
   for (const LogEntry& entry : entries) {
     meter.Charge(1, 0);
-    Applied applied = RunEntry(state, outcome.facts, entry, scratch.command);
+    Applied applied = RunEntry(state, outcome.facts, entry, scratch.arena);
     if (meter.is_exhausted()) return outcome;
     outcome.applied.push_back(std::move(applied));
   }
@@ -195,7 +195,7 @@ Machine::Outcome Machine::Run(const Reader& stored, const Facts& facts, std::spa
   return outcome;
 }
 
-Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, pb::Command& buffer) {
+Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, google::protobuf::Arena& arena) {
   if (facts.last_applied.has_value()) CHECK_EQ(entry.id.index, facts.last_applied->index.Next());
   facts.last_applied = entry.id;
   Applied applied;
@@ -203,7 +203,9 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, p
   applied.is_awaited = entry.is_awaited;
   if (entry.membership != nullptr) facts.last_membership = MembershipOf(entry);
   if (entry.command.empty()) return applied;
-  pb::Command& command = entry.parsed != nullptr ? *entry.parsed : buffer;
+  arena.Reset();
+  pb::Command& command =
+      entry.parsed != nullptr ? *entry.parsed : *google::protobuf::Arena::CreateMessage<pb::Command>(&arena);
   applied.unreadable = entry.parsed == nullptr && !ParseCommand(entry.command, command);
   if (applied.unreadable) return applied;
   facts.log_time_ms = std::max<std::uint64_t>(facts.log_time_ms, command.time_ms());

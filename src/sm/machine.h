@@ -106,12 +106,13 @@ class Machine {
   // What an attempt needs only while it runs.
   struct Scratch {
     std::optional<Overlay> state;
-    pb::Command command;  // keeps its memory between entries
+    google::protobuf::Arena arena;  // of the present entry's command
   };
   // `facts` are those of `stored`. `bulk`: see Overlay.
   [[nodiscard]] static Outcome Run(const Reader& stored, const Facts& facts, std::span<const LogEntry> entries,
                                    WorkMeter& meter, Scratch& scratch, BulkEntry* bulk = nullptr);
-  [[nodiscard]] static Applied RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, pb::Command& buffer);
+  [[nodiscard]] static Applied RunEntry(Overlay& state, Facts& facts, const LogEntry& entry,
+                                        google::protobuf::Arena& arena);
   [[nodiscard]] static WriteBatch TakeRows(Overlay& state, const Facts& before, Facts& facts);
 
   Store& store_;

@@ -85,21 +85,20 @@ PrefixScan::PrefixScan(const Reader& state, std::string_view key, std::string_vi
 
 PrefixScan::~PrefixScan() = default;
 
-bool PrefixScan::NextItem(pb::StoredItem& item) {
+std::optional<StoredRecord> PrefixScan::NextStored() {
+  if (is_at_last_returned_) rows_->Next();
   while (rows_->Valid() && !IsVisible(rows_->value(), now_)) rows_->Next();
-  if (!rows_->Valid()) return false;
-  item.mutable_key()->assign(KeyOfRecordRow(rows_->key()));
-  item.mutable_value()->assign(rows_->value());
-  rows_->Next();
-  return true;
+  is_at_last_returned_ = rows_->Valid();
+  if (!is_at_last_returned_) return std::nullopt;
+  return StoredRecord{KeyOfRecordRow(rows_->key()), rows_->value()};
 }
 
 std::optional<meta::StreamItem> PrefixScan::Next() {
-  pb::StoredItem stored;
-  if (!NextItem(stored)) return std::nullopt;
+  const std::optional<StoredRecord> stored = NextStored();
+  if (!stored) return std::nullopt;
   meta::StreamItem item;
-  item.set_key(std::move(*stored.mutable_key()));
-  *item.mutable_value() = ParseRow<meta::SeqV>(stored.value());
+  item.mutable_key()->assign(stored->key);
+  *item.mutable_value() = ParseRow<meta::SeqV>(stored->value);
   return item;
 }
 

@@ -31,6 +31,12 @@ namespace metasrv::sm {
                                                                   std::span<const std::string> keys, WallMillis now,
                                                                   std::size_t bytes_max);
 
+// `value` is a serialized meta::SeqV.
+struct StoredRecord {
+  std::string_view key;
+  std::string_view value;
+};
+
 // Walks the visible records whose key starts with `prefix`, or those with key <= k < key_end, in key order; holds one
 // row at a time.
 class PrefixScan {
@@ -44,12 +50,13 @@ class PrefixScan {
   ~PrefixScan();
   // The next visible record, or none at the end.
   [[nodiscard]] std::optional<meta::StreamItem> Next();
-  // The same as it is stored, into the memory of `item`. False at the end.
-  [[nodiscard]] bool NextItem(pb::StoredItem& item);
+  // The same as it is stored. Valid until the next call.
+  [[nodiscard]] std::optional<StoredRecord> NextStored();
 
  private:
   std::unique_ptr<Iterator> rows_;
   WallMillis now_;
+  bool is_at_last_returned_ = false;
 };
 
 // The whole-state scalars, as stored.

@@ -96,11 +96,14 @@ class WatchTest : public testing::Test {
   static Texts Flush(const Collector& collector, const meta::WatchRequest& request) {
     WatchFlush flush(collector.start->state, ToWatchSpec(request).range);
     Texts texts;
-    for (bool ended = false; !ended;) {
-      pb::StoredWatchResponse response;
-      ended = !flush.Next(response);
+    while (const auto record = flush.Next()) {
+      meta::WatchResponse response;
+      response.set_is_initialization(true);
+      response.mutable_event()->mutable_key()->assign(record->key);
+      EXPECT_TRUE(response.mutable_event()->mutable_current()->ParseFromString(std::string(record->value)));
       texts.push_back(Text(std::make_shared<WatchMessage>(response, nullptr)));
     }
+    texts.push_back(Text(std::make_shared<WatchMessage>(meta::WatchResponse(), nullptr)));
     return texts;
   }
 

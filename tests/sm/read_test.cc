@@ -79,12 +79,13 @@ TEST(StoredItem, ReadsAsTheRecordThatItHolds) {
   for (const WallMillis now : {WallMillis(0), WallMillis(kT0 + 10), WallMillis(kT0 + 11)}) {
     sm::PrefixScan decoded(store, "", now);
     sm::PrefixScan stored(store, "", now);
-    pb::StoredItem next;
     while (const auto item = decoded.Next()) {
-      ASSERT_TRUE(stored.NextItem(next));
-      EXPECT_EQ(OnTheWire(next).SerializeAsString(), item->SerializeAsString());
+      const auto next = stored.NextStored();
+      ASSERT_TRUE(next.has_value());
+      EXPECT_EQ(next->key, item->key());
+      EXPECT_EQ(next->value, item->value().SerializeAsString());
     }
-    EXPECT_FALSE(stored.NextItem(next));
+    EXPECT_FALSE(stored.NextStored().has_value());
     for (const char* key : {"a", "é", "k", "absent"}) {
       const auto record = sm::GetRecord(store, key, now);
       const meta::StreamItem item = OnTheWire(sm::GetItem(store, key, now));

@@ -10,7 +10,8 @@ namespace metasrv::bench {
 namespace {
 
 std::string Serialize(Txn txn) {
-  meta::TxnRequest request;
+  google::protobuf::Arena arena;
+  meta::TxnRequest& request = *google::protobuf::Arena::CreateMessage<meta::TxnRequest>(&arena);
   for (Txn::SeqEquals& expected : txn.conditions) {
     meta::TxnCondition& condition = *request.add_condition();
     condition.set_key(std::move(expected.key));
@@ -58,7 +59,8 @@ Task<std::vector<Record>> MetaKvClient::List(std::string prefix) {
 
 Task<std::optional<std::uint64_t>> MetaKvClient::Commit(Txn txn) {
   std::string request = Serialize(std::move(txn));
-  meta::TxnReply reply;
+  google::protobuf::Arena arena;
+  meta::TxnReply& reply = *google::protobuf::Arena::CreateMessage<meta::TxnReply>(&arena);
   const ReplyReader read = [&](std::string_view message) { return ParseInto(reply, message); };
   co_await connection_.Ask("/meta.MetaService/Transaction", std::move(request), read);
   if (!reply.success()) co_return std::nullopt;

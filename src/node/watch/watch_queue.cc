@@ -32,11 +32,9 @@ SharedWatchMessage WatchQueue::Pop() {
 WatchFlush::WatchFlush(std::shared_ptr<const sm::Snapshot> state, const KeyRange& range)
     : state_(std::move(state)), range_(range) {}
 
-bool WatchFlush::Next(pb::StoredWatchResponse& response) {
+std::optional<sm::StoredRecord> WatchFlush::Next() {
   if (!records_) records_.emplace(*state_, range_.begin, range_.end, WallMillis(0));
-  response.set_is_initialization(records_->NextItem(*response.mutable_event()));
-  if (!response.is_initialization()) response.clear_event();
-  return response.is_initialization();
+  return records_->NextStored();
 }
 
 }  // namespace metasrv::node

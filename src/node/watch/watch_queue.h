@@ -41,13 +41,13 @@ class WatchQueue {
 };
 
 // The initial flush of a watch (grpc-api.md §7.3): every record of the range in the state the watch began with, expired
-// ones included and whatever the filter, then the end marker. Holds one row at a time. May be used on any one thread.
+// ones included and whatever the filter. Holds one row at a time. May be used on any one thread.
 class WatchFlush {
  public:
   WatchFlush(std::shared_ptr<const sm::Snapshot> state, const KeyRange& range);
 
-  // Overwrites `response`, whose memory is reused. False: it is the marker, and nothing follows.
-  [[nodiscard]] bool Next(pb::StoredWatchResponse& response);
+  // Valid until the next call; none at the end.
+  [[nodiscard]] std::optional<sm::StoredRecord> Next();
 
  private:
   std::shared_ptr<const sm::Snapshot> state_;

@@ -1,21 +1,67 @@
 #include "server/api/item_stream.h"
 
+#include <google/protobuf/wire_format_lite.h>
+
 #include <cstdint>
 #include <utility>
 
 #include "net/messages.h"
 
 namespace metasrv::server {
+namespace {
 
-void Batch::Add(const google::protobuf::MessageLite& message) {
-  const std::size_t size = message.ByteSizeLong();
-  net::AppendMessageHead(size, bytes);
-  const std::size_t at = bytes.size();
-  bytes.resize_and_overwrite(at + size, [&](char* to, std::size_t /*room*/) {
-    message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(to + at));
+using google::protobuf::internal::WireFormatLite;
+using google::protobuf::io::CodedOutputStream;
+
+// All fields here have tags of one byte.
+std::size_t FieldSize(std::size_t content) { return 1 + WireFormatLite::LengthDelimitedSize(content); }
+
+std::uint8_t* WriteFieldHead(int number, std::size_t content, std::uint8_t* to) {
+  to = WireFormatLite::WriteTagToArray(number, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, to);
+  return CodedOutputStream::WriteVarint32ToArray(static_cast<std::uint32_t>(content), to);
+}
+
+std::uint8_t* WriteField(int number, std::string_view content, std::uint8_t* to) {
+  to = WriteFieldHead(number, content.size(), to);
+  return to + content.copy(reinterpret_cast<char*>(to), content.size());
+}
+
+std::size_t SizeOf(const sm::StoredRecord& record) {
+  return FieldSize(record.key.size()) + FieldSize(record.value.size());
+}
+
+// Also the key and the current record of a meta::Event.
+std::uint8_t* Write(const sm::StoredRecord& record, std::uint8_t* to) {
+  to = WriteField(meta::StreamItem::kKeyFieldNumber, record.key, to);
+  return WriteField(meta::StreamItem::kValueFieldNumber, record.value, to);
+}
+
+void Append(Batch& batch, std::size_t size, const auto& write) {
+  net::AppendMessageHead(size, batch.bytes);
+  const std::size_t at = batch.bytes.size();
+  batch.bytes.resize_and_overwrite(at + size, [&](char* to, std::size_t /*room*/) {
+    write(reinterpret_cast<std::uint8_t*>(to + at));
     return at + size;
   });
-  ++count;
+  ++batch.count;
+}
+
+}  // namespace
+
+void Batch::Add(const google::protobuf::MessageLite& message) {
+  Append(*this, message.ByteSizeLong(), [&](std::uint8_t* to) { message.SerializeWithCachedSizesToArray(to); });
+}
+
+void Batch::AddItem(const sm::StoredRecord& record) {
+  Append(*this, SizeOf(record), [&](std::uint8_t* to) { Write(record, to); });
+}
+
+void Batch::AddInitialEvent(const sm::StoredRecord& record) {
+  const std::size_t event_size = SizeOf(record);
+  Append(*this, FieldSize(event_size) + 1 + WireFormatLite::kBoolSize, [&](std::uint8_t* to) {
+    to = Write(record, WriteFieldHead(meta::WatchResponse::kEventFieldNumber, event_size, to));
+    WireFormatLite::WriteBoolToArray(meta::WatchResponse::kIsInitializationFieldNumber, true, to);
+  });
 }
 
 void SendBatch(const ApiContext& context, net::ServerCall& call, CallId id, ItemKind kind, Batch batch) {
@@ -29,6 +75,7 @@ struct BatchMaker::Work {
   net::Cancelled cancelled;
   Batch batch = {};
   bool is_last = false;
+  bool is_long = false;
 };
 
 BatchMaker::BatchMaker(io::Aside& aside, net::ServerCall& call, std::size_t batch_bytes, Make make)
@@ -39,6 +86,9 @@ BatchMaker::BatchMaker(io::Aside& aside, net::ServerCall& call, std::size_t batc
 void BatchMaker::Next(Done done) {
   aside_->Run(
       [work = work_, batch_bytes = batch_bytes_] {
+        // After one full batch the next ones are likely full too. The last message overshoots.
+        if (work->is_long) work->batch.bytes.reserve(batch_bytes + batch_bytes / 8);
+        work->is_long = true;
         while (!work->is_last && work->batch.bytes.size() < batch_bytes && !*work->cancelled) {
           work->is_last = !work->make(work->batch);
         }

@@ -9,11 +9,9 @@
 
 #include "io/aside.h"
 #include "server/api/reply.h"
+#include "sm/read.h"
 
 namespace metasrv::server {
-
-// A stream reuses the memory of its last value up to this size. A stalled one would keep a larger one uncounted.
-inline constexpr std::size_t kReusedValueBytesMax = 4096;
 
 // Messages of an answer, as they go out.
 struct Batch {
@@ -21,6 +19,10 @@ struct Batch {
   std::size_t count = 0;
 
   void Add(const google::protobuf::MessageLite& message);
+  // A meta::StreamItem, and a meta::WatchResponse of an initial flush. Building a message for each record would take a
+  // fifth of a long answer's time.
+  void AddItem(const sm::StoredRecord& record);
+  void AddInitialEvent(const sm::StoredRecord& record);
 };
 
 void SendBatch(const ApiContext& context, net::ServerCall& call, CallId id, ItemKind kind, Batch batch);

@@ -65,9 +65,10 @@ bool ListItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
   sm::WorkMeter meter = MeterFor(batch_bytes);
   const sm::MeteredReader rows(*state_, meter, sm::MeteredReader::Mode::kNonBlocking);
   sm::PrefixScan scan(rows, prefix_, now_);
-  pb::StoredItem item;
-  for (; left_ > 0 && scan.NextItem(item); --left_) batch.Add(item);
-  if (batch.count > 0) last_key_ = item.key();
+  for (std::optional<sm::StoredRecord> record; left_ > 0 && (record = scan.NextStored()); --left_) {
+    batch.AddItem(*record);
+    last_key_ = record->key;
+  }
   return left_ == 0 || meter.is_complete();
 }
 
@@ -79,10 +80,10 @@ BatchMaker::Make ListItems::Rest(net::ServerCall& call) && {
 bool ListItems::operator()(Batch& batch) {
   if (left_ == 0) return false;
   if (!scan_) scan_ = std::make_unique<sm::PrefixScan>(*state_, prefix_, now_, last_key_ ? *last_key_ + '\0' : prefix_);
-  if (!scan_->NextItem(item_)) return false;
+  const std::optional<sm::StoredRecord> record = scan_->NextStored();
+  if (!record) return false;
   --left_;
-  batch.Add(item_);
-  if (item_.value().size() > kReusedValueBytesMax) item_ = pb::StoredItem();
+  batch.AddItem(*record);
   return true;
 }
 

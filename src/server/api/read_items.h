@@ -58,7 +58,6 @@ class ListItems {
   std::uint64_t left_;
   std::optional<std::string> last_key_;  // that TryFirst has made
   std::unique_ptr<sm::PrefixScan> scan_;
-  pb::StoredItem item_;
 };
 
 }  // namespace metasrv::server

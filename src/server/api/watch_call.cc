@@ -11,12 +11,14 @@ namespace {
 
 // The records, then the marker that ends them (grpc-api.md §7.3).
 BatchMaker::Make MakeRecords(std::shared_ptr<const sm::Snapshot> state, const node::KeyRange& range) {
-  return [flush = std::make_unique<node::WatchFlush>(std::move(state), range),
-          response = pb::StoredWatchResponse()](Batch& batch) mutable {
+  return [flush = std::make_unique<node::WatchFlush>(std::move(state), range)](Batch& batch) mutable {
     if (flush == nullptr) return false;
-    if (!flush->Next(response)) flush.reset();
-    batch.Add(response);
-    if (response.event().value().size() > kReusedValueBytesMax) response.clear_event();
+    if (const auto record = flush->Next()) {
+      batch.AddInitialEvent(*record);
+    } else {
+      flush.reset();
+      batch.Add(meta::WatchResponse());
+    }
     return true;
   };
 }
