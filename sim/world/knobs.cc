@@ -69,6 +69,7 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"io.first_chunk_bytes", &io::knobs.first_chunk_bytes, Shrunk(1, 200)},
     {"io.chunk_bytes_max", &io::knobs.chunk_bytes_max, Shrunk(1, 500)},
     {"io.unbounded_chunk_bytes_max", &io::knobs.unbounded_chunk_bytes_max, Shrunk(1, 500)},
+    {"io.shared_chunks_max", &io::knobs.shared_chunks_max, Shrunk(1, 4)},
     {"io.cached_bytes_max", &io::knobs.cached_bytes_max, Shrunk(0, 500)},
     {"net.http_unsent_bytes_max", &net::knobs.http_unsent_bytes_max, Shrunk(1, 500)},
     {"net.proof_bytes_min", &net::knobs.proof_bytes_min, Shrunk(8, 200)},

@@ -79,6 +79,51 @@ TEST_P(StateStoreContract, GetManyAndNonBlockingReadsAgreeWithTheModel) {
   }
 }
 
+// A scan, and the rows that it must return.
+struct ModelScan {
+  std::unique_ptr<sm::Iterator> rows;
+  std::vector<std::pair<std::string, std::string>> expected;
+  std::size_t next = 0;
+
+  void Step(std::uint64_t count) {
+    for (; count > 0 && next < expected.size(); --count, ++next, rows->Next()) {
+      ASSERT_TRUE(rows->Valid());
+      ASSERT_EQ(rows->key(), expected[next].first);
+      ASSERT_EQ(rows->value(), expected[next].second);
+    }
+    ASSERT_EQ(rows->Valid(), next < expected.size());
+  }
+};
+
+TEST_P(StateStoreContract, ConcurrentScansOfOneRangeEachSeeTheirOwnSnapshot) {
+  Prng prng(2);
+  std::map<std::string, std::string> model;
+  const auto write = [&](const sm::WriteBatch& batch) {
+    ApplyTo(model, batch);
+    ASSERT_TRUE(store().Write(batch));
+  };
+  for (int round = 0; round < 20; ++round) {
+    for (int run = 0; run < 10; ++run) write(RandomRun(prng));
+    ASSERT_TRUE(Flush());
+    Reopen();  // empties the row tables
+    std::vector<ModelScan> scans;
+    for (int scan = 0; scan < 8; ++scan) {
+      const std::string lower = Numbered("k", prng.Below(2) * 100);
+      const std::string upper = Numbered("k", kReadContractKeys - prng.Below(2) * 100);
+      scans.push_back(
+          {store().NewSnapshot()->Scan(lower, upper), {model.lower_bound(lower), model.lower_bound(upper)}});
+      sm::WriteBatch change = RandomRun(prng);
+      change.changes.resize(std::min<std::size_t>(change.changes.size(), prng.Below(2)));
+      write(change);
+      if (prng.Chance(100'000)) {
+        ASSERT_TRUE(Flush());
+      }
+    }
+    for (std::uint64_t step = 0; step < 300; ++step) scans[prng.Below(scans.size())].Step(prng.Below(200));
+    for (ModelScan& scan : scans) scan.Step(kReadContractKeys);
+  }
+}
+
 TEST_P(StateStoreContract, RowsThatWereJustWrittenNeverBlock) {
   Put("a", "1");
   EXPECT_EQ(store().TryGet("a").value(), "1");

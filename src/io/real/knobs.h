@@ -38,6 +38,8 @@ struct Knobs {
   // Each chunk costs a seek in every sorted run, and restarts the readahead. No client's scan is without an upper
   // bound.
   std::size_t unbounded_chunk_bytes_max = std::size_t{256} << 10U;
+  // A scan looks for its next chunk among so many of other scans.
+  std::size_t shared_chunks_max = 64;
   // A longer scan must not push everything else out of the block cache.
   std::size_t cached_bytes_max = std::size_t{1} << 20U;
 };

@@ -183,12 +183,8 @@ void StateLayers::GetMany(std::span<const std::string> keys, RowTable::Version v
   }
 }
 
-void StateChunk::Load(const StateLayers& layers, RowTable::Version version, std::string_view lower,
-                      std::string_view upper, std::size_t bytes, ReadMode mode) {
-  if (bytes_.capacity() > 4 * bytes) std::string().swap(bytes_);  // of a large row
-  bytes_.clear();
-  places_.clear();
-  next_.reset();
+StateChunk::StateChunk(const StateLayers& layers, RowTable::Version version, std::string_view lower,
+                       std::string_view upper, std::size_t bytes, ReadMode mode) {
   MergedWalk rows(layers, version, lower, upper, mode);
   for (; rows.Valid(); rows.Next()) {
     if (bytes_.size() >= bytes || (mode == ReadMode::kNonBlocking && count() == knobs.non_blocking_rows_max)) {

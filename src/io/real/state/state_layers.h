@@ -30,10 +30,9 @@ struct StateLayers {
 // A chunk of a scan: rows that were copied out of all layers, in order.
 class StateChunk {
  public:
-  // Replaces the content by rows at `version` with lower <= key < upper, until they are `bytes` or more; `upper` empty:
-  // no upper bound.
-  void Load(const StateLayers& layers, RowTable::Version version, std::string_view lower, std::string_view upper,
-            std::size_t bytes, ReadMode mode);
+  // The rows at `version` with lower <= key < upper, until they are `bytes` or more; `upper` empty: no upper bound.
+  StateChunk(const StateLayers& layers, RowTable::Version version, std::string_view lower, std::string_view upper,
+             std::size_t bytes, ReadMode mode);
 
   [[nodiscard]] std::size_t count() const { return places_.size(); }
   [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }

@@ -15,32 +15,39 @@ class StateView::ChunkIterator final : public sm::Iterator {
     Load(lower);
   }
 
-  [[nodiscard]] bool Valid() const override { return row_ < chunk_.count(); }
+  [[nodiscard]] bool Valid() const override { return at_.row < at_.chunk->count(); }
   void Next() override {
     CHECK(Valid());
-    if (++row_ < chunk_.count() || !chunk_.next()) return;
-    const std::string lower = *chunk_.next();
+    if (++at_.row < at_.chunk->count() || !at_.chunk->next()) return;
+    const std::string lower = *at_.chunk->next();
     Load(lower);
   }
-  [[nodiscard]] std::string_view key() const override { return chunk_.key(row_); }
-  [[nodiscard]] std::string_view value() const override { return chunk_.value(row_); }
-  [[nodiscard]] bool blocked() const override { return chunk_.blocked(); }
+  [[nodiscard]] std::string_view key() const override { return at_.chunk->key(at_.row); }
+  [[nodiscard]] std::string_view value() const override { return at_.chunk->value(at_.row); }
+  [[nodiscard]] bool blocked() const override { return at_.chunk->blocked(); }
 
  private:
+  // Scans without an upper bound verify or copy the state, and read for themselves.
   void Load(std::string_view lower) {
     if (mode_ == ReadMode::kBlocking && scanned_ >= knobs.cached_bytes_max) mode_ = ReadMode::kUncached;
+    at_ = {};
     const HeldLayers held = view_->held();
-    chunk_.Load(*held.layers, view_->version_, lower, upper_, chunk_bytes_, mode_);
-    row_ = 0;
-    scanned_ += chunk_.bytes();
+    SharedChunks& shared = view_->views_->chunks_;
+    const bool shares = scanned_ > 0 && mode_ != ReadMode::kNonBlocking && !upper_.empty();
+    if (auto found = shares ? shared.Find(*held.layers, lower, upper_) : std::nullopt) {
+      at_ = *std::move(found);
+    } else {
+      at_.chunk = std::make_shared<const StateChunk>(*held.layers, view_->version_, lower, upper_, chunk_bytes_, mode_);
+      if (shares) shared.Offer(*held.layers, lower, upper_, at_.chunk);
+    }
+    scanned_ += at_.chunk->bytes();
     chunk_bytes_ = std::min(2 * chunk_bytes_, upper_.empty() ? knobs.unbounded_chunk_bytes_max : knobs.chunk_bytes_max);
   }
 
   const std::shared_ptr<const StateView> view_;
   const std::string upper_;
   ReadMode mode_;
-  StateChunk chunk_;
-  std::size_t row_ = 0;
+  SharedChunks::Position at_;
   std::size_t chunk_bytes_ = knobs.first_chunk_bytes;
   std::size_t scanned_ = 0;
 };

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "io/real/state/shared_chunks.h"
 #include "io/real/state/state_layers.h"
 
 namespace metasrv::io {
@@ -34,6 +35,7 @@ class StateViews {
 
   mutable std::mutex mutex_;
   std::list<StateView*> waiting_;  // by ascending version
+  SharedChunks chunks_;
 };
 
 // The state after one batch. Outlives the store.
