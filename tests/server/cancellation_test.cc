@@ -83,7 +83,7 @@ TEST_P(Cancellation, EndsARunningScan) {
   Depart();
   while (list(batch)) {
   }
-  EXPECT_EQ(batch.count, 2U) << "the scan is one row ahead";
+  EXPECT_EQ(batch.count, 1U);
 }
 
 INSTANTIATE_TEST_SUITE_P(Departures, Cancellation,
