@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/prng.h"
 #include "node/knobs.h"
 #include "sm/row_codec.h"
 
@@ -64,6 +65,8 @@ std::optional<Entry> ToEntry(pb::RaftEntry& entry) {
   membership->identity = FromProto(entry.identity());
   return Entry::OfMembership(id, std::move(*membership));
 }
+
+std::uint64_t HashOf(const Endpoint& address) { return Hash64(address.host, address.port); }
 
 // Entries must follow `prev` without a gap and with terms that never fall and never exceed the leader's.
 bool Contiguous(const AppendRequest& request) {
@@ -307,6 +310,14 @@ std::optional<SnapshotMeta> FromStored(std::optional<LogId> last, const pb::Stor
   return SnapshotMeta{last, MaybeId(stored.has_log_id(), stored.log_id()), std::move(*membership)};
 }
 
+bool Decoded::IsForOtherAddress(const Endpoint& own) const { return to_address != 0 && to_address != HashOf(own); }
+
+void AddDestination(const Endpoint& to, std::string& message) {
+  pb::PeerMessage field;
+  field.set_to_address(HashOf(to));
+  message.insert(0, field.SerializeAsString());
+}
+
 pb::PeerMessage MessageEncoder::Header(NodeId to) const {
   pb::PeerMessage out;
   out.set_from(sender_.id.value());
@@ -414,7 +425,8 @@ std::optional<Decoded> Decode(std::string_view bytes) {
               ClusterId(message.cluster_id()),
               {},
               message.forked(),
-              WallMillis(message.wall_ms())};
+              WallMillis(message.wall_ms()),
+              message.to_address()};
   if (message.has_checkpoint_report()) {
     out.body = std::move(*message.mutable_checkpoint_report());
   } else if (message.has_snapshot_request()) {

@@ -112,7 +112,14 @@ struct Decoded {
       body;
   bool forked = false;  // `cluster` is a fork
   WallMillis wall{};    // of the sender; 0: not told
+  std::uint64_t to_address = 0;
+
+  // The sender has dialled another name than `own`: an alias, or a stale name of another process.
+  [[nodiscard]] bool IsForOtherAddress(const Endpoint& own) const;
 };
+
+// Adds the address that it is sent to, to the beginning of an encoded message.
+void AddDestination(const Endpoint& to, std::string& message);
 
 // Errors: none when the bytes are not a message that a node of this cluster can have sent.
 [[nodiscard]] std::optional<Decoded> Decode(std::string_view bytes);

@@ -156,6 +156,10 @@ bool Lifecycle::IsForked(const Raft& raft) const {
   return directory_.record.follows != ClusterId() || raft.membership().identity.fork;
 }
 
+bool Lifecycle::IsUnboundAtHome(const Raft& raft) const {
+  return cluster(raft) == ClusterId() && directory_.record.former == Incarnation();
+}
+
 // A fork shares its first entries and its node ids with its parent, so only a directory's own choice lets it in.
 bool Lifecycle::Admits(ClusterId sender, bool sender_is_forked, const Raft& raft) const {
   const ClusterId own = cluster(raft);

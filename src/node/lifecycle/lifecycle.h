@@ -29,6 +29,8 @@ class Lifecycle {
   // The cluster that the directory is bound to; 0: none yet.
   [[nodiscard]] ClusterId cluster(const Raft& raft) const;
   [[nodiscard]] bool IsForked(const Raft& raft) const;
+  // The directory is bound to no cluster and has never moved, so its own cluster knows it by its own address.
+  [[nodiscard]] bool IsUnboundAtHome(const Raft& raft) const;
   // Whether Raft may be given a message whose sender is bound to `sender`.
   [[nodiscard]] bool Admits(ClusterId sender, bool sender_is_forked, const Raft& raft) const;
   // As above, for a process of `node`. A cluster that began empty has no unbound directories but those of its new
@@ -135,6 +137,7 @@ class Lifecycle {
   void Advance(Serving& serving, const View& view);
   [[nodiscard]] bool NeedsJoin(const Raft& raft) const;
   [[nodiscard]] bool EndangersImport(const Sighting& sighting, const Raft& raft) const;
+  [[nodiscard]] bool HasTriedJoin() const;
   [[nodiscard]] std::vector<Endpoint> JoinTargets(const View& view) const;
   void AskToJoin(const View& view);
   [[nodiscard]] bool OwnsFormerAddress() const;

@@ -72,6 +72,7 @@ bool Peers::IsTaken(const Endpoint& address) const {
 
 void Peers::SendTo(const Endpoint& there, MessageEncoder::Parts message) {
   if (muted_) return;
+  AddDestination(there, message.head);
   if (!message.rest) return context_.env.transport.Send(there, std::move(message.head));
   context_.env.transport.SendShared(there, std::move(message.head), std::move(message.rest));
 }

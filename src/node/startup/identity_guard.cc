@@ -48,6 +48,14 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
     return Verdict::kMisrouted;
   }
   const Raft& raft = driver_.raft();
+  // An unbound directory would take the log of any cluster, and a stale DNS record can lead another leader here.
+  const Endpoint& own = context_.options.raft_advertise;
+  if (lifecycle.IsUnboundAtHome(raft) && message.cluster != ClusterId() && message.IsForOtherAddress(own)) {
+    WarnOnce(message.from, "messages of node " + std::to_string(message.from.value()) + " at " +
+                               ToString(message.sender) + " are dropped: they are for another address than " +
+                               ToString(own) + ". Check DNS, and this node's raft_advertise_host");
+    return Verdict::kMisrouted;
+  }
   const bool is_other_import =
       LeadsOrCampaigns(message) &&
       lifecycle::Lifecycle::IsOtherImport(message.from, message.incarnation, message.cluster, raft);
