@@ -1,6 +1,7 @@
 #include "node/integrity/state_audit.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "consensus/quorum.h"
 #include "node/knobs.h"
@@ -56,6 +57,7 @@ void StateAudit::Report() {
 }
 
 void StateAudit::OnReport(NodeId from, const pb::CheckpointReport& report) {
+  DropForeignReports();
   for (const auto& checkpoint : report.checkpoints()) {
     const LogIndex index(checkpoint.index());
     reported_[index][from] = checkpoint.state_hash();
@@ -64,7 +66,13 @@ void StateAudit::OnReport(NodeId from, const pb::CheckpointReport& report) {
   }
 }
 
+// A fork has other entries than its parent at the same indexes.
+void StateAudit::DropForeignReports() {
+  if (std::exchange(reporting_cluster_, context_.cluster) != context_.cluster) reported_.clear();
+}
+
 void StateAudit::Judge(LogIndex index) {
+  DropForeignReports();
   const auto mine = own_.find(index);
   const auto others = reported_.find(index);
   if (mine == own_.end() || others == reported_.end()) return;

@@ -39,6 +39,7 @@ class StateAudit {
   void Report();
   void Repeat();
   void Note(LogIndex index, NodeId node, std::uint64_t hash);
+  void DropForeignReports();
   void Judge(LogIndex index);
   void Dispute(LogIndex index);
 
@@ -49,6 +50,7 @@ class StateAudit {
   Timer repeat_;
   std::map<LogIndex, std::uint64_t> own_;  // the newest few
   std::map<LogIndex, Hashes> reported_;    // likewise; what others said
+  ClusterId reporting_cluster_;
   std::set<std::pair<LogIndex, NodeId>> seen_wrong_;
   std::set<LogIndex> disputed_;
 };

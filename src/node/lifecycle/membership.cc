@@ -28,14 +28,20 @@ bool Lifecycle::NeedsJoin(const Raft& raft) const {
 
 // An imported directory is unbound until an entry with the cluster id is committed, and any cluster would accept it and
 // replace its data. So it needs evidence that a bound peer is of its own cluster. A restored backup has only the
-// operator's `join` and its committed entries for that, which a log that has purged them cannot confirm.
+// operator's `join` and its committed entries for that. It may have none, and a log that has purged them cannot confirm
+// them.
 bool Lifecycle::EndangersImport(const Sighting& sighting, const Raft& raft) const {
   const Profile& peer = sighting.profile();
   const bool is_import = cluster(raft) == ClusterId() && raft.log().last();
   if (!is_import || peer.cluster == ClusterId() || peer.standing == Standing::kUnknown || sighting.claims) return false;
   const ClusterId uncommitted = raft.membership().identity.cluster;
   if (uncommitted != ClusterId()) return uncommitted != peer.cluster;
-  return !IsIn(setup_.join, sighting.address) || !sighting.answer.holds_end || sighting.answer.has_purged_end;
+  const bool is_confirmed = sighting.answer.holds_end > LogIndex(0) && !sighting.answer.has_purged_end;
+  return !IsIn(setup_.join, sighting.address) || !is_confirmed;
+}
+
+bool Lifecycle::HasTriedJoin() const {
+  return std::ranges::all_of(setup_.join, [&](const auto& at) { return survey_.WasTried(at); });
 }
 
 // The configured addresses come first. An empty directory asks others only if they claim it.
@@ -58,9 +64,8 @@ std::vector<Endpoint> Lifecycle::JoinTargets(const View& view) const {
       others.push_back(sighting.address);
     }
   }
-  const bool has_tried_all = std::ranges::all_of(setup_.join, [&](const auto& at) { return survey_.WasTried(at); });
   const bool was_refused = joining != nullptr && !joining->refusals.empty();
-  return !configured.empty() || !has_tried_all || was_refused ? configured : others;
+  return !configured.empty() || !HasTriedJoin() || was_refused ? configured : others;
 }
 
 // The old process is not at the former address: that leads here, or the operator has said so.
@@ -185,14 +190,21 @@ void Lifecycle::Advance(Joining& joining, const View& view) {
 }
 
 // An empty directory binds itself to a fork before the first entries, which name the fork's parent. It does not wait
-// for a leader, for whose election a pair needs it.
+// for a leader, for whose election a pair needs it. The configured addresses come first: a clone may claim the node
+// too.
 bool Lifecycle::ChooseFork(const Raft& raft) {
-  std::optional<Endpoint> chosen;
+  std::optional<Endpoint> configured;
+  std::optional<Endpoint> claiming;
+  bool prefers_join = !HasTriedJoin();
   for (const Sighting& sighting : Sightings()) {
     const Profile& peer = sighting.profile();
     if (peer.standing == Standing::kMember && peer.cluster == cluster(raft)) return false;
-    if (peer.fork && (sighting.claims || IsIn(setup_.join, sighting.address))) chosen = sighting.address;
+    const bool is_configured = IsIn(setup_.join, sighting.address);
+    prefers_join |= is_configured && peer.has_leader;
+    if (peer.fork && is_configured) configured = sighting.address;
+    if (peer.fork && sighting.claims) claiming = sighting.address;
   }
+  const std::optional<Endpoint> chosen = configured || prefers_join ? configured : claiming;
   if (chosen) Follow(*chosen, directory_.id);
   return chosen.has_value();
 }
@@ -281,6 +293,8 @@ void Lifecycle::Handle(const RegistrationEnded& ended, const View& view) {
 void Lifecycle::Advance(Serving& serving, const View& view) {
   if (serving.was_removed && IsMember(view.raft) && HasLeader(view.raft)) serving.was_removed = false;
   if (serving.was_removed || IsLeftBehind(view)) return;
+  // A learner can finish its start before it has an entry.
+  if (!view.raft.log().last() && IsLonely() && ChooseFork(view.raft)) return;
   if (NeedsJoin(view.raft) || IsLonely()) AskToJoin(view);
   if (!is_storing_) YieldToOlderCluster(view);
 }
