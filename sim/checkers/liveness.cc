@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <tuple>
 #include <utility>
 
@@ -165,6 +166,9 @@ Duration Liveness::Patience() const {
   // Keepalive gives a connection a minute if it went silent before the first ping.
   if (cluster_.peers().HasSilentConnection(core)) patience = patience + Duration::Seconds(65);
   if (may_exchange || !std::ranges::all_of(core, is_settled)) patience = patience + kJoiningMax;
+  // The leader removes each such member after it has missed three polls.
+  patience = patience + Duration::Seconds(12) *
+                            std::ranges::count_if(cluster_.nodes(), std::bind_front(&Liveness::IsSurplus, this));
   // Everybody but the leader may need the whole state, one after the other, and each of them twice.
   const std::uint64_t bytes = 2 * judges_.history().StateBytes() * cluster_.ids().size();
   // Each chunk takes a turn of the background thread at both ends.
@@ -225,6 +229,11 @@ std::string Liveness::MissingService(NodeId id) const {
   return "";
 }
 
+bool Liveness::IsSurplus(NodeId node) const {
+  const bool is_declared = options_.declares_size != 0 && node.value() >= cluster_.declared_size();
+  return is_declared && Contains(silenced_, operator_.MemberOf(node)) && !cluster_.WasCopied(node);
+}
+
 std::string Liveness::MissingMembership(NodeId leader) const {
   const Membership& members = cluster_.Find(leader)->raft().membership();
   if (members.IsJoint()) return "still joint";
@@ -233,6 +242,7 @@ std::string Liveness::MissingMembership(NodeId leader) const {
     if (!Contains(cluster_.nodes(), node)) return Name(node) + ", which does not exist, is still a member";
     // A copy with `join` may undo a removal.
     if (operator_.Left(node) && !cluster_.WasCopied(node)) return Name(node) + " is still a member";
+    if (IsSurplus(node) && members.IsVoter(node)) return Name(node) + " is beyond the declared size, and still a voter";
   }
   return "";
 }

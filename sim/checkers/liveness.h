@@ -72,6 +72,8 @@ class Liveness {
   // Each says what is missing, or nothing.
   [[nodiscard]] std::string Missing() const;
   [[nodiscard]] std::string MissingService(NodeId machine) const;
+  // The node is beyond the declared size, and silent.
+  [[nodiscard]] bool IsSurplus(NodeId node) const;
   [[nodiscard]] std::string MissingMembership(NodeId leader) const;
   [[nodiscard]] std::string MissingAgreement(NodeId leader, NodeId machine) const;
   [[nodiscard]] std::set<NodeId> Diverged() const;

@@ -85,6 +85,13 @@ class Cluster : private io::NetworkObserver {
   void SetSecrecy(NodeId id, Secrecy secrecy) { At(id).secrecy = secrecy; }
   void RemoveLearnerKey(NodeId id) { former_learners_ = With(former_learners_, NodeOf(id)); }
 
+  // The packets that the present process has sent while it led or had a fresh leader.
+  [[nodiscard]] std::uint64_t SentWithLeader(NodeId id) const { return At(id).process.sent_with_leader; }
+
+  // --- The file of `cluster_size_file`, which running nodes read too ---
+  void DeclareSize(std::uint64_t size) { declared_size_ = size; }
+  [[nodiscard]] std::uint64_t declared_size() const { return declared_size_; }
+
   // --- Directories. All but Copy, Delete and Rot require that the machine is down. ---
   // Puts an empty disk into the machine, and keeps the old one if it is sound.
   void WipeDisk(NodeId id);
@@ -202,6 +209,8 @@ class Cluster : private io::NetworkObserver {
     Instant started_at;
     EventCounts events;
     bool is_ready = false;
+    std::uint64_t sent_with_leader = 0;
+    bool asks_peers_first = false;  // before a bootstrap
     bool is_stopping = false;
   };
   // What the simulator knows of a directory besides its contents.
@@ -281,6 +290,7 @@ class Cluster : private io::NetworkObserver {
   Verdict& verdict_;
   Probes& probes_;
   bool is_imported_;
+  std::uint64_t declared_size_ = UINT64_MAX;
   server::IfEmpty if_empty_ = static_cast<server::IfEmpty>(options_.if_empty);
   std::optional<std::map<std::string, meta::SeqV>> archived_records_;  // until a node has restored them
   std::list<Restored> imports_;                                        // of this run

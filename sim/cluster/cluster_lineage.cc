@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "common/check.h"
+#include "node/wire.h"
 #include "sim/checkers/histories.h"
 #include "sim/cluster/cluster.h"
 
@@ -13,6 +14,10 @@ constexpr Property kArchiveIsNotIgnored = {
     "an empty cluster does not ignore its archive",
     "With `backup.if_empty` set, no node bootstraps a cluster while the archive holds a lost one.",
     "docs/decisions/0047"};
+
+constexpr Property kAsksPeersFirst = {"a first node asks its peers",
+                                      "With `bootstrap_if_empty`, no node bootstraps a second cluster.",
+                                      "docs/reference/config-and-cli.md, §6.2"};
 
 // Followers store this entry too, but it records the directory that wrote it first.
 bool Bootstraps(const Entry& entry, const Directory& directory) {
@@ -58,6 +63,7 @@ void Cluster::OnBootstrap(const Machine& machine) {
   if (archived_records_) verdict_.Broken(kArchiveIsNotIgnored, Name(machine.id) + " bootstraps a cluster");
   Judges& main = histories_.main().judges;
   const bool is_first = !is_imported_ && main.committed_end() == LogIndex(0) && Contains(nodes_, machine.id);
+  if (!is_first && machine.process.asks_peers_first) verdict_.Broken(kAsksPeersFirst, Name(machine.id) + " does");
   is_first ? main.OnBootstrapped() : histories_.Bootstrap(machine.id);
 }
 
@@ -78,6 +84,9 @@ void Cluster::OnFork(const Machine& founder, const Entry& entry) {
 
 void Cluster::OnLeave(const io::Packet& packet) {
   CheckContact(packet);
+  if (Process& sender = At(packet.from).process; sender.node != nullptr && sender.node->raft().LeaderIsFresh()) {
+    ++sender.sent_with_leader;
+  }
   JudgesOf(packet.from).OnLeave(packet);
 }
 
@@ -86,12 +95,12 @@ void Cluster::OnDisconnect(NodeId node, NodeId peer) { JudgesOf(node).OnDisconne
 // An empty directory belongs to the cluster that sends it a log.
 void Cluster::OnArrive(const io::Packet& packet) {
   if (histories_.all().size() > 1 && packet.kind == io::PacketKind::kMessage && IsEmpty(At(packet.to))) {
-    pb::PeerMessage message;
-    CHECK(message.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
-    Branch* sender = histories_.Find(ClusterId(message.cluster_id()));
+    const auto message = node::Decode(packet.bytes);
+    if (!message) return JudgesOf(packet.to).OnArrive(packet);
+    Branch* sender = histories_.Find(message->cluster);
     // A node that installs a snapshot has chosen its history, although its disk does not show it yet.
     const bool is_unbound = Find(packet.to)->cluster() == ClusterId() && !Find(packet.to)->status().installing;
-    if (is_unbound && NodeId(message.to()) == NodeOf(packet.to))
+    if (is_unbound && message->to == NodeOf(packet.to) && !message->IsForOtherAddress(EndpointOf(packet.to)))
       histories_.Assign(packet.to, sender != nullptr ? *sender : histories_.main());
   }
   JudgesOf(packet.to).OnArrive(packet);

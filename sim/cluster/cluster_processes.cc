@@ -38,6 +38,7 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
   machine.hardware->PowerOn();
   Process& process = machine.process;
   process.step = Step::kOpenAdminPort;
+  process.asks_peers_first = options.bootstrap_if_empty;
   process.started_at = machine.hardware->clock().Now();
   process.trace = std::make_unique<Trace>(trace_, machine.id);
   process.stop_check =
@@ -54,7 +55,8 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
                            peers_,
                            archive_,
                            on_job,
-                           NodeOf(machine.id)},
+                           NodeOf(machine.id),
+                           declared_size_},
       [&process]() -> const node::Node& { return *process.node; });
   // A server that is destroyed after a crash reports nothing.
   const auto while_alive = [this, &machine](auto handle) {

@@ -20,6 +20,8 @@ class Operator final : public Supervisor {
   // In the order of their nodes.
   [[nodiscard]] std::vector<NodeId> Members() const;
   [[nodiscard]] bool IsMember(NodeId machine) const { return MemberOf(cluster_.NodeOf(machine)) == machine; }
+  // Every possible membership has `node`.
+  [[nodiscard]] bool IsListed(NodeId node) const;
 
   // --- The fault model, for the main history ---
   [[nodiscard]] Situation situation() const;
@@ -30,6 +32,8 @@ class Operator final : public Supervisor {
   // Asks `via` to remove the node. From now on it may or may not be a member, and has no `join`. Requires:
   // Running(via).
   void Leave(NodeId machine, NodeId via);
+  // Declares a size that excludes `node`. From now on it may or may not be a member, and has no `join`.
+  void ShrinkBy(NodeId node);
   // Restarts a removed node with `join`, on its old disk. Requires: Left(machine).
   void Rejoin(NodeId machine);
   // Its removal was requested, and it is not known to be back.
@@ -72,8 +76,6 @@ class Operator final : public Supervisor {
   [[nodiscard]] const Member& Of(NodeId machine) const { return members_.at(cluster_.NodeOf(machine)); }
   [[nodiscard]] Judges& judges() const;
   [[nodiscard]] std::optional<Endpoint> RecordedAddress(NodeId node) const;
-  // Every possible membership has `node`.
-  [[nodiscard]] bool IsListed(NodeId node) const;
   // The directory holds a vote in some possible membership.
   [[nodiscard]] bool MayHoldVote(NodeId machine) const;
   // The cluster has the node at this machine's address.

@@ -32,7 +32,7 @@ void Operator::Leave(NodeId machine, NodeId via) {
   // An empty node may bootstrap, and answer for its own cluster.
   if (!cluster_.histories().InMain(via) || cluster_.DirectoryOf(via).health == Health::kEmpty) return;
   Member& member = Of(machine);
-  if (member.removal == Removal::kNone) member.removal = Removal::kRequested;
+  if (member.removal != Removal::kDone) member.removal = Removal::kRequested;
   ++member.open_removals;
   const auto on_reply = [this, &member, rejoin_count = member.rejoin_count](const pb::ForwardReply& reply) {
     if (reply.error() != pb::FORWARD_OK && reply.error() != pb::FORWARD_REFUSED) return;
@@ -43,6 +43,14 @@ void Operator::Leave(NodeId machine, NodeId via) {
     if (member.rejoin_count == rejoin_count) member.removal = Removal::kDone;
   };
   Ask(via, RemovalOf(cluster_.NodeOf(machine)), on_reply);
+}
+
+// The leader removes the node whenever it stops, so this removal stays open.
+void Operator::ShrinkBy(NodeId node) {
+  Member& member = members_.at(node);
+  if (member.removal != Removal::kDone) member.removal = Removal::kRequested;
+  ++member.open_removals;
+  cluster_.DeclareSize(node.value());
 }
 
 void Operator::OnRemovalRefused(Member& member) {

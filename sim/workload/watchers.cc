@@ -109,7 +109,9 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
 
   void PollSilence() {
     if (dropped_ || queue_.end() || !owner_.cluster_.Running(plan_.node)) return;
-    silence_.OnPoll(HasLeader());
+    // A leader may come and go between two polls.
+    const std::uint64_t sent = owner_.cluster_.SentWithLeader(plan_.node);
+    silence_.OnPoll(std::exchange(sent_with_leader_, sent) != sent || HasLeader());
     io::SimMachine& machine = owner_.cluster_.machine(plan_.node);
     const Duration election = Duration::Millis(static_cast<std::int64_t>(owner_.options_.election_max_ms));
     machine.loop().RunAt(machine.clock().Now() + election / WatchSilence::kPollsPerElection,
@@ -185,6 +187,7 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   std::optional<node::WatchFlush> flush_;
   std::optional<WatchJudge> judge_;
   WatchSilence silence_{plan_.node, owner_.verdict_};
+  std::uint64_t sent_with_leader_ = 0;  // at the last poll
   std::uint64_t takes_ = 0;
   bool taking_ = false;
   bool graceful_ = true;
@@ -230,6 +233,11 @@ void WatchClients::Open(std::size_t index) {
   plan.flush = prng.Chance(500'000);
   plan.slow = prng.Chance(static_cast<std::uint32_t>(options_.watch_slow_ppm));
   plan.after_write = prng.Chance(300'000);
+  if (options_.same_watches != 0) {
+    plan.node = cluster_.ids().front();
+    plan.spec.range = {"k/", "k0"};
+    plan.flush = true;
+  }
   const std::uint64_t life = options_.watch_life_max_ms == 0 ? 0 : prng.Between(1, options_.watch_life_max_ms);
   if (!cluster_.Running(plan.node) || !cluster_.histories().InMain(plan.node)) return Pause(index);
   plan.epoch = cluster_.histories().Epoch(plan.node);

@@ -48,6 +48,7 @@ struct RunOptions {
   std::uint64_t if_empty = 0;  // an IfEmpty; above 0 the run begins with the archive of a cluster that lost all volumes
   std::uint64_t lost_term = 0;           // with `if_empty`: the term that the lost leader has left on some empty disks
   std::uint64_t bootstrap_if_empty = 0;  // 1: the first node has this option instead of `single`
+  std::uint64_t declares_size = 0;       // 1: all nodes have `cluster_size_file`
   std::uint64_t heartbeat_ms = 50;
   std::uint64_t election_min_ms = 200;
   std::uint64_t election_max_ms = 400;
@@ -175,6 +176,7 @@ struct RunOptions {
   std::uint64_t watch_pause_max_ms = 300;  // between two watches of one client
   std::uint64_t watch_life_max_ms = 3000;  // after this long a watch is given up; 0: never
   std::uint64_t watch_slow_ppm = 0;        // watches whose client takes long for each message
+  std::uint64_t same_watches = 0;          // 1: all load one range from one node, as after a reconnect
   std::uint64_t watches_max = 65536;       // of a node
   std::uint64_t watch_buffer_bytes = 8 << 20;
   std::uint64_t watch_memory_bytes = 256 << 20;

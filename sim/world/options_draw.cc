@@ -326,14 +326,23 @@ void Prepare(OptionDraws& draw, RunOptions& o) {
   }
 }
 
+// Slow clients load the same range, in chunks of a few rows.
+void PerhapsWatchAlike(OptionDraws& draw, RunOptions& o) {
+  if (o.api != 0 || o.watchers < 2) return;
+  o.same_watches = draw.Maybe("same_watches", 100'000, 1, 1);
+  if (o.same_watches == 0) return;
+  o.watch_slow_ppm = 700'000;
+  o.watch_pause_max_ms = 100;
+  o.watch_life_max_ms = 500;
+  o.knobs.at("io.first_chunk_bytes") = 1;
+  o.knobs.at("io.chunk_bytes_max") = draw.Between("io.chunk_bytes_max", 1, 200);
+}
+
 void PerhapsLoseAllVolumes(OptionDraws& draw, RunOptions& o) {
   if (o.archive == 0 || o.restore != 0 || o.rollback != 0) return;
   o.if_empty = draw.Maybe("if_empty", 150'000, 1, 2);
   if (o.if_empty == 0) return;
-  if (o.nodes > 1) {
-    o.lost_term = draw.Maybe("lost_term", 500'000, 1, 5);
-    o.bootstrap_if_empty = draw.Maybe("bootstrap_if_empty", 500'000, 1, 1);
-  }
+  if (o.nodes > 1) o.lost_term = draw.Maybe("lost_term", 500'000, 1, 5);
   o.import_like = o.shared_terms = o.join_under_faults = 0;
   o.archive_keys = std::min<std::uint64_t>(o.archive_keys, 1);  // the first node must be able to read all objects
 }
@@ -362,6 +371,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   DeriveArchive(draw, options);
   DeriveLimits(draw, options);
   DeriveAccess(draw, options);
+  PerhapsWatchAlike(draw, options);
   MakeRepairsRare(draw, options);
   MeetInExtremes(draw, options);
   Calm(draw, options);
@@ -370,6 +380,9 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   // Without an archive, the cluster cannot tell a rollback from a power cut.
   if (options.archive != 0 && options.restore == 0) options.rollback = draw.Maybe("rollback", 150'000, 1, 1);
   PerhapsLoseAllVolumes(draw, options);
+  if (options.nodes > 1) {
+    options.bootstrap_if_empty = draw.Maybe("bootstrap_if_empty", options.if_empty != 0 ? 500'000 : 150'000, 1, 1);
+  }
   return options;
 }
 

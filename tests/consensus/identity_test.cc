@@ -83,6 +83,20 @@ TEST(WipedVoter, DoesNotElectAnybodyWhereNothingIsRecorded) {
   EXPECT_EQ(cluster.leader(), std::nullopt);
 }
 
+TEST(WipedVoter, FollowsItsLeaderAlthoughAnotherOneHasReachedItInTheSameTerm) {
+  RaftCluster cluster = Trio();
+  cluster.Step(kOne, Write(1, "a"));
+  cluster.Stabilize();
+  cluster.Isolate(kThree);
+  cluster.Wipe(kThree);
+  const AppendRequest foreign{cluster.raft(kOne).term(), std::nullopt, {}, LogIndex(0)};
+  cluster.Step(kThree, Received{NodeId(9), foreign});
+  cluster.Heal();
+  LetTimePass(cluster);
+  EXPECT_EQ(cluster.raft(kThree).leader(), cluster.leader());
+  EXPECT_NE(cluster.leader(), std::nullopt);
+}
+
 TEST(WipedVoter, DoesNotCampaign) {
   RaftCluster cluster = Trio();
   cluster.Wipe(kTwo);

@@ -48,11 +48,12 @@ TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
       "nodes",           "join_under_faults", "fault_ms",         "think_max_ms",     "api",
       "api_piece_bytes", "api_buffer_bytes",  "peer_piece_bytes", "peer_buffer_bytes"};
   // As log_cache_max_items, snapshot_logs_since_last, max_applied_log_to_keep, snapshot_chunk_size,
-  // clock_drift_bound_ppm, grpc_limits.value_bytes_max, and backup.url, key_file, full_interval and retention.
+  // clock_drift_bound_ppm, cluster_size_file, grpc_limits.value_bytes_max, and backup.url, key_file, full_interval and
+  // retention.
   const std::set<std::string> configurable = {
-      "log_cache_items", "snapshot_logs",   "keep_logs",           "snapshot_chunk_bytes",
-      "mixed_chunks",    "lease_drift_ppm", "api_value_bytes",     "archive",
-      "archive_keys",    "archive_full_ms", "archive_retention_ms"};
+      "log_cache_items",      "snapshot_logs",   "keep_logs", "snapshot_chunk_bytes", "mixed_chunks",
+      "lease_drift_ppm",      "api_value_bytes", "archive",   "archive_keys",         "archive_full_ms",
+      "archive_retention_ms", "declares_size"};
   const FaultKind& kind = *GetParam();
   for (std::uint64_t seed = 1; seed <= 50 && kind.prepare != nullptr; ++seed) {
     RunOptions options;

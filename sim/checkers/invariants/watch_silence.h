@@ -16,7 +16,6 @@ inline constexpr Property kWatchNeedsLeader = {
 // Follows one open watch. It counts polls, not time, because a paused process can end nothing.
 class WatchSilence {
  public:
-  // Shorter than the time for which one message of a leader counts.
   static constexpr std::int64_t kPollsPerElection = 8;
 
   WatchSilence(NodeId node, Verdict& verdict) : node_(node), verdict_(verdict) {}

@@ -124,6 +124,7 @@ void ObservedTransport::SetDisconnectHandler(DisconnectHandler on_disconnect) {
       return peers_.verdict_.Broken(kTransportReportsTruly,
                                     Name(machine_.node()) + " gets a disconnect hint for " + ToString(peer));
     }
+    if (!links_.contains(peer)) return on_disconnect(peer);  // only calls have used the connection
     Link& link = links_.at(peer);
     if (const auto former = std::exchange(link.former, {})) peers_.network_.ReportDisconnect(machine_.node(), *former);
     peers_.network_.ReportDisconnect(machine_.node(), link.machine.value());

@@ -60,6 +60,7 @@ server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptio
       .top_bytes = options.top_calls * server::top::Tracker::kSlotBytes,
       .gate = GateOf(options, secrecy)};
   server.stop_wait = Duration::Millis(static_cast<std::int64_t>(options.stop_wait_ms));
+  server.has_declared_size = options.declares_size != 0;
   server.access = Describe(server.gate.setup, {});
   if (options.archive != 0) server.archive = {"sim://bucket", ArchiverOptionsOf(options), if_empty};
   if (secrecy != Secrecy::kNone) server.peers.secret = kRaftSecret;

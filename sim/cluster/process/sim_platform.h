@@ -34,6 +34,7 @@ class SimPlatform final : public server::Platform {
     ArchiveSite& archive;
     std::function<Duration(server::Lane lane)> on_job;  // as SimAside::OnJob
     NodeId id;                                          // in its configuration
+    const std::uint64_t& declared_size;
   };
 
   // Requires: the machine was just powered on. `node` returns the server's node once calls arrive.
@@ -56,6 +57,7 @@ class SimPlatform final : public server::Platform {
   [[nodiscard]] Result<server::Dialers> MakeDialers() override;
   [[nodiscard]] Result<archive::Bucket> OpenBucket() override { return context_.archive.Connect(context_.machine); }
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override;
+  [[nodiscard]] Result<std::uint64_t> ReadClusterSize() override { return context_.declared_size; }
   [[nodiscard]] io::Transport& Observe(rpc::PeerTransport& transport) override;
   [[nodiscard]] server::CallObserver& Observe(server::CallObserver& recorder) override {
     return client_port_.Observe(recorder);

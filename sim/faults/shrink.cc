@@ -1,0 +1,52 @@
+#include <algorithm>
+
+#include "sim/faults/framework/fault.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr Property kMembersStay = {"members within the declared size stay",
+                                   "A leader never removes a member merely for being down.", "decision 0050"};
+// Longer than a leader takes to call a member unreachable.
+constexpr Duration kOutage = Duration::Seconds(8);
+
+class Shrink final : public Fault {
+ public:
+  using Fault::Fault;
+  void Start() override {
+    const NodeId last = cluster_.nodes().back();
+    cluster_.DeclareSize(last.value() + 1);
+    if (tools_.Draw("outage", 0, 2) != 0) return Fault::Start();
+    const bool was_member = cluster_.Ready(last) && operator_.IsListed(last);
+    tools_.Crash(last, kOutage + Duration::Millis(1));
+    tools_.Later(kOutage, [this, last, was_member, life = cluster_.Incarnation(last)] {
+      const bool is_untouched = cluster_.Incarnation(last) == life && !operator_.Leaving(last);
+      const bool must_stay = was_member && is_untouched && cluster_.copy_count() == 0;
+      if (must_stay && !operator_.IsListed(last)) tools_.Broken(kMembersStay, Name(last) + " was removed");
+    });
+  }
+  void Strike() override {
+    const NodeId last(cluster_.declared_size() - 1);
+    if (last <= cluster_.nodes().front() || !tools_.MayLeave(operator_.MemberOf(last))) return;
+    tools_.Hit();
+    operator_.ShrinkBy(last);
+    tools_.Later(tools_.DrawSpan("stop", 2000), [this, last] { tools_.StopGracefully(operator_.MemberOf(last)); });
+  }
+};
+
+}  // namespace
+
+extern const FaultKind k_shrink = {
+    .name = "shrink",
+    .group = FaultGroup::kOperators,
+    .line = "the operator lowers the declared size and stops the last node, which the leader is to remove",
+    .options = {EveryMs("shrink_every_ms", 60'000, 1000, 6000)},
+    .prepare =
+        [](OptionDraws& /*draw*/, RunOptions& o) {
+          o.declares_size = 1;
+          o.fault_ms = std::max<std::uint64_t>(o.fault_ms, kOutage.millis() + 1);
+        },
+    .make = Make<Shrink>,
+};
+
+}  // namespace metasrv::sim
