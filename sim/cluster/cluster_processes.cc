@@ -38,7 +38,8 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
   machine.hardware->PowerOn();
   Process& process = machine.process;
   process.step = Step::kOpenAdminPort;
-  process.asks_peers_first = options.bootstrap_if_empty;
+  // The `join` of a copy may name only other copies.
+  process.asks_peers_first = options.bootstrap_if_empty && Contains(nodes_, machine.id);
   process.started_at = machine.hardware->clock().Now();
   process.trace = std::make_unique<Trace>(trace_, machine.id);
   process.stop_check =

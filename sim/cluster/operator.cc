@@ -143,7 +143,7 @@ bool Operator::IsExpected(NodeId machine) const {
 // --- Configurations
 
 void Operator::NameAllInJoin(NodeId machine) {
-  Of(machine).has_single = false;
+  if (options_.bootstrap_if_empty == 0) Of(machine).has_single = false;
   Of(machine).names_all = true;
 }
 
@@ -187,7 +187,7 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   const bool is_neighbour = cluster_.IsNeighbour(machine) && !IsMember(machine);
   options.single = is_neighbour ? groups_.at(machine).front() == machine : member.has_single;
   if (!options.single && (is_neighbour || !StaysOutside(member))) options.join = JoinOf(machine);
-  if (options.single && !is_neighbour && options_.bootstrap_if_empty != 0) {
+  if (options.single && !is_neighbour && !StaysOutside(member) && options_.bootstrap_if_empty != 0) {
     options.join = JoinOf(machine);
     options.bootstrap_if_empty = !options.join.empty();
     options.single = options.join.empty();
