@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "node/startup/wire.h"
+#include "node/wire.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
 
@@ -40,6 +41,16 @@ TEST_F(ARecordedAddress, IsThatOfAnUnappliedEntryWhileTheLogHasIt) {
   EXPECT_EQ(addresses_.Recorded(NodeId(2), log_, LogIndex(1)), new_);
   log_.TruncateFrom(LogIndex(1));
   EXPECT_EQ(addresses_.Recorded(NodeId(2), log_, LogIndex(1)), old_);
+}
+
+TEST_F(ARecordedAddress, IsLearnedFromAnEntryThatReplacesAForeseenOne) {
+  addresses_.Foresee(Registration(1, 1, old_));
+  const Entry replacement = Registration(2, 1, new_);
+  sm::MemStore state;
+  const sm::LogEntry applied{.id = replacement.id, .command = *replacement.payload};
+  ASSERT_TRUE(sm::Machine(state).Apply({&applied, 1}).has_value());
+  addresses_.OnApplied(replacement.id, NodeCommandIn(replacement), state);
+  EXPECT_EQ(addresses_.Find(NodeId(2)), new_);
 }
 
 }  // namespace

@@ -27,11 +27,11 @@ void Addresses::ReloadTable(const sm::Reader& state) { table_ = sm::ReadNodes(st
 
 void Addresses::Foresee(const Entry& entry) {
   OnAppended(entry);
-  foreseen_end_ = entry.id.index.Next();
   const pb::Command command = NodeCommandIn(entry);
   if (command.has_remove_node()) removals_[NodeId(command.remove_node().node_id())] = entry.id.index;
   if (!command.has_add_node()) return;
   const NodeId added(command.add_node().node_id());
+  foreseen_.insert(entry.id);
   removals_.erase(added);
   Learn(added, EndpointOf(command.add_node().node()));
 }
@@ -42,11 +42,11 @@ void Addresses::OnAppended(const Entry& entry) {
   if (add.overriding()) overrides_[NodeId(add.node_id())] = {entry.id, EndpointOf(add.node())};
 }
 
-void Addresses::OnApplied(LogIndex index, const pb::Command& command, const sm::Reader& state) {
+void Addresses::OnApplied(const LogId& id, const pb::Command& command, const sm::Reader& state) {
   ReloadTable(state);
-  std::erase_if(removals_, [index](const auto& removal) { return removal.second <= index; });
+  std::erase_if(removals_, [&id](const auto& removal) { return removal.second <= id.index; });
   const auto added = table_.find(NodeId(command.add_node().node_id()));
-  if (index < foreseen_end_ || !command.has_add_node() || added == table_.end()) return;
+  if (foreseen_.erase(id) > 0 || !command.has_add_node() || added == table_.end()) return;
   Learn(added->first, EndpointOf(added->second));
 }
 

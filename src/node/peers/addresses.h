@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "common/ids.h"
@@ -29,9 +30,9 @@ class Addresses {
   void Foresee(const Entry& entry);
   void OnAppended(const Entry& entry);
 
-  // `command` of the entry at `index` was applied and changed the node table in `state`. What was foreseen is no news:
+  // `command` of the entry `id` was applied and changed the node table in `state`. What was foreseen is no news:
   // members may have named a newer address since.
-  void OnApplied(LogIndex index, const pb::Command& command, const sm::Reader& state);
+  void OnApplied(const LogId& id, const pb::Command& command, const sm::Reader& state);
 
   // A message from `id` named `endpoint` as its sender's address.
   void Learn(NodeId id, const Endpoint& endpoint);
@@ -55,7 +56,7 @@ class Addresses {
   std::map<NodeId, Endpoint> endpoints_;
   std::map<NodeId, LogIndex> removals_;                     // foreseen, with their entries
   std::map<NodeId, std::pair<LogId, Endpoint>> overrides_;  // the last one appended for each node
-  LogIndex foreseen_end_;
+  std::set<LogId> foreseen_;                                // that add a node; a leader may still replace them
 };
 
 [[nodiscard]] Endpoint EndpointOf(const meta::Node& node);

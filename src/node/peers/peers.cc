@@ -98,7 +98,7 @@ void Peers::OnDisconnect(const Endpoint& peer) {
 void Peers::OnNodeCommand(const Entry& entry) {
   pb::Command command;
   if (!sm::ParseCommand(*entry.payload, command)) return;
-  addresses_.OnApplied(entry.id.index, command, context_.env.state_store);
+  addresses_.OnApplied(entry.id, command, context_.env.state_store);
   context_.Info(DescribeNodeCommand(command));
 }
 
