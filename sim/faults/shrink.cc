@@ -21,7 +21,7 @@ class Shrink final : public Fault {
     tools_.Crash(last, kOutage + Duration::Millis(1));
     tools_.Later(kOutage, [this, last, was_member, life = cluster_.Incarnation(last)] {
       const bool is_untouched = cluster_.Incarnation(last) == life && !operator_.Leaving(last);
-      const bool must_stay = was_member && is_untouched && cluster_.copy_count() == 0;
+      const bool must_stay = was_member && is_untouched && cluster_.copy_count() == 0 && !HasForked();
       if (must_stay && !operator_.IsListed(last)) tools_.Broken(kMembersStay, Name(last) + " was removed");
     });
   }
@@ -31,6 +31,13 @@ class Shrink final : public Fault {
     tools_.Hit();
     operator_.ShrinkBy(last);
     tools_.Later(tools_.DrawSpan("stop", 2000), [this, last] { tools_.StopGracefully(operator_.MemberOf(last)); });
+  }
+
+ private:
+  // A fork begins without the members that have not moved.
+  [[nodiscard]] bool HasForked() const {
+    const auto is_fork = [](const Membership& membership) { return membership.identity.fork.has_value(); };
+    return std::ranges::any_of(operator_.situation().memberships, is_fork);
   }
 };
 
