@@ -53,5 +53,13 @@ TEST_F(ARecordedAddress, IsLearnedFromAnEntryThatReplacesAForeseenOne) {
   EXPECT_EQ(addresses_.Find(NodeId(2)), new_);
 }
 
+TEST_F(ARecordedAddress, IsBeingAddedWhileOnlyTheStoredLogHasIt) {
+  const Entry entry = Registration(1, 1, new_);
+  addresses_.Foresee(entry);
+  EXPECT_EQ(addresses_.BeingAdded(), (std::map<NodeId, Endpoint>{{NodeId(2), new_}}));
+  addresses_.OnApplied(entry.id, NodeCommandIn(entry), sm::MemStore());
+  EXPECT_TRUE(addresses_.BeingAdded().empty());
+}
+
 }  // namespace
 }  // namespace metasrv::node

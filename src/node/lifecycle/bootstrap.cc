@@ -24,7 +24,8 @@ bool Lifecycle::MayBeFirst(const Raft& raft) const {
 void Lifecycle::Advance(Listening& listening, const View& view) {
   CHECK(!view.raft.log().last());
   for (const Sighting& sighting : Sightings()) {
-    if (!setup_.single && !IsEmpty(sighting.profile())) return Enter(Idle{});
+    const bool is_configured = std::ranges::count(setup_.join, sighting.address) > 0;
+    if (is_configured && !IsEmpty(sighting.profile())) return Enter(Idle{});
     if (!sighting.claims) continue;
     Tell({Note::Kind::kClaimed, sighting.address});
     return Enter(Idle{});
@@ -69,12 +70,14 @@ bool Lifecycle::AwaitsArchive(Listening& listening) {
 
 // Among `voters` and `join`. Silence proves nothing: the peer may be cut off, and still write to the archive.
 std::optional<Endpoint> Lifecycle::FindPeerWithData(std::vector<Endpoint> voters) const {
+  const bool is_for_restore = !voters.empty();
   voters.insert(voters.end(), setup_.join.begin(), setup_.join.end());
   for (const Endpoint& address : voters) {
     if (address == setup_.address) continue;
     const Survey::Peer* peer = survey_.Find(address);
     if (peer == nullptr || !peer->answer || !IsEmpty(peer->answer->profile)) return address;
   }
+  if (!is_for_restore) return std::nullopt;
   // The archive lags, so it may lack voters that were added since.
   for (const Sighting& sighting : Sightings()) {
     if (sighting.profile().last) return sighting.address;

@@ -33,11 +33,12 @@ struct Setup {
 // The node as it is at the moment of a step.
 struct View {
   const Raft& raft;
-  std::map<NodeId, Endpoint> addresses{};  // of the members, the leader, and the nodes in the node table
-  std::map<NodeId, Endpoint> recorded{};   // the node table
-  NodeSet heard{};                         // nodes whose messages have arrived lately
-  NodeSet upstream{};                      // members that still run upstream's program
-  bool is_registered = false;              // the node table has this node's present addresses
+  std::map<NodeId, Endpoint> addresses{};    // of the members, the leader, and the nodes in the node table
+  std::map<NodeId, Endpoint> recorded{};     // the node table
+  std::map<NodeId, Endpoint> being_added{};  // to that table, by entries that are not applied yet
+  NodeSet heard{};                           // nodes whose messages have arrived lately
+  NodeSet upstream{};                        // members that still run upstream's program
+  bool is_registered = false;                // the node table has this node's present addresses
   bool has_client_data = false;
   bool has_rival = false;      // the leader of another cluster sends its log here
   std::uint64_t progress = 0;  // changes while this node receives a log or a snapshot

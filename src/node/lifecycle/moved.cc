@@ -39,13 +39,16 @@ ForkPlan PlanFork(ClusterId cluster, ClusterId parent, std::vector<Profile> memb
     plan.input.highest_term = std::max(plan.input.highest_term, member.term);
     plan.input.voters.push_back({member.node, member.directory});
   }
-  for (const auto& [node, address] : view.addresses) {
+  // A record that the fork kept would claim the original of that node.
+  std::map<NodeId, Endpoint> known = view.addresses;
+  known.insert(view.being_added.begin(), view.being_added.end());
+  for (const auto& [node, address] : known) {
     const auto member = std::ranges::find(plan.members, node, &Profile::node);
     if (member == plan.members.end() || member->address != address) plan.input.former.push_back({node, address});
   }
   // A node that an earlier fork left behind may be on its way to join.
   if (const std::optional<Fork>& earlier = view.raft.membership().identity.fork) {
-    const auto is_missing = [&](const FormerAddress& former) { return !view.addresses.contains(former.node); };
+    const auto is_missing = [&](const FormerAddress& former) { return !known.contains(former.node); };
     std::ranges::copy_if(earlier->former, std::back_inserter(plan.input.former), is_missing);
   }
   return plan;

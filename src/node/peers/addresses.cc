@@ -21,6 +21,7 @@ void Addresses::Reload(const sm::Reader& state) {
   }
   table_ = std::move(now);
   removals_.clear();
+  foreseen_.clear();
 }
 
 void Addresses::ReloadTable(const sm::Reader& state) { table_ = sm::ReadNodes(state); }
@@ -31,7 +32,7 @@ void Addresses::Foresee(const Entry& entry) {
   if (command.has_remove_node()) removals_[NodeId(command.remove_node().node_id())] = entry.id.index;
   if (!command.has_add_node()) return;
   const NodeId added(command.add_node().node_id());
-  foreseen_.insert(entry.id);
+  foreseen_[entry.id] = added;
   removals_.erase(added);
   Learn(added, EndpointOf(command.add_node().node()));
 }
@@ -45,8 +46,10 @@ void Addresses::OnAppended(const Entry& entry) {
 void Addresses::OnApplied(const LogId& id, const pb::Command& command, const sm::Reader& state) {
   ReloadTable(state);
   std::erase_if(removals_, [&id](const auto& removal) { return removal.second <= id.index; });
+  const bool was_foreseen = foreseen_.contains(id);
+  std::erase_if(foreseen_, [&id](const auto& addition) { return addition.first.index <= id.index; });
   const auto added = table_.find(NodeId(command.add_node().node_id()));
-  if (foreseen_.erase(id) > 0 || !command.has_add_node() || added == table_.end()) return;
+  if (was_foreseen || !command.has_add_node() || added == table_.end()) return;
   Learn(added->first, EndpointOf(added->second));
 }
 
@@ -68,6 +71,14 @@ std::optional<Endpoint> Addresses::Recorded(NodeId id, const Log& log, LogIndex 
     if (entry.index >= applied_end && log.IdAt(entry.index) == entry) return address;
   }
   return EndpointOf(table_.at(id));
+}
+
+std::map<NodeId, Endpoint> Addresses::BeingAdded() const {
+  std::map<NodeId, Endpoint> nodes;
+  for (const auto& [entry, id] : foreseen_) {
+    if (const auto address = Find(id); address && !IsBeingRemoved(id)) nodes[id] = *address;
+  }
+  return nodes;
 }
 
 std::optional<NodeId> Addresses::OtherUserOf(const Endpoint& endpoint, NodeId id) const {

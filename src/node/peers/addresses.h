@@ -2,7 +2,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "common/ids.h"
@@ -48,6 +47,9 @@ class Addresses {
   // The stored log removes the record of `id`, but that entry is not applied yet.
   [[nodiscard]] bool IsBeingRemoved(NodeId id) const { return removals_.contains(id); }
 
+  // The nodes that the stored log adds to the table, and does not remove again.
+  [[nodiscard]] std::map<NodeId, Endpoint> BeingAdded() const;
+
   // The member other than `id` that is recorded at `endpoint`.
   [[nodiscard]] std::optional<NodeId> OtherUserOf(const Endpoint& endpoint, NodeId id) const;
 
@@ -56,7 +58,7 @@ class Addresses {
   std::map<NodeId, Endpoint> endpoints_;
   std::map<NodeId, LogIndex> removals_;                     // foreseen, with their entries
   std::map<NodeId, std::pair<LogId, Endpoint>> overrides_;  // the last one appended for each node
-  std::set<LogId> foreseen_;                                // that add a node; a leader may still replace them
+  std::map<LogId, NodeId> foreseen_;  // the entries that add a node; a leader may still replace them
 };
 
 [[nodiscard]] Endpoint EndpointOf(const meta::Node& node);

@@ -179,6 +179,7 @@ lifecycle::View Startup::Look() const {
   const Raft& raft = driver_.raft();
   const auto& table = peers_.addresses().table();
   lifecycle::View view{.raft = raft,
+                       .being_added = peers_.addresses().BeingAdded(),
                        .heard = peers_.HeardWithin(context_.options.raft.election_timeout_min),
                        .upstream = peers_.UpstreamMembers(),
                        .has_client_data = driver_.machine().last_seq() != Seq(),
