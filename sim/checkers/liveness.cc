@@ -310,7 +310,9 @@ void Liveness::PerhapsDisturbFollower() {
   if (!leader || options_.healing_mode() != Healing::kAll || !world_.draws().ChanceAt(kCutOff, 0, 0, 700'000)) return;
   std::vector<NodeId> voters = Core();
   std::erase_if(voters, [&](NodeId id) { return id == *leader || cluster_.LearnsOnly(id); });
-  if (voters.empty()) return;
+  // A voter that is being removed need not hear the leader, and may then vote for another node.
+  const auto is_leaving = [this](NodeId node) { return Contains(cluster_.nodes(), node) && !Contains(core_, node); };
+  if (voters.empty() || std::ranges::any_of(cluster_.Find(*leader)->raft().membership().Voters(), is_leaving)) return;
   const NodeId other = voters.front();
   if (world_.draws().ChanceAt(kReset, 0, 0, 400'000)) {
     probes_.Hit(Probe::k_reset_by_leader);

@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "node/wire.h"
 #include "sim/checkers/histories.h"
+#include "sim/checkers/invariants/recorded_disks.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {
@@ -96,7 +97,7 @@ void Cluster::OnDisconnect(NodeId node, NodeId peer) { JudgesOf(node).OnDisconne
 void Cluster::OnArrive(const io::Packet& packet) {
   if (histories_.all().size() > 1 && packet.kind == io::PacketKind::kMessage && IsEmpty(At(packet.to))) {
     const auto message = node::Decode(packet.bytes);
-    if (!message) return JudgesOf(packet.to).OnArrive(packet);
+    if (!message || message->cluster == ClusterId(kForeignClusterId)) return JudgesOf(packet.to).OnArrive(packet);
     Branch* sender = histories_.Find(message->cluster);
     // A node that installs a snapshot has chosen its history, although its disk does not show it yet.
     const bool is_unbound = Find(packet.to)->cluster() == ClusterId() && !Find(packet.to)->status().installing;
