@@ -77,6 +77,8 @@ Task<bool> CommitTable(Actor actor, std::uint64_t files, Duration file_ttl) {
   const Record table = co_await GetExisting(actor.kv, key);
   const std::string txn_id = "_txn_id/" + RandomValue(36, random);
   Txn txn;
+  txn.conditions.reserve(files + 2);
+  txn.puts.reserve(files + 2);
   txn.conditions.push_back({key, table.seq});
   txn.conditions.push_back({txn_id, 0});
   txn.puts.push_back({key, RandomValue(table.value.size(), random)});

@@ -1,5 +1,7 @@
 #include "state.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -93,8 +95,7 @@ Txn::Put OwnerOf(std::uint64_t table_id) {
 }
 
 Txn::Put NewCopiedFile(std::uint64_t table_id, Duration ttl, Prng& random) {
-  const std::string name = std::to_string(random.Next()) + ".csv";
-  return {"__fd_table_copied_files/" + std::to_string(table_id) + "/" + name, RandomValue(40, random), ttl};
+  return {absl::StrCat("__fd_table_copied_files/", table_id, "/", random.Next(), ".csv"), RandomValue(40, random), ttl};
 }
 
 std::string NewTableMetadata(Prng& random) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -11,7 +12,8 @@
 namespace metasrv {
 
 inline void AppendBigEndian(std::string& row, std::uint64_t number) {
-  for (int shift = 56; shift >= 0; shift -= 8) row.push_back(static_cast<char>((number >> shift) & 0xff));
+  if constexpr (std::endian::native == std::endian::little) number = std::byteswap(number);
+  row.append(reinterpret_cast<const char*>(&number), sizeof(number));
 }
 
 [[nodiscard]] inline std::uint64_t BigEndianAt(std::string_view row, std::size_t offset) {

@@ -243,14 +243,13 @@ std::optional<std::string> Overlay::GetRow(std::string_view row) const {
 
 void Overlay::TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, std::uint64_t& count) {
   std::vector<std::string> rows;
+  rows.reserve(removed_expiries_.size() + added_expiries_.size());
   for (const auto& [time_ms, seq] : removed_expiries_) batch.Delete(rows.emplace_back(ExpireRow(time_ms, seq)));
   pb::ExpireValue value;
   value.set_seq(kExpiryValueSeq);
   for (auto& [row, key] : added_expiries_) {
     value.set_key(std::move(key));
-    std::string bytes = Serialize(value);
-    state_hash += RowHash(rows.emplace_back(ExpireRow(row.first, row.second)), bytes);
-    batch.Put(rows.back(), std::move(bytes));
+    batch.Put(rows.emplace_back(ExpireRow(row.first, row.second)), Serialize(value));
   }
   count += added_expiries_.size();
   const auto subtract = [&](std::size_t i, std::string_view stored) {
@@ -273,15 +272,15 @@ WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
     state_hash -= cached.stored_hash;
     counts.records += std::uint64_t{cached.record != nullptr} - std::uint64_t{cached.in_store};
     if (cached.record != nullptr) {
-      std::string row = RecordRow(key);
-      std::string value = Serialize(*cached.record);
-      state_hash += RowHash(row, value);
-      batch.Put(std::move(row), std::move(value));
+      batch.Put(RecordRow(key), Serialize(*cached.record));
     } else if (cached.in_store) {
       batch.Delete(RecordRow(key));
     }
   }
   TakeExpiryChanges(batch, state_hash, counts.expiries);
+  RowsHash written;
+  written.AddPuts(batch);
+  state_hash += written.value();
   for (auto& [row, value] : rows_) batch.changes.push_back({row, std::move(value)});
   return batch;
 }

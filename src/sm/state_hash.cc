@@ -1,7 +1,9 @@
 #include "sm/state_hash.h"
 
 #include <array>
+#include <ranges>
 #include <string>
+#include <utility>
 
 #include "common/check.h"
 #include "common/parse.h"
@@ -42,17 +44,29 @@ void RowsHash::Add(std::string_view row, std::string_view value) {
   if (Count(row, value)) sum_ += RowHash(row, value);
 }
 
-void RowsHash::Add(const RowBatch& batch) {
-  std::array<HashInput, kHashLanes> inputs;
+void RowsHash::AddAll(auto&& rows) {
+  std::array<HashInput, kHashLanes> keys;
+  std::array<HashInput, kHashLanes> values;
   std::size_t filled = 0;
-  for (const auto& [row, value] : batch.rows) {
+  for (const auto& [row, value] : rows) {
     if (!Count(row, value)) continue;
-    inputs[filled++] = {value, Hash64(row)};
-    if (filled < kHashLanes) continue;
-    for (const std::uint64_t hash : Hash64Lanes(inputs)) sum_ += hash;
+    keys[filled] = {row};
+    values[filled] = {value};
+    if (++filled < kHashLanes) continue;
+    const auto seeds = Hash64Lanes(keys);
+    for (std::size_t lane = 0; lane < kHashLanes; ++lane) values[lane].seed = seeds[lane];
+    for (const std::uint64_t hash : Hash64Lanes(values)) sum_ += hash;
     filled = 0;
   }
-  for (std::size_t i = 0; i < filled; ++i) sum_ += Hash64(inputs[i].bytes, inputs[i].seed);
+  for (std::size_t lane = 0; lane < filled; ++lane) sum_ += RowHash(keys[lane].bytes, values[lane].bytes);
+}
+
+void RowsHash::Add(const RowBatch& batch) { AddAll(batch.rows); }
+
+void RowsHash::AddPuts(const WriteBatch& batch) {
+  using Row = std::pair<std::string_view, std::string_view>;
+  AddAll(batch.changes | std::views::filter([](const auto& change) { return change.value.has_value(); }) |
+         std::views::transform([](const auto& change) { return Row(change.key, *change.value); }));
 }
 
 RowsHash SumRows(const Reader& state) {

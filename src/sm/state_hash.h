@@ -42,10 +42,12 @@ class RowsHash {
   void Add(std::string_view row, std::string_view value);
   // Faster than an Add for each row.
   void Add(const RowBatch& batch);
+  void AddPuts(const WriteBatch& batch);
   [[nodiscard]] std::uint64_t value() const { return sum_; }
   [[nodiscard]] const RowCounts& counts() const { return counts_; }
 
  private:
+  void AddAll(auto&& rows);
   // Counts the row, and returns whether the sum covers it.
   bool Count(std::string_view row, std::string_view value);
 

@@ -5,27 +5,46 @@
 #include "backup/json/request_json.h"
 #include "bench/connection.h"
 #include "meta.pb.h"
+#include "sm/message_fields.h"
 
 namespace metasrv::bench {
 namespace {
 
-std::string Serialize(Txn txn) {
-  google::protobuf::Arena arena;
-  meta::TxnRequest& request = *google::protobuf::Arena::CreateMessage<meta::TxnRequest>(&arena);
-  for (Txn::SeqEquals& expected : txn.conditions) {
-    meta::TxnCondition& condition = *request.add_condition();
-    condition.set_key(std::move(expected.key));
+// Encodings concatenate to that of the merged message. One reused element allocates nothing, which leaves the CPU to
+// a server on the same machine.
+std::string Serialize(const Txn& txn) {
+  std::string bytes;
+  meta::TxnRequest part;
+  meta::TxnCondition& condition = *part.add_condition();
+  for (const Txn::SeqEquals& expected : txn.conditions) {
+    condition.set_key(expected.key);
     condition.set_seq(expected.seq);
+    part.AppendToString(&bytes);
   }
-  for (Txn::Put& put : txn.puts) {
-    meta::TxnPutRequest& operation = *request.add_if_then()->mutable_put();
-    operation.set_key(std::move(put.key));
-    operation.set_value(std::move(put.value));
+  part.Clear();
+  meta::TxnPutRequest& operation = *part.add_if_then()->mutable_put();
+  for (const Txn::Put& put : txn.puts) {
+    operation.Clear();
+    operation.set_key(put.key);
+    operation.set_value(put.value);
     if (put.ttl > Duration()) operation.set_ttl_ms(static_cast<std::uint64_t>(put.ttl.millis()));
+    part.AppendToString(&bytes);
   }
-  for (std::string& key : txn.deletes) request.add_if_then()->mutable_delete_()->set_key(std::move(key));
-  for (std::string& key : txn.else_gets) request.add_else_then()->mutable_get()->set_key(std::move(key));
-  return request.SerializeAsString();
+  part.Clear();
+  for (const std::string& key : txn.deletes) part.add_if_then()->mutable_delete_()->set_key(key);
+  for (const std::string& key : txn.else_gets) part.add_else_then()->mutable_get()->set_key(key);
+  part.AppendToString(&bytes);
+  return bytes;
+}
+
+// A TxnReply up to its first response. Encoders write fields in the order of their numbers, so that includes `success`.
+std::string_view HeadOf(std::string_view reply) {
+  std::string_view head = reply;
+  sm::ReadFields(reply, [&](int field, std::string_view bytes) {
+    if (field == meta::TxnReply::kResponsesFieldNumber) head = {reply.begin(), bytes.end()};
+    return false;
+  });
+  return head;
 }
 
 }  // namespace
@@ -58,10 +77,9 @@ Task<std::vector<Record>> MetaKvClient::List(std::string prefix) {
 }
 
 Task<std::optional<std::uint64_t>> MetaKvClient::Commit(Txn txn) {
-  std::string request = Serialize(std::move(txn));
-  google::protobuf::Arena arena;
-  meta::TxnReply& reply = *google::protobuf::Arena::CreateMessage<meta::TxnReply>(&arena);
-  const ReplyReader read = [&](std::string_view message) { return ParseInto(reply, message); };
+  std::string request = Serialize(txn);
+  meta::TxnReply reply;
+  const ReplyReader read = [&](std::string_view message) { return ParseInto(reply, HeadOf(message)); };
   co_await connection_.Ask("/meta.MetaService/Transaction", std::move(request), read);
   if (!reply.success()) co_return std::nullopt;
   co_return reply.responses().empty() ? 0 : reply.responses(0).put().current().seq();

@@ -121,7 +121,8 @@ void RaftDriver::TryOnLoop(Batch& batch) {
   context_.env.loop.Post(context_.lifetime.Guard([this] { loop_budget_ = context_.options.loop_work; }));
 }
 
-// A batch ends at a checkpoint, so that the state hash of that index is there to be read.
+// A batch ends at a checkpoint, so that the state hash of that index is there to be read. It ends with a large entry,
+// whose client can then prepare its next request while the other entries are applied.
 std::shared_ptr<RaftDriver::Batch> RaftDriver::TakeBatch() {
   const NodeOptions& options = context_.options;
   std::uint64_t count = std::min<std::uint64_t>(unapplied_.size(), knobs.apply_batch_entries);
@@ -139,7 +140,8 @@ std::shared_ptr<RaftDriver::Batch> RaftDriver::TakeBatch() {
     const bool is_awaited = listener_.IsAwaited(unapplied_.front().id);
     batch->Add(std::move(unapplied_.front()), is_awaited, options.reply_bytes_max);
     unapplied_.pop_front();
-  } while (batch->entries.size() < count && batch->bytes < options.batch_work.bytes / kCommandShare);
+  } while (batch->entries.size() < count && !batch->has_large_entry &&
+           batch->bytes < options.batch_work.bytes / kCommandShare);
   return batch;
 }
 

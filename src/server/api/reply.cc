@@ -10,6 +10,28 @@
 #include "server/api/knobs.h"
 
 namespace metasrv::server {
+namespace {
+
+// By default protobuf orders the entries of a map differently in each process. Requires: the sizes are cached.
+void Encode(const google::protobuf::MessageLite& message, std::size_t size, char* to) {
+  google::protobuf::io::ArrayOutputStream array(to, static_cast<int>(size));
+  google::protobuf::io::CodedOutputStream out(&array);
+  out.SetSerializationDeterministic(true);
+  message.SerializeWithCachedSizes(&out);
+}
+
+std::string Framed(const google::protobuf::MessageLite& message, std::size_t size) {
+  std::string framed;
+  net::AppendMessageHead(size, framed);
+  const std::size_t head = framed.size();
+  framed.resize_and_overwrite(head + size, [&](char* to, std::size_t /*room*/) {
+    Encode(message, size, to + head);
+    return head + size;
+  });
+  return framed;
+}
+
+}  // namespace
 
 std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf::Message& request) {
   // A shorter message has no room for more unknown fields than are allowed, so it is measured only to explain an error.
@@ -33,14 +55,9 @@ std::expected<void, net::Status> ParseMeasured(std::string_view bytes, google::p
   return std::unexpected(ErrorOfMalformed(request.GetDescriptor()->name()));
 }
 
-// By default protobuf orders the entries of a map differently in each process.
 void SendMessage(net::ServerCall& call, const google::protobuf::MessageLite& message) {
-  call.Send(message.ByteSizeLong(), [&message](char* to) {
-    google::protobuf::io::ArrayOutputStream array(to, message.GetCachedSize());
-    google::protobuf::io::CodedOutputStream out(&array);
-    out.SetSerializationDeterministic(true);
-    message.SerializeWithCachedSizes(&out);
-  });
+  const std::size_t size = message.ByteSizeLong();
+  call.Send(size, [&message, size](char* to) { Encode(message, size, to); });
 }
 
 meta::RaftReply ToRaftReply(std::expected<std::string, std::string> json) {
@@ -50,9 +67,14 @@ meta::RaftReply ToRaftReply(std::expected<std::string, std::string> json) {
 }
 
 void Reply::Succeed(const google::protobuf::MessageLite& message, std::optional<std::string> leader_hint) const {
+  SucceedNow(message.ByteSizeLong(), message, std::move(leader_hint));
+}
+
+void Reply::SucceedNow(std::size_t size, const google::protobuf::MessageLite& message,
+                       std::optional<std::string> leader_hint) const {
   if (leader_hint) call_->AddHeader(kLeaderHintHeader, *std::move(leader_hint));
-  SendMessage(*call_, message);
-  EndWell(static_cast<std::size_t>(message.GetCachedSize()));
+  call_->Send(size, [&message, size](char* to) { Encode(message, size, to); });
+  EndWell(size);
 }
 
 void Reply::SucceedAside(std::size_t size, std::shared_ptr<google::protobuf::MessageLite> message,
@@ -64,17 +86,14 @@ void Reply::SucceedAside(std::size_t size, std::shared_ptr<google::protobuf::Mes
   if (leader_hint) call_->AddHeader(kLeaderHintHeader, *std::move(leader_hint));
   RunOrOffload(
       context_->replies, call_->cancelled(), true,
-      [size, message = std::move(message)]() mutable -> Decoded<std::string> {
-        std::string framed;
-        net::AppendMessageHead(size, framed);
-        std::exchange(message, nullptr)->AppendToString(&framed);
-        return framed;
-      },
+      [size, message]() -> Decoded<std::string> { return Framed(*message, size); },
       [size, reply = *this](Decoded<std::string> framed) {
         if (!framed) return reply.Fail(framed.error());
         reply.call_->SendFramed(*std::move(framed));
         reply.EndWell(size);
       });
+  // Freeing the message takes as long as encoding it, so it follows the reply.
+  context_->replies.Run([message = std::move(message)]() mutable { message.reset(); }, [] {});
 }
 
 void Reply::SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_max,

@@ -79,7 +79,7 @@ class Reply {
   template <class Message>
   void SucceedWith(Message message, std::optional<std::string> leader_hint = {}) const {
     const std::size_t size = message.ByteSizeLong();
-    if (size < api_knobs.large_answer_bytes) return Succeed(message, std::move(leader_hint));
+    if (size < api_knobs.large_answer_bytes) return SucceedNow(size, message, std::move(leader_hint));
     SucceedAside(size, std::make_shared<Message>(std::move(message)), std::move(leader_hint));
   }
   // Answers with what `work` returns, which runs as in RunOrOffload.
@@ -95,6 +95,9 @@ class Reply {
   [[nodiscard]] net::ServerCall& call() const { return *call_; }
 
  private:
+  // Both require that `message` has cached the sizes of its parts.
+  void SucceedNow(std::size_t size, const google::protobuf::MessageLite& message,
+                  std::optional<std::string> leader_hint) const;
   void SucceedAside(std::size_t size, std::shared_ptr<google::protobuf::MessageLite> message,
                     std::optional<std::string> leader_hint) const;
   void EndWell(std::size_t sent_bytes) const;
