@@ -17,6 +17,7 @@ void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict)
     if (exit.error == io::ErrorKind::kNoSpace && !facts.has_no_space) verdict.Broken(kFullDiskEndsNobody, detail);
     if (!facts.has_disk_error) verdict.Broken(kStopsHaveCause, detail);
   }
+  if (exit.reason == ExitReason::kStateFailed && !facts.has_disk_error) verdict.Broken(kStopsHaveCause, detail);
   if (exit.reason == ExitReason::kDiscard && facts.has_client_data) verdict.Broken(kDiscardLosesNothing, detail);
   const auto holds_vote = [&](const Membership& membership) { return HoldsVote(facts.directory, membership); };
   const bool is_voter = !facts.memberships.empty() && std::ranges::all_of(facts.memberships, holds_vote);

@@ -10,6 +10,11 @@ namespace {
 
 const Branch& RootOf(const Branch& branch) { return branch.parent != nullptr ? RootOf(*branch.parent) : branch; }
 
+// A backup does not keep request ids, so its log may apply a repeated write again.
+bool IsFromBackup(const Branch& branch, const History::Step& step) {
+  return branch.is_import && step.id.index < branch.own_begin;
+}
+
 }  // namespace
 
 Histories::Histories(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes)
@@ -21,12 +26,15 @@ Branch& Histories::Add() {
   Branch& branch = branches_.emplace_back(world_, token_of_, verdict_, probes_);
   if (&branch != &main()) branch.oracle.StartBeside(main().oracle);
   branch.judges.history().SetListener([this, &branch](const History::Step& step) { OnStep(branch, step); });
+  branch.judges.history().SetRequests([this, &branch](const History::Step& step) {
+    const auto request = requests_.find(step.token);
+    return request == requests_.end() || IsFromBackup(branch, step) ? nullptr : &request->second;
+  });
   return branch;
 }
 
 void Histories::OnStep(Branch& branch, const History::Step& step) {
-  // A backup does not keep request ids, so its log may apply a repeated write again.
-  if (step.token == 0 || (branch.is_import && step.id.index < branch.own_begin)) return;
+  if (step.token == 0 || IsFromBackup(branch, step)) return;
   branch.oracle.OnEntry(step.token, step.id.index);
   if (step.id.index < branch.own_begin) return;
   if (&branch != &main()) probes_.Hit(Probe::k_write_in_other_cluster);

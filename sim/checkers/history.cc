@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "common/prng.h"
 #include "node/wire.h"
+#include "sim/checkers/request_check.h"
 #include "sim/checkers/rows_check.h"
 #include "sm/bulk/change_log.h"
 #include "sm/row_codec.h"
@@ -120,6 +121,9 @@ void History::Execute(const Entry& entry) {
     const pb::Command command = ModelCommandOf(*entry.payload);
     CheckTime(entry.id, command);
     step.token = token_of_(command);
+    if (const pb::Command* sent = request_of_ ? request_of_(step) : nullptr) {
+      CheckRequest(*sent, command, model_.state(), verdict_);
+    }
     expected = model_.Apply(command);
   }
   const auto applied = replica_.Apply({&input, 1});

@@ -52,12 +52,15 @@ class History : public WatchReference {
   };
   // Told of every new step, in order.
   using Listener = std::function<void(const Step& step)>;
+  // What the client of that entry sent; null if that is not known.
+  using RequestOf = std::function<const pb::Command*(const Step& step)>;
   using TokenOf = std::function<std::uint64_t(const pb::Command&)>;
 
   // `stored` knows every entry that any node stored; outlives this.
   History(const LogMatching& stored, TokenOf token_of, Verdict& verdict);
 
   void SetListener(Listener listener) { listener_ = std::move(listener); }
+  void SetRequests(RequestOf request_of) { request_of_ = std::move(request_of); }
 
   // The history goes on from a state that was imported: these rows, after the entries up to `applied`. The entries
   // before `import_point` change neither members nor nodes. Once, before anything else.
@@ -105,6 +108,7 @@ class History : public WatchReference {
   TokenOf token_of_;
   Verdict& verdict_;
   Listener listener_;
+  RequestOf request_of_;
   LogIndex begin_;  // of steps_; more than 0 after StartFrom
   LogIndex imported_end_;
   LogIndex import_point_;

@@ -228,6 +228,7 @@ class Reporter {
     add("term", raft.hard_state.term.value());
     add("leader", raft.leader ? Json(raft.leader->value()) : Json());
     add("entries", EndOf(raft.last).value());
+    add("committed", raft.commit_end.value());
     add("applied", cluster_.ReadableEnd(id).value());
     add("quarantined", false);
     const ClusterId cluster = cluster_.Find(id)->raft().cluster();  // an imported single node has none

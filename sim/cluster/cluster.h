@@ -81,6 +81,9 @@ class Cluster : private io::NetworkObserver {
   using JobListener = std::function<Duration(NodeId id, server::Lane lane)>;  // as SimAside::OnJob
   void SetJobListener(JobListener listener) { on_job_ = std::move(listener); }
 
+  // The next job of the apply thread takes so much longer.
+  void DelayNextApply(NodeId id, Duration delay) { At(id).process.apply_delay = delay; }
+
   // --- Configurations, from the next start on ---
   void SetSecrecy(NodeId id, Secrecy secrecy) { At(id).secrecy = secrecy; }
   void RemoveLearnerKey(NodeId id) { former_learners_ = With(former_learners_, NodeOf(id)); }
@@ -207,6 +210,7 @@ class Cluster : private io::NetworkObserver {
     std::optional<node::Exit> failure;
     std::function<void()> after_stop;
     Instant started_at;
+    Duration apply_delay;
     EventCounts events;
     bool is_ready = false;
     std::uint64_t sent_with_leader = 0;

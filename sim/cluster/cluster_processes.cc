@@ -44,7 +44,10 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
   process.trace = std::make_unique<Trace>(trace_, machine.id);
   process.stop_check =
       std::make_unique<StopCheck>(machine.id, std::bind_front(&ArchiveCheck::ArchivedEnd, &archive_.check()), verdict_);
-  const auto on_job = [this, id = machine.id](server::Lane lane) { return on_job_ ? on_job_(id, lane) : Duration(); };
+  const auto on_job = [this, &machine](server::Lane lane) {
+    const Duration delay = lane == server::Lane::kApply ? std::exchange(machine.process.apply_delay, {}) : Duration();
+    return delay + (on_job_ ? on_job_(machine.id, lane) : Duration());
+  };
   process.platform = std::make_unique<SimPlatform>(
       SimPlatform::Context{{world_, histories_, api_ledger_, verdict_, *process.stop_check},
                            options_,

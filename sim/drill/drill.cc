@@ -167,12 +167,19 @@ void Drill::MakeRoom() {
       {{0, SpaceLevel::kCritical},
        {node::NodeOptions().disk_free_low - 1, SpaceLevel::kLow},
        {UINT64_MAX, SpaceLevel::kEnough}}};
+  const auto transfers = [&] {
+    const Cluster::EventCounts& events = cluster_.EventsOf(*node);
+    return events.contains(TraceKind::kHandOver) ? events.at(TraceKind::kHandOver) : 0;
+  };
+  const std::uint64_t transfers_min = cluster_.Leader() == node ? transfers() + 1 : 0;
   for (const auto& step : steps) {
     cluster_.machine(*node).disk().SetFreeBytes(step.first);
     const auto knows = [&] {
       return cluster_.Running(*node) && cluster_.Find(*node)->raft().core().space() == step.second;
     };
     if (!await_(knows, kOrderTimeout, Name(*node) + " does not act on the room that its disk has")) return;
+    const auto has_tried = [&] { return transfers() >= transfers_min; };
+    if (!await_(has_tried, Duration(), Name(*node) + " steps down without a leadership transfer")) return;
     if (step.second == SpaceLevel::kLow && !AwaitFinding(*node, "low_space", *node)) return;
   }
 }
@@ -202,9 +209,7 @@ void Drill::RepairBucket(NodeId leader) {
   probes_.Hit(Probe::k_drill_outage);
   io::SimBucket& bucket = cluster_.archive().bucket();
   bucket.SetFaults({.fail_ppm = 1'000'000});
-  pb::Command write;
-  write.mutable_transaction();
-  cluster_.Write(leader, write, [](const node::Outcome&) {});
+  static_cast<void>(BeginWrite(leader));
   const auto shows = [&](const char* text) {
     return Poll(
         leader, "/v1/cluster/overview", [text](const AdminReply& reply) { return reply.body.contains(text); },

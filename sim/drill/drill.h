@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,6 +41,9 @@ class Drill {
   void Inspect(std::vector<NodeId> survivors, Verdict& verdict);
 
  private:
+  // Whether a request has succeeded; none until it is answered.
+  using Served = std::shared_ptr<const std::optional<bool>>;
+
   // drill.cc
   // Each of these is false or none when the run is over.
   std::optional<AdminReply> Ask(NodeId machine, const std::string& target);
@@ -65,16 +69,29 @@ class Drill {
   std::vector<std::string> Call(NodeId machine, const char* method, const std::string& request);
   void InspectStatusCall(NodeId machine, Verdict& verdict);
 
+  // promptness.cc
+  void TimeRequests(NodeId leader);
+  void ReadDuringApply(NodeId leader, NodeId machine);
+  [[nodiscard]] Served BeginRead(NodeId machine);
+  [[nodiscard]] Duration TimeUntil(const std::function<bool()>& is_done);
+  [[nodiscard]] Duration TimeOf(const Served& request);
+  // The best of a few tries counts.
+  bool ExpectWithin(Duration limit, const std::function<Duration()>& time, const std::string& what);
+
   // sickness.cc
   void Sicken(NodeId leader);
   void SlowDown(NodeId leader);
+  void HangDisk(NodeId leader);
+  void Diverge(NodeId leader);
   void FillAlmost(NodeId leader);
   void SetClockAhead(NodeId leader);
   void FailOverWithoutDns(NodeId leader);
   void CutLink(NodeId leader);
   void CorruptDirectory();
+  // By default an empty transaction.
+  [[nodiscard]] Served BeginWrite(NodeId machine, pb::Command command = {});
   // Whether the node has acknowledged it.
-  bool Write(NodeId machine);
+  bool Write(NodeId machine, pb::Command command = {});
   bool Pause(Duration span);
   bool AwaitFinding(NodeId machine, const char* code, NodeId subject, Duration timeout = kOrderTimeout);
   // Until every finding that is left has a cause in the run.

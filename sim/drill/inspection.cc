@@ -26,6 +26,8 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   for (const auto inspect : {&Drill::InspectStatusCall, &Drill::InspectLogFiles, &Drill::InspectTop}) {
     if (cluster_.Ready(machine) && !verdict.failed()) (this->*inspect)(machine, verdict);
   }
+  const auto leader = cluster_.Leader();
+  if (leader && IsWhole() && !verdict.failed()) TimeRequests(*leader);
 }
 
 void Drill::InspectPage(NodeId machine, const std::string& target, Verdict& verdict) {

@@ -4,13 +4,14 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "sim/checkers/judges.h"
+#include "sim/checkers/histories.h"
 #include "sim/drill/drill.h"
 
 namespace metasrv::sim {
 namespace {
 
 constexpr io::DrawKind kSickness("drill.sickness");
+constexpr io::DrawKind kVariant("drill.sickness.variant");
 constexpr Duration kRecoveryMax = Duration::Seconds(10);
 // Polls must fail several times, and a node must have run for a while, before a link counts as down.
 constexpr Duration kLinkFindingMax = Duration::Seconds(20);
@@ -24,20 +25,24 @@ nlohmann::json FindingsIn(const AdminReply& reply) { return nlohmann::json::pars
 void Drill::Sicken(NodeId leader) {
   if (!IsWhole() || VotersBeside(leader, leader).size() < 2) return;
   switch (world_.draws().Between(kSickness, 0, 0, 5)) {
-    case 0: return SlowDown(leader);
+    case 0: return world_.draws().Chance(kVariant, 0, 500'000) ? SlowDown(leader) : HangDisk(leader);
     case 1: return FillAlmost(leader);
     case 2: return SetClockAhead(leader);
     case 3: return options_.peer_streams != 0 ? FailOverWithoutDns(leader) : CorruptDirectory();
-    case 4: return CutLink(leader);
+    case 4: return options_.scrub_ms == 0 && options_.checkpoint_interval <= 10 ? Diverge(leader) : CutLink(leader);
     default: return CorruptDirectory();
   }
 }
 
-bool Drill::Write(NodeId machine) {
-  pb::Command write;
-  write.mutable_transaction();
+Drill::Served Drill::BeginWrite(NodeId machine, pb::Command command) {
+  if (command.cmd_case() == pb::Command::CMD_NOT_SET) command.mutable_transaction();
   const auto is_ok = std::make_shared<std::optional<bool>>();
-  cluster_.Write(machine, write, [is_ok](const node::Outcome& outcome) { *is_ok = outcome.ok(); });
+  cluster_.Write(machine, std::move(command), [is_ok](const node::Outcome& outcome) { *is_ok = outcome.ok(); });
+  return is_ok;
+}
+
+bool Drill::Write(NodeId machine, pb::Command command) {
+  const Served is_ok = BeginWrite(machine, std::move(command));
   return await_([&] { return is_ok->has_value(); }, kRecoveryMax, Name(machine) + " does not answer a write") &&
          **is_ok;
 }
@@ -67,6 +72,45 @@ void Drill::SlowDown(NodeId leader) {
   while (!has_yielded() && world_.now() < end && Pause(Duration::Millis(50))) Write(client);
   if (!await_(has_yielded, Duration(), Name(leader) + " leads on with a slow disk")) return;
   disk.SetExtraLatency(Duration());
+}
+
+// The leader transfers leadership long before it would step down. It exits after a minute by its own clock.
+void Drill::HangDisk(NodeId leader) {
+  world_.Note("the disk of " + Name(leader) + " hangs");
+  probes_.Hit(Probe::k_drill_hung_leader);
+  io::SimDisk& disk = cluster_.machine(leader).disk();
+  disk.SetStalled(true, io::DiskPart::kLog);
+  static_cast<void>(BeginWrite(leader));
+  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader) != leader; };
+  if (!await_(has_yielded, kOrderTimeout, Name(leader) + " leads on with a disk that hangs")) return;
+  if (world_.draws().Chance(kVariant, 0, 250'000)) {
+    const auto has_exited = [&, life = cluster_.Incarnation(leader)] {
+      return !cluster_.Running(leader) || cluster_.Stopping(leader) || cluster_.Incarnation(leader) != life;
+    };
+    if (!Pause(Duration::Seconds(45)) || !await_(std::not_fn(has_exited), Duration(), Name(leader) + " exits early") ||
+        !await_(has_exited, Duration::Seconds(25), Name(leader) + " runs on with a disk that hangs")) {
+      return;
+    }
+  }
+  disk.SetStalled(false, io::DiskPart::kLog);
+}
+
+// Once the corrupt record is deleted, no scrub could find it: only the state hashes of the voters differ.
+void Drill::Diverge(NodeId leader) {
+  const NodeId node = VotersBeside(leader, leader).front();
+  if (!operator_.Tolerates(Hazard::kCorruptState, {node}) ||
+      !cluster_.Rot(node, world_.draws().Between(kVariant, 0, 0, 999)))
+    return;
+  world_.Note("a record of " + Name(node) + " is corrupt, and then all records are deleted");
+  probes_.Hit(Probe::k_drill_divergence);
+  pb::Command deletion;
+  deletion.mutable_transaction()->add_if_then()->mutable_delete_by_prefix();
+  if (!Write(leader, deletion)) return;
+  for (std::uint64_t count = 0; count < options_.checkpoint_interval; ++count) {
+    if (!Write(leader)) return;
+  }
+  const Judges& judges = cluster_.histories().main().judges;
+  await_([&] { return !judges.Rotten(node); }, kRecoveryMax + join_patience_, Name(node) + " keeps its wrong state");
 }
 
 void Drill::FillAlmost(NodeId leader) {

@@ -89,9 +89,10 @@ def mutations_of(file: str, source: str) -> list[Mutation]:
     return mutations
 
 
-def pick(root: pathlib.Path, seed: int, count: int, kinds: tuple[str, ...] = KINDS) -> list[Mutation]:
+def pick(root: pathlib.Path, seed: int, count: int, kinds: tuple[str, ...] = KINDS, under: tuple[str, ...] = ("src/",)) -> list[Mutation]:
     """Takes the kinds in turn. Within a kind every site in scope is equally likely, and no two mutations share a line."""
     files = sorted(file for path in (root / "src").rglob("*.cc") if scope.folder_of(file := str(path.relative_to(root))))
+    files = [file for file in files if file.startswith(under)]
     every = [mutation for file in files for mutation in mutations_of(file, (root / file).read_text(encoding="utf-8"))]
     random.Random(seed).shuffle(every)
     picked: list[Mutation] = []

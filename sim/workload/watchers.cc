@@ -4,8 +4,11 @@
 
 #include "common/check.h"
 #include "common/prng.h"
+#include "consensus/core.h"
 #include "sim/checkers/histories.h"
+#include "sim/checkers/invariants/watch_backlog.h"
 #include "sim/checkers/invariants/watch_silence.h"
+#include "sim/checkers/port_check.h"
 
 namespace metasrv::sim {
 namespace {
@@ -60,6 +63,7 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   void Start(node::WatchStart start, std::string who) {
     id_ = start.id;
     queue_.SetLimit(start.buffer_bytes);
+    backlog_.emplace(who, owner_.options_.watch_buffer_bytes, owner_.verdict_);
     WatchPlan judged;
     judged.who = std::move(who);
     judged.begin = plan_.spec.range.begin;
@@ -78,13 +82,15 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   [[nodiscard]] bool Push(const node::SharedWatchMessage& message) override {
     if (dropped_) return true;
     if (flush_) owner_.probes_.Hit(Probe::k_watch_flush_overtaken);
-    if (!queue_.Push(message, owner_.world_.now())) return false;
-    TakeSoon();
-    return true;
+    const bool is_kept = queue_.Push(message, owner_.world_.now());
+    backlog_->OnPushed(message->cost(), owner_.world_.now(), is_kept);
+    if (is_kept) TakeSoon();
+    return is_kept;
   }
   void End(node::WatchEnd reason) override {
     if (dropped_) return;
     if (reason == node::WatchEnd::kOutOfTouch) silence_.OnEndedAsOutOfTouch(HasLeader());
+    if (!HasCause(reason)) owner_.verdict_.Broken(kWatchEndsHaveCause, Name(plan_.node) + " gives a false reason");
     queue_.End(reason);
     // A node that dies ends its watches as one that stops, and nobody is there to hear it.
     graceful_ = reason != node::WatchEnd::kStopped || owner_.cluster_.Running(plan_.node);
@@ -106,6 +112,11 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
  private:
   // Consensus has its own checkers, so it is taken at its word.
   [[nodiscard]] bool HasLeader() const { return owner_.cluster_.Find(plan_.node)->raft().LeaderIsFresh(); }
+
+  [[nodiscard]] bool HasCause(node::WatchEnd reason) const {
+    if (reason == node::WatchEnd::kStateReplaced) return owner_.cluster_.Find(plan_.node)->raft().core().installing();
+    return reason != node::WatchEnd::kStateWrong || owner_.cluster_.WasCorrupted();
+  }
 
   void PollSilence() {
     if (dropped_ || queue_.end() || !owner_.cluster_.Running(plan_.node)) return;
@@ -147,7 +158,11 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   }
 
   node::SharedWatchMessage NextMessage() {
-    if (!flush_) return queue_.Pop();
+    if (!flush_) {
+      node::SharedWatchMessage message = queue_.Pop();
+      if (message) backlog_->OnTaken(message->cost());
+      return message;
+    }
     meta::WatchResponse response;
     if (const auto record = flush_->Next()) {
       response.set_is_initialization(true);
@@ -186,6 +201,7 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   node::WatchQueue queue_;
   std::optional<node::WatchFlush> flush_;
   std::optional<WatchJudge> judge_;
+  std::optional<WatchBacklog> backlog_;
   WatchSilence silence_{plan_.node, owner_.verdict_};
   std::uint64_t sent_with_leader_ = 0;  // at the last poll
   std::uint64_t takes_ = 0;
@@ -266,6 +282,7 @@ void WatchClients::Begin(std::size_t index, std::uint64_t turn, const Plan& plan
   if (!started && started.error() == node::WatchRefusal::kStateWrong && !judges_.Rotten(plan.node)) {
     verdict_.Broken(kNoFalseQuarantine, Name(plan.node) + " refuses a watch");
   }
+  if (options_.watches_max < clients_.size()) JudgeLimit(plan.node, started);
   if (!started) return probes_.Hit(Probe::k_watch_refused);
   static_cast<void>(judges_.MayTrustRead(plan.node));  // a watch is served from the state as well
   NoteBegin(plan, started->applied_end);
@@ -274,6 +291,14 @@ void WatchClients::Begin(std::size_t index, std::uint64_t turn, const Plan& plan
                           std::to_string(plan.node.value()) + " from entry " +
                           std::to_string(started->applied_end.value());
   session->Start(std::move(*started), who);
+}
+
+void WatchClients::JudgeLimit(NodeId node, const std::expected<node::WatchStart, node::WatchRefusal>& started) {
+  const std::uint64_t open = cluster_.Find(node)->status().watches.open;
+  const bool is_refused = !started && started.error() == node::WatchRefusal::kTooMany;
+  if (is_refused ? open == options_.watches_max : open <= options_.watches_max) return;
+  verdict_.Broken(kPortsKeepBudgets,
+                  Name(node) + (is_refused ? " refuses a watch beside " : " has watches: ") + std::to_string(open));
 }
 
 void WatchClients::NoteBegin(const Plan& plan, LogIndex start) {

@@ -52,6 +52,7 @@ class WatchClients {
   void Open(std::size_t client);
   // Asks the node for the watch, on its loop. Nothing when the turn is over or the watch has begun.
   void Begin(std::size_t client, std::uint64_t turn, const Plan& plan);
+  void JudgeLimit(NodeId node, const std::expected<node::WatchStart, node::WatchRefusal>& started);
   void NoteBegin(const Plan& plan, LogIndex start);
   void GiveUp(std::size_t client, std::uint64_t turn);
   void EndTurn(std::size_t client);

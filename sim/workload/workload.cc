@@ -20,11 +20,12 @@ constexpr std::uint64_t kLullThinkMaxMs = 6;
 
 }  // namespace
 
-Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster, Probes& probes)
+Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes)
     : world_(world),
       options_(options),
       cluster_(cluster),
       histories_(cluster.histories()),
+      verdict_(verdict),
       probes_(probes),
       maker_(options),
       clients_(options.clients) {
@@ -154,6 +155,7 @@ Oracle& Workload::EndWithoutAnswer(Oracle::Token token) { return histories_.End(
 
 void Workload::SendWrite(NodeId node, pb::Command command, Oracle::Token token, std::function<void(bool)> done) {
   if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, node, {}, token, QuestionStory(command));
+  histories_.OnSent(token, command);
   if (WriteOverApi(node, command, token, done)) return;
   const std::size_t epoch = histories_.Epoch(node);
   cluster_.Write(node, std::move(command),

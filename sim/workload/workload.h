@@ -24,7 +24,7 @@ struct ApiWriteEnd;
 class Workload {
  public:
   // Everything borrowed outlives the workload.
-  Workload(io::World& world, const RunOptions& options, Cluster& cluster, Probes& probes);
+  Workload(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes);
 
   void Start();
   // No client asks anything more.
@@ -106,6 +106,7 @@ class Workload {
   const RunOptions& options_;
   Cluster& cluster_;
   Histories& histories_;
+  Verdict& verdict_;
   Probes& probes_;
   CommandMaker maker_;
   std::vector<Client> clients_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "sim/checkers/error_check.h"
 #include "sim/checkers/histories.h"
 #include "sim/workload/api_requests.h"
 #include "sim/workload/workload.h"
@@ -26,12 +27,15 @@ void Workload::Call(NodeId node, ApiCall call, bool as_tool, ApiClients::Answere
   Prng prng(world_.draws().RawAt(kImpatience, 0, call.operation));
   if (!stopped_) MakeImpatient(call, options_, prng);
   probes_.Hit(Probe::k_api_tool_call, as_tool ? 1 : 0);
+  const std::string method = call.method;
   (as_tool ? tools_ : api_)
-      ->Ask(node, std::move(call), [this, done = std::move(done)](const auto& end, const auto& messages) {
-        if (end.status.code == net::Code::kCancelled) probes_.Hit(Probe::k_api_cancelled);
-        if (end.status.code == net::Code::kDeadlineExceeded) probes_.Hit(Probe::k_api_deadline_exceeded);
-        done(end, messages);
-      });
+      ->Ask(node, std::move(call),
+            [this, method, as_tool, done = std::move(done)](const auto& end, const auto& messages) {
+              if (!as_tool && end.was_told && !end.status.ok()) CheckError(method, end.status, options_, verdict_);
+              if (end.status.code == net::Code::kCancelled) probes_.Hit(Probe::k_api_cancelled);
+              if (end.status.code == net::Code::kDeadlineExceeded) probes_.Hit(Probe::k_api_deadline_exceeded);
+              done(end, messages);
+            });
 }
 
 bool Workload::WriteOverApi(NodeId node, const pb::Command& command, Oracle::Token token,

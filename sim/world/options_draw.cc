@@ -130,13 +130,25 @@ void DeriveTheme(OptionDraws& draw, RunOptions& o) {
 
 constexpr std::uint32_t kThemePpm = 600'000;  // how likely a fault is at least in runs of its theme
 
+// Members come and go and lose their disks, and recurring faults strike again before the cluster has recovered.
+Drawn InFrenzy(OptionDraws& draw, const FaultKind& kind, Drawn rate) {
+  if (kind.BelongsTo(Theme::kMemberships) || kind.BelongsTo(Theme::kDisks)) {
+    rate.on_ppm = std::max(rate.on_ppm, kThemePpm);
+  }
+  const std::string name(kind.rate().name);
+  if (!name.ends_with("_every_ms") || !draw.Chance(name + ".frenzy", 500'000)) return rate;
+  return Sometimes(rate.on_ppm, (rate.low + 3) / 4, rate.low);
+}
+
 void DeriveFaults(OptionDraws& draw, RunOptions& o) {
+  const bool is_frenzy = draw.Chance("frenzy", 50'000);
   o.down_max_ms = draw.Pick("down_max_ms", std::array<std::uint64_t, 4>{50, 300, 1000, 3000});
   o.cut_max_ms = draw.Pick("cut_max_ms", std::array<std::uint64_t, 4>{200, 600, 1500, 4000});
   o.trigger_delay_max_us = draw.Pick("trigger_delay_max_us", std::array<std::uint64_t, 4>{10, 500, 4000, 20000});
   for (const FaultKind* kind : AllFaults()) {
     Drawn rate = kind->rate().drawn;
     if (kind->BelongsTo(static_cast<Theme>(o.theme))) rate.on_ppm = std::max(rate.on_ppm, kThemePpm);
+    if (is_frenzy) rate = InFrenzy(draw, *kind, rate);
     o.faults.Set(kind->rate().name, draw.Take(kind->rate().name, rate));
     if (!o.faults.IsOn(*kind)) continue;
     for (const FaultOption& option : std::span(kind->options).subspan(1)) {

@@ -38,12 +38,12 @@ Origin OriginOf(const Catalog& catalog, ClusterId cluster) {
 
 const History* ParentOf(const Catalog& catalog, const History& history) {
   const auto origin = catalog.origins.find(history.id.cluster);
-  const auto parent = origin == catalog.origins.end() ? std::nullopt : origin->second.parent;
+  const bool has_parent = origin != catalog.origins.end() && origin->second.parent;
   const History* ancestor = nullptr;
   for (const History& other : std::views::reverse(catalog.histories)) {
     if (other.id.cluster == history.id.cluster) {
       if (other.id < history.id) return &other;
-    } else if (ancestor == nullptr && parent && MayBeParent(*parent, other.id)) {
+    } else if (ancestor == nullptr && has_parent && MayBeParent(*origin->second.parent, other.id)) {
       ancestor = &other;
     }
   }

@@ -53,6 +53,7 @@ void Promises::OnAck(NodeId from, const pb::RaftAppendResponse& ack, const DiskL
     return Name(from) + " acknowledges " + std::to_string(ack.end()) + " entries in term " +
            std::to_string(term.value());
   };
+  if (disk.durable().hard_state().term < term) return verdict_.Broken(kAckDurable, what() + DiskText(disk));
   const auto held = disk.issued().LeaderAt(last);
   const bool purged = disk.issued().purged() && last < disk.issued().purged()->index;
   if (purged || disk.StateCovers(last)) return;

@@ -1,0 +1,61 @@
+#include "sim/checkers/error_check.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace metasrv::sim {
+namespace {
+
+using net::Code;
+
+struct Documented {
+  Code code;
+  std::string_view beginning;
+  bool is_possible = true;
+};
+
+std::vector<Documented> ErrorsOf(std::string_view method, const RunOptions& run) {
+  static const RunOptions kProduction;
+  const bool forwards = method == "KvApi" || method == "Transaction";
+  const bool writes = forwards || method == "KvTransaction";
+  const bool has_small_queue =
+      run.pending_writes_max < kProduction.pending_writes_max || run.pending_bytes_max < kProduction.pending_bytes_max;
+  const bool has_small_log = run.uncommitted_bytes_max < kProduction.uncommitted_bytes_max ||
+                             run.unapplied_entries_max < kProduction.unapplied_entries_max;
+  return {
+      {Code::kUnavailable, "not leader", !forwards},
+      {Code::kInternal, "can not forward any more", forwards},
+      {Code::kInternal, "ConnectionError: ", forwards},
+      {Code::kUnavailable, "unknown outcome: ", writes},
+      {Code::kUnavailable, "MetaNodeStopped: "},
+      {Code::kUnavailable, "busy, try again: too many reads",
+       !writes && run.pending_reads_max < kProduction.pending_reads_max},
+      {Code::kUnavailable, "busy, try again: too many writes", writes && has_small_queue},
+      {Code::kUnavailable, "busy, try again: the leader waits", writes && has_small_log},
+      {Code::kUnavailable, "busy, try again: large requests"},
+      {Code::kResourceExhausted, "the write can not be replicated: the operation", writes},
+      {Code::kResourceExhausted, "the write can not be replicated: the command",
+       writes && run.command_bytes_max < kProduction.command_bytes_max},
+      {Code::kResourceExhausted, "disk of raft_dir almost full", writes},
+      {Code::kResourceExhausted, "this node can neither lead nor store entries", writes},
+      {Code::kResourceExhausted, "more requests are on their way", run.api_memory_bytes != 0},
+      {Code::kResourceExhausted, "this port has ", run.api_memory_bytes != 0},
+      {Code::kOutOfRange, "Error, encoded message length too large"},
+      {Code::kDeadlineExceeded, "", run.api_impatient_ppm > 0},
+      {Code::kUnauthenticated, "", run.logins != 0},
+  };
+}
+
+}  // namespace
+
+void CheckError(std::string_view method, const net::Status& error, const RunOptions& options, Verdict& verdict) {
+  const auto explains = [&error](const Documented& documented) {
+    return documented.is_possible && documented.code == error.code && error.text.starts_with(documented.beginning);
+  };
+  if (std::ranges::any_of(ErrorsOf(method, options), explains)) return;
+  verdict.Broken(kErrorsAreDocumented, std::string(method) + " fails with " +
+                                           std::to_string(static_cast<int>(error.code)) + ": " + error.text);
+}
+
+}  // namespace metasrv::sim

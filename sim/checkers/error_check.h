@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string_view>
+
+#include "net/status.h"
+#include "sim/checkers/verdict.h"
+#include "sim/world/options.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kErrorsAreDocumented = {
+    "errors are as documented",
+    "A valid read or write fails only with a status that the manual lists for its call, and hits only limits that the "
+    "run has lowered. Clients decide by the code whether to retry.",
+    "grpc-api.md §1.5"};
+
+// A node has ended a valid call of the client port with `error`.
+void CheckError(std::string_view method, const net::Status& error, const RunOptions& options, Verdict& verdict);
+
+}  // namespace metasrv::sim

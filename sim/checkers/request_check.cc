@@ -1,0 +1,52 @@
+#include "sim/checkers/request_check.h"
+
+#include <algorithm>
+#include <string>
+
+namespace metasrv::sim {
+namespace {
+
+// The raft port logs a Transaction as a KvTransaction, whose reply names the branch differently.
+std::string ResponsesOf(const pb::AppliedState& reply) {
+  meta::TxnReply responses;
+  *responses.mutable_responses() =
+      reply.has_transaction() ? reply.transaction().responses() : reply.kv_transaction().responses();
+  return responses.SerializeAsString();
+}
+
+bool HaveSameOutcome(const pb::Command& one, const pb::Command& other, const ModelState& before) {
+  const ModelStep a = Model(before).Apply(one);
+  const ModelStep b = Model(before).Apply(other);
+  const auto is_same = [](const ModelChange& x, const ModelChange& y) {
+    return x.key == y.key && SameRecord(x.after, y.after);
+  };
+  if (!std::ranges::equal(a.changes, b.changes, is_same)) return false;
+  if (one.cmd_case() == other.cmd_case()) return a.reply.SerializeAsString() == b.reply.SerializeAsString();
+  return ResponsesOf(a.reply) == ResponsesOf(b.reply);
+}
+
+bool HasDeleteFirst(const pb::Command& command) {
+  const auto has = [](const auto& operations) {
+    return std::ranges::any_of(operations, [](const meta::TxnOp& operation) { return operation.has_delete_first(); });
+  };
+  const auto branch_has = [&has](const auto& branch) { return has(branch.operations()); };
+  const meta::TxnRequest& txn = command.transaction();
+  return has(txn.if_then()) || has(txn.else_then()) || std::ranges::any_of(txn.operations(), branch_has) ||
+         std::ranges::any_of(command.kv_transaction().branches(), branch_has);
+}
+
+}  // namespace
+
+void CheckRequest(const pb::Command& sent, const pb::Command& logged, const ModelState& before, Verdict& verdict) {
+  if (HasDeleteFirst(logged) && !before.features.contains("delete_first")) {
+    verdict.Broken(kLaterOperationsWait, logged.ShortDebugString());
+  }
+  pb::Command stamped = sent;
+  stamped.set_time_ms(logged.time_ms());
+  if (logged.has_origin()) *stamped.mutable_origin() = logged.origin();
+  if (stamped.SerializeAsString() == logged.SerializeAsString()) return;
+  if (sent.request_id() == logged.request_id() && HaveSameOutcome(stamped, logged, before)) return;
+  verdict.Broken(kEntryIsRequest, "sent: " + sent.ShortDebugString() + "; logged: " + logged.ShortDebugString());
+}
+
+}  // namespace metasrv::sim

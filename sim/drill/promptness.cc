@@ -1,0 +1,88 @@
+// A healed cluster waits for its network and its disks, and never for a timer or for unrelated work.
+#include <algorithm>
+#include <memory>
+
+#include "node/knobs.h"
+#include "sim/drill/drill.h"
+
+namespace metasrv::sim {
+namespace {
+
+// One try may meet a slow job or a flush.
+constexpr int kTries = 6;
+// Two round trips, a turn of the apply thread, and the longest delay of a batch or of a commit point.
+constexpr Duration kMessagesMax = Duration::Millis(16);
+constexpr Duration kPollStep = Duration::Millis(1);
+constexpr Duration kLongApply = Duration::Seconds(2);
+constexpr std::uint64_t kEntriesCachedMin = 4;
+
+}  // namespace
+
+void Drill::TimeRequests(NodeId leader) {
+  const NodeId machine = DrawFrom(survivors_).value();
+  world_.Note("the operator times requests to " + Name(machine));
+  probes_.Hit(Probe::k_drill_timing);
+  const Duration write_max = kMessagesMax + cluster_.machine(leader).disk().faults().sync_max * 3;
+  const auto time_write = [&] { return TimeOf(BeginWrite(machine)); };
+  const auto time_read = [&] { return TimeOf(BeginRead(machine)); };
+  const auto time_replication = [&] {
+    static_cast<void>(TimeOf(BeginWrite(leader)));
+    const LogIndex end = cluster_.ReadableEnd(leader);
+    return TimeUntil([&] { return cluster_.ReadableEnd(machine) >= end; });
+  };
+  if (ExpectWithin(write_max, time_write, "a write at " + Name(machine)) &&
+      ExpectWithin(kMessagesMax, time_read, "a read at " + Name(machine)) &&
+      ExpectWithin(write_max, time_replication, "applying a committed entry at " + Name(machine))) {
+    ReadDuringApply(leader, machine);
+  }
+}
+
+Drill::Served Drill::BeginRead(NodeId machine) {
+  const auto is_ok = std::make_shared<std::optional<bool>>();
+  cluster_.Read(machine, [is_ok](const node::ReadResult& view) { *is_ok = view.status == node::ReadStatus::kReady; });
+  return is_ok;
+}
+
+Duration Drill::TimeOf(const Served& request) {
+  return TimeUntil([&request] { return *request == true; });
+}
+
+Duration Drill::TimeUntil(const std::function<bool()>& is_done) {
+  const Instant began = world_.now();
+  bool is_running = true;
+  while (is_running && !is_done() && world_.now() < began + kOrderTimeout) is_running = Pause(kPollStep);
+  return world_.now() - began;
+}
+
+bool Drill::ExpectWithin(Duration limit, const std::function<Duration()>& time, const std::string& what) {
+  Duration best = time();
+  for (int tries = 1; tries < kTries && best > limit; ++tries) best = std::min(best, time());
+  return await_([&] { return best <= limit; }, Duration(), what + " takes " + std::to_string(best.millis()) + " ms");
+}
+
+// The entry writes no key (decision 0049). A node must have it in memory to know that.
+void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
+  if (options_.log_cache_items < kEntriesCachedMin || options_.command_bytes_max < 2 * node::knobs.large_entry_bytes)
+    return;
+  pb::Command command;
+  command.mutable_transaction()->add_if_then()->mutable_get()->set_key(std::string(node::knobs.large_entry_bytes, 'r'));
+  const LogIndex index = cluster_.Find(leader)->raft().log().end();
+  cluster_.DelayNextApply(machine, kLongApply);
+  static_cast<void>(BeginWrite(leader, command));
+  static_cast<void>(TimeUntil([&] { return cluster_.Find(machine)->raft().commit_end() > index; }));
+  const auto is_served_early = std::make_shared<bool>();
+  cluster_.machine(machine).loop().Post([node = cluster_.Find(machine), is_served_early] {
+    node->ReadEarly(
+        [is_served_early](const auto& view) { *is_served_early = view.status == node::ReadStatus::kReady; });
+  });
+  if (!await_([&] { return *is_served_early; }, kLongApply / 2,
+              "a read at " + Name(machine) + " waits for a large entry"))
+    return;
+  // A read of the whole state does wait, but for no later entry.
+  const Served full = BeginRead(machine);
+  const auto is_applied = [&] { return cluster_.ReadableEnd(machine) > index; };
+  if (!await_(is_applied, kLongApply * 2, Name(machine) + " does not apply a large entry")) return;
+  await_([&] { return full->has_value(); }, kMessagesMax * 2, "a read at " + Name(machine) + " waits for no entry");
+}
+
+}  // namespace metasrv::sim
