@@ -19,7 +19,7 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   if (survivors_.empty()) return;
   const NodeId machine = *DrawFrom(survivors_);
   probes_.Hit(Probe::k_inspected);
-  if (IsWhole() && options_.admin_apart == 0) AwaitHealth(machine);
+  if (IsWhole()) AwaitHealth(machine);
   for (const std::string& target : ReportedPages()) {
     if (cluster_.Ready(machine) && !verdict.failed()) InspectPage(machine, target, verdict);
   }

@@ -21,7 +21,7 @@ constexpr std::uint64_t kEntriesCachedMin = 4;
 void Drill::TimeRequests(NodeId leader) {
   const NodeId machine = DrawFrom(survivors_).value();
   world_.Note("the operator times requests to " + Name(machine));
-  probes_.Hit(Probe::k_drill_timing);
+  probes_.Hit(Probe::k_requests_timed);
   const Duration write_max = kMessagesMax + cluster_.machine(leader).disk().faults().sync_max * 3;
   const auto time_write = [&] { return TimeOf(BeginWrite(machine)); };
   const auto time_read = [&] { return TimeOf(BeginRead(machine)); };

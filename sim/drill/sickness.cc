@@ -24,13 +24,15 @@ nlohmann::json FindingsIn(const AdminReply& reply) { return nlohmann::json::pars
 
 void Drill::Sicken(NodeId leader) {
   if (!IsWhole() || VotersBeside(leader, leader).size() < 2) return;
+  const bool is_variant = world_.draws().Chance(kVariant, 0, 500'000);
+  const bool can_diverge = options_.scrub_ms == 0 && options_.checkpoint_interval <= 100;
   switch (world_.draws().Between(kSickness, 0, 0, 5)) {
-    case 0: return world_.draws().Chance(kVariant, 0, 500'000) ? SlowDown(leader) : HangDisk(leader);
+    case 0: return is_variant ? HangDisk(leader) : SlowDown(leader);
     case 1: return FillAlmost(leader);
     case 2: return SetClockAhead(leader);
     case 3: return options_.peer_streams != 0 ? FailOverWithoutDns(leader) : CorruptDirectory();
-    case 4: return options_.scrub_ms == 0 && options_.checkpoint_interval <= 10 ? Diverge(leader) : CutLink(leader);
-    default: return CorruptDirectory();
+    case 4: return CutLink(leader);
+    default: return can_diverge ? Diverge(leader) : CorruptDirectory();
   }
 }
 
@@ -95,7 +97,7 @@ void Drill::HangDisk(NodeId leader) {
   disk.SetStalled(false, io::DiskPart::kLog);
 }
 
-// Once the corrupt record is deleted, no scrub could find it: only the state hashes of the voters differ.
+// Deleting the corrupt record changes the state hash of one node. Without scrubs only the comparison reveals that.
 void Drill::Diverge(NodeId leader) {
   const NodeId node = VotersBeside(leader, leader).front();
   if (!operator_.Tolerates(Hazard::kCorruptState, {node}) ||

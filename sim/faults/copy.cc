@@ -5,7 +5,6 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr std::size_t kCopiesMax = 8;          // of one run
 constexpr std::uint64_t kAbsenceMaxMs = 7000;  // several grace periods
 constexpr Duration kShutdown = Duration::Millis(50);
 

@@ -51,7 +51,7 @@ namespace metasrv::sim {
   X(drill_feature) X(drill_force) X(drill_mistakes) X(drill_outage) X(inspected) X(rolled_back) X(archive_diverged) X(tool_took_over) \
   X(tool_exported) X(tool_imported) X(tool_restored) X(tool_restored_point) X(tool_undid) X(tool_saw_conflict) \
   X(archive_log_object) X(archive_full) X(archive_overlap) X(archive_gap) X(archive_rekey) X(archive_expired) \
-  X(archive_restored) X(archive_restored_to_time) X(archive_caught_up) X(archive_merged) X(archive_repaired) X(drill_backup) X(drill_timing) \
+  X(archive_restored) X(archive_restored_to_time) X(archive_caught_up) X(archive_merged) X(archive_repaired) X(drill_backup) X(requests_timed) \
   X(drill_hung_leader) X(drill_divergence)
 // clang-format on
 

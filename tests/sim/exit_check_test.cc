@@ -26,6 +26,12 @@ TEST_F(AnExit, BlamesTheLogOnlyAfterADiskError) {
   EXPECT_EQ(Check(ExitReason::kLogFailed, io::ErrorKind::kNoSpace), kFullDiskEndsNobody.name);
 }
 
+TEST_F(AnExit, BlamesTheStateOnlyAfterADiskError) {
+  EXPECT_EQ(Check(ExitReason::kStateFailed), kStopsHaveCause.name);
+  facts_.has_disk_error = true;
+  EXPECT_EQ(Check(ExitReason::kStateFailed), "");
+}
+
 TEST_F(AnExit, RejectsOnlyADirectoryThatMayHaveLostItsVote) {
   facts_.memberships = {UniformMembership({NodeId(1), NodeId(2)})};
   EXPECT_EQ(Check(ExitReason::kTimeout), "");

@@ -89,6 +89,13 @@ TEST_F(PromisesTest, NoticesAnAckOfEntriesThatACrashCouldTake) {
   EXPECT_EQ(Broken(verdict_), "acknowledgements are durable first");
 }
 
+TEST_F(PromisesTest, NoticesAnAckInATermThatACrashCouldTake) {
+  DiskLedger disk = DiskOf({VoteOf(2, 1), AppendOf({1, 1})});
+  disk.Issue(VoteOf(3, 1));
+  Send(AckOf(3, 2), disk);
+  EXPECT_EQ(Broken(verdict_), "acknowledgements are durable first");
+}
+
 TEST_F(PromisesTest, NoticesAnAckOfEntriesThatItsLeaderDoesNotHave) {
   const Log leader = LogOf({1, 3});
   Send(AckOf(3, 2), DiskOf({VoteOf(3, 1), AppendOf({1, 2})}), &leader);

@@ -28,10 +28,11 @@ server::access::GateOptions GateOf(const RunOptions& options, Secrecy secrecy) {
 
 }  // namespace
 
-// So few that they run out. The connections of the peers count too.
+// So few that they run out. The connections of the peers count too, and so do those of their copies.
 std::size_t ClientConnectionsMax(const RunOptions& options) {
   constexpr std::size_t kForClients = 6;
-  return kForClients + (options.peer_streams != 0 ? options.nodes - 1 : 0);
+  const std::size_t copies = options.faults.all().at("copy_every_ms") != 0 ? kCopiesMax : 0;
+  return kForClients + (options.peer_streams != 0 ? options.nodes - 1 + copies : 0);
 }
 
 server::GrpcPortOptions ClientPortOf(const RunOptions& options) {

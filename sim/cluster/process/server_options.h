@@ -8,6 +8,8 @@
 
 namespace metasrv::sim {
 
+inline constexpr std::size_t kCopiesMax = 8;  // of directories, in one run
+
 // How far a node is in docs/SECURITY.md, "Closing a cluster that runs".
 enum class Secrecy : std::uint8_t { kNone, kSendsSecret, kDemandsSecret };
 

@@ -1,0 +1,39 @@
+#include "sim/checkers/error_check.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/sim/judge_support.h"
+
+namespace metasrv::sim {
+namespace {
+
+class AnErrorOfAValidCall : public testing::Test {
+ protected:
+  [[nodiscard]] std::string Check(const char* method, net::Code code, const char* text) const {
+    Verdict verdict;
+    CheckError(method, {code, text}, options_, verdict);
+    return Broken(verdict);
+  }
+
+  RunOptions options_;
+};
+
+TEST_F(AnErrorOfAValidCall, HasTheDocumentedCode) {
+  EXPECT_EQ(Check("KvList", net::Code::kUnavailable, "not leader"), "");
+  EXPECT_EQ(Check("KvList", net::Code::kResourceExhausted, "not leader"), kErrorsAreDocumented.name);
+}
+
+TEST_F(AnErrorOfAValidCall, FitsItsMethod) {
+  EXPECT_EQ(Check("KvTransaction", net::Code::kUnavailable, "not leader"), "");
+  EXPECT_EQ(Check("Transaction", net::Code::kUnavailable, "not leader"), kErrorsAreDocumented.name);
+}
+
+TEST_F(AnErrorOfAValidCall, NamesOnlyALimitThatTheRunHasLowered) {
+  const char* const busy = "busy, try again: too many reads are waiting";
+  EXPECT_EQ(Check("KvList", net::Code::kUnavailable, busy), kErrorsAreDocumented.name);
+  options_.pending_reads_max = 2;
+  EXPECT_EQ(Check("KvList", net::Code::kUnavailable, busy), "");
+}
+
+}  // namespace
+}  // namespace metasrv::sim
