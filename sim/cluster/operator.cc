@@ -212,6 +212,7 @@ void Operator::OnExit(NodeId machine, ExitReason reason) {
     return;
   }
   if (reason == ExitReason::kRemoved) Of(machine).has_single = false;
+  if (reason == ExitReason::kCopy) RetireTwinsOf(machine);
   const bool is_misplaced =
       reason == ExitReason::kJoinFailed && IsListed(cluster_.NodeOf(machine)) && !IsExpected(machine);
   // A fork refuses a directory of its parent that it does not know, and says to empty it.
@@ -242,6 +243,14 @@ void Operator::Replace(NodeId machine) {
 void Operator::Retire(NodeId machine) {
   FollowExchanges();
   if (!IsMember(machine) && !MayHoldVote(machine)) cluster_.Delete(machine);
+}
+
+// The exit says to stop the other process of the node.
+void Operator::RetireTwinsOf(NodeId machine) {
+  for (const NodeId other : NodeSet(cluster_.ids())) {
+    const bool is_twin = other != machine && cluster_.NodeOf(other) == cluster_.NodeOf(machine);
+    if (is_twin && cluster_.histories().InMain(other)) Retire(other);
+  }
 }
 
 // --- Rounds

@@ -52,6 +52,7 @@ class Operator final : public Supervisor {
   void Introduce(const NodeSet& copies);
   // Deletes a machine that is no member, unless the cluster may still need it.
   void Retire(NodeId machine);
+  void RetireTwinsOf(NodeId machine);
   void SetConfirmsMoves(bool confirms) { confirms_moves_ = confirms; }
 
   node::NodeOptions Configure(NodeId machine) override;

@@ -141,16 +141,23 @@ void Watchers::KeepWithinMemory() {
 // what has come meanwhile.
 void Watchers::OnQuiet() {
   if (driver_.raft().LeaderIsFresh()) return silent_since_.reset();
-  if (!silent_since_) silent_since_ = context_.Now();
+  if (!silent_since_) {
+    silent_since_ = context_.Now();
+    // A candidate backs off, so its next step may come several election timeouts late.
+    silence_timer_.Set(SilenceEnd(), [this] { OnQuiet(); });
+  }
   if (IsOutOfTouch()) EndAll(WatchEnd::kOutOfTouch);
+}
+
+Instant Watchers::SilenceEnd() const {
+  return silent_since_.value() + context_.options.raft.election_timeout_max * kSilentElections;
 }
 
 bool Watchers::IsOutOfTouch() const {
   if (!silent_since_) return false;
   const Membership& membership = driver_.raft().membership();
   const bool is_removed = !membership.configs.empty() && !membership.Contains(context_.id());
-  const Duration silence_max = context_.options.raft.election_timeout_max * kSilentElections;
-  return is_removed || context_.Now() >= *silent_since_ + silence_max;
+  return is_removed || context_.Now() >= SilenceEnd();
 }
 
 void Watchers::EndAll(WatchEnd reason) {
@@ -164,6 +171,7 @@ void Watchers::SetBarred(bool barred) {
 
 void Watchers::Stop() {
   stopped_ = true;
+  silence_timer_.Cancel();
   EndAll(WatchEnd::kStopped);
 }
 

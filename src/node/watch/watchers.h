@@ -29,7 +29,7 @@ class Watchers {
 
   // An entry was applied. Its changes are taken when somebody watches.
   void OnApplied(sm::Applied& applied);
-  // A leader may have spoken, or not for long. To be called at least once in an election timeout.
+  // A leader may have spoken, or not for long.
   void OnQuiet();
   // Ends every watch. Afterwards new ones begin, unless SetBarred or Stop say otherwise.
   void EndAll(WatchEnd reason);
@@ -58,6 +58,7 @@ class Watchers {
   void KeepWithinMemory();
   // Whether others may change what this node is not told of.
   [[nodiscard]] bool IsOutOfTouch() const;
+  [[nodiscard]] Instant SilenceEnd() const;
 
   Context& context_;
   const RaftDriver& driver_;
@@ -69,6 +70,7 @@ class Watchers {
   std::uint64_t last_id_ = 0;
   WatchFigures figures_;
   std::optional<Instant> silent_since_;  // no leader speaks to this node
+  Timer silence_timer_{context_.env.loop};
   bool barred_ = false;
   bool stopped_ = false;
 };
