@@ -118,6 +118,7 @@ class Lifecycle {
   void Advance(Moved& moved, const View& view);
   void Advance(Forking&, const View& view);
   void WatchMembers(Moved& moved, const View& view) const;
+  [[nodiscard]] bool IsNeededByPair(const Raft& raft) const;
   void Gather(Moved& moved, const View& view);
   [[nodiscard]] std::vector<Sighting> MovedPeers(const Raft& raft) const;
   [[nodiscard]] bool Pledge(const std::vector<Sighting>& peers, const Profile& self);

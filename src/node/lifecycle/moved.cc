@@ -77,7 +77,9 @@ void Lifecycle::Advance(Moved& moved, const View& view) {
   const auto is_ours = [&](const Sighting& sighting) { return IsOurs(sighting.profile(), view.raft); };
   if (fork || std::ranges::any_of(Sightings(), is_ours) || !view.upstream.empty()) ExtendDeadline();
   if (now_ >= deadline_) return Fail({ExitReason::kTimeout, moved.from});
-  if (moved.has_leader) {
+  if ((moved.has_leader || fork) && has_waited && IsNeededByPair(view.raft)) {
+    wait_.reason = Wait::Reason::kNoQuorum;
+  } else if (moved.has_leader) {
     wait_ = {Wait::Reason::kExchange, moved.from, calls_.join_error};
   } else if (fork) {
     wait_ = *fork;
@@ -98,6 +100,16 @@ void Lifecycle::WatchMembers(Moved& moved, const View& view) const {
   }
   moved.listens |= OwnsFormerAddress();
   if (std::exchange(moved.has_leader, has_leader) != has_leader) moved.since = now_;
+}
+
+// The other voter of a pair may lead, but it cannot exchange this directory. So only the operator can end the wait.
+bool Lifecycle::IsNeededByPair(const Raft& raft) const {
+  const NodeSet voters = raft.membership().Voters();
+  const auto is_partner = [&](const Sighting& sighting) {
+    const Profile& peer = sighting.profile();
+    return peer.standing == Standing::kMember && IsOurs(peer, raft) && voters == With({setup_.node}, peer.node);
+  };
+  return voters.size() == 2 && !OwnsFormerAddress() && std::ranges::any_of(Sightings(), is_partner);
 }
 
 // --- forking
