@@ -117,6 +117,7 @@ void Judges::StartAsFork(const Judges& parent, NodeId founder, const Entry& fork
 
 // The founder sends its first entries before they are durable, so no other directory may store them until then.
 void Judges::OnForkStored(Watched& node, const LogId& fork) {
+  if (fork.index < committed_.end()) return;  // of an ancestor, in the log of a node that catches up
   if (!election_safety_.LeaderOf(fork.term)) node.own_fork = fork;
   for (const Watched& founder : nodes_ | std::views::values) {
     if (&founder == &node || founder.own_fork != fork || founder.disk.SurvivesCrash(fork)) continue;
