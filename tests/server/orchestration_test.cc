@@ -89,5 +89,16 @@ TEST(SizeEnforcer, RemovesSurplusMembersThatStopAndThoseThatAreDownFirst) {
   EXPECT_EQ(next("rdwrr", {1}), std::nullopt) << "members within the size";
 }
 
+TEST(SizeEnforcer, LeavesNoQuorumThatNeedsAStoppingMember) {
+  const auto next = [](std::string_view states) {
+    const Voters voters(states);
+    return NextToRemove(1, voters.membership, voters.reports, {});
+  };
+  EXPECT_EQ(next("rsw"), NodeId(1));
+  EXPECT_EQ(next("rws"), NodeId(2));
+  EXPECT_EQ(next("rss"), std::nullopt);
+  EXPECT_EQ(next("rw"), NodeId(1));
+}
+
 }  // namespace
 }  // namespace metasrv::server

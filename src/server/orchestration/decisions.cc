@@ -11,6 +11,15 @@ bool Serves(const HealthReport& member) {
   return member.silence.empty() && member.waiting.empty() && !member.installing && !member.quarantined;
 }
 
+// A member that has decided to stop still answers for a moment, so the leader's own check of a removal counts it.
+bool LeavesQuorum(NodeId removed, const Membership& membership, std::span<const HealthReport> members) {
+  const NodeSet rest = Without(membership.Voters(), removed);
+  const auto remains = [&rest](const HealthReport& member) {
+    return Contains(rest, NodeId(member.id)) && Serves(member) && member.stop != kStopping;
+  };
+  return 2 * static_cast<std::size_t>(std::ranges::count_if(members, remains)) > rest.size();
+}
+
 }  // namespace
 
 StopVerdict JudgeStop(NodeId self, const Membership& membership, std::span<const HealthReport> members) {
@@ -46,7 +55,7 @@ std::optional<NodeId> NextToRemove(std::uint64_t size, const Membership& members
     const NodeId id(member.id);
     if (member.id < size || !membership.Contains(id)) continue;
     if (unreachable.contains(member.id) && membership.IsVoter(id)) return id;
-    if (!member.stop.empty() && member.state != "Leader") stopping = id;
+    if (!member.stop.empty() && member.state != "Leader" && LeavesQuorum(id, membership, members)) stopping = id;
   }
   return stopping;
 }

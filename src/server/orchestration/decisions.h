@@ -25,6 +25,7 @@ enum class StopVerdict : std::uint8_t {
 
 // A member whose id is `size` or higher, and that is stopping or is an `unreachable` voter. One that runs on stays,
 // because `size` may be stale after a growth. Unreachable ones come first: the quorum may need the others until then.
+// The voters that remain have a quorum without those that are stopping.
 [[nodiscard]] std::optional<NodeId> NextToRemove(std::uint64_t size, const Membership& membership,
                                                  std::span<const HealthReport> members,
                                                  const std::set<std::uint64_t>& unreachable);
