@@ -9,7 +9,8 @@ import urllib.parse
 
 import http2
 from harness import ClusterTest
-from memory_test import field, send
+from http2 import field
+from memory_test import send
 
 INVALID_ARGUMENT, RESOURCE_EXHAUSTED, UNIMPLEMENTED = 3, 8, 12
 

@@ -10,7 +10,8 @@ import unittest
 import http2
 import tls_test
 from harness import ClusterTest, read, wait_for
-from memory_test import MIB, call, field, send
+from http2 import field
+from memory_test import MIB, call, send
 
 META = "/meta.MetaService/"
 

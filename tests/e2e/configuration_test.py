@@ -9,7 +9,8 @@ import unittest
 import urllib.request
 
 from certificates import Certificates
-from harness import BIN, PATIENCE_SECONDS, ClusterTest, Node, databend_meta, free_port, metactl, read, wait_for, write
+from harness import BIN, PATIENCE_SECONDS, ClusterTest, Node, databend_meta, free_port, read, wait_for, write
+from http2 import put_large
 
 NOBODY = 65534
 FIRST_FREE_PORT = int(read("/proc/sys/net/ipv4/ip_unprivileged_port_start"))  # those below need a capability
@@ -244,18 +245,7 @@ class Limits(ClusterTest):
         node = self.node(1, single=True).start("--grpc-api-max-message-size", "2147483647", "--raft-grpc-max-message-size", "2147483647")
         node.wait_started()
         # More than the 32 MiB that messages have by default.
-        write(self.path("put.lua"), f"""
-            local client = metactl.new_grpc_client("{node.grpc_address}")
-            local reply, err = client:upsert("large", string.rep("x", 34 * 1024 * 1024))
-            print(err == nil and "written" or err)""")
-
-        def is_written():
-            said = metactl("lua", "--file", self.path("put.lua")).stdout
-            # A call of a script has two seconds; on a busy machine the write needs longer, and takes effect nevertheless.
-            self.assertIn(said, ("written\n", "gRPC error: status: DeadlineExceeded, message: Deadline Exceeded\n"))
-            return node.cluster_status()["last_seq"] > 0
-
-        wait_for("the large record", is_written)
+        self.assertEqual(0, put_large(node.grpc, b"large", 34 << 20))
 
     def test_a_node_that_was_away_gets_more_writes_than_one_message_holds(self):
         flags = ("--raft-grpc-max-message-size", "65536")

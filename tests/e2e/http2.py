@@ -2,9 +2,11 @@
 
 import base64
 import itertools
+import os
 import re
 import socket
 import struct
+import subprocess
 
 from harness import PATIENCE_SECONDS
 
@@ -19,9 +21,13 @@ def text(value: bytes) -> bytes:
     return (bytes([len(value)]) if len(value) < 127 else bytes([127, len(value) - 127])) + value
 
 
+def varint(number: int) -> bytes:
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
+
+
 def field(number: int, value: bytes) -> bytes:
-    """A field of a protobuf message that holds fewer than 128 bytes."""
-    return bytes([number << 3 | 2, len(value)]) + value
+    """A length-delimited field of a protobuf message."""
+    return varint(number << 3 | 2) + varint(len(value)) + value
 
 
 def frame(kind: int, flags: int, stream: int, payload: bytes = b"") -> bytes:
@@ -95,3 +101,18 @@ def log_in(port: int, user: bytes = b"root", password: bytes = b"") -> bytes:
     found = re.fullmatch(rb"\x08[\x80-\xff]*[\0-\x7f]\x12.(.+)", given or b"", re.DOTALL)
     assert found, f"the login was answered with {given!r}"
     return found[1]  # behind the version and a length
+
+
+def transact_with_curl(port: int, token: bytes, content: bytes) -> int | None:
+    """For requests and replies beyond the first window. The gRPC status; None if the connection ends without one."""
+    headers = subprocess.run(["curl", "-s", "--noproxy", "*", "--http2-prior-knowledge", "--data-binary", "@-", "-D", "-", "-o", os.devnull,
+                              "-H", "content-type: application/grpc", "-H", "auth-token-bin: " + base64.b64encode(token).decode(),
+                              f"http://127.0.0.1:{port}/meta.MetaService/Transaction"],
+                             input=message(content), capture_output=True, check=False).stdout
+    status = re.search(rb"grpc-status: (\d+)", headers)
+    return int(status[1]) if status else None
+
+
+def put_large(port: int, key: bytes, size: int) -> int | None:
+    """Writes `size` bytes, and returns the gRPC status. metactl's timeout of 2 s is too short for that on a busy machine."""
+    return transact_with_curl(port, log_in(port), field(2, field(2, field(1, key) + field(2, b"x" * size))))

@@ -1,6 +1,5 @@
 """The memory budget, and input that would take more memory than a node has."""
 
-import base64
 import concurrent.futures
 import contextlib
 import gzip
@@ -13,6 +12,7 @@ import unittest
 
 import http2
 from harness import BIN, PATIENCE_SECONDS, ClusterTest, read, wait_for
+from http2 import field
 
 MIB = 1 << 20
 ACK = 1
@@ -20,14 +20,6 @@ ACK = 1
 
 def limit_address_space():
     resource.setrlimit(resource.RLIMIT_AS, (512 * MIB, 512 * MIB))
-
-
-def varint(number):
-    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
-
-
-def field(number, value):
-    return varint(number << 3 | 2) + varint(len(value)) + value
 
 
 def send(connection, path, token, content):
@@ -43,13 +35,6 @@ def call(port, path, token, content):
     with http2.Connection(port) as connection:
         send(connection, path, token, content)
         return connection.first_message()
-
-
-def transact_with_curl(node, token, content):
-    """For requests and replies beyond the first window. The outcome is ignored: a node may drop a slow reader."""
-    subprocess.run(["curl", "-s", "--noproxy", "*", "--http2-prior-knowledge", "--data-binary", "@-", "-o", os.devnull,
-                    "-H", "content-type: application/grpc", "-H", b"auth-token-bin: " + base64.b64encode(token),
-                    f"http://127.0.0.1:{node.grpc}/meta.MetaService/Transaction"], input=http2.message(content), check=False)
 
 
 class Capped(ClusterTest):
@@ -105,7 +90,7 @@ class Capped(ClusterTest):
 
     def test_large_replies_to_parallel_transactions_do_not_end_the_node(self):
         node, token = self.start()
-        transact_with_curl(node, token, field(2, field(2, field(1, b"k") + field(2, bytes(MIB)))))
+        http2.transact_with_curl(node.grpc, token, field(2, field(2, field(1, b"k") + field(2, bytes(MIB)))))
         gets = field(2, field(1, field(1, b"k"))) * 60
         with http2.Connection(node.grpc) as connection:  # starts the threads
             connection.ask("Transaction", gets, token)
@@ -114,14 +99,14 @@ class Capped(ClusterTest):
             if read(f"/proc/{node.process.pid}/task/{thread}/comm") == "lists\n":
                 os.setpriority(os.PRIO_PROCESS, int(thread), 19)
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
-            list(pool.map(lambda _: transact_with_curl(node, token, gets), range(32)))
+            list(pool.map(lambda _: http2.transact_with_curl(node.grpc, token, gets), range(32)))
         self.expect_service(node)
 
     def test_compacting_files_of_huge_rows_does_not_end_the_node(self):
         node, token = self.start()
         value = os.urandom(11 * MIB)
         for number in range(40):
-            transact_with_curl(node, token, field(2, field(2, field(1, b"k%d" % (number % 20)) + field(2, value))))
+            http2.transact_with_curl(node.grpc, token, field(2, field(2, field(1, b"k%d" % (number % 20)) + field(2, value))))
         self.assertEqual(40, node.cluster_status()["last_seq"])
         self.expect_service(node)
 

@@ -5,7 +5,8 @@ import socket
 import unittest
 from pathlib import Path
 
-from harness import TEMPLATE, ClusterTest, databend_meta, metactl, read, wait_for, write
+from harness import TEMPLATE, ClusterTest, databend_meta, read, wait_for, write
+from http2 import put_large
 
 
 def accepts(port):
@@ -29,8 +30,7 @@ class OperatorScripts(ClusterTest):
         first = self.node(1, single=True, template=template).start().wait_started()
         self.node(2, join=[f"localhost:{first.raft}"], template=template).start().wait_started()
         for node in self.nodes:
-            put = f"metactl.new_grpc_client('{node.grpc_address}'):upsert('k{node.id}', ('x'):rep(30000000))"
-            self.assertEqual("nil\n", metactl("lua", "--script", f"print((select(2, {put})))").stdout)
+            self.assertEqual(0, put_large(node.grpc, b"k%d" % node.id, 30_000_000))
         self.assertEqual(2, first.cluster_status()["last_seq"])
 
     def test_log_files_follow_the_umask_and_the_audit_trail_is_private(self):

@@ -7,16 +7,9 @@ import unittest
 
 import http2
 from harness import ClusterTest, read, wait_for
+from http2 import field
 
 MIB = 1 << 20
-
-
-def varint(number):
-    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
-
-
-def field(number, value):
-    return bytes([number << 3 | 2]) + varint(len(value)) + value
 
 
 class Reclaim(ClusterTest):
