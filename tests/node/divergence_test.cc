@@ -5,7 +5,7 @@
 #include "sm/layout.h"
 #include "sm/read.h"
 #include "sm/state_hash.h"
-#include "tests/support/node_world.h"
+#include "tests/node/copies.h"
 
 namespace metasrv::node {
 namespace {
@@ -121,6 +121,28 @@ TEST_F(Divergence, WithoutAMajorityNobodyActsAndTheOperatorIsTold) {
   ASSERT_TRUE(world.RunUntil([&] { return Count(1, TraceKind::kDivergenceDisputed) > 0; }));
   EXPECT_GE(world.node(1).status().state_disputes, 1);
   EXPECT_EQ(Count(1, TraceKind::kQuarantined) + Count(2, TraceKind::kQuarantined), 0);
+}
+
+TEST_F(Divergence, AMemberThatFollowsAForkIsNotJudgedByTheHashesOfTheParent) {
+  const auto put_many = [this](std::uint64_t via, const std::string& value) {
+    for (int i = 0; i < 20; ++i) ASSERT_TRUE(world.Put(via, "more" + std::to_string(i), value).ok());
+  };
+  Grow(3, 20, Duration());
+  for (const std::uint64_t id : {1, 2}) CopyOf(world, id).options.checkpoint_interval = 20;
+  world[12].options.join = {world[11].endpoint};
+  // Node 3 gets the parent's reports, but not its entries.
+  world[3].log.free_bytes = 0;
+  world.loop.RunFor(Duration::Seconds(5));
+  put_many(1, "parent");
+  world.loop.RunFor(Duration::Seconds(1));
+  for (const std::uint64_t id : {1, 2}) world.Crash(id);
+  world[3].log.free_bytes = std::uint64_t{1} << 40U;
+  StartAll(world, {11, 12});
+  put_many(11, "fork");
+  world.loop.RunFor(Duration::Seconds(400));
+  ASSERT_TRUE(AwaitsConfirmation(world, 3) && Confirm(world, 3));
+  ASSERT_TRUE(world.RunUntil([&] { return world.Get(3, "more0") == "fork"; }));
+  EXPECT_EQ(Count(3, TraceKind::kQuarantined), 0);
 }
 
 TEST_F(Divergence, ASenderWhoseRowsAreDoubtedLooksAtThemAtOnce) {

@@ -3,72 +3,15 @@
 #include <gtest/gtest.h>
 
 #include "consensus/core.h"
-#include "tests/support/node_world.h"
+#include "tests/node/copies.h"
 #include "tests/support/sweep_stride.h"
 
 namespace metasrv::node {
 namespace {
 
+using test::kElsewhere;
 using test::Machine;
 using test::NodeWorld;
-
-constexpr std::uint64_t kElsewhere = 10;  // added to a node's number: the machine that its directory is taken to
-
-// Another machine, not running yet, with the directory of `id` as it is now.
-Machine& CopyOf(NodeWorld& world, std::uint64_t id) {
-  Machine& copy = world.Add(id + kElsewhere);
-  copy.seed = 1000 + id;
-  copy.log.contents = world[id].log.contents;
-  sm::WriteBatch rows;
-  for (auto row = world[id].state.Scan("", ""); row->Valid(); row->Next()) {
-    rows.Put(std::string(row->key()), std::string(row->value()));
-  }
-  CHECK(copy.state.Write(std::move(rows)));
-  return copy;
-}
-
-// What became of the start; an empty text is a success.
-std::string StartCopy(NodeWorld& world, std::uint64_t id) {
-  world.Start(id + kElsewhere);
-  Machine& copy = world[id + kElsewhere];
-  if (!world.RunUntil([&] { return copy.started.has_value(); }, Duration::Seconds(200))) return "still starting";
-  return copy.started->has_value() ? "" : copy.started->error();
-}
-
-bool Started(NodeWorld& world, std::uint64_t id) {
-  return world.RunUntil([&] { return world[id].started.has_value(); }) && world[id].started->has_value();
-}
-
-bool Confirm(NodeWorld& world, std::uint64_t id) {
-  bool is_accepted = false;
-  world.node(id).ConfirmMove([&](const auto& result) { is_accepted = result.has_value(); });
-  return is_accepted;
-}
-
-bool AwaitsConfirmation(NodeWorld& world, std::uint64_t id) {
-  return world.RunUntil([&] { return world.node(id).status().awaits_confirmation; });
-}
-
-// Stops nodes 1 to `size`, and copies their directories to machines whose `join` names the first of them.
-void StopAndCopy(NodeWorld& world, std::uint64_t size) {
-  for (std::uint64_t id = 1; id <= size; ++id) {
-    world.Crash(id);
-    Machine& copy = CopyOf(world, id);
-    copy.options.single = id == 1;
-    if (id > 1) copy.options.join = {world[1 + kElsewhere].endpoint};
-  }
-}
-
-void StartAll(NodeWorld& world, std::initializer_list<std::uint64_t> ids) {
-  for (const std::uint64_t id : ids) world.Start(id);
-  for (const std::uint64_t id : ids) ASSERT_TRUE(Started(world, id)) << id;
-}
-
-void GrowWithData(NodeWorld& world, std::uint64_t size) {
-  world.GrowTo(size);
-  ASSERT_TRUE(world.Put(1, "k", "v").ok());
-  world.loop.RunFor(Duration::Seconds(1));
-}
 
 class ClusterOf : public ::testing::TestWithParam<std::uint64_t> {
  protected:

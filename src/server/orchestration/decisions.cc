@@ -11,13 +11,19 @@ bool Serves(const HealthReport& member) {
   return member.silence.empty() && member.waiting.empty() && !member.installing && !member.quarantined;
 }
 
+bool KeepsServing(const HealthReport& member) { return Serves(member) && member.stop != kStopping; }
+
+bool IsQuorum(const Membership& membership, std::span<const HealthReport> members, const auto& counts) {
+  return HasQuorum(membership, [&](NodeId id) {
+    const auto member = std::ranges::find(members, id.value(), &HealthReport::id);
+    return member != members.end() && counts(*member);
+  });
+}
+
 // A member that has decided to stop still answers for a moment, so the leader's own check of a removal counts it.
 bool LeavesQuorum(NodeId removed, const Membership& membership, std::span<const HealthReport> members) {
   const NodeSet rest = Without(membership.Voters(), removed);
-  const auto remains = [&rest](const HealthReport& member) {
-    return Contains(rest, NodeId(member.id)) && Serves(member) && member.stop != kStopping;
-  };
-  return 2 * static_cast<std::size_t>(std::ranges::count_if(members, remains)) > rest.size();
+  return !rest.empty() && IsQuorum(UniformMembership(rest), members, KeepsServing);
 }
 
 }  // namespace
@@ -28,17 +34,10 @@ StopVerdict JudgeStop(NodeId self, const Membership& membership, std::span<const
     return member.state == "Leader" && !member.voters.empty() && !member.voters.contains(self.value());
   });
   if (is_removed || !membership.IsVoter(self) || membership.Voters().size() == 1) return StopVerdict::kSafe;
-  const auto is_quorum = [&](const auto& counts) {
-    return HasQuorum(membership, [&](NodeId id) {
-      const auto member = std::ranges::find(members, id.value(), &HealthReport::id);
-      return member != members.end() && counts(*member);
-    });
-  };
-  const auto remains = [&](const HealthReport& member) {
-    return member.id != self.value() && Serves(member) && member.stop != kStopping;
-  };
-  if (is_quorum(remains)) return StopVerdict::kSafe;
-  return is_quorum(Serves) && StayingVoter(membership, members) ? StopVerdict::kNeeded : StopVerdict::kFutile;
+  const auto remains = [&](const HealthReport& member) { return member.id != self.value() && KeepsServing(member); };
+  if (IsQuorum(membership, members, remains)) return StopVerdict::kSafe;
+  const bool is_needed = IsQuorum(membership, members, Serves) && StayingVoter(membership, members);
+  return is_needed ? StopVerdict::kNeeded : StopVerdict::kFutile;
 }
 
 std::optional<NodeId> StayingVoter(const Membership& membership, std::span<const HealthReport> members) {
