@@ -22,7 +22,7 @@ class IndexLayout final : public rocksdb::TableFactory {
   explicit IndexLayout(const BlockCache& cache);
 
   // `bytes`: of flat indexes and filters for the whole state.
-  void SetMetadataBytes(std::uint64_t bytes) { *is_partitioned_ = bytes > block_cache_bytes_ / 3; }
+  void SetMetadataBytes(std::uint64_t bytes) { *is_partitioned_ = bytes > block_cache_bytes_ / 4 * 3; }
 
   [[nodiscard]] const char* Name() const override { return "IndexLayout"; }
   [[nodiscard]] const rocksdb::Customizable* Inner() const override { return flat_.get(); }
