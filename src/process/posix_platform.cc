@@ -30,8 +30,8 @@ namespace {
 using server::Lane;
 using server::Phase;
 
-// Some 20 MiB of answers, at the speed of a copy.
-constexpr std::chrono::milliseconds kListsAhead{10};
+// Some 2 MiB of answers, at the speed of a copy. The loop sends them in one turn, for which short calls wait.
+constexpr std::chrono::milliseconds kListsAhead{1};
 // How long the end of the process waits for a lane that a disk or a bucket may block.
 constexpr Duration kLaneTimeout = Duration::Millis(500);
 
