@@ -74,6 +74,7 @@ class ObservedBulkWrite : public sm::BulkWrite {
   explicit ObservedBulkWrite(ObservedStateStore& store) : inner_(store.inner_.NewBulkWrite()), store_(store) {}
 
   void Add(sm::WriteBatch part) override { inner_->Add(std::move(part)); }
+  void AddWhole(sm::WriteBatch all) override { inner_->AddWhole(std::move(all)); }
   void Commit(std::move_only_function<void(bool ok)> done) override {
     inner_->Commit([&store = store_, done = std::move(done)](bool ok) mutable {
       const std::optional<LogId> before = store.last_applied_;

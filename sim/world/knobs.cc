@@ -120,6 +120,7 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"server.top_slowest_max", &server::knobs.top_slowest_max, Shrunk(1, 3)},
     {"sm.summary_prefixes_max", &sm::knobs.summary_prefixes_max, Shrunk(1, 3)},
     {"sm.expiry_look_ahead_ms", &sm::knobs.expiry_look_ahead_ms, Shrunk(0, 8)},
+    {"sm.prepared_rows_min", &sm::knobs.prepared_rows_min, Shrunk(1, 12)},
     {"sm.preload_keys_min", &sm::knobs.preload_keys_min, Shrunk(1, 4)},
     {"sm.preload_step_keys", &sm::knobs.preload_step_keys, Shrunk(1, 4)},
     {"sm.request_memory_ms", &sm::knobs.request_memory_ms, Shrunk(20, 3000), &model_limits.request_memory_ms},

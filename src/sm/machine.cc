@@ -150,7 +150,7 @@ void Machine::Draft::Apply(std::span<const LogEntry> entries, WorkLimit limit, c
     if (meter.is_complete()) {
       scratch_ = scratch;
       outcome_ = std::move(outcome);
-      bulk_write_.reset();
+      PrepareRows();
       break;
     }
     entries = entries.first(cancelled ? 0 : outcome.applied.size());
@@ -167,8 +167,13 @@ void Machine::Draft::ApplyInBulk(const LogEntry& entry, WorkLimit limit, const s
   outcome_.applied.front().bulk_changes = bulk.log();
   if (auto small = bulk.Finish(std::exchange(outcome_.changes, {}))) {
     outcome_.changes = *std::move(small);
-    bulk_write_.reset();
+    PrepareRows();
   }
+}
+
+void Machine::Draft::PrepareRows() {
+  if (outcome_.changes.changes.size() < knobs.prepared_rows_min) return bulk_write_.reset();
+  bulk_write_->AddWhole(std::exchange(outcome_.changes, {}));
 }
 
 std::optional<std::vector<Applied>> Machine::Adopt(Draft draft) {

@@ -142,6 +142,8 @@ class Machine::Draft {
   friend class Machine;
   explicit Draft(Outcome outcome) : outcome_(std::move(outcome)) {}
   void ApplyInBulk(const LogEntry& entry, WorkLimit limit, const std::atomic<bool>& cancelled);
+  // Leaves few rows to Adopt, and gives many to the BulkWrite.
+  void PrepareRows();
 
   Outcome outcome_;
   std::shared_ptr<const Snapshot> view_;  // let go as soon as it was read

@@ -80,6 +80,8 @@ class BulkWrite {
   virtual ~BulkWrite() = default;
   // On any thread, one call at a time; may block. A later change of a key wins. Commit reports a disk error.
   virtual void Add(WriteBatch part) = 0;
+  // Add for a write that has only this part, which the store may keep in memory.
+  virtual void AddWhole(WriteBatch all) { Add(std::move(all)); }
   // On the loop. All parts become visible just before `done(true)` runs, and durable at the latest with the next Flush;
   // a crash leaves all or none. `done(false)` after a disk error, which poisons the store. If an installer commits
   // before `done` runs, the parts are dropped. Requires: writes between this call and `done` change other rows.

@@ -143,6 +143,10 @@ TEST_P(StateStoreContract, SnapshotsOfEveryBatchStayFrozenThroughFlushesAndBulkW
         const auto bulk = store().NewBulkWrite();
         for (const auto& change : batch.changes) bulk->Add({{change}});
         ASSERT_TRUE(Await(StartBulkCommit(*bulk)));
+      } else if (prng.Chance(100'000)) {
+        const auto bulk = store().NewBulkWrite();
+        std::thread([&] { bulk->AddWhole(batch); }).join();
+        ASSERT_TRUE(Await(StartBulkCommit(*bulk)));
       } else {
         ASSERT_TRUE(store().Write(batch));
       }
@@ -151,7 +155,32 @@ TEST_P(StateStoreContract, SnapshotsOfEveryBatchStayFrozenThroughFlushesAndBulkW
     }
     ASSERT_TRUE(Flush());
     for (const auto& [snapshot, text] : snapshots) ASSERT_EQ(Show(*snapshot), text) << "seed " << seed;
+    snapshots.clear();
+    CrashAndOpen();
+    ASSERT_EQ(Show(store()), Show(model)) << "seed " << seed;
   }
+}
+
+TEST_P(StateStoreContract, ABulkWriteOfOnePartIsInvisibleUntilItIsReportedAndFollowsTheWritesBeforeThat) {
+  Put("a", "1");
+  const auto bulk = store().NewBulkWrite();
+  bulk->AddWhole({{{"b", "1"}, {"a", std::nullopt}, {"b", "2"}}});
+  Put("b", "0");
+  const auto committed = StartBulkCommit(*bulk);
+  Put("x", "1");
+  const auto before = store().NewSnapshot();
+  ASSERT_TRUE(Await(committed));
+  EXPECT_EQ(Show(store()), "b=2 x=1");
+  ASSERT_TRUE(Flush());
+  EXPECT_EQ(Show(*before), "a=1 b=0 x=1");
+}
+
+TEST_P(StateStoreContract, AnInstallDropsABulkWriteOfOnePart) {
+  const auto bulk = store().NewBulkWrite();
+  bulk->AddWhole(Putting("b", "2"));
+  ASSERT_TRUE(Install({{"a", "new"}}));
+  ASSERT_TRUE(Await(StartBulkCommit(*bulk)));
+  EXPECT_EQ(Show(store()), "a=new");
 }
 
 TEST_P(StateStoreContract, ACompletedFlushEndsABacklog) {

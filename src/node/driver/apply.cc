@@ -202,6 +202,7 @@ void RaftDriver::DropUnapplied() {
 // Entries that the draft had no room for wait again.
 void RaftDriver::Report(Batch& batch) {
   if (auto scratch = batch.draft->TakeScratch()) context_.Discard(std::move(scratch));
+  const bool is_large = batch.has_large_entry || batch.draft->needs_commit();
   auto applied = machine_.Adopt(*std::move(batch.draft));
   if (!applied) return Fail({ExitReason::kStateFailed, "state store: a write failed"});
   const auto rest = std::span(batch.entries).subspan(applied->size());
@@ -213,7 +214,7 @@ void RaftDriver::Report(Batch& batch) {
     listener_.OnApplied(batch.entries[i], (*applied)[i]);
   }
   if (!stopped_) listener_.OnBatchApplied();
-  if (batch.has_large_entry) context_.Discard(*std::move(applied));
+  if (is_large) context_.Discard(*std::move(applied));
 }
 
 }  // namespace metasrv::node

@@ -217,15 +217,15 @@ void RowTable::Cursor::Next() { row_ = row_->next(0).load(std::memory_order_acqu
 std::string_view RowTable::Cursor::key() const { return row_->key(); }
 
 std::optional<RowTable::Value> RowTable::Cursor::Find(Version after, Version upto) const {
-  const Change* change = row_->newest.load(std::memory_order_acquire)->At(upto);
-  if (change == nullptr || change->version <= after) return std::nullopt;
-  return change->value();
+  if (!LastVersion(after, upto)) return std::nullopt;
+  return row_->newest.load(std::memory_order_acquire)->At(upto)->value();
 }
 
 std::optional<RowTable::Version> RowTable::Cursor::LastVersion(Version after, Version upto) const {
   const Change* change = row_->newest.load(std::memory_order_acquire)->At(upto);
-  if (change == nullptr || change->version <= after) return std::nullopt;
-  return change->version.load();
+  if (change == nullptr || upto < first_version_) return std::nullopt;
+  const Version version = std::max(change->version.load(std::memory_order_relaxed), first_version_);
+  return version > after ? std::optional(version) : std::nullopt;
 }
 
 }  // namespace metasrv::io

@@ -34,6 +34,10 @@ class RowTable {
   // Requires: no earlier change has a later version; called by the writer.
   void Put(std::string_view key, std::optional<std::string> value, Version version);
 
+  // Gives `version` to the changes of version 0, which were made before their version was known.
+  // Requires: the table has no other change, and no reader.
+  void Number(Version version) { first_version_ = last_ = version; }
+
   // The row as of `version`, which is the newest or held; none when it was not changed by then. The bytes live as long
   // as the Hold, or, without one, until the next Put.
   [[nodiscard]] std::optional<Value> Find(std::string_view key, Version version) const;
@@ -89,8 +93,9 @@ class RowTable {
   [[nodiscard]] void* Allocate(std::size_t bytes);
 
   mutable std::atomic<std::size_t> holds_ = 0;
-  mutable Version held_ = 0;  // the newest version that was ever held
-  Version last_ = 0;          // of all changes
+  mutable Version held_ = 0;   // the newest version that was ever held
+  Version last_ = 0;           // of all changes
+  Version first_version_ = 0;  // see Number
   const std::size_t block_bytes_;
   const std::size_t bucket_count_;  // a power of two
   mutable std::array<Link, kHeightMax> first_{};
@@ -110,7 +115,8 @@ class RowTable {
 class RowTable::Cursor {
  public:
   // Starts at the first row that is not smaller than `lower`. `table` outlives the cursor.
-  Cursor(const RowTable& table, std::string_view lower) : row_(table.LowerBound(lower, nullptr)) {}
+  Cursor(const RowTable& table, std::string_view lower)
+      : row_(table.LowerBound(lower, nullptr)), first_version_(table.first_version_) {}
   [[nodiscard]] bool Valid() const { return row_ != nullptr; }
   void Next();                                 // Requires: Valid()
   [[nodiscard]] std::string_view key() const;  // Requires: Valid()
@@ -122,6 +128,7 @@ class RowTable::Cursor {
 
  private:
   const Row* row_;
+  Version first_version_;
 };
 
 }  // namespace metasrv::io

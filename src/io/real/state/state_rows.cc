@@ -4,6 +4,19 @@
 #include "io/real/knobs.h"
 
 namespace metasrv::io {
+namespace {
+
+// Returns the number of tombstones.
+std::size_t PutAll(sm::WriteBatch batch, RowTable::Version version, RowTable& table) {
+  std::size_t tombstones = 0;
+  for (auto& [key, value] : batch.changes) {
+    if (!value) ++tombstones;
+    table.Put(key, std::move(value), version);
+  }
+  return tombstones;
+}
+
+}  // namespace
 
 StateRows::StateRows(std::size_t table_bytes, std::shared_ptr<const FrozenRows> base, std::shared_ptr<StateViews> views,
                      Cleanup cleanup)
@@ -26,12 +39,18 @@ std::shared_ptr<const sm::Snapshot> StateRows::View() const {
   return std::make_shared<StateView>(views_, layers_, version_, need);
 }
 
-void StateRows::Write(sm::WriteBatch batch) {
+void StateRows::Write(sm::WriteBatch batch) { newest_tombstones_ += PutAll(std::move(batch), ++version_, *newest_); }
+
+void StateRows::Write(PreparedRows rows) {
+  rows.table->Number(version_ + 1);
+  Seal(std::move(rows));
   ++version_;
-  for (auto& [key, value] : batch.changes) {
-    if (!value) ++newest_tombstones_;
-    newest_->Put(key, std::move(value), version_);
-  }
+}
+
+PreparedRows StateRows::Prepare(sm::WriteBatch batch, std::size_t table_bytes, const Cleanup& cleanup) {
+  std::shared_ptr<RowTable> table = cleanup.Share(std::make_unique<RowTable>(table_bytes));
+  const std::size_t tombstones = PutAll(std::move(batch), 0, *table);
+  return {std::move(table), tombstones};
 }
 
 bool StateRows::has_many_tombstones() const {
@@ -89,10 +108,11 @@ void StateRows::SwitchTo(std::shared_ptr<const FrozenRows> base) {
   Stack(std::move(base));
 }
 
-void StateRows::Seal(std::size_t bytes) {
+void StateRows::Seal(PreparedRows next) {
   if (newest_->bytes() > 0) sealed_.insert(sealed_.begin(), {newest_, version_, newest_tombstones_});
-  newest_ = cleanup_.Share(std::make_unique<RowTable>(bytes));
-  newest_tombstones_ = taken_bytes_ = 0;
+  newest_ = std::move(next.table);
+  newest_tombstones_ = next.tombstones;
+  taken_bytes_ = 0;
   Stack(layers_->base);
 }
 

@@ -18,6 +18,12 @@
 
 namespace metasrv::io {
 
+// A batch in a table of its own, which any thread may build.
+struct PreparedRows {
+  std::shared_ptr<RowTable> table;
+  std::size_t tombstones = 0;
+};
+
 // The present state: the table that takes writes, the sealed ones before it, and the engine. The last sealed table
 // stays although its changes are in the engine: what was written lately is read again soon.
 // Used by one thread; views by any.
@@ -34,6 +40,10 @@ class StateRows {
   [[nodiscard]] Generation generation() const { return layers_->base->generation(); }
 
   void Write(sm::WriteBatch batch);
+  // The same in constant time: their table takes the writes from now on. Requires: !has_changes().
+  void Write(PreparedRows rows);
+  // Thread-safe.
+  [[nodiscard]] static PreparedRows Prepare(sm::WriteBatch batch, std::size_t table_bytes, const Cleanup& cleanup);
   [[nodiscard]] bool has_changes() const { return taken_ != version_; }
   // Enough was written since TakeChanges: a start after a crash would have to do it again.
   [[nodiscard]] bool is_due() const { return is_full() || UntakenBytes() >= table_bytes_ / 4; }
@@ -71,7 +81,8 @@ class StateRows {
   [[nodiscard]] bool is_full() const { return newest_->bytes() >= table_bytes_; }
   [[nodiscard]] std::size_t UntakenBytes() const { return newest_->bytes() - std::min(newest_->bytes(), taken_bytes_); }
   // Begins a table that is laid out for `bytes`. Requires: !has_changes().
-  void Seal(std::size_t bytes);
+  void Seal(std::size_t bytes) { Seal({cleanup_.Share(std::make_unique<RowTable>(bytes))}); }
+  void Seal(PreparedRows next);
   void Stack(std::shared_ptr<const FrozenRows> base);
 
   const std::size_t table_bytes_;

@@ -44,7 +44,7 @@ class StateStore::Impl final : public InstallHost {
   [[nodiscard]] Generations& generations() { return generations_; }
 
   // One atomic change of the current generation. False once anything failed (K6).
-  bool Change(sm::WriteBatch batch) {
+  bool Change(auto batch) {
     if (!IsWritable()) return false;
     const bool waits = options_.writes_may_block && rows_.is_backlogged();
     rows_.Write(std::move(batch));
@@ -57,6 +57,18 @@ class StateStore::Impl final : public InstallHost {
 
   [[nodiscard]] std::shared_ptr<SortedFiles> NewBulkFiles() const {
     return cleanup_.Share(engine_->NewFiles(FileUse::kChanges));
+  }
+
+  [[nodiscard]] std::size_t table_bytes() const { return options_.table_bytes; }
+  [[nodiscard]] const Cleanup& cleanup() const { return cleanup_; }
+
+  void CommitPrepared(PreparedRows rows, Generation generation, Done done) {
+    loop_.Post([this, alive = is_alive_, rows = std::move(rows), generation, done = std::move(done)]() mutable {
+      if (alive.expired()) return;
+      if (!IsWritable() || generation != rows_.generation()) return Flush(std::move(done));
+      FlushRows();
+      done(Change(std::move(rows)));
+    });
   }
 
   void CommitBulk(std::shared_ptr<SortedFiles> parts, Generation generation, Done done) {
@@ -201,10 +213,15 @@ class StateStore::Impl final : public InstallHost {
   FlushQueue flushes_;  // last: its jobs use the rest
 };
 
-// Each part is one file.
+// Each part is one file. A write of one part is a table in memory.
 class StateStore::Bulk final : public sm::BulkWrite {
  public:
-  explicit Bulk(Impl& store) : store_(store), generation_(store.rows().generation()), parts_(store.NewBulkFiles()) {}
+  explicit Bulk(Impl& store)
+      : store_(store),
+        generation_(store.rows().generation()),
+        table_bytes_(store.table_bytes()),
+        cleanup_(store.cleanup()),
+        parts_(store.NewBulkFiles()) {}
 
   void Add(sm::WriteBatch part) override {
     CHECK(parts_ != nullptr);
@@ -217,15 +234,20 @@ class StateStore::Bulk final : public sm::BulkWrite {
     }
     parts_->FinishFile();
   }
+  void AddWhole(sm::WriteBatch all) override { whole_ = StateRows::Prepare(std::move(all), table_bytes_, cleanup_); }
   void Commit(Impl::Done done) override {
     CHECK(parts_ != nullptr);
+    if (whole_.table) return store_.CommitPrepared(std::move(whole_), generation_, std::move(done));
     store_.CommitBulk(std::move(parts_), generation_, std::move(done));
   }
 
  private:
   Impl& store_;
   const Generation generation_;
-  std::shared_ptr<SortedFiles> parts_;  // null after Commit
+  const std::size_t table_bytes_;
+  const Cleanup cleanup_;
+  std::shared_ptr<SortedFiles> parts_;  // null after its commit
+  PreparedRows whole_;
 };
 
 Result<std::unique_ptr<StateStore>> StateStore::Open(const StateOptions& options, std::shared_ptr<StateEngine> engine,
