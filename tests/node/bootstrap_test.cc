@@ -3,7 +3,7 @@
 
 #include "node/wire.h"
 #include "sm/layout.h"
-#include "tests/support/node_world.h"
+#include "tests/node/copies.h"
 #include "tests/support/sweep_stride.h"
 
 namespace metasrv::node {
@@ -11,10 +11,6 @@ namespace {
 
 using test::Machine;
 using test::NodeWorld;
-
-bool Started(NodeWorld& world, std::uint64_t id) {
-  return world.RunUntil([&] { return world[id].started.has_value(); }) && world[id].started->has_value();
-}
 
 Machine& StartEmptyWithSingle(NodeWorld& world) {
   Machine& machine = world.Add(1);
@@ -174,6 +170,18 @@ TEST(Bootstrap, DoesNotTakeInAnImportedMemberOfAnotherCluster) {
   ASSERT_TRUE(world.RunUntil([&] { return imported.started || has_joined(); }, Duration::Seconds(300)));
   ASSERT_FALSE(has_joined());
   EXPECT_TRUE(imported.exit->text.contains("does not list this node")) << imported.exit->text;
+}
+
+TEST(MovedImport, ThatTheClusterDoesNotListTellsTheOperatorTheRemedy) {
+  NodeWorld world;
+  world.GrowTo(1);
+  StartImportedThird(world, {Term(1), NodeId(2), LogIndex(40)});
+  world.loop.RunFor(Duration::Seconds(1));
+  world.Crash(3);
+  CopyOf(world, 3).options.join = {world[1].endpoint};
+  world.Start(3 + test::kElsewhere);
+  const auto waiting = [&] { return world.node(3 + test::kElsewhere).status().waiting; };
+  EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("or empty raft_dir"); })) << waiting();
 }
 
 TEST(Bootstrap, DoesNotTakeInAnImportWhoseEntriesItHasPurged) {

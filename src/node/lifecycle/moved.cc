@@ -84,6 +84,7 @@ void Lifecycle::Advance(Moved& moved, const View& view) {
   } else if (fork) {
     wait_ = *fork;
   } else if (has_waited) {
+    if (const auto errors = ImportErrors(view.raft); !errors.empty()) wait_.detail = errors.front();
     Gather(moved, view);
   }
 }

@@ -171,7 +171,8 @@ std::string Describe(const Wait& wait, const NodeOptions& options) {
     case Wait::Reason::kNone: return "";
     case Wait::Reason::kJoin: return NameOf(options) + " is joining its cluster" + detail;
     case Wait::Reason::kExchange: return moved + ", and waits for the leader to count it here" + detail;
-    case Wait::Reason::kGathering: return moved + ", and looks for a leader or for a majority that has moved too";
+    case Wait::Reason::kGathering:
+      return moved + ", and looks for a leader or for a majority that has moved too" + detail;
     case Wait::Reason::kNoQuorum:
       return moved +
              ", and the members that answer have no quorum without it. Start the other members. If the process at " +
