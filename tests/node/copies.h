@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "common/check.h"
 #include "tests/support/node_world.h"
 
 // Copies the directories of a NodeWorld to other machines, and starts them there.
