@@ -41,7 +41,7 @@ if(METASRV_SANITIZE STREQUAL "address,undefined")
   endforeach()
   target_compile_options(metasim PRIVATE -O0)
 elseif(METASRV_UNITY AND NOT METASRV_SANITIZE)
-  # Command lines, configuration, JSON reports and clients are half of the code, and no hot path.
+  # Command lines, configuration and clients are much of the code, and no hot path.
   foreach(target metasrv_client metasrv_ctl metasrv_ctl_offline metasrv_grpc metasrv_io_http metasrv_io_s3 metasrv_process
                  metasrv_real_archive metasrv_server_commands metasrv_server_config metasrv_usage
                  databend-meta databend-metactl metasim)
