@@ -29,7 +29,7 @@ INCLUDE = re.compile(r"^#include .+", re.MULTILINE)
 ERROR = re.compile(r"^(\S+):\d+:\d+: error: (.*)", re.MULTILINE)
 # The flags are GCC's; clang cannot read its precompiled header, and does not know all of its warnings.
 PRECOMPILED_HEADER = re.compile(r"-include \S+/cmake_pch\.hxx")
-CLANG_TIDY = ["clang-tidy-19", "--quiet", f"--config-file={ROOT}/.clang-tidy", "--extra-arg=-Wno-unknown-warning-option",
+CLANG_TIDY = ["clang-tidy-22", "--quiet", f"--config-file={ROOT}/.clang-tidy", "--extra-arg=-Wno-unknown-warning-option",
               "--extra-arg=-Wno-deprecated-declarations", "--extra-arg=-Qunused-arguments"]
 
 Flags = tuple[str, ...]
