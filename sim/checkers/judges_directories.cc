@@ -87,9 +87,11 @@ void Judges::OnImported(NodeId id, const std::vector<Entry>& entries) {
 
 void Judges::OnRestored(const Restored& restored) {
   restored_ = &restored;
-  LogIndex end;
-  for (const auto& [id, disk] : restored.disks) end = std::max(end, disk.log.end());
-  membership_rule_.StartWith(end, restored.membership);
+  std::optional<LogId> last;
+  for (const auto& [id, disk] : restored.disks) {
+    last = std::max(last, disk.log.entries.empty() ? disk.log.purged : std::optional(disk.log.entries.back().id));
+  }
+  membership_rule_.StartWith(last, restored.membership);
   for (const auto& [id, disk] : restored.disks) OnImported(id, {disk.log.entries.begin(), disk.log.entries.end()});
   history_.StartFrom(restored.disks.begin()->second.state, restored.applied, restored.import_point);
   committed_.StartWith(restored.committed);
@@ -108,7 +110,7 @@ void Judges::StartAsFork(const Judges& parent, NodeId founder, const Entry& fork
   if (restored_ != nullptr)
     history_.StartFrom(restored_->disks.begin()->second.state, restored_->applied, restored_->import_point);
   log_matching_.StartWith(parent.log_matching_, fork.id.index);
-  membership_rule_.StartWith(fork.id.index.Next(), *fork.membership);
+  membership_rule_.StartWith(fork.id, *fork.membership);
   std::vector<LeaderId> committed;
   const LogIndex end = std::min(parent.SharedEnd(founder), fork.id.index);
   for (LogIndex index; index < end; index = index.Next()) committed.push_back(parent.committed_.LeaderAt(index));

@@ -44,6 +44,8 @@ Liveness::Liveness(io::World& world, const RunOptions& options, Cluster& cluster
 std::vector<NodeId> Liveness::Core() const {
   std::vector<NodeId> machines;
   for (const NodeId node : core_) machines.push_back(operator_.MemberOf(node));
+  // The operator has asked to remove every node. The cluster keeps its last voter, which must lead and serve.
+  if (const auto leader = cluster_.Leader(); leader && core_.empty()) machines.push_back(*leader);
   return machines;
 }
 
@@ -265,6 +267,11 @@ std::string Liveness::Missing() const {
   if (cluster_.peers().HasSilentConnection(Core())) return "a node still uses a silent connection";
   for (const NodeId id : Core()) {
     if (const std::string missing = MissingService(id); !missing.empty()) return Name(id) + missing;
+  }
+  // A voter that is being removed need not serve, but the leader may lose its quorum with it.
+  for (const NodeId id : Alive()) {
+    const bool is_voter = cluster_.Find(*leader)->raft().membership().IsVoter(cluster_.NodeOf(id));
+    if (is_voter && cluster_.Ready(id) && cluster_.Stopping(id)) return Name(id) + " is about to stop";
   }
   if (std::string missing = MissingMembership(*leader); !missing.empty()) return missing;
   for (const NodeId id : Core()) {

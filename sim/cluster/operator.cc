@@ -323,8 +323,11 @@ bool Operator::NeedsHelp(NodeId machine) {
     // A new directory at an unexpected address gets no refusal if it knows no member, or the cluster has no leader.
     const Directory directory = cluster_.DirectoryOf(machine);
     const bool is_misplaced = directory.is_moved && (!cluster_.Leader() || directory.health == Health::kEmpty);
-    return is_misplaced ||
-           IsUnknownToFork(cluster_.NodeOf(machine), cluster_.Find(machine)->cluster(), judges().Memberships());
+    const ClusterId bound = cluster_.Find(machine)->cluster();
+    // A moved import without a vote may be unable to tell its own cluster from another, and then says to empty it.
+    const bool is_stray = directory.is_moved && bound == ClusterId() &&
+                          cluster_.Find(machine)->status().waiting.contains("empty raft_dir to join");
+    return is_misplaced || is_stray || IsUnknownToFork(directory.node, bound, judges().Memberships());
   }
   // A restored member returns by itself, unless its export is a cluster of one and no claim reaches it in time. Without
   // a leader nothing tells it that its export has entries that are lost.

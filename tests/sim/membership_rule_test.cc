@@ -73,6 +73,16 @@ TEST(MembershipRule, AMembershipStaysPossibleUntilALaterLeaderCommits) {
   EXPECT_EQ(judge.Possible(Id(2, 1)), std::vector{UniformMembership({kOne})});
 }
 
+TEST(MembershipRule, JudgesAnEntryThatReplacesOneOfTheBackup) {
+  Verdict verdict;
+  MembershipRule judge(verdict);
+  judge.StartWith(Id(1, 20), UniformMembership({kOne}));
+  Commit(judge, Entry::OfMembership(Id(1, 17), UniformMembership({kTwo})));
+  EXPECT_EQ(Broken(verdict), "");
+  Commit(judge, Entry::OfMembership(Id(2, 18), UniformMembership({kOne, kTwo})));
+  EXPECT_EQ(Broken(verdict), "memberships change by legal steps");
+}
+
 TEST(MembershipRule, ALeaderHasOneUncommittedMembershipAtMost) {
   std::vector<Entry> entries = {Entry::Blank(Id(1, 0)), Entry::Blank(Id(2, 1)),
                                 Entry::OfMembership(Id(2, 2), UniformMembership({kOne}))};

@@ -30,13 +30,13 @@ bool IsLegalStep(const Membership& before, const Membership& next) {
          Difference(next.configs.front(), next.configs.back()) == 1;
 }
 
-void MembershipRule::StartWith(LogIndex end, const Membership& membership) {
-  begin_ = end;
+void MembershipRule::StartWith(const std::optional<LogId>& last, const Membership& membership) {
+  inherited_ = last;
   last_ = std::make_shared<const Membership>(membership);
 }
 
 void MembershipRule::OnStored(const Entry& entry) {
-  const bool judged = entry.kind == EntryKind::kMembership && entry.id.index >= begin_;
+  const bool judged = entry.kind == EntryKind::kMembership && entry.id > inherited_;
   if (judged) stored_[entry.id.index][entry.id.leader_id()] = entry.membership;
 }
 

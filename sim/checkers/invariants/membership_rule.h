@@ -27,12 +27,13 @@ class MembershipRule {
  public:
   explicit MembershipRule(Verdict& verdict) : verdict_(verdict) {}
 
-  // The first entries, before `end`, come from a backup, and with them this membership; they are not judged.
-  void StartWith(LogIndex end, const Membership& membership);
-  // A node was asked to store `entry`.
+  // The entries up to `last` come from a backup or a parent, and with them this membership; they are not judged. A
+  // later leader may replace them.
+  void StartWith(const std::optional<LogId>& last, const Membership& membership);
   // At the operator's request this leader may make itself the only member in one step.
   void OnForced(const LeaderId& leader) { forced_ = leader; }
   [[nodiscard]] bool IsForced(const LeaderId& leader) const { return forced_ == leader; }
+  // A node was asked to store `entry`.
   void OnStored(const Entry& entry);
   // A crash has taken back the only copy of the entry `id`.
   void Forget(const LogId& id) { stored_[id.index].erase(id.leader_id()); }
@@ -47,7 +48,7 @@ class MembershipRule {
  private:
   Verdict& verdict_;
   std::optional<LeaderId> forced_;
-  LogIndex begin_;  // of what is judged
+  std::optional<LogId> inherited_;  // the last entry that is not judged
   std::map<LogIndex, std::map<LeaderId, std::shared_ptr<const Membership>>> stored_;
   std::shared_ptr<const Membership> last_;
 };
