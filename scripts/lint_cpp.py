@@ -98,6 +98,7 @@ def suspects(batch: list[Source], flags: dict[str, Flags]) -> list[str]:
         return [batch[0].path]
     words = [word for words in dict.fromkeys(flags[source.path] for source in batch) for word in words if word != "-fno-exceptions"]
     words += dict.fromkeys(f"-iquote{os.path.dirname(source.path)}" for source in batch)
+    words.append("-w")  # the renaming macros cause compiler warnings; the builds report the real ones
     with tempfile.NamedTemporaryFile("w", suffix=".cc") as unit:
         unit.write(unit_text(batch))
         unit.flush()

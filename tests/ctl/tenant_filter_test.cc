@@ -15,7 +15,7 @@
 namespace metasrv::ctl {
 namespace {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 using Lines = std::vector<std::string>;
 
 // The values that the specification names.

@@ -11,7 +11,6 @@ PeerNetwork::PeerNetwork(io::World& world, io::SimNetwork& network, const RunOpt
                          Probes& probes)
     : world_(world),
       network_(network),
-      options_(options),
       verdict_(verdict),
       probes_(probes),
       streams_(world, {.piece_bytes_max = options.peer_piece_bytes, .buffer_bytes = options.peer_buffer_bytes}),

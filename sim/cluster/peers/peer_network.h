@@ -45,7 +45,6 @@ class PeerNetwork {
 
   io::World& world_;
   io::SimNetwork& network_;
-  const RunOptions& options_;
   Verdict& verdict_;
   Probes& probes_;
   io::SimStreams streams_;
