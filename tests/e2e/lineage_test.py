@@ -45,7 +45,12 @@ class LineageTest(ClusterTest):
             findings = json.loads(node.ctl("status", "--output", "json").stdout or "{}").get("diagnosis", [])
             return next((finding for finding in findings if finding["code"] == code), None)
 
-        return wait_for(f"the finding {code}", find)
+        def is_on_page():
+            return code in [finding["code"] for finding in json.loads(node.http("/v1/cluster/overview")[1])["findings"]]
+
+        found = wait_for(f"the finding {code}", find)
+        wait_for(f"the finding {code} on the cluster page", is_on_page)
+        return found
 
 
 class EmptyCluster(LineageTest):

@@ -176,7 +176,7 @@ void Health::AddForPage(const node::NodeStatus& status, const HealthReport& repo
   if (const FailedChecks failed = ChecksOf(phase_, report); !failed.empty() || read_probe_.RecentError()) {
     json["failed_checks"] = std::map<std::string, std::string>(failed.begin(), failed.end());
   }
-  if (const auto archive = Archive()) json["archive"] = ArchiveJson(*archive);
+  if (const auto archive = Archive()) json["archive"].update(ArchiveJson(*archive));
 }
 
 std::string Health::Report(node::ReportDetail detail) {
