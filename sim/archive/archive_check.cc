@@ -29,8 +29,6 @@ constexpr io::DrawKind kArchiveDamage("archive.damage");
 constexpr io::DrawKind kBucketDamage("archive.bucket_damage");
 constexpr io::DrawKind kArchiveTools("archive.tools");
 constexpr std::size_t kRestoresMax = 2;
-// More than the log of any run.
-constexpr std::uint64_t kAmpleKeepBytes = std::uint64_t{1} << 30U;
 
 std::vector<const archive::Interval*> IntervalsOf(const archive::Catalog& catalog) {
   std::vector<const archive::Interval*> intervals;
@@ -154,7 +152,11 @@ void ArchiveCheck::CheckOrigin(const archive::Origin& origin) {
   const Branch* const branch = histories_.Find(origin.cluster);
   if (branch == nullptr) return verdict_.Broken(kArchivedIsCommitted, NameOf(origin) + " belongs to no cluster");
   const bool is_copy = branch->parent != nullptr || branch->judges.history().IsImported(LogIndex());
-  if (is_copy && !origin.parent) verdict_.Broken(kOriginIsRecorded, NameOf(origin));
+  if (is_copy && !origin.parent) return verdict_.Broken(kOriginIsRecorded, NameOf(origin));
+  // The cluster that was lost before this run is known only through its archive.
+  const bool is_of_lost = is_copy && options_.if_empty != 0 && origin.parent->cluster != ClusterId() &&
+                          histories_.Find(origin.parent->cluster) == nullptr;
+  if (is_of_lost && origin.parent->history == 0) verdict_.Broken(kOriginIsRecorded, NameOf(origin));
 }
 
 void ArchiveCheck::CheckLogObject(const archive::LogObject& log) {
@@ -188,7 +190,7 @@ void ArchiveCheck::CheckReason(const archive::HistoryId& history) {
   const bool was_disk_full =
       probes_[Probe::k_space_low] > 0 || probes_[Probe::k_space_critical] > 0 || probes_[Probe::k_space_hand_over] > 0;
   // An install can become durable without the node reporting it, if the node crashes.
-  const bool may_lack_entries = options_.archive_keep_bytes < kAmpleKeepBytes || probes_[Probe::k_install_begun] > 0 ||
+  const bool may_lack_entries = options_.archive_keep_bytes < kAmpleLogBytes || probes_[Probe::k_install_begun] > 0 ||
                                 was_disk_full || expects_damage_;
   if (history.reason == archive::Reason::kDiverged || (history.reason == archive::Reason::kGap && !may_lack_entries)) {
     verdict_.Broken(kNoNeedlessGap, "a leader has begun " + PrefixOf(history));
@@ -350,7 +352,13 @@ void ArchiveCheck::CheckChoice(const archive::Catalog& catalog, const archive::I
 void ArchiveCheck::RunTools(const archive::Interval& interval) {
   const io::SimClock clock(world_);
   ToolMachine machine(options_, clock, world_.draws().Between(kArchiveTools, 0, 0, UINT32_MAX));
-  machine.backends().open_store = [this](const std::string& /*url*/, io::ObjectAccess) { return bucket_.Connect(); };
+  io::SimBucket::Objects objects = bucket_.objects();
+  // The commands must fall back to an older full backup.
+  if (interval.fulls.size() > 1 && machine.random().Below(3) == 0)
+    objects.at(NameOf(interval.fulls.back())).bytes.pop_back();
+  io::SimBucket copy;
+  copy.Load(std::move(objects));
+  machine.backends().open_store = [&copy](const std::string& /*url*/, io::ObjectAccess) { return copy.Connect(); };
   const Judges& judges = histories_.Find(interval.history().cluster)->judges;
   ctl::SourceOptions source{
       .url = "sim://bucket", .history = ShortName(interval.history()), .ignore_state_hash = judges.EverRotten()};

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "common/trace.h"
@@ -18,6 +19,7 @@
 #include "sim/checkers/invariants/committed_immutable.h"
 #include "sim/checkers/invariants/disk_truth.h"
 #include "sim/checkers/invariants/election_safety.h"
+#include "sim/checkers/invariants/fresh_ids.h"
 #include "sim/checkers/invariants/leader_completeness.h"
 #include "sim/checkers/invariants/log_matching.h"
 #include "sim/checkers/invariants/log_time.h"
@@ -32,6 +34,7 @@
 #include "sim/checkers/invariants/recorded_disks.h"
 #include "sim/checkers/invariants/removal_quorum.h"
 #include "sim/checkers/invariants/state_machine_safety.h"
+#include "sim/checkers/invariants/transfers.h"
 #include "sim/checkers/verdict.h"
 #include "sim/storage/storage.h"
 #include "sim/world/probes.h"
@@ -50,6 +53,10 @@ inline constexpr Property kQuarantinedServesNothing = {
 inline constexpr Property kSnapshotsArriveWhole = {
     "snapshots arrive whole", "What was collected of a snapshot, in however many attempts, is what its sender pinned.",
     "docs/decisions/0017"};
+
+inline constexpr Property kForkTermIsNew = {"a fork begins in a new term",
+                                            "The first term of a fork is above that of each of its voters.",
+                                            "docs/decisions/0035"};
 
 inline constexpr Property kErrorsStop = {
     "a disk error stops the node",
@@ -202,6 +209,7 @@ class Judges {
   void OnForkStored(Watched& node, const LogId& fork);
   void RetractLostFork(Watched& node);
   void OnQuarantined(NodeId id, bool after_restart);
+  void OnReplySent(Watched& sender, std::string_view bytes);
   void OnAppendSent(const Watched& leader, const pb::PeerMessage& message);
   void OnHandOver(const Watched& node, NodeId successor);
   void OnLeaseRead(const Watched& node);
@@ -243,6 +251,8 @@ class Judges {
   ReadRounds read_rounds_;
   RecordedDisks recorded_disks_;
   RemovalQuorum removal_quorum_;
+  FreshIds fresh_ids_{verdict_};
+  Transfers transfers_{verdict_};
   History history_;
   StateMachineSafety state_machine_safety_;
   pb::PeerMessage message_;  // reused

@@ -115,6 +115,11 @@ void Judges::StartAsFork(const Judges& parent, NodeId founder, const Entry& fork
   const LogIndex end = std::min(parent.SharedEnd(founder), fork.id.index);
   for (LogIndex index; index < end; index = index.Next()) committed.push_back(parent.committed_.LeaderAt(index));
   committed_.StartWith(std::move(committed));
+  for (const NodeId voter : fork.membership->Voters()) {
+    const DiskLedger* disk = parent.DiskOf(voter, fork.membership->identity.Recorded(voter));
+    if (voter == fork.id.leader || disk == nullptr || disk->issued().hard_state().term < fork.id.term) continue;
+    verdict_.Broken(kForkTermIsNew, Name(voter) + " has reached term " + std::to_string(fork.id.term.value()));
+  }
 }
 
 // The founder sends its first entries before they are durable, so no other directory may store them until then.

@@ -2,6 +2,7 @@
 #include "common/check.h"
 #include "consensus/core.h"
 #include "sim/checkers/invariants/leader_steps.h"
+#include "sim/checkers/invariants/profile_truth.h"
 #include "sim/checkers/judges.h"
 
 namespace metasrv::sim {
@@ -11,11 +12,6 @@ namespace {
 bool MayConfirmReads(const RaftCore& core) {
   return std::holds_alternative<Leader>(core.role()) || !core.membership().current().IsVoter(core.options().id) ||
          core.quarantined() || core.space() == SpaceLevel::kCritical;
-}
-
-bool AnnouncesFork(std::string_view reply) {
-  pb::ForwardReply parsed;
-  return parsed.ParseFromArray(reply.data(), static_cast<int>(reply.size())) && parsed.process().has_fork();
 }
 
 }  // namespace
@@ -30,12 +26,7 @@ const Log* Judges::LeaderLog(NodeId id, Term term) const {
 
 void Judges::OnLeave(const io::Packet& packet) {
   Watched& sender = At(packet.from);
-  if (packet.kind == io::PacketKind::kReply) {
-    --sender.open_calls;
-    if (sender.own_fork && !sender.disk.SurvivesCrash(*sender.own_fork) && AnnouncesFork(packet.bytes)) {
-      verdict_.Broken(kLeadDurable, Name(packet.from) + " announces a fork that a crash can take back");
-    }
-  }
+  if (packet.kind == io::PacketKind::kReply) OnReplySent(sender, packet.bytes);
   if (packet.kind != io::PacketKind::kMessage) return;
   CHECK(message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
   const bool is_forged = message_.cluster_id() == kForeignClusterId;  // what becomes of it is what is judged
@@ -43,6 +34,7 @@ void Judges::OnLeave(const io::Packet& packet) {
   one_voter_.OnSend(packet.from, sender.id, Incarnation(message_.incarnation()), sender.membership);
   read_rounds_.OnSend({packet.from, packet.to}, message_, world_.now());
   loyalty_.OnSend({packet.from, packet.to}, message_, world_.now());
+  fresh_ids_.OnSend(packet.from, sender.incarnation, message_);
   switch (message_.body_case()) {
     case pb::PeerMessage::kAppendRequest: {
       const Term term(message_.append_request().term());
@@ -64,6 +56,9 @@ void Judges::OnLeave(const io::Packet& packet) {
       recorded_disks_.OnVote(message_);
       break;
     case pb::PeerMessage::kAppendResponse: probes_.Hit(Probe::k_ack_checked); break;
+    case pb::PeerMessage::kSnapshotOffer:
+      if (!EverRotten()) transfers_.OnOffer(packet.from, NodeId(message_.to()), message_.snapshot_offer());
+      return;
     case pb::PeerMessage::kSnapshotAck: {
       probes_.Hit(Probe::k_snapshot_ack_checked);
       if (message_.snapshot_ack().next() == 0) break;
@@ -75,6 +70,16 @@ void Judges::OnLeave(const io::Packet& packet) {
   }
   const Log* leader_log = LeaderLog(packet.to, Term(message_.append_response().term()));
   promises_.OnSend(packet.from, message_, sender.disk, leader_log);
+}
+
+void Judges::OnReplySent(Watched& sender, std::string_view bytes) {
+  --sender.open_calls;
+  pb::ForwardReply reply;
+  if (!reply.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) || !reply.has_process()) return;
+  if (sender.own_fork && !sender.disk.SurvivesCrash(*sender.own_fork) && reply.process().has_fork()) {
+    verdict_.Broken(kLeadDurable, Name(sender.machine) + " announces a fork that a crash can take back");
+  }
+  if (sender.raft != nullptr && reply.has_survey()) JudgeProfile(ViewOf(sender), reply.process(), verdict_);
 }
 
 void Judges::OnAppendSent(const Watched& leader, const pb::PeerMessage& message) {

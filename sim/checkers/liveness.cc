@@ -9,6 +9,7 @@
 #include "consensus/core.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/log_size_check.h"
+#include "sim/checkers/port_check.h"
 #include "sim/checkers/status_check.h"
 
 namespace metasrv::sim {
@@ -346,7 +347,11 @@ void Liveness::JudgeLogSize(NodeId id) {
 
 void Liveness::EndQuiet() {
   for (const NodeId id : Core()) {
-    if (cluster_.Running(id)) JudgeLogSize(id);
+    if (!cluster_.Running(id)) continue;
+    JudgeLogSize(id);
+    const node::WatchFigures watches = cluster_.Find(id)->status().watches;
+    if (watches.open == 0 && watches.waiting_bytes != 0)
+      verdict_.Broken(kPortsKeepBudgets, Name(id) + " has no watch, and counts bytes of watches");
   }
   if (cut_) cluster_.network().CutBothWays(cut_->first, cut_->second, false);
   if (const std::string now = Leadership(); now != leadership_) {

@@ -18,10 +18,13 @@ class MetricsReader {
  public:
   // False: the line is malformed, or out of place.
   bool Add(const std::string& line) {
-    if (line.starts_with("# HELP ")) return line.ends_with('.');
+    if (line.starts_with("# HELP ")) {
+      std::istringstream(line.substr(7)) >> described_;
+      return line.ends_with('.');
+    }
     if (line.starts_with("# TYPE ")) {
       std::istringstream(line.substr(7)) >> family_ >> type_;
-      return samples.emplace("# " + family_, type_).second;
+      return family_ == described_ && samples.emplace("# " + family_, type_).second;
     }
     const std::string series = line.substr(0, line.rfind(' '));
     const Json value = Json::parse(line.substr(series.size()), nullptr, false);
@@ -48,6 +51,7 @@ class MetricsReader {
     return std::exchange(below_, value) <= value && (!is_complete_ || value == count_);
   }
 
+  std::string described_;
   std::string family_;
   std::string type_;
   double count_ = 0;
@@ -126,6 +130,7 @@ Json ReadOverview(const std::string& text) {
     if (words.starts_with("Only ") || words.starts_with("With two") || words.starts_with("No node leads")) {
       overview["quorum"] = words;
     }
+    if (words.contains(" port is open")) overview["has_open_port"] = true;
     if (words.starts_with("The nodes run different")) overview["versions"] = words;
     if (words.starts_with("The members' archives differ")) overview["archives"] = "differ";
   }

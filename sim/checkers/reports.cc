@@ -19,6 +19,10 @@ using Values = std::map<std::string, Json>;  // by JSON pointer; null also stand
 constexpr std::size_t kAnswerShownBytes = 2000;
 // `top` forgets older calls.
 constexpr Duration kTopMemory = Duration::Seconds(45);
+// Their values are the engine's. Upstream's dashboards need the names (administration.md §4).
+constexpr std::array kStoreGauges = {"block_count",           "data_size",           "index_size",
+                                     "avg_block_size",        "avg_keys_per_block",  "read_block",
+                                     "read_block_from_cache", "read_block_from_disk"};
 
 std::string Text(std::uint64_t number) { return std::to_string(number); }
 
@@ -139,15 +143,20 @@ class Reporter {
     for (const auto& [id, matched] : raft_.replication) {
       add("raft_replication_lag{to=\"" + Text(id.value()) + "\"}", history_.end().value() - EndOf(matched).value());
     }
+    add("raft_network_snapshot_resumed_total", 0);
     for (const auto& [kind, count] : cluster_.EventsOf(machine_)) {
+      if (kind == TraceKind::kSnapshotResumed) add("raft_network_snapshot_resumed_total", count);
       add(std::string("raft_events_total{kind=\"") + ToString(kind) + "\"}", count);
     }
     AddCalls(cluster_.CallsOf(machine_), add);
+    AddFigures(cluster_.Find(machine_)->status(), add);
+    for (const std::string name : kStoreGauges) values["/# metasrv_server_snapshot_" + name] = "gauge";
     return values;
   }
 
   [[nodiscard]] Values Overview() const {
     Values values = {{"/self", raft_.id.value()}, {"/versions", {}}};
+    if (options_.logins == 0) values["/has_open_port"] = true;
     if (cluster_.copy_count() > 0) return values;
     for (const NodeId id : raft_.membership.nodes) {
       const std::string said = "/said/" + Text(id.value());
@@ -217,6 +226,22 @@ class Reporter {
         {"watch_change_total", calls.items[ItemKind::kWatchChange]},
     }};
     for (const auto& [name, value] : series) add(std::string("meta_network_") + name, value);
+  }
+
+  // Only the node can count these, so the check covers their way to the page.
+  static void AddFigures(const node::NodeStatus& status, const auto& add) {
+    add("server_proposals_pending", status.proposals_pending);
+    add("server_proposals_failed_total", status.proposals_failed);
+    add("server_leader_changes_total", status.leader_changes);
+    add("server_watchers", status.watches.open);
+    add("server_watch_waiting_bytes", status.watches.waiting_bytes);
+    add("server_watches_ended_too_slow_total", status.watches.ended_too_slow + status.watches.ended_no_memory);
+    add("server_disk_slowness", std::to_underlying(status.disk));
+    add("server_state_disputes", status.state_disputes);
+    add("raft_storage_snapshot_written_entries_total", status.flushed_rows);
+    add("raft_network_snapshot_sent_bytes_total", status.transfers.sent_bytes);
+    add("raft_network_snapshot_resent_bytes_total", status.transfers.resent_bytes);
+    add("raft_network_snapshot_recv_bytes_total", status.transfers.received_bytes);
   }
 
   void AddMember(NodeId id, Values& values) const {

@@ -13,6 +13,7 @@
 #include "server/server.h"
 #include "sim/archive/archive_site.h"
 #include "sim/checkers/invariants/node_view.h"
+#include "sim/checkers/log_retention.h"
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/api_port.h"
@@ -174,6 +175,8 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] Instant StartOf(NodeId id) const { return At(id).process.started_at; }
   using EventCounts = std::map<TraceKind, std::uint64_t>;
   [[nodiscard]] const EventCounts& EventsOf(NodeId id) const { return At(id).process.events; }
+  // Requires: the machine has a process.
+  [[nodiscard]] AuditCheck& AuditOf(NodeId id) { return *At(id).process.audit; }
   // Connections with the nodes' client ports.
   [[nodiscard]] io::SimStreams& streams() { return streams_; }
   [[nodiscard]] AdminClient& admin() { return admin_; }
@@ -202,6 +205,8 @@ class Cluster : private io::NetworkObserver {
   };
   struct Process {
     std::unique_ptr<Trace> trace;
+    std::unique_ptr<AuditCheck> audit;
+    std::unique_ptr<LogRetention> retention;
     std::unique_ptr<StopCheck> stop_check;
     std::unique_ptr<SimPlatform> platform;
     std::unique_ptr<server::Server> server;
@@ -274,6 +279,7 @@ class Cluster : private io::NetworkObserver {
   void NoteEmptied(Machine& machine);
   void OnSetAside(Machine& machine);
   void CheckSetAside(Machine& machine);
+  void CheckRetention(Machine& machine, const TraceEvent& event);
   [[nodiscard]] bool IsEmpty(const Machine& machine) const;
   [[nodiscard]] Health HealthOf(const Machine& machine) const;
 

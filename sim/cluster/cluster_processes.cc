@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "consensus/core.h"
 #include "sim/checkers/exit_check.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/status_check.h"
@@ -20,6 +21,18 @@ constexpr int kStopSecondsMax = 15;
 
 bool BlamesDisk(ExitReason reason) {
   return reason == ExitReason::kLogFailed || reason == ExitReason::kStateFailed || reason == ExitReason::kDiskStalled;
+}
+
+// The first entry that a follower lacks, of those that the leader streams to and has heard within an election timeout.
+std::optional<LogIndex> FirstMissing(const RaftCore& core, Instant now) {
+  const auto* leader = std::get_if<Leader>(&core.role());
+  if (leader == nullptr) return std::nullopt;
+  LogIndex first = core.log().end();
+  for (const auto& [id, progress] : leader->tracker.peers()) {
+    const bool is_heard = progress.last_heard() + core.options().election_timeout_min >= now;
+    if (is_heard && progress.mode() == Progress::Mode::kReplicate) first = std::min(first, progress.match_end());
+  }
+  return first;
 }
 
 }  // namespace
@@ -44,12 +57,14 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
   process.trace = std::make_unique<Trace>(trace_, machine.id);
   process.stop_check =
       std::make_unique<StopCheck>(machine.id, std::bind_front(&ArchiveCheck::ArchivedEnd, &archive_.check()), verdict_);
+  process.audit = std::make_unique<AuditCheck>(machine.id, verdict_);
+  process.retention = std::make_unique<LogRetention>(machine.id, options.snapshot_stall, verdict_);
   const auto on_job = [this, &machine](server::Lane lane) {
     const Duration delay = lane == server::Lane::kApply ? std::exchange(machine.process.apply_delay, {}) : Duration();
     return delay + (on_job_ ? on_job_(machine.id, lane) : Duration());
   };
   process.platform = std::make_unique<SimPlatform>(
-      SimPlatform::Context{{world_, histories_, api_ledger_, verdict_, *process.stop_check},
+      SimPlatform::Context{{world_, histories_, api_ledger_, verdict_, *process.audit, *process.stop_check},
                            options_,
                            *machine.hardware,
                            *machine.storage,
@@ -102,7 +117,20 @@ void Cluster::OnTrace(Machine& machine, const TraceEvent& event) {
     JudgesOf(machine.id).OnFailed(machine.id);
   }
   if (event.kind == TraceKind::kApplied && machine.hardware->running()) CheckSetAside(machine);
+  if (machine.hardware->running()) CheckRetention(machine, event);
   if (on_trace_) on_trace_(machine.id, event);
+}
+
+void Cluster::CheckRetention(Machine& machine, const TraceEvent& event) {
+  const Instant now = machine.hardware->clock().Now();
+  machine.process.retention->OnTrace(event, now);
+  const bool had_room = machine.hardware->disk().space_change_count() == 0;
+  if (event.kind != TraceKind::kLogPurged || !had_room || machine.process.node == nullptr) return;
+  const RaftCore& core = machine.process.node->raft().core();
+  LogRetention::Needs needs{.applied_end = EndOf(machine.storage->state().last_applied())};
+  if (options_.keep_log_bytes >= kAmpleLogBytes) needs.applied_to_keep = options_.keep_logs;
+  if (options_.keep_for_peers_bytes >= kAmpleLogBytes) needs.first_missing = FirstMissing(core, now);
+  machine.process.retention->OnPurge(LogIndex(event.a), needs, now);
 }
 
 void Cluster::OnStoresOpened(Machine& machine) {

@@ -21,6 +21,13 @@ constexpr Duration kSearchMax = Duration::Seconds(30);
 constexpr Duration kPollInterval = Duration::Millis(200);
 constexpr Duration kArchiveTimeout = Duration::Seconds(30);
 
+void CheckAudit(const std::string& target, AuditCheck& audit) {
+  constexpr std::array kAudited = {"/v1/ctrl/trigger_backup", "/v1/ctrl/trigger_transfer_leader", "/v1/ctrl/member",
+                                   "/v1/ctrl/force_single_voter", "/v1/features/set"};
+  if (std::ranges::none_of(kAudited, [&target](const char* route) { return target.starts_with(route); })) return;
+  audit.ExpectAllowed(target.substr(0, target.find('?')));
+}
+
 }  // namespace
 
 Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
@@ -65,10 +72,14 @@ std::string Drill::IdOf(NodeId machine) const { return std::to_string(cluster_.N
 
 std::optional<AdminReply> Drill::Ask(NodeId machine, const std::string& target) {
   const auto reply = std::make_shared<AdminReply>();
+  const std::uint32_t life = cluster_.Incarnation(machine);
   cluster_.admin().Get(machine, target, [reply](const AdminReply& answer) { *reply = answer; });
   const bool is_answered =
       await_([&] { return reply->status != 0; }, kOrderTimeout, Name(machine) + " does not answer " + target);
-  return is_answered ? std::optional(*reply) : std::nullopt;
+  if (!is_answered) return std::nullopt;
+  const bool is_same_process = cluster_.Running(machine) && cluster_.Incarnation(machine) == life;
+  if (reply->status == 200 && is_same_process) CheckAudit(target, cluster_.AuditOf(machine));
+  return *reply;
 }
 
 std::optional<std::string> Drill::Get(NodeId machine, const std::string& target, int status) {

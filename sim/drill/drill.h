@@ -14,6 +14,8 @@
 
 namespace metasrv::sim {
 
+struct ApiCall;
+
 inline constexpr Property kOrdersSucceed = {
     "a healed cluster obeys its operator",
     "Once a cluster has recovered, each procedure of the manual succeeds at the first try.", "docs/OPERATIONS.md"};
@@ -66,7 +68,8 @@ class Drill {
   void InspectLogFiles(NodeId machine, Verdict& verdict);
   void InspectTop(NodeId machine, Verdict& verdict);
   // The messages of the answer; none if the call has failed.
-  std::vector<std::string> Call(NodeId machine, const char* method, const std::string& request);
+  std::vector<std::string> Call(NodeId machine, const ApiCall& call);
+  void InspectDiagnosis(NodeId machine, Verdict& verdict);
   void InspectStatusCall(NodeId machine, Verdict& verdict);
 
   // promptness.cc

@@ -13,6 +13,15 @@
 #include "sim/workload/api_clients.h"
 
 namespace metasrv::sim {
+namespace {
+
+// The figures of a finding, and the node whose clock is the median, vary from one poll to the next.
+std::string WithoutDigits(std::string text) {
+  std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
+  return text;
+}
+
+}  // namespace
 
 void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   survivors_ = std::move(survivors);
@@ -23,7 +32,8 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   for (const std::string& target : ReportedPages()) {
     if (cluster_.Ready(machine) && !verdict.failed()) InspectPage(machine, target, verdict);
   }
-  for (const auto inspect : {&Drill::InspectStatusCall, &Drill::InspectLogFiles, &Drill::InspectTop}) {
+  for (const auto inspect :
+       {&Drill::InspectStatusCall, &Drill::InspectLogFiles, &Drill::InspectTop, &Drill::InspectDiagnosis}) {
     if (cluster_.Ready(machine) && !verdict.failed()) (this->*inspect)(machine, verdict);
   }
   const auto leader = cluster_.Leader();
@@ -59,7 +69,9 @@ void Drill::InspectTop(NodeId machine, Verdict& verdict) {
   txn.add_condition()->set_key("seen/condition");
   txn.mutable_condition(0)->set_seq(1);
   txn.add_else_then()->mutable_delete_()->set_key("seen/deletion");
-  if (options_.admin_apart != 0 || Call(machine, "Transaction", txn.SerializeAsString()).empty()) return;
+  if (options_.admin_apart != 0 ||
+      Call(machine, {.method = "Transaction", .messages = {txn.SerializeAsString()}}).empty())
+    return;
   const NodeId asked = options_.peer_streams != 0 && IsWhole() ? *DrawFrom(survivors_) : machine;
   const auto answer = Get(asked, "/v1/cluster/top/keys");
   if (!answer) return;
@@ -81,18 +93,39 @@ void Drill::InspectTop(NodeId machine, Verdict& verdict) {
 }
 
 // The port may have no room for another connection.
-std::vector<std::string> Drill::Call(NodeId machine, const char* method, const std::string& request) {
+std::vector<std::string> Drill::Call(NodeId machine, const ApiCall& call) {
   ApiClients client(world_, cluster_.streams(), options_);
   const auto answer = std::make_shared<std::optional<std::vector<std::string>>>();
-  client.Ask(machine, {.method = method, .messages = {request}},
+  client.Ask(machine, call,
              [answer](const net::CallEnd& /*end*/, const std::vector<std::string>& messages) { *answer = messages; });
-  await_([&] { return answer->has_value(); }, kOrderTimeout, Name(machine) + " does not answer " + method);
+  await_([&] { return answer->has_value(); }, kOrderTimeout, Name(machine) + " does not answer " + call.method);
   return answer->value_or(std::vector<std::string>());
+}
+
+// The status call must give the findings of the cluster page.
+void Drill::InspectDiagnosis(NodeId machine, Verdict& verdict) {
+  if (!IsWhole()) return;
+  const auto findings = [&] {
+    const auto page = Get(machine, "/v1/cluster/overview");
+    return page ? nlohmann::json::parse(*page).at("findings") : nlohmann::json();
+  };
+  const nlohmann::json before = findings();
+  const auto answer =
+      Call(machine, {.method = kStatusCall, .messages = {""}, .headers = {{"x-databend-meta-diagnose", "1"}}});
+  meta::ClusterStatus status;
+  if (answer.empty() || !status.ParseFromString(answer.front()) || before.is_null() || findings() != before) return;
+  const auto is_same = [](const nlohmann::json& shown, const meta::Diagnosis::Finding& sent) {
+    return shown.at("code") == sent.code() && shown.at("severity") == sent.severity() &&
+           shown.at("node") == (sent.has_node() ? nlohmann::json(sent.node()) : nlohmann::json()) &&
+           WithoutDigits(shown.at("text")) == WithoutDigits(sent.text()) && shown.at("remedy") == sent.remedy();
+  };
+  if (std::ranges::equal(before, status.diagnosis().findings(), is_same)) return;
+  verdict.Broken(kReportsAreTrue, before.dump() + " is sent as " + status.diagnosis().ShortDebugString());
 }
 
 void Drill::InspectStatusCall(NodeId machine, Verdict& verdict) {
   const ExpectedReport before(cluster_, options_, survivors_, machine, kStatusCall);
-  const std::vector<std::string> answer = Call(machine, kStatusCall, "");
+  const std::vector<std::string> answer = Call(machine, {.method = kStatusCall, .messages = {""}});
   meta::ClusterStatus status;
   if (answer.empty() || !cluster_.Ready(machine) || !status.ParseFromString(answer.front())) return;
   google::protobuf::util::JsonPrintOptions format;

@@ -189,6 +189,7 @@ bool Drill::HasCause(const std::string& code, std::optional<NodeId> subject) con
   if (code == "clocks_differ") return std::ranges::any_of(survivors_, is_off);
   if (code == "two_voters") return MembershipAt(survivors_.front()).Voters().size() == 2;
   if (code == "archive" || code == "archives_differ") return options_.archive != 0;
+  if (code == "archive_ahead") return options_.rollback != 0;
   // The median of a log's last writes stays as it is while nothing is written.
   if (code == "disk_slow")
     return cluster_.Find(*subject)->status().sync_latency > cluster_.machine(*subject).disk().faults().sync_max;

@@ -55,11 +55,15 @@ class OddCalls final : public Fault {
     const Instant began = cluster_.machine(node).clock().Now();
     ClientsOf(odd.caller)
         .Ask(node, std::move(call),
-             [this, &odd, node, began, sent = world_.now()](const auto& end, const auto& messages) {
+             [this, &odd, node, began, sent = world_.now(), life = cluster_.Incarnation(node)](const auto& end,
+                                                                                               const auto& messages) {
                --open_;
                // The node's clock runs ahead after a leap, and behind after a freeze.
                const Duration took = std::max(cluster_.machine(node).clock().Now() - began, world_.now() - sent);
-               if (!IsOverloadOrOutage(odd, end)) Check(odd, end, messages, took);
+               if (IsOverloadOrOutage(odd, end)) return;
+               Check(odd, end, messages, took);
+               if (cluster_.Running(node) && cluster_.Incarnation(node) == life)
+                 CheckAudit(odd, cluster_.AuditOf(node));
              });
     awaits_deadline_ = odd.code == Code::kDeadlineExceeded;
   }
@@ -74,6 +78,11 @@ class OddCalls final : public Fault {
   ApiClients& ClientsOf(OddCall::Caller caller) {
     if (caller == OddCall::Caller::kTool) return tools_of_raft_port_;
     return caller == OddCall::Caller::kReader ? readers_ : clients_;
+  }
+
+  static void CheckAudit(const OddCall& odd, AuditCheck& audit) {
+    if (!odd.audited.empty()) audit.ExpectAllowed(odd.audited);
+    if (odd.code == Code::kUnauthenticated || odd.code == Code::kPermissionDenied) audit.ExpectRefused();
   }
 
   void Check(const OddCall& odd, const net::CallEnd& end, const std::vector<std::string>& messages, Duration took) {

@@ -64,6 +64,10 @@ void AddLimits(std::vector<OddRequest>& requests) {
   target.resize(16 << 10, 'x');
   requests.push_back({RequestOf("GET " + target, ""), "200 "});
   requests.push_back({RequestOf("GET " + target + "x", ""), "400 "});
+  std::string query = "GET /v1/health?0";
+  for (int count = 1; count < 200; ++count) query += "&" + std::to_string(count);
+  requests.push_back({RequestOf(query, ""), "200 "});
+  requests.push_back({RequestOf(query + "&200", ""), "400 "});
 }
 
 std::vector<OddRequest> MakeOddRequests(const RunOptions& options) {
@@ -118,6 +122,7 @@ class OddRequests final : public Fault {
     const auto check = [this, &odd, node, was_running, life = cluster_.Incarnation(node)](const std::string& received) {
       const bool has_served = was_running && cluster_.Running(node) && !cluster_.Stopping(node);
       if (received.empty() || !has_served || cluster_.Incarnation(node) != life) return;
+      if (StatusesIn(received) == "403 ") cluster_.AuditOf(node).ExpectRefused();
       if (StatusesIn(received) == odd.statuses && received.ends_with(odd.ending)) return;
       tools_.Broken(kRequestsEndAsSpecified, Name(node) + " answers " + odd.bytes + " with " + received);
     };

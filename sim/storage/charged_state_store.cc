@@ -1,5 +1,6 @@
 #include "sim/storage/charged_state_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sm/layout.h"
@@ -35,6 +36,8 @@ class ChargedStateStore::Account {
       verdict_.NotLive(kLoopNeverBlocks, Name() + " may wait for the table '" + std::string(row.substr(0, 1)) + "'");
     }
   }
+
+  void OnAppliedOverBacklog() { verdict_.NotLive(kBacklogStopsApplying, Name() + " applies entries"); }
 
  private:
   [[nodiscard]] std::string Name() const { return "n" + std::to_string(node_.value()); }
@@ -106,6 +109,8 @@ ChargedStateStore::ChargedStateStore(sm::Store& inner, NodeId node, const WorkCo
 
 bool ChargedStateStore::Write(sm::WriteBatch batch) {
   account_->Charge(batch.changes.size());
+  const auto is_applied_mark = [](const sm::WriteBatch::Change& change) { return change.key == sm::kLastAppliedRow; };
+  if (inner_.IsBacklogged() && std::ranges::any_of(batch.changes, is_applied_mark)) account_->OnAppliedOverBacklog();
   return inner_.Write(std::move(batch));
 }
 

@@ -20,6 +20,10 @@ inline constexpr Property kLoopNeverBlocks = {
     "the loop does not block", "A node's loop reads records only with calls that cannot wait for the disk.",
     "decision 0041"};
 
+inline constexpr Property kBacklogStopsApplying = {
+    "unflushed rows are bounded", "A node applies no entry while its state store reports a backlog of unflushed rows.",
+    "src/sm/store.h"};
+
 // What work with the state costs one node.
 struct WorkCosts {
   Duration per_row;                 // on the loop

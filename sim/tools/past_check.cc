@@ -8,6 +8,8 @@
 #include "common/check.h"
 #include "ctl/history/commands.h"
 #include "io/files.h"
+#include "sim/tools/timeline_check.h"
+#include "sm/layout.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
@@ -83,11 +85,14 @@ NetEffect NetEffectOf(const History& history, LogIndex from, LogIndex to, std::u
 
 void PastCheck::Run(const ctl::SourceOptions& source, LogIndex first, LogIndex last) {
   Prng& random = machine_.random();
-  if (first == last || random.Below(2) == 0)
-    return Restore(source, LogIndex(random.Between(first.value(), last.value())));
-  constexpr std::uint64_t kEntriesMax = 4;
-  const std::uint64_t to = random.Below(2) == 0 ? last.value() : random.Between(first.value() + 1, last.value());
-  Undo(source, LogIndex(to - random.Below(std::min(to - first.value(), kEntriesMax))), LogIndex(to));
+  if (first == last || random.Below(2) == 0) {
+    Restore(source, LogIndex(random.Between(first.value(), last.value())));
+  } else {
+    constexpr std::uint64_t kEntriesMax = 4;
+    const std::uint64_t to = random.Below(2) == 0 ? last.value() : random.Between(first.value() + 1, last.value());
+    Undo(source, LogIndex(to - random.Below(std::min(to - first.value(), kEntriesMax))), LogIndex(to));
+  }
+  if (!verdict_.failed()) CheckTimeline(history_, source, first, last, machine_, verdict_);
 }
 
 void PastCheck::Run(std::vector<std::string> backup) {
@@ -136,6 +141,11 @@ void PastCheck::Restore(ctl::SourceOptions source, LogIndex index) {
   };
   if (!std::ranges::equal(ModelStateOf(image->state).records, history_.ListAt("", index.Next()), is_same)) {
     verdict_.Broken(kReplayIsHistory, "the records after entry " + std::to_string(index.value()) + " differ");
+  }
+  pb::ClusterParent parent;
+  CHECK(parent.ParseFromString(sm::MapReader(image->state).Get(sm::kParentRow).value_or("")));
+  if (parent.index() != index.value() || (parent.history() != 0) != source.url.contains("://")) {
+    verdict_.Broken(kReplayIsHistory, "the restore records the parent " + parent.ShortDebugString());
   }
   probes_.Hit(Probe::k_tool_restored_point);
 }

@@ -14,7 +14,7 @@ namespace metasrv::sim {
 inline constexpr Property kReplayIsHistory = {
     "a restore to a point gives the history's state",
     "`restore --from` an archive, a backup file or a data directory gives the records that the history has at that "
-    "entry, and leaves no temporary state.",
+    "entry, records that origin, and leaves no temporary state.",
     "metactl.md §4.20"};
 inline constexpr Property kUndoRevertsNetEffect = {
     "an undo reverts the net effect",

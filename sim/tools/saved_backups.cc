@@ -106,6 +106,12 @@ BadInput DrawBadInput(const std::vector<std::string>& lines, Prng& prng) {
   };
   if (text.contains(R"({"GenericKV":)")) {
     inputs.push_back({.text = Joined(lines, R"({"Sequences":)"), .words = "no `Sequences`", .is_importable = true});
+    for (const char* first_lost : {R"("key":"LastMembership")", R"({"Nodes":)"}) {
+      const std::size_t at = text.find(first_lost);
+      if (at == std::string::npos) continue;
+      inputs.push_back(
+          {.text = text.substr(0, text.rfind('\n', at) + 1), .words = "the state ends before", .is_importable = true});
+    }
   }
   return inputs[prng.Below(inputs.size())];
 }

@@ -170,14 +170,16 @@ OddCall WithUnknownValues() {
 
 // None of them changes anything.
 void AddRaftPortCalls(const RunOptions& options, std::vector<OddCall>& calls) {
-  const auto add = [&](const std::string& body, const char* answer) {
-    calls.push_back(
-        {JsonCall("Forward", R"({"forward_to_leader":1,"body":)" + body + "}"), Code::kOk, "", Caller::kTool, answer});
+  const auto add = [&](const std::string& body, const char* answer, const char* audited) {
+    calls.push_back({.call = JsonCall("Forward", R"({"forward_to_leader":1,"body":)" + body + "}"),
+                     .caller = Caller::kTool,
+                     .answer = answer,
+                     .audited = audited});
   };
-  add(R"("Ping")", R"("Pong")");
+  add(R"("Ping")", R"("Pong")", "");
   add(R"({"Join":{"node_id":77,"endpoint":{"addr":"","port":0},"grpc_api_advertise_address":"x:1","role":"learner"}})",
-      "");
-  add(R"({"Leave":{"node_id":77}})", "");
+      "", "join node=77 at=:0");
+  add(R"({"Leave":{"node_id":77}})", "", "leave node=77");
   calls.push_back({JsonCall("Forward", "{"), Code::kInvalidArgument, "", Caller::kTool});
   calls.push_back({JsonCall("KvReadV1", R"({"forward_to_leader":1,"body":"Ping"})"), Code::kInvalidArgument,
                    "not a read", Caller::kTool});
@@ -201,7 +203,7 @@ std::vector<OddCall> MakeOddCalls(const RunOptions& options) {
   meta::KeysLayoutRequest shallow;
   shallow.set_depth(1);
   std::vector<OddCall> calls = {
-      {CallOf("NoSuchCall", empty), Code::kUnimplemented},
+      {CallOf("NoSuchCall", empty), Code::kUnimplemented, "NoSuchCall"},
       {WithHeader(idle, "grpc-encoding", "gzip"), Code::kUnimplemented},
       {{.method = "Transaction"}, Code::kInternal, "no message"},
       WithUnknownValues(),

@@ -18,6 +18,7 @@ struct OddCall {
   Caller caller = Caller::kWriter;
   std::string answer = {};   // a part of the first message
   std::string refusal = {};  // a part of a status text with which it may also end
+  std::string audited = {};  // the action of its audit line
 };
 
 // Those that a node must refuse, those just within a limit, and status calls.

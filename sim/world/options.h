@@ -16,6 +16,9 @@
 
 namespace metasrv::sim {
 
+// More than the log of any run.
+inline constexpr std::uint64_t kAmpleLogBytes = std::uint64_t{1} << 30U;
+
 // How the cluster must live on when the faults end (docs/SIMULATION.md, One run).
 enum class Healing : std::uint64_t {
   kAll,       // everybody returns, the network is whole

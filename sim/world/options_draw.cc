@@ -45,6 +45,7 @@ void DeriveCluster(OptionDraws& draw, RunOptions& o) {
   o.snapshot_logs = draw.Pick("snapshot_logs", std::array<std::uint64_t, 6>{8, 16, 32, 64, 128, 1024});
   o.keep_logs = draw.Pick("keep_logs", std::array<std::uint64_t, 5>{0, 2, 8, 32, 1000});
   o.keep_for_peers_bytes = draw.Maybe("keep_for_peers_bytes", 250'000, 1000, 100'000);
+  if (draw.Chance("keep_for_peers_bytes.ample", 150'000)) o.keep_for_peers_bytes = kAmpleLogBytes;
   o.snapshot_chunk_bytes = draw.Pick("snapshot_chunk_bytes", std::array<std::uint64_t, 5>{32, 64, 256, 4096, 1 << 20});
   o.mixed_chunks = draw.Maybe("mixed_chunks", 200'000, 1, 1);
   o.snapshot_rate_bytes = draw.Take("snapshot_rate_bytes", SometimesWide(300'000, 20'000, 500'000));

@@ -14,9 +14,10 @@ TEST(ReadMetrics, GivesEachSampleByItsSeries) {
 }
 
 TEST(ReadMetrics, NamesTheFirstLineThatBreaksTheFormat) {
-  EXPECT_EQ(MalformedLine("# TYPE a counter\na 1\n"), "a 1");
-  EXPECT_EQ(MalformedLine("# TYPE a gauge\na 1\na 2\n"), "a 2");
-  const std::string histogram = "# TYPE h histogram\nh_sum 1.0\nh_count 2\nh_bucket{le=\"1.0\"} 2\n";
+  EXPECT_EQ(MalformedLine("# HELP a Help.\n# TYPE a counter\na 1\n"), "a 1");
+  EXPECT_EQ(MalformedLine("# HELP a Help.\n# TYPE a gauge\na 1\na 2\n"), "a 2");
+  EXPECT_EQ(MalformedLine("# TYPE a gauge\na 1\n"), "# TYPE a gauge");
+  const std::string histogram = "# HELP h Help.\n# TYPE h histogram\nh_sum 1.0\nh_count 2\nh_bucket{le=\"1.0\"} 2\n";
   EXPECT_EQ(MalformedLine(histogram + "h_bucket{le=\"+Inf\"} 2\n"), "");
   EXPECT_EQ(MalformedLine(histogram + "h_bucket{le=\"+Inf\"} 3\n"), "h_bucket{le=\"+Inf\"} 3");
   EXPECT_EQ(MalformedLine(histogram + "h_bucket{le=\"2.0\"} 1\n"), "h_bucket{le=\"2.0\"} 1");

@@ -96,6 +96,7 @@ void ClientPortObserver::ReadServed(const net::ServerCall& call, const node::Rea
 }
 
 void ClientPortObserver::ExportBegan(const net::ServerCall& call, bool is_confirmed) {
+  context_.audit.ExpectAllowed("/meta.MetaService/Export");
   if (const auto operation = OperationOf(call)) context_.world.OffLoop([&] { NoteExport(*operation, is_confirmed); });
 }
 

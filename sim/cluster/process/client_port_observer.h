@@ -9,6 +9,7 @@
 #include "io/sim/world.h"
 #include "server/options.h"
 #include "server/platform.h"
+#include "sim/checkers/audit_check.h"
 #include "sim/checkers/stop_check.h"
 #include "sim/cluster/api_port.h"
 #include "sim/cluster/process/checked_port.h"
@@ -24,6 +25,7 @@ class ClientPortObserver final : public server::CallObserver {
     Histories& histories;
     ApiLedger& ledger;
     Verdict& verdict;
+    AuditCheck& audit;
     StopCheck& stop_check;
   };
 

@@ -47,6 +47,11 @@ void SimPlatform::CheckedLog::Write(server::LogLevel /*level*/, std::string_view
     verdict_.Broken(kLogKeepsSecrets, std::string(message));
 }
 
+void SimPlatform::CheckedLog::WriteAudit(std::string_view message, Where where) {
+  Write(server::LogLevel::kInfo, message, where);
+  audit_.OnLine(message);
+}
+
 void SimPlatform::StartupLane::Run(io::Task work, io::Task then) {
   const auto micros =
       static_cast<std::int64_t>(world_.draws().Between(kStartupWait, owner_.node, 1, kStartupWaitMicrosMax));
@@ -59,7 +64,7 @@ void SimPlatform::StartupLane::Run(io::Task work, io::Task then) {
 
 SimPlatform::SimPlatform(const Context& context, std::function<const node::Node&()> node)
     : context_(context),
-      log_(context.options.debug_log != 0, context.checkers.verdict),
+      log_(context.options.debug_log != 0, context.checkers.audit, context.checkers.verdict),
       startup_(world(), actor()),
       client_port_(context.checkers, context.machine.node(), ClientPortOf(context.options),
                    ClientConnectionsMax(context.options), std::move(node)) {

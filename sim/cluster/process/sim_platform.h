@@ -79,14 +79,16 @@ class SimPlatform final : public server::Platform {
   // Keeps nothing, because the trace tells the story of a run.
   class CheckedLog final : public server::Logger {
    public:
-    CheckedLog(bool takes_all, Verdict& verdict) : takes_all_(takes_all), verdict_(verdict) {}
+    CheckedLog(bool takes_all, AuditCheck& audit, Verdict& verdict)
+        : takes_all_(takes_all), audit_(audit), verdict_(verdict) {}
     [[nodiscard]] bool Takes(server::LogLevel /*level*/) const override { return takes_all_; }
 
    private:
     void Write(server::LogLevel level, std::string_view message, Where where) override;
-    void WriteAudit(std::string_view message, Where where) override { Write(server::LogLevel::kInfo, message, where); }
+    void WriteAudit(std::string_view message, Where where) override;
 
     const bool takes_all_;
+    AuditCheck& audit_;
     Verdict& verdict_;
   };
 

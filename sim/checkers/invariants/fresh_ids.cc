@@ -1,0 +1,15 @@
+#include "sim/checkers/invariants/fresh_ids.h"
+
+#include <string>
+
+namespace metasrv::sim {
+
+void FreshIds::OnSend(NodeId machine, std::uint32_t life, const pb::PeerMessage& message) {
+  if (!message.has_read_index_request() && !message.has_snapshot_offer()) return;
+  const std::uint64_t id =
+      message.has_snapshot_offer() ? message.snapshot_offer().transfer() : message.read_index_request().id();
+  if (lives_.try_emplace({machine, id}, life).first->second == life) return;
+  verdict_.Broken(kIdsAreFresh, Name(machine) + " uses " + std::to_string(id) + " again");
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,16 @@
+#pragma once
+
+#include "peer.pb.h"
+#include "sim/checkers/invariants/node_view.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kProfilesAreTrue = {
+    "a node describes itself truthfully",
+    "The term, role and log that a node reports to a starting peer are those that it has.", "docs/decisions/0035"};
+
+// `node` answers a peer with `profile`.
+void JudgeProfile(const NodeView& node, const pb::ProcessIdentity& profile, Verdict& verdict);
+
+}  // namespace metasrv::sim

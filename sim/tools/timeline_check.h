@@ -1,0 +1,19 @@
+#pragma once
+
+#include "ctl/sources/options.h"
+#include "sim/checkers/history.h"
+#include "sim/checkers/verdict.h"
+#include "sim/tools/tool_machine.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kPastIsShown = {
+    "the past is shown as it was",
+    "`history`, `diff` and `get --at` print the changes and the records that the history has at those entries.",
+    "history.md"};
+
+// Runs one of these commands. `source` has the states after the entries `first` to `last`, which `history` has too.
+void CheckTimeline(const History& history, const ctl::SourceOptions& source, LogIndex first, LogIndex last,
+                   ToolMachine& machine, Verdict& verdict);
+
+}  // namespace metasrv::sim
