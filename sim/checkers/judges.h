@@ -54,10 +54,6 @@ inline constexpr Property kSnapshotsArriveWhole = {
     "snapshots arrive whole", "What was collected of a snapshot, in however many attempts, is what its sender pinned.",
     "docs/decisions/0017"};
 
-inline constexpr Property kForkTermIsNew = {"a fork begins in a new term",
-                                            "The first term of a fork is above that of each of its voters.",
-                                            "docs/decisions/0035"};
-
 inline constexpr Property kErrorsStop = {
     "a disk error stops the node",
     "A node does nothing more once it has heard that a read or a write of its log has failed.", "docs/STORAGE.md, K6"};

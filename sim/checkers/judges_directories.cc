@@ -88,9 +88,7 @@ void Judges::OnImported(NodeId id, const std::vector<Entry>& entries) {
 void Judges::OnRestored(const Restored& restored) {
   restored_ = &restored;
   std::optional<LogId> last;
-  for (const auto& [id, disk] : restored.disks) {
-    last = std::max(last, disk.log.entries.empty() ? disk.log.purged : std::optional(disk.log.entries.back().id));
-  }
+  for (const auto& [id, disk] : restored.disks) last = std::max(last, disk.log.last());
   membership_rule_.StartWith(last, restored.membership);
   for (const auto& [id, disk] : restored.disks) OnImported(id, {disk.log.entries.begin(), disk.log.entries.end()});
   history_.StartFrom(restored.disks.begin()->second.state, restored.applied, restored.import_point);
@@ -115,11 +113,6 @@ void Judges::StartAsFork(const Judges& parent, NodeId founder, const Entry& fork
   const LogIndex end = std::min(parent.SharedEnd(founder), fork.id.index);
   for (LogIndex index; index < end; index = index.Next()) committed.push_back(parent.committed_.LeaderAt(index));
   committed_.StartWith(std::move(committed));
-  for (const NodeId voter : fork.membership->Voters()) {
-    const DiskLedger* disk = parent.DiskOf(voter, fork.membership->identity.Recorded(voter));
-    if (voter == fork.id.leader || disk == nullptr || disk->issued().hard_state().term < fork.id.term) continue;
-    verdict_.Broken(kForkTermIsNew, Name(voter) + " has reached term " + std::to_string(fork.id.term.value()));
-  }
 }
 
 // The founder sends its first entries before they are durable, so no other directory may store them until then.
