@@ -18,11 +18,11 @@ class LineageTest(ClusterTest):
         super().setUp()
         self.url = f"file://{self.path('archive')}"
 
-    def start_cluster(self, count, **settings):
+    def start_cluster(self, count, *flags, **settings):
         template = archives.template(url=self.url, upload_interval="100ms", **settings)
-        first = self.node(1, single=True, template=template).start().wait_ready()
+        first = self.node(1, single=True, template=template).start(*flags).wait_ready()
         for node_id in range(2, count + 1):
-            self.node(node_id, join=[f"localhost:{first.raft}"], template=template).start().wait_ready()
+            self.node(node_id, join=[f"localhost:{first.raft}"], template=template).start(*flags).wait_ready()
         wait_for("all voters", lambda: len(first.cluster_status()["voters"]) == count)
         self.archive("early")
         return first
@@ -85,7 +85,8 @@ class EmptyCluster(LineageTest):
         self.assertEqual(2, len(archives.histories_of(self.url)))
 
     def test_with_restore_it_has_all_data_although_the_leader_outlived_the_other_volumes(self):
-        leader = self.start_cluster(3, if_empty="restore")
+        # Without a quorum the leader steps down after an election timeout. The others must be back before that.
+        leader = self.start_cluster(3, "--heartbeat-interval", "10000", if_empty="restore")
         self.assertEqual(0, metactl("transfer-leader", "--to", "3", "--admin-api-address", f"127.0.0.1:{leader.admin}").returncode)
         *emptied, leader = self.nodes
         self.archive("late")
