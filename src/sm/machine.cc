@@ -73,11 +73,18 @@ void ApplyCommand(const EntryContext& entry, pb::Command& command, std::uint64_t
   known_requests.Remember(entry.state, command.request_id(), log_time_ms, reply);
 }
 
-std::shared_ptr<const pb::StoredMembership> MembershipOf(const LogEntry& entry) {
+std::shared_ptr<const pb::StoredMembership> MembershipOf(const LogEntry& entry, const pb::StoredMembership& previous) {
   auto stored = std::make_shared<pb::StoredMembership>();
   *stored->mutable_log_id() = ToProto(entry.id);
   *stored->mutable_membership() = *entry.membership;
   if (entry.identity != nullptr) *stored->mutable_identity() = *entry.identity;
+  *stored->mutable_ancestors() = previous.ancestors();
+  if (previous.identity().has_fork() && previous.identity().cluster_id() != stored->identity().cluster_id()) {
+    const pb::Fork& fork = previous.identity().fork();
+    pb::ClusterParent& ancestor = *stored->add_ancestors();
+    ancestor.set_cluster_id(fork.parent());
+    ancestor.set_index(fork.entry().index() - 1);
+  }
   return stored;
 }
 
@@ -206,7 +213,7 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, g
   Applied applied;
   applied.id = entry.id;
   applied.is_awaited = entry.is_awaited;
-  if (entry.membership != nullptr) facts.last_membership = MembershipOf(entry);
+  if (entry.membership != nullptr) facts.last_membership = MembershipOf(entry, *facts.last_membership);
   if (entry.command.empty()) return applied;
   arena.Reset();
   pb::Command& command =

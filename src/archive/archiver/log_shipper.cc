@@ -3,11 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "archive/archiver/ancestry.h"
 #include "archive/knobs.h"
 #include "common/result.h"
 #include "node/wire.h"
-#include "sm/layout.h"
-#include "sm/row_codec.h"
 
 namespace metasrv::archive {
 namespace {
@@ -30,19 +29,6 @@ Cursor CursorAt(const Head& head) {
   Cursor cursor{head.history, head.tail().value(), head.log_end.has_value()};
   if (!cursor.is_log_object) cursor.last.time = WallMillis();
   return cursor;
-}
-
-// None: the cluster began empty.
-std::optional<Origin::Parent> ParentIn(const sm::Reader& state, const node::NodeStatus& status) {
-  const MembershipIdentity& identity = status.raft.membership.identity;
-  if (identity.fork) return Origin::Parent{identity.fork->parent, 0, identity.fork->entry.index.Prev()};
-  if (const auto row = state.Get(sm::kParentRow)) {
-    const auto parent = sm::ParseRow<pb::ClusterParent>(*row);
-    return Origin::Parent{ClusterId(parent.cluster_id()), parent.history(), LogIndex(parent.index())};
-  }
-  // An import that kept the members, or was made by a release, has left no record but the directory ids.
-  if (std::ranges::all_of(identity.disks, StartedEmpty, &RecordedDisk::disk)) return std::nullopt;
-  return Origin::Parent{ClusterId(), 0, status.last_applied.value().index};
 }
 
 }  // namespace
@@ -75,13 +61,13 @@ bool LogShipper::MayFollowEncrypted() const { return context_.env.bucket.key || 
 void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
   const node::NodeStatus status = context_.env.node.status();
   const Origin origin{cluster, std::max(context_.env.clock.WallNow(), status.log_time), status.last_seq, std::nullopt};
-  const auto store = [origin, status, state = context_.env.node.LocalState(),
+  const auto store = [origin, state = context_.env.node.LocalState(),
                       may_follow = MayFollowEncrypted()](const Bucket& bucket) -> io::Result<void> {
     // A restored cluster has a new id.
     ASSIGN_OR_RETURN(const auto encrypted, may_follow ? std::optional<HistoryId>() : FindEncrypted(bucket.store));
     if (encrypted) return WouldBeUnencrypted(*encrypted);
     Origin complete = origin;
-    complete.parent = ParentIn(*state, status);
+    ASSIGN_OR_RETURN(complete.parent, FindParent(bucket.store, *state));
     return bucket.store.Put(NameOf(complete), "");
   };
   context_.Run(context_.env.log_thread, store, [this, cluster, done](const io::Result<void>& stored) {

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <optional>
+
+#include "archive/catalog.h"
+#include "sm/store.h"
+
+namespace metasrv::archive {
+
+// The parent for the origin of the cluster that has `state`; none if it began empty. A cluster that was forked before
+// it archived anything is skipped, because a reader could not follow the lineage through it. Blocks.
+[[nodiscard]] io::Result<std::optional<Origin::Parent>> FindParent(io::ObjectStore& store, const sm::Reader& state);
+
+}  // namespace metasrv::archive
