@@ -28,6 +28,7 @@ constexpr io::DrawKind kArchiveMirror("archive.mirror");
 constexpr io::DrawKind kArchiveDamage("archive.damage");
 constexpr io::DrawKind kBucketDamage("archive.bucket_damage");
 constexpr io::DrawKind kArchiveTools("archive.tools");
+constexpr io::DrawKind kArchiveListed("archive.listed");
 constexpr std::size_t kRestoresMax = 2;
 
 std::vector<const archive::Interval*> IntervalsOf(const archive::Catalog& catalog) {
@@ -227,6 +228,22 @@ void ArchiveCheck::CheckDeletions() {
       verdict_.Broken(kRetentionKeeps, Describe(was) + ", with the cutoff at " + std::to_string(cutoff.value()));
     }
   }
+  if (!verdict_.failed()) RestoreAsListed(after);
+}
+
+// A restore has listed the bucket, and reads it only after a merge has replaced the last log object of its plan.
+void ArchiveCheck::RestoreAsListed(const archive::Catalog& present) {
+  if (listed_ && bucket_.objects().contains(NameOf(listed_->logs.back()))) return;
+  const auto intervals = IntervalsOf(present);
+  std::optional<archive::Interval> listed = std::exchange(listed_, std::nullopt);
+  if (intervals.empty() || abandoned_.contains(intervals.back()->history())) return;
+  const archive::Interval& newest = *intervals.back();
+  if (!newest.logs.empty() && world_.draws().Between(kArchiveListed, 0, 0, 2) == 0) listed_ = newest;
+  if (!listed || listed->history() != newest.history() || listed->to.index > newest.to.index) return;
+  std::erase_if(listed->fulls, [&](const archive::FullBackup& full) {
+    return full.at.index <= newest.from().index && NameOf(full) != NameOf(newest.fulls.front());
+  });
+  if (!listed->fulls.empty()) Restore(*store_, *listed, {});
 }
 
 // --- Restores

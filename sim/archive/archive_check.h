@@ -90,6 +90,7 @@ class ArchiveCheck {
   void CheckReason(const archive::HistoryId& history);
   void OnDelete(const std::string& name);
   void CheckDeletions();
+  void RestoreAsListed(const archive::Catalog& present);
   [[nodiscard]] archive::Target DrawTarget(const archive::Interval& interval);
   void CheckChoice(const archive::Catalog& catalog, const archive::Interval& interval, const archive::Target& target);
   void Restore(io::ObjectStore& objects, const archive::Interval& interval, const archive::Target& target);
@@ -123,6 +124,7 @@ class ArchiveCheck {
   io::SimBucket names_;
   const std::unique_ptr<io::ObjectStore> names_store_ = names_.Connect();
   std::vector<std::string> deleted_;
+  std::optional<archive::Interval> listed_;  // by a restore that has yet to read it
 };
 
 }  // namespace metasrv::sim

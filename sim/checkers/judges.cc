@@ -94,6 +94,7 @@ void Judges::OnRunning(NodeId id, const Raft& raft, const io::Clock& clock, cons
   node.membership_written = true;
   node.must_stop = false;
   node.open_calls = 0;
+  node.disk_levels = {};
   node.membership = raft.membership();
   node.membership_id = raft.membership_id();
   Hear(node);
@@ -117,6 +118,7 @@ void Judges::Hear(Watched& node) {
 void Judges::OnLogIssued(NodeId id, const io::LogBatch& batch) {
   Watched& node = At(id);
   Hear(node);
+  if (node.raft != nullptr) node.disk_levels.OnIssued(node.clock->Now());
   if (batch.incarnation) NameDisk(node, *batch.incarnation);
   if (batch.hard_state) monotonic_.OnHardState(id, *batch.hard_state);
   const bool cuts = batch.truncate_from || batch.reset_to;
@@ -142,6 +144,7 @@ void Judges::OnLogIssued(NodeId id, const io::LogBatch& batch) {
 void Judges::OnLogDurable(NodeId id) {
   Watched& node = At(id);
   node.disk.Complete();
+  if (node.raft != nullptr) node.disk_levels.OnDurable(node.clock->Now());
   Hear(node);
 }
 
@@ -225,7 +228,12 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
   const auto found = nodes_.find(id);
   if (found != nodes_.end()) Hear(found->second);
   CountTraceEvent(event, probes_);
+  if (found != nodes_.end() && found->second.raft != nullptr) OnLeaderTrace(found->second, event);
   switch (event.kind) {
+    case TraceKind::kDiskHealth:
+      found->second.disk_levels.OnLevel(id, static_cast<DiskLevel>(event.a), found->second.clock->Now(),
+                                        found->second.raft->core().options().election_timeout_min, verdict_);
+      break;
     case TraceKind::kVoteGranted:
       loyalty_.OnVote(id, Term(event.a), world_.now(), LoyaltySpan(found->second.raft->core().options()));
       break;
@@ -239,6 +247,18 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
     case TraceKind::kForcedSingleVoter: membership_rule_.OnForced({Term(event.a), found->second.id}); break;
     case TraceKind::kLeaseRead: OnLeaseRead(found->second); break;
     default: break;
+  }
+}
+
+void Judges::OnLeaderTrace(Watched& node, const TraceEvent& event) {
+  const RaftCore& core = node.raft->core();
+  if (event.kind == TraceKind::kRoleChanged) node.refills = {};
+  if (!std::holds_alternative<Leader>(core.role())) return;
+  node.refills.OnTrace(core, event, node.clock->Now(), verdict_);
+  if (event.kind == TraceKind::kHandOver) {
+    node.chooses_successor = static_cast<node::HandOverReason>(event.a) != node::HandOverReason::kOperator;
+  } else if (event.kind == TraceKind::kTransferStarted && node.chooses_successor) {
+    JudgeSuccessor(core, NodeId(event.b), node.clock->Now(), verdict_);
   }
 }
 

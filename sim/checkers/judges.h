@@ -17,6 +17,7 @@
 #include "sim/checkers/invariants/commit_history.h"
 #include "sim/checkers/invariants/commit_rule.h"
 #include "sim/checkers/invariants/committed_immutable.h"
+#include "sim/checkers/invariants/disk_levels.h"
 #include "sim/checkers/invariants/disk_truth.h"
 #include "sim/checkers/invariants/election_safety.h"
 #include "sim/checkers/invariants/fresh_ids.h"
@@ -32,6 +33,7 @@
 #include "sim/checkers/invariants/promises.h"
 #include "sim/checkers/invariants/read_rounds.h"
 #include "sim/checkers/invariants/recorded_disks.h"
+#include "sim/checkers/invariants/refills.h"
 #include "sim/checkers/invariants/removal_quorum.h"
 #include "sim/checkers/invariants/state_machine_safety.h"
 #include "sim/checkers/invariants/transfers.h"
@@ -185,8 +187,11 @@ class Judges {
     std::uint64_t settled_since = 0;  // leading or not, and under its membership; see Moment
     LogIndex believed_end;
     std::optional<Condition> rehearsed;  // under its present membership
-    std::int64_t open_calls = 0;         // of other nodes, in this life
-    bool must_stop = false;              // its log has failed
+    DiskLevels disk_levels{};
+    Refills refills{};
+    bool chooses_successor = false;  // in its latest leadership transfer
+    std::int64_t open_calls = 0;     // of other nodes, in this life
+    bool must_stop = false;          // its log has failed
     bool heard_of = false;
     bool rotten = false;  // its rows were changed behind its back and have not been replaced yet
     bool ever_rotten = false;
@@ -206,8 +211,9 @@ class Judges {
   void RetractLostFork(Watched& node);
   void OnQuarantined(NodeId id, bool after_restart);
   void OnReplySent(Watched& sender, std::string_view bytes);
-  void OnAppendSent(const Watched& leader, const pb::PeerMessage& message);
+  void OnAppendSent(Watched& leader, const pb::PeerMessage& message);
   void OnHandOver(const Watched& node, NodeId successor);
+  void OnLeaderTrace(Watched& node, const TraceEvent& event);
   void OnLeaseRead(const Watched& node);
   void OnResynced(NodeId id);
   void OnReceiveResumed(NodeId id, NodeId from);

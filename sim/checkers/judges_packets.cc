@@ -82,11 +82,12 @@ void Judges::OnReplySent(Watched& sender, std::string_view bytes) {
   if (sender.raft != nullptr && reply.has_survey()) JudgeProfile(ViewOf(sender), reply.process(), verdict_);
 }
 
-void Judges::OnAppendSent(const Watched& leader, const pb::PeerMessage& message) {
+void Judges::OnAppendSent(Watched& leader, const pb::PeerMessage& message) {
   if (message.append_request().entries_size() > 0) JudgeEntriesSent(ViewOf(leader), NodeId(message.to()), verdict_);
   const Instant now = leader.clock->Now();
   const RaftOptions& options = leader.raft->core().options();
   if (!making_way_.IsDue(leader.machine, now, options)) return;
+  leader.refills.Look(leader.raft->core(), now, verdict_);
   const Instant lately = now - options.election_timeout_min;
   const auto* role = std::get_if<Leader>(&leader.raft->core().role());
   making_way_.OnLeads(leader.machine, now, options,

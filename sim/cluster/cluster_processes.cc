@@ -116,6 +116,9 @@ void Cluster::OnTrace(Machine& machine, const TraceEvent& event) {
     is_fatal ? probes_.Hit(Probe::k_node_fatal) : machine.process.stop_check->OnNodeStopped();
     JudgesOf(machine.id).OnFailed(machine.id);
   }
+  if (event.kind == TraceKind::kPromoted && LearnsOnly(NodeId(event.a))) {
+    verdict_.Broken(kLearnersStay, Name(machine.id) + " promotes " + Name(NodeId(event.a)));
+  }
   if (event.kind == TraceKind::kApplied && machine.hardware->running()) CheckSetAside(machine);
   if (machine.hardware->running()) CheckRetention(machine, event);
   if (on_trace_) on_trace_(machine.id, event);

@@ -72,6 +72,10 @@ class Drill {
   void InspectDiagnosis(NodeId machine, Verdict& verdict);
   void InspectStatusCall(NodeId machine, Verdict& verdict);
 
+  // timers.cc
+  void AwaitScrubs();
+  void AwaitTokenExpiry(NodeId machine);
+
   // promptness.cc
   void TimeRequests(NodeId leader);
   void ReadDuringApply(NodeId leader, NodeId machine);

@@ -36,6 +36,8 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
        {&Drill::InspectStatusCall, &Drill::InspectLogFiles, &Drill::InspectTop, &Drill::InspectDiagnosis}) {
     if (cluster_.Ready(machine) && !verdict.failed()) (this->*inspect)(machine, verdict);
   }
+  if (options_.scrub_ms != 0 && !verdict.failed()) AwaitScrubs();
+  if (options_.token_ttl_ms != 0 && !verdict.failed()) AwaitTokenExpiry(machine);
   const auto leader = cluster_.Leader();
   if (leader && IsWhole() && !verdict.failed()) TimeRequests(*leader);
 }

@@ -15,6 +15,8 @@
 #include "sim/tools/restore_check.h"
 #include "sim/tools/saved_backups.h"
 #include "sim/tools/takeover_check.h"
+#include "sm/mem_store.h"
+#include "sm/read.h"
 
 namespace metasrv::sim {
 namespace {
@@ -56,6 +58,7 @@ class ToolSession {
     if (OneIn(2)) return Restore();
     OneIn(2) ? Import() : ImportSaved();
     if (!verdict_.failed()) ExportDirectory();
+    if (!verdict_.failed() && OneIn(2)) ExportRemovedMember();
   }
 
  private:
@@ -128,6 +131,21 @@ class ToolSession {
     Export(ExportLines(directories_.at(kRaftDir)), {kExportCallsMax, kBackupsDir},
            [this] { return ExportFrom(kRaftDir); });
     CheckDirectories(directories_, false);
+  }
+
+  // A nightly job still exports the directory of a node that was removed, over the backup of a member.
+  void ExportRemovedMember() {
+    DiskImage removed = directories_.at(kRaftDir);
+    const auto last = removed.log.last();
+    if (!last || last != sm::ReadLastApplied(sm::MapReader(removed.state))) return;
+    DiskImage member = removed;
+    member.log.entries.push_back(Entry::Blank({last->term, last->leader, last->index.Next()}));
+    const BackupLines newer = ExportLines(member);
+    removed.log.node_id = NodeId(4242);
+    CHECK(WriteLines(newer).has_value() && ImportImage(machine_.backend(), removed).has_value());
+    if (ExportFrom(kRaftDir) || ReadBackupFile() != newer) {
+      verdict_.Broken(kBackupFileIsAtomic, "the export of a removed member has replaced the newer " + db_);
+    }
   }
 
   // A file that is mounted into a container cannot be renamed over.

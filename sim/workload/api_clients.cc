@@ -125,6 +125,7 @@ void ApiClients::Connect(NodeId node) {
 
 void ApiClients::LogIn(NodeId node) {
   channels_[node].logs_in = true;
+  ++login_count_;
   const auto call = channels_[node].connection->session().Open(std::string(kService) + "Handshake", {},
                                                                std::make_shared<Login>(*this, node));
   call->Send(LoginRequest(user_, kPassword));

@@ -60,6 +60,8 @@ class ApiClients {
   using Answered = std::function<void(const net::CallEnd& end, const std::vector<std::string>& messages)>;
   void Ask(NodeId node, ApiCall call, Answered done);
 
+  [[nodiscard]] std::uint64_t login_count() const { return login_count_; }
+
  private:
   class Login;
   class Answer;
@@ -87,6 +89,7 @@ class ApiClients {
   const char* const user_;
   const Cluster* raft_ports_of_ = nullptr;  // null: it calls client ports
   std::map<NodeId, Channel> channels_;
+  std::uint64_t login_count_ = 0;
   std::shared_ptr<char> life_ = std::make_shared<char>('\0');  // for those who may be called later
 };
 

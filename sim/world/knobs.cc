@@ -91,7 +91,7 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"node.pending_key_bytes_max", &node::knobs.pending_key_bytes_max, Shrunk(1, 2000)},
     {"node.member_requests_max", &node::knobs.member_requests_max, Shrunk(2, 4)},
     {"node.unwritten_chunks_max", &node::knobs.unwritten_chunks_max, Shrunk(0, 2)},
-    {"node.unverified_bytes_max", &node::knobs.unverified_bytes_max, Shrunk(200, 4000)},
+    {"node.unverified_bytes_max", &node::knobs.unverified_bytes_max, Shrunk(1, 4000)},
     {"node.window_chunks", &node::knobs.window_chunks, Shrunk(1, 3)},
     {"node.ahead_chunks", &node::knobs.ahead_chunks, Shrunk(1, 1)},
     {"node.pins_max", &node::knobs.pins_max, Shrunk(1, 2)},

@@ -30,4 +30,12 @@ void JudgeHandOver(const NodeView& leader, NodeId successor, LogIndex match_end,
                                        std::to_string(leader.log->end().value()) + " entries");
 }
 
+void JudgeSuccessor(const RaftCore& leader, NodeId successor, Instant now, Verdict& verdict) {
+  const Progress& progress = *std::get<Leader>(leader.role()).tracker.Find(successor);
+  const bool is_silent = now - progress.last_heard() > leader.options().election_timeout_min;
+  const bool declines = progress.fitness() && !progress.fitness()->may_lead;
+  if (!is_silent && !declines && progress.mode() != Progress::Mode::kSnapshot) return;
+  verdict.Broken(kSuccessorIsAble, Name(leader.options().id) + " chooses " + Name(successor));
+}
+
 }  // namespace metasrv::sim

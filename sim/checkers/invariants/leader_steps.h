@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/core.h"
 #include "sim/checkers/invariants/node_view.h"
 #include "sim/checkers/verdict.h"
 
@@ -19,6 +20,11 @@ inline constexpr Property kSuccessorHasLog = {
     "A leader tells a node to campaign only once that node has acknowledged all of its entries.",
     "Ongaro's thesis, §3.10"};
 
+inline constexpr Property kSuccessorIsAble = {
+    "a leader chooses an able successor",
+    "Unless the operator names it, a successor has answered lately, needs no snapshot, and has said that it can lead.",
+    "docs/decisions/0012"};
+
 // `leader` has appended a membership, where `before` was in effect.
 void JudgeChange(const NodeView& leader, const Membership& before, Verdict& verdict);
 
@@ -27,5 +33,8 @@ void JudgeEntriesSent(const NodeView& leader, NodeId peer, Verdict& verdict);
 
 // `leader` tells `successor` to campaign, which has acknowledged the entries before `match_end`.
 void JudgeHandOver(const NodeView& leader, NodeId successor, LogIndex match_end, Verdict& verdict);
+
+// `leader` has chosen `successor` for a leadership transfer at `now`.
+void JudgeSuccessor(const RaftCore& leader, NodeId successor, Instant now, Verdict& verdict);
 
 }  // namespace metasrv::sim

@@ -17,6 +17,10 @@ inline constexpr Property kLegalSteps = {
     "that adds or removes one voter, or by leaving it. A fork keeps a majority of the voters.",
     "Ongaro's thesis, §4.3; administration.md §2.2, §2.4"};
 
+inline constexpr Property kLearnersStay = {"a configured learner gets no vote",
+                                           "No leader promotes a node whose configuration has `learner = true`.",
+                                           "docs/decisions/0014"};
+
 inline constexpr Property kOneChange = {
     "one membership change at a time",
     "The log of a leader that has committed in its own term holds at most one membership that is not committed.",

@@ -7,6 +7,7 @@
 #include "sim/checkers/expected_status.h"
 #include "sim/checkers/export_check.h"
 #include "sim/checkers/histories.h"
+#include "sim/checkers/lag_check.h"
 #include "sim/checkers/port_check.h"
 #include "sm/read.h"
 
@@ -90,6 +91,9 @@ void ClientPortObserver::ReadServed(const net::ServerCall& call, const node::Rea
   Branch& branch = context_.histories.Of(machine_);
   // The answer from an early view must be that of the state after its lag.
   if (view.lag) branch.judges.OnReadPassed(view.lag->last);
+  if (view.lag && !context_.verdict.failed()) {
+    CheckLag(machine_, view.applied_end, *view.lag, branch.judges.history(), context_.verdict);
+  }
   context_.ledger.reads[*operation] = {view.lag ? view.lag->last.index.Next() : view.applied_end, view.now,
                                        view.lag ? view.lag->last : sm::ReadLastApplied(*view.state),
                                        branch.judges.MayTrustRead(machine_), &branch};

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "node/lag.h"
+#include "sim/checkers/history.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kLagHasAllWrites = {
+    "an early view knows the keys that it lacks",
+    "Every key that the entries after an early view write is barred in that view, whichever keys its readers want.",
+    "docs/decisions/0049"};
+
+// `node` serves a view of the entries before `applied_end`. Requires: `history` has the last entry of `lag`.
+void CheckLag(NodeId node, LogIndex applied_end, const node::Lag& lag, const History& history, Verdict& verdict);
+
+}  // namespace metasrv::sim

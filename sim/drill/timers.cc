@@ -1,0 +1,47 @@
+// The operator waits for what a node must do when its time has come.
+#include <memory>
+
+#include "sim/drill/drill.h"
+#include "sim/workload/api_clients.h"
+
+namespace metasrv::sim {
+namespace {
+
+// Of a pass in the smallest steps, with the smallest share of the background thread.
+constexpr Duration kScrubMax = Duration::Seconds(60);
+
+}  // namespace
+
+void Drill::AwaitScrubs() {
+  const auto count = [this](NodeId id) {
+    const Cluster::EventCounts& events = cluster_.EventsOf(id);
+    return events.contains(TraceKind::kStateScrubbed) ? events.at(TraceKind::kStateScrubbed) : 0;
+  };
+  std::map<NodeId, std::uint64_t> before;
+  for (const NodeId id : survivors_) before[id] = count(id);
+  for (const NodeId id : survivors_) {
+    const auto has_scrubbed = [&] { return !cluster_.Ready(id) || count(id) != before[id]; };
+    if (!await_(has_scrubbed, kScrubMax, Name(id) + " does not scrub its state any more")) return;
+  }
+}
+
+// The node has verified the token once, and keeps it in its cache.
+void Drill::AwaitTokenExpiry(NodeId machine) {
+  ApiClients client(world_, cluster_.streams(), options_);
+  const auto call = [&] {
+    const auto code = std::make_shared<std::optional<net::Code>>();
+    client.Ask(
+        machine, {.method = "MemberList", .messages = {""}},
+        [code](const net::CallEnd& end, const std::vector<std::string>& /*messages*/) { *code = end.status.code; });
+    await_([&] { return code->has_value(); }, kOrderTimeout, Name(machine) + " does not answer MemberList");
+    return *code;
+  };
+  // The node's clock may run a tenth too slow.
+  const Duration lifetime = Duration::Millis(static_cast<std::int64_t>(options_.token_ttl_ms)) * 9 / 8;
+  if (call() != net::Code::kOk || !Pause(lifetime)) return;
+  const bool is_admitted = call() == net::Code::kOk;
+  await_([&] { return !is_admitted || client.login_count() > 1; }, Duration(),
+         Name(machine) + " accepts an expired token");
+}
+
+}  // namespace metasrv::sim
