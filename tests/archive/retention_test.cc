@@ -20,6 +20,8 @@ constexpr std::uint64_t kRetentionMs = 250;
 constexpr std::uint64_t kFullIntervalMs = 100;
 constexpr std::uint64_t kLeapMs = 1'000'000;
 
+io::Result<void> FindSound(const FullBackup& /*full*/) { return {}; }
+
 // A store that may have a clock, and that fails after a number of deletions.
 class InterruptedStore final : public io::ObjectStore {
  public:
@@ -62,7 +64,7 @@ struct ExpiringArchive : TestArchive {
                                   .full_interval = Duration::Millis(kFullIntervalMs),
                                   .delete_step_objects = 3};
     for (bool has_more = true; has_more;) {
-      has_more = ExpireSome(interrupted, history, WallMillis(now_ms), options).value_or(false);
+      has_more = ExpireSome(interrupted, history, WallMillis(now_ms), options, FindSound).value_or(false);
     }
   }
 
@@ -164,11 +166,24 @@ TEST_F(Retention, OnAFullStorageGivesUpAllButTheLastFullBackupOldestFirst) {
   history = HistoryNumber(2, Reason::kGap);
   NameSchedule(history, 50, 60);
   for (const std::uint64_t oldest : {20, 50, 60}) {
-    ASSERT_TRUE(ExpireOldest(*store, history).value());
+    ASSERT_TRUE(ExpireOldest(*store, history, FindSound).value());
     EXPECT_EQ(OldestIndex(), oldest);
   }
-  EXPECT_FALSE(ExpireOldest(*store, history).value());
+  EXPECT_FALSE(ExpireOldest(*store, history, FindSound).value());
   EXPECT_EQ(List().histories.at(0).intervals.at(0).to.index, LogIndex(70));
+}
+
+TEST_F(Retention, DeletesNothingWhileTheNewestFullBackupIsCorrupt) {
+  NameSchedule(history, 10, 90);
+  const auto before = Names();
+  const auto check = [](const FullBackup& full) -> io::Result<void> {
+    if (full.at.index != LogIndex(90)) return {};
+    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "corrupt"});
+  };
+  const ArchiverOptions options{Duration::Millis(kRetentionMs), Duration::Millis(kFullIntervalMs)};
+  EXPECT_FALSE(ExpireSome(*store, history, WallMillis(900), options, check));
+  EXPECT_FALSE(ExpireOldest(*store, history, check));
+  EXPECT_EQ(Names(), before);
 }
 
 TEST_F(Retention, LeavesATombstoneWhereDeletionsLeaveMarkers) {
@@ -176,9 +191,9 @@ TEST_F(Retention, LeavesATombstoneWhereDeletionsLeaveMarkers) {
   const HistoryId old = std::exchange(history, HistoryNumber(2, Reason::kGap));
   NameSchedule(old, 10, 20);
   NameSchedule(history, 60, 90);
-  while (
-      ExpireSome(*store, history, WallMillis(900), {Duration::Millis(kRetentionMs), Duration::Millis(kFullIntervalMs)})
-          .value()) {
+  while (ExpireSome(*store, history, WallMillis(900),
+                    {Duration::Millis(kRetentionMs), Duration::Millis(kFullIntervalMs)}, FindSound)
+             .value()) {
   }
   EXPECT_EQ(Names().front(), TombstoneOf(old));
   EXPECT_EQ(ListHistories(*store, old.cluster).value(), std::vector{history});

@@ -4,12 +4,28 @@
 #include <utility>
 
 #include "archive/archiver/retention.h"
+#include "archive/knobs.h"
+#include "archive/object_reader.h"
 
 namespace metasrv::archive {
 namespace {
 
 WallMillis NowOf(const ArchiverContext& context, const node::NodeStatus& status) {
   return std::max(context.env.clock.WallNow(), status.log_time);
+}
+
+// A leader cannot know whether its predecessor has read the backup back, and it may have become corrupt since.
+io::Result<void> CheckChecksums(const Bucket& bucket, const FullBackup& full) {
+  for (const std::string& name : {RequestsNameOf(full), NameOf(full)}) {
+    ObjectReader reader(bucket, full.history, name);
+    io::Result<bool> has_more = true;
+    while (has_more.value_or(false)) has_more = reader.Skip(knobs.scan_step_bytes);
+    if (has_more) continue;
+    const io::Error& error = has_more.error();
+    return std::unexpected(
+        io::Error{error.kind, "older backups stay until the newest one can be read: " + error.detail});
+  }
+  return {};
 }
 
 }  // namespace
@@ -33,9 +49,9 @@ void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& ne
   due_at_ = context_.env.clock.Now() + Duration::Millis(interval - static_cast<std::int64_t>(age));
 }
 
-bool FullBackups::Poll(const node::NodeStatus& status, bool is_newest_sound) {
+bool FullBackups::Poll(const node::NodeStatus& status) {
   if (!history_ || running_ || is_deleting_) return false;
-  if (context_.lacks_space && is_newest_sound && expiry_retries_.may_try()) {
+  if (context_.lacks_space && expiry_retries_.may_try()) {
     MakeRoom();
     return false;
   }
@@ -114,8 +130,10 @@ void FullBackups::OnComplete(const FullBackup& full) {
 
 void FullBackups::Expire() {
   is_deleting_ = true;
-  const auto expire = [history = *history_, now = context_.env.clock.WallNow(), options = context_.options](
-                          const Bucket& bucket) { return ExpireSome(bucket.store, history, now, options); };
+  const auto expire = [history = *history_, now = context_.env.clock.WallNow(),
+                       options = context_.options](const Bucket& bucket) {
+    return ExpireSome(bucket.store, history, now, options, std::bind_front(CheckChecksums, bucket));
+  };
   context_.Run(context_.env.full_thread, expire, [this](const io::Result<bool>& has_more) {
     is_deleting_ = false;
     has_more ? expiry_retries_.Succeed() : expiry_retries_.Fail(has_more.error());
@@ -126,10 +144,13 @@ void FullBackups::Expire() {
 // One backup at a time: the next write shows whether that was enough.
 void FullBackups::MakeRoom() {
   is_deleting_ = true;
-  const auto expire = [history = *history_](const Bucket& bucket) { return ExpireOldest(bucket.store, history); };
+  const auto expire = [history = *history_](const Bucket& bucket) {
+    return ExpireOldest(bucket.store, history, std::bind_front(CheckChecksums, bucket));
+  };
   context_.Run(context_.env.full_thread, expire, [this](const io::Result<std::optional<FullBackup>>& deleted) {
     is_deleting_ = false;
     if (!deleted) expiry_retries_.Fail(deleted.error());
+    must_expire_ |= !deleted;  // which clears the error
     context_.lacks_space = false;
     if (!deleted) return;
     expiry_retries_.Succeed();

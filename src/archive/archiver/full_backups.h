@@ -21,8 +21,8 @@ class FullBackups {
   void Resign() { history_.reset(); }
   // The next backup is due now, even if one is running.
   void Demand() { is_demanded_ = true; }
-  // Begins a backup if one is due. True: it has begun. `is_newest_sound`: older backups may make room.
-  bool Poll(const node::NodeStatus& status, bool is_newest_sound);
+  // Begins a backup if one is due. True: it has begun.
+  bool Poll(const node::NodeStatus& status);
   // A backup that has been completed since the last call.
   [[nodiscard]] std::optional<FullBackup> TakeCompleted() { return std::exchange(completed_, std::nullopt); }
 

@@ -79,7 +79,7 @@ io::Result<void> DeleteUpTo(io::ObjectStore& store, const HistoryId& history, co
 }  // namespace
 
 io::Result<bool> ExpireSome(io::ObjectStore& store, const HistoryId& current, WallMillis now,
-                            const ArchiverOptions& options) {
+                            const ArchiverOptions& options, const CheckFull& check) {
   ASSIGN_OR_RETURN(const auto folders, ListFolders(store, current));
   if (folders.empty() || folders.back().history != current || folders.back().fulls.empty()) return false;
   const WallMillis cutoff = CutoffOf(folders, now, options);
@@ -88,17 +88,21 @@ io::Result<bool> ExpireSome(io::ObjectStore& store, const HistoryId& current, Wa
     if (first_kept == Mark()) continue;
     ASSIGN_OR_RETURN(const Expired expired,
                      ListExpired(store, folder.history, first_kept, options.delete_step_objects));
+    const auto is_full = [](const std::string& name) { return ParseFullName(name) || ParseRequestsName(name); };
+    if (std::ranges::any_of(expired.names, is_full)) RETURN_IF_ERROR(check(folders.back().fulls.back()));
     RETURN_IF_ERROR(Delete(store, expired));
     if (expired.has_more) return true;
   }
   return false;
 }
 
-io::Result<std::optional<FullBackup>> ExpireOldest(io::ObjectStore& store, const HistoryId& current) {
+io::Result<std::optional<FullBackup>> ExpireOldest(io::ObjectStore& store, const HistoryId& current,
+                                                   const CheckFull& check) {
   ASSIGN_OR_RETURN(const auto folders, ListFolders(store, current));
   std::vector<FullBackup> fulls;
   for (const FullFolder& folder : folders) fulls.insert(fulls.end(), folder.fulls.begin(), folder.fulls.end());
   if (fulls.size() < 2) return std::nullopt;
+  RETURN_IF_ERROR(check(fulls.back()));
   const bool goes_on = fulls[1].history == fulls[0].history;
   RETURN_IF_ERROR(DeleteUpTo(store, fulls[0].history, goes_on ? std::optional(fulls[1].at) : std::nullopt));
   return fulls[0];
