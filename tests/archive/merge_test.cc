@@ -79,6 +79,13 @@ TEST_F(Merges, LeaveFewObjects) {
   EXPECT_EQ(CountOf(Tier::kRecent), 1U);
 }
 
+TEST_F(Merges, LeaveTheNewestEntryWhenTwoObjectsEndWithIt) {
+  for (std::size_t i = 0; i < kMergeObjects; ++i) Write();
+  Write(0, 2);
+  MergeAll();
+  EXPECT_GT(CountOf(Tier::kRecent), 0U);
+}
+
 TEST_F(Merges, DeleteNothingThatACorruptMergedObjectHolds) {
   for (int i = 0; i < 5; ++i) Write();
   ASSERT_TRUE(Step());

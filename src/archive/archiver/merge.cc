@@ -98,14 +98,18 @@ io::Result<MergeStep> MergeSome(const Bucket& bucket, const HistoryId& history, 
   const LogIndex end = newest ? newest->last.index : LogIndex();
   std::vector<LogObject> sources;
   ListedLogs recent;
+  // The last one must stay, for ListLogs. So it must not end where another one does, which two leaders can bring about.
+  const auto has_enough = [&] {
+    return recent.size() > options.merge_objects && recent.back().log.last.index > recent.rbegin()[1].log.last.index;
+  };
   const auto take = [&](const ListedLog& listed) {
     if (listed.log.last.index > end) recent.push_back(listed);
     if (newest && listed.log.last.index <= end && listed.log.first >= newest->first) sources.push_back(listed.log);
-    return recent.size() <= options.merge_objects;
+    return !has_enough();
   };
   RETURN_IF_ERROR(VisitLogs(bucket.store, history, Tier::kRecent, newest ? newest->first : LogIndex(), take));
   ASSIGN_OR_RETURN(const bool has_deleted, newest ? DeleteSources(bucket, *newest, sources) : false);
-  if (has_deleted || recent.size() <= options.merge_objects) return MergeStep{end, 0, has_deleted};
+  if (has_deleted || !has_enough()) return MergeStep{end, 0, has_deleted};
   recent.pop_back();
   ASSIGN_OR_RETURN(Merged merged, ReadRun(bucket, recent, end, options.log_object_bytes));
   // After a hole it goes on with the first object that can be read.
