@@ -177,6 +177,7 @@ void Auditor::OnListed(std::optional<Interval> chain, const std::optional<LogInd
     audit.fault = Fault();
   } else if (audit.chain && audit.chain->to.index < log_end) {
     audit.fault = Fault{CursorAtEndOf(*audit.chain), log_end.value()};
+    audit.rereads_left = 0;  // the pass goes on behind the hole, once that is filled
   }
 }
 
