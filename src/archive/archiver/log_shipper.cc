@@ -31,6 +31,9 @@ Cursor CursorAt(const Head& head) {
   return cursor;
 }
 
+// The new key's log begins where the old one's ends, so that a reader with both keys misses no entry.
+Cursor Behind(const Head& old, const Cursor& next) { return {next.history, CursorAt(old).last, false}; }
+
 }  // namespace
 
 // After a confirmed read this node has applied all that any leader had archived when `head` was listed. A deposed
@@ -51,8 +54,7 @@ void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& h
     if (reason == Reason::kGap) return AttachBehindGap(*head, done);
     if (reason) return done(NewHistory(cluster, head, *reason));
     if (head->history.key_id == context_.env.bucket.key_id()) return done(CursorAt(*head));
-    // The new key's log begins where the old one's ends, so that a reader with both keys misses no entry.
-    done(Cursor{NewHistory(cluster, head, Reason::kRekey).history, CursorAt(*head).last, false});
+    done(Behind(*head, NewHistory(cluster, head, Reason::kRekey)));
   });
 }
 
@@ -121,7 +123,7 @@ void LogShipper::AttachBehindGap(const Head& head, const Attached& done) {
       const auto key_id = context_.env.bucket.key_id();
       const bool has_one_key = head.history.key_id == key_id && furthest.history.key_id == key_id;
       const Cursor next = NewHistory(cluster, head, has_one_key ? head.history.reason : Reason::kRekey);
-      furthest.history.key_id == key_id ? Bridge(CursorAt(furthest), next, done) : done(next);
+      furthest.history.key_id == key_id ? Bridge(CursorAt(furthest), next, done) : done(Behind(furthest, next));
     });
   };
   context_.Run(
