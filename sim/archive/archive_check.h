@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -35,6 +36,9 @@ inline constexpr Property kDamageIsRefused = {
 inline constexpr Property kRetentionKeeps = {
     "retention keeps its promise",
     "Deletions leave every time within the retention period, and the newest chain, restorable.", "docs/decisions/0043"};
+inline constexpr Property kSoundCopyStays = {
+    "the last sound copy stays", "No object is deleted on the strength of one that was corrupt from its upload on.",
+    "docs/decisions/0048"};
 inline constexpr Property kNoNeedlessGap = {
     "the archive has no needless gap", "A history ends only when a limit, a full disk or a snapshot has cost entries.",
     "docs/decisions/0043"};
@@ -64,6 +68,8 @@ class ArchiveCheck {
   void OnRollback();
   // From now on objects may be lost. No protocol can then keep the past restorable, so only the end is checked.
   void ExpectDamage();
+  // `spoils` tells of each new object whether the store corrupts it. Empty: none.
+  void SetSpoiler(std::function<bool()> spoils) { spoils_ = std::move(spoils); }
   // From now on the bucket may be full, and retention keeps only the end.
   void ExpectFullBucket() { may_be_full_ = true; }
   [[nodiscard]] bool expects_damage() const { return expects_damage_; }
@@ -87,10 +93,15 @@ class ArchiveCheck {
   void NoteAbandonedEntries(const archive::LogObject& log);
   void CheckOrigin(const archive::Origin& origin);
   void CheckLogObject(const archive::LogObject& log);
+  [[nodiscard]] bool MayLackEntries() const;
+  void CheckRekey(const archive::LogObject& first);
   void CheckReason(const archive::HistoryId& history);
+  void CheckFullBackup(const archive::FullBackup& full);
+  void CheckSoundEnd(ClusterId cluster, const std::string& deleted);
   void OnDelete(const std::string& name);
   void CheckDeletions();
   void RestoreAsListed(const archive::Catalog& present);
+  void ListDuringMerge(const archive::Interval& listed);
   [[nodiscard]] archive::Target DrawTarget(const archive::Interval& interval);
   void CheckChoice(const archive::Catalog& catalog, const archive::Interval& interval, const archive::Target& target);
   void Restore(io::ObjectStore& objects, const archive::Interval& interval, const archive::Target& target);
@@ -111,6 +122,8 @@ class ArchiveCheck {
   std::map<archive::HistoryId, LogIndex> log_ends_;      // of the histories that ever had a log object
   std::map<archive::HistoryId, LogIndex> full_ends_;
   BucketDamage damage_;
+  std::function<bool()> spoils_;
+  std::map<ClusterId, LogIndex> sound_ends_;  // the furthest entries that sound objects have restored
   bool expects_damage_ = false;
   bool may_be_full_ = false;
   bool is_rolled_back_ = false;
@@ -125,6 +138,7 @@ class ArchiveCheck {
   const std::unique_ptr<io::ObjectStore> names_store_ = names_.Connect();
   std::vector<std::string> deleted_;
   std::optional<archive::Interval> listed_;  // by a restore that has yet to read it
+  io::SimBucket::Objects listed_names_;
 };
 
 }  // namespace metasrv::sim

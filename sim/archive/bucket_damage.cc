@@ -35,6 +35,7 @@ std::string BucketDamage::Strike(const std::optional<archive::HistoryId>& histor
       names.push_back(name);
   }
   if (names.empty()) return "";
+  has_struck_ = true;
   const std::string& name = names[random_.Below(names.size())];
   std::string& bytes = objects.at(name).bytes;
   const std::uint64_t kind = random_.Below(4);
@@ -45,6 +46,13 @@ std::string BucketDamage::Strike(const std::optional<archive::HistoryId>& histor
   if (kind >= 2) corrupt_.insert(name);
   bucket_.Load(std::move(objects));
   return name + (kind == 0 ? " is deleted" : kind == 1 ? " is hidden" : " is corrupted");
+}
+
+void BucketDamage::Spoil(const std::string& name) {
+  io::SimBucket::Objects objects = bucket_.objects();
+  objects.at(name).bytes.back() ^= 1;
+  corrupt_.insert(name);
+  bucket_.Load(std::move(objects));
 }
 
 void BucketDamage::Unhide() {

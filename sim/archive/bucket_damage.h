@@ -19,6 +19,10 @@ class BucketDamage {
   // Damages any log object or part of a full backup. With `history`, one that a restore of its end may need. Returns
   // what it has done; empty if there is no such object.
   std::string Strike(const std::optional<archive::HistoryId>& history = std::nullopt);
+  // Corrupts an object that the store has just acknowledged, so that no reader has ever found it sound.
+  void Spoil(const std::string& name);
+  // Whether an object may have been sound when it was checked, and lost afterwards.
+  [[nodiscard]] bool has_struck() const { return has_struck_; }
   // The hidden objects return, as when a share is mounted again.
   void Unhide();
   void OnPut(const std::string& name) { corrupt_.erase(name); }
@@ -32,6 +36,7 @@ class BucketDamage {
   Prng random_;
   std::set<std::string> corrupt_;
   io::SimBucket::Objects hidden_;
+  bool has_struck_ = false;
 };
 
 }  // namespace metasrv::sim

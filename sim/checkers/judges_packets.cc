@@ -83,7 +83,11 @@ void Judges::OnReplySent(Watched& sender, std::string_view bytes) {
 }
 
 void Judges::OnAppendSent(Watched& leader, const pb::PeerMessage& message) {
-  if (message.append_request().entries_size() > 0) JudgeEntriesSent(ViewOf(leader), NodeId(message.to()), verdict_);
+  if (const auto& request = message.append_request(); request.entries_size() > 0) {
+    const LogIndex end(request.prev().index() + (request.has_prev() ? 1 : 0) + request.entries_size());
+    JudgeEntriesSent(ViewOf(leader), NodeId(message.to()), verdict_);
+    JudgeHeldBack(leader.raft->core(), NodeId(message.to()), end, verdict_);
+  }
   const Instant now = leader.clock->Now();
   const RaftOptions& options = leader.raft->core().options();
   if (!making_way_.IsDue(leader.machine, now, options)) return;

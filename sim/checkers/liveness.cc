@@ -262,6 +262,14 @@ std::string Liveness::MissingAgreement(NodeId leader, NodeId id) const {
   return LeaksWindow(lead.core(), node) ? " has entries that the leader counts as in flight" : "";
 }
 
+// Clients find their nodes in the node table.
+bool Liveness::LeadsToParent(const NodeSet& clone) const {
+  const Judges& judges = cluster_.histories().Of(clone.front()).judges;
+  const Membership members = judges.Memberships().front();
+  const auto is_stranger = [&](const auto& record) { return !members.Contains(record.first); };
+  return members.identity.fork && std::ranges::any_of(judges.history().Nodes(), is_stranger);
+}
+
 std::string Liveness::Missing() const {
   const auto leader = cluster_.Leader();
   if (!leader) return "no node leads";
@@ -281,6 +289,7 @@ std::string Liveness::Missing() const {
   for (const NodeSet& clone : Clones()) {
     const auto has_served = [this](NodeId id) { return HasServed(id); };
     if (std::ranges::none_of(clone, has_served)) return "the clone of " + Name(clone.front()) + " does not serve";
+    if (LeadsToParent(clone)) return "the clone of " + Name(clone.front()) + " has the record of a non-member";
   }
   return "";
 }

@@ -69,6 +69,7 @@ class Liveness {
   // The machines of the clones that have to serve, by clone.
   [[nodiscard]] std::vector<NodeSet> Clones() const;
   [[nodiscard]] bool HasServed(NodeId machine) const;
+  [[nodiscard]] bool LeadsToParent(const NodeSet& clone) const;
   // Each says what is missing, or nothing.
   [[nodiscard]] std::string Missing() const;
   [[nodiscard]] std::string MissingService(NodeId machine) const;

@@ -116,8 +116,9 @@ bool Operator::Tolerates(Hazard hazard, const NodeSet& machines) const {
 
 std::optional<Endpoint> Operator::RecordedAddress(NodeId node) const {
   const auto table = judges().history().Nodes();
-  // An import has recorded the first addresses, before any node has applied them.
-  if (table.empty() && !judges().Memberships().empty() && IsListed(node)) return FirstEndpointOf(node);
+  // An import, or the archive of a lost cluster, has recorded the first addresses before any node has applied them.
+  const bool is_recorded = judges().Memberships().empty() ? options_.if_empty != 0 : IsListed(node);
+  if (table.empty() && is_recorded) return FirstEndpointOf(node);
   const auto found = table.find(node);
   return found == table.end() ? std::nullopt : std::optional(node::EndpointOf(found->second));
 }
@@ -171,7 +172,8 @@ std::vector<Endpoint> Operator::JoinOf(NodeId machine) const {
 node::NodeOptions Operator::Configure(NodeId machine) {
   const NodeId node = cluster_.NodeOf(machine);
   // An empty directory replaces the old one only at the address that the cluster has for the node.
-  if (IsMember(machine) && !cluster_.storage(machine).IssuedLog().incarnation) {
+  const bool awaits_restore = options_.if_empty != 0 && judges().Memberships().empty();
+  if (IsMember(machine) && (awaits_restore || !cluster_.storage(machine).IssuedLog().incarnation)) {
     FollowExchanges();
     const auto recorded = RecordedAddress(node);
     const bool is_new = cluster_.DirectoryOf(machine).health == Health::kEmpty;

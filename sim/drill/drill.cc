@@ -56,6 +56,7 @@ void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
     case 7: return options_.learners != 0 ? PromoteLearner() : ChangeConfiguration();
     case 8: return SetFeature(leader);
     case 9: return ForceSingleVoter(leader);
+    case 18: return options_.archive != 0 ? ForceLaggingVoter(leader) : Sicken(leader);
     case 10: return options_.archive != 0 ? TakeBackup(leader) : MakeMistakes(leader);
     case 11: return options_.archive != 0 ? RepairBucket(leader) : MakeMistakes(leader);
     case 12:

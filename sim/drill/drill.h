@@ -91,6 +91,8 @@ class Drill {
   void HangDisk(NodeId leader);
   void Diverge(NodeId leader);
   void FillAlmost(NodeId leader);
+  void FillAll(NodeId leader);
+  void FailOverOnSlowDisks(NodeId leader);
   void SetClockAhead(NodeId leader);
   void FailOverWithoutDns(NodeId leader);
   void CutLink(NodeId leader);
@@ -118,6 +120,7 @@ class Drill {
   void RemoveDead(NodeId leader);
   void RemoveAndJoin(NodeId leader);
   void ForceSingleVoter(NodeId leader);
+  void ForceLaggingVoter(NodeId leader);
   void MakeMistakes(NodeId leader);
   bool AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const std::string& reason);
   bool Remove(NodeId leader, NodeId node);

@@ -42,11 +42,17 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   if (leader && IsWhole() && !verdict.failed()) TimeRequests(*leader);
 }
 
+// A gauge may change and change back during one request, so a page gets a second try.
 void Drill::InspectPage(NodeId machine, const std::string& target, Verdict& verdict) {
-  const ExpectedReport before(cluster_, options_, survivors_, machine, target);
-  const auto reply = Ask(machine, target);
-  if (!reply || !cluster_.Ready(machine) || (reply->status == 403 && options_.admin_apart != 0)) return;
-  ExpectedReport(cluster_, options_, survivors_, machine, target).Check(before, reply->body, verdict);
+  const auto compare = [&](Verdict& result) {
+    const ExpectedReport before(cluster_, options_, survivors_, machine, target);
+    const auto reply = Ask(machine, target);
+    if (!reply || !cluster_.Ready(machine) || (reply->status == 403 && options_.admin_apart != 0)) return;
+    ExpectedReport(cluster_, options_, survivors_, machine, target).Check(before, reply->body, result);
+  };
+  Verdict first;
+  compare(first);
+  if (first.failed()) compare(verdict);
 }
 
 // Beside the reported files, some are kept for reuse, and one may be made ahead. Those of a purge go one by one.

@@ -73,6 +73,26 @@ void Drill::ForceSingleVoter(NodeId leader) {
   AwaitReady(lost, "the wiped nodes do not join " + Name(survivor));
 }
 
+// The archive has a write of the same term that the survivor lacks, so it must refuse.
+void Drill::ForceLaggingVoter(NodeId leader) {
+  const std::vector<NodeId> followers = VotersBeside(leader, leader);
+  ArchiveCheck& archive = cluster_.archive().check();
+  if (!IsWhole() || followers.size() < 2 || archive.expects_damage()) return;
+  const NodeId survivor = followers.front();
+  const NodeSet others = Without(survivors_, survivor);
+  const ClusterId cluster = cluster_.Find(leader)->cluster();
+  world_.Note(Name(survivor) + " is cut off and misses a write, and the operator tries to make it the only voter");
+  for (const NodeId id : others) cluster_.network().CutBothWays(id, survivor);
+  Write(leader);
+  if (!Pause(Duration::Millis(static_cast<std::int64_t>(options_.archive_upload_ms)) * 3)) return;
+  const bool lags = archive.WhatIsMissing(cluster).empty() &&
+                    cluster_.Find(survivor)->raft().log().end() <= archive.LastWrite(cluster);
+  const std::string target = "/v1/ctrl/force_single_voter?id=" + IdOf(survivor);
+  const auto is_decided = [](const AdminReply& reply) { return reply.status == 200 || reply.body.contains("archive"); };
+  if (lags && (!Poll(survivor, target, is_decided, kOrderTimeout * 2) || !Get(survivor, target, 409))) return;
+  for (const NodeId id : others) cluster_.network().CutBothWays(id, survivor, false);
+}
+
 // Joins with the address or the id of a live voter, and the removal of the last voter.
 void Drill::MakeMistakes(NodeId leader) {
   if (!IsWhole()) return;

@@ -20,18 +20,33 @@ constexpr std::int64_t kLeapMillis = std::int64_t{8} * 3600 * 1000;
 
 nlohmann::json FindingsIn(const AdminReply& reply) { return nlohmann::json::parse(reply.body).at("findings"); }
 
+// With each, whether it needs room.
+std::vector<std::pair<pb::Command, bool>> WritesOfEachKind() {
+  std::vector<std::pair<pb::Command, bool>> writes;
+  const auto command = [&](bool needs_room) { return &writes.emplace_back(pb::Command(), needs_room).first; };
+  command(true)->mutable_transaction()->add_if_then()->mutable_put()->set_key("room");
+  command(true)->mutable_transaction()->add_else_then()->mutable_fetch_increase_u64()->set_key("room");
+  command(true)->mutable_kv_transaction()->add_branches()->add_operations()->mutable_put_sequential();
+  command(true)->mutable_upsert_kv()->mutable_value()->set_update("room");
+  command(false)->mutable_upsert_kv()->mutable_value()->mutable_delete_();
+  command(false)->mutable_transaction()->add_if_then()->mutable_delete_()->set_key("room");
+  command(false)->mutable_transaction()->add_if_then()->mutable_delete_by_prefix()->set_prefix("room");
+  return writes;
+}
+
 }  // namespace
 
 void Drill::Sicken(NodeId leader) {
   if (!IsWhole() || VotersBeside(leader, leader).size() < 2) return;
   const bool is_variant = world_.draws().Chance(kVariant, 0, 500'000);
   const bool can_diverge = options_.scrub_ms == 0 && options_.checkpoint_interval <= 100;
-  switch (world_.draws().Between(kSickness, 0, 0, 5)) {
+  switch (world_.draws().Between(kSickness, 0, 0, 6)) {
     case 0: return is_variant ? HangDisk(leader) : SlowDown(leader);
-    case 1: return FillAlmost(leader);
+    case 1: return is_variant ? FillAll(leader) : FillAlmost(leader);
     case 2: return SetClockAhead(leader);
     case 3: return options_.peer_streams != 0 ? FailOverWithoutDns(leader) : CorruptDirectory();
     case 4: return CutLink(leader);
+    case 5: return FailOverOnSlowDisks(leader);
     default: return can_diverge ? Diverge(leader) : CorruptDirectory();
   }
 }
@@ -125,6 +140,34 @@ void Drill::FillAlmost(NodeId leader) {
   if (!AwaitFinding(*cluster_.Leader(), "low_space", leader)) return;
   disk.SetFreeBytes(UINT64_MAX);
   AwaitHealth(leader);
+}
+
+// No node is fitter than the leader, so it leads on, and must take only what makes room.
+void Drill::FillAll(NodeId leader) {
+  world_.Note("all disks are almost full");
+  for (const NodeId id : survivors_) cluster_.machine(id).disk().SetFreeBytes(node::NodeOptions().disk_free_low - 1);
+  const auto knows = [this](NodeId id) { return cluster_.Find(id)->raft().core().space() == SpaceLevel::kLow; };
+  if (!await_([&] { return std::ranges::all_of(survivors_, knows); }, kOrderTimeout, "a node misses its low space") ||
+      !Pause(kPollRound)) {
+    return;
+  }
+  for (const auto& [command, needs_room] : WritesOfEachKind()) {
+    const bool is_taken = Write(cluster_.Leader().value_or(leader), command);
+    const std::string complaint = (is_taken ? "the leader takes " : "the leader refuses ") + command.ShortDebugString();
+    if (!await_([is_right = is_taken != needs_room] { return is_right; }, Duration(), complaint)) return;
+  }
+  for (const NodeId id : survivors_) cluster_.machine(id).disk().SetFreeBytes(UINT64_MAX);
+}
+
+// An election needs two fsyncs in a row, which together outlast the longest election timeout.
+void Drill::FailOverOnSlowDisks(NodeId leader) {
+  world_.Note("all disks become slow, and " + Name(leader) + " dies");
+  const Duration timeout = Duration::Millis(static_cast<std::int64_t>(options_.election_max_ms));
+  for (const NodeId id : survivors_) cluster_.machine(id).disk().SetExtraLatency(timeout * 2 / 3);
+  cluster_.Kill(leader);
+  if (!await_([&] { return cluster_.Leader().has_value(); }, timeout * 100, "no node leads on slow disks")) return;
+  for (const NodeId id : survivors_) cluster_.machine(id).disk().SetExtraLatency(Duration());
+  cluster_.Start(leader);
 }
 
 void Drill::SetClockAhead(NodeId leader) {

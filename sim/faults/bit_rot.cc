@@ -21,6 +21,11 @@ extern const FaultKind k_bit_rot = {
     .group = FaultGroup::kOverTime,
     .line = "a record of one node's state changes by itself; the others repair it",
     .options = {EveryMs("bit_rot_every_ms", 300'000, 500, 4000)},
+    // The leader must not upload a corrupt state.
+    .prepare =
+        [](OptionDraws& draw, RunOptions& o) {
+          if (o.scrub_ms != 0 && draw.Chance("bit_rot.archive", 300'000)) o.archive = 1;
+        },
     .make = Make<BitRot>,
 };
 

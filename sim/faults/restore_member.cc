@@ -45,6 +45,11 @@ extern const FaultKind k_restore_member = {
         "the directory of a node is replaced by an import of its own earlier export at the same address, and the node "
         "joins again",
     .options = {EveryMs("restore_member_every_ms", 60'000, 1000, 4000)},
+    // A pair has rules of its own for imports.
+    .prepare =
+        [](OptionDraws& draw, RunOptions& o) {
+          if (o.learners == 0 && draw.Chance("restore_member.pair", 300'000)) o.nodes = 2;
+        },
     .make = Make<RestoreMember>,
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/checkers/history.h"
+#include "sim/checkers/rows_check.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
@@ -27,6 +28,7 @@ bool IsStateBehind(const DiskImage& backup) {
 
 void CheckRestored(const DiskImage& restored, const DiskImage& backup, const std::map<NodeId, Endpoint>& members,
                    std::uint64_t seq_bump, Verdict& verdict) {
+  CheckRowsAgree(sm::MapReader(restored.state), "after a restore", verdict);
   Model model(ModelStateOf(backup.state));
   ApplyRestOfLog(backup, model);
   const ModelState found = ModelStateOf(restored.state);

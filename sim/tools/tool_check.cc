@@ -58,7 +58,7 @@ class ToolSession {
     if (OneIn(2)) return Restore();
     OneIn(2) ? Import() : ImportSaved();
     if (!verdict_.failed()) ExportDirectory();
-    if (!verdict_.failed() && OneIn(2)) ExportRemovedMember();
+    if (!verdict_.failed()) OneIn(2) ? ExportRemovedMember() : ExportWithGap();
   }
 
  private:
@@ -145,6 +145,20 @@ class ToolSession {
     CHECK(WriteLines(newer).has_value() && ImportImage(machine_.backend(), removed).has_value());
     if (ExportFrom(kRaftDir) || ReadBackupFile() != newer) {
       verdict_.Broken(kBackupFileIsAtomic, "the export of a removed member has replaced the newer " + db_);
+    }
+  }
+
+  // The state has gone back behind the beginning of the log.
+  void ExportWithGap() {
+    DiskImage image = directories_.at(kRaftDir);
+    const auto last = image.log.last();
+    const auto before = ReadBackupFile();
+    if (!last) return;
+    image.log.purged = image.log.committed = LogId{last->term, last->leader, last->index.Next()};
+    image.log.entries.clear();
+    CHECK(ImportImage(machine_.backend(), image).has_value());
+    if (ExportFrom(kRaftDir) || ReadBackupFile() != before) {
+      verdict_.Broken(kBackupFileIsAtomic, "an export with a gap has replaced " + db_);
     }
   }
 

@@ -25,6 +25,8 @@ std::string LoginRequest(const std::string& user, const std::string& password, s
   return request.SerializeAsString();
 }
 
+std::string BasicLogin(const std::string& user) { return "Basic " + net::EncodeBase64(user + ":" + kPassword); }
+
 void MakeImpatient(ApiCall& call, const RunOptions& options, Prng& prng) {
   if (!prng.Chance(static_cast<std::uint32_t>(options.api_impatient_ppm))) return;
   const std::uint64_t micros_max = std::uint64_t{1} << prng.Between(6, 17);
@@ -144,10 +146,12 @@ void ApiClients::Begin(NodeId node, const ApiCall& call, std::shared_ptr<net::An
   const bool is_tool = raft_ports_of_ != nullptr;
   const std::string operation = std::to_string(call.operation);
   const std::string credential = call.credential.value_or(channel.token);
+  const std::string login = BasicLogin(user_);
   std::vector<net::Field> headers = {
       {is_tool ? server::access::kSecretHeader : server::access::kTokenHeader, credential},
       {kOperationHeader, operation}};
   for (const auto& [name, value] : call.headers) headers.push_back({name, value});
+  if (is_tool && !call.credential) headers.push_back({server::access::kAuthorizationHeader, login});
   const std::string path =
       call.method.starts_with('/') ? call.method : (is_tool ? kRaftService : kService) + call.method;
   const auto made =

@@ -40,12 +40,15 @@ void MakeImpatient(ApiCall& call, const RunOptions& options, Prng& prng);
 [[nodiscard]] std::string LoginRequest(const std::string& user, const std::string& password,
                                        std::uint64_t version = 260304000000);
 
+// The value of an `authorization` header.
+[[nodiscard]] std::string BasicLogin(const std::string& user);
+
 // Programs that speak gRPC with the nodes: one connection to each, with a login, made again when it breaks.
 class ApiClients {
  public:
   // Clients of the client ports. Everything borrowed outlives this.
   ApiClients(io::World& world, io::SimStreams& streams, const RunOptions& options, const char* user = kWriter);
-  // Tools that call the raft ports with the raft secret.
+  // Tools that call the raft ports with the raft secret and the login.
   ApiClients(io::World& world, const RunOptions& options, Cluster& cluster);
   // Nobody is told anything any more.
   ~ApiClients();

@@ -183,6 +183,12 @@ void AddRaftPortCalls(const RunOptions& options, std::vector<OddCall>& calls) {
   calls.push_back({JsonCall("Forward", "{"), Code::kInvalidArgument, "", Caller::kTool});
   calls.push_back({JsonCall("KvReadV1", R"({"forward_to_leader":1,"body":"Ping"})"), Code::kInvalidArgument,
                    "not a read", Caller::kTool});
+  if (options.peer_secret == 0 && (options.logins == 1 || options.logins == 2)) {
+    ApiCall forward = JsonCall("Forward", R"({"forward_to_leader":1,"body":{"Leave":{"node_id":77}}})");
+    forward.credential = "none";
+    calls.push_back({WithHeader(forward, "authorization", BasicLogin(kReader)), Code::kPermissionDenied, "read-only",
+                     Caller::kTool});
+  }
   if (options.peer_secret == 0) return;
   calls.push_back(
       {{.method = "Forward", .messages = {""}, .credential = "wrong"}, Code::kUnauthenticated, "", Caller::kTool});

@@ -393,13 +393,14 @@ void Experiment::AwaitRestorable() {
     if (status.history && check.expects_damage()) period = std::max(period, check.CheckPeriod(*status.history));
     if (status.is_writer && status.restorable) {
       const LogIndex claim = status.restorable->index;
-      const bool is_true = check.damage().RestorableEnd(status.history.value()) >= claim;
+      const std::optional<LogIndex> end = check.damage().RestorableEnd(status.history.value());
+      const bool is_true = end >= claim;
       if (!is_true && world_.now() >= began + period)
         return verdict_.Broken(kClaimIsRestorable,
                                Name(*leader) + " vouches for entry " + std::to_string(claim.value()));
       if (is_true && claim >= check.LastWrite(status.history->cluster) && status.lag == Duration() &&
           status.error.empty())
-        return check.RestoreDespiteDamage(*status.history, claim);
+        return check.RestoreDespiteDamage(*status.history, *end);
     }
     if (world_.now() > began + period + kArchivePatience)
       return verdict_.NotLive(kArchiveCatchesUp, "no leader vouches for the last write: " + status.error);

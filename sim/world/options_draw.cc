@@ -291,7 +291,7 @@ void DeriveAccess(OptionDraws& draw, RunOptions& o) {
   o.knobs.at("access.password_rounds") = 1;  // production's cost a tenth of a second for each start
   o.admin_login = draw.Between("admin_login", 0, 2);
   o.token_ttl_ms = draw.Maybe("token_ttl_ms", 300'000, 2000, 6000);
-  o.peer_secret = o.peer_streams;
+  o.peer_secret = draw.Chance("logins.peer_secret", 500'000) ? o.peer_streams : 0;
 }
 
 // Nothing that a node repeats by itself comes soon enough to hide a fault.

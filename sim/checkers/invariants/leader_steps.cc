@@ -30,6 +30,15 @@ void JudgeHandOver(const NodeView& leader, NodeId successor, LogIndex match_end,
                                        std::to_string(leader.log->end().value()) + " entries");
 }
 
+void JudgeHeldBack(const RaftCore& leader, NodeId peer, LogIndex end, Verdict& verdict) {
+  const MembershipHistory& known = leader.membership();
+  const auto has_vote = [peer](const Membership& membership) { return membership.IsVoter(peer); };
+  if (end < EndOf(known.current_id()) || known.current().Contains(peer) ||
+      !known.AnyInEffectFrom(leader.commit_end(), has_vote))
+    return;
+  verdict.Broken(kRemovalIsHeldBack, Name(leader.options().id) + " sends entries to " + Name(peer));
+}
+
 void JudgeSuccessor(const RaftCore& leader, NodeId successor, Instant now, Verdict& verdict) {
   const Progress& progress = *std::get<Leader>(leader.role()).tracker.Find(successor);
   const bool is_silent = now - progress.last_heard() > leader.options().election_timeout_min;

@@ -25,6 +25,10 @@ inline constexpr Property kSuccessorIsAble = {
     "Unless the operator names it, a successor has answered lately, needs no snapshot, and has said that it can lead.",
     "docs/decisions/0012"};
 
+inline constexpr Property kRemovalIsHeldBack = {
+    "a voter learns of its removal last",
+    "A leader sends a voter the entry that removes it only once that is committed.", "docs/decisions/0014"};
+
 // `leader` has appended a membership, where `before` was in effect.
 void JudgeChange(const NodeView& leader, const Membership& before, Verdict& verdict);
 
@@ -33,6 +37,9 @@ void JudgeEntriesSent(const NodeView& leader, NodeId peer, Verdict& verdict);
 
 // `leader` tells `successor` to campaign, which has acknowledged the entries before `match_end`.
 void JudgeHandOver(const NodeView& leader, NodeId successor, LogIndex match_end, Verdict& verdict);
+
+// `leader` sends entries up to `end` to `peer`, which may be no member.
+void JudgeHeldBack(const RaftCore& leader, NodeId peer, LogIndex end, Verdict& verdict);
 
 // `leader` has chosen `successor` for a leadership transfer at `now`.
 void JudgeSuccessor(const RaftCore& leader, NodeId successor, Instant now, Verdict& verdict);

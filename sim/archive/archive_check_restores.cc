@@ -1,0 +1,244 @@
+// What the checker restores from the archive.
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "archive/full_upload.h"
+#include "common/check.h"
+#include "io/files.h"
+#include "io/sim/disk/inline_workers.h"
+#include "io/sim/sim_clock.h"
+#include "replay/archive_source.h"
+#include "replay/replay.h"
+#include "sim/archive/archive_check.h"
+#include "sim/archive/archive_site.h"
+#include "sim/archive/intervals.h"
+#include "sim/checkers/histories.h"
+#include "sim/checkers/rows_check.h"
+#include "sim/cluster/restore.h"
+#include "sim/tools/past_check.h"
+#include "sm/mem_store.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kArchivePoint("archive.point");
+constexpr io::DrawKind kArchiveDamage("archive.damage");
+constexpr io::DrawKind kArchiveTools("archive.tools");
+constexpr io::DrawKind kArchiveListed("archive.listed");
+constexpr std::size_t kRestoresMax = 2;
+
+std::vector<std::string> LinesOf(const sm::MemStore& state) {
+  backup::Exporter exporter(archive::BackupOfState(state.NewSnapshot()));
+  std::vector<std::string> lines;
+  for (std::string line; exporter.Next(&line);) lines.push_back(line);
+  return lines;
+}
+
+io::Result<replay::Replayed> ReplayInto(sm::MemStore& rows, const archive::Bucket& bucket, const archive::Plan& plan) {
+  replay::ScratchState state(rows, [](const auto& is_done) { CHECK(is_done()); });
+  replay::ArchiveSource source(bucket, plan);
+  return replay::Replay(source, plan.target, state, *io::InlineWorkers().Start("archive-read"));
+}
+
+// The last entry of the interval that `target` includes, by the oracle's own times.
+LogIndex ExpectedIndex(const History& history, const archive::Interval& interval, const archive::Target& target) {
+  if (!target.time) return target.index.value_or(interval.to.index);
+  LogIndex index = interval.from().index;
+  while (index < interval.to.index && history.At(index.Next()).log_time <= target.time->value()) index = index.Next();
+  return index;
+}
+
+}  // namespace
+
+// A corrupt state must not become a backup, since good ones would expire for it.
+void ArchiveCheck::CheckFullBackup(const archive::FullBackup& full) {
+  probes_.Hit(Probe::k_archive_full);
+  if (!histories_.Find(full.history.cluster)->judges.EverRotten() || expects_damage_) return;
+  if (!bucket_.objects().contains(RequestsNameOf(full))) return;
+  sm::MemStore rows;
+  const auto replayed =
+      ReplayInto(rows, BucketOf(*store_, full.history), archive::PlanFrom({{full}, {}, full.at}, full, {}));
+  if (!replayed) verdict_.Broken(kArchiveRestores, NameOf(full) + ": " + replayed.error().detail);
+}
+
+// A restore has listed the bucket, and reads it only after a merge has replaced the last log object of its plan.
+void ArchiveCheck::RestoreAsListed(const archive::Catalog& present) {
+  if (listed_ && bucket_.objects().contains(NameOf(listed_->logs.back()))) return;
+  const auto intervals = IntervalsOf(present);
+  std::optional<archive::Interval> listed = std::exchange(listed_, std::nullopt);
+  if (intervals.empty() || abandoned_.contains(intervals.back()->history())) return;
+  const archive::Interval& newest = *intervals.back();
+  if (listed && listed->history() == newest.history() && listed->to.index <= newest.to.index) {
+    std::erase_if(listed->fulls, [&](const auto& full) {
+      return !bucket_.objects().contains(NameOf(full)) || full.at.index < newest.from().index;
+    });
+    if (!listed->fulls.empty()) Restore(*store_, *listed, {});
+    if (!listed->fulls.empty()) ListDuringMerge(*listed);
+  }
+  if (newest.logs.empty() || world_.draws().Between(kArchiveListed, 0, 0, 2) != 0) return;
+  listed_ = newest;
+  listed_names_ = names_.objects();
+}
+
+// The listing begins before that merge, and ends after it.
+void ArchiveCheck::ListDuringMerge(const archive::Interval& listed) {
+  io::SimBucket changing;
+  changing.Load(std::move(listed_names_));
+  const LogIndex from = listed.from().index;
+  const auto logs =
+      archive::ListLogs(*changing.Connect(), listed.history(), from, {}, {}, [&] { changing.Load(names_.objects()); });
+  const auto chain = archive::ChainAfter(from, logs.value());
+  if ((chain.empty() ? from : chain.back().last.index) >= listed.logs.back().last.index) return;
+  verdict_.Broken(kArchiveRestores, "a listing during a merge shows a gap in " + Describe(listed));
+}
+
+void ArchiveCheck::RestoreDespiteDamage(const archive::HistoryId& history, LogIndex index) {
+  const archive::Catalog catalog = archive::ReadCatalog(*store_).value();
+  const archive::Target target{.index = index, .history = history.tag};
+  std::string error = "no interval has it";
+  for (const archive::Interval* interval : archive::FindIntervals(catalog, target)) {
+    for (const archive::FullBackup& base : archive::BasesFor(*interval, target)) {
+      sm::MemStore rows;
+      const auto replayed = ReplayInto(rows, BucketOf(*store_, history), archive::PlanFrom(*interval, base, target));
+      if (replayed && replayed->index == index)
+        return JudgeBackup(LinesOf(rows), histories_.Find(history.cluster)->judges.history(), verdict_);
+      error = replayed ? "the replay ends elsewhere" : replayed.error().detail;
+    }
+  }
+  verdict_.Broken(kClaimIsRestorable, "entry " + std::to_string(index.value()) + ": " + error);
+}
+
+void ArchiveCheck::RestoreDrawnPoints() {
+  if (expects_damage_) return;
+  if (mirror_) mirror_->CompareWith(bucket_);
+  if (verdict_.failed()) return;
+  const std::unique_ptr<io::ObjectStore> directory = mirror_ ? mirror_->Open() : nullptr;
+  io::ObjectStore& objects = directory ? *directory : *store_;
+  const archive::Catalog catalog = archive::ReadCatalog(objects).value();
+  auto intervals = IntervalsOf(catalog);
+  std::erase_if(intervals, [this](const archive::Interval* one) { return abandoned_.contains(one->history()); });
+  if (intervals.empty()) return;
+  CheckChoice(catalog, *intervals.back(), {});
+  Restore(objects, *intervals.back(), {});
+  RestoreDamaged(*intervals.back());
+  if (!verdict_.failed()) RunTools(*intervals.back());
+  for (std::size_t i = 0; i < kRestoresMax && !verdict_.failed(); ++i) {
+    const archive::Interval& interval = *intervals[world_.draws().Between(kArchivePoint, 0, 0, intervals.size() - 1)];
+    const archive::Target target = DrawTarget(interval);
+    CheckChoice(catalog, interval, target);
+    Restore(objects, interval, target);
+  }
+}
+
+// `interval` holds `target`. Without a rollback all histories of a cluster agree, so any of them may be offered.
+void ArchiveCheck::CheckChoice(const archive::Catalog& catalog, const archive::Interval& interval,
+                               const archive::Target& target) {
+  const auto demand = [&](bool holds, const char* what) {
+    if (!holds) verdict_.Broken(kArchiveRestores, "for a point of " + Describe(interval) + ", " + what);
+  };
+  const auto holds = [&](const archive::Interval* one) {
+    const auto is_base = [&](const archive::FullBackup& full) {
+      return full.at.index <= target.index.value_or(full.at.index) &&
+             full.at.time <= target.time.value_or(full.at.time);
+    };
+    return std::ranges::any_of(one->fulls, is_base) && target.index <= one->to.index && target.time <= one->to.time;
+  };
+  const auto offered = archive::FindIntervals(catalog, target);
+  demand(!offered.empty() && std::ranges::all_of(offered, holds), "the catalog offers no interval, or a wrong one");
+  const auto& histories = catalog.histories;
+  const bool is_one_line =
+      !is_rolled_back_ && histories.front().id.cluster == histories.back().id.cluster &&
+      std::ranges::all_of(histories, [&, ordinal = histories.front().id.ordinal](const auto& one) mutable {
+        return one.id.ordinal == ordinal++;
+      });
+  if (is_one_line && (target.index || target.time)) demand(offered.size() == 1, "the catalog is needlessly ambiguous");
+  archive::Target named = target;
+  named.history = interval.history().tag;
+  const auto chosen = archive::FindIntervals(catalog, named);
+  demand(chosen.size() == 1 && chosen.front()->history() == interval.history(), "--history chooses another history");
+  const std::uint64_t used = histories_.Find(interval.history().cluster)->judges.history().model().state().last_seq;
+  demand(archive::SeqAfterRestore(catalog) > used, "a restore would use a seq again");
+}
+
+void ArchiveCheck::RunTools(const archive::Interval& interval) {
+  const io::SimClock clock(world_);
+  ToolMachine machine(options_, clock, world_.draws().Between(kArchiveTools, 0, 0, UINT32_MAX));
+  io::SimBucket::Objects objects = bucket_.objects();
+  // The commands must fall back to an older full backup.
+  if (interval.fulls.size() > 1 && machine.random().Below(3) == 0)
+    objects.at(NameOf(interval.fulls.back())).bytes.pop_back();
+  io::SimBucket copy;
+  copy.Load(std::move(objects));
+  machine.backends().open_store = [&copy](const std::string& /*url*/, io::ObjectAccess) { return copy.Connect(); };
+  const Judges& judges = histories_.Find(interval.history().cluster)->judges;
+  ctl::SourceOptions source{
+      .url = "sim://bucket", .history = ShortName(interval.history()), .ignore_state_hash = judges.EverRotten()};
+  for (std::size_t i = 0; i < keys_.size(); ++i) {
+    if (keys_[i].id() != interval.history().key_id) continue;
+    CHECK(io::ReplaceFile(machine.files(), source.key_files.emplace_back("/var/key"), KeyText(i)).has_value());
+  }
+  PastCheck(judges.history(), machine, verdict_, probes_).Run(source, interval.from().index, interval.to.index);
+}
+
+void ArchiveCheck::RestoreDamaged(const archive::Interval& interval) {
+  Prng random(world_.draws().Between(kArchiveDamage, 0, 0, UINT32_MAX));
+  const archive::Plan plan = archive::PlanFrom(interval, interval.fulls.back(), {});
+  std::vector<std::string> names = {NameOf(plan.base), RequestsNameOf(plan.base)};
+  if (!plan.logs.empty()) names.push_back(NameOf(plan.logs[random.Below(plan.logs.size())]));
+  const std::string& name = names[random.Below(names.size())];
+  io::SimBucket::Objects objects = bucket_.objects();
+  std::string& bytes = objects.at(name).bytes;
+  io::SimBucket damaged;
+  const auto store = damaged.Connect();
+  archive::Bucket bucket = BucketOf(*store, interval.history());
+  const std::uint64_t kind = random.Below(5);
+  if (kind == 0) bytes.resize(random.Below(bytes.size()));
+  if (kind == 1) objects.erase(name);
+  if (kind == 2) bucket.key = archive::Key::Parse(std::string(43, 'A') + "=").value();
+  if (kind > 2) bytes[random.Below(bytes.size())] ^= static_cast<char>(1U << random.Below(8));
+  damaged.Load(std::move(objects));
+  sm::MemStore rows;
+  const auto replayed = ReplayInto(rows, bucket, plan);
+  if (!replayed) return;
+  // Some bits of a zstd frame's header change nothing, and another log object may have the same entries.
+  const bool may_pass = kind > 2 || (kind < 2 && archive::ParseLogName(name));
+  if (!may_pass || replayed->index != interval.to.index) return verdict_.Broken(kDamageIsRefused, name);
+  JudgeBackup(LinesOf(rows), histories_.Find(interval.history().cluster)->judges.history(), verdict_);
+}
+
+archive::Target ArchiveCheck::DrawTarget(const archive::Interval& interval) {
+  const auto between = [this](std::uint64_t low, std::uint64_t high) {
+    return world_.draws().Between(kArchivePoint, 0, low, high);
+  };
+  const LogIndex index(between(interval.from().index.value(), interval.to.index.value()));
+  if (between(0, 2) == 0) return {.index = index};
+  // At an entry's millisecond or next to it, where an off-by-one shows.
+  const History& history = histories_.Find(interval.history().cluster)->judges.history();
+  const WallMillis time(history.At(index).log_time + between(0, 2) - 1);
+  return {.time = std::clamp(time, interval.from().time, interval.to.time)};
+}
+
+void ArchiveCheck::Restore(io::ObjectStore& objects, const archive::Interval& interval, const archive::Target& target) {
+  Judges& judges = histories_.Find(interval.history().cluster)->judges;
+  const auto bases = archive::BasesFor(interval, target);
+  const archive::FullBackup& base = bases[world_.draws().Between(kArchivePoint, 0, 0, bases.size() - 1)];
+  const auto broken = [&](const std::string& what) { verdict_.Broken(kArchiveRestores, NameOf(base) + ": " + what); };
+  sm::MemStore store;
+  const auto replayed = ReplayInto(store, BucketOf(objects, base.history), archive::PlanFrom(interval, base, target));
+  if (!replayed) return broken(replayed.error().detail);
+  // A leader with a rotten state records its wrong hash. The replay is right all the same, as the records show.
+  if (!replayed->mismatches.empty() && !judges.EverRotten()) return broken("hash of " + replayed->mismatches.front());
+  const LogIndex expected = ExpectedIndex(judges.history(), interval, target);
+  if (replayed->index != expected) {
+    return broken("ends at " + std::to_string(replayed->index.value()) + ", not " + std::to_string(expected.value()));
+  }
+  if (replayed->seq > interval.to.seq) return broken("has used a seq that the names do not show");
+  JudgeBackup(LinesOf(store), judges.history(), verdict_);
+  CheckRowsAgree(store, "after the replay of " + NameOf(base), verdict_);
+  if (replayed->time.value() != judges.history().At(expected).log_time) return broken("reports another time");
+  if (replayed->seq != DecodeRows(store).state.last_seq) return broken("reports another seq");
+  probes_.Hit(target.time ? Probe::k_archive_restored_to_time : Probe::k_archive_restored);
+}
+
+}  // namespace metasrv::sim

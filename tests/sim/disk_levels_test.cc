@@ -1,0 +1,31 @@
+#include "sim/checkers/invariants/disk_levels.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/sim/judge_support.h"
+
+namespace metasrv::sim {
+namespace {
+
+// A write is always pending, and each takes `write_ms`. The election timeout is one second.
+std::string AfterTenWrites(std::int64_t write_ms, DiskLevel level) {
+  DiskLevels levels;
+  Instant now;
+  for (int i = 0; i < 10; ++i) {
+    levels.OnIssued(now);
+    now = now + Duration::Millis(write_ms);
+    levels.OnDurable(now);
+  }
+  Verdict verdict;
+  levels.OnLevel(NodeId(1), level, now, Duration::Seconds(1), verdict);
+  return Broken(verdict);
+}
+
+TEST(ADisk, IsSlowOnlyIfASingleWriteTakesLong) {
+  EXPECT_EQ(AfterTenWrites(500, DiskLevel::kSlow), "");
+  EXPECT_EQ(AfterTenWrites(499, DiskLevel::kSlow), kSlowDisksAreSlow.name);
+  EXPECT_EQ(AfterTenWrites(5000, DiskLevel::kStalled), kSlowDisksAreSlow.name);
+}
+
+}  // namespace
+}  // namespace metasrv::sim
