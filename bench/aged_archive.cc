@@ -65,7 +65,9 @@ class Writer {
     FullUpload upload(bucket_, history_, state_.NewSnapshot(), now, ++tag_);
     while (!upload.Step(options_.full_step_bytes).value()) {
     }
-    while (ExpireSome(bucket_.store, history_, now, options_).value()) {
+    while (ExpireSome(bucket_.store, history_, now, options_, [](const auto& /*full*/) {
+             return io::Result<void>();
+           }).value()) {
     }
   }
 
