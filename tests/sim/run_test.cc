@@ -102,8 +102,12 @@ TEST(Run, DoesSomethingWorthJudging) {
 TEST(Run, DrillsAHealedClusterInEveryOrder) {
   Probes probes;
   std::uint64_t seed = 0;
-  for (const auto& overrides : std::vector<std::vector<const char*>>{
-           {"peer_streams=1", "archive=1"}, {"learners=1"}, {"healing=1"}, {"peer_streams=1"}}) {
+  for (const auto& overrides : std::vector<std::vector<const char*>>{{"peer_streams=1", "archive=1"},
+                                                                     {"learners=1"},
+                                                                     {"healing=1"},
+                                                                     {"peer_streams=1"},
+                                                                     {"peer_streams=0"},
+                                                                     {"nodes=5"}}) {
     RunOptions options;
     for (const char* assignment : overrides) ASSERT_TRUE(Override(options, assignment));
     options.seed = ++seed;
