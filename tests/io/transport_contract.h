@@ -142,6 +142,8 @@ TEST_P(TransportContract, CallsMayBeAnsweredLaterAndInAnotherOrder) {
 }
 
 TEST_P(TransportContract, ACallThatNobodyAnswersEndsAtItsTimeout) {
+  // The connection must stand: a call whose timeout ends during the handshake was never sent.
+  ASSERT_EQ(Await(StartCall(0, 1, "b")).text, "1:b");
   std::vector<io::Transport::Responder> ignored;
   on_call_ = [&](const std::string&, io::Transport::Responder respond) { ignored.push_back(std::move(respond)); };
   const auto answer = StartCall(0, 1, "a", Duration::Millis(50));
