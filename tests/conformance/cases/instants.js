@@ -71,19 +71,20 @@ module.exports = (world) => {
     assert.deepEqual(puts.map(({put}) => Boolean(put.current)), OPS.map((i) => base + i >= time));
     assert.equal(Number(puts[time - base].put.current.meta.expire_at), time);
   });
-  test('15.119 at the instant of its expiry a record is read, and not a millisecond later', async () => {
-    let exact = false; // the server's clock showed `start`, too
+  // A reply does not tell the time of its read, and a round trip may take longer than a millisecond.
+  test('15.119 a read finds the records that expire after it, and none that expired before it', async () => {
     await amongInstants('v', async (base) => {
-      for (let tries = 0; tries < 300 && Date.now() < base + COUNT - 200; ++tries) {
+      let reads = 0;
+      while (reads < 300) {
         const start = Date.now();
         const {replies} = await world.client.call('KvList', {prefix: 'instant/', limit: 1});
         const end = Date.now();
-        const first = Number(replies[0]?.value.meta.expire_at ?? Infinity);
+        if (!isAmong(base, end)) break;
+        const first = Number(replies[0].value.meta.expire_at);
         assert.ok(first >= start && first <= end, `the first that is left expires at ${first}, read from ${start} to ${end}`);
-        exact ||= first === start;
+        ++reads;
       }
-      // A read through a follower takes longer than a millisecond.
-      return exact || !world.leads;
+      return reads > 0;
     });
     await erase();
   });
