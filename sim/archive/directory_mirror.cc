@@ -10,6 +10,7 @@ namespace metasrv::sim {
 namespace {
 
 constexpr std::uint64_t kPutCallsMax = 30;
+constexpr int kAbandonedListings = 4;
 constexpr const char* kMirrorDir = "/mnt/archive";
 
 bool HasHiddenFile(io::FileSystem& files, const std::string& path) {
@@ -57,8 +58,20 @@ void DirectoryMirror::CompareWith(const io::SimBucket& bucket) {
   if (!std::ranges::equal(names, std::views::keys(bucket.objects()))) {
     return verdict_.Broken(kDirectoryIsABucket, "it lists other names than the bucket");
   }
+  ListFromAnywhere(*store, names);
   for (const auto& [name, object] : bucket.objects()) {
     if (store->Get(name, 0, object.bytes.size() + 1) != object.bytes) verdict_.Broken(kDirectoryIsABucket, name);
+  }
+}
+
+// Each of these listings is abandoned after its first page.
+void DirectoryMirror::ListFromAnywhere(io::ObjectStore& store, std::span<const std::string> names) {
+  for (int listing = 0; listing < kAbandonedListings && !names.empty(); ++listing) {
+    const auto rest = names.subspan(machine_.random().Below(names.size()));
+    const auto page = store.List("", rest.front(), 1);
+    if (!page || !std::ranges::equal(*page, rest.subspan(1) | std::views::take(1), {}, &io::ObjectInfo::name)) {
+      verdict_.Broken(kDirectoryIsABucket, "it lists a wrong name after " + rest.front());
+    }
   }
 }
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -33,6 +34,7 @@ class DirectoryMirror {
   [[nodiscard]] std::unique_ptr<io::ObjectStore> Open();
 
  private:
+  void ListFromAnywhere(io::ObjectStore& store, std::span<const std::string> names);
   void Change(const std::function<io::Result<void>(io::ObjectStore&)>& change);
 
   const io::SimClock clock_;

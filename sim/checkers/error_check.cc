@@ -58,4 +58,15 @@ void CheckError(std::string_view method, const net::Status& error, const RunOpti
                                            std::to_string(static_cast<int>(error.code)) + ": " + error.text);
 }
 
+void CheckPatience(NodeId node, const node::Outcome& outcome, Duration waited, const RunOptions& options,
+                   Verdict& verdict) {
+  const auto patience = static_cast<std::int64_t>(std::min(options.leader_wait_ms, options.write_timeout_ms));
+  const bool found_none =
+      outcome.reply.error() == pb::FORWARD_TOO_MANY_HOPS || outcome.reply.detail().contains("no known leader");
+  if (!found_none || waited >= Duration::Millis(patience)) return;
+  verdict.Broken(kErrorsAreDocumented, "node " + std::to_string(node.value()) + " waits only " +
+                                           std::to_string(waited.millis()) +
+                                           " ms for a leader: " + outcome.reply.detail());
+}
+
 }  // namespace metasrv::sim

@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "net/status.h"
+#include "node/client_api.h"
 #include "sim/checkers/verdict.h"
 #include "sim/world/options.h"
 
@@ -16,5 +17,9 @@ inline constexpr Property kErrorsAreDocumented = {
 
 // A node has ended a valid call of the client port with `error`.
 void CheckError(std::string_view method, const net::Status& error, const RunOptions& options, Verdict& verdict);
+
+// A write at `node` has ended after `waited`, by the node's clock. It may find no leader only after `leader_wait`.
+void CheckPatience(NodeId node, const node::Outcome& outcome, Duration waited, const RunOptions& options,
+                   Verdict& verdict);
 
 }  // namespace metasrv::sim

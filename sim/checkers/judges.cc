@@ -11,6 +11,7 @@
 #include "sim/checkers/invariants/leader_steps.h"
 #include "sim/checkers/invariants/rehearsal.h"
 #include "sim/checkers/invariants/retirement.h"
+#include "sim/checkers/lag_check.h"
 #include "sim/world/trace_probes.h"
 #include "sm/read.h"
 
@@ -198,9 +199,11 @@ bool Judges::MayTrustRead(NodeId id) {
   return !node.rotten;
 }
 
-void Judges::OnReadPassed(LogId last) {
+void Judges::OnView(NodeId id, const node::ReadResult& view) {
+  if (!view.lag) return;
   probes_.Hit(Probe::k_read_passed_entries);
-  history_.AdvanceTo(last);
+  history_.AdvanceTo(view.lag->last);
+  if (!verdict_.failed()) CheckLag(id, view.applied_end, *view.lag, history_, verdict_);
 }
 
 void Judges::OnReadServed(NodeId id, std::uint64_t asked) {
@@ -252,7 +255,10 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
 
 void Judges::OnLeaderTrace(Watched& node, const TraceEvent& event) {
   const RaftCore& core = node.raft->core();
-  if (event.kind == TraceKind::kRoleChanged) node.refills = {};
+  if (event.kind == TraceKind::kRoleChanged) {
+    node.refills = {};
+    node.windows = {};
+  }
   if (!std::holds_alternative<Leader>(core.role())) return;
   node.refills.OnTrace(core, event, node.clock->Now(), verdict_);
   if (event.kind == TraceKind::kHandOver) {

@@ -14,6 +14,7 @@
 #include "node/client_api.h"
 #include "sim/checkers/disk_ledger.h"
 #include "sim/checkers/history.h"
+#include "sim/checkers/invariants/append_windows.h"
 #include "sim/checkers/invariants/commit_history.h"
 #include "sim/checkers/invariants/commit_rule.h"
 #include "sim/checkers/invariants/committed_immutable.h"
@@ -128,8 +129,8 @@ class Judges {
   // A read was served from `node`'s state. False: nothing follows from what it says.
   [[nodiscard]] bool MayTrustRead(NodeId node);
 
-  // A read has passed the entries up to `last`, which may be committed and applied nowhere yet.
-  void OnReadPassed(LogId last);
+  // A read gets `view`. An early one has passed entries that may be committed and applied nowhere yet.
+  void OnView(NodeId id, const node::ReadResult& view);
   // Names the present moment for OnReadServed.
   [[nodiscard]] std::uint64_t Moment() const { return read_rounds_.now(); }
   // A node that leads has served a read, which a round that began after the moment `asked` must have confirmed.
@@ -189,6 +190,7 @@ class Judges {
     std::optional<Condition> rehearsed;  // under its present membership
     DiskLevels disk_levels{};
     Refills refills{};
+    AppendWindows windows{};
     bool chooses_successor = false;  // in its latest leadership transfer
     std::int64_t open_calls = 0;     // of other nodes, in this life
     bool must_stop = false;          // its log has failed

@@ -84,7 +84,9 @@ void Judges::OnReplySent(Watched& sender, std::string_view bytes) {
 
 void Judges::OnAppendSent(Watched& leader, const pb::PeerMessage& message) {
   if (const auto& request = message.append_request(); request.entries_size() > 0) {
-    const LogIndex end(request.prev().index() + (request.has_prev() ? 1 : 0) + request.entries_size());
+    const LogIndex begin(request.has_prev() ? request.prev().index() + 1 : 0);
+    const LogIndex end(begin.value() + request.entries_size());
+    leader.windows.OnSent(leader.raft->core(), NodeId(message.to()), begin, end, verdict_);
     JudgeEntriesSent(ViewOf(leader), NodeId(message.to()), verdict_);
     JudgeHeldBack(leader.raft->core(), NodeId(message.to()), end, verdict_);
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "sim/checkers/error_check.h"
 #include "sim/checkers/histories.h"
 #include "sim/cluster/restore.h"
 
@@ -116,6 +117,7 @@ void Cluster::Write(NodeId id, pb::Command command, std::function<void(const nod
     const Instant begun = machine(id).clock().Now();
     Find(id)->Write(std::move(command), [this, id, incarnation, begun, done = std::move(done)](const auto& result) {
       if (!Running(id) || Incarnation(id) != incarnation) return;
+      CheckPatience(id, result, machine(id).clock().Now() - begun, options_, verdict_);
       const bool wrote_it = result.entry && !result.forwarded_to;
       if (wrote_it) JudgesOf(id).OnWritten(id, begun, machine(id).clock().Now(), result.entry->index);
       done(result);
@@ -128,6 +130,19 @@ void Cluster::Read(NodeId id, std::function<void(const node::ReadResult&)> done)
   machine(id).loop().Post([this, id, incarnation = Incarnation(id), done = std::move(done)]() mutable {
     Find(id)->Read([this, id, incarnation, done = std::move(done)](const auto& result) {
       if (Running(id) && Incarnation(id) == incarnation) world_.OffLoop([&] { done(result); });
+    });
+  });
+}
+
+void Cluster::ReadEarly(NodeId id, std::function<void(const node::ReadResult&)> done) {
+  CHECK(Running(id));
+  machine(id).loop().Post([this, id, incarnation = Incarnation(id), done = std::move(done)]() mutable {
+    Find(id)->ReadEarly([this, id, incarnation, done = std::move(done)](const auto& view) {
+      if (!Running(id) || Incarnation(id) != incarnation) return;
+      world_.OffLoop([&] {
+        JudgesOf(id).OnView(id, view);
+        done(view);
+      });
     });
   });
 }

@@ -142,6 +142,8 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] bool Ready(NodeId id) const { return At(id).process.is_ready; }
   // It has got a signal, or has failed.
   [[nodiscard]] bool Stopping(NodeId id) const { return At(id).process.is_stopping; }
+  // The errors with which its processes have exited.
+  [[nodiscard]] const std::vector<std::string>& ErrorsOf(NodeId id) const { return At(id).errors; }
   // Some process has completed a start with this directory.
   [[nodiscard]] bool EverJoined(NodeId id) const { return At(id).volume.has_served; }
   // Null when it does not run.
@@ -190,6 +192,7 @@ class Cluster : private io::NetworkObserver {
   // --- Requests, as if they came in over the node's client port. Answered only while that incarnation lives. ---
   void Write(NodeId id, pb::Command command, std::function<void(const node::Outcome&)> done);
   void Read(NodeId id, std::function<void(const node::ReadResult&)> done);
+  void ReadEarly(NodeId id, std::function<void(const node::ReadResult&)> done);
   void Export(NodeId id, std::function<void(node::ExportSource)> done);
 
  private:
@@ -244,6 +247,7 @@ class Cluster : private io::NetworkObserver {
     std::optional<OldDisk> old_disk;
     std::optional<Directory> set_aside;  // corrupt, and kept by the node
     Instant down_since;
+    std::vector<std::string> errors;
     Secrecy secrecy{};
     bool keep_down = false;
     bool is_neighbour = false;

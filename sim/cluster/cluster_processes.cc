@@ -178,6 +178,7 @@ void Cluster::OnStarted(Machine& machine) {
 void Cluster::OnFailure(Machine& machine, const node::Exit& exit) {
   world_.Note(Name(machine.id) + " exits: " + exit.text);
   machine.process.failure = exit;
+  machine.errors.push_back(exit.text);
   machine.process.is_stopping = true;
   if (Running(machine.id)) return CheckExitOf(machine);
   if (!machine.storage->is_corrupt()) verdict_.Broken(kRestartable, Name(machine.id) + ": " + exit.text);

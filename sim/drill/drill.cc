@@ -45,7 +45,7 @@ void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
   if (!std::ranges::all_of(survivors_, [this](NodeId id) { return cluster_.Ready(id); })) return;
   const NodeId leader = *cluster_.Leader();
   if (const auto probed = DrawFrom(survivors_); probed && !Get(*probed, "/v1/ready")) return;
-  switch (world_.draws().Between(kOrder, 0, 0, 18)) {
+  switch (world_.draws().Between(kOrder, 0, 0, 23)) {
     case 0: return Transfer(leader);
     case 1: return StopLeader(leader);
     case 2: return TakeSnapshot();
@@ -57,6 +57,8 @@ void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
     case 8: return SetFeature(leader);
     case 9: return ForceSingleVoter(leader);
     case 18: return options_.archive != 0 ? ForceLaggingVoter(leader) : Sicken(leader);
+    case 19:
+    case 20: return LoseQuorum(leader);
     case 10: return options_.archive != 0 ? TakeBackup(leader) : MakeMistakes(leader);
     case 11: return options_.archive != 0 ? RepairBucket(leader) : MakeMistakes(leader);
     case 12:

@@ -4,8 +4,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "net/client_session.h"
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/operator.h"
@@ -67,6 +69,7 @@ class Drill {
   void InspectPage(NodeId machine, const std::string& target, Verdict& verdict);
   void InspectLogFiles(NodeId machine, Verdict& verdict);
   void InspectTop(NodeId machine, Verdict& verdict);
+  std::pair<net::CallEnd, std::vector<std::string>> CallUntilEnd(NodeId machine, const ApiCall& call);
   // The messages of the answer; none if the call has failed.
   std::vector<std::string> Call(NodeId machine, const ApiCall& call);
   void InspectDiagnosis(NodeId machine, Verdict& verdict);
@@ -101,6 +104,7 @@ class Drill {
   [[nodiscard]] Served BeginWrite(NodeId machine, pb::Command command = {});
   // Whether the node has acknowledged it.
   bool Write(NodeId machine, pb::Command command = {});
+  bool DeleteAllRecords(NodeId machine);
   bool Pause(Duration span);
   bool AwaitFinding(NodeId machine, const char* code, NodeId subject, Duration timeout = kOrderTimeout);
   // Until every finding that is left has a cause in the run.
@@ -116,12 +120,19 @@ class Drill {
   void SwapAddresses();
   void Wipe();
 
+  // quorum.cc
+  void LoseQuorum(NodeId leader);
+  bool AwaitRefusedRead(NodeId machine);
+  bool StartWithoutQuorum(NodeId machine, const NodeSet& down);
+  void StopTogether(const NodeSet& voters);
+
   // members.cc
   void RemoveDead(NodeId leader);
   void RemoveAndJoin(NodeId leader);
   void ForceSingleVoter(NodeId leader);
   void ForceLaggingVoter(NodeId leader);
   void MakeMistakes(NodeId leader);
+  bool OverfillQueue(NodeId machine, const pb::ForwardRequest& request, std::uint64_t limit);
   bool AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const std::string& reason);
   bool Remove(NodeId leader, NodeId node);
   bool AwaitFarewell(NodeId leader, NodeId node);

@@ -15,6 +15,9 @@
 namespace metasrv::sim {
 namespace {
 
+constexpr io::DrawKind kIsEmptied("drill.is_emptied");
+constexpr std::uint32_t kEmptiedPpm = 150'000;
+
 // The figures of a finding, and the node whose clock is the median, vary from one poll to the next.
 std::string WithoutDigits(std::string text) {
   std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
@@ -28,6 +31,7 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   if (survivors_.empty()) return;
   const NodeId machine = *DrawFrom(survivors_);
   probes_.Hit(Probe::k_inspected);
+  if (IsWhole() && world_.draws().Chance(kIsEmptied, 0, kEmptiedPpm)) DeleteAllRecords(machine);
   if (IsWhole()) AwaitHealth(machine);
   for (const std::string& target : ReportedPages()) {
     if (cluster_.Ready(machine) && !verdict.failed()) InspectPage(machine, target, verdict);
@@ -100,15 +104,17 @@ void Drill::InspectTop(NodeId machine, Verdict& verdict) {
   }
 }
 
-// The port may have no room for another connection.
-std::vector<std::string> Drill::Call(NodeId machine, const ApiCall& call) {
+std::pair<net::CallEnd, std::vector<std::string>> Drill::CallUntilEnd(NodeId machine, const ApiCall& call) {
+  using Answer = std::pair<net::CallEnd, std::vector<std::string>>;
   ApiClients client(world_, cluster_.streams(), options_);
-  const auto answer = std::make_shared<std::optional<std::vector<std::string>>>();
-  client.Ask(machine, call,
-             [answer](const net::CallEnd& /*end*/, const std::vector<std::string>& messages) { *answer = messages; });
+  const auto answer = std::make_shared<std::optional<Answer>>();
+  client.Ask(machine, call, [answer](const auto& end, const auto& messages) { answer->emplace(end, messages); });
   await_([&] { return answer->has_value(); }, kOrderTimeout, Name(machine) + " does not answer " + call.method);
-  return answer->value_or(std::vector<std::string>());
+  return answer->value_or(Answer());
 }
+
+// The port may have no room for another connection.
+std::vector<std::string> Drill::Call(NodeId machine, const ApiCall& call) { return CallUntilEnd(machine, call).second; }
 
 // The status call must give the findings of the cluster page.
 void Drill::InspectDiagnosis(NodeId machine, Verdict& verdict) {

@@ -93,7 +93,7 @@ void Drill::ForceLaggingVoter(NodeId leader) {
   for (const NodeId id : others) cluster_.network().CutBothWays(id, survivor, false);
 }
 
-// Joins with the address or the id of a live voter, and the removal of the last voter.
+// Joins with the address or the id of a live voter, the removal of the last voter, and too many removals at once.
 void Drill::MakeMistakes(NodeId leader) {
   if (!IsWhole()) return;
   world_.Note("the operator gives " + Name(leader) + " orders that it must refuse");
@@ -111,10 +111,27 @@ void Drill::MakeMistakes(NodeId leader) {
       AwaitRefusal(leader, join_of(NodeId(77), cluster_.EndpointOf(voter)), "is already used by node " + id) &&
       AwaitRefusal(leader, join_of(voter, {"elsewhere", 1}), "node id " + id + " is already a voter at") &&
       AwaitRefusal(leader, join_of(NodeId(77), {"elsewhere", 0}), "is not usable");
-  if (!are_refused || !Get(leader, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(leader)) || voter != leader) return;
+  if (!are_refused || !Get(leader, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(leader))) return;
   pb::ForwardRequest leave;
-  leave.mutable_leave()->set_node_id(leader.value());
-  AwaitRefusal(leader, leave, "via itself");
+  leave.set_hops(1);
+  leave.mutable_leave()->set_node_id(voter == leader ? leader.value() : 77);
+  voter == leader ? AwaitRefusal(leader, leave, "via itself")
+                  : OverfillQueue(voter, leave, options_.ToNodeOptions(voter).pending_changes_max);
+}
+
+// All requests come in one turn, so a follower can have answered only those that it refuses.
+bool Drill::OverfillQueue(NodeId machine, const pb::ForwardRequest& request, std::uint64_t limit) {
+  const auto answered = std::make_shared<std::uint64_t>(0);
+  const auto refused = std::make_shared<std::optional<std::uint64_t>>();
+  cluster_.machine(machine).loop().Post([node = cluster_.Find(machine), request, limit, answered, refused] {
+    for (std::uint64_t count = 0; count <= limit; ++count) {
+      node->Forward(request, [answered](const pb::ForwardReply& /*reply*/) { ++*answered; });
+    }
+    *refused = *answered;
+  });
+  return await_([&] { return *answered > limit; }, kOrderTimeout, Name(machine) + " does not answer all requests") &&
+         await_([&] { return *refused == 1; }, Duration(),
+                Name(machine) + " refuses " + std::to_string(refused->value()) + " of " + std::to_string(limit + 1));
 }
 
 bool Drill::AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const std::string& reason) {

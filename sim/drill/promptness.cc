@@ -71,10 +71,8 @@ void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
   static_cast<void>(BeginWrite(leader, command));
   static_cast<void>(TimeUntil([&] { return cluster_.Find(machine)->raft().commit_end() > index; }));
   const auto is_served_early = std::make_shared<bool>();
-  cluster_.machine(machine).loop().Post([node = cluster_.Find(machine), is_served_early] {
-    node->ReadEarly(
-        [is_served_early](const auto& view) { *is_served_early = view.status == node::ReadStatus::kReady; });
-  });
+  cluster_.ReadEarly(
+      machine, [is_served_early](const auto& view) { *is_served_early = view.status == node::ReadStatus::kReady; });
   if (!await_([&] { return *is_served_early; }, kLongApply / 2,
               "a read at " + Name(machine) + " waits for a large entry"))
     return;

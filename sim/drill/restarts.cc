@@ -85,7 +85,7 @@ void Drill::SwapAddresses() {
   AwaitReady(survivors_, "nodes that have swapped their addresses do not return");
 }
 
-// The first node comes back with `single`.
+// The first node comes back with `single`, or with `bootstrap_if_empty` while it is cut off.
 void Drill::Wipe() {
   const NodeId node = cluster_.nodes().front();
   if (!IsWhole() || !operator_.Tolerates(Hazard::kLoss, {node})) return;
@@ -94,6 +94,13 @@ void Drill::Wipe() {
   cluster_.Kill(node);
   cluster_.WipeDisk(node);
   cluster_.Start(node);
+  if (options_.bootstrap_if_empty != 0) {
+    // Silent peers must not count as empty.
+    const NodeSet others = Without(survivors_, node);
+    for (const NodeId id : others) cluster_.network().CutBothWays(node, id);
+    if (!Pause(kOrderTimeout * 2)) return;
+    for (const NodeId id : others) cluster_.network().CutBothWays(node, id, false);
+  }
   AwaitReady({node}, Name(node) + " does not join its cluster");
 }
 

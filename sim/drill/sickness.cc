@@ -64,6 +64,12 @@ bool Drill::Write(NodeId machine, pb::Command command) {
          **is_ok;
 }
 
+bool Drill::DeleteAllRecords(NodeId machine) {
+  pb::Command deletion;
+  deletion.mutable_transaction()->add_if_then()->mutable_delete_by_prefix();
+  return Write(machine, deletion);
+}
+
 bool Drill::Pause(Duration span) {
   const Instant end = world_.now() + span;
   world_.At(end, [] {});
@@ -120,9 +126,7 @@ void Drill::Diverge(NodeId leader) {
     return;
   world_.Note("a record of " + Name(node) + " is corrupt, and then all records are deleted");
   probes_.Hit(Probe::k_drill_divergence);
-  pb::Command deletion;
-  deletion.mutable_transaction()->add_if_then()->mutable_delete_by_prefix();
-  if (!Write(leader, deletion)) return;
+  if (!DeleteAllRecords(leader)) return;
   for (std::uint64_t count = 0; count < options_.checkpoint_interval; ++count) {
     if (!Write(leader)) return;
   }
@@ -170,18 +174,25 @@ void Drill::FailOverOnSlowDisks(NodeId leader) {
   cluster_.Start(leader);
 }
 
+// The clocks of the leader and of as many other voters as are no majority.
 void Drill::SetClockAhead(NodeId leader) {
-  world_.Note("the clock of " + Name(leader) + " is eight hours ahead for one write");
+  NodeSet ahead = VotersBeside(leader, leader);
+  const std::size_t voters = ahead.size() + 1;
+  ahead.resize(voters / 2 - 1);
+  ahead = With(ahead, leader);
+  world_.Note("the clocks of " + std::to_string(ahead.size()) + " voters are eight hours ahead, also the leader's");
   probes_.Hit(Probe::k_drill_clock);
   const auto log_time = [&] { return cluster_.Find(leader)->status().log_time.value(); };
   std::uint64_t latest = log_time();
   for (const NodeId id : survivors_) latest = std::max(latest, cluster_.machine(id).clock().WallNow().value());
-  cluster_.machine(leader).clock().JumpWall(kLeapMillis);
+  for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(kLeapMillis);
+  if (ahead.size() > 1) Pause(kPollRound);
   Write(leader);
   const auto has_stayed = [&] { return log_time() < latest + kLeapMillis / 100; };
-  if (await_(has_stayed, Duration(), "log time has leapt with one clock"))
+  // If half of the clocks are ahead, the finding may name either half.
+  if (await_(has_stayed, Duration(), "log time has leapt without a majority") && 2 * ahead.size() < voters)
     AwaitFinding(leader, "clocks_differ", leader);
-  cluster_.machine(leader).clock().JumpWall(-kLeapMillis);
+  for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(-kLeapMillis);
 }
 
 void Drill::FailOverWithoutDns(NodeId leader) {

@@ -120,7 +120,7 @@ io::Result<void> StartAndStop(const stores::Backend& backend, sm::WriteBatch row
 io::Result<void> WriteUpstreamDirectory(io::FileSystem& files, const std::vector<std::string>& backup, Prng& random) {
   const UpstreamFiles upstream = UpstreamDirectoryOf(backup, {.records_per_file = random.Between(3, 100),
                                                               .rows_per_block = random.Between(1, 20),
-                                                              .removed_entries = random.Below(2)});
+                                                              .removed_entries = random.Below(3)});
   const io::DataPaths paths(io::JoinPath(kRaftDir, io::kMetaDirName));
   io::Result<void> result = WriteFiles(files, paths.log, upstream.log);
   if (result) result = WriteFiles(files, paths.snapshot, upstream.snapshots);

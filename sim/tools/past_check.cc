@@ -1,6 +1,7 @@
 #include "sim/tools/past_check.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <map>
 #include <ranges>
 #include <utility>
@@ -101,9 +102,13 @@ void PastCheck::Run(std::vector<std::string> backup) {
   const auto last = image.log.last();
   if (!applied || !last || last->index < applied->index || applied->index < history_.begin()) return;
   if (last->index >= history_.end() || history_.At(last->index).id != *last) return;
+  // A log that is the cluster's whole past also has the states before the saved one.
+  const bool is_whole_past = !image.log.purged && !history_.IsImported(LogIndex());
+  const LogIndex first = is_whole_past ? LogIndex() : applied->index;
   if (machine_.random().Below(2) == 0) {
     CHECK(ImportImage(machine_.backend(), image).has_value());
-    return Run({kRaftDir}, applied->index, last->index);
+    RefuseLockedDirectory();
+    return Run({kRaftDir}, first, last->index);
   }
   const auto records =
       std::ranges::find_if(backup, [](const std::string& line) { return line.contains(R"({"GenericKV":)"); });
@@ -111,7 +116,20 @@ void PastCheck::Run(std::vector<std::string> backup) {
   std::string text;
   for (const std::string& line : backup) text += line + "\n";
   CHECK(io::ReplaceFile(machine_.files(), "/var/backup", text).has_value());
-  Run({"/var/backup"}, applied->index, last->index);
+  Run({"/var/backup"}, first, last->index);
+}
+
+// The node still runs.
+void PastCheck::RefuseLockedDirectory() {
+  machine_.files().SetInterceptor([](io::FileCall call, const std::string& path) {
+    return io::CallFault{.error = call == io::FileCall::kLock && path.starts_with(kRaftDir) ? EWOULDBLOCK : 0};
+  });
+  const auto done =
+      ctl::Execute(ctl::GetAtCommand{{{kRaftDir}}, "k/0", "0", true}, machine_.backends(), machine_.terminal());
+  machine_.files().SetInterceptor({});
+  if (done || !done.error().contains(kRaftDir)) {
+    verdict_.Broken(kReplayIsHistory, "reading a locked directory: " + (done ? "succeeds" : done.error()));
+  }
 }
 
 void PastCheck::Restore(ctl::SourceOptions source, LogIndex index) {
@@ -163,12 +181,20 @@ void PastCheck::Undo(const ctl::SourceOptions& source, LogIndex from, LogIndex t
     reverted[key] = old;
   }
   const std::string range = std::to_string(from.value()) + (from == to ? "" : ".." + std::to_string(to.value()));
-  const auto done = ctl::Undo({.source = {source}, .entries = range, .apply = true, .any_cluster = true}, cluster,
-                              machine_.backends(), machine_.terminal());
-  const std::string outcome = "undo " + range + ": " + (done ? "succeeds" : done.error());
-  if (cluster.Values(effect.old) != (has_conflict ? before : reverted) ||
-      (has_conflict && !outcome.contains("changed since"))) {
-    verdict_.Broken(kUndoRevertsNetEffect, outcome);
+  const ctl::UndoCommand command{.source = {source},
+                                 .entries = range,
+                                 .apply = machine_.random().Below(4) != 0,
+                                 .in_steps = machine_.random().Below(2) == 0,
+                                 .any_cluster = true};
+  const auto done = ctl::Undo(command, cluster, machine_.backends(), machine_.terminal());
+  const std::vector<std::string> output = machine_.TakeOutput();
+  const std::string outcome = done ? output.back() : done.error();
+  const auto count =
+      std::ranges::count_if(reverted, [&](const auto& key) { return key.second != before.at(key.first); });
+  const std::string summary = (command.apply ? "Reverted " : "--apply to revert ") + std::to_string(count) + " key";
+  if (cluster.Values(effect.old) != (has_conflict || !command.apply ? before : reverted) ||
+      ((has_conflict || count > 0) && !outcome.contains(has_conflict ? range + " cannot be undone" : summary))) {
+    verdict_.Broken(kUndoRevertsNetEffect, "undo " + range + ": " + outcome);
   }
   if (has_conflict || reverted != before) probes_.Hit(has_conflict ? Probe::k_tool_saw_conflict : Probe::k_tool_undid);
 }

@@ -37,6 +37,7 @@ class PastCheck {
 
  private:
   void Restore(ctl::SourceOptions source, LogIndex index);
+  void RefuseLockedDirectory();
   void Undo(const ctl::SourceOptions& source, LogIndex from, LogIndex to);
 
   const History& history_;

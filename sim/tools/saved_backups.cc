@@ -3,7 +3,9 @@
 #include <array>
 #include <bit>
 #include <cstdint>
+#include <map>
 #include <nlohmann/json.hpp>
+#include <ranges>
 
 namespace metasrv::sim {
 namespace {
@@ -130,6 +132,18 @@ std::vector<std::string> Respelled(const std::vector<std::string>& lines, Prng& 
   respelled.reserve(parsed.size());
   for (const Json& line : parsed) respelled.push_back(" " + line.dump(-1, ' ', escapes));
   return respelled;
+}
+
+std::vector<std::string> WithOldExpiries(std::vector<std::string> lines, Prng& prng) {
+  std::map<std::uint64_t, std::string*> expiries;  // by seq
+  for (std::string& line : lines) {
+    if (line.contains(R"(",{"Expire":)")) expiries[Json::parse(line)[1]["Expire"]["key"]["seq"]] = &line;
+  }
+  const std::string member = R"("value":{"seq":)";
+  for (const auto& [seq, line] : expiries | std::views::take(prng.Below(expiries.size() + 1))) {
+    line->replace(line->find(member) + member.size(), std::to_string(seq).size(), "1");
+  }
+  return lines;
 }
 
 std::string SavedText(const std::vector<std::string>& lines, Prng& prng) {

@@ -24,4 +24,7 @@ struct BadInput {
 
 [[nodiscard]] BadInput DrawBadInput(const std::vector<std::string>& lines, Prng& prng);
 
+// The oldest expiry entries, perhaps none, have the seq 1 in their values, as earlier releases of upstream wrote them.
+[[nodiscard]] std::vector<std::string> WithOldExpiries(std::vector<std::string> lines, Prng& prng);
+
 }  // namespace metasrv::sim

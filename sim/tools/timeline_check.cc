@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "ctl/history/commands.h"
+#include "ctl/terminal/archive_texts.h"
 
 namespace metasrv::sim {
 namespace {
@@ -44,9 +45,16 @@ class TimelineCheck {
   TimelineCheck(const History& history, const ctl::SourceOptions& source, ToolMachine& machine, Verdict& verdict)
       : history_(history), source_{source, true}, machine_(machine), verdict_(verdict) {}
 
-  void GetAt(const std::string& key, LogIndex at) {
-    Expect("get " + key + " --at " + Text(at), ctl::GetAtCommand{source_, key, Text(at), true},
-           std::vector(1, JsonOfRecord(VisibleAt(key, at))));
+  void GetAt(const std::string& key, LogIndex at) { GetAt(key, at, Text(at)); }
+
+  // Asks for a key at the time of the entry before its last change.
+  void GetAtTime(LogIndex first, LogIndex last) {
+    for (LogIndex next = last; next > first; next = next.Prev()) {
+      const std::uint64_t time = history_.At(next.Prev()).log_time;
+      if (time <= history_.At(first).log_time) return;
+      if (time == history_.At(next).log_time || history_.At(next).changes.empty()) continue;
+      return GetAt(history_.At(next).changes.back().key, next.Prev(), ctl::TimeText(WallMillis(time)));
+    }
   }
 
   void Diff(const std::string& prefix, LogIndex from, LogIndex to) {
@@ -77,6 +85,11 @@ class TimelineCheck {
 
  private:
   static std::string Text(LogIndex index) { return std::to_string(index.value()); }
+
+  void GetAt(const std::string& key, LogIndex at, const std::string& point) {
+    Expect("get " + key + " --at " + point, ctl::GetAtCommand{source_, key, point, true},
+           std::vector(1, JsonOfRecord(VisibleAt(key, at))));
+  }
 
   [[nodiscard]] MaybeRecord VisibleAt(const std::string& key, LogIndex index) const {
     const MaybeRecord record = history_.RecordAt(key, index.Next());
@@ -115,6 +128,8 @@ void CheckTimeline(const History& history, const ctl::SourceOptions& source, Log
   const std::string key = changes.empty() ? "k/0" : changes[random.Below(changes.size())].key;
   const std::string prefix = random.Below(2) == 0 ? "" : key;
   TimelineCheck check(history, source, machine, verdict);
+  // ArchiveCheck covers the times of an archive, which refuses those of a wrong clock.
+  if (!source.url.contains("://")) check.GetAtTime(first, last);
   switch (random.Below(4)) {
     case 0: return check.GetAt(key, to);
     case 1: return check.Diff(prefix, from, to);

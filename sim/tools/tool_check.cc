@@ -70,14 +70,14 @@ class ToolSession {
 
   // --- Backup files
 
-  // None if it cannot be read.
+  // None if it cannot be read, or its progress does not reach the end.
   [[nodiscard]] std::optional<BackupLines> ReadBackupFile() const {
     const auto reader = ctl::BackupReader::Open(files_, db_, terminal_.in, terminal_.memory);
     if (!reader) return std::nullopt;
     for (BackupLines lines;;) {
       const auto line = (*reader)->Next();
       if (!line) return std::nullopt;
-      if (!*line) return lines;
+      if (!*line) return (*reader)->share_read() == 1.0 ? std::optional(lines) : std::nullopt;
       lines.emplace_back(**line);
     }
   }
@@ -317,7 +317,9 @@ class ToolSession {
 }  // namespace
 
 void CheckTools(const std::vector<std::string>& lines, ToolMachine& machine, Verdict& verdict, Probes& probes) {
-  if (machine.random().Below(4) == 0) return CheckTakeover(lines, machine, verdict, probes);
+  if (machine.random().Below(4) == 0) {
+    return CheckTakeover(WithOldExpiries(lines, machine.random()), machine, verdict, probes);
+  }
   ToolSession(lines, machine, verdict, probes).Run();
 }
 

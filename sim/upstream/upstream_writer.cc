@@ -117,6 +117,9 @@ class LogWriter {
       facts_.last = other;
     }
     if (facts_.last != before) {
+      // Two leaders in a row: the second removes more than the first.
+      facts_.last["index"] = id.at("index");
+      if (shape_.removed_entries > 1) Add(UpstreamRecord(kTruncate, PackedOptional(facts_.last)));
       Add(UpstreamRecord(kTruncate, PackedOptional(before)));
       facts_.last = before;
     }

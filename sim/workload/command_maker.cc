@@ -9,6 +9,8 @@ namespace {
 
 constexpr std::uint64_t kShortLifeMs = 600;
 constexpr std::uint64_t kWritesPerMass = 20;
+// This key is the prefix of all others.
+constexpr std::uint64_t kPrefixKeyNumber = 6;
 
 void Retoken(meta::TxnOp& operation, std::uint64_t from, std::uint64_t to) {
   if (TokenOf(operation) == from) SetToken(to, operation);
@@ -103,6 +105,7 @@ std::string CommandMaker::Key(Prng& prng) const {
                                                         "/é€𝄞/\x7f",
                                                         "/in\x1f the\x01 middle"};
   const std::uint64_t number = prng.Below(options_.keys);
+  if (number == kPrefixKeyNumber) return std::string(kKeys);
   const std::string key = std::string(kKeys) + std::to_string(number);
   return options_.odd_keys != 0 ? key + std::string(kOddEnds[number % kOddEnds.size()]) : key;
 }

@@ -47,7 +47,7 @@ void AddLimits(const server::RequestLimits& limits, std::vector<OddCall>& calls)
   add(limits.key_bytes_max, "the key 'é%41\n", [](meta::TxnRequest& txn, std::uint64_t count) {
     txn.add_if_then()->mutable_put()->set_key(std::string("é%41\n").append(count - 6, 'k'));
   });
-  add(limits.value_bytes_max, "value_bytes_max", [](meta::TxnRequest& txn, std::uint64_t count) {
+  add(limits.value_bytes_max, "the value of '' has", [](meta::TxnRequest& txn, std::uint64_t count) {
     txn.add_if_then()->mutable_put()->set_value(std::string(count, 'v'));
   });
   add(limits.value_bytes_max, "value_bytes_max", [](meta::TxnRequest& txn, std::uint64_t count) {

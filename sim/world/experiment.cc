@@ -36,6 +36,7 @@ constexpr Duration kBackupRetry = Duration::Millis(20);
 constexpr Duration kBackupTimeout = Duration::Seconds(3);
 constexpr int kBackupAttempts = 200;
 constexpr io::DrawKind kRestoreCrash("restore.crash");
+constexpr io::DrawKind kLateUpload("restore.late_upload");
 constexpr io::DrawKind kLostTerm("restore.lost_term");
 constexpr std::uint32_t kLostTermPpm = 600'000;
 constexpr io::DrawKind kBackupFrom("restore.from");
@@ -128,14 +129,33 @@ LostCluster Experiment::GoUntilLoss() {
   if (Over() || ends.empty() || ends.back()->to.seq == 0) return lost;
   const auto records = judges_.history().ListAt("", ends.back()->to.index.Next());
   lost.records.emplace(records.begin(), records.end());
+  io::SimBucket::Objects earlier = lost.bucket;
+  std::erase_if(earlier, [&](const auto& object) {
+    const auto log = archive::ParseLogName(object.first);
+    return log && log->history == ends.back()->history() && log->last.index == ends.back()->to.index;
+  });
+  cluster_.archive().bucket().Load(earlier);
+  const archive::Catalog earlier_catalog = archive::ReadCatalog(*cluster_.archive().bucket().Connect()).value();
+  const auto earlier_ends = archive::FindIntervals(earlier_catalog, {});
+  if (!earlier_ends.empty() && earlier_ends.back()->to.seq != 0) lost.earlier_bucket = std::move(earlier);
   return lost;
+}
+
+// The lost leader's last upload may arrive while a node prepares the restore.
+void Experiment::LoadArchiveOf(const LostCluster& lost) {
+  const auto load = [this](const io::SimBucket::Objects& objects) {
+    cluster_.archive().bucket().Load(objects);
+    cluster_.archive().check().OnRollback();
+  };
+  if (!lost.earlier_bucket || world_.draws().Between(kLateUpload, 0, 0, 3) == 0) return load(lost.bucket);
+  load(*lost.earlier_bucket);
+  world_.After(Millis(2 * options_.archive_upload_ms), [load, objects = lost.bucket] { load(objects); });
 }
 
 RunResult Experiment::GoAfterLoss(const LostCluster& lost) {
   oracle_.StartAfter(lost.operations);
   RunFor(lost.end - world_.now());
-  cluster_.archive().bucket().Load(lost.bucket);
-  cluster_.archive().check().OnRollback();
+  LoadArchiveOf(lost);
   if (lost.records) cluster_.ExpectRestore(*lost.records);
   for (const NodeId id : cluster_.ids()) {
     // With `single` and nothing to restore, a term rightly forbids the bootstrap.

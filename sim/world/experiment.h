@@ -36,6 +36,7 @@ struct LostCluster {
   std::optional<std::map<std::string, meta::SeqV>> records;  // at the end of the archive; none: it has no write
   Instant end;
   std::uint64_t operations = 0;
+  std::optional<io::SimBucket::Objects> earlier_bucket = {};  // before the last upload; it has a write too
 };
 
 // One cluster, phase by phase. At most one exists at a time, and one of its Go functions is called once.
@@ -92,6 +93,7 @@ class Experiment {
   void BeQuiet();
   // Each order must succeed, and leave a cluster that serves.
   void Obey();
+  void LoadArchiveOf(const LostCluster& lost);
   // With a healthy bucket the archive reaches the end of the history, and any point of it can be restored.
   void CheckArchive();
   // Until the leader rightly calls the last write restorable.

@@ -326,6 +326,15 @@ void Calm(OptionDraws& draw, RunOptions& o) {
   }
 }
 
+// Most orders need a whole cluster, which long faults seldom leave.
+void PerhapsMostlyDrill(OptionDraws& draw, RunOptions& o) {
+  if (!draw.Chance("mostly_drill", 80'000)) return;
+  o.fault_ms = 300;
+  o.healing = static_cast<std::uint64_t>(Healing::kAll);
+  o.drill_orders = 8;
+  o.inspection = 1;
+}
+
 void SwitchOffOtherCarrier(RunOptions& o) {
   const Carrier other = o.peer_streams != 0 ? Carrier::kPackets : Carrier::kStreams;
   for (const FaultKind* kind : AllFaults()) {
@@ -388,6 +397,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   MakeRepairsRare(draw, options);
   MeetInExtremes(draw, options);
   Calm(draw, options);
+  PerhapsMostlyDrill(draw, options);
   SwitchOffOtherCarrier(options);
   Prepare(draw, options);
   // Without an archive, the cluster cannot tell a rollback from a power cut.

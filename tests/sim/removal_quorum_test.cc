@@ -32,11 +32,25 @@ std::string Judge(std::int64_t two_ms, std::int64_t three_ms, bool is_elected_si
 TEST(RemovalQuorum, AcceptsTheRemovalOfASilentVoter) { EXPECT_EQ(Judge(4500, 1000), ""); }
 
 TEST(RemovalQuorum, WantsAMajorityOfThoseThatRemainNotOfThoseThatAreThere) {
-  EXPECT_EQ(Judge(1000, 4500), "removals leave a quorum");
+  EXPECT_EQ(Judge(1000, 4500), "changes leave a quorum");
 }
 
 TEST(RemovalQuorum, WantsANewLeaderToHearTheOthersFirst) {
-  EXPECT_EQ(Judge(4500, 4500, true), "removals leave a quorum");
+  EXPECT_EQ(Judge(4500, 4500, true), "changes leave a quorum");
+}
+
+TEST(RemovalQuorum, WantsALeaderToHearTheLearnerThatItPromotes) {
+  for (const auto& [heard_ms, broken] : {std::pair(4500, ""), {1000, "changes leave a quorum"}}) {
+    Verdict verdict;
+    RemovalQuorum judge(verdict);
+    judge.OnHeard(kOne, kTwo, At(heard_ms));
+    const Membership joint = {.configs = {{kOne}, {kOne, kTwo}}, .nodes = {kOne, kTwo}};
+    const Log log = LogOf({1});
+    NodeView leader = ViewOf(1, RoleName::kLeader, 1, 1, log);
+    leader.membership = &joint;
+    judge.OnChanged(leader, UniformMembership({kOne}, {kTwo}), At(5000), kSilenceMax);
+    EXPECT_EQ(Broken(verdict), broken);
+  }
 }
 
 }  // namespace

@@ -16,6 +16,7 @@ bool IsInEveryQuorum(NodeId node, const Membership& membership) {
 
 void RecordedDisks::OnRequest(const pb::PeerMessage& message, const Membership& membership) {
   const NodeId candidate(message.from());
+  if (message.incarnation() == 0) unnamed_.insert(candidate);
   if (!message.vote_request().indispensable() || IsInEveryQuorum(candidate, membership)) return;
   verdict_.Broken(kRecordedDisks, Name(candidate) + " asks any disk for its vote under " + ToString(membership));
 }
@@ -23,6 +24,9 @@ void RecordedDisks::OnRequest(const pb::PeerMessage& message, const Membership& 
 void RecordedDisks::OnVote(const pb::PeerMessage& message) {
   const pb::RaftVoteResponse& vote = message.vote_response();
   if (!vote.granted() || vote.pre_vote()) return;
+  if (vote.candidate() == 0 && !unnamed_.contains(NodeId(message.to()))) {
+    verdict_.Broken(kRecordedDisks, "a vote is valid for any directory of " + Name(NodeId(message.to())));
+  }
   grants_[{Term(vote.term()), NodeId(message.to())}].emplace(NodeId(message.from()),
                                                              Incarnation(message.incarnation()));
 }

@@ -34,6 +34,7 @@ class RecordedDisks {
   using Grant = std::pair<NodeId, Incarnation>;
   Verdict& verdict_;
   std::map<std::pair<Term, NodeId>, std::set<Grant>> grants_;  // by term and candidate
+  std::set<NodeId> unnamed_;  // candidates that have asked from a directory without an id
 };
 
 }  // namespace metasrv::sim

@@ -14,9 +14,11 @@ bool RemovalQuorum::HasHeard(const NodeView& leader, const Membership& membershi
 
 void RemovalQuorum::OnChanged(const NodeView& leader, const Membership& before, Instant now, Duration silence_max) {
   const Membership& next = *leader.membership;
-  const bool removes = !before.IsJoint() && next.IsJoint() && next.configs.back().size() < next.configs.front().size();
-  if (!removes) return;
-  if (HasHeard(leader, UniformMembership(next.configs.back()), now - silence_max)) return;
+  if (before.IsJoint() || !next.IsJoint()) return;
+  const bool removes = next.configs.back().size() < next.configs.front().size();
+  NodeSet needed = next.configs.back();
+  if (!removes) std::erase_if(needed, [&before](NodeId id) { return before.IsVoter(id); });
+  if (HasHeard(leader, UniformMembership(needed), now - silence_max)) return;
   verdict_.Broken(kRemovalsLeaveAQuorum, Name(leader.id) + " begins " + metasrv::ToString(next));
 }
 

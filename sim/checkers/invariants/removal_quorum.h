@@ -9,8 +9,9 @@
 namespace metasrv::sim {
 
 inline constexpr Property kRemovalsLeaveAQuorum = {
-    "removals leave a quorum",
-    "A leader begins to remove a voter only while it hears a majority of the voters that remain.",
+    "changes leave a quorum",
+    "A leader begins to remove a voter only while it hears a majority of the voters that remain, and to promote a "
+    "learner only while it hears that learner.",
     "administration.md §2.4"};
 
 // Remembers when leaders heard of their members. All moments are by the leader's own clock, which may have been frozen.

@@ -7,7 +7,6 @@
 #include "sim/checkers/expected_status.h"
 #include "sim/checkers/export_check.h"
 #include "sim/checkers/histories.h"
-#include "sim/checkers/lag_check.h"
 #include "sim/checkers/port_check.h"
 #include "sm/read.h"
 
@@ -89,11 +88,8 @@ void ClientPortObserver::ReadServed(const net::ServerCall& call, const node::Rea
   const auto operation = OperationOf(call);
   if (!operation) return;
   Branch& branch = context_.histories.Of(machine_);
+  branch.judges.OnView(machine_, view);
   // The answer from an early view must be that of the state after its lag.
-  if (view.lag) branch.judges.OnReadPassed(view.lag->last);
-  if (view.lag && !context_.verdict.failed()) {
-    CheckLag(machine_, view.applied_end, *view.lag, branch.judges.history(), context_.verdict);
-  }
   context_.ledger.reads[*operation] = {view.lag ? view.lag->last.index.Next() : view.applied_end, view.now,
                                        view.lag ? view.lag->last : sm::ReadLastApplied(*view.state),
                                        branch.judges.MayTrustRead(machine_), &branch};

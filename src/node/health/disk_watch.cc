@@ -62,8 +62,7 @@ void DiskWatch::Look() {
   looked_at_ = now;
   timer_runs_ = !outstanding_.empty() || level_ != DiskLevel::kOk;
   if (timer_runs_) timer_.Set(now + Pause(), [this] { Look(); });
-  const Duration limit = context_.options.disk_exit_after;
-  if (limit > Duration() && waited_ >= limit) {
+  if (waited_ >= context_.options.disk_exit_after) {
     context_.Emit({TraceKind::kDiskGivenUp, static_cast<std::uint64_t>(waited_.millis()), 0, {}});
     return driver_.Fail(
         {ExitReason::kDiskStalled, "the disk of the log has not completed a write for " + DescribeDuration(waited_) +

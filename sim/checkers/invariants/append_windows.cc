@@ -1,0 +1,20 @@
+#include "sim/checkers/invariants/append_windows.h"
+
+#include "sim/checkers/invariants/node_view.h"
+
+namespace metasrv::sim {
+
+void AppendWindows::OnSent(const RaftCore& leader, NodeId peer, LogIndex begin, LogIndex end, Verdict& verdict) {
+  const Progress* const progress = std::get<Leader>(leader.role()).tracker.Find(peer);
+  if (progress == nullptr) return;
+  std::deque<LogIndex>& ends = ends_[peer];
+  // A probe, or the repetition of earlier entries, begins a new window.
+  if (progress->mode() != Progress::Mode::kReplicate || (!ends.empty() && ends.back() != begin)) ends.clear();
+  ends.push_back(end);
+  std::erase_if(ends, [&](LogIndex sent) { return sent <= progress->match_end(); });
+  if (ends.size() <= leader.options().inflight_max) return;
+  verdict.Broken(kWindowsAreKept, Name(leader.options().id) + " has " + std::to_string(ends.size()) +
+                                      " appends in flight to " + Name(peer));
+}
+
+}  // namespace metasrv::sim

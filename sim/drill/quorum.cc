@@ -1,0 +1,78 @@
+// The voters of a healed cluster fail or stop, until too few are left.
+#include <algorithm>
+#include <memory>
+
+#include "sim/drill/drill.h"
+#include "sim/workload/api_clients.h"
+
+namespace metasrv::sim {
+namespace {
+
+// A node forgets a leader that it does not hear, and a read gives up.
+constexpr Duration kRefusalMax = Duration::Seconds(10);
+constexpr std::uint64_t kShortStartTimeoutMs = 20'000;
+
+}  // namespace
+
+void Drill::LoseQuorum(NodeId leader) {
+  const std::vector<NodeId> voters = VotersBeside(leader, NodeId());
+  if (!IsWhole() || voters.size() < 2) return;
+  if (options_.stop_wait_ms != 0 && voters.size() > 2) return StopTogether(voters);
+  const NodeId survivor = DrawFrom(voters).value();
+  const NodeSet lost = Without(voters, survivor);
+  world_.Note("all voters but " + Name(survivor) + " die");
+  probes_.Hit(Probe::k_drill_quorum);
+  for (const NodeId id : lost) cluster_.Kill(id);
+  const std::string finding = "Only 1 of " + std::to_string(voters.size()) + " voters answer: nothing can be written";
+  const auto has_finding = [&](const AdminReply& reply) { return reply.body.contains(finding); };
+  const auto is_unready = [](const AdminReply& reply) { return reply.status == 503; };
+  if (!Poll(survivor, "/v1/ready", is_unready, kRefusalMax) ||
+      !Poll(survivor, "/v1/cluster/overview", has_finding, kRefusalMax) || !AwaitRefusedRead(survivor)) {
+    return;
+  }
+  if (options_.start_timeout_ms < kShortStartTimeoutMs && !StartWithoutQuorum(survivor, lost)) return;
+  for (const NodeId id : lost) cluster_.Start(id);
+  if (AwaitReady(survivors_, "the voters do not return")) AwaitHealth(survivor);
+}
+
+// grpc-api.md §1.3. The port may have no room for another connection.
+bool Drill::AwaitRefusedRead(NodeId machine) {
+  const net::CallEnd end = CallUntilEnd(machine, {.method = "KvList", .messages = {""}}).first;
+  const bool is_refused = end.status.code == net::Code::kUnavailable && end.status.text == "not leader";
+  return await_([&] { return is_refused || !end.was_told; }, Duration(),
+                "a read without a quorum ends with: " + end.status.text);
+}
+
+// The error must name the voters that are down.
+bool Drill::StartWithoutQuorum(NodeId machine, const NodeSet& down) {
+  world_.Note(Name(machine) + " restarts without a quorum");
+  probes_.Hit(Probe::k_drill_lonely_start);
+  cluster_.Kill(machine);
+  cluster_.Start(machine);
+  const Duration timeout = Duration::Millis(static_cast<std::int64_t>(options_.start_timeout_ms));
+  const std::vector<std::string>& errors = cluster_.ErrorsOf(machine);
+  const auto has_exited = [&errors, before = errors.size()] { return errors.size() > before; };
+  // The operator may restart it once, with new addresses in `join`.
+  if (!await_(has_exited, timeout * 3, Name(machine) + " waits for ever")) return false;
+  const std::string text = errors.back();
+  const auto is_named = [&](NodeId id) { return text.contains(IdOf(id) + " at " + ToString(cluster_.EndpointOf(id))); };
+  return await_([&] { return std::ranges::all_of(down, is_named); }, Duration(),
+                Name(machine) + " exits with: " + text);
+}
+
+// With `stop_wait`, the voters that the quorum needs wait for the others to return (decision 0050).
+void Drill::StopTogether(const NodeSet& voters) {
+  const NodeSet stopped = Without(voters, DrawFrom(voters).value());
+  world_.Note("the operator restarts " + std::to_string(stopped.size()) + " voters at once");
+  probes_.Hit(Probe::k_drill_stop_together);
+  for (const NodeId id : stopped) cluster_.StopGracefully(id, [&cluster = cluster_, id] { cluster.Start(id); });
+  const auto runs = [this](NodeId id) { return cluster_.Running(id) && cluster_.StepOf(id) <= server::Step::kServe; };
+  const auto has_quorum = [&] { return 2 * std::ranges::count_if(voters, runs) > std::ssize(voters); };
+  // A node's clock may run a tenth too fast.
+  const Instant end = world_.now() + Duration::Millis(static_cast<std::int64_t>(options_.stop_wait_ms)) * 8 / 9;
+  static_cast<void>(TimeUntil([&] { return !has_quorum() || world_.now() >= end; }));
+  if (await_([&] { return world_.now() >= end; }, Duration(), "too many voters stop"))
+    AwaitReady(survivors_, "the stopped voters do not return");
+}
+
+}  // namespace metasrv::sim
