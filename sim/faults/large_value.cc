@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string>
 
 #include "sim/faults/framework/fault.h"
@@ -48,7 +49,7 @@ class LargeValue final : public Fault {
   bool has_struck_ = false;
 };
 
-// The run has production's buffers.
+// The run has production's buffers, and few full backups, each of which would compress the value again.
 void PrepareForLargeValue(OptionDraws& /*draw*/, RunOptions& o) {
   const RunOptions usual;
   o.api = 1;
@@ -57,6 +58,8 @@ void PrepareForLargeValue(OptionDraws& /*draw*/, RunOptions& o) {
   o.api_buffer_bytes = o.peer_buffer_bytes = usual.api_buffer_bytes;
   o.api_window_bytes = o.peer_window_bytes = o.api_memory_bytes = 0;
   o.snapshot_chunk_bytes = 1 << 20;
+  o.archive_full_ms = std::max(o.archive_full_ms, o.fault_ms);
+  o.archive_retention_ms = std::max(o.archive_retention_ms, o.archive_full_ms);
 }
 
 }  // namespace
@@ -65,7 +68,7 @@ extern const FaultKind k_large_value = {
     .name = "large_value",
     .group = FaultGroup::kOperators,
     .line = "a client writes a value of more than a megabyte, which is backed up and deleted again",
-    .options = {EveryMs("large_value_every_ms", 25'000, 100, 500)},
+    .options = {EveryMs("large_value_every_ms", 15'000, 100, 500)},
     .prepare = PrepareForLargeValue,
     .make = Make<LargeValue>,
 };

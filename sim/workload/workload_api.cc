@@ -8,6 +8,7 @@
 #include "sim/workload/api_requests.h"
 #include "sim/workload/workload.h"
 #include "sim/world/story.h"
+#include "sm/reply_room.h"
 
 namespace metasrv::sim {
 
@@ -59,6 +60,7 @@ bool Workload::WriteOverApi(NodeId node, const pb::Command& command, Oracle::Tok
 void Workload::EndApiWrite(Branch& branch, Oracle::Token token, const pb::Command& command, const ApiWriteEnd& end) {
   Oracle& oracle = histories_.End(token, branch);
   const bool trusted = !branch.judges.EverRotten();
+  if (sm::IsLeftOut(end.result.reply.applied())) verdict_.Broken(kErrorsAreDocumented, "a reply lacks its responses");
   oracle.OnWriteDone(token, end.result, trusted && !end.json);
   if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(end.result));
   if (trusted && end.json) {

@@ -169,7 +169,7 @@ RunResult Experiment::GoAfterLoss(const LostCluster& lost) {
   const Duration restore_span = Millis(6 * options_.archive_upload_ms);
   RunFor(
       Duration::Micros(static_cast<std::int64_t>(world_.draws().Between(kRestoreCrash, 0, 0, restore_span.micros()))));
-  if (lost.records) cluster_.Crash(cluster_.ids().front());
+  if (lost.records && world_.draws().Between(kRestoreCrash, 0, 0, 2) != 0) cluster_.Crash(cluster_.ids().front());
   return Go();
 }
 

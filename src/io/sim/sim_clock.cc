@@ -27,8 +27,9 @@ SimClock::SimClock(const World& world, const ClockFaults& faults, Duration origi
       wall_offset_millis_(faults.wall_skew_millis) {}
 
 Instant SimClock::Now() const {
-  const __int128 elapsed = (world_.now() - base_world_).micros();
-  return base_local_ + Duration::Micros(static_cast<std::int64_t>(elapsed * (kMillion + drift_ppm_) / kMillion));
+  const std::int64_t elapsed = (world_.now() - base_world_).micros();
+  const std::int64_t speed = kMillion + drift_ppm_;
+  return base_local_ + Duration::Micros(elapsed / kMillion * speed + elapsed % kMillion * speed / kMillion);
 }
 
 WallMillis SimClock::WallNow() const {

@@ -1,22 +1,23 @@
 #include "server/top/tracker.h"
 
-#include <algorithm>
+#include <ranges>
+#include <utility>
 
 namespace metasrv::server::top {
 
 void Tracker::Tick(Instant now) {
   sampler_.StartSecond();
-  if (windows_used_ > 0) {
+  if (std::exchange(has_ticked_, true)) {
     if (now - window().begin < kWindowSpan) return;
+    if (windows_.size() < kWindows) windows_.emplace_back();
     current_ = (current_ + 1) % kWindows;
   }
-  windows_used_ = std::min(windows_used_ + 1, kWindows);
   window().Reset(now);
 }
 
 Summary Tracker::Summarize(Instant now, WallMillis wall_now) const {
   std::vector<const Window*> used;
-  for (const Window& one : std::span(windows_).first(windows_used_)) used.push_back(&one);
+  for (const Window& one : windows_ | std::views::take(has_ticked_ ? kWindows : 0)) used.push_back(&one);
   return top::Summarize(used, now, wall_now);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <span>
 #include <string>
 #include <string_view>
@@ -73,10 +74,10 @@ class Tracker {
   std::vector<std::uint16_t> free_slots_;
   std::uint32_t generation_ = 0;
   Sampler sampler_;
-  std::string client_;                                           // a buffer for AddSample
-  std::vector<Window> windows_ = std::vector<Window>(kWindows);  // a ring, of up to 5 MiB
+  std::string client_;                                  // a buffer for AddSample
+  std::deque<Window> windows_ = std::deque<Window>(1);  // a ring that grows to kWindows, and up to 5 MiB
   std::size_t current_ = 0;
-  std::size_t windows_used_ = 0;
+  bool has_ticked_ = false;
 };
 
 }  // namespace metasrv::server::top
