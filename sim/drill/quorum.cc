@@ -22,6 +22,7 @@ void Drill::LoseQuorum(NodeId leader) {
   const NodeSet lost = Without(voters, survivor);
   world_.Note("all voters but " + Name(survivor) + " die");
   probes_.Hit(Probe::k_drill_quorum);
+  cluster_.HoldStartsUntil(Instant::Never());
   for (const NodeId id : lost) cluster_.Kill(id);
   const std::string finding = "Only 1 of " + std::to_string(voters.size()) + " voters answer: nothing can be written";
   const auto has_finding = [&](const AdminReply& reply) { return reply.body.contains(finding); };
@@ -31,7 +32,8 @@ void Drill::LoseQuorum(NodeId leader) {
     return;
   }
   if (options_.start_timeout_ms < kShortStartTimeoutMs && !StartWithoutQuorum(survivor, lost)) return;
-  for (const NodeId id : lost) cluster_.Start(id);
+  cluster_.HoldStartsUntil(Instant());
+  for (const NodeId id : survivors_) cluster_.Start(id);
   if (AwaitReady(survivors_, "the voters do not return")) AwaitHealth(survivor);
 }
 
@@ -48,12 +50,16 @@ bool Drill::StartWithoutQuorum(NodeId machine, const NodeSet& down) {
   world_.Note(Name(machine) + " restarts without a quorum");
   probes_.Hit(Probe::k_drill_lonely_start);
   cluster_.Kill(machine);
+  cluster_.HoldStartsUntil(Instant());
   cluster_.Start(machine);
+  cluster_.HoldStartsUntil(Instant::Never());
   const Duration timeout = Duration::Millis(static_cast<std::int64_t>(options_.start_timeout_ms));
   const std::vector<std::string>& errors = cluster_.ErrorsOf(machine);
   const auto has_exited = [&errors, before = errors.size()] { return errors.size() > before; };
-  // The operator may restart it once, with new addresses in `join`.
-  if (!await_(has_exited, timeout * 3, Name(machine) + " waits for ever")) return false;
+  const auto has_ended = [&] { return has_exited() || !cluster_.StepOf(machine); };
+  // The operator may kill it first, to put new addresses into `join`.
+  if (!await_(has_ended, timeout * 2, Name(machine) + " waits for ever")) return false;
+  if (!has_exited()) return true;
   const std::string text = errors.back();
   const auto is_named = [&](NodeId id) { return text.contains(IdOf(id) + " at " + ToString(cluster_.EndpointOf(id))); };
   return await_([&] { return std::ranges::all_of(down, is_named); }, Duration(),

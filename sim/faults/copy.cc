@@ -78,8 +78,12 @@ extern const FaultKind k_copy = {
         "off or are down; most copies outlive the faults",
     .options = {EveryMs("copy_every_ms", 120'000, 1000, 5000)},
     .more_probes = {"cold_copy"},
-    // An exchange or a fork takes seconds.
-    .prepare = [](OptionDraws& draw, RunOptions& o) { o.fault_ms += draw.Between("copy.fault_ms", 0, 6000); },
+    // An exchange or a fork takes seconds. The first start makes a copy durable.
+    .prepare =
+        [](OptionDraws& draw, RunOptions& o) {
+          o.fault_ms += draw.Between("copy.fault_ms", 0, 6000);
+          if (draw.Chance("copy.crashes", 300'000)) o.faults.Set("crash_in_start_ppm", 600'000);
+        },
     .make = Make<Copy>,
 };
 

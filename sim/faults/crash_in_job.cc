@@ -22,7 +22,7 @@ extern const FaultKind k_crash_in_job = {
     .name = "crash_in_job",
     .group = FaultGroup::kOnState,
     .line = "a node goes down between two file system calls of a log write, a purge, a flush or an install",
-    .options = {AtEach("crash_in_job_ppm", 250'000, 500, 10'000)},
+    .options = {AtEach("crash_in_job_ppm", 250'000, 500, 100'000)},
     .themes = {Theme::kDisks},
     .make = Make<CrashInJob>,
 };

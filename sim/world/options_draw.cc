@@ -71,7 +71,7 @@ void DeriveNetwork(OptionDraws& draw, RunOptions& o) {
 void DerivePeers(OptionDraws& draw, RunOptions& o) {
   o.peer_streams = draw.Maybe("peer_streams", 350'000, 1, 1);
   if (o.peer_streams == 0) return;
-  o.fault_ms = draw.Between("fault_ms", 3000, 7000);  // a second costs half as much again as with packets
+  o.fault_ms = draw.Between("fault_ms", 1000, 6000);  // a second costs half as much again as with packets
   o.peer_piece_bytes =
       draw.Pick("peer_piece_bytes", std::array<std::uint64_t, 6>{300, 1500, 65536, 65536, 65536, 65536});
   o.peer_secret = draw.Maybe("peer_secret", 200'000, 1, 1);
@@ -331,7 +331,7 @@ void PerhapsMostlyDrill(OptionDraws& draw, RunOptions& o) {
   if (!draw.Chance("mostly_drill", 80'000)) return;
   o.fault_ms = 300;
   o.healing = static_cast<std::uint64_t>(Healing::kAll);
-  o.drill_orders = 8;
+  o.drill_orders = 7;
   o.inspection = 1;
 }
 
@@ -376,7 +376,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   RunOptions options;
   options.seed = seed;
   DeriveCluster(draw, options);
-  options.fault_ms = draw.Between("fault_ms", 3000, 9000);
+  options.fault_ms = draw.Between("fault_ms", 1000, 8000);
   options.healing = draw.Between("healing", 0, static_cast<std::uint64_t>(Healing::kCount) - 1);
   options.drill_orders = draw.Between("drill_orders", 0, 3);
   options.inspection = draw.Maybe("inspection", 300'000, 1, 1);

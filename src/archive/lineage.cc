@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <vector>
 
 #include "common/check.h"
 
@@ -17,11 +18,28 @@ bool MayBeParent(const Origin::Parent& parent, const HistoryId& history) {
   return parent.cluster == history.cluster && (parent.history == 0 || parent.history == history.tag);
 }
 
+// The parent, then its ancestors. One between them may have ended before its first backup was complete.
+std::vector<Origin::Parent> AncestryFrom(const Catalog& catalog, const Origin::Parent& parent) {
+  std::vector<Origin::Parent> line = {parent};
+  // Names can make a circle.
+  while (line.size() <= catalog.origins.size()) {
+    const auto origin = catalog.origins.find(line.back().cluster);
+    if (origin == catalog.origins.end() || !origin->second.parent) break;
+    line.push_back(*origin->second.parent);
+  }
+  return line;
+}
+
 // Whether the cluster of `origin` began with every write of `earlier`.
-bool BeganAtEndOf(const Origin& origin, const Interval& earlier) {
-  const Origin::Parent& parent = origin.parent.value();
-  return (parent.cluster == ClusterId() || MayBeParent(parent, earlier.history())) &&
-         parent.index >= earlier.to.index && origin.seq >= earlier.to.seq;
+bool BeganAtEndOf(const Catalog& catalog, const Origin& origin, const Interval& earlier) {
+  const std::vector<Origin::Parent> line = AncestryFrom(catalog, origin.parent.value());
+  const auto has_all = [&](const Origin::Parent& source) {
+    // A backup file names no cluster, and may be of any. That must not be assumed of an ancestor's source.
+    const bool may_be_it =
+        source.cluster == ClusterId() ? &source == line.data() : MayBeParent(source, earlier.history());
+    return may_be_it && source.index >= earlier.to.index;
+  };
+  return origin.seq >= earlier.to.seq && std::ranges::any_of(line, has_all);
 }
 
 }  // namespace
@@ -74,20 +92,15 @@ bool Supersedes(const Catalog& catalog, const Interval& later, const Interval& e
   }
   const Origin origin = OriginOf(catalog, later.history().cluster);
   if (!origin.parent || origin.time <= earlier.to.time) return false;
-  return BeganAtEndOf(origin, earlier) || IsPastTrial(origin.time, later.to.time);
+  return BeganAtEndOf(catalog, origin, earlier) || IsPastTrial(origin.time, later.to.time);
 }
 
 const Interval* InPastOf(const Catalog& catalog, ClusterId cluster, std::span<const Interval* const> intervals,
                          const Target& target) {
-  Origin::Parent line{.cluster = cluster, .history = 0, .index = LogIndex(UINT64_MAX)};
-  // Names can make a circle.
-  for (std::size_t generation = 0; generation <= catalog.origins.size(); ++generation) {
+  for (const Origin::Parent& line : AncestryFrom(catalog, {cluster, 0, LogIndex(UINT64_MAX)})) {
     for (const Interval* interval : std::views::reverse(intervals)) {
       if (MayBeParent(line, interval->history()) && target.index <= line.index) return interval;
     }
-    const auto origin = catalog.origins.find(line.cluster);
-    if (origin == catalog.origins.end() || !origin->second.parent) break;
-    line = *origin->second.parent;
   }
   return nullptr;
 }

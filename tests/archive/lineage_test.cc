@@ -49,6 +49,14 @@ TEST_F(Lineage, ARestoreOfTheEndTakesThePlaceOfItsParent) {
   EXPECT_EQ(ParentOf(catalog, catalog.histories.back()), &catalog.histories.front());
 }
 
+TEST_F(Lineage, AClusterContinuesItsGrandparentIfItsParentCompletedNoBackup) {
+  const ClusterId parent(3);
+  Put(NameOf(Origin{parent, WallMillis(350), kBumpedSeq, At(30)}));
+  BeginSecond(Origin::Parent{.cluster = parent, .history = 0, .index = LogIndex(35)});
+  EXPECT_EQ(Meant(), "2");
+  EXPECT_FALSE(FindLeftBehind(List(), second_));
+}
+
 TEST_F(Lineage, ARestoreOfAnEarlierPointMayBeATrial) {
   BeginSecond(At(20));
   EXPECT_EQ(Meant(), "12");

@@ -10,10 +10,6 @@
 namespace metasrv::archive {
 namespace {
 
-WallMillis NowOf(const ArchiverContext& context, const node::NodeStatus& status) {
-  return std::max(context.env.clock.WallNow(), status.log_time);
-}
-
 // A leader cannot know whether its predecessor has read the backup back, and it may have become corrupt since.
 io::Result<void> CheckChecksums(const Bucket& bucket, const FullBackup& full) {
   for (const std::string& name : {RequestsNameOf(full), NameOf(full)}) {
@@ -43,7 +39,7 @@ void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& ne
   is_demanded_ = false;
   must_expire_ = newest.has_value();
   if (!newest) return;
-  const std::uint64_t now = NowOf(context_, context_.env.node.status()).value();
+  const std::uint64_t now = context_.env.node.status().next_log_time.value();
   const std::int64_t interval = context_.options.full_interval.millis();
   const std::uint64_t age = std::min(now - std::min(now, newest->time.value()), static_cast<std::uint64_t>(interval));
   due_at_ = context_.env.clock.Now() + Duration::Millis(interval - static_cast<std::int64_t>(age));
@@ -86,7 +82,7 @@ void FullBackups::Begin(const node::NodeStatus& status) {
   running_ = history_;
   is_demanded_ = false;
   due_at_ = context_.env.clock.Now();
-  const auto begin = [history = *history_, state = context_.env.node.LocalState(), time = NowOf(context_, status),
+  const auto begin = [history = *history_, state = context_.env.node.LocalState(), time = status.next_log_time,
                       tag = context_.random.Next()](const Bucket& bucket) {
     // Uploads of crashed leaders take space that no listing shows.
     return std::pair(bucket.store.AbortUploads(FullPrefixOf(history)),

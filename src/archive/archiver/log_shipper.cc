@@ -62,7 +62,7 @@ bool LogShipper::MayFollowEncrypted() const { return context_.env.bucket.key || 
 
 void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
   const node::NodeStatus status = context_.env.node.status();
-  const Origin origin{cluster, std::max(context_.env.clock.WallNow(), status.log_time), status.last_seq, std::nullopt};
+  const Origin origin{cluster, status.next_log_time, status.last_seq, std::nullopt};
   const auto store = [origin, state = context_.env.node.LocalState(),
                       may_follow = MayFollowEncrypted()](const Bucket& bucket) -> io::Result<void> {
     // A restored cluster has a new id.
