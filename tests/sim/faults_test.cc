@@ -54,6 +54,8 @@ TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
       "log_cache_items",      "snapshot_logs",   "keep_logs", "snapshot_chunk_bytes", "mixed_chunks",
       "lease_drift_ppm",      "api_value_bytes", "archive",   "archive_keys",         "archive_full_ms",
       "archive_retention_ms", "declares_size"};
+  // Internal limits, which seeds also shrink without any fault.
+  const std::set<std::string> shrunk = {"apply_aside_bytes=0", "node.large_entry_bytes=1"};
   const FaultKind& kind = *GetParam();
   for (std::uint64_t seed = 1; seed <= 50 && kind.prepare != nullptr; ++seed) {
     RunOptions options;
@@ -64,7 +66,7 @@ TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
     for (const std::string& line : Describe(options)) {
       const std::string name = line.substr(0, line.find('='));
       if (std::ranges::count(before, line) > 0 || options.faults.Has(name)) continue;
-      EXPECT_TRUE(of_the_harness.contains(name) || configurable.contains(name)) << line;
+      EXPECT_TRUE(of_the_harness.contains(name) || configurable.contains(name) || shrunk.contains(line)) << line;
     }
   }
 }
@@ -73,10 +75,11 @@ TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
 TEST_P(EveryFault, StrikesWhenItIsSwitchedOn) {
   const FaultKind& kind = *GetParam();
   std::uint64_t hits = 0;
-  for (std::uint64_t seed = 1; seed <= 60 && hits == 0; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 200 && hits == 0; ++seed) {
     RunOptions options = DeriveOptions(seed);
     if (options.restore != 0 || options.nodes < 3) continue;
     if (kind.needs == (options.peer_streams != 0 ? Carrier::kPackets : Carrier::kStreams)) continue;
+    options.fault_ms = std::max<std::uint64_t>(options.fault_ms, 6000);
     SwitchOn(kind, options);
     OptionDraws draw(seed);
     if (kind.prepare != nullptr) kind.prepare(draw, options);

@@ -24,6 +24,7 @@ class RecordedDisksTest : public testing::Test {
     message.set_incarnation(disk.value());
     message.mutable_vote_response()->set_term(term);
     message.mutable_vote_response()->set_granted(true);
+    message.mutable_vote_response()->set_candidate(kFirst.value());
     message.mutable_vote_response()->set_pre_vote(pre_vote);
     judge_.OnVote(message);
   }
@@ -52,6 +53,13 @@ TEST_F(RecordedDisksTest, OnlyOneOfAPairAsksAnyDiskForItsVote) {
   judge_.OnRequest(message, UniformMembership({NodeId(1), NodeId(2)}));
   EXPECT_EQ(Broken(verdict_), "");
   judge_.OnRequest(message, trio_);
+  EXPECT_EQ(Broken(verdict_), kRecordedDisks.name);
+}
+
+TEST_F(RecordedDisksTest, AVoteMustNameTheCandidatesDirectory) {
+  pb::PeerMessage message;
+  message.mutable_vote_response()->set_granted(true);
+  judge_.OnVote(message);
   EXPECT_EQ(Broken(verdict_), kRecordedDisks.name);
 }
 

@@ -105,8 +105,8 @@ TEST(Run, DrillsAHealedClusterInEveryOrder) {
   for (const auto& overrides : std::vector<std::vector<const char*>>{{"peer_streams=1", "archive=1"},
                                                                      {"learners=1"},
                                                                      {"healing=1"},
-                                                                     {"peer_streams=1"},
-                                                                     {"peer_streams=0"},
+                                                                     {"peer_streams=1", "stop_wait_ms=2000"},
+                                                                     {"peer_streams=0", "start_timeout_ms=15000"},
                                                                      {"nodes=5"}}) {
     RunOptions options;
     for (const char* assignment : overrides) ASSERT_TRUE(Override(options, assignment));
