@@ -109,7 +109,6 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"api.compared_keys_max", &server::api_knobs.compared_keys_max, Shrunk(1, 3)},
     {"api.group_keys", &server::api_knobs.group_keys, Shrunk(2, 4)},
     {"api.group_bytes_max", &server::api_knobs.group_bytes_max, Shrunk(0, 200)},
-    {"sm.lookup_step_keys", &sm::knobs.lookup_step_keys, Shrunk(1, 3)},
     {"api.json_list_bytes_max", &server::api_knobs.json_list_bytes_max, Shrunk(100, 1000)},
     {"api.export_chunk_bytes_max", &server::api_knobs.export_chunk_bytes_max, Shrunk(100, 4000)},
     {"api.large_answer_bytes", &server::api_knobs.large_answer_bytes, Shrunk(0, 200)},

@@ -17,8 +17,6 @@ struct Knobs {
   std::size_t preload_step_keys = 1024;
   // From this many rows on, a draft writes them off the loop, where each would take half a microsecond.
   std::size_t prepared_rows_min = 8192;
-  // A read of many keys looks up so many at a time. The limit of its bytes is checked in between.
-  std::size_t lookup_step_keys = 32;
 
   // The knobs below decide what entries do, so all nodes of all releases need the same values.
 

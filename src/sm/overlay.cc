@@ -46,7 +46,10 @@ void Overlay::Preload(std::span<const std::string_view> keys) {
       rows.push_back(RecordRow(key));
       absent.push_back(&place->second);
     }
-    store_.GetMany(rows, [&](std::size_t i, std::string_view value) { *absent[i] = Stored(rows[i], value); });
+    store_.GetMany(rows, [&](std::size_t i, std::string_view value) {
+      *absent[i] = Stored(rows[i], value);
+      return true;
+    });
   }
 }
 
@@ -255,6 +258,7 @@ void Overlay::TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, st
   const auto subtract = [&](std::size_t i, std::string_view stored) {
     state_hash -= RowHash(rows[i], stored);
     --count;
+    return true;
   };
   std::ranges::inplace_merge(rows, rows.begin() + std::ssize(removed_expiries_));
   rows.size() < knobs.preload_keys_min ? store_.Reader::GetMany(rows, subtract) : store_.GetMany(rows, subtract);

@@ -6,7 +6,6 @@
 #include "common/check.h"
 #include "common/parse.h"
 #include "sm/key_order.h"
-#include "sm/knobs.h"
 #include "sm/layout.h"
 #include "sm/record_head.h"
 #include "sm/row_codec.h"
@@ -61,15 +60,14 @@ std::optional<std::vector<pb::StoredItem>> GetItems(const Reader& state, std::sp
   const std::vector<std::size_t> order = AscendingOrder(std::vector<std::string_view>(keys.begin(), keys.end()));
   std::vector<pb::StoredItem> items(keys.size());
   std::size_t bytes = 0;
-  for (std::size_t first = 0; first < keys.size(); first += knobs.lookup_step_keys) {
-    std::vector<std::string> rows(std::min(knobs.lookup_step_keys, keys.size() - first));
-    for (std::size_t i = 0; i < rows.size(); ++i) rows[i] = RecordRow(keys[order[first + i]]);
-    state.GetMany(rows, [&](std::size_t i, std::string_view record) {
-      bytes += record.size();
-      if (bytes <= bytes_max && IsVisible(record, now)) items[order[first + i]].mutable_value()->assign(record);
-    });
-    if (bytes > bytes_max) return std::nullopt;
-  }
+  std::vector<std::string> rows(keys.size());
+  for (std::size_t i = 0; i < rows.size(); ++i) rows[i] = RecordRow(keys[order[i]]);
+  state.GetMany(rows, [&](std::size_t i, std::string_view record) {
+    bytes += record.size();
+    if (bytes <= bytes_max && IsVisible(record, now)) items[order[i]].mutable_value()->assign(record);
+    return bytes <= bytes_max;
+  });
+  if (bytes > bytes_max) return std::nullopt;
   for (std::size_t i = 0; i < keys.size(); ++i) items[i].set_key(keys[i]);
   return items;
 }

@@ -54,9 +54,9 @@ void MeteredReader::GetMany(std::span<const std::string> keys, const RowVisitor&
   if (mode_ == Mode::kNonBlocking || meter_.is_exhausted()) return Reader::GetMany(keys, visit);
   for (const std::string& key : keys) meter_.Charge(1, key.size());
   rows_.GetMany(keys, [&](std::size_t index, std::string_view value) {
-    if (meter_.is_exhausted()) return;
+    if (meter_.is_exhausted()) return false;
     meter_.Charge(0, value.size());
-    visit(index, value);
+    return visit(index, value);
   });
 }
 

@@ -35,7 +35,12 @@ inline void ExpectGetManyAgrees(const sm::Reader& reader, Prng& prng) {
     if (auto value = reader.Get(keys[i])) expected.emplace_back(i, *std::move(value));
   }
   std::vector<std::pair<std::size_t, std::string>> found;
-  reader.GetMany(keys, [&found](std::size_t index, std::string_view value) { found.emplace_back(index, value); });
+  const std::size_t wanted = 1 + prng.Below(2 * expected.size() + 1);
+  reader.GetMany(keys, [&](std::size_t index, std::string_view value) {
+    found.emplace_back(index, value);
+    return found.size() < wanted;
+  });
+  expected.resize(std::min(expected.size(), wanted));
   EXPECT_EQ(found, expected);
 }
 

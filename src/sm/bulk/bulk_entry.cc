@@ -80,7 +80,10 @@ void BulkEntry::Resolve(const OnFound& on_found) {
   rows.reserve(lookups_.size());
   for (const Lookup& lookup : lookups_) rows.push_back(lookup.row);
   if (!meter_.is_exhausted()) {
-    stored_->GetMany(rows, [&](std::size_t index, std::string_view value) { on_found(lookups_[index], value); });
+    stored_->GetMany(rows, [&](std::size_t index, std::string_view value) {
+      on_found(lookups_[index], value);
+      return true;
+    });
   }
   lookups_.clear();
 }

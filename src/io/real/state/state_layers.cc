@@ -179,7 +179,7 @@ void StateLayers::GetMany(std::span<const std::string> keys, RowTable::Version v
   for (std::size_t i = 0; i < keys.size(); ++i) {
     std::optional<RowTable::Value> above;
     for (auto table = lookups.begin(); !above && table != lookups.end(); ++table) above = table->Find(keys[i], version);
-    if (const RowTable::Value value = above ? *above : below.Find(keys[i])) visit(i, *value);
+    if (const RowTable::Value value = above ? *above : below.Find(keys[i]); value && !visit(i, *value)) return;
   }
 }
 
