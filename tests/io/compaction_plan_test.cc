@@ -139,6 +139,15 @@ TEST_F(CompactionPlan, SplitsAFileThatWouldMakeAStepRewriteTheWholeState) {
   EXPECT_EQ(step.cuts.size(), 19U);
 }
 
+TEST_F(CompactionPlan, RewritesFewRowsForEachTombstoneThatNoScanHasMet) {
+  SstFile& run = Add("run", 5, "c1", "c2", 0);
+  run.tombstones = 15'000;
+  run.entries = 400'000;
+  EXPECT_FALSE(PlanForSpace(input_));
+  run.tombstones = 100'000;
+  EXPECT_EQ(PlanForSpace(input_).value().files, (Names{"run", "c"}));
+}
+
 TEST_F(CompactionPlan, RemovesTombstonesThatAScanHasMet) {
   Add("run", 5, "c1", "c2", 1).tombstones = 2000;
   EXPECT_FALSE(PlanForSpace(input_));
