@@ -23,7 +23,7 @@ CatchUp::Verdict CatchUp::Observe(const Sight& sight, Instant now, const Limits&
   }
   if (was_short_ && sight.heard_recently) return Verdict::kCaughtUp;
   const bool stalls = now - progress_at_ >= limits.stall_max;
-  const bool falls_behind = long_rounds_ >= limits.long_rounds_max && !was_short_;
+  const bool falls_behind = long_rounds_ >= limits.long_rounds_max && !was_short_ && !sight.takes_snapshot;
   return stalls || falls_behind ? Verdict::kTooSlow : Verdict::kWaiting;
 }
 

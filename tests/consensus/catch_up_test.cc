@@ -57,6 +57,13 @@ TEST_F(CatchUpTest, AStateTransferCountsAsProgressWhileTheLearnerAnswers) {
   EXPECT_EQ(See(28'000, 0, 1000, false, true), Verdict::kTooSlow);
 }
 
+TEST_F(CatchUpTest, TheLastLongRoundDoesNotCancelARunningSnapshot) {
+  EXPECT_EQ(See(2000, 1000, 4000), Verdict::kWaiting);
+  EXPECT_EQ(See(6000, 4000, 12'000), Verdict::kWaiting);
+  EXPECT_EQ(See(13'000, 12'000, 30'000, true, true), Verdict::kWaiting);
+  EXPECT_EQ(See(15'000, 30'000, 50'000), Verdict::kTooSlow);
+}
+
 TEST_F(CatchUpTest, WhoIsSilentIsNotPromotedThoughItHasEverything) {
   EXPECT_EQ(See(100, 1000, 1000, false), Verdict::kWaiting);
   EXPECT_EQ(See(8200, 1000, 1000, false), Verdict::kTooSlow);
