@@ -1,5 +1,6 @@
 // How the workload asks over connections, as programs do.
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
@@ -8,7 +9,6 @@
 #include "sim/workload/api_requests.h"
 #include "sim/workload/workload.h"
 #include "sim/world/story.h"
-#include "sm/reply_room.h"
 
 namespace metasrv::sim {
 
@@ -16,6 +16,12 @@ namespace {
 
 constexpr io::DrawKind kImpatience("client.impatience");
 constexpr io::DrawKind kAsTool("client.as_tool");
+
+bool HasEmptyResponse(const pb::AppliedState& reply) {
+  const auto is_empty = [](const meta::TxnOpResponse& response) { return response.ByteSizeLong() == 0; };
+  return std::ranges::any_of(reply.transaction().responses(), is_empty) ||
+         std::ranges::any_of(reply.kv_transaction().responses(), is_empty);
+}
 
 }  // namespace
 
@@ -60,7 +66,8 @@ bool Workload::WriteOverApi(NodeId node, const pb::Command& command, Oracle::Tok
 void Workload::EndApiWrite(Branch& branch, Oracle::Token token, const pb::Command& command, const ApiWriteEnd& end) {
   Oracle& oracle = histories_.End(token, branch);
   const bool trusted = !branch.judges.EverRotten();
-  if (sm::IsLeftOut(end.result.reply.applied())) verdict_.Broken(kErrorsAreDocumented, "a reply lacks its responses");
+  if (HasEmptyResponse(end.result.reply.applied()))
+    verdict_.Broken(kErrorsAreDocumented, "a reply lacks its responses");
   oracle.OnWriteDone(token, end.result, trusted && !end.json);
   if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(end.result));
   if (trusted && end.json) {
