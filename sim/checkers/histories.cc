@@ -104,7 +104,7 @@ void Histories::Follow(NodeId machine, Branch& branch, bool is_moved) {
 }
 
 Oracle::Token Histories::Begin(bool write) {
-  for (Branch& branch : branches_) branch.oracle.Begin(write, branch.judges.committed_end());
+  for (Branch& branch : branches_) branch.oracle.Begin(write, branch.judges.visible_end());
   return main().oracle.begun();
 }
 

@@ -158,6 +158,7 @@ void Judges::OnState(NodeId id, LogId last, std::uint64_t row_sum, bool installe
   Watched& node = At(id);
   Hear(node);
   node.applied_end = last.index.Next();
+  applied_end_ = std::max(applied_end_, node.applied_end);
   if (installed) node.disk.InstallState(last);
   if (installed) node.rotten = false;
   node.membership_written |= installed;

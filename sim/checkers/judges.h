@@ -150,6 +150,8 @@ class Judges {
   [[nodiscard]] History& history() { return history_; }
   // The number of entries that some leader has committed.
   [[nodiscard]] LogIndex committed_end() const { return committed_.end(); }
+  // The committed entries that some node has applied.
+  [[nodiscard]] LogIndex visible_end() const { return std::min(committed_.end(), applied_end_); }
   [[nodiscard]] const DiskLedger* DiskOf(NodeId node) const;
   // The disk that the node `id` was recorded with, in a machine or out of it; where none is recorded, the one that
   // counts.
@@ -237,6 +239,7 @@ class Judges {
   std::map<NodeId, Watched> nodes_;
   std::vector<NodeId> heard_;
   CommitHistory committed_;
+  LogIndex applied_end_;  // the highest of any node
   ElectionSafety election_safety_;
   LogMatching log_matching_;
   const Judges* parent_ = nullptr;  // of a fork

@@ -37,11 +37,11 @@ void Oracle::StartBeside(const Oracle& other) {
   }
 }
 
-Oracle::Token Oracle::Begin(bool write, LogIndex committed_end) {
+Oracle::Token Oracle::Begin(bool write, LogIndex visible_end) {
   Operation operation;
   operation.write = write;
   operation.floor = finished_end_;
-  operation.committed_end = committed_end;
+  operation.visible_end = visible_end;
   operations_.push_back(operation);
   return operations_.size();
 }
@@ -141,12 +141,13 @@ void Oracle::OnReadDone(Token token, const ReadSeen& seen) {
   if (!Finish(token, State::kRead)) return;
   const Operation& operation = At(token);
   const std::string what = OpName(token) + " is served after " + std::to_string(seen.applied_end.value()) + " entries";
-  if (seen.applied_end < operation.floor) {
+  // A read that has passed entries counts as served after them, also if no node has applied them.
+  if (seen.applied_end < operation.floor && operation.floor <= operation.visible_end) {
     verdict_.Broken(kRealTimeOrder,
                     what + "; " + std::to_string(operation.floor.value()) + " were seen to be finished when it began");
-  } else if (seen.applied_end < operation.committed_end) {
+  } else if (seen.applied_end < operation.visible_end) {
     verdict_.Broken(kReadFresh,
-                    what + "; " + std::to_string(operation.committed_end.value()) + " were committed when it began");
+                    what + "; " + std::to_string(operation.visible_end.value()) + " were applied when it began");
   } else if (seen.applied_end > history_.end()) {
     verdict_.Broken(kReadValue, what + ", which nobody has applied");
   } else if (seen.last_applied ? seen.last_applied->index.Next() != seen.applied_end

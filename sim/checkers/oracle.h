@@ -34,10 +34,9 @@ inline constexpr Property kRealTimeOrder = {"strict serializability",
                                             "log; a read sees everything finished before it "
                                             "began.",
                                             "Herlihy and Wing 1990; docs/SIMULATION.md"};
-inline constexpr Property kReadFresh = {
-    "reads are confirmed",
-    "A read covers every entry that any leader had committed when the read was asked for (what ReadIndex promises).",
-    "Ongaro's thesis, §6.4"};
+inline constexpr Property kReadFresh = {"reads are confirmed",
+                                        "A read covers every entry that any node had applied when the read began.",
+                                        "Ongaro's thesis, §6.4"};
 inline constexpr Property kReadValue = {
     "reads show the history", "A read returns exactly the records that the log gives at the index it was served at.",
     "kv-semantics.md §10"};
@@ -80,8 +79,8 @@ class Oracle {
   [[nodiscard]] LogIndex finished_end() const { return finished_end_; }
   [[nodiscard]] std::uint64_t begun() const { return operations_.size(); }
 
-  // A client asks for something. `committed_end`: entries that some leader has committed by now.
-  Token Begin(bool write, LogIndex committed_end);
+  // A client asks for something. `visible_end`: entries that some node has applied by now.
+  Token Begin(bool write, LogIndex visible_end);
   // A client names a write by the first attempt, which is `first` itself, or tries it again under that name. Each
   // attempt is an operation of its own.
   void Name(Token attempt, Token first);
@@ -126,8 +125,8 @@ class Oracle {
   struct Operation {
     bool write = false;
     State state = State::kPending;
-    LogIndex floor;          // entries that finished operations stood for when this one began
-    LogIndex committed_end;  // at the same moment
+    LogIndex floor;        // entries that finished operations stood for when this one began
+    LogIndex visible_end;  // at the same moment
     std::optional<LogIndex> entry;
     Token first = 0;                 // of a named write: its first attempt
     std::optional<LogIndex> effect;  // of the first attempt: where any of them took effect

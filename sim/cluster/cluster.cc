@@ -125,19 +125,10 @@ void Cluster::Write(NodeId id, pb::Command command, std::function<void(const nod
   });
 }
 
-void Cluster::Read(NodeId id, std::function<void(const node::ReadResult&)> done) {
+void Cluster::Read(NodeId id, std::function<void(const node::ReadResult&)> done, ReadMethod method) {
   CHECK(Running(id));
-  machine(id).loop().Post([this, id, incarnation = Incarnation(id), done = std::move(done)]() mutable {
-    Find(id)->Read([this, id, incarnation, done = std::move(done)](const auto& result) {
-      if (Running(id) && Incarnation(id) == incarnation) world_.OffLoop([&] { done(result); });
-    });
-  });
-}
-
-void Cluster::ReadEarly(NodeId id, std::function<void(const node::ReadResult&)> done) {
-  CHECK(Running(id));
-  machine(id).loop().Post([this, id, incarnation = Incarnation(id), done = std::move(done)]() mutable {
-    Find(id)->ReadEarly([this, id, incarnation, done = std::move(done)](const auto& view) {
+  machine(id).loop().Post([this, id, method, incarnation = Incarnation(id), done = std::move(done)]() mutable {
+    std::invoke(method, *Find(id), [this, id, incarnation, done = std::move(done)](const node::ReadResult& view) {
       if (!Running(id) || Incarnation(id) != incarnation) return;
       world_.OffLoop([&] {
         JudgesOf(id).OnView(id, view);

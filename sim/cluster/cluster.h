@@ -191,8 +191,8 @@ class Cluster : private io::NetworkObserver {
 
   // --- Requests, as if they came in over the node's client port. Answered only while that incarnation lives. ---
   void Write(NodeId id, pb::Command command, std::function<void(const node::Outcome&)> done);
-  void Read(NodeId id, std::function<void(const node::ReadResult&)> done);
-  void ReadEarly(NodeId id, std::function<void(const node::ReadResult&)> done);
+  using ReadMethod = decltype(&node::Node::Read);
+  void Read(NodeId id, std::function<void(const node::ReadResult&)> done, ReadMethod method = &node::Node::Read);
   void Export(NodeId id, std::function<void(node::ExportSource)> done);
 
  private:

@@ -82,6 +82,7 @@ class Drill {
   // promptness.cc
   void TimeRequests(NodeId leader);
   void ReadDuringApply(NodeId leader, NodeId machine);
+  void ExpireDuringApply(NodeId leader);
   [[nodiscard]] Served BeginRead(NodeId machine);
   [[nodiscard]] Duration TimeUntil(const std::function<bool()>& is_done);
   [[nodiscard]] Duration TimeOf(const Served& request);

@@ -4,6 +4,7 @@
 
 #include "node/knobs.h"
 #include "sim/drill/drill.h"
+#include "sm/read.h"
 
 namespace metasrv::sim {
 namespace {
@@ -15,6 +16,22 @@ constexpr Duration kMessagesMax = Duration::Millis(16);
 constexpr Duration kPollStep = Duration::Millis(1);
 constexpr Duration kLongApply = Duration::Seconds(2);
 constexpr std::uint64_t kEntriesCachedMin = 4;
+constexpr int kReadsOfExpiry = 20;
+constexpr Duration kShortTtl = Duration::Millis(100);
+
+// It writes no key.
+pb::Command LargeCommand() {
+  pb::Command command;
+  command.mutable_transaction()->add_if_then()->mutable_get()->set_key(std::string(node::knobs.large_entry_bytes, 'r'));
+  return command;
+}
+
+pb::Command WithPut(pb::Command command, const std::string& key, Duration ttl) {
+  meta::TxnPutRequest& put = *command.mutable_transaction()->add_if_then()->mutable_put();
+  put.set_key(key);
+  put.set_ttl_ms(static_cast<std::uint64_t>(ttl.millis()));
+  return command;
+}
 
 }  // namespace
 
@@ -33,7 +50,10 @@ void Drill::TimeRequests(NodeId leader) {
   if (ExpectWithin(write_max, time_write, "a write at " + Name(machine)) &&
       ExpectWithin(kMessagesMax, time_read, "a read at " + Name(machine)) &&
       ExpectWithin(write_max, time_replication, "applying a committed entry at " + Name(machine))) {
+    if (options_.log_cache_items < kEntriesCachedMin || options_.command_bytes_max < 2 * node::knobs.large_entry_bytes)
+      return;
     ReadDuringApply(leader, machine);
+    ExpireDuringApply(leader);
   }
 }
 
@@ -62,25 +82,44 @@ bool Drill::ExpectWithin(Duration limit, const std::function<Duration()>& time, 
 
 // The entry writes no key (decision 0049). A node must have it in memory to know that.
 void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
-  if (options_.log_cache_items < kEntriesCachedMin || options_.command_bytes_max < 2 * node::knobs.large_entry_bytes)
-    return;
-  pb::Command command;
-  command.mutable_transaction()->add_if_then()->mutable_get()->set_key(std::string(node::knobs.large_entry_bytes, 'r'));
   const LogIndex index = cluster_.Find(leader)->raft().log().end();
   cluster_.DelayNextApply(machine, kLongApply);
-  static_cast<void>(BeginWrite(leader, command));
+  static_cast<void>(BeginWrite(leader, LargeCommand()));
   static_cast<void>(TimeUntil([&] { return cluster_.Find(machine)->raft().commit_end() > index; }));
   const auto is_served_early = std::make_shared<bool>();
-  cluster_.ReadEarly(
-      machine, [is_served_early](const auto& view) { *is_served_early = view.status == node::ReadStatus::kReady; });
+  cluster_.Read(
+      machine, [is_served_early](const auto& view) { *is_served_early = view.status == node::ReadStatus::kReady; },
+      &node::Node::ReadEarly);
   if (!await_([&] { return *is_served_early; }, kLongApply / 2,
               "a read at " + Name(machine) + " waits for a large entry"))
     return;
-  // A read of the whole state does wait, but for no later entry.
+  // On a follower a read of the whole state does wait, but for no later entry.
   const Served full = BeginRead(machine);
+  const auto is_answered = [&] { return full->has_value(); };
+  if (machine == leader && !await_(is_answered, kMessagesMax * 2, "a read at the leader waits for an entry")) return;
   const auto is_applied = [&] { return cluster_.ReadableEnd(machine) > index; };
   if (!await_(is_applied, kLongApply * 2, Name(machine) + " does not apply a large entry")) return;
-  await_([&] { return full->has_value(); }, kMessagesMax * 2, "a read at " + Name(machine) + " waits for no entry");
+  await_(is_answered, kMessagesMax * 2, "a read at " + Name(machine) + " waits for no entry");
+}
+
+// Two records reach their expiry while an entry that renews the second one is being applied.
+void Drill::ExpireDuringApply(NodeId leader) {
+  if (!Write(leader, WithPut(WithPut({}, "lapsed", kShortTtl), "renewed", kShortTtl * 2))) return;
+  cluster_.DelayNextApply(leader, kShortTtl * 5);
+  const Served renewal = BeginWrite(leader, WithPut(LargeCommand(), "renewed", kLongApply));
+  const auto visible = std::make_shared<std::string>();
+  const auto look = [visible](const node::ReadResult& view) {
+    if (view.status != node::ReadStatus::kReady) return;
+    visible->clear();
+    for (const char* key : {"lapsed", "renewed"}) *visible += sm::GetRecord(*view.state, key, view.now) ? key : "";
+  };
+  for (int reads = 0; reads < kReadsOfExpiry; ++reads) {
+    if (!Pause(kShortTtl * 4 / kReadsOfExpiry)) return;
+    cluster_.Read(leader, look);
+  }
+  if (!await_([&] { return *visible == "renewed"; }, Duration(), "a read during a renewal shows \"" + *visible + '"'))
+    return;
+  await_([&] { return renewal->has_value(); }, kLongApply, Name(leader) + " does not apply a large entry");
 }
 
 }  // namespace metasrv::sim

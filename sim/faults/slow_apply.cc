@@ -23,7 +23,9 @@ class SlowApply final : public Fault {
 
  private:
   void Read(NodeId node) {
-    if (cluster_.Ready(node)) cluster_.ReadEarly(node, [](const node::ReadResult& /*view*/) {});
+    if (cluster_.Ready(node))
+      cluster_.Read(
+          node, [](const node::ReadResult& /*view*/) {}, &node::Node::ReadEarly);
   }
 };
 

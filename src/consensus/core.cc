@@ -164,6 +164,11 @@ void RaftCore::Handle(const Persisted& persisted) {
 
 void RaftCore::Handle(const StateBusy& state) { commit_.SetBusy(state.is_busy); }
 
+void RaftCore::Handle(const StateApplied& state) {
+  CHECK_LE(state.end, commit_.emitted_end());
+  if (auto* leader = std::get_if<Leader>(&role_)) leader->applied_end = std::max(leader->applied_end, state.end);
+}
+
 void RaftCore::Handle(const Compact& compact) {
   // A leader change or an installed snapshot may have overtaken the request.
   const LogIndex begin = std::min(compact.begin, commit_.emitted_end());

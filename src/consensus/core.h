@@ -78,6 +78,7 @@ class RaftCore {
   [[nodiscard]] bool IsOverLimit(const Proposal& proposal) const;
   void Handle(const Persisted& persisted);
   void Handle(const StateBusy& state);
+  void Handle(const StateApplied& state);
   void Handle(const Compact& compact);
   void Handle(const Campaign& campaign);
   void Handle(const Abstain& abstain);
@@ -127,6 +128,7 @@ class RaftCore {
   void ReplicateAll();
   void AdvanceCommit();
   void SetCommitEnd(LogIndex end);
+  [[nodiscard]] LogIndex PublishedEnd() const;
   void LeaderTick();
   void EndFarewells();
 
@@ -162,6 +164,7 @@ class RaftCore {
   void EndChange(std::size_t at, MembershipResult result);
   void ExpireChanges();
   void DropChanges();
+  [[nodiscard]] bool IsRemoved() const;
   void StepDownWhenRemoved();
 
   // force.cc
@@ -212,7 +215,7 @@ class RaftCore {
   void Handle(const ClockJumped& jump);
   void OnMessage(NodeId from, const ReadIndexRequest& request);
   void OnMessage(NodeId from, const ReadIndexResponse& response);
-  void AddRead(ReadQueue::Item item);
+  void AddRead(RequestId id, std::optional<NodeId> from);
   void SendRound();
   void DropLease(LeaseEnd why);
   void AnswerRead(const ReadQueue::Item& item, std::optional<LogIndex> end);

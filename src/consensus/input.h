@@ -86,6 +86,12 @@ struct StateBusy {
   bool is_busy = false;
 };
 
+// The state machine has applied the entries before `end`. Only a leader needs to know (decision 0049).
+// Requires: fed before any Read or message that arrives after a client has seen those entries.
+struct StateApplied {
+  LogIndex end;
+};
+
 // Entries before `begin` may be forgotten. Requires: the durable state machine contains them.
 struct Compact {
   LogIndex begin;
@@ -177,8 +183,8 @@ struct Abstain {
 };
 
 using Input = std::variant<Tick, Received, Propose, Read, ChangeMembership, ForceSingleVoter, Persisted, SnapshotSent,
-                           SnapshotReceived, SnapshotInstalled, StateBusy, Compact, EntriesLoaded, TransferLeadership,
-                           DiskHealth, DiskSpace, ClockJumped, RenameDisk, Campaign, Quarantine, SnapshotWanted,
-                           Bootstrap, ForkCluster, Disconnected, Abstain>;
+                           SnapshotReceived, SnapshotInstalled, StateBusy, StateApplied, Compact, EntriesLoaded,
+                           TransferLeadership, DiskHealth, DiskSpace, ClockJumped, RenameDisk, Campaign, Quarantine,
+                           SnapshotWanted, Bootstrap, ForkCluster, Disconnected, Abstain>;
 
 }  // namespace metasrv

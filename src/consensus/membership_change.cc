@@ -250,10 +250,12 @@ void RaftCore::DropChanges() {
   }
 }
 
+bool RaftCore::IsRemoved() const { return MembershipIsSettled() && !membership_.current().IsVoter(options_.id); }
+
 // A leader that is not a member leads only until the configuration without it is committed; the others have been told,
 // as far as messages of this step tell them, and are able to elect one of them anyhow (thesis §4.2.2).
 void RaftCore::StepDownWhenRemoved() {
-  if (!MembershipIsSettled() || membership_.current().IsVoter(options_.id)) return;
+  if (!IsRemoved()) return;
   Trace(TraceKind::kLeaderRemoved, hard_state_.term.value());
   BecomeFollower(hard_state_.term, std::nullopt);
 }

@@ -42,7 +42,7 @@ struct AppendRequest {
   Term term;
   std::optional<LogId> prev;  // none: the entries start the log
   std::vector<Entry> entries;
-  LogIndex commit_end;  // number of entries the leader knows to be committed
+  LogIndex commit_end;  // so many entries are committed; the leader may know of more
   std::uint64_t round = 0;
   Incarnation recorded{};      // the disk of the receiver that the leader's configuration records; 0: none
   bool without_lease = false;  // the leader serves no lease reads, so an answer promises it nothing about votes

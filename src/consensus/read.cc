@@ -9,7 +9,7 @@ namespace metasrv {
 
 void RaftCore::Handle(const Read& read) {
   if (std::holds_alternative<Leader>(role_)) {
-    AddRead({.id = read.id, .from = std::nullopt, .end = commit_.end()});
+    AddRead(read.id, std::nullopt);
     return;
   }
   const auto* follower = std::get_if<Follower>(&role_);
@@ -22,28 +22,26 @@ void RaftCore::Handle(const Read& read) {
 }
 
 void RaftCore::OnMessage(NodeId from, const ReadIndexRequest& request) {
-  const ReadQueue::Item item{.id = request.id, .from = from, .end = commit_.end()};
   const auto* leader = std::get_if<Leader>(&role_);
   // Who is sent no entries, because it was removed, would wait for them in vain.
   if (leader != nullptr && leader->tracker.Find(from) != nullptr) {
-    AddRead(item);
+    AddRead(request.id, from);
   } else {
-    AnswerRead(item, std::nullopt);
+    AnswerRead({.id = request.id, .from = from, .end = {}}, std::nullopt);
   }
 }
 
-void RaftCore::AddRead(ReadQueue::Item item) {
-  CHECK(std::holds_alternative<Leader>(role_));
-  CHECK_LE(item.end, commit_.end());
+void RaftCore::AddRead(RequestId id, std::optional<NodeId> from) {
   auto& leader = std::get<Leader>(role_);
+  const ReadQueue::Item item{.id = id, .from = from, .end = PublishedEnd()};
   if (commit_.end() <= leader.term_start) {
     // Before an own entry is committed this leader may not know what its predecessors committed.
     leader.reads.AddEarly(item);
   } else if (leader.lease.Holds(step_.now)) {
-    Trace(TraceKind::kLeaseRead, commit_.end().value());
-    AnswerRead(item, commit_.end());
+    Trace(TraceKind::kLeaseRead, item.end.value());
+    AnswerRead(item, item.end);
   } else {
-    if (leader.lease.enabled()) Trace(TraceKind::kLeaseMissed, commit_.end().value());
+    if (leader.lease.enabled()) Trace(TraceKind::kLeaseMissed, item.end.value());
     leader.reads.Add(item);
   }
 }

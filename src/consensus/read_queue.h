@@ -17,14 +17,14 @@ class ReadQueue {
   struct Item {
     RequestId id;
     std::optional<NodeId> from;  // the follower that asked; none: this node's own client
-    LogIndex end;                // commit end when the read arrived: what it must at least see
+    LogIndex end;                // published when the read arrived: what it must at least see
   };
 
   // Requires: the leader has committed an entry of its term.
   void Add(Item item);
   // Reads that arrived before that.
   void AddEarly(Item item) { early_.push_back(item); }
-  // The first entry of the term is committed, at `commit_end`.
+  // The first entry of the term is committed, and the entries before `commit_end` are published.
   void AdmitEarly(LogIndex commit_end);
 
   // Whether a new round should be sent now: reads wait and no round of theirs is on its way.

@@ -157,7 +157,16 @@ void RaftCore::AdvanceCommit() {
   if (log_.IdAt(end.Prev())->term != hard_state_.term) return;
   const bool first_of_term = commit_.end() <= leader.term_start && end > leader.term_start;
   SetCommitEnd(end);
-  if (first_of_term) leader.reads.AdmitEarly(commit_.end());
+  if (first_of_term) leader.reads.AdmitEarly(PublishedEnd());
+}
+
+// The read index, and the commit index that followers are told. No node has applied a later entry, so no client has
+// seen one (decision 0049). Earlier leaders may have published everything before this term. A removed leader steps down
+// in this step, and has no later chance to tell.
+LogIndex RaftCore::PublishedEnd() const {
+  const auto& leader = std::get<Leader>(role_);
+  if (IsRemoved()) return commit_.end();
+  return std::min(commit_.end(), std::max(leader.applied_end, leader.term_start.Next()));
 }
 
 bool RaftCore::MaySend(const Progress& progress) const {
@@ -171,7 +180,7 @@ AppendRequest RaftCore::NextAppend(const Progress& progress) const {
   return {.term = hard_state_.term,
           .prev = prev,
           .entries = {},
-          .commit_end = commit_.end(),
+          .commit_end = PublishedEnd(),
           .round = std::get<Leader>(role_).round};
 }
 
@@ -181,12 +190,12 @@ void RaftCore::SendEntries(NodeId to, Progress& progress, std::vector<Entry> ent
   for (const Entry& entry : entries) bytes += entry.ByteSize();
   progress.Sent(LogIndex(progress.next().value() + entries.size()), bytes);
   request.entries = std::move(entries);
-  progress.ToldCommit(commit_.end());
+  progress.ToldCommit(request.commit_end);
   SendNow(to, std::move(request));
 }
 
 void RaftCore::SendCommitPoint(NodeId to, Progress& progress) {
-  progress.ToldCommit(commit_.end());
+  progress.ToldCommit(PublishedEnd());
   SendNow(to, NextAppend(progress));
 }
 
@@ -230,7 +239,7 @@ void RaftCore::Replicate(NodeId to, Progress& progress) {
     if (!SendMissing(to, progress)) return;
   }
   // A follower that waits for nothing else learns of a commit at once.
-  if (progress.next() == log_.end() && progress.commit_told() < commit_.end()) SendCommitPoint(to, progress);
+  if (progress.next() == log_.end() && progress.commit_told() < PublishedEnd()) SendCommitPoint(to, progress);
 }
 
 // Keeps `to` from campaigning, carries the commit point and the confirmation round, and shows up a lost append.

@@ -52,6 +52,7 @@ struct Leader {
   Uncommitted uncommitted;
   Lease lease;
   LogIndex term_start;         // index of the blank entry that opened this leadership
+  LogIndex applied_end;        // as reported during this leadership
   std::uint64_t round = 0;     // last confirmation round sent
   bool broadcast_due = false;  // heartbeats go out at the end of this step
   Instant heartbeat_at;

@@ -85,6 +85,36 @@ TEST(Reads, StaleConfirmationsDoNotConfirmNewReads) {
   EXPECT_EQ(cluster.TakeAnswers(), (Answers{"1: read 2 after 2 entries"}));
 }
 
+TEST(Reads, AnEntryThatTheLeaderHasNotAppliedDelaysNoReadAndNoFollowerAppliesIt) {
+  RaftCluster cluster = Led();
+  cluster.Step(kOne, StateBusy{true});
+  cluster.Step(kOne, Propose{{{RequestId(1), "slow"}}});
+  cluster.Stabilize();
+  ASSERT_EQ(cluster.raft(kOne).commit_end(), LogIndex(3));
+  static_cast<void>(cluster.TakeAnswers());
+  cluster.Step(kOne, Read{RequestId(2)});
+  cluster.Step(kTwo, Read{RequestId(3)});
+  cluster.Stabilize();
+  EXPECT_EQ(cluster.TakeAnswers(), (Answers{"1: read 2 after 2 entries", "2: read 3 after 2 entries"}));
+  EXPECT_EQ(cluster.raft(kTwo).commit_end(), LogIndex(2));
+  cluster.Step(kOne, StateBusy{false});
+  cluster.Stabilize();
+  EXPECT_EQ(cluster.raft(kTwo).commit_end(), LogIndex(3));
+}
+
+TEST(Reads, ANewLeadersReadCoversWhatItsPredecessorHasPublished) {
+  RaftCluster cluster = Led();
+  cluster.Step(kTwo, StateBusy{true});
+  cluster.Step(kOne, Propose{{{RequestId(1), "acknowledged"}}});
+  cluster.Stabilize();
+  cluster.Step(kOne, TransferLeadership{.id = RequestId(2), .to = kTwo});
+  cluster.Stabilize();
+  static_cast<void>(cluster.TakeAnswers());
+  cluster.Step(kTwo, Read{RequestId(3)});
+  cluster.Stabilize();
+  EXPECT_EQ(cluster.TakeAnswers(), (Answers{"2: read 3 after 4 entries"}));
+}
+
 TEST(Reads, FollowerWithoutALeaderFailsAtOnce) {
   RaftCluster cluster;
   cluster.Create({kOne, kTwo, kThree});

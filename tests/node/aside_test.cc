@@ -51,7 +51,7 @@ class AppliedAside : public ::testing::Test {
   std::vector<std::string> answers;
 };
 
-TEST_F(AppliedAside, LaterWritesAndReadsWaitForALargeWriteAndTheLoopDoesNot) {
+TEST_F(AppliedAside, LaterWritesWaitForALargeWriteAndTheLeadersReadsAndLoopDoNot) {
   Write("large", std::string(2000, 'x'));
   Write("small", "s");
   world.node(1).Read([this](const ReadResult& view) {
@@ -60,29 +60,58 @@ TEST_F(AppliedAside, LaterWritesAndReadsWaitForALargeWriteAndTheLoopDoesNot) {
   });
   world.loop.RunFor(Duration::Seconds(1));
   ASSERT_EQ(aside.waiting(), 1);
-  EXPECT_TRUE(answers.empty());
+  EXPECT_EQ(answers, std::vector<std::string>{"read nothing"});
   EXPECT_TRUE(world.node(1).raft().leads()) << "heartbeats and timers went on";
   aside.DoNext();
   world.loop.RunReady();
-  EXPECT_EQ(answers, (std::vector<std::string>{"large applied", "small applied", "read s"}));
+  EXPECT_EQ(answers, (std::vector<std::string>{"read nothing", "large applied", "small applied"}));
 }
 
-TEST_F(AppliedAside, AnEarlyViewNamesThePendingKeysAndItsFullViewHasNoLaterWrite) {
+TEST_F(AppliedAside, ARecordExpiresMeanwhileUnlessAnUnappliedEntryRenewsIt) {
+  for (const auto& [key, ttl_ms] : {std::pair("lapsed", 100U), std::pair("renewed", 200U)}) {
+    pb::Command command;
+    meta::TxnPutRequest& put = *command.mutable_transaction()->add_if_then()->mutable_put();
+    put.set_key(key);
+    put.set_value("old");
+    put.set_ttl_ms(ttl_ms);
+    world.node(1).Write(std::move(command), [](const Outcome& result) { EXPECT_TRUE(result.ok()); });
+    world.loop.RunReady();
+  }
   Write("large", std::string(2000, 'x'));
-  Write("small", "before");
-  std::vector<ReadResult> views;
-  const auto keep = [&](ReadResult view) { views.push_back(std::move(view)); };
-  world.node(1).ReadEarly(keep);
-  world.loop.RunReady();
-  ASSERT_EQ(views.size(), 1);
-  const std::shared_ptr<const Lag> lag = views[0].lag;
-  EXPECT_TRUE(lag->MayWrite("large") && lag->MayWrite("small") && lag->MayWriteUnder("sm"));
-  EXPECT_FALSE(lag->MayWrite("sm") || lag->MayWriteUnder("other"));
-  Write("small", "after");
+  Write("renewed", "new");
+  world.loop.RunFor(Duration::Seconds(1));
+  EXPECT_EQ(world.Get(1, "lapsed"), world.Get(1, "absent"));
+  EXPECT_EQ(world.Get(1, "renewed"), "old");
   aside.DoNext();
   world.loop.RunReady();
-  ASSERT_EQ(answers.size(), 3);
-  world.node(1).AwaitFullView(views[0], keep);
+  EXPECT_EQ(world.Get(1, "renewed"), "new");
+}
+
+TEST(AFollowersEarlyView, NamesThePendingKeysAndItsFullViewHasNoLaterWrite) {
+  NodeWorld world;
+  HeldAside aside(world.loop);
+  world.GrowTo(1);
+  world.Add(2).options.join = {world[1].endpoint};
+  world[2].options.apply_aside_bytes = 1000;
+  world[2].aside = &aside;
+  world.Start(2);
+  ASSERT_TRUE(world.RunUntil([&] { return world[2].started.has_value(); }));
+  ASSERT_TRUE(world.Put(1, "large", std::string(2000, 'x')).ok());
+  ASSERT_TRUE(world.Put(1, "small", "before").ok());
+  std::vector<ReadResult> views;
+  const auto keep = [&](ReadResult view) { views.push_back(std::move(view)); };
+  world.node(2).ReadEarly(keep);
+  ASSERT_TRUE(world.RunUntil([&] { return !views.empty(); }));
+  const std::shared_ptr<const Lag> lag = views[0].lag;
+  ASSERT_NE(lag, nullptr);
+  EXPECT_TRUE(lag->MayWrite("large") && lag->MayWrite("small") && lag->MayWriteUnder("sm"));
+  EXPECT_FALSE(lag->MayWrite("sm") || lag->MayWriteUnder("other"));
+  ASSERT_TRUE(world.Put(1, "small", "after").ok());
+  world.loop.RunFor(Duration::Millis(100));
+  aside.DoNext();
+  world.loop.RunReady();
+  ASSERT_EQ(world.Get(2, "small"), "after");
+  world.node(2).AwaitFullView(views[0], keep);
   ASSERT_EQ(views.size(), 2);
   EXPECT_EQ(sm::GetRecord(*views[1].state, "small", views[1].now).value().data(), "before");
 }

@@ -178,10 +178,9 @@ void RaftCluster::Absorb(NodeId id, Output out) {
   }
   for (const LoadEntries& load : out.loads) disks_.at(id).loads.push_back(load);
   if (!disks_.at(id).slow_reads) Read(id);
-  if (out.persist) {
-    disks_.at(id).in_flight.push_back(*out.persist);
-    if (!disks_.at(id).manual) Persist(id);
-  }
+  if (out.persist) disks_.at(id).in_flight.push_back(*out.persist);
+  if (!out.committed.empty()) Step(id, StateApplied{out.committed.back().id.index.Next()});
+  if (out.persist && !disks_.at(id).manual) Persist(id);
 }
 
 void RaftCluster::Persist(NodeId id) {

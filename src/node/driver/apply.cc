@@ -209,6 +209,7 @@ void RaftDriver::Report(Batch& batch) {
   unapplied_.insert(unapplied_.begin(), rest.begin(), rest.end());
   context_.Measure(Stage::kApply, batch.start);
   context_.Emit({TraceKind::kApplied, applied_end().value(), 0, {}});
+  if (raft_.leads()) Feed(StateApplied{applied_end()});
   for (std::size_t i = 0; i < applied->size() && !stopped_; ++i) {
     if ((*applied)[i].unreadable) context_.Warn(DescribeUnreadable(batch.entries[i]));
     listener_.OnApplied(batch.entries[i], (*applied)[i]);

@@ -117,6 +117,7 @@ class RaftDriver {
 
   [[nodiscard]] const Raft& raft() const { return raft_; }
   [[nodiscard]] sm::Machine& machine() { return machine_; }
+  [[nodiscard]] WallMillis applied_time() const { return machine_.log_time(); }
   // A snapshot is replacing the state.
   [[nodiscard]] bool installing() const { return installing_; }
   // A write that consensus asked for is on its way to the disk.

@@ -19,7 +19,7 @@ Reads::Reads(Context& context, RaftDriver& driver)
       questions_(context),
       pending_(context, driver, [this] { ServeEarly(); }) {}
 
-bool Reads::Refuse(ReadDone& done) const {
+bool Reads::Refuse(ReadDone& done) {
   if (!driver_.stopped() && !barred_ && readers_ < context_.options.pending_reads_max) return false;
   done(ResultOf(driver_.stopped() ? ReadStatus::kStopped : barred_ ? ReadStatus::kNoLeader : ReadStatus::kBusy));
   return true;
@@ -117,8 +117,9 @@ void Reads::ServeApplied() {
 
 // A lag includes the batch that is being applied, so that the state will stand exactly at its end.
 void Reads::ServeEarly() {
-  // A node that serves reads collects the keys of a large entry before that is committed.
-  if (driver_.is_drafting_ahead() && std::exchange(had_early_reader_, false)) pending_.Extend();
+  // A follower that serves reads collects the keys of a large entry before that is committed.
+  if (driver_.is_drafting_ahead() && !driver_.view().leads && std::exchange(had_early_reader_, false))
+    pending_.Extend();
   if (early_batches_.empty() || !driver_.applying_end()) return;
   pending_.Extend();
   const LogIndex end = std::min(pending_.end(), driver_.raft().commit_end());
@@ -136,6 +137,8 @@ void Reads::ServeEarly() {
 
 ReadResult Reads::EarlyView(LogIndex end) {
   ReadResult view = ResultOf(ReadStatus::kReady);
+  // The entries of the lag remove what expired before their times. A read of a key that they renew waits.
+  view.now = driver_.LogTime();
   view.lag = std::make_shared<const Lag>(Lag{*driver_.raft().log().IdBefore(end), pending_.keys()});
   if (last_full_view_.first == end) view.full_view = last_full_view_.second.lock();
   if (view.full_view && !view.full_view->result_) return view;
@@ -150,13 +153,13 @@ ReadResult Reads::EarlyView(LogIndex end) {
   return view;
 }
 
-ReadResult Reads::ResultOf(ReadStatus status) const {
+ReadResult Reads::ResultOf(ReadStatus status) {
   ReadResult result;
   result.status = status;
   result.leader = driver_.view().leader;
   if (status != ReadStatus::kReady) return result;
   result.state = context_.env.state_store.NewSnapshot();
-  result.now = driver_.LogTime();
+  result.now = clock_.Now(*result.state);
   result.applied_end = driver_.applied_end();
   return result;
 }

@@ -11,6 +11,7 @@
 #include "node/client_api.h"
 #include "node/driver/raft_driver.h"
 #include "node/requests/pending_writes.h"
+#include "node/requests/read_clock.h"
 #include "node/requests/waiting.h"
 
 namespace metasrv::node {
@@ -63,7 +64,7 @@ class Reads {
   };
 
   // True if it has answered `done` with a refusal.
-  [[nodiscard]] bool Refuse(ReadDone& done) const;
+  [[nodiscard]] bool Refuse(ReadDone& done);
   void AskNew();
   void Ask(Batch batch);
   void Keep(Batch batch);
@@ -71,7 +72,7 @@ class Reads {
   void AwaitEntries(Batch batch);
   void ServeEarly();
   [[nodiscard]] ReadResult EarlyView(LogIndex end);
-  [[nodiscard]] ReadResult ResultOf(ReadStatus status) const;
+  [[nodiscard]] ReadResult ResultOf(ReadStatus status);
   void Tell(std::vector<ReadDone> readers, const ReadResult& result);
   void Forget(const Batch& batch);
   void End(Batch batch, ReadStatus status);
@@ -86,6 +87,7 @@ class Reads {
   Waiting<RequestId, std::uint64_t> questions_;  // the batches that they were asked for
   LogIndex served_end_;
   PendingWrites pending_;
+  ReadClock clock_{driver_, pending_};
   std::set<std::pair<LogIndex, std::uint64_t>> early_batches_;  // answered, with early readers: their ends and numbers
   std::pair<LogIndex, std::weak_ptr<FullView>> last_full_view_;
   bool had_early_reader_ = false;  // since the last large entry

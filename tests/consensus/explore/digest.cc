@@ -215,10 +215,10 @@ void StateDigest::Add(const Candidate& role) {
 }
 
 void StateDigest::Add(const Leader& role) {
-  const auto& [tracker, reads, uncommitted, lease, term_start, round, broadcast_due, heartbeat_at, quorum_check_at,
-               changes, transfer, sent_timeout_now, since, new_disks] = role;
-  Each(tracker, reads, uncommitted, lease, term_start, round, broadcast_due, changes, transfer, sent_timeout_now, since,
-       new_disks);
+  const auto& [tracker, reads, uncommitted, lease, term_start, applied_end, round, broadcast_due, heartbeat_at,
+               quorum_check_at, changes, transfer, sent_timeout_now, since, new_disks] = role;
+  Each(tracker, reads, uncommitted, lease, term_start, applied_end, round, broadcast_due, changes, transfer,
+       sent_timeout_now, since, new_disks);
 }
 
 void StateDigest::Add(const NewDisk& disk) {

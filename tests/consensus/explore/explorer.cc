@@ -173,7 +173,7 @@ bool Explorer::Take(State& state, const Action& action, std::optional<std::strin
   Spend(state, action);
   if (action.event.kind == Kind::kRead) {
     History history = histories_[state.history];
-    history.reads[RequestId(action.event.argument)] = LogIndex(history.committed.size());
+    history.reads[RequestId(action.event.argument)] = history.applied_end;
     KeepHistory(state, std::move(history));
   }
   const Node& before = space_.node(state.nodes[action.node]);

@@ -74,6 +74,7 @@ std::optional<std::string> LeaderComplete(const History& history, const Node& no
 Digest History::digest() const {
   StateDigest digest;
   digest.Add(leaders);
+  digest.Add(applied_end);
   digest.Add(reads);
   digest.Add(committed.size());
   for (const auto& [entry, by] : committed) {
@@ -106,11 +107,12 @@ std::optional<std::string> Judge(const History& history, const View& view, std::
   for (const Entry& entry : effect.applied) {
     const std::uint64_t index = entry.id.index.value();
     if (index >= committed.size() || !(committed[index].entry == entry)) return "state machine safety";
+    if (entry.id.index >= history.applied_end) Grown(history, next).applied_end = entry.id.index.Next();
   }
   for (const ReadReady& read : effect.reads) {
     const auto open = history.reads.find(read.id);
     if (open == history.reads.end()) continue;
-    if (read.end && *read.end < open->second) return "reads see every write committed before them";
+    if (read.end && *read.end < open->second) return "reads see every write that any node applied before them";
     Grown(history, next).reads.erase(read.id);
   }
   return std::nullopt;

@@ -17,7 +17,8 @@ struct History {
   };
   std::map<Term, NodeId> leaders;
   std::vector<Committed> committed;     // from the first entry of the log
-  std::map<RequestId, LogIndex> reads;  // not answered yet: entries that were committed when it was asked
+  LogIndex applied_end;                 // the highest of any node
+  std::map<RequestId, LogIndex> reads;  // not answered yet: entries that were applied when it was asked
 
   [[nodiscard]] Digest digest() const;
 };
@@ -26,7 +27,7 @@ struct History {
 using View = std::vector<const Node*>;
 
 // Judges a step of node `at`, of which `view` shows the state afterwards: promises are durable first, election safety,
-// commitment only of own terms and on a quorum of disks, state machine safety, reads that see all that was committed
+// commitment only of own terms and on a quorum of disks, state machine safety, reads that see all that was applied
 // (thesis §3.4 to §3.6, §3.8, §6.4). `before`: the node before the step, which may commit an entry and
 // then append the next membership or stop leading. Returns the property that the step broke; sets `next` when history
 // has grown.

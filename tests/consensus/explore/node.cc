@@ -189,6 +189,7 @@ void NodeStepper::Absorb(Node& node, Output out, Effect& effect) const {
   effect.applied.insert(effect.applied.end(), out.committed.begin(), out.committed.end());
   effect.reads.insert(effect.reads.end(), out.reads.begin(), out.reads.end());
   if (out.persist) node.disk.in_flight.push_back(std::move(*out.persist));
+  if (!out.committed.empty()) Feed(node, StateApplied{out.committed.back().id.index.Next()}, effect);
   if (out.install_snapshot) {
     node.disk.state = *out.install_snapshot;
     Feed(node, SnapshotInstalled{*out.install_snapshot}, effect);
