@@ -142,7 +142,7 @@ TEST_F(CompactionPlan, SplitsAFileThatWouldMakeAStepRewriteTheWholeState) {
 TEST_F(CompactionPlan, RewritesFewRowsForEachTombstoneThatNoScanHasMet) {
   SstFile& run = Add("run", 5, "c1", "c2", 0);
   run.tombstones = 15'000;
-  run.entries = 400'000;
+  Bottom('c').entries = 400'000;
   EXPECT_FALSE(PlanForSpace(input_));
   run.tombstones = 100'000;
   EXPECT_EQ(PlanForSpace(input_).value().files, (Names{"run", "c"}));

@@ -23,8 +23,6 @@ constexpr int kLowestRunLevel = kBottomLevel - 1;
 constexpr std::size_t kRunFilesMax = 256;
 // This many tombstones slow a scan by milliseconds, however little space they hide.
 constexpr std::uint64_t kManyTombstones = 10'000;
-// Until a scan meets them, a compaction rewrites at most this many rows for each one.
-constexpr std::uint64_t kRowsPerTombstone = 8;
 // Writers of larger rows are limited by the disk's bandwidth, and hardly notice more files in a lookup.
 constexpr std::uint64_t kLargeRowBytes = 4096;
 constexpr std::size_t kLargeRowsFilesPerRun = 3 * kLevel0FilesPerRun;
@@ -199,9 +197,6 @@ class Planner {
     const bool is_hinted = std::ranges::any_of(
         input_.hints, [&shard](const std::string& key) { return shard.smallest <= key && key <= shard.largest; });
     if (is_hinted && tombstones > 0) return true;
-    const bool is_dense =
-        tombstones >= kManyTombstones && kRowsPerTombstone * tombstones >= Sum(files, &SstFile::entries);
-    if (is_dense && !input_.is_busy) return true;
     const std::uint64_t bytes = Bytes(shard.bottom);
     const std::uint64_t row_bytes = bytes / std::max<std::uint64_t>(Sum(shard.bottom, &SstFile::entries), 1);
     // Rows of runs may be overwrites.
