@@ -16,7 +16,7 @@ constexpr Duration kMessagesMax = Duration::Millis(16);
 constexpr Duration kPollStep = Duration::Millis(1);
 constexpr Duration kLongApply = Duration::Seconds(2);
 constexpr std::uint64_t kEntriesCachedMin = 4;
-constexpr int kReadsOfExpiry = 20;
+constexpr int kReadsOfExpiry = 250;
 constexpr Duration kShortTtl = Duration::Millis(100);
 
 // It writes no key.
@@ -113,9 +113,11 @@ void Drill::ExpireDuringApply(NodeId leader) {
     visible->clear();
     for (const char* key : {"lapsed", "renewed"}) *visible += sm::GetRecord(*view.state, key, view.now) ? key : "";
   };
-  for (int reads = 0; reads < kReadsOfExpiry; ++reads) {
-    if (!Pause(kShortTtl * 4 / kReadsOfExpiry)) return;
+  if (!Pause(kShortTtl * 2 + kMessagesMax)) return;
+  // A read may find the expiry index cold, or the keys of the entry not collected yet.
+  for (int reads = 0; reads < kReadsOfExpiry && *visible != "renewed"; ++reads) {
     cluster_.Read(leader, look);
+    if (!Pause(kPollStep)) return;
   }
   if (!await_([&] { return *visible == "renewed"; }, Duration(), "a read during a renewal shows \"" + *visible + '"'))
     return;

@@ -88,7 +88,6 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"node.audit_notes_max", &node::knobs.audit_notes_max, Shrunk(1, 2)},
     {"node.timed_appends_max", &node::knobs.timed_appends_max, Shrunk(1, 4)},
     {"node.large_entry_bytes", &node::knobs.large_entry_bytes, Shrunk(1, 400)},
-    {"node.expiries_per_read", &node::knobs.expiries_per_read, Shrunk(1, 3)},
     {"node.pending_key_bytes_max", &node::knobs.pending_key_bytes_max, Shrunk(1, 2000)},
     {"node.member_requests_max", &node::knobs.member_requests_max, Shrunk(2, 4)},
     {"node.unwritten_chunks_max", &node::knobs.unwritten_chunks_max, Shrunk(0, 2)},

@@ -14,7 +14,8 @@ void DeriveCluster(OptionDraws& draw, RunOptions& o) {
   o.learners = o.nodes >= 4 ? draw.Maybe("learners", 150'000, 1, 1) : 0;
   o.join_under_faults = draw.Maybe("join_under_faults", 250'000, 1, 1);
   o.import_like = draw.Maybe("import_like", 80'000, 1, 1);
-  o.shared_terms = o.import_like != 0 ? draw.Maybe("shared_terms", 500'000, 1, 1) : 0;
+  // In that import every node is a voter.
+  o.shared_terms = o.import_like != 0 && o.learners == 0 ? draw.Maybe("shared_terms", 500'000, 1, 1) : 0;
   o.join_first = draw.Maybe("join_first", 500'000, 1, 1);
   o.power_cut = draw.Maybe("power_cut", 150'000, 1, 1);
   o.restore = draw.Maybe("restore", 60'000, 1, 1);

@@ -22,8 +22,6 @@ struct Knobs {
   std::size_t large_entry_bytes = std::size_t{12} << 10U;
   // Memory for the keys of committed entries that are not applied yet. Beyond it, all reads wait for them.
   std::size_t pending_key_bytes_max = std::size_t{16} << 20U;
-  // Expiring records that one read compares with the keys of unapplied entries.
-  std::size_t expiries_per_read = 256;
   // Joins and removals that a leader serves at once.
   std::size_t member_requests_max = 64;
   // Acknowledgements wait while the installer has more than this many chunks to write.

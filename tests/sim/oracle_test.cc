@@ -188,7 +188,7 @@ TEST_F(OracleTest, NoticesAReadThatGoesBackBehindAnEarlierRead) {
   const auto early = oracle_.Begin(false, LogIndex(0));
   Apply(write, "a");
   oracle_.OnReadDone(early, Read("a", 2));
-  const auto late = oracle_.Begin(false, LogIndex(0));
+  const auto late = oracle_.Begin(false, LogIndex(2));
   oracle_.OnReadDone(late, Read("a", 1));
   EXPECT_EQ(Broken(verdict_), "strict serializability");
 }
@@ -202,7 +202,7 @@ TEST_F(OracleTest, LetsAConcurrentReadMissAWrite) {
   EXPECT_EQ(Broken(verdict_), "");
 }
 
-TEST_F(OracleTest, NoticesAReadThatMissesWhatWasCommittedWhenItBegan) {
+TEST_F(OracleTest, NoticesAReadThatMissesWhatWasAppliedWhenItBegan) {
   Apply(Begin(), "a");  // never acknowledged
   const auto read = Begin(false);
   oracle_.OnReadDone(read, Read("a", 1));

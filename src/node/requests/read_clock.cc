@@ -2,12 +2,20 @@
 
 #include <algorithm>
 
-#include "node/knobs.h"
 #include "node/wire.h"
 #include "sm/layout.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::node {
+namespace {
+
+// The loop's budget for one turn covers the scans of this many reads.
+constexpr std::size_t kReadsPerTurn = 32;
+
+}  // namespace
+
+ReadClock::ReadClock(const RaftDriver& driver, PendingWrites& pending, sm::WorkLimit loop_work)
+    : driver_(driver), pending_(pending), rows_per_read_(std::max<std::size_t>(loop_work.rows / kReadsPerTurn, 1)) {}
 
 WallMillis ReadClock::Now(const sm::Reader& state) {
   const std::uint64_t now_ms = driver_.LogTime().value();
@@ -29,7 +37,7 @@ void ReadClock::Advance(const sm::Reader& state, std::uint64_t now_ms) {
   const auto rows = state.TryScan(sm::ExpireRow(position_.first, position_.second), sm::ExpireRow(now_ms, 0));
   for (std::size_t count = 0; rows->Valid(); rows->Next(), ++count) {
     position_ = sm::TimeAndSeqOfExpireRow(rows->key());
-    if (count == knobs.expiries_per_read || MayBeRenewed(sm::ParseRow<pb::ExpireValue>(rows->value()).key())) return;
+    if (count == rows_per_read_ || MayBeRenewed(sm::ParseRow<pb::ExpireValue>(rows->value()).key())) return;
   }
   if (!rows->blocked()) position_ = {now_ms, 0};
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -14,7 +15,8 @@ namespace metasrv::node {
 // entry may renew: that entry still finds the record, so no read may hide it before (decision 0049).
 class ReadClock {
  public:
-  ReadClock(const RaftDriver& driver, PendingWrites& pending) : driver_(driver), pending_(pending) {}
+  // `loop_work`: see NodeOptions.
+  ReadClock(const RaftDriver& driver, PendingWrites& pending, sm::WorkLimit loop_work);
 
   // Goes back only with the log time. Requires: `state` is the applied state.
   [[nodiscard]] WallMillis Now(const sm::Reader& state);
@@ -27,6 +29,7 @@ class ReadClock {
 
   const RaftDriver& driver_;
   PendingWrites& pending_;
+  const std::size_t rows_per_read_;
   std::pair<std::uint64_t, std::uint64_t> position_;  // time and seq: the earlier rows of the expiry index are hidden
 };
 

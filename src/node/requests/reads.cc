@@ -17,7 +17,8 @@ Reads::Reads(Context& context, RaftDriver& driver)
       driver_(driver),
       batches_(context, [this](Batch batch) { GoOn(std::move(batch)); }),
       questions_(context),
-      pending_(context, driver, [this] { ServeEarly(); }) {}
+      pending_(context, driver, [this] { ServeEarly(); }),
+      clock_(driver, pending_, context.options.loop_work) {}
 
 bool Reads::Refuse(ReadDone& done) {
   if (!driver_.stopped() && !barred_ && readers_ < context_.options.pending_reads_max) return false;

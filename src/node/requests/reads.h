@@ -87,7 +87,7 @@ class Reads {
   Waiting<RequestId, std::uint64_t> questions_;  // the batches that they were asked for
   LogIndex served_end_;
   PendingWrites pending_;
-  ReadClock clock_{driver_, pending_};
+  ReadClock clock_;
   std::set<std::pair<LogIndex, std::uint64_t>> early_batches_;  // answered, with early readers: their ends and numbers
   std::pair<LogIndex, std::weak_ptr<FullView>> last_full_view_;
   bool had_early_reader_ = false;  // since the last large entry
