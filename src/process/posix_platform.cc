@@ -80,7 +80,8 @@ PosixPlatform::PosixPlatform(const server::Config& config, const server::MemoryP
   lanes_.try_emplace(Lane::kAdmin, loop_, io::ThreadOptions{.name = "admin"});
   lanes_.try_emplace(Lane::kApply, loop_, io::ThreadOptions{.name = "apply", .priority = kBulk});
   lanes_.try_emplace(Lane::kBackground, loop_, io::ThreadOptions{.name = "background"});
-  lanes_.try_emplace(Lane::kLists, loop_, io::ThreadOptions{.name = "lists", .priority = kBulk}, kListsAhead);
+  lanes_.try_emplace(Lane::kLists, loop_, io::ThreadOptions{.name = "lists", .priority = kBulk, .yields = true},
+                     kListsAhead);
   lanes_.try_emplace(Lane::kShortReads, loop_, io::ThreadOptions{.name = "short-reads"}, kListsAhead);
   lanes_.try_emplace(Lane::kExports, loop_, io::ThreadOptions{.name = "exports", .priority = kBulk});
   if (!config.backup.is_on()) return;

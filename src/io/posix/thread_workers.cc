@@ -123,6 +123,7 @@ void ThreadWorker::Run() {
     lock.unlock();
     job();
     job = nullptr;
+    if (options_.yields) std::this_thread::yield();
     lock.lock();
     --unfinished_;
     finished_.notify_all();

@@ -25,6 +25,7 @@ struct ThreadOptions {
   const char* name = "worker";  // at most 15 characters
   std::size_t threads_max = 1;  // all but the first start on demand; only a single thread keeps the order of the jobs
   ThreadPriority priority = ThreadPriority::kNormal;
+  bool yields = false;  // after each job, so that threads that have woken need not wait for the end of its time slice
 };
 
 // A queue of jobs, and the threads of the operating system that run them.
