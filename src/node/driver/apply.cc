@@ -208,6 +208,7 @@ void RaftDriver::Report(Batch& batch) {
   const auto rest = std::span(batch.entries).subspan(applied->size());
   unapplied_.insert(unapplied_.begin(), rest.begin(), rest.end());
   context_.Measure(Stage::kApply, batch.start);
+  DraftAhead();  // the apply thread works while the loop answers
   context_.Emit({TraceKind::kApplied, applied_end().value(), 0, {}});
   if (raft_.leads()) Feed(StateApplied{applied_end()});
   for (std::size_t i = 0; i < applied->size() && !stopped_; ++i) {
