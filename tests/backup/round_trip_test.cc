@@ -2,6 +2,7 @@
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
+#include "backup/format/encode.h"
 #include "backup/format/parse.h"
 #include "tests/backup/document.h"
 #include "tests/backup/random_records.h"
@@ -17,6 +18,16 @@ RC_GTEST_PROP(RoundTrip, EveryRecordReadsBackAsItself, ()) {
   RC_ASSERT(line.has_value());
   RC_ASSERT(line->record.index() == record.index());
   RC_ASSERT(TextOf(line->record) == text);
+}
+
+RC_GTEST_PROP(RoundTrip, AStateLineShowsARecordAsEveryOtherOutputDoes, ()) {
+  KvLine line{.key = "k"};
+  line.record.set_seq(AnyU64());
+  line.record.set_data(AnyText());
+  if (Coin()) line.record.mutable_meta();
+  if (Coin()) line.record.mutable_meta()->set_expire_at(AnyU64());
+  if (Coin()) line.record.mutable_meta()->set_proposed_at_ms(AnyU64());
+  RC_ASSERT(TextOf(line) == R"(["state_machine/0",{"GenericKV":{"key":"k","value":)" + ToJson(line.record) + "}}]");
 }
 
 RC_GTEST_PROP(RoundTrip, EveryCommandKeepsItsBytes, ()) {

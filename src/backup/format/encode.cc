@@ -46,6 +46,22 @@ void WriteExpireValue(JsonWriter& w, const pb::ExpireValue& value) {
   w.EndObject();
 }
 
+// As WriteMessage, whose reflection would take a sixth of an export's time.
+void WriteRecord(JsonWriter& w, const meta::SeqV& record) {
+  w.Raw(R"({"seq":)");
+  w.U64(record.seq());
+  if (record.has_meta()) {
+    w.Raw(R"("meta":{)");
+    if (record.meta().has_expire_at()) w.Member("expire_at", record.meta().expire_at());
+    if (record.meta().has_proposed_at_ms()) w.Member("proposed_at_ms", record.meta().proposed_at_ms());
+    w.RawEnd(R"(},"data":)");
+  } else {
+    w.Raw(R"("meta":null,"data":)");
+  }
+  w.Bytes(record.data());
+  w.EndObject();
+}
+
 // One overload per kind of line.
 struct LineWriter {
   JsonWriter& w;
@@ -100,7 +116,7 @@ struct LineWriter {
   void operator()(const KvLine& line) const {
     WriteStateLine(
         w, R"(["state_machine/0",{"GenericKV":{"key":)", [&] { w.String(line.key); },
-        [&] { WriteMessage(w, line.record); });
+        [&] { WriteRecord(w, line.record); });
   }
   void operator()(const IgnoredLine&) const { CHECK(false); }
 };

@@ -36,13 +36,17 @@ std::uint8_t* Write(const sm::StoredRecord& record, std::uint8_t* to) {
   return WriteField(meta::StreamItem::kValueFieldNumber, record.value, to);
 }
 
-void Append(Batch& batch, std::size_t size, const auto& write) {
-  net::AppendMessageHead(size, batch.bytes);
-  const std::size_t at = batch.bytes.size();
-  batch.bytes.resize_and_overwrite(at + size, [&](char* to, std::size_t /*room*/) {
+void AppendWritten(std::string& bytes, std::size_t size, const auto& write) {
+  const std::size_t at = bytes.size();
+  bytes.resize_and_overwrite(at + size, [&](char* to, std::size_t /*room*/) {
     write(reinterpret_cast<std::uint8_t*>(to + at));
     return at + size;
   });
+}
+
+void Append(Batch& batch, std::size_t size, const auto& write) {
+  net::AppendMessageHead(size, batch.bytes);
+  AppendWritten(batch.bytes, size, write);
   ++batch.count;
 }
 
@@ -50,6 +54,21 @@ void Append(Batch& batch, std::size_t size, const auto& write) {
 
 void Batch::Add(const google::protobuf::MessageLite& message) {
   Append(*this, message.ByteSizeLong(), [&](std::uint8_t* to) { message.SerializeWithCachedSizesToArray(to); });
+}
+
+bool Batch::AddRepeated(int number, const std::function<std::optional<std::string_view>()>& next) {
+  std::optional<std::string_view> element = next();
+  if (!element) return false;
+  const std::size_t head_at = bytes.size();
+  bytes.append(net::kMessageHead, '\0');
+  for (; element; element = next()) {
+    AppendWritten(bytes, FieldSize(element->size()), [&](std::uint8_t* to) { WriteField(number, *element, to); });
+  }
+  std::string head;
+  net::AppendMessageHead(bytes.size() - head_at - net::kMessageHead, head);
+  bytes.replace(head_at, head.size(), head);
+  ++count;
+  return true;
 }
 
 void Batch::AddItem(const sm::StoredRecord& record) {
@@ -97,12 +116,12 @@ void BatchMaker::Next(Done done) {
 }
 
 ItemStream::ItemStream(const ApiContext& context, CallRef call, const CallMeter& meter, ItemKind kind, io::Aside& aside,
-                       BatchMaker::Make make)
+                       std::size_t batch_bytes, BatchMaker::Make make)
     : context_(context),
       call_(std::move(call)),
       meter_(meter),
       kind_(kind),
-      maker_(aside, *call_, context.batch_bytes, std::move(make)) {}
+      maker_(aside, *call_, batch_bytes, std::move(make)) {}
 
 void ItemStream::Begin(Batch first) {
   call_->SendHead();

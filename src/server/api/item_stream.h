@@ -5,7 +5,9 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "io/aside.h"
 #include "server/api/reply.h"
@@ -19,6 +21,9 @@ struct Batch {
   std::size_t count = 0;
 
   void Add(const google::protobuf::MessageLite& message);
+  // A message with one repeated string field, whose elements `next` yields. False, and nothing is added, if it yields
+  // none. Requires: `number` is below 16.
+  bool AddRepeated(int number, const std::function<std::optional<std::string_view>()>& next);
   // A meta::StreamItem, and a meta::WatchResponse of an initial flush. Building a message for each record would take a
   // fifth of a long answer's time.
   void AddItem(const sm::StoredRecord& record);
@@ -30,7 +35,7 @@ void SendBatch(const ApiContext& context, net::ServerCall& call, CallId id, Item
 // Makes the messages of a long answer off the loop, a batch at a time. Lives on the loop, but for what `make` does.
 class BatchMaker {
  public:
-  // Adds the next messages; false, and nothing was added, at the end. Runs off the loop, one at a time.
+  // Adds the next messages, if there are any; false when no more will follow. Runs off the loop, one at a time.
   using Make = std::move_only_function<bool(Batch& batch)>;
   using Done = std::move_only_function<void(Batch batch, bool is_last)>;
 
@@ -54,7 +59,7 @@ class BatchMaker {
 class ItemStream final : public net::CallHandler, public std::enable_shared_from_this<ItemStream> {
  public:
   ItemStream(const ApiContext& context, CallRef call, const CallMeter& meter, ItemKind kind, io::Aside& aside,
-             BatchMaker::Make make);
+             std::size_t batch_bytes, BatchMaker::Make make);
 
   // Sends the head at once (rule R1), then `first`, then the other items.
   void Begin(Batch first = {});

@@ -13,6 +13,8 @@ namespace metasrv::server {
 namespace {
 
 constexpr std::uint64_t kDefaultChunkLines = 32;
+// An export's thread sleeps after each batch, and on a busy machine waits as long for a core as a usual batch takes.
+constexpr std::size_t kBatchFactor = 4;
 
 backup::Source ToSource(node::ExportSource source) {
   return {source.node_id, source.hard_state,     source.committed,
@@ -28,17 +30,16 @@ class Chunks {
   bool operator()(Batch& batch) {
     // Not in the constructor, which runs on the loop: an Exporter reads from the disk when it is made.
     if (!exporter_) exporter_ = std::make_unique<backup::Exporter>(ToSource(std::move(source_)));
-    meta::ExportedChunk chunk;
     std::string line;  // not a member: a stalled export would keep the capacity of its longest line
+    std::uint64_t lines = 0;
     std::size_t bytes = 0;
-    for (std::uint64_t i = 0; i < chunk_lines_ && bytes < api_knobs.export_chunk_bytes_max && exporter_->Next(&line);
-         ++i) {
-      chunk.add_data(line);
+    return batch.AddRepeated(meta::ExportedChunk::kDataFieldNumber, [&]() -> std::optional<std::string_view> {
+      if (lines == chunk_lines_ || bytes >= api_knobs.export_chunk_bytes_max) return std::nullopt;
+      if (!exporter_->Next(&line)) return std::nullopt;
+      ++lines;
       bytes += line.size();
-    }
-    if (chunk.data_size() == 0) return false;
-    batch.Add(chunk);
-    return true;
+      return line;
+    });
   }
 
  private:
@@ -62,7 +63,7 @@ void SendExport(const ApiContext& context, const CallRef& call, const CallMeter&
   // The log's cursor has a list of the cached entries, and a read buffer of about four batches.
   call->SetHandlerBytes(context.node.status().log_cached_items * sizeof(Entry) + 4 * context.batch_bytes);
   std::make_shared<ItemStream>(context, call, meter, ItemKind::kNone, context.exports,
-                               Chunks(context.node.Export(), chunk_lines))
+                               kBatchFactor * context.batch_bytes, Chunks(context.node.Export(), chunk_lines))
       ->Begin();
 }
 
@@ -107,7 +108,8 @@ void MetaApi::SnapshotKeysLayout(const CallRef& call, std::string_view bytes) {
   const auto depth = request.has_depth() ? std::optional(request.depth()) : std::nullopt;
   BatchMaker::Make make = [](Batch&) { return false; };
   if (context_.node.status().snapshot) make = MakeLayout(UntilCancelled(context_.node.LocalState(), *call), depth);
-  std::make_shared<ItemStream>(context_, call, reply.meter(), ItemKind::kNone, context_.lists, std::move(make))
+  std::make_shared<ItemStream>(context_, call, reply.meter(), ItemKind::kNone, context_.lists, context_.batch_bytes,
+                               std::move(make))
       ->Begin();
 }
 

@@ -19,8 +19,8 @@ void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter&
   if (!call->listening()) return meter.EndStream(false);
   Batch first;
   if (!items.TryFirst(context.batch_bytes, first)) {
-    const auto stream =
-        std::make_shared<ItemStream>(context, call, meter, kind, context.short_reads, std::move(items).Rest(*call));
+    const auto stream = std::make_shared<ItemStream>(context, call, meter, kind, context.short_reads,
+                                                     context.batch_bytes, std::move(items).Rest(*call));
     return stream->Begin(std::move(first));
   }
   SendBatch(context, *call, meter.id(), kind, std::move(first));

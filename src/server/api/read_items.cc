@@ -43,10 +43,9 @@ bool KeyItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
 }
 
 bool KeyItems::operator()(Batch& batch) {
-  if (next_ == keys_.size()) return false;
   is_grouped_ = is_grouped_ && AddGroup(batch);
   if (!is_grouped_) batch.Add(sm::GetItem(*state_, std::move(keys_[next_++]), now_));
-  return true;
+  return next_ < keys_.size();
 }
 
 bool KeyItems::AddGroup(Batch& batch) {

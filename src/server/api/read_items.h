@@ -29,6 +29,7 @@ class KeyItems {
 
   [[nodiscard]] bool TryFirst(std::size_t batch_bytes, Batch& batch);
   [[nodiscard]] BatchMaker::Make Rest(net::ServerCall& /*call*/) && { return std::move(*this); }
+  // Requires: a key is left.
   bool operator()(Batch& batch);
 
  private:
