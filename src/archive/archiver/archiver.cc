@@ -91,7 +91,7 @@ void Archiver::PollFullBackups(const node::NodeStatus& status) {
   if (std::exchange(orders_, status.backup_orders) != status.backup_orders) order_ = Order::kGiven;
   if (!term_ || (order_ == Order::kWritten && auditor_.is_newest_full_sound())) order_ = Order::kNone;
   if (order_ == Order::kGiven) fulls_.Demand();
-  if (!fulls_.Poll(status)) return;
+  if (!fulls_.Poll(status, auditor_.is_reading_back_full())) return;
   needed_ = status.last_applied.value().index;
   if (order_ != Order::kNone) order_ = Order::kBegun;
 }

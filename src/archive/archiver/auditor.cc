@@ -119,6 +119,8 @@ bool Auditor::is_newest_full_sound() const {
   return audit_ && audit_->has_newest_full && !(audit_->scan && audit_->scan->is_new);
 }
 
+bool Auditor::is_reading_back_full() const { return audit_ && audit_->scan && audit_->scan->is_new && error().empty(); }
+
 const std::string& Auditor::error() const {
   return list_retries_.error().empty() ? read_retries_.error() : list_retries_.error();
 }

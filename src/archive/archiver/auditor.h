@@ -43,6 +43,8 @@ class Auditor {
   [[nodiscard]] std::optional<Mark> restorable() const { return audit_ ? audit_->restorable : std::nullopt; }
   // The newest full backup is listed, and read back if this node has written it. Also true if there is none.
   [[nodiscard]] bool is_newest_full_sound() const;
+  // The read-back of the newest full backup is under way, and makes progress.
+  [[nodiscard]] bool is_reading_back_full() const;
   [[nodiscard]] const std::string& error() const;
 
  private:

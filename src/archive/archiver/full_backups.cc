@@ -45,19 +45,21 @@ void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& ne
   due_at_ = context_.env.clock.Now() + Duration::Millis(interval - static_cast<std::int64_t>(age));
 }
 
-bool FullBackups::Poll(const node::NodeStatus& status) {
+bool FullBackups::Poll(const node::NodeStatus& status, bool is_reading_back) {
   if (!history_ || running_ || is_deleting_) return false;
   if (context_.lacks_space && expiry_retries_.may_try()) {
     MakeRoom();
     return false;
   }
-  if (IsDue(status) && upload_retries_.may_try()) {
+  const bool expires = must_expire_ && expiry_retries_.may_try();
+  const bool waits = (is_reading_back || expires) && newest_ && !is_demanded_;
+  if (IsDue(status) && !waits && upload_retries_.may_try()) {
     Begin(status);
     return true;
   }
   // The failed backup has arrived all the same, or another leader has taken one since.
   if (!IsDue(status)) upload_retries_.Succeed();
-  if (must_expire_ && expiry_retries_.may_try()) {
+  if (expires) {
     Expire();
   } else if (!cleanup_retries_.error().empty() && cleanup_retries_.may_try()) {
     RetryCleanup();
