@@ -172,6 +172,7 @@ std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining, const Raf
 void Lifecycle::Advance(Joining& joining, const View& view) {
   const Raft& raft = view.raft;
   if (HasMoved(view)) return Enter(Idle{});
+  if (IsUnrecordedImport(raft) && FindSurvivor(raft)) return Enter(Imported{now_});
   if (!NeedsJoin(raft) && HasLeader(raft)) {
     Tell({Note::Kind::kJoined});
     return StartRegistering(true);
