@@ -6,6 +6,7 @@
 
 #include "archive/archiver/auditor.h"
 #include "archive/knobs.h"
+#include "archive/lineage.h"
 #include "archive/object_reader.h"
 #include "common/check.h"
 #include "io/sim/sim_clock.h"
@@ -116,6 +117,22 @@ void ArchiveCheck::CheckOrigin(const archive::Origin& origin) {
   if (is_of_lost && origin.parent->history == 0) verdict_.Broken(kOriginIsRecorded, NameOf(origin));
 }
 
+// `backup status` shows each history below the one that it continues.
+void ArchiveCheck::CheckParents(const archive::Catalog& catalog) {
+  for (const auto& [cluster, origin] : catalog.origins) {
+    const auto first = std::ranges::find(catalog.histories, cluster, [](const auto& one) { return one.id.cluster; });
+    const auto is_source = [&origin = origin](const archive::History& one) {
+      return one.id.cluster == origin.parent->cluster &&
+             (origin.parent->history == 0 || origin.parent->history == one.id.tag);
+    };
+    if (first == catalog.histories.end() || !origin.parent || std::ranges::none_of(catalog.histories, is_source))
+      continue;
+    const archive::History* const parent = archive::ParentOf(catalog, *first);
+    if (parent == nullptr || !is_source(*parent))
+      verdict_.Broken(kOriginIsRecorded, "the parent of " + PrefixOf(first->id));
+  }
+}
+
 void ArchiveCheck::CheckLogObject(const archive::LogObject& log) {
   probes_.Hit(Probe::k_archive_log_object);
   const Judges& judges = histories_.Find(log.history.cluster)->judges;
@@ -193,14 +210,30 @@ void ArchiveCheck::OnDelete(const std::string& name) {
   if (const auto history = archive::ParseHistory(name)) CheckSoundEnd(history->cluster, name);
 }
 
+// By the true time, which no node knows.
+WallMillis ArchiveCheck::RetentionCutoff() const {
+  const auto since_start = static_cast<std::uint64_t>((world_.now() - Instant()).millis());
+  return WallMillis(io::SimClock::kWallEpochMillis + since_start - options_.archive_retention_ms);
+}
+
+std::optional<std::string> ArchiveCheck::FindExpiredFull(ClusterId cluster, WallMillis leader_time) {
+  const WallMillis cutoff =
+      std::min(RetentionCutoff(), WallMillis(leader_time.value() - options_.archive_retention_ms));
+  const archive::Catalog catalog = archive::ReadCatalog(*store_).value();
+  for (const archive::Interval* interval : IntervalsOf(catalog)) {
+    const std::vector<archive::FullBackup>& fulls = interval->fulls;
+    if (interval->history().cluster != cluster || fulls.size() < 2) continue;
+    if (fulls[1].at.time < cutoff) return NameOf(fulls[0]);
+  }
+  return std::nullopt;
+}
+
 void ArchiveCheck::CheckDeletions() {
   if (deleted_.empty() || expects_damage_) return;
   const archive::Catalog before = archive::ReadCatalog(*names_store_).value();
   for (const std::string& name : std::exchange(deleted_, {})) CHECK(names_store_->Delete(name).has_value());
   const archive::Catalog after = archive::ReadCatalog(*names_store_).value();
-  const auto true_now =
-      io::SimClock::kWallEpochMillis + static_cast<std::uint64_t>((world_.now() - Instant()).millis());
-  const WallMillis cutoff(may_be_full_ ? UINT64_MAX : true_now - options_.archive_retention_ms);
+  const WallMillis cutoff = may_be_full_ ? WallMillis(UINT64_MAX) : RetentionCutoff();
   const auto intervals = IntervalsOf(before);
   for (auto at = intervals.begin(); at != intervals.end(); ++at) {
     const archive::Interval& was = **at;
@@ -244,6 +277,18 @@ std::string ArchiveCheck::WhatIsMissing(ClusterId cluster) {
   if (abandoned_.contains(newest->history())) return "the newest interval is from before the rollback";
   const LogIndex last = LastWrite(cluster);
   return last > newest->to.index ? "entry " + std::to_string(last.value()) + " is not in " + Describe(*newest) : "";
+}
+
+std::string ArchiveCheck::WhatIsUntold(const archive::ArchiveStatus& status) {
+  if (status.left_behind || !status.history || status.history->reason != archive::Reason::kDiverged) return "";
+  const archive::Catalog catalog = archive::ReadCatalog(*store_).value();
+  const auto intervals = IntervalsOf(catalog);
+  const auto own = std::ranges::find(intervals, *status.history, &archive::Interval::history);
+  if (own == intervals.begin() || own == intervals.end()) return "";
+  const archive::Interval& left = *own[-1];
+  const bool is_on_trial = (*own)->to.time.value() < (*own)->from().time.value() + archive::kTrialPeriod.millis();
+  const bool has_writes = left.history().cluster == status.history->cluster && left.to.seq > 0;
+  return is_on_trial && has_writes ? "the leader does not name " + Describe(left) : "";
 }
 
 void ArchiveCheck::ExpectDamage() {

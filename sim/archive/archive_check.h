@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "archive/archiver/status.h"
 #include "archive/bucket.h"
 #include "archive/catalog.h"
 #include "io/sim/bucket/sim_bucket.h"
@@ -36,6 +37,12 @@ inline constexpr Property kDamageIsRefused = {
 inline constexpr Property kRetentionKeeps = {
     "retention keeps its promise",
     "Deletions leave every time within the retention period, and the newest chain, restorable.", "docs/decisions/0043"};
+inline constexpr Property kRetentionDeletes = {
+    "retention deletes what has expired", "A full backup goes once a newer one is older than the retention period.",
+    "docs/decisions/0043"};
+inline constexpr Property kLostWritesAreReported = {
+    "a cluster reports the archived writes that it lacks",
+    "After a return to older volumes, the leader names the history that has the later writes.", "docs/decisions/0047"};
 inline constexpr Property kSoundCopyStays = {
     "the last sound copy stays", "No object is deleted on the strength of one that was corrupt from its upload on.",
     "docs/decisions/0048"};
@@ -82,7 +89,12 @@ class ArchiveCheck {
   void RestoreDrawnPoints();
   // Why the last command of `cluster` cannot be restored; empty if it can.
   [[nodiscard]] std::string WhatIsMissing(ClusterId cluster);
-  // The index of that command; 0 if there is none.
+  // What the leader with `status` fails to say about writes that a rollback has left behind; empty: nothing.
+  [[nodiscard]] std::string WhatIsUntold(const archive::ArchiveStatus& status);
+  // The name of the oldest full backup of `cluster`, if no restore within the retention period needs it, neither by the
+  // true time nor by `leader_time`.
+  [[nodiscard]] std::optional<std::string> FindExpiredFull(ClusterId cluster, WallMillis leader_time);
+  // The index of the last command of `cluster`; 0 if there is none.
   [[nodiscard]] LogIndex LastWrite(ClusterId cluster) const;
   // The number of entries that `history` has reached in the bucket.
   [[nodiscard]] LogIndex ArchivedEnd(const archive::HistoryId& history) const;
@@ -92,6 +104,7 @@ class ArchiveCheck {
   void NoteEnd(const std::string& name);
   void NoteAbandonedEntries(const archive::LogObject& log);
   void CheckOrigin(const archive::Origin& origin);
+  void CheckParents(const archive::Catalog& catalog);
   void CheckLogObject(const archive::LogObject& log);
   [[nodiscard]] bool MayLackEntries() const;
   void CheckRekey(const archive::LogObject& first);
@@ -99,6 +112,7 @@ class ArchiveCheck {
   void CheckFullBackup(const archive::FullBackup& full);
   void CheckSoundEnd(ClusterId cluster, const std::string& deleted);
   void OnDelete(const std::string& name);
+  [[nodiscard]] WallMillis RetentionCutoff() const;
   void CheckDeletions();
   void RestoreAsListed(const archive::Catalog& present);
   void ListDuringMerge(const archive::Interval& listed);

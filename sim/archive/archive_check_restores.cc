@@ -116,6 +116,7 @@ void ArchiveCheck::RestoreDrawnPoints() {
   const std::unique_ptr<io::ObjectStore> directory = mirror_ ? mirror_->Open() : nullptr;
   io::ObjectStore& objects = directory ? *directory : *store_;
   const archive::Catalog catalog = archive::ReadCatalog(objects).value();
+  CheckParents(catalog);
   auto intervals = IntervalsOf(catalog);
   std::erase_if(intervals, [this](const archive::Interval* one) { return abandoned_.contains(one->history()); });
   if (intervals.empty()) return;

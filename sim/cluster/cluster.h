@@ -238,6 +238,11 @@ class Cluster : private io::NetworkObserver {
     Volume volume;
     Endpoint address;
   };
+  // Corrupt data that the node keeps.
+  struct SetAside {
+    Directory directory;
+    bool is_replaced = false;  // a membership has counted the refilled directory
+  };
   struct Machine {
     NodeId id;
     std::unique_ptr<io::SimMachine> hardware;
@@ -245,7 +250,7 @@ class Cluster : private io::NetworkObserver {
     Volume volume;
     Process process;
     std::optional<OldDisk> old_disk;
-    std::optional<Directory> set_aside;  // corrupt, and kept by the node
+    std::optional<SetAside> set_aside;
     Instant down_since;
     std::vector<std::string> errors;
     Secrecy secrecy{};

@@ -15,7 +15,8 @@ namespace {
 
 constexpr Property kExchangePrecedesDiscard = {
     "corrupt data outlives its vote",
-    "A node removes its corrupt data only when a committed membership has replaced it.", "docs/decisions/0045"};
+    "A node removes its corrupt data only when a committed membership has replaced it by the refilled directory.",
+    "docs/decisions/0045"};
 constexpr std::uint64_t kFirstCopy = 100;  // above every node id
 constexpr io::DrawKind kCopyIsSynced("copy.is_synced");
 constexpr std::uint32_t kCopyIsSyncedPpm = 300'000;
@@ -101,15 +102,18 @@ void Cluster::OnSetAside(Machine& machine) {
   const bool was_in_main = histories_.InMain(machine.id);
   NoteEmptied(machine);
   machine.volume.directory.is_moved = corrupt.is_moved;
-  if (was_in_main) machine.set_aside = corrupt;
+  if (was_in_main) machine.set_aside = {corrupt};
 }
 
 void Cluster::CheckSetAside(Machine& machine) {
-  if (!machine.set_aside || machine.storage->directory().repair().is_refilling()) return;
-  const Directory corrupt = *std::exchange(machine.set_aside, std::nullopt);
-  probes_.Hit(Probe::k_corrupt_data_replaced);
+  if (!machine.set_aside) return;
   const std::vector<Membership> memberships = JudgesOf(machine.id).Memberships();
-  if (memberships.empty() || HoldsVote(corrupt, memberships.front()))
+  const auto counts_refill = [&](const Membership& one) { return HoldsVote(DirectoryOf(machine.id), one); };
+  machine.set_aside->is_replaced |= LearnsOnly(machine.id) || std::ranges::any_of(memberships, counts_refill);
+  if (machine.storage->directory().repair().is_refilling()) return;
+  const SetAside corrupt = *std::exchange(machine.set_aside, std::nullopt);
+  probes_.Hit(Probe::k_corrupt_data_replaced);
+  if (!corrupt.is_replaced || memberships.empty() || HoldsVote(corrupt.directory, memberships.front()))
     verdict_.Broken(kExchangePrecedesDiscard, Name(machine.id));
 }
 

@@ -105,11 +105,17 @@ bool Drill::Poll(NodeId machine, const std::string& target, const std::function<
   }
 }
 
-bool Drill::AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint) {
+bool Drill::AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint,
+                       const std::function<bool()>& is_wrong) {
   const auto is_ready = [this](NodeId id) {
     return cluster_.Ready(id) && !cluster_.Stopping(id) && cluster_.histories().InMain(id);
   };
-  return await_([&] { return std::ranges::all_of(machines, is_ready); }, kSearchMax + join_patience_, complaint);
+  bool was_wrong = false;
+  const auto is_done = [&] {
+    was_wrong |= is_wrong && is_wrong();
+    return !was_wrong && std::ranges::all_of(machines, is_ready);
+  };
+  return await_(is_done, kSearchMax + join_patience_, complaint);
 }
 
 bool Drill::Control(NodeId machine, NodeId subject, const std::string& target, const std::string& button) {

@@ -57,7 +57,9 @@ class Drill {
   // Repeats the request until its answer passes.
   bool Poll(NodeId machine, const std::string& target, const std::function<bool(const AdminReply&)>& passes,
             Duration timeout);
-  bool AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint);
+  // Also fails if `is_wrong` holds at any time until then.
+  bool AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint,
+                  const std::function<bool()>& is_wrong = {});
   void Transfer(NodeId leader);
   void TakeSnapshot();
   void TakeBackup(NodeId leader);

@@ -66,7 +66,11 @@ void Drill::MoveAll() {
     cluster_.Move(id);
   }
   for (const NodeId id : survivors_) cluster_.Start(id);
-  AwaitReady(survivors_, "the moved nodes do not continue by themselves");
+  const auto asks = [this](NodeId id) {
+    return cluster_.Running(id) && cluster_.Find(id)->status().waiting.contains("confirm-move");
+  };
+  AwaitReady(survivors_, "the moved nodes do not continue by themselves, or ask for a confirmation",
+             [&] { return std::ranges::any_of(survivors_, asks); });
   operator_.SetConfirmsMoves(true);
 }
 

@@ -19,6 +19,7 @@ class DnsStale final : public Fault {
     names.SetStale(process, host, heir);
     tools_.Later(tools_.DrawCut(), [&names, process, host] { names.SetStale(process, host, std::nullopt); });
     cluster_.network().ResetConnection(asker, meant);
+    tools_.ReadOverview(asker);
   }
 };
 

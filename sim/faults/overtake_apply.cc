@@ -19,7 +19,7 @@ class OvertakeApply final : public Fault {
     cluster_.machine(node).disk().SetStalled(true, io::DiskPart::kLogReads);
     tools_.Write(*leader);
     // By then the node has asked for that entry.
-    tools_.Later(tools_.DrawSpan("asked", options_.election_max_ms), [this, node] { LeaveBehind(node); });
+    tools_.Later(tools_.DrawSpan("asked", options_.election_max_ms), [this, node] { tools_.LeaveBehind(node); });
     tools_.Later(tools_.LongCut() * 3, [this, node] { Release(node); });
   }
   void OnDiskStep(NodeId node, DiskStep step) override {
@@ -30,15 +30,6 @@ class OvertakeApply final : public Fault {
   }
 
  private:
-  // The leader purges entries that `node` lacks.
-  void LeaveBehind(NodeId node) {
-    const Duration cut = tools_.LongCut() / 2;
-    tools_.Isolate(node, cut);
-    tools_.Later(cut / 2, [this] {
-      const std::optional<NodeId> leader = cluster_.Leader();
-      if (leader && !world_.Paused(*leader)) cluster_.Find(*leader)->TriggerSnapshot();
-    });
-  }
   void Release(NodeId node) {
     if (held_until_.erase(node) > 0) cluster_.machine(node).disk().SetStalled(false, io::DiskPart::kLogReads);
   }

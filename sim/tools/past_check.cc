@@ -160,6 +160,9 @@ void PastCheck::Restore(ctl::SourceOptions source, LogIndex index) {
   if (!std::ranges::equal(ModelStateOf(image->state).records, history_.ListAt("", index.Next()), is_same)) {
     verdict_.Broken(kReplayIsHistory, "the records after entry " + std::to_string(index.value()) + " differ");
   }
+  if (ModelStateOf(image->state).last_seq <= history_.model().state().last_seq) {
+    verdict_.Broken(kReplayIsHistory, "the restored cluster would use a seq again");
+  }
   pb::ClusterParent parent;
   CHECK(parent.ParseFromString(sm::MapReader(image->state).Get(sm::kParentRow).value_or("")));
   if (parent.index() != index.value() || (parent.history() != 0) != source.url.contains("://")) {

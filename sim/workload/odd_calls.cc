@@ -233,6 +233,9 @@ std::vector<OddCall> MakeOddCalls(const RunOptions& options) {
       {{.method = "Transaction", .messages = {std::string(ApiMessageBytesMax(options) + 1, '\0')}},
        Code::kResourceExhausted,
        "are taken"},
+      {{.method = "Transaction", .messages = {std::string(ApiMessageBytesMax(options), '\0')}},
+       Code::kInternal,
+       "no valid"},
   };
   AddLimits(ApiRequestLimits(options), calls);
   AddLogins(options, calls);

@@ -22,7 +22,6 @@ constexpr Property kBounded = {"bounded work", "A run does not take more events 
                                "docs/SIMULATION.md, One run"};
 
 constexpr Duration kFormingMax = Duration::Seconds(40);
-constexpr Duration kArchivePatience = Duration::Seconds(120);
 constexpr Duration kQuietCheck = Duration::Seconds(1);
 constexpr std::uint64_t kEventsMax = 1'500'000;
 constexpr std::size_t kMarksMax = std::size_t{1} << 20U;
@@ -402,53 +401,6 @@ void Experiment::Obey() {
     DemandService();
   }
   if (options_.inspection != 0 && !Over()) drill.Inspect(liveness_.Core(), verdict_);
-}
-
-void Experiment::AwaitRestorable() {
-  ArchiveCheck& check = cluster_.archive().check();
-  const Instant began = world_.now();
-  for (Duration period; !Over(); RunFor(Millis(options_.archive_upload_ms))) {
-    const auto leader = cluster_.Leader();
-    const archive::ArchiveStatus status = leader ? cluster_.ArchiveStatusOf(*leader) : archive::ArchiveStatus();
-    if (status.history && check.expects_damage()) period = std::max(period, check.CheckPeriod(*status.history));
-    if (status.is_writer && status.restorable) {
-      const LogIndex claim = status.restorable->index;
-      const std::optional<LogIndex> end = check.damage().RestorableEnd(status.history.value());
-      const bool is_true = end >= claim;
-      if (!is_true && world_.now() >= began + period)
-        return verdict_.Broken(kClaimIsRestorable,
-                               Name(*leader) + " vouches for entry " + std::to_string(claim.value()));
-      if (is_true && claim >= check.LastWrite(status.history->cluster) && status.lag == Duration() &&
-          status.error.empty())
-        return check.RestoreDespiteDamage(*status.history, *end);
-    }
-    if (world_.now() > began + period + kArchivePatience)
-      return verdict_.NotLive(kArchiveCatchesUp, "no leader vouches for the last write: " + status.error);
-  }
-}
-
-void Experiment::CheckArchive() {
-  if (Over() || options_.archive == 0) return;
-  ArchiveCheck& check = cluster_.archive().check();
-  AwaitRestorable();
-  if (Over()) return;
-  if (check.expects_damage()) {
-    world_.Note("in the bucket, " + check.damage().Strike(cluster_.ArchiveStatusOf(cluster_.Leader().value()).history));
-    AwaitRestorable();
-    return probes_.Hit(Probe::k_archive_repaired);
-  }
-  std::string missing;
-  const auto has_caught_up = [&] {
-    const auto leader = cluster_.Leader();
-    missing = leader ? check.WhatIsMissing(cluster_.Find(*leader)->cluster()) : "there is no leader";
-    return missing.empty();
-  };
-  const Instant give_up = world_.now() + kArchivePatience;
-  while (!Over() && !has_caught_up() && world_.now() < give_up) RunFor(Millis(options_.archive_upload_ms));
-  if (Over()) return;
-  if (!missing.empty()) return verdict_.NotLive(kArchiveCatchesUp, missing);
-  probes_.Hit(Probe::k_archive_caught_up);
-  check.RestoreDrawnPoints();
 }
 
 std::vector<std::string> StoryOfRunUnderWay(std::size_t lines_max) {

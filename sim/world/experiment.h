@@ -98,6 +98,9 @@ class Experiment {
   void CheckArchive();
   // Until the leader rightly calls the last write restorable.
   void AwaitRestorable();
+  void AwaitExpiry();
+  // Until there is a leader about which `complaint` is empty.
+  void AwaitArchive(const Property& property, const std::function<std::string(NodeId leader)>& complaint);
 
   const RunOptions options_;
   const RunExtras extras_;

@@ -251,6 +251,11 @@ void DeriveArchive(OptionDraws& draw, RunOptions& o) {
   o.archive_survey_ms = o.archive_upload_ms * draw.Between("archive_survey_ms", 2, 8);
   o.archive_full_ms = draw.Between("archive_full_ms", 700, 5000);
   o.archive_retention_ms = o.archive_full_ms + draw.Between("archive_retention_ms", 0, 5000);
+  // A full backup takes longer than its interval.
+  if (draw.Chance("archive_full_ms.short", 20'000)) {
+    o.archive_full_ms = 10;
+    o.archive_retention_ms = draw.Between("archive_retention_ms.short", 10, 50);
+  }
   if (draw.Chance("archive_merge_objects", 800'000))
     o.archive_merge_objects = draw.Between("archive_merge_objects", 1, 5);
   o.archive_versioned = draw.Between("archive_versioned", 0, 1);

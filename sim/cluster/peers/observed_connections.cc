@@ -139,6 +139,7 @@ std::unique_ptr<io::Stream> ObservedConnections::Dial(const Endpoint& to) {
                                               std::to_string(pause.micros()) + " us");
   }
   ++address.dials;
+  address.calls_left.reset();
   return std::make_unique<Connection>(
       *this, peers_.streams_.DialOver(peers_.network_, to, machine_.loop().actor(), names_), to);
 }
@@ -147,6 +148,12 @@ void ObservedConnections::Demote(const Endpoint& to, const std::string& address)
 
 std::unique_ptr<io::Listener> ObservedConnections::Listen() {
   return std::make_unique<Listener>(*this, peers_.streams_.Listen(machine_.endpoint(), machine_.loop().actor()));
+}
+
+void ObservedConnections::OnCallAnswered(Address& address, TransportContract::Id id) {
+  if (address.open_calls.at(id) != address.dials) return;
+  if (!address.calls_left) address.calls_left = peers_.calls_max_ + address.open_calls.size();
+  if ((*address.calls_left)-- == 0) peers_.verdict_.Broken(kStreamIdsLast, "call " + std::to_string(id));
 }
 
 void ObservedConnections::OnStreamOpened() {

@@ -20,6 +20,11 @@ inline constexpr Property kConnectionsEnd = {
     "A node closes a peer connection that stays silent, and one that it has replaced once its calls have ended.",
     "src/rpc/README.md"};
 
+inline constexpr Property kStreamIdsLast = {
+    "a connection is replaced in time",
+    "A peer connection carries a limited number of calls, because HTTP/2 never reuses a stream id.",
+    "RFC 9113, §5.1.1"};
+
 // The peer connections of one process, dialled and accepted. Passes everything on, and checks when they begin and end.
 class ObservedConnections final : public io::Dialer {
  public:
@@ -31,6 +36,8 @@ class ObservedConnections final : public io::Dialer {
     Instant dialled_at;
     // The dial that each open call uses; kept by the transport's observer.
     std::map<TransportContract::Id, std::uint64_t> open_calls;
+    // That the last dial may still carry. None: it has yet to answer one, and takes any number until it is connected.
+    std::optional<std::uint64_t> calls_left;
   };
 
   // Both outlive this, and this outlives its connections.
@@ -44,6 +51,8 @@ class ObservedConnections final : public io::Dialer {
   [[nodiscard]] std::unique_ptr<io::Listener> Listen();
 
   [[nodiscard]] Address& AddressOf(const Endpoint& to) { return addresses_[to]; }
+  // The call `id`, one of the open calls of `address`, has got its reply.
+  void OnCallAnswered(Address& address, TransportContract::Id id);
   // Both require that an accepted connection is handing over what it has received.
   void OnStreamOpened();
   [[nodiscard]] TransportContract::Stream OnMessage();

@@ -175,6 +175,7 @@ void ObservedTransport::Call(const Endpoint& to, std::string request, Duration t
       to, std::move(wrapped), timeout,
       [this, id, timer, &address, old_refusals, done = std::move(done)](io::CallEnd end, std::string text) mutable {
         peers_.world_.Cancel(timer);
+        if (end == io::CallEnd::kAnswered) connections_.OnCallAnswered(address, id);
         address.open_calls.erase(id);
         if (end == io::CallEnd::kNobody && address.refusals == old_refusals) {
           peers_.verdict_.Broken(kTransportReportsTruly, "no dial was refused for call " + std::to_string(id));

@@ -47,6 +47,7 @@ class PeerNetwork {
   io::SimNetwork& network_;
   Verdict& verdict_;
   Probes& probes_;
+  const std::uint64_t calls_max_;  // on one connection
   io::SimStreams streams_;
   TransportContract contract_;
   std::vector<Parcel> parcels_;

@@ -1,6 +1,7 @@
 #include "sim/faults/framework/fault.h"
 
 #include "sim/checkers/histories.h"
+#include "sim/checkers/overview_check.h"
 
 #include <algorithm>
 #include <utility>
@@ -154,6 +155,15 @@ void FaultTools::CutLink(NodeId one, NodeId other, Duration span) {
   CutPairs([one, other](NodeId a, NodeId b) { return (a == one && b == other) || (a == other && b == one); }, span);
 }
 
+void FaultTools::LeaveBehind(NodeId node) {
+  const Duration cut = LongCut() / 2;
+  Isolate(node, cut);
+  Later(cut / 2, [this] {
+    const std::optional<NodeId> leader = context_.cluster.Leader();
+    if (leader && !context_.world.Paused(*leader)) context_.cluster.Find(*leader)->TriggerSnapshot();
+  });
+}
+
 std::function<bool(NodeId)> FaultTools::DrawSides() {
   const std::vector<NodeId>& ids = context_.cluster.ids();
   const std::uint64_t side = Draw("side", 0, (1U << ids.size()) - 1);
@@ -162,6 +172,12 @@ std::function<bool(NodeId)> FaultTools::DrawSides() {
 
 bool FaultTools::MayLeave(NodeId node) const {
   return context_.cluster.Ready(node) && context_.operator_in_charge.Tolerates(Hazard::kRemoval, {node});
+}
+
+void FaultTools::ReadOverview(NodeId node) {
+  context_.cluster.admin().Get(node, "/v1/cluster/overview", [this, node](const AdminReply& reply) {
+    if (reply.status == 200) CheckOverview(node, reply.body, context_.verdict);
+  });
 }
 
 void FaultTools::Hit(std::string_view probe) {

@@ -83,6 +83,8 @@ class FaultTools {
   void Isolate(NodeId node) { Isolate(node, DrawCut()); }
   void Isolate(NodeId node, Duration span);
   void CutLink(NodeId one, NodeId other, Duration span);
+  // Cuts `node` off while the leader purges entries that it lacks.
+  void LeaveBehind(NodeId node);
   // Two sides, drawn anew; tells of each node on which it is.
   [[nodiscard]] std::function<bool(NodeId)> DrawSides();
   // The fault model demands that the cluster survives the loss of this disk.
@@ -101,6 +103,9 @@ class FaultTools {
   }
   // For a while clients ask nothing but short reads, one after the other: of `node`, or of any.
   void OnlyRead(std::optional<NodeId> node, Duration span) { context_.workload.OnlyRead(node, span); }
+
+  // Monitoring asks `node` for the reports of all members, and checks them.
+  void ReadOverview(NodeId node);
 
   // Ends the run: what the fault did to a node broke this.
   void Broken(const Property& property, const std::string& detail) { context_.verdict.Broken(property, detail); }

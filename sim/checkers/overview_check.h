@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+
+#include "common/ids.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kReportsHaveOwners = {
+    "a report is shown for its own member",
+    "No overview has two leaders of one term, even when the address of a member leads to another node.",
+    "administration.md §3"};
+
+// `text`: the answer of `machine` for /v1/cluster/overview, also under faults.
+void CheckOverview(NodeId machine, const std::string& text, Verdict& verdict);
+
+}  // namespace metasrv::sim
