@@ -69,7 +69,7 @@ class Ports(ClusterTest):
                 idle.enter_context(socket.create_connection(("127.0.0.1", port), timeout=60))
             self.assertEqual(200, self.one.http("/v1/health")[0], "a connection that nobody uses makes room")
             self.assertIsNotNone(http2.log_in(self.one.grpc))
-        resource.prlimit(pid, resource.RLIMIT_NOFILE, (open_files, hard))  # not even one
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, (open_files - 5, hard))  # none is free, even if a background job has closed its files
         with contextlib.ExitStack() as idle:
             for _ in range(20):
                 idle.enter_context(socket.create_connection(("127.0.0.1", self.one.grpc), timeout=60))

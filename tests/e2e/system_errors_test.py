@@ -4,6 +4,7 @@ import contextlib
 import errno
 import http.client
 import os
+import pathlib
 import resource
 import socket
 import subprocess
@@ -122,16 +123,20 @@ class FailingCalls(ClusterTest):
         wait_for("the cause", lambda: "cannot read /proc/self/cgroup: Input/output error" in node.logged())
 
 
+def count_sockets(pid: int) -> int:
+    return sum(path.is_socket() for path in pathlib.Path(f"/proc/{pid}/fd").iterdir())
+
+
 class Descriptors(ClusterTest):
     def test_idle_connections_give_way_when_the_stores_run_short_of_descriptors(self):
         node = self.node(1, single=True).start().wait_started()
         pid = node.process.pid
-        before = len(os.listdir(f"/proc/{pid}/fd"))
+        before = count_sockets(pid)  # unlike files, which background jobs open and close
         for _ in range(300):
             self.enterContext(socket.create_connection(("127.0.0.1", node.grpc), timeout=60))
-        wait_for("all connections", lambda: len(os.listdir(f"/proc/{pid}/fd")) >= before + 300)
+        wait_for("all connections", lambda: count_sockets(pid) >= before + 300)
         # To the node this is the same as stores that have grown up to the limit.
-        limit = before + 310
+        limit = len(os.listdir(f"/proc/{pid}/fd")) + 10
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (limit, limit))
         wait_for("spare descriptors", lambda: len(os.listdir(f"/proc/{pid}/fd")) <= limit - 128, patience=15)
         self.assertEqual(0, metactl("trigger-snapshot", "--admin-api-address", node.admin_address).returncode)

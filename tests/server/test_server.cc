@@ -88,7 +88,8 @@ TestServer::TestServer(Kind kind, const std::function<void(ServerOptions&)>& adj
   options.node.raft_advertise = {"raft-host", 28004};
   options.node.grpc_advertise = "grpc-host:9191";
   options.node.single = kind == Kind::kSingle;
-  options.node.leader_wait = Duration::Millis(10);
+  // A bootstrap waits for the first election, which needs an fsync.
+  options.node.leader_wait = kind == Kind::kSingle ? Duration::Seconds(60) : Duration::Millis(10);
   if (adjust) adjust(options);
   const auto on_step = [this, last = kind == Kind::kSingle ? Step::kServe : Step::kRegister](Step step) {
     if (step == last) platform_->started.set_value();
