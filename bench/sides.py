@@ -190,6 +190,7 @@ def running(kind, keep=False, nodes=3, etcd_flags=(), build=RELEASE, archive=Fal
     directory = tempfile.mkdtemp(prefix="data-", dir=os.path.join(ROOT, "build", "bench"))
     others = {"etcd": lambda: Etcd(directory, etcd_flags, build), "upstream": lambda: Upstream(directory, build)}
     side = others[kind]() if kind in others else Ours(directory, kind, count=nodes, build=build, archive=archive)
+    os.sync()  # the writeback of a build or of the last cluster's deletion would stall this one's fsyncs
     try:
         yield side.start()
     finally:

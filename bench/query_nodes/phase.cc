@@ -97,7 +97,7 @@ class Phase {
   void Start() {
     if (options_.phase != "quiet") bursts_.emplace(options_);
     start_ = Now() + options_.warm_up;
-    last_success_.fill(start_);
+    pause_begin_.fill(start_);
     arrivals_.emplace(options_, Now());
     network_.loop.RunAt(start_, [this] {
       figures_.servers_cpu = ServersCpu();
@@ -127,6 +127,7 @@ class Phase {
 
   void Begin(const Arrivals::Arrival& arrival) {
     ++in_flight_;
+    if (pending_[arrival.kind]++ == 0) pause_begin_[arrival.kind] = std::max(pause_begin_[arrival.kind], arrival.due);
     const std::shared_ptr<Client> client = callers_[arrival.node];
     Spawn(kOperations[arrival.kind].run({client->kv(), options_.state, arrival.node, arrival.seed}),
           [this, arrival, client](const TaskOutcome& outcome) { OnEnded(arrival, outcome); });
@@ -135,7 +136,8 @@ class Phase {
   void OnEnded(const Arrivals::Arrival& arrival, const TaskOutcome& outcome) {
     --in_flight_;
     if (std::exchange(is_blocked_, false)) network_.loop.Post([this] { Dispatch(); });
-    if (outcome && !end_) NotePause(arrival.kind);
+    if (!end_) NotePause(arrival.kind);
+    --pending_[arrival.kind];
     NoteError(outcome);
     if (arrival.due < start_) return;
     ++(outcome ? figures_.operations[arrival.kind].succeeded : figures_.operations[arrival.kind].failed);
@@ -147,9 +149,10 @@ class Phase {
   }
 
   void NotePause(std::size_t kind) {
+    if (pending_[kind] == 0) return;
     const Instant now = std::max(Now(), start_);
     Duration& longest = figures_.operations[kind].longest_pause;
-    longest = std::max(longest, now - std::exchange(last_success_[kind], now));
+    longest = std::max(longest, now - std::exchange(pause_begin_[kind], now));
   }
 
   void NoteError(const TaskOutcome& outcome) {
@@ -205,7 +208,8 @@ class Phase {
   std::optional<Bursts> bursts_;
   Instant start_;  // of the measured time
   std::optional<Instant> end_;
-  std::array<Instant, kOperationCount> last_success_;
+  std::array<Instant, kOperationCount> pause_begin_;
+  std::array<std::uint64_t, kOperationCount> pending_{};
   std::uint64_t in_flight_ = 0;
   bool is_blocked_ = false;  // by kInFlightMax
   bool is_closed_ = false;

@@ -14,7 +14,7 @@ namespace metasrv::bench {
 struct OperationFigures {
   // From the scheduled time. An operation that failed or was never sent counts with the time that it had waited.
   Histogram latency;
-  Duration longest_pause;  // without a successful operation of this kind
+  Duration longest_pause;  // while an operation of this kind was due and none ended
   std::uint64_t succeeded = 0;
   std::uint64_t failed = 0;
   std::uint64_t unsent = 0;  // the server was too far behind until the phase ended

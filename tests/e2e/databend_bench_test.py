@@ -33,6 +33,14 @@ class DatabendBench(unittest.TestCase):
                 self.assertGreater(figures["operations"][operation]["succeeded"], 0, phase)
                 self.assertRegex(done.stdout, rf"(?m)^{phase} +{operation}( +\d+\.\d){{3}}$")
 
+    def test_the_gaps_between_arrivals_are_no_pause(self):
+        with tempfile.NamedTemporaryFile("r", encoding="utf-8") as file:
+            done = databend("--tables", "100", "--nodes", "1", "--rate", "20", "--seconds", "1", "--phases", "quiet", "--json", file.name)
+            self.assertEqual(0, done.returncode, done.stderr)
+            operations = json.load(file)["sides"]["ours"]["phases"]["quiet"]["operations"].values()
+        unused = [figures["pause_ms"] for figures in operations if figures["p99_ms"] == 0]
+        self.assertEqual(0, min(unused))
+
     def test_the_peak_rate_is_searched_on_a_cluster(self):
         done = databend("--against", "etcd", "--tables", "100", "--nodes", "2", "--rate", "8000", "--seconds", "0.2", "--phases", "peak",
                         "--json", os.devnull)
