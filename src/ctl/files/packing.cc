@@ -17,8 +17,8 @@ namespace {
 using Status = std::expected<void, std::string>;
 
 constexpr int kZstdLevel = 3;
-constexpr int kZstdWindowLog = 31;  // the largest one
-constexpr int kGzipLevel = 6;
+constexpr int kZstdWindowLog = 31;    // the largest one
+constexpr int kGzipLevel = 4;         // on JSON byte arrays level 6 takes up to six times as long
 constexpr int kGzipWindow = 15 + 16;  // the largest one, in a gzip frame
 
 // What a codec did with one call.
