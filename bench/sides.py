@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import json
 import os
+import resource
 import shutil
 import subprocess
 import sys
@@ -89,6 +90,17 @@ class BenchNode(harness.Node):
             lines.append(f"join = {json.dumps(list(join))}")
         with open(self.config, "w", encoding="utf-8") as file:
             file.write("\n".join(lines) + "\n")
+
+
+def start_capped(nodes: list[harness.Node], limit: int, mib: int) -> None:
+    """A node inherits the resource limit, and sizes its caches from it at its start."""
+    before = resource.getrlimit(limit)
+    resource.setrlimit(limit, (mib << 20, before[1]))
+    for node in nodes:
+        node.start()
+    resource.setrlimit(limit, before)
+    for node in nodes:
+        node.wait_started()
 
 
 def whole(nodes):
