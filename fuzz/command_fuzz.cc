@@ -15,6 +15,7 @@
 #include "backup/json/reply_json.h"
 #include "common/check.h"
 #include "sim/model/model.h"
+#include "sim/model/stored_form.h"
 #include "sm/growth.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
@@ -78,8 +79,8 @@ void CheckApplied(const pb::Command& command) {
     for (std::size_t i = 0; i < outcome.changes.size(); ++i) {
       const sm::Change& got = applied->front().changes[i];
       CHECK_EQ(got.key, outcome.changes[i].key);
-      CHECK(sim::SameRecord(outcome.changes[i].before, got.before));
-      CHECK(sim::SameRecord(outcome.changes[i].after, got.after));
+      CHECK(sim::IsStoredAs(outcome.changes[i].before, got.before));
+      CHECK(sim::IsStoredAs(outcome.changes[i].after, got.after));
     }
     CHECK_EQ(machine.last_seq().value(), model.state().last_seq);
     CHECK_EQ(machine.state_hash(), sm::ComputeStateHash(store));

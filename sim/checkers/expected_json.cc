@@ -1,5 +1,7 @@
 #include "sim/checkers/expected_json.h"
 
+#include "sm/row_codec.h"
+
 namespace metasrv::sim {
 namespace {
 
@@ -112,8 +114,10 @@ std::string ExpectedJson(const meta::SeqV& record) {
          (record.has_meta() ? MetaJson(record.meta()) : "null") + R"(,"data":)" + BytesJson(record.data()) + "}";
 }
 
-std::string ExpectedJson(const meta::KvTransactionReply& reply) {
-  const auto response = [](const auto& one) { return R"({"response":{)" + ResponseMembers(one) + "}}}"; };
+std::string ExpectedJson(const pb::EncodedKvTxnReply& reply) {
+  const auto response = [](const std::string& one) {
+    return R"({"response":{)" + ResponseMembers(sm::ParseRow<meta::TxnOpResponse>(one)) + "}}}";
+  };
   return R"({"executed_branch":)" + NumberOrNull(reply.has_executed_branch(), reply.executed_branch()) +
          R"(,"responses":[)" + CommaList(reply.responses(), response) + "]}";
 }

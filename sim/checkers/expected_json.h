@@ -18,6 +18,6 @@ namespace metasrv::sim {
 [[nodiscard]] std::string ExpectedJson(const meta::Node& node);
 [[nodiscard]] std::string ExpectedJson(const meta::SeqV& record);
 [[nodiscard]] std::string ExpectedJson(const pb::UpsertReply& reply);
-[[nodiscard]] std::string ExpectedJson(const meta::KvTransactionReply& reply);
+[[nodiscard]] std::string ExpectedJson(const pb::EncodedKvTxnReply& reply);
 
 }  // namespace metasrv::sim

@@ -7,6 +7,7 @@
 #include "node/wire.h"
 #include "sim/checkers/request_check.h"
 #include "sim/checkers/rows_check.h"
+#include "sim/model/stored_form.h"
 #include "sm/bulk/change_log.h"
 #include "sm/row_codec.h"
 
@@ -17,19 +18,16 @@ namespace {
 constexpr std::uint64_t kEntriesPerRowsCheck = 32;
 
 std::uint64_t HashOf(const sm::SharedRecord& record, std::uint64_t seed) {
-  return record != nullptr ? Hash64(record->SerializeAsString(), seed) : MixHash(seed, 0);
+  return record != nullptr ? Hash64(record->stored(), seed) : MixHash(seed, 0);
 }
 
-// Of an optional or a shared record.
-template <class Record>
-std::string Text(const Record& record) {
-  return record ? record->ShortDebugString() : "none";
-}
+std::string Text(const std::optional<meta::SeqV>& record) { return record ? record->ShortDebugString() : "none"; }
+std::string Text(const sm::SharedRecord& record) { return record ? record->Decode().ShortDebugString() : "none"; }
 
 bool SameChanges(const std::vector<ModelChange>& expected, const std::vector<sm::Change>& actual) {
   return std::equal(expected.begin(), expected.end(), actual.begin(), actual.end(),
                     [](const ModelChange& a, const sm::Change& b) {
-                      return a.key == b.key && SameRecord(a.before, b.before) && SameRecord(a.after, b.after);
+                      return a.key == b.key && IsStoredAs(a.before, b.before) && IsStoredAs(a.after, b.after);
                     });
 }
 

@@ -8,7 +8,7 @@ namespace {
 
 // The raft port logs a Transaction as a KvTransaction, whose reply names the branch differently.
 std::string ResponsesOf(const pb::AppliedState& reply) {
-  meta::TxnReply responses;
+  pb::EncodedTxnReply responses;
   *responses.mutable_responses() =
       reply.has_transaction() ? reply.transaction().responses() : reply.kv_transaction().responses();
   return responses.SerializeAsString();

@@ -50,16 +50,9 @@ std::uint64_t Counter(std::string_view data) {
   return number > kNever ? 0 : static_cast<std::uint64_t>(number);
 }
 
-bool Same(const meta::SeqV* a, const meta::SeqV* b) {
-  if (a == nullptr || b == nullptr) return a == b;
-  return a->seq() == b->seq() && a->data() == b->data() && a->has_meta() == b->has_meta() &&
-         a->meta().has_expire_at() == b->meta().has_expire_at() && a->meta().expire_at() == b->meta().expire_at() &&
-         a->meta().has_proposed_at_ms() == b->meta().has_proposed_at_ms() &&
-         a->meta().proposed_at_ms() == b->meta().proposed_at_ms();
-}
-
 // One empty response stands for those whose records take more than the limit, and more than any one put needs.
-void LimitSize(google::protobuf::RepeatedPtrField<meta::TxnOpResponse>& responses) {
+google::protobuf::RepeatedPtrField<std::string> Encoded(const std::vector<meta::TxnOpResponse>& responses) {
+  google::protobuf::RepeatedPtrField<std::string> encoded;
   std::uint64_t sum = 0;
   std::uint64_t largest = 0;
   for (const meta::TxnOpResponse& response : responses) {
@@ -68,11 +61,13 @@ void LimitSize(google::protobuf::RepeatedPtrField<meta::TxnOpResponse>& response
       sum += record->data().size();
       largest = std::max<std::uint64_t>(largest, record->data().size());
       if (sum <= std::max(model_limits.reply_bytes_max, 2 * largest + model_limits.beside_put_bytes)) continue;
-      responses.Clear();
-      responses.Add();
-      return;
+      encoded.Clear();
+      encoded.Add();
+      return encoded;
     }
+    encoded.Add(response.SerializeAsString());
   }
+  return encoded;
 }
 
 template <class Message>
@@ -91,11 +86,11 @@ std::uint64_t ModelExpiryMillis(const meta::SeqV& record) {
 bool ModelVisible(const meta::SeqV& record, std::uint64_t now_ms) { return ModelExpiryMillis(record) >= now_ms; }
 
 bool SameRecord(const std::optional<meta::SeqV>& a, const std::optional<meta::SeqV>& b) {
-  return Same(a ? &*a : nullptr, b ? &*b : nullptr);
-}
-
-bool SameRecord(const std::optional<meta::SeqV>& a, const std::shared_ptr<const meta::SeqV>& b) {
-  return Same(a ? &*a : nullptr, b.get());
+  if (!a || !b) return a.has_value() == b.has_value();
+  return a->seq() == b->seq() && a->data() == b->data() && a->has_meta() == b->has_meta() &&
+         a->meta().has_expire_at() == b->meta().has_expire_at() && a->meta().expire_at() == b->meta().expire_at() &&
+         a->meta().has_proposed_at_ms() == b->meta().has_proposed_at_ms() &&
+         a->meta().proposed_at_ms() == b->meta().proposed_at_ms();
 }
 
 Model::Model(ModelState state) : state_(std::move(state)) {
@@ -245,7 +240,7 @@ void Model::ApplyUpsert(const pb::UpsertKv& request) {
 }
 
 void Model::ApplyTransaction(const meta::TxnRequest& request) {
-  meta::TxnReply* reply = step_.reply.mutable_transaction();
+  pb::EncodedTxnReply* reply = step_.reply.mutable_transaction();
   const google::protobuf::RepeatedPtrField<meta::TxnOp>* chosen = nullptr;
   for (int i = 0; i < request.operations_size() && chosen == nullptr; ++i) {
     const meta::ConditionalOperation& branch = request.operations(i);
@@ -261,17 +256,23 @@ void Model::ApplyTransaction(const meta::TxnRequest& request) {
     reply->set_success(then);
     reply->set_execution_path(then ? "then" : "else");
   }
-  for (const meta::TxnOp& operation : *chosen) *reply->add_responses() = Run(operation);
-  LimitSize(*reply->mutable_responses());
+  *reply->mutable_responses() = Encoded(RunAll(*chosen));
+}
+
+std::vector<meta::TxnOpResponse> Model::RunAll(const google::protobuf::RepeatedPtrField<meta::TxnOp>& operations) {
+  std::vector<meta::TxnOpResponse> responses;
+  responses.reserve(operations.size());
+  for (const meta::TxnOp& operation : operations) responses.push_back(Run(operation));
+  return responses;
 }
 
 void Model::ApplyKvTransaction(const pb::KvTxn& request) {
-  meta::KvTransactionReply* reply = step_.reply.mutable_kv_transaction();
+  pb::EncodedKvTxnReply* reply = step_.reply.mutable_kv_transaction();
   for (int i = 0; i < request.branches_size(); ++i) {
     if (!Holds(request.branches(i).predicate())) continue;
     reply->set_executed_branch(static_cast<std::uint32_t>(i));
-    for (const meta::TxnOp& operation : request.branches(i).operations()) *reply->add_responses() = Run(operation);
-    return LimitSize(*reply->mutable_responses());
+    *reply->mutable_responses() = Encoded(RunAll(request.branches(i).operations()));
+    return;
   }
 }
 

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -110,6 +109,7 @@ class Model {
   [[nodiscard]] bool Holds(const meta::TxnCondition& condition) const;
 
   meta::TxnOpResponse Run(const meta::TxnOp& operation);
+  std::vector<meta::TxnOpResponse> RunAll(const google::protobuf::RepeatedPtrField<meta::TxnOp>& operations);
   meta::TxnPutResponse RunPut(const Put& put);
   meta::TxnDeleteResponse RunDelete(const meta::TxnDeleteRequest& request);
   meta::TxnDeleteByPrefixResponse RunDeleteByPrefix(const std::string& prefix);
@@ -138,6 +138,5 @@ class Model {
 
 // The same sequence number, data, expiry and proposal time.
 [[nodiscard]] bool SameRecord(const std::optional<meta::SeqV>& a, const std::optional<meta::SeqV>& b);
-[[nodiscard]] bool SameRecord(const std::optional<meta::SeqV>& a, const std::shared_ptr<const meta::SeqV>& b);
 
 }  // namespace metasrv::sim

@@ -12,6 +12,7 @@
 #include "sim/tools/timeline_check.h"
 #include "sm/layout.h"
 #include "sm/read.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::sim {
 namespace {
@@ -50,7 +51,7 @@ class ModelCluster final : public ctl::LiveCluster {
     pb::Command command;
     command.set_time_ms(now_ms_);
     *command.mutable_transaction() = request;
-    return model_.Apply(command).reply.transaction();
+    return sm::ParseRow<meta::TxnReply>(model_.Apply(command).reply.transaction().SerializeAsString());
   }
 
   [[nodiscard]] LiveValues Values(const LiveValues& keys) const {

@@ -22,7 +22,7 @@ std::string ForwardRequest(const std::string& body) {
 }
 
 // The raft port numbers the branches of a transaction: its own, then `if_then`, then `else_then` (grpc-api.md §5.4).
-pb::AppliedState AsBranches(const meta::TxnRequest& txn, const meta::TxnReply& reply) {
+pb::AppliedState AsBranches(const meta::TxnRequest& txn, const pb::EncodedTxnReply& reply) {
   pb::AppliedState state;
   *state.mutable_kv_transaction()->mutable_responses() = reply.responses();
   std::vector<std::string> paths;
@@ -144,9 +144,9 @@ ApiWriteEnd ToWriteEnd(const pb::Command& command, bool is_of_tool, const net::C
       reply.set_detail(text.error());
     }
   } else if (command.has_transaction()) {
-    *reply.mutable_applied()->mutable_transaction() = Parsed<meta::TxnReply>(messages.front());
+    *reply.mutable_applied()->mutable_transaction() = Parsed<pb::EncodedTxnReply>(messages.front());
   } else {
-    *reply.mutable_applied()->mutable_kv_transaction() = Parsed<meta::KvTransactionReply>(messages.front());
+    *reply.mutable_applied()->mutable_kv_transaction() = Parsed<pb::EncodedKvTxnReply>(messages.front());
   }
   return ended;
 }

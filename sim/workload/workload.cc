@@ -7,6 +7,7 @@
 #include "sim/workload/tokens.h"
 #include "sim/world/story.h"
 #include "sm/later_operations.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::sim {
 namespace {
@@ -259,8 +260,10 @@ void Workload::LearnFrom(const node::Outcome& result) {
   const bool branched = reply.has_kv_transaction() ? reply.kv_transaction().has_executed_branch()
                                                    : reply.transaction().execution_path().starts_with("operation");
   if (branched) probes_.Hit(Probe::k_branch_taken);
-  for (const meta::TxnOpResponse& response : reply.transaction().responses()) LearnFrom(response);
-  for (const meta::TxnOpResponse& response : reply.kv_transaction().responses()) LearnFrom(response);
+  for (const std::string& response :
+       reply.has_transaction() ? reply.transaction().responses() : reply.kv_transaction().responses()) {
+    LearnFrom(sm::ParseRow<meta::TxnOpResponse>(response));
+  }
 }
 
 void Workload::LearnFrom(const meta::TxnOpResponse& response) {

@@ -18,7 +18,7 @@ constexpr io::DrawKind kImpatience("client.impatience");
 constexpr io::DrawKind kAsTool("client.as_tool");
 
 bool HasEmptyResponse(const pb::AppliedState& reply) {
-  const auto is_empty = [](const meta::TxnOpResponse& response) { return response.ByteSizeLong() == 0; };
+  const auto is_empty = [](const std::string& response) { return response.empty(); };
   return std::ranges::any_of(reply.transaction().responses(), is_empty) ||
          std::ranges::any_of(reply.kv_transaction().responses(), is_empty);
 }

@@ -116,7 +116,7 @@ class Replayer {
     return (until_.time && timed.time > *until_.time) || (until_.index && timed.entry.id.index > *until_.index);
   }
 
-  [[nodiscard]] bool Apply(std::span<const TimedEntry> entries, std::span<pb::Command*> commands,
+  [[nodiscard]] bool Apply(std::span<const TimedEntry> entries, std::span<pb::Command* const> commands,
                            std::span<const RecordedHash> hashes) {
     while (!entries.empty()) {
       const std::uint64_t first = entries.front().entry.id.index.value();

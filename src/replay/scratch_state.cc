@@ -24,7 +24,7 @@ const sm::Machine& ScratchState::machine() {
 }
 
 bool ScratchState::Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied,
-                         std::span<pb::Command*> commands) {
+                         std::span<pb::Command* const> commands) {
   while (!entries.empty()) {
     if (!MakeRoom()) return false;
     const auto applied = ApplySome(entries.first(std::min(entries.size(), knobs.batch_entries)), commands);
@@ -37,7 +37,7 @@ bool ScratchState::Apply(std::span<const TimedEntry> entries, const OnApplied& o
 }
 
 std::optional<std::vector<sm::Applied>> ScratchState::ApplySome(std::span<const TimedEntry> entries,
-                                                                std::span<pb::Command*> commands) {
+                                                                std::span<pb::Command* const> commands) {
   if (!commands.empty()) cache_.Warm(KeysNamedBy(commands.first(entries.size())));
   std::deque<meta::Membership> memberships;
   std::vector<sm::LogEntry> log;
@@ -47,7 +47,7 @@ std::optional<std::vector<sm::Applied>> ScratchState::ApplySome(std::span<const 
     added.id = entry.id;
     added.is_awaited = false;
     if (entry.kind == EntryKind::kNormal) added.command = *entry.payload;
-    if (!commands.empty()) added.parsed = std::exchange(commands[log.size() - 1], nullptr);
+    if (!commands.empty()) added.parsed = commands[log.size() - 1];
     if (entry.kind == EntryKind::kMembership) {
       added.membership = &memberships.emplace_back(backup::ToProto(*entry.membership));
     }
@@ -61,9 +61,8 @@ std::optional<std::vector<sm::Applied>> ScratchState::ApplySome(std::span<const 
 }
 
 // For entries that scan dirty rows, or do much work.
-std::optional<sm::Machine::Draft> ScratchState::DraftFromStore(std::span<sm::LogEntry> entries) {
+std::optional<sm::Machine::Draft> ScratchState::DraftFromStore(std::span<const sm::LogEntry> entries) {
   if (!WriteBack()) return std::nullopt;
-  for (sm::LogEntry& entry : entries) entry.parsed = nullptr;
   const std::atomic<bool> never_cancelled = false;
   sm::Machine::Draft draft = machine_->Begin();
   draft.Apply(entries, BatchWork(), never_cancelled);

@@ -26,9 +26,9 @@ class ScratchState {
 
   // False after a disk error, as Apply. Requires: machine() has not been called.
   [[nodiscard]] bool Write(sm::WriteBatch batch);
-  // Consumes `commands`, which are empty or as in ParsedLog. Requires: the entries follow the last applied one.
+  // `commands` are empty or as in ParsedLog. Requires: the entries follow the last applied one.
   [[nodiscard]] bool Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied,
-                           std::span<pb::Command*> commands = {});
+                           std::span<pb::Command* const> commands = {});
 
   // Caches `rows` for the next entries, and leaves the previous ones in their place. From now on store() lacks changes
   // until WriteBack. Requires: `rows` were read from a snapshot of store() that is newer than the previous call.
@@ -40,8 +40,8 @@ class ScratchState {
 
  private:
   [[nodiscard]] std::optional<std::vector<sm::Applied>> ApplySome(std::span<const TimedEntry> entries,
-                                                                  std::span<pb::Command*> commands);
-  [[nodiscard]] std::optional<sm::Machine::Draft> DraftFromStore(std::span<sm::LogEntry> entries);
+                                                                  std::span<pb::Command* const> commands);
+  [[nodiscard]] std::optional<sm::Machine::Draft> DraftFromStore(std::span<const sm::LogEntry> entries);
   [[nodiscard]] bool WriteIfAny(sm::WriteBatch batch) { return batch.changes.empty() || Write(std::move(batch)); }
   [[nodiscard]] bool Await(const std::function<void(std::move_only_function<void(bool)>)>& begin);
   [[nodiscard]] bool MakeRoom();

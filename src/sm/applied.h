@@ -6,12 +6,9 @@
 
 #include "common/ids.h"
 #include "log.pb.h"
-#include "meta.pb.h"
+#include "sm/record.h"
 
 namespace metasrv::sm {
-
-// An immutable record; null: none. A value may be large, so readers share it.
-using SharedRecord = std::shared_ptr<const meta::SeqV>;
 
 // One record's change, as watchers see it (kv-semantics.md §11).
 struct Change {

@@ -4,15 +4,12 @@
 #include <string_view>
 #include <vector>
 
-#include "sm/layout.h"
-
 namespace metasrv::sm {
 namespace {
 
 // An imported backup may hold rows that no record stands behind.
 bool Names(const ExpireEntry& row, const SharedRecord& record) {
-  return record != nullptr && record->seq() == row.seq && record->meta().has_expire_at() &&
-         ExpireMillis(record->meta().expire_at()) == row.time_ms;
+  return record != nullptr && record->head() == RecordHead{row.seq, row.time_ms};
 }
 
 }  // namespace

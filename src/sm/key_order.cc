@@ -38,6 +38,16 @@ std::size_t SharedBytes(std::span<const std::string_view> keys, std::span<const 
   return offset + shared.size();
 }
 
+// Often all keys but a few share a digit, and only those few need sorting.
+void SortByDigit(std::span<Item> group) {
+  if (std::ranges::is_sorted(group, {}, &Item::digit)) return;
+  const std::uint64_t pivot = group[group.size() / 2].digit;
+  const auto rest = std::ranges::stable_partition(group, [pivot](const Item& item) { return item.digit < pivot; });
+  const auto above = std::ranges::stable_partition(rest, [pivot](const Item& item) { return item.digit == pivot; });
+  std::ranges::stable_sort(group.begin(), rest.begin(), {}, &Item::digit);
+  std::ranges::stable_sort(above, {}, &Item::digit);
+}
+
 }  // namespace
 
 // Sorts by the first digit in which keys differ, then each group of equal digits likewise.
@@ -51,7 +61,7 @@ std::vector<std::size_t> AscendingOrder(std::span<const std::string_view> keys) 
     const std::size_t offset = SharedBytes(keys, group, groups.back().second);
     groups.pop_back();
     for (Item& item : group) item.digit = DigitOf(keys[item.position].substr(offset));
-    if (!std::ranges::is_sorted(group, {}, &Item::digit)) std::ranges::stable_sort(group, {}, &Item::digit);
+    SortByDigit(group);
     for (auto first = group.begin(); first != group.end();) {
       const auto end = std::find_if(first, group.end(), [&](const Item& item) { return item.digit != first->digit; });
       const bool goes_on = (first->digit & 0xFFU) == kDigitBytes;

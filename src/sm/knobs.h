@@ -14,7 +14,7 @@ struct Knobs {
   // From this many keys on, an entry looks them up together ...
   std::size_t preload_keys_min = 64;
   // ... so many at a time. The limit of its work is checked in between.
-  std::size_t preload_step_keys = 1024;
+  std::size_t preload_step_keys = 4096;
   // From this many rows on, a draft writes them off the loop, where each would take half a microsecond.
   std::size_t prepared_rows_min = 8192;
 

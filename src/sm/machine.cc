@@ -21,16 +21,15 @@
 namespace metasrv::sm {
 namespace {
 
-void RunCommand(const EntryContext& entry, pb::Command& command, pb::AppliedState& reply) {
+void RunCommand(const EntryContext& entry, const pb::Command& command, pb::AppliedState& reply) {
   std::vector<std::string_view> keys;
   AddNamedKeys(command, keys);
   entry.state.Preload(keys);
   switch (command.cmd_case()) {
-    case pb::Command::kUpsertKv: return RunUpsert(entry, *command.mutable_upsert_kv(), *reply.mutable_kv());
-    case pb::Command::kTransaction:
-      return RunTransaction(entry, *command.mutable_transaction(), *reply.mutable_transaction());
+    case pb::Command::kUpsertKv: return RunUpsert(entry, command.upsert_kv(), *reply.mutable_kv());
+    case pb::Command::kTransaction: return RunTransaction(entry, command.transaction(), *reply.mutable_transaction());
     case pb::Command::kKvTransaction:
-      return RunKvTransaction(entry, *command.mutable_kv_transaction(), *reply.mutable_kv_transaction());
+      return RunKvTransaction(entry, command.kv_transaction(), *reply.mutable_kv_transaction());
     case pb::Command::kAddNode: return RunAddNode(entry.state, command.add_node(), *reply.mutable_node());
     case pb::Command::kRemoveNode: return RunRemoveNode(entry.state, command.remove_node(), *reply.mutable_node());
     case pb::Command::kSetFeature: return RunSetFeature(entry.state, command.set_feature());
@@ -44,7 +43,7 @@ void RunCommand(const EntryContext& entry, pb::Command& command, pb::AppliedStat
 pb::AppliedState WithoutResponses(const pb::AppliedState& reply) {
   pb::AppliedState kept;
   if (reply.has_transaction()) {
-    meta::TxnReply& txn = *kept.mutable_transaction();
+    pb::EncodedTxnReply& txn = *kept.mutable_transaction();
     txn.set_success(reply.transaction().success());
     txn.set_execution_path(reply.transaction().execution_path());
     LeaveOut(*txn.mutable_responses());
@@ -55,9 +54,8 @@ pb::AppliedState WithoutResponses(const pb::AppliedState& reply) {
   return kept;
 }
 
-// Takes the values out of `command`. Requires: a normal entry. `log_time_ms`: see Machine::log_time(), of everything up
-// to this entry.
-void ApplyCommand(const EntryContext& entry, pb::Command& command, std::uint64_t log_time_ms,
+// Requires: a normal entry. `log_time_ms`: see Machine::log_time(), of everything up to this entry.
+void ApplyCommand(const EntryContext& entry, const pb::Command& command, std::uint64_t log_time_ms,
                   KnownRequests& known_requests, pb::AppliedState& reply) {
   SweepExpired(entry);
   known_requests.Forget(entry.state, log_time_ms);
@@ -216,10 +214,10 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, g
   if (entry.membership != nullptr) facts.last_membership = MembershipOf(entry, *facts.last_membership);
   if (entry.command.empty()) return applied;
   arena.Reset();
-  pb::Command& command =
-      entry.parsed != nullptr ? *entry.parsed : *google::protobuf::Arena::CreateMessage<pb::Command>(&arena);
-  applied.unreadable = entry.parsed == nullptr && !ParseCommand(entry.command, command);
+  pb::Command& own = *google::protobuf::Arena::CreateMessage<pb::Command>(&arena);
+  applied.unreadable = entry.parsed == nullptr && !ParseCommand(entry.command, own);
   if (applied.unreadable) return applied;
+  const pb::Command& command = entry.parsed != nullptr ? *entry.parsed : own;
   facts.log_time_ms = std::max<std::uint64_t>(facts.log_time_ms, command.time_ms());
   // The reply to a named write is kept, whether or not a client waits for it now.
   const bool is_kept = !command.request_id().empty();

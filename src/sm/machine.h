@@ -35,8 +35,8 @@ struct LogEntry {
   bool is_awaited = true;                            // somebody reads the reply; else it may lack responses
   std::uint64_t reply_bytes_max =
       knobs.reply_bytes_max;  // of the records in an awaited reply; no less than this default
-  // `command`, if the caller has parsed it. One attempt to apply the entry consumes it.
-  pb::Command* parsed = nullptr;
+  // `command`, if the caller has parsed it.
+  const pb::Command* parsed = nullptr;
 };
 
 // The replicated state machine (kv-semantics.md §1-§9): a pure function of (state, entry). Time comes from the entries

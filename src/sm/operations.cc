@@ -1,10 +1,11 @@
 #include "sm/operations.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "common/parse.h"
 #include "common/text_encoding.h"
+#include "sm/message_writer.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::sm {
 namespace {
@@ -16,35 +17,38 @@ Match MatchOr(const Request& request, Match otherwise) {
   return request.has_match_seq() ? Match::Exactly(request.match_seq()) : otherwise;
 }
 
-void FillPut(const EntryContext& entry, std::string key, const UpsertResult& outcome, meta::TxnPutResponse& response) {
-  response.set_key(std::move(key));
-  if (outcome.prev != nullptr) entry.Tell(*outcome.prev, *response.mutable_prev_value());
-  if (outcome.result != nullptr) entry.Tell(*outcome.result, *response.mutable_current());
+std::string PutResponse(const EntryContext& entry, std::string_view key, const UpsertResult& outcome) {
+  using Response = meta::TxnPutResponse;
+  if (!entry.room.is_awaited()) return {};
+  const wire::Bytes prev{Response::kPrevValueFieldNumber, entry.Tell(outcome.prev)};
+  const wire::Bytes current{Response::kCurrentFieldNumber, entry.Tell(outcome.result)};
+  return wire::Encode(wire::Nested(meta::TxnOpResponse::kPutFieldNumber,
+                                   wire::UnlessEmpty(Response::kKeyFieldNumber, key), prev, current));
 }
 
-void Get(const EntryContext& entry, const std::string& key, meta::TxnGetResponse& response) {
-  response.set_key(key);
-  if (const SharedRecord& record = entry.state.FindRecord(key)) entry.Tell(*record, *response.mutable_value());
+std::string Get(const EntryContext& entry, std::string_view key) {
+  using Response = meta::TxnGetResponse;
+  return wire::Encode(wire::Nested(meta::TxnOpResponse::kGetFieldNumber,
+                                   wire::UnlessEmpty(Response::kKeyFieldNumber, key),
+                                   wire::Bytes{Response::kValueFieldNumber, entry.Tell(entry.state.FindRecord(key))}));
 }
 
-UpsertResult Put(const EntryContext& entry, meta::TxnPutRequest& request) {
+std::string Put(const EntryContext& entry, const meta::TxnPutRequest& request) {
   RequestedExpiry expiry;
   if (request.has_expire_at()) expiry.expire_at = request.expire_at();
   if (request.has_ttl_ms()) expiry.ttl_ms = request.ttl_ms();
   const Match match = MatchOr(request, Match::AtLeast(0));
-  return UpdateRecord(entry, request.key(), match, std::move(*request.mutable_value()), expiry);
+  return PutResponse(entry, request.key(), UpdateRecord(entry, request.key(), match, request.value(), expiry));
 }
 
-void Put(const EntryContext& entry, meta::TxnPutRequest& request, meta::TxnPutResponse& response) {
-  const UpsertResult outcome = Put(entry, request);
-  FillPut(entry, std::move(*request.mutable_key()), outcome, response);
-}
-
-void Delete(const EntryContext& entry, const meta::TxnDeleteRequest& request, meta::TxnDeleteResponse& response) {
+std::string Delete(const EntryContext& entry, const meta::TxnDeleteRequest& request) {
+  using Response = meta::TxnDeleteResponse;
   const UpsertResult outcome = DeleteRecord(entry, request.key(), MatchOr(request, Match::AtLeast(1)));
-  response.set_key(request.key());
-  response.set_success(outcome.prev != nullptr && outcome.result == nullptr);
-  if (outcome.prev != nullptr) entry.Tell(*outcome.prev, *response.mutable_prev_value());
+  const bool is_deleted = outcome.prev != nullptr && outcome.result == nullptr;
+  return wire::Encode(wire::Nested(meta::TxnOpResponse::kDeleteFieldNumber,
+                                   wire::UnlessEmpty(Response::kKeyFieldNumber, request.key()),
+                                   wire::UnlessZero(Response::kSuccessFieldNumber, std::uint64_t{is_deleted}),
+                                   wire::Bytes{Response::kPrevValueFieldNumber, entry.Tell(outcome.prev)}));
 }
 
 void DeleteByPrefix(const EntryContext& entry, const meta::TxnDeleteByPrefixRequest& request,
@@ -77,44 +81,41 @@ void FetchIncrease(const EntryContext& entry, const meta::FetchIncreaseU64& requ
   response.set_after(after);
 }
 
-void PutSequential(const EntryContext& entry, meta::PutSequential& request, meta::TxnPutResponse& response) {
+std::string PutSequential(const EntryContext& entry, const meta::PutSequential& request) {
   meta::FetchIncreaseU64 step;
   step.set_key(request.sequence_key());
   step.set_delta(1);
   meta::FetchIncreaseU64Response counter;
   FetchIncrease(entry, step, counter);
-  std::string key = request.prefix() + SequentialSuffix(counter.before());
+  const std::string key = request.prefix() + SequentialSuffix(counter.before());
   RequestedExpiry expiry;
   if (request.has_expires_at_ms()) expiry.expire_at = request.expires_at_ms();
   if (request.has_ttl_ms()) expiry.ttl_ms = request.ttl_ms();
-  const UpsertResult outcome = UpdateRecord(entry, key, Match::Any(), std::move(*request.mutable_value()), expiry);
-  FillPut(entry, std::move(key), outcome, response);
+  return PutResponse(entry, key, UpdateRecord(entry, key, Match::Any(), request.value(), expiry));
 }
 
 }  // namespace
 
-void RunOperation(const EntryContext& entry, meta::TxnOp& operation, meta::TxnOpResponse& response) {
+std::string RunOperation(const EntryContext& entry, const meta::TxnOp& operation) {
+  meta::TxnOpResponse without_records;
   switch (operation.request_case()) {
-    case meta::TxnOp::kPut: return Put(entry, *operation.mutable_put(), *response.mutable_put());
-    case meta::TxnOp::kDelete: return Delete(entry, operation.delete_(), *response.mutable_delete_());
-    case meta::TxnOp::kDeleteByPrefix:
-      return DeleteByPrefix(entry, operation.delete_by_prefix(), *response.mutable_delete_by_prefix());
-    case meta::TxnOp::kFetchIncreaseU64:
-      return FetchIncrease(entry, operation.fetch_increase_u64(), *response.mutable_fetch_increase_u64());
-    case meta::TxnOp::kPutSequential:
-      return PutSequential(entry, *operation.mutable_put_sequential(), *response.mutable_put());
-    case meta::TxnOp::kDeleteFirst:
-      return DeleteFirst(entry, operation.delete_first(), *response.mutable_delete_first());
+    case meta::TxnOp::kPut: return Put(entry, operation.put());
+    case meta::TxnOp::kDelete: return Delete(entry, operation.delete_());
+    case meta::TxnOp::kPutSequential: return PutSequential(entry, operation.put_sequential());
     case meta::TxnOp::kGet:
     case meta::TxnOp::REQUEST_NOT_SET:  // reads as Get of the empty key
-      return Get(entry, operation.get().key(), *response.mutable_get());
+      return Get(entry, operation.get().key());
+    case meta::TxnOp::kDeleteByPrefix:
+      DeleteByPrefix(entry, operation.delete_by_prefix(), *without_records.mutable_delete_by_prefix());
+      break;
+    case meta::TxnOp::kFetchIncreaseU64:
+      FetchIncrease(entry, operation.fetch_increase_u64(), *without_records.mutable_fetch_increase_u64());
+      break;
+    case meta::TxnOp::kDeleteFirst:
+      DeleteFirst(entry, operation.delete_first(), *without_records.mutable_delete_first());
+      break;
   }
-}
-
-void RunOperation(const EntryContext& entry, meta::TxnOp& operation) {
-  if (operation.has_put()) return static_cast<void>(Put(entry, *operation.mutable_put()));
-  meta::TxnOpResponse discarded;
-  RunOperation(entry, operation, discarded);
+  return Serialize(without_records);
 }
 
 std::uint64_t ParseJsonU64(std::string_view text) {

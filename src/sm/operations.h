@@ -9,12 +9,10 @@
 
 namespace metasrv::sm {
 
-// Runs one operation of a transaction, which sees the effects of earlier ones, and fills in its response
-// (kv-semantics.md §8). Takes the value out of the request. Never fails: a match that did not hold shows in the
-// response.
-void RunOperation(const EntryContext& entry, meta::TxnOp& operation, meta::TxnOpResponse& response);
-// The same where no client reads the response.
-void RunOperation(const EntryContext& entry, meta::TxnOp& operation);
+// Runs one operation of a transaction, which sees the effects of earlier ones (kv-semantics.md §8). Returns its
+// response, a serialized meta::TxnOpResponse; that may be empty if no client reads it. Never fails: a match that did
+// not hold shows in the response.
+[[nodiscard]] std::string RunOperation(const EntryContext& entry, const meta::TxnOp& operation);
 
 // The number in a JSON document that is one unsigned 64-bit integer, else 0 (§8.4).
 [[nodiscard]] std::uint64_t ParseJsonU64(std::string_view text);

@@ -8,6 +8,7 @@
 #include "sm/key_order.h"
 #include "sm/knobs.h"
 #include "sm/layout.h"
+#include "sm/message_writer.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sm {
@@ -23,9 +24,7 @@ Overlay::Overlay(const Reader& store, WorkMeter& meter, std::uint64_t last_seq, 
     : store_(store), meter_(meter), bulk_(bulk), last_seq_(last_seq), expire_floor_ms_(expire_floor_ms) {}
 
 Overlay::CachedRecord Overlay::Stored(std::string_view row, std::string_view value) {
-  return {.record = std::make_shared<const meta::SeqV>(ParseRow<meta::SeqV>(value)),
-          .in_store = true,
-          .stored_hash = RowHash(row, value)};
+  return {.record = std::make_shared<const Record>(value), .in_store = true, .stored_hash = RowHash(row, value)};
 }
 
 void Overlay::Preload(std::span<const std::string_view> keys) {
@@ -85,14 +84,10 @@ const SharedRecord& Overlay::FindRecord(std::string_view key) {
 }
 
 SharedRecord Overlay::ReplaceRecord(std::string_view key, SharedRecord record) {
-  CachedRecord& cached = Load(key)->second;
+  auto& [own_key, cached] = *Load(key);
   SharedRecord before = std::move(cached.record);
-  if (before != nullptr && before->meta().has_expire_at()) {
-    DropExpireRow(ExpireMillis(before->meta().expire_at()), before->seq());
-  }
-  if (record != nullptr && record->meta().has_expire_at()) {
-    AddExpireRow(ExpireMillis(record->meta().expire_at()), record->seq(), std::string(key));
-  }
+  if (before != nullptr && before->head().expiry_ms) DropExpireRow(*before->head().expiry_ms, before->seq());
+  if (record != nullptr && record->head().expiry_ms) AddExpireRow(*record->head().expiry_ms, record->seq(), own_key);
   // A stored record always has a new seq, so that only "absent before and after" is no change (kv-semantics.md §11.1).
   if (before != nullptr || record != nullptr) {
     NoteChange({std::string(key), before, record}, cached.in_store && !cached.changed);
@@ -213,8 +208,8 @@ std::optional<ExpireEntry> Overlay::FirstExpiring(std::uint64_t before_ms) {
   }
   expire_floor_ms_ = std::min(first.has_value() ? first->first : UINT64_MAX, scanned_before_ms_);
   if (expire_floor_ms_ >= before_ms) return std::nullopt;
-  std::string key =
-      is_stored ? ParseRow<pb::ExpireValue>(stored_expiries_->value()).key() : added_expiries_.begin()->second;
+  std::string key = is_stored ? ParseRow<pb::ExpireValue>(stored_expiries_->value()).key()
+                              : std::string(added_expiries_.begin()->second);
   return ExpireEntry{first->first, first->second, std::move(key)};
 }
 
@@ -228,9 +223,9 @@ std::vector<ExpireEntry> Overlay::TakeExpiring(std::uint64_t before_ms) {
   return rows;
 }
 
-void Overlay::AddExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::string key) {
+void Overlay::AddExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::string_view key) {
   removed_expiries_.erase({time_ms, seq});
-  added_expiries_.insert_or_assign(added_expiries_.end(), {time_ms, seq}, std::move(key));
+  added_expiries_.insert_or_assign(added_expiries_.end(), {time_ms, seq}, key);
   expire_floor_ms_ = std::min(expire_floor_ms_, time_ms);
 }
 
@@ -248,11 +243,10 @@ void Overlay::TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, st
   std::vector<std::string> rows;
   rows.reserve(removed_expiries_.size() + added_expiries_.size());
   for (const auto& [time_ms, seq] : removed_expiries_) batch.Delete(rows.emplace_back(ExpireRow(time_ms, seq)));
-  pb::ExpireValue value;
-  value.set_seq(kExpiryValueSeq);
-  for (auto& [row, key] : added_expiries_) {
-    value.set_key(std::move(key));
-    batch.Put(rows.emplace_back(ExpireRow(row.first, row.second)), Serialize(value));
+  for (const auto& [row, key] : added_expiries_) {
+    batch.Put(rows.emplace_back(ExpireRow(row.first, row.second)),
+              wire::Encode(wire::UnlessZero(pb::ExpireValue::kSeqFieldNumber, kExpiryValueSeq),
+                           wire::UnlessEmpty(pb::ExpireValue::kKeyFieldNumber, key)));
   }
   count += added_expiries_.size();
   const auto subtract = [&](std::size_t i, std::string_view stored) {
@@ -276,7 +270,7 @@ WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
     state_hash -= cached.stored_hash;
     counts.records += std::uint64_t{cached.record != nullptr} - std::uint64_t{cached.in_store};
     if (cached.record != nullptr) {
-      batch.Put(RecordRow(key), Serialize(*cached.record));
+      batch.Put(RecordRow(key), cached.record->stored());
     } else if (cached.in_store) {
       batch.Delete(RecordRow(key));
     }

@@ -31,8 +31,8 @@ struct ExpireEntry {
 };
 
 // The state in the middle of a batch of entries: a store plus the changes made so far. Reads see both; the store itself
-// is not touched. Records are kept parsed, so that each is read and written at most once however often the batch uses
-// it. Above a BulkEntry it keeps only the records that the command writes, and leaves mass deletions to that.
+// is not touched. Records are cached, so that each is read and written at most once however often the batch uses it.
+// Above a BulkEntry it keeps only the records that the command writes, and leaves mass deletions to that.
 class Overlay {
  public:
   // `store` must not change meanwhile. No row of its expiry index is smaller than `expire_floor_ms`. `meter` is charged
@@ -107,7 +107,7 @@ class Overlay {
   // The smallest row of the expiry index if its time is smaller than `before_ms`.
   [[nodiscard]] std::optional<ExpireEntry> FirstExpiring(std::uint64_t before_ms);
   void DropExpireRow(std::uint64_t time_ms, std::uint64_t seq);
-  void AddExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::string key);
+  void AddExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::string_view key);
   // Steps over stored index rows that the batch has replaced or removed.
   void SkipChangedExpireRows();
   void ScanExpiriesBefore(std::uint64_t before_ms);
@@ -123,9 +123,9 @@ class Overlay {
   std::vector<Records::iterator> preloaded_;  // in the order in which they were named
   std::size_t next_preloaded_ = 0;
   std::vector<Change> changes_;
-  std::unique_ptr<Iterator> stored_expiries_;  // opened by the first sweep that may find something ...
-  std::uint64_t scanned_before_ms_ = 0;        // ... with this upper bound
-  std::map<TimeAndSeq, std::string> added_expiries_;
+  std::unique_ptr<Iterator> stored_expiries_;              // opened by the first sweep that may find something ...
+  std::uint64_t scanned_before_ms_ = 0;                    // ... with this upper bound
+  std::map<TimeAndSeq, std::string_view> added_expiries_;  // the keys of changed records, which stay in `records_`
   std::set<TimeAndSeq> removed_expiries_;
   std::map<std::string, std::optional<std::string>, std::less<>> rows_;
 };

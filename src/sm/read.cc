@@ -7,7 +7,7 @@
 #include "common/parse.h"
 #include "sm/key_order.h"
 #include "sm/layout.h"
-#include "sm/record_head.h"
+#include "sm/record.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sm {
@@ -17,12 +17,6 @@ bool IsVisible(std::string_view record, WallMillis now) {
   if (now == WallMillis(0)) return true;
   const auto expiry_ms = ParseRecordHead(record).expiry_ms;
   return !expiry_ms || *expiry_ms >= now.value();
-}
-
-std::optional<std::string> GetVisible(const Reader& state, std::string_view key, WallMillis now) {
-  std::optional<std::string> record = state.Get(RecordRow(key));
-  if (record && !IsVisible(*record, now)) record.reset();
-  return record;
 }
 
 std::unique_ptr<Iterator> ScanTable(const Reader& state, char table, std::string_view prefix) {
@@ -43,33 +37,34 @@ std::uint64_t ReadNumber(const Reader& state, std::string_view row_key) {
 }  // namespace
 
 std::optional<meta::SeqV> GetRecord(const Reader& state, std::string_view key, WallMillis now) {
-  const std::optional<std::string> record = GetVisible(state, key, now);
+  const std::optional<std::string> record = GetStored(state, key, now);
   if (!record) return std::nullopt;
   return ParseRow<meta::SeqV>(*record);
 }
 
-pb::StoredItem GetItem(const Reader& state, std::string key, WallMillis now) {
-  pb::StoredItem item;
-  if (auto record = GetVisible(state, key, now)) item.set_value(*std::move(record));
-  item.set_key(std::move(key));
-  return item;
+std::optional<std::string> GetStored(const Reader& state, std::string_view key, WallMillis now) {
+  std::optional<std::string> record = state.Get(RecordRow(key));
+  if (record && !IsVisible(*record, now)) record.reset();
+  return record;
 }
 
-std::optional<std::vector<pb::StoredItem>> GetItems(const Reader& state, std::span<const std::string> keys,
-                                                    WallMillis now, std::size_t bytes_max) {
+std::optional<StoredRecords> GetManyStored(const Reader& state, std::span<const std::string> keys, WallMillis now,
+                                           std::size_t bytes_max) {
   const std::vector<std::size_t> order = AscendingOrder(std::vector<std::string_view>(keys.begin(), keys.end()));
-  std::vector<pb::StoredItem> items(keys.size());
-  std::size_t bytes = 0;
   std::vector<std::string> rows(keys.size());
   for (std::size_t i = 0; i < rows.size(); ++i) rows[i] = RecordRow(keys[order[i]]);
+  StoredRecords records;
+  records.buffer = std::make_unique_for_overwrite<char[]>(bytes_max);
+  records.of_key.resize(keys.size());
   state.GetMany(rows, [&](std::size_t i, std::string_view record) {
-    bytes += record.size();
-    if (bytes <= bytes_max && IsVisible(record, now)) items[order[i]].mutable_value()->assign(record);
-    return bytes <= bytes_max;
+    char* const place = records.buffer.get() + records.bytes;
+    records.bytes += record.size();
+    if (records.bytes > bytes_max) return false;
+    if (IsVisible(record, now)) records.of_key[order[i]].emplace(place, record.copy(place, record.size()));
+    return true;
   });
-  if (bytes > bytes_max) return std::nullopt;
-  for (std::size_t i = 0; i < keys.size(); ++i) items[i].set_key(keys[i]);
-  return items;
+  if (records.bytes > bytes_max) return std::nullopt;
+  return records;
 }
 
 PrefixScan::PrefixScan(const Reader& state, std::string_view prefix, WallMillis now)

@@ -22,14 +22,19 @@ namespace metasrv::sm {
 
 // The record of `key`, unless absent or expired.
 [[nodiscard]] std::optional<meta::SeqV> GetRecord(const Reader& state, std::string_view key, WallMillis now);
-// The same as a client gets it, without a value when there is no such record.
-[[nodiscard]] pb::StoredItem GetItem(const Reader& state, std::string key, WallMillis now);
+// The same as it is stored: a serialized meta::SeqV.
+[[nodiscard]] std::optional<std::string> GetStored(const Reader& state, std::string_view key, WallMillis now);
 
-// The items of `keys`, in their order. Faster than GetItem for each if keys lie near each other, and leaves the cache
-// alone. None if their records exceed `bytes_max`.
-[[nodiscard]] std::optional<std::vector<pb::StoredItem>> GetItems(const Reader& state,
-                                                                  std::span<const std::string> keys, WallMillis now,
-                                                                  std::size_t bytes_max);
+struct StoredRecords {
+  std::unique_ptr<char[]> buffer;
+  std::size_t bytes = 0;                                // that are used
+  std::vector<std::optional<std::string_view>> of_key;  // inside `buffer`
+};
+
+// GetStored for each of `keys`. Faster than that if keys lie near each other, and leaves the cache alone. None if their
+// records exceed `bytes_max`, which is the size of the buffer.
+[[nodiscard]] std::optional<StoredRecords> GetManyStored(const Reader& state, std::span<const std::string> keys,
+                                                         WallMillis now, std::size_t bytes_max);
 
 // `value` is a serialized meta::SeqV.
 struct StoredRecord {

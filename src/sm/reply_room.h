@@ -4,14 +4,15 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
 
 #include "log.pb.h"
-#include "meta.pb.h"
 #include "sm/knobs.h"
 
 namespace metasrv::sm {
 
-using TxnResponses = google::protobuf::RepeatedPtrField<meta::TxnOpResponse>;
+// Each is a serialized meta::TxnOpResponse.
+using TxnResponses = google::protobuf::RepeatedPtrField<std::string>;
 
 // Decides which records a command copies into its reply: none when no client reads it, and no more than can be sent.
 class ReplyRoom {
@@ -56,7 +57,7 @@ inline void LeaveOut(TxnResponses& responses) {
 [[nodiscard]] inline bool IsLeftOut(const pb::AppliedState& reply) {
   const TxnResponses& responses =
       reply.has_transaction() ? reply.transaction().responses() : reply.kv_transaction().responses();
-  return responses.size() == 1 && responses[0].response_case() == meta::TxnOpResponse::RESPONSE_NOT_SET;
+  return responses.size() == 1 && responses[0].empty();
 }
 
 }  // namespace metasrv::sm

@@ -7,8 +7,8 @@
 namespace metasrv::sm {
 
 // Runs all operations of the first branch whose predicate holds (kv-semantics.md §6). Predicates are evaluated before
-// anything runs, and nothing is ever rolled back. Both take the values out of the request.
-void RunTransaction(const EntryContext& entry, meta::TxnRequest& request, meta::TxnReply& reply);
-void RunKvTransaction(const EntryContext& entry, pb::KvTxn& request, meta::KvTransactionReply& reply);
+// anything runs, and nothing is ever rolled back.
+void RunTransaction(const EntryContext& entry, const meta::TxnRequest& request, pb::EncodedTxnReply& reply);
+void RunKvTransaction(const EntryContext& entry, const pb::KvTxn& request, pb::EncodedKvTxnReply& reply);
 
 }  // namespace metasrv::sm

@@ -1,45 +1,31 @@
 #include "sm/upsert.h"
 
-#include <string>
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
 #include "sm/layout.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::sm {
 namespace {
 
-meta::KVMeta MakeMeta(std::uint64_t time_ms, const RequestedExpiry& expiry) {
-  meta::KVMeta meta;
-  if (expiry.ttl_ms.has_value()) {
-    const std::uint64_t room = UINT64_MAX - time_ms;
-    meta.set_expire_at(*expiry.ttl_ms <= room ? time_ms + *expiry.ttl_ms : UINT64_MAX);
-  } else if (expiry.expire_at.has_value()) {
-    meta.set_expire_at(*expiry.expire_at);
-  }
-  meta.set_proposed_at_ms(time_ms);
-  return meta;
+std::optional<std::uint64_t> ExpireAt(std::uint64_t time_ms, const RequestedExpiry& expiry) {
+  if (!expiry.ttl_ms) return expiry.expire_at;
+  return time_ms + std::min(*expiry.ttl_ms, UINT64_MAX - time_ms);
 }
 
-bool IsExpired(const meta::KVMeta& meta, std::uint64_t time_ms) {
-  return meta.has_expire_at() && ExpireMillis(meta.expire_at()) < time_ms;
-}
-
-UpsertResult Replace(const EntryContext& entry, std::string_view key, const SharedRecord& next) {
-  return {entry.state.ReplaceRecord(key, next), next};
+UpsertResult Replace(const EntryContext& entry, std::string_view key, SharedRecord next) {
+  return {entry.state.ReplaceRecord(key, next), std::move(next)};
 }
 
 // Takes a seq in every case; a value that has expired on arrival leaves nothing behind (§5.2, §5.3).
-UpsertResult StoreRecord(const EntryContext& entry, std::string_view key, std::string data,
+UpsertResult StoreRecord(const EntryContext& entry, std::string_view key, std::string_view data,
                          const RequestedExpiry& expiry) {
   const std::uint64_t seq = entry.state.NextSeq();
-  meta::KVMeta meta = MakeMeta(entry.time_ms, expiry);
-  if (IsExpired(meta, entry.time_ms)) return Replace(entry, key, nullptr);
-  const auto record = std::make_shared<meta::SeqV>();
-  record->set_seq(seq);
-  record->set_data(std::move(data));
-  *record->mutable_meta() = std::move(meta);
-  return Replace(entry, key, record);
+  const std::optional<std::uint64_t> expire_at = ExpireAt(entry.time_ms, expiry);
+  if (expire_at && ExpireMillis(*expire_at) < entry.time_ms) return Replace(entry, key, nullptr);
+  return Replace(entry, key, std::make_shared<const Record>(seq, data, expire_at, entry.time_ms));
 }
 
 bool Accepts(Match match, const SharedRecord& current) { return match.Holds(current == nullptr ? 0 : current->seq()); }
@@ -61,12 +47,11 @@ RequestedExpiry ExpiryOf(const pb::MetaSpec& spec) {
   return expiry;
 }
 
-UpsertResult Dispatch(const EntryContext& entry, pb::UpsertKv& request) {
+UpsertResult Dispatch(const EntryContext& entry, const pb::UpsertKv& request) {
   const Match match = MatchOf(request.seq());
   switch (request.value().kind_case()) {
     case pb::Operation::kUpdate:
-      return UpdateRecord(entry, request.key(), match, std::move(*request.mutable_value()->mutable_update()),
-                          ExpiryOf(request.value_meta()));
+      return UpdateRecord(entry, request.key(), match, request.value().update(), ExpiryOf(request.value_meta()));
     case pb::Operation::kDelete: return DeleteRecord(entry, request.key(), match);
     case pb::Operation::kAsIs: return TouchRecord(entry, request.key(), match, ExpiryOf(request.value_meta()));
     case pb::Operation::KIND_NOT_SET: break;
@@ -76,11 +61,11 @@ UpsertResult Dispatch(const EntryContext& entry, pb::UpsertKv& request) {
 
 }  // namespace
 
-UpsertResult UpdateRecord(const EntryContext& entry, std::string_view key, Match match, std::string value,
+UpsertResult UpdateRecord(const EntryContext& entry, std::string_view key, Match match, std::string_view value,
                           const RequestedExpiry& expiry) {
   const SharedRecord& current = entry.state.FindRecord(key);
   if (!Accepts(match, current)) return {current, current};
-  return StoreRecord(entry, key, std::move(value), expiry);
+  return StoreRecord(entry, key, value, expiry);
 }
 
 UpsertResult DeleteRecord(const EntryContext& entry, std::string_view key, Match match) {
@@ -95,10 +80,10 @@ UpsertResult TouchRecord(const EntryContext& entry, std::string_view key, Match 
   return StoreRecord(entry, key, current->data(), expiry);
 }
 
-void RunUpsert(const EntryContext& entry, pb::UpsertKv& request, pb::UpsertReply& reply) {
+void RunUpsert(const EntryContext& entry, const pb::UpsertKv& request, pb::UpsertReply& reply) {
   const UpsertResult outcome = Dispatch(entry, request);
-  if (outcome.prev != nullptr) entry.Tell(*outcome.prev, *reply.mutable_prev());
-  if (outcome.result != nullptr) entry.Tell(*outcome.result, *reply.mutable_result());
+  if (const auto prev = entry.Tell(outcome.prev)) *reply.mutable_prev() = ParseRow<meta::SeqV>(*prev);
+  if (const auto result = entry.Tell(outcome.result)) *reply.mutable_result() = ParseRow<meta::SeqV>(*result);
 }
 
 }  // namespace metasrv::sm

@@ -17,9 +17,9 @@ struct EntryContext {
   std::uint64_t time_ms;  // the entry's own time, 0 when it has none
   ReplyRoom& room;        // of the reply
 
-  // Puts a record into the reply.
-  void Tell(const meta::SeqV& record, meta::SeqV& reply) const {
-    if (room.Take(record.data().size())) reply = record;
+  // The stored form of a record, for the reply. None if there is no record or no room for it.
+  [[nodiscard]] std::optional<std::string_view> Tell(const SharedRecord& record) const {
+    return record != nullptr && room.Take(record->data().size()) ? StoredFormOf(record) : std::nullopt;
   }
 };
 
@@ -50,13 +50,13 @@ struct UpsertResult {
 };
 
 // The one way in which records change on request (§5): matches, takes a seq, stores or removes, notes the change.
-UpsertResult UpdateRecord(const EntryContext& entry, std::string_view key, Match match, std::string value,
+UpsertResult UpdateRecord(const EntryContext& entry, std::string_view key, Match match, std::string_view value,
                           const RequestedExpiry& expiry);
 UpsertResult DeleteRecord(const EntryContext& entry, std::string_view key, Match match);
 // Keeps the data, replaces the meta; never creates a key.
 UpsertResult TouchRecord(const EntryContext& entry, std::string_view key, Match match, const RequestedExpiry& expiry);
 
-// Runs the UpsertKV command (§5.4), and takes its value.
-void RunUpsert(const EntryContext& entry, pb::UpsertKv& request, pb::UpsertReply& reply);
+// Runs the UpsertKV command (§5.4).
+void RunUpsert(const EntryContext& entry, const pb::UpsertKv& request, pb::UpsertReply& reply);
 
 }  // namespace metasrv::sm

@@ -131,9 +131,11 @@ TEST(Replies, AppliedState) {
             R"("grpc_api_advertise_address":null}}}})");
   pb::AppliedState txn;
   txn.mutable_kv_transaction()->set_executed_branch(0);
-  meta::TxnPutResponse* put = txn.mutable_kv_transaction()->add_responses()->mutable_put();
+  meta::TxnOpResponse response;
+  meta::TxnPutResponse* put = response.mutable_put();
   put->set_key("k");
   *put->mutable_current() = RecordV();
+  txn.mutable_kv_transaction()->add_responses(response.SerializeAsString());
   EXPECT_EQ(
       AppliedStateJson(txn),
       R"({"AppliedState":{"KvTransactionReply":{"executed_branch":0,"responses":[{"response":{"Put":{"key":"k",)"

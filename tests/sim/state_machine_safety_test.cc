@@ -45,7 +45,7 @@ TEST_F(StateMachineSafetyTest, NoticesOtherChanges) {
   applied.id = Id(1, 1);
   judge_.OnApplied(NodeId(2), applied);
   EXPECT_EQ(Broken(verdict_), "");
-  applied.changes.push_back({"k", nullptr, std::make_shared<const meta::SeqV>()});
+  applied.changes.push_back({"k", nullptr, std::make_shared<const sm::Record>("")});
   judge_.OnApplied(NodeId(2), applied);
   EXPECT_EQ(Broken(verdict_), "state machine safety");
 }

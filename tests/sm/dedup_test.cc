@@ -13,6 +13,7 @@
 #include "sm/machine.h"
 #include "sm/mem_store.h"
 #include "sm/read.h"
+#include "sm/row_codec.h"
 #include "sm/state_hash.h"
 #include "tests/sm/notation.h"
 #include "tests/sm/scanner.h"
@@ -34,6 +35,10 @@ pb::Command Increase(const std::string& id, std::uint64_t time_ms) {
 }
 
 // A replica.
+std::uint64_t CounterAfter(const sm::Applied& applied) {
+  return sm::ParseRow<meta::TxnOpResponse>(applied.reply.transaction().responses(0)).fetch_increase_u64().after();
+}
+
 class Replica {
  public:
   Replica() : machine(store) {}
@@ -53,7 +58,7 @@ class Replica {
 
   // What the counter was set to by the write, or by the write that it repeats.
   std::uint64_t Increased(const std::string& id, std::uint64_t time_ms) {
-    return Apply(Increase(id, time_ms)).reply.transaction().responses(0).fetch_increase_u64().after();
+    return CounterAfter(Apply(Increase(id, time_ms)));
   }
 
   // The whole state of `leader`, as after a snapshot.
@@ -96,7 +101,7 @@ TEST(RequestIds, ARepetitionInTheSameBatchIsRecognized) {
   Replica replica;
   const auto applied = replica.Apply({Increase("a", kT0), Increase("a", kT0), Increase("b", kT0)});
   EXPECT_EQ(applied[0].reply.SerializeAsString(), applied[1].reply.SerializeAsString());
-  EXPECT_EQ(applied[2].reply.transaction().responses(0).fetch_increase_u64().after(), 2U);
+  EXPECT_EQ(CounterAfter(applied[2]), 2U);
 }
 
 TEST(RequestIds, AWriteWithoutOneIsAppliedEveryTimeAndRemembersNothing) {
@@ -213,7 +218,7 @@ TEST(RequestIds, SurviveARestartAndASnapshot) {
   const std::string payload = Increase("a", kT0 + 2).SerializeAsString();
   const sm::LogEntry entry{{Term(2), NodeId(2), LogIndex(3)}, payload, nullptr};
   const auto again = restarted.Apply(std::span(&entry, 1));
-  EXPECT_EQ(again->front().reply.transaction().responses(0).fetch_increase_u64().after(), 1U);
+  EXPECT_EQ(CounterAfter(again->front()), 1U);
 
   Replica follower;
   EXPECT_EQ(follower.Increased("c", kT0 - 1), 1U);

@@ -68,8 +68,8 @@ RC_GTEST_PROP(WrittenKeys, CoverEveryChangeButTheRemovalOfAnExpiredRecord, ()) {
     const sm::LogEntry entry{{Term(1), NodeId(1), std::exchange(index, index.Next())}, payload};
     const auto applied = machine.Apply({&entry, 1});
     for (const sm::Change& change : applied.value().front().changes) {
-      const bool has_expired = !change.after && change.before->meta().has_expire_at() &&
-                               sm::ExpireMillis(change.before->meta().expire_at()) < command.time_ms();
+      const bool has_expired =
+          !change.after && change.before->head().expiry_ms.value_or(UINT64_MAX) < command.time_ms();
       RC_ASSERT(has_expired || written.Contains(change.key));
     }
   }

@@ -22,11 +22,8 @@
 namespace metasrv::testing {
 namespace {
 
-// Of an optional or a shared record.
-template <class Record>
-std::string Bytes(const Record& record) {
-  return record ? record->SerializeAsString() : "absent";
-}
+std::string Bytes(const sm::SharedRecord& record) { return record ? record->stored() : "absent"; }
+std::string Bytes(const std::optional<meta::SeqV>& record) { return record ? record->SerializeAsString() : "absent"; }
 
 bool SameChanges(const auto& a, const auto& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const auto& x, const auto& y) {
@@ -297,7 +294,7 @@ RC_GTEST_PROP(KvTransactions, MeanTheSameAfterConversion, ()) {
   if (ran) RC_ASSERT("operation:" + std::to_string(actual.executed_branch()) == expected.execution_path());
   RC_ASSERT(actual.responses_size() == expected.responses_size());
   for (int i = 0; i < actual.responses_size(); ++i) {
-    RC_ASSERT(actual.responses(i).SerializeAsString() == expected.responses(i).SerializeAsString());
+    RC_ASSERT(actual.responses(i) == expected.responses(i));
   }
 }
 

@@ -269,7 +269,7 @@ TEST(Sweep, TakesAnyNumberOfRecordsInTheOrderOfTheirExpiry) {
   ASSERT_EQ(changes.size(), kRecords);
   for (std::size_t i = 1; i < changes.size(); ++i) {
     const auto order = [](const sm::Change& change) {
-      return std::pair(change.before->meta().expire_at(), change.before->seq());
+      return std::pair(change.before->head().expiry_ms, change.before->seq());
     };
     EXPECT_LT(order(changes[i - 1]), order(changes[i]));
   }

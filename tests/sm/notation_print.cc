@@ -1,5 +1,6 @@
 #include "sm/layout.h"
 #include "sm/read.h"
+#include "sm/row_codec.h"
 #include "tests/sm/notation.h"
 #include "tests/sm/scanner.h"
 
@@ -76,11 +77,15 @@ std::string PrintResponse(const meta::TxnOpResponse& response) {
   }
 }
 
-std::string PrintResponses(const google::protobuf::RepeatedPtrField<meta::TxnOpResponse>& responses) {
+std::string PrintResponses(const google::protobuf::RepeatedPtrField<std::string>& responses) {
   std::string text = "[";
-  for (const auto& response : responses) text += (text.size() > 1 ? "; " : "") + PrintResponse(response);
+  for (const std::string& response : responses) {
+    text += (text.size() > 1 ? "; " : "") + PrintResponse(sm::ParseRow<meta::TxnOpResponse>(response));
+  }
   return text + "]";
 }
+
+std::string PrintRecord(const sm::Record& record) { return PrintRecord(record.Decode()); }
 
 std::string PrintChanges(const auto& changes) {
   if (changes.empty()) return "none";
@@ -93,7 +98,7 @@ std::string PrintChanges(const auto& changes) {
   return text;
 }
 
-std::string PrintBranch(const meta::KvTransactionReply& reply) {
+std::string PrintBranch(const pb::EncodedKvTxnReply& reply) {
   return reply.has_executed_branch() ? std::to_string(reply.executed_branch()) : "absent";
 }
 

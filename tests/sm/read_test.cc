@@ -68,13 +68,7 @@ TEST(GetRecord, HidesARecordOnceItsExpiryHasPassed) {
   EXPECT_EQ(Keys({store, "", WallMillis(kT0 + 11)}, 2), "a, s");
 }
 
-meta::StreamItem OnTheWire(const pb::StoredItem& item) {
-  meta::StreamItem received;
-  EXPECT_TRUE(received.ParseFromString(item.SerializeAsString()));
-  return received;
-}
-
-TEST(StoredItem, ReadsAsTheRecordThatItHolds) {
+TEST(StoredReads, ReturnTheSerializedRecord) {
   const auto store = StoreWith("S=7; a#1=\"x\", é#2=\"\", k#5=\"v\"^T0+10");
   for (const WallMillis now : {WallMillis(0), WallMillis(kT0 + 10), WallMillis(kT0 + 11)}) {
     sm::PrefixScan decoded(store, "", now);
@@ -88,35 +82,31 @@ TEST(StoredItem, ReadsAsTheRecordThatItHolds) {
     EXPECT_FALSE(stored.NextStored().has_value());
     for (const char* key : {"a", "é", "k", "absent"}) {
       const auto record = sm::GetRecord(store, key, now);
-      const meta::StreamItem item = OnTheWire(sm::GetItem(store, key, now));
-      EXPECT_EQ(item.key(), key);
-      ASSERT_EQ(item.has_value(), record.has_value());
-      if (!record) continue;
-      EXPECT_EQ(item.value().SerializeAsString(), record->SerializeAsString());
+      EXPECT_EQ(sm::GetStored(store, key, now), record.transform(&meta::SeqV::SerializeAsString));
     }
   }
 }
 
-TEST(GetItems, AnswersEachKeyInTheGivenOrderLikeGetItem) {
+TEST(GetManyStored, AnswersEachKeyInTheGivenOrderLikeGetStored) {
   const auto store = StoreWith("S=7; a#1=\"x\", b#2=\"\", k#5=\"v\"^T0+10");
   std::vector<std::string> keys;
   while (keys.size() < 100) keys.insert(keys.end(), {"k", "absent", "b", "a", "k"});
   for (const WallMillis now : {WallMillis(kT0 + 10), WallMillis(kT0 + 11)}) {
-    const auto items = sm::GetItems(store, keys, now, 10'000);
-    ASSERT_TRUE(items.has_value());
-    ASSERT_EQ(items->size(), keys.size());
+    const auto records = sm::GetManyStored(store, keys, now, 10'000);
+    ASSERT_TRUE(records.has_value());
+    ASSERT_EQ(records->of_key.size(), keys.size());
     for (std::size_t i = 0; i < keys.size(); ++i) {
-      EXPECT_EQ((*items)[i].SerializeAsString(), sm::GetItem(store, keys[i], now).SerializeAsString());
+      EXPECT_EQ(records->of_key[i], sm::GetStored(store, keys[i], now));
     }
   }
 }
 
-TEST(GetItems, GivesUpWhenTheRecordsExceedTheLimit) {
+TEST(GetManyStored, GivesUpWhenTheRecordsExceedTheLimit) {
   const auto store = StoreWith("S=7; a#1=\"x\"");
   const std::vector<std::string> keys = {"a", "a"};
-  const std::size_t bytes = 2 * sm::GetItem(store, "a", WallMillis(kT0)).value().size();
-  EXPECT_TRUE(sm::GetItems(store, keys, WallMillis(kT0), bytes).has_value());
-  EXPECT_FALSE(sm::GetItems(store, keys, WallMillis(kT0), bytes - 1).has_value());
+  const std::size_t bytes = 2 * sm::GetStored(store, "a", WallMillis(kT0)).value().size();
+  EXPECT_TRUE(sm::GetManyStored(store, keys, WallMillis(kT0), bytes).has_value());
+  EXPECT_FALSE(sm::GetManyStored(store, keys, WallMillis(kT0), bytes - 1).has_value());
 }
 
 TEST(ScalarReads, AnEmptyStateHasNothing) {

@@ -72,11 +72,8 @@ rc::Gen<Step> AnyStep() {
   });
 }
 
-// Of an optional or a shared record.
-template <class Record>
-std::string Bytes(const Record& record) {
-  return record ? record->SerializeAsString() : "absent";
-}
+std::string Bytes(const sm::SharedRecord& record) { return record ? record->stored() : "absent"; }
+std::string Bytes(const std::optional<meta::SeqV>& record) { return record ? record->SerializeAsString() : "absent"; }
 
 void ExpectSame(const sm::Applied& applied, const sim::ModelStep& expected) {
   RC_ASSERT(applied.reply.SerializeAsString() == expected.reply.SerializeAsString());

@@ -1,5 +1,6 @@
 #include "backup/json/reply_json.h"
 
+#include <tuple>
 #include <type_traits>
 
 #include "backup/json/message_json.h"
@@ -24,11 +25,21 @@ void WriteReply(JsonWriter& w, const auto& reply) {
   WriteMessage(w, ShapeOf<std::remove_cvref_t<decltype(reply)>, Dialect::kReply>(), reply);
 }
 
+// A malformed response, which no node makes, shows as far as it can be parsed.
+meta::KvTransactionReply Decoded(const pb::EncodedKvTxnReply& encoded) {
+  meta::KvTransactionReply reply;
+  if (encoded.has_executed_branch()) reply.set_executed_branch(encoded.executed_branch());
+  for (const std::string& response : encoded.responses()) {
+    std::ignore = reply.add_responses()->ParseFromString(response);
+  }
+  return reply;
+}
+
 void WriteAppliedState(JsonWriter& w, const pb::AppliedState& state) {
   switch (state.reply_case()) {
     case pb::AppliedState::kKv: return WriteVariant(w, "KV", [&] { WriteChange(w, state.kv()); });
     case pb::AppliedState::kKvTransaction:
-      return WriteVariant(w, "KvTransactionReply", [&] { WriteReply(w, state.kv_transaction()); });
+      return WriteVariant(w, "KvTransactionReply", [&] { WriteReply(w, Decoded(state.kv_transaction())); });
     case pb::AppliedState::kNode: return WriteVariant(w, "Node", [&] { WriteReply(w, state.node()); });
     case pb::AppliedState::kTransaction:
     case pb::AppliedState::REPLY_NOT_SET: return w.String("None");

@@ -13,6 +13,12 @@ namespace {
 
 constexpr sm::WorkLimit kChangeSlice{.rows = 4096, .bytes = std::size_t{4} << 20U};
 
+DecodedRecord Decode(const sm::SharedRecord& record) {
+  return record == nullptr ? nullptr : std::make_shared<const meta::SeqV>(record->Decode());
+}
+
+KeyChange Decode(const sm::Change& change) { return {change.key, Decode(change.before), Decode(change.after)}; }
+
 void VisitOperation(const meta::TxnOp& operation, const WriteVisitor& visit) {
   if (const auto written = sm::WrittenBy(operation)) {
     if (written->counter != nullptr) visit({*written->counter, false}, false, nullptr);
@@ -26,16 +32,16 @@ void VisitOperation(const meta::TxnOp& operation, const WriteVisitor& visit) {
 }  // namespace
 
 void VisitChanges(const sm::Applied& applied, const KeyFilter& keys,
-                  const std::function<void(const sm::Change&)>& visit) {
+                  const std::function<void(const KeyChange&)>& visit) {
   for (const sm::Change& change : applied.changes) {
-    if (keys.Matches(change.key)) visit(change);
+    if (keys.Matches(change.key)) visit(Decode(change));
   }
   if (applied.bulk_changes == nullptr) return;
   const std::string end = keys.is_prefix ? sm::PrefixEnd(keys.text) : keys.text + '\0';
   sm::ChangeCursor cursor(applied.bulk_changes, keys.text,
                           end.empty() ? std::nullopt : std::optional<std::string_view>(end));
   while (!cursor.at_end()) {
-    for (const sm::Change& change : cursor.Next(kChangeSlice)) visit(change);
+    for (const sm::Change& change : cursor.Next(kChangeSlice)) visit(Decode(change));
   }
 }
 
@@ -58,7 +64,7 @@ bool HasExpired(const meta::SeqV& record, WallMillis now) {
   return record.meta().has_expire_at() && sm::ExpireMillis(record.meta().expire_at()) < now.value();
 }
 
-bool IsExpiry(const sm::Change& change, WallMillis time) {
+bool IsExpiry(const KeyChange& change, WallMillis time) {
   return change.before != nullptr && change.after == nullptr && HasExpired(*change.before, time);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -21,9 +22,19 @@ struct KeyFilter {
   [[nodiscard]] bool Overlaps(const KeyFilter& other) const { return Matches(other.text) || other.Matches(text); }
 };
 
+// Null: no record.
+using DecodedRecord = std::shared_ptr<const meta::SeqV>;
+
+// An sm::Change with its records decoded.
+struct KeyChange {
+  std::string key;
+  DecodedRecord before;
+  DecodedRecord after;
+};
+
 // Visits what an entry has changed, in order. A key may come more than once.
 void VisitChanges(const sm::Applied& applied, const KeyFilter& keys,
-                  const std::function<void(const sm::Change&)>& visit);
+                  const std::function<void(const KeyChange&)>& visit);
 
 // Visits the writes that `command` asks for in any of its branches. `value`: null for a deletion, or if the command
 // does not hold the value.
@@ -32,7 +43,7 @@ void VisitRequestedWrites(const pb::Command& command, const KeyFilter& keys, con
 
 [[nodiscard]] bool HasExpired(const meta::SeqV& record, WallMillis now);
 // The record had expired before the entry at `time`, which has only removed it.
-[[nodiscard]] bool IsExpiry(const sm::Change& change, WallMillis time);
+[[nodiscard]] bool IsExpiry(const KeyChange& change, WallMillis time);
 
 // Empty for an entry without one.
 [[nodiscard]] pb::Command CommandIn(const Entry& entry);

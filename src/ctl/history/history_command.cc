@@ -19,7 +19,7 @@ class HistoryPrinter {
 
   void OnApplied(const archive::TimedEntry& entry, const sm::Applied& applied) {
     if (since_.IsAfter(entry)) return;
-    VisitChanges(applied, keys_, [&](const sm::Change& change) {
+    VisitChanges(applied, keys_, [&](const KeyChange& change) {
       const auto* before = change.before.get();
       const auto* after = change.after.get();
       if (!IsExpiry(change, entry.time)) {

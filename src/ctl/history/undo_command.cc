@@ -33,7 +33,7 @@ struct LiveKey {
 
   // Of the request, and of the reply, which returns both values.
   [[nodiscard]] std::size_t bytes() const {
-    const auto size = [](const sm::SharedRecord& record) { return record == nullptr ? 0 : record->data().size(); };
+    const auto size = [](const DecodedRecord& record) { return record == nullptr ? 0 : record->data().size(); };
     return 2 * key->size() + size(undo->old) + size(undo->written);
   }
 };

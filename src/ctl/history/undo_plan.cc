@@ -17,7 +17,7 @@ constexpr std::size_t kEntriesNamedMax = 20;
 constexpr std::size_t kSamplesMax = 100;
 constexpr std::size_t kBytesPerKey = 512;  // beside its text and values
 
-const meta::SeqV* Visible(const sm::SharedRecord& record, WallMillis now) {
+const meta::SeqV* Visible(const DecodedRecord& record, WallMillis now) {
   return record == nullptr || HasExpired(*record, now) ? nullptr : record.get();
 }
 
@@ -62,14 +62,14 @@ class Planner {
  private:
   void TakeSelected(const archive::TimedEntry& entry, const sm::Applied& applied) {
     bool has_written = false;
-    VisitChanges(applied, {selection_.filter.prefix}, [&](const sm::Change& change) {
+    VisitChanges(applied, {selection_.filter.prefix}, [&](const KeyChange& change) {
       if (IsExpiry(change, entry.time) || bytes_ > limits_.bytes_max) return;
       has_written = true;
       NoteVacuum(change.key, applied.id.index);
-      const sm::SharedRecord old = Visible(change.before, limits_.now) == nullptr ? nullptr : change.before;
+      const DecodedRecord old = Visible(change.before, limits_.now) == nullptr ? nullptr : change.before;
       const auto [place, is_new] = plan_.keys.try_emplace(change.key, old);
       KeyUndo& undo = place->second;
-      const auto size = [](const sm::SharedRecord& record) { return record == nullptr ? 0 : record->data().size(); };
+      const auto size = [](const DecodedRecord& record) { return record == nullptr ? 0 : record->data().size(); };
       bytes_ += (is_new ? kBytesPerKey + change.key.size() + size(old) : 0) + size(change.after) - size(undo.written);
       undo.is_interleaved |=
           undo.later && !IsSameValue(Visible(undo.written, entry.time), Visible(change.before, entry.time));
@@ -82,7 +82,7 @@ class Planner {
     if (plan_.keys.empty() && !siblings_) return;
     bool has_changed_a_key = false;
     std::optional<std::string> first_key;
-    VisitChanges(applied, {}, [&](const sm::Change& change) {
+    VisitChanges(applied, {}, [&](const KeyChange& change) {
       if (IsExpiry(change, entry.time) || IsSameValue(change.before.get(), change.after.get())) return;
       NoteVacuum(change.key, applied.id.index);
       if (!IsRevertible(change.key, change.before.get(), change.after.get())) return;

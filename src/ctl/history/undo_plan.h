@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "ctl/history/changes.h"
 #include "ctl/history/report.h"
 #include "ctl/history/undo_selection.h"
 #include "ctl/sources/timeline.h"
@@ -21,8 +22,8 @@ struct KeyUndo {
     kConflict,  // has a value that another write has contributed to
   };
 
-  sm::SharedRecord old;
-  sm::SharedRecord written;
+  DecodedRecord old;
+  DecodedRecord written;
   std::optional<LogIndex> later = {};  // the first other entry that changed the value
   bool is_interleaved = false;         // a selected entry has built on that change
 

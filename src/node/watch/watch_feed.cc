@@ -26,8 +26,8 @@ SharedWatchMessage ToWatchMessage(const sm::Change& change, std::shared_ptr<Watc
   meta::WatchResponse response;
   meta::Event& event = *response.mutable_event();
   event.set_key(change.key);
-  if (change.after != nullptr) *event.mutable_current() = *change.after;
-  if (change.before != nullptr) *event.mutable_prev() = *change.before;
+  if (change.after != nullptr) *event.mutable_current() = change.after->Decode();
+  if (change.before != nullptr) *event.mutable_prev() = change.before->Decode();
   return std::make_shared<WatchMessage>(response, std::move(ledger));
 }
 

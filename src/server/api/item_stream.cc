@@ -1,59 +1,33 @@
 #include "server/api/item_stream.h"
 
-#include <google/protobuf/wire_format_lite.h>
-
 #include <cstdint>
 #include <utility>
 
 #include "net/messages.h"
+#include "sm/message_writer.h"
 
 namespace metasrv::server {
 namespace {
 
-using google::protobuf::internal::WireFormatLite;
-using google::protobuf::io::CodedOutputStream;
+namespace wire = sm::wire;
 
-// All fields here have tags of one byte.
-std::size_t FieldSize(std::size_t content) { return 1 + WireFormatLite::LengthDelimitedSize(content); }
-
-std::uint8_t* WriteFieldHead(int number, std::size_t content, std::uint8_t* to) {
-  to = WireFormatLite::WriteTagToArray(number, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, to);
-  return CodedOutputStream::WriteVarint32ToArray(static_cast<std::uint32_t>(content), to);
-}
-
-std::uint8_t* WriteField(int number, std::string_view content, std::uint8_t* to) {
-  to = WriteFieldHead(number, content.size(), to);
-  return to + content.copy(reinterpret_cast<char*>(to), content.size());
-}
-
-std::size_t SizeOf(const sm::StoredRecord& record) {
-  return FieldSize(record.key.size()) + FieldSize(record.value.size());
-}
-
-// Also the key and the current record of a meta::Event.
-std::uint8_t* Write(const sm::StoredRecord& record, std::uint8_t* to) {
-  to = WriteField(meta::StreamItem::kKeyFieldNumber, record.key, to);
-  return WriteField(meta::StreamItem::kValueFieldNumber, record.value, to);
-}
-
-void AppendWritten(std::string& bytes, std::size_t size, const auto& write) {
-  const std::size_t at = bytes.size();
-  bytes.resize_and_overwrite(at + size, [&](char* to, std::size_t /*room*/) {
-    write(reinterpret_cast<std::uint8_t*>(to + at));
-    return at + size;
-  });
-}
-
-void Append(Batch& batch, std::size_t size, const auto& write) {
-  net::AppendMessageHead(size, batch.bytes);
-  AppendWritten(batch.bytes, size, write);
+void AddMessage(Batch& batch, const auto&... fields) {
+  net::AppendMessageHead(wire::SizeOf(fields...), batch.bytes);
+  wire::Append(batch.bytes, fields...);
   ++batch.count;
 }
 
 }  // namespace
 
 void Batch::Add(const google::protobuf::MessageLite& message) {
-  Append(*this, message.ByteSizeLong(), [&](std::uint8_t* to) { message.SerializeWithCachedSizesToArray(to); });
+  const std::size_t size = message.ByteSizeLong();
+  net::AppendMessageHead(size, bytes);
+  const std::size_t at = bytes.size();
+  bytes.resize_and_overwrite(at + size, [&](char* to, std::size_t /*room*/) {
+    message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(to + at));
+    return at + size;
+  });
+  ++count;
 }
 
 bool Batch::AddRepeated(int number, const std::function<std::optional<std::string_view>()>& next) {
@@ -61,9 +35,7 @@ bool Batch::AddRepeated(int number, const std::function<std::optional<std::strin
   if (!element) return false;
   const std::size_t head_at = bytes.size();
   bytes.append(net::kMessageHead, '\0');
-  for (; element; element = next()) {
-    AppendWritten(bytes, FieldSize(element->size()), [&](std::uint8_t* to) { WriteField(number, *element, to); });
-  }
+  for (; element; element = next()) wire::Append(bytes, wire::Bytes{number, element});
   std::string head;
   net::AppendMessageHead(bytes.size() - head_at - net::kMessageHead, head);
   bytes.replace(head_at, head.size(), head);
@@ -71,16 +43,16 @@ bool Batch::AddRepeated(int number, const std::function<std::optional<std::strin
   return true;
 }
 
-void Batch::AddItem(const sm::StoredRecord& record) {
-  Append(*this, SizeOf(record), [&](std::uint8_t* to) { Write(record, to); });
+void Batch::AddItem(std::string_view key, std::optional<std::string_view> record) {
+  AddMessage(*this, wire::UnlessEmpty(meta::StreamItem::kKeyFieldNumber, key),
+             wire::Bytes{meta::StreamItem::kValueFieldNumber, record});
 }
 
 void Batch::AddInitialEvent(const sm::StoredRecord& record) {
-  const std::size_t event_size = SizeOf(record);
-  Append(*this, FieldSize(event_size) + 1 + WireFormatLite::kBoolSize, [&](std::uint8_t* to) {
-    to = Write(record, WriteFieldHead(meta::WatchResponse::kEventFieldNumber, event_size, to));
-    WireFormatLite::WriteBoolToArray(meta::WatchResponse::kIsInitializationFieldNumber, true, to);
-  });
+  AddMessage(*this,
+             wire::Nested(meta::WatchResponse::kEventFieldNumber, wire::Bytes{meta::Event::kKeyFieldNumber, record.key},
+                          wire::Bytes{meta::Event::kCurrentFieldNumber, record.value}),
+             wire::Varint{meta::WatchResponse::kIsInitializationFieldNumber, 1});
 }
 
 void SendBatch(const ApiContext& context, net::ServerCall& call, CallId id, ItemKind kind, Batch batch) {

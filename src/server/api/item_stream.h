@@ -22,11 +22,11 @@ struct Batch {
 
   void Add(const google::protobuf::MessageLite& message);
   // A message with one repeated string field, whose elements `next` yields. False, and nothing is added, if it yields
-  // none. Requires: `number` is below 16.
+  // none.
   bool AddRepeated(int number, const std::function<std::optional<std::string_view>()>& next);
   // A meta::StreamItem, and a meta::WatchResponse of an initial flush. Building a message for each record would take a
   // fifth of a long answer's time.
-  void AddItem(const sm::StoredRecord& record);
+  void AddItem(std::string_view key, std::optional<std::string_view> record);
   void AddInitialEvent(const sm::StoredRecord& record);
 };
 

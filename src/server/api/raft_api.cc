@@ -100,9 +100,9 @@ std::string RefusalJson(const std::string& action, std::string text) {
 // §6.3).
 pb::AppliedState ByBranch(const pb::AppliedState& applied, std::uint32_t branches, bool has_else) {
   if (!applied.has_transaction()) return applied;
-  const meta::TxnReply& txn = applied.transaction();
+  const pb::EncodedTxnReply& txn = applied.transaction();
   pb::AppliedState answer;
-  meta::KvTransactionReply& reply = *answer.mutable_kv_transaction();
+  pb::EncodedKvTxnReply& reply = *answer.mutable_kv_transaction();
   *reply.mutable_responses() = txn.responses();
   if (const std::string prefix = "operation:"; txn.execution_path().starts_with(prefix)) {
     reply.set_executed_branch(static_cast<std::uint32_t>(std::stoul(txn.execution_path().substr(prefix.size()))));

@@ -15,6 +15,14 @@ constexpr std::size_t kBytesPerRow = 256;
 
 sm::WorkMeter MeterFor(std::size_t batch_bytes) { return sm::WorkMeter({batch_bytes / kBytesPerRow + 1, batch_bytes}); }
 
+// An upper bound of what the items of `keys` take beside their records.
+std::size_t ItemsOverhead(std::span<const std::string> keys) {
+  constexpr std::size_t kFieldHeadBytesMax = 6;
+  std::size_t bytes = 0;
+  for (const std::string& key : keys) bytes += net::kMessageHead + 2 * kFieldHeadBytesMax + key.size();
+  return bytes;
+}
+
 }  // namespace
 
 std::shared_ptr<const sm::Reader> UntilCancelled(std::shared_ptr<const sm::Reader> state, net::ServerCall& call) {
@@ -34,9 +42,9 @@ bool KeyItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
   const sm::MeteredReader rows(*state_, meter, sm::MeteredReader::Mode::kNonBlocking);
   // The reads behind one that would block only prefetch their rows.
   for (std::size_t i = 0; i < keys_.size() && !meter.is_exhausted(); ++i) {
-    const pb::StoredItem item = sm::GetItem(rows, keys_[i], now_);
+    const std::optional<std::string> record = sm::GetStored(rows, keys_[i], now_);
     if (meter.is_blocked()) continue;
-    batch.Add(item);
+    batch.AddItem(keys_[i], record);
     ++next_;
   }
   return next_ == keys_.size();
@@ -44,18 +52,19 @@ bool KeyItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
 
 bool KeyItems::operator()(Batch& batch) {
   is_grouped_ = is_grouped_ && AddGroup(batch);
-  if (!is_grouped_) batch.Add(sm::GetItem(*state_, std::move(keys_[next_++]), now_));
+  if (!is_grouped_) {
+    const std::string& key = keys_[next_++];
+    batch.AddItem(key, sm::GetStored(*state_, key, now_));
+  }
   return next_ < keys_.size();
 }
 
 bool KeyItems::AddGroup(Batch& batch) {
   const auto group = std::span(keys_).subspan(next_, std::min(api_knobs.group_keys, keys_.size() - next_));
-  const auto items = sm::GetItems(*state_, group, now_, api_knobs.group_bytes_max);
-  if (!items) return false;
-  std::size_t bytes = batch.bytes.size();
-  for (const pb::StoredItem& item : *items) bytes += net::kMessageHead + item.ByteSizeLong();
-  batch.bytes.reserve(bytes);
-  for (const pb::StoredItem& item : *items) batch.Add(item);
+  const auto records = sm::GetManyStored(*state_, group, now_, api_knobs.group_bytes_max);
+  if (!records) return false;
+  batch.bytes.reserve(batch.bytes.size() + records->bytes + ItemsOverhead(group));
+  for (std::size_t i = 0; i < group.size(); ++i) batch.AddItem(group[i], records->of_key[i]);
   next_ += group.size();
   return true;
 }
@@ -65,7 +74,7 @@ bool ListItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
   const sm::MeteredReader rows(*state_, meter, sm::MeteredReader::Mode::kNonBlocking);
   sm::PrefixScan scan(rows, prefix_, now_);
   for (std::optional<sm::StoredRecord> record; left_ > 0 && (record = scan.NextStored()); --left_) {
-    batch.AddItem(*record);
+    batch.AddItem(record->key, record->value);
     last_key_ = record->key;
   }
   return left_ == 0 || meter.is_complete();
@@ -82,7 +91,7 @@ bool ListItems::operator()(Batch& batch) {
   const std::optional<sm::StoredRecord> record = scan_->NextStored();
   if (!record) return false;
   --left_;
-  batch.AddItem(*record);
+  batch.AddItem(record->key, record->value);
   return true;
 }
 

@@ -9,7 +9,7 @@
 
 #include "sm/bulk/change_log.h"
 #include "sm/bulk/survivors.h"
-#include "sm/record_head.h"
+#include "sm/record.h"
 #include "sm/state_hash.h"
 #include "sm/store.h"
 #include "sm/work_meter.h"

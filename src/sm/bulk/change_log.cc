@@ -9,14 +9,10 @@
 namespace metasrv::sm {
 namespace {
 
-std::size_t BytesOf(const SharedRecord& record) { return record ? sizeof(meta::SeqV) + record->data().size() : 0; }
-
-SharedRecord ParseRecord(std::string_view stored) {
-  return std::make_shared<const meta::SeqV>(ParseRow<meta::SeqV>(stored));
-}
+std::size_t BytesOf(const SharedRecord& record) { return record ? sizeof(Record) + record->stored().size() : 0; }
 
 Change DeletionOf(std::string_view row, std::string_view stored) {
-  return {std::string(KeyOfRecordRow(row)), ParseRecord(stored), nullptr};
+  return {std::string(KeyOfRecordRow(row)), std::make_shared<const Record>(stored), nullptr};
 }
 
 }  // namespace
@@ -79,7 +75,7 @@ bool ChangeCursor::Advance(const ChangeLog::StoredChange& change) {
   if (!Contains(row)) return true;
   const auto stored = log_->before_->Get(row);
   CHECK(stored.has_value());
-  Emit({change.key, ParseRecord(*stored), change.after});
+  Emit({change.key, std::make_shared<const Record>(*stored), change.after});
   return true;
 }
 

@@ -5,7 +5,7 @@
 
 #include "log.pb.h"
 #include "sm/layout.h"
-#include "sm/record_head.h"
+#include "sm/record.h"
 #include "sm/row_codec.h"
 #include "sm/store.h"
 

@@ -1,0 +1,97 @@
+#pragma once
+
+#include <google/protobuf/wire_format_lite.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+
+// Serializes a protobuf message straight from its parts. Generated code needs an allocation for each string and nested
+// message, and cannot embed a message that is serialized already. Fields given in the order of their numbers yield the
+// same bytes as generated code. A field without a value is left out.
+namespace metasrv::sm::wire {
+
+using Format = google::protobuf::internal::WireFormatLite;
+using Stream = google::protobuf::io::CodedOutputStream;
+
+[[nodiscard]] inline std::size_t TagSize(int number) { return Format::TagSize(number, Format::TYPE_BYTES); }
+
+[[nodiscard]] inline std::size_t DelimitedSize(int number, std::size_t content) {
+  return TagSize(number) + Format::LengthDelimitedSize(content);
+}
+
+inline std::uint8_t* WriteDelimiter(int number, std::size_t content, std::uint8_t* to) {
+  to = Format::WriteTagToArray(number, Format::WIRETYPE_LENGTH_DELIMITED, to);
+  return Stream::WriteVarint32ToArray(static_cast<std::uint32_t>(content), to);
+}
+
+struct Varint {
+  int number;
+  std::optional<std::uint64_t> value;
+
+  [[nodiscard]] std::size_t size() const { return value ? TagSize(number) + Format::UInt64Size(*value) : 0; }
+  std::uint8_t* Write(std::uint8_t* to) const { return value ? Format::WriteUInt64ToArray(number, *value, to) : to; }
+};
+
+// Also a string, or a serialized message.
+struct Bytes {
+  int number;
+  std::optional<std::string_view> value;
+
+  [[nodiscard]] std::size_t size() const { return value ? DelimitedSize(number, value->size()) : 0; }
+  std::uint8_t* Write(std::uint8_t* to) const {
+    if (!value) return to;
+    to = WriteDelimiter(number, value->size(), to);
+    return to + value->copy(reinterpret_cast<char*>(to), value->size());
+  }
+};
+
+// Fields that are not `optional` in their .proto file are left out when they have their default value.
+[[nodiscard]] inline Varint UnlessZero(int number, std::uint64_t value) {
+  return {number, value == 0 ? std::nullopt : std::optional(value)};
+}
+[[nodiscard]] inline Bytes UnlessEmpty(int number, std::string_view value) {
+  return {number, value.empty() ? std::nullopt : std::optional(value)};
+}
+
+[[nodiscard]] std::size_t SizeOf(const auto&... fields) { return (fields.size() + ...); }
+
+template <class... Fields>
+class Nested {
+ public:
+  explicit Nested(int number, Fields... fields) : number_(number), content_(SizeOf(fields...)), fields_(fields...) {}
+
+  [[nodiscard]] std::size_t size() const { return DelimitedSize(number_, content_); }
+  std::uint8_t* Write(std::uint8_t* to) const {
+    to = WriteDelimiter(number_, content_, to);
+    std::apply([&to](const Fields&... fields) { ((to = fields.Write(to)), ...); }, fields_);
+    return to;
+  }
+
+ private:
+  int number_;
+  std::size_t content_;
+  std::tuple<Fields...> fields_;
+};
+
+void Append(std::string& bytes, const auto&... fields) {
+  const std::size_t begin = bytes.size();
+  const std::size_t end = begin + SizeOf(fields...);
+  // GCC 12 tells the function about more room than was asked for.
+  bytes.resize_and_overwrite(end, [&](char* all, std::size_t /*room*/) {
+    auto* to = reinterpret_cast<std::uint8_t*>(all + begin);
+    ((to = fields.Write(to)), ...);
+    return end;
+  });
+}
+
+[[nodiscard]] std::string Encode(const auto&... fields) {
+  std::string bytes;
+  Append(bytes, fields...);
+  return bytes;
+}
+
+}  // namespace metasrv::sm::wire
