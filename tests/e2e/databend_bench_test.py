@@ -47,6 +47,14 @@ class DatabendBench(unittest.TestCase):
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertRegex(done.stdout, r"(?s)a cluster of 3\n.*lookup p99 under 20 ms +\d+\n")
 
+    def test_rounds_end_with_the_median_of_each_figure(self):
+        with tempfile.NamedTemporaryFile("r", encoding="utf-8") as file:
+            done = databend("--tables", "100", "--nodes", "1", "--seconds", "0.2", "--phases", "quiet", "--rounds", "2", "--json", file.name)
+            self.assertEqual(0, done.returncode, done.stderr)
+            figures = json.load(file)
+        first, second = (results["ours"]["fill_s"] for results in (*figures["earlier_rounds"], figures["sides"]))
+        self.assertRegex(done.stdout, rf"(?s)medians of 2 rounds.*writing the state, s +{(first + second) / 2:.3f}\n")
+
     def test_an_unknown_phase_is_refused_before_a_cluster_starts(self):
         done = databend("--phases", "quiet,loud")
         self.assertEqual(2, done.returncode)
