@@ -323,7 +323,7 @@ Importer::Status Importer::Recluster(NewCluster new_cluster, std::uint64_t seq_b
   }
   const std::optional<LogId>& end = log_.last.has_value() ? log_.last : log_.purged;
   // The state is ahead of the log: its entries are of no use any more, and the new ones would leave a gap (§12.2).
-  if (end.has_value() && base->index != end->index && *end < *base) {
+  if (base.has_value() && end.has_value() && base->index != end->index && *end < *base) {
     if (Status status = ResetLog(*base); !status) return status;
   }
   for (Entry& entry : new_cluster.EntriesAfter(base)) {
