@@ -229,6 +229,7 @@ class RaftCore {
   void Handle(const SnapshotInstalled& installed);
   void Handle(const Quarantine& quarantine);
   void Handle(const SnapshotWanted& wanted);
+  void StartSnapshot(NodeId to, Progress& progress);
 
   RaftOptions options_;
   Prng prng_;

@@ -225,10 +225,7 @@ void RaftCore::Replicate(NodeId to, Progress& progress) {
   if (!reachable_by_log) {
     // Only a probe has to wait for its turn: no answer to what is in flight can lead back into the log.
     if (progress.mode() == Progress::Mode::kProbe && !MaySend(progress)) return;
-    if (leader.tracker.IsGone(to)) return;  // a removed member is told, not repaired
-    if (commit_.emitted_end() < imported_end_) return;
-    progress.StartSnapshot();
-    step_.out.send_snapshots.push_back({to, hard_state_.term});
+    if (commit_.emitted_end() >= imported_end_) StartSnapshot(to, progress);
     return;
   }
   if (progress.mode() == Progress::Mode::kProbe) {

@@ -66,8 +66,14 @@ void RaftCore::Handle(const SnapshotWanted& wanted) {
   auto* leader = std::get_if<Leader>(&role_);
   Progress* progress = leader ? leader->tracker.Find(wanted.from) : nullptr;
   if (progress == nullptr || progress->mode() == Progress::Mode::kSnapshot) return;
-  progress->StartSnapshot();
-  step_.out.send_snapshots.push_back({wanted.from, hard_state_.term});
+  StartSnapshot(wanted.from, *progress);
+}
+
+// A removed member gets no snapshot: its farewell ends after a timeout, and nothing would cancel the transfer then.
+void RaftCore::StartSnapshot(NodeId to, Progress& progress) {
+  if (std::get<Leader>(role_).tracker.IsGone(to)) return;
+  progress.StartSnapshot();
+  step_.out.send_snapshots.push_back({to, hard_state_.term});
 }
 
 }  // namespace metasrv

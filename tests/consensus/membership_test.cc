@@ -404,6 +404,17 @@ TEST(Leave, ARemovedVoterStillVotesWhenTheLeaderDiesBeforeItsRemovalIsCommitted)
   EXPECT_EQ(cluster.raft(*cluster.leader()).status().membership, UniformMembership({kOne, kTwo, kThree}));
 }
 
+// Its transfer would outlive the leader's record of it, and delay the snapshots of the members.
+TEST(Leave, ARemovedNodeGetsNoSnapshotWhenItAsksForOne) {
+  RaftCluster cluster = ThreeWithLeaderOne();
+  cluster.Isolate(kThree);
+  cluster.Step(kOne, Change(1, kThree, MembershipGoal::kAbsent));
+  cluster.Stabilize();
+  Raft leader = cluster.raft(kOne);
+  ASSERT_TRUE(std::get<Leader>(leader.core().role()).tracker.IsGone(kThree));
+  EXPECT_TRUE(leader.Step(Instant::FromMicros(0), SnapshotWanted{kThree}).send_snapshots.empty());
+}
+
 TEST(Leave, ARemovedNodeIsToldUntilItKnowsAndStopsCampaigning) {
   RaftCluster cluster = ThreeWithLeaderOne();
   cluster.Isolate(kThree);  // it misses its own removal
