@@ -419,6 +419,27 @@ TEST(MovedMajority, ThatOnlySpellsItsAddressesAnewDoesNotWait) {
   EXPECT_EQ(world.Get(3, "k"), "v");
 }
 
+// Its own log still has it as a learner, so it asks the leader as a joining node, not as a moved one.
+TEST(MovedVoter, OfAPairThatMissedItsPromotionCountsAgainAtItsOldAddress) {
+  NodeWorld world;
+  GrowWithData(world, 1);
+  world.Add(2).options.join = {world[1].endpoint};
+  world.Start(2);
+  ASSERT_TRUE(world.RunUntil([&] { return world.node(1).status().raft.membership.IsJoint(); }));
+  ASSERT_FALSE(world.node(2).status().raft.membership.IsVoter(NodeId(2)));
+  for (const Endpoint& address : {Endpoint{"elsewhere", 28003}, world[2].endpoint}) {
+    world.network.cut_off = {world[2].endpoint};
+    world.Crash(2);
+    world[2].options.raft_advertise = address;
+    world.Start(2);
+    world.loop.RunFor(Duration::Seconds(1));
+  }
+  world.network.cut_off.clear();
+  ASSERT_TRUE(Started(world, 2)) << world.node(2).status().waiting;
+  EXPECT_TRUE(world.Put(2, "k", "w").ok());
+  EXPECT_EQ(world.node(1).status().raft.membership.Voters().size(), 2U);
+}
+
 TEST(MovedVoter, WhoseOldAddressLeadsToItselfKeepsItsPlace) {
   NodeWorld world;
   GrowWithData(world, 2);

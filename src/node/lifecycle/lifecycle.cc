@@ -88,11 +88,7 @@ void Lifecycle::Advance(Idle& idle, const View& view) {
   leader_seen_at_ = now_;
   if (idle.must_compare) return Enter(Imported{now_ + setup_.bootstrap_delay});
   if (HasMoved(view)) {
-    const auto from = view.addresses.find(setup_.node);
-    Moved moved{.from = from == view.addresses.end() ? setup_.address : from->second,
-                .since = now_,
-                .hope_at = now_,
-                .lacking_at = now_};
+    Moved moved{.from = RecordedAddress(view), .since = now_, .hope_at = now_, .lacking_at = now_};
     Tell({Note::Kind::kMoved, moved.from});
     return Enter(std::move(moved));
   }

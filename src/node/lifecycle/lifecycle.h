@@ -142,7 +142,8 @@ class Lifecycle {
   [[nodiscard]] std::vector<Endpoint> JoinTargets(const View& view) const;
   void AskToJoin(const View& view);
   [[nodiscard]] bool OwnsFormerAddress() const;
-  [[nodiscard]] JoinRequest RequestFor(const Raft& raft) const;
+  [[nodiscard]] Endpoint RecordedAddress(const View& view) const;
+  [[nodiscard]] JoinRequest RequestFor(const View& view) const;
   [[nodiscard]] bool IsHopeless(const Joining& joining, const View& view) const;
   [[nodiscard]] std::vector<std::string> ImportErrors(const Raft& raft) const;
   [[nodiscard]] std::vector<std::string> JoinErrors(const Joining& joining, const Raft& raft) const;

@@ -77,7 +77,13 @@ bool Lifecycle::OwnsFormerAddress() const {
          (peer != nullptr && peer->answer && peer->answer->profile.life == setup_.life);
 }
 
-JoinRequest Lifecycle::RequestFor(const Raft& raft) const {
+Endpoint Lifecycle::RecordedAddress(const View& view) const {
+  const auto found = view.addresses.find(setup_.node);
+  return found == view.addresses.end() ? setup_.address : found->second;
+}
+
+JoinRequest Lifecycle::RequestFor(const View& view) const {
+  const Raft& raft = view.raft;
   const bool is_recorded = raft.membership().identity.Recorded(setup_.node) == directory_.id && !raft.disk_refused();
   const bool may_join_anew = !setup_.join.empty() && !std::holds_alternative<Serving>(state_);
   return {
@@ -87,7 +93,8 @@ JoinRequest Lifecycle::RequestFor(const Raft& raft) const {
       .cluster = cluster(raft),
       .learner = !wants_vote_,
       .has_moved = directory_.record.former != Incarnation() && raft.membership().Contains(setup_.node) && !is_recorded,
-      .owns_former_address = OwnsFormerAddress(),
+      // A learner that has moved back is joining, not moved, although the leader may have promoted its former id.
+      .owns_former_address = OwnsFormerAddress() || RecordedAddress(view) == setup_.address,
       .must_be_listed = !may_join_anew && cluster(raft) == raft.cluster()};
 }
 
@@ -98,7 +105,7 @@ void Lifecycle::AskToJoin(const View& view) {
   const Endpoint& target = targets[calls_.join_count % targets.size()];
   ++calls_.join_count;
   calls_.join = target;
-  out_.join.emplace(target, RequestFor(view.raft));
+  out_.join.emplace(target, RequestFor(view));
 }
 
 void Lifecycle::Handle(const JoinEnded& ended, const View&) {
