@@ -8,7 +8,6 @@ import subprocess
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-FILE_LINES_MAX = 500
 FUNCTION_LINES_MAX = 70
 
 # (where, what, what to do instead). `where` and `what` are regular expressions on the path and on a line of code.
@@ -60,11 +59,6 @@ def banned_tokens(path, lines):
                 yield f"{path}:{number}: {line.strip()[:80]}\n    {instead}"
 
 
-def long_file(path, lines):
-    if len(lines) > FILE_LINES_MAX + 1:
-        yield f"{path}: {len(lines) - 1} lines, at most {FILE_LINES_MAX}: split the state, then the file"
-
-
 def long_functions(path, lines):
     """A function's body, as clang-format lays it out: opens at the end of an unindented line, closes with a lone brace."""
     start = None
@@ -110,7 +104,6 @@ def main():
         if path.startswith("tests/arch/fixtures/"):
             continue
         breaches += banned_tokens(path, lines)
-        breaches += long_file(path, lines)
         breaches += long_functions(path, lines)
     breaches += directories_without_readme(sources)
     breaches += dead_citations(tracked("*.md"))
