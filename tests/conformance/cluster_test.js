@@ -1,4 +1,5 @@
 'use strict';
-const {everyMember} = require('./lib/world');
+const {everyRole} = require('./lib/world');
 
-everyMember(3, require('./cases/all'));
+// A stall of the machine of up to 5 s causes no election.
+everyRole(3, require('./cases/all'), {raftSettings: 'heartbeat_interval = 2500'});

@@ -16,7 +16,7 @@ const {status} = grpc;
 // The code of a handshake.
 async function tryHandshake(address, tls) {
   const client = new Client(address, {tls});
-  const {code} = await client.call('Handshake', [client.handshakeRequest()], {deadlineMs: 3000});
+  const {code} = await client.call('Handshake', [client.handshakeRequest()]);
   client.close();
   return code;
 }

@@ -1,4 +1,4 @@
 'use strict';
-const {everyMember} = require('./lib/world');
+const {everyRole} = require('./lib/world');
 
-everyMember(1, require('./cases/all'));
+everyRole(1, require('./cases/all'));

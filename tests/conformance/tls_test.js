@@ -3,7 +3,7 @@
 
 const {after} = require('node:test');
 const {Certificates, tlsSettings} = require('./lib/certificates');
-const {everyMember} = require('./lib/world');
+const {everyRole} = require('./lib/world');
 
 const certificates = new Certificates();
 certificates.authority('ca');
@@ -11,4 +11,4 @@ certificates.issue('server', 'ca');
 after(() => certificates.remove());
 
 const settings = tlsSettings(certificates.file('server.crt'), certificates.file('server.key'));
-everyMember(1, require('./cases/all'), {settings, tls: certificates.tls('ca')});
+everyRole(1, require('./cases/all'), {settings, tls: certificates.tls('ca')});

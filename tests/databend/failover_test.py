@@ -4,8 +4,8 @@ import contextlib
 import threading
 import unittest
 
-from fixture import STABLE_LEADER, DatabendTest, EngineError, numbers
-from harness import TEMPLATE, wait_for
+from fixture import DatabendTest, EngineError, numbers
+from harness import STABLE_LEADER, TEMPLATE, wait_for
 
 SESSIONS = 5
 ROWS_PER_STEP = 8  # bounds the work of a session while the test waits for a node

@@ -6,7 +6,7 @@ import sys
 import unittest
 from multiprocessing.managers import BaseManager
 
-from harness import TEMPLATE, ClusterTest, wait_for
+from harness import STABLE_LEADER, TEMPLATE, ClusterTest
 from isolation import enter_own_network
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -18,8 +18,6 @@ EngineError = engine.EngineError
 UPSTREAM_RAFT_PORT = 19006
 UPSTREAM = "127.0.0.1:19007"
 UPSTREAM_RAFT_DIR = "upstream/meta/MetaStoreProvider-created-19006/raft_dir"
-# For [raft_config]: a stall of the machine of up to 5 s causes no election.
-STABLE_LEADER = "heartbeat_interval = 2500\n"
 
 
 class EngineProcess(BaseManager):
@@ -50,11 +48,7 @@ class DatabendTest(ClusterTest):
 
     def start_cluster(self, template=TEMPLATE + STABLE_LEADER):
         """Returns the client addresses of three voters."""
-        first = self.node(1, single=True, template=template).start().wait_ready()
-        for node_id in (2, 3):
-            self.node(node_id, join=[f"localhost:{first.raft}"], template=template).start().wait_ready()
-        wait_for("three voters", lambda: all(len(node.cluster_status().get("voters", [])) == 3 for node in self.nodes))
-        return [node.grpc_address for node in self.nodes]
+        return [node.grpc_address for node in self.form_cluster(template=template)]
 
 
 def main_in_own_network():

@@ -7,8 +7,8 @@ import threading
 
 import archives
 from client import Client, Watch
-from fixture import ROOT, STABLE_LEADER, UPSTREAM, DatabendTest, EngineError, main_in_own_network
-from harness import metactl, read, wait_for
+from fixture import ROOT, UPSTREAM, DatabendTest, EngineError, main_in_own_network
+from harness import STABLE_LEADER, metactl, read, wait_for
 
 # The statements write a key with each of these first segments, after "__fd_".
 KINDS = """

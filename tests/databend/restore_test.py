@@ -4,8 +4,8 @@ import shutil
 import unittest
 
 import archives
-from fixture import STABLE_LEADER, DatabendTest, EngineError, numbers
-from harness import wait_for
+from fixture import DatabendTest, EngineError, numbers
+from harness import STABLE_LEADER, wait_for
 
 
 def table_id(session, name):

@@ -4,8 +4,8 @@ import json
 import unittest
 
 import archives
-from fixture import STABLE_LEADER, DatabendTest, EngineError, rows
-from harness import metactl, wait_for
+from fixture import DatabendTest, EngineError, rows
+from harness import STABLE_LEADER, metactl, wait_for
 
 SETUP = """
 CREATE DATABASE shop

@@ -48,8 +48,8 @@ class Access(Secure):
         write(self.path(user), f"{user}-password\n")
         return "--user", user, "--password-file", self.path(user)
 
-    def put(self, node, user="query"):
-        return node.ctl("upsert", *self.login(user), "--key", "k", "--value", "hidden-value")
+    def put(self, node):
+        node.retried_ctl("upsert", *self.login("query"), "--key", "k", "--value", "hidden-value")
 
     def admin(self, node, path, method="GET", **headers):
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.admin, timeout=PATIENCE_SECONDS)) as connection:
@@ -76,8 +76,8 @@ class Access(Secure):
 class Logins(Access):
     def test_a_read_only_login_reads_exports_and_cannot_write(self):
         node = self.start(tail=STRICT)
-        self.assertEqual(0, self.put(node).returncode)
-        self.assertIn("PermissionDenied", self.put(node, "backup").stderr)
+        self.put(node)
+        self.assertIn("PermissionDenied", node.ctl("upsert", *self.login("backup"), "--key", "k", "--value", "v").stderr)
         for command in ("get", "--key", "k"), ("export",), ("status",), ("keys-layout",):
             self.assertEqual(0, node.ctl(*command, *self.login("backup")).returncode, command)
             self.assertIn("does not have valid authentication credentials", node.ctl(*command).stderr)
@@ -140,7 +140,7 @@ class RaftPort(Access):
     def test_with_a_login_alone_tools_must_log_in_and_the_rest_is_reported(self):
         first = self.start(tail=STRICT)
         second = self.start(tail=STRICT, node_id=2, via=first)
-        self.assertEqual(0, self.put(second).returncode)
+        self.put(second)
         self.assertIn(b"grpc-status: 16", self.forward(first))
         self.assertIn(b"grpc-status: 7", self.forward(first, "-H", "authorization: " + basic("backup")))
         self.assertIn(b'"k"', self.forward(first, "-H", "authorization: " + basic("query")))
@@ -208,7 +208,8 @@ class SecondRaftPort(Access):
         first, first_port = self.with_tls_port(1)
         second, second_port = self.with_tls_port(2, first)
         plain = self.start(raft=SECRET, node_id=3, via=first)
-        self.assertTrue(second.put("k", "v") and plain.put("l", "v"))
+        second.put("k", "v")
+        plain.put("l", "v")
         for node, peer, port in (first, second, second_port), (second, first, first_port), (first, plain, plain.raft):
             self.expect_dialled(node, peer, port)
         self.assertIn(b"raft secret is missing", self.call(first_port, "/meta.RaftService/Forward", field(1, LIST), "--http2", "--cacert",
@@ -222,7 +223,7 @@ class SecondRaftPort(Access):
     def test_it_demands_certificates_when_the_first_port_does(self):
         first, first_port = self.with_tls_port(1, more=self.files(RAFT_PORT))
         second, _ = self.with_tls_port(2, first, self.files(RAFT_PORT))
-        self.assertTrue(second.put("k", "v"))
+        second.put("k", "v")
         self.expect_dialled(second, first, first_port)
         self.assertEqual(b"", self.call(first_port, "/meta.RaftService/Forward", field(1, LIST), "--http2", "--insecure", scheme="https"))
 

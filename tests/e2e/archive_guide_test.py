@@ -61,7 +61,7 @@ class Guide(ClusterTest):
         self.start_all()
         url = self.local(re.search(r'url = "(.*?)"', table)[1], first)
         wait_for("the first full backup", lambda: archives.status(url))
-        archives.acknowledged_write(first, "before")
+        first.put("before", "v")
         moment = datetime.datetime.now()
         self.names["2026-12-24 13:05"] = str(moment)
         archives.archived_write(self.nodes, url, "later")

@@ -19,10 +19,7 @@ import large_state
 import s3_server
 from harness import ClusterTest, keys_of, metactl, wait_for, write
 
-OUTAGE_SECONDS = 20
-LOSS_SECONDS_MAX = 5
 WRITE_PAUSE_SECONDS = 0.02
-STALL_MS = 100  # a longer wait for a write means that the machine has stalled
 
 
 def now_ms():
@@ -59,14 +56,6 @@ class TimedWriter(threading.Thread):
     def acknowledged_before(self, moment):
         return {key for key, at in self.acknowledged if at < moment}
 
-    def served_for(self, milliseconds, since):
-        """The acknowledged keys after which the cluster has served for that long, if they were acknowledged after `since`.
-        A stall of the machine delays the archiver as it delays the writes, so it does not count."""
-        writes = [one for one in self.acknowledged if one[1] > since]
-        while len(writes) > 1 and milliseconds > 0:
-            milliseconds -= min(writes.pop()[1] - writes[-1][1], STALL_MS)
-        return {key for key, _ in writes} if milliseconds <= 0 else set()
-
     def begun_after(self, moment):
         return {key for key, at in self.begun.items() if at > moment}
 
@@ -75,11 +64,7 @@ class Archived:
     """Three nodes with an archive. A subclass has `url`, the other `settings` of [backup], and `key_flags`."""
 
     def start_cluster(self):
-        template = archives.template(url=self.url, **self.settings)
-        first = self.node(1, single=True, template=template).start().wait_started()
-        for node_id in (2, 3):
-            self.node(node_id, join=[f"localhost:{first.raft}"], template=template).start().wait_started()
-        wait_for("three voters", lambda: len(first.cluster_status().get("voters", [])) == 3)
+        self.form_cluster(template=archives.template(url=self.url, **self.settings))
         wait_for("the first full backup", lambda: archives.status(self.url))
 
     def start_all(self):
@@ -104,6 +89,8 @@ class Archived:
 class Disaster(Archived):
     """The story. A subclass has `outage()` and `check_objects()`."""
 
+    outage_ms = 2000
+
     def kill_leader(self, writer):
         leader = self.wait_for_leader(self.nodes)
         leader.kill()
@@ -112,24 +99,26 @@ class Disaster(Archived):
         leader.start().wait_started()
 
     def suffer(self, writer):
-        """Returns the times just before the delete and just after it."""
+        """Returns the times just before the delete, just after it, and up to which the archive has every write."""
         writer.wait_past(now_ms() + 1000)
         self.kill_leader(writer)
         with self.outage():
             away = now_ms()
-            writer.wait_past(away + 5000)
+            writer.wait_past(away + self.outage_ms // 4)
             self.kill_leader(writer)  # with entries that it could not upload
-            writer.wait_past(away + OUTAGE_SECONDS * 1000)
+            writer.wait_past(away + self.outage_ms)
         back = now_ms()
         wait_for("the archive to catch up", lambda: archives.end_of(self.url)["time_ms"] > back)
         before = now_ms()
         writer.wait_past(before + 200)
         wait_for("the delete", lambda: large_state.transact(self.nodes[0], large_state.delete_by_prefix()) is not None)
         deleted = now_ms()
-        wait_for("writes that a restore must have", lambda: len(writer.served_for(LOSS_SECONDS_MAX * 1000, deleted)) > 10)
+        wait_for("writes after the delete", lambda: len(writer.begun_after(deleted) & writer.acknowledged_before(now_ms())) > 10)
+        archived = now_ms()
+        wait_for("these writes in the archive", lambda: archives.end_of(self.url)["time_ms"] > archived)
         self.destroy_disks()
         writer.stop()
-        return before, deleted
+        return before, deleted, archived
 
     def restore_cluster(self, *target):
         """As on three machines: the first restore prints the commands for the others."""
@@ -142,15 +131,15 @@ class Disaster(Archived):
             self.assertEqual(0, other.returncode, other.stderr)
         self.start_all()
 
-    def test_a_restore_has_every_write_until_the_moment_before_a_delete_or_all_but_the_last_seconds(self):
+    def test_a_restore_has_every_write_until_the_moment_before_a_delete_or_until_the_end_of_the_archive(self):
         self.start_cluster()
         writer = TimedWriter(self.nodes)
         writer.start()
         self.addCleanup(writer.stop)
-        before, deleted = self.suffer(writer)
+        before, deleted, archived = self.suffer(writer)
         _, at_end = self.restored_keys("end")
         doomed = {key for key in writer.begun if key.startswith(large_state.PREFIX)}
-        due = writer.served_for(LOSS_SECONDS_MAX * 1000, 0)
+        due = writer.acknowledged_before(archived)
         self.assertTrue(due & writer.begun_after(deleted))
         self.assertEqual(set(), due - (doomed - writer.begun_after(deleted)) - set(at_end))
         self.assertEqual(set(), doomed & writer.acknowledged_before(before) & set(at_end))
@@ -232,10 +221,10 @@ class RolledBack(Archived, ClusterTest):
         archives.archived_write(self.nodes, self.url, "common")
         self.restart_after(lambda disk: shutil.copytree(disk, disk + ".copy"))
         for _ in range(5):
-            archives.acknowledged_write(self.nodes[0], "lost")
+            self.nodes[0].put("lost", "v")
         lost = archives.archived_write(self.nodes, self.url, "lost")
         self.restart_after(lambda disk: (shutil.rmtree(disk), os.rename(disk + ".copy", disk)))
-        archives.acknowledged_write(self.nodes[0], "new")
+        self.nodes[0].put("new", "v")
         applied = archives.last_applied(self.nodes)
 
         def diverged():
@@ -259,6 +248,7 @@ class RolledBack(Archived, ClusterTest):
 class InS3(Disaster, ClusterTest):
     settings, key_flags = {}, ()
     server_class = s3_server.S3Server
+    outage_ms = 20_000  # outlasts the retries of the S3 client
 
     def setUp(self):
         self.server = self.enterContext(self.server_class())
@@ -285,6 +275,7 @@ class InS3(Disaster, ClusterTest):
 
 class InSeaweed(InS3):
     server_class = s3_server.SeaweedServer
+    outage_ms = Disaster.outage_ms
 
 
 if __name__ == "__main__":

@@ -22,7 +22,7 @@ class Upkeep(ClusterTest):
         return sorted(glob.glob(self.path(f"archive/**/{pattern}"), recursive=True))
 
     def restorable_write(self, node, key):
-        archives.acknowledged_write(node, key)
+        node.put(key, "v")
         index = archives.last_applied([node])
         wait_for(f"{key} to be restorable", lambda: (node.cluster_status()["archive"]["restorable_index"] or 0) >= index)
         return index
@@ -38,7 +38,7 @@ class Upkeep(ClusterTest):
         node = self.start(upload_interval="10ms")
         first = self.restorable_write(node, "first")
         while not self.objects("merged/**/*.zst") and archives.last_applied([node]) < 2000:
-            archives.acknowledged_write(node, "later")
+            node.put("later", "v")
         wait_for("its sources to go", lambda: not self.objects(f"recent/**/{first:020}-*"))
         self.assertEqual(["first"], self.archived_keys("--to-index", str(first)))
         archives.result_of("backup", "verify", self.url)
@@ -62,7 +62,7 @@ class Upkeep(ClusterTest):
     def test_backup_now_asks_any_node_and_returns_when_the_backup_is_restorable(self):
         first = self.start(upload_interval="1s")
         follower = self.start(2, join=[f"localhost:{first.raft}"], upload_interval="1s")
-        archives.acknowledged_write(first, "a")
+        first.put("a", "v")
         index = archives.last_applied([first])
         result = archives.result_of("backup", "now", "--admin-api-address", follower.admin_address)
         self.assertGreaterEqual(result["index"], index)

@@ -60,7 +60,7 @@ class ArchiverTest(ClusterTest):
     def put(self, node):
         """Writes a key. Returns an index that no archive reaches without the write."""
         before = status_of(node)["last_applied"]["index"]
-        wait_for("a write", lambda: node.put("key", "value"))
+        node.put("key", "value")
         return before + 1
 
     def wait_archived(self, node):
@@ -168,14 +168,14 @@ class ArchiverTest(ClusterTest):
             server.settimeout(60)
             node = self.start(url=f"s3://bucket?endpoint=http://127.0.0.1:{server.getsockname()[1]}&credentials_file={self.path('credentials')}")
             with server.accept()[0]:
-                self.assertTrue(node.put("key", "value"))
+                node.put("key", "value")
                 self.assertEqual(0, node.stop())
 
     def test_a_system_call_that_never_returns_holds_up_neither_writes_nor_stop(self):
         os.mkfifo(self.path("credentials"))  # opening it blocks, like a file on a dead NFS mount
         with socket.create_server(("127.0.0.1", 0)) as server:
             node = self.start(url=f"s3://bucket?endpoint=http://127.0.0.1:{server.getsockname()[1]}&credentials_file={self.path('credentials')}")
-            self.assertTrue(node.put("key", "value"))
+            node.put("key", "value")
             wait_for("the finding", lambda: "no full backup" in findings(node))
             self.assertEqual(0, node.stop())
         self.assertIn("a call to its storage has not returned", node.logged())

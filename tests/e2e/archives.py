@@ -41,13 +41,9 @@ def last_applied(nodes: Sequence[Node]) -> int:
     return int(max(node.cluster_status()["last_applied"]["index"] for node in nodes))
 
 
-def acknowledged_write(node: Node, key: str) -> None:
-    wait_for(f"a write of {key}", lambda: node.put(key, "v"))
-
-
 def archived_write(nodes: Sequence[Node], url: str, key: str) -> Any:
     """Writes `key`, and returns the end of the archive once that has it."""
-    acknowledged_write(nodes[0], key)
+    nodes[0].put(key, "v")
     index = last_applied(nodes)
     wait_for(f"{key} in the archive", lambda: end_of(url)["index"] >= index)
     return end_of(url)

@@ -29,12 +29,11 @@ class Guards(ClusterTest):
                        stdin=document)
 
     def test_a_node_without_a_leader_is_exported_with_a_warning_and_replaces_no_newer_backup(self):
-        first = self.node(1, single=True).start().wait_started()
-        second, third = (self.node(node_id, join=[f"localhost:{first.raft}"]).start().wait_started() for node_id in (2, 3))
-        self.assertTrue(first.put("old", "1"))
+        first, second, third = self.form_cluster()
+        first.put("old", "1")
         self.assertEqual(b"1", third.get("old"))
         third.stop()
-        self.assertTrue(first.put("new", "2"))
+        first.put("new", "2")
         good = self.path("good")
         self.assertNotIn("WARN", self.ends(0, second.ctl("export", "--require-confirmed", "--db", good)).stderr)
         self.assertEqual({"old", "new"}, set(keys_of(read(good))))
@@ -90,9 +89,9 @@ class Guards(ClusterTest):
 
     def test_a_bump_takes_effect_after_the_log_and_reaches_a_node_that_joins(self):
         node = self.node(1, single=True).start().wait_started()
-        self.assertTrue(node.put("a", "1"))
+        node.put("a", "1")
         earlier = node.export().splitlines(keepends=True)
-        self.assertTrue(node.put("b", "2"))
+        node.put("b", "2")
         whole = node.export()
         node.stop()
         log = [line for line in whole.splitlines(keepends=True) if "state_machine/" not in line]
@@ -108,7 +107,7 @@ class Guards(ClusterTest):
                              f"1=localhost:{node.raft}", stdin=behind))
         node.start().wait_started()
         joiner = self.node(2, join=[f"localhost:{node.raft}"]).start().wait_started()
-        self.assertTrue(node.put("c", "3"))
+        node.put("c", "3")
         self.assertEqual(seq_of(whole) + 501, json.loads(joiner.ctl("get", "--key", "c").stdout)["seq"])
         self.ends(0, metactl("verify", stdin=joiner.export()))
 

@@ -106,7 +106,7 @@ class Backup(ClusterTest):
             return {entry["value"]["key"]: (entry["key"]["seq"], entry["value"]["seq"]) for entry in entries if entry}
 
         node = self.node(1, single=True).start().wait_started()
-        self.assertTrue(node.put("lasting", "v"))
+        node.put("lasting", "v")
         put = 'assert(grpc:transaction(metactl.new_txn({}, {metactl.put_op("lock", "v", 600)})))'
         result = metactl("lua", stdin=f'local grpc = metactl.new_grpc_client("{node.grpc_address}")\n{put}')
         self.assertEqual(0, result.returncode, result.stderr)
@@ -178,7 +178,7 @@ class Backup(ClusterTest):
         node.start().wait_started()
         self.assertEqual(b"87", node.get("__fd_table/1/nation"))
         self.assertEqual(keys_of(read(V004), lasting=True), keys_of(node.export()))  # the rest expired years ago
-        self.assertTrue(node.put("after/restore", "x"))
+        node.put("after/restore", "x")
         running = node.export()
         self.assertEqual(0, node.stop())
         offline = self.export_directory(node.raft_dir)

@@ -39,7 +39,7 @@ class BulkEntries(ClusterTest):
         self.addCleanup(watch.close)
         watch.wait_for_lines(KEYS)
         self.assertIsNotNone(large_state.transact(node, large_state.delete_by_prefix() + large_state.put("p/same-entry")))
-        self.assertTrue(node.put("p/next-entry", "v"))
+        node.put("p/next-entry", "v")
         wait_for("the last change", lambda: "p/next-entry" in watch.lines()[-1])
         changed = re.findall(r"p/[-\w]+", "\n".join(watch.lines()))[-KEYS - 2:]
         self.assertEqual([f"p/{seq:09}" for seq in range(1, KEYS + 1)] + ["p/same-entry", "p/next-entry"], changed)

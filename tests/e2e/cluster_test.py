@@ -5,7 +5,7 @@ import re
 import threading
 import unittest
 
-from harness import ClusterTest, databend_meta, free_port, metactl, wait_for
+from harness import STABLE_LEADER, ClusterTest, databend_meta, free_port, metactl, wait_for
 
 # The printed files of the two deployment guides, with the ports replaced.
 DEPLOY_GUIDE = """
@@ -38,6 +38,7 @@ raft_advertise_host = "localhost"
 class Cluster(ClusterTest):
     def three_nodes(self, template, join_host="localhost"):
         """Node 1 alone first, then 2 and 3 in the same moment."""
+        template += STABLE_LEADER
         first = self.node(1, single=True, template=template).start().wait_started()
         others = [self.node(node_id, join=[f"{join_host}:{first.raft}"], template=template).start() for node_id in (2, 3)]
         for node in others:
@@ -60,7 +61,7 @@ class Cluster(ClusterTest):
                      "    Register-node: Ok", "Databend Metasrv started"):
             self.assertIn(line, node.output())
         self.assertEqual(200, node.http("/v1/health", "HEAD")[0])
-        self.assertTrue(node.put("kept", "1"))
+        node.put("kept", "1")
         self.assertEqual(0, node.stop())
         self.assertIn("Databend Metasrv shutdown", node.output())
         node.start().wait_started()
@@ -73,7 +74,7 @@ class Cluster(ClusterTest):
 
     def test_two_nodes_join_at_once_and_every_node_serves_reads_and_writes(self):
         first = self.node(1, single=True, template=DEPLOY_GUIDE).start().wait_started()
-        self.assertTrue(first.put("before/join", "old"))
+        first.put("before/join", "old")
         joined = [self.node(node_id, join=[f"localhost:{first.raft}"], template=DEPLOY_GUIDE).start() for node_id in (2, 3)]
         for node in joined:
             node.wait_started()
@@ -81,7 +82,7 @@ class Cluster(ClusterTest):
         self.expect_voters(self.nodes, "1", "2", "3")
         for node in self.nodes:
             self.assertEqual(200, node.http("/v1/health")[0])
-            self.assertTrue(node.put(f"from/{node.id}", str(node.id)))
+            node.put(f"from/{node.id}", str(node.id))
         for node, writer in itertools.product(self.nodes, self.nodes):
             self.assertEqual(str(writer.id).encode(), node.get(f"from/{writer.id}"))
         self.assertEqual(b"old", joined[0].get("before/join"))
@@ -106,7 +107,7 @@ class Cluster(ClusterTest):
                 if done.is_set():
                     return
                 key, value = f"w{node.id}/{number}", f"{number}"
-                if node.put(key, value):
+                if node.try_put(key, value):
                     acknowledged[key] = value.encode()
                 if len(acknowledged) >= 20:
                     enough.set()
@@ -129,7 +130,7 @@ class Cluster(ClusterTest):
                 self.assertEqual(acknowledged[key], node.get(key))
             self.expect_keys(node, acknowledged)
         leader.start().wait_started()
-        self.assertTrue(leader.put("after/return", "x"))
+        leader.put("after/return", "x")
         self.assertEqual(b"x", survivors[0].get("after/return"))
         wait_for("the restarted node to catch up", lambda: leader.get("after/return") == b"x")
         self.expect_keys(leader, acknowledged)
@@ -137,19 +138,19 @@ class Cluster(ClusterTest):
     def test_with_leases_every_node_reads_what_was_just_written_also_after_the_leader_was_killed(self):
         nodes = self.three_nodes(DEPLOY_GUIDE + "read_lease = true\nclock_drift_bound_ppm = 1000\n")
         for round_number, writer in enumerate(nodes * 2):
-            self.assertTrue(writer.put("k", str(round_number)))
+            writer.put("k", str(round_number))
             for reader in nodes:
                 self.assertEqual(str(round_number).encode(), reader.get("k"))
         leader = self.wait_for_leader(nodes)
         leader.kill()
         others = [node for node in nodes if node is not leader]
-        wait_for("the others to accept a write", lambda: others[0].put("k", "after"))
+        others[0].put("k", "after")
         for reader in others:
             self.assertEqual(b"after", reader.get("k"))
 
     def test_a_restart_of_all_nodes_keeps_data_and_members(self):
         nodes = self.three_nodes(DEPLOY_GUIDE)
-        self.assertTrue(nodes[1].put("kept", "1"))
+        nodes[1].put("kept", "1")
         for node in nodes:
             self.assertEqual(0, node.stop())
         for node in nodes:
@@ -171,7 +172,7 @@ class Cluster(ClusterTest):
         self.assertEqual(0, gone.stop())
         remaining = sorted([leader, kept], key=lambda node: node.id)
         self.expect_voters(remaining, *(str(node.id) for node in remaining))
-        self.assertTrue(kept.put("after/leave", "x"))
+        kept.put("after/leave", "x")
         self.assertEqual(b"x", leader.get("after/leave"))
 
 

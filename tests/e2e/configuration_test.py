@@ -191,7 +191,7 @@ class OddValues(ClusterTest):
 
     def test_a_member_starts_with_each_and_show_config_accepts_it(self):
         node = self.node(1, single=True).start().wait_started()
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
         write(node.config, read(node.config).replace("single = true", ""))
         for key, value in (("join", "127.0.0.1:1,127.0.0.1:2"), ("join", "127.0.0.1:0"), ("grpc_api_advertise_host", ""),
                            ("admin_api_address", f"::1:{node.admin}"), ("log.file.max_size", "0"), ("grpc_api_max_message_size", "2147483648"),
@@ -217,7 +217,7 @@ class OddValues(ClusterTest):
         second.stop()
         self.assertEqual(1, second.start("--raft-advertise-host", "localhost:28004").wait_exit())
         self.assertIn("a port does not belong here", second.error())
-        self.assertTrue(second.start().wait_started().put("k", "v"))
+        second.start().wait_started().put("k", "v")
 
 
 class Joining(ClusterTest):
@@ -253,7 +253,7 @@ class Limits(ClusterTest):
         kept, away = (self.node(node_id, join=[f"127.0.0.1:{first.raft}"]).start(*flags).wait_started() for node_id in (2, 3))
         away.stop()
         for number in range(10):
-            self.assertTrue(kept.put(f"k{number}", "v" * 20_000))
+            kept.put(f"k{number}", "v" * 20_000)
         away.start(*flags).wait_started()
         wait_for("the node to have all writes", lambda: away.cluster_status()["last_seq"] == 10)
 
@@ -263,7 +263,7 @@ class Limits(ClusterTest):
                  "--wait-leader-timeout", "--snapshot-logs-since-last", "--max-applied-log-to-keep", "--snapshot-chunk-size",
                  "--install-snapshot-timeout", "--log-file-limit", "--log-file-max-size")
         node = self.node(1, single=True).start(*(word for flag in flags for word in (flag, most))).wait_started()
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
         self.assertEqual(b"v", node.get("k"))
         self.assertEqual(0, node.stop())
 
@@ -289,7 +289,7 @@ class NodeOnSix(Node):
         return f"[::1]:{self.grpc}"
 
     def http(self, path, method="GET"):
-        with urllib.request.urlopen(urllib.request.Request(f"http://[::1]:{self.admin}{path}", method=method), timeout=5) as answer:
+        with urllib.request.urlopen(urllib.request.Request(f"http://[::1]:{self.admin}{path}", method=method), timeout=PATIENCE_SECONDS) as answer:
             return answer.status, answer.read().decode()
 
 
@@ -310,20 +310,20 @@ class AddressesOfIpv6(ClusterTest):
             self.assertEqual([("[::1]", member.raft, f"[::1]:{member.grpc}") for member in nodes],
                              [(member["endpoint"]["addr"], member["endpoint"]["port"], member["grpc_api_advertise_address"])
                               for member in node.members()])
-            self.assertTrue(node.put(f"from{node.id}", "v"), "a write at any node reaches the leader")
+            node.put(f"from{node.id}", "v")
             self.assertIn(f"[::1]:{first.raft}", node.ctl("status").stdout)
         leader = self.wait_for_leader(nodes)
         leader.kill()
         others = [node for node in nodes if node is not leader]
         self.wait_for_leader(others, not_id=leader.id)
-        self.assertTrue(others[0].put("after", "v"))
+        others[0].put("after", "v")
         left = databend_meta("--leave-id", str(leader.id), "--leave-via", *(f"[::1]:{node.raft}" for node in others))
         self.assertEqual(0, left.returncode, left.stderr)
         wait_for("two voters", lambda: len(others[0].cluster_status()["voters"]) == 2)
 
     def test_a_command_of_the_server_reaches_a_client_port_on_ipv6(self):
         node = self.node_on_six(1, "::1", "::1", single=True)
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
         got = databend_meta("--grpc-api-address", node.grpc_address, "--cmd", "kvapi::get", "--key", "k")
         self.assertEqual(list(b"v"), json.loads(got.stdout)["data"], got.stderr)
 

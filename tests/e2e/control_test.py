@@ -12,7 +12,7 @@ class Control(ClusterTest):
     def test_keys_layout_counts_directories_to_the_depth_asked_for(self):
         node = self.node(1, single=True).start().wait_started()
         for key in ("a/b/1", "a/b/2", "a/c/3", "d", "e/f"):
-            self.assertTrue(node.put(key, "v"))
+            node.put(key, "v")
         self.assertEqual(0, metactl("trigger-snapshot", "--admin-api-address", node.admin_address).returncode)
 
         def layout(*arguments):
@@ -34,7 +34,7 @@ class Control(ClusterTest):
         directory = os.path.join(node.raft_dir, "df_meta", "V004", "snapshot")
         seen = set()
         for value in ("x", "y"):
-            self.assertTrue(node.put("k", value))
+            node.put("k", value)
             self.assertEqual(0, metactl("trigger-snapshot", "--admin-api-address", node.admin_address).returncode)
             names = wait_for("a new *.snap", lambda: sorted(set(os.listdir(directory)) - seen))
             self.assertRegex(names[-1], r"\A1-1-\d+-\d{13}\.snap\Z")
@@ -49,7 +49,7 @@ class Control(ClusterTest):
             f"loop: connect to metasrv {node.grpc_address}, get_kv('foo'), do not drop the connection, num=3\n"
             "1-th: get_kv(foo): Ok(None)\n2-th: get_kv(foo): Ok(None)\n3-th: get_kv(foo): Ok(None)\n"
             "bench completed: 3 connections created\n", result.stdout)
-        self.assertTrue(node.put("foo", "v"))
+        node.put("foo", "v")
         self.assertRegex(node.ctl("bench-client-num-conn", "--num=1").stdout,
                          r'\n1-th: get_kv\(foo\): Ok\(Some\(SeqV \{ seq: 1, .*data: "\[binary\]" \}\)\)\n')
 
@@ -74,7 +74,7 @@ class Control(ClusterTest):
 
     def test_the_log_of_a_stopped_node_is_printed_record_by_record(self):
         node = self.node(7, single=True).start().wait_started()
-        self.assertTrue(node.put("fruit/a", "pear"))
+        node.put("fruit/a", "pear")
         locked = metactl("dump-raft-log-wal", "--raft-dir", node.raft_dir)
         self.assertEqual((1, ""), (locked.returncode, locked.stdout))
         self.assertIn("locked", locked.stderr)

@@ -98,9 +98,7 @@ class DamageTest(ClusterTest):
 
     def prepare(self, size):
         """Saves the directories of a cluster with two log files and a flushed state."""
-        first = self.node(1, single=True).start().wait_ready()
-        for node_id in range(2, size + 1):
-            self.node(node_id, join=[f"localhost:{first.raft}"]).start().wait_ready()
+        first, *_ = self.form_cluster(size, TEMPLATE)
         self.assertEqual(0, lua(first, FILL_A_LOG_FILE).returncode)
         self.write_keys(first, KEYS[:-20])
         for node in self.nodes:
@@ -155,7 +153,7 @@ class InACluster(DamageTest):
         # The quorum now needs the repaired node.
         other = next(node for node in self.nodes if node is not victim)
         other.stop()
-        wait_for("a write", lambda: victim.put("after", "x"))
+        victim.put("after", "x")
 
     def run_matrix(self, is_leader):
         self.prepare(3)

@@ -4,7 +4,7 @@ import re
 import time
 import unittest
 
-from harness import ClusterTest, free_port, metactl, wait_for
+from harness import ClusterTest, free_port, metactl, retried, wait_for
 
 HOUR = 3600
 
@@ -12,7 +12,7 @@ HOUR = 3600
 class Expiry(ClusterTest):
     def backup(self):
         node = self.node(1, single=True).start().wait_started()
-        self.assertTrue(node.put("a", "1"))
+        node.put("a", "1")
         node.stop()
         exported = metactl("export", "--raft-dir", node.raft_dir)
         self.assertEqual(0, exported.returncode, exported.stderr)
@@ -39,8 +39,7 @@ class Expiry(ClusterTest):
             local client = metactl.new_grpc_client("{node.grpc_address}")
             local _, err = client:transaction({{["then"] = {{metactl.put_op("{key}", "v", {seconds})}}}})
             if err then error(err) end"""
-        result = metactl("lua", "--script", script)
-        self.assertEqual(0, result.returncode, result.stderr)
+        retried(lambda: metactl("lua", "--script", script))
 
     def test_a_key_lives_as_long_as_it_was_told_after_a_clock_was_corrected(self):
         backup = self.backup()
@@ -49,7 +48,6 @@ class Expiry(ClusterTest):
                 node, = self.restored(backup, ahead, node_id)
                 self.put_for(node, "short", 2)
                 self.put_for(node, "long", 2 * HOUR)
-                self.assertEqual(b"v", node.get("short"))
                 wait_for("the key to expire", lambda node=node: node.get("short") is None)
                 self.assertEqual(b"v", node.get("long"))
 

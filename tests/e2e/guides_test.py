@@ -10,7 +10,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import BIN, V003, V004, ClusterTest, free_port, keys_of, make_archive, metactl, read, wait_for
+from harness import BIN, V003, V004, ClusterTest, free_port, keys_of, make_archive, metactl, read, retried, wait_for
 
 
 class GuideTest(ClusterTest):
@@ -76,7 +76,7 @@ class GuideTest(ClusterTest):
         answer = self.shell(f"curl -s http://127.0.0.1:{admin}{path}")
         return json.loads(answer.stdout) if answer.returncode == 0 and answer.stdout else None
 
-    def expect_three_members(self, admins, endpoints, seconds=10):
+    def expect_three_members(self, admins, endpoints):
         """A12: every node lists the same three members and one leader."""
         expected = [{"name": str(index + 1), "endpoint": {"addr": host, "port": self.port(port)}}
                     for index, (host, port) in enumerate(endpoints)]
@@ -91,7 +91,7 @@ class GuideTest(ClusterTest):
             return (all(members == expected for members in without_grpc) and leaders[0] and len(set(leaders)) == 1
                     and sum(status["is_leader"] for status in statuses) == 1 and all(len(s["voters"]) == 3 for s in statuses))
 
-        wait_for("three members with one leader on every node", agreed, seconds)
+        wait_for("three members with one leader on every node", agreed)
 
     def leader_of(self, admin):
         status = self.fetch(admin, "/v1/cluster/status")
@@ -156,13 +156,13 @@ raft_api_port = 28004
             self.assertTrue(os.path.isdir(os.path.join(self.home, directory)))
         self.expect_health("28101")  # A6
         address = f"127.0.0.1:{self.port('9101')}"
-        self.assertEqual(0, metactl("upsert", "--grpc-api-address", address, "--key", "kept", "--value", "1").returncode)
+        retried(lambda: metactl("upsert", "--grpc-api-address", address, "--key", "kept", "--value", "1"))
         self.stop(server)  # A7
         server = self.serve(command)
         self.wait_started(server)
         self.assertIn("    Register-node: Ok\n", read(server.log))
         self.assertEqual(1, len(self.fetch("28101", "/v1/cluster/status")["voters"]))
-        self.assertIn('"data":[49]', metactl("get", "--grpc-api-address", address, "--key", "kept").stdout)
+        self.assertIn('"data":[49]', retried(lambda: metactl("get", "--grpc-api-address", address, "--key", "kept")).stdout)
 
     def test_three_nodes_become_a_cluster_that_survives_its_leader(self):
         self.unpack()
@@ -178,7 +178,7 @@ raft_api_port = 28004
         self.assertIn(f"Raft API listen at: 127.0.0.1:{raft} advertise: localhost:{raft}\n", read(first.log))
         self.expect_health("28101")  # A9
         grpc = {1: f"127.0.0.1:{self.port('9191')}", 2: f"127.0.0.1:{self.port('28202')}", 3: f"127.0.0.1:{self.port('28302')}"}
-        self.assertEqual(0, metactl("upsert", "--grpc-api-address", grpc[1], "--key", "before", "--value", "1").returncode)
+        retried(lambda: metactl("upsert", "--grpc-api-address", grpc[1], "--key", "before", "--value", "1"))
         others = [self.serve(f"./databend-meta -c ./databend-meta-{node_id}.toml > meta{node_id}.log 2>&1")
                   for node_id in (2, 3)]  # A10, A11: in the same moment
         self.wait_started(*others)
@@ -187,17 +187,16 @@ raft_api_port = 28004
             self.assertIn("Leader Id: 1\n", read(server.log))
         self.expect_three_members(["28101", "28201", "28301"],
                                   [("localhost", "28103"), ("localhost", "28203"), ("localhost", "28303")])  # A12
-        self.assertEqual(0, metactl("upsert", "--grpc-api-address", grpc[3], "--key", "any", "--value", "2").returncode)  # A13
+        retried(lambda: metactl("upsert", "--grpc-api-address", grpc[3], "--key", "any", "--value", "2"))  # A13
         for address in (grpc[1], grpc[2]):
-            self.assertIn('"data":[50]', metactl("get", "--grpc-api-address", address, "--key", "any").stdout)
-        self.assertIn('"data":[49]', metactl("get", "--grpc-api-address", grpc[2], "--key", "before").stdout)  # A15
+            self.assertIn('"data":[50]', retried(lambda: metactl("get", "--grpc-api-address", address, "--key", "any")).stdout)
+        self.assertIn('"data":[49]', retried(lambda: metactl("get", "--grpc-api-address", grpc[2], "--key", "before")).stdout)  # A15
         leader = self.leader_of("28101")  # A14
         (first, *others)[leader - 1].kill()
         admins = [f"28{node_id}01" for node_id in (1, 2, 3) if node_id != leader]
-        wait_for("another leader", lambda: self.leader_of(admins[0]) not in (None, leader), 4)
+        wait_for("another leader", lambda: self.leader_of(admins[0]) not in (None, leader))
         survivor = next(node_id for node_id in (1, 2, 3) if node_id != leader)
-        wait_for("a write with two of three", lambda: metactl(
-            "upsert", "--grpc-api-address", grpc[survivor], "--key", "after", "--value", "3").returncode == 0)
+        retried(lambda: metactl("upsert", "--grpc-api-address", grpc[survivor], "--key", "after", "--value", "3"))
 
 
 class MetasrvDeploy(GuideTest):
@@ -250,11 +249,9 @@ class BackUp(ClusterTest):
     """Group D, exporting: "Back Up and Restore Databend Meta Service Cluster"."""
 
     def test_a_cluster_is_backed_up_from_any_node_and_from_a_stopped_one(self):
-        first = self.node(1, single=True).start().wait_started()
-        for node_id in (2, 3):
-            self.node(node_id, join=[f"localhost:{first.raft}"]).start().wait_started()
+        first, *_ = self.form_cluster()
         for number in range(10):
-            self.assertTrue(first.put(f"app/{number}", str(number)))
+            first.put(f"app/{number}", str(number))
         leader = self.wait_for_leader(self.nodes)
         follower = next(node for node in self.nodes if node is not leader)
         for node in (leader, follower):  # D1
@@ -289,14 +286,14 @@ class RestoreInPlace(ClusterTest):
 
     def test_a_backup_replaces_the_data_of_a_node_and_it_starts_again(self):
         node = self.node(1, single=True).start().wait_started()
-        self.assertTrue(node.put("app/a", "1"))
-        self.assertTrue(node.put("app/b", "2"))
+        node.put("app/a", "1")
+        node.put("app/b", "2")
         self.assertEqual(0, node.stop())
         backup = self.path("backup.db")
         self.assertEqual(0, metactl("export", "--raft-dir", node.raft_dir, "--db", backup).returncode)
         expected = [line for line in read(backup).splitlines() if '"GenericKV"' in line]
         other = self.node(9, single=True).start().wait_started()  # a directory with other data (D9) and another id (D10)
-        self.assertTrue(other.put("gone/soon", "x"))
+        other.put("gone/soon", "x")
         self.assertEqual(0, other.stop())
         unrelated = os.path.join(other.raft_dir, "notes.txt")
         with open(unrelated, "w", encoding="utf-8") as file:
@@ -336,7 +333,7 @@ class RestoreCluster(ClusterTest):
     def test_three_directories_start_as_a_new_cluster(self):
         old = self.node(7, single=True).start().wait_started()
         for number in range(5):
-            self.assertTrue(old.put(f"app/{number}", str(number)))
+            old.put(f"app/{number}", str(number))
         backup = self.path("meta.db")
         self.assertEqual(0, old.ctl("export", "--db", backup).returncode)
         expected = keys_of(read(backup))

@@ -9,6 +9,7 @@ import json
 import os
 import random
 import re
+import shlex
 import shutil
 import signal
 import socket
@@ -60,6 +61,18 @@ def metactl(*arguments, stdin=None, env=None):
     """Runs databend-metactl to its end: exit code, stdout and stderr as text."""
     return subprocess.run([os.path.join(BIN, "databend-metactl"), *arguments], capture_output=True, input=stdin, text=True,
                           timeout=PATIENCE_SECONDS, env=env)
+
+
+def retried(attempt):
+    """Repeats `attempt`, which runs a program, until that exits with status 0; raises with its last error when that takes too long.
+
+    The tool waits 2 s for a node, and a busy machine can stall or start an election at any time."""
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while (result := attempt()).returncode != 0:
+        if time.monotonic() > deadline:
+            raise AssertionError(f"still failing after {PATIENCE_SECONDS} s: {shlex.join(map(str, result.args))[:300]}\n{result.stderr}")
+        time.sleep(0.05)
+    return result
 
 
 def databend_meta(*arguments):
@@ -226,8 +239,8 @@ class Node:
 
     def admin_connection(self):
         if self.tls is not None:
-            return http.client.HTTPSConnection("127.0.0.1", self.admin, timeout=5, context=self.tls)
-        return http.client.HTTPConnection("127.0.0.1", self.admin, timeout=5)
+            return http.client.HTTPSConnection("127.0.0.1", self.admin, timeout=PATIENCE_SECONDS, context=self.tls)
+        return http.client.HTTPConnection("127.0.0.1", self.admin, timeout=PATIENCE_SECONDS)
 
     def http(self, path, method="GET"):
         """(status, body), or (0, "") when nobody answers."""
@@ -273,16 +286,20 @@ class Node:
     def ctl(self, command, *arguments):
         return metactl(command, "--grpc-api-address", self.grpc_address, *arguments)
 
+    def retried_ctl(self, command, *arguments):
+        return retried(lambda: self.ctl(command, *arguments))
+
     def get(self, key):
-        """The value as bytes, None when absent; raises when the read fails."""
-        result = self.ctl("get", "--key", key)
-        if result.returncode != 0:
-            raise AssertionError(f"get {key} on node {self.id}: {result.stderr}")
-        record = json.loads(result.stdout)
+        """The value as bytes, None when absent."""
+        record = json.loads(self.retried_ctl("get", "--key", key).stdout)
         return None if record is None else bytes(record["data"])
 
     def put(self, key, value):
-        """Whether the write was acknowledged."""
+        """Returns when the write is acknowledged. After an attempt with an unknown outcome it may be applied twice."""
+        self.retried_ctl("upsert", "--key", key, "--value", value)
+
+    def try_put(self, key, value):
+        """Whether a single attempt was acknowledged; for tests about failures."""
         return self.ctl("upsert", "--key", key, "--value", value).returncode == 0
 
     def leader_id(self):
@@ -291,10 +308,7 @@ class Node:
         return int(found.group(1)) if found else None
 
     def export(self):
-        result = self.ctl("export")
-        if result.returncode != 0:
-            raise AssertionError(result.stderr)
-        return result.stdout
+        return self.retried_ctl("export").stdout
 
 
 class Writer(threading.Thread):
@@ -312,11 +326,12 @@ class Writer(threading.Thread):
             if self.stopping.is_set():
                 return
             key = f"writer/{node.id}/{count}"
-            result = node.ctl("upsert", "--key", key, "--value", str(count))
-            if result.returncode == 0:
+            # This client waits 30 s for an answer, metactl only 2 s. It exits with status 0 after an error, too.
+            result = databend_meta("--cmd", "kvapi::upsert", "--grpc-api-address", node.grpc_address, "--key", key, "--value", str(count))
+            if '"result": {' in result.stdout:
                 self.acknowledged.append((key, str(count).encode()))
             else:
-                self.failures.append(result.stderr)
+                self.failures.append(result.stdout + result.stderr)
 
 
 TEMPLATE = """
@@ -331,6 +346,8 @@ raft_api_port = {raft}
 raft_listen_host = "127.0.0.1"
 raft_advertise_host = "localhost"
 """
+# For [raft_config]: a stall of the machine of up to 5 s causes no election.
+STABLE_LEADER = "heartbeat_interval = 2500\n"
 
 
 class ClusterTest(unittest.TestCase):
@@ -354,6 +371,14 @@ class ClusterTest(unittest.TestCase):
         node = Node(self.directory, node_id, **options)
         self.nodes.append(node)
         return node
+
+    def form_cluster(self, size=3, template=TEMPLATE + STABLE_LEADER, flags=()):
+        """Starts nodes 1 to `size`, and returns them when all are ready voters. The others join through node 1."""
+        first = self.node(1, single=True, template=template).start(*flags).wait_started()
+        nodes = [first] + [self.node(node_id, join=[f"localhost:{first.raft}"], template=template).start(*flags).wait_started()
+                           for node_id in range(2, size + 1)]
+        wait_for(f"{size} voters", lambda: all(len(node.cluster_status().get("voters", [])) == size for node in nodes))
+        return [node.wait_ready() for node in nodes]
 
     def path(self, name):
         return os.path.join(self.directory, name)

@@ -38,7 +38,7 @@ class Intermediate(tls_test.Secure):
     def test_a_cluster_forms_and_serves_only_the_clients_of_that_ca(self):
         first = self.secure_node(1, text=self.configuration()).start().wait_started()
         second = self.secure_node(2, via=first, text=self.configuration()).start().wait_started()
-        self.assertTrue(second.put("k", "v"))
+        second.put("k", "v")
         for port in (first.grpc, first.admin, first.raft):
             self.assertEqual([True, False], [self.answers(port, client) for client in ("client", "cousin")])
 

@@ -140,7 +140,7 @@ class Kill(ClusterTest):
                 for name in names:
                     if ended.is_set():
                         return
-                    if node.put(name, "x"):
+                    if node.try_put(name, "x"):
                         acknowledged.add(name)
 
             writers = [threading.Thread(target=put, args=([f"w{tried + w}/{i:04}" for i in range(1000)],)) for w in range(WRITERS)]

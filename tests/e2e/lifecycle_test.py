@@ -56,7 +56,7 @@ class ColdClone(Lifecycle):
         # One original and the copy would be a quorum if the copy counted.
         production[0].start()
         copy.wait_for_confirmation()
-        self.assertFalse(production[0].put("split", "brain"))
+        self.assertFalse(production[0].try_put("split", "brain"))
         self.start_all(production[1:])
         self.assertEqual(1, copy.wait_exit())
         expected |= self.write(production[2], 3, "after")
@@ -64,8 +64,7 @@ class ColdClone(Lifecycle):
 
 
 class Moves(Lifecycle):
-    def move_two_of_three(self) -> tuple[list[Node], Node, dict[str, bytes]]:
-        """The moved majority, which serves; the third member, which is down; and what was written."""
+    def test_a_majority_that_moves_serves_at_once_and_an_unmoved_member_follows_it_after_the_confirmation(self) -> None:
         nodes = self.cluster(3)
         expected = self.write(nodes[0], 3, "before")
         self.stop_all(nodes)
@@ -73,17 +72,11 @@ class Moves(Lifecycle):
         for node in nodes[:2]:
             node.move(ports)
         self.start_all(nodes[:2])
-        return nodes[:2], nodes[2], expected | self.write(nodes[1], 3, "moved")
-
-    def test_a_majority_that_moves_at_once_serves_all_data_without_a_command(self) -> None:
-        moved, _, expected = self.move_two_of_three()
+        *moved, unmoved = nodes
+        expected |= self.write(moved[1], 3, "moved")
         self.expect_served(moved, expected)
-        self.assertEqual(["1", "2"], [member["name"] for member in moved[0].cluster_status()["voters"]])
-
-    def test_an_unmoved_member_follows_a_moved_majority_only_after_the_confirmation(self) -> None:
-        moved, unmoved, expected = self.move_two_of_three()
         unmoved.start().wait_for_confirmation()
-        self.assertEqual(2, len(moved[0].cluster_status()["voters"]))
+        self.assertEqual(["1", "2"], [member["name"] for member in moved[0].cluster_status()["voters"]])
         self.assertEqual(0, unmoved.confirm_move().returncode)
         unmoved.wait_ready()
         self.settle([*moved, unmoved])
@@ -101,7 +94,7 @@ class Moves(Lifecycle):
         self.assertIn(command, second.ctl("status").stderr)
         self.assertIn(command, json.dumps(json.loads(second.http("/v1/cluster/overview")[1])["findings"]))
         wait_for("the command in the log", lambda: command in second.logged())
-        self.assertFalse(first.put("without", "quorum"))
+        self.assertFalse(first.try_put("without", "quorum"))
         confirmed = metactl(*command.split()[1:])
         self.assertEqual(0, confirmed.returncode, confirmed.stderr)
         second.wait_ready()
@@ -114,7 +107,7 @@ class Moves(Lifecycle):
         refused = node.confirm_move()
         self.assertEqual(1, refused.returncode)
         self.assertIn("409", refused.stderr)
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
 
 
 class LostVolume(Lifecycle):
@@ -144,7 +137,7 @@ class LostVolume(Lifecycle):
             self.lose_volume(nodes[0])
             nodes[0].start().wait_ready()
             if write_meanwhile:
-                self.assertTrue(nodes[0].put("meanwhile", "x"))
+                nodes[0].put("meanwhile", "x")
 
     def test_a_late_claim_makes_the_same_process_join_if_it_has_acknowledged_no_write(self) -> None:
         nodes = self.cluster(3)
@@ -175,10 +168,10 @@ class LostVolume(Lifecycle):
 class SlowJoin(Lifecycle):
     def test_a_join_outlasts_its_timeouts_while_the_transfer_makes_progress(self) -> None:
         slow = TEMPLATE + "snapshot_send_rate = 100000\nsnapshot_chunk_size = 50000\nmax_applied_log_to_keep = 0\n"
-        (first,) = self.cluster(1, template=slow)
+        (first,) = self.form_cluster(1, slow)
         values = {f"large/{number}": secrets.token_urlsafe(75_000) for number in range(35)}  # 35 s at that rate
         for key, value in values.items():
-            self.assertTrue(first.put(key, value))
+            first.put(key, value)
         first.http("/v1/ctrl/trigger_snapshot")
         wait_for("the log to be purged", lambda: first.cluster_status()["purged"])
         second = self.node(2, join=[f"localhost:{first.raft}"]).start("--wait-leader-timeout", "5000")

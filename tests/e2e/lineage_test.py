@@ -20,10 +20,7 @@ class LineageTest(ClusterTest):
 
     def start_cluster(self, count, *flags, **settings):
         template = archives.template(url=self.url, upload_interval="100ms", **settings)
-        first = self.node(1, single=True, template=template).start(*flags).wait_ready()
-        for node_id in range(2, count + 1):
-            self.node(node_id, join=[f"localhost:{first.raft}"], template=template).start(*flags).wait_ready()
-        wait_for("all voters", lambda: len(first.cluster_status()["voters"]) == count)
+        first, *_ = self.form_cluster(count, template, flags)
         self.archive("early")
         return first
 
@@ -77,7 +74,7 @@ class EmptyCluster(LineageTest):
         for node in self.nodes[:2]:
             node.start()
         wait_for("the wait for node 3", lambda: f":{self.nodes[2].raft} does not answer" in first.output())
-        self.assertFalse(first.put("premature", "v"))
+        self.assertFalse(first.try_put("premature", "v"))
         self.nodes[2].start()
         for node in self.nodes:
             self.assertEqual(b"v", node.wait_ready().get("late"))

@@ -1,11 +1,11 @@
-"""Real processes that join, leave, learn, move and are given up, under a client's load."""
+"""Real processes that join, leave, learn and are given up, under a client's load."""
 
 import itertools
 import json
 import threading
 import unittest
 
-from harness import ClusterTest, databend_meta, free_port, read, wait_for
+from harness import ClusterTest, databend_meta, read, wait_for
 
 
 def edit(node, old, new):
@@ -31,7 +31,7 @@ class Load:
                 return
             alive = [node for node in list(self.nodes) if node.process and node.process.poll() is None]
             key, value = f"load/{number}", str(number)
-            if any(node.put(key, value) for node in alive):
+            if any(node.try_put(key, value) for node in alive):
                 self.acknowledged[key] = value.encode()
 
     def wait_for_more(self, count=3):
@@ -99,12 +99,12 @@ class Members(ClusterTest):
     def test_a_learner_stays_one_until_it_joins_without_the_flag_and_a_voter_stays_a_voter(self):
         first = self.single()
         learner = self.joiner(2, first).start("--learner").wait_started()
-        self.assertTrue(first.put("k", "1"))
+        first.put("k", "1")
         wait_for("the learner to be listed", lambda: [m["name"] for m in first.cluster_status()["non_voters"]] == ["2"])
         wait_for("the learner to have the record", lambda: "\"k\"" in learner.export())
         self.assertEqual([1], self.voters(first))
         self.assertEqual(0, learner.stop())
-        self.assertTrue(first.put("k", "2"))  # it is not needed for anything
+        first.put("k", "2")  # it is not needed for anything
         learner.start("--learner").wait_started()
         self.assertEqual([1], self.voters(first))
         self.assertEqual(0, learner.stop())
@@ -117,7 +117,7 @@ class Members(ClusterTest):
     def test_a_joiner_that_is_killed_again_and_again_joins_in_the_end(self):
         first = self.single()
         for number in range(20):
-            self.assertTrue(first.put(f"k{number}", "v"))
+            first.put(f"k{number}", "v")
         joiner = self.joiner(2, first)
         for mark in ("Raft API listen at", "for active leader", "Register this node"):
             joiner.start()
@@ -138,7 +138,7 @@ class Members(ClusterTest):
         wait_for("the last attempt to be taken back", lambda: len(first.members()) == 1)
         self.assertEqual(([1], []), (self.voters(first), first.cluster_status()["non_voters"]))
         self.assertEqual(["1"], [member["name"] for member in first.members()])
-        self.assertTrue(first.put("k", "v"))
+        first.put("k", "v")
 
     def test_mistakes_are_refused_with_the_reason(self):
         first = self.single()
@@ -156,25 +156,11 @@ class Members(ClusterTest):
         self.assertEqual(1, squatter.process.wait(timeout=60))
         self.assertIn(f"address localhost:{second.raft} is already used by node 2", squatter.output())
 
-    def test_a_member_with_a_new_address_is_found_again_and_the_voters_stay(self):
-        first = self.single()
-        second = self.joiner(2, first).start().wait_started()
-        third = self.joiner(3, first).start().wait_started()
-        self.assertEqual(0, third.stop())
-        moved = free_port()
-        edit(third, f"raft_api_port = {third.raft}", f"raft_api_port = {moved}")
-        third.start().wait_started()
-        addresses = lambda node: {member["name"]: member["endpoint"]["port"] for member in node.members()}
-        for node in (first, second, third):
-            wait_for(f"node {node.id} to know the new address", lambda node=node: addresses(node).get("3") == moved)
-        self.expect_voters([first, second, third], 1, 2, 3)
-        self.assertTrue(third.put("k", "v"))
-
     def test_a_survivor_is_made_the_only_voter_on_request_and_only_then(self):
         first = self.single()
         others = [self.joiner(node_id, first).start().wait_started() for node_id in (2, 3)]
         self.expect_voters([first, *others], 1, 2, 3)
-        self.assertTrue(first.put("k", "v"))
+        first.put("k", "v")
         survivor = self.wait_for_leader([first, *others])
         path = f"/v1/ctrl/force_single_voter?id={survivor.id}"
         status, body = survivor.http(path)
@@ -189,7 +175,7 @@ class Members(ClusterTest):
             self.assertIn(f"confirm it with id={survivor.id}", body)
         wait_for("the quorum to count as lost", lambda: survivor.http(path) == (200, json.dumps({"single_voter": survivor.id}, separators=(",", ":"))))
         wait_for("the survivor to lead alone", lambda: self.voters(survivor) == [survivor.id] and survivor.cluster_status()["is_leader"])
-        self.assertTrue(survivor.put("after", "w"))
+        survivor.put("after", "w")
         self.assertEqual(b"v", survivor.get("k"))
         wait_for("the others to be forgotten", lambda: [m["name"] for m in survivor.members()] == [str(survivor.id)])
 

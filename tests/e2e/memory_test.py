@@ -58,7 +58,7 @@ class Capped(ClusterTest):
 
     def expect_service(self, node):
         node.must_live()
-        self.assertTrue(node.put("after", "1"))
+        node.put("after", "1")
 
     def test_the_budget_follows_the_limit_and_is_logged_and_exported(self):
         node, _ = self.start()

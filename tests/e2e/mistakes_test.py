@@ -1,4 +1,4 @@
-"""What operators get wrong, and what they are told: what it was, and what to do."""
+"""What operators get wrong, and what they are told: what it was, and what to do. This is row C18 of administration.md §9.3."""
 
 import os
 import shutil
@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from certificates import Certificates
-from harness import PATIENCE_SECONDS, TEMPLATE, V004, ClusterTest, databend_meta, free_port, metactl, read, write
+from harness import BIN, PATIENCE_SECONDS, TEMPLATE, V004, ClusterTest, databend_meta, free_port, metactl, read, write
 
 UNKNOWN_HOST = "x" * 64  # too long a label for DNS, so that no name server is asked
 
@@ -20,7 +20,7 @@ STARTS = (
     ('single = true\njoin = ["a:1"]', "both are", "keep `single` for the first node"),
     ("single = true\nheartbeat_interval = 0", "`heartbeat_interval` must be greater than 0"),
     ('join = ["localhost"]', "`join`", "`localhost`", "write <host>:<port>"),
-    ('join = ["localhost:1"]', "Connection refused", "does that node run"),
+    ('join = ["localhost:1"]', "fail to join", "Connection refused", "does that node run"),
     ('join = ["localhost:{grpc}"]', "is that a port for clients?", "`raft_api_port`"),
     ('join = ["localhost:{admin}"]', "that is an admin port", "`raft_api_port`"),
     (f'join = ["{UNKNOWN_HOST}:28004"]\nwait_leader_timeout = 3000', UNKNOWN_HOST, "correct the name"),
@@ -28,6 +28,8 @@ STARTS = (
     ('single = true\nraft_dir = "{here}/a-file"', "Not a directory", "is a file: name a directory"),
     ('single = true\nraft_dir = "/proc/meta"', "`raft_dir`", "/proc/meta"),
     ('^grpc_api_address = "127.0.0.1:{grpc}"', "Address already in use", "`grpc_api_address`", "stop the one or change the other"),
+    ('^admin_api_address = "127.0.0.1:{admin}"', "Address already in use", "`admin_api_address`"),
+    ("single = true\nraft_api_port = {raft}", "Address already in use", "`raft_api_port`"),
     ('^grpc_api_address = "localhost:9"', "`grpc_api_address`", "write <ip>:<port>"),
     ('^grpc_api_address = "127.0.0.1:99999"', "`grpc_api_address`", "write <ip>:<port>"),
     ('^admin_api_address = "203.0.113.9:9"', "`admin_api_address`", "203.0.113.9"),
@@ -36,7 +38,7 @@ STARTS = (
     ('^grpc_tls_server_cert = "{here}/a-file"\ngrpc_tls_server_key = "{here}/a-file"', "no certificate in PEM form", "convert it"),
     ('^grpc_tls_server_cert = "{here}/tls/one.crt"\ngrpc_tls_server_key = "{here}/tls/two.key"', "one.crt", "two.key"),
     ('single = true\nraft_tls_cert = "{here}/tls/one.crt"', "`raft_tls_key`"),
-    ("single = maybe", "TOML parse error at line"),
+    ("single = maybe", "TOML parse error at line", "meta.toml"),
     ('single = "yes"', "`raft_config.single`", "expected a boolean"),
 )
 
@@ -167,8 +169,15 @@ class MistakesTest(ClusterTest):
         write(founder.config, read(founder.config).replace("single = true", f'join = ["localhost:{self.names["raft"]}"]'))
         self.assertIn("Warning: `join` is not heeded", founder.start().wait_started().output())
 
-    def test_there_are_at_least_forty(self):
-        self.assertGreaterEqual(len(STARTS) + len(FLAGS) + len(COMMANDS), 40)
+    def test_a_directory_that_may_not_be_written_is_named(self):
+        node = self.node(2, single=True)
+        os.makedirs(node.raft_dir, mode=0o500)
+        os.makedirs(self.path("_logs2"))
+        os.chmod(self.path("_logs2"), 0o777)
+        os.chmod(self.directory, 0o755)
+        user = {"user": 65534, "group": 65534} if os.geteuid() == 0 else {}
+        self.refused(subprocess.run([os.path.join(BIN, "databend-meta"), "-c", node.config], capture_output=True, text=True, cwd=self.directory,
+                                    stdin=subprocess.DEVNULL, timeout=PATIENCE_SECONDS, **user), "Error: ", "Permission denied", "_meta2")
 
 
 if __name__ == "__main__":

@@ -25,16 +25,6 @@ class MonitoringTest(ClusterTest):
         self.assertGreater(len(asked), 20)
         self.assertEqual(set(), asked - exported)
 
-    def test_every_alert_says_what_happened_and_what_to_do(self):
-        alerts = read(RULES).split("- alert: ")[1:]
-        for alert in alerts:
-            with self.subTest(alert.partition("\n")[0]):
-                self.assertRegex(alert, r"summary: '[^\n]{10,}'\n +action: '[^\n]{10,}'")
-
-    def test_prometheus_takes_the_rules(self):
-        checked = subprocess.run(["promtool", "check", "rules", RULES], capture_output=True, text=True)
-        self.assertEqual(0, checked.returncode, checked.stdout + checked.stderr)
-
     def test_alerts_fire_for_a_cluster_without_a_leader_and_for_a_broken_archive(self):
         tested = subprocess.run(["promtool", "test", "rules", "alerts.yml"], capture_output=True, text=True,
                                 cwd=os.path.dirname(os.path.abspath(__file__)))

@@ -5,7 +5,7 @@ import socket
 import unittest
 from pathlib import Path
 
-from harness import TEMPLATE, ClusterTest, databend_meta, read, wait_for, write
+from harness import STABLE_LEADER, TEMPLATE, ClusterTest, databend_meta, read, wait_for, write
 from http2 import put_large
 
 
@@ -26,9 +26,7 @@ class OperatorScripts(ClusterTest):
         self.assertEqual(("Leader", 4), (status["state"], status["last_log_index"]))
 
     def test_a_budget_of_512_mib_serves_a_write_of_30_mb_through_every_node(self):
-        template = f"memory_budget = {512 << 20}\n{TEMPLATE}heartbeat_interval = 2500\n"  # no election on a busy machine
-        first = self.node(1, single=True, template=template).start().wait_started()
-        self.node(2, join=[f"localhost:{first.raft}"], template=template).start().wait_started()
+        first, _ = self.form_cluster(2, f"memory_budget = {512 << 20}\n{TEMPLATE}{STABLE_LEADER}")
         for node in self.nodes:
             self.assertEqual(0, put_large(node.grpc, b"k%d" % node.id, 30_000_000))
         self.assertEqual(2, first.cluster_status()["last_seq"])

@@ -57,7 +57,7 @@ class Conversion(ClusterTest):
                     self.assertIn(phase, body)
                 while self.status_of(keep_alive, "/v1/ready") != 200:
                     self.assertEqual(200, node.http("/v1/health")[0])
-                self.assertTrue(node.put("k", "v"))
+                node.put("k", "v")
                 self.assertEqual(0, node.stop())
 
     def status_of(self, connection: http.client.HTTPConnection, path: str) -> int:

@@ -169,7 +169,7 @@ class Logs(ClusterTest):
         os.rename(path, path + ".rotated")
         node.process.send_signal(signal.SIGHUP)
         wait_for("a new log file", lambda: os.path.exists(path) and "Received SIGHUP" in read(path))
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
 
     def test_a_leave_tells_its_user_what_happens_and_writes_no_file(self):
         node = self.node(1, single=True).start().wait_started()
@@ -199,7 +199,7 @@ class Logs(ClusterTest):
                 while os.write(pipe, b"x" * 65536):
                     pass
         for number in range(50):
-            self.assertTrue(node.put(f"k{number}", "v"))
+            node.put(f"k{number}", "v")
         self.assertEqual(200, node.http("/v1/health")[0])
         self.assertEqual(0, node.stop())
 
@@ -247,12 +247,12 @@ class AdminPort(ClusterTest):
         status, content_type, body = self.request(node, "GET", "/debug/pprof/profile?seconds=1&frequency=50")
         self.assertEqual((200, "application/octet-stream"), (status, content_type))
         self.assertIn(b"nanoseconds", body)
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
 
     def test_no_figure_is_missing_and_those_of_a_used_node_are_counted(self):
         node = self.node(1, single=True).start().wait_started()
         for number in range(5):
-            self.assertTrue(node.put(f"k{number}", "v"))
+            node.put(f"k{number}", "v")
         self.assertIsNotNone(node.get("k1"))
         self.request(node, "GET", "/v1/ctrl/trigger_snapshot")
 

@@ -54,7 +54,7 @@ class Reclaim(ClusterTest):
         return next(int(line.split()[1]) >> 10 for line in status.splitlines() if line.startswith("VmRSS"))
 
     def test_the_files_of_the_state_shrink_after_a_delete_with_no_write_behind_it(self):
-        self.assertTrue(self.server.put("kept", "v"))
+        self.server.put("kept", "v")
         self.fill(b"junk/", 80)
         wait_for("a flush", lambda: self.state_bytes() > 8 * MIB)
         self.transact([field(4, field(1, b"junk/"))])

@@ -52,7 +52,7 @@ class ReleasedArchives(ClusterTest):
             write(f"{url}.toml", config)
             node = Node.of_file(f"{url}.toml")
             self.nodes.append(node)
-            self.assertTrue(node.start().wait_started().put("later", "1"))
+            node.start().wait_started().put("later", "1")
             wait_for("the write in the archive", lambda: "later" in self.records(url, key))
             self.assertEqual(0, node.stop())
             self.assertEqual(keys_of(read(f"{url}-end.jsonl")) | {"later": (61, b"1")}, self.records(url, key))

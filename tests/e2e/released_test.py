@@ -71,7 +71,7 @@ class Released(ClusterTest):
                     self.assertEqual(records[key][1], node.get(key))
                     self.assertEqual(records, keys_of(node.export()))
                 for node in self.nodes:
-                    self.assertTrue(node.put(f"new/{node.id}", "x"))
+                    node.put(f"new/{node.id}", "x")
                 for node in self.nodes:
                     self.assertEqual([b"x"] * 3, [node.get(f"new/{member}") for member in members])
                 for node in self.nodes:

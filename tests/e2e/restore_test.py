@@ -37,7 +37,7 @@ class Restore(ClusterTest):
             self.assertEqual(b"87", node.get("__fd_table/1/nation"))
             self.assertEqual(expected, keys_of(node.export()))
             self.assertEqual({"1", "2", "3"}, {member["name"] for member in node.members()})
-        self.assertTrue(nodes[2].put("after/restore", "x"))
+        nodes[2].put("after/restore", "x")
         for node in nodes:
             self.assertEqual(b"x", node.get("after/restore"))
         wait_for("every node to export the same state",
@@ -49,7 +49,7 @@ class Restore(ClusterTest):
             node.start()
         self.wait_for_leader(nodes)
         backup = self.path("backup")
-        self.assertEqual(0, nodes[0].ctl("export", "--db", backup).returncode)
+        nodes[0].retried_ctl("export", "--db", backup)
         for node in nodes:
             node.stop()
         for node in nodes[:2]:
@@ -63,10 +63,10 @@ class Restore(ClusterTest):
     def test_a_member_from_an_export_of_one_voter_rejoins_the_cluster_that_has_grown_since(self):
         first = self.node(1, single=True).start().wait_ready()
         backup = self.path("backup")
-        self.assertEqual(0, first.ctl("export", "--db", backup).returncode)
+        first.retried_ctl("export", "--db", backup)
         others = [self.node(node_id, join=[f"localhost:{first.raft}"]).start().wait_ready() for node_id in (2, 3)]
         wait_for("all voters", lambda: len(first.cluster_status()["voters"]) == 3)
-        self.assertTrue(first.put("after/export", "x"))
+        first.put("after/export", "x")
         first.kill()
         shutil.rmtree(first.raft_dir)
         self.assertEqual(0, metactl("import", "--raft-dir", first.raft_dir, "--db", backup, "--id=1").returncode)

@@ -9,7 +9,7 @@ class Smoke(ClusterTest):
     def test_a_node_keeps_a_key_across_a_crash_and_exports_it(self):
         key, value = "grüße/1", "größer"  # bytes above 127: char is unsigned on arm64, and signed on amd64
         node = self.node(1, single=True).start().wait_ready()
-        self.assertTrue(node.put(key, value))
+        node.put(key, value)
         self.assertEqual(value.encode(), node.get(key))
 
         node.kill()

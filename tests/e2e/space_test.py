@@ -72,14 +72,14 @@ class Start(SpaceTest):
     def test_a_node_that_can_not_serve_for_want_of_space_says_so_at_once_and_keeps_everything(self):
         volume = self.volume()
         node = self.node_on(volume, single=True).start().wait_started()
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
         self.assertEqual(0, node.stop())
         # At first the node has a reserve to give up; the last start has nothing.
         for free in (200 * MIB, 20 * MIB, 0, 0, 4 * KIB, 64 * KIB, MIB, 9 * MIB, 0):
             with self.subTest(free=free):
                 volume.leave(free)
                 node.start()
-                self.assertEqual(1, node.process.wait(timeout=20), node.output())
+                self.assertEqual(1, node.wait_exit(), node.output())
                 self.expect_named(node.output(), node.raft_dir)
                 saved = metactl("export", "--raft-dir", node.raft_dir)
                 self.assertEqual(0, saved.returncode, saved.stderr)
@@ -87,20 +87,20 @@ class Start(SpaceTest):
         volume.leave(PLENTY)
         node.start().wait_started()
         self.assertEqual(b"v", node.get("k"))
-        self.assertTrue(node.put("k", "w"))
+        node.put("k", "w")
 
     def test_a_volume_that_is_too_small_for_a_node_is_named_with_what_it_needs(self):
         for size in (64 * KIB, MIB, 16 * MIB, 100 * MIB, 250 * MIB):
             with self.subTest(size=size):
                 volume = self.volume(f"volume{size}", size)
                 node = self.node_on(volume, single=True).start()
-                self.assertEqual(1, node.process.wait(timeout=20), node.output())
+                self.assertEqual(1, node.wait_exit(), node.output())
                 self.expect_named(node.output(), node.raft_dir)
 
     def test_a_node_that_may_only_delete_says_so_when_it_starts(self):
         volume = self.volume()
         node = self.node_on(volume, single=True).start().wait_started()
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
         node.stop()
         volume.leave(450 * MIB)
         node.start().wait_started()
@@ -120,7 +120,7 @@ class Start(SpaceTest):
         volume.leave(100 * MIB)
         full.start().wait_started()
         self.assertIn("Warning: this node can neither lead nor store entries: ", full.output())
-        self.assertTrue(first.put("k", "v"))
+        first.put("k", "v")
 
 
 class Running(SpaceTest):

@@ -21,16 +21,16 @@ class StateErrors(ClusterTest):
         os.symlink(str(errno.EPERM), self.path("fail-link"))
         with mock.patch.dict(os.environ, LD_PRELOAD=os.environ["METASRV_FAULT_SHIM"]):
             node = self.node(1, single=True).start().wait_started()
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
         node.http("/v1/ctrl/trigger_snapshot")
         wait_for("a flush", lambda: node.must_live() and tables(node))
-        self.assertTrue(node.put("k", "w"))
+        node.put("k", "w")
         node.stop()
         self.assertEqual(b"w", node.start().wait_started().get("k"))
 
     def test_a_corrupt_row_ends_the_node_with_its_cause_in_the_log(self):
         node = self.node(1, single=True).start().wait_started()
-        self.assertTrue(node.put("k", VALUE))
+        node.put("k", VALUE)
         node.stop()
         node.start().wait_started()
         largest = max(tables(node), key=os.path.getsize)
@@ -50,7 +50,7 @@ class LogErrors(ClusterTest):
 
     def test_a_log_that_cannot_be_listed_stops_the_start_and_stays_whole(self):
         node = self.node(1, single=True).start().wait_started()
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
         node.stop()
         os.symlink(str(errno.EIO), self.path("fail-once-list_log"))
         self.assertEqual(1, self.start(node).wait_exit())
@@ -71,10 +71,10 @@ class LogErrors(ClusterTest):
 
     def test_an_import_keeps_a_linked_data_folder_on_its_volume(self):
         node = self.node(1, single=True).start().wait_started()
-        self.assertTrue(node.put("k", "old"))
+        node.put("k", "old")
         with open(self.path("backup"), "w", encoding="utf-8") as backup:
             backup.write(node.export())
-        self.assertTrue(node.put("k", "new"))
+        node.put("k", "new")
         node.stop()
         link = os.path.join(node.raft_dir, "df_meta")
         os.rename(link, self.path("elsewhere"))

@@ -34,7 +34,7 @@ class FilterTenant(ClusterTest):
     def test_the_backup_of_a_crashed_node_keeps_every_write(self):
         node = self.node(1, single=True).start().wait_started()
         for count in range(5):
-            self.assertTrue(node.put(f"__fd_settings/{'other' if count == 2 else 't1'}/{count}", str(count)))
+            node.put(f"__fd_settings/{'other' if count == 2 else 't1'}/{count}", str(count))
         expected = {key: record for key, record in keys_of(node.export()).items() if "/t1/" in key}
         node.kill()
         crashed, output = self.path("crashed"), self.path("t1")

@@ -37,7 +37,7 @@ class Terminal(ClusterTest):
     def node_with_text(self):
         node = self.node(1, single=True).start().wait_started()
         for key in KEY, f"{TEXT}/k", f"__fd_database/{TEXT}/db":
-            self.assertTrue(node.put(key, TEXT))
+            node.put(key, TEXT)
         node.http("/v1/ctrl/trigger_snapshot")
         wait_for("the key in the layout", lambda: "FORGED" in node.ctl("keys-layout").stdout)
         return node

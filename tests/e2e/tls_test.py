@@ -13,7 +13,7 @@ import unittest
 from unittest import mock
 
 from certificates import Certificates
-from harness import BIN, ClusterTest, Node, databend_meta, metactl, read, wait_for
+from harness import BIN, PATIENCE_SECONDS, ClusterTest, Node, databend_meta, metactl, read, wait_for
 
 CLIENT_PORT = """
 grpc_tls_server_cert = "{crt}"
@@ -111,7 +111,7 @@ class Secure(ClusterTest):
         """The serial number of the certificate that the raft port shows."""
         context = self.context("client")
         context.set_alpn_protocols(["h2"])
-        with socket.create_connection(("127.0.0.1", node.raft), timeout=5) as plain:
+        with socket.create_connection(("127.0.0.1", node.raft), timeout=PATIENCE_SECONDS) as plain:
             with context.wrap_socket(plain, server_hostname="localhost") as connection:
                 return connection.getpeercert()["serialNumber"]
 
@@ -135,7 +135,7 @@ class SecureCluster(Secure):
             node.wait_started()
         leader = self.wait_for_leader(nodes)
         for node in nodes:
-            self.assertTrue(node.put(f"from{node.id}", "v"), "writes at any node are passed on over TLS")
+            node.put(f"from{node.id}", "v")
         for node in nodes:
             self.expect_on_all(nodes, f"from{node.id}", b"v")
 
@@ -154,7 +154,7 @@ class SecureCluster(Secure):
         for node in nodes:
             node.wait_started()
         leader = self.wait_for_leader(nodes)
-        self.assertTrue(leader.put("again", "w"))
+        leader.put("again", "w")
         self.expect_on_all(nodes, "again", b"w")
 
         follower = next(node for node in nodes if node != leader)
@@ -166,7 +166,7 @@ class SecureCluster(Secure):
         left = self.leave(follower, leader, *self.raft_flags("client"))
         self.assertEqual(0, left.returncode, left.stderr)
         wait_for("two voters", lambda: len(leader.cluster_status().get("voters", [])) == 2)
-        self.assertTrue(leader.put("still", "x"))
+        leader.put("still", "x")
 
     def test_who_has_no_certificate_of_the_authority_does_not_get_in_and_is_told_why(self):
         first = self.secure_node(1).start().wait_started()
@@ -185,7 +185,7 @@ class SecureCluster(Secure):
         misnamed = self.secure_node(5, via=first, client=None, text=text)
         self.expect_no_answer(misnamed, first, r"certificate is not for meta\.internal \(`raft_tls_domain`\)")
         self.assertEqual([1], [int(member["name"]) for member in first.cluster_status()["voters"]])
-        self.assertTrue(first.put("k", "v"))
+        first.put("k", "v")
 
     def expect_no_answer(self, node, asked, remedy):
         self.assertRegex(self.refused(node), f"no answer from localhost:{asked.raft}: .*{remedy}")
@@ -194,19 +194,19 @@ class SecureCluster(Secure):
         first = self.secure_node(1, text=template(), client=None).start().wait_started()
         second = self.secure_node(2, via=first, client=None, text=template(raft=self.files(RAFT_PORT)))
         self.expect_no_answer(second, first, "that node has no TLS between nodes")
-        self.assertTrue(first.put("k", "v"))
+        first.put("k", "v")
 
     def test_clients_without_tls_are_refused_and_harm_nobody(self):
         node = self.secure_node(1).start().wait_started()
         preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes(9)
         for port in [node.grpc, node.admin] + [node.raft] * 20:
-            with socket.create_connection(("127.0.0.1", port), timeout=20) as connection:
+            with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_SECONDS) as connection:
                 connection.sendall(preface)
                 with contextlib.suppress(ConnectionError):
                     while answer := connection.recv(1000):
                         self.assertEqual(0x15, answer[0], "an alert of TLS at most")
         self.assertNotEqual(0, metactl("status", "--grpc-api-address", node.grpc_address).returncode)
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
         (log,) = glob.glob(self.path("_logs1/*"))
         complaints = wait_for("a line about it", lambda: read(log).count("wrong version number"))
         self.assertLess(complaints, 5, "the same again and again is said once in ten seconds")
@@ -216,7 +216,7 @@ class SecureCluster(Secure):
         text = template(raft=self.files(RAFT_PORT, "shared") + 'raft_tls_domain = "meta.internal"\n')
         first = self.secure_node(1, text=text, client=None).start().wait_started()
         second = self.secure_node(2, via=first, text=text, client=None).start().wait_started()
-        self.assertTrue(second.put("k", "v"))
+        second.put("k", "v")
         self.assertNotEqual(0, self.leave(second, first, *self.raft_flags("client")).returncode, "that is not its name")
         left = self.leave(second, first, *self.raft_flags("client"), "--raft-tls-domain", "meta.internal")
         self.assertEqual(0, left.returncode, left.stderr)
@@ -232,12 +232,13 @@ class SecureCluster(Secure):
         for number, settings in enumerate((optional, self.files(RAFT_PORT), optional, "")):
             for node in nodes:  # one after the other
                 self.assertEqual(0, node.stop())
-                others = [other for other in nodes if other != node]
-                self.assertTrue(all(other.put(f"{number}/without/{node.id}", "v") for other in others))
+                for other in set(nodes) - {node}:
+                    other.put(f"{number}/without/{node.id}", "v")
                 with open(node.config, "w", encoding="utf-8") as config:
                     config.write(plain[node] + settings)
                 node.start().wait_started()
-                self.assertTrue(all(other.put(f"{number}/with/{node.id}", "v") for other in nodes))
+                for other in nodes:
+                    other.put(f"{number}/with/{node.id}", "v")
             self.expect_on_all(nodes, f"{number}/with/3", b"v")
 
     def test_while_tls_is_optional_nodes_without_may_join_and_later_not(self):
@@ -249,7 +250,7 @@ class SecureCluster(Secure):
                 silent.enter_context(socket.create_connection(("127.0.0.1", first.raft)))
             self.assertTrue(self.raft_serial(first))
         second = self.secure_node(2, via=first, text=template(), client=None).start().wait_started()
-        self.assertTrue(second.put("k", "v"))
+        second.put("k", "v")
         self.assertEqual(0, self.leave(second, first).returncode)
 
     def test_a_replaced_certificate_counts_for_new_connections_without_a_restart(self):
@@ -268,12 +269,12 @@ class SecureCluster(Secure):
         for _ in range(20):
             self.assertEqual(old, self.raft_serial(node))
             self.assertEqual(200, node.http("/v1/health")[0])
-            self.assertTrue(node.put("k", "v"))
+            node.put("k", "v")
         (log,) = glob.glob(self.path("_logs1/*"))
         wait_for("a warning", lambda: "do not work together" in read(log))
         shutil.copy(self.certificates.file("renewed.crt"), self.certificates.file("node.crt"))
         wait_for("the new pair to be used", lambda: self.raft_serial(node) != old)
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
 
 
 class Clients(Secure):
@@ -282,7 +283,7 @@ class Clients(Secure):
         node = self.secure_node(1, text=template(self.files(CLIENT_PORT) + login))
         node.env.update(METACTL_USERNAME="admin", METACTL_PASSWORD="open sesame")
         node.start().wait_started()
-        self.assertTrue(node.put("k", "v"))
+        node.put("k", "v")
 
         def get(*flags):
             done = databend_meta("--cmd", "kvapi::get", "--key", "k", "--grpc-api-address", node.grpc_address, *flags)

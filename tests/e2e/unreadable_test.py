@@ -42,7 +42,7 @@ class Unreadable(ClusterTest):
         self.old.start().wait_started()
         new = self.node(2, join=[f"localhost:{self.old.raft}"]).start().wait_started()
         self.assertEqual(b"kept", new.get("before"))
-        self.assertTrue(new.put("after", "x"))
+        new.put("after", "x")
         for node in (self.old, new):
             self.assertEqual({"before": (1, b"kept"), "after": (2, b"x")}, keys_of(node.export()))
             wait_for(f"the log of node {node.id} to name the entry", lambda node=node: self.logged(node))

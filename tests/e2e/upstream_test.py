@@ -134,7 +134,7 @@ class UpstreamTest(ClusterTest):
         for node in (one, two):
             node.wait_started()
         self.assertEqual('{"status":"pass"}', one.http("/v1/health")[1])
-        self.assertTrue(one.put("written", "by two of three"))
+        one.put("written", "by two of three")
         three.start().wait_started()
         self.wait_for_leader([one, two, three])
         expected = self.served("three-nodes")
@@ -170,7 +170,7 @@ class UpstreamTest(ClusterTest):
         for node in nodes:
             node.wait_started()
         self.wait_for_leader(nodes)
-        self.assertTrue(nodes[0].put("after", "the conversion"))
+        nodes[0].put("after", "the conversion")
         for node in nodes:
             wait_for("the write on every node", lambda node=node: node.get("after"))
             self.assertEqual(["after", "confirmed/1", "confirmed/2"], sorted(records_of(node.export())))

@@ -43,12 +43,12 @@ class Verify(ClusterTest):
 
     def test_a_node_shows_the_state_hash_of_its_backup(self):
         node = self.node(1, single=True).start().wait_started()
-        self.assertTrue(node.put("a", "1"))
-        self.assertTrue(node.put("b", "2"))
+        node.put("a", "1")
+        node.put("b", "2")
         backup = self.write("backup", node.export())
         found = self.node_state_hash(node)
         self.assertEqual(found, state_hash_of(self.verified(backup, "--state-hash", found)))
-        self.assertTrue(node.put("b", "3"))
+        node.put("b", "3")
         self.assertNotEqual(found, self.node_state_hash(node))
         other = metactl("verify", "--db", backup, "--state-hash", self.node_state_hash(node))
         self.assertEqual(1, other.returncode)
@@ -159,7 +159,7 @@ class Verify(ClusterTest):
             wait_for("the state hash of the backup", lambda node=node: self.node_state_hash(node) == expected)
             self.assertEqual(keys_of(lasting), keys_of(node.export()))
             self.assertEqual({"1", "2", "3"}, {member["name"] for member in node.members()})
-        self.assertTrue(nodes[1].put("after/restore", "x"))
+        nodes[1].put("after/restore", "x")
         self.assertEqual(b"x", nodes[2].get("after/restore"))
 
     def test_a_restore_gives_every_member_what_an_import_gives_it(self):

@@ -72,16 +72,16 @@ class WatchTest(ClusterTest):
         first = self.node(1, single=True).start().wait_started()
         follower = self.node(2, join=[f"localhost:{first.raft}"]).start().wait_started()
         learner = self.node(3, join=[f"localhost:{first.raft}"], template=TEMPLATE + "learner = true\n").start().wait_started()
-        self.assertTrue(first.put("app/a", "v1"))
+        first.put("app/a", "v1")
         nodes = [first, follower, learner]
         for node in nodes:
             wait_for("the key on every node", lambda node=node: '"app/a"' in node.export())
         watches = [self.watch(node, "app/") for node in nodes]
         for watch in watches:
             watch.wait_for_lines(2)
-        self.assertTrue(follower.put("application", "not below app/"))
-        self.assertTrue(follower.put("app/b", "v2"))
-        self.assertTrue(learner.put("app/b", "v3"))
+        follower.put("application", "not below app/")
+        follower.put("app/b", "v2")
+        learner.put("app/b", "v3")
         expected = ["INIT:(app/a: None -> (seq=1 [proposed=T] 'v1'))", "CHANGE:None",
                     "CHANGE:(app/b: None -> (seq=3 [proposed=T] 'v2'))",
                     "CHANGE:(app/b: (seq=3 [proposed=T] 'v2') -> (seq=4 [proposed=T] 'v3'))"]
@@ -106,13 +106,13 @@ class WatchTest(ClusterTest):
         value = "x" * 100_000
         written = 0
         while self.metric(node, "metasrv_server_watches_ended_too_slow_total") == 0:
-            self.assertTrue(node.put("a/k", value))
+            node.put("a/k", value)
             written += 1
             awake.wait_for_lines(1 + written)
         suspended.process.send_signal(signal.SIGCONT)
         self.assertEqual(1, suspended.wait_for_end())
         self.assertIn("the watch fell behind", suspended.errors())
-        self.assertTrue(node.put("a/k", "end"))
+        node.put("a/k", "end")
         self.assertIn("'end'", awake.wait_for_lines(2 + written)[-1])
         self.assertEqual(1, self.metric(node, "metasrv_server_watchers"))
 

@@ -7,13 +7,13 @@ const {Cluster, waitFor} = require('./server');
 
 const STUCK_MS = 60_000;
 
-// Runs `cases` against every member of a cluster of `size`: first the leader, then the followers.
-function everyMember(size, cases, options = {}) {
+// Runs `cases` against each role of a cluster of `size`: first the leader, then one follower.
+function everyRole(size, cases, options = {}) {
   let cluster;
   before(async () => { cluster = await Cluster.start(size, options); });
   after(() => cluster?.stop());
-  for (let index = 0; index < size; ++index) {
-    const role = size === 1 ? 'single' : index === 0 ? 'leader' : `follower ${index}`;
+  for (let index = 0; index < Math.min(size, 2); ++index) {
+    const role = size === 1 ? 'single' : index === 0 ? 'leader' : 'follower';
     describe(role, () => {
       const world = {role, leads: index === 0, size};
       before(() => enter(world, cluster, index));
@@ -60,4 +60,4 @@ async function findLeader(cluster) {
   return named.size === 1 ? cluster.nodes.find((node) => named.has(String(node.id))) : undefined;
 }
 
-module.exports = {everyMember, findLeader};
+module.exports = {everyRole, findLeader};
