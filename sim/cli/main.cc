@@ -46,6 +46,7 @@ constexpr std::string_view kUsage = R"(usage: metasim [flags]
   --record FILE       write the decisions of the run as a schedule
   --schedule FILE     fix these decisions instead of drawing them; what --shrink wrote runs without --seed
   --regressions FILE  run every line of the file; with --mutants: each must fail with its plant, which is not searched for
+  --renew             with --regressions: replace each seed that no longer fails with its plant (mutants build only)
   --mutant NAME,...   switch planted bugs on (mutants build only)
   --mutants           find every planted bug, or only the one of --mutant; --seeds limits the search (10000)
   --ctest-summary     no progress lines
@@ -58,6 +59,7 @@ struct Flags {
   SweepPlan plan;
   bool sweep = false;
   bool mutants = false;
+  bool renew = false;
   bool shrink = false;
   bool trace = false;
   bool keeps = false;
@@ -86,6 +88,7 @@ bool TakeSwitch(std::string_view name, Flags& flags) {
   if (name == "--fail-fast") return flags.plan.stop_at_failure = true;
   if (name == "--trace") return flags.trace = true;
   if (name == "--mutants") return flags.mutants = true;
+  if (name == "--renew") return flags.renew = true;
   if (name == "--faults") return flags.faults = true;
   if (name == "--shrink") return flags.shrink = true;
   if (name == "--help" || name == "-h") return flags.help = true;
@@ -276,10 +279,12 @@ int FindMutants(const Flags& flags, const std::vector<Regression>& regressions =
 int RunRegressionFile(const Flags& flags) {
   const auto regressions = ReadRegressions(flags.regressions);
   if (!regressions) return Complain(regressions.error());
-  if (!flags.mutants) return WorstOf(RunRegressions(*regressions));
+  if (!flags.mutants && !flags.renew) return WorstOf(RunRegressions(*regressions));
   if (KnownMutants().empty()) return Complain(kNoMutants);
-  const bool are_proven = ProveRegressions(*regressions, flags.plan.jobs);
-  return std::max(FindMutants(flags, *regressions), are_proven ? 0 : static_cast<int>(FailureClass::kCorrectness));
+  constexpr int kUnproven = static_cast<int>(FailureClass::kCorrectness);
+  if (flags.renew) return RenewRegressions(flags.regressions, *regressions, flags.plan.jobs) ? 0 : kUnproven;
+  const bool are_proven = ProveRegressions(*regressions);
+  return std::max(FindMutants(flags, *regressions), are_proven ? 0 : kUnproven);
 }
 
 int Work(const Flags& flags) {

@@ -1,9 +1,13 @@
 #include "sim/cli/regressions.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdio>
 #include <fstream>
+#include <optional>
 #include <sstream>
+
+#include "sim/cli/mutants.h"
 
 namespace metasrv::sim {
 namespace {
@@ -19,21 +23,49 @@ SweepPlan PlanOf(const Regression& regression) {
   return plan;
 }
 
-bool Prove(const Regression& regression, std::uint64_t jobs) {
-  const auto say = [&](const std::string& text) { std::printf("%s\n  %s\n", regression.line.c_str(), text.c_str()); };
-  if (regression.plant.empty()) return say("UNPROVEN: it names no plant"), false;
+void Report(const Regression& regression, const std::string& verdict) {
+  std::printf("%s\n  %s\n", regression.line.c_str(), verdict.c_str());
+  std::fflush(stdout);
+}
+
+// The first failure with the plant among `count` seeds, which begin with that of the regression.
+std::optional<SeedOutcome> FailureWithPlant(const Regression& regression, std::uint64_t count, std::uint64_t jobs) {
   SweepPlan plan = PlanOf(regression);
   plan.mutant = regression.plant;
-  if (const SweepResult result = Sweep(plan); !result.failures.empty()) {
-    return say("breaks \"" + result.failures.front().property + "\""), true;
-  }
-  plan.count = kReplacementSeedsMax;
+  plan.count = count;
   plan.jobs = jobs;
   const SweepResult result = Sweep(plan);
-  say("UNPROVEN: it passes with its plant. " +
-      (result.failures.empty() ? "So do the next seeds: the simulator has lost this situation."
-                               : "Use seed=" + std::to_string(result.failures.front().seed) + "."));
-  return false;
+  if (result.failures.empty()) return std::nullopt;
+  return result.failures.front();
+}
+
+bool NamesKnownPlant(const Regression& regression) {
+  return std::ranges::count(KnownMutants(), regression.plant, &Mutant::name) > 0;
+}
+
+bool Prove(const Regression& regression) {
+  if (!NamesKnownPlant(regression)) return Report(regression, "UNPROVEN: it names no plant of sim/mutants"), false;
+  const std::optional<SeedOutcome> failure = FailureWithPlant(regression, 1, 1);
+  Report(regression, failure ? "breaks \"" + failure->property + "\""
+                             : "UNPROVEN: it passes with its plant; run `scripts/renew-seeds`");
+  return failure.has_value();
+}
+
+// A seed that fails with the plant and passes without it: that of the regression if it still does. Errors: why there is
+// none.
+std::expected<std::uint64_t, std::string> ProvingSeed(Regression regression, std::uint64_t jobs) {
+  if (!NamesKnownPlant(regression)) return std::unexpected("it names no plant of sim/mutants");
+  std::optional<SeedOutcome> failure = FailureWithPlant(regression, 1, 1);
+  if (!failure) failure = FailureWithPlant(regression, kReplacementSeedsMax, jobs);
+  if (!failure) {
+    return std::unexpected(std::to_string(kReplacementSeedsMax) +
+                           " seeds pass with its plant; change its options so that they reach the bug");
+  }
+  regression.run.seed = failure->seed;
+  if (!Sweep(PlanOf(regression)).failures.empty()) {
+    return std::unexpected("seed " + std::to_string(failure->seed) + " fails without the plant too; fix that first");
+  }
+  return failure->seed;
 }
 
 }  // namespace
@@ -74,10 +106,32 @@ std::vector<SeedOutcome> RunRegressions(const std::vector<Regression>& regressio
   return failures;
 }
 
-bool ProveRegressions(const std::vector<Regression>& regressions, std::uint64_t jobs) {
+bool ProveRegressions(const std::vector<Regression>& regressions) {
   bool are_proven = true;
-  for (const Regression& regression : regressions) are_proven &= Prove(regression, jobs);
+  for (const Regression& regression : regressions) are_proven &= Prove(regression);
   return are_proven;
+}
+
+bool RenewRegressions(const std::string& path, const std::vector<Regression>& regressions, std::uint64_t jobs) {
+  std::string text = (std::ostringstream() << std::ifstream(path).rdbuf()).str();
+  std::size_t renewed = 0;
+  std::size_t lost = 0;
+  for (const Regression& regression : regressions) {
+    const auto seed = ProvingSeed(regression, jobs);
+    if (!seed) {
+      ++lost;
+      Report(regression, "NOT RENEWED: " + seed.error());
+    } else if (*seed != regression.run.seed) {
+      ++renewed;
+      const std::string old_word = "seed=" + std::to_string(regression.run.seed);
+      const std::string new_word = "seed=" + std::to_string(*seed);
+      text.replace(text.find(old_word, text.find(regression.line)), old_word.size(), new_word);
+      if (!(std::ofstream(path) << text << std::flush)) return Report(regression, "cannot write " + path), false;
+      Report(regression, "now has " + new_word);
+    }
+  }
+  std::printf("%zu regressions, %zu renewed, %zu not renewed\n", regressions.size(), renewed, lost);
+  return lost == 0;
 }
 
 }  // namespace metasrv::sim

@@ -23,7 +23,12 @@ struct Regression {
 // Prints and returns those that fail.
 [[nodiscard]] std::vector<SeedOutcome> RunRegressions(const std::vector<Regression>& regressions);
 
-// Whether each one fails with its plant. For one that does not, prints a later seed that does.
-[[nodiscard]] bool ProveRegressions(const std::vector<Regression>& regressions, std::uint64_t jobs);
+// Whether each one fails with its plant.
+[[nodiscard]] bool ProveRegressions(const std::vector<Regression>& regressions);
+
+// Rewrites the file at `path`, which `regressions` were read from: each one that passes with its plant gets a later
+// seed that fails with it. Whether all are proven afterwards.
+[[nodiscard]] bool RenewRegressions(const std::string& path, const std::vector<Regression>& regressions,
+                                    std::uint64_t jobs);
 
 }  // namespace metasrv::sim
