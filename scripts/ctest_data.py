@@ -2,7 +2,7 @@
 """Reads CTest's output from standard input, for scripts/test.
 
   ctest_data.py targets BUILD_DIRECTORY   of --show-only=json-v1: the files to build for the selected tests
-  ctest_data.py full-tier-labels          of the same: the labels of the selected tests outside the quick tier
+  ctest_data.py labels                    of the same: the labels of the selected tests
   ctest_data.py skipped                   of --output-junit: each skipped test, with its reasons
 """
 
@@ -17,7 +17,8 @@ from xml.etree import ElementTree
 def property_of_each_test(name: str) -> list[list[str]]:
     tests = json.load(sys.stdin)["tests"]
     if not tests:
-        sys.exit("test: no test matches these arguments; -L takes a directory of tests/, and `ctest --test-dir build/release -N` lists the names")
+        sys.exit("test: no test matches these arguments; -L takes a directory of tests/ or a group, and -R a name that "
+                 "`ctest --test-dir build/release -N` lists")
     return [item["value"] for test in tests for item in test["properties"] if item["name"] == name]
 
 
@@ -33,8 +34,8 @@ def answer() -> Iterable[str]:
         case ["targets", build]:
             paths = (path for paths in property_of_each_test("REQUIRED_FILES") for path in paths)
             return (os.path.relpath(os.path.realpath(path), os.path.realpath(build)) for path in paths)
-        case ["full-tier-labels"]:
-            return (label for labels in property_of_each_test("LABELS") if "quick" not in labels for label in labels)
+        case ["labels"]:
+            return (label for labels in property_of_each_test("LABELS") for label in labels)
         case ["skipped"]:
             return skipped()
     sys.exit(__doc__)

@@ -5,9 +5,4 @@ foreach(list_file ${test_dirs})
   add_subdirectory("${dir}")
 endforeach()
 
-# No test file is left out: a script joins the full tier, and any other file stops the configuration.
-metasrv_other_python_tests(NEEDS databend-metabench)
-metasrv_unclaimed_test_files(forgotten *_test.cc *_test.js)
-if(forgotten)
-  message(FATAL_ERROR "No test runs ${forgotten}. Declare it in its directory's CMakeLists.txt, with a function of cmake/Tests.cmake.")
-endif()
+metasrv_require_claimed_test_files()

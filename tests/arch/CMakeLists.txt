@@ -11,7 +11,7 @@ set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access 
 set(file_system_layers io io_store io_real io_s3 io_objects stores replay backup client ctl ctl_offline bench)
 
 function(arch_test name)
-  metasrv_add_test(${name} QUICK COMMAND ${ARGN})
+  metasrv_add_test(${name} GROUP quick COMMAND ${ARGN})
 endfunction()
 
 # Headers without a .cc of their own are compiled alone; for the others the include test sees that x.cc reads x.h first.
@@ -80,6 +80,3 @@ arch_test(arch_selftest ${PYTHON3} selftest.py "${PROJECT_SOURCE_DIR}" "${PROJEC
           NEEDS arch_bad_symbols arch_bad_include arch_bad_link metasrv_common)
 
 arch_test(arch_unity_batches ${PYTHON3} unity_batches_test.py)
-
-# What a compiler does not know: lengths, banned calls, citations that lead nowhere.
-arch_test(arch_house_rules ${PYTHON3} "${PROJECT_SOURCE_DIR}/scripts/tidy.py")

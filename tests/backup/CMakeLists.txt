@@ -6,4 +6,4 @@ target_link_libraries(metasrv_backup_directory PUBLIC metasrv_backup PRIVATE met
 metasrv_unit_tests(SOURCES document.cc
                    OPTIMIZED history_test.cc old_document.cc random_records.cc round_trip_test.cc upstream_property_test.cc
                    DEPS metasrv_backup_directory metasrv_upstream_writer sm_test_commands nlohmann_json::nlohmann_json rapidcheck_gtest
-                   PROPERTIES ${METASRV_MANY_CASES})
+                   CASES 1000)

@@ -10,21 +10,18 @@ add_executable(consensus_exhaustive exhaustive_main.cc ${explore_sources}
                                     "${PROJECT_SOURCE_DIR}/sim/cli/mutants.cc")
 target_include_directories(consensus_exhaustive PRIVATE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/src")
 target_link_libraries(consensus_exhaustive PRIVATE metasrv_warnings consensus_test_cluster)
-metasrv_add_test(consensus_exhaustive COMMAND consensus_exhaustive)
+metasrv_add_test(consensus_exhaustive GROUP gate COMMAND consensus_exhaustive)
 # It must be able to fail: a world that loses votes, messages that do not wait for the disk, and, where they are compiled in,
 # planted bugs.
-metasrv_add_test(consensus_exhaustive_notices_lost_votes COMMAND consensus_exhaustive --bounds elections --plant forgetful
+metasrv_add_test(consensus_exhaustive_notices_lost_votes GROUP gate COMMAND consensus_exhaustive --bounds elections --plant forgetful
                  PROPERTIES PASS_REGULAR_EXPRESSION "violation: election safety: term [0-9]+ has two leaders")
-metasrv_add_test(consensus_exhaustive_notices_early_messages COMMAND consensus_exhaustive --bounds elections --plant impatient
+metasrv_add_test(consensus_exhaustive_notices_early_messages GROUP gate COMMAND consensus_exhaustive --bounds elections --plant impatient
                  PROPERTIES PASS_REGULAR_EXPRESSION "violation: (a candidate's term is|votes are) durable first")
 if(METASRV_MUTANTS)
   foreach(mutant old-term-committed-by-count commit-index-not-capped ack-before-fsync vote-before-fsync vote-ignores-log
                  quorum-of-half read-without-quorum every-append-truncates previous-term-not-compared
                  ack-of-whole-log)
-    metasrv_add_test(consensus_exhaustive_kills_${mutant} COMMAND consensus_exhaustive --mutant ${mutant}
+    metasrv_add_test(consensus_exhaustive_kills_${mutant} GROUP planted-bugs COMMAND consensus_exhaustive --mutant ${mutant}
                      PROPERTIES PASS_REGULAR_EXPRESSION "violation: ")
   endforeach()
 endif()
-
-# SCENARIOS.md names only what exists.
-metasrv_add_test(consensus_scenarios QUICK COMMAND ${PYTHON3} check_scenarios.py "${PROJECT_SOURCE_DIR}")

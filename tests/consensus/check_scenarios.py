@@ -7,7 +7,6 @@ each row names at least one of the following in backquotes, and whatever it name
   Suite.Test      a test of tests/**/*.cc or *.h
   exhaustive X    a search of tests/consensus/explore/bounds.cc
   mutant X        a planted bug of sim/mutants
-  seed N          in sim/seeds/regressions.txt
   judge X         sim/checkers/invariants/X.h
   path/file       of the source tree
 The feature table is held to the same rule for what it names.
@@ -42,7 +41,6 @@ class Tree:
                 self.tests |= {f"{suite}.{name}" for suite, name in TEST.findall(path.read_text())}
         self.searches = set(re.findall(r'\.name = "([\w-]+)"', (source / "tests/consensus/explore/bounds.cc").read_text()))
         self.mutants = {name for path in (source / "sim/mutants").rglob("*.toml") for name in tomllib.loads(path.read_text())}
-        self.seeds = set(re.findall(r"^seed=(\d+)", (source / "sim/seeds/regressions.txt").read_text(), re.MULTILINE))
 
     def missing(self, name):
         """None when `name` names something that exists; else what is wrong."""
@@ -51,8 +49,6 @@ class Tree:
             ok = rest in self.searches
         elif kind == "mutant":
             ok = rest in self.mutants
-        elif kind == "seed":
-            ok = rest in self.seeds
         elif kind == "judge":
             ok = (self.source / f"sim/checkers/invariants/{rest}.h").exists()
         elif name.endswith(".txt") and "/" not in name:

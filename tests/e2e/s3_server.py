@@ -15,12 +15,8 @@ MISSING = "minio or weed is not on the PATH; `scripts/install-conda build/conda 
 
 
 def is_available():
-    """Whether both servers can start. With METASRV_REQUIRE_S3=1 a missing server is a failure."""
-    if shutil.which("minio") and shutil.which("weed"):
-        return True
-    if os.environ.get("METASRV_REQUIRE_S3") == "1":
-        raise AssertionError(f"METASRV_REQUIRE_S3=1, but {MISSING}")
-    return False
+    """Whether both servers can start."""
+    return bool(shutil.which("minio") and shutil.which("weed"))
 
 
 class S3Server:

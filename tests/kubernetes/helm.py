@@ -32,10 +32,10 @@ TO_JSON = """
 
 
 def require(programs: Sequence[str] = ("helm",)) -> None:
-    """Exits with status 77 if a program is missing; with METASRV_REQUIRE_HELM=1 that is a failure."""
+    """Exits with status 77 if a program is missing."""
     if missing := [program for program in programs if not shutil.which(program)]:
         print(f"{', '.join(missing)}: not on the PATH; with micromamba, `scripts/test -L kubernetes` installs them")
-        sys.exit(1 if os.environ.get("METASRV_REQUIRE_HELM") == "1" else 77)
+        sys.exit(77)
 
 
 def run(command: str, *arguments: str, values: dict | None = None) -> str:

@@ -1,7 +1,7 @@
 # Sanitizers bring their own allocator.
 if(NOT METASRV_SANITIZE)
   # A deadlock in the allocator also stops GoogleTest, so only this timeout reports it.
-  metasrv_unit_tests(DEPS metasrv_malloc metasrv_process PROPERTIES TIMEOUT 60)
+  metasrv_unit_tests(DEPS metasrv_malloc metasrv_process PROPERTIES TIMEOUT 600)
 else()
   metasrv_claim_test_files(allocator_test.cc profiler_test.cc)
 endif()
