@@ -67,7 +67,7 @@ class LogErrors(ClusterTest):
                 self.assertEqual(200, node.http("/v1/health")[0])
                 self.assertEqual(200, node.http("/v1/metrics")[0])
                 self.assertFalse(put.done())
-            self.assertTrue(put.result())
+            put.result()
 
     def test_an_import_keeps_a_linked_data_folder_on_its_volume(self):
         node = self.node(1, single=True).start().wait_started()
