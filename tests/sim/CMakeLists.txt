@@ -12,7 +12,8 @@ metasrv_add_test(sim_coverage_scripts GROUP gate COMMAND ${PYTHON3} coverage_tes
 # Only the preset `mutants` applies the plants, so one that no longer applies fails no other build.
 if(METASRV_MUTANTS)
   cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-  metasrv_add_test(sim_mutants GROUP planted-bugs COMMAND metasim --mutants --seeds 2000 --jobs ${cores} --regressions "${regressions}")
+  metasrv_add_test(sim_mutants GROUP planted-bugs COMMAND metasim --mutants --seeds 2000 --jobs ${cores} --regressions "${regressions}"
+                   PROPERTIES TIMEOUT 7200)
   metasrv_add_test(sim_renewal GROUP planted-bugs COMMAND ${PYTHON3} renewal_test.py $<TARGET_FILE:metasim> NEEDS metasim)
 else()
   metasrv_claim_test_files(renewal_test.py)
