@@ -69,7 +69,7 @@ class Cluster(ClusterTest):
 
     def test_a_node_that_is_neither_single_nor_joining_refuses_an_empty_directory(self):
         node = self.node(1, template=DEPLOY_GUIDE).start()
-        self.assertEqual(1, node.process.wait(timeout=60))
+        self.assertEqual(1, node.wait_exit())
         self.assertIn("at least one of `single` and `join` needs to be enabled", node.output())
 
     def test_two_nodes_join_at_once_and_every_node_serves_reads_and_writes(self):

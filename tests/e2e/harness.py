@@ -25,7 +25,8 @@ os.environ["AWS_EC2_METADATA_DISABLED"] = "true"  # a program without credential
 DATA = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "data")
 V003 = os.path.join(DATA, "databend-export-v003.jsonl")
 V004 = os.path.join(DATA, "databend-export-v004.jsonl")
-PATIENCE_SECONDS = 60  # how long anything may take on a busy machine before it counts as stuck
+# Only a hang may reach this timeout. Exports run at a low priority, so a busy machine can slow them a hundredfold.
+PATIENCE_SECONDS = 300
 
 _handed_out = set()
 # Each test locks the bytes of its ports until it ends: those of a node that is down are not free for others.

@@ -133,7 +133,7 @@ class Members(ClusterTest):
         lost = self.node(2, join=[config])
         edit(lost, 'raft_advertise_host = "localhost"', 'raft_advertise_host = "nowhere.invalid"')
         lost.start("--wait-leader-timeout", "10000")  # the name is tried until then
-        self.assertEqual(1, lost.process.wait(timeout=60))
+        self.assertEqual(1, lost.wait_exit())
         self.assertIn("did not catch up in time", lost.output())
         wait_for("the last attempt to be taken back", lambda: len(first.members()) == 1)
         self.assertEqual(([1], []), (self.voters(first), first.cluster_status()["non_voters"]))
@@ -148,12 +148,12 @@ class Members(ClusterTest):
         imposter.raft_dir = self.path("_other")
         edit(imposter, '"./_meta2"', '"./_other"')
         imposter.start()
-        self.assertEqual(1, imposter.process.wait(timeout=60))
+        self.assertEqual(1, imposter.wait_exit())
         self.assertIn(f"node id 2 is already a voter at localhost:{second.raft}", imposter.output())
         squatter = self.node(3, join=[f"localhost:{first.raft}"], raft_port=second.raft)
         self.assertEqual(0, second.stop())
         squatter.start()
-        self.assertEqual(1, squatter.process.wait(timeout=60))
+        self.assertEqual(1, squatter.wait_exit())
         self.assertIn(f"address localhost:{second.raft} is already used by node 2", squatter.output())
 
     def test_a_survivor_is_made_the_only_voter_on_request_and_only_then(self):

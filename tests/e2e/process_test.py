@@ -207,7 +207,7 @@ class Logs(ClusterTest):
         for number in (signal.SIGINT, signal.SIGTERM):
             node = self.node(1, single=True).start("--log-level", "INFO").wait_started()
             node.process.send_signal(number)
-            self.assertEqual(0, node.process.wait(timeout=60))
+            self.assertEqual(0, node.wait_exit())
             self.assertTrue(node.output().endswith("Databend Metasrv shutdown\n"))
             records = read(self.logs(node)[-1])
             for text in ("Received termination signal.", "Press Ctrl + C again to force shutdown.", "Databend-meta is done shutting down"):

@@ -104,7 +104,7 @@ class Secure(ClusterTest):
     def refused(self, node, *flags):
         """What a node says that ends by itself."""
         node.start(*flags)
-        self.assertEqual(1, node.process.wait(timeout=60), node.output())
+        self.assertEqual(1, node.wait_exit(), node.output())
         return node.output()
 
     def raft_serial(self, node):
