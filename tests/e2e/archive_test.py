@@ -248,7 +248,7 @@ class RolledBack(Archived, ClusterTest):
 class InS3(Disaster, ClusterTest):
     settings, key_flags = {}, ()
     server_class = s3_server.S3Server
-    outage_ms = 20_000  # outlasts the retries of the S3 client
+    outage_ms = 20_000  # one store is enough for the long outage
 
     def setUp(self):
         self.server = self.enterContext(self.server_class())

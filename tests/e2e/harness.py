@@ -288,7 +288,7 @@ class Node:
         return metactl(command, "--grpc-api-address", self.grpc_address, *arguments)
 
     def retried_ctl(self, command, *arguments):
-        return retried(lambda: self.ctl(command, *arguments))
+        return retried(lambda: (self.process is None or self.must_live()) and self.ctl(command, *arguments))
 
     def get(self, key):
         """The value as bytes, None when absent."""
