@@ -3,10 +3,9 @@
 import json
 import os
 import re
-import socket
 import unittest
 
-from harness import V004, ClusterTest, free_port, keys_of, metactl, read, wait_for, write
+from harness import UNKNOWN_HOST, V004, ClusterTest, free_port, keys_of, metactl, read, wait_for, write
 
 
 def records_of(document):
@@ -49,11 +48,11 @@ class Guards(ClusterTest):
 
     def test_a_node_that_is_not_filled_gives_no_backup(self):
         write(self.path("good"), read(V004))
-        with socket.create_server(("127.0.0.1", 0)) as silent_member:
-            node = self.node(2, join=[f"127.0.0.1:{silent_member.getsockname()[1]}"]).start()
-            wait_for("the client port", lambda: node.ctl("status").returncode == 0)
-            self.assertEqual("", self.ends(1, node.ctl("export"), "not a member").stdout)
-            self.ends(1, node.ctl("export", "--allow-stale", "--db", self.path("good")), "has no records")
+        # A node retries a name that does not resolve until its start times out.
+        node = self.node(2, join=[f"{UNKNOWN_HOST}:28004"]).start("--wait-leader-timeout", "3600000")
+        wait_for("the client port", lambda: node.ctl("status").returncode == 0)
+        self.assertEqual("", self.ends(1, node.ctl("export"), "not a member").stdout)
+        self.ends(1, node.ctl("export", "--allow-stale", "--db", self.path("good")), "has no records")
         self.assertEqual(read(V004), read(self.path("good")))
 
     def test_an_empty_directory_replaces_no_file_that_may_have_records_and_stays_empty(self):

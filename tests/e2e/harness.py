@@ -27,6 +27,7 @@ V003 = os.path.join(DATA, "databend-export-v003.jsonl")
 V004 = os.path.join(DATA, "databend-export-v004.jsonl")
 # Only a hang may reach this timeout. Exports run at a low priority, so a busy machine can slow them a hundredfold.
 PATIENCE_SECONDS = 300
+UNKNOWN_HOST = "x" * 64  # too long a label for DNS, so that no name server is asked
 
 _handed_out = set()
 # Each test locks the bytes of its ports until it ends: those of a node that is down are not free for others.

@@ -8,9 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from certificates import Certificates
-from harness import BIN, PATIENCE_SECONDS, TEMPLATE, V004, ClusterTest, databend_meta, free_port, metactl, read, write
-
-UNKNOWN_HOST = "x" * 64  # too long a label for DNS, so that no name server is asked
+from harness import BIN, PATIENCE_SECONDS, TEMPLATE, UNKNOWN_HOST, V004, ClusterTest, databend_meta, free_port, metactl, read, write
 
 # In every text: {grpc}, {admin}, {raft} are the ports and {dir} the directory of a node that runs, {here} is where the files are.
 
