@@ -232,7 +232,7 @@ int Serve(server::Config config) {
   if (const auto enough = CheckResourceLimits(); !enough) return Fail(enough.error());
   const server::MemoryPlan memory = PlanAndLogMemory(config);
   FitAllocatorTo(memory.budget);
-  static Process process;  // the signal thread outlives this function
+  static Process& process = *new Process;  // never destroyed: the signal thread runs until the process exits
   io::RunDetached("signals", [] { ReceiveSignals(process); });
   AdminSockets admin_sockets;
   process.Print(server::BannerStart());

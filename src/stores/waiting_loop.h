@@ -36,11 +36,10 @@ class WaitingLoop final : public io::EventLoop {
     for (io::Task& task : batch) task();
   }
 
+  // Notifies under the lock, because the task may be the last one before the loop is destroyed.
   void Post(io::Task task) override {
-    {
-      const std::lock_guard lock(mutex_);
-      tasks_.push_back(std::move(task));
-    }
+    const std::lock_guard lock(mutex_);
+    tasks_.push_back(std::move(task));
     wake_.notify_one();
   }
   io::TimerId RunAt(Instant, io::Task) override { CheckFailed(__FILE__, __LINE__, "a loop with timers", ""); }
