@@ -94,8 +94,12 @@ bool CallQueue::RunOne(std::optional<Duration> timeout) noexcept {
   void* tag = nullptr;
   bool ok = false;
   if (impl_->events.AsyncNext(&tag, &ok, DeadlineAfter(timeout)) != grpc::CompletionQueue::GOT_EVENT) return false;
-  if (static_cast<RunningCall*>(tag)->Proceed(ok)) return true;
+  // The first event may arrive while Connection::Start still uses the call on another thread.
   std::unique_lock lock(impl_->mutex);
+  RunningCall& call = *impl_->calls.at(tag);
+  lock.unlock();
+  if (call.Proceed(ok)) return true;
+  lock.lock();
   const std::unique_ptr<RunningCall> ended = std::move(impl_->calls.extract(tag).mapped());
   if (impl_->is_closed && impl_->calls.empty()) impl_->events.Shutdown();
   lock.unlock();
