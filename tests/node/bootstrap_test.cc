@@ -200,6 +200,17 @@ TEST(Bootstrap, DoesNotTakeInAnImportWhoseEntriesItHasPurged) {
   EXPECT_FALSE(has_joined());
 }
 
+TEST(RestoredMember, StopsAsSoonAsItDecidesToRefill) {
+  NodeWorld world;
+  world.GrowTo(3);
+  const LogId exported = *world.node(3).status().last_applied;
+  world.Crash(3);
+  const Machine& restored = StartImportedThird(world, exported);
+  ASSERT_TRUE(world.RunUntil([&] { return restored.exit.has_value(); }));
+  EXPECT_EQ(restored.exit->reason, ExitReason::kDiscard);
+  EXPECT_TRUE(restored.node->stopped());
+}
+
 TEST(Bootstrap, TakesInANodeThatWasRestoredFromItsOwnBackup) {
   NodeWorld world;
   world.GrowTo(1);

@@ -347,7 +347,8 @@ void Startup::ReportWait() {
       {.terminal = needs_operator ? std::vector{"Waiting: " + text} : std::vector<std::string>(), .warnings = {text}});
 }
 
-// A failed start is reported to its caller, which stops the node. A node that serves stops at once.
-void Startup::End(const Exit& exit) { done_ ? FailRun(exit) : driver_.Fail(exit); }
+// A failed start is reported to its caller, which stops the node. A node that serves stops at once. So does one whose
+// directory is to be replaced, because it would lose what it commits while its ports close.
+void Startup::End(const Exit& exit) { done_ && !exit.restarts() ? FailRun(exit) : driver_.Fail(exit); }
 
 }  // namespace metasrv::node
