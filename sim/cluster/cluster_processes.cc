@@ -176,7 +176,7 @@ void Cluster::OnStarted(Machine& machine) {
 // --- Exiting
 
 void Cluster::OnFailure(Machine& machine, const node::Exit& exit) {
-  world_.Note(Name(machine.id) + " exits: " + exit.text);
+  world_.Note(Name(machine.id) + " exits: " + WithAdvice(exit.text, exit.remedy, {}));
   machine.process.failure = exit;
   machine.errors.push_back(exit.text);
   machine.process.is_stopping = true;

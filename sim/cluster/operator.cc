@@ -319,7 +319,7 @@ bool Operator::NeedsHelp(NodeId machine) {
   const Branch& branch = cluster_.histories().Of(machine);
   if (&branch == &cluster_.histories().main()) {
     if (!confirms_moves_) return false;
-    if (cluster_.Find(machine)->status().awaits_confirmation) return true;
+    if (cluster_.Find(machine)->status().wait.is_confirmable()) return true;
     if (world_.now() < Of(machine).started_at + WithinStart(options_, kStartPatienceMax) || MayHoldVote(machine))
       return false;
     // A new directory at an unexpected address gets no refusal if it knows no member, or the cluster has no leader.
@@ -335,7 +335,7 @@ bool Operator::NeedsHelp(NodeId machine) {
   // a leader nothing tells it that its export has entries that are lost.
   if (branch.is_import) {
     if (branch.judges.committed_end() > branch.own_begin) return true;
-    const bool is_stuck = !cluster_.Leader() || cluster_.Find(machine)->status().awaits_confirmation;
+    const bool is_stuck = !cluster_.Leader() || cluster_.Find(machine)->status().wait.is_confirmable();
     return is_stuck && world_.now() >= Of(machine).started_at + WithinStart(options_, kStartPatienceMax);
   }
   // The second cluster of an empty `single` node gives way by itself only while it has nothing to lose, and only if the
@@ -347,7 +347,7 @@ bool Operator::NeedsHelp(NodeId machine) {
 }
 
 void Operator::Help(NodeId machine) {
-  const bool is_asked = cluster_.histories().InMain(machine) && cluster_.Find(machine)->status().awaits_confirmation;
+  const bool is_asked = cluster_.histories().InMain(machine) && cluster_.Find(machine)->status().wait.is_confirmable();
   if (is_asked && AreOldProcessesGone(machine)) {
     world_.Note("the operator confirms a move to " + Name(machine));
     probes_.Hit(cluster_.DirectoryOf(machine).is_moved ? Probe::k_move_confirmed : Probe::k_fork_confirmed);

@@ -67,7 +67,7 @@ void Drill::MoveAll() {
   }
   for (const NodeId id : survivors_) cluster_.Start(id);
   const auto asks = [this](NodeId id) {
-    return cluster_.Running(id) && cluster_.Find(id)->status().waiting.contains("confirm-move");
+    return cluster_.Running(id) && cluster_.Find(id)->status().wait.is_confirmable();
   };
   AwaitReady(survivors_, "the moved nodes do not continue by themselves, or ask for a confirmation",
              [&] { return std::ranges::any_of(survivors_, asks); });

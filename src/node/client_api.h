@@ -15,6 +15,7 @@
 #include "io/log_store.h"
 #include "log.pb.h"
 #include "node/lag.h"
+#include "node/lifecycle/output.h"
 #include "peer.pb.h"
 #include "sm/state_hash.h"
 #include "sm/store.h"
@@ -136,9 +137,9 @@ struct NodeStatus {
   std::uint64_t free_bytes = 0;          // on that disk; 0: not known
   std::string shortage;                  // what this node does not do for want of room, with the remedy
   ClusterId cluster;                     // 0: not known
-  std::string rival;                     // leads another cluster that has this node as a member; empty: nobody
-  std::string waiting;                   // why this node has no place in a cluster yet, with the remedy; empty: it has
-  bool awaits_confirmation = false;      // Node::ConfirmMove would end that wait
+  std::optional<std::string> rival;      // leads another cluster that has this node as a member
+  lifecycle::Wait wait;                  // why this node is not a member
+  std::string waiting;                   // the same for the operator, with the advice
   std::optional<NodeId> sending_to;      // gets the whole state from this node
   bool installing = false;               // takes over a whole state
   bool stopped = false;

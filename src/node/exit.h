@@ -4,6 +4,7 @@
 #include <string>
 
 #include "common/ids.h"
+#include "common/remedy.h"
 #include "io/error.h"
 #include "node/lifecycle/exit_reason.h"
 
@@ -12,10 +13,11 @@ namespace metasrv::node {
 // Why a node stops or gives up its start: for programs, and for the operator.
 struct Exit {
   ExitReason reason{};
-  std::string text;
-  io::ErrorKind error = io::ErrorKind::kIo;  // of kLogFailed and kStateFailed
-  std::optional<Endpoint> join{};            // of kDiscard: a member of the cluster to join
-  NodeId node{};  // of kDiscard: the id in the directory, which may differ from the configured one
+  std::string text;                          // the cause
+  io::ErrorKind error = io::ErrorKind::kIo;  // of kStartFailed, kLogFailed and kStateFailed
+  Remedy remedy{};
+  std::optional<Endpoint> join{};  // of kDiscard: a member of the cluster to join
+  NodeId node{};                   // of kDiscard: the id in the directory, which may differ from the configured one
 
   // The process changes its directory, and starts again.
   [[nodiscard]] bool restarts() const { return reason == ExitReason::kDiscard || reason == ExitReason::kRestore; }

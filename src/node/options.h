@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/ids.h"
+#include "common/remedy.h"
 #include "consensus/options.h"
 #include "sm/work_limit.h"
 
@@ -40,7 +41,7 @@ struct NodeOptions {
   Duration wait_leader_timeout = Duration::Seconds(180);
   // An empty node with `single` waits this long for a cluster that has it as a member, before it bootstraps its own.
   Duration bootstrap_delay;
-  std::string admin_address = "127.0.0.1:28002";  // as texts for the operator name it
+  Site site;
 
   // A write or read that finds no leader waits this long for one.
   Duration leader_wait = Duration::Seconds(2);
@@ -89,8 +90,7 @@ struct NodeOptions {
   std::size_t pending_changes_max = 1024;
   WatchLimits watch;
 
-  std::string data_directory = "raft_dir";  // as texts for the operator name it
-  // Free space of its disk: below `low` nothing is accepted that makes the state grow; below
+  // Free space of the data directory's disk: below `low` nothing is accepted that makes the state grow; below
   // `critical` this node neither leads nor stores entries (docs/STORAGE.md, Full disks). Requires: critical <= low.
   std::uint64_t disk_free_low = 512ULL * 1024 * 1024;
   std::uint64_t disk_free_critical = 256ULL * 1024 * 1024;

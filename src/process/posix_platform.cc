@@ -150,7 +150,8 @@ stores::Backend PosixPlatform::Backend(const std::function<void(Phase)>& on_phas
 }
 
 std::string PosixPlatform::NoteDamage(const std::string& damage) const {
-  return damage + "; " + stores::NoteDamage(io::PosixFileSystem(), config_.raft.raft_dir, damage);
+  const std::string& directory = config_.raft.raft_dir;
+  return WithAdvice(damage, stores::NoteDamage(io::PosixFileSystem(), directory, damage), {.directory = directory});
 }
 
 // The reader cannot return an error. The followers see their connections close, and elect a leader at once.

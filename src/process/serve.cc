@@ -110,7 +110,9 @@ class ServerRun {
   ServerRun(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets,
             Process& process)
       : config_(config), process_(process), platform_(config, memory, admin_sockets) {
-    server_.emplace(ToServerOptions(config, memory), platform_,
+    server::ServerOptions options = ToServerOptions(config, memory);
+    site_ = options.node.site;
+    server_.emplace(std::move(options), platform_,
                     server::Server::Events{.on_step = [this](Step step) { OnStepOnLoop(step); },
                                            .on_progress = [this](const std::string& line) { process_.Report(line); },
                                            .on_failure =
@@ -186,7 +188,8 @@ class ServerRun {
     }
     SetExitDeadline(kFailure);
     static_cast<void>(process_.output.WaitIdle(kOutputTimeout));  // the error is the last line
-    Fail(exit.error == io::ErrorKind::kCorrupt ? platform_.NoteDamage(exit.text) : exit.text);
+    Fail(exit.error == io::ErrorKind::kCorrupt ? platform_.NoteDamage(exit.text)
+                                               : WithAdvice(exit.text, exit.remedy, site_));
   }
 
   [[noreturn]] static void FailToReplace(const std::string& reason) {
@@ -204,6 +207,7 @@ class ServerRun {
   const server::Config& config_;
   Process& process_;
   PosixPlatform platform_;
+  Site site_;
   std::optional<server::Server> server_;
   Step step_ = Step::kOpenAdminPort;
   std::optional<node::Exit> failure_;

@@ -7,6 +7,7 @@
 #include "server/config/access.h"
 #include "server/config/backup.h"
 #include "server/config/raft_tls.h"
+#include "server/config/site.h"
 
 namespace metasrv {
 namespace {
@@ -48,7 +49,7 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
   options.single = raft.single;
   options.join = ToEndpoints(server::JoinOthers(config));
   options.bootstrap_delay = node::kBootstrapDelay;
-  options.admin_address = server::AdminAddressForTools(config);
+  options.site = server::SiteOf(config);
   options.bootstrap_if_empty = raft.bootstrap_if_empty;
   options.learner = raft.learner;
   options.wait_leader_timeout = Millis(raft.wait_leader_timeout);
@@ -63,7 +64,6 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
   options.snapshot_chunk_bytes =
       std::clamp<std::uint64_t>(raft.snapshot_chunk_size, 1, std::min(payload_bytes / 2, kChunkBytesMax));
   options.snapshot_rate_bytes = raft.snapshot_send_rate;
-  options.data_directory = raft.raft_dir;
   options.watch = {config.watch.on, config.watch.streams_max, config.watch.buffer_bytes, memory.watches};
   options.pending_bytes_max = memory.pending_writes;
   options.raft.uncommitted_bytes_max =
@@ -105,7 +105,7 @@ std::optional<server::ArchiveOptions> ToArchiveOptions(const server::BackupConfi
   server::IfEmpty if_empty = server::IfEmpty::kStart;
   if (backup.if_empty == "refuse") if_empty = server::IfEmpty::kRefuse;
   if (backup.if_empty == "restore") if_empty = server::IfEmpty::kRestore;
-  return server::ArchiveOptions{backup.url, options, if_empty};
+  return server::ArchiveOptions{options, if_empty};
 }
 
 }  // namespace

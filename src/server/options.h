@@ -27,7 +27,6 @@ struct GrpcPortOptions {
 enum class IfEmpty : std::uint8_t { kStart, kRefuse, kRestore };
 
 struct ArchiveOptions {
-  std::string url;  // as reports name it
   archive::ArchiverOptions archiver;
   IfEmpty if_empty = IfEmpty::kStart;
 };

@@ -1,6 +1,7 @@
 #include "server/server.h"
 
 #include <array>
+#include <span>
 #include <utility>
 
 #include "common/result.h"
@@ -19,7 +20,14 @@
 namespace metasrv::server {
 namespace {
 
-using Status = std::expected<void, std::string>;
+struct StepError {
+  // NOLINTNEXTLINE(google-explicit-constructor): the platform's errors are texts
+  StepError(std::string cause, io::ErrorKind of_kind = io::ErrorKind::kIo) : text(std::move(cause)), kind(of_kind) {}
+
+  std::string text;
+  io::ErrorKind kind;
+};
+using Status = std::expected<void, StepError>;
 
 // How long running calls may take once their port closes.
 constexpr Duration kCallGrace = Duration::Seconds(1);
@@ -53,6 +61,7 @@ class Server::Impl {
 
   // The steps
   void OpenAdminPort();
+  [[nodiscard]] Status Bind(std::span<const PortName> ports);
   [[nodiscard]] Status OpenStores();
   [[nodiscard]] Status Recover();
   void Assemble();
@@ -127,10 +136,10 @@ void Server::Impl::Run() {
     case Step::kOpenAdminPort: return OpenAdminPort();
     case Step::kOpenStores: return InBackground([this] { return OpenStores(); });
     case Step::kRecover: return InBackground([this] { return Recover(); }, [this] { Assemble(); });
-    case Step::kStartNode: return InBackground([this] { return ports_.Bind(kNodePorts); }, [this] { StartNode(); });
+    case Step::kStartNode: return InBackground([this] { return Bind(kNodePorts); }, [this] { StartNode(); });
     case Step::kBootstrap: return Bootstrap();
     case Step::kOpenClientPort:
-      return InBackground([this] { return ports_.Bind(std::array{PortName::kClient}); },
+      return InBackground([this] { return Bind(std::array{PortName::kClient}); },
                           [this] { ports_.Accept(PortName::kClient, grpc_->ClientSessions()); });
     case Step::kRegister: return Register();
     case Step::kServe: return;
@@ -158,7 +167,7 @@ void Server::Impl::InBackground(std::function<Status()> work, std::function<void
       .Run([status, work = std::move(work)] { *status = work(); },
            [this, status, from = step_, then = std::move(then), next = Next()] {
              if (step_ != from) return;
-             if (!*status) return Fail({ExitReason::kStartFailed, status->error()});
+             if (!*status) return Fail({ExitReason::kStartFailed, status->error().text, status->error().kind});
              if (then) then();
              next();
            });
@@ -185,8 +194,8 @@ void Server::Impl::Fail(node::Exit exit) {
     exit.error = cause->kind;
   }
   const bool lacks_voters = exit.reason == ExitReason::kJoinFailed || exit.reason == ExitReason::kTimeout;
-  if (lacks_voters && stores_->directory.repair().is_refilling())
-    exit.text += "; " + stores_->directory.RemedyWithoutVoters();
+  if (lacks_voters && stores_->directory.repair().is_refilling() && exit.remedy.action != Remedy::Action::kFreeSpace)
+    exit.remedy = stores_->directory.RemedyWithoutVoters();
   health_.SetPhase(exit.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping);
   if (exit.reason == ExitReason::kRestore) predecessor_.reset();  // the replacement must not change any more
   events_.on_failure(exit);
@@ -204,6 +213,11 @@ void Server::Impl::OpenAdminPort() {
         return Status();
       },
       [this] { ports_.Accept(PortName::kAdmin, admin_.AdminSessions()); });
+}
+
+Status Server::Impl::Bind(std::span<const PortName> ports) {
+  RETURN_IF_ERROR(ports_.Bind(ports));
+  return {};
 }
 
 Status Server::Impl::OpenStores() {
@@ -267,19 +281,14 @@ Status Server::Impl::Recover() {
                                    [this]() -> const NodeTable& { return node_->nodes(); });
   platform_.log().Info(std::string("Starting MetaNode, is-single: ") + (options_.node.single ? "true" : "false"));
   auto created = node::Node::Create(NodeOptions(), NodeEnvironment());
-  if (!created) {
-    const io::Error& error = created.error();
-    const bool is_corrupt = error.kind == io::ErrorKind::kCorrupt;
-    return std::unexpected(is_corrupt ? error.detail + "; " + stores_->directory.NoteDamage(error.detail)
-                                      : error.detail);
-  }
+  if (!created) return std::unexpected(StepError(created.error().detail, created.error().kind));
   node_ = *std::move(created);
   if (!options_.refusal_with_peers.empty() && HasPeers(node_->status())) {
     return std::unexpected(options_.refusal_with_peers);
   }
   if (!options_.archive) return {};
   ASSIGN_OR_RETURN(const auto bucket, platform_.OpenBucket());
-  archive_ = std::make_unique<ArchiveService>(*options_.archive, platform_, *node_, telemetry_.trace(), bucket);
+  archive_ = std::make_unique<ArchiveService>(options_, platform_, *node_, telemetry_.trace(), bucket);
   return {};
 }
 

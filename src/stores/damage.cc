@@ -12,32 +12,17 @@ namespace {
 constexpr std::size_t kRepairsMax = 3;
 constexpr std::size_t kDamageBytesMax = 4096;
 
-std::string LastCopyRemedy(const std::string& raft_dir) {
-  return "no other voter is known to have this data: save what is readable with `" + SalvageCommand(raft_dir) +
-         "` and restore that file, or restore a backup";
-}
-
-std::unexpected<io::Error> Unrepaired(const std::string& damage, const std::string& remedy) {
-  return std::unexpected(io::Error{io::ErrorKind::kCorrupt, damage + "; " + remedy});
-}
-
 }  // namespace
 
-std::string SalvageCommand(const std::string& raft_dir) {
-  return "databend-metactl export --raft-dir " + raft_dir + " --salvage --db salvaged.jsonl";
-}
-
-std::string NoteDamage(io::FileSystem& files, const std::string& raft_dir, const std::string& damage) {
+Remedy NoteDamage(io::FileSystem& files, const std::string& raft_dir, const std::string& damage) {
+  using enum Remedy::Action;
   static std::mutex mutex;
   const std::lock_guard lock(mutex);
   const std::string meta = io::JoinPath(raft_dir, io::kMetaDirName);
   const RepairRecord record = ReadRepairRecord(files, meta).value_or(RepairRecord());
-  if (record.node && record.voters.empty()) return LastCopyRemedy(raft_dir);
-  if (const auto noted = io::ReplaceFile(files, io::JoinPath(meta, io::kDamagedName), damage); !noted) {
-    return noted.error().detail + "; move " + meta + " away, and start the node with `join`";
-  }
-  const std::string remedy = "start the node again, and it refills its directory from the other voters";
-  return record.node ? remedy : remedy + " in its `join`; without any, run `" + SalvageCommand(raft_dir) + "`";
+  if (record.node && record.voters.empty()) return {kSalvage};
+  if (!io::ReplaceFile(files, io::JoinPath(meta, io::kDamagedName), damage)) return {kMoveAwayAndJoin, meta};
+  return {record.node ? kRestartToRefill : kRestartWithJoin};
 }
 
 io::Result<std::optional<std::string>> ReadDamage(io::FileSystem& files, const std::string& meta) {
@@ -49,17 +34,20 @@ io::Result<std::optional<std::string>> ReadDamage(io::FileSystem& files, const s
 
 io::Result<RepairRecord> SetAside(io::DataDir& directory, const std::string& raft_dir, RepairRecord record,
                                   const std::string& damage, WallMillis now) {
-  if (record.voters.empty()) return Unrepaired(damage, LastCopyRemedy(raft_dir));
+  using enum Remedy::Action;
+  const auto refuse = [&](const std::string& cause, const Remedy& remedy) {
+    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, WithAdvice(cause, remedy, {.directory = raft_dir})});
+  };
+  if (record.voters.empty()) return refuse(damage, {kSalvage});
   record.repaired_at = record.RecentRepairs(now);
   if (record.repaired_at.size() >= kRepairsMax) {
-    return Unrepaired(damage, "the node has refilled its directory " + std::to_string(record.repaired_at.size()) +
-                                  " times in 24 hours: replace the disk of " + raft_dir + ", and start it with `join`");
+    return refuse(damage, {kReplaceDiskAndJoin, std::to_string(record.repaired_at.size())});
   }
   const auto empty = directory.BeginImport();
   if (!empty && empty.error().kind == io::ErrorKind::kIncompatible) {
-    return Unrepaired(damage, "a link or a mount point in " + directory.paths().meta +
-                                  " keeps the node from setting the data aside: move the contents of all its folders "
-                                  "away, and start the node with `join`");
+    return refuse(damage + "; a link or a mount point in " + directory.paths().meta +
+                      " keeps the node from setting the data aside",
+                  {kMoveContentsAndJoin});
   }
   if (!empty) return std::unexpected(empty.error());
   ASSIGN_OR_RETURN(const auto number, directory.swap().NumberForDamaged());

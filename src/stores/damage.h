@@ -3,18 +3,16 @@
 #include <optional>
 #include <string>
 
+#include "common/remedy.h"
 #include "io/real/data_dir.h"
 #include "stores/repair_record.h"
 
 // What becomes of a data directory whose stores are corrupt (docs/decisions/0045). Every call blocks.
 namespace metasrv::stores {
 
-// The command that saves what is readable in `raft_dir`.
-[[nodiscard]] std::string SalvageCommand(const std::string& raft_dir);
-
 // For a process that has met corruption and is about to exit: tells the next start to refill the directory, if other
-// voters can help. Returns the remedy for the operator. Thread-safe.
-[[nodiscard]] std::string NoteDamage(io::FileSystem& files, const std::string& raft_dir, const std::string& damage);
+// voters can help. Thread-safe.
+[[nodiscard]] Remedy NoteDamage(io::FileSystem& files, const std::string& raft_dir, const std::string& damage);
 
 // What NoteDamage has left in a df_meta. Errors: kIo.
 [[nodiscard]] io::Result<std::optional<std::string>> ReadDamage(io::FileSystem& files, const std::string& meta);

@@ -78,14 +78,8 @@ io::Result<void> NodeStores::OpenStores(const NodeStoresOptions& options, io::Ev
   return {};
 }
 
-std::string NodeStores::NoteDamage(const std::string& damage) const {
-  return stores::NoteDamage(directory_->files(), raft_dir_, damage);
-}
-
-std::string NodeStores::RemedyWithoutVoters() const {
-  return "this node refills a corrupt directory; if the other voters have lost their data, save what is readable with "
-         "`" +
-         SalvageCommand(directory_->swap().damaged(repair_.damaged.front())) + "`";
+Remedy NodeStores::RemedyWithoutVoters() const {
+  return {Remedy::Action::kSalvageSetAside, directory_->swap().damaged(repair_.damaged.front())};
 }
 
 void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/ids.h"
+#include "common/remedy.h"
 #include "io/real/data_dir.h"
 #include "stores/backend.h"
 #include "stores/new_content.h"
@@ -45,12 +46,10 @@ class NodeStores {
   // Used on the loop, or before it runs the node.
   [[nodiscard]] const RepairRecord& repair() const { return repair_; }
   // The remedy for a node that fails to refill its directory. Requires: it refills.
-  [[nodiscard]] std::string RemedyWithoutVoters() const;
+  [[nodiscard]] Remedy RemedyWithoutVoters() const;
   // Records the node's cluster and its other voters, off the loop. `has_place`: a committed membership counts this
   // directory, so the data that it replaces is removed. A failure is only a warning.
   void NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place);
-  // As in damage.h.
-  [[nodiscard]] std::string NoteDamage(const std::string& damage) const;
 
   [[nodiscard]] const std::string& raft_dir() const { return raft_dir_; }
   // Begins new content beside the running node's, in the place of any earlier one. These two block, and are called off

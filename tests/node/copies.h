@@ -42,7 +42,7 @@ inline bool Confirm(NodeWorld& world, std::uint64_t id) {
 }
 
 inline bool AwaitsConfirmation(NodeWorld& world, std::uint64_t id) {
-  return world.RunUntil([&] { return world.node(id).status().awaits_confirmation; });
+  return world.RunUntil([&] { return world.node(id).status().wait.is_confirmable(); });
 }
 
 // Stops nodes 1 to `size`, and copies their directories to machines whose `join` names the first of them.

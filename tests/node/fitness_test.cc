@@ -94,7 +94,7 @@ TEST_F(ThreeNodes, ANodeWhoseCommittedEntriesTheLeaderLacksStopsAndKeepsThem) {
   world.network.cut_off.clear();
   ASSERT_TRUE(world.RunUntil([&] { return world[1].exit.has_value(); }));
   EXPECT_EQ(world[1].exit->reason, ExitReason::kContradicted);
-  EXPECT_TRUE(world[1].exit->text.contains("databend-metactl export --raft-dir")) << world[1].exit->text;
+  EXPECT_EQ(world[1].exit->remedy.action, Remedy::Action::kExportDirectory);
   EXPECT_EQ(world[1].log.contents.entries, kept);
 }
 

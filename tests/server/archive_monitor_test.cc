@@ -32,7 +32,7 @@ class ArchiveMonitorTest : public testing::Test {
   }
 
   archive::ArchiveStatus status_;
-  ArchiveMonitor monitor_{"/archive", std::nullopt, {}};
+  ArchiveMonitor monitor_{{.archive_url = "/archive"}, std::nullopt, {}};
 };
 
 TEST_F(ArchiveMonitorTest, AnIdleClusterHasAnOldEntryAndNoWarning) {

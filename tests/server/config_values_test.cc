@@ -7,6 +7,7 @@
 #include <map>
 
 #include "server/config/config.h"
+#include "server/config/site.h"
 
 namespace metasrv::server {
 namespace {
@@ -97,12 +98,12 @@ TEST(Values, AddressesAreBroughtIntoOneForm) {
 }
 
 TEST(Address, OfTheAdminPortIsNamedAsTheToolDialsIt) {
-  EXPECT_EQ(AdminAddressForTools(Load({}).value()), "127.0.0.1:28002");
+  EXPECT_EQ(SiteOf(Load({}).value()).admin.address, "127.0.0.1:28002");
   const auto config = Load({{"--admin-api-address", {"0.0.0.0:5"}},
                             {"--raft-advertise-host", {"meta-1"}},
                             {"--admin-tls-server-cert", {"a.crt"}},
                             {"--admin-tls-server-key", {"a.key"}}});
-  EXPECT_EQ(AdminAddressForTools(config.value()), "https://meta-1:5");
+  EXPECT_EQ(SiteOf(config.value()).admin.address, "https://meta-1:5");
 }
 
 TEST(Values, AreJudgedWhereverTheyComeFrom) {

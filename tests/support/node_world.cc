@@ -208,7 +208,7 @@ void NodeWorld::StartBare(std::uint64_t id) {
                                       machine.trace,
                                       MixHash(machine.seed, machine.start_count++),
                                       [&machine](const node::Exit& exit) {
-                                        machine.fatal.push_back(exit.text);
+                                        machine.fatal.push_back(WithAdvice(exit.text, exit.remedy, {}));
                                         machine.exit = exit;
                                       },
                                       {},
@@ -234,7 +234,8 @@ void NodeWorld::Join(std::uint64_t id) {
                                 [&machine](const std::expected<void, node::Exit>& result) {
                                   machine.started.emplace();
                                   if (result) return;
-                                  machine.started = std::unexpected(result.error().text);
+                                  machine.started =
+                                      std::unexpected(WithAdvice(result.error().text, result.error().remedy, {}));
                                   machine.exit = result.error();
                                 });
 }

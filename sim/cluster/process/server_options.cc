@@ -63,7 +63,8 @@ server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptio
   server.stop_wait = Duration::Millis(static_cast<std::int64_t>(options.stop_wait_ms));
   server.has_declared_size = options.declares_size != 0;
   server.access = Describe(server.gate.setup, {});
-  if (options.archive != 0) server.archive = {"sim://bucket", ArchiverOptionsOf(options), if_empty};
+  server.node.site.archive_url = "sim://bucket";
+  if (options.archive != 0) server.archive = {ArchiverOptionsOf(options), if_empty};
   if (secrecy != Secrecy::kNone) server.peers.secret = kRaftSecret;
   return server;
 }

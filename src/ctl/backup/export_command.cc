@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "backup/format/exporter.h"
+#include "common/remedy.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/export_target.h"
@@ -8,7 +9,6 @@
 #include "ctl/terminal/backup_texts.h"
 #include "sm/mem_store.h"
 #include "sm/row_codec.h"
-#include "stores/damage.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -45,7 +45,7 @@ struct DirectorySource {
 DirectorySource EmptySource() { return {{NodeId(0), {}, {}, {}, nullptr, std::make_shared<sm::MemStore>()}}; }
 
 std::unexpected<std::string> Corrupt(const std::string& damage, const ExportCommand& command) {
-  return std::unexpected(damage + "; save what is readable with `" + stores::SalvageCommand(*command.raft_dir) + "`");
+  return std::unexpected(damage + "; save what is readable with `" + SalvageCommand(*command.raft_dir) + "`");
 }
 
 // Adds to `losses` what a salvage lacks.

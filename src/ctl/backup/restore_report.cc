@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "backup/format/encode.h"
+#include "common/remedy.h"
 #include "ctl/backup/commands.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/backup_texts.h"
@@ -12,14 +13,6 @@ namespace metasrv::ctl {
 namespace {
 
 // As a shell takes it as one word.
-std::string ShellWord(const std::string& text) {
-  constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_@%+=:,./-";
-  if (!text.empty() && text.find_first_not_of(kPlain) == std::string::npos) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
-
 // The commands that restore the members which have no directory here.
 std::vector<std::string> CommandsElsewhere(const backup::NewCluster& cluster, const Directories& directories,
                                            const RestoreCommand& command, const RestoreSource& source) {

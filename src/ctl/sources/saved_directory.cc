@@ -1,12 +1,12 @@
 #include <utility>
 
+#include "common/remedy.h"
 #include "common/result.h"
 #include "ctl/sources/data_directory.h"
 #include "ctl/sources/replaying.h"
 #include "ctl/sources/saved_log.h"
 #include "ctl/terminal/progress.h"
 #include "sm/read.h"
-#include "stores/damage.h"
 
 namespace metasrv::ctl {
 
@@ -44,7 +44,7 @@ class SavedDirectory final : public SavedLog {
     if (!content && content.error().kind != io::ErrorKind::kCorrupt) return std::unexpected(content.error().detail);
     const std::string damage = content ? content->gap : content.error().detail;
     if (!damage.empty()) {
-      return std::unexpected(damage + "; save what is readable with `" + stores::SalvageCommand(path_) + "`");
+      return std::unexpected(damage + "; save what is readable with `" + SalvageCommand(path_) + "`");
     }
     content_ = *std::move(content);
     return {};

@@ -259,14 +259,12 @@ void RaftDriver::OnStored(PersistSeq seq, Instant issued, const std::expected<vo
 }
 
 void RaftDriver::FailContradicted(const LogId& committed) {
-  const std::string& directory = context_.options.data_directory;
-  Fail({ExitReason::kContradicted,
-        "the leader of term " + std::to_string(raft_.term().value()) + " lacks the committed entry " +
-            ToString(committed) +
-            ": the other voters have lost acknowledged writes, or were forced or restored without this node. This node "
-            "keeps its data. Save it with `databend-metactl export --raft-dir " +
-            directory + " --db FILE`; then restore the cluster from that file, or empty " + directory +
-            " to follow the leader"});
+  Fail({.reason = ExitReason::kContradicted,
+        .text = "the leader of term " + std::to_string(raft_.term().value()) + " lacks the committed entry " +
+                ToString(committed) +
+                ": the other voters have lost acknowledged writes, or were forced or restored without this node. This "
+                "node keeps its data",
+        .remedy = {Remedy::Action::kExportDirectory}});
 }
 
 void RaftDriver::FailLog(const io::Error& error) {

@@ -74,11 +74,11 @@ std::optional<std::string> Space::Shortage() const {
     case SpaceLevel::kEnough: return std::nullopt;
     case SpaceLevel::kLow:
       return "this node accepts only deletions while it leads: " +
-             DescribeFullDisk(options.data_directory, free_, options.disk_free_low);
+             DescribeFullDisk(options.site.directory, free_, options.disk_free_low);
     case SpaceLevel::kCritical: break;
   }
   return "this node can neither lead nor store entries: " +
-         DescribeFullDisk(options.data_directory, free_, options.disk_free_critical);
+         DescribeFullDisk(options.site.directory, free_, options.disk_free_critical);
 }
 
 bool Space::BlocksService() const {

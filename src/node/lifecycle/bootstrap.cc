@@ -64,7 +64,7 @@ bool Lifecycle::AwaitsArchive(Listening& listening) {
   if (read.result == ArchiveRead::Result::kNoData) return false;
   const std::optional<Endpoint> voter = FindPeerWithData(read.voters);
   wait_ = {voter && survey_.WasTried(*voter) ? Wait::Reason::kFormerVoter : Wait::Reason::kArchive,
-           voter.value_or(Endpoint()), read.detail};
+           voter.value_or(Endpoint()), read.detail, read.remedy};
   return true;
 }
 
@@ -89,7 +89,8 @@ std::optional<Endpoint> Lifecycle::FindPeerWithData(std::vector<Endpoint> voters
 void Lifecycle::Handle(ArchiveRead read, const View& /*view*/) {
   auto* listening = std::get_if<Listening>(&state_);
   if (listening == nullptr) return;
-  if (read.result == ArchiveRead::Result::kRefused) return Fail({ExitReason::kArchiveHasData, {}, {read.detail}});
+  if (read.result == ArchiveRead::Result::kRefused)
+    return Fail({ExitReason::kArchiveHasData, {}, {read.detail}, read.remedy});
   const bool are_empty = !read.voters.empty() && !FindPeerWithData(read.voters);
   const bool were_empty = std::exchange(listening->were_empty, are_empty);
   if (read.result == ArchiveRead::Result::kRestorable && are_empty && were_empty) {

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/remedy.h"
 #include "consensus/raft.h"
 #include "node/lifecycle/profile.h"
 
@@ -93,6 +94,7 @@ struct ArchiveRead {
   Result result = Result::kPending;
   std::string detail{};            // for the operator
   std::vector<Endpoint> voters{};  // of that cluster, once they are known
+  Remedy remedy{};
 };
 
 // The operator states that the old processes are gone for good. Requires: Lifecycle::wait().is_confirmable().

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/remedy.h"
 #include "node/lifecycle/directory.h"
 #include "node/lifecycle/exit_reason.h"
 #include "node/lifecycle/join_plan.h"
@@ -33,6 +34,7 @@ struct Wait {
   Reason reason{};
   Endpoint peer{};
   std::string detail{};  // the last error
+  Remedy remedy{};       // of kArchive; the other reasons imply theirs
 
   // The wait may last until the operator acts.
   [[nodiscard]] bool needs_operator() const {
@@ -70,6 +72,7 @@ struct Failure {
   ExitReason reason{};
   Endpoint peer{};                    // the other process, where there is one
   std::vector<std::string> errors{};  // of the last attempts
+  Remedy remedy{};                    // of kArchiveHasData; the other reasons imply theirs
 };
 
 struct ForkPlan {

@@ -26,8 +26,7 @@ bool LeadsOrCampaigns(const Decoded& message) {
 
 std::string DescribeRefusedDisk(NodeId node) {
   return "node " + std::to_string(node.value()) +
-         " is not counted: the cluster knows it with another data directory than this one. If the directory was "
-         "replaced or is an old copy, stop the node, empty its raft_dir and start it with --join";
+         " is not counted: the cluster knows it with another data directory than this one";
 }
 
 IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecycle::Lifecycle& lifecycle) {
@@ -75,7 +74,9 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
   return Verdict::kForeign;
 }
 
-std::string IdentityGuard::Rival() const { return context_.Now() < rival_until_ ? rival_ : std::string(); }
+std::optional<std::string> IdentityGuard::Rival() const {
+  return context_.Now() < rival_until_ ? std::optional(rival_) : std::nullopt;
+}
 
 std::optional<pb::Displaced> IdentityGuard::WhyDisplaced(const Decoded& message,
                                                          const std::optional<Endpoint>& known) const {
@@ -104,7 +105,10 @@ bool IdentityGuard::IsDisplaced(const pb::Displaced& displaced) const {
 void IdentityGuard::OnTrace(const TraceEvent& event) {
   const NodeId node(event.a);
   const std::string name = "node " + std::to_string(event.a);
-  if (event.kind == TraceKind::kDiskRefused) return WarnOnce(context_.id(), DescribeRefusedDisk(context_.id()));
+  if (event.kind == TraceKind::kDiskRefused) {
+    return WarnOnce(context_.id(), WithAdvice(DescribeRefusedDisk(context_.id()), {Remedy::Action::kEmptyAndJoin},
+                                              context_.options.site));
+  }
   if (event.kind == TraceKind::kForeignDisk) {
     return WarnOnce(node, name +
                               " answers with another data directory than the cluster knows it with; what it says "

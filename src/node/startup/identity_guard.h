@@ -34,8 +34,8 @@ class IdentityGuard {
   // Whether `displaced` speaks of this process, and nothing newer is known here.
   [[nodiscard]] bool IsDisplaced(const pb::Displaced& displaced) const;
 
-  // Who leads another cluster that has this node as a member, and said so lately; empty when nobody did.
-  [[nodiscard]] std::string Rival() const;
+  // The leader of another cluster that has lately treated this node as a member.
+  [[nodiscard]] std::optional<std::string> Rival() const;
 
   // Tells the operator of disks that do not count.
   void OnTrace(const TraceEvent& event);

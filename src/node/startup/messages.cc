@@ -16,11 +16,10 @@ using lifecycle::Failure;
 using lifecycle::Note;
 using lifecycle::Wait;
 
-constexpr const char* kHowToReturn =
-    "To take a removed node in again, name a member in its `join`, instead of `single`, and start it again";
-constexpr const char* kHowToSeparate =
-    "To make a cluster of its own of the copy, export it with `databend-metactl export --raft-dir` and prepare new "
-    "directories with `databend-metactl restore --initial-cluster`";
+struct Explanation {
+  std::string cause;
+  Remedy remedy{};
+};
 
 std::string NameOf(const NodeOptions& options) { return "node " + std::to_string(options.raft.id.value()); }
 
@@ -28,10 +27,6 @@ std::string Joined(const std::vector<std::string>& items, const char* separator)
   std::string text;
   for (const std::string& item : items) text += (text.empty() ? "" : separator) + item;
   return text;
-}
-
-std::string ConfirmCommand(const NodeOptions& options) {
-  return "`databend-metactl confirm-move --admin-api-address " + options.admin_address + "`";
 }
 
 Lines DescribeSkippedJoin(const Situation& situation) {
@@ -62,34 +57,37 @@ Lines DescribeFork(const Situation& situation) {
   return {.terminal = {"Warning: " + text}, .warnings = {text}};
 }
 
-std::string DescribeCopy(const NodeOptions& options, const Endpoint& there) {
+Explanation ExplainCopy(const NodeOptions& options, const Endpoint& there) {
   if (there == options.raft_advertise) {
-    return "another process runs as " + NameOf(options) + " at " + ToString(there) +
-           ", where this one says that it is reached: this one has a copy of the other's data directory, or the name "
-           "leads to the wrong machine. If the node is to move here, stop the other one and correct the name. " +
-           kHowToSeparate;
+    return {"another process runs as " + NameOf(options) + " at " + ToString(there) +
+                ", where this one says that it is reached: this one has a copy of the other's data directory, or the "
+                "name leads to the wrong machine",
+            {Remedy::Action::kStopNamesake}};
   }
-  return NameOf(options) + " runs at " + ToString(there) + ", and this process at " + ToString(options.raft_advertise) +
-         " has a copy of its data directory: two processes can not be one node. Stop the other one first if " +
-         NameOf(options) + " is to move here. " + kHowToSeparate;
+  return {NameOf(options) + " runs at " + ToString(there) + ", and this process at " +
+              ToString(options.raft_advertise) + " has a copy of its data directory: two processes can not be one node",
+          {.action = Remedy::Action::kStopOriginal, .node = options.raft.id}};
 }
 
-std::string DescribeRival(const NodeOptions& options, const std::string& rival) {
-  return NameOf(options) + " belongs to another cluster than " + rival +
-         ", which has it as a member. If the others were restored from a backup, restore this node from the same one; "
-         "or remove its df_meta, name a member in its `join`, instead of `single`, and start it again";
+Explanation ExplainRival(const NodeOptions& options, const std::string& rival) {
+  return {NameOf(options) + " belongs to another cluster than " + rival + ", which has it as a member",
+          {Remedy::Action::kRestoreLikeOthers}};
 }
 
-std::string DescribeSilence(const Situation& situation) {
+Explanation ExplainRemoval(const NodeOptions& options) {
+  return {NameOf(options) + " was removed from its cluster", {Remedy::Action::kRejoin}};
+}
+
+Explanation ExplainSilence(const Situation& situation) {
   const lifecycle::View& view = situation.view;
   const Membership& membership = view.raft.membership();
-  if (membership.configs.empty()) return "No member has sent its log to this node yet";
+  if (membership.configs.empty()) return {"No member has sent its log to this node yet"};
   const auto answers = [&](NodeId id) { return id == situation.options.raft.id || Contains(situation.answering, id); };
   if (HasQuorum(membership, answers)) {
-    return "A majority of the voters answers, but no leader speaks to this node. Either they elect no leader, and "
-           "their "
-           "logs say why; or they have a leader, and this node does not: it was removed from the cluster. " +
-           std::string(kHowToReturn);
+    return {
+        "A majority of the voters answers, but no leader speaks to this node. Either they elect no leader, and their "
+        "logs say why; or they have a leader, and this node does not: it was removed from the cluster",
+        {Remedy::Action::kRejoin}};
   }
   std::vector<std::string> silent;
   for (const NodeId id : membership.Voters()) {
@@ -98,24 +96,23 @@ std::string DescribeSilence(const Situation& situation) {
     silent.push_back(std::to_string(id.value()) + " at " +
                      (is_known ? ToString(view.addresses.at(id)) : "an unknown address"));
   }
-  return "A leader needs a majority of the voters, and these do not answer: " + Joined(silent, ", ") +
-         ". Start them, or check these addresses and the network between the nodes. If this directory was made of the "
-         "backup of a larger cluster, import it again with `--initial-cluster`. If a majority is lost for good, see "
-         "\"When the quorum is lost\" in the operations manual";
+  return {"A leader needs a majority of the voters, and these do not answer: " + Joined(silent, ", "),
+          {Remedy::Action::kStartSilentVoters}};
 }
 
-std::string DescribeTimeout(const Failure& failure, const Situation& situation) {
+Explanation ExplainTimeout(const Failure& failure, const Situation& situation) {
   const NodeOptions& options = situation.options;
-  if (!failure.errors.empty()) return failure.errors.back();
+  if (!failure.errors.empty()) return {failure.errors.back()};
   if (!failure.peer.host.empty()) {
-    return NameOf(options) + " was at " + ToString(failure.peer) + " and is started at " +
-           ToString(options.raft_advertise) + ", and no other member has answered for " +
-           DescribeDuration(options.wait_leader_timeout) +
-           ". Start the other members. If they have moved too, name a new address of one of them in `join`. If this "
-           "directory was made of the backup of another cluster, import it again with `--initial-cluster`";
+    return {NameOf(options) + " was at " + ToString(failure.peer) + " and is started at " +
+                ToString(options.raft_advertise) + ", and no other member has answered for " +
+                DescribeDuration(options.wait_leader_timeout),
+            {Remedy::Action::kStartOrNameMovedVoters}};
   }
-  return "timeout after " + DescribeDuration(options.wait_leader_timeout) + " when receive an active leader latest: " +
-         DescribeMetrics(situation.view.raft.status(), situation.last_applied) + ". " + DescribeSilence(situation);
+  const Explanation silence = ExplainSilence(situation);
+  return {"timeout after " + DescribeDuration(options.wait_leader_timeout) + " when receive an active leader latest: " +
+              DescribeMetrics(situation.view.raft.status(), situation.last_applied) + ". " + silence.cause,
+          silence.remedy};
 }
 
 std::string DescribeFailedJoin(const Failure& failure, const NodeOptions& options) {
@@ -127,11 +124,59 @@ std::string DescribeFailedJoin(const Failure& failure, const NodeOptions& option
          "], errors: " + errors;
 }
 
-std::string DescribeSurvivor(const NodeOptions& options, const std::string& survivor) {
-  return NameOf(options) + " was restored from an export, and the member at " + survivor +
-         " has newer data, but no quorum. Start the other members that have data. If there are none, keep that "
-         "member's data: see \"When the quorum is lost\" in the operations manual. To return to the export instead, "
-         "stop that member and restore it too";
+Explanation Explain(const Wait& wait, const NodeOptions& options) {
+  using enum Remedy::Action;
+  const std::string name = NameOf(options);
+  const std::string peer = ToString(wait.peer);
+  const std::string detail = wait.detail.empty() ? "" : " (" + wait.detail + ")";
+  const std::string moved = name + " has moved from " + peer;
+  const std::string fork = "a majority of the voters has moved, and continues as a new cluster at " + peer;
+  switch (wait.reason) {
+    case Wait::Reason::kNone: return {};
+    case Wait::Reason::kJoin: return {name + " is joining its cluster" + detail};
+    case Wait::Reason::kExchange: return {moved + ", and waits for the leader to count it here" + detail};
+    case Wait::Reason::kGathering:
+      return {moved + ", and looks for a leader or for a majority that has moved too" + detail};
+    case Wait::Reason::kNoQuorum:
+      return {moved + ", and the members that answer have no quorum without it", {kConfirmMove, peer}};
+    case Wait::Reason::kPledgeIsOpen:
+      return {moved + ", and the moved voter that was to lead the new cluster does not answer", {kConfirmPledge, peer}};
+    case Wait::Reason::kLeftBehind: return {fork + "; " + name + " has not moved", {kConfirmFork}};
+    case Wait::Reason::kSurvivor:
+      return {name + " was restored from an export, and the member at " + peer + " has newer data, but no quorum",
+              {kStartSurvivors}};
+    case Wait::Reason::kRival: return ExplainRival(options, "the node at " + peer);
+    case Wait::Reason::kSilentPeer:
+      return {name + " is empty, and waits to learn whether a cluster exists: " + peer + " does not answer" + detail,
+              {kStartMember}};
+    case Wait::Reason::kArchive: return {name + " is empty, and does not begin a cluster yet" + detail, wait.remedy};
+    case Wait::Reason::kFormerVoter:
+      return {name + " is empty, and restores the archive once every voter of its cluster is. The one at " + peer +
+                  " does not answer, or has data",
+              {kStartFormerVoter}};
+    case Wait::Reason::kDivergedFromFork: break;
+  }
+  return {fork + ", which lacks entries of this directory: it was made of older copies", {kStartOriginals}};
+}
+
+Explanation Explain(const Failure& failure, const Situation& situation) {
+  const NodeOptions& options = situation.options;
+  switch (failure.reason) {
+    case ExitReason::kCopy: return ExplainCopy(options, failure.peer);
+    case ExitReason::kDirectoryRefused: return {DescribeRefusedDisk(options.raft.id), {Remedy::Action::kEmptyAndJoin}};
+    case ExitReason::kRemoved: return ExplainRemoval(options);
+    case ExitReason::kForeignCluster: return ExplainRival(options, situation.rival);
+    case ExitReason::kJoinFailed: return {DescribeFailedJoin(failure, options)};
+    case ExitReason::kArchiveHasData:
+      return {NameOf(options) + " is empty, and " + failure.errors.back(), failure.remedy};
+    case ExitReason::kRestore: return {"every voter of the archive's cluster is empty; " + failure.errors.back()};
+    case ExitReason::kDiscard:
+      return {"the cluster of " + ToString(failure.peer) + " has " + NameOf(options) + " as a member" +
+              (StartedEmpty(situation.view.raft.incarnation())
+                   ? ". The cluster that this node began holds no data, so the node discards it and joins that one"
+                   : ", and has all data of the export that it was restored from. The node refills from that cluster")};
+    default: return ExplainTimeout(failure, situation);
+  }
 }
 
 }  // namespace
@@ -163,64 +208,17 @@ Lines Describe(const Note& note, const Situation& situation) {
 }
 
 std::string Describe(const Wait& wait, const NodeOptions& options) {
-  const std::string peer = ToString(wait.peer);
-  const std::string detail = wait.detail.empty() ? "" : " (" + wait.detail + ")";
-  const std::string moved = NameOf(options) + " has moved from " + peer;
-  const std::string fork = "a majority of the voters has moved, and continues as a new cluster at " + peer;
-  switch (wait.reason) {
-    case Wait::Reason::kNone: return "";
-    case Wait::Reason::kJoin: return NameOf(options) + " is joining its cluster" + detail;
-    case Wait::Reason::kExchange: return moved + ", and waits for the leader to count it here" + detail;
-    case Wait::Reason::kGathering:
-      return moved + ", and looks for a leader or for a majority that has moved too" + detail;
-    case Wait::Reason::kNoQuorum:
-      return moved +
-             ", and the members that answer have no quorum without it. Start the other members. If the process at " +
-             peer + " is gone for good and this directory is its latest state, run " + ConfirmCommand(options);
-    case Wait::Reason::kPledgeIsOpen:
-      return moved +
-             ", and the moved voter that was to lead the new cluster does not answer. Start it again. If both it "
-             "and the process at " +
-             peer + " are gone for good, run " + ConfirmCommand(options);
-    case Wait::Reason::kLeftBehind:
-      return fork + "; " + NameOf(options) +
-             " has not moved. If those are copies, start the originals. If the processes at the old addresses are gone "
-             "for good, run " +
-             ConfirmCommand(options);
-    case Wait::Reason::kSurvivor: return DescribeSurvivor(options, peer);
-    case Wait::Reason::kRival: return DescribeRival(options, "the node at " + peer);
-    case Wait::Reason::kSilentPeer:
-      return NameOf(options) + " is empty, and waits to learn whether a cluster exists: " + peer + " does not answer" +
-             detail;
-    case Wait::Reason::kArchive: return NameOf(options) + " is empty, and does not begin a cluster yet" + detail;
-    case Wait::Reason::kFormerVoter:
-      return NameOf(options) + " is empty, and restores the archive once every voter of its cluster is. The one at " +
-             peer + " does not answer, or has data. Start it; if it is gone for good, use `databend-metactl restore`";
-    case Wait::Reason::kDivergedFromFork: break;
-  }
-  return fork +
-         ", which lacks entries of this directory: it was made of older copies. Start the originals; or, to "
-         "join it and give up these entries, empty " +
-         options.data_directory + " and start this node with `join`";
+  const Explanation explanation = Explain(wait, options);
+  return WithAdvice(explanation.cause, explanation.remedy, options.site);
 }
 
-std::string Describe(const Failure& failure, const Situation& situation) {
-  const NodeOptions& options = situation.options;
-  switch (failure.reason) {
-    case ExitReason::kCopy: return DescribeCopy(options, failure.peer);
-    case ExitReason::kDirectoryRefused: return DescribeRefusedDisk(options.raft.id);
-    case ExitReason::kRemoved: return NameOf(options) + " was removed from its cluster. " + kHowToReturn;
-    case ExitReason::kForeignCluster: return DescribeRival(options, situation.rival);
-    case ExitReason::kJoinFailed: return DescribeFailedJoin(failure, options);
-    case ExitReason::kArchiveHasData: return NameOf(options) + " is empty, and " + failure.errors.back();
-    case ExitReason::kRestore: return "every voter of the archive's cluster is empty; " + failure.errors.back();
-    case ExitReason::kDiscard:
-      return "the cluster of " + ToString(failure.peer) + " has " + NameOf(options) + " as a member" +
-             (StartedEmpty(situation.view.raft.incarnation())
-                  ? ". The cluster that this node began holds no data, so the node discards it and joins that one"
-                  : ", and has all data of the export that it was restored from. The node refills from that cluster");
-    default: return DescribeTimeout(failure, situation);
-  }
+Exit ExitOf(const Failure& failure, const Situation& situation) {
+  const Explanation explanation = Explain(failure, situation);
+  return {.reason = failure.reason,
+          .text = explanation.cause,
+          .remedy = explanation.remedy,
+          .join = failure.reason == ExitReason::kDiscard ? std::optional(failure.peer) : std::nullopt,
+          .node = situation.options.raft.id};
 }
 
 std::string DescribeConfirmation(const Wait& wait, const NodeOptions& options) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "node/exit.h"
 #include "node/lifecycle/input.h"
 #include "node/lifecycle/output.h"
 #include "node/options.h"
@@ -27,9 +28,9 @@ struct Lines {
 };
 
 [[nodiscard]] Lines Describe(const lifecycle::Note& note, const Situation& situation);
-// Empty when the node waits for nothing.
+// The cause and its advice. Empty when the node waits for nothing.
 [[nodiscard]] std::string Describe(const lifecycle::Wait& wait, const NodeOptions& options);
-[[nodiscard]] std::string Describe(const lifecycle::Failure& failure, const Situation& situation);
+[[nodiscard]] Exit ExitOf(const lifecycle::Failure& failure, const Situation& situation);
 
 // The audit line of the operator's confirmation. Requires: wait.is_confirmable().
 [[nodiscard]] std::string DescribeConfirmation(const lifecycle::Wait& wait, const NodeOptions& options);

@@ -78,7 +78,7 @@ void Startup::Stop(const Exit& exit) {
 
 void Startup::FailRun(Exit exit) {
   tick_.Cancel();
-  if (space_.critical()) exit.text += "; " + *space_.Shortage();
+  if (space_.critical()) exit.remedy = {Remedy::Action::kFreeSpace, *space_.Shortage()};
   if (done_) std::exchange(done_, nullptr)(std::unexpected(std::move(exit)));
 }
 
@@ -142,7 +142,7 @@ void Startup::ForceSingleVoter(std::function<void(std::expected<void, std::strin
 void Startup::FillStatus(NodeStatus& status) const {
   status.cluster = context_.cluster;
   status.waiting = Describe(lifecycle_.wait(), context_.options);
-  status.awaits_confirmation = lifecycle_.wait().is_confirmable();
+  status.wait = lifecycle_.wait();
   status.rival = guard_.Rival();
 }
 
@@ -183,7 +183,7 @@ lifecycle::View Startup::Look() const {
                        .heard = peers_.HeardWithin(context_.options.raft.election_timeout_min),
                        .upstream = peers_.UpstreamMembers(),
                        .has_client_data = driver_.machine().last_seq() != Seq(),
-                       .has_rival = !guard_.Rival().empty()};
+                       .has_rival = guard_.Rival().has_value()};
   NodeSet nodes = raft.membership().nodes;
   if (const std::optional<NodeId> leader = raft.leader()) nodes = With(std::move(nodes), *leader);
   for (const auto& [id, record] : table) {
@@ -203,7 +203,8 @@ lifecycle::View Startup::Look() const {
 }
 
 Situation Startup::SituationOf(const lifecycle::View& view) const {
-  return {context_.options, view, driver_.machine().last_applied(), guard_.Rival(), peers_.HeardWithin(kLongSilence)};
+  return {context_.options, view, driver_.machine().last_applied(), guard_.Rival().value_or(""),
+          peers_.HeardWithin(kLongSilence)};
 }
 
 // --- one step
@@ -215,13 +216,7 @@ void Startup::Step(lifecycle::Event event) {
   peers_.SetMuted(lifecycle_.IsDeaf());
   for (const lifecycle::Note& note : out.notes) Print(Describe(note, SituationOf(view)));
   ReportWait();
-  if (out.exit) {
-    const bool is_discard = out.exit->reason == ExitReason::kDiscard;
-    return End({.reason = out.exit->reason,
-                .text = Describe(*out.exit, SituationOf(view)),
-                .join = is_discard ? std::optional(out.exit->peer) : std::nullopt,
-                .node = context_.id()});
-  }
+  if (out.exit) return End(ExitOf(*out.exit, SituationOf(view)));
   OnQuiet();
   CarryOut(std::move(out));
 }

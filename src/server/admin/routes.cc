@@ -41,13 +41,9 @@ void FromStatus(const AdminCall& call) {
 }
 
 void StatusRoute(const AdminCall& call) {
-  std::string status = StatusJson(call.server.node.status());
-  if (const auto archive = call.server.health.Archive()) {
-    Json json = Json::parse(status);
-    json["archive"] = ArchiveJson(*archive);
-    status = Dump(json);
-  }
-  call.answer(JsonReply(std::move(status)));
+  const auto report = call.server.health.Archive();
+  const Json archive = report ? ArchiveJson(*report) : Json();
+  call.answer(JsonReply(StatusJson(call.server.node.status(), report ? &archive : nullptr)));
 }
 
 void OverviewRoute(const AdminCall& call) {

@@ -103,6 +103,8 @@ Json KeySpaceJson(const node::RowCounts& rows) {
   return json;
 }
 
+bool Leads(const node::NodeStatus& status) { return !status.stopped && status.raft.role == RoleName::kLeader; }
+
 void AddMember(const node::NodeStatus& status, NodeId id, google::protobuf::RepeatedPtrField<std::string>& members) {
   const auto found = status.nodes.find(id);
   if (found == status.nodes.end()) return;
@@ -142,7 +144,7 @@ meta::ClusterStatus MakeClusterStatus(const node::NodeStatus& status) {
   }
   reply.set_raft_log_size(status.log.wal_bytes);
   reply.set_state(StateText(status));
-  reply.set_is_leader(reply.state() == "Leader");
+  reply.set_is_leader(Leads(status));
   reply.set_current_term(status.raft.hard_state.term.value());
   reply.set_last_log_index(LastLogIndex(status));
   reply.set_last_applied(ToString(status.last_applied.value_or(LogId{})));
@@ -179,10 +181,9 @@ std::string StateHashJson(const node::NodeStatus& status) {
   return json.dump();
 }
 
-std::string StatusJson(const node::NodeStatus& status) {
+std::string StatusJson(const node::NodeStatus& status, const nlohmann::ordered_json* archive) {
   const auto own = status.nodes.find(status.raft.id);
   const meta::Node* leader = LeaderRecord(status);
-  const std::string state = StateText(status);
   Json json;
   json["id"] = status.raft.id.value();
   json["binary_version"] = kProductVersion;
@@ -191,8 +192,8 @@ std::string StatusJson(const node::NodeStatus& status) {
   json["raft_log"] = RaftLogJson(status);
   json["snapshot_key_count"] = status.snapshot_rows.total();
   if (status.snapshot_rows.total() > 0) json["snapshot_key_space_stat"] = KeySpaceJson(status.snapshot_rows);
-  json["state"] = state;
-  json["is_leader"] = state == "Leader";
+  json["state"] = StateText(status);
+  json["is_leader"] = Leads(status);
   json["current_term"] = status.raft.hard_state.term.value();
   json["last_log_index"] = LastLogIndex(status);
   json["last_applied"] = LogIdJson(status.last_applied.value_or(LogId{}));
@@ -205,6 +206,7 @@ std::string StatusJson(const node::NodeStatus& status) {
   json["last_seq"] = status.last_seq;
   if (!status.upstream_members.empty()) json["upstream_members"] = NodeListJson(status, status.upstream_members);
   if (!status.waiting.empty()) json["waiting"] = status.waiting;
+  if (archive != nullptr) json["archive"] = *archive;
   return Dump(json);
 }
 

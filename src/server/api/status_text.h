@@ -1,5 +1,6 @@
 #pragma once
 
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 
 #include "meta.pb.h"
@@ -20,7 +21,7 @@ namespace metasrv::server {
 [[nodiscard]] meta::ClusterStatus MakeClusterStatus(const node::NodeStatus& status);
 
 // Bodies of the admin API, compact, members in the published order (administration.md §3.3).
-[[nodiscard]] std::string StatusJson(const node::NodeStatus& status);
+[[nodiscard]] std::string StatusJson(const node::NodeStatus& status, const nlohmann::ordered_json* archive = nullptr);
 // `{"last_applied":..,"last_seq":..,"state_hash":"<16 hexadecimal digits>"}`: the hash of the state of that entry, in
 // the form of `databend-metactl verify`.
 [[nodiscard]] std::string StateHashJson(const node::NodeStatus& status);

@@ -7,6 +7,7 @@
 
 #include "archive/archiver/options.h"
 #include "archive/archiver/status.h"
+#include "common/remedy.h"
 #include "server/access/exposure.h"
 
 namespace metasrv::server {
@@ -22,14 +23,12 @@ struct ArchiveReport {
   std::optional<Duration> full_age = {};        // of the newest full backup
   // Their texts hold no measured value, so that members with the same trouble share one finding.
   std::vector<access::Warning> warnings = {};
-  std::string left_behind = {};      // status.left_behind, for the operator ...
-  std::string restore_command = {};  // ... and what brings it back
 };
 
 // Turns the archiver's status into reports. It times the conditions that are normal for a while.
 class ArchiveMonitor {
  public:
-  ArchiveMonitor(std::string url, std::optional<std::uint32_t> key_id, const archive::ArchiverOptions& options);
+  ArchiveMonitor(const Site& site, std::optional<std::uint32_t> key_id, const archive::ArchiverOptions& options);
 
   // Call it at least once per survey_interval.
   ArchiveReport Observe(const archive::ArchiveStatus& status, Instant now, WallMillis wall_now);
@@ -37,6 +36,7 @@ class ArchiveMonitor {
  private:
   [[nodiscard]] std::vector<access::Warning> Warnings(const ArchiveReport& report, Instant now) const;
 
+  const Site site_;
   const ArchiveReport configured_;
   std::optional<Instant> without_full_since_;
   std::uint64_t gaps_ = 0;

@@ -76,11 +76,6 @@ OrText<std::vector<Endpoint>> RestoreAside(const PredecessorSearch::Environment&
 
 }  // namespace
 
-std::string RestoreCommandFor(const std::string& url, const archive::HistoryId& history) {
-  return "databend-metactl restore --from " + url + " --history " + ShortName(history) +
-         (history.key_id ? " --key-file FILE" : "") + " --raft-dir ID=DIRECTORY --initial-cluster ID=HOST:PORT";
-}
-
 PredecessorSearch::PredecessorSearch(Environment environment, Report report)
     : env_(std::move(environment)), report_(std::move(report)) {
   Survey();
@@ -123,16 +118,18 @@ void PredecessorSearch::OnSurveyed(const archive::Catalog& catalog) {
   const archive::Interval& newest =
       *std::ranges::max(ends, {}, [](const archive::Interval* end) { return end->to.time; });
   const End end{newest.history(), newest.to};
-  const std::string status = "`databend-metactl backup status " + options.url + "`";
   if (options.if_empty == IfEmpty::kRefuse) {
-    return report_({Read::Result::kRefused,
-                    "the archive holds the data of an earlier cluster, so `backup.if_empty` forbids a new one. " +
-                        status + " shows it. Restore it with `" + RestoreCommandFor(options.url, end.history) +
-                        "`, or give the new cluster another `backup.url`"});
+    const node::NodeOptions& node = env_.options.node;
+    const std::string command = RestoreCommandFor(ShortName(end.history), end.history.key_id.has_value(), node.raft.id,
+                                                  node.raft_advertise, node.site);
+    return report_(
+        {.result = Read::Result::kRefused,
+         .detail = "the archive holds the data of an earlier cluster, so `backup.if_empty` forbids a new one",
+         .remedy = {Remedy::Action::kRestoreOrRelocate, command}});
   }
   if (ends.size() > 1) {
-    return ReportAndRepeat({.detail = "the archive has several histories that could be meant. " + status +
-                                      " shows them; restore one with `--history`"});
+    return ReportAndRepeat({.detail = "the archive has several histories that could be meant",
+                            .remedy = {Remedy::Action::kChooseHistory}});
   }
   const bool is_first = !seen_;
   quiet_surveys_ = std::exchange(seen_, end) == end ? quiet_surveys_ + 1 : 0;

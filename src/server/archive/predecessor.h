@@ -61,7 +61,4 @@ class PredecessorSearch {
   std::vector<Endpoint> voters_;  // at `restored_`
 };
 
-// The command that restores `history`, with placeholders for the members.
-[[nodiscard]] std::string RestoreCommandFor(const std::string& url, const archive::HistoryId& history);
-
 }  // namespace metasrv::server

@@ -2,17 +2,17 @@
 
 namespace metasrv::server {
 
-ArchiveService::ArchiveService(const ArchiveOptions& options, Platform& platform, node::Node& node, TraceSink& trace,
+ArchiveService::ArchiveService(const ServerOptions& options, Platform& platform, node::Node& node, TraceSink& trace,
                                const archive::Bucket& bucket)
     : clock_(platform.clock()),
-      observe_interval_(options.archiver.survey_interval),
+      observe_interval_(options.archive->archiver.survey_interval),
       node_(node),
       log_lane_(platform.lane(Lane::kArchiveLog)),
       bucket_(bucket),
       full_lane_(node.Pace(platform.lane(Lane::kArchiveFull))),
-      archiver_(options.archiver, {node, clock_, platform.loop(), trace, bucket, log_lane_, *full_lane_,
-                                   platform.lane(Lane::kArchiveCheck), platform.RandomSeed()}),
-      monitor_(options.url, bucket.key_id(), options.archiver),
+      archiver_(options.archive->archiver, {node, clock_, platform.loop(), trace, bucket, log_lane_, *full_lane_,
+                                            platform.lane(Lane::kArchiveCheck), platform.RandomSeed()}),
+      monitor_(options.node.site, bucket.key_id(), options.archive->archiver),
       timer_(platform.loop()) {}
 
 void ArchiveService::Start() {

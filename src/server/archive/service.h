@@ -16,8 +16,8 @@ namespace metasrv::server {
 // The archiver of a server, with its monitor. Lives on the loop.
 class ArchiveService {
  public:
-  // May be called off the loop. Everything borrowed outlives this.
-  ArchiveService(const ArchiveOptions& options, Platform& platform, node::Node& node, TraceSink& trace,
+  // May be called off the loop. Everything borrowed outlives this. Requires: the archive is on.
+  ArchiveService(const ServerOptions& options, Platform& platform, node::Node& node, TraceSink& trace,
                  const archive::Bucket& bucket);
 
   void Start();

@@ -124,11 +124,4 @@ std::optional<std::string> GrpcAdvertiseAddress(const Config& config) {
   return ToString(Endpoint{*config.grpc_api_advertise_host, listen->port});
 }
 
-std::string AdminAddressForTools(const Config& config) {
-  Endpoint address = SplitHostPort(config.admin_api_address).value();
-  if (address.host == "0.0.0.0" || address.host == "[::]") address.host = config.raft.raft_advertise_host;
-  const bool has_tls = !config.admin_tls_server_cert.empty() && !config.admin_tls_server_key.empty();
-  return (has_tls ? "https://" : "") + ToString(address);
-}
-
 }  // namespace metasrv::server

@@ -241,9 +241,6 @@ struct CommandLine {
 // "host:port" of the client port as others should dial it, if a host to advertise is configured.
 [[nodiscard]] std::optional<std::string> GrpcAdvertiseAddress(const Config& config);
 
-// The admin port as `databend-metactl --admin-api-address` takes it.
-[[nodiscard]] std::string AdminAddressForTools(const Config& config);
-
 // What `--cmd show-config` and /v1/config print: pretty JSON, secrets as "***" (config-and-cli.md §6.6).
 [[nodiscard]] std::string ShowConfig(const Config& config);
 

@@ -139,6 +139,21 @@ std::expected<bool, std::string> IsCertificateFor(const std::string& cert_file, 
          X509_check_ip_asc(certificate, host.c_str(), 0) == 1;
 }
 
+std::optional<std::string> NameInCertificate(const std::string& cert_file) {
+  const auto chain = ReadCertificates({cert_file, {}});
+  if (!chain) return std::nullopt;
+  const std::unique_ptr<GENERAL_NAMES, client::Freer<&GENERAL_NAMES_free>> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(chain->front().get(), NID_subject_alt_name, nullptr, nullptr)));
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type != GEN_DNS) continue;
+    std::string host(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName)));
+    std::ranges::replace(host, '*', 'x');
+    return host;
+  }
+  return std::nullopt;
+}
+
 std::optional<std::string> WarningOfExpiry(const TlsFiles& files, std::time_t now) {
   constexpr std::time_t kSoonMax = 30 * 24 * 3600;
   const auto chain = ReadCertificates({files.cert, files.cert_setting});

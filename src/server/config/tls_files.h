@@ -39,6 +39,9 @@ enum class PeerRole : unsigned char {
 // Whether the certificate is for `host`, a name or an IP address. Errors: it can not be read.
 [[nodiscard]] std::expected<bool, std::string> IsCertificateFor(const std::string& cert_file, const std::string& host);
 
+// A host name that the certificate is valid for. None: it has only addresses, or cannot be read.
+[[nodiscard]] std::optional<std::string> NameInCertificate(const std::string& cert_file);
+
 // What to warn of when the certificate has expired or does soon: in the last tenth of its time, of which 30 days count
 // at most. None: there is nothing to warn of, or the file can not be read.
 [[nodiscard]] std::optional<std::string> WarningOfExpiry(const TlsFiles& files, std::time_t now);

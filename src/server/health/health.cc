@@ -63,7 +63,7 @@ Json HistoryJson(const CallHistory& history) {
 }  // namespace
 
 Health::Health(const ServerOptions& options, Platform& platform, const Metrics& metrics)
-    : directory_(options.node.data_directory),
+    : options_(options.node),
       configured_access_(options.access),
       platform_(platform),
       metrics_(metrics),
@@ -102,8 +102,7 @@ std::optional<ArchiveReport> Health::Archive() const {
 access::Report Health::Access() const {
   access::Report report = configured_access_;
   for (const std::string& problem : platform_.CertificateProblems()) {
-    report.warnings.push_back(
-        {problem, "The last good files stay in use, but a restart would fail: correct the files.", true});
+    report.warnings.push_back({problem, Advise({Remedy::Action::kCorrectCertificate}, options_.site), true});
   }
   return report;
 }
@@ -117,42 +116,49 @@ access::Report Health::Warnings() const {
 HealthReport Health::OwnReport(const node::NodeStatus& status) const {
   const io::Clock& clock = platform_.clock();
   const std::optional<ArchiveReport> archive = Archive();
-  return {.id = status.raft.id.value(),
-          .address = {},
-          .silence = {},
-          .version = kProductVersion,
-          .revision = kGitSha,
-          .uptime_ms = static_cast<std::uint64_t>((clock.Now() - started_at_).millis()),
-          .state = StateText(status),
-          .term = status.raft.hard_state.term.value(),
-          .voters = Ids(status.raft.membership.Voters()),
-          .cluster = ClusterText(status.cluster),
-          .rival = status.rival,
-          .waiting = status.waiting,
-          .read_error = status.raft.leader ? read_probe_.RecentError().value_or("") : "this node knows no leader",
-          .entries = EndOf(status.raft.last).value(),
-          .committed = status.raft.commit_end.value(),
-          .applied = EndOf(status.last_applied).value(),
-          .installing = status.installing,
-          .stop = stop_,
-          .unreachable = poller_.Unreachable(),
-          .asked_by = Ids(node_->AskedWithin(Poller::kInterval * 3 / 2)),
-          .directory = directory_,
-          .disk = DiskText(status.disk),
-          .sync_ms = static_cast<std::uint64_t>(status.sync_latency.millis()),
-          .shortage = status.shortage,
-          .quarantined = status.quarantined,
-          .disputes = status.state_disputes,
-          .repairs = stores_->repair().RecentRepairs(clock.WallNow()).size() + status.recent_quarantines,
-          .clock_ms = clock.WallNow().value(),
-          .log_time_ms = status.next_log_time.value(),
-          .access_warnings = Access().warnings,
-          .archive_url = archive ? archive->url : "",
-          .archive_key_id = archive ? archive->key_id : "",
-          .archive_warnings = archive ? archive->warnings : std::vector<access::Warning>(),
-          .left_behind = archive ? archive->left_behind : "",
-          .restore_command = archive ? archive->restore_command : "",
-          .began_empty = archive && archive->status.left_behind && archive->status.left_behind->began_empty};
+  HealthReport report{
+      .id = status.raft.id.value(),
+      .address = {},
+      .silence = {},
+      .version = kProductVersion,
+      .revision = kGitSha,
+      .uptime_ms = static_cast<std::uint64_t>((clock.Now() - started_at_).millis()),
+      .state = StateText(status),
+      .term = status.raft.hard_state.term.value(),
+      .voters = Ids(status.raft.membership.Voters()),
+      .cluster = ClusterText(status.cluster),
+      .rival = status.rival.value_or(""),
+      .waiting = status.waiting,
+      .read_error = status.raft.leader ? read_probe_.RecentError().value_or("") : "this node knows no leader",
+      .entries = EndOf(status.raft.last).value(),
+      .committed = status.raft.commit_end.value(),
+      .applied = EndOf(status.last_applied).value(),
+      .installing = status.installing,
+      .stop = stop_,
+      .unreachable = poller_.Unreachable(),
+      .asked_by = Ids(node_->AskedWithin(Poller::kInterval * 3 / 2)),
+      .directory = options_.site.directory,
+      .disk = DiskText(status.disk),
+      .sync_ms = static_cast<std::uint64_t>(status.sync_latency.millis()),
+      .shortage = status.shortage,
+      .quarantined = status.quarantined,
+      .disputes = status.state_disputes,
+      .repairs = stores_->repair().RecentRepairs(clock.WallNow()).size() + status.recent_quarantines,
+      .clock_ms = clock.WallNow().value(),
+      .log_time_ms = status.next_log_time.value(),
+      .access_warnings = Access().warnings,
+      .archive_url = archive ? archive->url : "",
+      .archive_key_id = archive ? archive->key_id : "",
+      .archive_warnings = archive ? archive->warnings : std::vector<access::Warning>()};
+  if (const auto left = archive ? archive->status.left_behind : std::nullopt) {
+    const std::string history = ShortName(left->history);
+    report.left_behind = "history " + history + ", up to entry " + std::to_string(left->end.index.value()) +
+                         " (folder " + PrefixOf(left->history) + ")";
+    report.restore_command = RestoreCommandFor(history, left->history.key_id.has_value(), node_->id(),
+                                               options_.raft_advertise, options_.site);
+    report.began_empty = left->began_empty;
+  }
+  return report;
 }
 
 void Health::AddForPage(const node::NodeStatus& status, const HealthReport& report, Json& json) {

@@ -53,7 +53,7 @@ class Health {
   void AddForPage(const node::NodeStatus& status, const HealthReport& report, nlohmann::ordered_json& json);
   void CountCalls();
 
-  const std::string& directory_;
+  const node::NodeOptions& options_;
   const access::Report& configured_access_;
   Platform& platform_;
   const Metrics& metrics_;

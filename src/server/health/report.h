@@ -58,9 +58,9 @@ struct HealthReport {
   std::string archive_url;     // empty: the archive is off
   std::string archive_key_id;  // empty: it is not encrypted
   std::vector<access::Warning> archive_warnings;
-  std::string left_behind;      // archived writes that the cluster lacks; empty: none
-  std::string restore_command;  // for them
-  bool began_empty = false;     // it has none of them
+  std::string left_behind = {};      // archived writes that the cluster lacks; empty: none
+  std::string restore_command = {};  // for them
+  bool began_empty = false;          // it has none of them
 };
 
 // The fields that a member sends. `archive` has only what a report needs.

@@ -38,7 +38,8 @@ void AuditTrail::WarnRarely(LineLimiter& limiter, const access::Caller& caller, 
   const auto suppressed = limiter.Admit(caller.address, clock_.Now());
   if (!suppressed) return;
   const std::string text = *suppressed == 0 ? line : line + " suppressed=" + std::to_string(*suppressed);
-  line.starts_with("AUDIT:") ? log_.Audit(text) : log_.Warn(text);
+  // A waived secret names no user, so it is not for the audit file.
+  &limiter == &waived_secrets_ ? log_.Warn(text) : log_.Audit(text);
 }
 
 void AuditTrail::LoggedIn(const access::Caller& caller) {

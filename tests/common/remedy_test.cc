@@ -1,0 +1,23 @@
+#include "common/remedy.h"
+
+#include <gtest/gtest.h>
+
+#include <utility>
+
+namespace metasrv {
+namespace {
+
+TEST(Remedy, EveryActionHasAdvice) {
+  for (int action = 1; action <= std::to_underlying(Remedy::Action::kRestoreOrPrune); ++action) {
+    EXPECT_NE(Advise({static_cast<Remedy::Action>(action), "subject"}, {}), "") << action;
+  }
+  EXPECT_EQ(WithAdvice("cause", {}, {}), "cause");
+}
+
+TEST(Remedy, ACommandQuotesItsPathsForTheShell) {
+  const std::string advice = Advise({Remedy::Action::kSalvage}, {.directory = "/it's here"});
+  EXPECT_TRUE(advice.contains(R"(--raft-dir '/it'\''s here' --salvage)")) << advice;
+}
+
+}  // namespace
+}  // namespace metasrv
