@@ -90,7 +90,11 @@ void Drill::SlowDown(NodeId leader) {
   io::SimDisk& disk = cluster_.machine(leader).disk();
   disk.SetExtraLatency(disk.faults().sync_max * 4 + Duration::Millis(40));
   const NodeId client = VotersBeside(leader, leader).front();
-  const Instant end = world_.now() + kRecoveryMax;
+  // Each earlier transfer for a slow disk may have doubled the backoff (administration.md §8.2).
+  const std::uint64_t earlier = std::min<std::uint64_t>(probes_[Probe::k_stall_hand_over], 7);
+  const Duration backoff =
+      options_.ToNodeOptions(leader).disk_hand_over_pause * 12 * ((std::int64_t{1} << earlier) / 2);
+  const Instant end = world_.now() + kRecoveryMax + backoff;
   const auto has_yielded = [&] { return cluster_.Leader().value_or(leader) != leader; };
   while (!has_yielded() && world_.now() < end && Pause(Duration::Millis(50))) Write(client);
   if (!await_(has_yielded, Duration(), Name(leader) + " leads on with a slow disk")) return;
@@ -244,7 +248,7 @@ bool Drill::HasCause(const std::string& code, std::optional<NodeId> subject) con
   if (code == "two_voters") return MembershipAt(survivors_.front()).Voters().size() == 2;
   if (code == "archive" || code == "archives_differ") return options_.archive != 0;
   if (code == "archive_ahead") return options_.rollback != 0;
-  // The median of a log's last writes stays as it is while nothing is written.
+  // The median of a log's last writes takes 20 s to age.
   if (code == "disk_slow")
     return cluster_.Find(*subject)->status().sync_latency > cluster_.machine(*subject).disk().faults().sync_max;
   return code == "configuration" || code == "log_time_ahead";

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/prng.h"
+#include "consensus/abilities.h"
 #include "consensus/commit_point.h"
 #include "consensus/durability.h"
 #include "consensus/election_clock.h"
@@ -66,8 +67,10 @@ class RaftCore {
   // Its state and its storage allow this node to lead.
   [[nodiscard]] bool CanLead() const { return commit_.MayEmit() && disk_.CanCarryLeader(); }
   [[nodiscard]] Fitness fitness() const;
-  // This node leads, and a quorum of voters that answer is fitter.
-  [[nodiscard]] bool HasFitterQuorum() const;
+  // As in Raft.
+  [[nodiscard]] Abilities AbilitiesOf(NodeId follower) const;
+  [[nodiscard]] std::optional<NodeId> SuccessorWithSpace() const;
+  [[nodiscard]] std::optional<NodeId> FasterSuccessor() const;
 
  private:
   friend class StateDigest;  // names every member, for the exhaustive test
@@ -185,8 +188,9 @@ class RaftCore {
   void OnMessage(NodeId from, const TimeoutNow& message);
   [[nodiscard]] std::optional<TransferResult> RefuseTransfer(std::optional<NodeId> to) const;
   [[nodiscard]] bool MayTakeOver(NodeId id) const;
-  [[nodiscard]] std::optional<NodeId> BestSuccessor(bool only_fitter) const;
-  [[nodiscard]] bool IsFitterMember(NodeId id) const;
+  [[nodiscard]] std::optional<NodeId> BestSuccessor(const auto& qualifies) const;
+  [[nodiscard]] bool HasCommittedEntries(NodeId follower) const;
+  void Handle(const Readiness& readiness) { is_ready_ = readiness.is_ready; }
   void AdvanceTransfer();
   void NoteSuccessor(NodeId from);
   void EndTransfer(TransferResult result);
@@ -243,6 +247,7 @@ class RaftCore {
   LogIndex imported_end_;  // as in Recovered
   ElectionClock election_;
   ForwardedReads forwarded_reads_;
+  bool is_ready_ = true;
   StepOutcome step_;
 };
 

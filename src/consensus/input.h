@@ -102,7 +102,7 @@ struct Compact {
 struct TransferLeadership {
   RequestId id;
   std::optional<NodeId> to;
-  bool only_fitter = false;  // without a target: only to a member that is fitter than this node (fitness.h)
+  std::uint32_t streak = 0;  // as in TimeoutNow
 };
 
 // How this node's disk does. A leader with a stalled disk steps down; a follower with one does not campaign, and one
@@ -129,9 +129,6 @@ struct EntriesLoaded {
   std::vector<Entry> entries;
 };
 
-// How much room the disk has. Low: clients are refused what makes the state grow (the node's business). Critical: this
-// node neither leads nor takes entries, so that what must be written in any case still fits.
-enum class SpaceLevel : std::uint8_t { kEnough, kLow, kCritical };
 struct DiskSpace {
   SpaceLevel level{};
 };
@@ -177,6 +174,11 @@ struct Disconnected {
 // owes to its leader: not to be fed while that may hold a lease.
 struct Campaign {};
 
+// A node that is not ready asks its leader not to choose it as a successor. It still campaigns.
+struct Readiness {
+  bool is_ready = true;
+};
+
 // While it abstains, the node does not campaign. The only voter would otherwise lead as soon as it starts.
 struct Abstain {
   bool abstains = false;
@@ -185,6 +187,6 @@ struct Abstain {
 using Input = std::variant<Tick, Received, Propose, Read, ChangeMembership, ForceSingleVoter, Persisted, SnapshotSent,
                            SnapshotReceived, SnapshotInstalled, StateBusy, StateApplied, Compact, EntriesLoaded,
                            TransferLeadership, DiskHealth, DiskSpace, ClockJumped, RenameDisk, Campaign, Quarantine,
-                           SnapshotWanted, Bootstrap, ForkCluster, Disconnected, Abstain>;
+                           SnapshotWanted, Bootstrap, ForkCluster, Disconnected, Abstain, Readiness>;
 
 }  // namespace metasrv

@@ -87,6 +87,7 @@ struct ReadIndexResponse {
 // §3.10).
 struct TimeoutNow {
   Term term;
+  std::uint32_t streak = 0;  // transfers in a row because of a slow disk, this one included
 
   friend bool operator==(const TimeoutNow&, const TimeoutNow&) = default;
 };

@@ -75,7 +75,9 @@ bool Raft::CountsDisk(NodeId voter, Incarnation disk) const { return core_->Coun
 bool Raft::HearsOtherDisk(NodeId node, Incarnation disk) const { return core_->HearsOtherDisk(node, disk); }
 bool Raft::IsIndispensable() const { return core_->IsIndispensable(); }
 bool Raft::CanLead() const { return core_->CanLead(); }
-bool Raft::HasFitterQuorum() const { return core_->HasFitterQuorum(); }
+Abilities Raft::AbilitiesOf(NodeId follower) const { return core_->AbilitiesOf(follower); }
+std::optional<NodeId> Raft::SuccessorWithSpace() const { return core_->SuccessorWithSpace(); }
+std::optional<NodeId> Raft::FasterSuccessor() const { return core_->FasterSuccessor(); }
 bool Raft::quarantined() const { return core_->quarantined(); }
 
 bool Raft::HasRoomFor(std::size_t bytes) const {

@@ -8,6 +8,7 @@
 
 #include "common/prng.h"
 #include "common/time.h"
+#include "consensus/abilities.h"
 #include "consensus/input.h"
 #include "consensus/log.h"
 #include "consensus/options.h"
@@ -113,8 +114,12 @@ class Raft {
   [[nodiscard]] bool IsIndispensable() const;
   // Its state and its storage allow this node to lead.
   [[nodiscard]] bool CanLead() const;
-  // This node leads, and a quorum of voters that answer is fitter (fitness.h).
-  [[nodiscard]] bool HasFitterQuorum() const;
+  // As far as its answers to this leader tell. These three require: leads().
+  [[nodiscard]] Abilities AbilitiesOf(NodeId follower) const;
+  // A voter that would accept the writes that this leader refuses, if at least half of the working voters would.
+  [[nodiscard]] std::optional<NodeId> SuccessorWithSpace() const;
+  // A voter under which commits would be clearly faster.
+  [[nodiscard]] std::optional<NodeId> FasterSuccessor() const;
   // The state machine is known to be wrong and waits for another one.
   [[nodiscard]] bool quarantined() const;
   // Whether this leader would take a proposal of so many bytes now. Requires: leads().

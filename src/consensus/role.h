@@ -34,8 +34,9 @@ struct Candidate {
 struct RunningTransfer {
   RequestId id;
   NodeId to;
-  Instant deadline;   // lead on then
-  bool told = false;  // TimeoutNow was sent since the last heartbeat
+  Instant deadline;          // lead on then
+  bool told = false;         // TimeoutNow was sent since the last heartbeat
+  std::uint32_t streak = 0;  // as in TimeoutNow
 };
 
 // A voter's new disk that was recorded in one step: answered when the entry is committed.

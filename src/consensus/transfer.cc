@@ -1,4 +1,5 @@
 // Leadership transfer (thesis §3.10), and what a bad disk means for leadership.
+#include <algorithm>
 #include <tuple>
 
 #include "common/check.h"
@@ -31,18 +32,77 @@ bool RaftCore::LeaseIsForfeit() const {
   return leader != nullptr && leader->sent_timeout_now;
 }
 
+// --- the choice of a successor
+
+// A follower assesses its own reads, and declines when they fail.
+Abilities RaftCore::AbilitiesOf(NodeId follower) const {
+  const Progress* progress = std::get<Leader>(role_).tracker.Find(follower);
+  if (progress == nullptr || !progress->fitness() ||
+      progress->last_heard() + options_.election_timeout_min <= step_.now)
+    return Assess({});
+  const Fitness& reported = *progress->fitness();
+  return Assess({.contact = Condition::Contact::kReported,
+                 .is_installing = progress->mode() == Progress::Mode::kSnapshot,
+                 .declines = !reported.may_lead,
+                 .space = reported.is_short_of_space ? SpaceLevel::kLow : SpaceLevel::kEnough,
+                 .disk = reported.disk,
+                 .read = Condition::Read::kServed});
+}
+
+// The least limited one, then the most caught-up, then the most recently heard.
+std::optional<NodeId> RaftCore::BestSuccessor(const auto& qualifies) const {
+  const Tracker& tracker = std::get<Leader>(role_).tracker;
+  const auto rank = [&](NodeId id) {
+    return std::tuple(AbilitiesOf(id).leads.cause, tracker.Find(id)->match_end(), tracker.Find(id)->last_heard());
+  };
+  std::optional<NodeId> best;
+  for (const auto& [id, progress] : tracker.peers()) {
+    if (!MayTakeOver(id) || !AbilitiesOf(id).LeadsDespite(Limitation::kLowSpace) || !qualifies(id)) continue;
+    if (!best || rank(id) > rank(*best)) best = id;
+  }
+  return best;
+}
+
+// Writes wait while a successor catches up, so a leader that may stay chooses none that lags.
+bool RaftCore::HasCommittedEntries(NodeId follower) const {
+  return std::get<Leader>(role_).tracker.Find(follower)->match_end() >= commit_.end();
+}
+
+// If most voters are short of space, further writes would fill them, and then not even a deletion could commit.
+std::optional<NodeId> RaftCore::SuccessorWithSpace() const {
+  const auto has_space = [this](NodeId id) { return AbilitiesOf(id).LeadsDespite(Limitation::kDiskSlow); };
+  const auto is_short = [this](NodeId id) {
+    return id == options_.id || AbilitiesOf(id).leads.cause == Limitation::kLowSpace;
+  };
+  const NodeSet voters = membership_.current().Voters();
+  if (std::ranges::count_if(voters, has_space) < std::ranges::count_if(voters, is_short)) return std::nullopt;
+  return BestSuccessor([&](NodeId id) { return has_space(id) && HasCommittedEntries(id); });
+}
+
+// Without a faster quorum, every commit would wait for a slow disk under the next leader too.
+std::optional<NodeId> RaftCore::FasterSuccessor() const {
+  const auto is_faster = [this](NodeId id) {
+    return AbilitiesOf(id).LeadsDespite(Limitation::kLowSpace) &&
+           IsFaster(*std::get<Leader>(role_).tracker.Find(id)->fitness(), fitness());
+  };
+  if (!HasQuorum(membership_.current(), is_faster)) return std::nullopt;
+  return BestSuccessor([&](NodeId id) {
+    return is_faster(id) && AbilitiesOf(id).LeadsDespite(Limitation::kDiskSlow) && HasCommittedEntries(id);
+  });
+}
+
 // --- leader side
 
 void RaftCore::Handle(const TransferLeadership& transfer) {
   std::optional<TransferResult> refused = RefuseTransfer(transfer.to);
-  const std::optional<NodeId> to = transfer.to || refused ? transfer.to : BestSuccessor(transfer.only_fitter);
+  const std::optional<NodeId> to = transfer.to || refused ? transfer.to : BestSuccessor([](NodeId) { return true; });
   if (!refused && !to) refused = TransferResult::kNoTarget;
   if (refused) {
     step_.out.transfer_done.push_back({transfer.id, *refused, to});
     return;
   }
-  std::get<Leader>(role_).transfer =
-      RunningTransfer{.id = transfer.id, .to = *to, .deadline = step_.now + options_.election_timeout_min};
+  std::get<Leader>(role_).transfer = RunningTransfer{
+      .id = transfer.id, .to = *to, .deadline = step_.now + options_.election_timeout_min, .streak = transfer.streak};
   Trace(TraceKind::kTransferStarted, hard_state_.term.value(), to->value());
   AdvanceTransfer();
 }
@@ -62,25 +122,6 @@ bool RaftCore::MayTakeOver(NodeId id) const {
   return !now.configs.empty() && Contains(now.configs.back(), id);
 }
 
-// Of those that answer: the best disk, then the most caught-up, then the most recently heard.
-std::optional<NodeId> RaftCore::BestSuccessor(bool only_fitter) const {
-  const auto& leader = std::get<Leader>(role_);
-  const auto rank = [](const Progress& p) {
-    const Fitness reported = p.fitness().value_or(Fitness());
-    return std::tuple(!reported.is_short_of_space, reported.disk == DiskLevel::kOk, p.match_end(), p.last_heard());
-  };
-  std::optional<NodeId> best;
-  for (const auto& [id, progress] : leader.tracker.peers()) {
-    const bool answers = progress.last_heard() + options_.election_timeout_min > step_.now;
-    const bool is_able =
-        progress.mode() != Progress::Mode::kSnapshot && progress.fitness().value_or(Fitness()).may_lead;
-    if (!MayTakeOver(id) || !answers || !is_able || (only_fitter && !IsFitterMember(id))) continue;
-    if (!best || rank(progress) > rank(*leader.tracker.Find(*best))) best = id;
-  }
-  CHECK(best != options_.id);
-  return best;
-}
-
 // Tells the target to campaign once nothing is missing there.
 void RaftCore::AdvanceTransfer() {
   if (!IsTransferring()) return;
@@ -94,7 +135,7 @@ void RaftCore::AdvanceTransfer() {
   leader.sent_timeout_now = true;
   DropLease(LeaseEnd::kTransfer);
   leader.transfer->told = true;
-  SendNow(leader.transfer->to, TimeoutNow{.term = hard_state_.term});
+  SendNow(leader.transfer->to, TimeoutNow{.term = hard_state_.term, .streak = leader.transfer->streak});
 }
 
 // `from` has entered a later term: for the target of a transfer that means that it campaigns.
@@ -126,20 +167,7 @@ void RaftCore::OnMessage(NodeId from, const TimeoutNow& message) {
 // --- disk
 
 Fitness RaftCore::fitness() const {
-  return {disk_.health(), CanLead(), disk_.space() != SpaceLevel::kEnough, disk_.sync_latency()};
-}
-
-// Requires: this node leads.
-bool RaftCore::IsFitterMember(NodeId id) const {
-  const Tracker& tracker = std::get<Leader>(role_).tracker;
-  const Progress* progress = tracker.Find(id);
-  return progress != nullptr && progress->fitness() && IsFitter(*progress->fitness(), fitness()) &&
-         tracker.Heard(id, step_.now - options_.election_timeout_min);
-}
-
-bool RaftCore::HasFitterQuorum() const {
-  return std::holds_alternative<Leader>(role_) &&
-         HasQuorum(membership_.current(), [this](NodeId id) { return IsFitterMember(id); });
+  return {disk_.health(), CanLead() && is_ready_, disk_.space() != SpaceLevel::kEnough, disk_.sync_latency()};
 }
 
 void RaftCore::Handle(const DiskHealth& health) {

@@ -24,6 +24,10 @@ using RequestId = Strong<struct RequestIdTag>;
   return last ? last->index.Next() : LogIndex(0);
 }
 
+// How much room the disk has. Low: clients are refused what makes the state grow (the node's business). Critical: this
+// node neither leads nor takes entries, so that what must be written in any case still fits.
+enum class SpaceLevel : std::uint8_t { kEnough, kLow, kCritical };
+
 // How a node's disk keeps up, as its driver measures it. Ordered: a higher level is worse.
 enum class DiskLevel : std::uint8_t {
   kOk,

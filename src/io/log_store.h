@@ -50,7 +50,7 @@ struct LogStats {
   std::vector<std::uint64_t> closed_wal_bytes{};  // of wal_bytes, those of each complete file, oldest first
 };
 
-// How long physical writes took to become durable; zeros before the first one.
+// How long physical writes took to become durable; zeros without enough recent ones.
 struct SyncLatency {
   Duration last;
   Duration median;  // of the last few

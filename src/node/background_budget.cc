@@ -19,6 +19,7 @@ Instant BackgroundBudget::Charge(Priority priority, Duration cpu_time, Instant n
     is_busy_ = busy_write_gap_ * std::exchange(writes_, 0) >= span;
     measured_at_ = now;
   }
+  if (priority == Priority::kHigh) bulk_until_ = now;
   if (!is_busy_) return now;
   const auto pay = [&](Instant& paid_at, std::int64_t price) {
     paid_at = std::max(paid_at, now - cpu_time) + cpu_time * price;
@@ -38,7 +39,10 @@ void PacedAside::Run(io::Task work, io::Task then) {
     work();
     *cpu_time = clock.ThreadCpuTime() - before;
   };
-  auto rest = [this, cpu_time, then = std::move(then)]() mutable { Rest(*cpu_time, std::move(then)); };
+  auto token = priority_ == BackgroundBudget::Priority::kHigh ? budget_->bulk_token() : nullptr;
+  auto rest = [this, cpu_time, token = std::move(token), then = std::move(then)]() mutable {
+    Rest(*cpu_time, std::move(then));
+  };
   lifetime_.RunOn(loop_, thread_, std::move(measure), std::move(rest));
 }
 

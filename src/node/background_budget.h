@@ -25,8 +25,15 @@ class BackgroundBudget {
   // Books a step that has just used `cpu_time`. Returns when its job may continue.
   [[nodiscard]] Instant Charge(Priority priority, Duration cpu_time, Instant now);
 
+  // Work that reads the whole state holds a copy: a full backup, an export, and each step of a snapshot transfer.
+  [[nodiscard]] std::shared_ptr<const char> bulk_token() const { return bulk_token_; }
+  // Such a job has loaded the disk at some time since `since`.
+  [[nodiscard]] bool HadBulkWork(Instant since) const { return bulk_token_.use_count() > 1 || bulk_until_ > since; }
+
  private:
   const Duration busy_write_gap_;
+  const std::shared_ptr<const char> bulk_token_ = std::make_shared<const char>('\0');
+  Instant bulk_until_;
   Instant measured_at_;
   std::int64_t writes_ = 0;  // since then
   bool is_busy_ = false;

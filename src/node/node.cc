@@ -78,6 +78,13 @@ std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Env
   return findings;
 }
 
+// Counts as load on the disk for as long as its reader keeps it.
+std::shared_ptr<const sm::Snapshot> AsBulkWork(const std::shared_ptr<const sm::Snapshot>& state,
+                                               const Context& context) {
+  auto owners = std::pair(state, context.budget->bulk_token());
+  return {std::make_shared<decltype(owners)>(std::move(owners)), state.get()};
+}
+
 }  // namespace
 
 // Holds the owner of each folder, and passes the events of the driver and of the transport to the owners that they
@@ -237,6 +244,7 @@ void Node::Impl::OnMessage(std::string_view bytes) {
   peers.OnReceived(*message, bytes.size());
   const NodeId from = message->from;
   if (auto* raft = std::get_if<Message>(&message->body)) {
+    if (const auto* order = std::get_if<TimeoutNow>(raft)) health.transfer().OnTimeoutNow(*order);
     driver.Feed(Received{from, std::move(*raft), message->incarnation});
   } else if (auto* chunk = std::get_if<pb::SnapshotChunk>(&message->body)) {
     snapshots.receiver().OnChunk(from, std::move(*chunk));
@@ -352,7 +360,11 @@ bool Node::stopped() const { return impl_->driver.stopped(); }
 
 std::optional<NodeId> Node::leader() const { return impl_->driver.view().leader; }
 const std::map<NodeId, meta::Node>& Node::nodes() const { return impl_->peers.addresses().table(); }
-ExportSource Node::Export() const { return impl_->driver.Export(); }
+ExportSource Node::Export() const {
+  ExportSource source = impl_->driver.Export();
+  source.state = AsBulkWork(source.state, impl_->context);
+  return source;
+}
 std::unique_ptr<io::Aside> Node::Pace(io::Aside& thread) {
   return std::make_unique<PacedAside>(impl_->context, &thread, BackgroundBudget::Priority::kBackup);
 }
@@ -361,8 +373,11 @@ void Node::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_
 }
 void Node::HoldLog(LogIndex first) { impl_->snapshots.compaction().HoldForArchive(first); }
 TransferReply Node::TransferLeadership(std::optional<NodeId> to) { return impl_->health.transfer().Trigger(to); }
+void Node::SetReady(bool is_ready) { impl_->driver.Feed(Readiness{is_ready}); }
 void Node::HandOver(std::function<void()> done) { impl_->health.transfer().Leave(std::move(done)); }
-std::shared_ptr<const sm::Snapshot> Node::LocalState() const { return impl_->context.env.state_store.NewSnapshot(); }
+std::shared_ptr<const sm::Snapshot> Node::LocalState() const {
+  return AsBulkWork(impl_->context.env.state_store.NewSnapshot(), impl_->context);
+}
 
 std::expected<WatchStart, WatchRefusal> Node::Watch(const WatchSpec& spec, std::shared_ptr<Watcher> watcher) {
   return impl_->watchers.Begin(spec, std::move(watcher));

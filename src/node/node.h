@@ -126,6 +126,9 @@ class Node {
   // §2.5).
   [[nodiscard]] TransferReply TransferLeadership(std::optional<NodeId> to);
 
+  // A leader chooses no successor that is not ready.
+  void SetReady(bool is_ready);
+
   // Prepares a graceful stop: a leader hands over to the best follower, and what was accepted is answered. Calls `done`
   // when that has happened, or at the latest after two election timeouts; Stop may follow. The node serves meanwhile.
   void HandOver(std::function<void()> done);

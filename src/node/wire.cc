@@ -135,7 +135,7 @@ std::optional<Message> ToMessage(const pb::RaftReadIndexResponse& m) {
   return response;
 }
 
-std::optional<Message> ToMessage(const pb::RaftTimeoutNow& m) { return TimeoutNow{Term(m.term())}; }
+std::optional<Message> ToMessage(const pb::RaftTimeoutNow& m) { return TimeoutNow{Term(m.term()), m.streak()}; }
 
 void Fill(pb::PeerMessage& out, const VoteRequest& m) {
   auto* body = out.mutable_vote_request();
@@ -170,7 +170,10 @@ void Fill(pb::PeerMessage& out, const AppendResponse& m) {
   body->set_no_space(m.no_space);
 }
 
-void Fill(pb::PeerMessage& out, const TimeoutNow& m) { out.mutable_timeout_now()->set_term(m.term.value()); }
+void Fill(pb::PeerMessage& out, const TimeoutNow& m) {
+  out.mutable_timeout_now()->set_term(m.term.value());
+  out.mutable_timeout_now()->set_streak(m.streak);
+}
 
 void Fill(pb::PeerMessage& out, const ReadIndexRequest& m) {
   auto* body = out.mutable_read_index_request();

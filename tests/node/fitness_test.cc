@@ -19,7 +19,7 @@ TEST(Fitness, NeverHoldsBothWays) {
     }
   }
   for (const Fitness& one : all) {
-    for (const Fitness& other : all) EXPECT_FALSE(IsFitter(one, other) && IsFitter(other, one));
+    for (const Fitness& other : all) EXPECT_FALSE(IsFaster(one, other) && IsFaster(other, one));
   }
 }
 
@@ -68,6 +68,53 @@ TEST_F(ThreeNodes, ALeaderThatRefusesWritesTransfersLeadershipOnlyIfAMajorityHas
   world[2].log.free_bytes = UINT64_MAX;
   world.loop.RunFor(Duration::Seconds(3));
   EXPECT_TRUE(world.Put(1, "k", "v").ok());
+}
+
+TEST_F(ThreeNodes, ALeaderThatRefusesWritesTransfersLeadershipWhileAFollowerIsDown) {
+  world.Crash(3);
+  world.loop.RunFor(Duration::Seconds(3));
+  world[1].log.free_bytes = kLowSpace;
+  world.loop.RunFor(Duration::Seconds(3));
+  EXPECT_EQ(world.AwaitLeader(), 2U);
+  EXPECT_TRUE(world.Put(1, "k", "v").ok());
+}
+
+TEST_F(ThreeNodes, ASlowLeaderStaysWhileEveryQuorumNeedsItsDisk) {
+  const Term before = term();
+  world.Crash(3);
+  SetLatencies(700, 1, 1);
+  WriteFor(Duration::Seconds(30));
+  EXPECT_EQ(term(), before);
+}
+
+TEST_F(ThreeNodes, TransfersBackOffWhenTheSlownessFollowsTheLeadership) {
+  const Term before = term();
+  for (const Instant end = world.loop.Now() + Duration::Seconds(150); world.loop.Now() < end;) {
+    const std::uint64_t leader = world.AwaitLeader();
+    SetLatencies(leader == 1 ? 200 : 1, leader == 2 ? 200 : 1, leader == 3 ? 200 : 1);
+    WriteFor(Duration::Seconds(1));
+  }
+  EXPECT_EQ(term().value(), before.value() + 2) << "at once, and after a minute; the next one after two more";
+}
+
+TEST_F(ThreeNodes, ASlowLeaderStaysUntilItsBackupHasEnded) {
+  auto backup = world.node(1).LocalState();
+  SetLatencies(200, 1, 1);
+  WriteFor(Duration::Seconds(30));
+  EXPECT_EQ(world.AwaitLeader(), 1U);
+  backup.reset();
+  WriteFor(Duration::Seconds(5));
+  EXPECT_NE(world.AwaitLeader(), 1U);
+}
+
+TEST_F(ThreeNodes, ALeaderPassesOverAFollowerThatIsNotReady) {
+  world.node(2).SetReady(false);
+  WriteFor(Duration::Seconds(1));
+  EXPECT_EQ(world.node(1).TransferLeadership(std::nullopt).to, NodeId(3));
+  WriteFor(Duration::Seconds(1));
+  world.node(3).HandOver([] {});
+  WriteFor(Duration::Seconds(1));
+  EXPECT_EQ(world.AwaitLeader(), 1U);
 }
 
 TEST_F(ThreeNodes, ElectALeaderThoughEveryFsyncOutlastsTheElectionTimeout) {

@@ -193,8 +193,8 @@ TEST(BadDisk, ALeaderWhoseWriteHangsHandsOverToAHealthyFollower) {
     const auto leader = world.node(2).leader();
     return leader && leader != NodeId(1) && leader == world.node(3).leader();
   };
-  // Sooner than any election timeout; the disk's write is late by half of one.
-  EXPECT_TRUE(world.RunUntil(handed_over, kTimeout));
+  EXPECT_FALSE(world.RunUntil(handed_over, kTimeout * 3 / 4)) << "one slow write is no lasting difference";
+  EXPECT_TRUE(world.RunUntil(handed_over, kTimeout * 3 / 4));
   EXPECT_TRUE(world.Put(3, "k", "v").ok());
   EXPECT_EQ(hung, std::nullopt);
   world[1].log.Release();

@@ -68,7 +68,7 @@ Message AnyMessage() {
     case 2: return AnyAppend();
     case 3: return AnyResponse();
     case 4: return ReadIndexRequest{Term(AnyNumber()), RequestId(AnyNumber())};
-    case 5: return TimeoutNow{Term(AnyNumber())};
+    case 5: return TimeoutNow{Term(AnyNumber()), *rc::gen::arbitrary<std::uint32_t>()};
     default: {
       ReadIndexResponse response{Term(AnyNumber()), RequestId(AnyNumber()), std::nullopt};
       if (*rc::gen::arbitrary<bool>()) response.end = LogIndex(AnyNumber());

@@ -33,17 +33,7 @@ void DiskWatch::OnDone() {
   outstanding_.pop_front();
   waited_ = Duration();
   Refresh();
-  CompareWithQuorum();
-}
-
-// Only a slow write ends the leadership, because the median of an idle log may be out of date.
-void DiskWatch::CompareWithQuorum() {
-  if (!driver_.raft().HasFitterQuorum()) return slower_since_.reset();
-  const Instant now = context_.Now();
-  if (!slower_since_) slower_since_ = now;
-  const io::SyncLatency latency = context_.env.log_store.sync_latency();
-  const bool has_lasted = now - *slower_since_ >= context_.options.raft.election_timeout_min * 2;
-  if (has_lasted && latency.last * 2 >= latency.median) transfer_.YieldToFitter(HandOverReason::kSlowDisk);
+  transfer_.OnLogWritten();
 }
 
 // One write that hung for long must not count for more than a few that were slow.
@@ -60,7 +50,7 @@ void DiskWatch::Look() {
     waited_ = waited_ + std::min(step, Pause() * 2);
   }
   looked_at_ = now;
-  timer_runs_ = !outstanding_.empty() || level_ != DiskLevel::kOk;
+  timer_runs_ = !outstanding_.empty() || level_ != DiskLevel::kOk || sync_latency_ > Duration();
   if (timer_runs_) timer_.Set(now + Pause(), [this] { Look(); });
   if (waited_ >= context_.options.disk_exit_after) {
     context_.Emit({TraceKind::kDiskGivenUp, static_cast<std::uint64_t>(waited_.millis()), 0, {}});
@@ -69,7 +59,7 @@ void DiskWatch::Look() {
                                        "; the node ends, so that it can be started again once the disk works"});
   }
   Refresh();
-  if (level_ != DiskLevel::kOk) transfer_.YieldToFitter(HandOverReason::kSlowDisk);
+  transfer_.OnLogWaited(waited_);
 }
 
 DiskLevel DiskWatch::Judge() const {
@@ -80,8 +70,9 @@ DiskLevel DiskWatch::Judge() const {
 
 void DiskWatch::Refresh() {
   const DiskLevel level = Judge();
+  const Duration hang = waited_ >= SlowAfter() ? waited_ : Duration();
   // Rounded up to milliseconds, so that a fast disk causes no step.
-  const std::int64_t micros = context_.env.log_store.sync_latency().median.micros();
+  const std::int64_t micros = std::max(context_.env.log_store.sync_latency().median, hang).micros();
   const Duration latency = Duration::Millis((micros + 999) / 1000);
   if (level == level_ && latency == sync_latency_) return;
   level_ = level;

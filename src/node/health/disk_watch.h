@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <optional>
 
 #include "node/health/leadership_transfer.h"
 
@@ -17,7 +16,7 @@ namespace metasrv::node {
 //   ... than disk_exit_after                                                          the node can not go on
 //
 // An average that was bad has to fall to half of that to be good again; it also falls while nothing is written.
-// A leader also transfers leadership when its writes stay much slower than a quorum's.
+// It keeps looking until the latency of the last writes has aged.
 class DiskWatch {
  public:
   DiskWatch(Context& context, RaftDriver& driver, LeadershipTransfer& transfer);
@@ -37,7 +36,6 @@ class DiskWatch {
   void AddSample(Duration latency);
   void Look();
   void Refresh();
-  void CompareWithQuorum();
 
   Context& context_;
   RaftDriver& driver_;
@@ -48,8 +46,7 @@ class DiskWatch {
   Instant looked_at_;
   Duration average_;
   DiskLevel level_ = DiskLevel::kOk;
-  Duration sync_latency_;                // that consensus was told
-  std::optional<Instant> slower_since_;  // than a quorum
+  Duration sync_latency_;  // that consensus was told
   bool timer_runs_ = false;
 };
 

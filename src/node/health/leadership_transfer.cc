@@ -1,4 +1,5 @@
 #include "node/health/leadership_transfer.h"
+#include "node/background_budget.h"
 
 #include <algorithm>
 #include <utility>
@@ -8,6 +9,17 @@ namespace {
 
 // While a node leaves it looks this often whether everything is answered.
 constexpr Duration kLook = Duration::Millis(10);
+
+// In election timeouts.
+constexpr std::int64_t kLastingDifference = 2;
+constexpr std::int64_t kHangUnderLoad = 3;
+// In units of disk_hand_over_pause.
+constexpr std::int64_t kFirstProbation = 12;
+constexpr std::uint32_t kDoublingsMax = 6;
+
+Duration Doubled(Duration first, std::uint32_t times) {
+  return first * (std::int64_t{1} << std::min(times, kDoublingsMax));
+}
 
 // The next id after `id`, wrapping around. Requires: `ids` is not empty.
 NodeId Following(const NodeSet& ids, NodeId id) {
@@ -28,8 +40,9 @@ LeadershipTransfer::LeadershipTransfer(Context& context, RaftDriver& driver,
 void LeadershipTransfer::Start(HandOverReason reason, std::optional<NodeId> to) {
   context_.Emit({TraceKind::kHandOver, static_cast<std::uint64_t>(reason), 0, {}});
   transfer_ = driver_.NextRequestId();
-  const bool only_fitter = reason == HandOverReason::kSlowDisk || reason == HandOverReason::kLowSpace;
-  driver_.Feed(TransferLeadership{*transfer_, to, only_fitter});
+  // A leader that has stayed fast well beyond its probation shows that the last transfer has helped.
+  const std::uint32_t futile = context_.Now() < streak_at_ + Probation() * 2 ? streak_ : 0;
+  driver_.Feed(TransferLeadership{*transfer_, to, reason == HandOverReason::kSlowDisk ? futile + 1 : 0});
 }
 
 TransferReply LeadershipTransfer::Trigger(std::optional<NodeId> to) {
@@ -40,7 +53,10 @@ TransferReply LeadershipTransfer::Trigger(std::optional<NodeId> to) {
     return reply;
   }
   const NodeSet& candidates = raft.membership.configs.back();
-  if (!to) to = Following(candidates, context_.id());
+  NodeSet able = candidates;
+  std::erase_if(able,
+                [this](NodeId id) { return !driver_.raft().AbilitiesOf(id).LeadsDespite(Limitation::kDiskSlow); });
+  if (!to) to = Following(able.empty() ? candidates : able, context_.id());
   reply.to = to;
   if (!Contains(candidates, *to)) {
     reply.status = TransferStatus::kNotVoter;
@@ -81,12 +97,57 @@ void LeadershipTransfer::FinishLeaving() {
   if (auto left = std::exchange(left_, nullptr)) left();
 }
 
-void LeadershipTransfer::YieldToFitter(HandOverReason reason) {
+void LeadershipTransfer::OnLowSpace() {
+  if (!driver_.leads()) return;
+  if (const auto to = driver_.raft().SuccessorWithSpace()) Yield(HandOverReason::kLowSpace, *to);
+}
+
+std::optional<NodeId> LeadershipTransfer::FindFaster() {
+  const auto faster = driver_.leads() ? driver_.raft().FasterSuccessor() : std::nullopt;
+  if (!faster) slower_since_.reset();
+  if (faster && !slower_since_ && !MayBeSlowFromLeading()) slower_since_ = context_.Now();
+  return faster;
+}
+
+// Only a slow write ends the leadership, because the median lags behind a disk that has recovered.
+void LeadershipTransfer::OnLogWritten() {
+  const std::optional<NodeId> faster = FindFaster();
+  if (!slower_since_ ||
+      context_.Now() - *slower_since_ < context_.options.raft.election_timeout_min * kLastingDifference)
+    return;
+  const io::SyncLatency latency = context_.env.log_store.sync_latency();
+  if (latency.last * 2 >= latency.median && !MayBeSlowFromLeading()) Yield(HandOverReason::kSlowDisk, *faster);
+}
+
+void LeadershipTransfer::OnLogWaited(Duration waited) {
+  const std::optional<NodeId> faster = FindFaster();
+  const Duration hang = context_.options.raft.election_timeout_min * (MayBeSlowFromLeading() ? kHangUnderLoad : 1);
+  if (faster && waited >= hang) Yield(HandOverReason::kSlowDisk, *faster);
+}
+
+void LeadershipTransfer::OnTimeoutNow(const TimeoutNow& order) {
+  if (order.term != driver_.view().term) return;
+  streak_ = order.streak;
+  streak_at_ = context_.Now();
+}
+
+Duration LeadershipTransfer::Probation() const {
+  return streak_ == 0 ? Duration() : Doubled(context_.options.disk_hand_over_pause * kFirstProbation, streak_ - 1);
+}
+
+bool LeadershipTransfer::MayBeSlowFromLeading() const {
   const Instant now = context_.Now();
-  if (!driver_.leads() || driver_.view().successor || left_) return;
-  if (avoided_at_ && now < *avoided_at_ + context_.options.disk_hand_over_pause) return;
-  avoided_at_ = now;
-  Start(reason, std::nullopt);
+  return now < streak_at_ + Probation() ||
+         context_.budget->HadBulkWork(now - context_.options.raft.election_timeout_min);
+}
+
+// A transfer that times out holds up all writes, so the pause doubles after each.
+void LeadershipTransfer::Yield(HandOverReason reason, NodeId to) {
+  const Instant now = context_.Now();
+  if (driver_.view().successor || left_) return;
+  if (yielded_at_ && now < *yielded_at_ + Doubled(context_.options.disk_hand_over_pause, timeouts_)) return;
+  yielded_at_ = now;
+  Start(reason, to);
 }
 
 void LeadershipTransfer::MakeWay(std::function<void()> done) {
@@ -107,6 +168,7 @@ void LeadershipTransfer::OnTransferDone(const TransferDone& done) {
   nobody_takes_over_ = done.result == TransferResult::kNoTarget;
   if (nobody_takes_over_) way_timer_.Set(context_.Now(), [this] { FinishMakingWay(); });
   if (!done.to) return;
+  timeouts_ = done.result == TransferResult::kTimedOut ? timeouts_ + 1 : 0;
   context_.Info("hand-over of leadership to node " + std::to_string(done.to->value()) + ": " + ToString(done.result));
 }
 

@@ -25,7 +25,8 @@ void Space::Look() {
   free_ = *free;
   on_free_(free_);
   const SpaceLevel level = LevelOf(free_);
-  if (level == SpaceLevel::kLow && driver_.raft().HasFitterQuorum()) transfer_.YieldToFitter(HandOverReason::kLowSpace);
+  // From the second look on, because the same writes may have filled the followers, which report that meanwhile.
+  if (level == SpaceLevel::kLow && level_ == level) transfer_.OnLowSpace();
   if (level == level_) return;
   level_ = level;
   Announce();

@@ -157,7 +157,7 @@ class Judge {
                          static_cast<std::int64_t>(std::min<std::uint64_t>(report.sync_ms, INT32_MAX)))};
     };
     const auto faster = std::ranges::count_if(
-        members_, [&](const HealthReport& other) { return IsFitter(fitness(other), fitness(member)); });
+        members_, [&](const HealthReport& other) { return IsFaster(fitness(other), fitness(member)); });
     if (member.disk != "slow" && 2 * faster <= std::ssize(members_)) return;
     const std::string latency = member.sync_ms == 0 ? "" : ": an fsync takes " + std::to_string(member.sync_ms) + " ms";
     Add(codes::kDiskSlow, MemberName(member) + "'s disk is slow" + latency + ".",

@@ -108,8 +108,8 @@ void StateDigest::Add(const ReadIndexResponse& m) {
 }
 
 void StateDigest::Add(const TimeoutNow& m) {
-  const auto& [term] = m;
-  Each(term);
+  const auto& [term, streak] = m;
+  Each(term, streak);
 }
 
 void StateDigest::Add(const Persist& write) {
@@ -257,8 +257,8 @@ void StateDigest::Add(const Lease::Round& round) {
 }
 
 void StateDigest::Add(const RunningTransfer& transfer) {
-  const auto& [id, to, deadline, told] = transfer;
-  Each(id, to, deadline, told);
+  const auto& [id, to, deadline, told, streak] = transfer;
+  Each(id, to, deadline, told, streak);
 }
 
 void StateDigest::Add(const OwnDisk& disk) {
@@ -288,8 +288,8 @@ void StateDigest::Add(const ForwardedReads::Waiting& read) {
 
 void StateDigest::Add(const RaftCore& core) {
   const auto& [options, prng, hard_state, log, durability, membership, role, disk, commit, imported_end, election,
-               forwarded_reads, step] = core;
-  Each(options.id, hard_state, log, durability, membership, role, disk, commit, forwarded_reads);
+               forwarded_reads, is_ready, step] = core;
+  Each(options.id, hard_state, log, durability, membership, role, disk, commit, forwarded_reads, is_ready);
 }
 
 }  // namespace metasrv

@@ -2,27 +2,41 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 
 #include "io/log_store.h"
 
 namespace metasrv::io {
 
-// The latencies of a log's last writes. One outlier does not move their median.
+// The latencies of a log's last writes. One outlier does not move their median, and old ones say nothing about the
+// disk.
 class RecentLatencies {
  public:
-  void Add(Duration latency) {
-    if (summary_.median == Duration()) samples_.fill(latency);
-    std::ranges::rotate(samples_, samples_.begin() + 1);
-    samples_.back() = latency;
-    auto sorted = samples_;
-    std::ranges::sort(sorted);
-    summary_ = {latency, sorted[sorted.size() / 2]};
+  static constexpr Duration kValidity = Duration::Seconds(20);
+
+  void Add(Instant now, Duration latency) {
+    std::shift_right(samples_.begin(), samples_.end(), 1);
+    samples_.front() = {now + kValidity, latency};
   }
-  [[nodiscard]] const SyncLatency& summary() const { return summary_; }
+
+  [[nodiscard]] SyncLatency Summary(Instant now) const {
+    std::array<Duration, kSamplesMax> valid{};
+    std::size_t count = 0;
+    for (; count < kSamplesMax && now < samples_[count].valid_until; ++count) valid[count] = samples_[count].latency;
+    if (count < kSamplesMin) return {};
+    std::ranges::sort(valid, std::greater());
+    return {samples_.front().latency, valid[count / 2]};
+  }
 
  private:
-  std::array<Duration, 9> samples_{};
-  SyncLatency summary_;
+  static constexpr std::size_t kSamplesMin = 3;
+  static constexpr std::size_t kSamplesMax = 9;
+  struct Sample {
+    Instant valid_until;
+    Duration latency;
+  };
+
+  std::array<Sample, kSamplesMax> samples_{};  // the newest first
 };
 
 }  // namespace metasrv::io

@@ -157,7 +157,7 @@ class SegmentLog final : public LogStore {
     return stats;
   }
 
-  [[nodiscard]] SyncLatency sync_latency() const override { return latencies_.summary(); }
+  [[nodiscard]] SyncLatency sync_latency() const override { return latencies_.Summary(clock_.Now()); }
   [[nodiscard]] std::optional<std::uint64_t> FreeBytes() const override { return space_.Bytes(); }
   [[nodiscard]] bool HasRoom() override { return told_room_.emplace(DiskHasRoom()); }
 
@@ -221,7 +221,7 @@ class SegmentLog final : public LogStore {
     writer_->Add([this, began = clock_.Now()] {
       written_ = WriteGroup();
       loop_.Post(While(alive_, [this, latency = clock_.Now() - began] {
-        latencies_.Add(latency);
+        latencies_.Add(clock_.Now(), latency);
         End(*std::exchange(written_, std::nullopt));
       }));
     });
