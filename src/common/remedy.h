@@ -91,7 +91,7 @@ struct Remedy {
     kAlignArchives,
     kChooseHistory,
     kRestoreOrRelocate,  // subject: the command of RestoreCommandFor
-    kRestoreOrPrune,     // subject: the same
+    kRestoreOrPrune,     // node; subject: the same, for that node
   };
 
   Action action = Action::kNone;

@@ -106,6 +106,8 @@ class LogStore {
 
   [[nodiscard]] virtual LogStats Stats() const = 0;
   [[nodiscard]] virtual SyncLatency sync_latency() const { return {}; }
+  // Errors: a path no longer leads to the file that this store has open, or cannot be checked. Thread-safe; blocks.
+  [[nodiscard]] virtual Result<void> CheckFiles() const { return {}; }
 
   // Bytes that may still be written to the disk of this store and of everything beside it; none when that is unknown.
   [[nodiscard]] virtual std::optional<std::uint64_t> FreeBytes() const { return std::nullopt; }

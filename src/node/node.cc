@@ -390,6 +390,10 @@ void Node::AskMembers(ReportDetail detail, std::function<void(std::vector<Member
   impl_->operator_calls.AskMembers(detail, std::move(done));
 }
 
+void Node::AskAt(const Endpoint& address, std::function<void(MemberReport)> done) const {
+  impl_->operator_calls.AskAt(address, std::move(done));
+}
+
 NodeSet Node::AskedWithin(Duration span) const { return impl_->operator_calls.AskedWithin(span); }
 
 void Node::Order(NodeId at, pb::OrderRequest order, std::function<void(std::expected<void, std::string>)> done) {

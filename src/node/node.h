@@ -139,6 +139,8 @@ class Node {
   // Asks every member how it is, this one included. `done` gets them in the order of their ids, after a second at most.
   // It is dropped when the node stops.
   void AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done) const;
+  // The same for the node at `address`, of any cluster. `done` gets no report if it does not answer.
+  void AskAt(const Endpoint& address, std::function<void(MemberReport)> done) const;
   // The members that have asked this node.
   [[nodiscard]] NodeSet AskedWithin(Duration span) const;
   // Passes an operator's order on to member `at`. `done` is told that it has begun, or why not.

@@ -210,4 +210,21 @@ std::vector<std::string> Network::CertificateProblems() {
   return {problems.begin(), problems.end()};
 }
 
+std::vector<server::access::CertificateEnd> Network::Certificates() {
+  using End = server::access::CertificateEnd;
+  std::vector<End> ends;
+  const std::lock_guard lock(mutex_);
+  for (const auto& watch : watches_) {
+    for (const End& end : watch->ends()) {
+      const auto known = std::ranges::find(ends, end.file, &End::file);
+      if (known == ends.end()) {
+        ends.push_back(end);
+      } else if (end.not_after < known->not_after) {
+        *known = end;
+      }
+    }
+  }
+  return ends;
+}
+
 }  // namespace metasrv

@@ -42,6 +42,7 @@ class PosixPlatform final : public server::Platform {
   [[nodiscard]] Result<archive::Bucket> OpenBucket() override;
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override { return network_.Bind(port); }
   [[nodiscard]] std::vector<std::string> CertificateProblems() override { return network_.CertificateProblems(); }
+  [[nodiscard]] std::vector<server::access::CertificateEnd> Certificates() override { return network_.Certificates(); }
   [[nodiscard]] DurationTotals MeasureLoop() override { return loop_.turns().Totals(); }
   [[nodiscard]] Result<std::unique_ptr<server::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
   [[nodiscard]] Result<std::uint64_t> ReadClusterSize() override;

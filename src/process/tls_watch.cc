@@ -6,7 +6,6 @@
 #include <array>
 #include <chrono>
 #include <condition_variable>
-#include <ctime>
 #include <filesystem>
 #include <mutex>
 #include <optional>
@@ -24,7 +23,6 @@ using SteadyClock = std::chrono::steady_clock;
 constexpr std::chrono::seconds kPause{2};
 // How long new connections, and the end of the process, wait for a reload.
 constexpr std::chrono::milliseconds kReloadPatience{250};
-constexpr std::chrono::hours kPauseOfWarnings{24};
 
 // An empty text would mean that no such file is configured.
 std::expected<io::TlsPems, std::string> ReadPems(const server::TlsFiles& files) {
@@ -53,8 +51,6 @@ struct TlsWatch::Shared {
   [[nodiscard]] std::expected<Credentials, std::string> Make(const io::TlsPems& pems) const;
   // Whether inotify has reported a change in the directories of the files since the last call.
   [[nodiscard]] bool HasNews() const;
-  // Once for each port: callers use the files of one.
-  void WarnOfExpiry() const;
   // Reloads on request, and also periodically: inotify may be unavailable, and misses changes on network file systems.
   void Run();
   // Uses the files as they are, if they pass the checks. Errors: why they do not.
@@ -70,6 +66,7 @@ struct TlsWatch::Shared {
   std::mutex mutex;
   std::condition_variable changed;
   Credentials credentials;
+  std::vector<server::access::CertificateEnd> ends;     // of `credentials`
   std::string problem;                                  // empty: none
   std::optional<SteadyClock::time_point> requested_at;  // of the reload that has not ended yet
   bool has_deferred = false;                            // the last call of Now returned null
@@ -112,7 +109,7 @@ std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const serv
   if (!credentials) return std::unexpected("TLS: " + credentials.error());
   watch->used = std::move(*pems);
   watch->credentials = std::move(*credentials);
-  watch->WarnOfExpiry();
+  watch->ends = server::CertificateEnds(files, watch->used.cert, watch->used.ca);
   return std::unique_ptr<TlsWatch>(new TlsWatch(watch));
 }
 
@@ -134,9 +131,9 @@ std::optional<std::string> TlsWatch::problem() {
   return shared_->problem.empty() ? std::nullopt : std::optional(shared_->problem);
 }
 
-void TlsWatch::Shared::WarnOfExpiry() const {
-  if (side == Side::kClient) return;
-  if (const auto warning = server::WarningOfExpiry(files, std::time(nullptr))) server::LogWarn("TLS: " + *warning);
+std::vector<server::access::CertificateEnd> TlsWatch::ends() {
+  const std::lock_guard lock(shared_->mutex);
+  return shared_->ends;
 }
 
 bool TlsWatch::Shared::HasNews() const {
@@ -148,8 +145,7 @@ bool TlsWatch::Shared::HasNews() const {
 
 void TlsWatch::Shared::Run() {
   std::string last_error;
-  auto warned = SteadyClock::now();
-  auto next_check = warned + kPause;
+  auto next_check = SteadyClock::now() + kPause;
   std::unique_lock lock(mutex);
   while (true) {
     const bool is_requested = changed.wait_until(lock, next_check, [this] { return stopping || requested_at; });
@@ -158,10 +154,6 @@ void TlsWatch::Shared::Run() {
     const auto reloaded = Reload();
     const std::string error = reloaded ? "" : reloaded.error();
     const auto now = SteadyClock::now();
-    if (now - warned >= kPauseOfWarnings) {
-      WarnOfExpiry();
-      warned = now;
-    }
     lock.lock();
     if (is_requested) requested_at.reset();
     if (now < next_check) continue;
@@ -189,10 +181,11 @@ std::expected<void, std::string> TlsWatch::Shared::Reload() {
   auto made = Make(*pems);
   if (!made) return refuse(made.error());
   server::LogInfo("TLS: " + (files.cert.empty() ? files.ca : files.cert) + " was replaced and is used from now on");
-  WarnOfExpiry();
   used = std::move(*pems);
+  auto new_ends = server::CertificateEnds(files, used.cert, used.ca);
   const std::lock_guard lock(mutex);
   credentials = std::move(*made);
+  ends = std::move(new_ends);
   return {};
 }
 

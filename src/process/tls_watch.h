@@ -35,6 +35,8 @@ class TlsWatch {
   [[nodiscard]] Credentials Now();
   // Why the present files have not been used for some seconds; none when they are. Thread-safe.
   [[nodiscard]] std::optional<std::string> problem();
+  // Of the certificates in use. Thread-safe.
+  [[nodiscard]] std::vector<server::access::CertificateEnd> ends();
 
  private:
   struct Shared;

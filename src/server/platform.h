@@ -21,6 +21,7 @@
 #include "net/methods.h"
 #include "net/server_session.h"
 #include "rpc/peer_transport.h"
+#include "server/access/certificate.h"
 #include "server/api/observer.h"
 #include "server/health/phase.h"
 #include "server/logging/logger.h"
@@ -114,6 +115,8 @@ class Platform {
   // --- For operators
   // Why certificate files that have changed are not in use.
   [[nodiscard]] virtual std::vector<std::string> CertificateProblems() { return {}; }
+  // The files in use, each once.
+  [[nodiscard]] virtual std::vector<access::CertificateEnd> Certificates() { return {}; }
   // How long the turns of the loop took.
   [[nodiscard]] virtual DurationTotals MeasureLoop() { return {}; }
   // Blocking: called in Lane::kAdmin.

@@ -121,7 +121,7 @@ access::GateOptions Server::Impl::GateOptions() {
 void Server::Impl::Enter(Step step) {
   step_ = step;
   if (step == Step::kServe) health_.SetPhase(Phase::kServing);
-  if (step > Step::kServe) health_.SetStop(kStopping);
+  if (step > Step::kServe) health_.SetStop(StopState::kStopping);
   events_.on_step(step);
   platform_.loop().Post([this, step] {
     if (step_ == step) Run();

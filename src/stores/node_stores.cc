@@ -111,6 +111,13 @@ void NodeStores::MarkSnapshot(std::string id) {
   });
 }
 
+void NodeStores::CheckFiles(std::move_only_function<void(io::Result<void>)> done) {
+  marker_->Add([this, done = std::move(done)]() mutable {
+    const io::Result<void> log = log_->CheckFiles();
+    done(log ? state_->CheckFiles(backend_.files) : log);
+  });
+}
+
 void NodeStores::Close() {
   marker_.reset();
   state_.reset();

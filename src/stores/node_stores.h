@@ -43,6 +43,9 @@ class NodeStores {
   // Names the durable state for scripts, off the loop. A failure is only a warning.
   void MarkSnapshot(std::string id);
 
+  // Checks off the loop that the files of both stores are still at their paths. `done` runs on that thread.
+  void CheckFiles(std::move_only_function<void(io::Result<void>)> done);
+
   // Used on the loop, or before it runs the node.
   [[nodiscard]] const RepairRecord& repair() const { return repair_; }
   // The remedy for a node that fails to refill its directory. Requires: it refills.

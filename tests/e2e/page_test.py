@@ -43,6 +43,8 @@ class PageTest(ClusterTest):
         self.assertIn("Only 2 of 3 voters answer", findings)
         self.assertIn("Node 1 at localhost:", findings)
         third.kill()
+        wait_for("the silence", lambda: "Silent for" in browser.run("return document.body.innerText"))
+        self.assertRegex(browser.run("return document.title"), r"cluster \d+ at")
         wait_for("the last node to be not ready", lambda: browser.run(facts)[0].startswith("Readyno: "))
 
     def test_an_order_is_asked_about_first_and_reaches_another_node(self):

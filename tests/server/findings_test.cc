@@ -1,10 +1,14 @@
 #include "server/health/findings.h"
 
 #include <gtest/gtest.h>
+#include <rapidcheck.h>
+#include <rapidcheck/gtest.h>
 
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <set>
+
+#include "server/health/readiness.h"
 
 namespace metasrv::server {
 namespace {
@@ -21,12 +25,11 @@ Members HealthyCluster() {
     member.address = "meta-" + std::to_string(id) + ":28004";
     member.version = "1.0";
     member.uptime_ms = 60'000;
-    member.state = id == 1 ? "Leader" : "Follower";
+    member.role = id == 1 ? RoleName::kLeader : RoleName::kFollower;
     member.term = 4;
     member.voters = {1, 2, 3};
-    member.cluster = "5";
+    member.cluster = ClusterId(5);
     member.entries = member.committed = member.applied = 20'000;
-    member.disk = "ok";
     member.sync_ms = 2;
     member.clock_ms = member.log_time_ms = kNowMs;
   }
@@ -37,11 +40,20 @@ Members HealthyCluster() {
 std::string CodesOf(const Members& members) {
   std::string codes;
   for (const Finding& finding : Diagnose(members)) {
-    EXPECT_FALSE(finding.remedy.empty()) << finding.text;
+    EXPECT_FALSE(Advise(finding.remedy, {}).empty()) << finding.text;
     codes.append(codes.empty() ? "" : " ").append(finding.code.name);
     if (finding.node) codes += ":" + std::to_string(*finding.node);
   }
   return codes;
+}
+
+void Silence(HealthReport& member, const char* reason) {
+  member.contact = Condition::Contact::kSilent;
+  member.silence = reason;
+}
+
+void ExpireIn(HealthReport& member, std::uint64_t days) {
+  member.certificates = {{"node.crt", "`raft_tls_cert`", kNowMs / 1000 + days * 24 * 3600, "a date"}};
 }
 
 struct Fault {
@@ -52,21 +64,36 @@ struct Fault {
 
 std::vector<Fault> FaultsOfMembers() {
   return {
-      {[](auto& m) { m[2].waiting = "run confirm-move"; }, "last_quorum not_member:3", "does not count as a member"},
-      {[](auto& m) { m[1].shortage = "only deletions"; }, "low_space:2", "Node 2 is short of disk space."},
-      {[](auto& m) { m[1].disk = "slow"; }, "disk_slow:2", "Node 2's disk is slow"},
+      {[](auto& m) { m[2].enrolment = Enrolment::kWaiting, m[2].waiting = "run confirm-move"; },
+       "last_quorum not_member:3", "does not count as a member"},
+      {[](auto& m) { m[1].space = SpaceLevel::kLow, m[1].shortage = "only deletions"; }, "low_space:2",
+       "Node 2 is short of disk space."},
+      {[](auto& m) { m[1].disk = DiskLevel::kSlow; }, "disk_slow:2", "Node 2's disk is slow"},
       {[](auto& m) { m[0].sync_ms = 400; }, "disk_slow:1", "an fsync takes 400 ms"},
-      {[](auto& m) { m[1].disk = "stalled"; }, "disk_stalled:2", "has not completed a write for ten seconds"},
+      {[](auto& m) { m[1].disk = DiskLevel::kStalled; }, "last_quorum disk_stalled:2",
+       "has not completed a write for ten seconds"},
       {[](auto& m) { m[2].quarantined = true; }, "quarantined:3", "until a snapshot replaces it"},
+      {[](auto& m) { m[1].space = SpaceLevel::kCritical, m[1].read = ReadOutcome::kTimedOut; },
+       "last_quorum low_space:2", "space"},
+      {[](auto& m) { m[0].voters = {1}, m[2].enrolment = Enrolment::kRemoved; }, "removed:3", "still runs"},
+      {[](auto& m) { m[2].read = ReadOutcome::kUnknown; }, "not_ready:3", "no linearizable read has ended"},
+      {[](auto& m) { m[2].stop = StopState::kWaiting; }, "not_ready:3", "the process is stopping"},
+      {[](auto& m) { m[2].file_error = "1.wal was deleted"; }, "files_lost:3", "1.wal was deleted"},
+      {[](auto& m) { m[2].foreign_join = "other:1"; }, "foreign_join:3", "another cluster than other:1"},
+      {[](auto& m) { ExpireIn(m[0], 31), ExpireIn(m[1], 30), ExpireIn(m[2], 8); },
+       "certificate_expires:2 certificate_expires:3", "node.crt expires on a date"},
+      {[](auto& m) { ExpireIn(m[1], 7), ExpireIn(m[2], 0); }, "certificate_expires_soon:2 certificate_expires_soon:3",
+       "expired on"},
       {[](auto& m) { m[2].repairs = 1; }, "repaired:3", "corrupt data within 24 hours"},
       {[](auto& m) { m[2].repairs = 2; }, "repeated_corruption:3", "2 times"},
       {[](auto& m) { m[2].disputes = 1; }, "states_differ:3", "no majority agreed"},
       {[](auto& m) { m[2].applied = 3'000; }, "far_behind:3", "Node 3 is 17000 entries behind."},
-      {[](auto& m) { m[2].applied = 0, m[2].installing = true; }, "installing:3", "installing a snapshot"},
-      {[](auto& m) { m[2].applied -= 7, m[2].read_error = "timeout"; }, "no_reads:3 unapplied:3", "7 committed"},
+      {[](auto& m) { m[2].applied = 0, m[2].installing = true; }, "last_quorum not_ready:3 installing:3",
+       "installing a snapshot"},
+      {[](auto& m) { m[2].applied -= 7, m[2].read = ReadOutcome::kTimedOut; }, "no_reads:3 unapplied:3", "7 committed"},
       {[](auto& m) { m[0].clock_ms += 61'000; }, "clocks_differ:1", "is 61 s ahead of that of node 3"},
       {[](auto& m) { m[1].clock_ms -= 61'000; }, "clocks_differ:2", "61 s behind"},
-      {[](auto& m) { m[2].is_known = false; }, "versions_differ:3", "runs an earlier version"},
+      {[](auto& m) { m[2].contact = Condition::Contact::kUnreported; }, "versions_differ:3", "runs an earlier version"},
   };
 }
 
@@ -79,19 +106,21 @@ HealthReport& LeaveHistoryBehind(Members& members) {
 
 std::vector<Fault> FaultsOfTheCluster() {
   return {
-      {[](auto& m) { m[2].silence = "Connection refused"; }, "last_quorum no_answer:3",
+      {[](auto& m) { Silence(m[2], "Connection refused"); }, "last_quorum no_answer:3",
        "Node 3 at meta-3:28004 does not answer: Connection refused."},
-      {[](auto& m) { m[0].silence = m[1].silence = "timeout"; }, "no_quorum no_answer:1 no_answer:2", "timeout"},
-      {[](auto& m) { m[0].state = "Candidate", m[1].read_error = "no leader"; }, "no_leader", "writes wait"},
+      {[](auto& m) { Silence(m[0], "timeout"), Silence(m[1], "timeout"); }, "no_quorum no_answer:1 no_answer:2",
+       "timeout"},
+      {[](auto& m) { m[0].role = RoleName::kCandidate, m[1].read = ReadOutcome::kLeaderUnknown; }, "no_leader",
+       "writes wait"},
       {[](auto& m) {
          m.pop_back(), m[0].voters = m[1].voters = {1, 2};
        },
        "two_voters", "either stops all writes"},
       {[](auto& m) { m[1].unreachable = {3}; }, "link_down:2", "Node 2 cannot reach node 3 at meta-3:28004"},
-      {[](auto& m) { m[2].silence = "timeout", m[0].unreachable = m[0].asked_by = {3}; },
+      {[](auto& m) { Silence(m[2], "timeout"), m[0].unreachable = m[0].asked_by = {3}; },
        "last_quorum link_down:1 no_answer:3", "does not answer"},
-      {[](auto& m) { m[2].cluster = "7", m[2].voters = {3}, m[2].state = "Leader"; }, "last_quorum other_cluster:3",
-       "Node 3 at meta-3:28004 runs as another cluster"},
+      {[](auto& m) { m[2].cluster = ClusterId(7), m[2].voters = {3}, m[2].role = RoleName::kLeader; },
+       "last_quorum other_cluster:3", "Node 3 at meta-3:28004 runs as another cluster"},
       {[](auto& m) { m.resize(1), m[0].voters = {1}, m[0].rival = "node 2 at meta-2:28004"; }, "other_cluster:1",
        "another cluster than node 2 at meta-2:28004"},
       {[](auto& m) { m[1].log_time_ms += 3'600'000; }, "log_time_ahead", "3600 s ahead of every wall clock"},
@@ -136,6 +165,35 @@ TEST(Findings, EveryCodeHasAFaultThatYieldsItAndNamesTheRightMember) {
   for (const FindingCode& code : codes::kAll) EXPECT_TRUE(seen.contains(code.name)) << code.name;
 }
 
+RC_GTEST_PROP(Findings, AMemberThatIsNotReadyFailsAProbeAndTheCheckAndIsNoSuccessor, ()) {
+  Members members = HealthyCluster();
+  const auto draw = [](int last) {
+    return *rc::gen::resize(100, rc::gen::inRange(0, 8)) == 0 ? *rc::gen::resize(100, rc::gen::inRange(1, last + 1))
+                                                              : 0;
+  };
+  HealthReport& member = members.at(*rc::gen::element(0U, 1U));
+  member.enrolment = static_cast<Enrolment>(draw(2));
+  member.stop = static_cast<StopState>(draw(2));
+  member.read = static_cast<ReadOutcome>(draw(6));
+  member.space = static_cast<SpaceLevel>(draw(2));
+  member.disk = static_cast<DiskLevel>(draw(2));
+  for (bool* flag : {&member.starting, &member.installing, &member.quarantined}) *flag = draw(1) != 0;
+  if (draw(1) != 0) member.file_error = "deleted";
+  RC_ASSERT(member.abilities().IsReady() == ChecksOf(member).empty());
+  if (member.abilities().IsReady()) return;
+  RC_ASSERT(Diagnose(members).at(0).code.severity >= Severity::kWarning);
+  RC_ASSERT(!member.abilities().LeadsDespite(Limitation::kDiskSlow));
+}
+
+TEST(Findings, AMemberOfRelease4ServesUnlessItSendsAComplaint) {
+  const auto serves = [](const char* json) {
+    return ReportsOf({{NodeId(1), "a:1", json}}).front().abilities().Serves();
+  };
+  EXPECT_TRUE(serves(R"({"state":"Follower","shortage":"","read_error":"","disk":"ok"})"));
+  for (const char* json : {R"({"shortage":"x"})", R"({"read_error":"x"})", R"({"waiting":"x"})", ""})
+    EXPECT_FALSE(serves(json)) << json;
+}
+
 TEST(Findings, DisksThatAreEquallySlowAreNoFinding) {
   Members members = HealthyCluster();
   for (HealthReport& member : members) member.sync_ms = 400;
@@ -147,7 +205,7 @@ TEST(Findings, NoLinkCountsAsDownBecauseItsTargetWasDown) {
   members[0].unreachable = members[1].unreachable = {3};
   members[2].uptime_ms = 1000;
   EXPECT_EQ(CodesOf(members), "");
-  members[2].silence = "Connection refused";
+  Silence(members[2], "Connection refused");
   EXPECT_EQ(CodesOf(members), "last_quorum no_answer:3");
 }
 
@@ -158,7 +216,8 @@ TEST(Findings, AReportGivesTheSameFindingsAfterItsWayToAnotherMember) {
       fault.inject(members);
       Members received;
       for (const HealthReport& member : members) {
-        node::MemberReport answer{NodeId(member.id), member.address, member.is_known ? ToJson(member).dump() : ""};
+        node::MemberReport answer{NodeId(member.id), member.address,
+                                  member.contact == Condition::Contact::kReported ? ToJson(member).dump() : ""};
         if (!member.silence.empty()) answer.report = std::unexpected(member.silence);
         received.push_back(ReportOf(answer, ParseAnswer(answer)));
       }

@@ -13,6 +13,7 @@ namespace metasrv::server {
 namespace {
 
 // One letter for each voter: it runs (r), is down (d), refills its directory (f), waits to stop (w) or stops (s).
+// Or it has a full disk (F), is short of space (L), lags (B), has not read lately (U), or has lost files (X).
 struct Voters {
   explicit Voters(std::string_view states) {
     NodeSet ids;
@@ -20,9 +21,12 @@ struct Voters {
       ids.emplace_back(reports.size());
       HealthReport& report = reports.emplace_back();
       report.id = ids.back().value();
-      report.silence = state == 'd' ? "refused" : "";
-      report.waiting = state == 'f' ? "it catches up" : "";
-      if (state == 'w' || state == 's') report.stop = state == 'w' ? kWaitsToStop : kStopping;
+      if (state == 'd') report.contact = Condition::Contact::kSilent;
+      if (state == 'f') report.enrolment = Enrolment::kWaiting;
+      if (state == 'w' || state == 's') report.stop = state == 'w' ? StopState::kWaiting : StopState::kStopping;
+      if (state == 'F' || state == 'L') report.space = state == 'F' ? SpaceLevel::kCritical : SpaceLevel::kLow;
+      if (state == 'B' || state == 'U') report.read = state == 'B' ? ReadOutcome::kTimedOut : ReadOutcome::kUnknown;
+      if (state == 'X') report.file_error = "deleted";
     }
     membership = UniformMembership(ids);
   }
@@ -35,26 +39,42 @@ struct Voters {
 };
 
 TEST(StopGuard, ANodeStopsIfTheOthersHaveAQuorum) {
-  for (const char* states : {"s", "rrs", "rws", "rrrds"})
+  for (const char* states : {"s", "rrs", "rws", "rrrds", "rLs"})
     EXPECT_EQ(Voters(states).Verdict(), StopVerdict::kSafe) << states;
 }
 
 TEST(StopGuard, ANodeWaitsWhileAStayingVoterNeedsIt) {
-  for (const char* states : {"rs", "drs", "frs", "rss", "rssss", "rrdds"}) {
+  for (const char* states :
+       {"rs", "drs", "frs", "rss", "rssss", "rrdds", "rFs", "rBs", "rUs", "rXs", "dBs", "dXs", "Fws"}) {
     EXPECT_EQ(Voters(states).Verdict(), StopVerdict::kNeeded) << states;
   }
 }
 
 TEST(StopGuard, WaitingIsFutileWithoutAQuorumOrIfAllStop) {
-  for (const char* states : {"dds", "dws", "sss", "rddds"})
+  for (const char* states : {"dds", "dws", "sss", "rddds", "dFs"})
     EXPECT_EQ(Voters(states).Verdict(), StopVerdict::kFutile) << states;
 }
 
 TEST(StopGuard, ANodeStopsIfTheLeaderHasRemovedIt) {
   Voters voters("rs");
-  voters.reports[0].state = "Leader";
+  voters.reports[0].role = RoleName::kLeader;
   voters.reports[0].voters = {0};
   EXPECT_EQ(voters.Verdict(), StopVerdict::kSafe);
+}
+
+TEST(StopGuard, ALeaderWaitsWhileEverySuccessorWouldRefuseWrites) {
+  Voters voters("LLs");
+  voters.reports[2].role = RoleName::kLeader;
+  EXPECT_EQ(voters.Verdict(), StopVerdict::kNeeded);
+  voters.reports[2].space = SpaceLevel::kLow;
+  EXPECT_EQ(voters.Verdict(), StopVerdict::kSafe);
+}
+
+TEST(StopGuard, TheLeaderOfAnotherClusterAtAMembersAddressDoesNotCount) {
+  Voters voters("rrs");
+  voters.membership.identity.cluster = ClusterId(5);
+  voters.reports[0] = {.role = RoleName::kLeader, .voters = {0}, .cluster = ClusterId(7)};
+  EXPECT_EQ(voters.Verdict(), StopVerdict::kNeeded);
 }
 
 // Node 0 stays. Each of the others announces its stop, collects the reports one by one, and decides.
@@ -65,15 +85,17 @@ RC_GTEST_PROP(StopGuard, NoInterleavingOfStopsTakesTheQuorum, ()) {
   for (int step = 0; step < 200; ++step) {
     const std::size_t node = *rc::gen::resize(100, rc::gen::inRange<std::size_t>(1, size));
     HealthReport& own = voters.reports[node];
-    if (own.stop.empty() || !own.silence.empty()) continue;
-    own.stop = kStopping;
+    if (own.stop == StopState::kNone || own.contact == Condition::Contact::kSilent) continue;
+    own.stop = StopState::kStopping;
     std::vector<HealthReport>& reports = collected[node];
     reports.push_back(voters.reports[reports.size()]);
     if (reports.size() < size) continue;
     const StopVerdict verdict = JudgeStop(NodeId(node), voters.membership, std::exchange(reports, {}));
-    verdict == StopVerdict::kNeeded ? own.stop = kWaitsToStop : own.silence = "stopped";
+    own.stop = StopState::kWaiting;
+    if (verdict != StopVerdict::kNeeded) own.contact = Condition::Contact::kSilent;
   }
-  RC_ASSERT(2 * std::ranges::count(voters.reports, "", &HealthReport::silence) > std::ssize(voters.reports));
+  RC_ASSERT(2 * std::ranges::count(voters.reports, Condition::Contact::kReported, &HealthReport::contact) >
+            std::ssize(voters.reports));
 }
 
 TEST(SizeEnforcer, RemovesSurplusMembersThatStopAndThoseThatAreDownFirst) {
@@ -97,6 +119,7 @@ TEST(SizeEnforcer, LeavesNoQuorumThatNeedsAStoppingMember) {
   EXPECT_EQ(next("rsw"), NodeId(1));
   EXPECT_EQ(next("rws"), NodeId(2));
   EXPECT_EQ(next("rss"), std::nullopt);
+  EXPECT_EQ(next("rFw"), std::nullopt) << "nor one that needs a full disk";
   EXPECT_EQ(next("rw"), NodeId(1));
 }
 

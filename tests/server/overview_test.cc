@@ -17,7 +17,9 @@ nlohmann::json OverviewOf(NodeId self, const std::vector<node::MemberReport>& me
   std::vector<HealthReport> reports;
   reports.reserve(members.size());
   for (const node::MemberReport& member : members) reports.push_back(ReportOf(member, ParseAnswer(member)));
-  return nlohmann::json::parse(OverviewJson(self, members, Diagnose(reports), refusal));
+  return nlohmann::json::parse(
+      OverviewJson({self, ClusterId(5), members, {{NodeId(3), Duration::Seconds(4)}}, Diagnose(reports)},
+                   {.orders_refused = refusal}));
 }
 
 TEST(Overview, KeepsAReportAsItIsAndToleratesOneOfAnotherVersion) {
@@ -27,6 +29,8 @@ TEST(Overview, KeepsAReportAsItIsAndToleratesOneOfAnotherVersion) {
       {NodeId(3), "c:1", std::unexpected("no </script> answer")}};
   const auto json = OverviewOf(NodeId(2), members, "closed");
   EXPECT_EQ(json["self"], 2);
+  EXPECT_EQ(json["cluster"], "5");
+  EXPECT_EQ(json["members"][2]["silent_ms"], 4000);
   EXPECT_EQ(json["orders_refused"], "closed");
   EXPECT_EQ(json["members"][0]["report"]["new"]["x"][0], 1);
   EXPECT_TRUE(json["members"][1]["report"].is_null());

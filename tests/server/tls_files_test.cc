@@ -3,9 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include <filesystem>
-#include <fstream>
-
 namespace metasrv::server {
 namespace {
 
@@ -21,20 +18,16 @@ hkjOPQQDAgNJADBGAiEAjKrscqAUqarhTIj6mdXqgtOvoTDqb1Hv85pl/0PP0TEC
 IQDQUku88sXbKxr+VoPSHyXMX70Q6M1+SSG4yWJmSovcDg==
 -----END CERTIFICATE-----
 )";
-constexpr std::time_t kEnd = 1806776652;
-constexpr std::time_t kDay = 24 * 3600;
+constexpr std::uint64_t kEnd = 1806776652;
 
-TEST(TlsFiles, ACertificateIsWarnedOfInTheLastTenthOfItsTimeAndAfterwards) {
-  const std::string path = ::testing::TempDir() + "/expiry.crt";
-  std::ofstream(path) << kCertificate;
-  const TlsFiles files{.cert = path, .cert_setting = "`a_setting`"};
-  EXPECT_EQ(WarningOfExpiry(files, kEnd - 11 * kDay), std::nullopt);
-  EXPECT_EQ(WarningOfExpiry(files, kEnd - 9 * kDay).value_or(""),
-            "the certificate " + path + " expires on 2027-04-03 18:24:12 UTC; renew it, or correct `a_setting`");
-  EXPECT_EQ(WarningOfExpiry(files, kEnd + kDay).value_or(""),
-            "the certificate " + path + " expired on 2027-04-03 18:24:12 UTC; renew it, or correct `a_setting`");
-  std::filesystem::remove(path);
-  EXPECT_EQ(WarningOfExpiry(files, kEnd), std::nullopt) << "whoever needs the file tells that it is missing";
+TEST(TlsFiles, EachFileInUseHasTheEndOfItsValidity) {
+  const TlsFiles files{.cert = "node.crt", .ca = "ca.crt"};
+  const auto ends = CertificateEnds(files, kCertificate, kCertificate);
+  ASSERT_EQ(ends.size(), 2U);
+  EXPECT_EQ(ends[0].file + " " + ends[1].file, "node.crt ca.crt");
+  EXPECT_EQ(ends[0].not_after, kEnd);
+  EXPECT_EQ(ends[1].date, "2027-04-03 18:24:12 UTC");
+  EXPECT_EQ(CertificateEnds(files, kCertificate, "").size(), 1U);
 }
 
 }  // namespace

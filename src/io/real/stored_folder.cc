@@ -8,7 +8,7 @@ namespace {
 
 class OpenStoredFile final : public StoredFile {
  public:
-  OpenStoredFile(std::unique_ptr<File> file, std::string path, std::uint64_t size)
+  OpenStoredFile(std::shared_ptr<const File> file, std::string path, std::uint64_t size)
       : file_(std::move(file)), path_(std::move(path)), size_(size) {}
 
   [[nodiscard]] std::uint64_t size() const override { return size_; }
@@ -17,14 +17,14 @@ class OpenStoredFile final : public StoredFile {
   }
 
  private:
-  const std::unique_ptr<File> file_;
+  const std::shared_ptr<const File> file_;
   const std::string path_;
   const std::uint64_t size_;
 };
 
 }  // namespace
 
-std::shared_ptr<const StoredFile> AsStoredFile(std::unique_ptr<File> file, std::string path, std::uint64_t size) {
+std::shared_ptr<const StoredFile> AsStoredFile(std::shared_ptr<const File> file, std::string path, std::uint64_t size) {
   return std::make_shared<OpenStoredFile>(std::move(file), std::move(path), size);
 }
 

@@ -23,7 +23,7 @@ class RealFolder final : public StoredFolder {
 };
 
 // The first `size` bytes of an open file.
-[[nodiscard]] std::shared_ptr<const StoredFile> AsStoredFile(std::unique_ptr<File> file, std::string path,
+[[nodiscard]] std::shared_ptr<const StoredFile> AsStoredFile(std::shared_ptr<const File> file, std::string path,
                                                              std::uint64_t size);
 
 }  // namespace metasrv::io

@@ -64,19 +64,34 @@ void OperatorCalls::Ask(NodeId member, const pb::ForwardRequest& request, std::f
   if (member == context_.id()) return done(*Answer(request));
   const auto there = addresses_.Find(member);
   if (!there) return done(std::unexpected("its address is not known"));
-  if (context_.env.transport.IsUpstream(*there)) return done(std::unexpected("it still runs databend-meta"));
+  Call(*there, request, [this, member, there, done = std::move(done)](Reply reply) {
+    if (reply && reply->has_process() && reply->process().node_id() != member.value()) {
+      context_.env.transport.Reconnect(*there);  // the name may have a better address
+      return done(std::unexpected("its address leads to node " + std::to_string(reply->process().node_id())));
+    }
+    done(std::move(reply));
+  });
+}
+
+void OperatorCalls::Call(const Endpoint& address, const pb::ForwardRequest& request, std::function<void(Reply)> done) {
+  if (context_.env.transport.IsUpstream(address)) return done(std::unexpected("it still runs databend-meta"));
   context_.env.transport.Call(
-      *there, request.SerializeAsString(), kCallTimeout,
-      context_.lifetime.Guard([this, member, there, done = std::move(done)](io::CallEnd end, const std::string& bytes) {
+      address, request.SerializeAsString(), kCallTimeout,
+      context_.lifetime.Guard([done = std::move(done)](io::CallEnd end, const std::string& bytes) {
         pb::ForwardReply reply;
         if (end != io::CallEnd::kAnswered) return done(std::unexpected(bytes.empty() ? "no answer" : bytes));
         if (!reply.ParseFromString(bytes)) return done(std::unexpected("its answer can not be read"));
-        if (reply.has_process() && reply.process().node_id() != member.value()) {
-          context_.env.transport.Reconnect(*there);  // the name may have a better address
-          return done(std::unexpected("its address leads to node " + std::to_string(reply.process().node_id())));
-        }
         done(std::move(reply));
       }));
+}
+
+void OperatorCalls::AskAt(const Endpoint& address, std::function<void(MemberReport)> done) {
+  pb::ForwardRequest request;
+  request.mutable_report()->set_is_brief(true);
+  Call(address, request, [address, done = std::move(done)](const Reply& reply) {
+    if (!reply) return done({NodeId(), ToString(address), std::unexpected(reply.error())});
+    done({NodeId(reply->process().node_id()), ToString(address), reply->report()});
+  });
 }
 
 NodeSet OperatorCalls::AskedWithin(Duration span) const {

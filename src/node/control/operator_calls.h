@@ -23,12 +23,14 @@ class OperatorCalls {
   [[nodiscard]] std::optional<pb::ForwardReply> Answer(const pb::ForwardRequest& request);
 
   void AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done);
+  void AskAt(const Endpoint& address, std::function<void(MemberReport)> done);
   [[nodiscard]] NodeSet AskedWithin(Duration span) const;
   void Order(NodeId at, pb::OrderRequest order, std::function<void(std::expected<void, std::string>)> done);
   void FillStatus(NodeStatus& status) const { status.backup_orders = backup_orders_; }
 
  private:
   using Reply = std::expected<pb::ForwardReply, std::string>;
+  void Call(const Endpoint& address, const pb::ForwardRequest& request, std::function<void(Reply)> done);
   void Ask(NodeId member, const pb::ForwardRequest& request, std::function<void(Reply)> done);
   // Errors: why it is not possible on this node.
   [[nodiscard]] std::expected<void, std::string> CarryOut(const pb::OrderRequest& order);

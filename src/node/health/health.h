@@ -28,6 +28,7 @@ class Health {
     status.disk = disk_.level();
     status.sync_latency = disk_.sync_latency();
     status.free_bytes = space_.free_bytes();
+    status.space = space_.level();
     status.shortage = space_.Shortage().value_or("");
   }
 

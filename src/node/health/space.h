@@ -36,6 +36,7 @@ class Space {
   [[nodiscard]] bool BlocksService() const;
   // On the disk of the data directory; 0: not known.
   [[nodiscard]] std::uint64_t free_bytes() const { return free_; }
+  [[nodiscard]] SpaceLevel level() const { return level_; }
   // Whether a state may be received.
   [[nodiscard]] bool critical() const { return level_ == SpaceLevel::kCritical; }
 

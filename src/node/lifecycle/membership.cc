@@ -300,6 +300,7 @@ void Lifecycle::Handle(const RegistrationEnded& ended, const View& view) {
 // A start can end without a vote, and an exchange that a copy began can take the vote away.
 void Lifecycle::Advance(Serving& serving, const View& view) {
   if (serving.was_removed && IsMember(view.raft) && HasLeader(view.raft)) serving.was_removed = false;
+  if (serving.was_removed) wait_ = {Wait::Reason::kRemoved};
   if (serving.was_removed || IsLeftBehind(view)) return;
   // A learner can finish its start before it has an entry.
   if (!view.raft.log().last() && IsLonely() && ChooseFork(view.raft)) return;

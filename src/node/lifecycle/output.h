@@ -30,6 +30,7 @@ struct Wait {
     kSilentPeer,        // it is empty, and does not know whether the node at `peer` is
     kArchive,           // it is empty, and the archive may hold its cluster
     kFormerVoter,       // as above; the voter at `peer` may still have data
+    kRemoved,           // it runs on after the cluster has removed it
   };
   Reason reason{};
   Endpoint peer{};

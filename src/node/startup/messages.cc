@@ -154,6 +154,7 @@ Explanation Explain(const Wait& wait, const NodeOptions& options) {
       return {name + " is empty, and restores the archive once every voter of its cluster is. The one at " + peer +
                   " does not answer, or has data",
               {kStartFormerVoter}};
+    case Wait::Reason::kRemoved: return ExplainRemoval(options);
     case Wait::Reason::kDivergedFromFork: break;
   }
   return {fork + ", which lacks entries of this directory: it was made of older copies", {kStartOriginals}};

@@ -48,10 +48,11 @@ void StatusRoute(const AdminCall& call) {
 
 void OverviewRoute(const AdminCall& call) {
   call.server.node.AskMembers(node::ReportDetail::kFull, [call](const std::vector<node::MemberReport>& members) {
-    call.AnswerInBackground([members, findings = call.server.health.FindingsOf(members), self = call.server.node.id(),
-                             &options = call.server.options] {
-      return JsonReply(OverviewJson(self, members, findings, options.orders_refused));
-    });
+    const AdminContext& server = call.server;
+    Overview overview{server.node.id(), server.node.cluster(), members, server.health.poller().Silences(),
+                      server.health.FindingsOf(ReportsOf(members))};
+    call.AnswerInBackground(
+        [overview = std::move(overview), &server] { return JsonReply(OverviewJson(overview, server.options)); });
   });
 }
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 #include <memory>
 #include <vector>
 
@@ -43,12 +44,17 @@ std::expected<std::string, std::string> ReadText(const Named& file) {
   return std::unexpected(reason + file.Remedy(denied ? "let the user of this process read it, or correct" : "correct"));
 }
 
-// All of the file, the first one being the owner's.
-std::expected<std::vector<Certificate>, std::string> ReadCertificates(const Named& file) {
-  ASSIGN_OR_RETURN(const auto text, ReadText(file));
+std::vector<Certificate> ParseCertificates(const std::string& text) {
   const Source source = SourceOf(text);
   std::vector<Certificate> certificates;
   while (X509* next = PEM_read_bio_X509(source.get(), nullptr, nullptr, nullptr)) certificates.emplace_back(next);
+  return certificates;
+}
+
+// All of the file, the first one being the owner's.
+std::expected<std::vector<Certificate>, std::string> ReadCertificates(const Named& file) {
+  ASSIGN_OR_RETURN(const auto text, ReadText(file));
+  std::vector<Certificate> certificates = ParseCertificates(text);
   if (certificates.empty()) {
     return std::unexpected(file.path + " holds no certificate in PEM form" + file.Remedy("convert it, or correct"));
   }
@@ -98,10 +104,18 @@ Checked Verify(const TlsFiles& files, const std::vector<Certificate>& chain,
                          " to those who trust the authorities in " + files.ca + ": " + reason);
 }
 
-std::time_t ToTime(const ASN1_TIME* time) {
+std::uint64_t NotAfter(const Certificate& certificate) {
   std::tm utc{};
-  ASN1_TIME_to_tm(time, &utc);
-  return timegm(&utc);
+  ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &utc);
+  return static_cast<std::uint64_t>(std::max<std::time_t>(timegm(&utc), 0));
+}
+
+access::CertificateEnd ExpiryOf(const Named& file, const Certificate& certificate) {
+  std::tm utc{};
+  ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &utc);
+  std::array<char, 32> date{};
+  std::strftime(date.data(), date.size(), "%Y-%m-%d %H:%M:%S UTC", &utc);
+  return {file.path, file.setting, NotAfter(certificate), date.data()};
 }
 
 }  // namespace
@@ -154,19 +168,19 @@ std::optional<std::string> NameInCertificate(const std::string& cert_file) {
   return std::nullopt;
 }
 
-std::optional<std::string> WarningOfExpiry(const TlsFiles& files, std::time_t now) {
-  constexpr std::time_t kSoonMax = 30 * 24 * 3600;
-  const auto chain = ReadCertificates({files.cert, files.cert_setting});
-  if (!chain) return std::nullopt;
-  const std::time_t begin = ToTime(X509_get0_notBefore(chain->front().get()));
-  const std::time_t end = ToTime(X509_get0_notAfter(chain->front().get()));
-  if (now < end - std::min((end - begin) / 10, kSoonMax)) return std::nullopt;
-  std::tm utc{};
-  gmtime_r(&end, &utc);
-  std::array<char, 32> date{};
-  std::strftime(date.data(), date.size(), "%Y-%m-%d %H:%M:%S UTC", &utc);
-  return "the certificate " + files.cert + (now < end ? " expires on " : " expired on ") + date.data() +
-         Named{files.cert, files.cert_setting}.Remedy("renew it, or correct");
+std::vector<access::CertificateEnd> CertificateEnds(const TlsFiles& files, const std::string& cert_pem,
+                                                    const std::string& ca_pem) {
+  const std::vector<Certificate> chain = ParseCertificates(cert_pem);
+  const std::vector<Certificate> authorities = ParseCertificates(ca_pem);
+  const auto rank = [&](const Certificate& ca) {
+    return std::pair(!chain.empty() && X509_check_issued(ca.get(), chain.back().get()) == X509_V_OK, NotAfter(ca));
+  };
+  std::vector<access::CertificateEnd> ends;
+  if (!chain.empty())
+    ends.push_back(ExpiryOf({files.cert, files.cert_setting}, *std::ranges::min_element(chain, {}, NotAfter)));
+  if (!authorities.empty())
+    ends.push_back(ExpiryOf({files.ca, files.ca_setting}, *std::ranges::max_element(authorities, {}, rank)));
+  return ends;
 }
 
 }  // namespace metasrv::server

@@ -1,9 +1,11 @@
 #pragma once
 
-#include <ctime>
 #include <expected>
 #include <optional>
 #include <string>
+#include <vector>
+
+#include "server/access/certificate.h"
 
 namespace metasrv::server {
 
@@ -42,8 +44,9 @@ enum class PeerRole : unsigned char {
 // A host name that the certificate is valid for. None: it has only addresses, or cannot be read.
 [[nodiscard]] std::optional<std::string> NameInCertificate(const std::string& cert_file);
 
-// What to warn of when the certificate has expired or does soon: in the last tenth of its time, of which 30 days count
-// at most. None: there is nothing to warn of, or the file can not be read.
-[[nodiscard]] std::optional<std::string> WarningOfExpiry(const TlsFiles& files, std::time_t now);
+// When `cert` and `ca` stop working, given their texts. A chain ends with its earliest certificate. A file of CAs may
+// hold retired ones, so it ends with the last issuer of that chain, or with its last CA if it has no such issuer.
+[[nodiscard]] std::vector<access::CertificateEnd> CertificateEnds(const TlsFiles& files, const std::string& cert_pem,
+                                                                  const std::string& ca_pem);
 
 }  // namespace metasrv::server

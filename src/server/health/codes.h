@@ -21,7 +21,6 @@ enum class Severity : std::uint8_t {
 struct FindingCode {
   std::string_view name;
   Severity severity;
-  std::string_view check = {};  // of /v1/ready, which fails on the member; empty: none
 
   friend bool operator==(const FindingCode&, const FindingCode&) = default;
 };
@@ -34,35 +33,69 @@ inline constexpr FindingCode kLastQuorum{"last_quorum", Severity::kUrgent};
 inline constexpr FindingCode kTwoVoters{"two_voters", Severity::kNotice};
 inline constexpr FindingCode kNoAnswer{"no_answer", Severity::kWarning};
 inline constexpr FindingCode kLinkDown{"link_down", Severity::kWarning};
-inline constexpr FindingCode kNotMember{"not_member", Severity::kUrgent, "member"};
+inline constexpr FindingCode kNotMember{"not_member", Severity::kUrgent};
+inline constexpr FindingCode kRemoved{"removed", Severity::kUrgent};
+inline constexpr FindingCode kNotReady{"not_ready", Severity::kWarning};
 inline constexpr FindingCode kOtherCluster{"other_cluster", Severity::kUrgent};
+inline constexpr FindingCode kForeignJoin{"foreign_join", Severity::kUrgent};
+inline constexpr FindingCode kFilesLost{"files_lost", Severity::kUrgent};
 inline constexpr FindingCode kLowSpace{"low_space", Severity::kUrgent};
 inline constexpr FindingCode kDiskStalled{"disk_stalled", Severity::kUrgent};
 inline constexpr FindingCode kDiskSlow{"disk_slow", Severity::kWarning};
-inline constexpr FindingCode kQuarantined{"quarantined", Severity::kWarning, "state"};
+inline constexpr FindingCode kQuarantined{"quarantined", Severity::kWarning};
 inline constexpr FindingCode kRepaired{"repaired", Severity::kNotice};
 inline constexpr FindingCode kRepeatedCorruption{"repeated_corruption", Severity::kUrgent};
 inline constexpr FindingCode kStatesDiffer{"states_differ", Severity::kUrgent};
-inline constexpr FindingCode kNoReads{"no_reads", Severity::kWarning, "read"};
-inline constexpr FindingCode kInstalling{"installing", Severity::kNotice, "caught_up"};
-inline constexpr FindingCode kUnapplied{"unapplied", Severity::kNotice, "caught_up"};
+inline constexpr FindingCode kNoReads{"no_reads", Severity::kWarning};
+inline constexpr FindingCode kInstalling{"installing", Severity::kNotice};
+inline constexpr FindingCode kUnapplied{"unapplied", Severity::kNotice};
 inline constexpr FindingCode kFarBehind{"far_behind", Severity::kWarning};
 inline constexpr FindingCode kClocksDiffer{"clocks_differ", Severity::kWarning};
 inline constexpr FindingCode kLogTimeAhead{"log_time_ahead", Severity::kWarning};
 inline constexpr FindingCode kConfiguration{"configuration", Severity::kNotice};
 inline constexpr FindingCode kCertificate{"certificate", Severity::kWarning};
+inline constexpr FindingCode kCertificateExpires{"certificate_expires", Severity::kWarning};
+inline constexpr FindingCode kCertificateExpiresSoon{"certificate_expires_soon", Severity::kUrgent};
 inline constexpr FindingCode kArchive{"archive", Severity::kWarning};
 inline constexpr FindingCode kArchivePredecessor{"archive_predecessor", Severity::kUrgent};
 inline constexpr FindingCode kArchiveAhead{"archive_ahead", Severity::kWarning};
 inline constexpr FindingCode kArchivesDiffer{"archives_differ", Severity::kWarning};
 inline constexpr FindingCode kVersionsDiffer{"versions_differ", Severity::kNotice};
 
-inline constexpr std::array kAll = {
-    kNoQuorum,           kNoLeader,           kLastQuorum,     kTwoVoters,     kNoAnswer,    kLinkDown,
-    kNotMember,          kOtherCluster,       kLowSpace,       kDiskStalled,   kDiskSlow,    kQuarantined,
-    kRepaired,           kRepeatedCorruption, kStatesDiffer,   kNoReads,       kInstalling,  kUnapplied,
-    kFarBehind,          kClocksDiffer,       kLogTimeAhead,   kConfiguration, kCertificate, kArchive,
-    kArchivePredecessor, kArchiveAhead,       kArchivesDiffer, kVersionsDiffer};
+inline constexpr std::array kAll = {kNoQuorum,
+                                    kNoLeader,
+                                    kLastQuorum,
+                                    kTwoVoters,
+                                    kNoAnswer,
+                                    kLinkDown,
+                                    kNotMember,
+                                    kOtherCluster,
+                                    kLowSpace,
+                                    kDiskStalled,
+                                    kDiskSlow,
+                                    kQuarantined,
+                                    kRepaired,
+                                    kRepeatedCorruption,
+                                    kStatesDiffer,
+                                    kNoReads,
+                                    kInstalling,
+                                    kUnapplied,
+                                    kFarBehind,
+                                    kClocksDiffer,
+                                    kLogTimeAhead,
+                                    kConfiguration,
+                                    kCertificate,
+                                    kArchive,
+                                    kArchivePredecessor,
+                                    kArchiveAhead,
+                                    kArchivesDiffer,
+                                    kRemoved,
+                                    kNotReady,
+                                    kForeignJoin,
+                                    kFilesLost,
+                                    kCertificateExpires,
+                                    kCertificateExpiresSoon,
+                                    kVersionsDiffer};
 }  // namespace codes
 
 }  // namespace metasrv::server

@@ -16,38 +16,34 @@ constexpr std::uint64_t kClocksApartMs = 3000;
 // A member that has started since may still be on the others' lists of unreachable ones.
 constexpr std::uint64_t kPollsCatchUpMs = 10'000;
 
-constexpr const char* kHowToReturn =
-    "Stop it and back up what only it has. Then remove its df_meta, name a member in its `join`, instead of `single`, "
-    "and start it again.";
-
 std::string MemberName(const HealthReport& member) { return "Node " + std::to_string(member.id); }
 
-bool IsWellKnown(const HealthReport& member) { return member.silence.empty() && member.is_known; }
+bool IsWellKnown(const HealthReport& member) { return member.contact == Condition::Contact::kReported; }
+bool IsSilent(const HealthReport& member) { return member.contact == Condition::Contact::kSilent; }
 
-// The cluster that most members are in; between equals, the one with more voters. Empty when nobody tells.
-std::string ClusterOf(const std::vector<HealthReport>& members) {
-  std::map<std::string, std::pair<std::size_t, std::size_t>> sizes;
+// The cluster that most members are in; between equals, the one with more voters. 0: no member tells.
+ClusterId ClusterOf(const std::vector<HealthReport>& members) {
+  std::map<ClusterId, std::pair<std::size_t, std::size_t>> sizes;
   for (const HealthReport& member : members) {
-    if (member.cluster.empty()) continue;
+    if (member.cluster == ClusterId()) continue;
     auto& [count, voters] = sizes[member.cluster];
     ++count;
     voters = std::max(voters, member.voters.size());
   }
   const auto largest = std::ranges::max_element(sizes, {}, [](const auto& size) { return size.second; });
-  return largest == sizes.end() ? std::string() : largest->first;
+  return largest == sizes.end() ? ClusterId() : largest->first;
 }
 
-bool IsStray(const HealthReport& member, const std::string& cluster) {
-  return !member.cluster.empty() && member.cluster != cluster;
+bool IsStray(const HealthReport& member, ClusterId cluster) {
+  return member.cluster != ClusterId() && member.cluster != cluster;
 }
 
-// Who knows the newest membership of `cluster`, or null: the leader if there is one.
-const HealthReport* BestInformed(const std::vector<HealthReport>& members, const std::string& cluster) {
+// The member that knows the newest membership of `cluster`, or null: the leader if there is one.
+const HealthReport* BestInformed(const std::vector<HealthReport>& members, ClusterId cluster) {
   const HealthReport* best = nullptr;
   for (const HealthReport& member : members) {
     if (!IsWellKnown(member) || IsStray(member, cluster)) continue;
-    const bool is_better =
-        best == nullptr || member.state == "Leader" || (best->state != "Leader" && member.term > best->term);
+    const bool is_better = best == nullptr || member.leads() || (!best->leads() && member.term > best->term);
     if (is_better) best = &member;
   }
   return best;
@@ -58,10 +54,9 @@ class Judge {
   explicit Judge(const std::vector<HealthReport>& members) : members_(members), cluster_(ClusterOf(members)) {}
 
   std::vector<Finding> Run() {
-    const HealthReport* informed = BestInformed(members_, cluster_);
-    if (informed != nullptr && !informed->voters.empty()) JudgeQuorum(*informed);
+    const bool has_outage = informed_ != nullptr && !informed_->voters.empty() && !JudgeQuorum();
     for (const HealthReport& member : members_) {
-      if (JudgePresence(member)) JudgeMember(member, *informed);
+      if (JudgePresence(member, has_outage)) JudgeMember(member, has_outage);
     }
     JudgeWarnings(&HealthReport::access_warnings, codes::kConfiguration, codes::kCertificate);
     JudgeWarnings(&HealthReport::archive_warnings, codes::kArchive, codes::kArchive);
@@ -74,79 +69,81 @@ class Judge {
   }
 
  private:
-  void Add(const FindingCode& code, std::string text, std::string remedy, std::optional<std::uint64_t> node = {}) {
-    findings_.push_back({code, node, std::move(text), std::move(remedy)});
+  using Action = Remedy::Action;
+
+  void Add(const FindingCode& code, std::string text, Remedy remedy, std::optional<std::uint64_t> node = {},
+           std::string topic = {}) {
+    findings_.push_back({code, node, std::move(text), std::move(remedy), std::move(topic)});
   }
 
   // Whether the member tells how it is, as one of this cluster.
-  bool JudgePresence(const HealthReport& member) {
+  bool JudgePresence(const HealthReport& member, bool has_outage) {
     const std::string located = MemberName(member) + " at " + member.address;
-    if (!member.silence.empty()) {
+    if (IsSilent(member)) {
+      const bool can_remove = !has_outage && informed_ != nullptr;
       Add(codes::kNoAnswer, located + " does not answer: " + member.silence + ".",
-          "Start it, or look at the network and its log. If it is gone for good, let it leave: databend-meta "
-          "--leave-id " +
-              std::to_string(member.id) + " --leave-via <raft address of another node>.",
+          can_remove ? Remedy{Action::kStartOrRemoveMember, informed_->address, NodeId(member.id)}
+                     : Remedy{Action::kStartMember},
           member.id);
-    } else if (!member.is_known) {
+    } else if (!IsWellKnown(member)) {
       Add(codes::kVersionsDiffer, MemberName(member) + " runs an earlier version, which does not tell how it is.",
-          "Finish the upgrade.", member.id);
-    } else if (IsStray(member, cluster_) && !member.waiting.empty()) {
+          {Action::kFinishUpgrade}, member.id);
+    } else if (IsStray(member, cluster_) && member.enrolment != Enrolment::kMember) {
       findings_.push_back(DiagnoseMember(member).front());
     } else if (IsStray(member, cluster_)) {
       Add(codes::kOtherCluster,
-          located + " runs as another cluster: it does not have this one's data, and has no vote here.", kHowToReturn,
-          member.id);
+          located + " runs as another cluster: it does not have this one's data, and has no vote here.",
+          {Action::kBackUpAndJoin}, member.id);
     }
     return IsWellKnown(member) && !IsStray(member, cluster_);
   }
 
-  void JudgeQuorum(const HealthReport& informed) {
-    const std::size_t voters = informed.voters.size();
+  // Whether the cluster has a quorum and a leader.
+  bool JudgeQuorum() {
+    const std::size_t voters = informed_->voters.size();
     const std::size_t majority = voters / 2 + 1;
-    const auto answers = static_cast<std::size_t>(std::ranges::count_if(members_, [&](const HealthReport& member) {
-      return member.silence.empty() && member.waiting.empty() && !IsStray(member, cluster_) &&
-             informed.voters.contains(member.id);
-    }));
-    const std::string count = std::to_string(answers) + " of " + std::to_string(voters) + " voters";
-    if (answers < majority) {
-      return Add(codes::kNoQuorum, "Only " + count + " answer: nothing can be written.",
-                 "Start the others. If a majority is lost for good, see \"When the quorum is lost\" in the manual of "
-                 "operations.");
+    std::size_t present = 0;
+    std::size_t working = 0;
+    for (const HealthReport& member : members_) {
+      const Abilities abilities = member.abilities();
+      if (!informed_->voters.contains(member.id) || IsStray(member, cluster_)) continue;
+      if (!IsSilent(member) && !abilities.Has(Limitation::kNotMember)) ++present;
+      if (abilities.MayAcknowledge()) ++working;
     }
-    if (informed.state != "Leader") {
-      return Add(
-          codes::kNoLeader, "No node leads at the moment: writes wait.",
-          voters == 1
-              ? "The only voter's disk is probably full or hangs; its log says what is wrong."
-              : "An election takes a second or two. If this stays, look for warnings in the logs of the voters.");
-    }
-    if (answers == majority && answers < voters) {
-      Add(codes::kLastQuorum, "Only " + count + " answer: the next failure stops all writes.",
-          "Bring back the others first.");
+    const std::string count = "Only " + std::to_string(working) + " of " + std::to_string(voters) +
+                              (working == present ? " voters answer" : " voters can store entries");
+    if (present >= majority && !informed_->leads()) {
+      Add(codes::kNoLeader, "No node leads at the moment: writes wait.",
+          {working < majority ? Action::kRepairVoters : Action::kAwaitElection});
+    } else if (working < majority) {
+      Add(codes::kNoQuorum, count + ": nothing can be written.",
+          {present < majority ? Action::kStartVoters : Action::kRepairVoters});
+    } else if (working == majority && working < voters) {
+      Add(codes::kLastQuorum, count + ": the next failure stops all writes.", {Action::kRestoreRedundancy});
     } else if (voters == 2) {
-      Add(codes::kTwoVoters, "With two voters, the failure of either stops all writes.", "Let a third node join.");
+      Add(codes::kTwoVoters, "With two voters, the failure of either stops all writes.", {Action::kAddVoter});
     }
+    return working >= majority && informed_->leads();
   }
 
-  void JudgeMember(const HealthReport& member, const HealthReport& informed) {
+  void JudgeMember(const HealthReport& member, bool has_outage) {
     const std::string name = MemberName(member);
-    if (!member.rival.empty() && !HasStrays()) {
-      Add(codes::kOtherCluster, name + " runs as another cluster than " + member.rival + ", which has it as a member.",
-          kHowToReturn, member.id);
+    if (member.rival && !HasStrays()) {
+      Add(codes::kOtherCluster, name + " runs as another cluster than " + *member.rival + ", which has it as a member.",
+          {Action::kBackUpAndJoin}, member.id);
     }
-    // Another finding has the cause of these failed reads.
-    const bool cannot_read = informed.state != "Leader" || !member.waiting.empty();
     for (Finding& finding : DiagnoseMember(member)) {
-      if (!cannot_read || (finding.code != codes::kNoReads && finding.code != codes::kUnapplied))
+      // The finding about the outage has the cause of these.
+      if (!has_outage || (finding.code != codes::kNoReads && finding.code != codes::kUnapplied))
         findings_.push_back(std::move(finding));
     }
-    if (!member.waiting.empty()) return;
+    if (member.enrolment != Enrolment::kMember) return;
     JudgeLatency(member);
     JudgeLinks(member);
-    const std::uint64_t behind = informed.entries - std::min(informed.entries, member.applied);
+    const std::uint64_t behind = informed_->entries - std::min(informed_->entries, member.applied);
     if (behind > knobs.far_behind_entries && !member.installing) {
-      Add(codes::kFarBehind, name + " is " + std::to_string(behind) + " entries behind.",
-          "It catches up by itself. If the number grows, its disk or its network is too slow.", member.id);
+      Add(codes::kFarBehind, name + " is " + std::to_string(behind) + " entries behind.", {Action::kAwaitCatchUp},
+          member.id);
     }
   }
 
@@ -158,21 +155,22 @@ class Judge {
     };
     const auto faster = std::ranges::count_if(
         members_, [&](const HealthReport& other) { return IsFaster(fitness(other), fitness(member)); });
-    if (member.disk != "slow" && 2 * faster <= std::ssize(members_)) return;
+    const Abilities abilities = member.abilities();
+    const bool is_slow = abilities.Has(Limitation::kDiskSlow) || 2 * faster > std::ssize(members_);
+    if (!is_slow || abilities.Has(Limitation::kDiskStalled)) return;
     const std::string latency = member.sync_ms == 0 ? "" : ": an fsync takes " + std::to_string(member.sync_ms) + " ms";
-    Add(codes::kDiskSlow, MemberName(member) + "'s disk is slow" + latency + ".",
-        "Look for what else uses it. Another node leads meanwhile, if one is quicker.", member.id);
+    Add(codes::kDiskSlow, MemberName(member) + "'s disk is slow" + latency + ".", {Action::kRelieveDisk}, member.id);
   }
 
   // The other member must have shown that it runs: to the node that asks, or to this member.
   void JudgeLinks(const HealthReport& member) {
     for (const HealthReport& other : members_) {
-      const bool runs = other.silence.empty() ? other.uptime_ms >= kPollsCatchUpMs : member.asked_by.contains(other.id);
+      const bool runs = !IsSilent(other) ? other.uptime_ms >= kPollsCatchUpMs : member.asked_by.contains(other.id);
       if (!runs || !member.unreachable.contains(other.id)) continue;
       Add(codes::kLinkDown,
           MemberName(member) + " cannot reach node " + std::to_string(other.id) + " at " + other.address +
               ", which runs.",
-          "Check firewalls, routes and DNS in this direction. An election may need this link.", member.id);
+          {Action::kCheckLink}, member.id, other.address);
     }
   }
 
@@ -195,24 +193,22 @@ class Judge {
       const auto& [text, remedy, is_fault] = warning;
       Add(is_fault ? fault_code : code,
           std::string(list.contains(',') ? "Nodes " : "Node ").append(list).append(": ").append(text).append("."),
-          remedy);
+          {Action::kQuoted, remedy}, std::nullopt, remedy);
     }
   }
 
   void JudgeLineage() {
     const auto writer =
-        std::ranges::find_if(members_, [](const HealthReport& one) { return !one.left_behind.empty(); });
+        std::ranges::find_if(members_, [](const HealthReport& one) { return one.left_behind.has_value(); });
     if (writer == members_.end()) return;
-    const std::string remedy = "To get that data, stop all nodes and run `" + writer->restore_command +
-                               "`. To give it up, run `databend-metactl backup prune " + writer->archive_url +
-                               "` with that `--history`.";
+    const Remedy remedy{Action::kRestoreOrPrune, writer->restore_command, NodeId(writer->id)};
     if (writer->began_empty) {
       return Add(codes::kArchivePredecessor,
-                 "This cluster began empty, but its archive holds an earlier one: " + writer->left_behind + ".",
+                 "This cluster began empty, but its archive holds an earlier one: " + *writer->left_behind + ".",
                  remedy);
     }
     Add(codes::kArchiveAhead,
-        "This cluster continues older data, and lacks writes that the archive has: " + writer->left_behind + ".",
+        "This cluster continues older data, and lacks writes that the archive has: " + *writer->left_behind + ".",
         remedy);
   }
 
@@ -230,9 +226,7 @@ class Judge {
       text.append(text.empty() ? "" : "; ").append(setting).append(list.contains(',') ? " on nodes " : " on node ");
       text += list;
     }
-    Add(codes::kArchivesDiffer, "The members' archives differ: " + text + ".",
-        "Give every member the same [backup] table and key. Only the leader uploads, so a leader change would "
-        "interrupt the archive.");
+    Add(codes::kArchivesDiffer, "The members' archives differ: " + text + ".", {Action::kAlignArchives});
   }
 
   void JudgeVersions() {
@@ -243,8 +237,7 @@ class Judge {
     if (versions.size() < 2) return;
     std::string list;
     for (const std::string& version : versions) list += (list.empty() ? "" : ", ") + version;
-    Add(codes::kVersionsDiffer, "The nodes run different versions: " + list + ".",
-        "Finish the upgrade, one node after the other.");
+    Add(codes::kVersionsDiffer, "The nodes run different versions: " + list + ".", {Action::kFinishUpgrade});
   }
 
   void JudgeClocks() {
@@ -263,20 +256,19 @@ class Judge {
           MemberName(*member) + "'s clock is " + std::to_string((later - earlier) / 1000) +
               (member->clock_ms == later ? " s ahead of" : " s behind") + " that of node " + std::to_string(median.id) +
               ".",
-          "Synchronise the clocks of all machines. Expiry follows the majority's.", member->id);
+          {Action::kSynchroniseClocks}, member->id);
     }
     const HealthReport& ahead = *std::ranges::max(told, {}, &HealthReport::log_time_ms);
     if (ahead.log_time_ms < told.back()->clock_ms + kClocksApartMs) return;
     Add(codes::kLogTimeAhead,
         "The log's time is " + std::to_string((ahead.log_time_ms - told.back()->clock_ms) / 1000) +
             " s ahead of every wall clock.",
-        "A clock was ahead, or is behind now. A TTL still lasts as long as it says, but an absolute expiry comes "
-        "early, and "
-        "the archive's times are too late. The log loses 3 s a minute until the two agree.");
+        {Action::kAwaitLogTime});
   }
 
   const std::vector<HealthReport>& members_;
-  const std::string cluster_;
+  const ClusterId cluster_;
+  const HealthReport* const informed_ = BestInformed(members_, cluster_);
   std::vector<Finding> findings_;
 };
 

@@ -5,19 +5,20 @@
 #include <string>
 #include <vector>
 
+#include "common/remedy.h"
 #include "server/health/codes.h"
 #include "server/health/report.h"
 
-// The one place that decides what is healthy (docs/decisions/0046). The page, `status`, readiness and the metric render
-// its findings.
+// What the operator must know about the members' reports (docs/decisions/0046). The page, `status`, the log and the
+// metric render these findings.
 namespace metasrv::server {
 
 struct Finding {
   FindingCode code;
   std::optional<std::uint64_t> node;  // none: it is about the cluster, or several members
   std::string text;                   // one sentence
-  std::string remedy;
-  std::string reason = {};  // for /v1/ready, if the code names a check
+  Remedy remedy;
+  std::string topic = {};  // tells findings of one code and member apart, while the figures in their texts change
 
   friend bool operator==(const Finding&, const Finding&) = default;
 };
@@ -25,7 +26,7 @@ struct Finding {
 // The worst ones first. Empty: all is well.
 [[nodiscard]] std::vector<Finding> Diagnose(const std::vector<HealthReport>& members);
 
-// The part of Diagnose that one member's report decides alone.
+// The part of Diagnose that one member's report decides alone. A member that is not ready has a warning at least.
 [[nodiscard]] std::vector<Finding> DiagnoseMember(const HealthReport& member);
 
 }  // namespace metasrv::server

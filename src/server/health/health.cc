@@ -7,7 +7,6 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "server/api/status_text.h"
 #include "server/api/version.h"
 #include "server/archive/render.h"
 #include "sm/later_operations.h"
@@ -35,14 +34,9 @@ Json LagJson(const node::NodeStatus& status) {
   return lag;
 }
 
-const char* DiskText(DiskLevel level) {
-  if (level == DiskLevel::kOk) return "ok";
-  return level == DiskLevel::kSlow ? "slow" : "stalled";
-}
-
-// Text, since scripts in browsers round large numbers.
-std::string ClusterText(ClusterId cluster) {
-  return cluster == ClusterId() ? std::string() : std::to_string(cluster.value());
+Enrolment EnrolmentOf(lifecycle::Wait::Reason wait) {
+  if (wait == lifecycle::Wait::Reason::kNone) return Enrolment::kMember;
+  return wait == lifecycle::Wait::Reason::kRemoved ? Enrolment::kRemoved : Enrolment::kWaiting;
 }
 
 // Small enough to be sent every second: a number keeps one digit behind the point at most.
@@ -68,10 +62,12 @@ Health::Health(const ServerOptions& options, Platform& platform, const Metrics& 
       platform_(platform),
       metrics_(metrics),
       timer_(platform.loop()),
-      read_probe_(platform.loop(), platform.clock()),
-      poller_(platform.loop(), platform.clock()) {}
+      readiness_timer_(platform.loop()),
+      read_probe_(platform.loop(), platform.clock(), [this] { TellReadiness(); }),
+      join_probe_(options.node.join),
+      poller_(platform.loop(), platform.clock(), [this] { OnPolled(); }) {}
 
-void Health::Attach(node::Node& node, const stores::NodeStores& stores, ArchiveService* archive) {
+void Health::Attach(node::Node& node, stores::NodeStores& stores, ArchiveService* archive) {
   node_ = &node;
   stores_ = &stores;
   archive_ = archive;
@@ -83,6 +79,23 @@ void Health::Start() {
   poller_.Start(*node_);
 }
 
+void Health::SetPhase(Phase phase) {
+  const bool was_serving = std::exchange(phase_, phase) == Phase::kServing;
+  if (was_serving || phase == Phase::kJoining || phase == Phase::kServing) TellReadiness();
+  if (phase == Phase::kServing) read_probe_.Start(*node_);
+}
+
+// In a task of its own, because the node may be the caller.
+void Health::TellReadiness() {
+  readiness_timer_.Set(platform_.clock().Now(),
+                       [this] { node_->SetReady(OwnReport(node_->status()).abilities().IsReady()); });
+}
+
+void Health::OnPolled() {
+  file_probe_.Check(*stores_, platform_.loop());
+  join_probe_.Check(*node_, poller_.reports());
+}
+
 void Health::CountCalls() {
   const Instant now = platform_.clock().Now();
   history_.Add(metrics_.calls().Totals(CallKind::kRead), metrics_.calls().Totals(CallKind::kWrite),
@@ -91,7 +104,7 @@ void Health::CountCalls() {
 }
 
 void Health::CheckReadiness(std::function<void(const FailedChecks& failed)> done) {
-  auto answer = [this, done = std::move(done)] { done(ChecksOf(phase_, OwnReport(node_->status()))); };
+  auto answer = [this, done = std::move(done)] { done(ChecksOf(OwnReport(node_->status()))); };
   node_->leader() ? read_probe_.Read(*node_, std::move(answer)) : answer();
 }
 
@@ -116,40 +129,43 @@ access::Report Health::Warnings() const {
 HealthReport Health::OwnReport(const node::NodeStatus& status) const {
   const io::Clock& clock = platform_.clock();
   const std::optional<ArchiveReport> archive = Archive();
-  HealthReport report{
-      .id = status.raft.id.value(),
-      .address = {},
-      .silence = {},
-      .version = kProductVersion,
-      .revision = kGitSha,
-      .uptime_ms = static_cast<std::uint64_t>((clock.Now() - started_at_).millis()),
-      .state = StateText(status),
-      .term = status.raft.hard_state.term.value(),
-      .voters = Ids(status.raft.membership.Voters()),
-      .cluster = ClusterText(status.cluster),
-      .rival = status.rival.value_or(""),
-      .waiting = status.waiting,
-      .read_error = status.raft.leader ? read_probe_.RecentError().value_or("") : "this node knows no leader",
-      .entries = EndOf(status.raft.last).value(),
-      .committed = status.raft.commit_end.value(),
-      .applied = EndOf(status.last_applied).value(),
-      .installing = status.installing,
-      .stop = stop_,
-      .unreachable = poller_.Unreachable(),
-      .asked_by = Ids(node_->AskedWithin(Poller::kInterval * 3 / 2)),
-      .directory = options_.site.directory,
-      .disk = DiskText(status.disk),
-      .sync_ms = static_cast<std::uint64_t>(status.sync_latency.millis()),
-      .shortage = status.shortage,
-      .quarantined = status.quarantined,
-      .disputes = status.state_disputes,
-      .repairs = stores_->repair().RecentRepairs(clock.WallNow()).size() + status.recent_quarantines,
-      .clock_ms = clock.WallNow().value(),
-      .log_time_ms = status.next_log_time.value(),
-      .access_warnings = Access().warnings,
-      .archive_url = archive ? archive->url : "",
-      .archive_key_id = archive ? archive->key_id : "",
-      .archive_warnings = archive ? archive->warnings : std::vector<access::Warning>()};
+  HealthReport report{.id = status.raft.id.value(),
+                      .version = kProductVersion,
+                      .revision = kGitSha,
+                      .uptime_ms = static_cast<std::uint64_t>((clock.Now() - started_at_).millis()),
+                      .role = status.stopped ? std::nullopt : std::optional(status.raft.role),
+                      .term = status.raft.hard_state.term.value(),
+                      .voters = Ids(status.raft.membership.Voters()),
+                      .cluster = status.cluster,
+                      .rival = status.rival,
+                      .foreign_join = join_probe_.foreign(),
+                      .enrolment = EnrolmentOf(status.wait.reason),
+                      .waiting = status.waiting,
+                      .starting = phase_ < Phase::kServing,
+                      .stop = stop_,
+                      .read = status.raft.leader ? read_probe_.outcome() : ReadOutcome::kLeaderUnknown,
+                      .entries = EndOf(status.raft.last).value(),
+                      .committed = status.raft.commit_end.value(),
+                      .applied = EndOf(status.last_applied).value(),
+                      .installing = status.installing,
+                      .unreachable = poller_.Unreachable(),
+                      .asked_by = Ids(node_->AskedWithin(Poller::kInterval * 3 / 2)),
+                      .directory = options_.site.directory,
+                      .disk = status.disk,
+                      .sync_ms = static_cast<std::uint64_t>(status.sync_latency.millis()),
+                      .space = status.space,
+                      .shortage = status.shortage,
+                      .file_error = file_probe_.error(),
+                      .quarantined = status.quarantined,
+                      .disputes = status.state_disputes,
+                      .repairs = stores_->repair().RecentRepairs(clock.WallNow()).size() + status.recent_quarantines,
+                      .clock_ms = clock.WallNow().value(),
+                      .log_time_ms = status.next_log_time.value(),
+                      .access_warnings = Access().warnings,
+                      .certificates = platform_.Certificates(),
+                      .archive_url = archive ? archive->url : "",
+                      .archive_key_id = archive ? archive->key_id : "",
+                      .archive_warnings = archive ? archive->warnings : std::vector<access::Warning>()};
   if (const auto left = archive ? archive->status.left_behind : std::nullopt) {
     const std::string history = ShortName(left->history);
     report.left_behind = "history " + history + ", up to entry " + std::to_string(left->end.index.value()) +
@@ -178,10 +194,8 @@ void Health::AddForPage(const node::NodeStatus& status, const HealthReport& repo
   for (const access::Exposure& exposure : configured_access_.exposures) {
     if (exposure.is_open) json["open"][exposure.port].push_back(exposure.ability);
   }
-  read_probe_.ReadLater(*node_);
-  if (const FailedChecks failed = ChecksOf(phase_, report); !failed.empty() || read_probe_.RecentError()) {
-    json["failed_checks"] = std::map<std::string, std::string>(failed.begin(), failed.end());
-  }
+  const FailedChecks failed = ChecksOf(report);
+  json["failed_checks"] = std::map<std::string, std::string>(failed.begin(), failed.end());
   if (const auto archive = Archive()) json["archive"].update(ArchiveJson(*archive));
 }
 
@@ -193,11 +207,11 @@ std::string Health::Report(node::ReportDetail detail) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-std::vector<Finding> Health::FindingsOf(const std::vector<node::MemberReport>& answers) const {
-  std::vector<HealthReport> reports = ReportsOf(answers);
-  const bool has_own = std::ranges::count(answers, node_->id(), &node::MemberReport::id) > 0;
-  if (!has_own) reports.push_back(OwnReport(node_->status()));
-  if (answers.empty()) reports.front().voters.clear();  // no quorum can be counted
+std::vector<Finding> Health::FindingsOf(std::vector<HealthReport> reports) const {
+  if (std::ranges::count(reports, node_->id().value(), &HealthReport::id) == 0) {
+    reports.push_back(OwnReport(node_->status()));
+    if (reports.size() == 1) reports.front().voters.clear();  // no quorum can be counted
+  }
   return Diagnose(reports);
 }
 

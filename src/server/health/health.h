@@ -8,6 +8,7 @@
 #include "server/archive/service.h"
 #include "server/health/findings.h"
 #include "server/health/poller.h"
+#include "server/health/probes.h"
 #include "server/health/readiness.h"
 #include "server/metrics/call_history.h"
 #include "server/metrics/metrics.h"
@@ -24,12 +25,11 @@ class Health {
   Health(const ServerOptions& options, Platform& platform, const Metrics& metrics);
 
   [[nodiscard]] Phase phase() const { return phase_; }
-  void SetPhase(Phase phase) { phase_ = phase; }
-  // See HealthReport::stop.
-  void SetStop(const char* stop) { stop_ = stop; }
+  void SetPhase(Phase phase);
+  void SetStop(StopState stop) { stop_ = stop; }
   [[nodiscard]] const Poller& poller() const { return poller_; }
   // `archive`: null while it is off.
-  void Attach(node::Node& node, const stores::NodeStores& stores, ArchiveService* archive);
+  void Attach(node::Node& node, stores::NodeStores& stores, ArchiveService* archive);
   void DetachArchive() { archive_ = nullptr; }
   // Counts calls and polls the members from now on.
   void Start();
@@ -43,30 +43,35 @@ class Health {
   void CheckReadiness(std::function<void(const FailedChecks& failed)> done);
   // JSON for Node::AskMembers (report.h).
   [[nodiscard]] std::string Report(node::ReportDetail detail);
-  // Diagnose for answers of Node::AskMembers, and for this node if it is not among them.
-  [[nodiscard]] std::vector<Finding> FindingsOf(const std::vector<node::MemberReport>& answers) const;
-  [[nodiscard]] std::vector<Finding> PolledFindings() const { return FindingsOf(poller_.answers()); }
+  // Diagnose for the reports of all members, and for this node if it is not among them.
+  [[nodiscard]] std::vector<Finding> FindingsOf(std::vector<HealthReport> reports) const;
+  [[nodiscard]] std::vector<Finding> PolledFindings() const { return FindingsOf(poller_.reports()); }
 
  private:
   [[nodiscard]] access::Report Access() const;
   [[nodiscard]] HealthReport OwnReport(const node::NodeStatus& status) const;
   void AddForPage(const node::NodeStatus& status, const HealthReport& report, nlohmann::ordered_json& json);
   void CountCalls();
+  void OnPolled();
+  void TellReadiness();
 
   const node::NodeOptions& options_;
   const access::Report& configured_access_;
   Platform& platform_;
   const Metrics& metrics_;
   node::Node* node_ = nullptr;
-  const stores::NodeStores* stores_ = nullptr;
+  stores::NodeStores* stores_ = nullptr;
   ArchiveService* archive_ = nullptr;
   Phase phase_ = Phase::kOpening;
-  const char* stop_ = "";
+  StopState stop_ = StopState::kNone;
   node::Timer timer_;
   Instant counted_at_;
   CallHistory history_;
   Instant started_at_;
+  node::Timer readiness_timer_;
   ReadProbe read_probe_;
+  FileProbe file_probe_;
+  JoinProbe join_probe_;
   Poller poller_;
 };
 

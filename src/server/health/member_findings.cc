@@ -1,70 +1,89 @@
 // What one member's report says about that member.
+#include <algorithm>
+
 #include "server/health/findings.h"
+#include "server/health/readiness.h"
 
 namespace metasrv::server {
 namespace {
+
+constexpr std::uint64_t kDaySeconds = std::uint64_t{24} * 3600;
+constexpr std::uint64_t kExpiryWarningDays = 30;
+constexpr std::uint64_t kExpiryUrgentDays = 7;
 
 class MemberJudge {
  public:
   explicit MemberJudge(const HealthReport& member) : member_(member) {}
 
   std::vector<Finding> Run() {
-    if (!member_.waiting.empty())
-      Add(codes::kNotMember, " does not count as a member yet", member_.waiting, member_.waiting);
-    JudgeDisk();
-    JudgeState();
-    JudgeReads();
+    JudgeLimitations();
+    JudgeHistory();
+    JudgeCertificates();
+    if (member_.foreign_join) {
+      Add(codes::kForeignJoin, " ignores its `join`: it runs as another cluster than " + *member_.foreign_join,
+          {Action::kBackUpOrCorrectJoin});
+    }
     return std::move(findings_);
   }
 
  private:
-  void Add(const FindingCode& code, const std::string& predicate, std::string remedy, std::string reason = {}) {
+  using Action = Remedy::Action;
+
+  void Add(const FindingCode& code, const std::string& predicate, Remedy remedy, std::string topic = {}) {
     findings_.push_back({code, member_.id, "Node " + std::to_string(member_.id) + predicate + ".", std::move(remedy),
-                         std::move(reason)});
+                         std::move(topic)});
   }
 
-  void JudgeDisk() {
-    if (!member_.shortage.empty()) Add(codes::kLowSpace, " is short of disk space", member_.shortage + ".");
-    if (member_.disk == "stalled") {
-      Add(codes::kDiskStalled, "'s disk has not completed a write for ten seconds",
-          "Repair or replace it. The process ends by itself after a minute.");
+  void JudgeLimitations() {
+    using enum Limitation;
+    const Abilities abilities = member_.abilities();
+    if (member_.enrolment == Enrolment::kRemoved) {
+      Add(codes::kRemoved, " was removed from its cluster, and still runs", {Action::kRejoin});
+    } else if (abilities.Has(kNotMember)) {
+      Add(codes::kNotMember, " does not count as a member yet", {Action::kQuoted, member_.waiting});
     }
+    if (abilities.Has(kDiskFull) || abilities.Has(kLowSpace))
+      Add(codes::kLowSpace, " is short of disk space", {Action::kFreeSpace, member_.shortage + "."});
+    if (abilities.Has(kDiskStalled))
+      Add(codes::kDiskStalled, "'s disk has not completed a write for ten seconds", {Action::kRepairStalledDisk});
+    if (abilities.Has(kFilesLost))
+      Add(codes::kFilesLost, " may lose its data at a restart: " + *member_.file_error, {Action::kExportRunning});
+    if (abilities.Has(kQuarantined))
+      Add(codes::kQuarantined, "'s state is corrupt and quarantined until a snapshot replaces it",
+          {Action::kAwaitSnapshot});
+    if (abilities.Has(kInstalling)) Add(codes::kInstalling, " is installing a snapshot", {Action::kWait});
+    // With a worse limitation, advice about the link would mislead.
+    if (abilities.leads.cause == kReadFailed) {
+      Add(codes::kNoReads, std::string(" serves no reads: ") + ReadErrorText(member_.read), {Action::kCheckLeaderLink});
+      if (member_.applied < member_.committed)
+        Add(codes::kUnapplied, " lags: " + DescribeLag(member_), {Action::kAwaitCatchUp});
+    }
+    const auto is_notice = [](const Finding& finding) { return finding.code.severity == Severity::kNotice; };
+    if (abilities.IsReady() || !std::ranges::all_of(findings_, is_notice)) return;
+    Add(codes::kNotReady, " is not ready: " + ChecksOf(member_).front().second, {Action::kWait});
+  }
+
+  void JudgeHistory() {
     if (member_.repairs == 1) {
-      Add(codes::kRepaired, " has met corrupt data within 24 hours",
-          "It repairs itself from the other voters. Its log names the file; check the disk of " + member_.directory +
-              ".");
+      Add(codes::kRepaired, " has met corrupt data within 24 hours", {Action::kCheckDisk, member_.directory});
     } else if (member_.repairs > 1) {
       Add(codes::kRepeatedCorruption, " has met corrupt data " + std::to_string(member_.repairs) + " times in 24 hours",
-          "Replace the disk of " + member_.directory +
-              ", and test the machine's memory. The node refills its directory at most three times a day.");
-    }
-  }
-
-  void JudgeState() {
-    if (member_.quarantined) {
-      Add(codes::kQuarantined, "'s state is corrupt and quarantined until a snapshot replaces it",
-          "If this does not end by itself within minutes, or comes back, check its memory and disk.",
-          "the state is corrupt and quarantined until a snapshot replaces it");
+          {Action::kReplaceDisk, member_.directory});
     }
     if (member_.disputes > 0) {
       Add(codes::kStatesDiffer, " has seen that the voters' states differed, and no majority agreed",
-          "Compare /v1/cluster/state_hash of all nodes, and keep a backup of each.");
+          {Action::kCompareStates});
     }
   }
 
-  // A successful read proves that the node has applied every earlier commit, so lag counts only when the read failed.
-  void JudgeReads() {
-    const bool has_failed = !member_.read_error.empty();
-    if (has_failed)
-      Add(codes::kNoReads, " serves no reads: " + member_.read_error,
-          "Check that it reaches the leader, and the leader a majority.", member_.read_error);
-    if (member_.installing) {
-      Add(codes::kInstalling, " is installing a snapshot", "It serves again by itself.",
-          "the node is installing a snapshot");
-    } else if (has_failed && member_.applied < member_.committed) {
-      const std::string lag =
-          std::to_string(member_.committed - member_.applied) + " committed entries are not applied yet";
-      Add(codes::kUnapplied, " lags: " + lag, "It catches up by itself.", lag);
+  void JudgeCertificates() {
+    const std::uint64_t now = member_.clock_ms / 1000;
+    for (const auto& [file, setting, not_after, date] : member_.certificates) {
+      if (not_after > now + kExpiryWarningDays * kDaySeconds) continue;
+      Add(not_after > now + kExpiryUrgentDays * kDaySeconds ? codes::kCertificateExpires
+                                                            : codes::kCertificateExpiresSoon,
+          ", TLS: the certificate " + file + (now < not_after ? " expires on " : " expired on ") + date,
+          {Action::kRenewCertificate, setting}, file);
     }
   }
 

@@ -4,18 +4,21 @@
 
 namespace metasrv::server {
 
-std::string OverviewJson(NodeId self, const std::vector<node::MemberReport>& members,
-                         const std::vector<Finding>& findings, const std::string& orders_refused) {
+std::string OverviewJson(const Overview& overview, const ServerOptions& options) {
+  const auto& [self, cluster, members, silences, findings] = overview;
   using Json = nlohmann::ordered_json;
   Json json = {{"self", self.value()},
-               {"orders_refused", orders_refused},
+               {"orders_refused", options.orders_refused},
                {"members", Json::array()},
-               {"findings", Json::array()}};
+               {"findings", Json::array()},
+               {"cluster", cluster == ClusterId() ? "" : std::to_string(cluster.value())}};
   for (const node::MemberReport& member : members) {
     json["members"].push_back({{"id", member.id.value()},
                                {"address", member.address},
                                {"silence", member.report ? "" : member.report.error()},
                                {"report", ParseAnswer(member)}});
+    if (!member.report)
+      json["members"].back()["silent_ms"] = silences.contains(member.id) ? silences.at(member.id).millis() : 0;
   }
   for (const Finding& finding : findings) {
     json["findings"].push_back({{"code", finding.code.name},
@@ -23,7 +26,7 @@ std::string OverviewJson(NodeId self, const std::vector<node::MemberReport>& mem
                                 {"urgent", finding.code.severity == Severity::kUrgent},
                                 {"node", finding.node ? Json(*finding.node) : Json()},
                                 {"text", finding.text},
-                                {"remedy", finding.remedy}});
+                                {"remedy", Advise(finding.remedy, options.node.site)}});
   }
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

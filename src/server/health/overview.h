@@ -1,15 +1,23 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
 #include "server/health/findings.h"
+#include "server/options.h"
 
 namespace metasrv::server {
 
-// The whole cluster as JSON, for the page at `/` of the admin port: what each member says about itself, and what is not
-// well. `self`: the node that was asked. `orders_refused`: why it takes no orders for the cluster; empty: it does.
-[[nodiscard]] std::string OverviewJson(NodeId self, const std::vector<node::MemberReport>& members,
-                                       const std::vector<Finding>& findings, const std::string& orders_refused);
+// The whole cluster, for the page at `/` of the admin port.
+struct Overview {
+  NodeId self;  // the node that was asked
+  ClusterId cluster;
+  std::vector<node::MemberReport> members;
+  std::map<NodeId, Duration> silences;  // as in Poller
+  std::vector<Finding> findings;
+};
+
+[[nodiscard]] std::string OverviewJson(const Overview& overview, const ServerOptions& options);
 
 }  // namespace metasrv::server

@@ -18,24 +18,32 @@ void Poller::Poll(node::Node& node) {
   if (node.stopped()) return;
   Start(node);
   if (!node.raft().membership().Contains(node.id())) return OnAnswers({});
-  node.AskMembers(node::ReportDetail::kBrief,
-                  [this](std::vector<node::MemberReport> answers) { OnAnswers(std::move(answers)); });
+  node.AskMembers(node::ReportDetail::kBrief, [this](const auto& answers) { OnAnswers(answers); });
 }
 
-void Poller::OnAnswers(std::vector<node::MemberReport> answers) {
-  answers_ = std::move(answers);
-  auto earlier = std::exchange(missed_, {});
-  for (const node::MemberReport& answer : answers_) {
-    if (!answer.report) missed_[answer.id] = std::min(earlier[answer.id] + 1, kMissedRounds);
+void Poller::OnAnswers(const std::vector<node::MemberReport>& answers) {
+  reports_ = ReportsOf(answers);
+  auto earlier = std::exchange(silent_, {});
+  for (const node::MemberReport& answer : answers) {
+    if (answer.report) continue;
+    const Silence& before = earlier.try_emplace(answer.id, Silence{clock_.Now()}).first->second;
+    silent_[answer.id] = {before.since, std::min(before.rounds + 1, kMissedRounds)};
   }
+  on_round_();
 }
 
 std::set<std::uint64_t> Poller::Unreachable() const {
   std::set<std::uint64_t> members;
-  for (const auto& [id, rounds] : missed_) {
-    if (rounds == kMissedRounds) members.insert(id.value());
+  for (const auto& [id, silence] : silent_) {
+    if (silence.rounds == kMissedRounds) members.insert(id.value());
   }
   return members;
+}
+
+std::map<NodeId, Duration> Poller::Silences() const {
+  std::map<NodeId, Duration> silences;
+  for (const auto& [id, silence] : silent_) silences[id] = clock_.Now() - silence.since;
+  return silences;
 }
 
 }  // namespace metasrv::server

@@ -1,14 +1,7 @@
 #include "server/health/readiness.h"
 
-#include <memory>
-
-#include "server/health/findings.h"
-
 namespace metasrv::server {
 namespace {
-
-constexpr Duration kReadTimeout = Duration::Millis(750);
-constexpr Duration kReadValidity = Duration::Seconds(5);
 
 const char* PhaseText(Phase phase) {
   switch (phase) {
@@ -24,16 +17,6 @@ const char* PhaseText(Phase phase) {
   return "";
 }
 
-const char* ReadError(node::ReadStatus status) {
-  switch (status) {
-    case node::ReadStatus::kReady: break;
-    case node::ReadStatus::kNoLeader: return "no leader confirms a linearizable read";
-    case node::ReadStatus::kBusy: return "too many reads are waiting";
-    case node::ReadStatus::kStopped: return "the node has stopped";
-  }
-  return "";
-}
-
 }  // namespace
 
 std::string Describe(Phase phase) { return std::string("the process is ") + PhaseText(phase); }
@@ -43,39 +26,29 @@ FailedChecks CheckPhase(Phase phase) {
   return {{phase == Phase::kStopping ? "running" : "started", Describe(phase)}};
 }
 
-FailedChecks ChecksOf(Phase phase, const HealthReport& member) {
-  FailedChecks failed = CheckPhase(phase);
-  for (const Finding& finding : DiagnoseMember(member)) {
-    if (!finding.code.check.empty()) failed.emplace_back(finding.code.check, finding.reason);
-  }
+FailedChecks ChecksOf(const HealthReport& member) {
+  using enum Limitation;
+  const Abilities abilities = member.abilities();
+  FailedChecks failed;
+  const auto check = [&](Limitation limitation, const char* name, const std::string& reason) {
+    if (abilities.Has(limitation)) failed.emplace_back(name, reason);
+  };
+  check(kStarting, "started", Describe(Phase::kJoining));
+  check(kStopping, "running", Describe(Phase::kStopping));
+  check(kNotMember, "member", member.waiting);
+  check(kDiskFull, "space", member.shortage);
+  check(kDiskStalled, "disk", "the disk has not completed a write for ten seconds");
+  check(kFilesLost, "files", member.file_error.value_or(""));
+  check(kQuarantined, "state", "the state is corrupt and quarantined until a snapshot replaces it");
+  check(kInstalling, "caught_up", "the node is installing a snapshot");
+  check(kReadFailed, "read", ReadErrorText(member.read));
+  check(kNotProbed, "read", "no linearizable read has ended lately");
+  if (!member.installing && member.applied < member.committed) check(kReadFailed, "caught_up", DescribeLag(member));
   return failed;
 }
 
-void ReadProbe::ReadLater(node::Node& node) {
-  if (std::exchange(is_reading_for_page_, true)) return;
-  // In a task of its own, because the node is the caller.
-  timer_.Set(clock_.Now(), [this, &node] { Read(node, [this] { is_reading_for_page_ = false; }); });
-}
-
-std::optional<std::string> ReadProbe::RecentError() const {
-  return read_at_ && clock_.Now() - *read_at_ <= kReadValidity ? std::optional(read_error_) : std::nullopt;
-}
-
-void ReadProbe::Read(node::Node& node, std::function<void()> done) {
-  const auto end = [this, waiting = std::make_shared<std::function<void()>>(std::move(done))](std::string error) {
-    if (!*waiting) return;
-    read_at_ = clock_.Now();
-    read_error_ = std::move(error);
-    std::exchange(*waiting, nullptr)();
-  };
-  const io::TimerId timeout = loop_.RunAt(clock_.Now() + kReadTimeout, [end] {
-    end("a linearizable read did not complete within " + std::to_string(kReadTimeout.millis()) +
-        " ms: no quorum answers, or this node lags");
-  });
-  node.Read([this, end, timeout](const node::ReadResult& result) {
-    loop_.Cancel(timeout);
-    end(ReadError(result.status));
-  });
+std::string DescribeLag(const HealthReport& member) {
+  return std::to_string(member.committed - member.applied) + " committed entries are not applied yet";
 }
 
 }  // namespace metasrv::server

@@ -1,6 +1,12 @@
 #include "server/health/report.h"
 
+#include <algorithm>
+#include <array>
 #include <nlohmann/json.hpp>
+#include <type_traits>
+#include <utility>
+
+#include "common/parse.h"
 
 namespace metasrv::server {
 namespace {
@@ -11,13 +17,16 @@ void ForEachField(auto& report, const auto& visit) {
   visit("version", report.version);
   visit("revision", report.revision);
   visit("uptime_ms", report.uptime_ms);
-  visit("state", report.state);
+  visit("state", report.role);
   visit("term", report.term);
   visit("voters", report.voters);
   visit("cluster", report.cluster);
   visit("rival", report.rival);
   visit("waiting", report.waiting);
-  visit("read_error", report.read_error);
+  visit("enrolment", report.enrolment);
+  visit("foreign_join", report.foreign_join);
+  visit("starting", report.starting);
+  visit("read", report.read);
   visit("entries", report.entries);
   visit("committed", report.committed);
   visit("applied", report.applied);
@@ -28,6 +37,8 @@ void ForEachField(auto& report, const auto& visit) {
   visit("directory", report.directory);
   visit("disk", report.disk);
   visit("sync_ms", report.sync_ms);
+  visit("space", report.space);
+  visit("file_error", report.file_error);
   visit("shortage", report.shortage);
   visit("quarantined", report.quarantined);
   visit("disputes", report.disputes);
@@ -35,6 +46,7 @@ void ForEachField(auto& report, const auto& visit) {
   visit("clock_ms", report.clock_ms);
   visit("log_time_ms", report.log_time_ms);
   visit("access_warnings", report.access_warnings);
+  visit("certificates", report.certificates);
 }
 
 void ForEachArchiveField(auto& report, const auto& visit) {
@@ -46,11 +58,39 @@ void ForEachArchiveField(auto& report, const auto& visit) {
   visit("began_empty", report.began_empty);
 }
 
+template <class Item>
+void ForEachItemField(Item& item, const auto& visit) {
+  if constexpr (std::is_same_v<const Item, const access::Warning>) {
+    visit("text", item.text);
+    visit("remedy", item.remedy);
+    visit("is_fault", item.is_fault);
+  } else {
+    visit("file", item.file);
+    visit("setting", item.setting);
+    visit("not_after", item.not_after);
+    visit("date", item.date);
+  }
+}
+
+// The released names, by value.
+constexpr std::array kRoleNames = {"Learner", "Follower", "Candidate", "Leader"};
+constexpr std::array kStopNames = {"", "waiting", "stopping"};
+constexpr std::array kDiskNames = {"ok", "slow", "stalled"};
+
 Json FieldJson(const auto& value) { return value; }
-Json FieldJson(const std::vector<access::Warning>& warnings) {
+Json FieldJson(const std::optional<std::string>& text) { return text.value_or(""); }
+Json FieldJson(const std::optional<RoleName>& role) {
+  return role ? kRoleNames.at(std::to_underlying(*role)) : "Shutdown";
+}
+Json FieldJson(const StopState& stop) { return kStopNames.at(std::to_underlying(stop)); }
+Json FieldJson(const DiskLevel& disk) { return kDiskNames.at(std::to_underlying(disk)); }
+// Text, since scripts in browsers round large numbers.
+Json FieldJson(const ClusterId& cluster) { return cluster == ClusterId() ? "" : std::to_string(cluster.value()); }
+template <class Item>
+Json FieldJson(const std::vector<Item>& items) {
   Json list = Json::array();
-  for (const access::Warning& warning : warnings) {
-    list.push_back({{"text", warning.text}, {"remedy", warning.remedy}, {"is_fault", warning.is_fault}});
+  for (const Item& item : items) {
+    ForEachItemField(item, [&json = list.emplace_back()](const char* name, const auto& value) { json[name] = value; });
   }
   return list;
 }
@@ -59,17 +99,46 @@ auto FieldWriter(Json& json) {
   return [&json](const char* name, const auto& value) { json[name] = FieldJson(value); };
 }
 
-void ReadField(const Json& json, std::string& text) { text = json.is_string() ? json.get<std::string>() : ""; }
+std::string TextIn(const Json& json) { return json.is_string() ? json.get<std::string>() : ""; }
+
+template <class Enum>
+std::optional<Enum> ValueNamed(const Json& json, const auto& names) {
+  const auto found = std::find(names.begin(), names.end(), TextIn(json));
+  return found == names.end() ? std::nullopt : std::optional(static_cast<Enum>(found - names.begin()));
+}
+
+// A value of a later version counts as `last`, which is not a healthy one.
+template <class Enum>
+Enum ValueUpTo(const Json& json, Enum last) {
+  return json.is_number_unsigned() && json.get<std::uint64_t>() < std::to_underlying(last) ? json.get<Enum>() : last;
+}
+
+void ReadField(const Json& json, std::string& text) { text = TextIn(json); }
+void ReadField(const Json& json, std::optional<std::string>& text) {
+  if (!TextIn(json).empty()) text = TextIn(json);
+}
 void ReadField(const Json& json, bool& flag) { flag = json.is_boolean() && json.get<bool>(); }
 void ReadField(const Json& json, std::uint64_t& number) {
   number = json.is_number_unsigned() ? json.get<std::uint64_t>() : 0;
 }
+void ReadField(const Json& json, ClusterId& cluster) { cluster = ClusterId(ParseNumber(TextIn(json)).value_or(0)); }
+void ReadField(const Json& json, std::optional<RoleName>& role) { role = ValueNamed<RoleName>(json, kRoleNames); }
+void ReadField(const Json& json, StopState& stop) {
+  stop = ValueNamed<StopState>(json, kStopNames).value_or(StopState::kStopping);
+}
+void ReadField(const Json& json, DiskLevel& disk) {
+  disk = ValueNamed<DiskLevel>(json, kDiskNames).value_or(DiskLevel::kOk);
+}
+void ReadField(const Json& json, SpaceLevel& space) { space = ValueUpTo(json, SpaceLevel::kCritical); }
+void ReadField(const Json& json, Enrolment& enrolment) { enrolment = ValueUpTo(json, Enrolment::kRemoved); }
+void ReadField(const Json& json, ReadOutcome& read) { read = ValueUpTo(json, ReadOutcome::kTimedOut); }
 void ReadField(const Json& json, std::set<std::uint64_t>& ids) {
   for (const Json& id : json) {
     if (id.is_number_unsigned()) ids.insert(id.get<std::uint64_t>());
   }
 }
-void ReadField(const Json& json, std::vector<access::Warning>& warnings);
+template <class Item>
+void ReadField(const Json& json, std::vector<Item>& items);
 
 auto FieldReader(const Json& json) {
   return [&json](const char* name, auto& value) {
@@ -77,35 +146,67 @@ auto FieldReader(const Json& json) {
   };
 }
 
-void ReadField(const Json& json, std::vector<access::Warning>& warnings) {
-  for (const Json& item : json) {
-    const auto read = FieldReader(item);
-    access::Warning& warning = warnings.emplace_back();
-    read("text", warning.text);
-    read("remedy", warning.remedy);
-    read("is_fault", warning.is_fault);
-  }
+template <class Item>
+void ReadField(const Json& json, std::vector<Item>& items) {
+  for (const Json& item : json) ForEachItemField(items.emplace_back(), FieldReader(item));
+}
+
+// Releases 2 to 4 send only a text for each of these, which counts as the worse case.
+void ReadReleasedFields(const Json& json, HealthReport& report) {
+  const auto has = [&json](const char* name) { return json.contains(name) && !TextIn(json.at(name)).empty(); };
+  if (has("waiting")) report.enrolment = Enrolment::kWaiting;
+  if (has("shortage")) report.space = SpaceLevel::kCritical;
+  if (has("read_error")) report.read = ReadOutcome::kUnconfirmed;
 }
 
 }  // namespace
 
+Abilities HealthReport::abilities() const {
+  using Read = Condition::Read;
+  const Read failure = read == ReadOutcome::kUnknown ? Read::kUnknown : Read::kFailed;
+  return Assess({.contact = contact,
+                 .is_member = enrolment == Enrolment::kMember,
+                 .is_starting = starting,
+                 .is_stopping = stop != StopState::kNone,
+                 .is_installing = installing,
+                 .is_quarantined = quarantined,
+                 .has_lost_files = file_error.has_value(),
+                 .space = space,
+                 .disk = disk,
+                 .read = read == ReadOutcome::kServed ? Read::kServed : failure});
+}
+
+const char* ReadErrorText(ReadOutcome outcome) {
+  switch (outcome) {
+    case ReadOutcome::kServed:
+    case ReadOutcome::kUnknown: break;
+    case ReadOutcome::kLeaderUnknown: return "this node knows no leader";
+    case ReadOutcome::kUnconfirmed: return "no leader confirms a linearizable read";
+    case ReadOutcome::kBusy: return "too many reads are waiting";
+    case ReadOutcome::kStopped: return "the node has stopped";
+    case ReadOutcome::kTimedOut:
+      return "a linearizable read did not complete within 750 ms: no quorum answers, or this node lags";
+  }
+  return "";
+}
+
 Json ToJson(const HealthReport& report) {
   Json json;
   ForEachField(report, FieldWriter(json));
+  json["read_error"] = ReadErrorText(report.read);
   // The page and scripts test for the presence of these.
-  if (report.waiting.empty()) json.erase("waiting");
-  if (report.stop.empty()) json.erase("stop");
+  if (report.enrolment == Enrolment::kMember) json.erase("waiting");
+  if (report.stop == StopState::kNone) json.erase("stop");
   if (report.access_warnings.empty()) json.erase("access_warnings");
   if (!report.archive_url.empty()) ForEachArchiveField(report, FieldWriter(json["archive"]));
   return json;
 }
 
 HealthReport ReportOf(const node::MemberReport& member, const Json& json) {
-  HealthReport report;
-  report.id = member.id.value();
-  report.address = member.address;
+  HealthReport report{.id = member.id.value(), .address = member.address};
+  if (!json.is_object()) report.contact = member.report ? Condition::Contact::kUnreported : Condition::Contact::kSilent;
   if (!member.report) report.silence = member.report.error();
-  report.is_known = json.is_object();
+  ReadReleasedFields(json, report);
   ForEachField(report, FieldReader(json));
   if (json.contains("archive")) ForEachArchiveField(report, FieldReader(json.at("archive")));
   return report;

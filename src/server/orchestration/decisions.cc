@@ -1,17 +1,28 @@
 #include "server/orchestration/decisions.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "consensus/quorum.h"
 
 namespace metasrv::server {
 namespace {
 
-bool Serves(const HealthReport& member) {
-  return member.silence.empty() && member.waiting.empty() && !member.installing && !member.quarantined;
+// A member that only waits to stop counts, because it stays for as long as the quorum needs it.
+bool KeepsServing(const HealthReport& member) {
+  return member.abilities().Serves() && member.stop != StopState::kStopping;
 }
 
-bool KeepsServing(const HealthReport& member) { return Serves(member) && member.stop != kStopping; }
+bool MayAcknowledge(const HealthReport& member) { return member.abilities().MayAcknowledge(); }
+
+// The process at a member's address may belong to another cluster.
+std::vector<HealthReport> InCluster(const Membership& membership, std::span<const HealthReport> members) {
+  std::vector<HealthReport> own(members.begin(), members.end());
+  std::erase_if(own, [cluster = membership.identity.cluster](const HealthReport& member) {
+    return cluster != ClusterId() && member.cluster != ClusterId() && member.cluster != cluster;
+  });
+  return own;
+}
 
 bool IsQuorum(const Membership& membership, std::span<const HealthReport> members, const auto& counts) {
   return HasQuorum(membership, [&](NodeId id) {
@@ -23,26 +34,39 @@ bool IsQuorum(const Membership& membership, std::span<const HealthReport> member
 // A member that has decided to stop still answers for a moment, so the leader's own check of a removal counts it.
 bool LeavesQuorum(NodeId removed, const Membership& membership, std::span<const HealthReport> members) {
   const NodeSet rest = Without(membership.Voters(), removed);
-  return !rest.empty() && IsQuorum(UniformMembership(rest), members, KeepsServing);
+  return !rest.empty() && IsQuorum(UniformMembership(rest), InCluster(membership, members), KeepsServing);
+}
+
+// A quorum is not enough if each of its members would refuse writes as the leader.
+bool LosesWritingLeader(const Membership& membership, std::span<const HealthReport> members) {
+  return !NextLeader(membership, members) && std::ranges::any_of(members, [](const HealthReport& member) {
+    return member.leads() && member.stop == StopState::kStopping && !member.abilities().Has(Limitation::kLowSpace);
+  });
 }
 
 }  // namespace
 
 StopVerdict JudgeStop(NodeId self, const Membership& membership, std::span<const HealthReport> members) {
+  const std::vector<HealthReport> own = InCluster(membership, members);
   // A leader sends a removed node nothing more, so the node may not know of its removal.
-  const bool is_removed = std::ranges::any_of(members, [&](const HealthReport& member) {
-    return member.state == "Leader" && !member.voters.empty() && !member.voters.contains(self.value());
+  const bool is_removed = std::ranges::any_of(own, [&](const HealthReport& member) {
+    return member.leads() && !member.voters.empty() && !member.voters.contains(self.value());
   });
   if (is_removed || !membership.IsVoter(self) || membership.Voters().size() == 1) return StopVerdict::kSafe;
   const auto remains = [&](const HealthReport& member) { return member.id != self.value() && KeepsServing(member); };
-  if (IsQuorum(membership, members, remains)) return StopVerdict::kSafe;
-  const bool is_needed = IsQuorum(membership, members, Serves) && StayingVoter(membership, members);
+  if (IsQuorum(membership, own, remains) && !LosesWritingLeader(membership, own)) return StopVerdict::kSafe;
+  const auto stays = [&](const HealthReport& member) {
+    return membership.IsVoter(NodeId(member.id)) && member.contact != Condition::Contact::kSilent &&
+           member.stop == StopState::kNone;
+  };
+  const bool is_needed = IsQuorum(membership, own, MayAcknowledge) && std::ranges::any_of(own, stays);
   return is_needed ? StopVerdict::kNeeded : StopVerdict::kFutile;
 }
 
-std::optional<NodeId> StayingVoter(const Membership& membership, std::span<const HealthReport> members) {
-  for (const HealthReport& member : members) {
-    if (membership.IsVoter(NodeId(member.id)) && Serves(member) && member.stop.empty()) return NodeId(member.id);
+std::optional<NodeId> NextLeader(const Membership& membership, std::span<const HealthReport> members) {
+  for (const HealthReport& member : InCluster(membership, members)) {
+    if (membership.IsVoter(NodeId(member.id)) && member.abilities().LeadsDespite(Limitation::kDiskSlow))
+      return NodeId(member.id);
   }
   return std::nullopt;
 }
@@ -52,9 +76,9 @@ std::optional<NodeId> NextToRemove(std::uint64_t size, const Membership& members
   std::optional<NodeId> stopping;
   for (const HealthReport& member : members) {
     const NodeId id(member.id);
-    if (member.id < size || !membership.Contains(id)) continue;
+    if (member.id < size || !membership.Contains(id) || !LeavesQuorum(id, membership, members)) continue;
     if (unreachable.contains(member.id) && membership.IsVoter(id)) return id;
-    if (!member.stop.empty() && member.state != "Leader" && LeavesQuorum(id, membership, members)) stopping = id;
+    if (member.stop != StopState::kNone && !member.leads()) stopping = id;
   }
   return stopping;
 }

@@ -11,8 +11,8 @@
 namespace metasrv::server {
 
 enum class StopVerdict : std::uint8_t {
-  kSafe,    // the others have a quorum without this node
-  kNeeded,  // they have one only with it
+  kSafe,    // the others accept writes without this node
+  kNeeded,  // that is not shown, and they may have a quorum with it
   kFutile,  // they have none in any case, or all of them are stopping too
 };
 
@@ -20,12 +20,12 @@ enum class StopVerdict : std::uint8_t {
 // the other.
 [[nodiscard]] StopVerdict JudgeStop(NodeId self, const Membership& membership, std::span<const HealthReport> members);
 
-// A voter that serves and is not asked to stop.
-[[nodiscard]] std::optional<NodeId> StayingVoter(const Membership& membership, std::span<const HealthReport> members);
+// A voter that would accept writes as the leader, and is not asked to stop.
+[[nodiscard]] std::optional<NodeId> NextLeader(const Membership& membership, std::span<const HealthReport> members);
 
 // A member whose id is `size` or higher, and that is stopping or is an `unreachable` voter. One that runs on stays,
 // because `size` may be stale after a growth. Unreachable ones come first: the quorum may need the others until then.
-// The voters that remain have a quorum without those that are stopping.
+// A quorum of the remaining voters must serve, and not be about to stop.
 [[nodiscard]] std::optional<NodeId> NextToRemove(std::uint64_t size, const Membership& membership,
                                                  std::span<const HealthReport> members,
                                                  const std::set<std::uint64_t>& unreachable);

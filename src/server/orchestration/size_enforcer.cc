@@ -39,7 +39,7 @@ void SizeEnforcer::Enforce(std::uint64_t size) {
     Warn("The cluster has no leader, and members beyond its declared size of " + std::to_string(size) +
          " are down. Only a quorum can remove them: go back to the former size, then shrink again");
   }
-  const auto member = NextToRemove(size, membership, ReportsOf(health_.poller().answers()), unreachable);
+  const auto member = NextToRemove(size, membership, health_.poller().reports(), unreachable);
   if (member && node_.raft().leads()) return Remove(*member, size);
   ReadLater();
 }

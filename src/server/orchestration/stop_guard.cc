@@ -25,6 +25,7 @@ StopGuard::StopGuard(Platform& platform, node::Node& node, Health& health, Durat
       stop_(std::move(stop)),
       random_(platform.RandomSeed()),
       timer_(platform.loop()) {
+  health_.SetStop(StopState::kWaiting);
   timer_.Set(platform_.clock().Now(), [this] { Try(); });
 }
 
@@ -33,7 +34,7 @@ void StopGuard::Try() {
     platform_.log().Warn("`raft_config.stop_wait` has passed: stopping, although the cluster may lose its quorum");
     return stop_();
   }
-  health_.SetStop(kStopping);
+  health_.SetStop(StopState::kStopping);
   node_.AskMembers(node::ReportDetail::kBrief,
                    lifetime_.Guard([this](const auto& answers) { OnReports(ReportsOf(answers)); }));
 }
@@ -43,7 +44,7 @@ void StopGuard::OnReports(const std::vector<HealthReport>& members) {
   const StopVerdict verdict = JudgeStop(node_.id(), membership, members);
   futile_rounds_ = verdict == StopVerdict::kFutile ? futile_rounds_ + 1 : 0;
   if (verdict == StopVerdict::kSafe || futile_rounds_ == kFutileRoundsMax) return stop_();
-  health_.SetStop(kWaitsToStop);
+  health_.SetStop(StopState::kWaiting);
   const Instant now = platform_.clock().Now();
   if (verdict == StopVerdict::kNeeded && !std::exchange(has_warned_, true)) {
     platform_.log().Warn(
@@ -51,7 +52,7 @@ void StopGuard::OnReports(const std::vector<HealthReport>& members) {
         "removed from the cluster; a second signal stops it now");
   }
   // A leader cannot remove itself.
-  if (const auto next = StayingVoter(membership, members); next && node_.raft().leads()) {
+  if (const auto next = NextLeader(membership, members); next && node_.raft().leads()) {
     static_cast<void>(node_.TransferLeadership(next));
   }
   const auto pause = Duration::Millis(static_cast<std::int64_t>(random_.Between(kPauseMinMillis, kPauseMaxMillis)));

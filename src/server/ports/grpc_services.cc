@@ -9,7 +9,7 @@ namespace metasrv::server {
 namespace {
 
 // A text may quote a path or a peer, and protobuf takes only UTF-8.
-meta::Diagnosis DiagnosisOf(const std::vector<Finding>& findings) {
+meta::Diagnosis DiagnosisOf(const std::vector<Finding>& findings, const Site& site) {
   meta::Diagnosis diagnosis;
   for (const Finding& finding : findings) {
     meta::Diagnosis::Finding& added = *diagnosis.add_findings();
@@ -17,7 +17,7 @@ meta::Diagnosis DiagnosisOf(const std::vector<Finding>& findings) {
     added.set_severity(ToString(finding.code.severity));
     if (finding.node) added.set_node(*finding.node);
     added.set_text(EscapeControls(finding.text, LineFeeds::kEscaped));
-    added.set_remedy(EscapeControls(finding.remedy, LineFeeds::kEscaped));
+    added.set_remedy(EscapeControls(Advise(finding.remedy, site), LineFeeds::kEscaped));
   }
   return diagnosis;
 }
@@ -38,7 +38,10 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
                .batch_bytes = options.batch_bytes,
                .reply_bytes_max = options.node.reply_bytes_max,
                .access = [&health] { return health.Warnings(); },
-               .diagnose = [&health](const auto& answers) { return DiagnosisOf(health.FindingsOf(answers)); }},
+               .diagnose =
+                   [&health, &options](const auto& answers) {
+                     return DiagnosisOf(health.FindingsOf(ReportsOf(answers)), options.node.site);
+                   }},
       meta_api_(context_, options.client_limits),
       reflection_({"meta.MetaService"}),
       raft_api_(context_, options.client_limits.requests),

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <map>
+#include <mutex>
+#include <utility>
 
 #include "common/result.h"
 #include "io/files.h"
@@ -45,6 +48,15 @@ Result<void> ReadOnlyWhatIsDurable(File& file) {
 
 }  // namespace
 
+// A file is listed until its removal begins.
+struct LogDirectory::OpenFiles {
+  std::mutex mutex;
+  std::map<std::string, std::weak_ptr<const File>> by_path;
+};
+
+LogDirectory::LogDirectory(FileSystem& files, std::string path)
+    : files_(files), path_(std::move(path)), open_(std::make_shared<OpenFiles>()) {}
+
 Result<std::unique_ptr<LogDirectory>> LogDirectory::Open(FileSystem& files, const std::string& path, LogUse use) {
   std::unique_ptr<LogDirectory> directory(new LogDirectory(files, path));
   if (use == LogUse::kRead) return directory;
@@ -81,7 +93,7 @@ Result<std::shared_ptr<const StoredFile>> LogDirectory::OpenFile(const std::stri
     if (auto durable = ReadOnlyWhatIsDurable(*file); !durable) return Explained(durable.error(), kOpenBytes);
   }
   ASSIGN_OR_RETURN(const auto size, file->Size());
-  return AsStoredFile(std::move(file), path, size / kBlockBytes * kBlockBytes);
+  return Track(std::move(file), path, size / kBlockBytes * kBlockBytes);
 }
 
 // A failed allocation falls back to writing, which reports the error if it persists.
@@ -103,10 +115,36 @@ Result<std::shared_ptr<const StoredFile>> LogDirectory::Create(const std::string
     return Explained(made.error(), bytes);
   }
   ASSIGN_OR_RETURN(auto file, files_.Open(path, {}));
+  return Track(std::move(file), path, bytes);
+}
+
+std::shared_ptr<const StoredFile> LogDirectory::Track(std::shared_ptr<const File> file, const std::string& path,
+                                                      std::uint64_t bytes) const {
+  const std::lock_guard lock(open_->mutex);
+  open_->by_path[path] = file;
   return AsStoredFile(std::move(file), path, bytes);
 }
 
+Result<void> LogDirectory::CheckFiles() const {
+  const auto open_files = [this] {
+    const std::lock_guard lock(open_->mutex);
+    return open_->by_path;
+  };
+  for (const auto& [path, tracked] : open_files()) {
+    const std::shared_ptr<const File> file = tracked.lock();
+    if (file == nullptr) continue;
+    ASSIGN_OR_RETURN(const bool is_there, file->IsAt(path));
+    if (!is_there && open_files().contains(path))
+      return std::unexpected(Error{ErrorKind::kNotFound, path + " was deleted or replaced"});
+  }
+  return {};
+}
+
 Result<void> LogDirectory::Remove(const std::string& name) const {
+  {
+    const std::lock_guard lock(open_->mutex);
+    open_->by_path.erase(JoinPath(path_, name));
+  }
   RETURN_IF_ERROR(RemoveIfPresent(files_, JoinPath(path_, name)));
   return SyncPath(files_, path_);
 }

@@ -4,7 +4,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "io/file_system.h"
@@ -50,12 +49,18 @@ class LogDirectory {
   [[nodiscard]] Result<void> Write(const std::string& name, std::uint64_t at, std::string_view bytes);
   // Replaces the mark, durably. Counts as a Write.
   [[nodiscard]] Result<void> SetMark(const LogMark& mark);
+  // As LogStore::CheckFiles.
+  [[nodiscard]] Result<void> CheckFiles() const;
 
  private:
-  LogDirectory(FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
+  struct OpenFiles;
+
+  LogDirectory(FileSystem& files, std::string path);
   [[nodiscard]] Result<void> TakeForWriting();
   [[nodiscard]] Result<void> MakeZeros(const std::string& path, std::uint64_t bytes, Blocks blocks) const;
   [[nodiscard]] std::unexpected<Error> Explained(Error error, std::uint64_t needed) const;
+  [[nodiscard]] std::shared_ptr<const StoredFile> Track(std::shared_ptr<const File> file, const std::string& path,
+                                                        std::uint64_t bytes) const;
 
   FileSystem& files_;
   const std::string path_;
@@ -64,6 +69,7 @@ class LogDirectory {
   // The file of the last Write. The others need one descriptor each, for reads.
   std::string written_name_;
   std::unique_ptr<File> written_;
+  const std::shared_ptr<OpenFiles> open_;
 };
 
 }  // namespace metasrv::io

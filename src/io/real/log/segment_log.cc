@@ -159,6 +159,7 @@ class SegmentLog final : public LogStore {
 
   [[nodiscard]] SyncLatency sync_latency() const override { return latencies_.Summary(clock_.Now()); }
   [[nodiscard]] std::optional<std::uint64_t> FreeBytes() const override { return space_.Bytes(); }
+  [[nodiscard]] Outcome CheckFiles() const override { return directory_->CheckFiles(); }
   [[nodiscard]] bool HasRoom() override { return told_room_.emplace(DiskHasRoom()); }
 
  private:

@@ -113,6 +113,18 @@ class RocksEngine final : public StateEngine {
             counts.getTickerCount(rocksdb::BLOCK_CACHE_DATA_MISS)};
   }
 
+  [[nodiscard]] Result<std::map<std::string, std::uint64_t>> LiveFiles() const override {
+    std::vector<std::string> names;
+    std::uint64_t manifest_bytes = 0;
+    RETURN_IF_ERROR(ToResult(db_.GetLiveFiles(names, &manifest_bytes, /*flush_memtable=*/false)));
+    std::map<std::string, std::uint64_t> files;
+    for (const std::string& name : names) {
+      if (!name.starts_with("/OPTIONS-"))
+        files[directory() + name] = name.starts_with("/MANIFEST-") ? manifest_bytes : 1;
+    }
+    return files;
+  }
+
   [[nodiscard]] const std::string& directory() const override { return db_.GetName(); }
 
  private:

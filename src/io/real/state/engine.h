@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -158,6 +159,8 @@ class StateEngine {
                                                                               CompactionHooks hooks) = 0;
 
   [[nodiscard]] virtual StateFileStats FileStats() const = 0;
+  // The paths that a restart needs now, each with the least size that its file has.
+  [[nodiscard]] virtual Result<std::map<std::string, std::uint64_t>> LiveFiles() const = 0;
   [[nodiscard]] virtual const std::string& directory() const = 0;
 };
 

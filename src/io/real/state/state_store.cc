@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/result.h"
 #include "io/real/disk_space.h"
 #include "io/real/knobs.h"
 #include "io/real/state/flush_queue.h"
@@ -289,5 +290,18 @@ std::optional<std::string> StateStore::Staged() const { return impl_->generation
 std::unique_ptr<sm::Installer> StateStore::ResumeInstaller() { return impl_->generations().ResumeInstaller(); }
 StateFileStats StateStore::FileStats() const { return impl_->engine().FileStats(); }
 std::optional<Error> StateStore::failure() const { return impl_->failure(); }
+
+Result<void> StateStore::CheckFiles(FileSystem& files) const {
+  ASSIGN_OR_RETURN(const auto live, impl_->engine().LiveFiles());
+  for (const auto& [path, bytes_min] : live) {
+    ASSIGN_OR_RETURN(const FileInfo found, files.Stat(path, Links::kFollow));
+    if (found.kind != FileKind::kAbsent && found.size >= bytes_min) continue;
+    // A compaction may have deleted it meanwhile.
+    ASSIGN_OR_RETURN(const auto still_live, impl_->engine().LiveFiles());
+    if (still_live.contains(path))
+      return std::unexpected(Error{ErrorKind::kNotFound, path + " was deleted or replaced"});
+  }
+  return {};
+}
 
 }  // namespace metasrv::io

@@ -60,6 +60,8 @@ class StateStore final : public sm::Store {
 
   // Thread-safe; cheap enough for every scrape of the metrics, but may block.
   [[nodiscard]] StateFileStats FileStats() const;
+  // As LogStore::CheckFiles. An engine opens its tables on demand, so names and sizes are compared.
+  [[nodiscard]] Result<void> CheckFiles(FileSystem& files) const;
 
   // What the first disk error was; none while the store is well. For the operator.
   [[nodiscard]] std::optional<Error> failure() const;

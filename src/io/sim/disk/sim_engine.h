@@ -43,6 +43,9 @@ class SimEngine final : public StateEngine {
   [[nodiscard]] std::unique_ptr<BackgroundCompaction> StartCompaction(Generation generation,
                                                                       CompactionHooks hooks) override;
   [[nodiscard]] StateFileStats FileStats() const override { return {.rows = live_.CurrentRows().size()}; }
+  [[nodiscard]] Result<std::map<std::string, std::uint64_t>> LiveFiles() const override {
+    return std::map<std::string, std::uint64_t>{{options_.directory, 0}};
+  }
   [[nodiscard]] const std::string& directory() const override { return options_.directory; }
 
  private:
