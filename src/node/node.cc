@@ -195,6 +195,7 @@ void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
   context.budget->CountWrite();
   if (applied.reply.has_node()) peers.OnNodeCommand(entry);
   if (applied.reply.has_node() || entry.kind == EntryKind::kMembership) startup.OnMembersChanged();
+  if (entry.kind == EntryKind::kMembership) health.narrator().OnMembership(entry);
   snapshots.compaction().OnApplied(entry, applied);
   if (change_hook) change_hook(applied);
   requests.proposals().OnApplied(applied);
@@ -212,6 +213,7 @@ void Node::Impl::OnInstalled(const SnapshotMeta& meta) {
 }
 
 void Node::Impl::OnView(const RaftView& view) {
+  health.narrator().OnView(view);
   requests.OnView(view);
   startup.OnView();
 }
@@ -227,8 +229,11 @@ void Node::Impl::OnQuiet() {
 // --- events of the transport
 
 void Node::Impl::ListenToPeers() {
-  context.env.transport.SetDisconnectHandler(
-      context.lifetime.Guard([this](const Endpoint& peer) { peers.OnDisconnect(peer); }));
+  context.env.transport.SetDisconnectHandler(context.lifetime.Guard([this](const Endpoint& peer) {
+    if (const auto leader = driver.view().leader; leader && peers.addresses().Find(*leader) == peer)
+      health.narrator().OnLeaderDisconnected();
+    peers.OnDisconnect(peer);
+  }));
   context.env.transport.Start(
       context.lifetime.Guard([this](std::string_view bytes) { OnMessage(bytes); }),
       [this, alive = context.lifetime.Watch()](const std::string& bytes, io::Transport::Responder respond) {
@@ -245,6 +250,7 @@ void Node::Impl::OnMessage(std::string_view bytes) {
   const NodeId from = message->from;
   if (auto* raft = std::get_if<Message>(&message->body)) {
     if (const auto* order = std::get_if<TimeoutNow>(raft)) health.transfer().OnTimeoutNow(*order);
+    health.narrator().OnMessage(from, *raft);
     driver.Feed(Received{from, std::move(*raft), message->incarnation});
   } else if (auto* chunk = std::get_if<pb::SnapshotChunk>(&message->body)) {
     snapshots.receiver().OnChunk(from, std::move(*chunk));

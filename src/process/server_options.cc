@@ -1,6 +1,7 @@
 #include "process/server_options.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "common/units.h"
@@ -91,7 +92,7 @@ rpc::PeerTransportOptions ToPeerOptions(const server::RaftConfig& raft, const se
   rpc::PeerTransportOptions peers;
   peers.message_bytes_max = raft.raft_grpc_max_message_size.value_or(peers.message_bytes_max);
   peers.queue_bytes_max = memory.peer_queue;
-  peers.explain = [raft](std::string reason) { return server::ExplainUnreachable(raft, std::move(reason)); };
+  peers.explain = std::bind_front(server::ExplainUnreachable, raft);
   peers.secret = raft.raft_secret.value_or("");
   return peers;
 }

@@ -75,14 +75,17 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
   }
   void OnEnd(const net::CallEnd& end) override {
     if (alive_.expired()) return;
-    if (end.status.ok() && reply_) return done_(io::CallEnd::kAnswered, *std::move(reply_));
+    if (end.status.ok() && reply_) {
+      link_.OnAnswered();
+      return done_(io::CallEnd::kAnswered, *std::move(reply_));
+    }
     // Who gave up while the connection was still being made has asked nobody.
     const bool was_taken = end.was_taken && (end.status.code != net::Code::kCancelled || connection_.has_stood());
     const io::CallEnd how = was_taken                   ? io::CallEnd::kUnanswered
                             : connection_.was_refused() ? io::CallEnd::kNobody
                                                         : io::CallEnd::kNotReached;
     if (timed_out_) return done_(how, "the call timed out");
-    done_(how, link_.options_.explain ? link_.options_.explain(end.status.text) : end.status.text);
+    done_(how, link_.Explained(end.status.text));
   }
 
   PeerLink& link_;
@@ -247,6 +250,7 @@ void PeerLink::OnStreamLost(const std::string& reason) {
     back_off_ = options_.reconnect_min;
     restarts_until_ = clock_.Now() + kRestart;
     told_unreachable_ = false;
+    has_worked_ = true;
   } else if (connection_ == nullptr) {
     way_ = (way_ + 1) % ways_.size();
   }
@@ -262,8 +266,14 @@ void PeerLink::BackOff(const std::string& reason) {
   }
   if (clock_.Now() >= restarts_until_) back_off_ = std::min(back_off_ * 3 / 2, options_.reconnect_max);
   if (std::exchange(told_unreachable_, true) || !options_.on_unreachable) return;
-  options_.on_unreachable(to_, options_.explain ? options_.explain(reason) : reason);
+  options_.on_unreachable(to_, Explained(reason));
 }
+
+std::string PeerLink::Explained(const std::string& reason) const {
+  return options_.explain ? options_.explain(reason, has_worked_) : reason;
+}
+
+void PeerLink::OnAnswered() { has_worked_ = true; }
 
 void PeerLink::Call(std::string request, Duration timeout, io::Transport::CallDone done) {
   // Many may ask for a peer that is down, and each would dial.

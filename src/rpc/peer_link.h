@@ -63,6 +63,8 @@ class PeerLink {
   std::shared_ptr<net::ClientCall> Open(std::string_view path, std::shared_ptr<net::AnswerHandler> handler);
   void Write(std::string bytes);
   void OnConnected();
+  void OnAnswered();
+  [[nodiscard]] std::string Explained(const std::string& reason) const;
   void OnEnd(io::StreamEnd end, const std::string& reason);
   void OnStreamEnd(const net::CallEnd& end);
   void OnStreamLost(const std::string& reason);
@@ -95,6 +97,7 @@ class PeerLink {
   Instant refused_since_ = Instant::Never();        // the first of the refusals in a row on this connection
   io::StreamEnd end_ = io::StreamEnd::kNotReached;  // of the last connection ...
   std::string reason_;                              // ... and why
+  bool has_worked_ = false;
   bool told_unreachable_ = false;
   bool is_upstream_ = false;  // the last stream ended as databend-meta ends it
   PeerTraffic traffic_;

@@ -20,7 +20,7 @@ void AnswerWithFrame(net::ServerCall& call, std::string bytes) {
 }
 
 const net::Status kNoFrame{net::Code::kInternal, "the request is no valid PeerFrame"};
-const net::Status kNotRunning{net::Code::kUnavailable, "this node does not run"};
+const net::Status kNotRunning{net::Code::kUnavailable, "the node there is starting or stopping"};
 const net::Status kWrongNode{kMisrouted, "the address leads to another node or another cluster"};
 
 }  // namespace

@@ -117,6 +117,21 @@ TEST_F(ThreeNodes, ALeaderPassesOverAFollowerThatIsNotReady) {
   EXPECT_EQ(world.AwaitLeader(), 1U);
 }
 
+TEST_F(ThreeNodes, TheLogNamesTheCauseOfEachChangeOfTheLeader) {
+  EXPECT_TRUE(world[1].trace.Has("voters 1, 2, 3; learners none"));
+  ASSERT_EQ(world.node(1).TransferLeadership(NodeId(2)).status, TransferStatus::kStarted);
+  world.loop.RunFor(Duration::Seconds(1));
+  EXPECT_TRUE(
+      world[1].trace.Has("stepped down as the leader of term 1: it transferred leadership to node 2 on request"));
+  EXPECT_TRUE(world[2].trace.Has("was elected the leader of term 2"));
+  EXPECT_TRUE(world[3].trace.Has("lost node 1 as the leader of term 1: it transfers leadership"));
+  EXPECT_TRUE(world[3].trace.Has("follows node 2, the leader of term 2"));
+  world.network.cut_off = {world[2].endpoint, world[3].endpoint};
+  world.loop.RunFor(Duration::Seconds(5));
+  EXPECT_TRUE(world[2].trace.Has("stepped down as the leader of term 2: no quorum"));
+  EXPECT_TRUE(world[1].trace.Has("lost node 2 as the leader of term 2: it has sent nothing"));
+}
+
 TEST_F(ThreeNodes, ElectALeaderThoughEveryFsyncOutlastsTheElectionTimeout) {
   SetLatencies(2500, 2500, 2500);
   world.Crash(1);

@@ -5,6 +5,7 @@
 
 #include "node/health/disk_watch.h"
 #include "node/health/leadership_transfer.h"
+#include "node/health/narrator.h"
 #include "node/health/space.h"
 
 namespace metasrv::node {
@@ -16,7 +17,8 @@ class Health {
   Health(Context& context, RaftDriver& driver, std::function<std::size_t()> pending_writes, Space::OnFree on_free)
       : transfer_(context, driver, std::move(pending_writes)),
         space_(context, driver, transfer_, std::move(on_free)),
-        disk_(context, driver, transfer_) {}
+        disk_(context, driver, transfer_),
+        narrator_(context, driver, transfer_) {}
 
   void Stop() {
     space_.Stop();
@@ -35,11 +37,13 @@ class Health {
   [[nodiscard]] LeadershipTransfer& transfer() { return transfer_; }
   [[nodiscard]] Space& space() { return space_; }
   [[nodiscard]] DiskWatch& disk() { return disk_; }
+  [[nodiscard]] Narrator& narrator() { return narrator_; }
 
  private:
   LeadershipTransfer transfer_;
   Space space_;
   DiskWatch disk_;
+  Narrator narrator_;
 };
 
 }  // namespace metasrv::node

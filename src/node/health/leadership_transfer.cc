@@ -39,6 +39,7 @@ LeadershipTransfer::LeadershipTransfer(Context& context, RaftDriver& driver,
 
 void LeadershipTransfer::Start(HandOverReason reason, std::optional<NodeId> to) {
   context_.Emit({TraceKind::kHandOver, static_cast<std::uint64_t>(reason), 0, {}});
+  reason_ = reason;
   transfer_ = driver_.NextRequestId();
   // A leader that has stayed fast well beyond its probation shows that the last transfer has helped.
   const std::uint32_t futile = context_.Now() < streak_at_ + Probation() * 2 ? streak_ : 0;

@@ -40,6 +40,9 @@ class LeadershipTransfer {
   void OnQuiet();
   void Stop();
 
+  // Of the last transfer.
+  [[nodiscard]] HandOverReason reason() const { return reason_; }
+
  private:
   void Start(HandOverReason reason, std::optional<NodeId> to);
   void Yield(HandOverReason reason, NodeId to);
@@ -61,6 +64,7 @@ class LeadershipTransfer {
   std::optional<Instant>
       lingers_until_;  // another node leads: until then requests that come to the old address are served
   std::optional<RequestId> transfer_;  // the one that runs
+  HandOverReason reason_{};
   bool nobody_takes_over_ = false;
   std::optional<Instant> slower_since_;  // than a quorum
   std::optional<Instant> yielded_at_;

@@ -32,7 +32,7 @@ std::string Joined(const std::vector<std::string>& items, const char* separator)
 Lines DescribeSkippedJoin(const Situation& situation) {
   const NodeOptions& options = situation.options;
   const std::string reason = options.join.empty() ? "--join is empty" : NameOf(options) + " already in cluster";
-  Lines lines{.info = {"skip joining, because: " + reason, "Join result: Err(\"Did not join: " + reason + "\")"}};
+  Lines lines{.info = {"skip joining, because: " + reason, "Join result: Did not join: " + reason}};
   if (!options.join.empty() && situation.view.raft.membership().nodes == NodeSet{options.raft.id}) {
     lines.terminal = {
         "Warning: `join` is not heeded: `raft_dir` holds a cluster whose only member is this node. To join another "

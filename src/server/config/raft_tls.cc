@@ -114,7 +114,11 @@ Checked CheckRaftTls(const RaftConfig& config, PeerRole role) {
   return {};
 }
 
-std::string ExplainUnreachable(const RaftConfig& config, std::string reason) {
+std::string ExplainUnreachable(const RaftConfig& config, std::string reason, bool has_worked) {
+  // A peer that has stopped causes these too, so after a working connection they are no sign of a wrong setting.
+  if (has_worked &&
+      SaysOneOf(reason, {"Connection refused", "Connection reset", "Broken pipe", "closed the connection"}))
+    return reason;
   const std::string remedy = RemedyOf(config, reason);
   return remedy.empty() ? reason : std::move(reason) + " (" + remedy + ")";
 }

@@ -32,6 +32,6 @@ namespace metasrv::server {
 [[nodiscard]] std::expected<void, std::string> CheckRaftTls(const RaftConfig& config, PeerRole role);
 
 // Why a raft port was not reached or did not answer, and what to do.
-[[nodiscard]] std::string ExplainUnreachable(const RaftConfig& config, std::string reason);
+[[nodiscard]] std::string ExplainUnreachable(const RaftConfig& config, std::string reason, bool has_worked = false);
 
 }  // namespace metasrv::server

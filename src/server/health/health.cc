@@ -65,6 +65,7 @@ Health::Health(const ServerOptions& options, Platform& platform, const Metrics& 
       readiness_timer_(platform.loop()),
       read_probe_(platform.loop(), platform.clock(), [this] { TellReadiness(); }),
       join_probe_(options.node.join),
+      finding_log_(platform.log(), options_.site),
       poller_(platform.loop(), platform.clock(), [this] { OnPolled(); }) {}
 
 void Health::Attach(node::Node& node, stores::NodeStores& stores, ArchiveService* archive) {
@@ -94,6 +95,8 @@ void Health::TellReadiness() {
 void Health::OnPolled() {
   file_probe_.Check(*stores_, platform_.loop());
   join_probe_.Check(*node_, poller_.reports());
+  // A start logs its own waits, and the members of a cluster do not start at the same moment.
+  if (phase_ >= Phase::kServing) finding_log_.OnPoll(PolledFindings(), platform_.clock().Now());
 }
 
 void Health::CountCalls() {

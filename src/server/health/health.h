@@ -6,6 +6,7 @@
 
 #include "node/context.h"
 #include "server/archive/service.h"
+#include "server/health/finding_log.h"
 #include "server/health/findings.h"
 #include "server/health/poller.h"
 #include "server/health/probes.h"
@@ -72,6 +73,7 @@ class Health {
   ReadProbe read_probe_;
   FileProbe file_probe_;
   JoinProbe join_probe_;
+  FindingLog finding_log_;
   Poller poller_;
 };
 

@@ -18,6 +18,7 @@ class Logger {
   void Debug(std::string_view message, Where where = Where::current()) { Write(LogLevel::kDebug, message, where); }
   void Info(std::string_view message, Where where = Where::current()) { Write(LogLevel::kInfo, message, where); }
   void Warn(std::string_view message, Where where = Where::current()) { Write(LogLevel::kWarn, message, where); }
+  void Error(std::string_view message, Where where = Where::current()) { Write(LogLevel::kError, message, where); }
   // For the audit trail, which names users and their addresses.
   void Audit(std::string_view message, Where where = Where::current()) { WriteAudit(message, where); }
 
