@@ -206,7 +206,8 @@ void Drill::FailOverWithoutDns(NodeId leader) {
   probes_.Hit(Probe::k_drill_dns);
   io::SimNames& names = cluster_.network().names();
   const std::vector<NodeId> others = VotersBeside(leader, leader);
-  for (const NodeId id : others) names.SetResolver(id, kOrderTimeout, true);
+  const bool denies = world_.draws().Chance(kVariant, 0, 500'000);
+  for (const NodeId id : others) denies ? names.DenyAll(id) : names.SetResolver(id, kOrderTimeout, true);
   cluster_.network().ResetConnection(others.front(), others.back());
   cluster_.Kill(leader);
   if (!await_([&] { return cluster_.Leader().has_value(); }, kOrderTimeout, "no node leads while DNS is down")) return;

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,10 +30,10 @@ using Lookup = std::expected<std::vector<HostAddress>, LookupError>;
 
 // What a dialer remembers of names, so that a running cluster does not depend on DNS.
 //
-// Every dial looks its name up. If that takes longer than `patience` or fails, the dial gets the last answer; a name
-// that is known not to exist is forgotten. Addresses that have not failed come first, in the resolver's order, then the
-// others, the most recent failure last. So a dial returns to the address that worked, and repeated failures rotate
-// through all addresses even if the resolver shuffles them. Lives on the loop.
+// Every dial looks its name up. If that takes longer than `patience` or fails, the dial gets the last answer. The
+// address that has worked last follows any answer that lacks it. Addresses that have not failed come first, in the
+// resolver's order, then the others, the most recent failure last. So a dial returns to the address that worked, and
+// repeated failures rotate through all addresses even if the resolver shuffles them. Lives on the loop.
 class NameCache {
  public:
   static constexpr Duration kPatience = Duration::Millis(50);
@@ -48,10 +49,12 @@ class NameCache {
   // `done` may run inside the call, and is dropped with the cache.
   void Resolve(const Endpoint& name, Done done);
   void Demote(const std::string& host, const std::string& address);
+  void Confirm(const Endpoint& name, const std::string& address);
 
  private:
   struct Name {
     std::vector<HostAddress> addresses;
+    std::optional<HostAddress> confirmed;
     std::vector<Done> waiting;
     bool is_resolving = false;
     TimerId timer = 0;

@@ -78,6 +78,8 @@ class Dialer {
   // A connection to `to` reached `address` (Stream::peer) and was useless. Later dials try the other addresses of the
   // name first.
   virtual void Demote(const Endpoint& /*to*/, const std::string& /*address*/) {}
+  // Such a connection has worked. Later dials try `address` too, whatever DNS answers, until another one has worked.
+  virtual void Confirm(const Endpoint& /*to*/, const std::string& /*address*/) {}
 };
 
 }  // namespace metasrv::io

@@ -164,6 +164,7 @@ void PeerLink::Connect() {
 void PeerLink::Dial() {
   dialled_at_ = clock_.Now();
   calls_ = 0;
+  is_confirmed_ = false;
   refused_since_ = Instant::Never();
   const std::uint64_t number = ++connection_number_;
   connection_ = std::make_unique<ClientConnection>(
@@ -273,7 +274,11 @@ std::string PeerLink::Explained(const std::string& reason) const {
   return options_.explain ? options_.explain(reason, has_worked_) : reason;
 }
 
-void PeerLink::OnAnswered() { has_worked_ = true; }
+// The wrong process answers calls too, but its connection is replaced before the stream is stable.
+void PeerLink::OnAnswered() {
+  has_worked_ = true;
+  if (IsStreamStable() && !std::exchange(is_confirmed_, true)) ways_[way_]->Confirm(to_, connection_->address());
+}
 
 void PeerLink::Call(std::string request, Duration timeout, io::Transport::CallDone done) {
   // Many may ask for a peer that is down, and each would dial.

@@ -81,7 +81,8 @@ class PeerLink {
   const io::Transport::DisconnectHandler& on_disconnect_;
   std::unique_ptr<ClientConnection> connection_;
   std::uint64_t connection_number_ = 0;
-  std::uint64_t calls_ = 0;  // on that connection
+  std::uint64_t calls_ = 0;    // on that connection
+  bool is_confirmed_ = false;  // its address, to the dialer
   // By number: those that take no more calls, until the last call was told how it ended.
   std::map<std::uint64_t, std::unique_ptr<ClientConnection>> ending_;
   std::shared_ptr<net::ClientCall> stream_;

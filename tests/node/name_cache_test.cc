@@ -47,13 +47,24 @@ TEST_F(NameCacheTest, ALateAnswerServesTheNextDial) {
   EXPECT_EQ(dialled_, "moved");
 }
 
-TEST_F(NameCacheTest, ANameThatNoLongerExistsIsForgotten) {
+TEST_F(NameCacheTest, ANameThatDnsDeniesKeepsItsAddresses) {
   Dial();
   Resolve(std::unexpected(LookupError{true, "no such name"}));
-  EXPECT_EQ(dialled_, "no such name");
-  Dial();
-  loop_.RunFor(Duration::Seconds(1));
-  EXPECT_EQ(dialled_, "");
+  EXPECT_EQ(dialled_, "first");
+}
+
+TEST_F(NameCacheTest, AnAddressThatHasWorkedIsKeptUntilAnotherOneWorks) {
+  const auto dial = [this] {
+    Dial();
+    Resolve(std::vector<HostAddress>{{"new", ""}});
+    return dialled_;
+  };
+  names_.Confirm({"name", 1}, "second");
+  EXPECT_EQ(dial(), "new");
+  names_.Demote("name", "new");
+  EXPECT_EQ(dial(), "second");
+  names_.Confirm({"name", 1}, "new");
+  EXPECT_EQ(dial(), "new");
 }
 
 }  // namespace

@@ -48,6 +48,7 @@ class ObservedConnections final : public io::Dialer {
 
   [[nodiscard]] std::unique_ptr<io::Stream> Dial(const Endpoint& to) override;
   void Demote(const Endpoint& to, const std::string& address) override;
+  void Confirm(const Endpoint& to, const std::string& address) override { names_.Confirm(to, address); }
   [[nodiscard]] std::unique_ptr<io::Listener> Listen();
 
   [[nodiscard]] Address& AddressOf(const Endpoint& to) { return addresses_[to]; }

@@ -35,6 +35,7 @@ class SocketDialer final : public Dialer {
 
   [[nodiscard]] std::unique_ptr<Stream> Dial(const Endpoint& to) override;
   void Demote(const Endpoint& to, const std::string& address) override;
+  void Confirm(const Endpoint& to, const std::string& address) override { names_->Confirm(to, address); }
 
  private:
   class Mailbox;

@@ -22,7 +22,7 @@ SimNames::Answer SimNames::LookUp(Actor asker, const std::string& host, std::opt
   const Key key = KeyOf(asker, host);
   if (const auto cached = ValueOrEmpty(stale_, key)) return {.delay = {}, .machines = {*cached}};
   Answer answer = ValueOrEmpty(resolvers_, NodeId(asker.node));
-  if (answer.is_down || !owner) return answer;
+  if (answer.is_down || answer.denies || !owner) return answer;
   answer.machines = ValueOrEmpty(others_, host);
   answer.machines.push_back(*owner);
   return answer;

@@ -20,12 +20,15 @@ class SimNames {
   struct Answer {
     Duration delay;
     bool is_down = false;
+    bool denies = false;
     std::vector<NodeId> machines = {};  // none: the name is unknown
   };
 
   // --- Faults ---
   // Every lookup of `asker` takes `delay`, and with `is_down` it fails then.
   void SetResolver(NodeId asker, Duration delay, bool is_down) { resolvers_[asker] = {delay, is_down}; }
+  // Every lookup of `asker` yields "no such name".
+  void DenyAll(NodeId asker) { resolvers_[asker] = {.delay = {}, .denies = true}; }
   // The process `asker` has cached an address of `host` that has passed to `machine`. None: the entry has expired.
   void SetStale(Actor asker, const std::string& host, std::optional<NodeId> machine) {
     stale_[KeyOf(asker, host)] = machine;

@@ -30,10 +30,17 @@ class PeerDialers::Way final : public io::Dialer {
   }
 
   void Demote(const Endpoint& to, const std::string& address) override {
-    (owner_.tls_addresses_.contains(to) ? owner_.tls_port_ : raft_port_)->Demote(owner_.DialledAt(to), address);
+    DialerOf(to).Demote(owner_.DialledAt(to), address);
+  }
+  void Confirm(const Endpoint& to, const std::string& address) override {
+    DialerOf(to).Confirm(owner_.DialledAt(to), address);
   }
 
  private:
+  [[nodiscard]] io::Dialer& DialerOf(const Endpoint& to) const {
+    return owner_.tls_addresses_.contains(to) ? *owner_.tls_port_ : *raft_port_;
+  }
+
   PeerDialers& owner_;
   io::Dialer* const raft_port_;
 };
