@@ -9,6 +9,7 @@
 #include "node/lifecycle/exit_reason.h"
 #include "process/held_loop.h"
 #include "process/network.h"
+#include "process/resource_usage.h"
 #include "server/config/config.h"
 #include "server/memory/budget.h"
 #include "server/platform.h"
@@ -43,6 +44,7 @@ class PosixPlatform final : public server::Platform {
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override { return network_.Bind(port); }
   [[nodiscard]] std::vector<std::string> CertificateProblems() override { return network_.CertificateProblems(); }
   [[nodiscard]] std::vector<server::access::CertificateEnd> Certificates() override { return network_.Certificates(); }
+  [[nodiscard]] server::ProcessUsage MeasureProcess() override { return ReadProcessUsage(); }
   [[nodiscard]] DurationTotals MeasureLoop() override { return loop_.turns().Totals(); }
   [[nodiscard]] Result<std::unique_ptr<server::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
   [[nodiscard]] Result<std::uint64_t> ReadClusterSize() override;

@@ -25,6 +25,7 @@
 #include "server/api/observer.h"
 #include "server/health/phase.h"
 #include "server/logging/logger.h"
+#include "server/metrics/process_usage.h"
 #include "stores/node_stores.h"
 
 namespace metasrv::server {
@@ -119,6 +120,8 @@ class Platform {
   [[nodiscard]] virtual std::vector<access::CertificateEnd> Certificates() { return {}; }
   // How long the turns of the loop took.
   [[nodiscard]] virtual DurationTotals MeasureLoop() { return {}; }
+  // Blocking: called in Lane::kAdmin.
+  [[nodiscard]] virtual ProcessUsage MeasureProcess() { return {}; }
   // Blocking: called in Lane::kAdmin.
   [[nodiscard]] virtual Result<std::unique_ptr<CpuProfile>> BeginProfile(Duration /*duration*/, int /*frequency*/) {
     return std::unexpected("this platform has no profiler");

@@ -35,6 +35,8 @@ CAUSES = {
     "MetaStateWrong": {finding("quarantined"): (0, 1)},
     "MetaStateDisputed": {finding("states_differ", "urgent"): (0, 1)},
     "MetaVersionsDiffer": {finding("versions_differ", "notice"): (0, 1)},
+    "MetaCertificateExpires": {"metasrv_server_certificate_expiry_timestamp_seconds": (90 * 86400, 20 * 86400)},
+    "MetaCertificateExpiresSoon": {"metasrv_server_certificate_expiry_timestamp_seconds": (90 * 86400, 2 * 86400)},
     "MetaFindingUrgent": {finding("last_quorum", "urgent"): (0, 1)},
     "MetaFindingWarning": {finding("link_down"): (0, 1)},
     "MetaArchiveBehind": {"metasrv_archive_lag_seconds": (3, 90), "metasrv_archive_upload_interval_seconds": (2, 2)},

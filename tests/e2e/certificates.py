@@ -20,13 +20,13 @@ class Certificates:
 
     def authority(self, name, *extensions):
         more = [word for extension in extensions for word in ("-addext", extension)]
-        self.run("req", "-x509", *KEY, "-days", "2", "-subj", f"/CN={name}", *more, "-keyout", f"{name}.key", "-out", f"{name}.crt")
+        self.run("req", "-x509", *KEY, "-days", "365", "-subj", f"/CN={name}", *more, "-keyout", f"{name}.key", "-out", f"{name}.crt")
 
     def intermediate(self, name, authority):
-        self.run("req", "-x509", *KEY, "-days", "2", "-subj", f"/CN={name}", "-CA", f"{authority}.crt", "-CAkey", f"{authority}.key",
+        self.run("req", "-x509", *KEY, "-days", "365", "-subj", f"/CN={name}", "-CA", f"{authority}.crt", "-CAkey", f"{authority}.key",
                  "-keyout", f"{name}.key", "-out", f"{name}.crt")
 
-    def issue(self, name, authority, names="DNS:localhost,IP:127.0.0.1", usage=None, days=2):
+    def issue(self, name, authority, names="DNS:localhost,IP:127.0.0.1", usage=None, days=365):
         """`usage`: what alone the certificate may be used for; negative `days`: it has expired."""
         with open(self.file(f"{name}.ext"), "w", encoding="utf-8") as extensions:
             extensions.write(f"subjectAltName={names}\n" + (f"extendedKeyUsage={usage}\n" if usage else ""))

@@ -115,16 +115,30 @@ groups:
         annotations:
           summary: 'The nodes have run different versions for a day.'
           action: 'Finish the upgrade, one node after the other.'
+      - alert: MetaCertificateExpires
+        expr: 'metasrv_server_certificate_expiry_timestamp_seconds{job="databend-meta"} - time() <= 30 * 86400 > 7 * 86400'
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The certificate {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+          action: 'Renew it. The node loads a replaced file without a restart.'
+      - alert: MetaCertificateExpiresSoon
+        expr: 'metasrv_server_certificate_expiry_timestamp_seconds{job="databend-meta"} - time() <= 7 * 86400'
+        for: 0m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The certificate {{ $labels.file }} of {{ $labels.instance }} expires within a week, or has expired.'
+          action: 'Renew it now. After its expiry no new connection succeeds.'
       # Every other finding (docs/reference/findings.md). The excluded codes have an alert of their own in this file.
       - alert: MetaFindingUrgent
-        expr: 'max by (job, namespace, code, node) (metasrv_server_findings{job="databend-meta", severity="urgent", code!~"no_leader|low_space|disk_stalled|states_differ"}) > 0'
+        expr: 'max by (job, namespace, code, node) (metasrv_server_findings{job="databend-meta", severity="urgent", code!~"no_leader|low_space|disk_stalled|states_differ|certificate_expires_soon"}) > 0'
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: 'The cluster has the urgent finding {{ $labels.code }}{{ with $labels.node }} about node {{ . }}{{ end }}.'
           action: '`databend-metactl status` prints the details and the remedy.'
       - alert: MetaFindingWarning
-        expr: 'max by (job, namespace, code, node) (metasrv_server_findings{job="databend-meta", severity="warning", code!~"no_answer|far_behind|disk_slow|quarantined|archive"}) > 0'
+        expr: 'max by (job, namespace, code, node) (metasrv_server_findings{job="databend-meta", severity="warning", code!~"no_answer|far_behind|disk_slow|quarantined|archive|certificate_expires"}) > 0'
         for: 5m
         labels: {severity: warning}
         annotations:

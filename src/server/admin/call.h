@@ -39,6 +39,7 @@ struct AdminCall {
   const AdminContext& server;
   net::HttpRequest request;
   net::HttpAnswer answer;
+  bool accepts_open_metrics = false;
 };
 
 }  // namespace metasrv::server

@@ -17,6 +17,7 @@ using Json = nlohmann::ordered_json;
 using net::JsonReply;
 
 constexpr int kServiceUnavailable = 503;
+constexpr const char* kOpenMetricsType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 constexpr const char* kHtml = "text/html; charset=utf-8";
 
 std::string Dump(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
@@ -72,11 +73,16 @@ void MetricsRoute(const AdminCall& call) {
                       .tls_addresses = server.peers.dialers().tls_addresses(),
                       .loop = server.platform.MeasureLoop(),
                       .archive = server.health.Archive(),
-                      .findings = server.health.PolledFindings()};
-  call.AnswerInBackground([&server, figures = std::move(figures)]() mutable {
-    figures.state = server.state.FileStats();
-    return net::HttpReply{200, server.telemetry.Render(figures)};
-  });
+                      .findings = server.health.PolledFindings(),
+                      .certificates = server.platform.Certificates()};
+  call.AnswerInBackground(
+      [&server, is_open_metrics = call.accepts_open_metrics, figures = std::move(figures)]() mutable {
+        figures.state = server.state.FileStats();
+        figures.process = server.platform.MeasureProcess();
+        if (is_open_metrics)
+          return net::HttpReply{200, server.telemetry.Render(figures, MetricsFormat::kOpenMetrics), kOpenMetricsType};
+        return net::HttpReply{200, server.telemetry.Render(figures, MetricsFormat::kPlainText)};
+      });
 }
 
 void ConfigRoute(const AdminCall& call) { call.answer({200, call.server.options.config_dump}); }

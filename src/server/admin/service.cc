@@ -22,8 +22,9 @@ net::HttpHandler AdminService::Dispatch(const Routes& routes) const {
   return [this, &routes](net::HttpRequest request, net::HttpAnswer answer) {
     const auto route = routes.find(request.path);
     if (route == routes.end()) return answer({404, "not found"});
+    const bool accepts_open_metrics = request.Header("accept").value_or("").contains("application/openmetrics-text");
     request.headers.clear();  // a call that waits must not keep what no port counts
-    route->second({*context_, std::move(request), std::move(answer)});
+    route->second({*context_, std::move(request), std::move(answer), accepts_open_metrics});
   };
 }
 

@@ -183,6 +183,33 @@ MetricFamily FindingsFamily(const std::vector<Finding>& findings) {
   return family;
 }
 
+MetricFamily CertificatesFamily(const std::vector<access::CertificateEnd>& certificates) {
+  MetricFamily family{"metasrv_server_certificate_expiry_timestamp_seconds",
+                      "End of the validity of a certificate in use, since 1970",
+                      MetricType::Gauge,
+                      {}};
+  for (const access::CertificateEnd& certificate : certificates) {
+    auto& metric = family.metric.emplace_back();
+    metric.label = {{"file", certificate.file}};
+    metric.gauge.value = static_cast<double>(certificate.not_after);
+  }
+  return family;
+}
+
+void AppendProcessFamilies(const ProcessUsage& usage, std::vector<MetricFamily>& out) {
+  const auto add = [&out](const char* name, const char* help, std::optional<double> value,
+                          MetricType type = MetricType::Gauge) {
+    if (value) out.push_back(SingleFamily(type, std::string("process_") + name, help, *value));
+  };
+  add("cpu_seconds", "User and system CPU time", usage.cpu_seconds, MetricType::Counter);
+  add("start_time_seconds", "Start of the process, since 1970", usage.start_time_seconds);
+  add("resident_memory_bytes", "Resident memory", usage.resident_bytes);
+  add("virtual_memory_bytes", "Virtual memory", usage.virtual_bytes);
+  add("threads", "Threads of the process", usage.threads);
+  add("open_fds", "Open file descriptors", usage.open_files);
+  add("max_fds", "Limit of open file descriptors", usage.files_max);
+}
+
 // Node and trace know peers by their ids; administration.md §4.3 wants to see where they are.
 void NameSenders(const std::map<NodeId, meta::Node>& nodes, std::vector<MetricFamily>& families) {
   for (MetricFamily& family : families) {
@@ -237,7 +264,7 @@ void Metrics::SetMemoryBudget(std::uint64_t bytes) {
       .Set(static_cast<double>(bytes));
 }
 
-std::string Metrics::Render(const NodeFigures& figures, const TraceMetrics& events) const {
+std::string Metrics::Render(const NodeFigures& figures, const TraceMetrics& events, MetricsFormat format) const {
   std::vector<MetricFamily> families;
   AppendServerFamilies(figures.status, families);
   AppendStateFamilies(figures.state, families);
@@ -248,12 +275,14 @@ std::string Metrics::Render(const NodeFigures& figures, const TraceMetrics& even
   families.push_back(
       HistogramFamily("metasrv_server_loop_turn_ms", "Duration of turns of the event loop", figures.loop));
   families.push_back(FindingsFamily(figures.findings));
+  families.push_back(CertificatesFamily(figures.certificates));
+  AppendProcessFamilies(figures.process, families);
   if (figures.archive) AppendArchiveFamilies(*figures.archive, families);
   std::ranges::move(events.Collect(), std::back_inserter(families));
   NameSenders(figures.status.nodes, families);
   calls_.Collect(families);
   std::ranges::move(registry_.Collect(), std::back_inserter(families));
-  return ToOpenMetrics(families);
+  return ToOpenMetrics(families, format);
 }
 
 }  // namespace metasrv::server

@@ -16,6 +16,8 @@
 #include "server/archive/monitor.h"
 #include "server/health/findings.h"
 #include "server/metrics/call_counts.h"
+#include "server/metrics/open_metrics.h"
+#include "server/metrics/process_usage.h"
 #include "server/metrics/trace_metrics.h"
 
 namespace metasrv::server {
@@ -29,6 +31,8 @@ struct NodeFigures {
   DurationTotals loop = {};
   std::optional<ArchiveReport> archive = {};  // none: it is off
   std::vector<Finding> findings = {};
+  std::vector<access::CertificateEnd> certificates = {};
+  ProcessUsage process = {};
 };
 
 enum class AccessCounter : std::uint8_t { kAuthenticated, kPasswordWaived, kSecretWaived, kSecretRefused, kRefused };
@@ -45,7 +49,8 @@ class Metrics {
   void SetMemoryBudget(std::uint64_t bytes);
 
   // OpenMetrics text: the counters above, those of `events`, and what the node, its disk and the raft port report.
-  [[nodiscard]] std::string Render(const NodeFigures& figures, const TraceMetrics& events) const;
+  [[nodiscard]] std::string Render(const NodeFigures& figures, const TraceMetrics& events,
+                                   MetricsFormat format = MetricsFormat::kOpenMetrics) const;
 
  private:
   CallCounts calls_;

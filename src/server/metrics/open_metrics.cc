@@ -77,9 +77,12 @@ prometheus::MetricFamily HistogramFamily(const char* name, const char* help, con
   return {name, help, prometheus::MetricType::Histogram, {{.histogram = histogram}}};
 }
 
-std::string ToOpenMetrics(const std::vector<prometheus::MetricFamily>& families) {
+std::string ToOpenMetrics(const std::vector<prometheus::MetricFamily>& families, MetricsFormat format) {
   std::string out;
   for (const auto& family : families) {
+    if (format == MetricsFormat::kPlainText && family.type == prometheus::MetricType::Counter) {
+      out += "# HELP " + family.name + "_total " + family.help + ".\n";
+    }
     out += "# HELP " + family.name + " " + family.help + ".\n";
     out += "# TYPE " + family.name + " " + TypeText(family.type) + "\n";
     for (const auto& metric : family.metric) {

@@ -28,7 +28,9 @@ class Telemetry {
   [[nodiscard]] TraceSink& trace() { return trace_; }
   [[nodiscard]] access::GateObserver& audit() { return audit_; }
   // OpenMetrics text. Thread-safe.
-  [[nodiscard]] std::string Render(const NodeFigures& figures) const { return metrics_.Render(figures, trace_); }
+  [[nodiscard]] std::string Render(const NodeFigures& figures, MetricsFormat format) const {
+    return metrics_.Render(figures, trace_, format);
+  }
 
  private:
   Metrics metrics_;

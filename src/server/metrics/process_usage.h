@@ -1,0 +1,18 @@
+#pragma once
+
+#include <optional>
+
+namespace metasrv::server {
+
+// The usual `process_*` metrics. A figure that the system does not tell is absent.
+struct ProcessUsage {
+  std::optional<double> cpu_seconds;
+  std::optional<double> start_time_seconds;
+  std::optional<double> resident_bytes;
+  std::optional<double> virtual_bytes;
+  std::optional<double> threads;
+  std::optional<double> open_files;
+  std::optional<double> files_max;
+};
+
+}  // namespace metasrv::server
