@@ -67,6 +67,8 @@ class Cluster : private io::NetworkObserver {
   void StopGracefully(NodeId id, std::function<void()> then);
   // From now on the node stays down once it is down.
   void KeepDown(NodeId id) { At(id).keep_down = true; }
+  // Later processes have a declared size and time to wait with a stop, as under the chart.
+  void Orchestrate() { is_orchestrated_ = true; }
   // Puts all starts off until then.
   void HoldStartsUntil(Instant end) { starts_held_until_ = end; }
   // Told of every node that goes down, with the incarnation that ended.
@@ -327,6 +329,7 @@ class Cluster : private io::NetworkObserver {
   NodeSet ids_;
   std::map<NodeId, Machine> machines_;
   std::uint32_t move_count_ = 0;
+  bool is_orchestrated_ = false;
   bool has_set_aside_ = false;
   NodeSet former_learners_;
   Instant starts_held_until_;

@@ -83,10 +83,15 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
       if (machine.hardware->running()) world_.OffLoop([&] { (this->*handle)(machine, event); });
     };
   };
-  process.server = std::make_unique<server::Server>(
-      ServerOptionsOf(options_, std::move(options), machine.secrecy, if_empty_), *process.platform,
-      server::Server::Events{while_alive(&Cluster::OnStep), [](const std::string&) {},
-                             while_alive(&Cluster::OnFailure)});
+  server::ServerOptions server = ServerOptionsOf(options_, std::move(options), machine.secrecy, if_empty_);
+  if (is_orchestrated_) {
+    server.stop_wait = Duration::Seconds(600);
+    server.has_declared_size = true;
+  }
+  process.server =
+      std::make_unique<server::Server>(std::move(server), *process.platform,
+                                       server::Server::Events{while_alive(&Cluster::OnStep), [](const std::string&) {},
+                                                              while_alive(&Cluster::OnFailure)});
 }
 
 void Cluster::OnStep(Machine& machine, Step step) {

@@ -34,6 +34,8 @@ class Operator final : public Supervisor {
   void Leave(NodeId machine, NodeId via);
   // Declares a size that excludes `node`. From now on it may or may not be a member, and has no `join`.
   void ShrinkBy(NodeId node);
+  // Undoes ShrinkBy. Requires: the node was removed.
+  void GrowBy(NodeId node);
   // Restarts a removed node with `join`, on its old disk. Requires: Left(machine).
   void Rejoin(NodeId machine);
   // Its removal was requested, and it is not known to be back.

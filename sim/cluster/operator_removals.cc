@@ -53,6 +53,14 @@ void Operator::ShrinkBy(NodeId node) {
   cluster_.DeclareSize(node.value());
 }
 
+void Operator::GrowBy(NodeId node) {
+  Member& member = members_.at(node);
+  member.removal = Removal::kDone;
+  --member.open_removals;
+  cluster_.DeclareSize(node.value() + 1);
+  Rejoin(member.machine);
+}
+
 void Operator::OnRemovalRefused(Member& member) {
   if (member.open_removals > 0 || member.removal != Removal::kRequested) return;
   member.removal = Removal::kNone;

@@ -44,6 +44,10 @@ class Drill {
   // Compares all that one survivor reports with what the simulator knows. Requires the same as GiveOrder.
   void Inspect(std::vector<NodeId> survivors, Verdict& verdict);
 
+  // In a share of the runs: impairs a minority, and causes a stop, a removal by size or a leadership transfer. Requires
+  // the same as GiveOrder; no order follows.
+  void JudgeAutomation(std::vector<NodeId> survivors, Duration join_patience);
+
  private:
   // Whether a request has succeeded; none until it is answered.
   using Served = std::shared_ptr<const std::optional<bool>>;
@@ -66,6 +70,9 @@ class Drill {
   void MakeRoom();
   void SetFeature(NodeId leader);
   void RepairBucket(NodeId leader);
+
+  // automation.cc
+  bool ExpectWrites(Duration span, const std::string& when);
 
   // inspection.cc
   void InspectPage(NodeId machine, const std::string& target, Verdict& verdict);

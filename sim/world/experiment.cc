@@ -401,6 +401,9 @@ void Experiment::Obey() {
     DemandService();
   }
   if (options_.inspection != 0 && !Over()) drill.Inspect(liveness_.Core(), verdict_);
+  if (options_.drill_orders == 0 || Over()) return;
+  drill.JudgeAutomation(liveness_.Core(), liveness_.Patience());
+  DemandService();
 }
 
 std::vector<std::string> StoryOfRunUnderWay(std::size_t lines_max) {

@@ -1,0 +1,109 @@
+// Judges what the nodes do by themselves by its outcome alone: a cluster that accepts writes beside impaired members
+// must go on accepting them.
+#include <algorithm>
+#include <array>
+#include <memory>
+
+#include "sim/checkers/histories.h"
+#include "sim/drill/drill.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kIsJudged("drill.automation");
+constexpr io::DrawKind kTrigger("drill.automation.trigger");
+constexpr io::DrawKind kImpairment("drill.automation.impairment");
+constexpr std::uint32_t kJudgedPpm = 250'000;
+// Longer than a transfer or an election takes, and than a node takes to notice an impairment.
+constexpr Duration kWriteGapMax = Duration::Seconds(5);
+constexpr Duration kWriteInterval = Duration::Millis(250);
+
+enum class Trigger : std::uint8_t { kStop, kShrink, kSlowLeader, kLowLeader };
+enum class Impairment : std::uint8_t { kNone, kDown, kFull, kBehind, kLow };
+
+void Impair(Cluster& cluster, NodeId id, Impairment impairment) {
+  io::SimDisk& disk = cluster.machine(id).disk();
+  switch (impairment) {
+    case Impairment::kNone: return;
+    case Impairment::kDown: return cluster.Kill(id);
+    case Impairment::kFull: return disk.SetFreeBytes(node::NodeOptions().disk_free_critical - 1);
+    case Impairment::kBehind: return disk.SetStalled(true, io::DiskPart::kLog);
+    case Impairment::kLow: return disk.SetFreeBytes(node::NodeOptions().disk_free_low - 1);
+  }
+}
+
+}  // namespace
+
+void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_patience) {
+  survivors_ = std::move(survivors);
+  join_patience_ = join_patience;
+  const auto is_settled = [this](NodeId id) { return cluster_.Ready(id) && !operator_.Leaving(id); };
+  if (!IsWhole() || !std::ranges::all_of(survivors_, is_settled) || !world_.draws().Chance(kIsJudged, 0, kJudgedPpm))
+    return;
+  const NodeSet voters = VotersBeside(survivors_.front(), NodeId());
+  if (voters.size() < 3) return;
+  probes_.Hit(Probe::k_drill_automation);
+  cluster_.Orchestrate();
+  if (!RollingRestart([](NodeId) {}) ||
+      !await_([&] { return cluster_.Leader().has_value(); }, kOrderTimeout, "no node leads"))
+    return;
+
+  const auto trigger = static_cast<Trigger>(world_.draws().Between(kTrigger, 0, 0, 3));
+  const NodeId leader = *cluster_.Leader();
+  const NodeId subject =
+      std::array{*DrawFrom(voters), survivors_.back(), leader, leader}.at(std::to_underlying(trigger));
+  cluster_.HoldStartsUntil(Instant::Never());
+  NodeSet others = Without(voters, subject);
+  for (std::size_t count = 0; count < (voters.size() - 1) / 2; ++count) {
+    const NodeId id = *DrawFrom(others);
+    std::erase(others, id);
+    // With a majority that is short of space, refusing writes is the specified outcome.
+    const std::uint64_t kind = world_.draws().Between(kImpairment, 0, 0, trigger == Trigger::kLowLeader ? 3 : 4);
+    world_.Note(Name(id) + " is " + std::array{"well", "down", "full", "behind", "short of space"}.at(kind));
+    Impair(cluster_, id, static_cast<Impairment>(kind));
+  }
+  if (!ExpectWrites(kWriteGapMax + kWriteInterval, "beside an impaired minority")) return;
+
+  const std::string event =
+      Name(subject) + std::array{" is stopped", " is beyond the size", " is slow", " is short of space"}.at(
+                          std::to_underlying(trigger));
+  world_.Note(event);
+  const bool shrinks = trigger == Trigger::kShrink && Contains(voters, subject);
+  if (shrinks) operator_.ShrinkBy(subject);
+  if (trigger <= Trigger::kShrink) cluster_.StopGracefully(subject, [] {});
+  if (trigger == Trigger::kSlowLeader) cluster_.machine(subject).disk().SetExtraLatency(Duration::Millis(60));
+  if (trigger == Trigger::kLowLeader) Impair(cluster_, subject, Impairment::kLow);
+  if (!ExpectWrites(kWriteGapMax * 2, "after " + event)) return;
+
+  cluster_.HoldStartsUntil(Instant());
+  for (const NodeId id : survivors_) {
+    io::SimDisk& disk = cluster_.machine(id).disk();
+    disk.SetFreeBytes(UINT64_MAX);
+    disk.SetExtraLatency(Duration());
+    disk.SetStalled(false, io::DiskPart::kLog);
+    if (id != subject) cluster_.Start(id);
+  }
+  const auto has_ended = [&] {
+    return !cluster_.Stopping(subject) &&
+           !(shrinks && cluster_.histories().main().judges.history().Nodes().contains(subject));
+  };
+  if (!await_(has_ended, kWriteGapMax * 4 + join_patience_, Name(subject) + " stays although it is not needed")) return;
+  shrinks ? operator_.GrowBy(subject) : cluster_.Start(subject);
+}
+
+bool Drill::ExpectWrites(Duration span, const std::string& when) {
+  pb::Command command;
+  command.mutable_transaction()->add_else_then()->mutable_put()->set_key("needs space, and is never written");
+  const auto written_at = std::make_shared<Instant>(world_.now());
+  const auto on_outcome = [&world = world_, written_at](const node::Outcome& outcome) {
+    if (outcome.ok()) *written_at = world.now();
+  };
+  const auto is_recent = [&] { return world_.now() - *written_at <= kWriteGapMax; };
+  for (const Instant end = world_.now() + span; world_.now() < end;) {
+    if (const auto leader = cluster_.Leader()) cluster_.Write(*leader, command, on_outcome);
+    if (!Pause(kWriteInterval) || !await_(is_recent, Duration(), "no write succeeds " + when)) return false;
+  }
+  return true;
+}
+
+}  // namespace metasrv::sim
