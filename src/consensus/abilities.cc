@@ -21,6 +21,8 @@ Abilities Assess(const Condition& condition) {
   rule(kDiskFull, condition.space == SpaceLevel::kCritical, kNo, kYes, kNo);
   rule(kDiskStalled, condition.disk == DiskLevel::kStalled, kNo, kYes, kNo);
   rule(kInstalling, condition.is_installing, kNo, kNo, kNo);
+  // Its reads do not show this while the cluster is idle, or while snapshots keep its state current.
+  rule(kWriteHangs, condition.has_hanging_write && condition.disk != DiskLevel::kStalled, kUnknown, kYes, kNo);
   // It still acknowledges entries, but a restart may lose them.
   rule(kFilesLost, condition.has_lost_files, kUnknown, kYes, kNo);
   rule(kQuarantined, condition.is_quarantined, kYes, kNo, kNo);

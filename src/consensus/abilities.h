@@ -20,6 +20,7 @@ struct Condition {
   bool is_stopping = false;
   bool is_installing = false;
   bool is_quarantined = false;
+  bool has_hanging_write = false;  // for an election timeout
   bool has_lost_files = false;
   bool declines = false;  // to lead, for a cause that it does not tell
   SpaceLevel space = SpaceLevel::kEnough;
@@ -35,6 +36,7 @@ enum class Limitation : std::uint8_t {
   kDiskFull,
   kDiskStalled,
   kInstalling,
+  kWriteHangs,
   kFilesLost,
   kQuarantined,
   kStarting,

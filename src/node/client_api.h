@@ -135,6 +135,7 @@ struct NodeStatus {
   DiskLevel disk{};                      // how quick the log's disk is
   Duration sync_latency;                 // the median of its recent writes; 0: not known
   std::uint64_t free_bytes = 0;          // on that disk; 0: not known
+  bool write_hangs = false;              // for an election timeout
   SpaceLevel space{};
   std::string shortage;              // what this node does not do for want of room, with the remedy
   ClusterId cluster;                 // 0: not known

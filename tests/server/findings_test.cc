@@ -177,7 +177,8 @@ RC_GTEST_PROP(Findings, AMemberThatIsNotReadyFailsAProbeAndTheCheckAndIsNoSucces
   member.read = static_cast<ReadOutcome>(draw(6));
   member.space = static_cast<SpaceLevel>(draw(2));
   member.disk = static_cast<DiskLevel>(draw(2));
-  for (bool* flag : {&member.starting, &member.installing, &member.quarantined}) *flag = draw(1) != 0;
+  for (bool* flag : {&member.starting, &member.installing, &member.quarantined, &member.write_hangs})
+    *flag = draw(1) != 0;
   if (draw(1) != 0) member.file_error = "deleted";
   RC_ASSERT(member.abilities().IsReady() == ChecksOf(member).empty());
   if (member.abilities().IsReady()) return;

@@ -13,7 +13,8 @@ namespace metasrv::server {
 namespace {
 
 // One letter for each voter: it runs (r), is down (d), refills its directory (f), waits to stop (w) or stops (s).
-// Or it has a full disk (F), is short of space (L), lags (B), has not read lately (U), or has lost files (X).
+// Or it has a full (F) or hanging (H) disk, is short of space (L), lags (B), has not read lately (U), or has lost files
+// (X).
 struct Voters {
   explicit Voters(std::string_view states) {
     NodeSet ids;
@@ -26,6 +27,7 @@ struct Voters {
       if (state == 'w' || state == 's') report.stop = state == 'w' ? StopState::kWaiting : StopState::kStopping;
       if (state == 'F' || state == 'L') report.space = state == 'F' ? SpaceLevel::kCritical : SpaceLevel::kLow;
       if (state == 'B' || state == 'U') report.read = state == 'B' ? ReadOutcome::kTimedOut : ReadOutcome::kUnknown;
+      report.write_hangs = state == 'H';
       if (state == 'X') report.file_error = "deleted";
     }
     membership = UniformMembership(ids);
@@ -45,7 +47,7 @@ TEST(StopGuard, ANodeStopsIfTheOthersHaveAQuorum) {
 
 TEST(StopGuard, ANodeWaitsWhileAStayingVoterNeedsIt) {
   for (const char* states :
-       {"rs", "drs", "frs", "rss", "rssss", "rrdds", "rFs", "rBs", "rUs", "rXs", "dBs", "dXs", "Fws"}) {
+       {"rs", "drs", "frs", "rss", "rssss", "rrdds", "rFs", "rBs", "rUs", "rXs", "rHs", "dBs", "dXs", "Fws"}) {
     EXPECT_EQ(Voters(states).Verdict(), StopVerdict::kNeeded) << states;
   }
 }

@@ -27,6 +27,7 @@ class DiskWatch {
   void Stop();
 
   [[nodiscard]] DiskLevel level() const { return level_; }
+  [[nodiscard]] bool write_hangs() const { return waited_ >= context_.options.raft.election_timeout_min; }
   [[nodiscard]] Duration sync_latency() const { return sync_latency_; }
 
  private:

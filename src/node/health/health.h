@@ -30,6 +30,7 @@ class Health {
     status.disk = disk_.level();
     status.sync_latency = disk_.sync_latency();
     status.free_bytes = space_.free_bytes();
+    status.write_hangs = disk_.write_hangs();
     status.space = space_.level();
     status.shortage = space_.Shortage().value_or("");
   }

@@ -156,6 +156,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .directory = options_.site.directory,
                       .disk = status.disk,
                       .sync_ms = static_cast<std::uint64_t>(status.sync_latency.millis()),
+                      .write_hangs = status.write_hangs,
                       .space = status.space,
                       .shortage = status.shortage,
                       .file_error = file_probe_.error(),

@@ -38,6 +38,7 @@ FailedChecks ChecksOf(const HealthReport& member) {
   check(kNotMember, "member", member.waiting);
   check(kDiskFull, "space", member.shortage);
   check(kDiskStalled, "disk", "the disk has not completed a write for ten seconds");
+  check(kWriteHangs, "disk", "a write to the log has not completed within the election timeout");
   check(kFilesLost, "files", member.file_error.value_or(""));
   check(kQuarantined, "state", "the state is corrupt and quarantined until a snapshot replaces it");
   check(kInstalling, "caught_up", "the node is installing a snapshot");

@@ -37,6 +37,7 @@ void ForEachField(auto& report, const auto& visit) {
   visit("directory", report.directory);
   visit("disk", report.disk);
   visit("sync_ms", report.sync_ms);
+  visit("write_hangs", report.write_hangs);
   visit("space", report.space);
   visit("file_error", report.file_error);
   visit("shortage", report.shortage);
@@ -170,6 +171,7 @@ Abilities HealthReport::abilities() const {
                  .is_stopping = stop != StopState::kNone,
                  .is_installing = installing,
                  .is_quarantined = quarantined,
+                 .has_hanging_write = write_hangs,
                  .has_lost_files = file_error.has_value(),
                  .space = space,
                  .disk = disk,

@@ -67,6 +67,7 @@ struct HealthReport {
   std::string directory = {};
   DiskLevel disk = {};
   std::uint64_t sync_ms = 0;
+  bool write_hangs = false;
   SpaceLevel space = {};
   std::string shortage = {};  // with the advice
   std::optional<std::string> file_error = {};
