@@ -19,6 +19,7 @@ inline constexpr std::size_t kLineBytesMax = std::size_t{512} << 20U;
 struct ParseError {
   std::string reason;      // for example: missing field `seq`
   std::size_t column = 1;  // 1-based byte position in the text; just behind it when its end is what is wrong
+  bool is_too_deep = false;
 };
 
 // Reads lines of every accepted data version (export-format.md §1.2, §4, §5). Keeps its buffers between lines; not

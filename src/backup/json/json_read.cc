@@ -129,6 +129,11 @@ bool Cursor::FailAt(std::size_t column, std::string reason) const {
   return false;
 }
 
+bool Cursor::FailTooDeep() const {
+  if (!context_->error.has_value()) context_->error = ParseError{"recursion limit exceeded", Column(), true};
+  return false;
+}
+
 std::size_t Cursor::Column() const {
   const char* at = nullptr;
   const bool known = context_->document->current_location().get(at) == simdjson::SUCCESS;
@@ -158,7 +163,7 @@ bool Cursor::Count(Element element) const {
 
 bool Cursor::Enter() const {
   if (++context_->depth <= kMaxDepth) return true;
-  return Fail("recursion limit exceeded");
+  return FailTooDeep();
 }
 
 simdjson::simdjson_result<json_type> Cursor::Type() { return IsRoot() ? context_->document->type() : value_->type(); }
@@ -187,7 +192,7 @@ bool Cursor::EachMember(const auto& entry) {
 }
 
 bool Cursor::Predicate(const ReadFn& read) {
-  if (context_->predicates == kPredicatesMax) return Fail("recursion limit exceeded");
+  if (context_->predicates == kPredicatesMax) return FailTooDeep();
   ++context_->predicates;
   context_->depth -= kLevelsOfPredicate;
   const bool ok = read(*this);

@@ -139,6 +139,7 @@ class Cursor {
   bool FailAt(std::size_t column, std::string reason) const;
   bool FailJson(simdjson::error_code error, std::string_view expected) const;
   bool Enter() const;
+  [[nodiscard]] bool FailTooDeep() const;
   void Leave() const { --context_->depth; }
   [[nodiscard]] bool IsRoot() const { return !value_.has_value(); }
   [[nodiscard]] simdjson::simdjson_result<simdjson::ondemand::json_type> Type();

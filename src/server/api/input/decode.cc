@@ -31,7 +31,7 @@ Decoded<DecodeCost> Measure(std::string_view bytes, const google::protobuf::Desc
 }
 
 net::Status ErrorOfJson(const backup::ParseError& error, net::Code malformed) {
-  if (error.reason != "recursion limit exceeded") return {malformed, error.reason};
+  if (!error.is_too_deep) return {malformed, error.reason};
   return {net::Code::kInvalidArgument, error.reason + ": the request nests too deep; flatten it"};
 }
 
