@@ -8,6 +8,7 @@ import os
 import pty
 import re
 import subprocess
+import time
 import unittest
 import urllib.parse
 
@@ -75,6 +76,7 @@ class Access(Secure):
 
 class Logins(Access):
     def test_a_read_only_login_reads_exports_and_cannot_write(self):
+        began = time.monotonic()
         node = self.start(tail=STRICT)
         self.put(node)
         self.assertIn("PermissionDenied", node.ctl("upsert", *self.login("backup"), "--key", "k", "--value", "v").stderr)
@@ -83,7 +85,8 @@ class Logins(Access):
             self.assertIn("does not have valid authentication credentials", node.ctl(*command).stderr)
         self.expect_in_log(node, r'AUDIT: allowed user="backup" address=127.0.0.1:\d+ action="/meta.MetaService/ExportV1"')
         self.expect_in_log(node, r'AUDIT: refused user="root" address=127.0.0.1:\d+ action="login"')
-        self.assertEqual(1, len(re.findall("Unknown user: root", node.logged())))
+        lines = len(re.findall("Unknown user: root", node.logged()))
+        self.assertIn(lines, range(1, 2 + int(time.monotonic() - began) // 10), "a refusal is logged at most once in 10 s")
         self.assertIn('metasrv_meta_network_authenticated_total{username="query"} 1\n', node.http("/v1/metrics")[1])
         self.assertNotIn("-password", node.http("/v1/config")[1] + node.logged() + node.output())
 

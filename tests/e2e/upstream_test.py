@@ -187,16 +187,24 @@ class UpstreamTest(ClusterTest):
         original = self.path("original")
         shutil.copytree(node.raft_dir, original)
         expected = self.export_of(original)
+        set_aside = os.path.join(node.raft_dir, "df_meta.databend-meta")
         draws = random.Random(16)
         states = set()
+        duration = None
         for _ in range(KILLS):
+            began = time.monotonic()
             node.start()
-            time.sleep(draws.uniform(0, 0.6))
+            # The first conversion runs to its end. Its duration spreads the other kills over a conversion on this machine.
+            if duration is None:
+                wait_for("the end of the conversion", lambda: os.path.exists(set_aside))
+                duration = time.monotonic() - began
+            else:
+                time.sleep(draws.uniform(0, 1.2 * duration))
             node.kill()
             states.add(tuple(sorted(os.listdir(node.raft_dir))))
             self.assertEqual(expected.count('"GenericKV"'), self.export_of(node.raft_dir).count('"GenericKV"'))
-            if os.path.exists(os.path.join(node.raft_dir, "df_meta.databend-meta")):
-                self.assertEqual(tree(os.path.join(original, "df_meta")), tree(os.path.join(node.raft_dir, "df_meta.databend-meta")))
+            if os.path.exists(set_aside):
+                self.assertEqual(tree(os.path.join(original, "df_meta")), tree(set_aside))
                 shutil.rmtree(node.raft_dir)
                 shutil.copytree(original, node.raft_dir)
         self.assertGreater(len(states), 1, "some kills must have struck before the end of a conversion, and some after")

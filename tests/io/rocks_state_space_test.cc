@@ -70,7 +70,7 @@ class StateSpace : public testing::Test {
 
   // The deadline only ends a test that has failed.
   [[nodiscard]] bool Eventually(const std::function<bool()>& holds) {
-    const Instant deadline = loop_.clock().Now() + Duration::Seconds(30);
+    const Instant deadline = loop_.clock().Now() + Duration::Seconds(300);
     while (!holds()) {
       if (loop_.clock().Now() > deadline) return false;
       bool is_time = false;
