@@ -20,16 +20,13 @@ void NameCache::Resolve(const Endpoint& name, Done done) {
   Name& known = names_[name];
   known.waiting.push_back(std::move(done));
   if (!known.addresses.empty() && known.timer == 0) {
-    known.timer = loop_.RunAt(clock_.Now() + patience_, [this, name, life = std::weak_ptr(life_)] {
-      if (life.expired()) return;
+    known.timer = loop_.RunAt(clock_.Now() + patience_, lifetime_.Guard([this, name] {
       names_.at(name).timer = 0;
       Answer(name, names_.at(name).addresses);
-    });
+    }));
   }
   if (std::exchange(known.is_resolving, true)) return;
-  resolver_(name, [this, name, life = std::weak_ptr(life_)](Lookup lookup) {
-    if (!life.expired()) OnResolved(name, std::move(lookup));
-  });
+  resolver_(name, lifetime_.Guard([this, name](Lookup lookup) { OnResolved(name, std::move(lookup)); }));
 }
 
 void NameCache::OnResolved(const Endpoint& name, Lookup lookup) {

@@ -4,7 +4,6 @@
 #include <expected>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,6 +12,7 @@
 #include "common/ids.h"
 #include "io/clock.h"
 #include "io/event_loop.h"
+#include "io/lifetime.h"
 
 namespace metasrv::io {
 
@@ -70,7 +70,7 @@ class NameCache {
   const Duration patience_;
   std::map<Endpoint, Name> names_;
   std::deque<HostAndAddress> demoted_;  // the most recent last
-  const std::shared_ptr<char> life_ = std::make_shared<char>('\0');
+  Lifetime lifetime_;
 };
 
 }  // namespace metasrv::io

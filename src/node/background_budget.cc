@@ -33,17 +33,16 @@ Instant BackgroundBudget::Charge(Priority priority, Duration cpu_time, Instant n
 }
 
 void PacedAside::Run(io::Task work, io::Task then) {
-  const auto cpu_time = std::make_shared<Duration>();
-  auto measure = [cpu_time, &clock = clock_, work = std::move(work)]() mutable {
+  auto measure = [&clock = clock_, work = std::move(work)]() mutable {
     const Duration before = clock.ThreadCpuTime();
     work();
-    *cpu_time = clock.ThreadCpuTime() - before;
+    return clock.ThreadCpuTime() - before;
   };
   auto token = priority_ == BackgroundBudget::Priority::kHigh ? budget_->bulk_token() : nullptr;
-  auto rest = [this, cpu_time, token = std::move(token), then = std::move(then)]() mutable {
-    Rest(*cpu_time, std::move(then));
+  auto rest = [this, token = std::move(token), then = std::move(then)](Duration cpu_time) mutable {
+    Rest(cpu_time, std::move(then));
   };
-  lifetime_.RunOn(loop_, thread_, std::move(measure), std::move(rest));
+  io::Offload(thread_, std::move(measure), lifetime_.Guard(std::move(rest)));
 }
 
 void PacedAside::Rest(Duration cpu_time, io::Task then) {

@@ -47,13 +47,12 @@ class BackgroundBudget {
 // Destroying it drops the continuations that have not run.
 class PacedAside final : public io::Aside {
  public:
-  // Without a `thread` the work runs on the loop.
-  PacedAside(const Context& context, io::Aside* thread, BackgroundBudget::Priority priority)
+  PacedAside(const Context& context, io::Aside& thread, BackgroundBudget::Priority priority)
       : clock_(context.env.clock),
-        loop_(context.env.loop),
         thread_(thread),
         budget_(context.budget),
-        priority_(priority) {}
+        priority_(priority),
+        timer_(context.env.loop) {}
 
   void Run(io::Task work, io::Task then) override;
 
@@ -62,13 +61,12 @@ class PacedAside final : public io::Aside {
   void Resume();
 
   const io::Clock& clock_;
-  io::EventLoop& loop_;
-  io::Aside* const thread_;
+  io::Aside& thread_;
   const std::shared_ptr<BackgroundBudget> budget_;
   const BackgroundBudget::Priority priority_;
   std::deque<std::pair<Instant, io::Task>> resting_;  // continuations keep the order of their work
-  Timer timer_{loop_};
-  Lifetime lifetime_;
+  Timer timer_;
+  io::Lifetime lifetime_;
 };
 
 }  // namespace metasrv::node

@@ -372,7 +372,7 @@ ExportSource Node::Export() const {
   return source;
 }
 std::unique_ptr<io::Aside> Node::Pace(io::Aside& thread) {
-  return std::make_unique<PacedAside>(impl_->context, &thread, BackgroundBudget::Priority::kBackup);
+  return std::make_unique<PacedAside>(impl_->context, thread, BackgroundBudget::Priority::kBackup);
 }
 void Node::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {
   impl_->driver.ReadApplied(begin, count_max, bytes_max, std::move(done));

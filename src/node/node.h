@@ -29,17 +29,14 @@ struct Environment {
   io::LogStore& log_store;
   sm::Store& state_store;
   TraceSink& trace;
+  io::Aside& aside;               // applies entries that would hold up the loop
+  io::Aside& background;          // reads many rows: for state transfers, the scrubber and watches
+  io::Aside& short_reads;         // does work for which reads wait
   std::uint64_t random_seed = 0;  // for election timeouts and names; different at every start
   // Called once when the node can not go on (disk error): nothing is acknowledged any more. The process should exit.
   std::function<void(const Exit& exit)> on_fatal;
   // What this node tells others about itself, for people (Node::AskMembers). On the loop. Empty: nothing.
   std::function<std::string(ReportDetail detail)> report = {};
-  // Where this node applies entries that would hold up its loop. Null: on the loop.
-  io::Aside* aside = nullptr;
-  // Where it reads many rows for other purposes: state transfers, the scrubber, watches. Null: on the loop.
-  io::Aside* background = nullptr;
-  // Where it does work for which reads wait. Null: on the loop.
-  io::Aside* short_reads = nullptr;
   // Called at the start of a node that has a membership, and when that or an address may have changed. May be empty.
   std::function<void(Place place)> on_place = {};
   // Called before an empty node bootstraps a cluster; `report` may be called many times. Empty: it does not ask.

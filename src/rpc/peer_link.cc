@@ -37,7 +37,7 @@ void SendFrame(net::ClientCall& call, std::string bytes) {
 // What becomes of the stream.
 class PeerLink::Messages final : public net::AnswerHandler {
  public:
-  explicit Messages(PeerLink& link) : link_(link), alive_(link.life_) {}
+  explicit Messages(PeerLink& link) : link_(link), alive_(link.lifetime_.Watch()) {}
 
  private:
   void OnMessage(std::string_view /*message*/) override {}
@@ -46,13 +46,13 @@ class PeerLink::Messages final : public net::AnswerHandler {
   }
 
   PeerLink& link_;
-  const std::weak_ptr<char> alive_;
+  const io::Lifetime::Token alive_;
 };
 
 class PeerLink::PendingCall final : public net::AnswerHandler {
  public:
   PendingCall(PeerLink& link, io::Transport::CallDone done)
-      : link_(link), connection_(*link.connection_), alive_(link.life_), done_(std::move(done)) {}
+      : link_(link), connection_(*link.connection_), alive_(link.lifetime_.Watch()), done_(std::move(done)) {}
   ~PendingCall() override {
     if (!alive_.expired()) link_.loop_.Cancel(timer_);
   }
@@ -90,7 +90,7 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
 
   PeerLink& link_;
   const ClientConnection& connection_;
-  const std::weak_ptr<char> alive_;
+  const io::Lifetime::Token alive_;
   io::Transport::CallDone done_;
   io::TimerId timer_ = 0;
   bool timed_out_ = false;
@@ -108,7 +108,7 @@ PeerLink::PeerLink(const Endpoint& to, const PeerTransportOptions& options, cons
       back_off_(options.reconnect_min) {}
 
 PeerLink::~PeerLink() {
-  life_.reset();
+  lifetime_.End();
   if (retry_ != 0) loop_.Cancel(retry_);
 }
 
@@ -284,9 +284,8 @@ void PeerLink::Call(std::string request, Duration timeout, io::Transport::CallDo
   // Many may ask for a peer that is down, and each would dial.
   if (connection_ == nullptr && retry_ != 0 && clock_.Now() - dialled_at_ < options_.reconnect_min) {
     const auto how = end_ == io::StreamEnd::kNobody ? io::CallEnd::kNobody : io::CallEnd::kNotReached;
-    return loop_.Post([alive = std::weak_ptr(life_), how, reason = reason_, done = std::move(done)]() mutable {
-      if (!alive.expired()) done(how, std::move(reason));
-    });
+    return loop_.Post(
+        lifetime_.Guard([how, reason = reason_, done = std::move(done)]() mutable { done(how, std::move(reason)); }));
   }
   if (connection_ == nullptr || IsUsedUp() || IsRefusedForLong()) Connect();
   const auto pending = std::make_shared<PendingCall>(*this, std::move(done));

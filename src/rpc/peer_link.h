@@ -11,6 +11,7 @@
 
 #include "io/clock.h"
 #include "io/event_loop.h"
+#include "io/lifetime.h"
 #include "io/stream.h"
 #include "io/transport.h"
 #include "net/status.h"
@@ -102,7 +103,7 @@ class PeerLink {
   bool told_unreachable_ = false;
   bool is_upstream_ = false;  // the last stream ended as databend-meta ends it
   PeerTraffic traffic_;
-  std::shared_ptr<char> life_ = std::make_shared<char>('\0');  // for those who may be called later
+  io::Lifetime lifetime_;
 };
 
 }  // namespace metasrv::rpc

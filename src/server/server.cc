@@ -162,15 +162,13 @@ std::function<void()> Server::Impl::Next() {
 }
 
 void Server::Impl::InBackground(std::function<Status()> work, std::function<void()> then) {
-  const auto status = std::make_shared<Status>();
-  platform_.lane(Lane::kStartup)
-      .Run([status, work = std::move(work)] { *status = work(); },
-           [this, status, from = step_, then = std::move(then), next = Next()] {
-             if (step_ != from) return;
-             if (!*status) return Fail({ExitReason::kStartFailed, status->error().text, status->error().kind});
-             if (then) then();
-             next();
-           });
+  io::Offload(platform_.lane(Lane::kStartup), std::move(work),
+              [this, from = step_, then = std::move(then), next = Next()](const Status& status) {
+                if (step_ != from) return;
+                if (!status) return Fail({ExitReason::kStartFailed, status.error().text, status.error().kind});
+                if (then) then();
+                next();
+              });
 }
 
 void Server::Impl::Stop() {
@@ -255,12 +253,12 @@ node::Environment Server::Impl::NodeEnvironment() {
                                 .log_store = stores_->log,
                                 .state_store = stores_->state,
                                 .trace = telemetry_.trace(),
+                                .aside = platform_.lane(Lane::kApply),
+                                .background = platform_.lane(Lane::kBackground),
+                                .short_reads = platform_.lane(Lane::kShortReads),
                                 .random_seed = platform_.RandomSeed(),
                                 .on_fatal = [this](const node::Exit& exit) { Fail(exit); },
                                 .report = [this](node::ReportDetail detail) { return health_.Report(detail); },
-                                .aside = &platform_.lane(Lane::kApply),
-                                .background = &platform_.lane(Lane::kBackground),
-                                .short_reads = &platform_.lane(Lane::kShortReads),
                                 .on_place =
                                     [this](node::Place place) {
                                       stores_->directory.NotePlace(node_->id(), place.cluster, std::move(place.voters),

@@ -44,7 +44,7 @@ class BackgroundBudgetTest : public testing::Test {
   BackgroundBudgetTest() { world_.loop.cpu_time_per_job = Duration::Millis(1); }
 
   std::unique_ptr<io::Aside> Paced(Priority priority) {
-    return std::make_unique<PacedAside>(context_, &thread_, priority);
+    return std::make_unique<PacedAside>(context_, thread_, priority);
   }
   EndlessJob& Begin(Priority priority) { return jobs_.emplace_back(Paced(priority)); }
 
@@ -61,7 +61,17 @@ class BackgroundBudgetTest : public testing::Test {
   test::Machine& machine_ = world_.Add(1);
   SteadyThread thread_{world_.loop};
   Context context_{NodeOptions(),
-                   {world_.loop, world_.loop, *machine_.transport, machine_.log, machine_.state, machine_.trace, 0, {}},
+                   {world_.loop,
+                    world_.loop,
+                    *machine_.transport,
+                    machine_.log,
+                    machine_.state,
+                    machine_.trace,
+                    machine_.on_loop,
+                    machine_.on_loop,
+                    machine_.on_loop,
+                    0,
+                    {}},
                    {},
                    std::make_shared<BackgroundBudget>(NodeOptions().busy_write_gap)};
   std::list<EndlessJob> jobs_;

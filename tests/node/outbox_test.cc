@@ -28,7 +28,17 @@ class OutboxTest : public testing::Test {
   test::NodeWorld world_;
   test::Machine& machine_ = world_.Add(1);
   Context context_{NodeOptions(),
-                   {world_.loop, world_.loop, *machine_.transport, machine_.log, machine_.state, machine_.trace, 0, {}},
+                   {world_.loop,
+                    world_.loop,
+                    *machine_.transport,
+                    machine_.log,
+                    machine_.state,
+                    machine_.trace,
+                    machine_.on_loop,
+                    machine_.on_loop,
+                    machine_.on_loop,
+                    0,
+                    {}},
                    {}};
   Lines sent_;
   Outbox outbox_{context_, [this](NodeId to, const Message& message) {

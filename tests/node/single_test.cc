@@ -479,8 +479,17 @@ TEST(DamagedNode, IsNotStarted) {
   NodeWorld world;
   Machine& machine = world.Add(1);
   machine.log.contents.purged = LogId{Term(1), NodeId(1), LogIndex(9)};
-  const Environment environment{world.loop, world.loop, *machine.transport, machine.log, machine.state, machine.trace,
-                                1,          {}};
+  const Environment environment{world.loop,
+                                world.loop,
+                                *machine.transport,
+                                machine.log,
+                                machine.state,
+                                machine.trace,
+                                machine.on_loop,
+                                machine.on_loop,
+                                machine.on_loop,
+                                1,
+                                {}};
   const auto created = Node::Create(machine.options, environment);
   ASSERT_FALSE(created);
   EXPECT_EQ(created.error().kind, io::ErrorKind::kCorrupt);

@@ -20,7 +20,17 @@ class WaitingTest : public testing::Test {
   test::NodeWorld world_;
   test::Machine& machine_ = world_.Add(1);
   Context context_{NodeOptions(),
-                   {world_.loop, world_.loop, *machine_.transport, machine_.log, machine_.state, machine_.trace, 0, {}},
+                   {world_.loop,
+                    world_.loop,
+                    *machine_.transport,
+                    machine_.log,
+                    machine_.state,
+                    machine_.trace,
+                    machine_.on_loop,
+                    machine_.on_loop,
+                    machine_.on_loop,
+                    0,
+                    {}},
                    {}};
   Names due_;
   Waiting<int, std::string> waiting_{context_, [this](std::string name) { due_.push_back(std::move(name)); }};

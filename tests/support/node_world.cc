@@ -182,7 +182,8 @@ Machine::Machine(ManualLoop& loop, FakeNetwork& network, NodeId node_id)
       endpoint{"host-" + std::to_string(node_id.value()), 28003},
       seed(node_id.value()),
       log(loop),
-      transport(std::make_unique<FakeTransport>(network, endpoint)) {
+      transport(std::make_unique<FakeTransport>(network, endpoint)),
+      on_loop(loop) {
   options.raft.id = id;
   options.raft_advertise = endpoint;
   options.grpc_advertise = endpoint.host + ":9191";
@@ -206,14 +207,14 @@ void NodeWorld::StartBare(std::uint64_t id) {
                                       machine.log,
                                       *machine.store,
                                       machine.trace,
+                                      *machine.aside,
+                                      *machine.background,
+                                      machine.on_loop,
                                       MixHash(machine.seed, machine.start_count++),
                                       [&machine](const node::Exit& exit) {
                                         machine.fatal.push_back(WithAdvice(exit.text, exit.remedy, {}));
                                         machine.exit = exit;
-                                      },
-                                      {},
-                                      machine.aside,
-                                      machine.background};
+                                      }};
   machine.exit.reset();
   auto created = node::Node::Create(machine.options, environment);
   CHECK(created.has_value());

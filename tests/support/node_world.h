@@ -50,6 +50,21 @@ class ManualLoop final : public io::EventLoop, public io::Clock {
   mutable Duration cpu_time_;
 };
 
+// Does the work in a later turn of the loop.
+class InlineAside final : public io::Aside {
+ public:
+  explicit InlineAside(io::EventLoop& loop) : loop_(loop) {}
+  void Run(io::Task work, io::Task then) override {
+    loop_.Post([work = std::move(work), then = std::move(then)]() mutable {
+      work();
+      then();
+    });
+  }
+
+ private:
+  io::EventLoop& loop_;
+};
+
 // Keeps the log in memory and reports each write in the next turn of the loop.
 class FakeLogStore final : public io::LogStore {
  public:
@@ -156,9 +171,10 @@ struct Machine {
   sm::MemStore state;
   FakeTrace trace;
   std::unique_ptr<FakeTransport> transport;
-  io::Aside* aside = nullptr;       // not owned
-  io::Aside* background = nullptr;  // not owned
-  sm::Store* store = &state;        // what the node uses; not owned
+  InlineAside on_loop;
+  io::Aside* aside = &on_loop;       // not owned
+  io::Aside* background = &on_loop;  // not owned
+  sm::Store* store = &state;         // what the node uses; not owned
   std::unique_ptr<node::Node> node;
   node::NodeOptions options;
   std::vector<std::string> lines;                           // of JoinAndRegister

@@ -1,10 +1,8 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
-#include <type_traits>
 #include <utility>
 
 #include "archive/archiver/options.h"
@@ -32,7 +30,7 @@ struct ArchiverContext {
   const ArchiverOptions options;
   const ArchiverEnvironment env;
   Prng random{env.random_seed};
-  node::Lifetime lifetime = {};
+  io::Lifetime lifetime = {};
   std::uint64_t failures = 0;
   std::uint64_t uploaded_bytes = 0;
   std::uint64_t early_deletions = 0;
@@ -45,9 +43,9 @@ struct ArchiverContext {
   // Runs `work(bucket)` on `thread`, and then, if the archiver still lives, `then(result)` on the loop.
   template <class Work, class Then>
   void Run(io::Aside& thread, Work work, Then then) const {
-    const auto result = std::make_shared<std::optional<std::invoke_result_t<Work, const Bucket&>>>();
-    thread.Run([result, bucket = env.bucket, work = std::move(work)]() mutable { result->emplace(work(bucket)); },
-               lifetime.Guard([result, then = std::move(then)]() mutable { then(std::move(**result)); }));
+    io::Offload(
+        thread, [bucket = env.bucket, work = std::move(work)]() mutable { return work(bucket); },
+        lifetime.Guard(std::move(then)));
   }
 };
 

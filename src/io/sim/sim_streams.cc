@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "io/lifetime.h"
 #include "io/sim/sim_pipe.h"
 
 namespace metasrv::io {
@@ -53,9 +54,7 @@ class SimListener final : public Listener {
  private:
   void AcceptAfter(Duration pause) {
     World& world = streams_.world_;
-    world.At(world.now() + pause, owner_, EventKind::kTask, 0, [this, life = std::weak_ptr(life_)] {
-      if (!life.expired()) Accept();
-    });
+    world.At(world.now() + pause, owner_, EventKind::kTask, 0, lifetime_.Guard([this] { Accept(); }));
   }
   void Accept() {
     if (waiting_.empty()) return;
@@ -75,7 +74,7 @@ class SimListener final : public Listener {
   Take take_;
   MakeRoom make_room_;
   std::deque<std::shared_ptr<SimPipe>> waiting_;
-  const std::shared_ptr<char> life_ = std::make_shared<char>('\0');
+  Lifetime lifetime_;
 };
 
 std::unique_ptr<Listener> SimStreams::Listen(const Endpoint& at, Actor owner) {

@@ -162,10 +162,8 @@ void RaftDriver::ApplyAside(const std::shared_ptr<Batch>& batch) {
 void RaftDriver::BeginDraft(const std::shared_ptr<Batch>& batch) {
   batch->draft = machine_.Begin();
   const sm::WorkLimit limit = context_.options.batch_work;
-  context_.lifetime.RunOn(
-      context_.env.loop, context_.env.aside,
-      [batch, limit] { batch->draft->Apply(batch->log_entries, limit, batch->cancelled); },
-      [this, batch] { OnDrafted(batch); });
+  context_.env.aside.Run([batch, limit] { batch->draft->Apply(batch->log_entries, limit, batch->cancelled); },
+                         context_.lifetime.Guard([this, batch] { OnDrafted(batch); }));
 }
 
 void RaftDriver::OnDrafted(const std::shared_ptr<Batch>& batch) {

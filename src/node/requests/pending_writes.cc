@@ -42,15 +42,15 @@ void PendingWrites::Extend() {
   for (const Entry& entry : entries) bytes += entry.ByteSize();
   if (last == log.last() && bytes < knobs.large_entry_bytes) return Add({last, KeysWrittenBy(entries)});
   is_extending_ = true;
-  context_.Compute(
+  io::Offload(
       context_.env.short_reads, [entries = std::move(entries)] { return KeysWrittenBy(entries); },
-      [this, begin, last](std::shared_ptr<const sm::KeySet> keys) {
+      context_.lifetime.Guard([this, begin, last](std::shared_ptr<const sm::KeySet> keys) {
         is_extending_ = false;
         Trim();
         const bool continues = begin <= end() && end() <= last.index;
         if (continues && driver_.raft().log().IdAt(last.index) == last) Add({last, std::move(keys)});
         on_extended_();
-      });
+      }));
 }
 
 // Merges small runs of similar size, so that a long apply leaves a logarithmic number of them.

@@ -106,14 +106,14 @@ void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
   const std::uint64_t number = chunk.number();
   unverified_bytes_ += bytes;
   const std::shared_ptr<ChunkAssembler> assembler = transfer_->assembler;
-  context_.Compute(
+  io::Offload(
       context_.env.background,
       [assembler, chunk = std::move(chunk)]() mutable { return assembler->Take(std::move(chunk)); },
-      [this, assembler, bytes, number](ChunkAssembler::Result result) {
+      context_.lifetime.Guard([this, assembler, bytes, number](ChunkAssembler::Result result) {
         unverified_bytes_ -= bytes;
         if (!driver_.stopped() && transfer_ && transfer_->assembler == assembler)
           OnAssembled(number, std::move(result));
-      });
+      }));
 }
 
 void SnapshotReceiver::OnAssembled(std::uint64_t number, ChunkAssembler::Result result) {

@@ -206,13 +206,13 @@ void SnapshotSender::Skip(Position peer, bool seek) {
     for (int i = 0; i < kSkipAtOnce && pin->next() < peer.next && !pin->at_end(); ++i) static_cast<void>(pin->Next());
     return Position{pin->next(), pin->hash(), pin->at_end()};
   };
-  context_.Compute(&thread_, step, [this, number = transfer_->number, peer](Position pin) {
+  io::Offload(thread_, step, context_.lifetime.Guard([this, number = transfer_->number, peer](Position pin) {
     if (!IsAt(number, Stage::kSkipping)) return;
     transfer_->progress_at = context_.Now();
     if (pin == peer) return SendFrom(peer.next);
     if (pin.next < peer.next && !pin.at_end) return Skip(peer, /*seek=*/false);
     OfferAfresh(peer.next);
-  });
+  }));
 }
 
 void SnapshotSender::SendFrom(std::uint64_t next) {
@@ -271,12 +271,12 @@ void SnapshotSender::CutAhead() {
   // A whole chunk may be as large as a message.
   const std::size_t ahead = transfer.takes_parts ? knobs.ahead_chunks : 1;
   for (; !transfer.chunks && transfer.cutting + transfer.ready.size() < ahead; ++transfer.cutting) {
-    context_.Compute(
-        &thread_,
+    io::Offload(
+        thread_,
         [pin = transfer.pin, bytes_max] { return pin->at_end() ? std::nullopt : std::optional(pin->Next(bytes_max)); },
-        [this, number = transfer.number](std::optional<pb::SnapshotChunk> chunk) {
+        context_.lifetime.Guard([this, number = transfer.number](std::optional<pb::SnapshotChunk> chunk) {
           if (IsAt(number, Stage::kSending) && chunk) OnCut(*std::move(chunk));
-        });
+        }));
   }
 }
 

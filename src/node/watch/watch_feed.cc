@@ -84,7 +84,7 @@ void WatchFeed::ReadSlice() {
   if (!cursor_) {
     cursor_ = std::make_shared<sm::ChangeCursor>(std::get<Log>(items_.front()), spec_.range.begin, spec_.range.end);
   }
-  context_.Compute(
+  io::Offload(
       context_.env.background,
       [cursor = cursor_, filter = spec_.filter, ledger = ledger_, slice = SliceOf(context_.options)] {
         std::vector<SharedWatchMessage> messages;

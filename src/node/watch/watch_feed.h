@@ -55,7 +55,7 @@ class WatchFeed {
   std::shared_ptr<sm::ChangeCursor> cursor_;  // into the first item
   Duration pause_;                            // before the next look at a watcher that has enough waiting
   Timer timer_;
-  Lifetime lifetime_;
+  io::Lifetime lifetime_;
 };
 
 }  // namespace metasrv::node

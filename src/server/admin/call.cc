@@ -17,13 +17,12 @@ std::optional<std::uint64_t> AdminCall::Number(const char* parameter) const {
 }
 
 void AdminCall::AnswerInBackground(std::move_only_function<net::HttpReply()> make) const {
-  const auto reply = std::make_shared<net::HttpReply>();
-  server.platform.lane(Lane::kAdmin)
-      .Run(
-          [reply, connection = request.connection, make = std::move(make)]() mutable {
-            if (!connection.expired()) *reply = make();
-          },
-          [reply, done = answer] { done(std::move(*reply)); });
+  io::Offload(
+      server.platform.lane(Lane::kAdmin),
+      [connection = request.connection, make = std::move(make)]() mutable {
+        return connection.expired() ? net::HttpReply() : make();
+      },
+      answer);
 }
 
 }  // namespace metasrv::server

@@ -39,13 +39,13 @@ void Profile(const AdminCall& call) {
   const Duration duration = Duration::Seconds(NumberOr(call, "seconds", 5, kSecondsMax));
   const auto frequency = static_cast<int>(NumberOr(call, "frequency", 99, kFrequencyMax));
   Platform& platform = call.server.platform;
-  const auto begun = std::make_shared<Platform::Result<std::unique_ptr<CpuProfile>>>();
-  platform.lane(Lane::kAdmin)
-      .Run([&platform, begun, duration, frequency] { *begun = platform.BeginProfile(duration, frequency); },
-           [&platform, begun, duration, call] {
-             if (!*begun) return call.answer({500, begun->error()});
-             SampleUntil(call, platform.clock().Now() + duration, std::move(**begun));
-           });
+  io::Offload(
+      platform.lane(Lane::kAdmin),
+      [&platform, duration, frequency] { return platform.BeginProfile(duration, frequency); },
+      [&platform, duration, call](Platform::Result<std::unique_ptr<CpuProfile>> begun) {
+        if (!begun) return call.answer({500, begun.error()});
+        SampleUntil(call, platform.clock().Now() + duration, std::move(*begun));
+      });
 }
 
 }  // namespace metasrv::server

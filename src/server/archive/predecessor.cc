@@ -89,15 +89,12 @@ void PredecessorSearch::Abandon() {
 
 template <class Work, class Then>
 void PredecessorSearch::Run(Work work, Then then) {
-  const auto result = std::make_shared<std::optional<std::invoke_result_t<Work, const Environment&>>>();
-  lifetime_.RunOn(
-      env_.platform.loop(), &env_.platform.lane(Lane::kArchiveFull),
-      [result, env = env_, work] { result->emplace(work(env)); },
-      [this, result, then] {
-        const auto& value = result->value();
-        if (value) return then(*value);
-        ReportAndRepeat({.detail = "the archive cannot be restored: " + value.error()});
-      });
+  const auto on_done = [this, then](const auto& value) {
+    if (value) return then(*value);
+    ReportAndRepeat({.detail = "the archive cannot be restored: " + value.error()});
+  };
+  io::Offload(
+      env_.platform.lane(Lane::kArchiveFull), [env = env_, work] { return work(env); }, lifetime_.Guard(on_done));
 }
 
 void PredecessorSearch::ReportAndRepeat(Read read) {

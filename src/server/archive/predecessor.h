@@ -53,7 +53,7 @@ class PredecessorSearch {
 
   const Environment env_;
   const Report report_;
-  node::Lifetime lifetime_;
+  io::Lifetime lifetime_;
   node::Timer timer_{env_.platform.loop()};
   std::optional<End> seen_;
   int quiet_surveys_ = 0;  // in a row that have found `seen_` again

@@ -32,11 +32,10 @@ void ArchiveService::Stop() {
 }
 
 void ArchiveService::CheckLogHasAll(std::function<void(std::expected<void, std::string>)> done) {
-  const auto head = std::make_shared<io::Result<std::optional<archive::Head>>>();
-  const auto compare = [this, head, done = std::move(done)] {
-    if (!*head)
-      return done(std::unexpected("the archive may have newer writes, and cannot be listed: " + head->error().detail));
-    const std::optional<archive::Head>& found = **head;
+  const auto compare = [this, done = std::move(done)](const io::Result<std::optional<archive::Head>>& head) {
+    if (!head)
+      return done(std::unexpected("the archive may have newer writes, and cannot be listed: " + head.error().detail));
+    const std::optional<archive::Head>& found = *head;
     const LogId own = node_.status().raft.last.value_or(LogId());
     for (const auto& mark : {found ? found->log_end : std::nullopt, found ? found->last_full : std::nullopt}) {
       if (!mark || (mark->index <= own.index && mark->term <= own.term)) continue;
@@ -46,8 +45,8 @@ void ArchiveService::CheckLogHasAll(std::function<void(std::expected<void, std::
     }
     done({});
   };
-  log_lane_.Run(
-      [head, &store = bucket_.store, cluster = node_.cluster()] { *head = archive::Survey(store, cluster, {}); },
+  io::Offload(
+      log_lane_, [&store = bucket_.store, cluster = node_.cluster()] { return archive::Survey(store, cluster, {}); },
       lifetime_.Guard(compare));
 }
 

@@ -37,7 +37,7 @@ class ArchiveService {
   node::Node& node_;
   io::Aside& log_lane_;
   const archive::Bucket bucket_;
-  node::Lifetime lifetime_;
+  io::Lifetime lifetime_;
   const std::unique_ptr<io::Aside> full_lane_;
   archive::Archiver archiver_;
   ArchiveMonitor monitor_;

@@ -48,7 +48,7 @@ class FileProbe {
  private:
   int overdue_ = 0;  // calls of Check since the running check began
   std::optional<std::string> error_;
-  node::Lifetime lifetime_;
+  io::Lifetime lifetime_;
 };
 
 // Asks the nodes in `join` for their cluster, until one of them belongs to this node's. Outlives the node.

@@ -20,14 +20,14 @@ SizeEnforcer::SizeEnforcer(Platform& platform, node::Node& node, const Health& h
 
 void SizeEnforcer::ReadLater() {
   timer_.Set(platform_.clock().Now() + kInterval, [this] {
-    const auto size = std::make_shared<Platform::Result<std::uint64_t>>();
-    const auto on_read = [this, size] {
-      if (*size) return Enforce(**size);
-      Warn(size->error() + "; no member is removed until that is corrected");
+    const auto on_read = [this](const Platform::Result<std::uint64_t>& size) {
+      if (size) return Enforce(*size);
+      Warn(size.error() + "; no member is removed until that is corrected");
       ReadLater();
     };
-    platform_.lane(Lane::kAdmin)
-        .Run([size, &platform = platform_] { *size = platform.ReadClusterSize(); }, lifetime_.Guard(on_read));
+    io::Offload(
+        platform_.lane(Lane::kAdmin), [&platform = platform_] { return platform.ReadClusterSize(); },
+        lifetime_.Guard(on_read));
   });
 }
 

@@ -27,7 +27,7 @@ class SizeEnforcer {
   const Health& health_;
   std::string warning_;
   node::Timer timer_;
-  node::Lifetime lifetime_;
+  io::Lifetime lifetime_;
 };
 
 }  // namespace metasrv::server

@@ -29,7 +29,7 @@ class StopGuard {
   int futile_rounds_ = 0;  // in a row
   bool has_warned_ = false;
   node::Timer timer_;
-  node::Lifetime lifetime_;
+  io::Lifetime lifetime_;
 };
 
 }  // namespace metasrv::server

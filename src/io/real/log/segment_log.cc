@@ -9,6 +9,7 @@
 #include "common/check.h"
 #include "common/result.h"
 #include "common/space_text.h"
+#include "io/lifetime.h"
 #include "io/real/log/free_space.h"
 #include "io/real/log/log_recovery.h"
 #include "io/real/log/log_tail.h"
@@ -18,13 +19,6 @@ namespace metasrv::io {
 namespace {
 
 using Outcome = std::expected<void, Error>;
-
-// `call`, unless the log is gone by then.
-auto While(std::shared_ptr<const bool> alive, auto call) {
-  return [alive = std::move(alive), call = std::move(call)](auto... arguments) mutable {
-    if (*alive) call(std::move(arguments)...);
-  };
-}
 
 class StoredCursor final : public EntryCursor {
  public:
@@ -81,7 +75,7 @@ class SegmentLog final : public LogStore {
         reader_(env.workers.Start("log-reader")) {}
 
   ~SegmentLog() override {
-    *alive_ = false;
+    lifetime_.End();
     writer_->WaitForJobs(0);
     if (written_) Follow(*written_);
     while (TakeGroup()) Follow(WriteGroup());
@@ -109,7 +103,7 @@ class SegmentLog final : public LogStore {
     dones_.push_back(std::move(done));
     // What is issued in one turn of the loop becomes one write.
     if (!group_.empty() || std::exchange(is_posted_, true)) return;
-    loop_.Post(While(alive_, [this] {
+    loop_.Post(lifetime_.Guard([this] {
       is_posted_ = false;
       WriteNext();
     }));
@@ -122,8 +116,8 @@ class SegmentLog final : public LogStore {
   void Read(LogIndex begin, LogIndex end, std::size_t bytes_max, ReadDone done) const override {
     end = begin < stored().first ? begin : std::min(end, stored().end);
     reader_->Add([this, entries = StoredEntries(tail_.log(), begin, end), bytes_max, done = std::move(done)]() mutable {
-      loop_.Post(While(
-          alive_, [read = TakeSome(entries, bytes_max), done = std::move(done)]() mutable { done(std::move(read)); }));
+      loop_.Post(lifetime_.Guard(
+          [read = TakeSome(entries, bytes_max), done = std::move(done)]() mutable { done(std::move(read)); }));
     });
   }
 
@@ -221,7 +215,7 @@ class SegmentLog final : public LogStore {
     }
     writer_->Add([this, began = clock_.Now()] {
       written_ = WriteGroup();
-      loop_.Post(While(alive_, [this, latency = clock_.Now() - began] {
+      loop_.Post(lifetime_.Guard([this, latency = clock_.Now() - began] {
         latencies_.Add(clock_.Now(), latency);
         End(*std::exchange(written_, std::nullopt));
       }));
@@ -252,7 +246,7 @@ class SegmentLog final : public LogStore {
   EventLoop& loop_;
   const Clock& clock_;
   mutable FreeSpace space_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 
   LogFacts issued_;                // the log as it is once everything issued has been written
   std::deque<LogChange> queue_;    // what waits for the next write

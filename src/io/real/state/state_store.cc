@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "common/result.h"
+#include "io/lifetime.h"
 #include "io/real/disk_space.h"
 #include "io/real/knobs.h"
 #include "io/real/state/flush_queue.h"
@@ -32,7 +33,7 @@ class StateStore::Impl final : public InstallHost {
         flushes_(env.workers.Start("state-flush")) {}
   // What was written becomes durable while `flushes_` ends.
   ~Impl() override {
-    alive_.reset();
+    lifetime_.End();
     if (compaction_) compaction_->ReleaseWaiters();
     generations_.WaitForJobs();
     if (options_.read_only || failure()) return;
@@ -64,12 +65,11 @@ class StateStore::Impl final : public InstallHost {
   [[nodiscard]] const Cleanup& cleanup() const { return cleanup_; }
 
   void CommitPrepared(PreparedRows rows, Generation generation, Done done) {
-    loop_.Post([this, alive = is_alive_, rows = std::move(rows), generation, done = std::move(done)]() mutable {
-      if (alive.expired()) return;
+    loop_.Post(lifetime_.Guard([this, rows = std::move(rows), generation, done = std::move(done)]() mutable {
       if (!IsWritable() || generation != rows_.generation()) return Flush(std::move(done));
       FlushRows();
       done(Change(std::move(rows)));
-    });
+    }));
   }
 
   void CommitBulk(std::shared_ptr<SortedFiles> parts, Generation generation, Done done) {
@@ -101,7 +101,7 @@ class StateStore::Impl final : public InstallHost {
   [[nodiscard]] FlushQueue& flushes() override { return flushes_; }
 
   void Report(Done done, bool ok) override {
-    loop_.Post([this, alive = is_alive_, done = std::move(done), ok]() mutable {
+    loop_.Post([this, alive = lifetime_.Watch(), done = std::move(done), ok]() mutable {
       if (!alive.expired() && done) done(ok);
       if (!alive.expired() && ok && options_.on_durable) options_.on_durable();
     });
@@ -140,10 +140,9 @@ class StateStore::Impl final : public InstallHost {
   void PrepareRound(bool is_hinted, bool has_changed) {
     const bool is_written = is_written_.exchange(false, std::memory_order_relaxed);
     if (!has_changed && !is_written && !is_hinted) return;
-    loop_.Post([this, alive = is_alive_, is_hinted] {
-      if (alive.expired()) return;
+    loop_.Post(lifetime_.Guard([this, is_hinted] {
       QueueFlush(is_hinted || rows_.has_many_tombstones() ? rows_.TakeChangesAndEvict() : rows_.TakeChanges());
-    });
+    }));
   }
 
   // Begins to make a file of what was written since the last call.
@@ -161,9 +160,7 @@ class StateStore::Impl final : public InstallHost {
     if (has_rows) compaction_->WaitForBacklog();
     auto base = files_.Add(changes);
     if (!base) return Poison(base.error(), "flush state");
-    loop_.Post([this, alive = is_alive_, upto = changes.upto, base = *std::move(base)] {
-      if (!alive.expired()) rows_.OnDurable(upto, base);
-    });
+    loop_.Post(lifetime_.Guard([this, upto = changes.upto, base = *std::move(base)] { rows_.OnDurable(upto, base); }));
     if (has_rows) compaction_->OnFlushed();
   }
 
@@ -195,8 +192,7 @@ class StateStore::Impl final : public InstallHost {
   FileSystem& file_system_;
   EventLoop& loop_;
   const std::shared_ptr<StateEngine> engine_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // the loop's
-  const std::weak_ptr<bool> is_alive_ = alive_;                 // for other threads to copy
+  Lifetime lifetime_;
 
   mutable std::mutex mutex_;
   std::optional<Error> failure_;

@@ -55,13 +55,15 @@ struct DecodeCost {
 template <class Work, class Then>
 void RunOrOffload(io::Aside& aside, const net::Cancelled& cancelled, bool is_slow, Work work, Then then) {
   if (!is_slow) return then(work());
-  const auto result = std::make_shared<decltype(work())>(std::unexpected(ErrorOfCancelled()));
-  aside.Run(
-      [result, cancelled, work = std::move(work)]() mutable {
-        if (!*cancelled) *result = work();
+  using Result = decltype(work());
+  io::Offload(
+      aside,
+      [cancelled, work = std::move(work)]() mutable -> Result {
+        if (*cancelled) return std::unexpected(ErrorOfCancelled());
+        return work();
       },
-      [result, cancelled, then = std::move(then)]() mutable {
-        then(*cancelled ? std::unexpected(ErrorOfCancelled()) : std::move(*result));
+      [cancelled, then = std::move(then)](Result result) mutable {
+        then(*cancelled ? std::unexpected(ErrorOfCancelled()) : std::move(result));
       });
 }
 
