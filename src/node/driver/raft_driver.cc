@@ -47,11 +47,10 @@ RaftDriver::RaftDriver(Context& context, DriverListener& listener, RecoveredDisk
     : context_(context),
       raft_(RaftOptionsOf(context.options), std::move(disk.recovered), context.Now(),
             Prng(context.env.random_seed).Fork("raft")),
-      machine_(context.env.state_store),
-      import_point_(disk.import_point),
+      applier_(context, raft_, disk.import_point, *this),
       listener_(listener),
       clock_guard_(context.env.clock, context.options.raft),
-      log_clock_(context.id(), context.env.clock, std::max(disk.log_time, machine_.log_time().value())),
+      log_clock_(context.id(), context.env.clock, std::max(disk.log_time, applier_.machine().log_time().value())),
       tick_(context.env.loop),
       stored_(stored),
       written_committed_(stored_.committed),
@@ -87,7 +86,7 @@ void RaftDriver::StoreDirectory(Incarnation id, const io::DirectoryRecord& recor
 void RaftDriver::FinishInstall(const SnapshotMeta& meta) {
   installing_ = false;
   NoteCommitted(*meta.last);
-  log_clock_.Note(machine_.log_time().value());
+  log_clock_.Note(applier_.machine().log_time().value());
   listener_.OnInstalled(meta);
   Feed(SnapshotInstalled{meta});
 }
@@ -98,7 +97,7 @@ void RaftDriver::Stop() {
   quiet_.Cancel();
   inputs_.clear();
   held_.clear();
-  DropUnapplied();
+  applier_.Drop();
 }
 
 void RaftDriver::Fail(const Exit& exit) {
@@ -111,16 +110,10 @@ bool RaftDriver::HasRoomFor(std::size_t bytes) const { return raft_.HasRoomFor(b
 
 bool RaftDriver::committing() const { return raft_.commit_end() < raft_.log().end(); }
 
-LogIndex RaftDriver::applied_end() const {
-  const auto last = machine_.last_applied();
-  return last ? last->index.Next() : LogIndex(0);
-}
-
-void RaftDriver::Feed(Input input) {
-  if (stopped_) return;
-  inputs_.push_back(std::move(input));
-  if (running_) return;
+void RaftDriver::WorkOff(auto first) {
+  CHECK(!running_);
   running_ = true;
+  first();
   while (!inputs_.empty()) {
     while (!inputs_.empty()) {
       Input next = std::move(inputs_.front());
@@ -128,12 +121,37 @@ void RaftDriver::Feed(Input input) {
       RunStep(std::move(next));
     }
     if (stopped_) break;
-    DraftAhead();
+    if (!installing_) applier_.DraftAhead();
     if (std::exchange(reported_view_, view_) != view_) listener_.OnView(view_);
     listener_.OnQuiet();
   }
   running_ = false;
   if (!stopped_) ArmTimer();
+}
+
+void RaftDriver::Feed(Input input) {
+  if (stopped_) return;
+  inputs_.push_back(std::move(input));
+  if (!running_) WorkOff([] {});
+}
+
+// Consensus takes a step even if the applier is busy again, so that the listener's OnQuiet follows.
+void RaftDriver::Resume(io::Task step) {
+  WorkOff([&] {
+    step();
+    is_busy_ = applier_.is_busy();
+    Feed(StateBusy{is_busy_});
+  });
+}
+
+void RaftDriver::ReportBusy() {
+  if (std::exchange(is_busy_, applier_.is_busy()) != applier_.is_busy()) Feed(StateBusy{is_busy_});
+}
+
+void RaftDriver::OnApplied(std::span<const Entry> entries, std::span<sm::Applied> results) {
+  if (raft_.leads()) Feed(StateApplied{applied_end()});
+  for (std::size_t i = 0; i < entries.size() && !stopped_; ++i) listener_.OnApplied(entries[i], results[i]);
+  if (!stopped_) listener_.OnBatchApplied();
 }
 
 void RaftDriver::RunStep(Input input) {
@@ -162,7 +180,8 @@ void RaftDriver::RunOutput(Output out) {
   if (!stopped_) SendOrHold(std::move(out.messages));
   // An append brings a follower new entries and the commit of earlier ones. The leader waits only for the new ones.
   if (!stopped_ && out.persist && !out.committed.empty()) context_.env.log_store.BeginNow();
-  if (!stopped_ && !out.committed.empty()) Apply(std::move(out.committed));
+  if (!stopped_ && !out.committed.empty()) applier_.Apply(std::move(out.committed));
+  ReportBusy();
   if (stopped_) return;
   for (const ReadReady& read : out.reads) listener_.OnReadReady(read);
   AnswerAppliedChanges();
@@ -172,7 +191,8 @@ void RaftDriver::RunOutput(Output out) {
   for (const NodeId to : out.cancel_snapshots) listener_.OnCancelSnapshot(to);
   for (const SendSnapshot& send : out.send_snapshots) listener_.OnSendSnapshot(send);
   if (stopped_ || !out.install_snapshot) return;
-  DropUnapplied();
+  applier_.Drop();
+  ReportBusy();
   installing_ = true;
   listener_.OnInstallSnapshot(*out.install_snapshot);
 }
@@ -318,12 +338,12 @@ ExportSource RaftDriver::Export() const {
 void RaftDriver::FillStatus(NodeStatus& status) const {
   status.raft = raft_.status();
   status.committed = stored_.committed;
-  status.last_applied = machine_.last_applied();
-  status.last_seq = machine_.last_seq().value();
-  status.log_time = machine_.log_time();
+  status.last_applied = applier_.machine().last_applied();
+  status.last_seq = applier_.machine().last_seq().value();
+  status.log_time = applier_.machine().log_time();
   status.next_log_time = LogTime();
-  status.state_hash = machine_.state_hash();
-  if (auto applied = FromStored(machine_.last_applied(), machine_.last_membership())) {
+  status.state_hash = applier_.machine().state_hash();
+  if (auto applied = FromStored(applier_.machine().last_applied(), applier_.machine().last_membership())) {
     status.applied_membership = std::move(applied->membership);
     status.applied_membership_id = applied->membership_id;
   }

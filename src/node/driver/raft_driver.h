@@ -6,17 +6,16 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "consensus/raft.h"
 #include "node/context.h"
+#include "node/driver/applier.h"
 #include "node/driver/clock_guard.h"
 #include "node/driver/log_clock.h"
 #include "node/driver/recovery.h"
-#include "sm/machine.h"
 
 namespace metasrv::node {
 
@@ -73,9 +72,9 @@ struct StoredFacts {
   std::optional<LogId> reset_later;
 };
 
-// Owns Raft and the state machine. Feeds Raft one input at a time and carries out the Output, in order. No other part
+// Owns Raft and the Applier. Feeds Raft one input at a time and carries out the Output, in order. No other part
 // writes the log store or applies entries. See README.md for the drawing.
-class RaftDriver {
+class RaftDriver : private Applier::Owner {
  public:
   // `start_writes`: what recovery or a new directory must store before anything else.
   RaftDriver(Context& context, DriverListener& listener, RecoveredDisk disk, StoredFacts stored,
@@ -96,16 +95,12 @@ class RaftDriver {
   void Stop();
 
   // Stops for good, and reports it once.
-  void Fail(const Exit& exit);
+  void Fail(const Exit& exit) override;
 
   // The installation that OnInstallSnapshot asked for has ended, and the machine is reloaded.
   void FinishInstall(const SnapshotMeta& meta);
 
   void NoteWallClock(NodeId peer, WallMillis wall) { log_clock_.NoteWallClock(peer, wall); }
-
-  // OnBatchApplied will be called when exactly `end` entries are applied, unless a snapshot replaces the state.
-  // Requires: applying_end() <= end.
-  void EndBatchAt(LogIndex end);
 
   // See Node::ReadApplied.
   void ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done);
@@ -116,8 +111,9 @@ class RaftDriver {
   [[nodiscard]] RequestId NextRequestId() { return RequestId(++last_request_id_); }
 
   [[nodiscard]] const Raft& raft() const { return raft_; }
-  [[nodiscard]] sm::Machine& machine() { return machine_; }
-  [[nodiscard]] WallMillis applied_time() const { return machine_.log_time(); }
+  [[nodiscard]] Applier& applier() { return applier_; }
+  [[nodiscard]] sm::Machine& machine() { return applier_.machine(); }
+  [[nodiscard]] const sm::Machine& machine() const { return applier_.machine(); }
   // A snapshot is replacing the state.
   [[nodiscard]] bool installing() const { return installing_; }
   // A write that consensus asked for is on its way to the disk.
@@ -132,17 +128,19 @@ class RaftDriver {
   [[nodiscard]] bool leads() const { return view_.leads; }
   [[nodiscard]] bool stopped() const { return stopped_; }
   // Number of applied entries; the first entry has index 0.
-  [[nodiscard]] LogIndex applied_end() const;
-  // The end of the batch that is being applied beside the loop, if there is one.
-  [[nodiscard]] std::optional<LogIndex> applying_end() const;
-  // The next entry is large, and not committed yet.
-  [[nodiscard]] bool is_drafting_ahead() const { return ahead_ != nullptr; }
+  [[nodiscard]] LogIndex applied_end() const { return applier_.applied_end(); }
   // The log time of an entry that is proposed now.
   [[nodiscard]] WallMillis LogTime() const { return log_clock_.Now(raft_.membership()); }
 
  private:
-  struct Batch;
+  // Applier::Owner
+  [[nodiscard]] bool IsAwaited(const LogId& entry) override { return listener_.IsAwaited(entry); }
+  void OnApplied(std::span<const Entry> entries, std::span<sm::Applied> results) override;
+  void Resume(io::Task step) override;
 
+  // Runs `first`, and then all inputs that wait. What is fed meanwhile waits too.
+  void WorkOff(auto first);
+  void ReportBusy();
   void RunStep(Input input);
   void RunOutput(Output out);
   void RefreshView();
@@ -160,30 +158,13 @@ class RaftDriver {
   void OnFirstWrite();
   void SendOrHold(std::vector<Outgoing> messages);
   void ReleaseHeld();
-  // apply.cc
-  void Apply(std::vector<Entry> entries);
-  void ApplyWaiting();
-  [[nodiscard]] std::shared_ptr<Batch> TakeBatch();
-  void DraftAhead();
-  [[nodiscard]] bool ResumeAhead();
-  void DropAhead();
-  void TryOnLoop(Batch& batch);
-  void AwaitFlush(const std::shared_ptr<Batch>& batch);
-  void ApplyAside(const std::shared_ptr<Batch>& batch);
-  void BeginDraft(const std::shared_ptr<Batch>& batch);
-  void OnDrafted(const std::shared_ptr<Batch>& batch);
-  void FinishAside();
-  void Report(Batch& batch);
-  // Another state takes the place of the present one, and of what is being applied to it.
-  void DropUnapplied();
   void NoteChangeDone(MembershipDone done);
   void AnswerAppliedChanges();
   void ArmTimer();
 
   Context& context_;
   Raft raft_;
-  sm::Machine machine_;
-  const std::optional<LogId> import_point_;
+  Applier applier_;
   DriverListener& listener_;
   ClockGuard clock_guard_;
   LogClock log_clock_;
@@ -200,19 +181,15 @@ class RaftDriver {
   PersistSeq issued_;
   PersistSeq durable_;
   std::deque<Input> inputs_;
-  std::deque<Outgoing> held_;     // wait for their write, in order
-  std::shared_ptr<Batch> aside_;  // what is being applied beside the loop ...
-  std::deque<Entry> unapplied_;   // ... and what waits for that
-  std::shared_ptr<Batch> ahead_;  // the next entry, drafted before its commit
-  std::set<LogIndex> batch_ends_;
-  sm::WorkLimit loop_budget_ = context_.options.loop_work;        // what is left for applying in this turn
+  std::deque<Outgoing> held_;                                     // wait for their write, in order
   std::deque<std::pair<LogIndex, MembershipDone>> changes_done_;  // wait until so much is applied
   std::vector<io::LogBatch> start_writes_;                        // until Start
   std::size_t first_writes_ = 0;                                  // of Start, not durable yet
   std::function<void()> settled_;
   std::uint64_t last_request_id_ = 0;
   std::uint64_t leader_changes_ = 0;
-  bool running_ = false;  // inside Feed's loop
+  bool running_ = false;  // inside WorkOff
+  bool is_busy_ = false;  // as consensus was told of the applier
   bool installing_ = false;
   bool stopped_ = false;
 };

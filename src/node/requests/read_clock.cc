@@ -29,7 +29,7 @@ std::uint64_t ReadClock::FirstPendingTime() const {
   const LogIndex next = driver_.applied_end();
   if (next >= log.end()) return UINT64_MAX;
   const bool has_time = next >= log.cached_begin() && log.At(next).kind == EntryKind::kNormal;
-  return std::max(has_time ? PeekTime(*log.At(next).payload).value_or(0) : 0, driver_.applied_time().value());
+  return std::max(has_time ? PeekTime(*log.At(next).payload).value_or(0) : 0, driver_.machine().log_time().value());
 }
 
 // Also stops where the scan would block or take long. The next read goes on from there.

@@ -15,6 +15,7 @@ constexpr Duration kAskAgain = Duration::Millis(50);
 Reads::Reads(Context& context, RaftDriver& driver)
     : context_(context),
       driver_(driver),
+      applier_(driver.applier()),
       batches_(context, [this](Batch batch) { GoOn(std::move(batch)); }),
       questions_(context),
       pending_(context, driver, [this] { ServeEarly(); }),
@@ -91,7 +92,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
   }
   batch->end = ready.end;
   context_.Measure(Stage::kConfirmRead, batch->since);
-  if (driver_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
+  if (applier_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
   // A leader answered; from here on it is a matter of catching up.
   batch->give_up = context_.Now() + context_.options.write_timeout;
   if (!batch->early_readers.empty()) early_batches_.emplace(*ready.end, *number);
@@ -109,7 +110,7 @@ void Reads::OnQuiet() {
 }
 
 void Reads::ServeApplied() {
-  const LogIndex applied = driver_.applied_end();
+  const LogIndex applied = applier_.applied_end();
   if (std::exchange(served_end_, applied) == applied) return;
   pending_.Trim();
   const auto is_ready = [&](const Batch& batch, Instant) { return batch.end && *batch.end <= applied; };
@@ -119,12 +120,12 @@ void Reads::ServeApplied() {
 // A lag includes the batch that is being applied, so that the state will stand exactly at its end.
 void Reads::ServeEarly() {
   // A follower that serves reads collects the keys of a large entry before that is committed.
-  if (driver_.is_drafting_ahead() && !driver_.view().leads && std::exchange(had_early_reader_, false))
+  if (applier_.is_drafting_ahead() && !driver_.view().leads && std::exchange(had_early_reader_, false))
     pending_.Extend();
-  if (early_batches_.empty() || !driver_.applying_end()) return;
+  if (early_batches_.empty() || !applier_.applying_end()) return;
   pending_.Extend();
   const LogIndex end = std::min(pending_.end(), driver_.raft().commit_end());
-  if (end < std::max(*driver_.applying_end(), early_batches_.begin()->first)) return;
+  if (end < std::max(*applier_.applying_end(), early_batches_.begin()->first)) return;
   const ReadResult view = EarlyView(end);
   std::vector<ReadDone> readers;
   while (!early_batches_.empty() && early_batches_.begin()->first <= end) {
@@ -149,7 +150,7 @@ ReadResult Reads::EarlyView(LogIndex end) {
   batch.end = end;
   batch.give_up = context_.Now() + context_.options.write_timeout;
   last_full_view_ = {end, view.full_view};
-  driver_.EndBatchAt(end);
+  applier_.EndBatchAt(end);
   AwaitEntries(std::move(batch));
   return view;
 }
@@ -161,7 +162,7 @@ ReadResult Reads::ResultOf(ReadStatus status) {
   if (status != ReadStatus::kReady) return result;
   result.state = context_.env.state_store.NewSnapshot();
   result.now = clock_.Now(*result.state);
-  result.applied_end = driver_.applied_end();
+  result.applied_end = applier_.applied_end();
   return result;
 }
 

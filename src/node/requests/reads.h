@@ -80,6 +80,7 @@ class Reads {
 
   Context& context_;
   RaftDriver& driver_;
+  Applier& applier_;
   Batch arriving_;
   std::size_t readers_ = 0;  // that are not answered, those that arrive included
   std::uint64_t last_batch_ = 0;
