@@ -78,7 +78,7 @@ void CheckCall(std::string_view bytes) {
   CHECK_EQ(again.SerializeAsString(), text);
   if (!request.has_write()) return;
   const std::string command = request.write().SerializeAsString();
-  const auto time = PeekTime(command);
+  const auto time = sm::PeekTime(command);
   CHECK_EQ(time.has_value(), request.write().has_time_ms());
   if (time) CHECK_EQ(*time, request.write().time_ms());
 }
@@ -92,7 +92,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   switch (data[0]) {
     case 'C': metasrv::node::CheckCall(bytes); break;
     case 'S': metasrv::node::CheckStoredMembership(bytes); break;
-    case 'P': static_cast<void>(metasrv::node::PeekTime(bytes)); break;
+    case 'P': static_cast<void>(metasrv::sm::PeekTime(bytes)); break;
     default: metasrv::node::CheckMessage(bytes); break;
   }
   return 0;

@@ -72,7 +72,7 @@ void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContent
   node.leads.reset();
   node.believed_end = LogIndex(0);
   monotonic_.OnRecovered(id, log.hard_state);
-  log_time_.OnRestarted(id);
+  read_time_.OnVoterLost();
   if (!state) node.rotten = false;
   if (!state) return;
   node.disk.InstallState(state->last);
@@ -172,7 +172,7 @@ void Judges::OnApplied(NodeId id, const sm::Applied& applied) {
 }
 
 void Judges::OnWritten(NodeId id, Instant begun, Instant ended, LogIndex index) {
-  if (index < history_.begin() || index >= history_.end()) return;
+  if (index < history_.begin() || index >= history_.end() || At(id).leads != history_.At(index).id.term) return;
   probes_.Hit(Probe::k_log_time_checked);
   log_time_.OnWritten(id, begun, ended, history_.At(index).log_time);
 }
@@ -248,7 +248,10 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
     case TraceKind::kQuarantined: OnQuarantined(id, event.b != 0); break;
     case TraceKind::kResynced: OnResynced(id); break;
     case TraceKind::kSnapshotDamaged: OnSnapshotCorrupt(id, NodeId(event.a), event.b); break;
-    case TraceKind::kForcedSingleVoter: membership_rule_.OnForced({Term(event.a), found->second.id}); break;
+    case TraceKind::kForcedSingleVoter:
+      membership_rule_.OnForced({Term(event.a), found->second.id});
+      read_time_.OnVoterLost();
+      break;
     case TraceKind::kLeaseRead: OnLeaseRead(found->second); break;
     default: break;
   }
@@ -272,6 +275,7 @@ void Judges::OnLeaderTrace(Watched& node, const TraceEvent& event) {
 void Judges::OnLeaseRead(const Watched& node) {
   const RaftCore& core = node.raft->core();
   probes_.Hit(Probe::k_lease_read);
+  read_time_.OnLeaseRead();
   if (core.LeaseIsForfeit()) {
     verdict_.Broken(kLeasesEndFirst,
                     Name(node.id) + " serves a read under its lease after it let another node campaign");
@@ -382,6 +386,8 @@ void Judges::Judge(Watched& node) {
 
 void Judges::JudgeElection(const Watched& node, const NodeView& view) {
   probes_.Hit(Probe::k_elections);
+  read_time_.OnElection();
+  log_time_.OnElected(node.machine);
   election_safety_.OnActsAsLeader(node.machine, view.hard_state.term);
   removal_quorum_.OnElected(node.machine);
   leader_completeness_.OnElected(view, committed_);

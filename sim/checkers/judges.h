@@ -33,6 +33,7 @@
 #include "sim/checkers/invariants/one_voter.h"
 #include "sim/checkers/invariants/promises.h"
 #include "sim/checkers/invariants/read_rounds.h"
+#include "sim/checkers/invariants/read_time.h"
 #include "sim/checkers/invariants/recorded_disks.h"
 #include "sim/checkers/invariants/refills.h"
 #include "sim/checkers/invariants/removal_quorum.h"
@@ -146,6 +147,7 @@ class Judges {
   // Judges every node that was heard of since the last call.
   void AfterEvent();
 
+  [[nodiscard]] ReadTime& read_time() { return read_time_; }
   [[nodiscard]] const History& history() const { return history_; }
   [[nodiscard]] History& history() { return history_; }
   // The number of entries that some leader has committed.
@@ -258,6 +260,7 @@ class Judges {
   ReadRounds read_rounds_;
   RecordedDisks recorded_disks_;
   RemovalQuorum removal_quorum_;
+  ReadTime read_time_{verdict_};
   FreshIds fresh_ids_{verdict_};
   Transfers transfers_{verdict_};
   History history_;

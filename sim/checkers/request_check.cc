@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 namespace metasrv::sim {
 namespace {
@@ -35,6 +36,29 @@ bool HasDeleteFirst(const pb::Command& command) {
          std::ranges::any_of(command.kv_transaction().branches(), branch_has);
 }
 
+// Adds a twentieth to every field `ttl_ms`, as a leader does while log time may lag (decision 0006).
+void ExtendTtls(google::protobuf::Message& message) {
+  const google::protobuf::Reflection& reflection = *message.GetReflection();
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  reflection.ListFields(message, &fields);
+  for (const auto* field : fields) {
+    if (field->name() == "ttl_ms") {
+      const __uint128_t extended = (__uint128_t{reflection.GetUInt64(message, field)} * 21 + 19) / 20;
+      reflection.SetUInt64(&message, field, static_cast<std::uint64_t>(std::min<__uint128_t>(extended, UINT64_MAX)));
+    } else if (field->message_type() != nullptr && field->is_repeated()) {
+      for (int i = 0; i < reflection.FieldSize(message, field); ++i)
+        ExtendTtls(*reflection.MutableRepeatedMessage(&message, field, i));
+    } else if (field->message_type() != nullptr) {
+      ExtendTtls(*reflection.MutableMessage(&message, field));
+    }
+  }
+}
+
+bool IsEquivalent(const pb::Command& sent, const pb::Command& logged, const ModelState& before) {
+  if (sent.SerializeAsString() == logged.SerializeAsString()) return true;
+  return sent.request_id() == logged.request_id() && HaveSameOutcome(sent, logged, before);
+}
+
 }  // namespace
 
 void CheckRequest(const pb::Command& sent, const pb::Command& logged, const ModelState& before, Verdict& verdict) {
@@ -44,8 +68,9 @@ void CheckRequest(const pb::Command& sent, const pb::Command& logged, const Mode
   pb::Command stamped = sent;
   stamped.set_time_ms(logged.time_ms());
   if (logged.has_origin()) *stamped.mutable_origin() = logged.origin();
-  if (stamped.SerializeAsString() == logged.SerializeAsString()) return;
-  if (sent.request_id() == logged.request_id() && HaveSameOutcome(stamped, logged, before)) return;
+  if (IsEquivalent(stamped, logged, before)) return;
+  ExtendTtls(stamped);
+  if (IsEquivalent(stamped, logged, before)) return;
   verdict.Broken(kEntryIsRequest, "sent: " + sent.ShortDebugString() + "; logged: " + logged.ShortDebugString());
 }
 

@@ -128,13 +128,18 @@ void Cluster::Write(NodeId id, pb::Command command, std::function<void(const nod
 void Cluster::Read(NodeId id, std::function<void(const node::ReadResult&)> done, ReadMethod method) {
   CHECK(Running(id));
   machine(id).loop().Post([this, id, method, incarnation = Incarnation(id), done = std::move(done)]() mutable {
-    std::invoke(method, *Find(id), [this, id, incarnation, done = std::move(done)](const node::ReadResult& view) {
-      if (!Running(id) || Incarnation(id) != incarnation) return;
-      world_.OffLoop([&] {
-        JudgesOf(id).OnView(id, view);
-        done(view);
-      });
-    });
+    Judges* const asked = &histories_.Of(id).judges;
+    const ReadTime::Floor floor = asked->read_time().floor();
+    std::invoke(method, *Find(id),
+                [this, id, incarnation, asked, floor, done = std::move(done)](const node::ReadResult& view) {
+                  if (!Running(id) || Incarnation(id) != incarnation) return;
+                  world_.OffLoop([&] {
+                    JudgesOf(id).OnView(id, view);
+                    if (view.status == node::ReadStatus::kReady && asked == &JudgesOf(id))
+                      asked->read_time().OnServed(id, view.now, floor);
+                    done(view);
+                  });
+                });
   });
 }
 

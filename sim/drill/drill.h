@@ -23,6 +23,10 @@ inline constexpr Property kOrdersSucceed = {
     "Once a cluster has recovered, each procedure of the manual succeeds at the first try.", "docs/OPERATIONS.md"};
 
 inline constexpr Duration kOrderTimeout = Duration::Seconds(5);
+inline constexpr Duration kPollRound = Duration::Seconds(3);
+
+// Adds a put to the transaction `command`.
+[[nodiscard]] pb::Command PutWithTtl(const std::string& key, Duration ttl, pb::Command command = {});
 
 // An operator who gives orders to a healed cluster, and waits for their effect.
 class Drill {
@@ -98,6 +102,14 @@ class Drill {
   // The best of a few tries counts.
   bool ExpectWithin(Duration limit, const std::function<Duration()>& time, const std::string& what);
 
+  // clocks.cc
+  void UpsetClocks(NodeId leader);
+  void SetClockAhead(NodeId leader);
+  void LetClockCreep(NodeId leader);
+  void RestartWithSlowClock(NodeId leader);
+  // A read at `machine` must not miss `key`.
+  bool ExpectRecord(NodeId machine, const std::string& key, const std::string& when);
+
   // sickness.cc
   void Sicken(NodeId leader);
   void SlowDown(NodeId leader);
@@ -106,7 +118,6 @@ class Drill {
   void FillAlmost(NodeId leader);
   void FillAll(NodeId leader);
   void FailOverOnSlowDisks(NodeId leader);
-  void SetClockAhead(NodeId leader);
   void FailOverWithoutDns(NodeId leader);
   void CutLink(NodeId leader);
   void CorruptDirectory();

@@ -4,7 +4,6 @@
 
 #include "node/knobs.h"
 #include "sim/drill/drill.h"
-#include "sm/read.h"
 
 namespace metasrv::sim {
 namespace {
@@ -16,20 +15,12 @@ constexpr Duration kMessagesMax = Duration::Millis(16);
 constexpr Duration kPollStep = Duration::Millis(1);
 constexpr Duration kLongApply = Duration::Seconds(2);
 constexpr std::uint64_t kEntriesCachedMin = 4;
-constexpr int kReadsOfExpiry = 250;
-constexpr Duration kShortTtl = Duration::Millis(100);
+constexpr Duration kShortTtl = Duration::Millis(200);
 
 // It writes no key.
 pb::Command LargeCommand() {
   pb::Command command;
   command.mutable_transaction()->add_if_then()->mutable_get()->set_key(std::string(node::knobs.large_entry_bytes, 'r'));
-  return command;
-}
-
-pb::Command WithPut(pb::Command command, const std::string& key, Duration ttl) {
-  meta::TxnPutRequest& put = *command.mutable_transaction()->add_if_then()->mutable_put();
-  put.set_key(key);
-  put.set_ttl_ms(static_cast<std::uint64_t>(ttl.millis()));
   return command;
 }
 
@@ -102,25 +93,12 @@ void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
   await_(is_answered, kMessagesMax * 2, "a read at " + Name(machine) + " waits for no entry");
 }
 
-// Two records reach their expiry while an entry that renews the second one is being applied.
+// A record reaches its expiry while an entry that renews it is being applied.
 void Drill::ExpireDuringApply(NodeId leader) {
-  if (!Write(leader, WithPut(WithPut({}, "lapsed", kShortTtl), "renewed", kShortTtl * 2))) return;
-  cluster_.DelayNextApply(leader, kShortTtl * 5);
-  const Served renewal = BeginWrite(leader, WithPut(LargeCommand(), "renewed", kLongApply));
-  const auto visible = std::make_shared<std::string>();
-  const auto look = [visible](const node::ReadResult& view) {
-    if (view.status != node::ReadStatus::kReady) return;
-    visible->clear();
-    for (const char* key : {"lapsed", "renewed"}) *visible += sm::GetRecord(*view.state, key, view.now) ? key : "";
-  };
-  if (!Pause(kShortTtl * 2 + kMessagesMax)) return;
-  // A read may find the expiry index cold, or the keys of the entry not collected yet.
-  for (int reads = 0; reads < kReadsOfExpiry && *visible != "renewed"; ++reads) {
-    cluster_.Read(leader, look);
-    if (!Pause(kPollStep)) return;
-  }
-  if (!await_([&] { return *visible == "renewed"; }, Duration(), "a read during a renewal shows \"" + *visible + '"'))
-    return;
+  if (!Write(leader, PutWithTtl("renewed", kShortTtl))) return;
+  cluster_.DelayNextApply(leader, kShortTtl * 3);
+  const Served renewal = BeginWrite(leader, PutWithTtl("renewed", kLongApply, LargeCommand()));
+  if (!Pause(kShortTtl * 3 / 2) || !ExpectRecord(leader, "renewed", "while its renewal is being applied")) return;
   await_([&] { return renewal->has_value(); }, kLongApply, Name(leader) + " does not apply a large entry");
 }
 

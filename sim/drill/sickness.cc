@@ -15,8 +15,6 @@ constexpr io::DrawKind kVariant("drill.sickness.variant");
 constexpr Duration kRecoveryMax = Duration::Seconds(10);
 // Polls must fail several times, and a node must have run for a while, before a link counts as down.
 constexpr Duration kLinkFindingMax = Duration::Seconds(20);
-constexpr Duration kPollRound = Duration::Seconds(3);
-constexpr std::int64_t kLeapMillis = std::int64_t{8} * 3600 * 1000;
 
 nlohmann::json FindingsIn(const AdminReply& reply) { return nlohmann::json::parse(reply.body).at("findings"); }
 
@@ -43,7 +41,7 @@ void Drill::Sicken(NodeId leader) {
   switch (world_.draws().Between(kSickness, 0, 0, 6)) {
     case 0: return is_variant ? HangDisk(leader) : SlowDown(leader);
     case 1: return is_variant ? FillAll(leader) : FillAlmost(leader);
-    case 2: return SetClockAhead(leader);
+    case 2: return UpsetClocks(leader);
     case 3: return options_.peer_streams != 0 ? FailOverWithoutDns(leader) : CorruptDirectory();
     case 4: return CutLink(leader);
     case 5: return FailOverOnSlowDisks(leader);
@@ -176,27 +174,6 @@ void Drill::FailOverOnSlowDisks(NodeId leader) {
   if (!await_([&] { return cluster_.Leader().has_value(); }, timeout * 100, "no node leads on slow disks")) return;
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetExtraLatency(Duration());
   cluster_.Start(leader);
-}
-
-// The clocks of the leader and of as many other voters as are no majority.
-void Drill::SetClockAhead(NodeId leader) {
-  NodeSet ahead = VotersBeside(leader, leader);
-  const std::size_t voters = ahead.size() + 1;
-  ahead.resize(voters / 2 - 1);
-  ahead = With(ahead, leader);
-  world_.Note("the clocks of " + std::to_string(ahead.size()) + " voters are eight hours ahead, also the leader's");
-  probes_.Hit(Probe::k_drill_clock);
-  const auto log_time = [&] { return cluster_.Find(leader)->status().log_time.value(); };
-  std::uint64_t latest = log_time();
-  for (const NodeId id : survivors_) latest = std::max(latest, cluster_.machine(id).clock().WallNow().value());
-  for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(kLeapMillis);
-  if (ahead.size() > 1) Pause(kPollRound);
-  Write(leader);
-  const auto has_stayed = [&] { return log_time() < latest + kLeapMillis / 100; };
-  // If half of the clocks are ahead, the finding may name either half.
-  if (await_(has_stayed, Duration(), "log time has leapt without a majority") && 2 * ahead.size() < voters)
-    AwaitFinding(leader, "clocks_differ", leader);
-  for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(-kLeapMillis);
 }
 
 void Drill::FailOverWithoutDns(NodeId leader) {

@@ -88,9 +88,15 @@ bool Workload::ReadOverApi(NodeId node, const ReadPlan& plan, Oracle::Token toke
   const bool as_tool = call.method == "KvReadV1" && GoesAsTool(token);
   if (as_tool) call = ToToolCall(std::move(call));
   const bool is_text = call.method == "Forward";
+  Branch& asked = histories_.Of(node);
   Call(node, std::move(call), as_tool,
-       [this, token, first, is_text, done = std::move(done)](const auto& end, const auto& messages) {
+       [this, node, token, first, is_text, &asked, floor = asked.judges.read_time().floor(), done = std::move(done)](
+           const auto& end, const auto& messages) {
          pending_.erase(token);
+         const auto& served = cluster_.api_ledger().reads;
+         if (const auto view = served.find(token); view != served.end() && view->second.branch == &asked) {
+           asked.judges.read_time().OnServed(node, view->second.now, floor);
+         }
          const bool is_whole = end.status.ok() && FinishApiRead(token, first, is_text, messages);
          probes_.Hit(is_whole ? Probe::k_api_read : Probe::k_api_read_failed);
          if (!is_whole) EndWithoutAnswer(token).OnReadFailed(token);

@@ -79,7 +79,14 @@ void RaftCore::Handle(Received received) {
   if (!ObserveTerm(received.from, received.message)) return;
   if (std::holds_alternative<AppendRequest>(received.message) && !AdmitLeader(received.from)) return;
   if (!AdmitAnswer(received)) return;
-  std::visit([&](auto& message) { OnMessage(received.from, message); }, received.message);
+  const auto dispatch = [&]<class Body>(Body& message) {
+    if constexpr (std::is_same_v<Body, ReadIndexRequest>) {
+      OnReadIndexRequest(received.from, {message.id, received.read_time});
+    } else {
+      OnMessage(received.from, message);
+    }
+  };
+  std::visit(dispatch, received.message);
   if (std::holds_alternative<VoteRequest>(received.message)) StampCandidate(received.incarnation);
 }
 

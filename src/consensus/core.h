@@ -45,6 +45,8 @@ class RaftCore {
   [[nodiscard]] LogIndex durable_end() const { return durability_.durable_end(); }
   [[nodiscard]] const MembershipHistory& membership() const { return membership_; }
   [[nodiscard]] DiskLevel disk() const { return disk_.health(); }
+  // Requires: this node leads.
+  [[nodiscard]] LogIndex PublishedEnd() const;
   // This leader is handing over: it accepts nothing new.
   [[nodiscard]] bool IsTransferring() const;
   // The voters' promise to refuse other candidates no longer protects this leader: it has told a member to campaign,
@@ -131,7 +133,6 @@ class RaftCore {
   void ReplicateAll();
   void AdvanceCommit();
   void SetCommitEnd(LogIndex end);
-  [[nodiscard]] LogIndex PublishedEnd() const;
   void LeaderTick();
   void EndFarewells();
 
@@ -217,9 +218,9 @@ class RaftCore {
   // read.cc
   void Handle(const Read& read);
   void Handle(const ClockJumped& jump);
-  void OnMessage(NodeId from, const ReadIndexRequest& request);
+  void OnReadIndexRequest(NodeId from, const Read& request);
   void OnMessage(NodeId from, const ReadIndexResponse& response);
-  void AddRead(RequestId id, std::optional<NodeId> from);
+  void AddRead(const Read& read, std::optional<NodeId> from);
   void SendRound();
   void DropLease(LeaseEnd why);
   void AnswerRead(const ReadQueue::Item& item, std::optional<LogIndex> end);

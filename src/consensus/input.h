@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/time.h"
 #include "consensus/message.h"
 
 namespace metasrv {
@@ -17,6 +18,7 @@ struct Received {
   NodeId from;
   Message message;
   Incarnation incarnation{};
+  WallMillis read_time{};  // of a ReadIndexRequest: as in Read
 };
 
 // A client's commands, to be appended in this order.
@@ -32,6 +34,7 @@ struct Propose {
 // A read that must see every write acknowledged before now.
 struct Read {
   RequestId id;
+  WallMillis time{};  // at a leader: decides what has expired for this read. Consensus only passes it on.
 };
 
 enum class MembershipGoal : std::uint8_t {

@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/time.h"
 #include "consensus/fitness.h"
 #include "consensus/types.h"
 
@@ -79,6 +80,7 @@ struct ReadIndexResponse {
   Term term;
   RequestId id;
   std::optional<LogIndex> end;
+  WallMillis time{};  // Read::time at the leader; 0: an older version, which does not tell
 
   friend bool operator==(const ReadIndexResponse&, const ReadIndexResponse&) = default;
 };

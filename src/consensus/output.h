@@ -41,6 +41,7 @@ struct Proposed {
 struct ReadReady {
   RequestId id;
   std::optional<LogIndex> end;
+  WallMillis time{};  // as in ReadIndexResponse
 };
 
 enum class MembershipResult : std::uint8_t {

@@ -64,6 +64,7 @@ std::optional<NodeId> Raft::successor() const {
 bool Raft::LeaderIsFresh() const { return core_->LeaderIsFresh(); }
 const Log& Raft::log() const { return core_->log(); }
 LogIndex Raft::commit_end() const { return core_->commit_end(); }
+LogIndex Raft::published_end() const { return leads() ? core_->PublishedEnd() : commit_end(); }
 LogIndex Raft::durable_end() const { return core_->durable_end(); }
 LogIndex Raft::emitted_end() const { return core_->emitted_end(); }
 const Membership& Raft::membership() const { return core_->membership().current(); }

@@ -95,6 +95,8 @@ class Raft {
   [[nodiscard]] bool LeaderIsFresh() const;
   [[nodiscard]] const Log& log() const;
   [[nodiscard]] LogIndex commit_end() const;
+  // The committed entries that a client may have seen (decision 0049).
+  [[nodiscard]] LogIndex published_end() const;
   [[nodiscard]] LogIndex durable_end() const;
   [[nodiscard]] LogIndex emitted_end() const;  // entries that were handed out to be applied
   // The newest membership in the log, committed or not.

@@ -9,7 +9,7 @@ namespace metasrv {
 
 void RaftCore::Handle(const Read& read) {
   if (std::holds_alternative<Leader>(role_)) {
-    AddRead(read.id, std::nullopt);
+    AddRead(read, std::nullopt);
     return;
   }
   const auto* follower = std::get_if<Follower>(&role_);
@@ -21,19 +21,19 @@ void RaftCore::Handle(const Read& read) {
   SendNow(*follower->leader, ReadIndexRequest{.term = hard_state_.term, .id = read.id});
 }
 
-void RaftCore::OnMessage(NodeId from, const ReadIndexRequest& request) {
+void RaftCore::OnReadIndexRequest(NodeId from, const Read& request) {
   const auto* leader = std::get_if<Leader>(&role_);
   // Who is sent no entries, because it was removed, would wait for them in vain.
   if (leader != nullptr && leader->tracker.Find(from) != nullptr) {
-    AddRead(request.id, from);
+    AddRead(request, from);
   } else {
     AnswerRead({.id = request.id, .from = from, .end = {}}, std::nullopt);
   }
 }
 
-void RaftCore::AddRead(RequestId id, std::optional<NodeId> from) {
+void RaftCore::AddRead(const Read& read, std::optional<NodeId> from) {
   auto& leader = std::get<Leader>(role_);
-  const ReadQueue::Item item{.id = id, .from = from, .end = PublishedEnd()};
+  const ReadQueue::Item item{.id = read.id, .from = from, .end = PublishedEnd(), .time = read.time};
   if (commit_.end() <= leader.term_start) {
     // Before an own entry is committed this leader may not know what its predecessors committed.
     leader.reads.AddEarly(item);
@@ -47,14 +47,14 @@ void RaftCore::AddRead(RequestId id, std::optional<NodeId> from) {
 }
 
 void RaftCore::OnMessage(NodeId, const ReadIndexResponse& response) {
-  if (forwarded_reads_.Take(response.id)) step_.out.reads.push_back({response.id, response.end});
+  if (forwarded_reads_.Take(response.id)) step_.out.reads.push_back({response.id, response.end, response.time});
 }
 
 void RaftCore::AnswerRead(const ReadQueue::Item& item, std::optional<LogIndex> end) {
   if (item.from) {
-    SendNow(*item.from, ReadIndexResponse{.term = hard_state_.term, .id = item.id, .end = end});
+    SendNow(*item.from, ReadIndexResponse{.term = hard_state_.term, .id = item.id, .end = end, .time = item.time});
   } else {
-    step_.out.reads.push_back({item.id, end});
+    step_.out.reads.push_back({item.id, end, item.time});
   }
 }
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "common/time.h"
 #include "consensus/types.h"
 
 namespace metasrv {
@@ -18,6 +19,7 @@ class ReadQueue {
     RequestId id;
     std::optional<NodeId> from;  // the follower that asked; none: this node's own client
     LogIndex end;                // published when the read arrived: what it must at least see
+    WallMillis time{};           // likewise of its arrival
   };
 
   // Requires: the leader has committed an entry of its term.

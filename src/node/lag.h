@@ -11,7 +11,7 @@
 namespace metasrv::node {
 
 // The committed entries that an early view lacks (Node::ReadEarly). They may also remove expired records, but the view
-// hides those already: its time is no earlier than that of any entry in the log.
+// hides those already: its time is no earlier than theirs.
 struct Lag {
   LogId last;
   std::vector<std::shared_ptr<const sm::KeySet>> writes;

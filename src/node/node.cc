@@ -339,7 +339,7 @@ void Node::ReadEarly(std::move_only_function<void(ReadResult)> done) {
 }
 
 void Node::AwaitFullView(const ReadResult& early, std::move_only_function<void(ReadResult)> done) {
-  impl_->requests.reads().Await(*early.full_view, std::move(done));
+  impl_->requests.reads().Await(early, std::move(done));
 }
 
 void Node::Forward(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done) {

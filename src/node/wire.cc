@@ -16,7 +16,6 @@ namespace metasrv::node {
 namespace {
 
 using google::protobuf::internal::WireFormatLite;
-using google::protobuf::io::CodedInputStream;
 using google::protobuf::io::CodedOutputStream;
 
 bool StrictlyAscending(const NodeSet& set) {
@@ -130,7 +129,7 @@ std::optional<Message> ToMessage(const pb::RaftReadIndexRequest& m) {
 }
 
 std::optional<Message> ToMessage(const pb::RaftReadIndexResponse& m) {
-  ReadIndexResponse response{Term(m.term()), RequestId(m.id()), std::nullopt};
+  ReadIndexResponse response{Term(m.term()), RequestId(m.id()), std::nullopt, WallMillis(m.time_ms())};
   if (m.has_end()) response.end = LogIndex(m.end());
   return response;
 }
@@ -186,6 +185,7 @@ void Fill(pb::PeerMessage& out, const ReadIndexResponse& m) {
   body->set_term(m.term.value());
   body->set_id(m.id.value());
   if (m.end) body->set_end(m.end->value());
+  body->set_time_ms(m.time.value());
 }
 
 void Fill(pb::PeerMessage& out, const pb::SnapshotOffer& m) { *out.mutable_snapshot_offer() = m; }
@@ -331,6 +331,8 @@ pb::PeerMessage MessageEncoder::Header(NodeId to) const {
   out.set_cluster_id(sender_.cluster.value());
   out.set_forked(sender_.forked);
   if (sender_.clock != nullptr) out.set_wall_ms(sender_.clock->WallNow().value());
+  out.set_log_time_ms(log_time_.newest.value());
+  out.set_log_time_lags(log_time_.lags);
   return out;
 }
 
@@ -429,7 +431,8 @@ std::optional<Decoded> Decode(std::string_view bytes) {
               {},
               message.forked(),
               WallMillis(message.wall_ms()),
-              message.to_address()};
+              message.to_address(),
+              {WallMillis(message.log_time_ms()), message.log_time_lags()}};
   if (message.has_checkpoint_report()) {
     out.body = std::move(*message.mutable_checkpoint_report());
   } else if (message.has_snapshot_request()) {
@@ -455,20 +458,6 @@ pb::Command NodeCommandIn(const Entry& entry) {
   const bool has_one = entry.kind == EntryKind::kNormal && sm::MayChangeNodes(*entry.payload) &&
                        sm::ParseCommand(*entry.payload, command);
   return has_one ? command : pb::Command();
-}
-
-std::optional<std::uint64_t> PeekTime(std::string_view command) {
-  // Serialization writes fields in ascending order, so the time comes first when it is there.
-  constexpr std::uint32_t kTimeTag =
-      WireFormatLite::MakeTag(pb::Command::kTimeMsFieldNumber, WireFormatLite::WIRETYPE_VARINT);
-  constexpr std::uint32_t kLaterTag =
-      WireFormatLite::MakeTag(pb::LaterCommand::kCommandFieldNumber, WireFormatLite::WIRETYPE_LENGTH_DELIMITED);
-  CodedInputStream in(reinterpret_cast<const std::uint8_t*>(command.data()), static_cast<int>(command.size()));
-  std::uint32_t tag = in.ReadTag();
-  std::uint32_t size = 0;
-  if (tag == kLaterTag && in.ReadVarint32(&size)) tag = in.ReadTag();
-  std::uint64_t time = 0;
-  return tag == kTimeTag && in.ReadVarint64(&time) ? std::optional(time) : std::nullopt;
 }
 
 }  // namespace metasrv::node

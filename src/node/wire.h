@@ -12,6 +12,7 @@
 #include "io/clock.h"
 #include "log.pb.h"
 #include "meta.pb.h"
+#include "node/driver/log_clock.h"
 #include "peer.pb.h"
 
 namespace metasrv::node {
@@ -69,6 +70,7 @@ class MessageEncoder {
     sender_.cluster = cluster;
     sender_.forked = forked;
   }
+  void SetLogTime(const LogTimeReport& report) { log_time_ = report; }
 
   [[nodiscard]] std::string Encode(NodeId to, const Message& message);
   // As Encode, but a large end of the message is returned as `rest`, which all peers share; else that is null.
@@ -97,6 +99,7 @@ class MessageEncoder {
   [[nodiscard]] const Parts& EncodedEntries(const std::vector<Entry>& entries);
 
   Sender sender_;
+  LogTimeReport log_time_;
   CachedEntries cached_;
 };
 
@@ -113,6 +116,7 @@ struct Decoded {
   bool forked = false;  // `cluster` is a fork
   WallMillis wall{};    // of the sender; 0: not told
   std::uint64_t to_address = 0;
+  LogTimeReport log_time{};
 
   // The sender has dialled another name than `own`: an alias, or a stale name of another process.
   [[nodiscard]] bool IsForOtherAddress(const Endpoint& own) const;
@@ -126,8 +130,5 @@ void AddDestination(const Endpoint& to, std::string& message);
 
 // Empty unless the entry adds or removes a node.
 [[nodiscard]] pb::Command NodeCommandIn(const Entry& entry);
-
-// The leader's time in a serialized pb::Command, without parsing the rest.
-[[nodiscard]] std::optional<std::uint64_t> PeekTime(std::string_view command);
 
 }  // namespace metasrv::node

@@ -3,6 +3,7 @@
 #include "sm/message_fields.h"
 
 #include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
 
 #include <cstdint>
 #include <utility>
@@ -86,6 +87,22 @@ std::optional<std::string> WithoutNodeChange(std::string_view command) {
   if (!parsed.has_add_node() && !parsed.has_remove_node()) return std::nullopt;
   parsed.mutable_transaction();
   return Serialize(parsed);
+}
+
+std::optional<std::uint64_t> PeekTime(std::string_view command) {
+  using google::protobuf::internal::WireFormatLite;
+  // Serialization writes fields in ascending order, so the time comes first when it is there.
+  constexpr std::uint32_t kTimeTag =
+      WireFormatLite::MakeTag(pb::Command::kTimeMsFieldNumber, WireFormatLite::WIRETYPE_VARINT);
+  constexpr std::uint32_t kLaterTag =
+      WireFormatLite::MakeTag(pb::LaterCommand::kCommandFieldNumber, WireFormatLite::WIRETYPE_LENGTH_DELIMITED);
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(command.data()),
+                                            static_cast<int>(command.size()));
+  std::uint32_t tag = in.ReadTag();
+  std::uint32_t size = 0;
+  if (tag == kLaterTag && in.ReadVarint32(&size)) tag = in.ReadTag();
+  std::uint64_t time = 0;
+  return tag == kTimeTag && in.ReadVarint64(&time) ? std::optional(time) : std::nullopt;
 }
 
 }  // namespace metasrv::sm

@@ -35,6 +35,9 @@ template <class Message>
 // Decodes the payload of a normal entry; false when the bytes are something else.
 [[nodiscard]] bool ParseCommand(std::string_view bytes, pb::Command& command);
 
+// The leader's time in a serialized pb::Command, without parsing the rest.
+[[nodiscard]] std::optional<std::uint64_t> PeekTime(std::string_view command);
+
 // Whether the bytes of a Command add or remove a node, or are malformed. Skips the content of all fields.
 [[nodiscard]] bool MayChangeNodes(std::string_view command);
 // For a command that adds or removes a node: one that only advances the log time as that does. None for any other.

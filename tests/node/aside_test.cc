@@ -67,7 +67,7 @@ TEST_F(AppliedAside, LaterWritesWaitForALargeWriteAndTheLeadersReadsAndLoopDoNot
   EXPECT_EQ(answers, (std::vector<std::string>{"read nothing", "large applied", "small applied"}));
 }
 
-TEST_F(AppliedAside, ARecordExpiresMeanwhileUnlessAnUnappliedEntryRenewsIt) {
+TEST_F(AppliedAside, NoRecordExpiresWhileAnEntryThatMayRenewItIsUnapplied) {
   for (const auto& [key, ttl_ms] : {std::pair("lapsed", 100U), std::pair("renewed", 200U)}) {
     pb::Command command;
     meta::TxnPutRequest& put = *command.mutable_transaction()->add_if_then()->mutable_put();
@@ -80,11 +80,11 @@ TEST_F(AppliedAside, ARecordExpiresMeanwhileUnlessAnUnappliedEntryRenewsIt) {
   Write("large", std::string(2000, 'x'));
   Write("renewed", "new");
   world.loop.RunFor(Duration::Seconds(1));
-  EXPECT_EQ(world.Get(1, "lapsed"), world.Get(1, "absent"));
   EXPECT_EQ(world.Get(1, "renewed"), "old");
   aside.DoNext();
   world.loop.RunReady();
   EXPECT_EQ(world.Get(1, "renewed"), "new");
+  EXPECT_EQ(world.Get(1, "lapsed"), world.Get(1, "absent"));
 }
 
 TEST(AFollowersEarlyView, NamesThePendingKeysAndItsFullViewHasNoLaterWrite) {

@@ -24,21 +24,21 @@ TEST(LogClock, FollowsTheWallClockWhileThatIsAheadOfTheLog) {
   test::ManualLoop loop;
   loop.SetWall(kNoon);
   LogClock clock(kSelf, loop, kNoon - kHour);
-  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(kNoon));
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon));
   loop.SetWall(kNoon + kHour);
-  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(kNoon + kHour));
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + kHour));
 }
 
 TEST(LogClock, GoesOnAlmostAsFastAsTimeWhileTheWallClockIsBehind) {
   test::ManualLoop loop;
   loop.SetWall(kNoon);
   LogClock clock(kSelf, loop, kNoon + kHour);
-  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(kNoon + kHour));
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + kHour));
   loop.RunFor(Duration::Seconds(100));
-  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(kNoon + kHour + 95'000));
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + kHour + 95'000));
   // Log time and wall time meet, twenty hours later.
   loop.RunFor(Duration::Seconds(20 * 3600));
-  EXPECT_EQ(clock.Now(Voters(1)), loop.WallNow());
+  EXPECT_EQ(clock.Issue(Voters(1)), loop.WallNow());
 }
 
 TEST(LogClock, NeverGoesBackBehindAnEntryNorByTheDelayOfEntries) {
@@ -46,18 +46,18 @@ TEST(LogClock, NeverGoesBackBehindAnEntryNorByTheDelayOfEntries) {
   loop.SetWall(kNoon);
   LogClock clock(kSelf, loop, kNoon + kHour);
   loop.RunFor(Duration::Seconds(10));
-  const WallMillis before = clock.Now(Voters(1));
+  const WallMillis before = clock.Issue(Voters(1));
   clock.Note(kNoon + kHour + 9000);  // written half a second ago by a leader whose clock goes on alike
-  EXPECT_EQ(clock.Now(Voters(1)), before);
+  EXPECT_EQ(clock.Issue(Voters(1)), before);
   clock.Note(kNoon + 2 * kHour);
-  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(kNoon + 2 * kHour));
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + 2 * kHour));
 }
 
 TEST(LogClock, TakesAnyTimeThatABackupMayHold) {
   test::ManualLoop loop;
-  const LogClock clock(kSelf, loop, UINT64_MAX);
+  LogClock clock(kSelf, loop, UINT64_MAX);
   loop.RunFor(Duration::Seconds(10));
-  EXPECT_EQ(clock.Now(Voters(1)), WallMillis(UINT64_MAX));
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(UINT64_MAX));
 }
 
 TEST(LogClock, LeapsOnlyWithAMajorityOfTheWallClocks) {
@@ -65,11 +65,12 @@ TEST(LogClock, LeapsOnlyWithAMajorityOfTheWallClocks) {
   loop.SetWall(kNoon + kHour);
   LogClock clock(kSelf, loop, kNoon);
   clock.NoteWallClock(NodeId(2), WallMillis(kNoon));
-  EXPECT_EQ(clock.Now(Voters(3)), WallMillis(kNoon)) << "a voter that was never heard does not agree";
+  EXPECT_EQ(clock.Peek(Voters(3)), WallMillis(kNoon)) << "a voter that was never heard does not agree";
+  clock.NoteWallClock(NodeId(3), WallMillis(kNoon));
   clock.NoteWallClock(NodeId(4), WallMillis(kNoon + kHour));
-  EXPECT_EQ(clock.Now(Voters(3)), WallMillis(kNoon)) << "a learner does not count";
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon)) << "a learner does not count";
   clock.NoteWallClock(NodeId(3), WallMillis(kNoon + kHour));
-  EXPECT_EQ(clock.Now(Voters(3)), WallMillis(kNoon + kHour));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + kHour));
 }
 
 TEST(LogClock, KeepsItsPaceWhileOneClockIsBehind) {
@@ -80,9 +81,48 @@ TEST(LogClock, KeepsItsPaceWhileOneClockIsBehind) {
   LogClock of_three(kSelf, loop, kNoon);
   for (const std::uint64_t peer : {2U, 3U}) of_three.NoteWallClock(NodeId(peer), WallMillis(kNoon));
   loop.RunFor(Duration::Seconds(100));
-  EXPECT_EQ(of_pair.Now(Voters(2)), WallMillis(kNoon + 100'000));
+  EXPECT_EQ(of_pair.Issue(Voters(2)), WallMillis(kNoon + 100'000));
   loop.SetWall(kNoon - kHour);
-  EXPECT_EQ(of_three.Now(Voters(3)), WallMillis(kNoon + 100'000));
+  EXPECT_EQ(of_three.Issue(Voters(3)), WallMillis(kNoon + 100'000));
+}
+
+TEST(LogClock, DoesNotFollowAWallClockThatCreepsAhead) {
+  test::ManualLoop loop;
+  LogClock clock(kSelf, loop, kNoon);
+  for (const std::uint64_t peer : {2U, 3U}) clock.NoteWallClock(NodeId(peer), WallMillis(kNoon));
+  for (std::uint64_t step = 0; step < 100; ++step) {
+    loop.SetWall(kNoon + 500 * step);
+    EXPECT_LE(clock.Issue(Voters(3)), WallMillis(kNoon + 1000));
+  }
+}
+
+TEST(LogClock, IgnoresAClockThatIsBehindTheLogAfterARestart) {
+  test::ManualLoop loop;
+  loop.SetWall(kNoon + 40'000);
+  LogClock clock(kSelf, loop, kNoon);
+  clock.NoteWallClock(NodeId(2), WallMillis(kNoon - 8 * kHour));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 40'000));
+  EXPECT_FALSE(clock.lags());
+}
+
+TEST(LogClock, CatchesUpBySlewingAfterItHasResumedInDoubt) {
+  test::ManualLoop loop;
+  loop.SetWall(kNoon + 40'000);
+  LogClock clock(kSelf, loop, kNoon);
+  clock.NoteWallClock(NodeId(2), WallMillis(kNoon + 10'000));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 10'000));
+  clock.NoteWallClock(NodeId(3), WallMillis(kNoon + 40'000));
+  loop.RunFor(Duration::Seconds(100));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 115'000));
+  EXPECT_TRUE(clock.lags());
+
+  LogClock successor(NodeId(3), loop, kNoon);
+  successor.NoteWallClock(kSelf, loop.WallNow());
+  successor.Follow(clock.report());
+  EXPECT_EQ(successor.Issue(Voters(3)), WallMillis(kNoon + 115'000));
+  loop.RunFor(Duration::Seconds(600));
+  EXPECT_EQ(successor.Issue(Voters(3)), loop.WallNow());
+  EXPECT_FALSE(successor.lags());
 }
 
 // Puts `key` with a time to live, and tells how long it lasts in virtual time.
@@ -111,6 +151,23 @@ TEST(TimeToLive, IsADurationAfterTheClockWasAnHourAheadAlsoForTheNextLeader) {
     EXPECT_LE(lived, Duration::Seconds(12));
     world.Crash(world.AwaitLeader());
   }
+}
+
+TEST(TimeToLive, ARecordThatHasExpiredForAReadDoesNotReturnUnderALeaderWithAnEarlierClock) {
+  NodeWorld world;
+  world.GrowTo(3);
+  pb::Command command = test::PutCommand("k", "v");
+  command.mutable_upsert_kv()->mutable_value_meta()->set_ttl_ms(kHour);
+  world.node(1).Write(std::move(command), [](const Outcome&) {});
+  world.loop.RunFor(Duration::Seconds(1));
+  const std::uint64_t right = world.loop.WallNow().value();
+  world.loop.SetWall(right + 2 * kHour);
+  world.loop.RunFor(Duration::Seconds(1));
+  ASSERT_EQ(world.Get(1, "k"), "");
+  world.loop.SetWall(right);
+  EXPECT_EQ(world.Get(2, "k"), "");
+  world.Crash(1);
+  EXPECT_EQ(world.Get(world.AwaitLeader(), "k"), "");
 }
 
 }  // namespace

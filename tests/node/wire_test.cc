@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "sm/row_codec.h"
+
 namespace metasrv::node {
 namespace {
 
@@ -172,13 +174,13 @@ TEST(Wire, AMembershipWithARepeatedNodeIsRefused) {
 TEST(Wire, TheTimeOfACommandIsReadWithoutParsingIt) {
   pb::Command command;
   command.mutable_upsert_kv()->set_key("k");
-  EXPECT_EQ(PeekTime(command.SerializeAsString()), std::nullopt);
+  EXPECT_EQ(sm::PeekTime(command.SerializeAsString()), std::nullopt);
   command.set_time_ms(1'700'000'000'123);
-  EXPECT_EQ(PeekTime(command.SerializeAsString()), 1'700'000'000'123);
+  EXPECT_EQ(sm::PeekTime(command.SerializeAsString()), 1'700'000'000'123);
   pb::LaterCommand later;
   *later.mutable_command() = command;
-  EXPECT_EQ(PeekTime(later.SerializeAsString()), 1'700'000'000'123);
-  EXPECT_EQ(PeekTime(""), std::nullopt);
+  EXPECT_EQ(sm::PeekTime(later.SerializeAsString()), 1'700'000'000'123);
+  EXPECT_EQ(sm::PeekTime(""), std::nullopt);
 }
 
 }  // namespace

@@ -11,7 +11,7 @@ namespace metasrv::sim {
 
 inline constexpr Property kLogTimeGoesOn = {
     "log time does not stand still",
-    "Between two writes that a node took as the leader, log time goes on almost as fast as the node's monotonic clock, "
+    "Between two writes that a leader took in one term, log time goes on almost as fast as the node's monotonic clock, "
     "whatever its wall clock does.",
     "docs/decisions/0006"};
 
@@ -23,8 +23,8 @@ class LogTime {
   // `leader` was asked for a write at `begun` and answered at `ended`, both by its own clock; the entry carries `time`,
   // in milliseconds. Calls come in the order of `ended`.
   void OnWritten(NodeId leader, Instant begun, Instant ended, std::uint64_t time);
-  // The node has another life, and perhaps learned of the log time anew.
-  void OnRestarted(NodeId node) { last_.erase(node); }
+  // Until then the node has followed the log time of other leaders.
+  void OnElected(NodeId node) { last_.erase(node); }
 
  private:
   struct Seen {

@@ -7,12 +7,13 @@
 #include "archive/knobs.h"
 #include "common/result.h"
 #include "node/wire.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::archive {
 namespace {
 
 WallMillis TimeOf(const Entry& entry) {
-  return WallMillis(entry.kind == EntryKind::kNormal ? node::PeekTime(*entry.payload).value_or(0) : 0);
+  return WallMillis(entry.kind == EntryKind::kNormal ? sm::PeekTime(*entry.payload).value_or(0) : 0);
 }
 
 // Entries without a command come singly, or a few after an election.

@@ -1,7 +1,6 @@
 #include "node/driver/log_clock.h"
 
 #include <algorithm>
-#include <functional>
 #include <vector>
 
 #include "consensus/quorum.h"
@@ -9,58 +8,89 @@
 namespace metasrv::node {
 namespace {
 
-// Log time that is ahead of the wall clock goes slower by this part, so that the two meet again: clients may also name
-// the moment at which a record expires, and they go by the wall clock.
-constexpr std::int64_t kSlowerByPart = 20;
+constexpr std::uint64_t kSteady = LogClock::kSlewPart;
+constexpr __uint128_t kMillisecond = __uint128_t{1000} * kSteady;
 
 // Clocks that differ by no more than this agree.
-constexpr Duration kAgreement = Duration::Seconds(1);
+constexpr __uint128_t kAgreement = 1000 * kMillisecond;
+// A wall clock that is this far behind the newest entry is wrong.
+constexpr __uint128_t kBehindMax = 60'000 * kMillisecond;
 
-// Saturates, because a backup may hold any time.
-std::uint64_t After(std::uint64_t millis, Duration passed) {
-  return millis + std::min(static_cast<std::uint64_t>(passed.millis()), UINT64_MAX - millis);
+WallMillis ToMillis(__uint128_t time) {
+  return WallMillis(static_cast<std::uint64_t>(std::min<__uint128_t>(time / kMillisecond, UINT64_MAX)));
 }
 
 }  // namespace
 
 LogClock::LogClock(NodeId self, const io::Clock& clock, std::uint64_t newest)
-    : self_(self), clock_(clock), newest_{newest, clock.Now()} {}
+    : self_(self), clock_(clock), newest_{newest * kMillisecond, clock.Now()} {}
 
-std::uint64_t LogClock::Expected() const {
-  const Duration passed = clock_.Now() - newest_.at;
-  return After(newest_.millis, passed - passed / kSlowerByPart);
+LogClock::Ticks LogClock::Extrapolate(const Reading& reading, Instant now, std::uint64_t pace) {
+  return reading.time + static_cast<Ticks>((now - reading.at).micros()) * pace;
 }
 
+// A time that this clock has passed must not set it, because the delay until it is noted would be lost.
 void LogClock::Note(std::uint64_t time) {
-  // Entries that follow this very clock must not set it: each would cost the delay until it is noted, and a part of a
-  // millisecond.
-  if (time > Expected()) newest_ = {time, clock_.Now()};
+  const Instant now = clock_.Now();
+  if (time * kMillisecond > Extrapolate(newest_, now, kSteady - 1)) newest_ = {time * kMillisecond, now};
 }
 
-void LogClock::NoteWallClock(NodeId peer, WallMillis wall) { peers_[peer] = {wall.value(), clock_.Now()}; }
+void LogClock::Follow(const LogTimeReport& report) {
+  const Ticks time = report.newest.value() * kMillisecond;
+  if (time > newest_.time) newest_ = {time, clock_.Now()};
+  is_current_ = true;
+  lags_ = report.lags;
+}
 
-std::uint64_t LogClock::MajorityTime(const Membership& membership, std::uint64_t own) const {
+void LogClock::NoteWallClock(NodeId peer, WallMillis wall) {
+  peers_[peer] = {wall.value() * kMillisecond, clock_.Now()};
+}
+
+// A majority of the clocks has reached `low`, and a majority has not passed `high`. This node's own clock replaces a
+// bound that it agrees with, because it needs no extrapolation.
+LogClock::Bounds LogClock::BoundsOf(const Membership& membership, Instant now) const {
+  const Ticks own = clock_.WallNow().value() * kMillisecond;
   const NodeSet voters = membership.Voters();
-  const Instant now = clock_.Now();
-  std::vector<std::uint64_t> times;
+  std::vector<Ticks> times;
   times.reserve(voters.size());
   for (const NodeId voter : voters) {
     if (voter == self_) times.push_back(own);
-    const auto peer = peers_.find(voter);
-    if (peer != peers_.end()) times.push_back(After(peer->second.millis, now - peer->second.at));
+    if (const auto peer = peers_.find(voter); peer != peers_.end())
+      times.push_back(Extrapolate(peer->second, now, kSteady));
   }
-  if (times.empty()) return own;
-  std::ranges::sort(times, std::greater());
-  return times[std::min(MajorityOf(voters.size()), times.size()) - 1];
+  if (times.empty()) return {own, own};
+  std::ranges::sort(times);
+  const std::size_t majority = std::min(MajorityOf(voters.size()), times.size());
+  std::size_t low = times.size() - majority;
+  const std::size_t high = majority - 1;
+  // After a restart of the cluster, the newest entry breaks the tie between clocks that disagree.
+  while (!is_current_ && low < high && times[low] + kBehindMax < newest_.time) ++low;
+  const auto or_own = [own](Ticks bound) {
+    return own <= bound + kAgreement && bound <= own + kAgreement ? own : bound;
+  };
+  return {or_own(times[low]), or_own(times[high])};
 }
 
-WallMillis LogClock::Now(const Membership& membership) const {
-  const std::uint64_t own = clock_.WallNow().value();
-  const std::uint64_t majority = MajorityTime(membership, own);
-  // A clock that keeps step with the log has not leapt, so one voter of two cannot slow log time down.
-  const std::uint64_t steady = After(newest_.millis, clock_.Now() - newest_.at);
-  const bool is_supported = own <= After(std::max(majority, steady), kAgreement) && majority <= After(own, kAgreement);
-  return WallMillis(std::max(is_supported ? own : majority, Expected()));
+LogClock::Ticks LogClock::TimeWithin(const Bounds& bounds, Instant now) const {
+  Ticks time = std::clamp(Extrapolate(newest_, now, kSteady), bounds.low, bounds.high);
+  if (lags_) time = std::min(time, Extrapolate(newest_, now, kSteady + 1));
+  return std::max(time, Extrapolate(newest_, now, kSteady - 1));
 }
+
+WallMillis LogClock::Issue(const Membership& membership) {
+  const Instant now = clock_.Now();
+  const Bounds bounds = BoundsOf(membership, now);
+  newest_ = {TimeWithin(bounds, now), now};
+  is_current_ = true;
+  lags_ = bounds.high > newest_.time + kAgreement;
+  return ToMillis(newest_.time);
+}
+
+WallMillis LogClock::Peek(const Membership& membership) const {
+  const Instant now = clock_.Now();
+  return ToMillis(TimeWithin(BoundsOf(membership, now), now));
+}
+
+LogTimeReport LogClock::report() const { return {ToMillis(newest_.time), lags_}; }
 
 }  // namespace metasrv::node

@@ -8,38 +8,63 @@
 
 namespace metasrv::node {
 
-// The time that log entries carry and that decides what has expired. It never goes backwards, never stands still, and
-// leaps only with a majority of the wall clocks. So a time to live is a duration whatever one wall clock does
-// (docs/decisions/0006).
+// What a node tells its peers about the log time.
+struct LogTimeReport {
+  WallMillis newest;  // that a leader has issued, as far as the node knows; 0: not told
+  bool lags = false;  // see LogClock::lags
+};
+
+// The time that decides what has expired: the leader issues it for entries and for reads. It never goes backwards,
+// never stands still, and leaps only with a majority of the wall clocks. So a time to live is a duration whatever one
+// wall clock does (docs/decisions/0006).
 class LogClock {
  public:
+  // Log time differs from the pace of the monotonic clock by at most this part while it approaches the wall clocks.
+  static constexpr std::uint64_t kSlewPart = 20;
+
   // `clock` outlives this one. `newest`: no entry of the log, nor one that the state contains, carries a later time.
   LogClock(NodeId self, const io::Clock& clock, std::uint64_t newest);
 
-  // An entry carries `time`, in milliseconds.
+  // A leader has issued `time` at some earlier moment.
   void Note(std::uint64_t time);
-
+  // The present leader has just sent `report`.
+  void Follow(const LogTimeReport& report);
   // A message of `peer` has just arrived, which it sent at `wall`.
   void NoteWallClock(NodeId peer, WallMillis wall);
 
-  // The wall time that the voters of `membership` support; or, while that is behind the newest entry, the entry's time
-  // and what has passed since this node learned of it. No entry has a later time.
-  [[nodiscard]] WallMillis Now(const Membership& membership) const;
+  // The present log time. No later call returns an earlier one.
+  [[nodiscard]] WallMillis Issue(const Membership& membership);
+  // What Issue would return.
+  [[nodiscard]] WallMillis Peek(const Membership& membership) const;
+
+  // The last issued time may be behind the true time. Log time then catches up by slewing instead of leaping, and the
+  // leader must extend each time to live by the slew.
+  [[nodiscard]] bool lags() const { return lags_; }
+  [[nodiscard]] LogTimeReport report() const;
 
  private:
+  // In parts of a microsecond, so that slewing needs no rounding. A backup may hold any 64-bit number of milliseconds.
+  using Ticks = __uint128_t;
   struct Reading {
-    std::uint64_t millis = 0;
+    Ticks time = 0;
     Instant at;
   };
+  // The times that the voters' wall clocks allow. They differ when no majority agrees.
+  struct Bounds {
+    Ticks low = 0;
+    Ticks high = 0;
+  };
 
-  // The newest entry's time, and what has passed since.
-  [[nodiscard]] std::uint64_t Expected() const;
-  // The latest time that a majority's wall clocks have reached, or all known ones if they are fewer.
-  [[nodiscard]] std::uint64_t MajorityTime(const Membership& membership, std::uint64_t own) const;
+  // `pace`: ticks in a microsecond.
+  [[nodiscard]] static Ticks Extrapolate(const Reading& reading, Instant now, std::uint64_t pace);
+  [[nodiscard]] Bounds BoundsOf(const Membership& membership, Instant now) const;
+  [[nodiscard]] Ticks TimeWithin(const Bounds& bounds, Instant now) const;
 
   const NodeId self_;
   const io::Clock& clock_;
-  Reading newest_;  // entry, and when this node learned of it
+  Reading newest_;
+  bool is_current_ = false;  // false: `newest_` is from before this node's start, by an unknown span
+  bool lags_ = false;
   std::map<NodeId, Reading> peers_;
 };
 

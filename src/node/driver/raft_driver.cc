@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "node/wire.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::node {
 namespace {
@@ -163,7 +164,40 @@ void RaftDriver::RunStep(Input input) {
     RunOutput(raft_.Step(context_.Now(), *jump));
     if (stopped_) return;
   }
+  if (raft_.leads()) StampRead(input);
   RunOutput(raft_.Step(context_.Now(), std::move(input)));
+}
+
+// A quorum learns the time of a read with the round that confirms it, and one of that quorum votes for the next leader.
+void RaftDriver::NoteLogTime(const Message& message, const LogTimeReport& report) {
+  if (std::holds_alternative<VoteResponse>(message)) log_clock_.Note(report.newest.value());
+  if (std::holds_alternative<AppendRequest>(message) && TermOf(message) >= raft_.term()) log_clock_.Follow(report);
+}
+
+void RaftDriver::StampRead(Input& input) {
+  if (auto* read = std::get_if<Read>(&input)) read->time = ReadTime();
+  auto* received = std::get_if<Received>(&input);
+  if (received != nullptr && std::holds_alternative<ReadIndexRequest>(received->message))
+    received->read_time = ReadTime();
+}
+
+// An unapplied entry finds, and may renew, the records that are alive at its time. So no read may have a later time.
+WallMillis RaftDriver::ReadTime() {
+  const std::optional<WallMillis> unapplied = FirstUnappliedTime();
+  if (!raft_.leads()) return unapplied.value_or(log_clock_.Peek(raft_.membership()));
+  read_time_ = std::max(read_time_, unapplied ? *unapplied : IssueTime());
+  return read_time_;
+}
+
+// 0: there may be such an entry, and its time is not at hand.
+std::optional<WallMillis> RaftDriver::FirstUnappliedTime() const {
+  const Log& log = raft_.log();
+  if (!inputs_.empty() || applied_end() < log.cached_begin()) return WallMillis();
+  for (LogIndex index = applied_end(); index < log.end(); index = index.Next()) {
+    const Entry& entry = log.At(index);
+    if (entry.kind == EntryKind::kNormal) return WallMillis(sm::PeekTime(*entry.payload).value_or(0));
+  }
+  return std::nullopt;
 }
 
 // Any callback may stop the node; what is left of the output is then void.
@@ -204,6 +238,8 @@ void RaftDriver::RefreshView() {
     ++leader_changes_;
     last_leader_ = now.leader;
   }
+  // Its read indexes cover all earlier terms, and its own entries will carry at least this time.
+  if (now.leads && (!view_.leads || now.term != view_.term)) read_time_ = IssueTime();
   view_ = now;
 }
 
@@ -263,7 +299,7 @@ void RaftDriver::NoteStored(const io::LogBatch& batch) {
   if (batch.reset_to) stored_.purged = batch.reset_to;
   if (batch.purge_to) stored_.purged = batch.purge_to;
   for (const Entry& entry : batch.append) {
-    if (entry.kind == EntryKind::kNormal) log_clock_.Note(PeekTime(*entry.payload).value_or(0));
+    if (entry.kind == EntryKind::kNormal) log_clock_.Note(sm::PeekTime(*entry.payload).value_or(0));
   }
 }
 
@@ -341,7 +377,7 @@ void RaftDriver::FillStatus(NodeStatus& status) const {
   status.last_applied = applier_.machine().last_applied();
   status.last_seq = applier_.machine().last_seq().value();
   status.log_time = applier_.machine().log_time();
-  status.next_log_time = LogTime();
+  status.next_log_time = log_clock_.Peek(raft_.membership());
   status.state_hash = applier_.machine().state_hash();
   if (auto applied = FromStored(applier_.machine().last_applied(), applier_.machine().last_membership())) {
     status.applied_membership = std::move(applied->membership);

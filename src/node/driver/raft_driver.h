@@ -101,6 +101,8 @@ class RaftDriver : private Applier::Owner {
   void FinishInstall(const SnapshotMeta& meta);
 
   void NoteWallClock(NodeId peer, WallMillis wall) { log_clock_.NoteWallClock(peer, wall); }
+  // `report` has come with `message`, which is about to be fed.
+  void NoteLogTime(const Message& message, const LogTimeReport& report);
 
   // See Node::ReadApplied.
   void ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done);
@@ -129,8 +131,11 @@ class RaftDriver : private Applier::Owner {
   [[nodiscard]] bool stopped() const { return stopped_; }
   // Number of applied entries; the first entry has index 0.
   [[nodiscard]] LogIndex applied_end() const { return applier_.applied_end(); }
+  [[nodiscard]] const LogClock& log_clock() const { return log_clock_; }
   // The log time of an entry that is proposed now.
-  [[nodiscard]] WallMillis LogTime() const { return log_clock_.Now(raft_.membership()); }
+  [[nodiscard]] WallMillis IssueTime() { return log_clock_.Issue(raft_.membership()); }
+  // The time of a read that begins now (decision 0006). A follower needs it only under a leader of an older version.
+  [[nodiscard]] WallMillis ReadTime();
 
  private:
   // Applier::Owner
@@ -141,6 +146,8 @@ class RaftDriver : private Applier::Owner {
   // Runs `first`, and then all inputs that wait. What is fed meanwhile waits too.
   void WorkOff(auto first);
   void ReportBusy();
+  [[nodiscard]] std::optional<WallMillis> FirstUnappliedTime() const;
+  void StampRead(Input& input);
   void RunStep(Input input);
   void RunOutput(Output out);
   void RefreshView();
@@ -168,6 +175,7 @@ class RaftDriver : private Applier::Owner {
   DriverListener& listener_;
   ClockGuard clock_guard_;
   LogClock log_clock_;
+  WallMillis read_time_;  // that this node has last given as the leader
   Timer tick_;
   RaftView view_;
   RaftView reported_view_;             // by the last OnView

@@ -5,6 +5,7 @@
 
 #include "node/wire.h"
 #include "sm/read.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::node {
 namespace {
@@ -64,7 +65,7 @@ StoredLog::StoredLog(const SnapshotMeta& state, const LogCacheLimits& cache, Lis
 void StoredLog::Add(Entry entry) {
   has_gap_ = has_gap_ || (!empty() && entry.id.index != log_.end());
   if (has_gap_) return;
-  if (entry.kind == EntryKind::kNormal) time_ = std::max(time_, PeekTime(*entry.payload).value_or(0));
+  if (entry.kind == EntryKind::kNormal) time_ = std::max(time_, sm::PeekTime(*entry.payload).value_or(0));
   import_point_.Add(entry);
   if (entry.id.index >= applied_end_) {
     if (entry.kind == EntryKind::kMembership) memberships_.push_back(entry);

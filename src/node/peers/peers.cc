@@ -41,6 +41,7 @@ void Peers::Flush() {
 
 void Peers::SendRaftMessage(NodeId to, const Message& message) {
   replication_times_.OnSend(to, message);
+  encoder_.SetLogTime(driver_.log_clock().report());
   MessageEncoder::Parts parts = encoder_.EncodeInParts(to, message);
   if (IsSilent(to) || std::holds_alternative<VoteRequest>(message)) SendWhereRecorded(to, parts);
   SendEncoded(to, std::move(parts));
@@ -82,7 +83,10 @@ void Peers::OnReceived(const Decoded& message, std::size_t bytes) {
   received_bytes_[message.from] += bytes;
   last_heard_[message.from] = context_.Now();
   if (message.wall != WallMillis()) driver_.NoteWallClock(message.from, message.wall);
-  if (const auto* raft = std::get_if<Message>(&message.body)) replication_times_.OnReceive(message.from, *raft);
+  const auto* raft = std::get_if<Message>(&message.body);
+  if (raft == nullptr) return;
+  replication_times_.OnReceive(message.from, *raft);
+  if (message.log_time.newest != WallMillis()) driver_.NoteLogTime(*raft, message.log_time);
 }
 
 void Peers::OnDisconnect(const Endpoint& peer) {

@@ -1,11 +1,10 @@
 #include "node/requests/proposals.h"
 
-#include <algorithm>
-
 #include "common/check.h"
 #include "node/knobs.h"
 #include "sm/growth.h"
 #include "sm/row_codec.h"
+#include "sm/time_to_live.h"
 
 namespace metasrv::node {
 namespace {
@@ -53,10 +52,9 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
   }
 }
 
-// Writes of one batch, and batches that are not in the log yet, must not go back among themselves either.
 std::string Proposals::Serialize(pb::Command& command) {
-  last_time_ = std::max(last_time_, driver_.LogTime().value());
-  command.set_time_ms(last_time_);
+  command.set_time_ms(driver_.IssueTime().value());
+  if (driver_.log_clock().lags()) sm::ExtendTimesToLive(command, LogClock::kSlewPart);
   return sm::Serialize(command);
 }
 

@@ -53,7 +53,6 @@ class Proposals {
   RaftDriver& driver_;
   Waiting<RequestId, Waiter> unplaced_;  // handed to consensus, which has not named their entries yet
   Waiting<Place, Waiter> waiting_;
-  std::uint64_t last_time_ = 0;
 };
 
 }  // namespace metasrv::node

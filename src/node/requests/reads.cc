@@ -4,11 +4,24 @@
 #include <iterator>
 #include <utility>
 
+#include "sm/row_codec.h"
+
 namespace metasrv::node {
 namespace {
 
 // Pause before a question that nobody could answer is repeated.
 constexpr Duration kAskAgain = Duration::Millis(50);
+
+// The time of the last entry from `begin` to `end` that has one, or 0. None if that entry is not in memory.
+std::optional<WallMillis> TimeOfLast(const Log& log, LogIndex begin, LogIndex end) {
+  for (; end > begin; end = end.Prev()) {
+    if (end <= log.cached_begin()) return std::nullopt;
+    const Entry& entry = log.At(end.Prev());
+    const auto time = entry.kind == EntryKind::kNormal ? sm::PeekTime(*entry.payload) : std::nullopt;
+    if (time) return WallMillis(*time);
+  }
+  return WallMillis();
+}
 
 }  // namespace
 
@@ -18,8 +31,7 @@ Reads::Reads(Context& context, RaftDriver& driver)
       applier_(driver.applier()),
       batches_(context, [this](Batch batch) { GoOn(std::move(batch)); }),
       questions_(context),
-      pending_(context, driver, [this] { ServeEarly(); }),
-      clock_(driver, pending_, context.options.loop_work) {}
+      pending_(context, driver, [this] { ServeEarly(); }) {}
 
 bool Reads::Refuse(ReadDone& done) {
   if (!driver_.stopped() && !barred_ && readers_ < context_.options.pending_reads_max) return false;
@@ -35,11 +47,16 @@ void Reads::Add(View view, ReadDone done) {
   (view == View::kEarly ? arriving_.early_readers : arriving_.readers).push_back(std::move(done));
 }
 
-void Reads::Await(FullView& view, ReadDone done) {
-  if (view.result_) return done(*view.result_);
-  if (Refuse(done)) return;
+void Reads::Await(const ReadResult& early, ReadDone done) {
+  ReadDone at_own_time = [time = early.now, done = std::move(done)](ReadResult full) mutable {
+    full.now = std::max(full.now, time);
+    done(std::move(full));
+  };
+  FullView& view = *early.full_view;
+  if (view.result_) return at_own_time(*view.result_);
+  if (Refuse(at_own_time)) return;
   ++readers_;
-  view.waiting_.push_back(std::move(done));
+  view.waiting_.push_back(std::move(at_own_time));
 }
 
 void Reads::AskNew() {
@@ -91,6 +108,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
     return Keep(*std::move(batch));
   }
   batch->end = ready.end;
+  batch->time = ready.time != WallMillis() ? ready.time : driver_.ReadTime();
   context_.Measure(Stage::kConfirmRead, batch->since);
   if (applier_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
   // A leader answered; from here on it is a matter of catching up.
@@ -124,23 +142,24 @@ void Reads::ServeEarly() {
     pending_.Extend();
   if (early_batches_.empty() || !applier_.applying_end()) return;
   pending_.Extend();
-  const LogIndex end = std::min(pending_.end(), driver_.raft().commit_end());
+  const LogIndex end = std::min(pending_.end(), driver_.raft().published_end());
   if (end < std::max(*applier_.applying_end(), early_batches_.begin()->first)) return;
-  const ReadResult view = EarlyView(end);
+  // The entries of the lag remove what has expired by their time, so the view must hide that.
+  std::optional<WallMillis> time = TimeOfLast(driver_.raft().log(), applier_.applied_end(), end);
+  if (!time) return;
   std::vector<ReadDone> readers;
   while (!early_batches_.empty() && early_batches_.begin()->first <= end) {
     std::optional<Batch> batch = batches_.Take(early_batches_.extract(early_batches_.begin()).value().second);
     if (!batch) continue;  // it is being answered
+    time = std::max(*time, batch->time);
     std::ranges::move(std::exchange(batch->early_readers, {}), std::back_inserter(readers));
     batch->empty() ? Forget(*batch) : Keep(*std::move(batch));
   }
-  Tell(std::move(readers), view);
+  Tell(std::move(readers), EarlyView(end, *time));
 }
 
-ReadResult Reads::EarlyView(LogIndex end) {
-  ReadResult view = ResultOf(ReadStatus::kReady);
-  // The entries of the lag remove what expired before their times. A read of a key that they renew waits.
-  view.now = driver_.LogTime();
+ReadResult Reads::EarlyView(LogIndex end, WallMillis time) {
+  ReadResult view = ResultOf(ReadStatus::kReady, time);
   view.lag = std::make_shared<const Lag>(Lag{*driver_.raft().log().IdBefore(end), pending_.keys()});
   if (last_full_view_.first == end) view.full_view = last_full_view_.second.lock();
   if (view.full_view && !view.full_view->result_) return view;
@@ -155,13 +174,13 @@ ReadResult Reads::EarlyView(LogIndex end) {
   return view;
 }
 
-ReadResult Reads::ResultOf(ReadStatus status) {
+ReadResult Reads::ResultOf(ReadStatus status, WallMillis time) {
   ReadResult result;
   result.status = status;
   result.leader = driver_.view().leader;
   if (status != ReadStatus::kReady) return result;
   result.state = context_.env.state_store.NewSnapshot();
-  result.now = clock_.Now(*result.state);
+  result.now = std::max(time, applier_.machine().log_time());
   result.applied_end = applier_.applied_end();
   return result;
 }
@@ -178,7 +197,7 @@ void Reads::Forget(const Batch& batch) {
 
 void Reads::End(Batch batch, ReadStatus status) {
   Forget(batch);
-  const ReadResult result = ResultOf(status);
+  const ReadResult result = ResultOf(status, batch.time);
   if (batch.full_view) {
     batch.full_view->result_ = result;
     Tell(std::move(batch.full_view->waiting_), result);

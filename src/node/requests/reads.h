@@ -11,7 +11,6 @@
 #include "node/client_api.h"
 #include "node/driver/raft_driver.h"
 #include "node/requests/pending_writes.h"
-#include "node/requests/read_clock.h"
 #include "node/requests/waiting.h"
 
 namespace metasrv::node {
@@ -25,11 +24,12 @@ class FullView {
   std::vector<ReadDone> waiting_;
 };
 
-// Linearizable reads: each waits for a read index from the leader and until the state contains that many entries. Reads
-// that arrive in one turn of the loop share everything. While nobody confirms, the question is asked again until
-// leader_wait has passed; a repeated question can only name a later index, so any answer to any of them will do.
-// What is missing up to it is waited for while a leader speaks to this node. While a batch is applied beside the loop,
-// a reader that accepts an early view gets the present state, with the keys that the missing entries may write.
+// Linearizable reads: each waits for a read index and a time from the leader, and until the state contains that many
+// entries. Reads that arrive in one turn of the loop share everything. While nobody confirms, the question is asked
+// again until leader_wait has passed; a repeated question can only name a later index, so any answer to any of them
+// will do. What is missing up to it is waited for while a leader speaks to this node. While a batch is applied beside
+// the loop, a reader that accepts an early view gets the present state, with the keys that the missing entries may
+// write.
 class Reads {
  public:
   Reads(Context& context, RaftDriver& driver);
@@ -37,7 +37,7 @@ class Reads {
   enum class View : std::uint8_t { kFull, kEarly };
 
   void Add(View view, ReadDone done);
-  void Await(FullView& view, ReadDone done);
+  void Await(const ReadResult& early, ReadDone done);
   void OnReadReady(const ReadReady& ready);
   // Leadership has changed.
   void OnView(const RaftView& view);
@@ -59,6 +59,7 @@ class Reads {
     Instant go_on_at;  // to ask again; once answered, to see whether a leader still speaks
     Instant give_up;
     std::optional<LogIndex> end;  // answered: the index to wait for
+    WallMillis time;              // ... and the time that decides what has expired
 
     [[nodiscard]] bool empty() const { return readers.empty() && early_readers.empty() && !full_view; }
   };
@@ -71,8 +72,8 @@ class Reads {
   void GoOn(Batch batch);
   void AwaitEntries(Batch batch);
   void ServeEarly();
-  [[nodiscard]] ReadResult EarlyView(LogIndex end);
-  [[nodiscard]] ReadResult ResultOf(ReadStatus status);
+  [[nodiscard]] ReadResult EarlyView(LogIndex end, WallMillis time);
+  [[nodiscard]] ReadResult ResultOf(ReadStatus status, WallMillis time = {});
   void Tell(std::vector<ReadDone> readers, const ReadResult& result);
   void Forget(const Batch& batch);
   void End(Batch batch, ReadStatus status);
@@ -88,7 +89,6 @@ class Reads {
   Waiting<RequestId, std::uint64_t> questions_;  // the batches that they were asked for
   LogIndex served_end_;
   PendingWrites pending_;
-  ReadClock clock_;
   std::set<std::pair<LogIndex, std::uint64_t>> early_batches_;  // answered, with early readers: their ends and numbers
   std::pair<LogIndex, std::weak_ptr<FullView>> last_full_view_;
   bool had_early_reader_ = false;  // since the last large entry

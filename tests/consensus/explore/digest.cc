@@ -103,8 +103,8 @@ void StateDigest::Add(const ReadIndexRequest& m) {
 }
 
 void StateDigest::Add(const ReadIndexResponse& m) {
-  const auto& [term, id, end] = m;
-  Each(term, id, end);
+  const auto& [term, id, end, time] = m;
+  Each(term, id, end, time.value());
 }
 
 void StateDigest::Add(const TimeoutNow& m) {
@@ -190,8 +190,8 @@ void StateDigest::Add(const ReadQueue& reads) {
 }
 
 void StateDigest::Add(const ReadQueue::Item& item) {
-  const auto& [id, from, end] = item;
-  Each(id, from, end);
+  const auto& [id, from, end, time] = item;
+  Each(id, from, end, time.value());
 }
 
 void StateDigest::Add(const ReadQueue::Sent& sent) {

@@ -1,0 +1,103 @@
+// A minority of the wall clocks is wrong, and a time to live must remain a duration (decision 0006).
+#include <algorithm>
+#include <memory>
+
+#include "sim/drill/drill.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kClocks("drill.clocks");
+constexpr std::int64_t kLeapMillis = std::int64_t{8} * 3600 * 1000;
+constexpr Duration kOutage = Duration::Seconds(40);
+constexpr Duration kLockTtl = Duration::Seconds(10);
+
+}  // namespace
+
+pb::Command PutWithTtl(const std::string& key, Duration ttl, pb::Command command) {
+  meta::TxnPutRequest& put = *command.mutable_transaction()->add_if_then()->mutable_put();
+  put.set_key(key);
+  put.set_ttl_ms(static_cast<std::uint64_t>(ttl.millis()));
+  return command;
+}
+
+bool Drill::ExpectRecord(NodeId machine, const std::string& key, const std::string& when) {
+  const auto is_gone = std::make_shared<std::optional<bool>>();
+  cluster_.Read(machine, [is_gone, key](const node::ReadResult& view) {
+    *is_gone = view.status == node::ReadStatus::kReady && !sm::GetRecord(*view.state, key, view.now);
+  });
+  return await_([&] { return *is_gone == false; }, kOrderTimeout, "the record `" + key + "` is gone " + when);
+}
+
+void Drill::UpsetClocks(NodeId leader) {
+  switch (world_.draws().Between(kClocks, 0, 0, 2)) {
+    case 0: return SetClockAhead(leader);
+    case 1: return LetClockCreep(leader);
+    default: return RestartWithSlowClock(leader);
+  }
+}
+
+// The clocks of the leader and of as many other voters as are no majority.
+void Drill::SetClockAhead(NodeId leader) {
+  NodeSet ahead = VotersBeside(leader, leader);
+  const std::size_t voters = ahead.size() + 1;
+  ahead.resize(voters / 2 - 1);
+  ahead = With(ahead, leader);
+  world_.Note("the clocks of " + std::to_string(ahead.size()) + " voters are eight hours ahead, also the leader's");
+  probes_.Hit(Probe::k_drill_clock);
+  const auto log_time = [&] { return cluster_.Find(leader)->status().log_time.value(); };
+  std::uint64_t latest = log_time();
+  for (const NodeId id : survivors_) latest = std::max(latest, cluster_.machine(id).clock().WallNow().value());
+  for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(kLeapMillis);
+  if (ahead.size() > 1) Pause(kPollRound);
+  Write(leader);
+  const auto has_stayed = [&] { return log_time() < latest + kLeapMillis / 100; };
+  // If half of the clocks are ahead, the finding may name either half.
+  if (await_(has_stayed, Duration(), "log time has leapt without a majority") && 2 * ahead.size() < voters)
+    AwaitFinding(leader, "clocks_differ", leader);
+  for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(-kLeapMillis);
+}
+
+// Each step is within the tolerance for one reading.
+void Drill::LetClockCreep(NodeId leader) {
+  constexpr std::int64_t kStepMillis = 500;
+  constexpr std::int64_t kSteps = 40;
+  world_.Note("the clock of " + Name(leader) + " creeps ahead");
+  for (const NodeId id : survivors_) cluster_.machine(id).clock().SetWallSkew(0);
+  if (!Pause(kPollRound) || !Write(leader, PutWithTtl("lock", kLockTtl))) return;
+  const Instant halfway = world_.now() + kLockTtl / 2;
+  for (std::int64_t step = 0; step < kSteps && world_.now() < halfway; ++step) {
+    cluster_.machine(leader).clock().JumpWall(kStepMillis);
+    if (!Write(leader)) break;
+  }
+  if (world_.now() < halfway) ExpectRecord(leader, "lock", "after one clock has crept ahead");
+  cluster_.machine(leader).clock().SetWallSkew(0);
+}
+
+// All nodes are down for a while. A bare majority returns first, with one slow clock, and grants a lock.
+void Drill::RestartWithSlowClock(NodeId leader) {
+  const NodeSet voters = VotersBeside(leader, NodeId());
+  const NodeSet first(voters.begin(), voters.begin() + static_cast<std::ptrdiff_t>(voters.size() / 2 + 1));
+  world_.Note("all nodes restart, " + Name(first.back()) + " with a slow clock");
+  for (const NodeId id : survivors_) {
+    cluster_.Kill(id);
+    cluster_.machine(id).clock().SetWallSkew(0);
+  }
+  if (!Pause(kOutage)) return;
+  const bool is_behind_log = world_.draws().Chance(kClocks, 0, 500'000);
+  cluster_.machine(first.back()).clock().SetWallSkew(is_behind_log ? -kLeapMillis : -kOutage.millis() / 2);
+  for (const NodeId id : first) cluster_.Start(id);
+  if (!AwaitReady(first, "a majority does not start")) return;
+  const Instant asked = world_.now();
+  const bool is_locked = Write(first.front(), PutWithTtl("lock", kLockTtl));
+  for (const NodeId id : survivors_) cluster_.Start(id);
+  if (!AwaitReady(survivors_, "the late nodes do not start")) return;
+  // A monotonic clock may run a twentieth too fast.
+  if (const Duration left = asked + kLockTtl * 8 / 10 - world_.now(); is_locked && left > Duration() && Pause(left)) {
+    ExpectRecord(first.front(), "lock", "before its time to live has passed");
+  }
+  cluster_.machine(first.back()).clock().SetWallSkew(0);
+}
+
+}  // namespace metasrv::sim
