@@ -25,6 +25,7 @@ std::vector<Documented> ErrorsOf(std::string_view method, const RunOptions& run)
                              run.unapplied_entries_max < kProduction.unapplied_entries_max;
   return {
       {Code::kUnavailable, "not leader", !forwards},
+      {Code::kUnavailable, "this node is behind", !writes},
       {Code::kInternal, "can not forward any more", forwards},
       {Code::kInternal, "ConnectionError: ", forwards},
       {Code::kUnavailable, "unknown outcome: ", writes},

@@ -137,8 +137,6 @@ class Judges {
   // A node that leads has served a read, which a round that began after the moment `asked` must have confirmed.
   void OnReadServed(NodeId node, std::uint64_t asked);
 
-  // The number of entries whose effects the node has told so far; in the middle of a batch fewer than it has applied.
-  [[nodiscard]] LogIndex ToldEnd(NodeId node) const { return nodes_.at(node).told_end; }
   // The running node owes another node the answer to a call.
   [[nodiscard]] bool OwesAnswer(NodeId node) const { return nodes_.at(node).open_calls > 0; }
   // An export was taken of `node`, whose state is not rotten.
@@ -183,7 +181,6 @@ class Judges {
     Incarnation disk_name;                       // of `disk`; 0 while it is empty
     std::map<Incarnation, DiskLedger> drawer{};  // disks that were taken out
     LogIndex applied_end;
-    LogIndex told_end;
     Membership membership{};  // as of the last look
     std::optional<LogId> membership_id;
     std::optional<LogId> own_fork;    // the entry with which it has forked in this life

@@ -117,6 +117,7 @@ class Drill {
   void Diverge(NodeId leader);
   void FillAlmost(NodeId leader);
   void FillAll(NodeId leader);
+  void FillFollower(NodeId leader);
   void FailOverOnSlowDisks(NodeId leader);
   void FailOverWithoutDns(NodeId leader);
   void CutLink(NodeId leader);

@@ -38,13 +38,14 @@ void Drill::Sicken(NodeId leader) {
   if (!IsWhole() || VotersBeside(leader, leader).size() < 2) return;
   const bool is_variant = world_.draws().Chance(kVariant, 0, 500'000);
   const bool can_diverge = options_.scrub_ms == 0 && options_.checkpoint_interval <= 100;
-  switch (world_.draws().Between(kSickness, 0, 0, 6)) {
+  switch (world_.draws().Between(kSickness, 0, 0, 7)) {
     case 0: return is_variant ? HangDisk(leader) : SlowDown(leader);
     case 1: return is_variant ? FillAll(leader) : FillAlmost(leader);
     case 2: return UpsetClocks(leader);
     case 3: return options_.peer_streams != 0 ? FailOverWithoutDns(leader) : CorruptDirectory();
     case 4: return CutLink(leader);
     case 5: return FailOverOnSlowDisks(leader);
+    case 6: return FillFollower(leader);
     default: return can_diverge ? Diverge(leader) : CorruptDirectory();
   }
 }
@@ -146,6 +147,23 @@ void Drill::FillAlmost(NodeId leader) {
   if (!AwaitFinding(*cluster_.Leader(), "low_space", leader)) return;
   disk.SetFreeBytes(UINT64_MAX);
   AwaitHealth(leader);
+}
+
+// The follower must send its clients elsewhere. The pause lets the checkers of open watches see them end.
+void Drill::FillFollower(NodeId leader) {
+  const NodeId node = VotersBeside(leader, leader).front();
+  world_.Note("the disk of the follower " + Name(node) + " is full");
+  io::SimDisk& disk = cluster_.machine(node).disk();
+  disk.SetFreeBytes(node::NodeOptions().disk_free_critical - 1);
+  const auto knows = [&] { return cluster_.Find(node)->raft().core().space() == SpaceLevel::kCritical; };
+  if (!await_(knows, kOrderTimeout, Name(node) + " misses its full disk")) return;
+  if (Write(leader)) {
+    const Served read = BeginRead(node);
+    const Duration at_once = options_.ToNodeOptions(node).leader_wait / 2 + Duration::Millis(20);
+    if (!await_([&] { return *read == false; }, at_once, Name(node) + " holds a read that it cannot serve")) return;
+    Pause(kRecoveryMax * 2);
+  }
+  disk.SetFreeBytes(UINT64_MAX);
 }
 
 // No node is fitter than the leader, so it leads on, and must take only what makes room.

@@ -6,6 +6,7 @@
 #include "common/prng.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/invariants/watch_history.h"
+#include "sim/checkers/invariants/watch_progress.h"
 #include "sim/checkers/port_check.h"
 #include "sim/workload/watchers.h"
 
@@ -28,7 +29,8 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
         client_(client),
         node_(node),
         epoch_(owner.cluster_.histories().Epoch(node)),
-        operation_(operation) {
+        operation_(operation),
+        visible_end_(owner.judges_.visible_end()) {
     plan_.who = "watch " + std::to_string(operation - kFirstOperation) + " on n" + std::to_string(node.value());
     plan_.begin = request.key();
     plan_.end = request.key_end();
@@ -61,6 +63,7 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
     const auto began = owner_.cluster_.api_ledger().watches.find(operation_);
     CHECK(began != owner_.cluster_.api_ledger().watches.end());
     plan_.start = began->second;
+    if (plan_.start < visible_end_) owner_.verdict_.Broken(kWatchBeginsCurrent, plan_.who);
     if (owner_.judges_.history().IsImported(plan_.start)) return;
     judge_.emplace(plan_, owner_.judges_.history(), owner_.verdict_);
     owner_.probes_.Hit(Probe::k_api_watch_begun);
@@ -92,6 +95,7 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   const NodeId node_;
   const std::size_t epoch_;  // in which the node belongs to the main history
   const std::uint64_t operation_;
+  const LogIndex visible_end_;  // at the request
   WatchPlan plan_;
   std::shared_ptr<net::ClientCall> call_;
   std::optional<WatchJudge> judge_;  // once it has begun

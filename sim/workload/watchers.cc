@@ -7,7 +7,7 @@
 #include "consensus/core.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/invariants/watch_backlog.h"
-#include "sim/checkers/invariants/watch_silence.h"
+#include "sim/checkers/invariants/watch_progress.h"
 #include "sim/checkers/port_check.h"
 
 namespace metasrv::sim {
@@ -18,6 +18,11 @@ constexpr io::DrawKind kPlan("watch.plan");
 constexpr io::DrawKind kPace("watch.pace");
 constexpr Duration kOpenMax = Duration::Millis(500);  // then another node is tried
 constexpr Duration kSlowPaceMax = Duration::Millis(400);
+
+WatchProgress::Timeouts TimeoutsOf(const RunOptions& options) {
+  const node::NodeOptions node = options.ToNodeOptions(NodeId(1));
+  return {node.raft.election_timeout_max, node.leader_wait, node.write_timeout};
+}
 
 }  // namespace
 
@@ -46,13 +51,16 @@ struct WatchClients::Plan {
   node::WatchSpec spec;
   bool flush = false;
   bool slow = false;
-  bool after_write = false;  // begins in the answer to a write
 };
 
 // One watch: what the node pushes into, and the client that takes it out.
 class WatchClients::Session final : public node::Watcher, public std::enable_shared_from_this<Session> {
  public:
-  Session(WatchClients& owner, std::size_t client, const Plan& plan) : owner_(owner), client_(client), plan_(plan) {}
+  Session(WatchClients& owner, std::size_t client, const Plan& plan)
+      : owner_(owner),
+        client_(client),
+        plan_(plan),
+        progress_(plan.node, owner.judges_.visible_end(), TimeoutsOf(owner.options_), owner.verdict_) {}
 
   [[nodiscard]] const Plan& plan() const { return plan_; }
   [[nodiscard]] const std::optional<node::WatchId>& id() const { return id_; }
@@ -72,7 +80,8 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
     judged.flush = plan_.flush;
     judged.start = start.applied_end;
     judge_.emplace(std::move(judged), owner_.judges_.history(), owner_.verdict_);
-    PollSilence();
+    progress_.OnBegun(start.applied_end, Now());
+    PollProgress();
     if (!plan_.flush) return;
     flush_.emplace(std::move(start.state), plan_.spec.range);
     TakeSoon();
@@ -89,7 +98,8 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   }
   void End(node::WatchEnd reason) override {
     if (dropped_) return;
-    if (reason == node::WatchEnd::kOutOfTouch) silence_.OnEndedAsOutOfTouch(HasLeader());
+    if (reason == node::WatchEnd::kOutOfTouch)
+      progress_.OnEndedAsOutOfTouch(raft().membership().Contains(owner_.cluster_.NodeOf(plan_.node)), Now());
     if (!HasCause(reason)) owner_.verdict_.Broken(kWatchEndsHaveCause, Name(plan_.node) + " gives a false reason");
     queue_.End(reason);
     // A node that dies ends its watches as one that stops, and nobody is there to hear it.
@@ -111,22 +121,26 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
 
  private:
   // Consensus has its own checkers, so it is taken at its word.
-  [[nodiscard]] bool HasLeader() const { return owner_.cluster_.Find(plan_.node)->raft().LeaderIsFresh(); }
+  [[nodiscard]] const Raft& raft() const { return owner_.cluster_.Find(plan_.node)->raft(); }
+  [[nodiscard]] Instant Now() const { return owner_.cluster_.machine(plan_.node).clock().Now(); }
 
   [[nodiscard]] bool HasCause(node::WatchEnd reason) const {
-    if (reason == node::WatchEnd::kStateReplaced) return owner_.cluster_.Find(plan_.node)->raft().core().installing();
+    if (reason == node::WatchEnd::kStateReplaced) return raft().core().installing();
+    if (reason == node::WatchEnd::kBehind)
+      return HasLeft() || owner_.cluster_.ReadableEnd(plan_.node) < owner_.judges_.committed_end();
     return reason != node::WatchEnd::kStateWrong || owner_.cluster_.WasCorrupted();
   }
 
-  void PollSilence() {
-    if (dropped_ || queue_.end() || !owner_.cluster_.Running(plan_.node)) return;
+  void PollProgress() {
+    if (dropped_ || queue_.end() || !owner_.cluster_.Running(plan_.node) || HasLeft()) return;
     // A leader may come and go between two polls.
     const std::uint64_t sent = owner_.cluster_.SentWithLeader(plan_.node);
-    silence_.OnPoll(std::exchange(sent_with_leader_, sent) != sent || HasLeader());
+    progress_.OnPoll({std::exchange(sent_with_leader_, sent) != sent || raft().LeaderIsFresh(),
+                      owner_.cluster_.ReadableEnd(plan_.node), owner_.judges_.visible_end()});
     io::SimMachine& machine = owner_.cluster_.machine(plan_.node);
     const Duration election = Duration::Millis(static_cast<std::int64_t>(owner_.options_.election_max_ms));
-    machine.loop().RunAt(machine.clock().Now() + election / WatchSilence::kPollsPerElection,
-                         [self = shared_from_this()] { self->PollSilence(); });
+    machine.loop().RunAt(machine.clock().Now() + election / WatchProgress::kPollsPerElection,
+                         [self = shared_from_this()] { self->PollProgress(); });
   }
 
   void TakeSoon() {
@@ -184,10 +198,11 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
     judge_->OnMessage(response, owner_.cluster_.ReadableEnd(plan_.node));
   }
 
+  [[nodiscard]] bool HasLeft() const { return owner_.cluster_.histories().Epoch(plan_.node) != plan_.epoch; }
+
   // What a node tells from a state that somebody has damaged behind its back proves nothing.
   [[nodiscard]] bool Trusted() {
-    const bool has_left = owner_.cluster_.histories().Epoch(plan_.node) != plan_.epoch;
-    if (!untrusted_ && (has_left || owner_.judges_.Rotten(plan_.node))) {
+    if (!untrusted_ && (HasLeft() || owner_.judges_.Rotten(plan_.node))) {
       untrusted_ = true;
       owner_.probes_.Hit(Probe::k_watch_untrusted);
     }
@@ -202,7 +217,7 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
   std::optional<node::WatchFlush> flush_;
   std::optional<WatchJudge> judge_;
   std::optional<WatchBacklog> backlog_;
-  WatchSilence silence_{plan_.node, owner_.verdict_};
+  WatchProgress progress_;
   std::uint64_t sent_with_leader_ = 0;  // at the last poll
   std::uint64_t takes_ = 0;
   bool taking_ = false;
@@ -212,12 +227,11 @@ class WatchClients::Session final : public node::Watcher, public std::enable_sha
 };
 
 WatchClients::WatchClients(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges,
-                           Workload& workload, Verdict& verdict, Probes& probes)
+                           Verdict& verdict, Probes& probes)
     : world_(world),
       options_(options),
       cluster_(cluster),
       judges_(judges),
-      workload_(workload),
       verdict_(verdict),
       probes_(probes),
       clients_(options.api == 0 ? options.watchers : 0) {}
@@ -248,7 +262,6 @@ void WatchClients::Open(std::size_t index) {
   plan.spec.filter = static_cast<meta::WatchRequest::FilterType>(prng.Below(3));
   plan.flush = prng.Chance(500'000);
   plan.slow = prng.Chance(static_cast<std::uint32_t>(options_.watch_slow_ppm));
-  plan.after_write = prng.Chance(300'000);
   if (options_.same_watches != 0) {
     plan.node = cluster_.ids().front();
     plan.spec.range = {"k/", "k0"};
@@ -258,11 +271,7 @@ void WatchClients::Open(std::size_t index) {
   if (!cluster_.Running(plan.node) || !cluster_.histories().InMain(plan.node)) return Pause(index);
   plan.epoch = cluster_.histories().Epoch(plan.node);
   plan.incarnation = cluster_.Incarnation(plan.node);
-  if (plan.after_write) {
-    workload_.WriteOnce(plan.node, [this, index, turn, plan] { Begin(index, turn, plan); });
-  } else {
-    cluster_.machine(plan.node).loop().Post([this, index, turn, plan] { Begin(index, turn, plan); });
-  }
+  cluster_.machine(plan.node).loop().Post([this, index, turn, plan] { Request(index, turn, plan); });
   world_.After(kOpenMax, [this, index, turn] {
     if (clients_[index].turns == turn && !clients_[index].session) Pause(index);
   });
@@ -271,21 +280,30 @@ void WatchClients::Open(std::size_t index) {
                [this, index, turn] { GiveUp(index, turn); });
 }
 
-void WatchClients::Begin(std::size_t index, std::uint64_t turn, const Plan& plan) {
-  Client& client = clients_[index];
-  const bool over =
-      client.turns != turn || client.session || stopped_ || cluster_.histories().Epoch(plan.node) != plan.epoch;
-  if (over || !cluster_.Running(plan.node) || cluster_.Incarnation(plan.node) != plan.incarnation) return;
-  if (judges_.history().IsImported(cluster_.ReadableEnd(plan.node))) return;
+void WatchClients::Request(std::size_t index, std::uint64_t turn, const Plan& plan) {
   const auto session = std::make_shared<Session>(*this, index, plan);
-  auto started = cluster_.Find(plan.node)->Watch(plan.spec, session);
+  cluster_.Find(plan.node)->Watch(plan.spec, session, lifetime_.Guard([this, index, turn, session](auto started) {
+    if (cluster_.Running(session->plan().node))
+      world_.OffLoop([&] { Begin(index, turn, session, std::move(started)); });
+  }));
+}
+
+void WatchClients::Begin(std::size_t index, std::uint64_t turn, const std::shared_ptr<Session>& session,
+                         std::expected<node::WatchStart, node::WatchRefusal> started) {
+  Client& client = clients_[index];
+  const Plan& plan = session->plan();
+  const bool is_over = client.turns != turn || stopped_ || cluster_.histories().Epoch(plan.node) != plan.epoch;
+  if (is_over || (started && judges_.history().IsImported(started->applied_end))) {
+    if (started) cluster_.Find(plan.node)->Unwatch(started->id);
+    return;
+  }
   if (!started && started.error() == node::WatchRefusal::kStateWrong && !judges_.Rotten(plan.node)) {
     verdict_.Broken(kNoFalseQuarantine, Name(plan.node) + " refuses a watch");
   }
   if (options_.watches_max < clients_.size()) JudgeLimit(plan.node, started);
   if (!started) return probes_.Hit(Probe::k_watch_refused);
   static_cast<void>(judges_.MayTrustRead(plan.node));  // a watch is served from the state as well
-  NoteBegin(plan, started->applied_end);
+  NoteBegin(plan);
   client.session = session;
   const std::string who = "watch " + std::to_string(turn) + " of client " + std::to_string(index) + " on n" +
                           std::to_string(plan.node.value()) + " from entry " +
@@ -301,7 +319,7 @@ void WatchClients::JudgeLimit(NodeId node, const std::expected<node::WatchStart,
                   Name(node) + (is_refused ? " refuses a watch beside " : " has watches: ") + std::to_string(open));
 }
 
-void WatchClients::NoteBegin(const Plan& plan, LogIndex start) {
+void WatchClients::NoteBegin(const Plan& plan) {
   probes_.Hit(Probe::k_watch_begun);
   if (plan.spec.range.end.ends_with('\0')) probes_.Hit(Probe::k_watch_of_one_key);
   if (cluster_.LearnsOnly(plan.node)) {
@@ -309,8 +327,6 @@ void WatchClients::NoteBegin(const Plan& plan, LogIndex start) {
   } else if (cluster_.Leader() != plan.node) {
     probes_.Hit(Probe::k_watch_on_follower);
   }
-  // The node tells its entries one by one, and this one is not the last of those that are readable.
-  if (plan.after_write && judges_.ToldEnd(plan.node) < start) probes_.Hit(Probe::k_watch_begun_in_batch);
 }
 
 void WatchClients::GiveUp(std::size_t index, std::uint64_t turn) {
@@ -341,6 +357,7 @@ void WatchClients::NoteEnd(node::WatchEnd end) {
     case node::WatchEnd::kStateReplaced: return probes_.Hit(Probe::k_watch_state_replaced);
     case node::WatchEnd::kStateWrong: return probes_.Hit(Probe::k_watch_state_wrong);
     case node::WatchEnd::kOutOfTouch: return probes_.Hit(Probe::k_watch_out_of_touch);
+    case node::WatchEnd::kBehind: return probes_.Hit(Probe::k_watch_behind);
     case node::WatchEnd::kStopped: return probes_.Hit(Probe::k_watch_stopped);
     case node::WatchEnd::kCancelled: break;
   }

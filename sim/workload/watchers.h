@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "common/prng.h"
+#include "io/lifetime.h"
 #include "io/sim/world.h"
 #include "node/watch/watch_queue.h"
 #include "sim/checkers/invariants/watch_history.h"
 #include "sim/checkers/judges.h"
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/cluster.h"
-#include "sim/workload/workload.h"
 #include "sim/world/options.h"
 #include "sim/world/probes.h"
 
@@ -27,8 +27,8 @@ namespace metasrv::sim {
 class WatchClients {
  public:
   // Everything borrowed outlives this.
-  WatchClients(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Workload& workload,
-               Verdict& verdict, Probes& probes);
+  WatchClients(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Verdict& verdict,
+               Probes& probes);
   ~WatchClients();
   WatchClients(const WatchClients&) = delete;
   WatchClients& operator=(const WatchClients&) = delete;
@@ -50,10 +50,13 @@ class WatchClients {
 
   void Pause(std::size_t client);
   void Open(std::size_t client);
-  // Asks the node for the watch, on its loop. Nothing when the turn is over or the watch has begun.
-  void Begin(std::size_t client, std::uint64_t turn, const Plan& plan);
+  // Asks the node for the watch, on its loop.
+  void Request(std::size_t client, std::uint64_t turn, const Plan& plan);
+  // Gives the watch up if the turn is over.
+  void Begin(std::size_t client, std::uint64_t turn, const std::shared_ptr<Session>& session,
+             std::expected<node::WatchStart, node::WatchRefusal> started);
   void JudgeLimit(NodeId node, const std::expected<node::WatchStart, node::WatchRefusal>& started);
-  void NoteBegin(const Plan& plan, LogIndex start);
+  void NoteBegin(const Plan& plan);
   void GiveUp(std::size_t client, std::uint64_t turn);
   void EndTurn(std::size_t client);
   void NoteEnd(node::WatchEnd end);
@@ -62,11 +65,11 @@ class WatchClients {
   const RunOptions& options_;
   Cluster& cluster_;
   Judges& judges_;
-  Workload& workload_;
   Verdict& verdict_;
   Probes& probes_;
   std::vector<Client> clients_;
   bool stopped_ = false;
+  io::Lifetime lifetime_;
 };
 
 }  // namespace metasrv::sim

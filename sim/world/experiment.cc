@@ -60,7 +60,7 @@ Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const
       cluster_(Prepared(), options_, histories_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
       operator_(world_, options_, cluster_, probes_),
       workload_(world_, options_, cluster_, verdict_, probes_),
-      watchers_(world_, options_, cluster_, judges_, workload_, verdict_, probes_),
+      watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
       api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
       backups_(world_, options_, cluster_, verdict_, probes_, BackupClient::User::kRestore),
       nemesis_(world_, options_, cluster_, operator_, workload_, verdict_, probes_),

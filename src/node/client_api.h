@@ -40,7 +40,8 @@ struct Outcome {
 enum class ReadStatus : std::uint8_t {
   kReady,
   kNoLeader,
-  kBusy,  // too many reads wait already, try again
+  kBehind,  // a leader has confirmed the read, and this node does not get the entries that it must see
+  kBusy,    // too many reads wait already, try again
   kStopped
 };
 

@@ -98,8 +98,8 @@ class Node::Impl final : public DriverListener {
         health(
             context, driver, [this] { return requests.forwarder().pending(); },
             [this](std::uint64_t free_bytes) { snapshots.OnFreeSpace(free_bytes); }),
-        requests(context, driver, peers.addresses(), health.space()),
-        watchers(context, driver),
+        requests(context, driver, peers.addresses(), health.space(), [this] { return CanCatchUp(); }),
+        watchers(context, driver, requests.reads()),
         integrity(context, driver, peers, requests.reads(), watchers),
         snapshots(context, driver, peers, health.space(), integrity),
         startup(context, driver, peers, requests, health.space(), snapshots.receiver(), std::move(found.directory)),
@@ -149,6 +149,10 @@ class Node::Impl final : public DriverListener {
   void OnQuiet() override;
   void OnFatal(const Exit& exit) override;
 
+  [[nodiscard]] bool CanCatchUp() {
+    return !health.space().critical() && health.disk().level() != DiskLevel::kStalled &&
+           !snapshots.receiver().IsRefilling();
+  }
   void ListenToPeers();
   void OnMessage(std::string_view bytes);
   void OnCall(const std::string& bytes, io::Transport::Responder respond);
@@ -221,7 +225,6 @@ void Node::Impl::OnView(const RaftView& view) {
 void Node::Impl::OnQuiet() {
   startup.OnQuiet();
   requests.OnQuiet();
-  watchers.OnQuiet();
   health.transfer().OnQuiet();
   if (driver.drained()) peers.Flush();  // otherwise more is coming, perhaps for the same peers
 }
@@ -385,8 +388,8 @@ std::shared_ptr<const sm::Snapshot> Node::LocalState() const {
   return AsBulkWork(impl_->context.env.state_store.NewSnapshot(), impl_->context);
 }
 
-std::expected<WatchStart, WatchRefusal> Node::Watch(const WatchSpec& spec, std::shared_ptr<Watcher> watcher) {
-  return impl_->watchers.Begin(spec, std::move(watcher));
+void Node::Watch(WatchSpec spec, std::shared_ptr<Watcher> watcher, WatchDone done) {
+  impl_->watchers.Begin(std::move(spec), std::move(watcher), std::move(done));
 }
 void Node::Unwatch(WatchId id) { impl_->watchers.Forget(id); }
 bool Node::IsFeedingWatchers() const { return impl_->watchers.is_feeding(); }

@@ -83,9 +83,10 @@ class Node {
   // lag.
   void AwaitFullView(const ReadResult& early, std::move_only_function<void(ReadResult)> done);
 
-  // Watches a range of keys on this node, whatever its role (grpc-api.md §7): `watcher` gets every change from now on,
-  // until its End is called or Unwatch. Requires: the range is not empty.
-  [[nodiscard]] std::expected<WatchStart, WatchRefusal> Watch(const WatchSpec& spec, std::shared_ptr<Watcher> watcher);
+  // Watches a range of keys on this node, whatever its role (grpc-api.md §7). The watch begins at a confirmed read,
+  // with the call of `done`; `watcher` then gets every change until its End is called or Unwatch. Requires: the range
+  // is not empty.
+  void Watch(WatchSpec spec, std::shared_ptr<Watcher> watcher, WatchDone done);
   // `watcher` is not called any more. Unknown ids are ignored.
   void Unwatch(WatchId id);
   // Some watcher has yet to be fed changes of a large entry that is readable already.

@@ -3,6 +3,8 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -73,7 +75,8 @@ enum class WatchEnd : std::uint8_t {
   kNoMemory,       // more bytes were waiting for all watchers than the node holds, and most of them for this one
   kStateReplaced,  // a snapshot was installed: what it changed is not known one by one
   kStateWrong,     // the node's state is known to be wrong
-  kOutOfTouch,     // no leader speaks to the node: it is not told what changes
+  kOutOfTouch,     // no leader confirms the node's reads
+  kBehind,         // the node does not get the leader's entries
   kStopped,        // the node is stopping
 };
 
@@ -102,8 +105,12 @@ enum class WatchRefusal : std::uint8_t {
   kTooMany,     // the node's limit
   kOff,         // switched off by the operator
   kStateWrong,  // the node's state is known to be wrong
-  kOutOfTouch,  // no leader speaks to the node
-  kStopped,     // the node is stopping
+  kOutOfTouch,  // these three: its read has failed
+  kBehind,
+  kBusy,
+  kStopped,  // the node is stopping
 };
+
+using WatchDone = std::move_only_function<void(std::expected<WatchStart, WatchRefusal>)>;
 
 }  // namespace metasrv::node

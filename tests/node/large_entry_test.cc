@@ -70,7 +70,9 @@ class LargeEntries : public ::testing::Test {
   }
   std::shared_ptr<Reader> Watch(const std::string& begin, const std::string& end) {
     auto reader = std::make_shared<Reader>();
-    EXPECT_TRUE(world_.node(1).Watch({{begin, end}}, reader));
+    bool has_begun = false;
+    world_.node(1).Watch({{begin, end}}, reader, [&](const auto& started) { has_begun = started.has_value(); });
+    EXPECT_TRUE(world_.RunUntil([&] { return has_begun; }));
     return reader;
   }
   void WriteLargeValues(int count) {

@@ -89,7 +89,7 @@ TEST_F(Limits, ADiskThatFillsInOneStepEndsNoNodeAndItServesAgainWhenThereIsRoom)
     world[full].log.free_bytes = 4 * Low();
     world[full].log.has_room = true;
     EXPECT_TRUE(world.Put(full, "k", "w").ok());
-    EXPECT_EQ(world.Get(full, "k"), "w");
+    EXPECT_TRUE(world.RunUntil([&] { return world.Get(full, "k") == "w"; }));
   }
 }
 

@@ -24,7 +24,7 @@ class RangeIndexTest : public testing::Test {
   void Add(const KeyRange& range) {
     const WatchId id(++last_id_);
     ranges_[id] = range;
-    index_.Add(range, {id, nullptr, LogIndex(0), nullptr});
+    index_.Add(range, {id, nullptr, nullptr});
   }
   void Remove(WatchId id) {
     index_.Remove(ranges_.at(id), id);

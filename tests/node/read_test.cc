@@ -122,17 +122,18 @@ TEST_F(ReadTest, AReadOnANodeThatHasLeftWaitsNoLongerThanForALeader) {
   EXPECT_LE(TimeToRefusal(3), world_[3].options.leader_wait);
 }
 
-TEST_F(ReadTest, AReadWaitsForMissingEntriesOnlyWhileALeaderSpeaks) {
+TEST_F(ReadTest, AReadWaitsForMissingEntriesOnlyWhileTheyArrive) {
   Grow(false);
+  world_[3].log.latency = Duration::Seconds(1);
+  ASSERT_TRUE(world_.Put(1, "k", "slow").ok());
+  EXPECT_EQ(world_.Get(3, "k"), "slow");
+  world_[3].log.latency = Duration();
   world_[3].log.hold = true;
-  ASSERT_TRUE(world_.Put(1, "k", "new").ok());
+  ASSERT_TRUE(world_.Put(1, "k", "stuck").ok());
   std::optional<ReadStatus> status;
   world_.node(3).Read([&](const ReadResult& result) { status = result.status; });
-  world_.loop.RunFor(Duration::Seconds(5));
-  EXPECT_EQ(status, std::nullopt) << "the disk is slow, and the leader sends all that is missing";
-  world_.network.cut_off = {world_[3].endpoint};
-  world_.loop.RunFor(Duration::Seconds(4));
-  EXPECT_EQ(status, ReadStatus::kNoLeader);
+  world_.loop.RunFor(Duration::Seconds(3));
+  EXPECT_EQ(status, ReadStatus::kBehind);
 }
 
 }  // namespace

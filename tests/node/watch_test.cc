@@ -87,11 +87,20 @@ class WatchTest : public testing::Test {
 
   std::shared_ptr<Collector> Watch(const meta::WatchRequest& request, std::uint64_t node = 1) {
     auto collector = std::make_shared<Collector>(world_.loop);
-    auto started = world_.node(node).Watch(ToWatchSpec(request), collector);
-    EXPECT_TRUE(started);
-    collector->queue.SetLimit(started->buffer_bytes);
-    collector->start = std::move(*started);
+    world_.node(node).Watch(ToWatchSpec(request), collector, [collector](auto started) {
+      collector->queue.SetLimit(started.value().buffer_bytes);
+      collector->start = *std::move(started);
+    });
+    EXPECT_TRUE(world_.RunUntil([&] { return collector->start.has_value(); }));
     return collector;
+  }
+  // None: the watch begins.
+  std::optional<WatchRefusal> RefusalAt(std::uint64_t node) {
+    std::optional<std::expected<WatchStart, WatchRefusal>> result;
+    world_.node(node).Watch(ToWatchSpec(Key("a")), std::make_shared<Collector>(world_.loop),
+                            [&](auto started) { result = std::move(started); });
+    EXPECT_TRUE(world_.RunUntil([&] { return result.has_value(); }));
+    return result.value() ? std::nullopt : std::optional(result->error());
   }
   static Texts Flush(const Collector& collector, const meta::WatchRequest& request) {
     WatchFlush flush(collector.start->state, ToWatchSpec(request).range);
@@ -266,29 +275,47 @@ TEST_F(WatchTest, AnEventComesAfterItsChangeIsReadable) {
   };
   Start();
   const auto reader = std::make_shared<Reader>(world_.node(1));
-  ASSERT_TRUE(world_.node(1).Watch(ToWatchSpec(Key("a")), reader));
+  bool has_begun = false;
+  world_.node(1).Watch(ToWatchSpec(Key("a")), reader, [&](const auto& started) { has_begun = started.has_value(); });
+  ASSERT_TRUE(world_.RunUntil([&] { return has_begun; }));
   Put("a", "1");
   EXPECT_EQ(reader->read, true);
 }
 
-TEST_F(WatchTest, AWatchThatBeginsInTheMiddleOfABatchGetsNothingTwice) {
-  Start();
-  std::shared_ptr<Collector> watch;
-  const auto request = Range("a", "z");
-  int answered = 0;
-  world_.loop.Post([&] {
-    for (const char* key : {"a", "b", "c"}) {
-      world_.node(1).Write(test::PutCommand(key, "1"), [&](const Outcome&) {
-        ++answered;
-        if (!watch) watch = Watch(request);
-      });
-    }
-  });
-  ASSERT_TRUE(world_.RunUntil([&] { return answered == 3; }));
-  Texts all = Flush(*watch, request);
-  all.insert(all.end(), watch->seen.begin(), watch->seen.end());
-  EXPECT_EQ(std::ranges::count_if(all, [](const std::string& text) { return text.contains("b: "); }), 1);
-  EXPECT_EQ(std::ranges::count_if(all, [](const std::string& text) { return text.contains("c: "); }), 1);
+TEST_F(WatchTest, AWatchBeginsWithEveryAcknowledgedWriteOnALaggingFollower) {
+  Start(3);
+  world_[3].log.latency = Duration::Millis(300);
+  world_.Put(1, "a", "1");
+  EXPECT_EQ(Flush(*Watch(Key("a"), 3), Key("a")), (Texts{"init a: - -> #1=1", "marker"}));
+}
+
+TEST_F(WatchTest, AFollowerWithAFullDiskEndsItsWatchesOnlyWhenItMissesAWrite) {
+  Start(3);
+  const auto watch = Watch(Key("a"), 3);
+  world_[3].log.free_bytes = 1;
+  world_.loop.RunFor(Duration::Seconds(60));
+  EXPECT_FALSE(watch->queue.end());
+  world_.Put(1, "a", "1");
+  world_.loop.RunFor(Duration::Seconds(2));
+  EXPECT_EQ(watch->queue.end(), WatchEnd::kBehind);
+  const Instant asked = world_.loop.Now();
+  EXPECT_EQ(RefusalAt(3), WatchRefusal::kBehind);
+  EXPECT_LT(world_.loop.Now() - asked, Duration::Millis(500));
+}
+
+TEST_F(WatchTest, AWatchOutlivesAShortStallOfTheDiskButNotALongOne) {
+  Start(3);
+  const auto watch = Watch(Key("a"), 3);
+  for (const std::int64_t seconds : {8, 30}) {
+    EXPECT_FALSE(watch->queue.end());
+    world_[3].log.hold = true;
+    world_.Put(1, "a", "1");
+    world_.loop.RunFor(Duration::Seconds(seconds));
+    world_[3].log.hold = false;
+    world_[3].log.Release();
+    world_.loop.RunFor(Duration::Seconds(5));
+  }
+  EXPECT_EQ(watch->queue.end(), WatchEnd::kBehind);
 }
 
 TEST_F(WatchTest, OneThatCannotKeepUpIsEndedAndNobodyElseNotices) {
@@ -340,18 +367,16 @@ TEST_F(WatchTest, TheNumberOfWatchesHasALimit) {
   limits.watches_max = 1;
   StartWith(limits);
   const auto first = Watch(Key("a"));
-  EXPECT_EQ(world_.node(1).Watch(ToWatchSpec(Key("a")), std::make_shared<Collector>(world_.loop)).error(),
-            WatchRefusal::kTooMany);
+  EXPECT_EQ(RefusalAt(1), WatchRefusal::kTooMany);
   world_.node(1).Unwatch(first->start->id);
-  EXPECT_TRUE(world_.node(1).Watch(ToWatchSpec(Key("a")), std::make_shared<Collector>(world_.loop)));
+  EXPECT_EQ(RefusalAt(1), std::nullopt);
 }
 
 TEST_F(WatchTest, AnOperatorCanSwitchWatchesOff) {
   WatchLimits limits;
   limits.on = false;
   StartWith(limits);
-  EXPECT_EQ(world_.node(1).Watch(ToWatchSpec(Key("a")), std::make_shared<Collector>(world_.loop)).error(),
-            WatchRefusal::kOff);
+  EXPECT_EQ(RefusalAt(1), WatchRefusal::kOff);
 }
 
 TEST_F(WatchTest, ForgottenWatchesAreToldNothing) {
@@ -369,8 +394,7 @@ TEST_F(WatchTest, AStopEndsWatchesAndLetsNoneBegin) {
   const auto watch = Watch(Key("a"));
   world_.node(1).StopWatches();
   EXPECT_EQ(watch->queue.end(), WatchEnd::kStopped);
-  EXPECT_EQ(world_.node(1).Watch(ToWatchSpec(Key("a")), std::make_shared<Collector>(world_.loop)).error(),
-            WatchRefusal::kStopped);
+  EXPECT_EQ(RefusalAt(1), WatchRefusal::kStopped);
 }
 
 TEST_F(WatchTest, ANodeThatHasLeftEndsItsWatchesAndLetsNoneBegin) {
@@ -382,8 +406,7 @@ TEST_F(WatchTest, ANodeThatHasLeftEndsItsWatchesAndLetsNoneBegin) {
   ASSERT_EQ(world_.Ask(1, leave).error(), pb::FORWARD_OK);
   world_.loop.RunFor(Duration::Seconds(4));
   EXPECT_EQ(watch->queue.end(), WatchEnd::kOutOfTouch);
-  EXPECT_EQ(world_.node(3).Watch(ToWatchSpec(Key("a")), std::make_shared<Collector>(world_.loop)).error(),
-            WatchRefusal::kOutOfTouch);
+  EXPECT_EQ(RefusalAt(3), WatchRefusal::kOutOfTouch);
 }
 
 TEST_F(WatchTest, AWatchOutlivesAChangeOfTheLeaderButNotALongTimeWithoutOne) {

@@ -295,5 +295,10 @@ TEST(LeaderHint, IsTheAdvertisedAddressOfTheLeader) {
   EXPECT_EQ(hint, "grpc-host:9191");
 }
 
+TEST(LeaderHint, OfARefusalNeverNamesTheRefusingNode) {
+  TestServer server(TestServer::Kind::kSingle);
+  server.WithNode([](const node::Node& node) { EXPECT_EQ(OtherNodeHint(node, 0), std::nullopt); });
+}
+
 }  // namespace
 }  // namespace metasrv::server

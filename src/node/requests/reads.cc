@@ -25,10 +25,11 @@ std::optional<WallMillis> TimeOfLast(const Log& log, LogIndex begin, LogIndex en
 
 }  // namespace
 
-Reads::Reads(Context& context, RaftDriver& driver)
+Reads::Reads(Context& context, RaftDriver& driver, std::function<bool()> can_catch_up)
     : context_(context),
       driver_(driver),
       applier_(driver.applier()),
+      can_catch_up_(std::move(can_catch_up)),
       batches_(context, [this](Batch batch) { GoOn(std::move(batch)); }),
       questions_(context),
       pending_(context, driver, [this] { ServeEarly(); }) {}
@@ -85,15 +86,19 @@ void Reads::Keep(Batch batch) {
 }
 
 void Reads::GoOn(Batch batch) {
-  if (context_.Now() >= batch.give_up) return End(std::move(batch), ReadStatus::kNoLeader);
-  if (!batch.end) return Ask(std::move(batch));
-  // Nobody else sends what is missing here, and a node that was removed is sent nothing any more.
-  if (!driver_.raft().LeaderIsFresh()) return End(std::move(batch), ReadStatus::kNoLeader);
-  AwaitEntries(std::move(batch));
+  const Instant now = context_.Now();
+  if (!batch.end) return now >= batch.give_up ? End(std::move(batch), ReadStatus::kNoLeader) : Ask(std::move(batch));
+  const bool is_stuck = StoredEnd() < *batch.end && StoredEnd() == batch.stored_end &&
+                        (!can_catch_up_() || now >= batch.stored_at + context_.options.leader_wait);
+  if (!is_stuck && now < batch.give_up) return AwaitEntries(std::move(batch));
+  End(std::move(batch), driver_.raft().LeaderIsFresh() ? ReadStatus::kBehind : ReadStatus::kNoLeader);
 }
 
+LogIndex Reads::StoredEnd() const { return std::min(driver_.raft().commit_end(), driver_.raft().durable_end()); }
+
 void Reads::AwaitEntries(Batch batch) {
-  batch.go_on_at = context_.Now() + context_.options.leader_wait;
+  if (std::exchange(batch.stored_end, StoredEnd()) != StoredEnd()) batch.stored_at = context_.Now();
+  batch.go_on_at = context_.Now() + context_.options.leader_wait / 8;
   Keep(std::move(batch));
 }
 
@@ -113,6 +118,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
   if (applier_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
   // A leader answered; from here on it is a matter of catching up.
   batch->give_up = context_.Now() + context_.options.write_timeout;
+  batch->stored_at = context_.Now();
   if (!batch->early_readers.empty()) early_batches_.emplace(*ready.end, *number);
   AwaitEntries(*std::move(batch));
 }
@@ -167,6 +173,7 @@ ReadResult Reads::EarlyView(LogIndex end, WallMillis time) {
   batch.number = ++last_batch_;
   batch.full_view = view.full_view = std::make_shared<FullView>();
   batch.end = end;
+  batch.stored_at = context_.Now();
   batch.give_up = context_.Now() + context_.options.write_timeout;
   last_full_view_ = {end, view.full_view};
   applier_.EndBatchAt(end);

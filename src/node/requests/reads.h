@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -24,15 +25,17 @@ class FullView {
   std::vector<ReadDone> waiting_;
 };
 
-// Linearizable reads: each waits for a read index and a time from the leader, and until the state contains that many
-// entries. Reads that arrive in one turn of the loop share everything. While nobody confirms, the question is asked
-// again until leader_wait has passed; a repeated question can only name a later index, so any answer to any of them
-// will do. What is missing up to it is waited for while a leader speaks to this node. While a batch is applied beside
-// the loop, a reader that accepts an early view gets the present state, with the keys that the missing entries may
-// write.
+// The gate that every answer from the state passes. A read waits for a read index and a time from the leader, and until
+// the state contains that many entries. Reads that arrive in one turn of the loop share everything.
+//
+// Without a confirmation the question is repeated until leader_wait has passed; a repeated question can only name a
+// later index, so any answer will do. A confirmed read waits only while its entries arrive or are being applied. While
+// a batch is applied off the loop, a reader that accepts an early view gets the present state, with the keys that the
+// missing entries may write.
 class Reads {
  public:
-  Reads(Context& context, RaftDriver& driver);
+  // `can_catch_up`: false while this node knows that it cannot store the next entries.
+  Reads(Context& context, RaftDriver& driver, std::function<bool()> can_catch_up);
 
   enum class View : std::uint8_t { kFull, kEarly };
 
@@ -48,6 +51,8 @@ class Reads {
   // While barred every read fails as if nobody led: the state here is known to be wrong, other nodes' is not.
   void SetBarred(bool barred);
 
+  [[nodiscard]] bool CanCatchUp() const { return can_catch_up_(); }
+
  private:
   struct Batch {
     std::uint64_t number = 0;
@@ -56,10 +61,12 @@ class Reads {
     std::shared_ptr<FullView> full_view;  // that this batch completes
     std::vector<RequestId> asked;
     Instant since;
-    Instant go_on_at;  // to ask again; once answered, to see whether a leader still speaks
+    Instant go_on_at;  // to ask again; once answered, to see whether entries arrive
     Instant give_up;
     std::optional<LogIndex> end;  // answered: the index to wait for
     WallMillis time;              // ... and the time that decides what has expired
+    LogIndex stored_end;          // StoredEnd() ...
+    Instant stored_at;            // ... and when that last grew
 
     [[nodiscard]] bool empty() const { return readers.empty() && early_readers.empty() && !full_view; }
   };
@@ -70,6 +77,8 @@ class Reads {
   void Ask(Batch batch);
   void Keep(Batch batch);
   void GoOn(Batch batch);
+  // The committed entries that are durable here.
+  [[nodiscard]] LogIndex StoredEnd() const;
   void AwaitEntries(Batch batch);
   void ServeEarly();
   [[nodiscard]] ReadResult EarlyView(LogIndex end, WallMillis time);
@@ -82,6 +91,7 @@ class Reads {
   Context& context_;
   RaftDriver& driver_;
   Applier& applier_;
+  const std::function<bool()> can_catch_up_;
   Batch arriving_;
   std::size_t readers_ = 0;  // that are not answered, those that arrive included
   std::uint64_t last_batch_ = 0;

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <functional>
+#include <utility>
+
 #include "node/requests/forward.h"
 #include "node/requests/members.h"
 #include "node/requests/proposals.h"
@@ -10,11 +13,12 @@ namespace metasrv::node {
 // The writes, reads and membership changes that this node has accepted. Each is answered exactly once.
 class Requests {
  public:
-  Requests(Context& context, RaftDriver& driver, Addresses& addresses, const Space& space)
+  Requests(Context& context, RaftDriver& driver, Addresses& addresses, const Space& space,
+           std::function<bool()> can_catch_up)
       : proposals_(context, driver),
         members_(context, driver, addresses, forwarder_),
         forwarder_(context, driver, proposals_, members_, addresses, space),
-        reads_(context, driver) {}
+        reads_(context, driver, std::move(can_catch_up)) {}
 
   void OnView(const RaftView& view) {
     proposals_.OnView(view);

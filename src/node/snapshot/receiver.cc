@@ -46,6 +46,11 @@ bool SnapshotReceiver::Contains(const LogId& last) const {
   return status.commit_end > last.index && status.durable_end > last.index;
 }
 
+bool SnapshotReceiver::IsRefilling() const {
+  return transfer_ && transfer_->stage <= Stage::kInstalling &&
+         !Contains(FromProto(transfer_->place.snapshot().last()));
+}
+
 void SnapshotReceiver::OnOffer(NodeId from, const pb::SnapshotOffer& offer) {
   // Consensus waits for a started installation; nothing may take its place. The sender will ask again.
   if (driver_.stopped() || driver_.installing()) return;

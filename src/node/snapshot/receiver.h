@@ -25,6 +25,8 @@ class SnapshotReceiver {
   // Consensus wants the snapshot that was just shown to it.
   void Install(const SnapshotMeta& meta);
 
+  // A snapshot with entries that this node lacks is arriving, or being installed.
+  [[nodiscard]] bool IsRefilling() const;
   [[nodiscard]] std::uint64_t received_bytes() const { return received_bytes_; }
 
  private:

@@ -302,19 +302,27 @@ void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& reques
 }
 
 void Startup::Register(lifecycle::Registration registration) {
-  const auto end = [this](bool ok, const std::string& error) {
-    Post(lifecycle::RegistrationEnded{ok ? std::nullopt : std::optional(error)});
-  };
-  if (registration == lifecycle::Registration::kRead) {
-    return requests_.reads().Add(
-        Reads::View::kFull, [end](const ReadResult& read) { end(read.status == ReadStatus::kReady, "no leader"); });
-  }
+  if (registration == lifecycle::Registration::kRead)
+    return AwaitCatchUp(context_.Now() + context_.options.write_timeout);
   pb::ForwardRequest request;
   request.set_hops(1);
   request.set_registers(true);
   *request.mutable_write() = AddSelf(true);
-  requests_.forwarder().Route(std::move(request), Forwarder::Reach::kAnywhere,
-                              [end](const Outcome& outcome) { end(outcome.ok(), outcome.reply.detail()); });
+  requests_.forwarder().Route(std::move(request), Forwarder::Reach::kAnywhere, [this](const Outcome& outcome) {
+    EndRegistration(outcome.ok(), outcome.reply.detail());
+  });
+}
+
+// Unlike a client, the start has no other node to turn to.
+void Startup::AwaitCatchUp(Instant give_up) {
+  requests_.reads().Add(Reads::View::kFull, [this, give_up](const ReadResult& read) {
+    if (read.status == ReadStatus::kBehind && context_.Now() < give_up) return AwaitCatchUp(give_up);
+    EndRegistration(read.status == ReadStatus::kReady, "no leader");
+  });
+}
+
+void Startup::EndRegistration(bool ok, const std::string& error) {
+  Post(lifecycle::RegistrationEnded{ok ? std::nullopt : std::optional(error)});
 }
 
 pb::Command Startup::AddSelf(bool overriding) const {

@@ -69,6 +69,8 @@ class Startup {
   void Survey(const Endpoint& address, const lifecycle::Question& question);
   void Join(const Endpoint& address, const lifecycle::JoinRequest& request);
   void Register(lifecycle::Registration registration);
+  void AwaitCatchUp(Instant give_up);
+  void EndRegistration(bool ok, const std::string& error);
   void Print(const Lines& lines) const;
   void ReportWait();
   void End(const Exit& exit);

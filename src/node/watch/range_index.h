@@ -19,7 +19,6 @@ class RangeIndex {
   struct Entry {
     WatchId id;
     WatchSpec const* spec = nullptr;
-    LogIndex from;  // the first entry whose changes are of interest
     Watcher* watcher = nullptr;
   };
 

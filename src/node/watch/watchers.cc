@@ -4,15 +4,15 @@
 #include <span>
 #include <utility>
 
+#include "common/check.h"
 #include "common/prng.h"
 #include "sm/bulk/change_log.h"
-#include "sm/read.h"
 
 namespace metasrv::node {
 namespace {
 
-// So many election timeouts without a leader are more than an election that has to be repeated.
-constexpr std::int64_t kSilentElections = 10;
+// Probes may fail for so many election timeouts, which is longer than an election that has to be repeated.
+constexpr std::int64_t kFailingElections = 10;
 
 // Fewer changes than this share of a turn's work are not worth a feed for each watch.
 constexpr std::size_t kFeedShare = 512;
@@ -34,25 +34,45 @@ WatchFeed::Log Counted(WatchFeed::Log log, const std::shared_ptr<WatchLedger>& l
 
 }  // namespace
 
-Watchers::Watchers(Context& context, const RaftDriver& driver)
-    : context_(context), driver_(driver), index_(Prng(context.env.random_seed).Fork("watchers").Next()) {}
+Watchers::Watchers(Context& context, const RaftDriver& driver, Reads& reads)
+    : context_(context),
+      driver_(driver),
+      reads_(reads),
+      index_(Prng(context.env.random_seed).Fork("watchers").Next()) {}
 
-std::expected<WatchStart, WatchRefusal> Watchers::Begin(const WatchSpec& spec, std::shared_ptr<Watcher> watcher) {
+void Watchers::Begin(WatchSpec spec, std::shared_ptr<Watcher> watcher, WatchDone done) {
+  if (const auto refusal = Refusal()) return done(std::unexpected(*refusal));
+  reads_.Add(Reads::View::kFull, [this, spec = std::move(spec), watcher = std::move(watcher),
+                                  done = std::move(done)](const ReadResult& view) mutable {
+    if (const auto refusal = Refusal()) return done(std::unexpected(*refusal));
+    switch (view.status) {
+      case ReadStatus::kReady: return done(Open(std::move(spec), std::move(watcher), view));
+      case ReadStatus::kNoLeader: return done(std::unexpected(WatchRefusal::kOutOfTouch));
+      case ReadStatus::kBehind: return done(std::unexpected(WatchRefusal::kBehind));
+      case ReadStatus::kBusy: return done(std::unexpected(WatchRefusal::kBusy));
+      case ReadStatus::kStopped: return done(std::unexpected(WatchRefusal::kStopped));
+    }
+  });
+}
+
+std::optional<WatchRefusal> Watchers::Refusal() const {
   const WatchLimits& limits = context_.options.watch;
-  if (stopped_) return std::unexpected(WatchRefusal::kStopped);
-  if (barred_) return std::unexpected(WatchRefusal::kStateWrong);
-  if (!limits.on) return std::unexpected(WatchRefusal::kOff);
-  if (IsOutOfTouch()) return std::unexpected(WatchRefusal::kOutOfTouch);
-  if (watches_.size() >= limits.watches_max) return std::unexpected(WatchRefusal::kTooMany);
+  if (stopped_) return WatchRefusal::kStopped;
+  if (barred_) return WatchRefusal::kStateWrong;
+  if (!limits.on) return WatchRefusal::kOff;
+  if (watches_.size() >= limits.watches_max) return WatchRefusal::kTooMany;
+  return std::nullopt;
+}
+
+// A read is served between two batches, so the next published change is the first one that `view` lacks.
+WatchStart Watchers::Open(WatchSpec spec, std::shared_ptr<Watcher> watcher, const ReadResult& view) {
+  CHECK_EQ(view.applied_end, driver_.applied_end());
   const WatchId id(++last_id_);
-  auto state = context_.env.state_store.NewSnapshot();
-  // Entries that are applied together become readable together and are told one by one: one who begins in between has
-  // the rest of them in its state.
-  const auto last = sm::ReadLastApplied(*state);
-  const LogIndex from = last ? last->index.Next() : LogIndex(0);
-  const auto added = watches_.try_emplace(id, Watch{spec, std::move(watcher), from}).first;
-  index_.Add(spec.range, {id, &added->second.spec, from, added->second.watcher.get()});
-  return WatchStart{id, std::move(state), from, limits.buffer_bytes};
+  Watch& added = watches_.try_emplace(id, Watch{std::move(spec), std::move(watcher)}).first->second;
+  index_.Add(added.spec.range, {id, &added.spec, added.watcher.get()});
+  failing_since_.reset();
+  if (!is_probing_) ProbeLater();
+  return {id, view.state, view.applied_end, context_.options.watch.buffer_bytes};
 }
 
 void Watchers::Forget(WatchId id) {
@@ -75,18 +95,18 @@ void Watchers::OnApplied(sm::Applied& applied) {
   std::span<sm::Change> rest(applied.changes);
   for (std::size_t pushes = 0; !rest.empty(); rest = rest.subspan(1)) {
     if (pushes > pushes_max && rest.size() > pushes_max / kFeedShare) break;
-    pushes += Publish(applied.id.index, rest.front());
+    pushes += Publish(rest.front());
   }
-  if (!rest.empty()) Publish(applied.id.index, ToLog(rest));
-  if (applied.bulk_changes) Publish(applied.id.index, applied.bulk_changes);
+  if (!rest.empty()) Publish(ToLog(rest));
+  if (applied.bulk_changes) Publish(applied.bulk_changes);
   KeepWithinMemory();
 }
 
-std::size_t Watchers::Publish(LogIndex index, const sm::Change& change) {
+std::size_t Watchers::Publish(const sm::Change& change) {
   SharedWatchMessage message;
   std::size_t pushes = 0;
   index_.ForEach(change.key, [&](const RangeIndex::Entry& entry) {
-    if (index < entry.from || !Passes(entry.spec->filter, change.after != nullptr)) return;
+    if (!Passes(entry.spec->filter, change.after != nullptr)) return;
     if (!message) message = ToWatchMessage(change, ledger_);
     const auto feed = feeds_.find(entry.id);
     if (!(feed == feeds_.end() ? entry.watcher->Push(message) : feed->second.Add(message)))
@@ -97,10 +117,10 @@ std::size_t Watchers::Publish(LogIndex index, const sm::Change& change) {
   return pushes;
 }
 
-void Watchers::Publish(LogIndex index, WatchFeed::Log log) {
+void Watchers::Publish(WatchFeed::Log log) {
   log = Counted(std::move(log), ledger_);
   for (const auto& [id, watch] : watches_) {
-    if (index < watch.from || !log->MayChange(watch.spec.range.begin, watch.spec.range.end)) continue;
+    if (!log->MayChange(watch.spec.range.begin, watch.spec.range.end)) continue;
     if (!FeedOf(id, watch).Add(log)) too_slow_.push_back(id);
   }
   EndTooSlow();
@@ -137,27 +157,29 @@ void Watchers::KeepWithinMemory() {
   }
 }
 
-// The silence begins when it is noticed, not with the leader's last word: a process that was suspended has yet to read
-// what has come meanwhile.
-void Watchers::OnQuiet() {
-  if (driver_.raft().LeaderIsFresh()) return silent_since_.reset();
-  if (!silent_since_) {
-    silent_since_ = context_.Now();
-    // A candidate backs off, so its next step may come several election timeouts late.
-    silence_timer_.Set(SilenceEnd(), [this] { OnQuiet(); });
+void Watchers::ProbeLater() {
+  is_probing_ = !watches_.empty();
+  if (!is_probing_) return;
+  probe_timer_.Set(context_.Now() + context_.options.raft.election_timeout_min, [this] {
+    reads_.Add(Reads::View::kEarly, [this](const ReadResult& view) { OnProbed(view.status); });
+  });
+}
+
+// Some clients never watch again, so a failure that may pass ends nothing. Failures count from when the first one is
+// noticed, because a process that was suspended has yet to read its messages.
+void Watchers::OnProbed(ReadStatus status) {
+  if (status == ReadStatus::kStopped || status == ReadStatus::kReady) {
+    failing_since_.reset();
+  } else {
+    failing_since_ = failing_since_.value_or(context_.Now());
+    const bool is_behind = status == ReadStatus::kBehind;
+    const bool is_hopeless = is_behind ? !reads_.CanCatchUp() : !driver_.raft().membership().Contains(context_.id());
+    if (is_hopeless ||
+        context_.Now() >= *failing_since_ + context_.options.raft.election_timeout_max * kFailingElections) {
+      EndAll(is_behind ? WatchEnd::kBehind : WatchEnd::kOutOfTouch);
+    }
   }
-  if (IsOutOfTouch()) EndAll(WatchEnd::kOutOfTouch);
-}
-
-Instant Watchers::SilenceEnd() const {
-  return silent_since_.value() + context_.options.raft.election_timeout_max * kSilentElections;
-}
-
-bool Watchers::IsOutOfTouch() const {
-  if (!silent_since_) return false;
-  const Membership& membership = driver_.raft().membership();
-  const bool is_removed = !membership.configs.empty() && !membership.Contains(context_.id());
-  return is_removed || context_.Now() >= SilenceEnd();
+  ProbeLater();
 }
 
 void Watchers::EndAll(WatchEnd reason) {
@@ -171,7 +193,7 @@ void Watchers::SetBarred(bool barred) {
 
 void Watchers::Stop() {
   stopped_ = true;
-  silence_timer_.Cancel();
+  probe_timer_.Cancel();
   EndAll(WatchEnd::kStopped);
 }
 

@@ -9,6 +9,7 @@
 
 #include "node/context.h"
 #include "node/driver/raft_driver.h"
+#include "node/requests/reads.h"
 #include "node/watch.h"
 #include "node/watch/range_index.h"
 #include "node/watch/watch_feed.h"
@@ -18,19 +19,19 @@ namespace metasrv::node {
 // The watches of this node (grpc-api.md §7): each gets every change in its range that its filter passes, in log order,
 // once, after the change became readable here, from the moment it begins until it ends. None waits for another, and
 // nothing waits for any of them: one that cannot keep up is ended.
+//
+// A watch is as current as a read: it begins with one, and the node repeats a read for as long as it has watches.
 class Watchers {
  public:
-  Watchers(Context& context, const RaftDriver& driver);
+  Watchers(Context& context, const RaftDriver& driver, Reads& reads);
 
-  // Requires: the range is not empty.
-  [[nodiscard]] std::expected<WatchStart, WatchRefusal> Begin(const WatchSpec& spec, std::shared_ptr<Watcher> watcher);
+  // See Node::Watch.
+  void Begin(WatchSpec spec, std::shared_ptr<Watcher> watcher, WatchDone done);
   // Forgets the watch without another call of its watcher; unknown ids are ignored.
   void Forget(WatchId id);
 
   // An entry was applied. Its changes are taken when somebody watches.
   void OnApplied(sm::Applied& applied);
-  // A leader may have spoken, or not for long.
-  void OnQuiet();
   // Ends every watch. Afterwards new ones begin, unless SetBarred or Stop say otherwise.
   void EndAll(WatchEnd reason);
   // While barred the state is known to be wrong, and nobody watches it.
@@ -44,24 +45,25 @@ class Watchers {
   struct Watch {
     WatchSpec spec;
     std::shared_ptr<Watcher> watcher;
-    LogIndex from;  // the first entry whose changes it gets
   };
   using Watches = std::map<WatchId, Watch>;
 
+  [[nodiscard]] std::optional<WatchRefusal> Refusal() const;
+  [[nodiscard]] WatchStart Open(WatchSpec spec, std::shared_ptr<Watcher> watcher, const ReadResult& view);
   // Returns how many watches got it.
-  std::size_t Publish(LogIndex index, const sm::Change& change);
-  void Publish(LogIndex index, WatchFeed::Log log);
+  std::size_t Publish(const sm::Change& change);
+  void Publish(WatchFeed::Log log);
   [[nodiscard]] WatchFeed& FeedOf(WatchId id, const Watch& watch);
   void EndTooSlow();
   [[nodiscard]] std::size_t BacklogOf(const Watches::value_type& watch) const;
   void End(Watches::iterator watch, WatchEnd reason);
   void KeepWithinMemory();
-  // Whether others may change what this node is not told of.
-  [[nodiscard]] bool IsOutOfTouch() const;
-  [[nodiscard]] Instant SilenceEnd() const;
+  void ProbeLater();
+  void OnProbed(ReadStatus status);
 
   Context& context_;
   const RaftDriver& driver_;
+  Reads& reads_;
   RangeIndex index_;
   Watches watches_;
   std::map<WatchId, WatchFeed> feeds_;  // of the watches that are behind a large entry
@@ -69,8 +71,9 @@ class Watchers {
   std::shared_ptr<WatchLedger> ledger_ = std::make_shared<WatchLedger>(0);
   std::uint64_t last_id_ = 0;
   WatchFigures figures_;
-  std::optional<Instant> silent_since_;  // no leader speaks to this node
-  Timer silence_timer_{context_.env.loop};
+  std::optional<Instant> failing_since_;  // of the probes
+  Timer probe_timer_{context_.env.loop};
+  bool is_probing_ = false;
   bool barred_ = false;
   bool stopped_ = false;
 };

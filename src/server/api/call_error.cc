@@ -19,6 +19,10 @@ net::Status OutOfTouch() {
           "no leader speaks to this node, so that it does not know what changes: watch another node"};
 }
 
+net::Status Behind() {
+  return {net::Code::kUnavailable, "this node is behind the leader and does not catch up at present: ask another node"};
+}
+
 net::Status NoLeader(Routing routing) {
   if (routing == Routing::kRedirect) return {net::Code::kUnavailable, "not leader"};
   return {net::Code::kInternal, "can not forward any more: need to forward but no known leader"};
@@ -71,6 +75,7 @@ net::Status ErrorOfMalformed(const std::string& type) {
 
 net::Status ErrorOfRead(node::ReadStatus status) {
   if (status == node::ReadStatus::kStopped) return Stopped();
+  if (status == node::ReadStatus::kBehind) return Behind();
   if (status == node::ReadStatus::kBusy)
     return {net::Code::kUnavailable, "busy, try again: too many reads are waiting"};
   return NoLeader(Routing::kRedirect);
@@ -85,6 +90,8 @@ net::Status ErrorOfWatch(node::WatchRefusal refusal) {
       return {net::Code::kUnavailable, "watches are switched off on this node (`watch.on`): watch another node"};
     case node::WatchRefusal::kStateWrong: return StateWrong();
     case node::WatchRefusal::kOutOfTouch: return OutOfTouch();
+    case node::WatchRefusal::kBehind: return Behind();
+    case node::WatchRefusal::kBusy: return ErrorOfRead(node::ReadStatus::kBusy);
     case node::WatchRefusal::kStopped: break;
   }
   return Stopped();
@@ -113,6 +120,7 @@ net::Status ErrorOfWatchEnd(node::WatchEnd end) {
               "known; read the present state and watch again"};
     case node::WatchEnd::kStateWrong: return StateWrong();
     case node::WatchEnd::kOutOfTouch: return OutOfTouch();
+    case node::WatchEnd::kBehind: return Behind();
     case node::WatchEnd::kStopped: break;
   }
   return Stopped();

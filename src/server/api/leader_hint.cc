@@ -33,4 +33,10 @@ std::optional<std::string> LeaderHint(const node::Node& node, NodeId leader) {
   return found->second.grpc_api_advertise_address();
 }
 
+std::optional<std::string> OtherNodeHint(const node::Node& node, std::size_t turn) {
+  if (auto leader = LeaderHint(node)) return leader;
+  const NodeSet others = Without(node.raft().membership().Voters(), node.id());
+  return others.empty() ? std::nullopt : LeaderHint(node, others[turn % others.size()]);
+}
+
 }  // namespace metasrv::server

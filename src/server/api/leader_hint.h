@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 
@@ -12,5 +13,9 @@ namespace metasrv::server {
 // another one does.
 [[nodiscard]] std::optional<std::string> LeaderHint(const node::Node& node);
 [[nodiscard]] std::optional<std::string> LeaderHint(const node::Node& node, NodeId leader);
+
+// The hint for a watch that this node refuses. Databend's client asks the same node again unless it gets one, so
+// without another leader it names one of the other voters, a different one with each `turn`.
+[[nodiscard]] std::optional<std::string> OtherNodeHint(const node::Node& node, std::size_t turn);
 
 }  // namespace metasrv::server

@@ -73,7 +73,8 @@ class MetaApi {
   const ApiContext& context_;
   const ClientLimits limits_;
   std::map<std::string, std::size_t> watches_;  // open ones, by the client's address
-  meta::RaftRequest read_request_;              // of a short KvReadV1; keeps its memory from call to call
+  std::size_t refused_watches_ = 0;
+  meta::RaftRequest read_request_;  // of a short KvReadV1; keeps its memory from call to call
 };
 
 // Answers one of the three reads of KvReadV1 once the view is ready.

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "server/api/leader_hint.h"
 #include "server/api/meta_api.h"
 
 namespace metasrv::server {
@@ -100,22 +101,22 @@ void MetaApi::Watch(const CallRef& call, std::string_view bytes) {
   context_.observer.KeysRead(reply.id(), CallName::kWatch, {&request.key(), 1});
   const node::WatchSpec spec = node::ToWatchSpec(request);
   if (spec.range.empty()) return reply.Fail({net::Code::kInvalidArgument, "empty range"});
-  std::size_t& open = watches_[call->peer()];
-  if (open >= limits_.watches_per_connection_max) {
-    return reply.Fail(ErrorOfTooManyOnConnection(limits_.watches_per_connection_max));
-  }
   const auto watch = std::make_shared<WatchCall>(context_, call, [this, peer = call->peer()] {
     if (--watches_[peer] == 0) watches_.erase(peer);
   });
-  auto started = context_.node.Watch(spec, watch);
-  if (!started) {
-    if (open == 0) watches_.erase(call->peer());
-    return reply.Fail(ErrorOfWatch(started.error()));
-  }
-  ++open;
-  context_.observer.WatchBegan(*call, started->applied_end);
-  reply.meter().EndStream(true);
-  watch->Begin(std::move(*started), request.initial_flush() ? std::optional(spec.range) : std::nullopt);
+  const auto flushed = request.initial_flush() ? std::optional(spec.range) : std::nullopt;
+  context_.node.Watch(spec, watch, [this, reply, call, watch, flushed](auto started) {
+    const auto open = watches_.find(call->peer());
+    const bool has_room = (open == watches_.end() ? 0 : open->second) < limits_.watches_per_connection_max;
+    if (started && !(has_room && call->listening())) context_.node.Unwatch(started->id);
+    if (!call->listening()) return reply.Fail(ErrorOfCancelled());
+    if (!has_room) return reply.Fail(ErrorOfTooManyOnConnection(limits_.watches_per_connection_max));
+    if (!started) return reply.Fail(ErrorOfWatch(started.error()), OtherNodeHint(context_.node, refused_watches_++));
+    ++watches_[call->peer()];
+    context_.observer.WatchBegan(*call, started->applied_end);
+    reply.meter().EndStream(true);
+    watch->Begin(*std::move(started), flushed);
+  });
 }
 
 }  // namespace metasrv::server

@@ -17,6 +17,7 @@ ReadOutcome OutcomeOf(node::ReadStatus status) {
   switch (status) {
     case node::ReadStatus::kReady: break;
     case node::ReadStatus::kNoLeader: return ReadOutcome::kUnconfirmed;
+    case node::ReadStatus::kBehind: return ReadOutcome::kTimedOut;
     case node::ReadStatus::kBusy: return ReadOutcome::kBusy;
     case node::ReadStatus::kStopped: return ReadOutcome::kStopped;
   }

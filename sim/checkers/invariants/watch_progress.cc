@@ -1,0 +1,39 @@
+#include "sim/checkers/invariants/watch_progress.h"
+
+#include <string>
+
+#include "sim/checkers/invariants/node_view.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr std::int64_t kFailingElections = 10;
+
+}  // namespace
+
+void WatchProgress::OnBegun(LogIndex start, Instant now) {
+  begun_at_ = now;
+  if (start >= due_end_) return;
+  verdict_.Broken(kWatchBeginsCurrent, Name(node_) + " begins after " + std::to_string(start.value()) + " entries; " +
+                                           std::to_string(due_end_.value()) + " were applied");
+}
+
+void WatchProgress::OnPoll(const Sight& sight) {
+  const bool is_current = sight.has_leader && sight.applied_end >= due_end_;
+  if (is_current) due_end_ = sight.visible_end;
+  stale_polls_ = is_current ? 0 : stale_polls_ + 1;
+  // The node needs one probe to notice the beginning, and another one to notice the end.
+  const Duration probe_max = timeouts_.election + timeouts_.leader_wait + timeouts_.write;
+  if (timeouts_.election * stale_polls_ / kPollsPerElection <= timeouts_.election * kFailingElections + probe_max * 2)
+    return;
+  verdict_.Broken(kWatchProgresses,
+                  Name(node_) + " keeps a watch open " + (sight.has_leader ? "and stays behind" : "without a leader"));
+}
+
+void WatchProgress::OnEndedAsOutOfTouch(bool is_member, Instant now) {
+  if (!is_member || now - begun_at_ >= timeouts_.election * kFailingElections) return;
+  verdict_.Broken(kWatchEndIsNeeded,
+                  Name(node_) + " ends one after " + std::to_string((now - begun_at_).millis()) + " ms");
+}
+
+}  // namespace metasrv::sim
