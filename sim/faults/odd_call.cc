@@ -26,8 +26,7 @@ bool IsOverloadOrOutage(const OddCall& odd, const net::CallEnd& end) {
   if (!end.was_told || end.status.code == Code::kUnavailable) return true;
   if (odd.code != Code::kUnauthenticated && text.starts_with("token verify failed")) return true;
   if (odd.code == Code::kOk && end.status.code != Code::kInvalidArgument) return !end.status.ok();
-  return text.contains("than it has memory for") || text.contains("calls open already") ||
-         text.starts_with("too many watches");
+  return text.starts_with("too many watches");
 }
 
 class OddCalls final : public Fault {

@@ -146,8 +146,8 @@ void ServerSession::Forget(ServerCall& call, bool was_reset) {
 }
 
 std::optional<Status> ServerSession::TooManyCalls() const {
-  return Status{Code::kResourceExhausted, "this port has " + std::to_string(intake_.limits_.calls_max) +
-                                              " calls open already: end some, or raise `memory_budget`"};
+  return Status{Code::kUnavailable, "this port has " + std::to_string(intake_.limits_.calls_max) +
+                                        " calls open already: end some, or raise `memory_budget`"};
 }
 
 void ServerSession::NoteDeadline(Instant deadline) { next_deadline_ = std::min(next_deadline_, deadline); }
@@ -184,8 +184,8 @@ void ServerSession::Release(std::size_t bytes) {
 void ServerSession::GiveUpLargest() {
   const auto largest = *std::ranges::max_element(calls_, {}, [](const auto& call) { return call->held_bytes_; });
   largest->DropRequest();
-  largest->End({Code::kResourceExhausted,
-                "more requests are on their way to this node than it has memory for; try again later"});
+  largest->End(
+      {Code::kUnavailable, "more requests are on their way to this node than it has memory for; try again later"});
 }
 
 // --- Answers that wait to be read

@@ -90,6 +90,9 @@ TEST_F(LimitsTest, WhoHoldsMostGivesWayWhenAllTogetherSendMoreThanThereIsRoomFor
   EXPECT_LE(intake_.bytes(), 16 * kMiB);
   const auto refused = std::ranges::count_if(greedy, [](const MadeCall& made) { return made.answer->ended(); });
   EXPECT_EQ(refused, 1) << "five of them fit beside the modest one";
+  for (const MadeCall& made : greedy) {
+    EXPECT_TRUE(!made.answer->ended() || made.answer->status().code == Code::kUnavailable) << "another node has room";
+  }
   EXPECT_FALSE(modest.answer->ended());
   modest.call->EndRequest();
   other_.Settle();
