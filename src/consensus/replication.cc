@@ -59,14 +59,19 @@ void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
   }
 }
 
-// Every leader has all committed entries, unless a majority has lost them or an operator has given them up.
+// Every leader has all committed entries, unless a majority has lost them or an operator has given them up. Of purged
+// entries only a bound on their term is known. The node's HistoryCheck finds more, but needs the leader's help.
 std::optional<LogId> RaftCore::FindContradicted(const AppendRequest& request) const {
-  const auto differs = [this](const LogId& id) {
-    return id.index >= log_.begin() && id.index < commit_.end() && log_.IdAt(id.index) != id;
+  const auto contradicted_by = [this](const LogId& id) -> std::optional<LogId> {
+    if (id.index >= commit_.end()) return std::nullopt;
+    const bool is_purged = id.index < log_.begin();
+    const std::optional<LogId> own = is_purged ? log_.purged() : log_.IdAt(id.index);
+    return own && (is_purged ? id.term > own->term : id != *own) ? own : std::nullopt;
   };
-  if (request.prev && differs(*request.prev)) return log_.IdAt(request.prev->index);
-  const auto entry = std::ranges::find_if(request.entries, differs, &Entry::id);
-  return entry == request.entries.end() ? std::nullopt : log_.IdAt(entry->id.index);
+  std::optional<LogId> found = request.prev ? contradicted_by(*request.prev) : std::nullopt;
+  for (auto entry = request.entries.begin(); !found && entry != request.entries.end(); ++entry)
+    found = contradicted_by(entry->id);
+  return found;
 }
 
 // None: the entry before the request's matches, so the whole prefix does (Log Matching, thesis §3.5).

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "common/prng.h"
 #include "io/lifetime.h"
 #include "node/node.h"
 
@@ -52,6 +53,8 @@ struct Context {
   ClusterId cluster{};                         // that the data directory is bound to; 0: none yet
 
   [[nodiscard]] NodeId id() const { return options.raft.id; }
+  // Names this process; never 0.
+  [[nodiscard]] std::uint64_t life() const { return Prng(env.random_seed).Fork("life").Next() | 1U; }
   [[nodiscard]] Instant Now() const { return env.clock.Now(); }
   void Info(std::string text) const { Emit({TraceKind::kInfo, 0, 0, std::move(text)}); }
   void Warn(std::string text) const { Emit({TraceKind::kWarning, 0, 0, std::move(text)}); }

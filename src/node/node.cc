@@ -9,6 +9,7 @@
 #include "node/describe.h"
 #include "node/driver/raft_driver.h"
 #include "node/health/health.h"
+#include "node/integrity/history_check.h"
 #include "node/integrity/integrity.h"
 #include "node/peers/peers.h"
 #include "node/requests/requests.h"
@@ -28,6 +29,7 @@ struct Findings {
   StoredFacts stored;
   std::vector<io::LogBatch> first_writes;
   lifecycle::Directory directory;
+  sm::Epochs epochs;
 };
 
 // The identity under which the directory runs here. Adds it to `findings.first_writes` unless it is stored already.
@@ -53,7 +55,11 @@ std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Env
   if (!meta) return std::unexpected(std::move(meta.error()));
   Findings findings;
   findings.addresses.Reload(environment.state_store);
-  StoredLog log(*meta, options.raft.log_cache, [&findings](const Entry& entry) { findings.addresses.Foresee(entry); });
+  findings.epochs = sm::Epochs::Load(environment.state_store);
+  StoredLog log(*meta, options.raft.log_cache, [&findings](const Entry& entry) {
+    findings.addresses.Foresee(entry);
+    Append(entry, findings.epochs);
+  });
   auto contents = environment.log_store.Visit([&log](Entry entry) { log.Add(std::move(entry)); });
   if (!contents) return std::unexpected(contents.error());
   findings.stored = {contents->hard_state, contents->committed, contents->purged, std::nullopt};
@@ -72,6 +78,7 @@ std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Env
   OpenDirectory(*contents, empty, options.raft_advertise, Prng(environment.random_seed).Fork("disk"), findings);
   findings.stored.reset_later = findings.disk.reset_later;
   if (findings.disk.repair) {
+    findings.epochs = sm::Epochs::Load(environment.state_store);
     findings.stored.purged = findings.disk.repair->reset_to;
     findings.first_writes.push_back(*findings.disk.repair);
   }
@@ -101,6 +108,8 @@ class Node::Impl final : public DriverListener {
         requests(context, driver, peers.addresses(), health.space(), [this] { return CanCatchUp(); }),
         watchers(context, driver, requests.reads()),
         integrity(context, driver, peers, requests.reads(), watchers),
+        history(context, driver, peers, std::move(found.epochs),
+                [this](Decoded message) { Deliver(std::move(message)); }),
         snapshots(context, driver, peers, health.space(), integrity),
         startup(context, driver, peers, requests, health.space(), snapshots.receiver(), std::move(found.directory)),
         operator_calls(context, driver, peers.addresses(), health.transfer(), snapshots) {}
@@ -116,6 +125,7 @@ class Node::Impl final : public DriverListener {
   Requests requests;
   Watchers watchers;
   Integrity integrity;
+  HistoryCheck history;
   Snapshots snapshots;
   Startup startup;
   OperatorCalls operator_calls;
@@ -137,6 +147,7 @@ class Node::Impl final : public DriverListener {
   void OnTransferDone(const TransferDone& done) override { health.transfer().OnTransferDone(done); }
   void OnLogWrite(std::span<const Entry> appended) override {
     health.disk().OnIssued();
+    history.OnAppended(appended);
     for (const Entry& entry : appended) peers.addresses().OnAppended(entry);
   }
   void OnLogWritten() override { health.disk().OnDone(); }
@@ -155,6 +166,7 @@ class Node::Impl final : public DriverListener {
   }
   void ListenToPeers();
   void OnMessage(std::string_view bytes);
+  void Deliver(Decoded message);
   void OnCall(const std::string& bytes, io::Transport::Responder respond);
 };
 
@@ -208,6 +220,7 @@ void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
 
 void Node::Impl::OnInstalled(const SnapshotMeta& meta) {
   peers.addresses().Reload(context.env.state_store);
+  history.OnInstalled(*meta.last);
   startup.OnMembersChanged();
   snapshots.OnInstalled(meta);
   if (install_hook) install_hook(*meta.last);
@@ -250,20 +263,24 @@ void Node::Impl::OnMessage(std::string_view bytes) {
   if (!message) return context.Warn("a malformed message was dropped");
   if (!startup.Admit(*message)) return;
   peers.OnReceived(*message, bytes.size());
-  const NodeId from = message->from;
-  if (auto* raft = std::get_if<Message>(&message->body)) {
+  history.OnMessage(*std::move(message));
+}
+
+void Node::Impl::Deliver(Decoded message) {
+  const NodeId from = message.from;
+  if (auto* raft = std::get_if<Message>(&message.body)) {
     if (const auto* order = std::get_if<TimeoutNow>(raft)) health.transfer().OnTimeoutNow(*order);
     health.narrator().OnMessage(from, *raft);
-    driver.Feed(Received{from, std::move(*raft), message->incarnation});
-  } else if (auto* chunk = std::get_if<pb::SnapshotChunk>(&message->body)) {
+    driver.Feed(Received{from, std::move(*raft), message.incarnation});
+  } else if (auto* chunk = std::get_if<pb::SnapshotChunk>(&message.body)) {
     snapshots.receiver().OnChunk(from, std::move(*chunk));
-  } else if (const auto* offer = std::get_if<pb::SnapshotOffer>(&message->body)) {
+  } else if (const auto* offer = std::get_if<pb::SnapshotOffer>(&message.body)) {
     snapshots.receiver().OnOffer(from, *offer);
-  } else if (const auto* ack = std::get_if<pb::SnapshotAck>(&message->body)) {
-    snapshots.sender().OnAck(from, message->incarnation, *ack);
-  } else if (const auto* report = std::get_if<pb::CheckpointReport>(&message->body)) {
+  } else if (const auto* ack = std::get_if<pb::SnapshotAck>(&message.body)) {
+    snapshots.sender().OnAck(from, message.incarnation, *ack);
+  } else if (const auto* report = std::get_if<pb::CheckpointReport>(&message.body)) {
     integrity.OnReport(from, *report);
-  } else if (const auto* displaced = std::get_if<pb::Displaced>(&message->body)) {
+  } else if (const auto* displaced = std::get_if<pb::Displaced>(&message.body)) {
     startup.OnDisplaced(*displaced);
   } else {
     driver.Feed(SnapshotWanted{from});

@@ -193,6 +193,8 @@ void Fill(pb::PeerMessage& out, const pb::SnapshotAck& m) { *out.mutable_snapsho
 void Fill(pb::PeerMessage& out, const pb::SnapshotRequest& m) { *out.mutable_snapshot_request() = m; }
 void Fill(pb::PeerMessage& out, const pb::CheckpointReport& m) { *out.mutable_checkpoint_report() = m; }
 void Fill(pb::PeerMessage& out, const pb::Displaced& m) { *out.mutable_displaced() = m; }
+void Fill(pb::PeerMessage& out, const pb::HistoryQuery& m) { *out.mutable_history_query() = m; }
+void Fill(pb::PeerMessage& out, const pb::HistoryAnswer& m) { *out.mutable_history_answer() = m; }
 
 std::optional<Message> ToMessage(pb::PeerMessage& message) {
   switch (message.body_case()) {
@@ -330,6 +332,7 @@ pb::PeerMessage MessageEncoder::Header(NodeId to) const {
   out.set_incarnation(sender_.incarnation.value());
   out.set_cluster_id(sender_.cluster.value());
   out.set_forked(sender_.forked);
+  out.set_life(sender_.life);
   if (sender_.clock != nullptr) out.set_wall_ms(sender_.clock->WallNow().value());
   out.set_log_time_ms(log_time_.newest.value());
   out.set_log_time_lags(log_time_.lags);
@@ -432,7 +435,8 @@ std::optional<Decoded> Decode(std::string_view bytes) {
               message.forked(),
               WallMillis(message.wall_ms()),
               message.to_address(),
-              {WallMillis(message.log_time_ms()), message.log_time_lags()}};
+              {WallMillis(message.log_time_ms()), message.log_time_lags()},
+              message.life()};
   if (message.has_checkpoint_report()) {
     out.body = std::move(*message.mutable_checkpoint_report());
   } else if (message.has_snapshot_request()) {
@@ -445,6 +449,10 @@ std::optional<Decoded> Decode(std::string_view bytes) {
     out.body = std::move(*message.mutable_snapshot_ack());
   } else if (message.has_displaced()) {
     out.body = std::move(*message.mutable_displaced());
+  } else if (message.has_history_query()) {
+    out.body = std::move(*message.mutable_history_query());
+  } else if (message.has_history_answer()) {
+    out.body = std::move(*message.mutable_history_answer());
   } else {
     auto body = ToMessage(message);
     if (!body) return std::nullopt;

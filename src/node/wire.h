@@ -53,11 +53,12 @@ struct Sender {
   ClusterId cluster{};
   bool forked = false;
   const io::Clock* clock = nullptr;  // null: messages do not tell the time
+  std::uint64_t life = 0;
 };
 
 // The small messages that do not belong to Raft.
-using Notice =
-    std::variant<pb::SnapshotOffer, pb::SnapshotAck, pb::CheckpointReport, pb::SnapshotRequest, pb::Displaced>;
+using Notice = std::variant<pb::SnapshotOffer, pb::SnapshotAck, pb::CheckpointReport, pb::SnapshotRequest,
+                            pb::Displaced, pb::HistoryQuery, pb::HistoryAnswer>;
 
 // Turns messages into the bytes of a PeerMessage. Entries that go to several peers are encoded once.
 class MessageEncoder {
@@ -111,12 +112,13 @@ struct Decoded {
   Incarnation incarnation;
   ClusterId cluster;
   std::variant<Message, pb::SnapshotOffer, pb::SnapshotChunk, pb::SnapshotAck, pb::CheckpointReport,
-               pb::SnapshotRequest, pb::Displaced>
+               pb::SnapshotRequest, pb::Displaced, pb::HistoryQuery, pb::HistoryAnswer>
       body;
   bool forked = false;  // `cluster` is a fork
   WallMillis wall{};    // of the sender; 0: not told
   std::uint64_t to_address = 0;
   LogTimeReport log_time{};
+  std::uint64_t life = 0;  // of the sender's process; 0: not told
 
   // The sender has dialled another name than `own`: an alias, or a stale name of another process.
   [[nodiscard]] bool IsForOtherAddress(const Endpoint& own) const;

@@ -33,6 +33,8 @@ struct Knobs {
   std::size_t reply_bytes_max = 64ULL * 1024 * 1024;
   // Where operators allow larger records, a put still answers with both of its own, and has room for smaller ones.
   std::size_t beside_put_bytes = 4ULL * 1024 * 1024;
+  // Leader epochs that a state remembers. A follower that has missed more elections is not checked for divergence.
+  std::size_t epochs_max = 256;
 };
 inline constinit Knobs knobs;
 

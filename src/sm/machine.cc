@@ -94,6 +94,7 @@ void Machine::Reload() {
   facts_ = Facts();
   facts_.last_applied = ReadLastApplied(store_);
   facts_.last_membership = std::make_shared<const pb::StoredMembership>(ReadLastMembership(store_));
+  facts_.epochs = std::make_shared<const Epochs>(Epochs::Load(store_));
   facts_.last_seq = ReadLastSeq(store_);
   facts_.log_time_ms = ReadLogTime(store_).value();
   facts_.stored_hash = ReadStateHash(store_);
@@ -212,6 +213,11 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, g
   applied.id = entry.id;
   applied.is_awaited = entry.is_awaited;
   if (entry.membership != nullptr) facts.last_membership = MembershipOf(entry, *facts.last_membership);
+  if (facts.epochs->MustRecord(entry.id)) {
+    auto epochs = std::make_shared<Epochs>(*facts.epochs);
+    epochs->Append(entry.id, entry.command);
+    facts.epochs = std::move(epochs);
+  }
   if (entry.command.empty()) return applied;
   arena.Reset();
   pb::Command& own = *google::protobuf::Arena::CreateMessage<pb::Command>(&arena);
@@ -238,6 +244,7 @@ WriteBatch Machine::TakeRows(Overlay& state, const Facts& before, Facts& facts) 
   if (facts.last_membership != before.last_membership) {
     batch.Put(std::string(kLastMembershipRow), facts.last_membership->SerializeAsString());
   }
+  if (facts.epochs != before.epochs) batch.Put(std::string(kEpochsRow), facts.epochs->ToProto().SerializeAsString());
   if (facts.last_seq != before.last_seq) batch.Put(std::string(kLastSeqRow), std::to_string(facts.last_seq));
   if (facts.log_time_ms != before.log_time_ms) batch.Put(std::string(kLogTimeRow), std::to_string(facts.log_time_ms));
   if (facts.stored_hash != facts.state_hash) {

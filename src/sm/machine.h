@@ -17,6 +17,7 @@
 #include "meta.pb.h"
 #include "sm/applied.h"
 #include "sm/dedup.h"
+#include "sm/epochs.h"
 #include "sm/knobs.h"
 #include "sm/overlay.h"
 #include "sm/reply_room.h"
@@ -89,6 +90,7 @@ class Machine {
   struct Facts {
     std::optional<LogId> last_applied;
     std::shared_ptr<const pb::StoredMembership> last_membership;
+    std::shared_ptr<const Epochs> epochs;
     std::uint64_t last_seq = 0;
     std::uint64_t log_time_ms = 0;
     std::uint64_t state_hash = 0;

@@ -202,7 +202,7 @@ std::optional<WallMillis> RaftDriver::FirstUnappliedTime() const {
 
 // Any callback may stop the node; what is left of the output is then void.
 void RaftDriver::RunOutput(Output out) {
-  if (out.contradicted) return FailContradicted(*out.contradicted);
+  if (out.contradicted) return FailContradicted(raft_.term(), *out.contradicted);
   for (const TraceEvent& event : out.trace) {
     context_.Emit(event);
     listener_.OnTrace(event);
@@ -314,10 +314,10 @@ void RaftDriver::OnStored(PersistSeq seq, Instant issued, const std::expected<vo
   Feed(Persisted{seq});
 }
 
-void RaftDriver::FailContradicted(const LogId& committed) {
+void RaftDriver::FailContradicted(Term term, const LogId& entry) {
   Fail({.reason = ExitReason::kContradicted,
-        .text = "the leader of term " + std::to_string(raft_.term().value()) + " lacks the committed entry " +
-                ToString(committed) +
+        .text = "the leader of term " + std::to_string(term.value()) + " lacks the " +
+                (entry.index < raft_.commit_end() ? "committed entry " : "entry ") + ToString(entry) +
                 ": the other voters have lost acknowledged writes, or were forced or restored without this node. This "
                 "node keeps its data",
         .remedy = {Remedy::Action::kExportDirectory}});

@@ -97,6 +97,9 @@ class RaftDriver : private Applier::Owner {
   // Stops for good, and reports it once.
   void Fail(const Exit& exit) override;
 
+  // The leader of `term` lacks this node's `entry`, and should have it.
+  void FailContradicted(Term term, const LogId& entry);
+
   // The installation that OnInstallSnapshot asked for has ended, and the machine is reloaded.
   void FinishInstall(const SnapshotMeta& meta);
 
@@ -158,7 +161,6 @@ class RaftDriver : private Applier::Owner {
   void NoteStored(const io::LogBatch& batch);
   void OnStored(PersistSeq seq, Instant issued, const std::expected<void, io::Error>& result);
   void Write(io::LogBatch batch, PersistSeq seq);
-  void FailContradicted(const LogId& committed);
   void FailLog(const io::Error& error);
   void Load(const LoadEntries& load);
   void OnLoaded(const LoadEntries& load, std::expected<std::vector<Entry>, io::Error> result);

@@ -25,8 +25,13 @@ Peers::Peers(Context& context, RaftDriver& driver, Addresses addresses)
     : context_(context),
       driver_(driver),
       addresses_(std::move(addresses)),
-      encoder_(
-          {context.id(), context.options.raft_advertise, driver.raft().incarnation(), {}, false, &context.env.clock}),
+      encoder_({context.id(),
+                context.options.raft_advertise,
+                driver.raft().incarnation(),
+                {},
+                false,
+                &context.env.clock,
+                context.life()}),
       outbox_(context, [this](NodeId to, const Message& message) { SendRaftMessage(to, message); }) {}
 
 void Peers::Stop() {

@@ -17,7 +17,7 @@ lifecycle::Setup SetupOf(const Context& context) {
   std::vector<Endpoint> join = options.join;
   std::erase(join, options.raft_advertise);
   return {.node = context.id(),
-          .life = Prng(context.env.random_seed).Fork("life").Next() | 1U,
+          .life = context.life(),
           .address = options.raft_advertise,
           .client_address = options.grpc_advertise,
           .single = options.single,

@@ -1,0 +1,90 @@
+// The volumes of a cluster return to snapshots of different moments (docs/decisions/0051).
+#include <gtest/gtest.h>
+
+#include <array>
+#include <string>
+#include <vector>
+
+#include "sm/read.h"
+#include "tests/support/node_world.h"
+
+namespace metasrv::node {
+namespace {
+
+struct Rollback {
+  bool shares_term = false;  // the restored majority elects a leader that node 3 has followed in that term
+  int later_writes = 0;      // of the restored majority, before node 3 starts
+};
+
+class RestoredVolumes : public testing::TestWithParam<Rollback> {
+ protected:
+  void Write(int count, const std::string& value) {
+    for (int i = 0; i < count; ++i) ASSERT_TRUE(world_.Put(1, "k", value).ok());
+    world_.loop.RunFor(Duration::Seconds(3));
+  }
+  // Node 2 waits so long that node 1 wins the next term.
+  void ElectFirstNode() {
+    world_[2].options.raft.election_timeout_max = Duration::Seconds(600);
+    world_.Start(1);
+    world_.Start(2);
+    ASSERT_EQ(world_.AwaitLeader(), 1U);
+  }
+  // Only node 3 keeps the write of "lost", and purges its log far beyond the others' snapshots.
+  void RollBackTwoOfThree(bool shares_term) {
+    for (std::uint64_t id = 1; id <= 3; ++id) {
+      test::Machine& machine = world_.Add(id);
+      machine.options.snapshot_logs_since_last = 10;
+      machine.options.max_applied_log_to_keep = 2;
+      machine.options.single = id == 1;
+      if (id != 1) machine.options.join = {world_[1].endpoint};
+      world_.Start(id);
+      ASSERT_TRUE(world_.RunUntil([&] { return machine.started.has_value(); }));
+    }
+    Write(1, "first");
+    const auto logs = std::array{world_[1].log.contents, world_[2].log.contents};
+    const auto states = std::array{world_[1].state, world_[2].state};
+    if (shares_term) {
+      for (std::uint64_t id = 1; id <= 3; ++id) world_.Crash(id);
+      ElectFirstNode();
+      world_.Start(3);
+    }
+    Write(50, "lost");
+    for (std::uint64_t id = 1; id <= 3; ++id) world_.Crash(id);
+    for (std::uint64_t id = 1; id <= 2; ++id) {
+      world_[id].log.contents = logs.at(id - 1);
+      world_[id].state = states.at(id - 1);
+    }
+  }
+
+  test::NodeWorld world_;
+};
+
+TEST_P(RestoredVolumes, TheNodeWithTheLatestSnapshotStopsAndKeepsItsDataIfItStartsLast) {
+  RollBackTwoOfThree(GetParam().shares_term);
+  ElectFirstNode();
+  Write(GetParam().later_writes, "new");
+  EXPECT_EQ(world_[3].log.contents.hard_state->term == world_.node(1).raft().term(), GetParam().shares_term);
+  const std::vector<Entry> kept = world_[3].log.contents.entries;
+  world_.Start(3);
+  EXPECT_EQ(world_.Get(3, "k"), "?");
+  ASSERT_TRUE(world_.RunUntil([&] { return world_[3].exit.has_value(); }));
+  EXPECT_EQ(world_[3].exit->reason, ExitReason::kContradicted);
+  EXPECT_EQ(world_[3].log.contents.entries, kept);
+  EXPECT_EQ(sm::GetRecord(world_[3].state, "k", WallMillis()).value().data(), "lost");
+}
+
+INSTANTIATE_TEST_SUITE_P(, RestoredVolumes,
+                         testing::Values(Rollback{false, 0}, Rollback{false, 100}, Rollback{true, 0},
+                                         Rollback{true, 100}));
+
+TEST_F(RestoredVolumes, NothingIsLostIfTheLatestSnapshotIsInTheFirstMajority) {
+  RollBackTwoOfThree(false);
+  world_.Start(3);
+  world_.Start(2);
+  ASSERT_EQ(world_.AwaitLeader(), 3U);
+  world_.Start(1);
+  EXPECT_TRUE(world_.RunUntil([&] { return world_.Get(1, "k") == "lost"; }));
+}
+
+}  // namespace
+}  // namespace metasrv::node
