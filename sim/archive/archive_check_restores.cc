@@ -54,7 +54,7 @@ LogIndex ExpectedIndex(const History& history, const archive::Interval& interval
 // A corrupt state must not become a backup, since good ones would expire for it.
 void ArchiveCheck::CheckFullBackup(const archive::FullBackup& full) {
   probes_.Hit(Probe::k_archive_full);
-  if (!histories_.Find(full.history.cluster)->judges.EverRotten() || expects_damage_) return;
+  if (!histories_.Find(full.history.cluster)->judges.WasRotten(std::nullopt) || expects_damage_) return;
   if (!bucket_.objects().contains(RequestsNameOf(full))) return;
   sm::MemStore rows;
   const auto replayed =
@@ -174,7 +174,9 @@ void ArchiveCheck::RunTools(const archive::Interval& interval) {
   machine.backends().open_store = [&copy](const std::string& /*url*/, io::ObjectAccess) { return copy.Connect(); };
   const Judges& judges = histories_.Find(interval.history().cluster)->judges;
   ctl::SourceOptions source{
-      .url = "sim://bucket", .history = ShortName(interval.history()), .ignore_state_hash = judges.EverRotten()};
+      .url = "sim://bucket",
+      .history = ShortName(interval.history()),
+      .ignore_state_hash = judges.WasRotten(std::nullopt, interval.fulls.front().at.index, interval.to.index.Next())};
   for (std::size_t i = 0; i < keys_.size(); ++i) {
     if (keys_[i].id() != interval.history().key_id) continue;
     CHECK(io::ReplaceFile(machine.files(), source.key_files.emplace_back("/var/key"), KeyText(i)).has_value());
@@ -229,7 +231,8 @@ void ArchiveCheck::Restore(io::ObjectStore& objects, const archive::Interval& in
   const auto replayed = ReplayInto(store, BucketOf(objects, base.history), archive::PlanFrom(interval, base, target));
   if (!replayed) return broken(replayed.error().detail);
   // A leader with a rotten state records its wrong hash. The replay is right all the same, as the records show.
-  if (!replayed->mismatches.empty() && !judges.EverRotten()) return broken("hash of " + replayed->mismatches.front());
+  if (!replayed->mismatches.empty() && !judges.WasRotten(std::nullopt, base.at.index, replayed->index.Next()))
+    return broken("hash of " + replayed->mismatches.front());
   const LogIndex expected = ExpectedIndex(judges.history(), interval, target);
   if (replayed->index != expected) {
     return broken("ends at " + std::to_string(replayed->index.value()) + ", not " + std::to_string(expected.value()));

@@ -25,6 +25,12 @@ struct Branch {
   Branch(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes)
       : judges(world, std::move(token_of), verdict, probes), oracle(judges.history(), verdict) {}
 
+  // A leader with a corrupt state answers from it; what is committed is right all the same.
+  [[nodiscard]] bool TrustsReply(Oracle::Token write) const {
+    const std::optional<LogIndex> entry = oracle.EntryOf(write);
+    return !entry || !judges.HasRottenReply(*entry);
+  }
+
   Judges judges;
   Oracle oracle;
   const Branch* parent = nullptr;  // of a clone

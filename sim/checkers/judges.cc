@@ -162,7 +162,10 @@ void Judges::OnState(NodeId id, LogId last, std::uint64_t row_sum, bool installe
   if (installed) node.disk.InstallState(last);
   if (installed) node.rotten = false;
   node.membership_written |= installed;
-  if (node.rotten) return history_.AdvanceTo(last);
+  if (node.rotten) {
+    node.rotten_spans.back().second = std::max(node.rotten_spans.back().second, node.applied_end);
+    return history_.AdvanceTo(last);
+  }
   state_machine_safety_.OnState(id, last, row_sum);
 }
 
@@ -178,7 +181,8 @@ void Judges::OnWritten(NodeId id, Instant begun, Instant ended, LogIndex index) 
 
 void Judges::OnRotted(NodeId id) {
   Watched& node = At(id);
-  node.rotten = node.ever_rotten = true;
+  node.rotten = true;
+  node.rotten_spans.emplace_back(node.applied_end, node.applied_end);
   node.quarantined_in.reset();
 }
 
@@ -187,9 +191,14 @@ bool Judges::Rotten(NodeId id) const {
   return found != nodes_.end() && found->second.rotten;
 }
 
-bool Judges::EverRotten() const {
-  return std::ranges::any_of(nodes_, [](const auto& node) { return node.second.ever_rotten; });
+bool Judges::WasRotten(std::optional<NodeId> id, LogIndex first, LogIndex last) const {
+  const auto overlaps = [&](const auto& span) { return span.first <= last && first <= span.second; };
+  return std::ranges::any_of(nodes_ | std::views::values, [&](const Watched& node) {
+    return id.value_or(node.id) == node.id && std::ranges::any_of(node.rotten_spans, overlaps);
+  });
 }
+
+bool Judges::HasRottenReply(LogIndex entry) const { return WasRotten(history_.At(entry).id.leader, entry, entry); }
 
 bool Judges::MayTrustRead(NodeId id) {
   const Watched& node = At(id);
@@ -296,7 +305,7 @@ void Judges::OnSnapshotCorrupt(NodeId id, NodeId from, std::uint64_t chunks) {
   std::vector<NodeId> senders = std::exchange(At(id).earlier_senders, {});
   senders.push_back(from);
   const auto is_corrupt_sender = [&](const Watched& node) {
-    return node.ever_rotten && std::ranges::find(senders, node.id) != senders.end();
+    return !node.rotten_spans.empty() && std::ranges::find(senders, node.id) != senders.end();
   };
   if (std::ranges::any_of(nodes_ | std::views::values, is_corrupt_sender))
     return probes_.Hit(Probe::k_snapshot_doubted);

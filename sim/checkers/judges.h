@@ -126,7 +126,11 @@ class Judges {
   // --- Bit rot: until the state has been replaced, it is compared with nothing ---
   void OnRotted(NodeId node);
   [[nodiscard]] bool Rotten(NodeId node) const;
-  [[nodiscard]] bool EverRotten() const;
+  // A machine of the node `id`, or of any node, has had a corrupt state with `first` to `last` applied entries.
+  [[nodiscard]] bool WasRotten(std::optional<NodeId> id, LogIndex first = {},
+                               LogIndex last = LogIndex(UINT64_MAX)) const;
+  // The leader of the entry, which answers its client, has applied it to a corrupt state.
+  [[nodiscard]] bool HasRottenReply(LogIndex entry) const;
   // A read was served from `node`'s state. False: nothing follows from what it says.
   [[nodiscard]] bool MayTrustRead(NodeId node);
 
@@ -197,11 +201,11 @@ class Judges {
     bool must_stop = false;          // its log has failed
     bool heard_of = false;
     bool rotten = false;  // its rows were changed behind its back and have not been replaced yet
-    bool ever_rotten = false;
-    std::optional<std::uint32_t> quarantined_in;  // the life that noticed
-    std::uint32_t staged_in = 0;                  // the life that last acknowledged a piece of a snapshot
-    std::optional<NodeId> staged_from;            // ... and to whom
-    std::vector<NodeId> earlier_senders;          // whose transfers another sender has resumed
+    std::vector<std::pair<LogIndex, LogIndex>> rotten_spans{};  // of `applied_end`, inclusive
+    std::optional<std::uint32_t> quarantined_in;                // the life that noticed
+    std::uint32_t staged_in = 0;                                // the life that last acknowledged a piece of a snapshot
+    std::optional<NodeId> staged_from;                          // ... and to whom
+    std::vector<NodeId> earlier_senders;                        // whose transfers another sender has resumed
   };
 
   Watched& At(NodeId machine);

@@ -56,9 +56,12 @@ void Judges::OnLeave(const io::Packet& packet) {
       recorded_disks_.OnVote(message_);
       break;
     case pb::PeerMessage::kAppendResponse: probes_.Hit(Probe::k_ack_checked); break;
-    case pb::PeerMessage::kSnapshotOffer:
-      if (!EverRotten()) transfers_.OnOffer(packet.from, NodeId(message_.to()), message_.snapshot_offer());
-      return;
+    case pb::PeerMessage::kSnapshotOffer: {
+      pb::SnapshotOffer offer = message_.snapshot_offer();
+      // A corrupt sender may have to begin again, since two of its snapshots of one entry can differ.
+      if (const LogIndex end(offer.snapshot().last().index() + 1); WasRotten(sender.id, end, end)) offer.clear_afresh();
+      return transfers_.OnOffer(packet.from, NodeId(message_.to()), offer);
+    }
     case pb::PeerMessage::kSnapshotAck: {
       probes_.Hit(Probe::k_snapshot_ack_checked);
       if (message_.snapshot_ack().next() == 0) break;

@@ -99,6 +99,7 @@ class Oracle {
   void OnReadFailed(Token token);
   // Another cluster has answered the operation.
   void OnAnsweredElsewhere(Token token) { At(token).state = State::kUnknown; }
+  [[nodiscard]] std::optional<LogIndex> EntryOf(Token token) const { return operations_[token - 1].entry; }
   [[nodiscard]] bool HasEntry(Token token) const { return operations_[token - 1].entry.has_value(); }
   // The node that worked on the operation is gone: nothing will ever be answered.
   void OnAbandoned(Token token);

@@ -239,7 +239,7 @@ Situation Cluster::SituationOf(const Branch& branch) const {
   return situation;
 }
 
-bool Cluster::WasCorrupted() const { return has_set_aside_ || histories_.main().judges.EverRotten(); }
+bool Cluster::WasCorrupted() const { return has_set_aside_ || histories_.main().judges.WasRotten(std::nullopt); }
 
 bool Cluster::WasCopied(NodeId node) const {
   return std::ranges::any_of(machines_ | std::views::keys, [&](NodeId id) { return id != node && NodeOf(id) == node; });

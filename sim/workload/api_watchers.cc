@@ -86,8 +86,8 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   }
   // A state that somebody has damaged behind its node's back proves nothing.
   [[nodiscard]] bool Trusted() const {
-    return owner_.cluster_.histories().Epoch(node_) == epoch_ && !owner_.judges_.EverRotten() &&
-           !owner_.verdict_.failed();
+    return owner_.cluster_.histories().Epoch(node_) == epoch_ &&
+           !owner_.judges_.WasRotten(owner_.cluster_.NodeOf(node_), plan_.start) && !owner_.verdict_.failed();
   }
 
   ApiWatchers& owner_;

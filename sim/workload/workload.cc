@@ -163,8 +163,7 @@ void Workload::SendWrite(NodeId node, pb::Command command, Oracle::Token token, 
                  [this, node, epoch, token, done = std::move(done)](const node::Outcome& result) {
                    pending_.erase(token);
                    Branch& branch = histories_.OfWrite(token, node, epoch);
-                   // A leader with a rotten state answers from it; what is committed is right all the same.
-                   histories_.End(token, branch).OnWriteDone(token, result, !branch.judges.EverRotten());
+                   histories_.End(token, branch).OnWriteDone(token, result, branch.TrustsReply(token));
                    if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(result));
                    CountWrite(result);
                    LearnFrom(result);

@@ -65,7 +65,7 @@ bool Workload::WriteOverApi(NodeId node, const pb::Command& command, Oracle::Tok
 
 void Workload::EndApiWrite(Branch& branch, Oracle::Token token, const pb::Command& command, const ApiWriteEnd& end) {
   Oracle& oracle = histories_.End(token, branch);
-  const bool trusted = !branch.judges.EverRotten();
+  const bool trusted = branch.TrustsReply(token);
   if (HasEmptyResponse(end.result.reply.applied()))
     verdict_.Broken(kErrorsAreDocumented, "a reply lacks its responses");
   oracle.OnWriteDone(token, end.result, trusted && !end.json);

@@ -51,11 +51,18 @@ TEST_F(RotTest, ASnapshotThatIsNotWhatWasAnnouncedIsForgivenToARottenSenderOnly)
   EXPECT_EQ(Broken(verdict_), "snapshots arrive whole");
 }
 
+TEST_F(RotTest, OnlyTheNodeAndTheSpanOfACorruptStateAreExcused) {
+  judges_.OnRotted(NodeId(1));
+  EXPECT_TRUE(judges_.WasRotten(NodeId(1)));
+  EXPECT_FALSE(judges_.WasRotten(NodeId(2)));
+  EXPECT_FALSE(judges_.WasRotten(NodeId(1), LogIndex(1)));
+}
+
 TEST_F(RotTest, AWipedDiskIsNotRottenAnyMore) {
   judges_.OnRotted(NodeId(1));
   judges_.OnOpened(NodeId(1), 2, {}, std::nullopt);
   EXPECT_FALSE(judges_.Rotten(NodeId(1)));
-  EXPECT_TRUE(judges_.EverRotten());
+  EXPECT_TRUE(judges_.WasRotten(std::nullopt));
 }
 
 }  // namespace

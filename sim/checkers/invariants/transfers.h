@@ -20,7 +20,6 @@ class Transfers {
  public:
   explicit Transfers(Verdict& verdict) : verdict_(verdict) {}
 
-  // Requires: no state of the cluster was ever corrupt, since two snapshots of one entry may differ then.
   void OnOffer(NodeId sender, NodeId receiver, const pb::SnapshotOffer& offer);
 
  private:
