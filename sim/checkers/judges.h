@@ -39,6 +39,7 @@
 #include "sim/checkers/invariants/removal_quorum.h"
 #include "sim/checkers/invariants/state_machine_safety.h"
 #include "sim/checkers/invariants/transfers.h"
+#include "sim/checkers/node_observer.h"
 #include "sim/checkers/verdict.h"
 #include "sim/storage/storage.h"
 #include "sim/world/probes.h"
@@ -65,37 +66,17 @@ inline constexpr Property kErrorsStop = {
 // All judges of a cluster, and what they share. Hears of every write, message, applied entry and trace event at the
 // moment it happens, and looks at the nodes it heard of after each event of the world. A `NodeId node` below names a
 // machine: a copy runs on a machine of its own under the node id of its original.
-class Judges {
+class Judges final : public NodeObserver {
  public:
   Judges(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes);
 
   // --- Lives ---
-  // What a state store stands for.
-  struct StateSeen {
-    LogId last;
-    std::uint64_t row_sum = 0;
-    bool is_marked = false;  // as wrong
-  };
   // `machine` runs the node `id`. `inherited`: the directory id that its directory was copied with.
   void OnCopied(NodeId machine, NodeId id, Incarnation inherited);
   // Before its first life a node's log was given these entries, from index 0 on.
   void OnImported(NodeId node, const std::vector<Entry>& entries);
   // All nodes begin with the disks of a restored cluster. Once, before anything else. `restored` outlives this.
   void OnRestored(const Restored& restored);
-  // A node opens its disk, which holds this.
-  void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
-                const std::optional<StateSeen>& state);
-  // `raft` lives until OnDied, and the machine's `clock` and `device` as long as the world.
-  void OnRunning(NodeId node, const Raft& raft, const io::Clock& clock, const Storage& device);
-  // Another disk, or an empty one, is put into a machine that is off. What the old one held counts under its name
-  // still.
-  void OnDiskReplaced(NodeId node);
-  // The disk has forgotten something that it held, and goes on under its name.
-  void OnDiskWentBack(NodeId node);
-  // The node will do nothing more. Its disk may still end what it had begun, beyond what the node believes.
-  void OnFailed(NodeId node);
-  // The node is about to be destroyed; `log` is what its disk keeps.
-  void OnDied(NodeId node, const io::LogContents& log);
 
   // --- Other clusters ---
   // The cluster is bootstrapped again, because a crash has taken back the first attempt. Requires: nothing is
@@ -109,19 +90,25 @@ class Judges {
   // The directory of `node` belongs to `other` from now on. What it has promised here still counts.
   void HandOver(NodeId node, Judges& other);
 
-  // --- What a node does ---
-  void OnLogIssued(NodeId node, const io::LogBatch& batch);
-  void OnLogDurable(NodeId node);
-  // The node is about to hear that a read or a write of its log has failed.
-  void OnLogFailed(NodeId node);
-  void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed);
-  void OnApplied(NodeId node, const sm::Applied& applied);
-  void OnTrace(NodeId node, const TraceEvent& event);
-  // The node led, and wrote the entry at `index` itself. The moments are by its own clock.
-  void OnWritten(NodeId node, Instant begun, Instant ended, LogIndex index);
-  void OnLeave(const io::Packet& packet);
-  void OnArrive(const io::Packet& packet);
-  void OnDisconnect(NodeId node, NodeId peer);
+  // --- NodeObserver ---
+  void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
+                const std::optional<StateSeen>& state) override;
+  void OnRunning(NodeId node, const Raft& raft, const io::Clock& clock, const Storage& device) override;
+  void OnDiskReplaced(NodeId node) override;
+  void OnDiskWentBack(NodeId node) override;
+  void OnFailed(NodeId node) override;
+  void OnDied(NodeId node, const io::LogContents& log) override;
+  void OnLogIssued(NodeId node, const io::LogBatch& batch) override;
+  void OnLogDurable(NodeId node) override;
+  void OnLogFailed(NodeId node) override;
+  void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) override;
+  void OnApplied(NodeId node, const sm::Applied& applied) override;
+  void OnTrace(NodeId node, const TraceEvent& event) override;
+  void OnWritten(NodeId node, Instant begun, Instant ended, LogIndex index) override;
+  void OnView(NodeId id, const node::ReadResult& view) override;
+  void OnLeave(const io::Packet& packet) override;
+  void OnArrive(const io::Packet& packet) override;
+  void OnDisconnect(NodeId node, NodeId peer) override;
 
   // --- Bit rot: until the state has been replaced, it is compared with nothing ---
   void OnRotted(NodeId node);
@@ -134,8 +121,6 @@ class Judges {
   // A read was served from `node`'s state. False: nothing follows from what it says.
   [[nodiscard]] bool MayTrustRead(NodeId node);
 
-  // A read gets `view`. An early one has passed entries that may be committed and applied nowhere yet.
-  void OnView(NodeId id, const node::ReadResult& view);
   // Names the present moment for OnReadServed.
   [[nodiscard]] std::uint64_t Moment() const { return read_rounds_.now(); }
   // A node that leads has served a read, which a round that began after the moment `asked` must have confirmed.

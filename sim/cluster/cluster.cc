@@ -83,8 +83,10 @@ Cluster::Machine& Cluster::AddMachine(NodeId id, NodeId node) {
       Storage::Listener{
           on_step,
           {[this, &machine](const io::LogBatch& batch) { OnLogIssued(machine, batch); },
-           [this, id] { JudgesOf(id).OnLogDurable(id); }, [this, id] { JudgesOf(id).OnLogFailed(id); }},
-          [this, id](LogId last, std::uint64_t sum, bool installed) { JudgesOf(id).OnState(id, last, sum, installed); },
+           [this, id] { ObserverOf(id).OnLogDurable(id); }, [this, id] { ObserverOf(id).OnLogFailed(id); }},
+          [this, id](LogId last, std::uint64_t sum, bool installed) {
+            ObserverOf(id).OnState(id, last, sum, installed);
+          },
           [this, &machine] { OnSetAside(machine); }});
   ids_.push_back(id);
   return machine;
@@ -119,7 +121,7 @@ void Cluster::Write(NodeId id, pb::Command command, std::function<void(const nod
       if (!Running(id) || Incarnation(id) != incarnation) return;
       CheckPatience(id, result, machine(id).clock().Now() - begun, options_, verdict_);
       const bool wrote_it = result.entry && !result.forwarded_to;
-      if (wrote_it) JudgesOf(id).OnWritten(id, begun, machine(id).clock().Now(), result.entry->index);
+      if (wrote_it) ObserverOf(id).OnWritten(id, begun, machine(id).clock().Now(), result.entry->index);
       done(result);
     });
   });
@@ -134,8 +136,8 @@ void Cluster::Read(NodeId id, std::function<void(const node::ReadResult&)> done,
                 [this, id, incarnation, asked, floor, done = std::move(done)](const node::ReadResult& view) {
                   if (!Running(id) || Incarnation(id) != incarnation) return;
                   world_.OffLoop([&] {
-                    JudgesOf(id).OnView(id, view);
-                    if (view.status == node::ReadStatus::kReady && asked == &JudgesOf(id))
+                    ObserverOf(id).OnView(id, view);
+                    if (view.status == node::ReadStatus::kReady && asked == &ObserverOf(id))
                       asked->read_time().OnServed(id, view.now, floor);
                     done(view);
                   });

@@ -28,6 +28,7 @@
 namespace metasrv::sim {
 
 class Judges;
+class NodeObserver;
 
 // Configures processes and reacts to their exits.
 class Supervisor {
@@ -55,6 +56,8 @@ class Cluster : private io::NetworkObserver {
 
   // Before the first Start. Not owned.
   void SetSupervisor(Supervisor& supervisor) { supervisor_ = &supervisor; }
+  // Likewise. Takes the place of the checkers of histories, which hold only within the fault model.
+  void SetObserver(NodeObserver& observer) { observer_ = &observer; }
 
   // --- Processes ---
   // Powers the machine on and starts a server. Nothing when it has a process, or is to stay down.
@@ -264,6 +267,7 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] const Machine& At(NodeId id) const { return machines_.at(id); }
   // The checkers of the history that the directory is bound to now.
   Judges& JudgesOf(NodeId id);
+  NodeObserver& ObserverOf(NodeId id);
 
   // cluster.cc
   Machine& AddMachine(NodeId id, NodeId node);
@@ -317,6 +321,7 @@ class Cluster : private io::NetworkObserver {
   std::list<Restored> imports_;                                        // of this run
   std::set<const Branch*> called_;                                     // by a machine that is no neighbour
   Supervisor* supervisor_ = nullptr;
+  NodeObserver* observer_ = nullptr;
   io::SimEngineImages engine_images_;
   io::SimNetwork network_;
   io::SimStreams streams_;

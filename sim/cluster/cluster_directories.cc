@@ -92,7 +92,7 @@ void Cluster::NoteEmptied(Machine& machine) {
     machine.old_disk = {machine.storage->TakeVolume(), machine.volume, EndpointOf(id)};
   }
   machine.volume = {.directory = {.machine = id, .node = NodeOf(id)}};
-  JudgesOf(id).OnDiskReplaced(id);
+  ObserverOf(id).OnDiskReplaced(id);
   histories_.Assign(id, histories_.main());
 }
 
@@ -106,7 +106,7 @@ void Cluster::OnSetAside(Machine& machine) {
 }
 
 void Cluster::CheckSetAside(Machine& machine) {
-  if (!machine.set_aside) return;
+  if (!machine.set_aside || observer_ != nullptr) return;
   const std::vector<Membership> memberships = JudgesOf(machine.id).Memberships();
   const auto counts_refill = [&](const Membership& one) { return HoldsVote(DirectoryOf(machine.id), one); };
   machine.set_aside->is_replaced |= LearnsOnly(machine.id) || std::ranges::any_of(memberships, counts_refill);
@@ -125,7 +125,7 @@ void Cluster::ReturnOldDisk(NodeId id) {
   machine.volume = std::move(old.volume);
   machine.volume.has_served = false;
   if (old.address != EndpointOf(id)) machine.volume.directory.is_moved = true;
-  JudgesOf(id).OnDiskReplaced(id);
+  ObserverOf(id).OnDiskReplaced(id);
   histories_.Assign(id, histories_.main());
 }
 
@@ -134,7 +134,7 @@ void Cluster::PutBack(NodeId id, const Storage::Volume& image) {
   Machine& machine = At(id);
   machine.volume.forgotten_end = std::max(machine.volume.forgotten_end, machine.storage->IssuedLog().end());
   machine.storage->Load(image, true);
-  JudgesOf(id).OnDiskWentBack(id);
+  ObserverOf(id).OnDiskWentBack(id);
 }
 
 void Cluster::Move(NodeId id) {

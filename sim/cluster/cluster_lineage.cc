@@ -42,7 +42,10 @@ Judges& Cluster::JudgesOf(NodeId id) {
   return histories_.Of(id).judges;
 }
 
+NodeObserver& Cluster::ObserverOf(NodeId id) { return observer_ != nullptr ? *observer_ : JudgesOf(id); }
+
 void Cluster::OnLogIssued(Machine& machine, const io::LogBatch& batch) {
+  if (observer_ != nullptr) return observer_->OnLogIssued(machine.id, batch);
   Directory& directory = machine.volume.directory;
   if (batch.incarnation && batch.incarnation != machine.volume.inherited) directory.ids.push_back(*batch.incarnation);
   for (const Entry& entry : batch.append) {
@@ -57,7 +60,7 @@ void Cluster::OnLogIssued(Machine& machine, const io::LogBatch& batch) {
     if (BeginsFork(entry)) OnFork(machine, entry);
     histories_.Register(cluster, histories_.Of(machine.id));
   }
-  JudgesOf(machine.id).OnLogIssued(machine.id, batch);
+  ObserverOf(machine.id).OnLogIssued(machine.id, batch);
 }
 
 void Cluster::OnBootstrap(const Machine& machine) {
@@ -88,23 +91,23 @@ void Cluster::OnLeave(const io::Packet& packet) {
   if (Process& sender = At(packet.from).process; sender.node != nullptr && sender.node->raft().LeaderIsFresh()) {
     ++sender.sent_with_leader;
   }
-  JudgesOf(packet.from).OnLeave(packet);
+  ObserverOf(packet.from).OnLeave(packet);
 }
 
-void Cluster::OnDisconnect(NodeId node, NodeId peer) { JudgesOf(node).OnDisconnect(node, peer); }
+void Cluster::OnDisconnect(NodeId node, NodeId peer) { ObserverOf(node).OnDisconnect(node, peer); }
 
 // An empty directory belongs to the cluster that sends it a log.
 void Cluster::OnArrive(const io::Packet& packet) {
   if (histories_.all().size() > 1 && packet.kind == io::PacketKind::kMessage && IsEmpty(At(packet.to))) {
     const auto message = node::Decode(packet.bytes);
-    if (!message || message->cluster == ClusterId(kForeignClusterId)) return JudgesOf(packet.to).OnArrive(packet);
+    if (!message || message->cluster == ClusterId(kForeignClusterId)) return ObserverOf(packet.to).OnArrive(packet);
     Branch* sender = histories_.Find(message->cluster);
     // A node that installs a snapshot has chosen its history, although its disk does not show it yet.
     const bool is_unbound = Find(packet.to)->cluster() == ClusterId() && !Find(packet.to)->status().installing;
     if (is_unbound && message->to == NodeOf(packet.to) && !message->IsForOtherAddress(EndpointOf(packet.to)))
       histories_.Assign(packet.to, sender != nullptr ? *sender : histories_.main());
   }
-  JudgesOf(packet.to).OnArrive(packet);
+  ObserverOf(packet.to).OnArrive(packet);
 }
 
 }  // namespace metasrv::sim

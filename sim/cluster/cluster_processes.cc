@@ -115,11 +115,11 @@ void Cluster::OnStep(Machine& machine, Step step) {
 void Cluster::OnTrace(Machine& machine, const TraceEvent& event) {
   if (machine.hardware->running()) ++machine.process.events[event.kind];
   if (event.kind == TraceKind::kStarted) world_.OffLoop([&] { OnNodeStarted(machine); });
-  JudgesOf(machine.id).OnTrace(machine.id, event);
+  ObserverOf(machine.id).OnTrace(machine.id, event);
   if (event.kind == TraceKind::kStopped && machine.hardware->running()) {
     const bool is_fatal = event.a != 0;
     is_fatal ? probes_.Hit(Probe::k_node_fatal) : machine.process.stop_check->OnNodeStopped();
-    JudgesOf(machine.id).OnFailed(machine.id);
+    ObserverOf(machine.id).OnFailed(machine.id);
   }
   if (event.kind == TraceKind::kPromoted && LearnsOnly(NodeId(event.a))) {
     verdict_.Broken(kLearnersStay, Name(machine.id) + " promotes " + Name(NodeId(event.a)));
@@ -148,7 +148,7 @@ void Cluster::OnStoresOpened(Machine& machine) {
     const bool is_marked = sm::ReadQuarantine(storage.state()).has_value();
     state.emplace(Judges::StateSeen{*last, storage.state().row_sum(), is_marked});
   }
-  JudgesOf(machine.id).OnOpened(machine.id, Incarnation(machine.id), storage.IssuedLog().ToContents(), state);
+  ObserverOf(machine.id).OnOpened(machine.id, Incarnation(machine.id), storage.IssuedLog().ToContents(), state);
 }
 
 void Cluster::OnNodeStarted(Machine& machine) {
@@ -157,12 +157,12 @@ void Cluster::OnNodeStarted(Machine& machine) {
   machine.process.node = &node;
   node.SetChangeHook([this, id](const sm::Applied& applied) {
     if (applied.bulk_changes) probes_.Hit(Probe::k_bulk_entry);
-    world_.OffLoop([&] { JudgesOf(id).OnApplied(id, applied); });
+    world_.OffLoop([&] { ObserverOf(id).OnApplied(id, applied); });
   });
   node.SetInstallHook([this, &machine, &node](const LogId&) {
     CheckStatus(machine.id, node.status(), machine.storage->state(), verdict_);
   });
-  JudgesOf(id).OnRunning(id, node.raft(), machine.hardware->clock(), *machine.storage);
+  ObserverOf(id).OnRunning(id, node.raft(), machine.hardware->clock(), *machine.storage);
 }
 
 void Cluster::OnStarted(Machine& machine) {
@@ -281,7 +281,7 @@ void Cluster::StopGracefully(NodeId id, std::function<void()> then) {
 }
 
 void Cluster::TakeDown(Machine& machine, bool commits_restore) {
-  JudgesOf(machine.id).OnFailed(machine.id);
+  ObserverOf(machine.id).OnFailed(machine.id);
   machine.down_since = world_.now();
   // The node answers its requests when it is destroyed. The clients must not get these answers.
   Process remains = std::exchange(machine.process, {});
@@ -289,7 +289,7 @@ void Cluster::TakeDown(Machine& machine, bool commits_restore) {
   remains.server.reset();
   remains.platform.reset();
   commits_restore ? machine.storage->CloseWithReplacement() : machine.storage->Close();
-  JudgesOf(machine.id).OnDied(machine.id, machine.storage->IssuedLog().ToContents());
+  ObserverOf(machine.id).OnDied(machine.id, machine.storage->IssuedLog().ToContents());
 }
 
 }  // namespace metasrv::sim

@@ -83,6 +83,7 @@ NodeSet RemovalsInConfirmation(const Raft& raft) {
 Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, Probes& probes)
     : world_(world), options_(options), cluster_(cluster), probes_(probes) {
   for (const NodeId node : cluster.nodes()) members_[node] = {.machine = node, .has_single = node == NodeId(1)};
+  if (options.disaster != 0) return;  // it would act on what the checkers of histories know
   cluster_.SetSupervisor(*this);
   world_.After(kLookInterval, [this] { Look(); });
 }

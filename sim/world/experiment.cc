@@ -39,6 +39,9 @@ constexpr io::DrawKind kLateUpload("restore.late_upload");
 constexpr io::DrawKind kLostTerm("restore.lost_term");
 constexpr std::uint32_t kLostTermPpm = 600'000;
 constexpr io::DrawKind kBackupFrom("restore.from");
+constexpr io::DrawKind kDisasterPause("disaster.pause");
+// A node may have to start, and a leader to be elected, before two histories meet.
+constexpr Duration kDivergenceNoticed = Duration::Seconds(8);
 
 // What the machines start with, if not with empty disks.
 std::optional<Restored> FirstDisks(const RunOptions& options, const Backup* backup) {
@@ -170,6 +173,28 @@ RunResult Experiment::GoAfterLoss(const LostCluster& lost) {
       Duration::Micros(static_cast<std::int64_t>(world_.draws().Between(kRestoreCrash, 0, 0, restore_span.micros()))));
   if (lost.records && world_.draws().Between(kRestoreCrash, 0, 0, 2) != 0) cluster_.Crash(cluster_.ids().front());
   return Go();
+}
+
+RunResult Experiment::GoThroughDisasters() {
+  cluster_.SetSupervisor(disaster_.emplace(world_, options_, cluster_, probes_));
+  cluster_.SetObserver(disaster_check_.emplace(cluster_, verdict_, probes_));
+  Form();
+  if (Over()) return Result();
+  world_.Note("the faults begin");
+  disaster_->Start();
+  nemesis_.Start();
+  for (std::uint64_t strike = 0; strike < options_.disaster; ++strike) {
+    RunFor(Millis(world_.draws().Between(kDisasterPause, 0, 300, 4000)));
+    if (!Over()) disaster_->Strike();
+  }
+  RunFor(Millis(options_.fault_ms / 2));
+  world_.Note("the faults end");
+  nemesis_.EndAll();
+  for (const NodeId id : cluster_.ids()) cluster_.Start(id);
+  RunFor(kDivergenceNoticed);
+  disaster_check_->ExpectOneHistory();
+  RunFor(kQuietCheck);
+  return Result();
 }
 
 RunResult Experiment::Result() {

@@ -12,6 +12,8 @@
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/operator.h"
 #include "sim/cluster/restore.h"
+#include "sim/disaster/disaster.h"
+#include "sim/disaster/disaster_check.h"
 #include "sim/faults/framework/nemesis.h"
 #include "sim/workload/api_watchers.h"
 #include "sim/workload/backups.h"
@@ -59,6 +61,9 @@ class Experiment {
   LostCluster GoUntilLoss();
   // Starts the same nodes again, empty.
   RunResult GoAfterLoss(const LostCluster& lost);
+
+  // Leaves the fault model. The cluster need not recover, but it must give no wrong answer.
+  RunResult GoThroughDisasters();
 
   // Without a verdict on what was not reached.
   RunResult Result();
@@ -111,6 +116,9 @@ class Experiment {
   Judges& judges_;  // of the main history, as is the oracle
   Oracle& oracle_;
   const std::optional<Restored> restored_;
+  // Both outlive the cluster, which reports its last events while it is destroyed.
+  std::optional<Disaster> disaster_;
+  std::optional<DisasterCheck> disaster_check_;
   Cluster cluster_;
   Operator operator_;
   Workload workload_;

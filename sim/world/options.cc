@@ -28,6 +28,7 @@ constexpr std::array kFields = {
     FIELD(restore_offline),
     FIELD(restore_nodes),
     FIELD(rollback),
+    FIELD(disaster),
     FIELD(if_empty),
     FIELD(lost_term),
     FIELD(declares_size),

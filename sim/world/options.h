@@ -48,6 +48,7 @@ struct RunOptions {
   std::uint64_t restore_offline = 0;      // 1: the backup is read from the node's stores, not through `Export`
   std::uint64_t restore_nodes = 0;        // of the restored cluster, with other ids; 0: as before
   std::uint64_t rollback = 0;             // 1: in place of that, all volumes return to snapshots of that moment
+  std::uint64_t disaster = 0;  // so often any directories are lost, corrupted or rolled back, beyond the fault model
   std::uint64_t if_empty = 0;  // an IfEmpty; above 0 the run begins with the archive of a cluster that lost all volumes
   std::uint64_t lost_term = 0;           // with `if_empty`: the term that the lost leader has left on some empty disks
   std::uint64_t bootstrap_if_empty = 0;  // 1: the first node has this option instead of `single`

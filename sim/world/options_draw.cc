@@ -405,6 +405,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   Calm(draw, options);
   PerhapsMostlyDrill(draw, options);
   SwitchOffOtherCarrier(options);
+  options.disaster = draw.Maybe("disaster", 60'000, 1, 3);
   Prepare(draw, options);
   // Without an archive, the cluster cannot tell a rollback from a power cut.
   if (options.archive != 0 && options.restore == 0) options.rollback = draw.Maybe("rollback", 150'000, 1, 1);

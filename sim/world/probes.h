@@ -48,7 +48,7 @@ namespace metasrv::sim {
   X(imported) X(taken_over) X(start_killed) X(start_failed) X(power_cut_after_start) X(bulk_entry) \
   X(drill_slow_leader) X(drill_full_leader) X(drill_clock) X(drill_dns) X(drill_link) X(drill_corruption) \
   X(drill_move_all) X(drill_wipe) X(drill_swap) X(drill_replace) X(drill_promote) X(drill_rolling) X(drill_close) \
-  X(drill_feature) X(drill_force) X(drill_mistakes) X(drill_outage) X(inspected) X(rolled_back) X(archive_diverged) X(tool_took_over) \
+  X(drill_feature) X(drill_force) X(drill_mistakes) X(drill_outage) X(inspected) X(rolled_back) X(disaster) X(disaster_survived) X(divergence_detected) X(archive_diverged) X(tool_took_over) \
   X(tool_exported) X(tool_imported) X(tool_restored) X(tool_restored_point) X(tool_undid) X(tool_saw_conflict) \
   X(archive_log_object) X(archive_full) X(archive_overlap) X(archive_gap) X(archive_rekey) X(archive_expired) \
   X(archive_restored) X(archive_restored_to_time) X(archive_caught_up) X(archive_merged) X(archive_repaired) X(drill_backup) X(requests_timed) \

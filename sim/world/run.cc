@@ -2,6 +2,10 @@
 
 #include <google/protobuf/stubs/logging.h>
 
+#include <algorithm>
+#include <array>
+#include <string_view>
+
 #include "common/prng.h"
 #include "sim/world/experiment.h"
 
@@ -79,11 +83,43 @@ RunResult RunWithLoss(const RunOptions& options, const RunExtras& extras) {
   return Experiment(options, extras).GoAfterLoss(*lost);
 }
 
+// Other faults ask the fault model, or need the checkers of a single history.
+constexpr auto kFaultsOfDisasters = std::to_array<std::string_view>({"bridge",
+                                                                     "clock_jump",
+                                                                     "crash",
+                                                                     "crash_after_append",
+                                                                     "crash_after_win",
+                                                                     "crash_all",
+                                                                     "crash_in_install",
+                                                                     "disk_slow",
+                                                                     "drift",
+                                                                     "duplicate",
+                                                                     "halves",
+                                                                     "isolate",
+                                                                     "isolate_leader",
+                                                                     "loss",
+                                                                     "one_way",
+                                                                     "pause",
+                                                                     "reorder",
+                                                                     "snapshot",
+                                                                     "tail",
+                                                                     "wall_skew"});
+
+RunResult RunWithDisasters(RunOptions options, const RunExtras& extras) {
+  options.restore = options.rollback = options.if_empty = options.archive = 0;
+  options.import_like = options.shared_terms = 0;
+  for (const FaultKind* kind : AllFaults()) {
+    if (std::ranges::count(kFaultsOfDisasters, kind->name) == 0) options.faults.Set(kind->rate().name, 0);
+  }
+  return Experiment(options, extras).GoThroughDisasters();
+}
+
 }  // namespace
 
 RunResult Run(const RunOptions& options, const RunExtras& extras) {
   const google::protobuf::LogSilencer quiet;  // about the malformed requests
   const ScopedKnobs knobs(options.knobs);
+  if (options.disaster != 0) return RunWithDisasters(options, extras);
   if (options.restore != 0) return RunWithRestore(options, extras);
   if (options.if_empty != 0) return RunWithLoss(options, extras);
   return options.rollback != 0 ? RunWithRollback(options, extras) : Experiment(options, extras).Go();

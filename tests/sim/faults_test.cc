@@ -77,7 +77,7 @@ TEST_P(EveryFault, StrikesWhenItIsSwitchedOn) {
   std::uint64_t hits = 0;
   for (std::uint64_t seed = 1; seed <= 200 && hits == 0; ++seed) {
     RunOptions options = DeriveOptions(seed);
-    if (options.restore != 0 || options.nodes < 3) continue;
+    if (options.restore != 0 || options.disaster != 0 || options.nodes < 3) continue;
     if (kind.needs == (options.peer_streams != 0 ? Carrier::kPackets : Carrier::kStreams)) continue;
     options.fault_ms = std::max<std::uint64_t>(options.fault_ms, 6000);
     SwitchOn(kind, options);

@@ -12,7 +12,7 @@ RunOptions Flooded(std::uint64_t seed) {
   for (std::size_t group = 0; group < static_cast<std::size_t>(FaultGroup::kCount); ++group) {
     options.faults.SwitchOff(static_cast<FaultGroup>(group));
   }
-  options.restore = options.power_cut = 0;
+  options.restore = options.disaster = options.power_cut = 0;
   options.api = 1;
   options.api_piece_bytes = 65536;
   options.faults.Set("flood_every_ms", 200);

@@ -17,7 +17,7 @@ namespace {
 RunOptions Options(std::uint64_t seed, std::uint64_t drift_max_ppm) {
   RunOptions options = DeriveOptions(seed);
   options.nodes = 3;
-  options.learners = 0;
+  options.learners = options.disaster = 0;
   options.lease = 1;
   options.lease_drift_ppm = 10'000;
   options.faults.Set("drift_max_ppm", drift_max_ppm);

@@ -1,0 +1,72 @@
+#include "sim/disaster/disaster_check.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "common/check.h"
+#include "peer.pb.h"
+
+namespace metasrv::sim {
+
+// A log that lacks the state's last entry is about to be reset.
+void DisasterCheck::Reset(NodeId node, const std::optional<LogChains::State>& state) {
+  const LogImage& log = cluster_.storage(node).IssuedLog();
+  const Entry* last = state ? log.Find(state->first.index) : nullptr;
+  const bool continues = !state || log.purged == state->first || (last != nullptr && last->id == state->first);
+  std::vector<Entry> behind;
+  for (const Entry& entry : log.entries) {
+    if (continues && (!state || entry.id.index > state->first.index)) behind.push_back(entry);
+  }
+  chains_.Reset(node, state, behind);
+}
+
+void DisasterCheck::OnOpened(NodeId node, std::uint32_t /*incarnation*/, const io::LogContents& /*log*/,
+                             const std::optional<StateSeen>& state) {
+  served_ends_.erase(node);
+  Reset(node, state ? std::optional(LogChains::State(state->last, state->row_sum)) : std::nullopt);
+}
+
+void DisasterCheck::OnLogIssued(NodeId node, const io::LogBatch& batch) {
+  for (const Entry& entry : batch.append) chains_.OnAppended(node, entry);
+}
+
+void DisasterCheck::OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) {
+  const LogChains::State state(last, row_sum);
+  installed ? Reset(node, state) : chains_.OnApplied(node, state);
+}
+
+bool DisasterCheck::Follows(NodeId node, NodeId leader, Term term) const {
+  if (!cluster_.Running(node) || !cluster_.Running(leader)) return false;
+  const Raft& raft = cluster_.Find(leader)->raft();
+  return raft.leads() && raft.term() == term && cluster_.Find(node)->raft().term() == term;
+}
+
+void DisasterCheck::OnView(NodeId node, const node::ReadResult& view) {
+  if (view.status != node::ReadStatus::kReady) return;
+  if (view.leader && Follows(node, *view.leader, cluster_.Find(node)->raft().term())) {
+    chains_.ExpectPrefix(kOneHistoryIsServed, node, view.applied_end, *view.leader);
+  }
+  if (!expects_one_history_) return;
+  served_ends_[node] = view.applied_end;
+  for (const auto& [other, end] : served_ends_) {
+    // An empty node with `single` begins a cluster of its own (docs/OPERATIONS.md, "A lost volume").
+    if (!cluster_.Running(other) || cluster_.Find(other)->cluster() != cluster_.Find(node)->cluster()) continue;
+    probes_.Hit(Probe::k_disaster_survived, other != node ? 1 : 0);
+    chains_.ExpectPrefix(kOneHistoryIsServed, node, std::min(view.applied_end, end), other);
+  }
+}
+
+void DisasterCheck::OnLeave(const io::Packet& packet) {
+  if (packet.kind != io::PacketKind::kMessage) return;
+  pb::PeerMessage message;
+  CHECK(message.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
+  const auto& append = message.append_response();
+  const auto& snapshot = message.snapshot_ack();
+  if (append.success() && Follows(packet.from, packet.to, Term(append.term()))) {
+    chains_.ExpectPrefix(kAcknowledgedIsStored, packet.from, LogIndex(append.end()), packet.to);
+  } else if (snapshot.installed() && Follows(packet.from, packet.to, Term(snapshot.term()))) {
+    chains_.ExpectPrefix(kAcknowledgedIsStored, packet.from, LogIndex(snapshot.last().index() + 1), packet.to);
+  }
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <map>
+
+#include "sim/checkers/node_observer.h"
+#include "sim/cluster/cluster.h"
+#include "sim/disaster/log_chains.h"
+
+namespace metasrv::sim {
+
+// The checker of disaster runs. It verifies only what holds after any loss, corruption or rollback of directories.
+class DisasterCheck final : public NodeObserver {
+ public:
+  // Everything borrowed outlives it.
+  DisasterCheck(Cluster& cluster, Verdict& verdict, Probes& probes)
+      : cluster_(cluster), probes_(probes), chains_(verdict) {}
+
+  // All nodes have reached each other for long enough to notice any divergence.
+  void ExpectOneHistory() { expects_one_history_ = true; }
+
+  void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
+                const std::optional<StateSeen>& state) override;
+  void OnLogIssued(NodeId node, const io::LogBatch& batch) override;
+  void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) override;
+  void OnView(NodeId node, const node::ReadResult& view) override;
+  void OnLeave(const io::Packet& packet) override;
+
+ private:
+  void Reset(NodeId node, const std::optional<LogChains::State>& state);
+  // `node` is in the term of `leader`, which leads.
+  [[nodiscard]] bool Follows(NodeId node, NodeId leader, Term term) const;
+
+  Cluster& cluster_;
+  Probes& probes_;
+  LogChains chains_;
+  bool expects_one_history_ = false;
+  std::map<NodeId, LogIndex> served_ends_;  // since then
+};
+
+}  // namespace metasrv::sim
