@@ -6,13 +6,17 @@
 
 namespace metasrv {
 
+void CatchUp::NoteProgress(const Sight& sight, Instant now) {
+  const bool needs_none = sight.takes_snapshot || sight.match_end == sight.log_end;
+  if (sight.match_end > progress_end_ || (sight.heard_recently && needs_none)) progress_at_ = now;
+  progress_end_ = std::max(progress_end_, sight.match_end);
+}
+
 CatchUp::Verdict CatchUp::Observe(const Sight& sight, Instant now, const Limits& limits) {
   CHECK_LE(sight.match_end, sight.log_end);
   CHECK_GE(now, round_began_);
   CHECK_GT(limits.long_rounds_max, 0U);
-  const bool needs_none = sight.takes_snapshot || sight.match_end == sight.log_end;
-  if (sight.match_end > progress_end_ || (sight.heard_recently && needs_none)) progress_at_ = now;
-  progress_end_ = std::max(progress_end_, sight.match_end);
+  NoteProgress(sight, now);
   if (sight.match_end >= round_end_) {
     was_short_ = now - round_began_ < limits.round_max;
     if (!was_short_) ++long_rounds_;

@@ -30,6 +30,8 @@ class CatchUp {
   // The first round begins.
   CatchUp(LogIndex log_end, Instant now) : round_end_(log_end), round_began_(now), progress_at_(now) {}
 
+  // Counts progress while the leader cannot act on a verdict.
+  void NoteProgress(const Sight& sight, Instant now);
   [[nodiscard]] Verdict Observe(const Sight& sight, Instant now, const Limits& limits);
 
  private:

@@ -159,6 +159,7 @@ class RaftCore {
   [[nodiscard]] std::optional<MembershipResult> StartChange(Change& change);
   [[nodiscard]] std::optional<MembershipResult> StartCatchUp(Change& change);
   [[nodiscard]] std::optional<MembershipResult> StartRemoval(Change& change);
+  [[nodiscard]] CatchUp::Sight SightOf(const Change& change) const;
   [[nodiscard]] std::optional<MembershipResult> PromoteWhenCaughtUp(Change& change);
   void ProposeJoint(Change& change, NodeSet voters);
   LogIndex ProposeMembership(Membership membership);

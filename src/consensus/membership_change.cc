@@ -42,6 +42,10 @@ void RaftCore::AdvanceChanges() {
   auto& leader = std::get<Leader>(role_);
   AnswerNewDisks();
   LeaveJointWhenCommitted();
+  for (std::size_t at = 0; at < leader.changes.size(); ++at) {
+    Change& change = leader.changes.At(at);
+    if (change.stage == ChangeStage::kCatchUp) change.catch_up.NoteProgress(SightOf(change), step_.now);
+  }
   if (!MembershipIsSettled()) return;
   CHECK(leader.changes.InJoint() == nullptr);
   EndSettledChanges();
@@ -157,16 +161,20 @@ void RaftCore::ProposeJoint(Change& change, NodeSet voters) {
   change.entry_end = ProposeMembership(std::move(joint));
 }
 
-std::optional<MembershipResult> RaftCore::PromoteWhenCaughtUp(Change& change) {
-  const NodeId node = change.request.node;
-  const Progress* progress = std::get<Leader>(role_).tracker.Find(node);
+CatchUp::Sight RaftCore::SightOf(const Change& change) const {
+  const Progress* progress = std::get<Leader>(role_).tracker.Find(change.request.node);
   CHECK(progress != nullptr);
   const Incarnation asked = change.request.disk;
   const bool other_disk = asked != Incarnation() && progress->incarnation() != asked;
-  const CatchUp::Sight sight{.match_end = other_disk ? LogIndex(0) : progress->match_end(),
-                             .log_end = log_.end(),
-                             .takes_snapshot = progress->mode() == Progress::Mode::kSnapshot,
-                             .heard_recently = step_.now - progress->last_heard() <= options_.heartbeat_interval * 2};
+  return {.match_end = other_disk ? LogIndex(0) : progress->match_end(),
+          .log_end = log_.end(),
+          .takes_snapshot = progress->mode() == Progress::Mode::kSnapshot,
+          .heard_recently = step_.now - progress->last_heard() <= options_.heartbeat_interval * 2};
+}
+
+std::optional<MembershipResult> RaftCore::PromoteWhenCaughtUp(Change& change) {
+  const NodeId node = change.request.node;
+  const CatchUp::Sight sight = SightOf(change);
   const CatchUp::Limits limits{.round_max = options_.election_timeout_min,
                                .long_rounds_max = options_.promote_rounds_max,
                                .stall_max = options_.promote_timeout};

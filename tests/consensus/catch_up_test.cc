@@ -57,6 +57,12 @@ TEST_F(CatchUpTest, AStateTransferCountsAsProgressWhileTheLearnerAnswers) {
   EXPECT_EQ(See(28'000, 0, 1000, false, true), Verdict::kTooSlow);
 }
 
+TEST_F(CatchUpTest, AnswersCountAlsoWhileTheLeaderAsksForNoVerdict) {
+  catch_up_.NoteProgress({.match_end = {}, .log_end = LogIndex(1000), .takes_snapshot = true, .heard_recently = true},
+                         At(7000));
+  EXPECT_EQ(See(9000, 0, 1000, false, true), Verdict::kWaiting);
+}
+
 TEST_F(CatchUpTest, TheLastLongRoundDoesNotCancelARunningSnapshot) {
   EXPECT_EQ(See(2000, 1000, 4000), Verdict::kWaiting);
   EXPECT_EQ(See(6000, 4000, 12'000), Verdict::kWaiting);
