@@ -210,6 +210,22 @@ TEST(MovedMajority, KeepsNoPlaceForANodeWhoseRemovalItHasNotAppliedYet) {
   EXPECT_EQ(std::ranges::count(fork->former, NodeId(3), &FormerAddress::node), 0);
 }
 
+TEST(MovedMajority, ForgetsTheParentsNodeAlsoIfTheFoundersRemovalIsLost) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  const meta::Node original = world.node(1).nodes().at(NodeId(3));
+  world.Crash(3);
+  test::StopAndCopy(world, 2);
+  StartAll(world, {11, 12});
+  pb::Command undo_removal;
+  undo_removal.mutable_add_node()->set_node_id(3);
+  *undo_removal.mutable_add_node()->mutable_node() = original;
+  world.node(11).Write(std::move(undo_removal), [](const Outcome&) {});
+  const auto has_record = [&] { return world.node(11).nodes().contains(NodeId(3)); };
+  ASSERT_TRUE(world.RunUntil(has_record));
+  EXPECT_TRUE(world.RunUntil(std::not_fn(has_record)));
+}
+
 TEST(MovedMajority, KeepsNoPlaceForOneOfItsVotersAfterItsRemoval) {
   NodeWorld world;
   GrowWithData(world, 3);

@@ -173,6 +173,20 @@ void Members::OnJoinFailed(const RequestPtr& request, const MembershipDone& ende
 
 // --- leaving
 
+void Members::CompleteFork() {
+  const Raft& raft = driver_.raft();
+  if (!driver_.leads() || !raft.membership().identity.fork || !requests_.empty()) return;
+  // After a later change of members, a record may be that of a node which is joining again.
+  if (raft.membership_id() != raft.membership().identity.fork->entry) return;
+  for (const FormerAddress& former : raft.membership().identity.fork->former) {
+    if (raft.membership().Contains(former.node)) continue;
+    if (addresses_.Recorded(former.node, raft.log(), driver_.applied_end()) != former.address) continue;
+    pb::ForwardRequest leave;
+    leave.mutable_leave()->set_node_id(former.node.value());
+    return Serve(std::move(leave), [](const Outcome&) {});
+  }
+}
+
 void Members::StartLeave(const RequestPtr& request) {
   const NodeId node = NodeOf(request->body);
   context_.Info("check can_leave: id: " + std::to_string(node.value()));

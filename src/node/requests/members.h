@@ -31,6 +31,9 @@ class Members {
   Members(Context& context, RaftDriver& driver, Addresses& addresses, Forwarder& forwarder);
 
   void Serve(pb::ForwardRequest request, OutcomeDone done);
+  // Removes the records of the parent's nodes that a fork has left behind. The founder appends these removals behind
+  // the fork's first entry, so a crash can lose them; clients would then find the parent's nodes in the node table.
+  void CompleteFork();
   void OnMembershipDone(const MembershipDone& done);
   void Stop();
 

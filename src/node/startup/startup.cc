@@ -85,6 +85,7 @@ void Startup::FailRun(Exit exit) {
 void Startup::Tick() {
   if (driver_.stopped()) return;
   tick_.Set(context_.Now() + lifecycle::kSurveyInterval, [this] { Tick(); });
+  requests_.members().CompleteFork();
   Step(lifecycle::Tick{});
 }
 
