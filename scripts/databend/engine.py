@@ -47,16 +47,17 @@ def translated_errors() -> Iterator[None]:
         raise EngineError(message.partition("<Backtrace disabled")[0].rstrip(". \n")) from None
 
 
-def start(directory: str, endpoints: Sequence[str]) -> None:
+def start(directory: str, endpoints: Sequence[str], settings: str = "") -> None:
     """Starts the engine, which is possible once in a process. `directory` becomes the working directory, and gets the tables' files.
 
     Without `endpoints`, the engine starts upstream's meta server inside this process, on fixed ports.
+    `settings` are further tables of its configuration.
     """
     os.environ["RUST_BACKTRACE"] = os.environ["RUST_LIB_BACKTRACE"] = "0"  # otherwise messages end with a list of addresses
     os.makedirs(directory, exist_ok=True)
     os.chdir(directory)
     with tempfile.NamedTemporaryFile("w", suffix=".toml", dir=".") as config:
-        config.write(CONFIG.format(meta=f"endpoints = {json.dumps(endpoints)}" if endpoints else 'embedded_dir = "meta"'))
+        config.write(CONFIG.format(meta=f"endpoints = {json.dumps(endpoints)}" if endpoints else 'embedded_dir = "meta"') + settings)
         config.flush()
         with translated_errors():
             init_service(config=config.name)

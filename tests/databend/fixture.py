@@ -37,9 +37,9 @@ def numbers(session, query):
 
 
 class DatabendTest(ClusterTest):
-    def start_engine(self, endpoints, directory="engine"):
+    def start_engine(self, endpoints, directory="engine", settings=""):
         process = EngineProcess(ctx=multiprocessing.get_context("spawn"))
-        process.start(engine.start, (self.path(directory), endpoints))
+        process.start(engine.start, (self.path(directory), endpoints, settings))
         return self.enterContext(process)
 
     def start_upstream(self):
