@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "consensus/identity.h"
 #include "consensus/input.h"
 #include "consensus/types.h"
 
@@ -18,6 +19,9 @@ class OwnDisk {
   [[nodiscard]] Duration sync_latency() const { return sync_latency_; }
   // The leader counts on another disk under this node's name (docs/decisions/0013).
   [[nodiscard]] bool is_refused() const { return is_refused_; }
+  // Such a disk is set aside and refilled. Until then it takes neither entries nor a snapshot: its state lacks what an
+  // export omits, and its rows are kept for the operator.
+  [[nodiscard]] bool IsRefusedImport() const { return is_refused_ && !StartedEmpty(name_); }
 
   // A candidate must store its own vote, and a leader what it is asked to write.
   [[nodiscard]] bool CanCarryLeader() const {

@@ -36,8 +36,7 @@ void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
                           .hint_term = std::nullopt,
                           .refused = std::nullopt,
                           .round = request.round};
-  // An import that is not counted refills: its state lacks what an export omits, so it must apply nothing.
-  if (commit_.is_installing() || (disk_.is_refused() && !StartedEmpty(disk_.name()))) {
+  if (commit_.is_installing() || disk_.IsRefusedImport()) {
     SendDurable(from, response);  // alive, but the log is about to be replaced
     return;
   }

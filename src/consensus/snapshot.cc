@@ -23,6 +23,7 @@ void RaftCore::Handle(const SnapshotReceived& received) {
   if (received.term > hard_state_.term) BecomeFollower(received.term, received.from);
   if (std::holds_alternative<Leader>(role_) || !AdmitLeader(received.from)) return;
   FollowLeader(received.from);
+  if (disk_.IsRefusedImport()) return;
   // What is committed here already is never replaced by something older; a wrong state by nothing that was applied
   // earlier, and the log brings the rest.
   const LogIndex needed = commit_.is_quarantined() ? commit_.emitted_end() : LogIndex(commit_.end().value() + 1);

@@ -28,6 +28,23 @@ TEST(Compact, NeverForgetsWhatIsNotApplied) {
   EXPECT_EQ(cluster.raft(kOne).core().log().end(), LogIndex(6));
 }
 
+// Release 4 sends no history to compare. Terms never fall along a log, so a later one below the purge point is foreign.
+TEST(Compact, ALaterTermBelowThePurgePointContradictsTheLog) {
+  RaftCluster cluster = LedWith(3);
+  cluster.Step(kTwo, Compact{LogIndex(4)});
+  Raft raft = cluster.raft(kTwo);
+  const auto append_after = [&raft](std::uint64_t term) {
+    AppendRequest append;
+    append.term = Term(2);
+    append.prev = LogId{Term(term), kOne, LogIndex(2)};
+    return raft.Step(Instant::FromMicros(0), Received{kOne, append});
+  };
+  EXPECT_FALSE(append_after(1).contradicted);
+  const Output foreign = append_after(2);
+  EXPECT_EQ(foreign.contradicted, raft.core().log().purged());
+  EXPECT_TRUE(foreign.messages.empty());
+}
+
 TEST(Snapshot, OlderThanTheCommitPointChangesNothing) {
   RaftCluster cluster = LedWith(2);
   const SnapshotMeta old = MetaAt(cluster, kOne);
@@ -57,6 +74,20 @@ TEST(Snapshot, ThatArrivesWhileAnotherIsInstalledChangesNothing) {
   static_cast<void>(raft.Step(now, SnapshotInstalled{first}));
   EXPECT_EQ(raft.status().commit_end, LogIndex(51));
   EXPECT_TRUE(raft.Step(now, SnapshotReceived{.from = kOne, .term = Term(1), .meta = second}).install_snapshot);
+}
+
+TEST(Snapshot, DoesNotOverwriteAnImportThatTheLeaderRefuses) {
+  RaftCluster cluster = LedWith(2);
+  SnapshotMeta state = MetaAt(cluster, kOne);
+  state.last->index = LogIndex(50);
+  Raft raft = cluster.raft(kTwo);
+  const Instant now = Instant::FromMicros(0);
+  ASSERT_FALSE(StartedEmpty(raft.incarnation()));
+  AppendRequest append;
+  append.term = Term(1);
+  append.recorded = MakeIncarnation(77, false);
+  static_cast<void>(raft.Step(now, Received{kOne, append}));
+  EXPECT_FALSE(raft.Step(now, SnapshotReceived{.from = kOne, .term = Term(1), .meta = state}).install_snapshot);
 }
 
 TEST(Quarantine, AFollowerStoresButAppliesNothingUntilAStateReplacesItsOwn) {
