@@ -41,12 +41,18 @@ def last_applied(nodes: Sequence[Node]) -> int:
     return int(max(node.cluster_status()["last_applied"]["index"] for node in nodes))
 
 
-def archived_write(nodes: Sequence[Node], url: str, key: str) -> Any:
-    """Writes `key`, and returns the end of the archive once that has it."""
-    nodes[0].put(key, "v")
-    index = last_applied(nodes)
-    wait_for(f"{key} in the archive", lambda: end_of(url)["index"] >= index)
+def wait_archived(nodes: Sequence[Node], url: str) -> Any:
+    """Returns the end of the archive once it has every write. A blank or membership entry is uploaded only with the next command."""
+    log = max(nodes, key=lambda node: last_applied([node])).export()
+    commands = re.findall(r'"index":(\d+)},"payload":{"Normal"', log)
+    index = int(commands[-1]) if commands else last_applied(nodes)
+    wait_for(f"entry {index} in the archive", lambda: end_of(url)["index"] >= index)
     return end_of(url)
+
+
+def archived_write(nodes: Sequence[Node], url: str, key: str) -> Any:
+    nodes[0].put(key, "v")
+    return wait_archived(nodes, url)
 
 
 def members(nodes: Sequence[Node]) -> list[str]:

@@ -57,11 +57,7 @@ class HistoryTest(ClusterTest):
         with Connection(port) as connection:
             connection.ask("Transaction", request, log_in(port), queryid=query_id.encode())
             self.assertIsNotNone(connection.first_message())
-        self.wait_archived()
-
-    def wait_archived(self):
-        index = archives.last_applied(self.nodes)
-        wait_for("the archive", lambda: archives.end_of(self.url)["index"] >= index)
+        archives.wait_archived(self.nodes, self.url)
 
     def past(self, *arguments):
         return metactl(*arguments, "--archive", self.url, "--temp-dir", self.directory)
