@@ -2,6 +2,7 @@
 // some prefix of the issued operations that includes everything reported durable.
 
 #include <gtest/gtest.h>
+#include <rocksdb/version.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -268,6 +269,36 @@ TEST_F(RocksFiles, AStartSyncsTheFilesThatItFinds) {
   for (const auto& file : std::filesystem::directory_iterator(options_.directory)) {
     EXPECT_TRUE(file.path().extension() != ".sst" || disk_->WasSynced(file.path())) << file.path();
   }
+}
+
+// A node replaces a state that is corrupt.
+TEST_F(RocksFiles, AnErrorAtAnyQueryOfAStartIsNeverTakenForCorruption) {
+  for (const bool read_only : {true, false}) {
+    options_.read_only = read_only;
+    const std::uint64_t before = disk_->queries();
+    ASSERT_TRUE(io::OpenRocksEngine(options_));
+    const std::uint64_t count = disk_->queries() - before;
+    for (std::uint64_t query = 1; query <= count; ++query) {
+      disk_->FailAtQuery(query, rocksdb::IOStatus::IOError("Permission denied"));
+      const auto engine = io::OpenRocksEngine(options_);
+      EXPECT_TRUE(engine || engine.error().kind == io::ErrorKind::kIo) << query << ": " << engine.error().detail;
+    }
+    disk_->FailAtQuery(UINT32_MAX, rocksdb::IOStatus::OK());
+  }
+}
+
+TEST_F(RocksFiles, EveryBuildWritesTablesOfFormat5AndNamesANewerOneThatItCannotRead) {
+  constexpr std::streamoff kVersionFromEnd = -12;
+  for (const auto& file : std::filesystem::directory_iterator(options_.directory)) {
+    if (file.path().extension() != ".sst") continue;
+    std::fstream table(file.path());
+    EXPECT_EQ(table.seekg(kVersionFromEnd, std::ios::end).get(), 5);
+    table.seekp(kVersionFromEnd, std::ios::end).put(6);
+  }
+  if (ROCKSDB_MAJOR >= 9) return;  // it reads format 6, whose footer is another
+  const auto engine = io::OpenRocksEngine(options_);
+  ASSERT_FALSE(engine);
+  EXPECT_EQ(engine.error().kind, io::ErrorKind::kIncompatible) << engine.error().detail;
 }
 
 // The record of the change is in the MANIFEST all the same, so the next start needs the new tables.

@@ -59,9 +59,10 @@ std::shared_ptr<rocksdb::Env> MakeEnv(const RocksStateOptions& options, const St
   return {new GuardedEnv(*env, database), delete_before_base};
 }
 
-// RocksDB's open reports some failed calls as an invalid argument, without their cause.
+// RocksDB's open reports some failed calls as an invalid argument or as corruption.
 Error WithCause(const Error& error, const ReadFailureWatch& reads) {
-  if (error.kind != ErrorKind::kIncompatible || reads.status().ok()) return error;
+  const bool may_hide_cause = error.kind == ErrorKind::kIncompatible || error.kind == ErrorKind::kCorrupt;
+  if (!may_hide_cause || reads.status().ok()) return error;
   return ToError(reads.status(), error.detail + "; the last failed call");
 }
 

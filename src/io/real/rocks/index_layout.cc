@@ -7,6 +7,8 @@
 namespace metasrv::io {
 IndexLayout::IndexLayout(const BlockCache& cache) : block_cache_bytes_(cache.bytes_max()) {
   rocksdb::BlockBasedTableOptions table;
+  // The newest format that every supported RocksDB reads. The default of 9.10 is 6.
+  table.format_version = 5;
   table.block_cache = cache.blocks();
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   // A record may be as large as thousands of blocks. It shares none with its neighbours.

@@ -207,9 +207,16 @@ class ReadLimitFileSystem final : public rocksdb::FileSystemWrapper {
   IOStatus GetChildren(const std::string& path, const IOOptions& options, std::vector<std::string>* names,
                        IODebugContext* debug) override {
     IOStatus status = target()->GetChildren(path, options, names, debug);
-    // RocksDB also lists directories that it never creates, and needs to hear "not found" for them.
-    static_cast<void>(NoteIfFailed(status));
+    // RocksDB also lists an archive that it never creates, and needs to hear "not found" for it.
+    if (!path.ends_with("/archive")) static_cast<void>(NoteIfFailed(status));
     return status;
+  }
+
+  IOStatus GetFileSize(const std::string& path, const IOOptions& options, std::uint64_t* size,
+                       IODebugContext* debug) override {
+    // After a failure RocksDB also tries the name that LevelDB would use.
+    IOStatus status = target()->GetFileSize(path, options, size, debug);
+    return path.ends_with(".ldb") ? status : NoteIfFailed(std::move(status));
   }
 };
 
@@ -220,12 +227,15 @@ class ReadLimitEnv final : public rocksdb::EnvWrapper {
     system_clock_ = base.GetSystemClock();
   }
 
-  // RocksDB asks the environment for this one, not its file system.
+  // RocksDB asks the environment for these two, not its file system.
   rocksdb::Status FileExists(const std::string& path) override {
     rocksdb::Status status = EnvWrapper::FileExists(path);
     if (!status.ok() && path.ends_with("/CURRENT"))
       static_cast<void>(NoteIfFailed(IOStatus::IOError(status.ToString())));
     return status;
+  }
+  rocksdb::Status GetFileSize(const std::string& path, std::uint64_t* size) override {
+    return file_system_->GetFileSize(path, {}, size, nullptr);
   }
 };
 

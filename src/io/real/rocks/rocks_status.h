@@ -11,6 +11,13 @@ namespace metasrv::io {
 // Turns RocksDB's answer into ours: the only place that does.
 // Requires: !status.ok().
 [[nodiscard]] inline Error ToError(const rocksdb::Status& status) {
+  // RocksDB 7.8 calls a newer table format corruption.
+  if (status.ToString().contains("unsupported format_version: 6")) {
+    return Error{ErrorKind::kIncompatible,
+                 status.ToString() +
+                     "; a build with a newer RocksDB, such as Debian 13's, wrote this table: run the node with such a "
+                     "build, or export the directory with its databend-metactl and import the file"};
+  }
   const auto kind = [&status] {
     // A file that the database lists and the disk does not have is damage, not absence (K7).
     if (status.IsCorruption() || status.IsPathNotFound()) return ErrorKind::kCorrupt;
