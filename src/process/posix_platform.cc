@@ -151,7 +151,9 @@ stores::Backend PosixPlatform::Backend(const std::function<void(Phase)>& on_phas
 
 std::string PosixPlatform::NoteDamage(const std::string& damage) const {
   const std::string& directory = config_.raft.raft_dir;
-  return WithAdvice(damage, stores::NoteDamage(io::PosixFileSystem(), directory, damage), {.directory = directory});
+  const Remedy remedy =
+      stores_ ? stores_->NoteDamage(damage) : stores::NoteDamage(io::PosixFileSystem(), directory, damage);
+  return WithAdvice(damage, remedy, {.directory = directory});
 }
 
 // The reader cannot return an error. The followers see their connections close, and elect a leader at once.

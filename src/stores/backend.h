@@ -29,6 +29,10 @@ struct Backend {
   [[nodiscard]] io::Result<std::unique_ptr<io::StateStore>> OpenState(const io::DataPaths& paths,
                                                                       io::StateOptions options,
                                                                       io::EventLoop& loop) const;
+  // The same on another file system.
+  [[nodiscard]] Backend On(io::FileSystem& other) const {
+    return {other, workers, clock, random, open_log, open_engine, salvage_state, segment_bytes, table_bytes};
+  }
 
   io::FileSystem& files;
   io::Workers& workers;

@@ -9,7 +9,6 @@
 #include "io/real/snapshot_mark.h"
 #include "io/snapshot_id.h"
 #include "sm/read.h"
-#include "stores/damage.h"
 #include "stores/offline_stores.h"
 #include "stores/saved_data.h"
 
@@ -22,13 +21,16 @@ io::Result<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend,
   stores->raft_dir_ = options.raft_dir;
   RETURN_IF_ERROR(stores->OpenDirectory(options));
   RETURN_IF_ERROR(stores->OpenOrRepair(options, loop));
-  io::KeepReserve(backend.files, stores->directory_->paths().meta);
+  const io::DataPaths& paths = stores->directory_->paths();
+  for (const std::string& path : {paths.meta, paths.log, paths.snapshot}) RETURN_IF_ERROR(stores->files_.Pin(path));
+  io::KeepReserve(stores->files_, paths.meta);
   stores->marker_ = backend.workers.Start("snapshot-mark");
   return stores;
 }
 
 io::Result<void> NodeStores::OpenDirectory(const NodeStoresOptions& options) {
   ASSIGN_OR_RETURN(directory_, io::DataDir::Open(backend_.files, options.raft_dir, io::DataDir::Missing::kCreate));
+  RETURN_IF_ERROR(files_.Pin(options.raft_dir));
   if (io::ReleaseReserve(backend_.files, directory_->paths().meta)) {
     messages_.warn("disk of raft_dir full: the reserve was given up for this start; add space");
   }

@@ -8,7 +8,9 @@
 #include "common/ids.h"
 #include "common/remedy.h"
 #include "io/real/data_dir.h"
+#include "io/real/directory/pinned_files.h"
 #include "stores/backend.h"
+#include "stores/damage.h"
 #include "stores/new_content.h"
 #include "stores/repair_record.h"
 #include "stores/takeover.h"
@@ -29,7 +31,7 @@ struct NodeStoresOptions {
 // The data directory of a running node, with both stores open.
 class NodeStores {
  public:
-  explicit NodeStores(Backend backend) : backend_(std::move(backend)) {}
+  explicit NodeStores(const Backend& backend) : files_(backend.files), backend_(backend.On(files_)) {}
 
   // Locks or creates the directory, makes what it finds durable, takes over the files of databend-meta, and recovers
   // both stores. Corrupt stores are set aside for empty ones, if other voters can refill them. Blocks. Errors: those of
@@ -54,6 +56,9 @@ class NodeStores {
   // directory, so the data that it replaces is removed. A failure is only a warning.
   void NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place);
 
+  // As stores::NoteDamage, in the directory that this node has locked. Thread-safe.
+  [[nodiscard]] Remedy NoteDamage(const std::string& damage) { return stores::NoteDamage(files_, raft_dir_, damage); }
+
   [[nodiscard]] const std::string& raft_dir() const { return raft_dir_; }
   // Begins new content beside the running node's, in the place of any earlier one. These two block, and are called off
   // the loop, one at a time. Errors: those of NewContent::Begin.
@@ -72,6 +77,7 @@ class NodeStores {
   [[nodiscard]] io::Result<void> OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop);
   [[nodiscard]] io::Result<void> OpenStores(const NodeStoresOptions& options, io::EventLoop& loop);
 
+  io::PinnedFiles files_;
   const Backend backend_;
   std::string raft_dir_;
   RepairRecord repair_;

@@ -3,6 +3,7 @@
 
 #include "io/files.h"
 #include "io/real/data_dir.h"
+#include "io/real/directory/pinned_files.h"
 #include "io/sim/disk/sim_file_system.h"
 
 namespace metasrv::io {
@@ -54,6 +55,21 @@ TEST_F(LinkedDataDir, ALinkToAMissingVolumeIsNotTakenForAnEmptyStore) {
   const auto opened = Open();
   ASSERT_FALSE(opened);
   EXPECT_TRUE(opened.error().detail.contains("link to /unmounted/log, which does not exist")) << opened.error().detail;
+}
+
+TEST(PinnedFiles, ChangeNothingInADirectoryThatHasTakenThePlaceOfAPinnedOne) {
+  SimFileSystem files(1);
+  PinnedFiles pinned(files);
+  ASSERT_TRUE(CreateDirectories(files, "/raft/log") && CreateDirectories(files, "/volume/log"));
+  ASSERT_TRUE(pinned.Pin("/raft") && ReplaceFile(pinned, "/raft/log/a", "own"));
+  ASSERT_TRUE(ReplaceFile(files, "/volume/log/a", "other"));
+  ASSERT_TRUE(files.Rename("/raft", "/hidden") && files.Rename("/volume", "/raft"));
+  EXPECT_FALSE(pinned.Open("/raft/log/a", {.write = true}));
+  EXPECT_FALSE(pinned.Rename("/raft/log/a", "/raft/log/b"));
+  EXPECT_FALSE(pinned.CreateDirectory("/raft/state"));
+  EXPECT_FALSE(pinned.Pin("/raft/log"));
+  EXPECT_TRUE(pinned.Remove("/raft/log/a").error().detail.contains("'/raft' is no longer the directory"));
+  EXPECT_EQ(ReadFile(files, "/raft/log/a", 10), "other");
 }
 
 // The first process dies between the second rename of an import and its fsync, the second one at a later rename.

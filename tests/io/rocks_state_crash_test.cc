@@ -301,6 +301,17 @@ TEST_F(RocksFiles, EveryBuildWritesTablesOfFormat5AndNamesANewerOneThatItCannotR
   EXPECT_EQ(engine.error().kind, io::ErrorKind::kIncompatible) << engine.error().detail;
 }
 
+TEST_F(RocksFiles, AnEngineChangesNothingInADirectoryThatHasTakenThePlaceOfItsOwn) {
+  {
+    const auto engine = io::OpenRocksEngine({.directory = options_.directory}).value();
+    std::filesystem::rename(options_.directory, dir_ / "hidden");
+    std::filesystem::copy(dir_ / "hidden", options_.directory);
+    EXPECT_FALSE(IngestFirstRow(*engine));
+    static_cast<void>(engine->DropUnread(2));
+  }
+  ExpectAllRowsAfterRestart();
+}
+
 // The record of the change is in the MANIFEST all the same, so the next start needs the new tables.
 TEST_F(RocksFiles, AnIngestionWhoseManifestIsNotSyncedKeepsItsTable) {
   {

@@ -4,7 +4,9 @@
 
 #include <utility>
 
+#include "common/result.h"
 #include "io/real/rocks/compaction_guard.h"
+#include "io/real/rocks/directory_guard.h"
 #include "io/real/rocks/file_samples.h"
 #include "io/real/rocks/frozen_env.h"
 #include "io/real/rocks/ingestion_guard.h"
@@ -45,18 +47,20 @@ rocksdb::Options DbOptions(const RocksStateOptions& options, const StateDatabase
 // The environment of a database that is written.
 class GuardedEnv final : public rocksdb::EnvWrapper {
  public:
-  GuardedEnv(rocksdb::Env& base, const StateDatabase& database) : EnvWrapper(&base) {
+  GuardedEnv(rocksdb::Env& base, const std::shared_ptr<rocksdb::FileSystem>& files, const StateDatabase& database)
+      : EnvWrapper(&base) {
     const auto fail_read = [&database](const rocksdb::Status& status) { database.FailRead(status); };
-    file_system_ = NewManifestGuard(NewIngestionGuard(NewCompactionGuard(base.GetFileSystem()), fail_read));
+    file_system_ = NewManifestGuard(NewIngestionGuard(NewCompactionGuard(files), fail_read));
     system_clock_ = base.GetSystemClock();
   }
 };
 
-std::shared_ptr<rocksdb::Env> MakeEnv(const RocksStateOptions& options, const StateDatabase& database) {
+Result<std::shared_ptr<rocksdb::Env>> MakeEnv(const RocksStateOptions& options, const StateDatabase& database) {
   std::shared_ptr<rocksdb::Env> env = NewReadLimitEnv(options.env != nullptr ? *options.env : *rocksdb::Env::Default());
   const auto delete_before_base = [env](rocksdb::Env* outer) { delete outer; };
-  if (options.read_only) return {new FrozenEnv(*env, std::nullopt), delete_before_base};
-  return {new GuardedEnv(*env, database), delete_before_base};
+  if (options.read_only) return std::shared_ptr<rocksdb::Env>(new FrozenEnv(*env, std::nullopt), delete_before_base);
+  ASSIGN_OR_RETURN(const auto files, NewDirectoryGuard(env->GetFileSystem(), options.directory));
+  return std::shared_ptr<rocksdb::Env>(new GuardedEnv(*env, files, database), delete_before_base);
 }
 
 // RocksDB's open reports some failed calls as an invalid argument or as corruption.
@@ -70,7 +74,7 @@ Error WithCause(const Error& error, const ReadFailureWatch& reads) {
 
 std::expected<std::shared_ptr<StateDatabase>, Error> StateDatabase::Open(const RocksStateOptions& options) {
   auto database = std::make_shared<StateDatabase>();
-  database->env = MakeEnv(options, *database);
+  ASSIGN_OR_RETURN(database->env, MakeEnv(options, *database));
   database->on_bad_read = options.on_bad_read;
   database->cutter = std::make_shared<FileCutter>();
   database->block_cache = std::make_unique<BlockCache>(options.block_cache_bytes, options.allocate_block);
