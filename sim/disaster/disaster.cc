@@ -72,7 +72,7 @@ node::NodeOptions Disaster::Configure(NodeId machine) {
   options.grpc_advertise = ToString(ApiEndpointOf(machine));
   options.learner = cluster_.LearnsOnly(machine);
   const bool is_first = machine == cluster_.ids().front();
-  options.bootstrap_if_empty = is_first && options_.bootstrap_if_empty != 0 && options_.nodes > 1;
+  options.bootstrap_if_empty = options_.bootstrap_if_empty != 0 && options_.nodes > 1 && !options.learner;
   options.single = is_first && !options.bootstrap_if_empty;
   for (const NodeId other : Without(cluster_.ids(), machine)) {
     if (!options.single) options.join.push_back(cluster_.EndpointOf(other));

@@ -66,8 +66,8 @@ class Installed(unittest.TestCase):
     def test_the_examples_are_three_nodes_of_one_cluster(self):
         files = sorted(glob.glob(os.path.join(self.root, "usr/share/doc/databend-meta/examples/*.toml")))
         nodes = [self.config(path)["service"]["raft_config"] for path in files]
-        self.assertEqual([(1, True, []), (2, False, ["meta-1:28004"]), (3, False, ["meta-1:28004"])],
-                         [(node["id"], node["single"], node["join"]) for node in nodes])
+        self.assertEqual([(number, True, ["meta-1:28004", "meta-2:28004", "meta-3:28004"]) for number in (1, 2, 3)],
+                         [(node["id"], node["bootstrap_if_empty"], node["join"]) for node in nodes])
         self.assertEqual(["meta-1", "meta-2", "meta-3"], [node["raft_advertise_host"] for node in nodes])
         self.assertEqual(1, len({node["cluster_name"] for node in nodes}))
 

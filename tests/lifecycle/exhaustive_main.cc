@@ -27,6 +27,7 @@ struct Bounds {
   bool must_fork = false;  // in some run, or the search proves little
   bool is_large = false;
   std::size_t spares = 1;
+  Formation formation = Formation::kSingleFirst;
 };
 
 constexpr std::array kBounds = {
@@ -38,6 +39,9 @@ constexpr std::array kBounds = {
     Bounds{"moves", 3, {0, 0, 0, 0, 2, 0}, true},
     Bounds{"wipe", 3, {1, 0, 1, 0, 0, 0}},
     Bounds{"wipe-and-move", 3, {0, 0, 1, 0, 1, 0}},
+    Bounds{"uniform-start", 3, {1, 0, 0, 0, 0, 0}, false, false, 0, Formation::kUnformed},
+    Bounds{"uniform-pair-start", 2, {2, 0, 0, 0, 0, 1}, false, false, 0, Formation::kUnformed},
+    Bounds{"uniform-wipe", 3, {0, 0, 1, 0, 0, 1}, false, false, 0, Formation::kUniform},
     Bounds{"three-moves", 3, {0, 0, 0, 0, 3, 0}, true, true},
     Bounds{"moves-and-crash", 3, {1, 0, 0, 0, 2, 0}, true, true},
     Bounds{"copy-and-crash", 3, {2, 0, 0, 1, 0, 0}, false, true},
@@ -111,7 +115,7 @@ const Search* running = nullptr;
 bool Explore(const Bounds& bounds) {
   Search search(bounds);
   running = &search;
-  search.Visit({World(bounds.nodes, bounds.spares), {}, bounds.budget});
+  search.Visit({World(bounds.nodes, bounds.spares, bounds.formation), {}, bounds.budget});
   running = nullptr;
   const bool reached = search.has_fork() || !bounds.must_fork;
   std::printf("%-16s %8zu states%s\n", bounds.name.data(), search.state_count(), reached ? "" : "; no run forks");

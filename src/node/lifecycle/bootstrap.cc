@@ -1,6 +1,7 @@
 // An empty node with `single` or `bootstrap_if_empty`: the first node of a new cluster, or a member that has lost its
 // volume.
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "common/check.h"
@@ -16,8 +17,8 @@ bool IsEmpty(const Profile& profile) { return profile.standing == Standing::kOut
 // A node without entries is empty. If it has a term, a leader has reached it, so `single` alone must not bootstrap.
 bool Lifecycle::MayBeFirst(const Raft& raft) const {
   if (raft.log().last()) return false;
-  if (setup_.single) return raft.term() == Term(0) || setup_.asks_archive;
-  return setup_.bootstrap_if_empty && directory_.record.follows == ClusterId();
+  if (setup_.mode == StartMode::kSingle) return raft.term() == Term(0) || setup_.asks_archive;
+  return setup_.mode == StartMode::kIfAllAreEmpty && directory_.record.follows == ClusterId();
 }
 
 // The delay only saves work. A claim that comes later has the same effect, through YieldToOlderCluster.
@@ -31,9 +32,10 @@ void Lifecycle::Advance(Listening& listening, const View& view) {
     return Enter(Idle{});
   }
   if (now_ < listening.until || AwaitsClaim() || !view.raft.CanLead()) return;
-  if (!setup_.single && AwaitsPeers(listening, view.raft)) return;
+  const bool is_single = setup_.mode == StartMode::kSingle;
+  if (!is_single && AwaitsPeers(listening, view.raft)) return;
   if (setup_.asks_archive && AwaitsArchive(listening)) return;
-  if (setup_.single && view.raft.term() != Term(0)) return Enter(Idle{});
+  if (is_single && view.raft.term() != Term(0)) return Enter(Idle{});
   if (directory_.record.bootstrapped == ClusterId()) {
     Directory next = directory_;
     next.record.bootstrapped = ClusterId(random_.Next() | 1);
@@ -52,10 +54,19 @@ void Lifecycle::Handle(const Bootstrapped&, const View& view) {
 // The exit lets a supervisor apply a corrected `join`. A restore that has begun is not given up.
 bool Lifecycle::AwaitsPeers(const Listening& listening, const Raft& raft) {
   const std::optional<Endpoint> silent = FindPeerWithData();
-  if (!silent) return false;
-  if (survey_.WasTried(*silent)) wait_ = {Wait::Reason::kSilentPeer, *silent, survey_.Find(*silent)->error};
+  if (!silent && GoesFirst()) return false;
+  if (silent && survey_.WasTried(*silent)) wait_ = {Wait::Reason::kSilentPeer, *silent, survey_.Find(*silent)->error};
   if (now_ >= deadline_ && !listening.archive) Fail({ExitReason::kJoinFailed, {}, JoinErrors({}, raft)});
   return true;
+}
+
+// The choice depends only on configurations, so an outdated answer cannot let two nodes bootstrap.
+bool Lifecycle::GoesFirst() const {
+  return std::ranges::none_of(Sightings(), [this](const Sighting& peer) {
+    const Profile& other = peer.profile();
+    return other.may_bootstrap && std::ranges::count(setup_.join, peer.address) > 0 &&
+           std::tie(other.node, other.address) < std::tie(setup_.node, setup_.address);
+  });
 }
 
 bool Lifecycle::AwaitsArchive(Listening& listening) {

@@ -14,14 +14,21 @@
 
 namespace metasrv::lifecycle {
 
+// How an empty directory gets its cluster.
+enum class StartMode : std::uint8_t {
+  kJoin,
+  kSingle,         // it bootstraps one, unless a cluster claims it
+  kIfAllAreEmpty,  // the same, if the nodes of `join` are empty and none of them goes first
+  kRejoin,         // it replaces a member's directory, and never bootstraps
+};
+
 // What a process is configured to be. Constant for its life.
 struct Setup {
   NodeId node;
   std::uint64_t life = 0;
   Endpoint address;
   std::optional<std::string> client_address{};
-  bool single = false;
-  bool bootstrap_if_empty = false;
+  StartMode mode = StartMode::kJoin;
   bool learner = false;
   std::vector<Endpoint> join{};
   Duration bootstrap_delay{};             // an empty `single` node waits this long for a cluster to claim it

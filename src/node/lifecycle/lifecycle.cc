@@ -13,7 +13,7 @@ namespace {
 bool WantsVote(const Setup& setup, const Directory& directory, const Membership& membership) {
   if (membership.IsVoter(setup.node)) return true;
   const bool has_moved = directory.record.former != Incarnation() || directory.record.follows != ClusterId();
-  const bool asks = !setup.join.empty() || setup.single || !setup.former_voters.empty();
+  const bool asks = !setup.join.empty() || setup.mode != StartMode::kJoin;
   return !setup.learner && (asks || has_moved || !membership.IsLearner(setup.node));
 }
 

@@ -104,6 +104,7 @@ class Lifecycle {
   void Handle(ArchiveRead read, const View& view);
   [[nodiscard]] bool MayBeFirst(const Raft& raft) const;
   [[nodiscard]] bool AwaitsPeers(const Listening& listening, const Raft& raft);
+  [[nodiscard]] bool GoesFirst() const;
   [[nodiscard]] bool AwaitsArchive(Listening& listening);
   [[nodiscard]] std::optional<Endpoint> FindPeerWithData(std::vector<Endpoint> voters = {}) const;
   void YieldToOlderCluster(const View& view);

@@ -136,7 +136,7 @@ bool Lifecycle::IsHopeless(const Joining& joining, const View& view) const {
   if (calls_.join || !JoinTargets(view).empty()) return false;
   if (!joining.refusals.empty()) return true;
   // The last volume was lost while this node was joining. Its next start bootstraps or restores.
-  if (setup_.bootstrap_if_empty && MayBeFirst(view.raft) && !FindPeerWithData()) return true;
+  if (setup_.mode == StartMode::kIfAllAreEmpty && MayBeFirst(view.raft) && !FindPeerWithData()) return true;
   const auto is_ours = [&](const Sighting& sighting) { return IsOurs(sighting.profile(), view.raft); };
   const auto is_closed = [&](const Endpoint& address) {
     const Survey::Peer* peer = survey_.Find(address);

@@ -192,7 +192,8 @@ Profile Lifecycle::ProfileOf(const View& view) const {
                   .client_address = setup_.client_address,
                   .term = raft.term(),
                   .last = raft.log().last(),
-                  .committed = raft.log().IdBefore(raft.commit_end())};
+                  .committed = raft.log().IdBefore(raft.commit_end()),
+                  .may_bootstrap = setup_.mode == StartMode::kIfAllAreEmpty};
   if (profile.standing == Standing::kMember) {
     profile.leads = raft.leads();
     profile.has_leader = HasLeader(raft);

@@ -33,6 +33,7 @@ struct Profile {
   std::optional<LogId> last{};
   std::optional<LogId> committed{};
   std::optional<Fork> fork{};  // of `cluster`, without the former addresses
+  bool may_bootstrap = false;  // with StartMode::kIfAllAreEmpty
   // kMoved only.
   Incarnation former{};
   Incarnation pledge{};

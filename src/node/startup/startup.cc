@@ -12,6 +12,13 @@ constexpr Duration kJoinTimeout = Duration::Seconds(10);
 constexpr Duration kGraceMin = Duration::Seconds(2);
 constexpr Duration kLongSilence = Duration::Seconds(10);  // a voter without a leader campaigns several times as often
 
+lifecycle::StartMode StartModeOf(const NodeOptions& options) {
+  using enum lifecycle::StartMode;
+  if (!options.former_voters.empty()) return kRejoin;
+  if (options.single) return kSingle;
+  return options.bootstrap_if_empty ? kIfAllAreEmpty : kJoin;
+}
+
 lifecycle::Setup SetupOf(const Context& context) {
   const NodeOptions& options = context.options;
   std::vector<Endpoint> join = options.join;
@@ -20,8 +27,7 @@ lifecycle::Setup SetupOf(const Context& context) {
           .life = context.life(),
           .address = options.raft_advertise,
           .client_address = options.grpc_advertise,
-          .single = options.single,
-          .bootstrap_if_empty = options.bootstrap_if_empty,
+          .mode = StartModeOf(options),
           .learner = options.learner,
           .join = std::move(join),
           .bootstrap_delay = options.bootstrap_delay,

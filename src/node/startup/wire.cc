@@ -29,6 +29,7 @@ pb::ProcessIdentity Encode(const Profile& profile) {
   if (profile.last) *out.mutable_last() = ToProto(*profile.last);
   if (profile.committed) *out.mutable_committed() = ToProto(*profile.committed);
   if (profile.fork) *out.mutable_fork() = ToProto(*profile.fork);
+  out.set_may_bootstrap(profile.may_bootstrap);
   out.set_former(profile.former.value());
   out.set_pledge(profile.pledge.value());
   out.set_gathers(profile.gathers);
@@ -46,6 +47,7 @@ Profile Decode(const pb::ProcessIdentity& in) {
                   .leads = in.leads(),
                   .has_leader = in.has_leader(),
                   .term = Term(in.term()),
+                  .may_bootstrap = in.may_bootstrap(),
                   .former = Incarnation(in.former()),
                   .pledge = Incarnation(in.pledge()),
                   .gathers = in.gathers()};

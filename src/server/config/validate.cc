@@ -101,7 +101,7 @@ Result ValidateTopology(const Config& config, bool initialised) {
   if (raft.bootstrap_if_empty && (!joining || raft.learner)) {
     return Refuse("`bootstrap_if_empty` needs `join`, and excludes `learner`",
                   NameOf(config, "raft_config.bootstrap_if_empty") +
-                      ": set it on one voter, and name all other nodes in its `join`");
+                      ": set it on voters only, and name all other nodes in their `join`");
   }
   if (!raft.single && !joining && !initialised) {
     return Refuse(demand, Shown(raft.raft_dir) + ", " + NameOf(config, "raft_config.raft_dir") +

@@ -27,10 +27,16 @@ bool Serves(const Process& process) {
 }  // namespace
 
 std::optional<std::string> Properties::CheckSafety(const World& world) {
-  if (first_ == ClusterId()) first_ = world.machines().front().process->cluster();
   if (auto broken = CheckVoters(world)) return broken;
   for (const Machine& machine : world.machines()) {
-    if (auto broken = machine.process ? CheckProcess(machine) : std::nullopt) return broken;
+    if (!machine.process) continue;
+    const ClusterId cluster = machine.process->cluster();
+    if (first_ == ClusterId()) first_ = cluster;
+    const bool is_second =
+        cluster != ClusterId() && cluster != first_ && !machine.process->lifecycle().IsForked(machine.process->raft());
+    if (is_second && world.formation() != Formation::kSingleFirst)
+      return "nodes with one configuration form two clusters";
+    if (auto broken = CheckProcess(machine)) return broken;
   }
   return world.has_copies() ? std::nullopt : CheckForks();
 }

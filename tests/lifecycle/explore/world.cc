@@ -19,7 +19,7 @@ constexpr Duration kQuiet = Duration::Millis(3000);
 
 }  // namespace
 
-World::World(std::size_t nodes, std::size_t spares) {
+World::World(std::size_t nodes, std::size_t spares, Formation formation) : formation_(formation) {
   for (std::size_t place = 0; place <= spares; ++place) {
     for (std::uint64_t node = 1; node <= nodes; ++node) {
       machines_.push_back({NodeId(node), {static_cast<char>('a' + place) + std::to_string(node), 1}});
@@ -27,24 +27,30 @@ World::World(std::size_t nodes, std::size_t spares) {
   }
   for (std::size_t i = 0; i < nodes; ++i) {
     machines_[i].volume.emplace();
+    if (formation == Formation::kUnformed) continue;
     Start(machines_[i]);
     while (Run()) continue;
-    CHECK(std::holds_alternative<lifecycle::Serving>(machines_[i].process->lifecycle().state()));
   }
 }
 
-// Node 1 has `single` for ever; the others name every address of the nodes before them.
 void World::Start(Machine& machine, std::optional<Endpoint> join) {
+  using enum lifecycle::StartMode;
+  const bool is_uniform = formation_ != Formation::kSingleFirst;
   const Incarnation stored = machine.volume->directory ? machine.volume->directory->id : Incarnation(wipe_count_);
   lifecycle::Setup setup{.node = machine.node,
                          .life = MixHash(Hash64(machine.address.host), stored.value()) | 1U,
                          .address = machine.address,
-                         .single = machine.node == NodeId(1) && !join,
+                         .mode = join                        ? kRejoin
+                                 : is_uniform                ? kIfAllAreEmpty
+                                 : machine.node == NodeId(1) ? kSingle
+                                                             : kJoin,
                          .bootstrap_delay = kGrace,
                          .grace = kGrace,
                          .timeout = Duration::Seconds(100'000)};
   for (const Machine& other : machines_) {
-    if (other.node < machine.node || other.address == join) setup.join.push_back(other.address);
+    const bool is_named =
+        is_uniform ? other.node != machine.node && other.address.host[0] == 'a' : other.node < machine.node;
+    if (is_named || other.address == join) setup.join.push_back(other.address);
   }
   machine.process = Process::Start(std::move(setup), IoOf(machine));
 }
@@ -212,8 +218,8 @@ std::string World::Describe(const Action& action) const {
 }
 
 std::string World::DescribeMachines() const {
-  constexpr std::array kStates = {"listening", "bootstrapping", "idle",    "moved", "forking",
-                                  "joining",   "registering",   "serving", "failed"};
+  constexpr std::array kStates = {"listening", "bootstrapping", "idle",        "imported", "moved",
+                                  "forking",   "joining",       "registering", "serving",  "failed"};
   std::string text;
   for (const Machine& machine : machines_) {
     if (!machine.volume) continue;

@@ -43,11 +43,18 @@ struct Action {
 };
 inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Action::Kind::kIsolate) + 1;
 
+// How the nodes are configured.
+enum class Formation : std::uint8_t {
+  kSingleFirst,  // node 1 has `single` for ever; the others name every address of the nodes before them
+  kUniform,      // all have `bootstrap_if_empty`, and name the first address of each node
+  kUnformed,     // the same, and no node has started yet
+};
+
 // All machines, the network and the clock. A value.
 class World {
  public:
-  // A cluster of `nodes` voters that has formed, with `spares` further addresses for each.
-  World(std::size_t nodes, std::size_t spares);
+  // A cluster of `nodes` voters with `spares` further addresses for each.
+  World(std::size_t nodes, std::size_t spares, Formation formation);
 
   [[nodiscard]] bool Allows(const Action& action) const;
   // False: the action is kRun, and nothing happens any more.
@@ -60,6 +67,7 @@ class World {
   [[nodiscard]] std::string DescribeMachines() const;
 
   [[nodiscard]] const std::vector<Machine>& machines() const { return machines_; }
+  [[nodiscard]] Formation formation() const { return formation_; }
   [[nodiscard]] bool has_copies() const { return has_copies_; }
 
  private:
@@ -73,6 +81,7 @@ class World {
   [[nodiscard]] bool ReapExits();
   [[nodiscard]] std::uint64_t WriteCount() const;
 
+  Formation formation_;
   std::vector<Machine> machines_;
   std::deque<Packet> network_;
   Instant now_;
