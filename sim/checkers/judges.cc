@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "consensus/core.h"
+#include "node/options.h"
 #include "sim/checkers/export_check.h"
 #include "sim/checkers/invariants/durable_end.h"
 #include "sim/checkers/invariants/leader_steps.h"
@@ -85,6 +86,13 @@ void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContent
     return;
   }
   state_machine_safety_.OnState(id, state->last, state->row_sum);
+}
+
+void Judges::OnOpenedOutline(NodeId id, std::uint32_t incarnation, const io::LogContents& log,
+                             const std::optional<StateSeen>& outline, const sm::Reader& /*lost*/) {
+  At(id).rotten = true;
+  OnOpened(id, incarnation, log, outline);
+  OnRotted(id);
 }
 
 void Judges::OnRunning(NodeId id, const Raft& raft, const io::Clock& clock, const Storage& device) {

@@ -93,6 +93,8 @@ class Judges final : public NodeObserver {
   // --- NodeObserver ---
   void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
                 const std::optional<StateSeen>& state) override;
+  void OnOpenedOutline(NodeId id, std::uint32_t incarnation, const io::LogContents& log,
+                       const std::optional<StateSeen>& outline, const sm::Reader& lost) override;
   void OnRunning(NodeId node, const Raft& raft, const io::Clock& clock, const Storage& device) override;
   void OnDiskReplaced(NodeId node) override;
   void OnDiskWentBack(NodeId node) override;

@@ -30,6 +30,9 @@ class NodeObserver {
   // A node opens its disk, which holds this.
   virtual void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
                         const std::optional<StateSeen>& state) = 0;
+  // Instead of OnOpened: the node runs on `outline`, in the place of the corrupt state `lost`.
+  virtual void OnOpenedOutline(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
+                               const std::optional<StateSeen>& outline, const sm::Reader& lost) = 0;
   // `raft` lives until OnDied, and the machine's `clock` and `device` as long as the world.
   virtual void OnRunning(NodeId /*node*/, const Raft& /*raft*/, const io::Clock& /*clock*/, const Storage& /*device*/) {
   }

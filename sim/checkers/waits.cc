@@ -21,6 +21,7 @@ constexpr std::array kEndsOfSteps = {"its admin port to open",
                                      "its client port to close",
                                      "its last upload to the archive",
                                      "its node to stop",
+                                     "its directory to be replaced",
                                      "its raft ports to close",
                                      "its admin ports to close",
                                      "its process to exit"};

@@ -221,6 +221,7 @@ class Cluster : private io::NetworkObserver {
     std::optional<server::Step> step;
     node::Node* node = nullptr;  // from its start on
     std::optional<node::Exit> failure;
+    std::optional<ExitReason> replaces;  // stays if the replacement fails
     std::function<void()> after_stop;
     Instant started_at;
     Duration apply_delay;
@@ -283,7 +284,7 @@ class Cluster : private io::NetworkObserver {
   void CheckExitOf(const Machine& machine);
   void AwaitEnd(Machine& machine, int seconds_left);
   void EndProcess(Machine& machine);
-  void TakeDown(Machine& machine, bool commits_restore = false);
+  void TakeDown(Machine& machine);
 
   // cluster_directories.cc
   // Every node starts with the same entry, as after an import: all are members and no disk is recorded.
@@ -292,6 +293,7 @@ class Cluster : private io::NetworkObserver {
   void MoveTo(NodeId id, const Endpoint& address);
   // What the checkers and the fault model must know of a directory that is about to be emptied.
   void NoteEmptied(Machine& machine);
+  void OnReplaced(Machine& machine, ExitReason reason);
   void OnSetAside(Machine& machine);
   void CheckSetAside(Machine& machine);
   void CheckRetention(Machine& machine, const TraceEvent& event);
@@ -335,7 +337,7 @@ class Cluster : private io::NetworkObserver {
   std::map<NodeId, Machine> machines_;
   std::uint32_t move_count_ = 0;
   bool is_orchestrated_ = false;
-  bool has_set_aside_ = false;
+  bool has_repaired_ = false;
   NodeSet former_learners_;
   Instant starts_held_until_;
   DownListener on_down_;

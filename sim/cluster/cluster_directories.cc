@@ -96,12 +96,20 @@ void Cluster::NoteEmptied(Machine& machine) {
   histories_.Assign(id, histories_.main());
 }
 
-void Cluster::OnSetAside(Machine& machine) {
-  has_set_aside_ = true;
-  const Directory corrupt = machine.volume.directory;
-  const bool was_in_main = histories_.InMain(machine.id);
+void Cluster::OnReplaced(Machine& machine, ExitReason reason) {
+  if (reason == ExitReason::kRestore) return OnRestoredItself(machine);
+  if (reason == ExitReason::kSetAside) return OnSetAside(machine);
+  probes_.Hit(Probe::k_bootstrap_discarded);
   NoteEmptied(machine);
-  machine.volume.directory.is_moved = corrupt.is_moved;
+}
+
+void Cluster::OnSetAside(Machine& machine) {
+  has_repaired_ = true;
+  const Directory corrupt = machine.set_aside ? machine.set_aside->directory : machine.volume.directory;
+  const bool was_in_main = histories_.InMain(machine.id);
+  const bool is_moved = machine.volume.directory.is_moved;
+  NoteEmptied(machine);
+  machine.volume.directory.is_moved = is_moved;
   if (was_in_main) machine.set_aside = {corrupt};
 }
 
@@ -110,7 +118,7 @@ void Cluster::CheckSetAside(Machine& machine) {
   const std::vector<Membership> memberships = JudgesOf(machine.id).Memberships();
   const auto counts_refill = [&](const Membership& one) { return HoldsVote(DirectoryOf(machine.id), one); };
   machine.set_aside->is_replaced |= LearnsOnly(machine.id) || std::ranges::any_of(memberships, counts_refill);
-  if (machine.storage->directory().repair().is_refilling()) return;
+  if (machine.storage->directory().record().is_refilling()) return;
   const SetAside corrupt = *std::exchange(machine.set_aside, std::nullopt);
   probes_.Hit(Probe::k_corrupt_data_replaced);
   if (!corrupt.is_replaced || memberships.empty() || HoldsVote(corrupt.directory, memberships.front()))
@@ -216,6 +224,7 @@ Health Cluster::HealthOf(const Machine& machine) const {
   const Storage& disk = *machine.storage;
   if (histories_.Of(machine.id).judges.Rotten(machine.id)) return Health::kCorruptState;
   if (disk.is_corrupt()) return Health::kCorruptLog;
+  if (disk.lost_state()) return Health::kCorruptState;
   if (!Contains(ids_, machine.id) || disk.DurableLog().end() < machine.volume.forgotten_end) return Health::kLost;
   return IsEmpty(machine) ? Health::kEmpty : Health::kSound;
 }
@@ -239,7 +248,7 @@ Situation Cluster::SituationOf(const Branch& branch) const {
   return situation;
 }
 
-bool Cluster::WasCorrupted() const { return has_set_aside_ || histories_.main().judges.WasRotten(std::nullopt); }
+bool Cluster::WasCorrupted() const { return has_repaired_ || histories_.main().judges.WasRotten(std::nullopt); }
 
 bool Cluster::WasCopied(NodeId node) const {
   return std::ranges::any_of(machines_ | std::views::keys, [&](NodeId id) { return id != node && NodeOf(id) == node; });

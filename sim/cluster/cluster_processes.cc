@@ -148,7 +148,12 @@ void Cluster::OnStoresOpened(Machine& machine) {
     const bool is_marked = sm::ReadQuarantine(storage.state()).has_value();
     state.emplace(Judges::StateSeen{*last, storage.state().row_sum(), is_marked});
   }
-  ObserverOf(machine.id).OnOpened(machine.id, Incarnation(machine.id), storage.IssuedLog().ToContents(), state);
+  NodeObserver& observer = ObserverOf(machine.id);
+  const io::LogContents log = storage.IssuedLog().ToContents();
+  if (!storage.lost_state() || storage.is_corrupt())
+    return observer.OnOpened(machine.id, Incarnation(machine.id), log, state);
+  has_repaired_ = true;
+  observer.OnOpenedOutline(machine.id, Incarnation(machine.id), log, state, sm::MapReader(*storage.lost_state()));
 }
 
 void Cluster::OnNodeStarted(Machine& machine) {
@@ -182,6 +187,7 @@ void Cluster::OnStarted(Machine& machine) {
 
 void Cluster::OnFailure(Machine& machine, const node::Exit& exit) {
   world_.Note(Name(machine.id) + " exits: " + WithAdvice(exit.text, exit.remedy, {}));
+  if (exit.restarts()) machine.process.replaces = exit.reason;
   machine.process.failure = exit;
   machine.errors.push_back(exit.text);
   machine.process.is_stopping = true;
@@ -219,14 +225,13 @@ void Cluster::EndProcess(Machine& machine) {
   const std::optional<node::Exit> failure = machine.process.failure;
   const std::function<void()> after_stop = machine.process.after_stop;
   const bool has_run = Running(id);
-  const bool discards = failure && failure->reason == ExitReason::kDiscard;
-  if (discards) CheckExitOf(machine);  // the client port was open after the decision
+  if (failure && failure->reason == ExitReason::kDiscard)
+    CheckExitOf(machine);  // the client port was open after the decision
   // After a disk error the operator may cut the power, or only start the process again.
   const bool cuts_power =
       failure && BlamesDisk(failure->reason) && world_.draws().Chance(kPowerCycle, io::ActorOf(id), kPowerCyclePpm);
   cuts_power ? machine.hardware->Crash() : machine.hardware->Shutdown();
-  const bool restores = failure && failure->reason == ExitReason::kRestore;
-  TakeDown(machine, restores);
+  TakeDown(machine);
   if (!failure) {
     probes_.Hit(Probe::k_graceful_stop);
     return after_stop();
@@ -235,19 +240,11 @@ void Cluster::EndProcess(Machine& machine) {
     probes_.Hit(Probe::k_damaged_log_refused);
     return supervisor_->OnCorruptLog(id);
   }
-  if (restores && !IsEmpty(machine)) OnRestoredItself(machine);
   if (failure->reason == ExitReason::kArchiveHasData) {
     probes_.Hit(Probe::k_restore_demanded);
     if_empty_ = server::IfEmpty::kRestore;  // the operator's answer
   }
-  if (!discards) return supervisor_->OnExit(id, failure->reason);
-  probes_.Hit(Probe::k_bootstrap_discarded);
-  NoteEmptied(machine);
-  machine.storage->Discard();
-  node::NodeOptions options = supervisor_->Configure(id);
-  options.single = options.bootstrap_if_empty = false;
-  options.join = {failure->join.value()};
-  Launch(machine, std::move(options));
+  failure->restarts() ? Start(id) : supervisor_->OnExit(id, failure->reason);
 }
 
 // --- Going down
@@ -280,7 +277,7 @@ void Cluster::StopGracefully(NodeId id, std::function<void()> then) {
   machine(id).loop().Post([&process] { process.server->Stop(); });
 }
 
-void Cluster::TakeDown(Machine& machine, bool commits_restore) {
+void Cluster::TakeDown(Machine& machine) {
   ObserverOf(machine.id).OnFailed(machine.id);
   machine.down_since = world_.now();
   // The node answers its requests when it is destroyed. The clients must not get these answers.
@@ -288,8 +285,10 @@ void Cluster::TakeDown(Machine& machine, bool commits_restore) {
   if (on_down_) on_down_(machine.id, Incarnation(machine.id));
   remains.server.reset();
   remains.platform.reset();
-  commits_restore ? machine.storage->CloseWithReplacement() : machine.storage->Close();
-  ObserverOf(machine.id).OnDied(machine.id, machine.storage->IssuedLog().ToContents());
+  const LogImage old_log = remains.replaces ? machine.storage->IssuedLog() : LogImage();
+  const bool is_replaced = machine.storage->Close();
+  ObserverOf(machine.id).OnDied(machine.id, (is_replaced ? old_log : machine.storage->IssuedLog()).ToContents());
+  if (is_replaced) OnReplaced(machine, remains.replaces.value());
 }
 
 }  // namespace metasrv::sim

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "peer.pb.h"
+#include "sm/read.h"
 
 namespace metasrv::sim {
 
@@ -24,6 +25,13 @@ void DisasterCheck::OnOpened(NodeId node, std::uint32_t /*incarnation*/, const i
                              const std::optional<StateSeen>& state) {
   served_ends_.erase(node);
   Reset(node, state ? std::optional(LogChains::State(state->last, state->row_sum)) : std::nullopt);
+}
+
+void DisasterCheck::OnOpenedOutline(NodeId node, std::uint32_t /*incarnation*/, const io::LogContents& /*log*/,
+                                    const std::optional<StateSeen>& /*outline*/, const sm::Reader& lost) {
+  served_ends_.erase(node);
+  const auto last = sm::ReadLastApplied(lost);
+  Reset(node, last ? std::optional(LogChains::State(*last, SumOfRows(lost))) : std::nullopt);
 }
 
 void DisasterCheck::OnLogIssued(NodeId node, const io::LogBatch& batch) {

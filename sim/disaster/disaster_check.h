@@ -20,6 +20,8 @@ class DisasterCheck final : public NodeObserver {
 
   void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
                 const std::optional<StateSeen>& state) override;
+  void OnOpenedOutline(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
+                       const std::optional<StateSeen>& outline, const sm::Reader& lost) override;
   void OnLogIssued(NodeId node, const io::LogBatch& batch) override;
   void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) override;
   void OnView(NodeId node, const node::ReadResult& view) override;

@@ -223,7 +223,7 @@ void Drill::CutLink(NodeId leader) {
 // The restart makes sure that no failed call has left the node's record for repairs out of date.
 void Drill::CorruptDirectory() {
   const NodeId node = DrawFrom(survivors_).value();
-  if (!cluster_.storage(node).directory().repair().repaired_at.empty() || !Restart(node) ||
+  if (!cluster_.storage(node).directory().record().repaired_at.empty() || !Restart(node) ||
       !Pause(Duration::Seconds(1)))
     return;
   if (!operator_.Tolerates(Hazard::kCorruptLog, {node})) return;
@@ -234,7 +234,7 @@ void Drill::CorruptDirectory() {
   cluster_.machine(node).disk().Mend();  // CorruptLog has also made the next read fail
   cluster_.Start(node);
   // A directory that the operator had to empty would remember no repair.
-  if (AwaitReady({node}, Name(node) + " does not refill its directory")) AwaitFinding(node, "repaired", node);
+  if (AwaitReady({node}, Name(node) + " does not repair its directory")) AwaitFinding(node, "repaired", node);
 }
 
 bool Drill::HasCause(const std::string& code, std::optional<NodeId> subject) const {

@@ -29,7 +29,7 @@ class RotLog final : public Fault {
 extern const FaultKind k_rot_log = {
     .name = "rot_log",
     .group = FaultGroup::kOverTime,
-    .line = "a file of a node is corrupt, truncated or gone; the node refills its directory from the other voters",
+    .line = "a file of a node is corrupt, truncated or gone; the node fetches a state or refills its directory",
     .options = {EveryMs("rot_log_every_ms", 80'000, 500, 4000)},
     .themes = {Theme::kDisks},
     .make = Make<RotLog>,

@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/result.h"
 #include "io/files.h"
 #include "io/real/log/log_facts.h"
 #include "sim/upstream/upstream_writer.h"
+#include "sm/mem_store.h"
 #include "sm/read.h"
 #include "stores/new_content.h"
 #include "stores/node_stores.h"
+#include "stores/outline.h"
 
 namespace metasrv::sim {
 namespace {
@@ -72,18 +75,25 @@ stores::Backend MakeBackend(const StorageShape& shape, io::FileSystem& files, io
           .random = [&random] { return random.Next(); },
           .open_log = [](const auto& options, const auto& env) { return io::OpenSegmentLog(options, env); },
           .open_engine = io::SimEngineOpener(std::move(engine), shape.images, files),
+          .salvage_state = [&files, &images = shape.images](const std::string& directory, const stores::OnLoss&)
+              -> io::Result<std::shared_ptr<const sm::Reader>> {
+            ASSIGN_OR_RETURN(const auto number, images.Read(files, directory));
+            return std::make_shared<sm::MapReader>(images.At(number).CurrentRows());
+          },
           .segment_bytes = shape.segment_bytes,
           .table_bytes = shape.table_bytes};
 }
 
 io::Result<DiskImage> ReadDirectory(const stores::Backend& backend, const io::SimEngineImages& images,
-                                    const std::string& raft_dir) {
+                                    const std::string& raft_dir, const std::optional<sm::PersistentMap>& lost_state) {
   const auto directory = io::DataDir::Open(backend.files, raft_dir, io::DataDir::Missing::kFail);
   if (!directory && directory.error().kind == io::ErrorKind::kNotFound) return DiskImage();
   if (!directory) return std::unexpected(directory.error());
   if ((*directory)->is_upstream()) return DiskImage();
   StoppedLoop loop;
-  auto state = ReadState(backend.files, images, (*directory)->paths());
+  ASSIGN_OR_RETURN(const io::DataPaths paths, stores::WithFetchedState(backend, (*directory)->paths()));
+  auto state = ReadState(backend.files, images, paths);
+  if (!state && lost_state) state = *lost_state;
   if (!state) return std::unexpected(state.error());
   const auto log =
       backend.OpenLog((*directory)->paths(), io::LogUse::kRead, loop, {sm::ReadLastApplied(sm::MapReader(*state))});
@@ -100,11 +110,6 @@ io::Result<void> ImportImage(const stores::Backend& backend, const DiskImage& im
   if (!content) return std::unexpected(content.error());
   if (!WriteImage(image, **content)) return std::unexpected((*content)->failure().value_or(io::Error()));
   return (*content)->Commit("imported");
-}
-
-io::Result<void> DiscardDirectory(const stores::Backend& backend) {
-  const auto directory = OpenToWrite(backend.files);
-  return directory ? (*directory)->Discard() : std::unexpected(directory.error());
 }
 
 io::Result<void> StartAndStop(const stores::Backend& backend, sm::WriteBatch rows) {

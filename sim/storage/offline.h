@@ -26,12 +26,12 @@ struct StorageShape {
                                           const io::Clock& clock, Prng& random, io::SimEngineOptions engine = {});
 
 // What a start would find. Finishes an interrupted import, but writes to no store. A directory without stores, or with
-// the files of databend-meta, is empty.
+// the files of databend-meta, is empty. `lost_state` stands in for a corrupt state.
 [[nodiscard]] io::Result<DiskImage> ReadDirectory(const stores::Backend& backend, const io::SimEngineImages& images,
-                                                  const std::string& raft_dir = kRaftDir);
+                                                  const std::string& raft_dir = kRaftDir,
+                                                  const std::optional<sm::PersistentMap>& lost_state = {});
 
 [[nodiscard]] io::Result<void> ImportImage(const stores::Backend& backend, const DiskImage& image);
-[[nodiscard]] io::Result<void> DiscardDirectory(const stores::Backend& backend);
 // Opens both stores as a node does, writes `rows` to the state, and closes them.
 [[nodiscard]] io::Result<void> StartAndStop(const stores::Backend& backend, sm::WriteBatch rows = {});
 

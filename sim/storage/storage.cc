@@ -8,6 +8,7 @@
 #include "sim/storage/log_damage.h"
 #include "sm/read.h"
 #include "stores/damage.h"
+#include "stores/outline.h"
 
 namespace metasrv::sim {
 namespace {
@@ -72,7 +73,8 @@ bool Storage::Start() {
         stores_.reset();
         Recover();
       });
-  if (opened && is_corrupt_) OnSetAside();
+  if (opened) CheckRepair();
+  if (!opened && lost_state_) is_corrupt_ = true;
   if (!opened && !is_corrupt_) Broken(kRestartable, opened.error().detail);
   if (!opened || context_.verdict.failed()) {
     stores_.reset();
@@ -99,22 +101,37 @@ io::Result<void> Storage::OpenStores() {
   return {};
 }
 
-void Storage::OnSetAside() {
-  const stores::RepairRecord& repair = stores_->repair();
-  if (!repair.is_refilling() || found_.log != LogImage()) return Broken(kDamageStops, "it starts");
+void Storage::CheckRepair() {
+  const io::Damage damage = stores_->repair().damage;
+  if (damage != io::Damage::kNone && !is_corrupt_ && !lost_state_) return Broken(kRepairIsSmallest, "nothing is");
+  if (damage == io::Damage::kState || damage == io::Damage::kSuspectState) {
+    context_.probes.Hit(Probe::k_corrupt_state_outlined);
+    is_corrupt_ = false;
+    return;
+  }
+  if (damage == io::Damage::kLog && !is_corrupt_) return Broken(kRepairIsSmallest, "its log is intact");
+  if (is_corrupt_) {
+    if (damage == io::Damage::kNone) CheckSetAside();
+    listener_.on_set_aside();
+    is_corrupt_ = damage == io::Damage::kLog;
+    ledger_.Reset(found_.log);
+    promised_state_.reset();
+    Found({found_.log, {}});
+  }
+  if (!is_corrupt_) lost_state_.reset();
+}
+
+void Storage::CheckSetAside() {
+  const stores::RepairRecord& record = stores_->record();
+  if (record.damaged.empty() || found_.log.last()) return Broken(kDamageStops, "it starts");
   io::SimFileSystem files(0);
   files.Load(disk_.files());
   files.CutPower();
   files.Restart();
   const io::DataPaths kept(
-      io::DataSwap::Of(files, io::JoinPath(kRaftDir, io::kMetaDirName))->damaged(repair.damaged.back()));
+      io::DataSwap::Of(files, io::JoinPath(kRaftDir, io::kMetaDirName))->damaged(record.damaged.back()));
   if (!io::DataSurvey::Of(files, kept)->HasState()) Broken(kDamageStops, "its corrupt data is gone");
   context_.probes.Hit(Probe::k_corrupt_data_set_aside);
-  listener_.on_set_aside();
-  is_corrupt_ = false;
-  ledger_.Reset({});
-  promised_state_.reset();
-  Found({});
 }
 
 void Storage::Observe() {
@@ -147,6 +164,7 @@ void Storage::Observe() {
                                    .staged = [this] { listener_.on_step(DiskStep::kStaged); },
                                    .install_begun = install_begun});
   OnStatePromised(state_->last_applied());
+  if (lost_state_) promised_state_.reset();  // an outline does not outlive its process
 }
 
 void Storage::OnEngineSynced(io::SimEngineImages::Number number) {
@@ -167,28 +185,25 @@ void Storage::OnStatePromised(const std::optional<LogId>& last) {
   promised_state_ = last;
 }
 
-void Storage::Close() {
-  if (stores_ == nullptr) return RepeatUnsyncedCopy();
+bool Storage::Close() {
+  if (stores_ == nullptr) {
+    RepeatUnsyncedCopy();
+    return false;
+  }
   state_.reset();
   log_.reset();
   stores_.reset();
   disk_.files().Halt();
   follows_failed_call_ = disk_.has_failed();
-  if (is_corrupt_) return Damage();
+  // The checkers must know now whether the seal lasts.
+  if (IsSealed()) disk_.files().CutPower();
+  const bool is_sealed = IsSealed();
+  if (std::exchange(awaits_damage_, false)) {
+    is_corrupt_ = !is_sealed;
+    if (is_corrupt_) Damage();
+  }
   Recover();
-}
-
-void Storage::CloseWithReplacement() {
-  state_.reset();
-  log_.reset();
-  if (stores_->CommitReplacement()) disk_.files().CutPower();
-  stores_.reset();
-  disk_.files().Halt();
-  auto image = ReadBack();
-  if (!image) return Broken(kImportIsAtomic, image.error().detail);
-  ledger_.Reset(image->log);
-  promised_state_.reset();
-  Found(*std::move(image));
+  return is_sealed && !is_corrupt_;
 }
 
 // --- What the files hold
@@ -197,13 +212,23 @@ void Storage::CloseWithReplacement() {
 io::Result<DiskImage> Storage::ReadBack() {
   io::SimFileSystem copy(0);
   copy.Load(disk_.files());
-  return ReadDirectory(ToolBackend(copy), context_.shape.images);
+  return ReadDirectory(ToolBackend(copy), context_.shape.images, kRaftDir, lost_state_);
+}
+
+bool Storage::IsSealed() {
+  io::SimFileSystem copy(0);
+  copy.Load(disk_.files());
+  return io::DataSwap::Of(copy, io::JoinPath(kRaftDir, io::kMetaDirName))->IsSealed().value();
 }
 
 void Storage::Recover() {
   if (is_corrupt_) return;
   auto image = ReadBack();
   if (!image) return Broken(kRestartable, image.error().detail);
+  if (IsSealed()) {
+    ledger_.Reset(image->log);
+    promised_state_.reset();
+  }
   if (!ledger_.Permits(image->log)) {
     Broken(kLogKeepsAcknowledged,
            "it has acknowledged " + Summary(ledger_.acknowledged()) + ", and its files hold " + Summary(image->log));
@@ -223,13 +248,16 @@ void Storage::Found(DiskImage image) {
 const sm::Reader& Storage::IssuedState() const { return stores_ ? stores_->state() : DurableState(); }
 
 // While the process runs, its files are not damaged yet.
-Storage::Volume Storage::TakeVolume() const { return {disk_.files().TakeImage(), ledger_, is_corrupt_ && !stores_}; }
+Storage::Volume Storage::TakeVolume() const {
+  return {disk_.files().TakeImage(), ledger_, is_corrupt_ && !awaits_damage_, lost_state_};
+}
 
 void Storage::Load(const Volume& volume, bool is_synced) {
   CHECK(stores_ == nullptr);
   disk_.files().Load(volume.files, is_synced);
   unsynced_copy_ = is_synced ? nullptr : volume.files;
   is_corrupt_ = volume.is_corrupt;
+  lost_state_ = volume.lost_state;
   ledger_ = volume.ledger;
   promised_state_.reset();
   Found({ledger_.acknowledged(), {}});
@@ -239,7 +267,8 @@ void Storage::Load(const Volume& volume, bool is_synced) {
 // --- Faults
 
 void Storage::CorruptLog() {
-  is_corrupt_ = true;
+  if (is_corrupt_ || lost_state_) return;
+  is_corrupt_ = awaits_damage_ = true;
   disk_.FailNext(io::DiskPart::kLogReads);
 }
 
@@ -249,11 +278,21 @@ void Storage::Damage() {
   Found(*whole);
   io::SimFileSystem damaged(0);
   damaged.Load(disk_.files());
-  DamageLogSomewhere(damaged, random_);
-  const auto read = ReadDirectory(ToolBackend(damaged), context_.shape.images);
-  if (read) CheckHarmless(damaged, *whole, *read);
-  if (read) DamageState(damaged);
-  if (random_.Below(4) == 0) static_cast<void>(stores::NoteDamage(damaged, kRaftDir, "as a running node has found"));
+  lost_state_ = whole->state;
+  const bool has_outline = stores::ReadOutline(damaged, io::JoinPath(kRaftDir, io::kMetaDirName))->has_value();
+  // A block of the state that no start reads, a file of the state, or one of the log.
+  const std::uint64_t where = has_outline && whole->log.incarnation ? random_.Below(4) : 2;
+  if (where == 1) DamageState(damaged);
+  if (where > 1) {
+    DamageLogSomewhere(damaged, random_);
+    const auto read = ReadDirectory(ToolBackend(damaged), context_.shape.images);
+    if (read) CheckHarmless(damaged, *whole, *read);
+    if (read) DamageState(damaged);
+    if (read) ledger_.Reset(read->log);
+  }
+  is_corrupt_ = where > 1;
+  if (where == 0 || random_.Below(4) == 0)
+    static_cast<void>(stores::NoteDamage(damaged, kRaftDir, "as a running node has found"));
   disk_.files().Load(damaged);
 }
 
@@ -275,8 +314,8 @@ void Storage::CheckHarmless(io::SimFileSystem& damaged, const DiskImage& whole, 
 bool Storage::RotState(const std::string& key, std::string value) {
   sm::WriteBatch batch;
   batch.Put(key, std::move(value));
-  if (stores_) return !state_->is_installing() && stores_->state().Write(std::move(batch));
-  if (is_corrupt_) return false;
+  if (stores_) return !lost_state_ && !state_->is_installing() && stores_->state().Write(std::move(batch));
+  if (is_corrupt_ || lost_state_ || IsSealed()) return false;
   io::SimFileSystem rotten(0);
   rotten.Load(disk_.files());
   if (const auto written = StartAndStop(ToolBackend(rotten), std::move(batch)); !written) {

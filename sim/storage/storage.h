@@ -23,6 +23,9 @@ inline constexpr Property kRestartable = {
 inline constexpr Property kDamageStops = {
     "a damaged log is not used", "Damage to one file is harmless, or the node keeps its data aside or does not start.",
     "docs/STORAGE.md, K7"};
+inline constexpr Property kRepairIsSmallest = {"a repair takes the smallest step",
+                                               "A node repairs only what is corrupt, and keeps a log that is intact.",
+                                               "docs/decisions/0045"};
 inline constexpr Property kLogKeepsAcknowledged = {
     "a log keeps what it acknowledged",
     "After a crash the files of a log hold every acknowledged batch, and a prefix of the later ones.",
@@ -71,12 +74,13 @@ class Storage {
     io::SimFileSystem::Image files;
     LogLedger ledger;
     bool is_corrupt = false;
+    std::optional<sm::PersistentMap> lost_state = {};
   };
   struct Listener {
     std::function<void(DiskStep step)> on_step;  // must not kill the node at once, but may schedule events
     ObservedLogStore::Listener log;
     ObservedStateStore::Changed on_state;
-    std::function<void()> on_set_aside = [] {};  // a start has replaced corrupt stores by empty ones
+    std::function<void()> on_set_aside = [] {};  // a start has opened empty stores in the place of corrupt ones
   };
 
   Storage(const StorageContext& context, io::SimMachine& machine, Listener listener);
@@ -84,21 +88,19 @@ class Storage {
   // --- While no process runs ---
   // Fills an empty directory by an import, or by a takeover of files that databend-meta could have left.
   void Import(const DiskImage& image);
-  // Empties the directory as a node does that gives up its bootstrap.
-  void Discard();
   // An empty disk.
   void Wipe() { Load({}, true); }
   // Without `is_synced` the volume is a copy that is still in the page cache.
   void Load(const Volume& volume, bool is_synced);
 
   // --- Processes. Starts that fail under a fault are repeated at once. ---
-  // False when corrupt stores are not set aside, or the verdict has failed. Requires: the machine was just powered on.
+  // False when the node refuses its corrupt stores, or the verdict has failed. Requires: the machine was just powered
+  // on.
   [[nodiscard]] bool Open(std::function<void()> on_durable, NodeId id = {}, std::vector<Endpoint> join = {});
   [[nodiscard]] stores::NodeStores& directory() { return *stores_; }
-  // Requires: the machine has ended its process, and the node is destroyed.
-  void Close();
-  // The same for a node that has restored the archive beside its empty stores.
-  void CloseWithReplacement();
+  // Requires: the machine has ended its process, and the node is destroyed. True: the node has sealed a replacement of
+  // a directory whose log is intact.
+  bool Close();
   // For stores that take no virtual time.
   [[nodiscard]] stores::Backend ToolBackend(io::FileSystem& files);
   [[nodiscard]] io::LogStore& log() { return *log_; }
@@ -109,6 +111,8 @@ class Storage {
   // Reads of the log fail from now on, and a file is damaged when the process has ended. Requires: it runs.
   void CorruptLog();
   [[nodiscard]] bool is_corrupt() const { return is_corrupt_; }
+  // What the state held when it became corrupt, or suspect. None once a start has a state again.
+  [[nodiscard]] const std::optional<sm::PersistentMap>& lost_state() const { return lost_state_; }
   // Changes a row behind the node's back. False while a state is being installed.
   bool RotState(const std::string& key, std::string value);
 
@@ -130,11 +134,13 @@ class Storage {
   // storage.cc
   [[nodiscard]] bool Start();
   [[nodiscard]] io::Result<void> OpenStores();
-  void OnSetAside();
+  void CheckRepair();
+  void CheckSetAside();
   void Observe();
   void OnEngineSynced(io::SimEngineImages::Number number);
   void OnStatePromised(const std::optional<LogId>& last);
   [[nodiscard]] io::Result<DiskImage> ReadBack();
+  [[nodiscard]] bool IsSealed();
   // Reads the files back, and checks them against the promises.
   void Recover();
   void Found(DiskImage image);
@@ -164,7 +170,9 @@ class Storage {
   DiskImage found_;                      // by the last look at the files
   std::optional<sm::MapReader> durable_state_;
   std::optional<io::Generation> durable_generation_;
-  bool is_corrupt_ = false;
+  bool is_corrupt_ = false;  // the log is, or no start has shown yet that it is not
+  bool awaits_damage_ = false;
+  std::optional<sm::PersistentMap> lost_state_;
   bool follows_failed_call_ = false;        // the last process met an injected error
   io::SimFileSystem::Image unsynced_copy_;  // until a start has synced it
 

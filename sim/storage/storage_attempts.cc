@@ -42,7 +42,7 @@ io::Result<void> Storage::UnderFaults(std::uint64_t calls_max, const Attempt& at
     const bool was_struck = disk_.EndFailCall();
     if (!was_struck || (result && !files.is_halted()) || context_.verdict.failed()) return result;
     const bool is_named = result || result.error().kind == io::ErrorKind::kIo ||
-                          result.error().kind == io::ErrorKind::kNoSpace || is_corrupt_;
+                          result.error().kind == io::ErrorKind::kNoSpace || is_corrupt_ || lost_state_;
     if (!is_named) Broken(kErrorIsNamed, std::string(ToString(result.error().kind)) + ": " + result.error().detail);
     context_.probes.Hit(files.is_halted() ? Probe::k_start_killed : Probe::k_start_failed);
     files.Halt();
@@ -74,6 +74,7 @@ void Storage::Replace(const DiskImage& next, const Attempt& attempt) {
   promised_state_.reset();
   unsynced_copy_ = nullptr;
   is_corrupt_ = false;
+  lost_state_.reset();
   Found(next);
 }
 
@@ -102,10 +103,6 @@ bool Storage::TakeOver(const DiskImage& image) {
   const auto survey = io::DataSurvey::Of(upstream, kept);
   if (!survey || !survey->IsUpstream()) Broken(kImportIsAtomic, "the files of databend-meta are gone");
   return true;
-}
-
-void Storage::Discard() {
-  Replace({}, [this] { return DiscardDirectory(ToolBackend(disk_.files())); });
 }
 
 }  // namespace metasrv::sim

@@ -29,7 +29,7 @@ namespace metasrv::sim {
   X(quarantine_survived_restart) X(state_scrubbed) X(divergence_seen) X(snapshot_doubted) X(transfer_started) \
   X(transfer_done) X(transfer_deposed) X(transfer_timed_out) X(timeout_now) X(write_held) X(stop_hand_over) \
   X(stop_handed_over) X(stall_hand_over) X(stall_step_down) X(stall_exit) X(slow_node_waited) X(old_disk_refused) \
-  X(corrupt_data_set_aside) X(corrupt_data_replaced) X(corrupt_entries_purged) \
+  X(corrupt_state_outlined) X(corrupt_data_set_aside) X(corrupt_data_replaced) X(corrupt_entries_purged) \
   X(damaged_log_refused) X(disk_lied) X(silent_disk_refused) X(voter_refilled) X(vote_refused_by_disk) \
   X(watch_begun) X(watch_of_one_key) X(watch_on_follower) X(watch_on_learner) X(watch_behind) X(api_write) \
   X(api_read) X(api_read_failed) X(api_unknown) X(api_not_reached) X(api_watch_begun) X(api_watch_event) \

@@ -132,7 +132,7 @@ std::string AdviseOnData(const Remedy& remedy, const Site& site) {
       return "Save it with " +
              InBackticks("databend-metactl export --raft-dir " + ShellWord(site.directory) + " --db saved.jsonl") +
              "; then restore the cluster from that file, or empty " + site.directory + " to follow the leader";
-    case kRestartToRefill: return "start the node again, and it refills its directory from the other voters";
+    case kRestartToRefill: return "start the node again, and it repairs itself from the other voters";
     case kRestartWithJoin:
       return "start the node again, and it refills its directory from the other voters in its `join`; without any, "
              "run " +
@@ -145,6 +145,10 @@ std::string AdviseOnData(const Remedy& remedy, const Site& site) {
     case kSalvage:
       return "no other voter is known to have this data: save what is readable with " +
              InBackticks(SalvageCommand(site.directory)) + " and restore that file, or restore a backup";
+    case kStartVotersOrSalvage:
+      return "Start the other voters. If a file was only moved away, put it back and restart this node. If the others "
+             "have lost their data too, save what is readable with " +
+             InBackticks(SalvageCommand(site.directory));
     case kSalvageSetAside:
       return "this node refills a corrupt directory; if the other voters have lost their data, save what is readable "
              "with " +

@@ -76,6 +76,7 @@ struct Remedy {
     kMoveContentsAndJoin,
     kReplaceDiskAndJoin,  // subject: the number of refills
     kSalvage,
+    kStartVotersOrSalvage,
     kSalvageSetAside,  // subject: the path
     // Clocks and certificates
     kSynchroniseClocks,

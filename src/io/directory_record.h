@@ -1,5 +1,8 @@
 #pragma once
 
+#include <cstdint>
+#include <vector>
+
 #include "common/ids.h"
 
 namespace metasrv::io {
@@ -13,6 +16,23 @@ struct DirectoryRecord {
   ClusterId bootstrapped{};  // the cluster that it began as an empty directory; 0: none
 
   friend bool operator==(const DirectoryRecord&, const DirectoryRecord&) = default;
+};
+
+// What a start could not use of a data directory. The corrupt files are still in place (docs/decisions/0045).
+enum class Damage : std::uint8_t {
+  kNone,
+  kSuspectState,  // the last process met corruption, so the node runs as with kState; the state may still open
+  kState,         // the node runs on its log, and on a quarantined outline of its state
+  kLog,           // the node runs on empty stores
+};
+
+// How far the repair or the replacement of a data directory has come.
+struct Repair {
+  Damage damage{};
+  bool rejoins = false;            // the stores take the place of a member's
+  bool keeps_data = false;         // that member's corrupt data is still on the disk
+  ClusterId cluster{};             // of that member; 0: unknown
+  std::vector<Endpoint> voters{};  // to ask for that member's place
 };
 
 }  // namespace metasrv::io

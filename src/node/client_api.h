@@ -152,7 +152,7 @@ struct NodeStatus {
 struct Place {
   ClusterId cluster;
   std::vector<Endpoint> voters;  // the other ones
-  bool is_committed = false;     // a committed membership counts this directory, in the role that it asks for
+  bool is_committed = false;     // an applied membership counts this directory, in the role that it asks for
 };
 
 // Everything a backup is made of, as of one moment: log and state agree with each other.

@@ -16,11 +16,10 @@ struct Exit {
   std::string text;                          // the cause
   io::ErrorKind error = io::ErrorKind::kIo;  // of kStartFailed, kLogFailed and kStateFailed
   Remedy remedy{};
-  std::optional<Endpoint> join{};  // of kDiscard: a member of the cluster to join
-  NodeId node{};                   // of kDiscard: the id in the directory, which may differ from the configured one
+  std::optional<Endpoint> join{};  // of kDiscard and kSetAside: a member of the cluster to join
 
-  // The process changes its directory, and starts again.
-  [[nodiscard]] bool restarts() const { return reason == ExitReason::kDiscard || reason == ExitReason::kRestore; }
+  // The server starts again in the same process.
+  [[nodiscard]] bool restarts() const { return reason >= ExitReason::kDiscard; }
 };
 
 }  // namespace metasrv::node

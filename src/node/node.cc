@@ -221,7 +221,7 @@ void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
 void Node::Impl::OnInstalled(const SnapshotMeta& meta) {
   peers.addresses().Reload(context.env.state_store);
   history.OnInstalled(*meta.last);
-  startup.OnMembersChanged();
+  startup.OnInstalled();
   snapshots.OnInstalled(meta);
   if (install_hook) install_hook(*meta.last);
   requests.proposals().OnInstalled(*meta.last);
@@ -444,6 +444,7 @@ void Node::JoinAndRegister(std::function<void(const std::string& line)> progress
   impl_->startup.Run(std::move(progress), std::move(done));
 }
 
+bool Node::MayBootstrap() const { return impl_->startup.lifecycle().IsListening(); }
 void Node::AfterBootstrap(std::function<void()> done) { impl_->startup.AfterBootstrap(std::move(done)); }
 
 const Raft& Node::raft() const { return impl_->driver.raft(); }

@@ -163,6 +163,8 @@ class Node {
   // exit, or nothing.
   void JoinAndRegister(std::function<void(const std::string& line)> progress,
                        std::function<void(std::expected<void, Exit>)> done);
+  // It is empty, and has not decided yet between bootstrapping and joining.
+  [[nodiscard]] bool MayBootstrap() const;
   // Calls `done` when the node has bootstrapped its cluster and registered, or knows that it will not bootstrap one.
   // Until then a client's write could precede the bootstrap's entries. Not called if the start fails first.
   void AfterBootstrap(std::function<void()> done);

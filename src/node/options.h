@@ -9,6 +9,7 @@
 #include "common/ids.h"
 #include "common/remedy.h"
 #include "consensus/options.h"
+#include "io/directory_record.h"
 #include "sm/work_limit.h"
 
 namespace metasrv::node {
@@ -36,8 +37,8 @@ struct NodeOptions {
   bool single = false;                            // bootstrap a one-node cluster when the disk is empty
   std::vector<Endpoint> join;                     // members to ask for admission, in order
   bool bootstrap_if_empty = false;                // as `single`, but only if all nodes of `join` are empty too
-  std::vector<Endpoint> former_voters;            // of a corrupt directory: joined only if they list this node
-  bool learner = false;                           // join as a non-voting member
+  io::Repair repair;
+  bool learner = false;  // join as a non-voting member
   Duration wait_leader_timeout = Duration::Seconds(180);
   // An empty node with `single` waits this long for a cluster that has it as a member, before it bootstraps its own.
   Duration bootstrap_delay;

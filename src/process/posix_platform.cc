@@ -55,7 +55,7 @@ constexpr int kFilesToReadState = 16;
 
 io::Result<bool> HoldsNode(stores::NodeStores& stores) {
   ASSIGN_OR_RETURN(const auto log, stores.log().Visit(nullptr));
-  return stores.repair().is_refilling() || log.hard_state || log.purged || stores.log().Stats().entry_count > 0 ||
+  return stores.repair().rejoins || log.hard_state || log.purged || stores.log().Stats().entry_count > 0 ||
          stores.state().Scan("", "")->Valid();
 }
 
@@ -189,12 +189,6 @@ PosixPlatform::Result<server::Stores> PosixPlatform::OpenStores(std::vector<Endp
   if (!*holds_node) server::LogInfo("Initialize on-disk data at " + config_.raft.raft_dir);
   RETURN_IF_ERROR(ValidateRaft(config_, *holds_node));
   return server::Stores{*stores_, stores_->log(), stores_->state(), [this] { store_loop_.Release(); }, RealBackend()};
-}
-
-PosixPlatform::Result<void> PosixPlatform::ReplaceStores(ExitReason reason) {
-  const auto replaced = reason == ExitReason::kRestore ? stores_->CommitReplacement() : stores_->Discard();
-  if (!replaced) return std::unexpected(WithRemedy(replaced.error()));
-  return {};
 }
 
 PosixPlatform::Result<archive::Bucket> PosixPlatform::OpenBucket() {

@@ -28,9 +28,6 @@ class PosixPlatform final : public server::Platform {
   // --- After the loop has stopped
   // Ends the background threads. False: one hangs, and the process must exit without destroying the server or this.
   [[nodiscard]] bool EndLanes();
-  // Empties or replaces the data directory, as `reason` asks, before its lock is released. Requires: the server is
-  // destroyed.
-  [[nodiscard]] Result<void> ReplaceStores(ExitReason reason);
 
   [[nodiscard]] io::Clock& clock() override { return clock_; }
   [[nodiscard]] io::EpollLoop& loop() override { return loop_; }

@@ -124,16 +124,11 @@ class ServerRun {
   // Returns why the server has failed; none after a signal. Exits if a background thread hangs.
   std::optional<node::Exit> Run() {
     RunLoop();
-    const bool restarts = failure_ && failure_->restarts();
     // A conversion or a recovery cannot be interrupted either. Both survive a crash at any moment.
     if (!platform_.EndLanes()) {
-      if (restarts) FailToReplace(kStillRunning);
+      if (failure_ && failure_->restarts()) Fail(kStillRunning);
       _exit(failure_ ? kFailure : ReportShutdown(process_));
     }
-    server_.reset();
-    if (!restarts) return failure_;
-    const auto replaced = platform_.ReplaceStores(failure_->reason);
-    if (!replaced) FailToReplace(replaced.error());
     return failure_;
   }
 
@@ -176,7 +171,6 @@ class ServerRun {
     });
   }
 
-  // After a crash during a discard the next start finds the old or an empty directory, and is claimed again.
   void OnFailure(const node::Exit& exit) {
     failure_ = exit;
     if (exit.restarts()) {
@@ -190,11 +184,6 @@ class ServerRun {
     static_cast<void>(process_.output.WaitIdle(kOutputTimeout));  // the error is the last line
     Fail(exit.error == io::ErrorKind::kCorrupt ? platform_.NoteDamage(exit.text)
                                                : WithAdvice(exit.text, exit.remedy, site_));
-  }
-
-  [[noreturn]] static void FailToReplace(const std::string& reason) {
-    SetExitDeadline(kFailure);
-    _exit(Fail("the data directory was not replaced: " + reason));
   }
 
   // What has stopped the loop may also stop this thread. SIGALRM then ends the process.
@@ -232,7 +221,7 @@ void BlockSignals() {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 }
 
-int Serve(server::Config config) {
+int Serve(const server::Config& config) {
   if (const auto enough = CheckResourceLimits(); !enough) return Fail(enough.error());
   const server::MemoryPlan memory = PlanAndLogMemory(config);
   FitAllocatorTo(memory.budget);
@@ -244,10 +233,6 @@ int Serve(server::Config config) {
     const auto failure = ServerRun(config, memory, admin_sockets, process).Run();
     if (!failure) break;
     if (!failure->restarts()) return kFailure;
-    if (failure->reason != ExitReason::kDiscard) continue;
-    config.raft.id = failure->node.value();
-    config.raft.single = config.raft.bootstrap_if_empty = false;
-    config.raft.join = {ToString(failure->join.value())};
   }
   return ReportShutdown(process);
 }

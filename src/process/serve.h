@@ -9,6 +9,6 @@ void BlockSignals();
 
 // Runs a server until a signal or a failure (config-and-cli.md §5.1), and returns the exit status. Requires: the
 // configuration is valid, and the log is open.
-[[nodiscard]] int Serve(server::Config config);
+[[nodiscard]] int Serve(const server::Config& config);
 
 }  // namespace metasrv

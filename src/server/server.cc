@@ -70,6 +70,7 @@ class Server::Impl {
   void Register();
   void CloseClientPort();
   void StopNode();
+  void ReplaceDirectory();
 
   [[nodiscard]] access::GateOptions GateOptions();
   [[nodiscard]] node::NodeOptions NodeOptions() const;
@@ -84,6 +85,8 @@ class Server::Impl {
   Step step_ = Step::kOpenAdminPort;
   Join join_ = Join::kNotBegun;
   bool is_graceful_ = false;
+  node::Exit exit_;
+  Lane replacement_lane_ = Lane::kStartup;  // behind the jobs of a restore, which use the same folder
 
   // Destroyed from the bottom: connections end before the node, which then answers its requests to the parts above it.
   Telemetry telemetry_{options_, platform_};
@@ -149,6 +152,7 @@ void Server::Impl::Run() {
     // After the last write of a client, which a single node accepts until its port has closed.
     case Step::kDrainArchive: return is_graceful && archive_ ? archive_->Drain(Next()) : Next()();
     case Step::kStopNode: return has_node ? StopNode() : Next()();
+    case Step::kReplaceDirectory: return ReplaceDirectory();
     case Step::kCloseRaftPorts: return ports_.Close({PortName::kRaft, PortName::kRaftTls}, kCallGrace, Next());
     case Step::kCloseAdminPorts: return ports_.Close({PortName::kAdmin, PortName::kMetrics}, Duration(), Next());
     case Step::kEnd: return;
@@ -192,11 +196,13 @@ void Server::Impl::Fail(node::Exit exit) {
     exit.error = cause->kind;
   }
   const bool lacks_voters = exit.reason == ExitReason::kJoinFailed || exit.reason == ExitReason::kTimeout;
-  if (lacks_voters && stores_->directory.repair().is_refilling() && exit.remedy.action != Remedy::Action::kFreeSpace)
-    exit.remedy = stores_->directory.RemedyWithoutVoters();
+  if (lacks_voters && exit.remedy.action != Remedy::Action::kFreeSpace) {
+    exit.remedy = stores_->directory.RemedyWithoutVoters().value_or(exit.remedy);
+  }
   health_.SetPhase(exit.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping);
   if (exit.reason == ExitReason::kRestore) predecessor_.reset();  // the replacement must not change any more
-  events_.on_failure(exit);
+  exit_ = std::move(exit);
+  events_.on_failure(exit_);
   Enter(Step::kCloseClientPort);
 }
 
@@ -235,14 +241,10 @@ Status Server::Impl::OpenStores() {
   return {};
 }
 
-// A node that refills its directory must not bootstrap a cluster in the place of the one that has its data.
 node::NodeOptions Server::Impl::NodeOptions() const {
   node::NodeOptions options = options_.node;
-  if (const stores::RepairRecord& repair = stores_->directory.repair(); repair.is_refilling()) {
-    options.raft.id = repair.node.value();
-    options.single = options.bootstrap_if_empty = false;
-    options.former_voters = repair.voters;
-  }
+  options.repair = stores_->directory.repair();
+  if (options.repair.rejoins) options.raft.id = stores_->directory.record().node.value();
   return options;
 }
 
@@ -262,10 +264,11 @@ node::Environment Server::Impl::NodeEnvironment() {
                                 .on_place =
                                     [this](node::Place place) {
                                       stores_->directory.NotePlace(node_->id(), place.cluster, std::move(place.voters),
-                                                                   place.is_committed);
+                                                                   place.is_committed, stores_->offline);
                                     }};
   if (!options_.archive || options_.archive->if_empty == IfEmpty::kStart) return environment;
   environment.read_archive = [this](PredecessorSearch::Report report) {
+    replacement_lane_ = Lane::kArchiveFull;
     predecessor_ = std::make_unique<PredecessorSearch>(
         PredecessorSearch::Environment{options_, platform_, stores_->directory, stores_->offline, archive_->bucket()},
         std::move(report));
@@ -308,8 +311,7 @@ void Server::Impl::StartNode() {
   ports_.Accept(PortName::kRaftTls, grpc_->RaftSessions());
   grpc_->top().Start();
   peers_->Start();
-  const node::NodeOptions options = NodeOptions();
-  if ((options.single || options.bootstrap_if_empty) && !node_->status().raft.last) join_ = Join::kMayBootstrap;
+  if (node_->MayBootstrap()) join_ = Join::kMayBootstrap;
   node_->Start();
   if (archive_) archive_->Start();
   if (options_.has_declared_size) size_enforcer_.emplace(platform_, *node_, health_);
@@ -351,6 +353,20 @@ void Server::Impl::StopNode() {
   node_->Stop();
   peers_->Stop();
   Next()();
+}
+
+void Server::Impl::ReplaceDirectory() {
+  if (!exit_.restarts() || exit_.reason == ExitReason::kReopen) return Next()();
+  const auto replace = [&directory = stores_->directory, exit = exit_, id = node_->id()] {
+    if (exit.reason == ExitReason::kRestore) return directory.SealReplacement();
+    return exit.reason == ExitReason::kDiscard ? directory.Discard(id, exit.join.value())
+                                               : directory.SetAside(exit.join.value());
+  };
+  io::Offload(platform_.lane(replacement_lane_), replace, [this, next = Next()](const io::Result<void>& sealed) {
+    if (!sealed)
+      events_.on_failure({ExitReason::kStartFailed, "the data directory was not replaced: " + sealed.error().detail});
+    next();
+  });
 }
 
 Server::Server(ServerOptions options, Platform& platform, Events events)

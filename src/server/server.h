@@ -23,7 +23,7 @@ class Server {
   struct Events {
     std::function<void(Step step)> on_step;  // it runs in a later task of the loop
     std::function<void(const std::string& line)> on_progress;
-    // The server stops by itself. At most once, and not after the steps of a stop have begun.
+    // The server stops by itself. Not after the steps of a stop have begun, unless its directory cannot be replaced.
     std::function<void(const node::Exit& exit)> on_failure;
   };
 

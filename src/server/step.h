@@ -20,6 +20,7 @@ enum class Step : std::uint8_t {
   kCloseClientPort,
   kDrainArchive,
   kStopNode,
+  kReplaceDirectory,  // takes effect at the next kOpenStores
   kCloseRaftPorts,
   kCloseAdminPorts,
   kEnd,

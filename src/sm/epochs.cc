@@ -112,4 +112,13 @@ std::optional<LogId> Epochs::FindDivergence(const Epochs& follower, LogIndex com
   return std::nullopt;
 }
 
+// By log matching, the last entry stands for all before it.
+bool Epochs::Covers(const Epochs& other) const {
+  if (other.epochs_.empty()) return true;
+  const auto has_last = [&](const Epoch& epoch) {
+    return epoch.first.leader_id() == other.epochs_.back().first.leader_id() && EndOf(epoch) >= other.end_;
+  };
+  return std::ranges::any_of(epochs_, has_last) && !FindDivergence(other, other.end_);
+}
+
 }  // namespace metasrv::sm

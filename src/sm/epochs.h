@@ -35,6 +35,8 @@ class Epochs {
   // An entry of `follower` that the leader with these epochs should have, and lacks. None if there is no such entry, as
   // far as both reach back. `commit_end`: of the follower, whose term is not above the leader's.
   [[nodiscard]] std::optional<LogId> FindDivergence(const Epochs& follower, LogIndex commit_end) const;
+  // This log is known to have every entry of `other`.
+  [[nodiscard]] bool Covers(const Epochs& other) const;
 
  private:
   struct Mark {

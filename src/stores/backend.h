@@ -40,7 +40,7 @@ struct Backend {
   std::function<std::uint64_t()> random;
   LogOpener open_log;
   io::EngineOpener open_engine;
-  // As io::SalvageState; may be empty.
+  // As io::SalvageState.
   StateSalvager salvage_state{};
   std::uint64_t segment_bytes = io::SegmentLogOptions().segment_bytes;
   std::size_t table_bytes = io::StateOptions().table_bytes;

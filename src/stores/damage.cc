@@ -4,6 +4,8 @@
 
 #include "common/result.h"
 #include "io/files.h"
+#include "sm/read.h"
+#include "stores/waiting_loop.h"
 
 namespace metasrv::stores {
 namespace {
@@ -32,31 +34,30 @@ io::Result<std::optional<std::string>> ReadDamage(io::FileSystem& files, const s
   return std::unexpected(damage.error());
 }
 
-io::Result<RepairRecord> SetAside(io::DataDir& directory, const std::string& raft_dir, RepairRecord record,
-                                  const std::string& damage, WallMillis now) {
+io::Result<void> MayRepair(const RepairRecord& record, const std::string& raft_dir, const std::string& damage,
+                           WallMillis now) {
   using enum Remedy::Action;
-  const auto refuse = [&](const std::string& cause, const Remedy& remedy) {
-    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, WithAdvice(cause, remedy, {.directory = raft_dir})});
-  };
-  if (record.voters.empty()) return refuse(damage, {kSalvage});
-  record.repaired_at = record.RecentRepairs(now);
-  if (record.repaired_at.size() >= kRepairsMax) {
-    return refuse(damage, {kReplaceDiskAndJoin, std::to_string(record.repaired_at.size())});
-  }
-  const auto empty = directory.BeginImport();
-  if (!empty && empty.error().kind == io::ErrorKind::kIncompatible) {
-    return refuse(damage + "; a link or a mount point in " + directory.paths().meta +
-                      " keeps the node from setting the data aside",
-                  {kMoveContentsAndJoin});
-  }
-  if (!empty) return std::unexpected(empty.error());
-  ASSIGN_OR_RETURN(const auto number, directory.swap().NumberForDamaged());
-  record.damaged.push_back(number);
-  record.repaired_at.push_back(now.value());
-  RETURN_IF_ERROR(WriteRepairRecord(directory.files(), (*empty)->paths().meta, record));
-  RETURN_IF_ERROR(io::ReplaceFile(directory.files(), io::JoinPath(directory.paths().meta, io::kDamagedName), damage));
-  RETURN_IF_ERROR((*empty)->Commit());
-  return record;
+  const std::size_t count = record.RecentRepairs(now).size();
+  if (!record.voters.empty() && count < kRepairsMax) return {};
+  const Remedy remedy = record.voters.empty() ? Remedy{kSalvage} : Remedy{kReplaceDiskAndJoin, std::to_string(count)};
+  return std::unexpected(io::Error{io::ErrorKind::kCorrupt, WithAdvice(damage, remedy, {.directory = raft_dir})});
+}
+
+io::Result<bool> IsCoveredBy(const sm::Epochs& epochs, const Backend& backend, const std::string& meta) {
+  const io::DataPaths paths(meta);
+  const OnLoss ignore = [](const std::string&) {};
+  const auto state = backend.salvage_state(paths.state, ignore);
+  if (!state && state.error().kind == io::ErrorKind::kIo) return std::unexpected(state.error());
+  const std::optional<LogId> applied = state ? sm::ReadLastApplied(**state) : std::nullopt;
+  WaitingLoop loop;
+  ASSIGN_OR_RETURN(const auto log, backend.OpenLog(paths, io::LogUse::kRead, loop, {applied, ignore}));
+  std::optional<sm::Epochs> of_log;
+  RETURN_IF_ERROR(log->Visit([&of_log](const Entry& entry) {
+    if (!of_log) of_log.emplace();
+    of_log->Append(entry.id, entry.kind == EntryKind::kNormal ? std::string_view(*entry.payload) : "");
+  }));
+  if (!applied && !of_log) return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "no entry is readable"});
+  return (!applied || epochs.Covers(sm::Epochs::Load(**state))) && (!of_log || epochs.Covers(*of_log));
 }
 
 }  // namespace metasrv::stores

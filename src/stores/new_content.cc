@@ -46,11 +46,20 @@ std::optional<io::Error> NewContent::failure() const {
   return sink_.log_error() ? sink_.log_error() : stores_->state().failure();
 }
 
-io::Result<void> NewContent::Commit(const std::string& snapshot_id) {
+io::Result<void> NewContent::Finish(const std::string& snapshot_id) {
   RETURN_IF_ERROR(Sync());
   stores_.reset();
-  RETURN_IF_ERROR(io::MarkSnapshot(files_, import_->paths().snapshot, snapshot_id));
+  return io::MarkSnapshot(files_, import_->paths().snapshot, snapshot_id);
+}
+
+io::Result<void> NewContent::Commit(const std::string& snapshot_id) {
+  RETURN_IF_ERROR(Finish(snapshot_id));
   return import_->Commit();
+}
+
+io::Result<void> NewContent::Seal(const std::string& snapshot_id) {
+  RETURN_IF_ERROR(Finish(snapshot_id));
+  return import_->Seal();
 }
 
 }  // namespace metasrv::stores

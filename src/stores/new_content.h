@@ -33,8 +33,11 @@ class NewContent final : public backup::ImportSink {
   // Makes everything durable and puts it in the place of the present content, atomically, the state being the snapshot
   // `snapshot_id`. Called once, last. Errors: the first one of the disk.
   [[nodiscard]] io::Result<void> Commit(const std::string& snapshot_id);
+  // Instead of Commit, as DataImport::Seal.
+  [[nodiscard]] io::Result<void> Seal(const std::string& snapshot_id);
 
  private:
+  [[nodiscard]] io::Result<void> Finish(const std::string& snapshot_id);
   NewContent(io::FileSystem& files, std::unique_ptr<io::DataImport> import, std::unique_ptr<OfflineStores> stores);
 
   io::FileSystem& files_;

@@ -1,5 +1,6 @@
 #include "stores/node_stores.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "backup/import/import.h"
@@ -10,6 +11,7 @@
 #include "io/snapshot_id.h"
 #include "sm/read.h"
 #include "stores/offline_stores.h"
+#include "stores/outline.h"
 #include "stores/saved_data.h"
 
 namespace metasrv::stores {
@@ -20,9 +22,9 @@ io::Result<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend,
   stores->messages_ = options.messages;
   stores->raft_dir_ = options.raft_dir;
   RETURN_IF_ERROR(stores->OpenDirectory(options));
-  RETURN_IF_ERROR(stores->OpenOrRepair(options, loop));
   const io::DataPaths& paths = stores->directory_->paths();
   for (const std::string& path : {paths.meta, paths.log, paths.snapshot}) RETURN_IF_ERROR(stores->files_.Pin(path));
+  RETURN_IF_ERROR(stores->OpenOrRepair(options, loop));
   io::KeepReserve(stores->files_, paths.meta);
   stores->marker_ = backend.workers.Start("snapshot-mark");
   return stores;
@@ -45,31 +47,53 @@ io::Result<void> NodeStores::OpenDirectory(const NodeStoresOptions& options) {
   return converted;
 }
 
+// A note of corruption counts for one start. So a repair that has not ended leaves the next start to try the files
+// again.
 io::Result<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop) {
-  const std::string& meta = directory_->paths().meta;
-  ASSIGN_OR_RETURN(repair_, ReadRepairRecord(backend_.files, meta));
-  RepairRecord record = repair_;
-  if (!record.node)
-    record = {.node = options.id, .cluster = {}, .voters = options.join, .damaged = {}, .repaired_at = {}};
-  ASSIGN_OR_RETURN(auto damage, ReadDamage(backend_.files, meta));
-  // The last copy serves as far as it can.
-  if (damage && record.voters.empty()) RETURN_IF_ERROR(backend_.files.Remove(io::JoinPath(meta, io::kDamagedName)));
-  if (!damage || record.voters.empty()) {
-    auto opened = OpenStores(options, loop);
-    if (opened || opened.error().kind != io::ErrorKind::kCorrupt) return opened;
-    damage = opened.error().detail;
-    Close();
+  const io::DataPaths& paths = directory_->paths();
+  ASSIGN_OR_RETURN(record_, ReadRepairRecord(files_, paths.meta));
+  if (!record_.node)
+    record_ = {.node = options.id, .cluster = {}, .voters = options.join, .damaged = {}, .repaired_at = {}};
+  ASSIGN_OR_RETURN(const io::DataPaths chosen, WithFetchedState(backend_, paths));
+  const bool is_fetched = chosen.state != paths.state;
+  if (is_fetched && !std::exchange(record_.is_counted, true)) {
+    record_.CountRepair(backend_.clock.WallNow());
+    RETURN_IF_ERROR(WriteRepairRecord(files_, paths.meta, record_));
   }
-  ASSIGN_OR_RETURN(repair_, SetAside(*directory_, raft_dir_, std::move(record), *damage, backend_.clock.WallNow()));
-  messages_.warn("the data directory is corrupt: " + *damage +
-                 ". The node refills it from the other voters, and keeps the data in " +
-                 directory_->swap().damaged(repair_.damaged.back()) + " until it votes again. Check the disk");
-  return OpenStores(options, loop);
+  RETURN_IF_ERROR(is_fetched ? AdoptFetchedState(files_, paths) : io::RemoveTree(files_, paths.fetched));
+  ASSIGN_OR_RETURN(const auto noted, ReadDamage(files_, paths.meta));
+  const auto is_corrupt = [](const io::Result<void>& opened) {
+    return !opened && opened.error().kind == io::ErrorKind::kCorrupt;
+  };
+  // The last copy serves as far as it can.
+  const bool is_suspect = noted && !record_.voters.empty();
+  io::Result<void> opened =
+      is_suspect ? std::unexpected(io::Error{io::ErrorKind::kCorrupt, *noted}) : OpenStores(paths, options, loop);
+  if (is_corrupt(opened)) {
+    damage_text_ = opened.error().detail;
+    RETURN_IF_ERROR(MayRepair(record_, raft_dir_, damage_text_, backend_.clock.WallNow()));
+    damage_ = is_suspect ? io::Damage::kSuspectState : io::Damage::kState;
+    opened = OpenWithOutline(options, loop);
+  }
+  if (is_corrupt(opened)) {
+    damage_ = io::Damage::kLog;
+    opened = OpenEmpty(options, loop);
+  }
+  RETURN_IF_ERROR(opened);
+  if (damage_ != io::Damage::kNone) {
+    messages_.warn("the data directory is corrupt: " + damage_text_ +
+                   (damage_ == io::Damage::kLog
+                        ? ". The node refills it once a quorum of the other voters answers"
+                        : ". The node keeps its log and its vote, and fetches the leader's state") +
+                   ". Check the disk");
+  }
+  return noted ? files_.Remove(io::JoinPath(paths.meta, io::kDamagedName)) : io::Result<void>();
 }
 
 // The state is read before it is opened for writing, which would delete the tables that a truncated MANIFEST lacks.
-io::Result<void> NodeStores::OpenStores(const NodeStoresOptions& options, io::EventLoop& loop) {
-  const io::DataPaths& paths = directory_->paths();
+io::Result<void> NodeStores::OpenStores(const io::DataPaths& paths, const NodeStoresOptions& options,
+                                        io::EventLoop& loop) {
+  log_.reset();
   ASSIGN_OR_RETURN(const auto applied, SavedData::LastApplied(backend_, paths));
   ASSIGN_OR_RETURN(log_, backend_.OpenLog(paths, io::LogUse::kWrite, loop, {applied}, options.on_single_append));
   ASSIGN_OR_RETURN(const auto log, log_->Visit(nullptr));
@@ -80,32 +104,80 @@ io::Result<void> NodeStores::OpenStores(const NodeStoresOptions& options, io::Ev
   return {};
 }
 
-Remedy NodeStores::RemedyWithoutVoters() const {
-  return {Remedy::Action::kSalvageSetAside, directory_->swap().damaged(repair_.damaged.front())};
+// Errors: kCorrupt if the log cannot go on either, or no rename can replace the state.
+io::Result<void> NodeStores::OpenWithOutline(const NodeStoresOptions& options, io::EventLoop& loop) {
+  const io::DataPaths& paths = directory_->paths();
+  log_.reset();
+  ASSIGN_OR_RETURN(log_, backend_.OpenLog(paths, io::LogUse::kWrite, loop, {}, options.on_single_append));
+  ASSIGN_OR_RETURN(const auto log, log_->Visit(nullptr));
+  ASSIGN_OR_RETURN(const auto outline, ReadOutline(files_, paths.meta));
+  ASSIGN_OR_RETURN(const auto folder, files_.Stat(paths.state, io::Links::kDoNotFollow));
+  if (!outline || !log.incarnation || folder.kind == io::FileKind::kLink || folder.is_mount_point) {
+    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, damage_text_});
+  }
+  ASSIGN_OR_RETURN(const auto outlined, CreateOutlinedState(backend_, paths, *outline, log.purged, damage_text_));
+  ASSIGN_OR_RETURN(state_, backend_.OpenState(outlined, {}, loop));
+  return {};
 }
 
-void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place) {
-  // A node that refills passes through earlier memberships.
-  if (repair_.is_refilling() && !has_place) return;
-  RepairRecord next{node, cluster, std::move(voters), {}, repair_.repaired_at};
-  if (next == repair_) return;
-  std::vector<std::uint64_t> replaced = repair_.damaged;
-  if (repair_.is_refilling() && repair_.cluster != ClusterId() && repair_.cluster != cluster) {
-    messages_.warn("the corrupt data in " + directory_->swap().damaged(replaced.front()) +
-                   " is of another cluster than the one that this node has joined, and is kept");
-    replaced.clear();
+io::Result<void> NodeStores::OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop) {
+  auto empty = directory_->BeginImport();
+  if (!empty && empty.error().kind == io::ErrorKind::kIncompatible) {
+    const std::string cause = damage_text_ + "; a link or a mount point in " + directory_->paths().meta +
+                              " keeps the node from setting the data aside";
+    return std::unexpected(
+        io::Error{io::ErrorKind::kCorrupt, WithAdvice(cause, {Remedy::Action::kMoveContentsAndJoin}, {})});
   }
-  repair_ = next;
-  marker_->Add([this, next = std::move(next), replaced = std::move(replaced)] {
-    io::Result<void> done;
-    for (auto number = replaced.begin(); done && number != replaced.end(); ++number)
-      done = directory_->swap().RemoveDamaged(*number);
-    if (done) done = WriteRepairRecord(directory_->files(), directory_->paths().meta, next);
+  ASSIGN_OR_RETURN(empty_, std::move(empty));
+  return OpenStores(empty_->paths(), options, loop);
+}
+
+io::Repair NodeStores::repair() const {
+  const bool lacks_log = damage_ == io::Damage::kLog;
+  const bool rejoins = lacks_log || record_.is_refilling();
+  if (!rejoins && damage_ == io::Damage::kNone) return {};
+  return {damage_, rejoins, lacks_log || !record_.damaged.empty(), record_.cluster, record_.voters};
+}
+
+std::optional<Remedy> NodeStores::RemedyWithoutVoters() const {
+  if (damage_ != io::Damage::kNone) return Remedy{Remedy::Action::kStartVotersOrSalvage};
+  if (record_.damaged.empty()) return std::nullopt;
+  return Remedy{Remedy::Action::kSalvageSetAside, directory_->swap().damaged(record_.damaged.front())};
+}
+
+void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place,
+                           const Backend& offline) {
+  if (damage_ != io::Damage::kNone) return;
+  // A node that refills passes through earlier memberships.
+  if (record_.is_refilling() && !has_place) return;
+  const RepairRecord former = std::exchange(record_, {node, cluster, std::move(voters), {}, record_.repaired_at});
+  // Two clusters may use the same entry ids.
+  const bool is_own = former.cluster == ClusterId() || former.cluster == cluster;
+  const sm::Epochs epochs = is_own && !former.damaged.empty() ? sm::Epochs::Load(*state_) : sm::Epochs();
+  marker_->Add([this, next = record_, former, epochs, offline, outline = OutlineOf(*state_)] {
+    const std::string& meta = directory_->paths().meta;
+    io::Result<void> done = WriteOutline(files_, meta, outline);
+    for (const std::uint64_t number : former.damaged) {
+      if (done) done = RemoveIfCovered(number, epochs, offline);
+    }
+    if (done) done = WriteRepairRecord(files_, meta, next);
     if (!done) messages_.warn("the record for repairs is out of date until the next start: " + done.error().detail);
   });
 }
 
+io::Result<void> NodeStores::RemoveIfCovered(std::uint64_t number, const sm::Epochs& epochs, const Backend& offline) {
+  const std::string path = directory_->swap().damaged(number);
+  ASSIGN_OR_RETURN(const bool exists, io::Exists(files_, path));
+  const auto is_covered = exists ? IsCoveredBy(epochs, offline, path) : true;
+  if (is_covered.value_or(false)) return directory_->swap().RemoveDamaged(number);
+  messages_.warn("the corrupt data in " + path + " is kept, because " +
+                 (is_covered ? "it may have entries that the cluster lacks" : is_covered.error().detail) +
+                 ". Save them with `" + SalvageCommand(path) + "` if you need them, and delete the folder");
+  return {};
+}
+
 void NodeStores::MarkSnapshot(std::string id) {
+  if (damage_ != io::Damage::kNone) return;
   marker_->Add([this, id = std::move(id)] {
     if (const auto marked = io::MarkSnapshot(directory_->files(), directory_->paths().snapshot, id); !marked) {
       messages_.warn("the snapshot " + id + " is complete, but has no name: " + marked.error().detail);
@@ -120,28 +192,42 @@ void NodeStores::CheckFiles(std::move_only_function<void(io::Result<void>)> done
   });
 }
 
-void NodeStores::Close() {
-  marker_.reset();
-  state_.reset();
-  log_.reset();
-}
-
-io::Result<void> NodeStores::Discard() {
-  DropReplacement();
-  Close();
-  return directory_->Discard();
-}
-
 io::Result<NewContent*> NodeStores::BeginReplacement(const Backend& backend) {
   DropReplacement();
   ASSIGN_OR_RETURN(replacement_, NewContent::Begin(backend, *directory_));
   return replacement_.get();
 }
 
-io::Result<void> NodeStores::CommitReplacement() {
-  Close();
+io::Result<void> NodeStores::SealReplacement() {
   ASSIGN_OR_RETURN(OfflineStores* const stores, replacement_->Sync());
-  return replacement_->Commit(io::SnapshotId(sm::ReadLastApplied(stores->state()), backend_.clock.WallNow()));
+  return replacement_->Seal(io::SnapshotId(sm::ReadLastApplied(stores->state()), backend_.clock.WallNow()));
+}
+
+io::Result<void> NodeStores::Discard(NodeId node, const Endpoint& member) {
+  return SealEmpty({.node = node, .cluster = {}, .voters = {}, .damaged = {}, .repaired_at = {}, .rejoins = true},
+                   member);
+}
+
+// The note in the old directory keeps it from being removed by the swap.
+io::Result<void> NodeStores::SetAside(const Endpoint& member) {
+  RepairRecord record = record_;
+  ASSIGN_OR_RETURN(const auto number, directory_->swap().NumberForDamaged());
+  record.damaged.push_back(number);
+  record.CountRepair(backend_.clock.WallNow());
+  RETURN_IF_ERROR(io::ReplaceFile(files_, io::JoinPath(directory_->paths().meta, io::kDamagedName), damage_text_));
+  RETURN_IF_ERROR(SealEmpty(std::move(record), member));
+  messages_.warn("the node keeps its corrupt data in " + directory_->swap().damaged(number) + " until it votes again");
+  return {};
+}
+
+io::Result<void> NodeStores::SealEmpty(RepairRecord record, const Endpoint& member) {
+  DropReplacement();
+  if (!empty_) {
+    ASSIGN_OR_RETURN(empty_, directory_->BeginImport());
+  }
+  if (std::ranges::count(record.voters, member) == 0) record.voters.push_back(member);
+  RETURN_IF_ERROR(WriteRepairRecord(files_, empty_->paths().meta, record));
+  return empty_->Seal();
 }
 
 }  // namespace metasrv::stores

@@ -5,8 +5,10 @@
 #include <string>
 #include <utility>
 
+#include <optional>
 #include "common/ids.h"
 #include "common/remedy.h"
+#include "io/directory_record.h"
 #include "io/real/data_dir.h"
 #include "io/real/directory/pinned_files.h"
 #include "stores/backend.h"
@@ -34,8 +36,8 @@ class NodeStores {
   explicit NodeStores(const Backend& backend) : files_(backend.files), backend_(backend.On(files_)) {}
 
   // Locks or creates the directory, makes what it finds durable, takes over the files of databend-meta, and recovers
-  // both stores. Corrupt stores are set aside for empty ones, if other voters can refill them. Blocks. Errors: those of
-  // DataDir, of the takeover and of the stores.
+  // both stores. In the place of corrupt ones it opens others beside them, if other voters can help: see repair().
+  // Blocks. Errors: those of DataDir, of the takeover and of the stores.
   [[nodiscard]] static io::Result<std::unique_ptr<NodeStores>> Open(const Backend& backend, NodeStoresOptions options,
                                                                     io::EventLoop& loop);
 
@@ -49,12 +51,14 @@ class NodeStores {
   void CheckFiles(std::move_only_function<void(io::Result<void>)> done);
 
   // Used on the loop, or before it runs the node.
-  [[nodiscard]] const RepairRecord& repair() const { return repair_; }
-  // The remedy for a node that fails to refill its directory. Requires: it refills.
-  [[nodiscard]] Remedy RemedyWithoutVoters() const;
-  // Records the node's cluster and its other voters, off the loop. `has_place`: a committed membership counts this
-  // directory, so the data that it replaces is removed. A failure is only a warning.
-  void NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place);
+  [[nodiscard]] const RepairRecord& record() const { return record_; }
+  [[nodiscard]] io::Repair repair() const;
+  // The remedy for a node that finds no voter to repair its data; none if that is not corrupt.
+  [[nodiscard]] std::optional<Remedy> RemedyWithoutVoters() const;
+  // Records the node's cluster, its other voters and the outline of its state, off the loop. `has_place`: an applied
+  // membership counts this directory. The data that it replaces is then read with `offline`, and removed if the state
+  // contains it. A failure is only a warning.
+  void NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place, const Backend& offline);
 
   // As stores::NoteDamage, in the directory that this node has locked. Thread-safe.
   [[nodiscard]] Remedy NoteDamage(const std::string& damage) { return stores::NoteDamage(files_, raft_dir_, damage); }
@@ -65,24 +69,35 @@ class NodeStores {
   [[nodiscard]] io::Result<NewContent*> BeginReplacement(const Backend& backend);
   void DropReplacement() { replacement_.reset(); }
 
-  // Closes the stores, and keeps the lock. Called on the loop, or after it stopped.
-  void Close();
-  // Closes, and empties the directory. Errors: those of DataDir::Discard.
-  [[nodiscard]] io::Result<void> Discard();
-  // Closes, and puts the replacement in place. Requires: it is complete. Errors: those of NewContent::Commit.
-  [[nodiscard]] io::Result<void> CommitReplacement();
+  // These three make the next Open replace the directory. One of them is called once, off the loop, after the node has
+  // stopped. Errors: kIo, kNoSpace, kIncompatible.
+  // By the replacement. Requires: it is complete.
+  [[nodiscard]] io::Result<void> SealReplacement();
+  // By an empty one, whose node asks `member` for its place.
+  [[nodiscard]] io::Result<void> Discard(NodeId node, const Endpoint& member);
+  // The same, and the corrupt data is kept.
+  [[nodiscard]] io::Result<void> SetAside(const Endpoint& member);
 
  private:
   [[nodiscard]] io::Result<void> OpenDirectory(const NodeStoresOptions& options);
   [[nodiscard]] io::Result<void> OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop);
-  [[nodiscard]] io::Result<void> OpenStores(const NodeStoresOptions& options, io::EventLoop& loop);
+  [[nodiscard]] io::Result<void> OpenStores(const io::DataPaths& paths, const NodeStoresOptions& options,
+                                            io::EventLoop& loop);
+  [[nodiscard]] io::Result<void> OpenWithOutline(const NodeStoresOptions& options, io::EventLoop& loop);
+  [[nodiscard]] io::Result<void> OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop);
+  [[nodiscard]] io::Result<void> SealEmpty(RepairRecord record, const Endpoint& member);
+  [[nodiscard]] io::Result<void> RemoveIfCovered(std::uint64_t number, const sm::Epochs& epochs,
+                                                 const Backend& offline);
 
   io::PinnedFiles files_;
   const Backend backend_;
   std::string raft_dir_;
-  RepairRecord repair_;
+  RepairRecord record_;
+  io::Damage damage_ = io::Damage::kNone;
+  std::string damage_text_;
   Messages messages_;
   std::unique_ptr<io::DataDir> directory_;
+  std::unique_ptr<io::DataImport> empty_;  // holds the stores while the log is corrupt
   std::unique_ptr<io::LogStore> log_;
   std::unique_ptr<io::StateStore> state_;
   std::unique_ptr<io::Worker> marker_;

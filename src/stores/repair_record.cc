@@ -17,7 +17,9 @@ RepairRecord RecordOf(const nlohmann::json& json) {
                       ClusterId(json.at("cluster").get<std::uint64_t>()),
                       {},
                       json.at("damaged"),
-                      json.at("repaired_at")};
+                      json.at("repaired_at"),
+                      json.value("rejoins", false),
+                      json.value("is_counted", false)};
   for (const auto& voter : json.at("voters")) record.voters.push_back({voter.at("host"), voter.at("port")});
   return record;
 }
@@ -28,6 +30,11 @@ std::vector<std::uint64_t> RepairRecord::RecentRepairs(WallMillis now) const {
   std::vector<std::uint64_t> recent = repaired_at;
   std::erase_if(recent, [now](std::uint64_t at) { return at + kDayMillis < now.value(); });
   return recent;
+}
+
+void RepairRecord::CountRepair(WallMillis now) {
+  repaired_at = RecentRepairs(now);
+  repaired_at.push_back(now.value());
 }
 
 io::Result<RepairRecord> ReadRepairRecord(io::FileSystem& files, const std::string& meta) {
@@ -42,11 +49,10 @@ io::Result<RepairRecord> ReadRepairRecord(io::FileSystem& files, const std::stri
 }
 
 io::Result<void> WriteRepairRecord(io::FileSystem& files, const std::string& meta, const RepairRecord& record) {
-  nlohmann::json json = {{"node", record.node.value().value()},
-                         {"cluster", record.cluster.value()},
-                         {"voters", nlohmann::json::array()},
-                         {"damaged", record.damaged},
-                         {"repaired_at", record.repaired_at}};
+  nlohmann::json json = {{"node", record.node.value().value()}, {"cluster", record.cluster.value()},
+                         {"voters", nlohmann::json::array()},   {"damaged", record.damaged},
+                         {"repaired_at", record.repaired_at},   {"rejoins", record.rejoins},
+                         {"is_counted", record.is_counted}};
   for (const Endpoint& voter : record.voters) json["voters"].push_back({{"host", voter.host}, {"port", voter.port}});
   return io::ReplaceFile(files, io::JoinPath(meta, kRecordName),
                          json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");

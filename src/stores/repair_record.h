@@ -19,10 +19,13 @@ struct RepairRecord {
   std::vector<Endpoint> voters;            // the other ones
   std::vector<std::uint64_t> damaged;      // the numbers of the data that is kept until the node votes again
   std::vector<std::uint64_t> repaired_at;  // wall times in milliseconds
+  bool rejoins = false;                    // the directory replaces one that its node has discarded
+  bool is_counted = false;                 // `repaired_at` has the fetched state, which may not be in place yet
 
-  [[nodiscard]] bool is_refilling() const { return !damaged.empty(); }
+  [[nodiscard]] bool is_refilling() const { return rejoins || !damaged.empty(); }
   // The repairs of the last 24 hours.
   [[nodiscard]] std::vector<std::uint64_t> RecentRepairs(WallMillis now) const;
+  void CountRepair(WallMillis now);
 
   friend bool operator==(const RepairRecord&, const RepairRecord&) = default;
 };

@@ -15,7 +15,7 @@ metasrv_python_tests(GROUP end-to-end NEEDS ${helpers} NAMES
 metasrv_python_tests(GROUP end-to-end NEEDS databend-metabench query-nodes NAMES databend_bench)
 metasrv_python_tests(GROUP end-to-end NEEDS metasim NAMES simulator_page)
 metasrv_python_stories(e2e_archive archive_test.py STORIES InDirectory RolledBack GROUP end-to-end)
-metasrv_python_stories(e2e_damage damage_test.py STORIES Follower Leader Single GROUP end-to-end)
+metasrv_python_stories(e2e_damage damage_test.py STORIES Follower Leader WithOneOtherNodeDown OnAllNodes Single GROUP end-to-end)
 
 metasrv_python_stories(e2e_archive archive_test.py STORIES InS3 InSeaweed GROUP s3)
 metasrv_python_test(e2e_object_store object_store_test.py GROUP s3 ARGUMENTS $<TARGET_FILE:io_test> NEEDS io_test)

@@ -187,6 +187,63 @@ class Leader(InACluster):
         self.run_matrix(is_leader=True)
 
 
+class WithOneOtherNodeDown(InACluster):
+    def test_a_corrupt_state_costs_no_vote_and_a_corrupt_log_stays_in_place_until_a_quorum_answers(self):
+        self.prepare(3)
+        for kind in sorted(NEEDED):
+            for damage in DAMAGES:
+                with self.subTest(kind=kind, damage=damage.__name__):
+                    victim = self.crash_and_damage(False, kind, damage)
+                    down = next(node for node in self.nodes if node is not victim and node.cluster_status()["state"] != "Leader")
+                    down.kill()
+                    victim.start()
+                    if kind == "newest log file":
+                        wait_for("the remedy", lambda victim=victim: "no quorum of voters is there to repair it" in victim.output())
+                        self.assertFalse(list(Path(victim.raft_dir).glob("df_meta.damaged*")))
+                        down.start()
+                    wait_for("all keys on the damaged node", lambda victim=victim: self.supervise(victim) and self.try_to_read(victim))
+                    victim.put("after", "x")
+
+
+class OnAllNodes(InACluster):
+    def test_files_that_are_put_back_are_used_again(self):
+        self.prepare(3)
+        for kind in ("table", "newest log file"):
+            with self.subTest(kind=kind):
+                self.crash_and_damage(False, "REPAIR", lambda path: None).start().wait_ready()
+                for node in self.nodes:
+                    node.get(KEYS[-1])
+                for node in self.nodes:
+                    node.kill()
+                taken = [(path, path.read_bytes()) for node in self.nodes for path in files_by_kind(node)[kind]]
+                for path, _ in taken:
+                    delete(path)
+                for node in self.nodes:
+                    node.start()
+                for node in self.nodes:
+                    wait_for("the remedy", lambda node=node: "put it back and restart this node" in node.output())
+                    self.assertEqual(0, node.stop())
+                for path, content in taken:
+                    path.write_bytes(content)
+                for node in self.nodes:
+                    node.start()
+                wait_for("all keys", lambda: self.try_to_read(self.nodes[0]))
+
+    def test_corrupt_data_is_kept_if_the_cluster_was_rolled_back_without_its_last_entries(self):
+        self.prepare(3)
+        victim = self.crash_and_damage(False, "newest log file", flip_a_bit)
+        others = [node for node in self.nodes if node is not victim]
+        for node in others:
+            node.kill()
+        for node in others:
+            shutil.rmtree(node.raft_dir)
+            shutil.copytree(f"{node.raft_dir}.saved", node.raft_dir)
+            node.start()
+        victim.start().wait_ready()
+        wait_for("the warning", lambda: "may have entries that the cluster lacks" in victim.logged())
+        self.assertTrue(Path(victim.raft_dir, "df_meta.damaged.1", "V004", "log").is_dir())
+
+
 class Single(DamageTest):
     def restored(self, node, backup):
         """The keys of a node that is restored from `backup`."""

@@ -57,6 +57,28 @@ TEST_F(LinkedDataDir, ALinkToAMissingVolumeIsNotTakenForAnEmptyStore) {
   EXPECT_TRUE(opened.error().detail.contains("link to /unmounted/log, which does not exist")) << opened.error().detail;
 }
 
+TEST(DataDirRecovery, SwapsInASealedDirectoryOnceWhereverThePowerFails) {
+  for (std::uint64_t calls = 0; calls < 150; ++calls) {
+    SimFileSystem files(calls);
+    const auto open = [&files] { return DataDir::Open(files, "/raft", DataDir::Missing::kCreate); };
+    {
+      const auto directory = open().value();
+      const auto import = directory->BeginImport().value();
+      ASSERT_TRUE(ReplaceFile(files, import->paths().log + "/marker", "new") && import->Seal());
+    }
+    files.SetInterceptor(
+        [left = calls](FileCall, const std::string&) mutable { return CallFault{.halts = left-- == 0}; });
+    static_cast<void>(open());
+    files.CutPower();
+    files.Restart();
+    files.SetInterceptor([](FileCall, const std::string&) { return CallFault(); });
+    ASSERT_TRUE(open()) << calls;
+    EXPECT_EQ(ReadFile(files, "/raft/df_meta/V004/log/marker", 10), "new") << calls;
+    EXPECT_EQ(ListIfPresent(files, "/raft"), std::vector<std::string>{"df_meta"}) << calls;
+    EXPECT_EQ(ListIfPresent(files, "/raft/df_meta"), (std::vector<std::string>{"V004", "VERSION"})) << calls;
+  }
+}
+
 TEST(PinnedFiles, ChangeNothingInADirectoryThatHasTakenThePlaceOfAPinnedOne) {
   SimFileSystem files(1);
   PinnedFiles pinned(files);
@@ -85,7 +107,7 @@ TEST(DataDirRecovery, SyncsTheRenameThatItFindsBeforeItRetiresTheOldData) {
       });
     };
     die_after_renames(2);
-    EXPECT_FALSE(DataDir::Open(files, "/raft", DataDir::Missing::kCreate).value()->Discard());
+    EXPECT_FALSE(DataDir::Open(files, "/raft", DataDir::Missing::kCreate).value()->BeginImport().value()->Commit());
     die_after_renames(1);
     EXPECT_FALSE(DataDir::Open(files, "/raft", DataDir::Missing::kFail));
     files.CutPower();

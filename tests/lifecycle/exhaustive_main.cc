@@ -17,7 +17,7 @@ namespace metasrv::test {
 namespace {
 
 using Kind = Action::Kind;
-// How often each fault may happen in one run: crash, stop all, wipe, copy, move, isolate.
+// How often each fault may happen in one run: crash, stop all, wipe, corrupt, import, copy, move, isolate.
 using Budget = std::array<std::uint8_t, kFaultKinds>;
 
 struct Bounds {
@@ -31,23 +31,28 @@ struct Bounds {
 };
 
 constexpr std::array kBounds = {
-    Bounds{"pair-copies", 2, {1, 1, 0, 2, 0, 0}, true},
-    Bounds{"pair-moves", 2, {1, 0, 0, 0, 2, 0}, true},
-    Bounds{"pair-wipe", 2, {1, 0, 1, 0, 0, 1}},
-    Bounds{"pair-mixed", 2, {0, 1, 1, 1, 1, 0}, true, true},
-    Bounds{"cold-clone", 3, {0, 1, 0, 2, 0, 0}, true},
-    Bounds{"moves", 3, {0, 0, 0, 0, 2, 0}, true},
-    Bounds{"wipe", 3, {1, 0, 1, 0, 0, 0}},
-    Bounds{"wipe-and-move", 3, {0, 0, 1, 0, 1, 0}},
-    Bounds{"uniform-start", 3, {1, 0, 0, 0, 0, 0}, false, false, 0, Formation::kUnformed},
-    Bounds{"uniform-pair-start", 2, {2, 0, 0, 0, 0, 1}, false, false, 0, Formation::kUnformed},
-    Bounds{"uniform-wipe", 3, {0, 0, 1, 0, 0, 1}, false, false, 0, Formation::kUniform},
-    Bounds{"three-moves", 3, {0, 0, 0, 0, 3, 0}, true, true},
-    Bounds{"moves-and-crash", 3, {1, 0, 0, 0, 2, 0}, true, true},
-    Bounds{"copy-and-crash", 3, {2, 0, 0, 1, 0, 0}, false, true},
-    Bounds{"isolated-wipe", 3, {1, 0, 1, 0, 0, 1}, false, true},
-    Bounds{"mixed", 3, {0, 0, 1, 1, 1, 0}, true, true},
-    Bounds{"twins", 3, {0, 0, 0, 1, 2, 0}, true, true, 2},
+    Bounds{"pair-copies", 2, {1, 1, 0, 0, 0, 2, 0, 0}, true},
+    Bounds{"pair-moves", 2, {1, 0, 0, 0, 0, 0, 2, 0}, true},
+    Bounds{"pair-wipe", 2, {1, 0, 1, 0, 0, 0, 0, 1}},
+    Bounds{"pair-mixed", 2, {0, 1, 1, 0, 0, 1, 1, 0}, true, true},
+    Bounds{"cold-clone", 3, {0, 1, 0, 0, 0, 2, 0, 0}, true},
+    Bounds{"moves", 3, {0, 0, 0, 0, 0, 0, 2, 0}, true},
+    Bounds{"wipe", 3, {1, 0, 1, 0, 0, 0, 0, 0}},
+    Bounds{"wipe-and-move", 3, {0, 0, 1, 0, 0, 0, 1, 0}},
+    Bounds{"uniform-start", 3, {1, 0, 0, 0, 0, 0, 0, 0}, false, false, 0, Formation::kUnformed},
+    Bounds{"uniform-pair-start", 2, {2, 0, 0, 0, 0, 0, 0, 1}, false, false, 0, Formation::kUnformed},
+    Bounds{"uniform-wipe", 3, {0, 0, 1, 0, 0, 0, 0, 1}, false, false, 0, Formation::kUniform},
+    Bounds{"pair-corrupt", 2, {1, 0, 0, 1, 0, 0, 0, 0}},
+    Bounds{"corrupt", 3, {0, 0, 0, 1, 0, 0, 0, 1}},
+    Bounds{"corrupt-majority", 3, {0, 0, 1, 2, 0, 0, 0, 0}, false, true, 0, Formation::kUniform},
+    Bounds{"pair-import", 2, {0, 0, 0, 0, 1, 0, 0, 0}},
+    Bounds{"import", 3, {1, 0, 0, 0, 1, 0, 0, 0}},
+    Bounds{"three-moves", 3, {0, 0, 0, 0, 0, 0, 3, 0}, true, true},
+    Bounds{"moves-and-crash", 3, {1, 0, 0, 0, 0, 0, 2, 0}, true, true},
+    Bounds{"copy-and-crash", 3, {2, 0, 0, 0, 0, 1, 0, 0}, false, true},
+    Bounds{"isolated-wipe", 3, {1, 0, 1, 0, 0, 0, 0, 1}, false, true},
+    Bounds{"mixed", 3, {0, 0, 1, 0, 0, 1, 1, 0}, true, true},
+    Bounds{"twins", 3, {0, 0, 0, 0, 0, 1, 2, 0}, true, true, 2},
 };
 
 struct State {
@@ -93,15 +98,16 @@ class Search {
     const bool goes_on = next.world.Take(action);
     trace_.back() += next.world.DescribeMachines();
     if (!goes_on) {
-      const auto broken = next.properties.CheckLiveness(next.world, Used(next, Kind::kWipe), Used(next, Kind::kMove));
+      const int losses = Used(next, Kind::kWipe) + Used(next, Kind::kCorrupt) + Used(next, Kind::kImport);
+      const auto broken = next.properties.CheckLiveness(next.world, losses, Used(next, Kind::kMove) > 0);
       if (broken) Fail(*broken);
     }
     Visit(std::move(next));
     trace_.pop_back();
   }
 
-  [[nodiscard]] bool Used(const State& state, Kind kind) const {
-    return state.left[static_cast<std::size_t>(kind)] < bounds_.budget[static_cast<std::size_t>(kind)];
+  [[nodiscard]] int Used(const State& state, Kind kind) const {
+    return bounds_.budget[static_cast<std::size_t>(kind)] - state.left[static_cast<std::size_t>(kind)];
   }
 
   const Bounds bounds_;

@@ -85,6 +85,13 @@ RC_GTEST_PROP(Epochs, FindADivergenceExactlyWhenRaftsGuaranteesAreBroken, ()) {
   RC_ASSERT(EpochsOf(leader).FindDivergence(sent.value(), LogIndex(commit_end)).has_value() == is_broken);
 }
 
+RC_GTEST_PROP(Epochs, CoverAnotherLogExactlyWhenItIsAPrefix, ()) {
+  const TimedLog shared = Continued({}, 0, 100);
+  const TimedLog own = SomePrefixOf(Continued(SomePrefixOf(shared), shared.back().term, 200));
+  const TimedLog other = SomePrefixOf(Continued(SomePrefixOf(shared), shared.back().term, 300));
+  RC_ASSERT(EpochsOf(own).Covers(EpochsOf(other)) == (std::ranges::mismatch(other, own).in1 == other.end()));
+}
+
 RC_GTEST_PROP(Epochs, OfAStateAreThoseOfItsEntries, ()) {
   const TimedLog log = Continued({}, 0, 100);
   MemStore store;

@@ -9,6 +9,7 @@
 #include "sm/read.h"
 #include "stores/new_content.h"
 #include "stores/offline_stores.h"
+#include "stores/outline.h"
 #include "stores/saved_data.h"
 #include "stores/takeover.h"
 
@@ -27,8 +28,9 @@ class DataDirectory final : public OfflineDirectory {
   std::expected<Content, io::Error> Load(const OnLoss& on_loss) override {
     if (dir_->is_upstream()) return LoadUpstream();
     data_.reset();
-    ASSIGN_OR_RETURN(data_, on_loss ? stores::SavedData::Salvage(backend_, dir_->paths(), on_loss)
-                                    : stores::SavedData::Open(backend_, dir_->paths()));
+    ASSIGN_OR_RETURN(const io::DataPaths paths, stores::WithFetchedState(backend_, dir_->paths()));
+    ASSIGN_OR_RETURN(data_, on_loss ? stores::SavedData::Salvage(backend_, paths, on_loss)
+                                    : stores::SavedData::Open(backend_, paths));
     std::optional<LogId> first;
     LogIndex end;
     ASSIGN_OR_RETURN(auto log, data_->log().Visit([&](const Entry& entry) {

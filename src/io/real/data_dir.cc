@@ -59,6 +59,8 @@ Result<void> DataDir::Prepare(Missing missing) {
     if (auto unused = LogLock::CheckUnused(files_, other.log); !unused) return unused;
   }
   if (auto locked = log_lock_.Take(files_, paths_.log); !locked) return locked;
+  ASSIGN_OR_RETURN(const bool is_sealed, swap_.IsSealed());
+  if (is_sealed) log_lock_ = {};  // a file that is open cannot be removed from a shared file system
   if (auto recovered = swap_.Recover(); !recovered) return recovered;
   auto survey = DataSurvey::Of(files_, paths_);
   if (!survey) return std::unexpected(survey.error());
@@ -113,12 +115,6 @@ Result<void> DataDir::CommitImport() {
   return {};
 }
 
-Result<void> DataDir::Discard() {
-  const auto empty = BeginImport();
-  if (!empty) return std::unexpected(empty.error());
-  return (*empty)->Commit();
-}
-
 Result<void> DataDir::Explained(Result<void> result) const {
   return result ? result : std::unexpected(ExplainSpace(files_, result.error(), raft_dir_, kOpenBytes));
 }
@@ -134,6 +130,11 @@ DataImport::~DataImport() {
 Result<void> DataImport::Commit() {
   committed_ = true;
   return directory_.Explained(directory_.CommitImport());
+}
+
+Result<void> DataImport::Seal() {
+  committed_ = true;
+  return directory_.Explained(directory_.swap_.Seal());
 }
 
 }  // namespace metasrv::io

@@ -11,7 +11,8 @@ namespace metasrv::io {
 
 class DataDir;
 
-// A complete new data directory that is being built beside the present one. Dropping it without Commit() removes it.
+// A complete new data directory that is being built beside the present one. Dropping it without Commit() or Seal()
+// removes it.
 class DataImport {
  public:
   ~DataImport();
@@ -25,6 +26,8 @@ class DataImport {
   // there; called once. What databend-meta wrote, and damaged data, is not removed but put aside.
   // Errors: kIo, kNoSpace; the present data is then untouched or replaced, never mixed.
   [[nodiscard]] Result<void> Commit();
+  // Instead of Commit: the next Open swaps the directories. Either may still have open stores. Errors: as above.
+  [[nodiscard]] Result<void> Seal();
 
  private:
   friend class DataDir;
@@ -73,10 +76,6 @@ class DataDir {
   // Starts building a replacement. Requires: no other import of this directory is alive.
   // Errors: kIncompatible for a link or a mount point inside df_meta; kIo, kNoSpace.
   [[nodiscard]] Result<std::unique_ptr<DataImport>> BeginImport();
-
-  // Replaces the data by an empty layout: after a crash at any moment the next Open finds one of the two, whole.
-  // Requires: the stores are closed. Errors: those of BeginImport.
-  [[nodiscard]] Result<void> Discard();
 
  private:
   friend class DataImport;

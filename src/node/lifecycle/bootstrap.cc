@@ -10,7 +10,9 @@
 namespace metasrv::lifecycle {
 namespace {
 
-bool IsEmpty(const Profile& profile) { return profile.standing == Standing::kOutside && !profile.last; }
+bool IsEmpty(const Profile& profile) {
+  return profile.standing == Standing::kOutside && !profile.last && !profile.keeps_data;
+}
 
 }  // namespace
 
@@ -91,7 +93,7 @@ std::optional<Endpoint> Lifecycle::FindPeerWithData(std::vector<Endpoint> voters
   if (!is_for_restore) return std::nullopt;
   // The archive lags, so it may lack voters that were added since.
   for (const Sighting& sighting : Sightings()) {
-    if (sighting.profile().last) return sighting.address;
+    if (sighting.profile().last || sighting.profile().keeps_data) return sighting.address;
   }
   return std::nullopt;
 }

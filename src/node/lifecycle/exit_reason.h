@@ -20,9 +20,11 @@ enum class ExitReason : std::uint8_t {
   kJoinFailed,
   kTimeout,         // no leader within wait_leader_timeout
   kArchiveHasData,  // the node is empty, and must not bootstrap a cluster in the place of the archive's
-  // The process changes its directory, and starts again.
-  kDiscard,  // A cluster has this node as a member, and has all that its directory holds: the node joins it empty.
-  kRestore,  // Every voter of the archive's cluster is empty: the restored state replaces the directory.
+  // The server starts again. All but kReopen replace the directory first.
+  kDiscard,   // A cluster has this node as a member, and has all that its directory holds: the node joins it empty.
+  kRestore,   // Every voter of the archive's cluster is empty: the restored state replaces the directory.
+  kSetAside,  // The other voters can refill the corrupt directory: the node keeps it aside, and joins them empty.
+  kReopen,    // The node has fetched a state in the place of its corrupt one, or must try that one again.
 };
 
 }  // namespace metasrv

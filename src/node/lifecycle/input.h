@@ -10,6 +10,7 @@
 
 #include "common/remedy.h"
 #include "consensus/raft.h"
+#include "io/directory_record.h"
 #include "node/lifecycle/profile.h"
 
 namespace metasrv::lifecycle {
@@ -31,11 +32,11 @@ struct Setup {
   StartMode mode = StartMode::kJoin;
   bool learner = false;
   std::vector<Endpoint> join{};
-  Duration bootstrap_delay{};             // an empty `single` node waits this long for a cluster to claim it
-  Duration grace{};                       // a moved node leaves the original this long to start
-  Duration timeout{};                     // of a start that makes no progress
-  std::vector<Endpoint> former_voters{};  // as in NodeOptions
-  bool asks_archive = false;              // before a bootstrap
+  Duration bootstrap_delay{};  // an empty `single` node waits this long for a cluster to claim it
+  Duration grace{};            // a moved node leaves the original this long to start
+  Duration timeout{};          // of a start that makes no progress
+  io::Repair repair{};
+  bool asks_archive = false;  // before a bootstrap
 };
 
 // The node as it is at the moment of a step.
@@ -60,6 +61,9 @@ struct Begin {};
 struct DirectoryStored {};
 // The first entries of the cluster that Output::bootstrap began are written.
 struct Bootstrapped {};
+
+// A snapshot has replaced the state, durably.
+struct StateInstalled {};
 
 // The result of one of Output::surveys.
 struct Surveyed {
@@ -107,8 +111,8 @@ struct ArchiveRead {
 // The operator states that the old processes are gone for good. Requires: Lifecycle::wait().is_confirmable().
 struct Confirmed {};
 
-using Event = std::variant<Tick, Begin, DirectoryStored, Bootstrapped, Surveyed, Questioned, Contacted, Displaced,
-                           JoinEnded, RegistrationEnded, ArchiveRead, Confirmed>;
+using Event = std::variant<Tick, Begin, DirectoryStored, Bootstrapped, StateInstalled, Surveyed, Questioned, Contacted,
+                           Displaced, JoinEnded, RegistrationEnded, ArchiveRead, Confirmed>;
 
 struct Input {
   const View& view;

@@ -33,6 +33,7 @@ Lifecycle::Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant
   CHECK_NE(setup_.life, 0U);
   if (MayBeFirst(raft)) state_ = Listening{now + setup_.bootstrap_delay};
   if (IsUnrecordedImport(raft)) state_ = Idle{.must_compare = true};
+  if (setup_.repair.damage == io::Damage::kLog) state_ = Damaged{};
 }
 
 Output Lifecycle::Step(Instant now, Input input) {
@@ -43,6 +44,7 @@ Output Lifecycle::Step(Instant now, Input input) {
   if (HasLeader(view.raft)) leader_seen_at_ = now;
   std::visit([&](auto& event) { Handle(std::move(event), view); }, input.event);
   if (!is_storing_ && !out_.exit) Advance(view);
+  if (!is_storing_ && !out_.exit && LacksState()) WatchStateRepair(view);
   if (!is_storing_ && !out_.exit) AskPeers(view);
   return std::exchange(out_, {});
 }
@@ -178,8 +180,8 @@ bool Lifecycle::IsOtherImport(NodeId node, Incarnation directory, ClusterId send
 }
 
 bool Lifecycle::IsDeaf() const {
-  const bool has_no_cluster =
-      std::holds_alternative<Listening>(state_) || std::holds_alternative<Bootstrapping>(state_);
+  const bool has_no_cluster = std::holds_alternative<Listening>(state_) ||
+                              std::holds_alternative<Bootstrapping>(state_) || std::holds_alternative<Damaged>(state_);
   if (is_storing_ || has_no_cluster || std::holds_alternative<Failed>(state_)) return true;
   if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->listens;
   return IsComparing() || (std::holds_alternative<Idle>(state_) && HasNewId());

@@ -109,6 +109,14 @@ class Lifecycle {
   [[nodiscard]] std::optional<Endpoint> FindPeerWithData(std::vector<Endpoint> voters = {}) const;
   void YieldToOlderCluster(const View& view);
 
+  // repair.cc
+  void Handle(const StateInstalled&, const View& view);
+  void Advance(Damaged&, const View& view);
+  void WatchStateRepair(const View& view);
+  [[nodiscard]] bool LacksState() const;
+  [[nodiscard]] std::optional<Sighting> FindDonor() const;
+  [[nodiscard]] bool CanRefill(NodeId node, const Raft& raft) const;
+
   // imported.cc
   void Advance(Imported& imported, const View& view);
   void AwaitRefuser();

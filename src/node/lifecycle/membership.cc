@@ -162,6 +162,10 @@ std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining, const Raf
   std::vector<std::string> errors = ImportErrors(raft);
   for (const auto& [address, refusal] : joining.refusals) errors.push_back(refusal);
   for (const Sighting& peer : Sightings()) {
+    if (peer.profile().keeps_data && !raft.log().last()) {
+      errors.push_back("the node at " + ToString(peer.address) +
+                       " has corrupt data of a cluster, and its log names the remedy");
+    }
     const bool votes_elsewhere = peer.answer.recorded != Incarnation() && !peer.claims;
     if (raft.log().last() || peer.profile().has_leader || !votes_elsewhere) continue;
     errors.push_back("the cluster of " + ToString(peer.address) +
@@ -256,6 +260,8 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
     const bool was_replaced = IsMember(raft) && directory_.record.former == Incarnation();
     return was_replaced ? Fail({ExitReason::kDirectoryRefused}) : Enter(Joining{});
   }
+  // The start ends after the repair, on the fetched state.
+  if (LacksState()) return ExtendDeadline();
   if (calls_.registration != Registration::kNone || now_ < registering.retry_at) return;
   Tell({Note::Kind::kRegisters});
   out_.registration = calls_.registration = registering.must_write ? Registration::kWrite : Registration::kRead;

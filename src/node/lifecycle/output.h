@@ -30,6 +30,7 @@ struct Wait {
     kSilentPeer,        // it is empty, and does not know whether the node at `peer` is
     kArchive,           // it is empty, and the archive may hold its cluster
     kFormerVoter,       // as above; the voter at `peer` may still have data
+    kCorrupt,           // its data is corrupt, and no quorum is there to repair it
     kRemoved,           // it runs on after the cluster has removed it
   };
   Reason reason{};
@@ -40,7 +41,7 @@ struct Wait {
   // The wait may last until the operator acts.
   [[nodiscard]] bool needs_operator() const {
     return is_confirmable() || reason == Reason::kDivergedFromFork || reason == Reason::kSurvivor ||
-           reason == Reason::kRival || reason == Reason::kFormerVoter ||
+           reason == Reason::kRival || reason == Reason::kFormerVoter || reason == Reason::kCorrupt ||
            (reason == Reason::kArchive && !detail.empty());
   }
   // Only the operator can end this wait, unless another process starts.

@@ -55,7 +55,7 @@ Targets Lifecycle::TargetsOf(const View& view) const {
     for (const Endpoint& address : setup_.join)
       targets[address] = {.interval = is_calm ? kSlowInterval : kSurveyInterval};
   }
-  for (const Endpoint& address : setup_.former_voters) {
+  for (const Endpoint& address : setup_.repair.voters) {
     if (!is_calm) targets[address] = {};
   }
   if (const auto* listening = std::get_if<Listening>(&state_); listening != nullptr && listening->archive) {
@@ -87,8 +87,9 @@ void Lifecycle::Handle(Surveyed surveyed, const View& view) {
   const Profile& profile = answer.profile;
   const bool is_self = profile.life == setup_.life;
   // A name that is not the process's own may be stale, or stand for several processes of which another one is useful.
+  const bool can_help = std::holds_alternative<Damaged>(state_) ? answer.can_refill.value_or(true) : profile.has_leader;
   const bool is_useful =
-      peer.expected ? peer.expected == profile.node && profile.standing != Standing::kOutside : profile.has_leader;
+      peer.expected ? peer.expected == profile.node && profile.standing != Standing::kOutside : can_help;
   const bool is_by_alias = profile.standing != Standing::kUnknown && profile.address != surveyed.address;
   if (is_self || (is_by_alias && !is_useful)) out_.reconnect.push_back(surveyed.address);
   if (is_self || !(IsOurs(profile, view.raft) || profile.fork)) return;
@@ -193,7 +194,8 @@ Profile Lifecycle::ProfileOf(const View& view) const {
                   .term = raft.term(),
                   .last = raft.log().last(),
                   .committed = raft.log().IdBefore(raft.commit_end()),
-                  .may_bootstrap = setup_.mode == StartMode::kIfAllAreEmpty};
+                  .may_bootstrap = setup_.mode == StartMode::kIfAllAreEmpty,
+                  .keeps_data = setup_.repair.keeps_data};
   if (profile.standing == Standing::kMember) {
     profile.leads = raft.leads();
     profile.has_leader = HasLeader(raft);
@@ -225,6 +227,7 @@ Answer Lifecycle::AnswerTo(const Question& question, const View& view) const {
   const Profile& asker = question.asker;
   const Raft& raft = view.raft;
   Answer answer{.profile = ProfileOf(view), .peers = PeersFor(asker, view)};
+  answer.can_refill = answer.profile.standing == Standing::kMember && CanRefill(asker.node, raft);
   if (answer.profile.standing != Standing::kMember) return answer;
   // The node table keeps a node until its removal is applied.
   const bool is_recorded = Has(view.recorded, asker.node, asker.address) && view.addresses.contains(asker.node);

@@ -34,6 +34,7 @@ struct Profile {
   std::optional<LogId> committed{};
   std::optional<Fork> fork{};  // of `cluster`, without the former addresses
   bool may_bootstrap = false;  // with StartMode::kIfAllAreEmpty
+  bool keeps_data = false;     // beside its stores, because it is corrupt
   // kMoved only.
   Incarnation former{};
   Incarnation pledge{};
@@ -56,6 +57,8 @@ struct Answer {
   std::vector<Endpoint> peers{};        // further addresses that are worth a survey
   bool has_no_vote = false;             // the asker's node is no voter of its cluster
   bool has_purged_end = false;  // `holds_end` is assumed: this log cannot compare the asker's last committed entry
+  // Its cluster has every committed entry without the asker's directory, and can count a new one. None: a release.
+  std::optional<bool> can_refill{};
 };
 
 }  // namespace metasrv::lifecycle

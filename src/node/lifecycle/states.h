@@ -21,6 +21,9 @@ struct Listening {
 
 struct Bootstrapping {};
 
+// The log is corrupt. The node waits until the other voters can do without it.
+struct Damaged {};
+
 // Waits for Begin.
 struct Idle {
   bool must_register = false;
@@ -67,7 +70,7 @@ struct Serving {
 
 struct Failed {};
 
-using State =
-    std::variant<Listening, Bootstrapping, Idle, Imported, Moved, Forking, Joining, Registering, Serving, Failed>;
+using State = std::variant<Listening, Bootstrapping, Damaged, Idle, Imported, Moved, Forking, Joining, Registering,
+                           Serving, Failed>;
 
 }  // namespace metasrv::lifecycle

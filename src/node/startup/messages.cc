@@ -154,6 +154,9 @@ Explanation Explain(const Wait& wait, const NodeOptions& options) {
       return {name + " is empty, and restores the archive once every voter of its cluster is. The one at " + peer +
                   " does not answer, or has data",
               {kStartFormerVoter}};
+    case Wait::Reason::kCorrupt:
+      return {name + " has corrupt data, and no quorum of voters is there to repair it. The files stay in place",
+              {kStartVotersOrSalvage}};
     case Wait::Reason::kRemoved: return ExplainRemoval(options);
     case Wait::Reason::kDivergedFromFork: break;
   }
@@ -171,6 +174,13 @@ Explanation Explain(const Failure& failure, const Situation& situation) {
     case ExitReason::kArchiveHasData:
       return {NameOf(options) + " is empty, and " + failure.errors.back(), failure.remedy};
     case ExitReason::kRestore: return {"every voter of the archive's cluster is empty; " + failure.errors.back()};
+    case ExitReason::kSetAside:
+      return {"the cluster of " + ToString(failure.peer) + " has every committed entry without " + NameOf(options) +
+              ". The node sets its corrupt directory aside, and refills an empty one"};
+    case ExitReason::kReopen:
+      return {situation.view.raft.quarantined()
+                  ? "no leader can send a state, so the node tries its own again"
+                  : "the node has fetched the leader's state, which replaces the corrupt one"};
     case ExitReason::kDiscard:
       return {"the cluster of " + ToString(failure.peer) + " has " + NameOf(options) + " as a member" +
               (StartedEmpty(situation.view.raft.incarnation())
@@ -218,8 +228,7 @@ Exit ExitOf(const Failure& failure, const Situation& situation) {
   return {.reason = failure.reason,
           .text = explanation.cause,
           .remedy = explanation.remedy,
-          .join = failure.reason == ExitReason::kDiscard ? std::optional(failure.peer) : std::nullopt,
-          .node = situation.options.raft.id};
+          .join = failure.peer.host.empty() ? std::nullopt : std::optional(failure.peer)};
 }
 
 std::string DescribeConfirmation(const Wait& wait, const NodeOptions& options) {

@@ -14,7 +14,7 @@ constexpr Duration kLongSilence = Duration::Seconds(10);  // a voter without a l
 
 lifecycle::StartMode StartModeOf(const NodeOptions& options) {
   using enum lifecycle::StartMode;
-  if (!options.former_voters.empty()) return kRejoin;
+  if (options.repair.rejoins) return kRejoin;
   if (options.single) return kSingle;
   return options.bootstrap_if_empty ? kIfAllAreEmpty : kJoin;
 }
@@ -33,7 +33,7 @@ lifecycle::Setup SetupOf(const Context& context) {
           .bootstrap_delay = options.bootstrap_delay,
           .grace = std::max(kGraceMin, options.raft.election_timeout_max * 2),
           .timeout = options.wait_leader_timeout,
-          .former_voters = options.former_voters,
+          .repair = options.repair,
           .asks_archive = context.env.read_archive != nullptr};
 }
 
@@ -117,7 +117,7 @@ Place Startup::CurrentPlace() const {
   const bool counts = membership.IsVoter(context_.id())
                           ? raft.CountsDisk(context_.id(), raft.incarnation())
                           : context_.options.learner && membership.Contains(context_.id());
-  place.is_committed = counts && EndOf(raft.membership_id()) <= raft.commit_end();
+  place.is_committed = counts && EndOf(raft.membership_id()) <= driver_.applied_end();
   return place;
 }
 
@@ -172,6 +172,11 @@ bool Startup::Admit(const Decoded& message) {
 void Startup::OnDisplaced(const pb::Displaced& displaced) {
   const Endpoint there{displaced.host(), static_cast<std::uint16_t>(displaced.port())};
   if (guard_.IsDisplaced(displaced)) Post(lifecycle::Displaced{there});
+}
+
+void Startup::OnInstalled() {
+  OnMembersChanged();
+  Post(lifecycle::StateInstalled{});
 }
 
 void Startup::OnTrace(const TraceEvent& event) {

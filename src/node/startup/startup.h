@@ -45,6 +45,8 @@ class Startup {
   void OnQuiet();
   // The applied membership or node table has changed.
   void OnMembersChanged() { has_new_place_ = true; }
+  // A snapshot has replaced the state.
+  void OnInstalled();
   [[nodiscard]] pb::ForwardReply Answer(const pb::IdentifyRequest& request);
   // Errors: why there is nothing to confirm.
   [[nodiscard]] std::expected<void, std::string> ConfirmMove();

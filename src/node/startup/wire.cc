@@ -30,6 +30,7 @@ pb::ProcessIdentity Encode(const Profile& profile) {
   if (profile.committed) *out.mutable_committed() = ToProto(*profile.committed);
   if (profile.fork) *out.mutable_fork() = ToProto(*profile.fork);
   out.set_may_bootstrap(profile.may_bootstrap);
+  out.set_keeps_data(profile.keeps_data);
   out.set_former(profile.former.value());
   out.set_pledge(profile.pledge.value());
   out.set_gathers(profile.gathers);
@@ -48,6 +49,7 @@ Profile Decode(const pb::ProcessIdentity& in) {
                   .has_leader = in.has_leader(),
                   .term = Term(in.term()),
                   .may_bootstrap = in.may_bootstrap(),
+                  .keeps_data = in.keeps_data(),
                   .former = Incarnation(in.former()),
                   .pledge = Incarnation(in.pledge()),
                   .gathers = in.gathers()};
@@ -89,6 +91,7 @@ pb::ForwardReply EncodeAnswer(const lifecycle::Answer& answer) {
   out.set_has_no_vote(answer.has_no_vote);
   out.set_recorded(answer.recorded.value());
   out.set_has_purged_end(answer.has_purged_end);
+  if (answer.can_refill) out.set_can_refill(*answer.can_refill);
   if (answer.holds_end) out.set_holds_end(answer.holds_end->value());
   for (const Endpoint& peer : answer.peers) *out.add_peers() = ToProto(peer);
   return reply;
@@ -105,6 +108,7 @@ std::expected<lifecycle::Answer, std::string> DecodeAnswer(const Endpoint& addre
   lifecycle::Answer answer{Decode(reply->process()), in.claims(), in.left_behind(), Incarnation(in.recorded())};
   answer.has_no_vote = in.has_no_vote();
   answer.has_purged_end = in.has_purged_end();
+  if (in.has_can_refill()) answer.can_refill = in.can_refill();
   if (in.has_holds_end()) answer.holds_end = LogIndex(in.holds_end());
   for (const pb::RaftAddress& peer : in.peers()) answer.peers.push_back(FromProto(peer));
   return answer;

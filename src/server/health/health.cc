@@ -162,7 +162,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .file_error = file_probe_.error(),
                       .quarantined = status.quarantined,
                       .disputes = status.state_disputes,
-                      .repairs = stores_->repair().RecentRepairs(clock.WallNow()).size() + status.recent_quarantines,
+                      .repairs = stores_->record().RecentRepairs(clock.WallNow()).size() + status.recent_quarantines,
                       .clock_ms = clock.WallNow().value(),
                       .log_time_ms = status.next_log_time.value(),
                       .access_warnings = Access().warnings,

@@ -60,8 +60,8 @@ Process Process::Start(lifecycle::Setup setup, Io io) {
                   io.now);
   process.addresses_ = addresses;
   process.foreseen_end_ = LogIndex(volume.log.size());
-  process.Feed(metasrv::Tick{}, io);
   process.Step(lifecycle::DirectoryStored{}, io);
+  process.Feed(metasrv::Tick{}, io);
   process.Step(lifecycle::Begin{}, io);
   return process;
 }
@@ -115,6 +115,8 @@ void Process::Step(lifecycle::Event event, Io io) {
 
 void Process::CarryOut(lifecycle::Output out, Io io) {
   if (out.exit) exit_ = std::move(out.exit);
+  if (out.has_started) io.volume.repair = {};
+  if (lifecycle_.IsComparing() != std::exchange(abstains_, lifecycle_.IsComparing())) Feed(Abstain{abstains_}, io);
   for (const auto& [node, address] : out.addresses) addresses_[node] = address;
   if (out.store) {
     io.volume.directory = out.store;
@@ -153,7 +155,12 @@ void Process::Register(lifecycle::Registration registration, Io io) {
 
 void Process::OnRaftPacket(const Endpoint& from, RaftPacket packet, Io io) {
   if (packet.to != setup_.node) return;
-  if (lifecycle_.IsDeaf() || !lifecycle_.Admits(packet.from, packet.cluster, packet.is_forked, raft_)) {
+  const bool leads_or_campaigns =
+      std::holds_alternative<AppendRequest>(packet.message) || std::holds_alternative<VoteRequest>(packet.message);
+  const bool is_other_import =
+      leads_or_campaigns && lifecycle::Lifecycle::IsOtherImport(packet.from, packet.directory, packet.cluster, raft_);
+  if (is_other_import || lifecycle_.IsDeaf() ||
+      !lifecycle_.Admits(packet.from, packet.cluster, packet.is_forked, raft_)) {
     if (!packet.is_forked) Step(lifecycle::Contacted{from}, io);
     return;
   }

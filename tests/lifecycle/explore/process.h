@@ -17,6 +17,7 @@ struct Volume {
   std::vector<Entry> log;
   LogIndex commit_end;
   std::uint64_t write_count = 0;
+  io::Repair repair{};  // with Damage::kLog the other fields are those of the empty stores
 };
 
 // Raft and Lifecycle, driven as node/ drives them, with a node table for a state machine. A value.
@@ -78,6 +79,7 @@ class Process {
   std::uint64_t join_number_ = 0;
   Instant join_deadline_ = Instant::Never();
   Instant next_tick_;
+  bool abstains_ = false;
   std::optional<lifecycle::Failure> exit_;
 };
 

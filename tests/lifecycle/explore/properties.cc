@@ -79,8 +79,8 @@ std::optional<std::string> Properties::CheckForks() const {
 
 // Once every directory runs and is connected: after copies the original cluster has a leader, and after moves or a wipe
 // every process serves, unless the operator is asked. A wipe together with either may be more than a quorum survives.
-std::optional<std::string> Properties::CheckLiveness(const World& world, bool was_wiped, bool was_moved) const {
-  if (was_wiped + was_moved + world.has_copies() > 1) return std::nullopt;
+std::optional<std::string> Properties::CheckLiveness(const World& world, int losses, bool was_moved) const {
+  if (losses + was_moved + world.has_copies() > 1) return std::nullopt;
   bool has_leader = false;
   bool all_serve = true;
   for (std::size_t i = 0; i < world.machines().size(); ++i) {

@@ -15,8 +15,8 @@ class Properties {
  public:
   // After every action.
   [[nodiscard]] std::optional<std::string> CheckSafety(const World& world);
-  // When nothing happens any more. `was_wiped`, `was_moved`: some directory, in this run.
-  [[nodiscard]] std::optional<std::string> CheckLiveness(const World& world, bool was_wiped, bool was_moved) const;
+  // When nothing happens any more. `losses`: of directories in this run.
+  [[nodiscard]] std::optional<std::string> CheckLiveness(const World& world, int losses, bool was_moved) const;
 
   [[nodiscard]] bool has_fork() const { return !parents_.empty(); }
 

@@ -17,6 +17,17 @@ constexpr Duration kGrace = Duration::Millis(600);
 // Longer than any chain of timeouts between two writes.
 constexpr Duration kQuiet = Duration::Millis(3000);
 
+// An export has no directory ids and no cluster id.
+Volume Imported(Volume volume) {
+  for (Entry& entry : volume.log) {
+    if (entry.kind != EntryKind::kMembership) continue;
+    Membership membership = *entry.membership;
+    membership.identity = {};
+    entry = Entry::OfMembership(entry.id, std::move(membership));
+  }
+  return {.hard_state = volume.hard_state, .log = std::move(volume.log), .commit_end = volume.commit_end};
+}
+
 }  // namespace
 
 World::World(std::size_t nodes, std::size_t spares, Formation formation) : formation_(formation) {
@@ -33,24 +44,25 @@ World::World(std::size_t nodes, std::size_t spares, Formation formation) : forma
   }
 }
 
-void World::Start(Machine& machine, std::optional<Endpoint> join) {
+void World::Start(Machine& machine) {
   using enum lifecycle::StartMode;
   const bool is_uniform = formation_ != Formation::kSingleFirst;
   const Incarnation stored = machine.volume->directory ? machine.volume->directory->id : Incarnation(wipe_count_);
   lifecycle::Setup setup{.node = machine.node,
                          .life = MixHash(Hash64(machine.address.host), stored.value()) | 1U,
                          .address = machine.address,
-                         .mode = join                        ? kRejoin
-                                 : is_uniform                ? kIfAllAreEmpty
-                                 : machine.node == NodeId(1) ? kSingle
-                                                             : kJoin,
+                         .mode = machine.volume->repair.rejoins ? kRejoin
+                                 : is_uniform                   ? kIfAllAreEmpty
+                                 : machine.node == NodeId(1)    ? kSingle
+                                                                : kJoin,
                          .bootstrap_delay = kGrace,
                          .grace = kGrace,
-                         .timeout = Duration::Seconds(100'000)};
+                         .timeout = Duration::Seconds(100'000),
+                         .repair = machine.volume->repair};
   for (const Machine& other : machines_) {
     const bool is_named =
         is_uniform ? other.node != machine.node && other.address.host[0] == 'a' : other.node < machine.node;
-    if (is_named || other.address == join) setup.join.push_back(other.address);
+    if (is_named) setup.join.push_back(other.address);
   }
   machine.process = Process::Start(std::move(setup), IoOf(machine));
 }
@@ -66,6 +78,20 @@ void World::Stop(Machine& machine) {
     if (packet.from == machine.address && surveyed != nullptr) surveyed->result = std::unexpected("crashed");
     if (packet.from != machine.address || surveyed != nullptr) network_.push_back(std::move(packet));
   }
+}
+
+void World::Replace(Machine& machine, Volume volume) {
+  Stop(machine);
+  machine = {.node = machine.node, .address = machine.address, .volume = std::move(volume), .may_follow = true};
+  ++wipe_count_;
+}
+
+Volume World::Corrupted(const Machine& machine) const {
+  io::Repair repair{.damage = io::Damage::kLog, .rejoins = true, .keeps_data = true};
+  for (const Machine& other : machines_) {
+    if (other.volume && other.node != machine.node) repair.voters.push_back(other.address);
+  }
+  return {.repair = std::move(repair)};
 }
 
 std::optional<std::size_t> World::FreeAddress(NodeId node) const {
@@ -86,6 +112,8 @@ bool World::Allows(const Action& action) const {
     case Kind::kCrash: return runs(machine);
     case Kind::kStopAll: return action.machine == 0 && std::ranges::any_of(machines_, runs);
     case Kind::kWipe: return machine.volume.has_value();
+    case Kind::kCorrupt:
+    case Kind::kImport: return machine.volume && !machine.volume->log.empty();
     case Kind::kCopy: return machine.volume && spare && !machines_[*spare].is_declared_gone;
     case Kind::kMove: return machine.volume && spare;
     case Kind::kIsolate: return runs(machine) && !machine.is_isolated;
@@ -102,11 +130,9 @@ bool World::Take(const Action& action) {
   switch (action.kind) {
     case Kind::kCrash: Stop(machine); break;
     case Kind::kStopAll: std::ranges::for_each(machines_, [this](Machine& any) { Stop(any); }); break;
-    case Kind::kWipe:
-      Stop(machine);
-      machine = {.node = machine.node, .address = machine.address, .volume = Volume(), .may_follow = true};
-      ++wipe_count_;
-      break;
+    case Kind::kWipe: Replace(machine, {}); break;
+    case Kind::kCorrupt: Replace(machine, Corrupted(machine)); break;
+    case Kind::kImport: Replace(machine, Imported(*machine.volume)); break;
     case Kind::kCopy:
     case Kind::kMove: {
       Machine& target = machines_[*FreeAddress(machine.node)];
@@ -168,10 +194,13 @@ bool World::ReapExits() {
     if (!machine.process || !machine.process->exit()) continue;
     const lifecycle::Failure failure = *machine.process->exit();
     Stop(machine);
-    if (failure.reason == ExitReason::kDiscard) {
-      machine.volume = Volume();
-      ++wipe_count_;
-      Start(machine, failure.peer);
+    if (failure.reason == ExitReason::kDiscard || failure.reason == ExitReason::kSetAside) {
+      io::Repair repair = machine.volume->repair;
+      repair.damage = io::Damage::kNone;
+      repair.rejoins = true;
+      repair.voters.push_back(failure.peer);
+      Replace(machine, {.repair = std::move(repair)});
+      Start(machine);
     } else {
       machine.exit = failure.reason;
     }
@@ -198,6 +227,8 @@ Digest World::digest() const {
     digest.Add(machine.process ? machine.process->lifecycle().state().index() + 1 : 0);
     digest.Add(machine.process && machine.process->raft().leads());
     digest.Add(machine.process ? machine.process->lifecycle().wait().is_confirmable() : false);
+    if (machine.volume) digest.Add(machine.volume->repair.damage);
+    if (machine.volume) digest.Add(machine.volume->repair.rejoins);
     if (!machine.volume || !machine.volume->directory) continue;
     const auto& [home, former, pledge, follows, bootstrapped] = machine.volume->directory->record;
     digest.Add(home);
@@ -210,16 +241,16 @@ Digest World::digest() const {
 }
 
 std::string World::Describe(const Action& action) const {
-  constexpr std::array kNames = {"crash",   "stop all", "wipe", "copy",    "move",
-                                 "isolate", "restart",  "heal", "confirm", "run"};
+  constexpr std::array kNames = {"crash", "stop all", "wipe",    "corrupt", "import",  "copy",
+                                 "move",  "isolate",  "restart", "heal",    "confirm", "run"};
   const bool is_global = action.kind == Kind::kStopAll || action.kind == Kind::kRun;
   return kNames[static_cast<std::size_t>(action.kind)] +
          (is_global ? "" : " " + machines_[action.machine].address.host);
 }
 
 std::string World::DescribeMachines() const {
-  constexpr std::array kStates = {"listening", "bootstrapping", "idle",        "imported", "moved",
-                                  "forking",   "joining",       "registering", "serving",  "failed"};
+  constexpr std::array kStates = {"listening", "bootstrapping", "damaged",     "idle",    "imported", "moved",
+                                  "forking",   "joining",       "registering", "serving", "failed"};
   std::string text;
   for (const Machine& machine : machines_) {
     if (!machine.volume) continue;

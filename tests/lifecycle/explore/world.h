@@ -28,9 +28,11 @@ struct Action {
   enum class Kind : std::uint8_t {
     kCrash,
     kStopAll,
-    kWipe,  // the process crashes, and the directory is emptied
-    kCopy,  // to the node's next free address, where it is not started yet
-    kMove,  // the process crashes, and the directory goes there
+    kWipe,     // the process crashes, and the directory is emptied
+    kCorrupt,  // the process crashes, and the log is unreadable
+    kImport,   // the process crashes, and the directory is replaced by an import of its export
+    kCopy,     // to the node's next free address, where it is not started yet
+    kMove,     // the process crashes, and the directory goes there
     kIsolate,
     // These cost no budget.
     kRestart,
@@ -71,7 +73,9 @@ class World {
   [[nodiscard]] bool has_copies() const { return has_copies_; }
 
  private:
-  void Start(Machine& machine, std::optional<Endpoint> join = {});
+  void Start(Machine& machine);
+  void Replace(Machine& machine, Volume volume);
+  [[nodiscard]] Volume Corrupted(const Machine& machine) const;
   void Stop(Machine& machine);
   [[nodiscard]] std::optional<std::size_t> FreeAddress(NodeId node) const;
   [[nodiscard]] Machine& At(const Endpoint& address);

@@ -62,6 +62,7 @@ DataPaths::DataPaths(const std::string& meta_dir)
       stores(JoinPath(meta, kVersion)),
       log(JoinPath(stores, "log")),
       state(JoinPath(stores, "state")),
+      fetched(JoinPath(stores, "state.fetched")),
       snapshot(JoinPath(stores, "snapshot")) {}
 
 Result<DataSurvey> DataSurvey::Of(FileSystem& files, const DataPaths& paths) {

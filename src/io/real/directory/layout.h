@@ -19,9 +19,10 @@ struct DataPaths {
   explicit DataPaths(const std::string& meta_dir);
 
   std::string meta;      // `meta_dir`
-  std::string stores;    // the parent of the next three
+  std::string stores;    // the parent of the others
   std::string log;       // entries, hard state, identity
   std::string state;     // the state machine
+  std::string fetched;   // a state that is to replace a corrupt one
   std::string snapshot;  // where snapshot_mark.h names the durable state
 };
 

@@ -7,6 +7,12 @@
 #include "io/files.h"
 
 namespace metasrv::io {
+namespace {
+
+// An empty file in importing(). Earlier releases remove that folder all the same, so a seal cannot outlive its data.
+constexpr std::string_view kSealName = "SEALED";
+
+}  // namespace
 
 Result<DataSwap> DataSwap::Of(FileSystem& files, const std::string& meta) {
   constexpr int kLinksMax = 40;
@@ -49,8 +55,13 @@ Result<void> DataSwap::RenameDurably(const std::string& from, const std::string&
   return SyncPath(files_, ParentOf(current_));
 }
 
+Result<bool> DataSwap::IsSealed() const { return Exists(files_, JoinPath(importing().meta, kSealName)); }
+
 Result<void> DataSwap::Recover() const {
-  ASSIGN_OR_RETURN(const auto was_swapping, Exists(files_, replaced().meta));
+  ASSIGN_OR_RETURN(const bool is_sealed, IsSealed());
+  ASSIGN_OR_RETURN(const bool has_begun, Exists(files_, replaced().meta));
+  if (is_sealed && !has_begun) RETURN_IF_ERROR(Commit());
+  const bool was_swapping = is_sealed || has_begun;
   if (was_swapping) RETURN_IF_ERROR(FinishCommit());
   RETURN_IF_ERROR(RemoveTree(files_, importing().meta));
   return was_swapping ? Retire() : Result<void>();
@@ -86,14 +97,27 @@ Result<void> DataSwap::Begin() const {
   return CreateLayout(files_, importing());
 }
 
-Result<void> DataSwap::Commit() const {
+Result<void> DataSwap::SyncImport() const {
   const DataPaths paths = importing();
   for (const std::string& path : {paths.log, paths.state, paths.snapshot}) RETURN_IF_ERROR(SyncPath(files_, path));
+  return {};
+}
+
+Result<void> DataSwap::Seal() const {
+  RETURN_IF_ERROR(SyncImport());
+  return ReplaceFile(files_, JoinPath(importing().meta, kSealName), "");
+}
+
+Result<void> DataSwap::Commit() const {
+  RETURN_IF_ERROR(SyncImport());
   RETURN_IF_ERROR(RenameDurably(current_, replaced().meta));
-  return RenameDurably(paths.meta, current_);
+  return RenameDurably(importing().meta, current_);
 }
 
 Result<void> DataSwap::Retire() const {
+  // This folder is renamed to importing() in its turn.
+  RETURN_IF_ERROR(RemoveIfPresent(files_, JoinPath(current_, kSealName)));
+  RETURN_IF_ERROR(SyncPath(files_, current_));
   const DataPaths old = replaced();
   ASSIGN_OR_RETURN(const auto survey, DataSurvey::Of(files_, old));
   if (std::ranges::count(survey.meta, kDamagedName) > 0) {

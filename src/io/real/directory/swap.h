@@ -14,7 +14,7 @@ class DataSwap {
  public:
   [[nodiscard]] static Result<DataSwap> Of(FileSystem& files, const std::string& meta);
 
-  // Being built or removed: worthless after a crash.
+  // Being built or removed: worthless after a crash, unless it is sealed.
   [[nodiscard]] DataPaths importing() const { return DataPaths(current_ + ".importing"); }
   // Exists only while a finished import is swapped in.
   [[nodiscard]] DataPaths replaced() const { return DataPaths(current_ + ".replaced"); }
@@ -27,12 +27,15 @@ class DataSwap {
   [[nodiscard]] Result<std::uint64_t> NumberForDamaged() const;
   [[nodiscard]] Result<void> RemoveDamaged(std::uint64_t number) const;
 
-  // Brings the directory back to one df_meta after a crash. Every step may be cut short and repeated (K13).
+  [[nodiscard]] Result<bool> IsSealed() const;
+  // Brings the directory back to one df_meta after a crash or a Seal. Every step may be cut short and repeated (K13).
   [[nodiscard]] Result<void> Recover() const;
   // Creates an empty importing(). Errors: also kIncompatible, if the swap would drop a link or a mount point.
   [[nodiscard]] Result<void> Begin() const;
   // Requires: the stores in importing() have synced their files.
   [[nodiscard]] Result<void> Commit() const;
+  // Leaves the Commit to the next Recover, so that stores can still be open. Requires: as Commit.
+  [[nodiscard]] Result<void> Seal() const;
   // After Commit: removes what was replaced, unless it is marked as damaged, or databend-meta wrote it.
   [[nodiscard]] Result<void> Retire() const;
 
@@ -40,6 +43,7 @@ class DataSwap {
   DataSwap(FileSystem& files, std::string current) : files_(files), current_(std::move(current)) {}
   [[nodiscard]] Result<void> RenameDurably(const std::string& from, const std::string& to) const;
   [[nodiscard]] Result<void> CheckSwappable() const;
+  [[nodiscard]] Result<void> SyncImport() const;
   [[nodiscard]] Result<void> FinishCommit() const;
 
   FileSystem& files_;

@@ -1,0 +1,60 @@
+// A node whose data is corrupt (docs/decisions/0045). It gives nothing up before the other voters have shown that they
+// can replace it.
+#include <algorithm>
+
+#include "consensus/quorum.h"
+#include "node/lifecycle/lifecycle.h"
+
+namespace metasrv::lifecycle {
+
+bool Lifecycle::LacksState() const {
+  return setup_.repair.damage == io::Damage::kState || setup_.repair.damage == io::Damage::kSuspectState;
+}
+
+// The other voter of a pair is in every quorum, and records a new directory without a leader (decision 0013).
+bool Lifecycle::CanRefill(NodeId node, const Raft& raft) const {
+  const Membership& membership = raft.membership();
+  if (node == setup_.node || !raft.CanLead()) return false;
+  const auto has_self = [this](const NodeSet& voters) { return Contains(voters, setup_.node); };
+  if (membership.Voters() == With({setup_.node}, node)) return std::ranges::all_of(membership.configs, has_self);
+  if (!raft.leads()) return false;
+  const NodeSet others = Without(With(raft.status().reachable, setup_.node), node);
+  return HasQuorum(membership, [&others](NodeId voter) { return Contains(others, voter); });
+}
+
+// A cluster that does not list this node may be an empty one that has begun at the same addresses.
+std::optional<Lifecycle::Sighting> Lifecycle::FindDonor() const {
+  const io::Repair& repair = setup_.repair;
+  for (const Sighting& peer : Sightings()) {
+    const bool is_configured = std::ranges::count(setup_.join, peer.address) > 0 &&
+                               (repair.cluster == ClusterId() || repair.cluster == peer.profile().cluster);
+    const bool can_refill = peer.answer.can_refill.value_or(peer.profile().leads || repair.voters.size() == 1);
+    if (can_refill && (peer.claims || is_configured)) return peer;
+  }
+  return std::nullopt;
+}
+
+void Lifecycle::Advance(Damaged&, const View&) {
+  if (!has_begun_) return;
+  if (const auto donor = FindDonor()) return Fail({ExitReason::kSetAside, donor->address});
+  if (now_ >= deadline_) return Fail({ExitReason::kJoinFailed});
+  wait_ = {IsLonely() ? Wait::Reason::kCorrupt : Wait::Reason::kJoin};
+}
+
+// Only a leader sends a state. This node cannot lead, and votes for no shorter log than its own.
+void Lifecycle::WatchStateRepair(const View& view) {
+  if (!has_begun_ || HasLeader(view.raft)) return;
+  const auto donor = FindDonor();
+  if (donor && !donor->profile().has_leader && donor->profile().last < view.raft.log().last()) {
+    return Fail({ExitReason::kSetAside, donor->address});
+  }
+  if (!IsLonely()) return;
+  if (setup_.repair.damage == io::Damage::kSuspectState) return Fail({ExitReason::kReopen});
+  if (!wait_.needs_operator()) wait_ = {Wait::Reason::kCorrupt};
+}
+
+void Lifecycle::Handle(const StateInstalled&, const View&) {
+  if (LacksState()) Fail({ExitReason::kReopen});
+}
+
+}  // namespace metasrv::lifecycle

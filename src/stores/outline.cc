@@ -1,0 +1,95 @@
+#include "stores/outline.h"
+
+#include <nlohmann/json.hpp>
+#include <vector>
+
+#include "common/crc32c.h"
+#include "common/result.h"
+#include "io/files.h"
+#include "io/real/directory/sync.h"
+#include "sm/layout.h"
+#include "sm/read.h"
+#include "sm/row_codec.h"
+#include "stores/waiting_loop.h"
+
+namespace metasrv::stores {
+namespace {
+
+constexpr std::string_view kOutlineName = "OUTLINE";
+constexpr std::size_t kOutlineBytesMax = std::size_t{16} << 20U;
+
+std::string WithChecksum(const std::string& bytes) { return std::to_string(Crc32c(bytes)) + "\n" + bytes; }
+
+io::DataPaths OnFetchedState(io::DataPaths paths) {
+  paths.state = paths.fetched;
+  return paths;
+}
+
+}  // namespace
+
+Outline OutlineOf(const sm::Reader& state) {
+  Outline outline;
+  for (const std::string_view key : {sm::kLastAppliedRow, sm::kLastMembershipRow}) {
+    if (const auto value = state.Get(key)) outline.emplace(key, *value);
+  }
+  const std::string nodes(1, sm::kNodeTable);
+  for (auto row = state.Scan(nodes, sm::PrefixEnd(nodes)); row->Valid(); row->Next())
+    outline.emplace(row->key(), row->value());
+  return outline;
+}
+
+io::Result<void> WriteOutline(io::FileSystem& files, const std::string& meta, const Outline& outline) {
+  std::string bytes;
+  nlohmann::json::to_msgpack(outline, bytes);
+  return io::ReplaceFile(files, io::JoinPath(meta, kOutlineName), WithChecksum(bytes));
+}
+
+io::Result<std::optional<Outline>> ReadOutline(io::FileSystem& files, const std::string& meta) {
+  const auto text = io::ReadFile(files, io::JoinPath(meta, kOutlineName), kOutlineBytesMax);
+  if (!text && text.error().kind == io::ErrorKind::kNotFound) return std::nullopt;
+  if (!text) return std::unexpected(text.error());
+  const std::string bytes = text->substr(text->find('\n') + 1);
+  if (*text != WithChecksum(bytes)) return std::nullopt;
+  return nlohmann::json::from_msgpack(bytes).get<Outline>();
+}
+
+io::Result<io::DataPaths> CreateOutlinedState(const Backend& backend, io::DataPaths paths, Outline outline,
+                                              const std::optional<LogId>& purged, const std::string& reason) {
+  const std::string applied(sm::kLastAppliedRow);
+  if (purged && sm::ParseRow<meta::LogId>(outline[applied]).index() <= purged->index.value()) {
+    outline[applied] = sm::ToProto(*purged).SerializeAsString();
+  }
+  outline[std::string(sm::kQuarantinedRow)] = reason;
+  std::vector<io::RowChange> rows;
+  for (const auto& [key, value] : outline) rows.push_back({key, value});
+  RETURN_IF_ERROR(io::CreateDirectories(backend.files, paths.fetched));
+  ASSIGN_OR_RETURN(const auto engine, backend.open_engine(paths.fetched, false));
+  RETURN_IF_ERROR(engine->Write(io::kFirstGeneration, rows));
+  RETURN_IF_ERROR(engine->Flush());
+  return OnFetchedState(std::move(paths));
+}
+
+// The install of a snapshot is atomic, and takes the quarantine's row away.
+io::Result<io::DataPaths> WithFetchedState(const Backend& backend, const io::DataPaths& paths) {
+  ASSIGN_OR_RETURN(const bool exists, io::Exists(backend.files, paths.fetched));
+  if (!exists) return paths;
+  const io::DataPaths fetched = OnFetchedState(paths);
+  WaitingLoop loop;
+  const auto state = backend.OpenState(fetched, {.read_only = true}, loop);
+  if (state) return sm::ReadLastApplied(**state) && !sm::ReadQuarantine(**state) ? fetched : paths;
+  if (state.error().kind == io::ErrorKind::kCorrupt || state.error().kind == io::ErrorKind::kNotFound) return paths;
+  return std::unexpected(state.error());
+}
+
+// The state's folder stays until the rename, because a df_meta without it passes for one of databend-meta.
+io::Result<void> AdoptFetchedState(io::FileSystem& files, const io::DataPaths& paths) {
+  const io::DataPaths chosen = OnFetchedState(paths);
+  ASSIGN_OR_RETURN(const auto survey, io::DataSurvey::Of(files, chosen));
+  RETURN_IF_ERROR(io::SyncDataDirectory(files, chosen, survey));
+  ASSIGN_OR_RETURN(const auto corrupt, io::ListIfPresent(files, paths.state));
+  for (const std::string& name : corrupt) RETURN_IF_ERROR(io::RemoveTree(files, io::JoinPath(paths.state, name)));
+  RETURN_IF_ERROR(files.Rename(paths.fetched, paths.state));
+  return io::SyncPath(files, paths.stores);
+}
+
+}  // namespace metasrv::stores
