@@ -101,6 +101,33 @@ TEST_F(SegmentLogTest, EachDamagedZeroedOrStaleSectorOfAnEarlierWriteIsCorruptio
   }
 }
 
+TEST_F(SegmentLogTest, ASalvageKeepsTheEntriesBehindABadBlockAndNamesThoseThatTheStateLacks) {
+  constexpr std::uint64_t kCount = 20;
+  Open();
+  for (std::uint64_t i = 0; i < kCount; ++i) Write(Appending({TextEntry(1, i, "entry " + std::to_string(i) + ".")}));
+  const Files whole = Image();
+  Close();
+  for (std::uint64_t lost = 1; lost + 1 < kCount; ++lost) {
+    Files wrong = whole;
+    for (auto& [name, bytes] : wrong) {
+      if (const auto at = bytes.find("entry " + std::to_string(lost) + "."); at != std::string::npos) bytes[at] ^= 1;
+    }
+    Restore(wrong);
+    for (const bool is_applied : {false, true}) {
+      SCOPED_TRACE("entry " + std::to_string(lost) + (is_applied ? ", applied" : ""));
+      std::string losses;
+      const io::RecoveryOptions salvage{is_applied ? std::optional(IdAt(1, lost)) : std::nullopt,
+                                        [&losses](const std::string& loss) { losses += loss; }};
+      const auto log = io::OpenSegmentLog({.directory = "/log", .use = io::LogUse::kRead, .recovery = salvage},
+                                          {*disk_, workers_, loop_.clock(), loop_, 1});
+      const auto entries = log.value()->Load().value().entries;
+      ASSERT_EQ(entries.size(), is_applied ? kCount - lost - 1 : kCount);
+      for (const Entry& entry : entries) EXPECT_EQ(entry.kind == EntryKind::kBlank, entry.id == IdAt(1, lost));
+      EXPECT_EQ(losses.contains("entries " + std::to_string(lost) + " to " + std::to_string(lost)), !is_applied);
+    }
+  }
+}
+
 TEST_F(SegmentLogTest, ADamagedSectorOfTheLastWriteIsNotTakenForAnUnfinishedOne) {
   Open();
   Write(Appending(TextEntries(1, 0, 3)));

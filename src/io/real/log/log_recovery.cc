@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/result.h"
+#include "io/real/log/log_salvage.h"
 
 namespace metasrv::io {
 namespace {
@@ -67,19 +68,6 @@ class Recovery {
     return std::move(log_);
   }
 
-  [[nodiscard]] StoredLog Salvage() {
-    const auto continues = [this](const StoredLog& log) {
-      return ReadableBegin(log) <= EndOf(options_.applied) && EndOf(options_.applied) <= log.facts.extent.end;
-    };
-    StoredLog best = log_;
-    for (const StoredLog& part : earlier_parts_) {
-      if (!continues(log_) && continues(part)) best = part;
-    }
-    if (ReadableBegin(best) != best.facts.extent.first) best.facts.rest.purged.reset();
-    best.facts.extent.first = ReadableBegin(best);
-    return best;
-  }
-
  private:
   [[nodiscard]] Result<void> CheckEnd() const {
     if (const auto flaw = flaws_.upper_bound(log_.last_write); flaw != flaws_.end())
@@ -110,7 +98,6 @@ class Recovery {
     if (place == 0 && file->first_write <= log_.last_write) return std::unexpected(file->Corrupt(0, "repeats a write"));
     if (place == 0 && file->first_write != log_.last_write + 1) {
       // Each file begins with all but the entries, so the log can begin anew behind a gap.
-      if (options_.on_loss) earlier_parts_.push_back(log_);
       log_.free.insert(log_.free.end(), log_.segments.begin(), log_.segments.end());
       StoredLog anew;
       anew.facts.extent = record.changes.front().after;
@@ -147,8 +134,7 @@ class Recovery {
 
   const RecoveryOptions& options_;
   const std::optional<LogMark> mark_;
-  std::optional<Error> unreadable_;       // a file whose writes are not known, and so the likely cause of a gap
-  std::vector<StoredLog> earlier_parts_;  // before each gap
+  std::optional<Error> unreadable_;  // a file whose writes are not known, and so the likely cause of a gap
   StoredLog log_;
   std::uint64_t needed_from_ = 0;         // as the last record says
   std::map<std::uint64_t, Error> flaws_;  // by write: what is wrong if the log needs it and does not have it
@@ -174,7 +160,7 @@ std::expected<StoredLog, Error> RecoverLog(const LogDirectory& directory, const 
   auto log = read ? recovery.Finish() : std::unexpected(read.error());
   if (log || !options.on_loss) return log;
   options.on_loss(log.error().detail);
-  return recovery.Salvage();
+  return SalvageLog(files, options);
 }
 
 }  // namespace metasrv::io

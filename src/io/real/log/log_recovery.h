@@ -13,8 +13,7 @@ namespace metasrv::io {
 struct RecoveryOptions {
   // The last entry of the durable state. The loss of entries up to it is no error, if the newest file is whole.
   std::optional<LogId> applied{};
-  // If set, it is told of corruption in place of an error. The result is then the newest readable part that continues
-  // `applied`, or else the newest one, and must not be written to.
+  // If set, it is told of corruption in place of an error. The result is then that of SalvageLog.
   std::function<void(const std::string& loss)> on_loss{};
 };
 

@@ -55,6 +55,8 @@ StoredEntries::StoredEntries(const StoredLog& log, LogIndex begin, LogIndex end)
 }
 
 std::expected<void, Error> StoredEntries::Load(const LogPlace& place) {
+  lost_ = place.lost;
+  if (lost_) return {};
   if (!reader_ || reader_->segment() != place.segment) reader_.emplace(place.segment);
   const auto record = reader_->Record(place.sector, place.write, Payloads::kRead);
   if (!record) return std::unexpected(record.error());
@@ -70,6 +72,7 @@ std::expected<Entry, Error> StoredEntries::Next() {
     if (auto loaded = Load(places_.front()); !loaded) return std::unexpected(loaded.error());
     places_.pop_front();
   }
+  if (lost_) entries_ = {Entry::Blank({lost_->term, lost_->node_id, next_})};
   if (entries_.empty() || entries_.front().id.index != next_) {
     return std::unexpected(Error{ErrorKind::kCorrupt, "raft log: entry " + std::to_string(next_.value()) + " is gone"});
   }

@@ -16,9 +16,10 @@ namespace metasrv::io {
 // A record with entries: those from `first` up to the first one of the next place.
 struct LogPlace {
   LogIndex first;
-  SharedSegment segment;
+  SharedSegment segment{};
   std::uint64_t sector = 0;
   std::uint64_t write = 0;
+  std::optional<LeaderId> lost{};  // only in a salvage: there is no record, and blank entries of this leader stand in
 };
 
 // What is durable of a log, and where it lies. A start and a running log both follow each write with Apply.
@@ -62,6 +63,7 @@ class StoredEntries {
   const LogIndex end_;
   std::deque<LogPlace> places_;          // that were not read yet
   std::optional<SegmentReader> reader_;  // of the last one's file
+  std::optional<LeaderId> lost_;         // of the last one
   std::deque<Entry> entries_;            // of the last one, from next_ on
 };
 
