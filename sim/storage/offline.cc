@@ -75,8 +75,9 @@ stores::Backend MakeBackend(const StorageShape& shape, io::FileSystem& files, io
           .random = [&random] { return random.Next(); },
           .open_log = [](const auto& options, const auto& env) { return io::OpenSegmentLog(options, env); },
           .open_engine = io::SimEngineOpener(std::move(engine), shape.images, files),
-          .salvage_state = [&files, &images = shape.images](const std::string& directory, const stores::OnLoss&)
-              -> io::Result<std::shared_ptr<const sm::Reader>> {
+          .salvage_state = [&files, &images = shape.images](
+                               const std::string& directory, LogIndex,
+                               const stores::OnLoss&) -> io::Result<std::shared_ptr<const sm::Reader>> {
             ASSIGN_OR_RETURN(const auto number, images.Read(files, directory));
             return std::make_shared<sm::MapReader>(images.At(number).CurrentRows());
           },

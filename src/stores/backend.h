@@ -15,8 +15,8 @@ using LogOpener =
     std::function<io::Result<std::unique_ptr<io::LogStore>>(const io::SegmentLogOptions&, const io::StorageEnv&)>;
 
 using OnLoss = std::function<void(const std::string& loss)>;
-using StateSalvager =
-    std::function<io::Result<std::shared_ptr<const sm::Reader>>(const std::string& directory, OnLoss)>;
+using StateSalvager = std::function<io::Result<std::shared_ptr<const sm::Reader>>(const std::string& directory,
+                                                                                  LogIndex needed_end, OnLoss)>;
 
 // What differs between the stores of a program and those of the simulator. The references outlive all stores.
 struct Backend {

@@ -46,7 +46,7 @@ io::Result<void> MayRepair(const RepairRecord& record, const std::string& raft_d
 io::Result<bool> IsCoveredBy(const sm::Epochs& epochs, const Backend& backend, const std::string& meta) {
   const io::DataPaths paths(meta);
   const OnLoss ignore = [](const std::string&) {};
-  const auto state = backend.salvage_state(paths.state, ignore);
+  const auto state = backend.salvage_state(paths.state, {}, ignore);
   if (!state && state.error().kind == io::ErrorKind::kIo) return std::unexpected(state.error());
   const std::optional<LogId> applied = state ? sm::ReadLastApplied(**state) : std::nullopt;
   WaitingLoop loop;

@@ -39,7 +39,9 @@ io::Result<void> SavedData::SalvageState(const Backend& backend, const io::DataP
   state_ = std::make_shared<sm::MemStore>();
   ASSIGN_OR_RETURN(const auto survey, io::DataSurvey::Of(backend.files, paths));
   if (!survey.HasState()) return {};
-  auto state = backend.salvage_state(paths.state, on_loss);
+  ASSIGN_OR_RETURN(const auto log, backend.OpenLog(paths, io::LogUse::kRead, loop_, {{}, [](const std::string&) {}}));
+  ASSIGN_OR_RETURN(const auto facts, log->Visit(nullptr));
+  auto state = backend.salvage_state(paths.state, EndOf(facts.purged), on_loss);
   if (!state) on_loss("the whole state: " + state.error().detail);
   if (state) state_ = *std::move(state);
   for (auto row = state_->Scan("", ""); row->Valid(); row->Next()) ++rows_estimate_;

@@ -19,6 +19,7 @@ FILL_A_LOG_FILE = """
 for _ = 1, 17 do assert(client:upsert("filler", string.rep("\\1", 1 << 20))) end
 assert(client:upsert("filler", ""))
 """
+PUT_TWO = 'client:upsert("key/0", "old") client:upsert("key/1", "old")'
 
 
 def written_bytes(path):
@@ -292,6 +293,42 @@ class Single(DamageTest):
         kept = {key: value for key, value in EXPECTED.items() if not last < key < first}
         self.assertGreater(len(kept), len(KEYS) // 2)
         self.assertEqual(kept, self.restored(node, self.path("salvaged.jsonl")))
+
+    def flushed_and_purged(self, *scripts):
+        """The stopped node's state folder, with a table for each script and no log to replace it."""
+        node = self.node(1, single=True, template=TEMPLATE + "max_applied_log_to_keep = 0\n").start().wait_ready()
+        for script in scripts:
+            self.assertEqual(0, lua(node, script).returncode)
+            last = node.cluster_status()["last_log_index"]
+            node.http("/v1/ctrl/trigger_snapshot")
+            wait_for("a purge", lambda last=last: (node.cluster_status()["purged"] or {"index": 0})["index"] >= last)
+        node.stop()
+        return node, Path(node.raft_dir, "df_meta", "V004", "state")
+
+    def salvage(self, node):
+        salvaged = metactl("export", "--raft-dir", node.raft_dir, "--salvage", "--db", self.path("salvaged.jsonl"))
+        return salvaged, self.restored(node, self.path("salvaged.jsonl"))
+
+    def test_a_salvage_needs_no_current_file_to_apply_deletions(self):
+        node, state = self.flushed_and_purged(PUT_TWO, 'client:transaction(metactl.new_txn({}, {metactl.delete_op("key/0")}))')
+        delete(state / "CURRENT")
+        salvaged, found = self.salvage(node)
+        self.assertEqual((0, {"key/1": "old"}), (salvaged.returncode, found), salvaged.stderr)
+
+    def test_a_salvage_without_a_manifest_has_the_newest_value_of_each_key(self):
+        node, state = self.flushed_and_purged(PUT_TWO, 'client:upsert("key/0", "new")')
+        for manifest in state.glob("MANIFEST-*"):
+            delete(manifest)
+        salvaged, found = self.salvage(node)
+        self.assertEqual((0, {"key/0": "new", "key/1": "old"}), (salvaged.returncode, found), salvaged.stderr)
+
+    def test_a_salvage_without_a_manifest_says_if_a_deleted_record_has_returned(self):
+        node, state = self.flushed_and_purged(PUT_TWO, 'client:transaction(metactl.new_txn({}, {metactl.delete_op("key/0")}))')
+        for manifest in state.glob("MANIFEST-*"):
+            os.truncate(manifest, 0)
+        salvaged, found = self.salvage(node)
+        self.assertEqual("old", found["key/1"])
+        self.assertEqual("key/0" in found, "may have returned" in salvaged.stderr, salvaged.stderr)
 
 
 if __name__ == "__main__":

@@ -1,14 +1,21 @@
 #include "io/real/rocks/salvage.h"
 
 #include <rocksdb/db.h>
+#include <rocksdb/file_system.h>
 
+#include <ranges>
 #include <utility>
 
 #include "common/escape.h"
+#include "common/result.h"
+#include "io/files.h"
+#include "io/posix/posix_file_system.h"
 #include "io/real/rocks/frozen_env.h"
+#include "io/real/rocks/loose_tables.h"
 #include "io/real/rocks/rocks_db.h"
 #include "io/real/state/row_key.h"
 #include "sm/layout.h"
+#include "sm/read.h"
 
 namespace metasrv::io {
 namespace {
@@ -114,10 +121,53 @@ class SalvagedRows final : public sm::Reader {
   const std::string prefix_;
 };
 
+class TextFile final : public rocksdb::FSSequentialFile {
+ public:
+  explicit TextFile(std::string text) : text_(std::move(text)) {}
+
+  rocksdb::IOStatus Read(std::size_t count, const rocksdb::IOOptions& /*options*/, rocksdb::Slice* result,
+                         char* scratch, rocksdb::IODebugContext* /*debug*/) override {
+    *result = {scratch, text_.copy(scratch, count)};
+    return Skip(count);
+  }
+  rocksdb::IOStatus Skip(std::uint64_t count) override {
+    text_.erase(0, count);
+    return rocksdb::IOStatus::OK();
+  }
+
+ private:
+  std::string text_;
+};
+
+// The file CURRENT seems to name `manifest`, whatever has become of it.
+class ChosenManifest final : public rocksdb::FileSystemWrapper {
+ public:
+  explicit ChosenManifest(std::string manifest)
+      : FileSystemWrapper(rocksdb::FileSystem::Default()), manifest_(std::move(manifest)) {}
+
+  [[nodiscard]] const char* Name() const override { return "ChosenManifest"; }
+  rocksdb::IOStatus FileExists(const std::string& path, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override {
+    return path.ends_with("/CURRENT") ? rocksdb::IOStatus::OK() : target()->FileExists(path, options, debug);
+  }
+  rocksdb::IOStatus NewSequentialFile(const std::string& path, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* file,
+                                      rocksdb::IODebugContext* debug) override {
+    if (!path.ends_with("/CURRENT")) return target()->NewSequentialFile(path, options, file, debug);
+    *file = std::make_unique<TextFile>(manifest_ + "\n");
+    return rocksdb::IOStatus::OK();
+  }
+
+ private:
+  const std::string manifest_;
+};
+
 // `goes_back`: to the last version whose files are all there.
-Result<std::shared_ptr<const sm::Reader>> OpenCorrupt(const std::string& directory, bool goes_back,
-                                                      const SalvagedRows::OnLoss& on_loss) {
-  const auto env = std::make_shared<FrozenEnv>(*rocksdb::Env::Default(), std::nullopt);
+Result<std::shared_ptr<const sm::Reader>> OpenCorrupt(const std::string& directory, const std::string& manifest,
+                                                      bool goes_back, const SalvagedRows::OnLoss& on_loss) {
+  const std::shared_ptr<rocksdb::Env> base = rocksdb::NewCompositeEnv(std::make_shared<ChosenManifest>(manifest));
+  const std::shared_ptr<rocksdb::Env> env(new FrozenEnv(*base, std::nullopt),
+                                          [base](rocksdb::Env* outer) { delete outer; });
   rocksdb::Options options = BaseOptions(env.get());
   options.paranoid_checks = false;
   options.best_efforts_recovery = goes_back;
@@ -130,13 +180,19 @@ Result<std::shared_ptr<const sm::Reader>> OpenCorrupt(const std::string& directo
 
 }  // namespace
 
-Result<std::shared_ptr<const sm::Reader>> SalvageState(const std::string& directory,
+Result<std::shared_ptr<const sm::Reader>> SalvageState(const std::string& directory, LogIndex needed_end,
                                                        std::function<void(const std::string& loss)> on_loss) {
-  const auto has_position = [](const auto& rows) { return rows && (*rows)->Get(sm::kLastAppliedRow); };
-  auto newest = OpenCorrupt(directory, false, on_loss);
-  if (has_position(newest)) return newest;
-  auto earlier = OpenCorrupt(directory, true, on_loss);
-  return has_position(earlier) ? earlier : newest;
+  ASSIGN_OR_RETURN(auto manifests, ListIfPresent(PosixFileSystem(), directory));
+  std::erase_if(manifests, [](const std::string& name) { return !name.starts_with("MANIFEST-"); });
+  for (const bool goes_back : {false, true}) {
+    for (const std::string& manifest : manifests | std::views::reverse) {
+      auto rows = OpenCorrupt(directory, manifest, goes_back, on_loss);
+      if (!rows && rows.error().kind == ErrorKind::kIo) return rows;
+      const std::optional<LogId> applied = rows ? sm::ReadLastApplied(**rows) : std::nullopt;
+      if (applied && EndOf(applied) >= needed_end) return rows;
+    }
+  }
+  return ReadLooseTables(directory, std::move(on_loss));
 }
 
 }  // namespace metasrv::io
