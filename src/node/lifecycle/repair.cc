@@ -34,11 +34,14 @@ std::optional<Lifecycle::Sighting> Lifecycle::FindDonor() const {
   return std::nullopt;
 }
 
+// A leader counts the answers of its last two heartbeats. After the grace period all of them are newer than this
+// process.
 void Lifecycle::Advance(Damaged&, const View&) {
-  if (!has_begun_) return;
+  wait_ = {Wait::Reason::kJoin};
+  if (!has_begun_ || !IsLonely()) return;
   if (const auto donor = FindDonor()) return Fail({ExitReason::kSetAside, donor->address});
   if (now_ >= deadline_) return Fail({ExitReason::kJoinFailed});
-  wait_ = {IsLonely() ? Wait::Reason::kCorrupt : Wait::Reason::kJoin};
+  wait_ = {Wait::Reason::kCorrupt};
 }
 
 // Only a leader sends a state. This node cannot lead, and votes for no shorter log than its own.
