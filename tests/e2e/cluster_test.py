@@ -5,7 +5,7 @@ import re
 import threading
 import unittest
 
-from harness import STABLE_LEADER, ClusterTest, databend_meta, free_port, metactl, wait_for
+from harness import PATIENCE_SECONDS, STABLE_LEADER, ClusterTest, databend_meta, free_port, metactl, wait_for
 
 # The printed files of the two deployment guides, with the ports replaced.
 DEPLOY_GUIDE = """
@@ -116,7 +116,7 @@ class Cluster(ClusterTest):
         for writer in writers:
             writer.start()
         try:
-            self.assertTrue(enough.wait(60), "no writes before the crash")
+            self.assertTrue(enough.wait(PATIENCE_SECONDS), "no writes before the crash")
             leader.kill()
             before = len(acknowledged)
             self.wait_for_leader(survivors, not_id=leader.id)
