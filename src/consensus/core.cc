@@ -90,13 +90,12 @@ void RaftCore::Handle(Received received) {
   if (std::holds_alternative<VoteRequest>(received.message)) StampCandidate(received.incarnation);
 }
 
-// A term has one leader (thesis §3.4), unless copies of data directories run beside the originals: then nothing that a
-// second one says may be followed.
+// A term has one leader (thesis §3.4), unless disks were rolled back, or an empty node has heard another cluster. The
+// node follows neither, and leaves the term, so that an election decides.
 bool RaftCore::AdmitLeader(NodeId from) {
   if (!hard_state_.leader_established || hard_state_.voted_for == from) return true;
   Trace(TraceKind::kSecondLeader, hard_state_.term.value(), from.value());
-  // An empty node may have heard the first one in another cluster. It gets out of that term.
-  if (!log_.last()) BecomeFollower(Term(hard_state_.term.value() + 1), std::nullopt);
+  BecomeFollower(Term(hard_state_.term.value() + 1), std::nullopt);
   return false;
 }
 

@@ -97,6 +97,17 @@ TEST(WipedVoter, FollowsItsLeaderAlthoughAnotherOneHasReachedItInTheSameTerm) {
   EXPECT_NE(cluster.leader(), std::nullopt);
 }
 
+TEST(Voter, LeavesATermThatHasTwoLeaders) {
+  RaftCluster cluster = Trio();
+  cluster.Step(kOne, Write(1, "a"));
+  cluster.Stabilize();
+  const Term term = cluster.raft(kOne).term();
+  cluster.Step(kThree, Received{kTwo, AppendRequest{term, std::nullopt, {}, LogIndex(0)}});
+  LetTimePass(cluster);
+  ASSERT_NE(cluster.leader(), std::nullopt);
+  EXPECT_GT(cluster.raft(*cluster.leader()).term(), term);
+}
+
 TEST(WipedVoter, DoesNotCampaign) {
   RaftCluster cluster = Trio();
   cluster.Wipe(kTwo);
