@@ -28,6 +28,11 @@ void RaftCore::Handle(const SnapshotReceived& received) {
   // earlier, and the log brings the rest.
   const LogIndex needed = commit_.is_quarantined() ? commit_.emitted_end() : LogIndex(commit_.end().value() + 1);
   if (!received.meta.last || received.meta.last->index.Next() < needed) return;
+  const LogId& last = *received.meta.last;
+  if (const auto own = log_.IdAt(last.index); own && own != last && last.index < commit_.end()) {
+    step_.out.contradicted = own;
+    return;
+  }
   commit_.BeginInstall(received.meta);
   step_.out.install_snapshot = received.meta;
 }

@@ -29,7 +29,7 @@ io::DataPaths OnFetchedState(io::DataPaths paths) {
 
 Outline OutlineOf(const sm::Reader& state) {
   Outline outline;
-  for (const std::string_view key : {sm::kLastAppliedRow, sm::kLastMembershipRow}) {
+  for (const std::string_view key : {sm::kLastAppliedRow, sm::kLastMembershipRow, sm::kEpochsRow}) {
     if (const auto value = state.Get(key)) outline.emplace(key, *value);
   }
   const std::string nodes(1, sm::kNodeTable);
