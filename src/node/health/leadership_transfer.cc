@@ -147,6 +147,9 @@ void LeadershipTransfer::Yield(HandOverReason reason, NodeId to) {
   const Instant now = context_.Now();
   if (driver_.view().successor || left_) return;
   if (yielded_at_ && now < *yielded_at_ + Doubled(context_.options.disk_hand_over_pause, timeouts_)) return;
+  // Raft has chosen `to` by the time of its last step.
+  driver_.Feed(Tick{});
+  if (!driver_.leads() || !driver_.raft().AbilitiesOf(to).LeadsDespite(Limitation::kLowSpace)) return;
   yielded_at_ = now;
   Start(reason, to);
 }
