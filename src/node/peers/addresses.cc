@@ -41,6 +41,8 @@ void Addresses::OnAppended(const Entry& entry) {
   const pb::Command command = NodeCommandIn(entry);
   const meta::CmdAddNode& add = command.add_node();
   if (add.overriding()) overrides_[NodeId(add.node_id())] = {entry.id, EndpointOf(add.node())};
+  // A membership takes effect before it is applied, and a former node may have had the same id.
+  if (!table_.contains(NodeId(add.node_id()))) Learn(NodeId(add.node_id()), EndpointOf(add.node()));
 }
 
 void Addresses::OnApplied(const LogId& id, const pb::Command& command, const sm::Reader& state) {
