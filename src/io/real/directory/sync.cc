@@ -52,7 +52,8 @@ Result<void> SyncDataDirectory(FileSystem& files, const DataPaths& paths, const 
   if (synced && survey.IsUpstream()) synced = SyncFiles(files, paths.log, survey.log);
   if (synced && survey.IsUpstream()) synced = SyncFiles(files, paths.snapshot, survey.snapshot);
   if (synced) synced = SyncPath(files, paths.stores);
-  if (synced) synced = SyncFiles(files, paths.meta, {"VERSION"});
+  if (synced)
+    synced = SyncFiles(files, paths.meta, survey.meta.empty() ? std::vector<std::string>{"VERSION"} : survey.meta);
   if (synced) synced = SyncAncestors(files, paths.meta);
   return synced ? SyncPathToLink(files, paths.meta) : synced;
 }
