@@ -6,6 +6,7 @@
 #include "common/result.h"
 #include "io/files.h"
 #include "io/real/log/log_facts.h"
+#include "sim/storage/stopped_loop.h"
 #include "sim/upstream/upstream_writer.h"
 #include "sm/mem_store.h"
 #include "sm/read.h"
@@ -15,14 +16,6 @@
 
 namespace metasrv::sim {
 namespace {
-
-// For stores whose completions are of no interest.
-class StoppedLoop final : public io::EventLoop {
- public:
-  void Post(io::Task /*task*/) override {}
-  io::TimerId RunAt(Instant /*at*/, io::Task /*task*/) override { return 1; }
-  void Cancel(io::TimerId /*timer*/) override {}
-};
 
 io::Result<std::unique_ptr<io::DataDir>> OpenToWrite(io::FileSystem& files) {
   auto directory = io::DataDir::Open(files, kRaftDir, io::DataDir::Missing::kCreate);

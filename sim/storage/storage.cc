@@ -91,8 +91,10 @@ io::Result<void> Storage::OpenStores() {
   durable_generation_.reset();
   const io::SimEngineOptions engine{.faults = disk_.faults().engine,
                                     .on_synced = [this](auto number) { OnEngineSynced(number); }};
+  is_noted_ = lost_state_ && HasNote();
   auto opened = stores::NodeStores::Open(
       MakeBackend(context_.shape, disk_.files(), disk_, machine_.clock(), random_, engine), options_, machine_.loop());
+  refusal_ = opened ? Remedy() : opened.error().remedy;
   if (!opened) return std::unexpected(opened.error());
   stores_ = *std::move(opened);
   auto contents = stores_->log().Load();
@@ -101,8 +103,17 @@ io::Result<void> Storage::OpenStores() {
   return {};
 }
 
+bool Storage::HasNote() {
+  io::SimFileSystem copy(0);
+  copy.Load(disk_.files());
+  return !IsSealed() && stores::ReadDamage(copy, io::JoinPath(kRaftDir, io::kMetaDirName)).value_or(std::nullopt);
+}
+
 void Storage::CheckRepair() {
   const io::Damage damage = stores_->repair().damage;
+  if (is_noted_ && damage == io::Damage::kNone && !stores_->record().voters.empty())
+    return Broken(kNoteIsHeeded, "it is");
+  context_.probes.Hit(Probe::k_noted_corruption_heeded, is_noted_ && damage != io::Damage::kNone ? 1 : 0);
   if (damage != io::Damage::kNone && !is_corrupt_ && !lost_state_) return Broken(kRepairIsSmallest, "nothing is");
   if (damage == io::Damage::kState || damage == io::Damage::kSuspectState) {
     context_.probes.Hit(Probe::k_corrupt_state_outlined);

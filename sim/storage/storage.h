@@ -26,6 +26,9 @@ inline constexpr Property kDamageStops = {
 inline constexpr Property kRepairIsSmallest = {"a repair takes the smallest step",
                                                "A node repairs only what is corrupt, and keeps a log that is intact.",
                                                "docs/decisions/0045"};
+inline constexpr Property kNoteIsHeeded = {
+    "noted corruption is not served",
+    "The start after a failed read does not use that state, if other voters can help.", "docs/decisions/0045"};
 inline constexpr Property kLogKeepsAcknowledged = {
     "a log keeps what it acknowledged",
     "After a crash the files of a log hold every acknowledged batch, and a prefix of the later ones.",
@@ -97,6 +100,8 @@ class Storage {
   // False when the node refuses its corrupt stores, or the verdict has failed. Requires: the machine was just powered
   // on.
   [[nodiscard]] bool Open(std::function<void()> on_durable, NodeId id = {}, std::vector<Endpoint> join = {});
+  // The advice of the last start that has failed.
+  [[nodiscard]] const Remedy& refusal() const { return refusal_; }
   [[nodiscard]] stores::NodeStores& directory() { return *stores_; }
   // Requires: the machine has ended its process, and the node is destroyed. True: the node has sealed a replacement of
   // a directory whose log is intact.
@@ -134,6 +139,7 @@ class Storage {
   // storage.cc
   [[nodiscard]] bool Start();
   [[nodiscard]] io::Result<void> OpenStores();
+  [[nodiscard]] bool HasNote();
   void CheckRepair();
   void CheckSetAside();
   void Observe();
@@ -176,6 +182,8 @@ class Storage {
   bool follows_failed_call_ = false;        // the last process met an injected error
   io::SimFileSystem::Image unsynced_copy_;  // until a start has synced it
 
+  Remedy refusal_;
+  bool is_noted_ = false;              // the present start has found a note of corruption
   stores::NodeStoresOptions options_;  // of the present process
   std::unique_ptr<stores::NodeStores> stores_;
   std::unique_ptr<ObservedLogStore> log_;

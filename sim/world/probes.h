@@ -52,7 +52,9 @@ namespace metasrv::sim {
   X(tool_exported) X(tool_imported) X(tool_restored) X(tool_restored_point) X(tool_undid) X(tool_saw_conflict) \
   X(archive_log_object) X(archive_full) X(archive_overlap) X(archive_gap) X(archive_rekey) X(archive_expired) \
   X(archive_restored) X(archive_restored_to_time) X(archive_caught_up) X(archive_merged) X(archive_repaired) X(drill_backup) X(requests_timed) \
-  X(drill_hung_leader) X(drill_divergence) X(drill_quorum) X(drill_lonely_start) X(drill_stop_together) X(drill_automation) X(archive_expiry_awaited)
+  X(emptied_on_advice) X(returned_to_address) X(rescue_restored) X(rescue_salvaged) X(noted_corruption_heeded) \
+  X(drill_skipped) X(drill_full_follower) X(drill_all_full) X(drill_all_slow) X(drill_creeping_clock) X(drill_slow_clock) \
+  X(drill_force_lagging) X(drill_stale_size) X(drill_hung_leader) X(drill_divergence) X(drill_quorum) X(drill_lonely_start) X(drill_stop_together) X(drill_automation) X(archive_expiry_awaited)
 // clang-format on
 
 enum class Probe : std::uint16_t {

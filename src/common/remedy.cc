@@ -7,6 +7,8 @@ namespace {
 
 constexpr const char* kSeeLostQuorum = "see \"When the quorum is lost\" in the operations manual";
 constexpr const char* kNameInJoin = "name a member in its `join`, instead of `single`, and start it again";
+constexpr const char* kIfThatHasStrayed =
+    "If that node belongs to this cluster instead, back it up, remove its df_meta and start it with `join`";
 constexpr const char* kHowToSeparate =
     "To make a cluster of its own of the copy, export it with `databend-metactl export --raft-dir` and prepare new "
     "directories with `databend-metactl restore --initial-cluster`";
@@ -42,6 +44,9 @@ std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
                  "Start them, or check these addresses and the network between the nodes. If this directory was made "
                  "of the backup of a larger cluster, import it again with `--initial-cluster`. If a majority is lost "
                  "for good, ") +
+             kSeeLostQuorum;
+    case kStartOrNameMembers:
+      return std::string("Start the members, or name a running one in `join`. If a majority is lost for good, ") +
              kSeeLostQuorum;
     case kStartOrNameMovedVoters:
       return "Start the other members. If they have moved too, name a new address of one of them in `join`. If this "
@@ -79,14 +84,22 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
              "--join";
     case kBackUpAndJoin:
       return std::string("Stop it and back up what only it has. Then remove its df_meta, ") + kNameInJoin + ".";
+    case kReturnToAddress:
+      return "If that directory is lost, move df_meta away and start this node at its former address " + remedy.subject;
+    case kStartOwnOrEmpty:
+      return std::string("Start the other members of its own cluster, or empty raft_dir to join that one. ") +
+             kIfThatHasStrayed;
     case kBackUpOrCorrectJoin:
-      return "If it belongs to that cluster, stop it, back up what only it has, remove its df_meta and start it again. "
-             "Otherwise correct its `join`.";
+      return std::string(
+                 "If it belongs to that cluster, stop it, back up what only it has, remove its df_meta and start it "
+                 "again. "
+                 "Otherwise correct its `join`. ") +
+             kIfThatHasStrayed + ".";
     case kRestoreLikeOthers:
       return std::string(
-                 "If the others were restored from a backup, restore this node from the same one; or remove its "
-                 "df_meta, ") +
-             kNameInJoin;
+                 "If the others were restored from a backup, restore this node from the same one; or back up "
+                 "what only it has, remove its df_meta, ") +
+             kNameInJoin + ". " + kIfThatHasStrayed;
     case kStopOriginal:
       return "Stop the other one first if node " + std::to_string(remedy.node.value()) + " is to move here. " +
              kHowToSeparate;
@@ -99,7 +112,8 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
       return "Start it again. If both it and the process at " + remedy.subject + " are gone for good, run " +
              ConfirmCall(site);
     case kConfirmFork:
-      return "If those are copies, start the originals. If the processes at the old addresses are gone for good, run " +
+      return "If those are copies, stop them and start the originals. If the processes at the old addresses are gone "
+             "for good, run " +
              ConfirmCall(site);
     case kStartOriginals:
       return "Start the originals; or, to join it and give up these entries, empty " + site.directory +
@@ -144,7 +158,9 @@ std::string AdviseOnData(const Remedy& remedy, const Site& site) {
              site.directory + ", and start it with `join`";
     case kSalvage:
       return "no other voter is known to have this data: save what is readable with " +
-             InBackticks(SalvageCommand(site.directory)) + " and restore that file, or restore a backup";
+             InBackticks(SalvageCommand(site.directory)) +
+             " and restore that file, or restore a backup. If other voters have it, move df_meta away and start the "
+             "node with `join`";
     case kStartVotersOrSalvage:
       return "Start the other voters. If a file was only moved away, put it back and restart this node. If the others "
              "have lost their data too, save what is readable with " +

@@ -37,9 +37,10 @@ struct Remedy {
     kStartOrRemoveMember,  // node; subject: the leader's raft address
     kStartVoters,
     kStartSilentVoters,
+    kStartOrNameMembers,
     kStartOrNameMovedVoters,
     kStartSurvivors,
-    kStartFormerVoter,
+    kStartFormerVoter,  // subject: its address
     kRestoreRedundancy,
     kRepairVoters,
     kAddVoter,
@@ -52,14 +53,16 @@ struct Remedy {
     kRejoin,
     kEmptyAndJoin,
     kBackUpAndJoin,
-    kBackUpOrCorrectJoin,
+    kReturnToAddress,      // subject: that address
+    kBackUpOrCorrectJoin,  // subject: the address of the other cluster's node, as for the next two
+    kStartOwnOrEmpty,
     kRestoreLikeOthers,
-    kStopOriginal,  // node
+    kStopOriginal,  // node; subject: its address
     kStopNamesake,
-    kConfirmMove,    // subject: the former address
-    kConfirmPledge,  // subject: the former address
-    kConfirmFork,
-    kStartOriginals,
+    kConfirmMove,     // subject: the former address
+    kConfirmPledge,   // subject: the former address
+    kConfirmFork,     // subject: the address of the fork's node
+    kStartOriginals,  // the same
     // Disks and data
     kFreeSpace,  // subject: the shortage, which ends with what to do (space_text.h)
     kRelieveDisk,

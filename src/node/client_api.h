@@ -143,6 +143,7 @@ struct NodeStatus {
   std::optional<std::string> rival;  // leads another cluster that has this node as a member
   lifecycle::Wait wait;              // why this node is not a member
   std::string waiting;               // the same for the operator, with the advice
+  Remedy remedy;                     // that advice
   std::optional<NodeId> sending_to;  // gets the whole state from this node
   bool installing = false;           // takes over a whole state
   bool stopped = false;

@@ -299,7 +299,7 @@ void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respo
   // A leader without a cluster id has not given the sender its id: it may be an import of an old export.
   const bool leads_unbound = driver.raft().leads() && driver.raft().cluster() == ClusterId();
   const bool is_foreign =
-      sender != ClusterId() && (leads_unbound || !startup.lifecycle().Admits(sender, false, driver.raft()));
+      sender != ClusterId() && (leads_unbound || !startup.lifecycle().kinship(driver.raft()).Admits(sender, false));
   if (const auto reply = is_foreign ? std::nullopt : operator_calls.Answer(request))
     return respond(reply->SerializeAsString());
   if (is_foreign || startup.lifecycle().IsDeaf()) {

@@ -170,8 +170,8 @@ std::unexpected<std::string> PosixPlatform::Unusable(const io::Error& error) con
       server::ExplainDirectory(NameOf(config_, "raft_config.raft_dir"), config_.raft.raft_dir, WithRemedy(error)));
 }
 
-PosixPlatform::Result<server::Stores> PosixPlatform::OpenStores(std::vector<Endpoint> join,
-                                                                server::StoreEvents events) {
+std::expected<server::Stores, server::StartError> PosixPlatform::OpenStores(std::vector<Endpoint> join,
+                                                                            server::StoreEvents events) {
   stores::NodeStoresOptions options{.raft_dir = config_.raft.raft_dir, .id = NodeId(config_.raft.id)};
   options.join = std::move(join);
   options.messages = {[](const std::string& line) { server::LogInfo(line); },
@@ -182,7 +182,7 @@ PosixPlatform::Result<server::Stores> PosixPlatform::OpenStores(std::vector<Endp
   options.on_single_append = [this] { loop_.NoteDiskWrite(); };
   options.on_durable = std::move(events.on_durable);
   auto opened = stores::NodeStores::Open(Backend(events.on_phase), std::move(options), store_loop_);
-  if (!opened) return Unusable(opened.error());
+  if (!opened) return std::unexpected(server::StartError(Unusable(opened.error()).error(), opened.error().remedy));
   stores_ = *std::move(opened);
   const auto holds_node = HoldsNode(*stores_);
   if (!holds_node) return Unusable(holds_node.error());

@@ -35,7 +35,8 @@ class PosixPlatform final : public server::Platform {
   [[nodiscard]] server::Logger& log() override;
   [[nodiscard]] TraceSink& trace() override { return *trace_; }
   [[nodiscard]] std::uint64_t RandomSeed() override;
-  [[nodiscard]] Result<server::Stores> OpenStores(std::vector<Endpoint> join, server::StoreEvents events) override;
+  [[nodiscard]] std::expected<server::Stores, server::StartError> OpenStores(std::vector<Endpoint> join,
+                                                                             server::StoreEvents events) override;
   [[nodiscard]] Result<server::Dialers> MakeDialers() override { return network_.MakeDialers(); }
   [[nodiscard]] Result<archive::Bucket> OpenBucket() override;
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override { return network_.Bind(port); }

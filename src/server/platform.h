@@ -73,6 +73,17 @@ struct Stores {
   stores::Backend offline;
 };
 
+// Why a step of the start has failed.
+struct StartError {
+  // NOLINTNEXTLINE(google-explicit-constructor): most errors of a platform are only texts
+  StartError(std::string cause, Remedy advice = {}, io::ErrorKind of_kind = io::ErrorKind::kIo)
+      : text(std::move(cause)), remedy(std::move(advice)), kind(of_kind) {}
+
+  std::string text;
+  Remedy remedy;
+  io::ErrorKind kind;
+};
+
 // Samples the stacks of the process until Finish or its destruction.
 class CpuProfile {
  public:
@@ -107,7 +118,8 @@ class Platform {
 
   // --- Blocking: called in Lane::kStartup
   // `join`: as in stores::NodeStoresOptions.
-  [[nodiscard]] virtual Result<Stores> OpenStores(std::vector<Endpoint> join, StoreEvents events) = 0;
+  [[nodiscard]] virtual std::expected<Stores, StartError> OpenStores(std::vector<Endpoint> join,
+                                                                     StoreEvents events) = 0;
   [[nodiscard]] virtual Result<Dialers> MakeDialers() = 0;
   // Requires: the archive is on. Makes no request, so that an unavailable bucket never stops a start.
   [[nodiscard]] virtual Result<archive::Bucket> OpenBucket() = 0;

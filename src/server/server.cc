@@ -20,14 +20,7 @@
 namespace metasrv::server {
 namespace {
 
-struct StepError {
-  // NOLINTNEXTLINE(google-explicit-constructor): the platform's errors are texts
-  StepError(std::string cause, io::ErrorKind of_kind = io::ErrorKind::kIo) : text(std::move(cause)), kind(of_kind) {}
-
-  std::string text;
-  io::ErrorKind kind;
-};
-using Status = std::expected<void, StepError>;
+using Status = std::expected<void, StartError>;
 
 // How long running calls may take once their port closes.
 constexpr Duration kCallGrace = Duration::Seconds(1);
@@ -47,6 +40,7 @@ class Server::Impl {
   void Stop();
   [[nodiscard]] node::Node* node() { return grpc_ ? node_.get() : nullptr; }
   [[nodiscard]] std::optional<ArchiveReport> archive() { return health_.Archive(); }
+  [[nodiscard]] std::vector<Finding> findings() const { return health_.PolledFindings(); }
 
  private:
   // The sequence
@@ -166,13 +160,15 @@ std::function<void()> Server::Impl::Next() {
 }
 
 void Server::Impl::InBackground(std::function<Status()> work, std::function<void()> then) {
-  io::Offload(platform_.lane(Lane::kStartup), std::move(work),
-              [this, from = step_, then = std::move(then), next = Next()](const Status& status) {
-                if (step_ != from) return;
-                if (!status) return Fail({ExitReason::kStartFailed, status.error().text, status.error().kind});
-                if (then) then();
-                next();
-              });
+  io::Offload(
+      platform_.lane(Lane::kStartup), std::move(work),
+      [this, from = step_, then = std::move(then), next = Next()](const Status& status) {
+        if (step_ != from) return;
+        if (!status)
+          return Fail({ExitReason::kStartFailed, status.error().text, status.error().kind, status.error().remedy});
+        if (then) then();
+        next();
+      });
 }
 
 void Server::Impl::Stop() {
@@ -196,7 +192,9 @@ void Server::Impl::Fail(node::Exit exit) {
     exit.error = cause->kind;
   }
   const bool lacks_voters = exit.reason == ExitReason::kJoinFailed || exit.reason == ExitReason::kTimeout;
-  if (lacks_voters && exit.remedy.action != Remedy::Action::kFreeSpace) {
+  using enum Remedy::Action;
+  const Remedy::Action action = exit.remedy.action;
+  if (lacks_voters && action != kFreeSpace && action != kReturnToAddress && action != kBackUpOrCorrectJoin) {
     exit.remedy = stores_->directory.RemedyWithoutVoters().value_or(exit.remedy);
   }
   health_.SetPhase(exit.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping);
@@ -282,7 +280,7 @@ Status Server::Impl::Recover() {
                                    [this]() -> const NodeTable& { return node_->nodes(); });
   platform_.log().Info(std::string("Starting MetaNode, is-single: ") + (options_.node.single ? "true" : "false"));
   auto created = node::Node::Create(NodeOptions(), NodeEnvironment());
-  if (!created) return std::unexpected(StepError(created.error().detail, created.error().kind));
+  if (!created) return std::unexpected(StartError(created.error().detail, {}, created.error().kind));
   node_ = *std::move(created);
   if (!options_.refusal_with_peers.empty() && HasPeers(node_->status())) {
     return std::unexpected(options_.refusal_with_peers);
@@ -376,5 +374,6 @@ Server::~Server() = default;
 void Server::Stop() { impl_->Stop(); }
 node::Node* Server::node() { return impl_->node(); }
 std::optional<ArchiveReport> Server::archive() { return impl_->archive(); }
+std::vector<Finding> Server::findings() const { return impl_->findings(); }
 
 }  // namespace metasrv::server

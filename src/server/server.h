@@ -9,6 +9,7 @@
 #include "node/exit.h"
 #include "node/node.h"
 #include "server/archive/monitor.h"
+#include "server/health/findings.h"
 #include "server/options.h"
 #include "server/platform.h"
 #include "server/step.h"
@@ -42,6 +43,8 @@ class Server {
   [[nodiscard]] node::Node* node();
   // None before Step::kStartNode, or while the archive is off.
   [[nodiscard]] std::optional<ArchiveReport> archive();
+  // By the last poll of the members. Requires: node().
+  [[nodiscard]] std::vector<Finding> findings() const;
 
  private:
   class Impl;

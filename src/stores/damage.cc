@@ -34,13 +34,11 @@ io::Result<std::optional<std::string>> ReadDamage(io::FileSystem& files, const s
   return std::unexpected(damage.error());
 }
 
-io::Result<void> MayRepair(const RepairRecord& record, const std::string& raft_dir, const std::string& damage,
-                           WallMillis now) {
-  using enum Remedy::Action;
+std::optional<Remedy> RefuseRepair(const RepairRecord& record, WallMillis now) {
+  if (record.voters.empty()) return Remedy{Remedy::Action::kSalvage};
   const std::size_t count = record.RecentRepairs(now).size();
-  if (!record.voters.empty() && count < kRepairsMax) return {};
-  const Remedy remedy = record.voters.empty() ? Remedy{kSalvage} : Remedy{kReplaceDiskAndJoin, std::to_string(count)};
-  return std::unexpected(io::Error{io::ErrorKind::kCorrupt, WithAdvice(damage, remedy, {.directory = raft_dir})});
+  if (count < kRepairsMax) return std::nullopt;
+  return Remedy{Remedy::Action::kReplaceDiskAndJoin, std::to_string(count)};
 }
 
 io::Result<bool> IsCoveredBy(const sm::Epochs& epochs, const Backend& backend, const std::string& meta) {

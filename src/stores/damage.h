@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "common/remedy.h"
 #include "sm/epochs.h"
@@ -11,6 +12,16 @@
 // What becomes of a data directory whose stores are corrupt (docs/decisions/0045). Every call blocks.
 namespace metasrv::stores {
 
+// Why a directory does not open.
+struct OpenError : io::Error {
+  // NOLINTNEXTLINE(google-explicit-constructor): most errors of the stores imply no remedy
+  OpenError(io::Error cause, Remedy advice = {}) : io::Error(std::move(cause)), remedy(std::move(advice)) {}
+
+  Remedy remedy;
+};
+template <class Value>
+using Opened = std::expected<Value, OpenError>;
+
 // For a process that has met corruption and is about to exit: tells the next start not to trust the state, if other
 // voters can help. Thread-safe.
 [[nodiscard]] Remedy NoteDamage(io::FileSystem& files, const std::string& raft_dir, const std::string& damage);
@@ -18,9 +29,8 @@ namespace metasrv::stores {
 // What NoteDamage has left in a df_meta. Errors: kIo.
 [[nodiscard]] io::Result<std::optional<std::string>> ReadDamage(io::FileSystem& files, const std::string& meta);
 
-// Errors: kCorrupt with the remedy, if the node must not repair `damage`.
-[[nodiscard]] io::Result<void> MayRepair(const RepairRecord& record, const std::string& raft_dir,
-                                         const std::string& damage, WallMillis now);
+// The remedy for corruption that the node must not repair itself.
+[[nodiscard]] std::optional<Remedy> RefuseRepair(const RepairRecord& record, WallMillis now);
 
 // Whether a log with `epochs` has everything that is readable in the corrupt df_meta `meta`. Errors: kIo; kCorrupt if
 // nothing tells how far that data reaches.

@@ -16,8 +16,8 @@
 
 namespace metasrv::stores {
 
-io::Result<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend, NodeStoresOptions options,
-                                                         io::EventLoop& loop) {
+Opened<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend, NodeStoresOptions options,
+                                                     io::EventLoop& loop) {
   auto stores = std::make_unique<NodeStores>(backend);
   stores->messages_ = options.messages;
   stores->raft_dir_ = options.raft_dir;
@@ -49,7 +49,7 @@ io::Result<void> NodeStores::OpenDirectory(const NodeStoresOptions& options) {
 
 // A note of corruption counts for one start. So a repair that has not ended leaves the next start to try the files
 // again.
-io::Result<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop) {
+Opened<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop) {
   const io::DataPaths& paths = directory_->paths();
   ASSIGN_OR_RETURN(record_, ReadRepairRecord(files_, paths.meta));
   if (!record_.node)
@@ -71,15 +71,13 @@ io::Result<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::
       is_suspect ? std::unexpected(io::Error{io::ErrorKind::kCorrupt, *noted}) : OpenStores(paths, options, loop);
   if (is_corrupt(opened)) {
     damage_text_ = opened.error().detail;
-    RETURN_IF_ERROR(MayRepair(record_, raft_dir_, damage_text_, backend_.clock.WallNow()));
+    if (const auto remedy = RefuseRepair(record_, backend_.clock.WallNow()))
+      return std::unexpected(OpenError(opened.error(), *remedy));
     damage_ = is_suspect ? io::Damage::kSuspectState : io::Damage::kState;
     opened = OpenWithOutline(options, loop);
   }
-  if (is_corrupt(opened)) {
-    damage_ = io::Damage::kLog;
-    opened = OpenEmpty(options, loop);
-  }
-  RETURN_IF_ERROR(opened);
+  if (is_corrupt(opened)) damage_ = io::Damage::kLog;
+  RETURN_IF_ERROR(is_corrupt(opened) ? OpenEmpty(options, loop) : Opened<void>(opened));
   if (damage_ != io::Damage::kNone) {
     messages_.warn("the data directory is corrupt: " + damage_text_ +
                    (damage_ == io::Damage::kLog
@@ -120,13 +118,12 @@ io::Result<void> NodeStores::OpenWithOutline(const NodeStoresOptions& options, i
   return {};
 }
 
-io::Result<void> NodeStores::OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop) {
+Opened<void> NodeStores::OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop) {
   auto empty = directory_->BeginImport();
   if (!empty && empty.error().kind == io::ErrorKind::kIncompatible) {
     const std::string cause = damage_text_ + "; a link or a mount point in " + directory_->paths().meta +
                               " keeps the node from setting the data aside";
-    return std::unexpected(
-        io::Error{io::ErrorKind::kCorrupt, WithAdvice(cause, {Remedy::Action::kMoveContentsAndJoin}, {})});
+    return std::unexpected(OpenError({io::ErrorKind::kCorrupt, cause}, {Remedy::Action::kMoveContentsAndJoin}));
   }
   ASSIGN_OR_RETURN(empty_, std::move(empty));
   return OpenStores(empty_->paths(), options, loop);
@@ -160,7 +157,7 @@ void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint>
     for (const std::uint64_t number : former.damaged) {
       if (done) done = RemoveIfCovered(number, epochs, offline);
     }
-    if (done) done = WriteRepairRecord(files_, meta, next);
+    if (done && next != former) done = WriteRepairRecord(files_, meta, next);
     if (!done) messages_.warn("the record for repairs is out of date until the next start: " + done.error().detail);
   });
 }

@@ -38,8 +38,8 @@ class NodeStores {
   // Locks or creates the directory, makes what it finds durable, takes over the files of databend-meta, and recovers
   // both stores. In the place of corrupt ones it opens others beside them, if other voters can help: see repair().
   // Blocks. Errors: those of DataDir, of the takeover and of the stores.
-  [[nodiscard]] static io::Result<std::unique_ptr<NodeStores>> Open(const Backend& backend, NodeStoresOptions options,
-                                                                    io::EventLoop& loop);
+  [[nodiscard]] static Opened<std::unique_ptr<NodeStores>> Open(const Backend& backend, NodeStoresOptions options,
+                                                                io::EventLoop& loop);
 
   [[nodiscard]] io::LogStore& log() { return *log_; }
   [[nodiscard]] io::StateStore& state() { return *state_; }
@@ -80,11 +80,11 @@ class NodeStores {
 
  private:
   [[nodiscard]] io::Result<void> OpenDirectory(const NodeStoresOptions& options);
-  [[nodiscard]] io::Result<void> OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop);
+  [[nodiscard]] Opened<void> OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop);
   [[nodiscard]] io::Result<void> OpenStores(const io::DataPaths& paths, const NodeStoresOptions& options,
                                             io::EventLoop& loop);
   [[nodiscard]] io::Result<void> OpenWithOutline(const NodeStoresOptions& options, io::EventLoop& loop);
-  [[nodiscard]] io::Result<void> OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop);
+  [[nodiscard]] Opened<void> OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop);
   [[nodiscard]] io::Result<void> SealEmpty(RepairRecord record, const Endpoint& member);
   [[nodiscard]] io::Result<void> RemoveIfCovered(std::uint64_t number, const sm::Epochs& epochs,
                                                  const Backend& offline);

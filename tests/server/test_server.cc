@@ -42,7 +42,7 @@ class TestServer::TestPlatform final : public Platform {
   Result<Dialers> MakeDialers() override { return Dialers{{&dialer_}}; }
   Result<archive::Bucket> OpenBucket() override { return std::unexpected("there is no bucket"); }
 
-  Result<Stores> OpenStores(std::vector<Endpoint> /*join*/, StoreEvents events) override {
+  std::expected<Stores, StartError> OpenStores(std::vector<Endpoint> /*join*/, StoreEvents events) override {
     const auto ignore = [](const std::string&) {};
     stores_ = stores::NodeStores::Open(
                   RealBackend(),

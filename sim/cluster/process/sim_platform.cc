@@ -82,10 +82,11 @@ std::uint64_t SimPlatform::RandomSeed() {
   return MixHash(world().draws().Between(kSeed, actor().node, 0, INT64_MAX), micros);
 }
 
-SimPlatform::Result<server::Stores> SimPlatform::OpenStores(std::vector<Endpoint> join, server::StoreEvents events) {
+std::expected<server::Stores, server::StartError> SimPlatform::OpenStores(std::vector<Endpoint> join,
+                                                                          server::StoreEvents events) {
   Storage& storage = context_.storage;
   if (!storage.Open(std::move(events.on_durable), context_.id, std::move(join)))
-    return std::unexpected("the data directory cannot be opened");
+    return std::unexpected(server::StartError("the data directory cannot be opened", storage.refusal()));
   state_.emplace(storage.state(), context_.machine.node(), CostsOf(context_.options), world(),
                  context_.checkers.verdict);
   return server::Stores{storage.directory(), storage.log(), *state_, [] {},

@@ -53,7 +53,8 @@ class SimPlatform final : public server::Platform {
   [[nodiscard]] server::Logger& log() override { return log_; }
   [[nodiscard]] TraceSink& trace() override { return context_.trace; }
   [[nodiscard]] std::uint64_t RandomSeed() override;
-  [[nodiscard]] Result<server::Stores> OpenStores(std::vector<Endpoint> join, server::StoreEvents events) override;
+  [[nodiscard]] std::expected<server::Stores, server::StartError> OpenStores(std::vector<Endpoint> join,
+                                                                             server::StoreEvents events) override;
   [[nodiscard]] Result<server::Dialers> MakeDialers() override;
   [[nodiscard]] Result<archive::Bucket> OpenBucket() override { return context_.archive.Connect(context_.machine); }
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override;

@@ -26,9 +26,8 @@ bool Lifecycle::MayBeFirst(const Raft& raft) const {
 // The delay only saves work. A claim that comes later has the same effect, through YieldToOlderCluster.
 void Lifecycle::Advance(Listening& listening, const View& view) {
   CHECK(!view.raft.log().last());
-  for (const Sighting& sighting : Sightings()) {
-    const bool is_configured = std::ranges::count(setup_.join, sighting.address) > 0;
-    if (is_configured && !IsEmpty(sighting.profile())) return Enter(Idle{});
+  for (const Sighting& sighting : Sightings(view.raft)) {
+    if (sighting.is_configured && !IsEmpty(sighting.profile())) return Enter(Idle{});
     if (!sighting.claims) continue;
     Tell({Note::Kind::kClaimed, sighting.address});
     return Enter(Idle{});
@@ -36,7 +35,7 @@ void Lifecycle::Advance(Listening& listening, const View& view) {
   if (now_ < listening.until || AwaitsClaim() || !view.raft.CanLead()) return;
   const bool is_single = setup_.mode == StartMode::kSingle;
   if (!is_single && AwaitsPeers(listening, view.raft)) return;
-  if (setup_.asks_archive && AwaitsArchive(listening)) return;
+  if (setup_.asks_archive && AwaitsArchive(listening, view.raft)) return;
   if (is_single && view.raft.term() != Term(0)) return Enter(Idle{});
   if (directory_.record.bootstrapped == ClusterId()) {
     Directory next = directory_;
@@ -55,34 +54,34 @@ void Lifecycle::Handle(const Bootstrapped&, const View& view) {
 
 // The exit lets a supervisor apply a corrected `join`. A restore that has begun is not given up.
 bool Lifecycle::AwaitsPeers(const Listening& listening, const Raft& raft) {
-  const std::optional<Endpoint> silent = FindPeerWithData();
-  if (!silent && GoesFirst()) return false;
+  const std::optional<Endpoint> silent = FindPeerWithData(raft);
+  if (!silent && GoesFirst(raft)) return false;
   if (silent && survey_.WasTried(*silent)) wait_ = {Wait::Reason::kSilentPeer, *silent, survey_.Find(*silent)->error};
-  if (now_ >= deadline_ && !listening.archive) Fail({ExitReason::kJoinFailed, {}, JoinErrors({}, raft)});
+  if (now_ >= deadline_ && !listening.archive) Fail({ExitReason::kJoinFailed, {}, JoinErrors({}), wait_});
   return true;
 }
 
 // The choice depends only on configurations, so an outdated answer cannot let two nodes bootstrap.
-bool Lifecycle::GoesFirst() const {
-  return std::ranges::none_of(Sightings(), [this](const Sighting& peer) {
+bool Lifecycle::GoesFirst(const Raft& raft) const {
+  return std::ranges::none_of(Sightings(raft), [this](const Sighting& peer) {
     const Profile& other = peer.profile();
-    return other.may_bootstrap && std::ranges::count(setup_.join, peer.address) > 0 &&
+    return other.may_bootstrap && peer.is_configured &&
            std::tie(other.node, other.address) < std::tie(setup_.node, setup_.address);
   });
 }
 
-bool Lifecycle::AwaitsArchive(Listening& listening) {
+bool Lifecycle::AwaitsArchive(Listening& listening, const Raft& raft) {
   out_.reads_archive = !listening.archive;
   const ArchiveRead& read = listening.archive ? *listening.archive : listening.archive.emplace();
   if (read.result == ArchiveRead::Result::kNoData) return false;
-  const std::optional<Endpoint> voter = FindPeerWithData(read.voters);
+  const std::optional<Endpoint> voter = FindPeerWithData(raft, read.voters);
   wait_ = {voter && survey_.WasTried(*voter) ? Wait::Reason::kFormerVoter : Wait::Reason::kArchive,
            voter.value_or(Endpoint()), read.detail, read.remedy};
   return true;
 }
 
 // Among `voters` and `join`. Silence proves nothing: the peer may be cut off, and still write to the archive.
-std::optional<Endpoint> Lifecycle::FindPeerWithData(std::vector<Endpoint> voters) const {
+std::optional<Endpoint> Lifecycle::FindPeerWithData(const Raft& raft, std::vector<Endpoint> voters) const {
   const bool is_for_restore = !voters.empty();
   voters.insert(voters.end(), setup_.join.begin(), setup_.join.end());
   for (const Endpoint& address : voters) {
@@ -92,19 +91,19 @@ std::optional<Endpoint> Lifecycle::FindPeerWithData(std::vector<Endpoint> voters
   }
   if (!is_for_restore) return std::nullopt;
   // The archive lags, so it may lack voters that were added since.
-  for (const Sighting& sighting : Sightings()) {
+  for (const Sighting& sighting : Sightings(raft)) {
     if (sighting.profile().last || sighting.profile().keeps_data) return sighting.address;
   }
   return std::nullopt;
 }
 
 // The listing that permits a restore must be newer than the answers of the empty voters, hence two reports.
-void Lifecycle::Handle(ArchiveRead read, const View& /*view*/) {
+void Lifecycle::Handle(ArchiveRead read, const View& view) {
   auto* listening = std::get_if<Listening>(&state_);
   if (listening == nullptr) return;
   if (read.result == ArchiveRead::Result::kRefused)
-    return Fail({ExitReason::kArchiveHasData, {}, {read.detail}, read.remedy});
-  const bool are_empty = !read.voters.empty() && !FindPeerWithData(read.voters);
+    return Fail({ExitReason::kArchiveHasData, {}, {read.detail}, {.remedy = read.remedy}});
+  const bool are_empty = !read.voters.empty() && !FindPeerWithData(view.raft, read.voters);
   const bool were_empty = std::exchange(listening->were_empty, are_empty);
   if (read.result == ArchiveRead::Result::kRestorable && are_empty && were_empty) {
     return Fail({ExitReason::kRestore, {}, {read.detail}});
@@ -118,8 +117,8 @@ void Lifecycle::YieldToOlderCluster(const View& view) {
   const Raft& raft = view.raft;
   if (raft.cluster() == ClusterId() || raft.cluster() != directory_.record.bootstrapped) return;
   if (raft.membership().nodes.size() > 1 || view.has_client_data) return;
-  for (const Sighting& sighting : Sightings()) {
-    if (sighting.claims && !IsOurs(sighting.profile(), raft)) return Fail({ExitReason::kDiscard, sighting.address});
+  for (const Sighting& sighting : Sightings(raft)) {
+    if (sighting.claims && !sighting.is_ours) return Fail({ExitReason::kDiscard, sighting.address});
   }
 }
 

@@ -18,15 +18,15 @@ bool Lifecycle::IsUnrecordedImport(const Raft& raft) const {
 }
 
 // A member of the cluster that the export came from, with all that the import has. One with a leader is preferred.
-std::optional<Lifecycle::Sighting> Lifecycle::FindSurvivor(const Raft& raft) const {
+std::optional<Sighting> Lifecycle::FindSurvivor(const Raft& raft) const {
   // A learner has no recorded directory, so only a log that has never joined a cluster shows an import.
   const bool was_voter = raft.membership().IsVoter(setup_.node) && raft.membership().identity.cluster == ClusterId();
   std::optional<Sighting> survivor;
-  for (const Sighting& peer : RecentSightings()) {
+  for (const Sighting& peer : Sightings(raft, true)) {
     const bool does_not_count = (was_voter && peer.answer.has_no_vote) || !Counts(peer.answer.recorded, directory_.id);
     const bool has_all = peer.answer.holds_end && peer.profile().last >= raft.log().last();
     // An export has no cluster id, and does not show that its cluster is a fork.
-    const bool is_ours = IsOurs(peer.profile(), raft) || (peer.profile().fork && cluster(raft) == ClusterId());
+    const bool is_ours = peer.is_ours || (peer.profile().fork && cluster(raft) == ClusterId());
     if (!peer.claims || !does_not_count || !has_all || !is_ours) continue;
     if (!survivor || peer.profile().has_leader) survivor.emplace(peer);
   }
@@ -41,7 +41,8 @@ void Lifecycle::Advance(Imported& imported, const View& view) {
   const bool is_in_pair = voters.size() == 2 && Contains(voters, setup_.node);
   if (const std::optional<Sighting> survivor = FindSurvivor(raft)) {
     // Any directory at this address may elect the other voter of a pair (decision 0013).
-    if (survivor->profile().has_leader || is_in_pair) return Fail({ExitReason::kDiscard, survivor->address});
+    const bool can_refill = is_in_pair || survivor->answer.can_refill.value_or(false);
+    if (survivor->profile().has_leader || can_refill) return Fail({ExitReason::kDiscard, survivor->address});
     imported.survivor = survivor->address;
   } else if (const Survey::Peer* peer = imported.survivor ? survey_.Find(*imported.survivor) : nullptr;
              peer != nullptr && peer->answer) {
@@ -51,7 +52,7 @@ void Lifecycle::Advance(Imported& imported, const View& view) {
     wait_ = {Wait::Reason::kSurvivor, *imported.survivor};
     return;
   }
-  if (raft.disk_refused() && IsMember(raft)) return AwaitRefuser();
+  if (raft.disk_refused() && IsMember(raft)) return AwaitRefuser(raft);
   // The cluster may have grown since the export.
   if (voters == NodeSet{setup_.node} && (now_ < imported.until || AwaitsClaim())) return;
   const auto was_asked = [&](NodeId voter) {
@@ -67,11 +68,11 @@ void Lifecycle::Advance(Imported& imported, const View& view) {
 
 // A leader counts another directory for this node. A survey must tell whether it is a survivor; a release tells
 // nothing.
-void Lifecycle::AwaitRefuser() {
+void Lifecycle::AwaitRefuser(const Raft& raft) {
   const auto tells = [](const Sighting& peer) {
     return peer.profile().has_leader || peer.profile().standing == Standing::kUnknown;
   };
-  if (now_ >= deadline_ || std::ranges::any_of(Sightings(), tells)) Fail({ExitReason::kDirectoryRefused});
+  if (now_ >= deadline_ || std::ranges::any_of(Sightings(raft), tells)) Fail({ExitReason::kDirectoryRefused});
 }
 
 }  // namespace metasrv::lifecycle

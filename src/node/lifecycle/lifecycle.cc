@@ -79,10 +79,12 @@ void Lifecycle::Handle(const Displaced& displaced, const View&) {
   if (had_place) Fail({ExitReason::kCopy, displaced.address});
 }
 
-void Lifecycle::Handle(const Confirmed&, const View&) {
+void Lifecycle::Handle(const Confirmed&, const View& view) {
   CHECK(wait_.is_confirmable());
   const Wait wait = wait_;
-  wait.reason == Wait::Reason::kLeftBehind ? Follow(wait.peer, DrawDirectoryId(random_)) : TakeFormerId();
+  if (wait.reason != Wait::Reason::kLeftBehind) return TakeFormerId();
+  // An import refills, as it does from any survivor.
+  IsUnrecordedImport(view.raft) ? Fail({ExitReason::kDiscard, wait.peer}) : Follow(wait.peer, DrawDirectoryId(random_));
 }
 
 void Lifecycle::Advance(Idle& idle, const View& view) {
@@ -131,7 +133,7 @@ bool Lifecycle::HasMoved(const View& view) const {
   if (membership.Contains(setup_.node) && address != view.addresses.end() && address->second != setup_.address)
     return true;
   // The cluster may need the former id for its quorum, by a promotion that this log does not have.
-  const std::vector<Sighting> peers = Sightings();
+  const std::vector<Sighting> peers = Sightings(view.raft);
   const auto has_leader = [](const Sighting& peer) { return peer.profile().has_leader; };
   const auto records_it = [&](const Sighting& peer) { return peer.answer.recorded == directory_.record.former; };
   return !HasLeader(view.raft) && std::ranges::none_of(peers, has_leader) && std::ranges::any_of(peers, records_it);
@@ -144,39 +146,6 @@ bool Lifecycle::IsMember(const Raft& raft) const {
   if (cluster(raft) != raft.cluster()) return false;
   return membership.IsVoter(setup_.node) ? raft.CountsDisk(setup_.node, directory_.id)
                                          : membership.Contains(setup_.node);
-}
-
-ClusterId Lifecycle::cluster(const Raft& raft) const {
-  return directory_.record.follows != ClusterId() ? directory_.record.follows : raft.cluster();
-}
-
-bool Lifecycle::IsForked(const Raft& raft) const {
-  return directory_.record.follows != ClusterId() || raft.membership().identity.fork;
-}
-
-bool Lifecycle::IsUnboundAtHome(const Raft& raft) const {
-  return cluster(raft) == ClusterId() && directory_.record.former == Incarnation();
-}
-
-// A fork shares its first entries and its node ids with its parent, so only a directory's own choice lets it in.
-bool Lifecycle::Admits(ClusterId sender, bool sender_is_forked, const Raft& raft) const {
-  const ClusterId own = cluster(raft);
-  if (sender_is_forked || IsForked(raft)) return sender == own;
-  return sender == own || sender == ClusterId() || own == ClusterId();
-}
-
-bool Lifecycle::Admits(NodeId node, ClusterId sender, bool sender_is_forked, const Raft& raft) const {
-  const bool began_empty = raft.cluster() != ClusterId() && raft.cluster() == directory_.record.bootstrapped;
-  if (began_empty && sender == ClusterId() && !raft.membership().Contains(node)) return false;
-  return Admits(sender, sender_is_forked, raft);
-}
-
-// A node that loses its directory returns with a new one that began empty. A second import of it has either no cluster
-// id yet, or that of an earlier restore of the same backup.
-bool Lifecycle::IsOtherImport(NodeId node, Incarnation directory, ClusterId sender, const Raft& raft) {
-  const Incarnation recorded = raft.membership().identity.Recorded(node);
-  if (directory == Incarnation() || StartedEmpty(directory) || Counts(recorded, directory)) return false;
-  return EndOf(raft.membership_id()) <= raft.commit_end() && (sender == ClusterId() || !StartedEmpty(recorded));
 }
 
 bool Lifecycle::IsDeaf() const {

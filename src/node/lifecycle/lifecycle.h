@@ -7,6 +7,7 @@
 
 #include "common/prng.h"
 #include "node/lifecycle/input.h"
+#include "node/lifecycle/kinship.h"
 #include "node/lifecycle/output.h"
 #include "node/lifecycle/states.h"
 #include "node/lifecycle/survey.h"
@@ -26,18 +27,8 @@ class Lifecycle {
 
   [[nodiscard]] Answer AnswerTo(const Question& question, const View& view) const;
 
-  // The cluster that the directory is bound to; 0: none yet.
-  [[nodiscard]] ClusterId cluster(const Raft& raft) const;
-  [[nodiscard]] bool IsForked(const Raft& raft) const;
-  // The directory is bound to no cluster and has never moved, so its own cluster knows it by its own address.
-  [[nodiscard]] bool IsUnboundAtHome(const Raft& raft) const;
-  // Whether Raft may be given a message whose sender is bound to `sender`.
-  [[nodiscard]] bool Admits(ClusterId sender, bool sender_is_forked, const Raft& raft) const;
-  // As above, for a process of `node`. A cluster that began empty has no unbound directories but those of its new
-  // members.
-  [[nodiscard]] bool Admits(NodeId node, ClusterId sender, bool sender_is_forked, const Raft& raft) const;
-  // The directory is another import than the one that counts for `node`, so a cluster that it leads is another one.
-  [[nodiscard]] static bool IsOtherImport(NodeId node, Incarnation directory, ClusterId sender, const Raft& raft);
+  [[nodiscard]] Kinship kinship(const Raft& raft) const { return {directory_.record, raft}; }
+  [[nodiscard]] ClusterId cluster(const Raft& raft) const { return kinship(raft).cluster(); }
   // An empty node that has not decided yet between bootstrapping and joining.
   [[nodiscard]] bool IsListening() const { return std::holds_alternative<Listening>(state_); }
   // The node neither takes nor sends Raft messages for now.
@@ -49,15 +40,6 @@ class Lifecycle {
   [[nodiscard]] const Wait& wait() const { return wait_; }
 
  private:
-  // An answer of another process, and the address that it came from.
-  struct Sighting {
-    const Endpoint& address;
-    const Answer& answer;
-    bool claims = false;
-
-    [[nodiscard]] const Profile& profile() const { return answer.profile; }
-  };
-
   // lifecycle.cc
   void Handle(const Tick&, const View&) {}
   void Handle(const Begin&, const View& view);
@@ -88,12 +70,11 @@ class Lifecycle {
   [[nodiscard]] Profile ProfileOf(const View& view) const;
   [[nodiscard]] Standing StandingOf(const View& view) const;
   [[nodiscard]] std::vector<Endpoint> PeersFor(const Profile& asker, const View& view) const;
-  [[nodiscard]] std::vector<Sighting> Sightings() const;
-  // The same, with the last answer of a process that has just failed to give one.
-  [[nodiscard]] std::vector<Sighting> RecentSightings() const;
+  // `with_recent`: also the last answer of a process that has just failed to give one.
+  [[nodiscard]] std::vector<Sighting> Sightings(const Raft& raft, bool with_recent = false) const;
   // A process has treated this node as a member, and has not been surveyed yet.
   [[nodiscard]] bool AwaitsClaim() const;
-  [[nodiscard]] bool IsOurs(const Profile& profile, const Raft& raft) const;
+  [[nodiscard]] std::optional<Wait> FindObstacle(const Raft& raft) const;
   [[nodiscard]] std::optional<Endpoint> FindOriginal(const View& view) const;
   [[nodiscard]] bool HoldsFormerPlace(const Profile& other, const Raft& raft) const;
 
@@ -104,9 +85,9 @@ class Lifecycle {
   void Handle(ArchiveRead read, const View& view);
   [[nodiscard]] bool MayBeFirst(const Raft& raft) const;
   [[nodiscard]] bool AwaitsPeers(const Listening& listening, const Raft& raft);
-  [[nodiscard]] bool GoesFirst() const;
-  [[nodiscard]] bool AwaitsArchive(Listening& listening);
-  [[nodiscard]] std::optional<Endpoint> FindPeerWithData(std::vector<Endpoint> voters = {}) const;
+  [[nodiscard]] bool GoesFirst(const Raft& raft) const;
+  [[nodiscard]] bool AwaitsArchive(Listening& listening, const Raft& raft);
+  [[nodiscard]] std::optional<Endpoint> FindPeerWithData(const Raft& raft, std::vector<Endpoint> voters = {}) const;
   void YieldToOlderCluster(const View& view);
 
   // repair.cc
@@ -114,12 +95,12 @@ class Lifecycle {
   void Advance(Damaged&, const View& view);
   void WatchStateRepair(const View& view);
   [[nodiscard]] bool LacksState() const;
-  [[nodiscard]] std::optional<Sighting> FindDonor() const;
+  [[nodiscard]] std::optional<Sighting> FindDonor(const Raft& raft) const;
   [[nodiscard]] bool CanRefill(NodeId node, const Raft& raft) const;
 
   // imported.cc
   void Advance(Imported& imported, const View& view);
-  void AwaitRefuser();
+  void AwaitRefuser(const Raft& raft);
   [[nodiscard]] bool IsUnrecordedImport(const Raft& raft) const;
   [[nodiscard]] std::optional<Sighting> FindSurvivor(const Raft& raft) const;
 
@@ -132,7 +113,6 @@ class Lifecycle {
   [[nodiscard]] std::vector<Sighting> MovedPeers(const Raft& raft) const;
   [[nodiscard]] bool Pledge(const std::vector<Sighting>& peers, const Profile& self);
   [[nodiscard]] bool ForkWithPledges(const std::vector<Sighting>& peers, const Profile& self, const View& view);
-  [[nodiscard]] std::vector<Sighting> Forks(const Raft& raft) const;
   [[nodiscard]] bool RedeemPledge(const Raft& raft);
   [[nodiscard]] std::optional<Wait> FindFork(const Raft& raft) const;
   void Follow(const Endpoint& peer, Incarnation id);
@@ -146,7 +126,6 @@ class Lifecycle {
   [[nodiscard]] std::optional<Endpoint> FindRival(const View& view) const;
   void Advance(Serving& serving, const View& view);
   [[nodiscard]] bool NeedsJoin(const Raft& raft) const;
-  [[nodiscard]] bool EndangersImport(const Sighting& sighting, const Raft& raft) const;
   [[nodiscard]] bool HasTriedJoin() const;
   [[nodiscard]] std::vector<Endpoint> JoinTargets(const View& view) const;
   void AskToJoin(const View& view);
@@ -154,8 +133,7 @@ class Lifecycle {
   [[nodiscard]] Endpoint RecordedAddress(const View& view) const;
   [[nodiscard]] JoinRequest RequestFor(const View& view) const;
   [[nodiscard]] bool IsHopeless(const Joining& joining, const View& view) const;
-  [[nodiscard]] std::vector<std::string> ImportErrors(const Raft& raft) const;
-  [[nodiscard]] std::vector<std::string> JoinErrors(const Joining& joining, const Raft& raft) const;
+  [[nodiscard]] std::vector<std::string> JoinErrors(const Joining& joining) const;
   [[nodiscard]] bool ChooseFork(const Raft& raft);
   [[nodiscard]] bool IsLeftBehind(const View& view);
   [[nodiscard]] bool IsLonely() const { return now_ >= leader_seen_at_ + setup_.grace; }

@@ -14,30 +14,12 @@ constexpr Duration kAttemptsPerAddress = Duration::Seconds(2);
 constexpr Duration kFirstPause = Duration::Millis(500);
 constexpr Duration kLongestPause = Duration::Seconds(5);
 
-bool IsIn(const std::vector<Endpoint>& addresses, const Endpoint& address) {
-  return std::ranges::find(addresses, address) != addresses.end();
-}
-
 }  // namespace
 
 // --- asking for a place
 
 bool Lifecycle::NeedsJoin(const Raft& raft) const {
   return !IsMember(raft) || raft.disk_refused() || (wants_vote_ && !raft.membership().IsVoter(setup_.node));
-}
-
-// An imported directory is unbound until an entry with the cluster id is committed, and any cluster would accept it and
-// replace its data. So it needs evidence that a bound peer is of its own cluster. A restored backup has only the
-// operator's `join` and its committed entries for that. It may have none, and a log that has purged them cannot confirm
-// them.
-bool Lifecycle::EndangersImport(const Sighting& sighting, const Raft& raft) const {
-  const Profile& peer = sighting.profile();
-  const bool is_import = cluster(raft) == ClusterId() && raft.log().last();
-  if (!is_import || peer.cluster == ClusterId() || peer.standing == Standing::kUnknown || sighting.claims) return false;
-  const ClusterId uncommitted = raft.membership().identity.cluster;
-  if (uncommitted != ClusterId()) return uncommitted != peer.cluster;
-  const bool is_confirmed = sighting.answer.holds_end > LogIndex(0) && !sighting.answer.has_purged_end;
-  return !IsIn(setup_.join, sighting.address) || !is_confirmed;
 }
 
 bool Lifecycle::HasTriedJoin() const {
@@ -49,18 +31,17 @@ std::vector<Endpoint> Lifecycle::JoinTargets(const View& view) const {
   const Raft& raft = view.raft;
   const auto* joining = std::get_if<Joining>(&state_);
   // A configured member of another cluster is asked too, so that the operator gets its refusal.
-  const bool asks_any = joining != nullptr && !IsForked(raft);
+  const bool asks_any = joining != nullptr && !kinship(raft).is_forked();
   std::vector<Endpoint> configured;
   std::vector<Endpoint> others;
-  for (const Sighting& sighting : Sightings()) {
+  for (const Sighting& sighting : Sightings(raft)) {
     const Profile& peer = sighting.profile();
     if (!peer.has_leader && peer.standing != Standing::kUnknown) continue;
     if (joining != nullptr && joining->refusals.contains(sighting.address)) continue;
-    if (EndangersImport(sighting, raft)) continue;
-    const bool is_ours = IsOurs(peer, raft);
-    if (IsIn(setup_.join, sighting.address) && (is_ours || asks_any)) {
+    if (sighting.endangers_import) continue;
+    if (sighting.is_configured && (sighting.is_ours || asks_any)) {
       configured.push_back(sighting.address);
-    } else if (is_ours && (sighting.claims || raft.log().last() || IsForked(raft))) {
+    } else if (sighting.is_ours && (sighting.claims || raft.log().last() || kinship(raft).is_forked())) {
       others.push_back(sighting.address);
     }
   }
@@ -136,42 +117,19 @@ bool Lifecycle::IsHopeless(const Joining& joining, const View& view) const {
   if (calls_.join || !JoinTargets(view).empty()) return false;
   if (!joining.refusals.empty()) return true;
   // The last volume was lost while this node was joining. Its next start bootstraps or restores.
-  if (setup_.mode == StartMode::kIfAllAreEmpty && MayBeFirst(view.raft) && !FindPeerWithData()) return true;
-  const auto is_ours = [&](const Sighting& sighting) { return IsOurs(sighting.profile(), view.raft); };
+  if (setup_.mode == StartMode::kIfAllAreEmpty && MayBeFirst(view.raft) && !FindPeerWithData(view.raft)) return true;
   const auto is_closed = [&](const Endpoint& address) {
     const Survey::Peer* peer = survey_.Find(address);
     return IsFixed(address) && peer != nullptr && peer->was_tried && !peer->answer && !peer->timed_out;
   };
-  const bool has_place = IsMember(view.raft) || IsForked(view.raft) || !view.upstream.empty();
+  const bool has_place = IsMember(view.raft) || kinship(view.raft).is_forked() || !view.upstream.empty();
   return !has_place && !setup_.join.empty() && std::ranges::all_of(setup_.join, is_closed) &&
-         std::ranges::none_of(Sightings(), is_ours);
+         std::ranges::none_of(Sightings(view.raft), &Sighting::is_ours);
 }
 
-std::vector<std::string> Lifecycle::ImportErrors(const Raft& raft) const {
+std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining) const {
   std::vector<std::string> errors;
-  for (const Sighting& sighting : Sightings()) {
-    if (!sighting.profile().has_leader || !EndangersImport(sighting, raft)) continue;
-    errors.push_back("the cluster of " + ToString(sighting.address) +
-                     " does not list this node, and may not be the one that its imported data is from. Start the other "
-                     "members of its own cluster, or empty raft_dir to join that one");
-  }
-  return errors;
-}
-
-std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining, const Raft& raft) const {
-  std::vector<std::string> errors = ImportErrors(raft);
   for (const auto& [address, refusal] : joining.refusals) errors.push_back(refusal);
-  for (const Sighting& peer : Sightings()) {
-    if (peer.profile().keeps_data && !raft.log().last()) {
-      errors.push_back("the node at " + ToString(peer.address) +
-                       " has corrupt data of a cluster, and its log names the remedy");
-    }
-    const bool votes_elsewhere = peer.answer.recorded != Incarnation() && !peer.claims;
-    if (raft.log().last() || peer.profile().has_leader || !votes_elsewhere) continue;
-    errors.push_back("the cluster of " + ToString(peer.address) +
-                     " has no leader, and has this node as a voter at another address. Start the other members, or "
-                     "start this node at its former address");
-  }
   for (const Endpoint& address : setup_.join) {
     const Survey::Peer* peer = survey_.Find(address);
     if (peer != nullptr && !peer->error.empty()) errors.push_back(peer->error);
@@ -190,14 +148,16 @@ void Lifecycle::Advance(Joining& joining, const View& view) {
   }
   if (std::exchange(progress_, view.progress) != view.progress || !view.upstream.empty()) ExtendDeadline();
   if (raft.log().last() ? IsLeftBehind(view) : ChooseFork(raft)) return;
-  const std::vector<std::string> errors = JoinErrors(joining, raft);
+  const std::vector<std::string> errors = JoinErrors(joining);
+  const bool is_lost = !HasLeader(raft) && JoinTargets(view).empty() && (IsLonely() || !joining.refusals.empty());
+  wait_ = {is_lost ? Wait::Reason::kNoLeader : Wait::Reason::kJoin, {}, errors.empty() ? "" : errors.back()};
+  if (is_lost) wait_ = FindObstacle(raft).value_or(wait_);
   const bool is_hopeless = IsHopeless(joining, view);
   joining.hopeless_since = is_hopeless ? std::optional(joining.hopeless_since.value_or(now_)) : std::nullopt;
   const Duration attempts = joining.refusals.empty() ? kAttemptsPerAddress * std::ssize(setup_.join) : Duration();
   if (now_ >= deadline_ || (is_hopeless && now_ >= *joining.hopeless_since + attempts)) {
-    return Fail({ExitReason::kJoinFailed, {}, errors});
+    return Fail({ExitReason::kJoinFailed, {}, errors, FindObstacle(raft).value_or(Wait())});
   }
-  wait_ = {Wait::Reason::kJoin, {}, errors.empty() ? "" : errors.back()};
   AskToJoin(view);
 }
 
@@ -208,12 +168,11 @@ bool Lifecycle::ChooseFork(const Raft& raft) {
   std::optional<Endpoint> configured;
   std::optional<Endpoint> claiming;
   bool prefers_join = !HasTriedJoin();
-  for (const Sighting& sighting : Sightings()) {
+  for (const Sighting& sighting : Sightings(raft)) {
     const Profile& peer = sighting.profile();
     if (peer.standing == Standing::kMember && peer.cluster == cluster(raft)) return false;
-    const bool is_configured = IsIn(setup_.join, sighting.address);
-    prefers_join |= is_configured && peer.has_leader;
-    if (peer.fork && is_configured) configured = sighting.address;
+    prefers_join |= sighting.is_configured && peer.has_leader;
+    if (peer.fork && sighting.is_configured) configured = sighting.address;
     if (peer.fork && sighting.claims) claiming = sighting.address;
   }
   const std::optional<Endpoint> chosen = configured || prefers_join ? configured : claiming;
@@ -246,10 +205,16 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
   const std::optional<Endpoint> rival = FindRival(view);
   if (now_ >= deadline_) {
     if (rival) return Fail({ExitReason::kForeignCluster, *rival});
-    const bool has_error = registering.error && raft.leader();
-    return Fail({ExitReason::kTimeout, {}, has_error ? std::vector{*registering.error} : ImportErrors(raft)});
+    if (registering.error && raft.leader()) return Fail({ExitReason::kTimeout, {}, {*registering.error}});
+    return Fail({ExitReason::kTimeout, {}, {}, HasLeader(raft) ? Wait() : FindObstacle(raft).value_or(Wait())});
   }
   if (!HasLeader(raft)) {
+    // A learner can be admitted before it has an entry.
+    const bool is_unreached = IsLonely() && !raft.log().last();
+    if (is_unreached && ChooseFork(raft)) return;
+    if (IsLonely())
+      wait_ = FindObstacle(raft).value_or(
+          Wait{is_unreached && JoinTargets(view).empty() ? Wait::Reason::kNoLeader : Wait::Reason::kNone});
     if (rival) wait_ = {Wait::Reason::kRival, *rival};
     // The cluster may have removed this node while it was down, or it has just chosen a fork.
     if (IsLonely() || cluster(raft) != raft.cluster()) AskToJoin(view);
@@ -270,8 +235,8 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
 // The rival may have stopped since its last message, so a survey must find it too.
 std::optional<Endpoint> Lifecycle::FindRival(const View& view) const {
   if (!view.has_rival || !IsLonely()) return std::nullopt;
-  for (const Sighting& peer : Sightings()) {
-    if (peer.claims && !IsOurs(peer.profile(), view.raft)) return peer.address;
+  for (const Sighting& peer : Sightings(view.raft)) {
+    if (peer.claims && !peer.is_ours) return peer.address;
   }
   return std::nullopt;
 }

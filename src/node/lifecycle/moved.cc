@@ -74,8 +74,7 @@ void Lifecycle::Advance(Moved& moved, const View& view) {
     moved.listens = true;
     AskToJoin(view);
   }
-  const auto is_ours = [&](const Sighting& sighting) { return IsOurs(sighting.profile(), view.raft); };
-  if (fork || std::ranges::any_of(Sightings(), is_ours) || !view.upstream.empty()) ExtendDeadline();
+  if (fork || std::ranges::any_of(Sightings(view.raft), &Sighting::is_ours) || !view.upstream.empty()) ExtendDeadline();
   if (now_ >= deadline_) return Fail({ExitReason::kTimeout, moved.from});
   if ((moved.has_leader || fork) && has_waited && IsNeededByPair(view.raft)) {
     wait_.reason = Wait::Reason::kNoQuorum;
@@ -84,19 +83,23 @@ void Lifecycle::Advance(Moved& moved, const View& view) {
   } else if (fork) {
     wait_ = *fork;
   } else if (has_waited) {
-    if (const auto errors = ImportErrors(view.raft); !errors.empty()) wait_.detail = errors.front();
     Gather(moved, view);
   }
+  if (!has_waited || is_storing_ || out_.fork || fork || wait_.reason == Wait::Reason::kExchange) return;
+  // Another cluster may be a copy, so it keeps the operator from confirming only the move of a fork's follower.
+  const bool may_confirm = wait_.is_confirmable() && directory_.record.follows == ClusterId();
+  const std::optional<Wait> obstacle = FindObstacle(view.raft);
+  if (obstacle && (obstacle->reason == Wait::Reason::kNotCounted || !may_confirm)) wait_ = *obstacle;
 }
 
 // The cluster may need this directory's vote before it has a leader: when it has recorded the new id already, or when
 // the old address leads here.
 void Lifecycle::WatchMembers(Moved& moved, const View& view) const {
   bool has_leader = false;
-  for (const Sighting& sighting : Sightings()) {
-    if (!IsOurs(sighting.profile(), view.raft)) continue;
+  for (const Sighting& sighting : Sightings(view.raft)) {
+    if (!sighting.is_ours) continue;
     // An import never asks a leader that may be of another cluster, so it must not wait for one.
-    has_leader |= sighting.profile().has_leader && !EndangersImport(sighting, view.raft);
+    has_leader |= sighting.profile().has_leader && !sighting.endangers_import;
     moved.listens |= sighting.answer.recorded == directory_.id;
   }
   moved.listens |= OwnsFormerAddress();
@@ -108,19 +111,19 @@ bool Lifecycle::IsNeededByPair(const Raft& raft) const {
   const NodeSet voters = raft.membership().Voters();
   const auto is_partner = [&](const Sighting& sighting) {
     const Profile& peer = sighting.profile();
-    return peer.standing == Standing::kMember && IsOurs(peer, raft) && voters == With({setup_.node}, peer.node);
+    return peer.standing == Standing::kMember && sighting.is_ours && voters == With({setup_.node}, peer.node);
   };
-  return voters.size() == 2 && !OwnsFormerAddress() && std::ranges::any_of(Sightings(), is_partner);
+  return voters.size() == 2 && !OwnsFormerAddress() && std::ranges::any_of(Sightings(raft), is_partner);
 }
 
 // --- forking
 
-std::vector<Lifecycle::Sighting> Lifecycle::MovedPeers(const Raft& raft) const {
+std::vector<Sighting> Lifecycle::MovedPeers(const Raft& raft) const {
   std::vector<Sighting> peers;
-  for (const Sighting& sighting : Sightings()) {
+  for (const Sighting& sighting : Sightings(raft)) {
     const Profile& profile = sighting.profile();
     const bool is_moved = profile.standing == Standing::kMoved && profile.node != setup_.node;
-    if (is_moved && IsOurs(profile, raft)) peers.push_back(sighting);
+    if (is_moved && sighting.is_ours) peers.push_back(sighting);
   }
   return peers;
 }
@@ -141,7 +144,7 @@ void Lifecycle::Gather(Moved& moved, const View& view) {
   moved.gathers = may_fork && raft.CanLead() && IsQuorum(outranked, raft);
   const auto holds_pledge = [&](const Sighting& peer) { return peer.profile().former == self.pledge; };
   const auto has_former_id = [&](const Sighting& peer) { return peer.profile().directory == self.pledge; };
-  const bool has_pledged = self.pledge != Incarnation() && std::ranges::none_of(Sightings(), has_former_id);
+  const bool has_pledged = self.pledge != Incarnation() && std::ranges::none_of(Sightings(raft), has_former_id);
   if (!may_fork || !IsQuorum(all, raft)) moved.lacking_at = now_;
   // The directory with the best log gathers after its own grace period, unless it is unable to lead.
   const auto gathers = [](const Sighting& peer) { return peer.profile().gathers; };
@@ -150,7 +153,7 @@ void Lifecycle::Gather(Moved& moved, const View& view) {
   if (has_pledged ? std::ranges::any_of(peers, holds_pledge) : moved.lacking_at < now_ && is_due) moved.hope_at = now_;
   // A newer log may have this directory as a voter while its own log still shows a learner.
   const auto records_it = [&](const Sighting& peer) { return peer.answer.recorded == self.former; };
-  const bool may_be_voter = raft.membership().IsVoter(setup_.node) || std::ranges::any_of(Sightings(), records_it);
+  const bool may_be_voter = raft.membership().IsVoter(setup_.node) || std::ranges::any_of(Sightings(raft), records_it);
   // A peer that stores a pledge or a fork is missing for a moment.
   if (now_ >= moved.hope_at + setup_.grace && may_be_voter) {
     wait_.reason = has_pledged ? Wait::Reason::kPledgeIsOpen : Wait::Reason::kNoQuorum;
@@ -206,23 +209,14 @@ void Lifecycle::Advance(Forking&, const View& view) {
 
 // --- following a fork
 
-// Members of forks of this directory's cluster.
-std::vector<Lifecycle::Sighting> Lifecycle::Forks(const Raft& raft) const {
-  std::vector<Sighting> forks;
-  for (const Sighting& sighting : RecentSightings()) {
-    const Profile& peer = sighting.profile();
-    if (peer.fork && peer.cluster != cluster(raft) && Admits(peer.fork->parent, false, raft)) forks.push_back(sighting);
-  }
-  return forks;
-}
-
 // The directory has moved again since it pledged, so the fork has recorded an id that it has given up. It is a moved
 // voter of the fork then, with that id as its former one.
 bool Lifecycle::RedeemPledge(const Raft& raft) {
   if (directory_.record.pledge == Incarnation()) return false;
-  for (const Sighting& fork : Forks(raft)) {
+  for (const Sighting& fork : Sightings(raft, true)) {
     const Incarnation recorded = fork.answer.recorded;
-    if (recorded == Incarnation() || recorded == directory_.id || !CanRepair(fork.answer, raft)) continue;
+    if (!fork.is_fork || recorded == Incarnation() || recorded == directory_.id || !CanRepair(fork.answer, raft))
+      continue;
     Tell({Note::Kind::kFollows, fork.address});
     Store({directory_.id, {.home = setup_.address, .former = recorded, .follows = fork.profile().cluster}});
     return true;
@@ -233,12 +227,14 @@ bool Lifecycle::RedeemPledge(const Raft& raft) {
 // The fork that has a place for this directory, if any: kLeftBehind when the directory can take it.
 std::optional<Wait> Lifecycle::FindFork(const Raft& raft) const {
   std::optional<Wait> found;
-  for (const Sighting& fork : Forks(raft)) {
+  for (const Sighting& fork : Sightings(raft, true)) {
     const bool is_voter = fork.answer.recorded == directory_.id;
-    if (!is_voter && !fork.answer.left_behind) continue;
+    if (!fork.is_fork || (!is_voter && !fork.answer.left_behind)) continue;
     const bool fits = CanRepair(fork.answer, raft);
     if (fits && is_voter) return Wait{Wait::Reason::kLeftBehind, fork.address};
-    if (fits || !found) found = {fits ? Wait::Reason::kLeftBehind : Wait::Reason::kDivergedFromFork, fork.address};
+    // The operator is told the fork's own address rather than a stale name that leads there.
+    const bool is_better = fits && (fork.address == fork.profile().address || !found || !found->is_confirmable());
+    if (is_better || !found) found = {fits ? Wait::Reason::kLeftBehind : Wait::Reason::kDivergedFromFork, fork.address};
   }
   return found;
 }

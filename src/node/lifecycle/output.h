@@ -18,36 +18,37 @@ namespace metasrv::lifecycle {
 struct Wait {
   enum class Reason : std::uint8_t {
     kNone,
-    kJoin,              // it has asked a member, or looks for one
-    kExchange,          // it has moved, and the leader is to count it
-    kGathering,         // it has moved, and so has a quorum, or it does not know yet
-    kNoQuorum,          // it has moved, and finds neither a leader nor a quorum of moved voters
-    kPledgeIsOpen,      // it has pledged to a moved voter that does not answer any more
-    kLeftBehind,        // it has not moved, and a fork runs at `peer`
+    kJoin,        // it has asked a member, or looks for one
+    kNoLeader,    // it joins, and no member that it finds has a leader
+    kExchange,    // it has moved, and the leader is to count it
+    kGathering,   // it has moved, and so has a quorum, or it does not know yet
+    kSilentPeer,  // it is empty, and does not know whether the node at `peer` is
+    kArchive,     // it is empty, and the archive may hold its cluster
+    kRemoved,     // it runs on after the cluster has removed it
+    // These may last until the operator acts.
+    kFormerVoter,       // as kArchive; the voter at `peer` may still have data
     kDivergedFromFork,  // a fork runs at `peer`, and lacks entries of this directory
     kSurvivor,          // it is an import, and the member at `peer` has more data, but no leader
-    kRival,             // it has no leader, and the leader of another cluster, at `peer`, has it as a member
-    kSilentPeer,        // it is empty, and does not know whether the node at `peer` is
-    kArchive,           // it is empty, and the archive may hold its cluster
-    kFormerVoter,       // as above; the voter at `peer` may still have data
+    kUnprovenImport,    // it is an import, and the cluster of `peer` may not be its own
+    kNotCounted,        // its cluster has it as a voter at `peer`, with another directory
+    kOtherCluster,      // it has no leader, and the process at `peer` is a member of another cluster
+    kRival,             // as above, and that cluster has it as a member too
     kCorrupt,           // its data is corrupt, and no quorum is there to repair it
-    kRemoved,           // it runs on after the cluster has removed it
+    kCorruptPeer,       // it is empty, and the data of the node at `peer` is corrupt
+    // A confirmation ends these.
+    kNoQuorum,      // it has moved, and finds neither a leader nor a quorum of moved voters
+    kPledgeIsOpen,  // it has pledged to a moved voter that does not answer any more
+    kLeftBehind,    // it has not moved, and a fork runs at `peer`
   };
   Reason reason{};
   Endpoint peer{};
   std::string detail{};  // the last error
   Remedy remedy{};       // of kArchive; the other reasons imply theirs
 
-  // The wait may last until the operator acts.
   [[nodiscard]] bool needs_operator() const {
-    return is_confirmable() || reason == Reason::kDivergedFromFork || reason == Reason::kSurvivor ||
-           reason == Reason::kRival || reason == Reason::kFormerVoter || reason == Reason::kCorrupt ||
-           (reason == Reason::kArchive && !detail.empty());
+    return reason >= Reason::kFormerVoter || (reason == Reason::kArchive && !detail.empty());
   }
-  // Only the operator can end this wait, unless another process starts.
-  [[nodiscard]] bool is_confirmable() const {
-    return reason == Reason::kNoQuorum || reason == Reason::kPledgeIsOpen || reason == Reason::kLeftBehind;
-  }
+  [[nodiscard]] bool is_confirmable() const { return reason >= Reason::kNoQuorum; }
 };
 
 // A transition that the operator is told of.
@@ -74,7 +75,7 @@ struct Failure {
   ExitReason reason{};
   Endpoint peer{};                    // the other process, where there is one
   std::vector<std::string> errors{};  // of the last attempts
-  Remedy remedy{};                    // of kArchiveHasData; the other reasons imply theirs
+  Wait wait{};                        // the cause, where the node knows one
 };
 
 struct ForkPlan {

@@ -92,7 +92,7 @@ void Lifecycle::Handle(Surveyed surveyed, const View& view) {
       peer.expected ? peer.expected == profile.node && profile.standing != Standing::kOutside : can_help;
   const bool is_by_alias = profile.standing != Standing::kUnknown && profile.address != surveyed.address;
   if (is_self || (is_by_alias && !is_useful)) out_.reconnect.push_back(surveyed.address);
-  if (is_self || !(IsOurs(profile, view.raft) || profile.fork)) return;
+  if (is_self || !(kinship(view.raft).IsOurs(profile) || profile.fork)) return;
   if (is_by_alias && profile.address != setup_.address && !IsCalm(view)) survey_.Hint(profile.address);
   LearnAddress(profile, view);
   for (const Endpoint& address : answer.peers) {
@@ -105,7 +105,7 @@ void Lifecycle::Handle(const Questioned& questioned, const View& view) {
   if (asker.life == setup_.life) return;
   LearnAddress(asker, view);
   const bool claims = questioned.question.expected == setup_.node && asker.standing == Standing::kMember;
-  if (!IsCalm(view) || (claims && !IsOurs(asker, view.raft))) survey_.Hint(asker.address, claims);
+  if (!IsCalm(view) || (claims && !kinship(view.raft).IsOurs(asker))) survey_.Hint(asker.address, claims);
 }
 
 void Lifecycle::Handle(const Contacted& contacted, const View&) { survey_.Hint(contacted.address, true); }
@@ -115,28 +115,21 @@ void Lifecycle::LearnAddress(const Profile& profile, const View& view) {
   const Raft& raft = view.raft;
   const bool counts = raft.membership().IsVoter(profile.node) && raft.CountsDisk(profile.node, profile.directory);
   if (!counts || profile.node == setup_.node || profile.standing == Standing::kUnknown) return;
-  if (!IsOurs(profile, raft) || Contains(view.heard, profile.node)) return;
+  if (!kinship(raft).IsOurs(profile) || Contains(view.heard, profile.node)) return;
   if (!Has(view.addresses, profile.node, profile.address)) out_.addresses.emplace_back(profile.node, profile.address);
 }
 
 // --- what the answers say
 
-std::vector<Lifecycle::Sighting> Lifecycle::Sightings() const {
+// Connections to swapped addresses fail again and again, so one failed question does not make a recent answer void.
+std::vector<Sighting> Lifecycle::Sightings(const Raft& raft, bool with_recent) const {
   std::vector<Sighting> sightings;
   for (const auto& [address, peer] : survey_.peers()) {
-    if (!peer.answer || peer.answer->profile.life == setup_.life) continue;
-    const bool is_release = peer.answer->profile.standing == Standing::kUnknown;
-    sightings.push_back({address, *peer.answer, is_release ? peer.has_claimed : peer.answer->claims});
-  }
-  return sightings;
-}
-
-// One failed question does not count: connections to swapped addresses fail again and again.
-std::vector<Lifecycle::Sighting> Lifecycle::RecentSightings() const {
-  std::vector<Sighting> sightings;
-  for (const auto& [address, peer] : survey_.peers()) {
-    if (!peer.last_answer || (!peer.answer && now_ > peer.answered_at + kSurveyTimeout)) continue;
-    sightings.push_back({address, *peer.last_answer, peer.last_answer->claims});
+    const bool is_recent = with_recent && now_ <= peer.answered_at + kSurveyTimeout;
+    const std::optional<Answer>& answer = is_recent ? peer.last_answer : peer.answer;
+    if (!answer || answer->profile.life == setup_.life) continue;
+    const bool claims = answer->profile.standing == Standing::kUnknown ? peer.has_claimed : answer->claims;
+    sightings.push_back(kinship(raft).Classify(address, *answer, claims, std::ranges::count(setup_.join, address) > 0));
   }
   return sightings;
 }
@@ -146,16 +139,44 @@ bool Lifecycle::AwaitsClaim() const {
                              [](const Survey::Peer& peer) { return peer.has_claimed && !peer.was_tried; });
 }
 
-bool Lifecycle::IsOurs(const Profile& profile, const Raft& raft) const {
-  if (profile.has_leader && IsOtherImport(profile.node, profile.directory, profile.cluster, raft)) return false;
-  return profile.life == 0 || Admits(profile.node, profile.cluster, profile.fork.has_value(), raft);
+// Why a node without a leader may wait until the operator acts. The advice gives a directory with entries up, so a
+// member must have shown that its cluster can do without it.
+std::optional<Wait> Lifecycle::FindObstacle(const Raft& raft) const {
+  const std::optional<LogId> last = raft.log().last();
+  const bool is_bound = last || kinship(raft).is_forked();
+  const auto obstacle_at = [&](const Sighting& peer) -> Wait {
+    using enum Wait::Reason;
+    const Answer& answer = peer.answer;
+    if (peer.endangers_import) return {answer.profile.has_leader ? kUnprovenImport : kNone, peer.address};
+    if (is_bound && !peer.is_ours)
+      return {answer.profile.standing == Standing::kMember ? kOtherCluster : kNone, peer.address};
+    const bool counts =
+        Counts(answer.recorded, directory_.id) || (HasNewId() && Counts(answer.recorded, directory_.record.former));
+    const bool is_elsewhere = answer.voter_address != setup_.address;
+    const bool is_superseded =
+        answer.can_refill == true && (IsUnrecordedImport(raft) || (is_elsewhere && answer.profile.last >= last));
+    if (answer.voter_address && !counts && (last ? is_superseded : is_elsewhere))
+      return {kNotCounted, *answer.voter_address};
+    return {!last && answer.profile.keeps_data ? kCorruptPeer : kNone, peer.address};
+  };
+  // A node of `join` counts most, because any other one may be of a clone.
+  std::optional<Wait> found;
+  int best = 0;
+  for (const Sighting& peer : Sightings(raft)) {
+    const Wait wait = obstacle_at(peer);
+    const int rank = 1 + (peer.is_configured ? 2 : 0) + (wait.reason == Wait::Reason::kNotCounted ? 1 : 0);
+    if (wait.reason == Wait::Reason::kNone || rank <= best) continue;
+    found = wait;
+    best = rank;
+  }
+  return found;
 }
 
 // Another process that runs as this node, and has the better right to.
 std::optional<Endpoint> Lifecycle::FindOriginal(const View& view) const {
-  for (const Sighting& sighting : Sightings()) {
+  for (const Sighting& sighting : Sightings(view.raft)) {
     const Profile& other = sighting.profile();
-    if (other.life == 0 || other.node != setup_.node || !IsOurs(other, view.raft)) continue;
+    if (other.life == 0 || other.node != setup_.node || !sighting.is_ours) continue;
     const bool has_own_name =
         sighting.address == setup_.address && other.cluster != ClusterId() && other.cluster == cluster(view.raft);
     const bool has_own_id = other.directory == directory_.id && !std::holds_alternative<Serving>(state_);
@@ -212,9 +233,9 @@ Profile Lifecycle::ProfileOf(const View& view) const {
 // Moved nodes may know only one common address, and find each other through the process there.
 std::vector<Endpoint> Lifecycle::PeersFor(const Profile& asker, const View& view) const {
   std::vector<Endpoint> peers;
-  for (const Sighting& sighting : Sightings()) {
+  for (const Sighting& sighting : Sightings(view.raft)) {
     const Profile& other = sighting.profile();
-    const bool is_kin = IsOurs(other, view.raft) || (other.fork && other.fork->parent == cluster(view.raft));
+    const bool is_kin = sighting.is_ours || (other.fork && other.fork->parent == cluster(view.raft));
     if (is_kin && other.life != asker.life && sighting.address != setup_.address) peers.push_back(sighting.address);
   }
   for (const std::optional<NodeId> node : {std::optional(asker.node), view.raft.leader()}) {
@@ -235,6 +256,7 @@ Answer Lifecycle::AnswerTo(const Question& question, const View& view) const {
   answer.claims = is_listed && asker.node != setup_.node && !IsOfParent(raft, {asker.node, asker.address});
   answer.recorded = raft.membership().identity.Recorded(asker.node);
   answer.has_no_vote = !raft.membership().IsVoter(asker.node);
+  if (!answer.has_no_vote && view.addresses.contains(asker.node)) answer.voter_address = view.addresses.at(asker.node);
   const auto is_asker = [&](const FormerAddress& former) { return former.node == asker.node; };
   answer.left_behind = std::ranges::any_of(FormerAddresses(raft), is_asker) && !raft.membership().IsVoter(asker.node);
   if (Continues(raft.log(), asker.committed)) answer.holds_end = EndOf(asker.committed);

@@ -59,6 +59,7 @@ struct Answer {
   bool has_purged_end = false;  // `holds_end` is assumed: this log cannot compare the asker's last committed entry
   // Its cluster has every committed entry without the asker's directory, and can count a new one. None: a release.
   std::optional<bool> can_refill{};
+  std::optional<Endpoint> voter_address{};  // at which its cluster has the asker's node as a voter
 };
 
 }  // namespace metasrv::lifecycle

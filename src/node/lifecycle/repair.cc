@@ -23,11 +23,11 @@ bool Lifecycle::CanRefill(NodeId node, const Raft& raft) const {
 }
 
 // A cluster that does not list this node may be an empty one that has begun at the same addresses.
-std::optional<Lifecycle::Sighting> Lifecycle::FindDonor() const {
+std::optional<Sighting> Lifecycle::FindDonor(const Raft& raft) const {
   const io::Repair& repair = setup_.repair;
-  for (const Sighting& peer : Sightings()) {
-    const bool is_configured = std::ranges::count(setup_.join, peer.address) > 0 &&
-                               (repair.cluster == ClusterId() || repair.cluster == peer.profile().cluster);
+  for (const Sighting& peer : Sightings(raft)) {
+    const bool is_configured =
+        peer.is_configured && (repair.cluster == ClusterId() || repair.cluster == peer.profile().cluster);
     const bool can_refill = peer.answer.can_refill.value_or(peer.profile().leads || repair.voters.size() == 1);
     if (can_refill && (peer.claims || is_configured)) return peer;
   }
@@ -36,19 +36,25 @@ std::optional<Lifecycle::Sighting> Lifecycle::FindDonor() const {
 
 // A leader counts the answers of its last two heartbeats. After the grace period all of them are newer than this
 // process.
-void Lifecycle::Advance(Damaged&, const View&) {
+void Lifecycle::Advance(Damaged&, const View& view) {
   wait_ = {Wait::Reason::kJoin};
   if (!has_begun_ || !IsLonely()) return;
-  if (const auto donor = FindDonor()) return Fail({ExitReason::kSetAside, donor->address});
-  if (now_ >= deadline_) return Fail({ExitReason::kJoinFailed});
+  if (const auto donor = FindDonor(view.raft)) return Fail({ExitReason::kSetAside, donor->address});
   wait_ = {Wait::Reason::kCorrupt};
+  for (const Sighting& peer : Sightings(view.raft)) {
+    const ClusterId own = setup_.repair.cluster;
+    if (peer.profile().has_leader && own != ClusterId() && own != peer.profile().cluster)
+      wait_ = {Wait::Reason::kOtherCluster, peer.address};
+  }
+  if (now_ >= deadline_) Fail({ExitReason::kJoinFailed, {}, {}, wait_});
 }
 
 // Only a leader sends a state. This node cannot lead, and votes for no shorter log than its own.
 void Lifecycle::WatchStateRepair(const View& view) {
   if (!has_begun_ || HasLeader(view.raft)) return;
-  const auto donor = FindDonor();
-  if (donor && !donor->profile().has_leader && donor->profile().last < view.raft.log().last()) {
+  const auto donor = FindDonor(view.raft);
+  const bool is_partner = donor && view.raft.membership().Voters() == With({setup_.node}, donor->profile().node);
+  if (is_partner && !donor->profile().has_leader && donor->profile().last < view.raft.log().last()) {
     return Fail({ExitReason::kSetAside, donor->address});
   }
   if (!IsLonely()) return;

@@ -29,7 +29,7 @@ std::string DescribeRefusedDisk(NodeId node) {
          " is not counted: the cluster knows it with another data directory than this one";
 }
 
-IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecycle::Lifecycle& lifecycle) {
+IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecycle::Kinship& kinship) {
   // Two nodes may have been given one address by mistake: nobody answers for somebody else.
   if (message.to != context_.id()) {
     WarnOnce(message.from, "a message for node " + std::to_string(message.to.value()) +
@@ -46,24 +46,20 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
     }
     return Verdict::kMisrouted;
   }
-  const Raft& raft = driver_.raft();
   // An unbound directory would take the log of any cluster, and a stale DNS record can lead another leader here.
   const Endpoint& own = context_.options.raft_advertise;
-  if (lifecycle.IsUnboundAtHome(raft) && message.cluster != ClusterId() && message.IsForOtherAddress(own)) {
+  if (kinship.is_unbound_at_home() && message.cluster != ClusterId() && message.IsForOtherAddress(own)) {
     WarnOnce(message.from, "messages of node " + std::to_string(message.from.value()) + " at " +
                                ToString(message.sender) + " are dropped: they are for another address than " +
                                ToString(own) + ". Check DNS, and this node's raft_advertise_host");
     return Verdict::kMisrouted;
   }
-  const bool is_other_import =
-      LeadsOrCampaigns(message) &&
-      lifecycle::Lifecycle::IsOtherImport(message.from, message.incarnation, message.cluster, raft);
-  if (!is_other_import && lifecycle.Admits(message.from, message.cluster, message.forked, raft))
+  if (kinship.Admits({message.from, message.incarnation, message.cluster, message.forked, LeadsOrCampaigns(message)}))
     return Verdict::kAdmitted;
   context_.Emit({TraceKind::kForeignCluster, message.from.value(), message.cluster.value(), {}});
   // A fork and its parent have the same members, and neither has replaced the other.
   const std::optional<Fork>& fork = driver_.raft().membership().identity.fork;
-  const bool is_parent = fork ? fork->parent == message.cluster : lifecycle.IsForked(driver_.raft());
+  const bool is_parent = fork ? fork->parent == message.cluster : kinship.is_forked();
   if (IsFromLeader(message) && !message.forked && !is_parent) {
     rival_ = "node " + std::to_string(message.from.value()) + " at " + ToString(message.sender);
     rival_until_ = context_.Now() + kRivalLasts;

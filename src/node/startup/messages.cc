@@ -16,11 +16,6 @@ using lifecycle::Failure;
 using lifecycle::Note;
 using lifecycle::Wait;
 
-struct Explanation {
-  std::string cause;
-  Remedy remedy{};
-};
-
 std::string NameOf(const NodeOptions& options) { return "node " + std::to_string(options.raft.id.value()); }
 
 std::string Joined(const std::vector<std::string>& items, const char* separator) {
@@ -66,12 +61,12 @@ Explanation ExplainCopy(const NodeOptions& options, const Endpoint& there) {
   }
   return {NameOf(options) + " runs at " + ToString(there) + ", and this process at " +
               ToString(options.raft_advertise) + " has a copy of its data directory: two processes can not be one node",
-          {.action = Remedy::Action::kStopOriginal, .node = options.raft.id}};
+          {Remedy::Action::kStopOriginal, ToString(there), options.raft.id}};
 }
 
-Explanation ExplainRival(const NodeOptions& options, const std::string& rival) {
+Explanation ExplainRival(const NodeOptions& options, const std::string& rival, const Endpoint& address) {
   return {NameOf(options) + " belongs to another cluster than " + rival + ", which has it as a member",
-          {Remedy::Action::kRestoreLikeOthers}};
+          {Remedy::Action::kRestoreLikeOthers, ToString(address)}};
 }
 
 Explanation ExplainRemoval(const NodeOptions& options) {
@@ -109,58 +104,22 @@ Explanation ExplainTimeout(const Failure& failure, const Situation& situation) {
                 DescribeDuration(options.wait_leader_timeout),
             {Remedy::Action::kStartOrNameMovedVoters}};
   }
-  const Explanation silence = ExplainSilence(situation);
+  const bool has_cause = failure.wait.reason != Wait::Reason::kNone;
+  const Explanation silence = has_cause ? Explain(failure.wait, options) : ExplainSilence(situation);
   return {"timeout after " + DescribeDuration(options.wait_leader_timeout) + " when receive an active leader latest: " +
               DescribeMetrics(situation.view.raft.status(), situation.last_applied) + ". " + silence.cause,
           silence.remedy};
 }
 
-std::string DescribeFailedJoin(const Failure& failure, const NodeOptions& options) {
+Explanation ExplainFailedJoin(const Failure& failure, const NodeOptions& options) {
   std::vector<std::string> asked;
   for (const Endpoint& address : options.join) asked.push_back(ToString(address));
-  const std::string errors =
-      failure.errors.empty() ? "no member that answers has a leader" : Joined(failure.errors, "; ");
-  return "fail to join node-" + std::to_string(options.raft.id.value()) + " to cluster via [" + Joined(asked, ", ") +
-         "], errors: " + errors;
-}
-
-Explanation Explain(const Wait& wait, const NodeOptions& options) {
-  using enum Remedy::Action;
-  const std::string name = NameOf(options);
-  const std::string peer = ToString(wait.peer);
-  const std::string detail = wait.detail.empty() ? "" : " (" + wait.detail + ")";
-  const std::string moved = name + " has moved from " + peer;
-  const std::string fork = "a majority of the voters has moved, and continues as a new cluster at " + peer;
-  switch (wait.reason) {
-    case Wait::Reason::kNone: return {};
-    case Wait::Reason::kJoin: return {name + " is joining its cluster" + detail};
-    case Wait::Reason::kExchange: return {moved + ", and waits for the leader to count it here" + detail};
-    case Wait::Reason::kGathering:
-      return {moved + ", and looks for a leader or for a majority that has moved too" + detail};
-    case Wait::Reason::kNoQuorum:
-      return {moved + ", and the members that answer have no quorum without it", {kConfirmMove, peer}};
-    case Wait::Reason::kPledgeIsOpen:
-      return {moved + ", and the moved voter that was to lead the new cluster does not answer", {kConfirmPledge, peer}};
-    case Wait::Reason::kLeftBehind: return {fork + "; " + name + " has not moved", {kConfirmFork}};
-    case Wait::Reason::kSurvivor:
-      return {name + " was restored from an export, and the member at " + peer + " has newer data, but no quorum",
-              {kStartSurvivors}};
-    case Wait::Reason::kRival: return ExplainRival(options, "the node at " + peer);
-    case Wait::Reason::kSilentPeer:
-      return {name + " is empty, and waits to learn whether a cluster exists: " + peer + " does not answer" + detail,
-              {kStartMember}};
-    case Wait::Reason::kArchive: return {name + " is empty, and does not begin a cluster yet" + detail, wait.remedy};
-    case Wait::Reason::kFormerVoter:
-      return {name + " is empty, and restores the archive once every voter of its cluster is. The one at " + peer +
-                  " does not answer, or has data",
-              {kStartFormerVoter}};
-    case Wait::Reason::kCorrupt:
-      return {name + " has corrupt data, and no quorum of voters is there to repair it. The files stay in place",
-              {kStartVotersOrSalvage}};
-    case Wait::Reason::kRemoved: return ExplainRemoval(options);
-    case Wait::Reason::kDivergedFromFork: break;
-  }
-  return {fork + ", which lacks entries of this directory: it was made of older copies", {kStartOriginals}};
+  std::vector<std::string> errors = failure.errors;
+  const Explanation wait = Explain(Wait{failure.wait.reason, failure.wait.peer}, options);
+  if (!wait.cause.empty()) errors.push_back(wait.cause);
+  return {"fail to join node-" + std::to_string(options.raft.id.value()) + " to cluster via [" + Joined(asked, ", ") +
+              "], errors: " + (errors.empty() ? "no member that answers has a leader" : Joined(errors, "; ")),
+          wait.remedy};
 }
 
 Explanation Explain(const Failure& failure, const Situation& situation) {
@@ -169,10 +128,10 @@ Explanation Explain(const Failure& failure, const Situation& situation) {
     case ExitReason::kCopy: return ExplainCopy(options, failure.peer);
     case ExitReason::kDirectoryRefused: return {DescribeRefusedDisk(options.raft.id), {Remedy::Action::kEmptyAndJoin}};
     case ExitReason::kRemoved: return ExplainRemoval(options);
-    case ExitReason::kForeignCluster: return ExplainRival(options, situation.rival);
-    case ExitReason::kJoinFailed: return {DescribeFailedJoin(failure, options)};
+    case ExitReason::kForeignCluster: return ExplainRival(options, situation.rival, failure.peer);
+    case ExitReason::kJoinFailed: return ExplainFailedJoin(failure, options);
     case ExitReason::kArchiveHasData:
-      return {NameOf(options) + " is empty, and " + failure.errors.back(), failure.remedy};
+      return {NameOf(options) + " is empty, and " + failure.errors.back(), failure.wait.remedy};
     case ExitReason::kRestore: return {"every voter of the archive's cluster is empty; " + failure.errors.back()};
     case ExitReason::kSetAside:
       return {"the cluster of " + ToString(failure.peer) + " has every committed entry without " + NameOf(options) +
@@ -191,6 +150,61 @@ Explanation Explain(const Failure& failure, const Situation& situation) {
 }
 
 }  // namespace
+
+Explanation Explain(const Wait& wait, const NodeOptions& options) {
+  using enum Remedy::Action;
+  const std::string name = NameOf(options);
+  const std::string peer = ToString(wait.peer);
+  const std::string detail = wait.detail.empty() ? "" : " (" + wait.detail + ")";
+  const std::string moved = name + " has moved from " + peer;
+  const std::string fork = "a majority of the voters has moved, and continues as a new cluster at " + peer;
+  switch (wait.reason) {
+    case Wait::Reason::kNone: return {};
+    case Wait::Reason::kJoin: return {name + " is joining its cluster" + detail};
+    case Wait::Reason::kNoLeader:
+      return {name + " is joining its cluster, and finds no member with a leader" + detail, {kStartOrNameMembers}};
+    case Wait::Reason::kExchange: return {moved + ", and waits for the leader to count it here" + detail};
+    case Wait::Reason::kGathering:
+      return {moved + ", and looks for a leader or for a majority that has moved too", {kStartOrNameMovedVoters}};
+    case Wait::Reason::kNoQuorum:
+      return {moved + ", and the members that answer have no quorum without it", {kConfirmMove, peer}};
+    case Wait::Reason::kPledgeIsOpen:
+      return {moved + ", and the moved voter that was to lead the new cluster does not answer", {kConfirmPledge, peer}};
+    case Wait::Reason::kLeftBehind: return {fork + "; " + name + " has not moved", {kConfirmFork, peer}};
+    case Wait::Reason::kSurvivor:
+      return {name + " was restored from an export, and the member at " + peer + " has newer data, but no quorum",
+              {kStartSurvivors}};
+    case Wait::Reason::kUnprovenImport:
+      return {
+          "the cluster of " + peer + " does not list this node, and may not be the one that its imported data is from",
+          {kStartOwnOrEmpty, peer}};
+    case Wait::Reason::kNotCounted:
+      if (wait.peer == options.raft_advertise) return {DescribeRefusedDisk(options.raft.id), {kEmptyAndJoin}};
+      return {"the cluster has " + name + " as a voter at " + peer + ", with another directory",
+              {kReturnToAddress, peer}};
+    case Wait::Reason::kOtherCluster:
+      return {name + " has no leader, and the node at " + peer + " belongs to another cluster",
+              {kBackUpOrCorrectJoin, peer}};
+    case Wait::Reason::kRival: return ExplainRival(options, "the node at " + peer, wait.peer);
+    case Wait::Reason::kCorruptPeer:
+      return {"the node at " + peer + " has corrupt data of a cluster, and its log names the remedy",
+              {kStartOrNameMembers}};
+    case Wait::Reason::kSilentPeer:
+      return {name + " is empty, and waits to learn whether a cluster exists: " + peer + " does not answer" + detail,
+              {kStartMember}};
+    case Wait::Reason::kArchive: return {name + " is empty, and does not begin a cluster yet" + detail, wait.remedy};
+    case Wait::Reason::kFormerVoter:
+      return {name + " is empty, and restores the archive once every voter of its cluster is. The one at " + peer +
+                  " does not answer, or has data",
+              {kStartFormerVoter, peer}};
+    case Wait::Reason::kCorrupt:
+      return {name + " has corrupt data, and no quorum of voters is there to repair it. The files stay in place",
+              {kStartVotersOrSalvage}};
+    case Wait::Reason::kRemoved: return ExplainRemoval(options);
+    case Wait::Reason::kDivergedFromFork: break;
+  }
+  return {fork + ", which lacks entries of this directory: it was made of older copies", {kStartOriginals, peer}};
+}
 
 Lines Describe(const Note& note, const Situation& situation) {
   const NodeOptions& options = situation.options;
@@ -216,11 +230,6 @@ Lines Describe(const Note& note, const Situation& situation) {
   }
   return {.terminal = {"    Error: " + note.detail, "    Sleep " + DescribeDuration(note.pause) + " and retry"},
           .warnings = {"Error while registering node: " + note.detail}};
-}
-
-std::string Describe(const Wait& wait, const NodeOptions& options) {
-  const Explanation explanation = Explain(wait, options);
-  return WithAdvice(explanation.cause, explanation.remedy, options.site);
 }
 
 Exit ExitOf(const Failure& failure, const Situation& situation) {

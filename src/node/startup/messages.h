@@ -27,9 +27,16 @@ struct Lines {
   std::vector<std::string> warnings{};
 };
 
+struct Explanation {
+  std::string cause;
+  Remedy remedy{};
+
+  [[nodiscard]] std::string Text(const NodeOptions& options) const { return WithAdvice(cause, remedy, options.site); }
+};
+
 [[nodiscard]] Lines Describe(const lifecycle::Note& note, const Situation& situation);
-// The cause and its advice. Empty when the node waits for nothing.
-[[nodiscard]] std::string Describe(const lifecycle::Wait& wait, const NodeOptions& options);
+// Empty when the node waits for nothing.
+[[nodiscard]] Explanation Explain(const lifecycle::Wait& wait, const NodeOptions& options);
 [[nodiscard]] Exit ExitOf(const lifecycle::Failure& failure, const Situation& situation);
 
 // The audit line of the operator's confirmation. Requires: wait.is_confirmable().

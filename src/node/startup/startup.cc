@@ -103,7 +103,7 @@ void Startup::Post(lifecycle::Event event) {
 void Startup::OnQuiet() {
   const Raft& raft = driver_.raft();
   context_.cluster = lifecycle_.cluster(raft);
-  peers_.encoder().SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.IsForked(raft));
+  peers_.encoder().SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.kinship(raft).is_forked());
   if (std::exchange(has_new_place_, false) && context_.env.on_place) context_.env.on_place(CurrentPlace());
 }
 
@@ -131,7 +131,7 @@ std::expected<void, std::string> Startup::ConfirmMove() {
   Step(lifecycle::Tick{});
   const lifecycle::Wait wait = lifecycle_.wait();
   if (!wait.is_confirmable()) {
-    const std::string waiting = Describe(wait, context_.options);
+    const std::string waiting = Explain(wait, context_.options).Text(context_.options);
     return std::unexpected("this node does not wait for a confirmation" + (waiting.empty() ? "" : ": " + waiting));
   }
   context_.Warn(DescribeConfirmation(wait, context_.options));
@@ -141,14 +141,17 @@ std::expected<void, std::string> Startup::ConfirmMove() {
 
 void Startup::ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done) {
   if (std::holds_alternative<lifecycle::Moved>(lifecycle_.state())) {
-    return done(std::unexpected("this node is not a voter yet: " + Describe(lifecycle_.wait(), context_.options)));
+    return done(std::unexpected("this node is not a voter yet: " +
+                                Explain(lifecycle_.wait(), context_.options).Text(context_.options)));
   }
   requests_.members().ForceSingleVoter(std::move(done));
 }
 
 void Startup::FillStatus(NodeStatus& status) const {
   status.cluster = context_.cluster;
-  status.waiting = Describe(lifecycle_.wait(), context_.options);
+  const Explanation wait = Explain(lifecycle_.wait(), context_.options);
+  status.waiting = wait.Text(context_.options);
+  status.remedy = wait.remedy;
   status.wait = lifecycle_.wait();
   status.rival = guard_.Rival();
 }
@@ -157,7 +160,8 @@ void Startup::FillStatus(NodeStatus& status) const {
 
 bool Startup::Admit(const Decoded& message) {
   using Verdict = IdentityGuard::Verdict;
-  if (const Verdict verdict = guard_.Check(message, lifecycle_); verdict != Verdict::kAdmitted || lifecycle_.IsDeaf()) {
+  if (const Verdict verdict = guard_.Check(message, lifecycle_.kinship(driver_.raft()));
+      verdict != Verdict::kAdmitted || lifecycle_.IsDeaf()) {
     if (verdict != Verdict::kAdmitted) context_.env.transport.RejectSender();
     if (verdict != Verdict::kMisrouted && !message.forked) Post(lifecycle::Contacted{message.sender});
     return false;
@@ -356,7 +360,7 @@ void Startup::ReportWait() {
   const lifecycle::Wait& wait = lifecycle_.wait();
   const bool needs_operator = wait.needs_operator();
   if (!needs_operator && wait.detail.empty()) return;
-  const std::string text = Describe(wait, context_.options);
+  const std::string text = Explain(wait, context_.options).Text(context_.options);
   if (std::exchange(reported_wait_, text) == text) return;
   Print(
       {.terminal = needs_operator ? std::vector{"Waiting: " + text} : std::vector<std::string>(), .warnings = {text}});

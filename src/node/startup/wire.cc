@@ -92,6 +92,7 @@ pb::ForwardReply EncodeAnswer(const lifecycle::Answer& answer) {
   out.set_recorded(answer.recorded.value());
   out.set_has_purged_end(answer.has_purged_end);
   if (answer.can_refill) out.set_can_refill(*answer.can_refill);
+  if (answer.voter_address) *out.mutable_voter_address() = ToProto(*answer.voter_address);
   if (answer.holds_end) out.set_holds_end(answer.holds_end->value());
   for (const Endpoint& peer : answer.peers) *out.add_peers() = ToProto(peer);
   return reply;
@@ -109,6 +110,7 @@ std::expected<lifecycle::Answer, std::string> DecodeAnswer(const Endpoint& addre
   answer.has_no_vote = in.has_no_vote();
   answer.has_purged_end = in.has_purged_end();
   if (in.has_can_refill()) answer.can_refill = in.can_refill();
+  if (in.has_voter_address()) answer.voter_address = FromProto(in.voter_address());
   if (in.has_holds_end()) answer.holds_end = LogIndex(in.holds_end());
   for (const pb::RaftAddress& peer : in.peers()) answer.peers.push_back(FromProto(peer));
   return answer;

@@ -21,7 +21,7 @@ class MemberJudge {
     JudgeCertificates();
     if (member_.foreign_join) {
       Add(codes::kForeignJoin, " ignores its `join`: it runs as another cluster than " + *member_.foreign_join,
-          {Action::kBackUpOrCorrectJoin});
+          {Action::kBackUpOrCorrectJoin, *member_.foreign_join});
     }
     return std::move(findings_);
   }

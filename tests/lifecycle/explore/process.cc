@@ -72,6 +72,9 @@ void Process::Tick(Io io) {
   if (io.now < next_tick_) return;
   next_tick_ = io.now + lifecycle::kSurveyInterval;
   Step(lifecycle::Tick{}, io);
+  if (!reads_archive_) return;
+  using enum lifecycle::ArchiveRead::Result;
+  Step(lifecycle::ArchiveRead{io.archived_voters.empty() ? kNoData : kRestorable, "", io.archived_voters}, io);
 }
 
 void Process::Receive(Packet packet, Io io) {
@@ -115,6 +118,7 @@ void Process::Step(lifecycle::Event event, Io io) {
 
 void Process::CarryOut(lifecycle::Output out, Io io) {
   if (out.exit) exit_ = std::move(out.exit);
+  reads_archive_ |= out.reads_archive;
   if (out.has_started) io.volume.repair = {};
   if (lifecycle_.IsComparing() != std::exchange(abstains_, lifecycle_.IsComparing())) Feed(Abstain{abstains_}, io);
   for (const auto& [node, address] : out.addresses) addresses_[node] = address;
@@ -157,10 +161,8 @@ void Process::OnRaftPacket(const Endpoint& from, RaftPacket packet, Io io) {
   if (packet.to != setup_.node) return;
   const bool leads_or_campaigns =
       std::holds_alternative<AppendRequest>(packet.message) || std::holds_alternative<VoteRequest>(packet.message);
-  const bool is_other_import =
-      leads_or_campaigns && lifecycle::Lifecycle::IsOtherImport(packet.from, packet.directory, packet.cluster, raft_);
-  if (is_other_import || lifecycle_.IsDeaf() ||
-      !lifecycle_.Admits(packet.from, packet.cluster, packet.is_forked, raft_)) {
+  const lifecycle::Origin origin{packet.from, packet.directory, packet.cluster, packet.is_forked, leads_or_campaigns};
+  if (lifecycle_.IsDeaf() || !lifecycle_.kinship(raft_).Admits(origin)) {
     if (!packet.is_forked) Step(lifecycle::Contacted{from}, io);
     return;
   }
@@ -181,8 +183,9 @@ void Process::Feed(Input input, Io io) {
   }
   for (const Outgoing& outgoing : out.messages) {
     if (!addresses_.contains(outgoing.to)) continue;
-    const RaftPacket packet{setup_.node,     outgoing.to, raft_.incarnation(), cluster(), lifecycle_.IsForked(raft_),
-                            outgoing.message};
+    const RaftPacket packet{
+        setup_.node,     outgoing.to, raft_.incarnation(), cluster(), lifecycle_.kinship(raft_).is_forked(),
+        outgoing.message};
     Send(addresses_.at(outgoing.to), packet, io);
   }
   for (const Entry& entry : out.committed) Apply(entry);

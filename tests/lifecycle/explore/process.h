@@ -28,6 +28,7 @@ class Process {
     Instant now;
     Volume& volume;
     std::deque<Packet>& network;
+    const std::vector<Endpoint>& archived_voters;  // empty: the archive has no data
   };
 
   [[nodiscard]] static Process Start(lifecycle::Setup setup, Io io);
@@ -80,6 +81,7 @@ class Process {
   Instant join_deadline_ = Instant::Never();
   Instant next_tick_;
   bool abstains_ = false;
+  bool reads_archive_ = false;
   std::optional<lifecycle::Failure> exit_;
 };
 

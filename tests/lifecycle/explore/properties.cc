@@ -28,12 +28,14 @@ bool Serves(const Process& process) {
 
 std::optional<std::string> Properties::CheckSafety(const World& world) {
   if (auto broken = CheckVoters(world)) return broken;
+  if (world.has_restored_beside_data()) return "a node restores the archive beside a directory with data";
+  if (world.restore_count() > 0) first_ = ClusterId(world.restore_count());
   for (const Machine& machine : world.machines()) {
     if (!machine.process) continue;
     const ClusterId cluster = machine.process->cluster();
     if (first_ == ClusterId()) first_ = cluster;
-    const bool is_second =
-        cluster != ClusterId() && cluster != first_ && !machine.process->lifecycle().IsForked(machine.process->raft());
+    const bool is_second = cluster != ClusterId() && cluster != first_ &&
+                           !machine.process->lifecycle().kinship(machine.process->raft()).is_forked();
     if (is_second && world.formation() != Formation::kSingleFirst)
       return "nodes with one configuration form two clusters";
     if (auto broken = CheckProcess(machine)) return broken;
@@ -46,7 +48,8 @@ std::optional<std::string> Properties::CheckProcess(const Machine& machine) {
   const ClusterId cluster = machine.process->cluster();
   const std::vector<Entry>& log = machine.volume->log;
   if (cluster == ClusterId()) return std::nullopt;
-  if (machine.process->lifecycle().IsForked(raft) && !machine.may_follow) return "an unmoved directory joins a fork";
+  if (machine.process->lifecycle().kinship(raft).is_forked() && !machine.may_follow)
+    return "an unmoved directory joins a fork";
   if (raft.leads() && leaders_.try_emplace({cluster, raft.term()}, machine.address).first->second != machine.address) {
     return "a term of one cluster has two leaders";
   }
@@ -80,13 +83,18 @@ std::optional<std::string> Properties::CheckForks() const {
 // Once every directory runs and is connected: after copies the original cluster has a leader, and after moves or a wipe
 // every process serves, unless the operator is asked. A wipe together with either may be more than a quorum survives.
 std::optional<std::string> Properties::CheckLiveness(const World& world, int losses, bool was_moved) const {
-  if (losses + was_moved + world.has_copies() > 1) return std::nullopt;
+  const auto is_empty = [](const Machine& machine) {
+    return !machine.volume || (machine.volume->log.empty() && !machine.volume->repair.keeps_data);
+  };
+  const bool must_restore =
+      world.formation() == Formation::kArchived && std::ranges::all_of(world.machines(), is_empty);
+  if (!must_restore && losses + was_moved + world.has_copies() > 1) return std::nullopt;
   bool has_leader = false;
   bool all_serve = true;
   for (std::size_t i = 0; i < world.machines().size(); ++i) {
     const Machine& machine = world.machines()[i];
     const auto allows = [&](Action::Kind kind) { return world.Allows({kind, i}); };
-    if (allows(Action::Kind::kRestart) || allows(Action::Kind::kHeal) || allows(Action::Kind::kConfirm)) return {};
+    if (allows(Action::Kind::kRestart) || allows(Action::Kind::kHeal) || allows(Action::Kind::kFollowAdvice)) return {};
     has_leader |= machine.process && machine.process->raft().leads() && machine.process->cluster() == first_;
     all_serve &= !machine.volume || (machine.process && Serves(*machine.process));
   }

@@ -42,6 +42,8 @@ World::World(std::size_t nodes, std::size_t spares, Formation formation) : forma
     Start(machines_[i]);
     while (Run()) continue;
   }
+  for (std::size_t i = 0; i < nodes && formation == Formation::kArchived; ++i)
+    archived_voters_.push_back(machines_[i].address);
 }
 
 void World::Start(Machine& machine) {
@@ -58,7 +60,8 @@ void World::Start(Machine& machine) {
                          .bootstrap_delay = kGrace,
                          .grace = kGrace,
                          .timeout = Duration::Seconds(100'000),
-                         .repair = machine.volume->repair};
+                         .repair = machine.volume->repair,
+                         .asks_archive = formation_ == Formation::kArchived};
   for (const Machine& other : machines_) {
     const bool is_named =
         is_uniform ? other.node != machine.node && other.address.host[0] == 'a' : other.node < machine.node;
@@ -119,7 +122,9 @@ bool World::Allows(const Action& action) const {
     case Kind::kIsolate: return runs(machine) && !machine.is_isolated;
     case Kind::kRestart: return machine.volume && !runs(machine) && !machine.exit;
     case Kind::kHeal: return machine.is_isolated;
-    case Kind::kConfirm: return !has_copies_ && (wait == Reason::kNoQuorum || wait == Reason::kLeftBehind);
+    case Kind::kFollowAdvice:
+      if (wait == Reason::kNotCounted) return machine.process->lifecycle().wait().peer == machine.address;
+      return !has_copies_ && (wait == Reason::kNoQuorum || wait == Reason::kLeftBehind);
     case Kind::kRun: break;
   }
   return action.machine == 0;
@@ -147,15 +152,32 @@ bool World::Take(const Action& action) {
     case Kind::kIsolate:
     case Kind::kHeal: machine.is_isolated = action.kind == Kind::kIsolate; break;
     case Kind::kRestart: Start(machine); break;
-    case Kind::kConfirm:
-      machine.may_follow = true;
-      if (const auto& wait = machine.process->lifecycle().wait(); wait.reason == Reason::kNoQuorum)
-        At(wait.peer).is_declared_gone = true;
-      machine.process->Step(lifecycle::Confirmed{}, IoOf(machine));
-      break;
+    case Kind::kFollowAdvice: FollowAdvice(machine); break;
     case Kind::kRun: return Run();
   }
   return true;
+}
+
+// The archive's state becomes a cluster of this node alone.
+void World::Restore(Machine& machine) {
+  const auto has_data = [](const Machine& any) {
+    return any.volume && (!any.volume->log.empty() || any.volume->repair.keeps_data);
+  };
+  has_restored_beside_data_ |= std::ranges::any_of(machines_, has_data);
+  Membership alone = UniformMembership({machine.node});
+  alone.identity.cluster = ClusterId(++restore_count_);
+  const auto id_at = [&machine](std::uint64_t index) { return LogId{Term(0), machine.node, LogIndex(index)}; };
+  Replace(machine, {.log = {Entry::OfMembership(id_at(0), alone),
+                            Entry::Normal(id_at(1), RecordCommand(machine.node, machine.address))}});
+  Start(machine);
+}
+
+void World::FollowAdvice(Machine& machine) {
+  const lifecycle::Wait wait = machine.process->lifecycle().wait();
+  if (wait.reason == Reason::kNotCounted) return Replace(machine, {});
+  machine.may_follow = true;
+  if (wait.reason == Reason::kNoQuorum) At(wait.peer).is_declared_gone = true;
+  machine.process->Step(lifecycle::Confirmed{}, IoOf(machine));
 }
 
 // --- running
@@ -201,6 +223,10 @@ bool World::ReapExits() {
       repair.voters.push_back(failure.peer);
       Replace(machine, {.repair = std::move(repair)});
       Start(machine);
+    } else if (failure.reason == ExitReason::kRestore) {
+      Restore(machine);
+    } else if (failure.reason == ExitReason::kJoinFailed && formation_ == Formation::kArchived) {
+      Start(machine);  // the last volume was lost while it was joining
     } else {
       machine.exit = failure.reason;
     }
@@ -220,13 +246,14 @@ std::uint64_t World::WriteCount() const {
 Digest World::digest() const {
   StateDigest digest;
   digest.Add(has_copies_);
+  digest.Add(restore_count_);
   for (const Machine& machine : machines_) {
     for (const bool flag : {machine.volume.has_value(), machine.is_isolated, machine.may_follow}) digest.Add(flag);
     digest.Add(machine.is_declared_gone);
     digest.Add(machine.exit);
     digest.Add(machine.process ? machine.process->lifecycle().state().index() + 1 : 0);
     digest.Add(machine.process && machine.process->raft().leads());
-    digest.Add(machine.process ? machine.process->lifecycle().wait().is_confirmable() : false);
+    digest.Add(machine.process ? machine.process->lifecycle().wait().needs_operator() : false);
     if (machine.volume) digest.Add(machine.volume->repair.damage);
     if (machine.volume) digest.Add(machine.volume->repair.rejoins);
     if (!machine.volume || !machine.volume->directory) continue;
@@ -241,8 +268,18 @@ Digest World::digest() const {
 }
 
 std::string World::Describe(const Action& action) const {
-  constexpr std::array kNames = {"crash", "stop all", "wipe",    "corrupt", "import",  "copy",
-                                 "move",  "isolate",  "restart", "heal",    "confirm", "run"};
+  constexpr std::array kNames = {"crash",
+                                 "stop all",
+                                 "wipe",
+                                 "corrupt",
+                                 "import",
+                                 "copy",
+                                 "move",
+                                 "isolate",
+                                 "restart",
+                                 "heal",
+                                 "follow the advice of",
+                                 "run"};
   const bool is_global = action.kind == Kind::kStopAll || action.kind == Kind::kRun;
   return kNames[static_cast<std::size_t>(action.kind)] +
          (is_global ? "" : " " + machines_[action.machine].address.host);

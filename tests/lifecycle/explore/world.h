@@ -37,8 +37,8 @@ struct Action {
     // These cost no budget.
     kRestart,
     kHeal,
-    kConfirm,  // only when the operator's statement is true
-    kRun,      // until the next durable write or exit anywhere
+    kFollowAdvice,  // confirms a true statement, or empties a directory that the cluster does not count
+    kRun,           // until the next durable write or exit anywhere
   };
   Kind kind{};
   std::size_t machine = 0;
@@ -49,7 +49,8 @@ inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Action::Kind
 enum class Formation : std::uint8_t {
   kSingleFirst,  // node 1 has `single` for ever; the others name every address of the nodes before them
   kUniform,      // all have `bootstrap_if_empty`, and name the first address of each node
-  kUnformed,     // the same, and no node has started yet
+  kArchived,     // the same, with `backup.if_empty = "restore"`
+  kUnformed,     // as kUniform, and no node has started yet
 };
 
 // All machines, the network and the clock. A value.
@@ -70,16 +71,20 @@ class World {
 
   [[nodiscard]] const std::vector<Machine>& machines() const { return machines_; }
   [[nodiscard]] Formation formation() const { return formation_; }
+  [[nodiscard]] std::uint64_t restore_count() const { return restore_count_; }
+  [[nodiscard]] bool has_restored_beside_data() const { return has_restored_beside_data_; }
   [[nodiscard]] bool has_copies() const { return has_copies_; }
 
  private:
   void Start(Machine& machine);
   void Replace(Machine& machine, Volume volume);
   [[nodiscard]] Volume Corrupted(const Machine& machine) const;
+  void Restore(Machine& machine);
+  void FollowAdvice(Machine& machine);
   void Stop(Machine& machine);
   [[nodiscard]] std::optional<std::size_t> FreeAddress(NodeId node) const;
   [[nodiscard]] Machine& At(const Endpoint& address);
-  [[nodiscard]] Process::Io IoOf(Machine& machine) { return {now_, *machine.volume, network_}; }
+  [[nodiscard]] Process::Io IoOf(Machine& machine) { return {now_, *machine.volume, network_, archived_voters_}; }
   [[nodiscard]] bool Run();
   void Deliver(Packet packet);
   [[nodiscard]] bool ReapExits();
@@ -88,6 +93,9 @@ class World {
   Formation formation_;
   std::vector<Machine> machines_;
   std::deque<Packet> network_;
+  std::vector<Endpoint> archived_voters_;
+  std::uint64_t restore_count_ = 0;
+  bool has_restored_beside_data_ = false;
   Instant now_;
   std::uint64_t wipe_count_ = 0;
   bool has_copies_ = false;
