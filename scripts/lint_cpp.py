@@ -25,7 +25,8 @@ BATCH_SIZE = 70
 ENTRY_POINT = re.compile(r'^(?:extern "C" )?int (main|LLVMFuzzer\w+)\(', re.MULTILINE)
 # Members, names in other namespaces, and macros.
 QUALIFIED_NAME = re.compile(r"(?:\.|->|::|#define )(\w+)")
-INCLUDE = re.compile(r"^#include .+", re.MULTILINE)
+# Headers only: a table (.inc) has no meaning outside its place.
+INCLUDE = re.compile(r'^#include (?!.*\.inc").+', re.MULTILINE)
 ERROR = re.compile(r"^(\S+):\d+:\d+: error: (.*)", re.MULTILINE)
 # The flags are GCC's; clang cannot read its precompiled header, and does not know all of its warnings.
 PRECOMPILED_HEADER = re.compile(r"-include \S+/cmake_pch\.hxx")

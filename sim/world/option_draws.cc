@@ -2,8 +2,8 @@
 
 namespace metasrv::sim {
 
-std::uint64_t OptionDraws::Take(std::string_view name, const Drawn& how) {
-  if (!Chance(name, how.on_ppm)) return 0;
+std::uint64_t OptionDraws::Take(std::string_view name, const Drawn& how, std::uint64_t unless_drawn) {
+  if (!Chance(name, how.on_ppm)) return unless_drawn;
   if (how.choice_count > 0) return how.choices[Between(name, 0, how.choice_count - 1)];
   if (!how.is_wide) return Between(name, how.low, how.high);
   std::uint64_t top = how.high;

@@ -11,11 +11,11 @@ namespace metasrv::sim {
 
 // How a seed decides one option.
 struct Drawn {
-  std::uint32_t on_ppm = 1'000'000;  // of the runs; in the others it is 0
+  std::uint32_t on_ppm = 1'000'000;  // of the runs
   std::uint64_t low = 0;
   std::uint64_t high = 0;
   bool is_wide = false;  // over several orders of magnitude: first the magnitude, then the value
-  std::array<std::uint64_t, 4> choices{};
+  std::array<std::uint64_t, 16> choices{};
   std::size_t choice_count = 0;  // 0: anything from `low` to `high`
 };
 constexpr Drawn Between(std::uint64_t low, std::uint64_t high) { return {.low = low, .high = high}; }
@@ -49,7 +49,7 @@ class OptionDraws {
   std::uint64_t Pick(std::string_view name, const std::array<std::uint64_t, kCount>& choices) {
     return choices[Between(name, 0, kCount - 1)];
   }
-  std::uint64_t Take(std::string_view name, const Drawn& how);
+  std::uint64_t Take(std::string_view name, const Drawn& how, std::uint64_t unless_drawn = 0);
 
  private:
   io::Draws draws_;

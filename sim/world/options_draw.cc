@@ -9,68 +9,44 @@
 namespace metasrv::sim {
 namespace {
 
+constexpr Drawn kElsewhere = {.on_ppm = 0};
+
+void DeriveFromTable(OptionDraws& draw, RunOptions& o) {
+#define OPTION(name, value, drawn) o.name = draw.Take(#name, drawn, o.name);
+#include "sim/world/option_table.inc"
+#undef OPTION
+}
+
 void DeriveCluster(OptionDraws& draw, RunOptions& o) {
-  o.nodes = draw.Pick("nodes", std::array<std::uint64_t, 16>{1, 2, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 5, 5});
   o.learners = o.nodes >= 4 ? draw.Maybe("learners", 150'000, 1, 1) : 0;
-  o.join_under_faults = draw.Maybe("join_under_faults", 250'000, 1, 1);
-  o.import_like = draw.Maybe("import_like", 80'000, 1, 1);
   // In that import every node is a voter.
   o.shared_terms = o.import_like != 0 && o.learners == 0 ? draw.Maybe("shared_terms", 500'000, 1, 1) : 0;
-  o.join_first = draw.Maybe("join_first", 500'000, 1, 1);
-  o.power_cut = draw.Maybe("power_cut", 150'000, 1, 1);
-  o.restore = draw.Maybe("restore", 60'000, 1, 1);
-  o.restore_after_ms = draw.Pick("restore_after_ms", std::array<std::uint64_t, 5>{0, 100, 500, 1500, 4000});
-  o.restore_lag_ms = draw.Pick("restore_lag_ms", std::array<std::uint64_t, 3>{0, 200, 1000});
-  o.restore_offline = draw.Maybe("restore_offline", 100'000, 1, 1);
-  o.restore_nodes = draw.Pick("restore_nodes", std::array<std::uint64_t, 7>{0, 0, 0, 1, 2, 3, 5});
-  o.heartbeat_ms = draw.Between("heartbeat_ms", 40, 80);
   o.election_min_ms = o.heartbeat_ms * draw.Between("election_min_ms", 3, 5);
   o.election_max_ms = o.election_min_ms * 3 / 2 + draw.Between("election_max_ms", 0, o.election_min_ms);
-  o.append_entries_max = draw.Pick("append_entries_max", std::array<std::uint64_t, 5>{1, 2, 4, 32, 300});
-  o.append_bytes_max = draw.Pick("append_bytes_max", std::array<std::uint64_t, 4>{64, 512, 65536, 1 << 20});
-  o.inflight_max = draw.Pick("inflight_max", std::array<std::uint64_t, 5>{1, 2, 4, 16, 64});
-  if (draw.Chance("inflight_bytes_max", 250'000)) o.inflight_bytes_max = draw.Between("inflight_bytes_max", 1, 2000);
   if (draw.Chance("log_cache_items", 350'000)) {
     o.log_cache_items = draw.Pick("log_cache_items", std::array<std::uint64_t, 4>{0, 1, 4, 32});
     o.apply_bytes_max = draw.Between("apply_bytes_max", 1, 2000);
-  }
-  if (draw.Chance("stop_wait_ms", 200'000)) o.stop_wait_ms = draw.Between("stop_wait_ms", 1, 3000);
-  if (draw.Chance("apply_aside_bytes", 300'000)) o.apply_aside_bytes = draw.Between("apply_aside_bytes", 0, 300);
-  if (draw.Chance("uncommitted_bytes_max", 250'000)) {
-    o.uncommitted_bytes_max = draw.Between("uncommitted_bytes_max", 1, 1000);
   }
   if (draw.Chance("pending_max", 200'000)) {
     o.pending_writes_max = draw.Between("pending_writes_max", 10, 30);  // every node asks for something as well
     o.pending_bytes_max = draw.Between("pending_bytes_max", 500, 5000);
   }
-  o.snapshot_logs = draw.Pick("snapshot_logs", std::array<std::uint64_t, 6>{8, 16, 32, 64, 128, 1024});
-  o.keep_logs = draw.Pick("keep_logs", std::array<std::uint64_t, 5>{0, 2, 8, 32, 1000});
-  o.keep_for_peers_bytes = draw.Maybe("keep_for_peers_bytes", 250'000, 1000, 100'000);
   if (draw.Chance("keep_for_peers_bytes.ample", 150'000)) o.keep_for_peers_bytes = kAmpleLogBytes;
-  o.snapshot_chunk_bytes = draw.Pick("snapshot_chunk_bytes", std::array<std::uint64_t, 5>{32, 64, 256, 4096, 1 << 20});
-  o.mixed_chunks = draw.Maybe("mixed_chunks", 200'000, 1, 1);
-  o.snapshot_rate_bytes = draw.Take("snapshot_rate_bytes", SometimesWide(300'000, 20'000, 500'000));
   o.snapshot_stall_ms = o.heartbeat_ms * draw.Between("snapshot_stall_ms", 10, 40);
-  o.snapshot_pin_ms = draw.Pick("snapshot_pin_ms", std::array<std::uint64_t, 4>{100, 1000, 5000, 60000});
   // What was collected is kept for longer than the largest pieces are apart.
   constexpr std::uint64_t kMixedChunks = 2;
   const std::uint64_t piece_ms =
       kMixedChunks * o.snapshot_chunk_bytes * 1000 / std::max<std::uint64_t>(o.snapshot_rate_bytes, 1);
   if (o.snapshot_rate_bytes > 0) o.snapshot_pin_ms = std::max(o.snapshot_pin_ms, 2 * piece_ms);
-  o.checkpoint_interval = draw.Pick("checkpoint_interval", std::array<std::uint64_t, 5>{1, 3, 10, 50, 1000});
-  o.scrub_ms = draw.Maybe("scrub_ms", 300'000, 100, 1500);
-  o.leader_wait_ms = draw.Between("leader_wait_ms", 50, 600);
-  o.write_timeout_ms = draw.Between("write_timeout_ms", 500, 3000);
 }
 
-void DeriveNetwork(OptionDraws& draw, RunOptions& o) {
-  o.delay_min_us = draw.Between("delay_min_us", 50, 500);
+void DeriveLatencies(OptionDraws& draw, RunOptions& o) {
+  o.sync_max_us = o.sync_min_us + draw.Pick("sync_max_us", std::array<std::uint64_t, 4>{100, 1000, 5000, 20000});
   o.delay_max_us =
       o.delay_min_us + draw.Pick("delay_max_us", std::array<std::uint64_t, 5>{200, 1000, 3000, 8000, 20000});
 }
 
 void DerivePeers(OptionDraws& draw, RunOptions& o) {
-  o.peer_streams = draw.Maybe("peer_streams", 350'000, 1, 1);
   if (o.peer_streams == 0) return;
   o.fault_ms = draw.Between("fault_ms", 1000, 6000);  // a second costs half as much again as with packets
   o.peer_piece_bytes =
@@ -84,17 +60,6 @@ void DerivePeers(OptionDraws& draw, RunOptions& o) {
   }
   if (draw.Chance("peer_ways", 100'000)) o.peer_ways = 2;
   if (draw.Chance("peer_calls_max", 200'000)) o.peer_calls_max = draw.Between("peer_calls_max", 3, 30);
-}
-
-void DeriveDiskAndClock(OptionDraws& draw, RunOptions& o) {
-  o.sync_min_us = draw.Between("sync_min_us", 20, 500);
-  o.sync_max_us = o.sync_min_us + draw.Pick("sync_max_us", std::array<std::uint64_t, 4>{100, 1000, 5000, 20000});
-  o.flush_max_us = draw.Between("flush_max_us", 1000, 30000);
-  // A write takes at least 4 KiB, so a file holds 2 to 64 of them.
-  o.segment_bytes =
-      draw.Pick("segment_bytes", std::array<std::uint64_t, 5>{8 << 10, 32 << 10, 64 << 10, 128 << 10, 256 << 10});
-  o.table_bytes = draw.Pick("table_bytes", std::array<std::uint64_t, 4>{4 << 10, 16 << 10, 64 << 10, 256 << 10});
-  o.lease = draw.Maybe("lease", 400'000, 1, 1);
 }
 
 // In some runs related options rise together: bugs that survive independent draws sit where several of them meet.
@@ -144,9 +109,6 @@ Drawn InFrenzy(OptionDraws& draw, const FaultKind& kind, Drawn rate) {
 
 void DeriveFaults(OptionDraws& draw, RunOptions& o) {
   const bool is_frenzy = draw.Chance("frenzy", 50'000);
-  o.down_max_ms = draw.Pick("down_max_ms", std::array<std::uint64_t, 4>{50, 300, 1000, 3000});
-  o.cut_max_ms = draw.Pick("cut_max_ms", std::array<std::uint64_t, 4>{200, 600, 1500, 4000});
-  o.trigger_delay_max_us = draw.Pick("trigger_delay_max_us", std::array<std::uint64_t, 4>{10, 500, 4000, 20000});
   for (const FaultKind* kind : AllFaults()) {
     Drawn rate = kind->rate().drawn;
     if (kind->BelongsTo(static_cast<Theme>(o.theme))) rate.on_ppm = std::max(rate.on_ppm, kThemePpm);
@@ -159,36 +121,7 @@ void DeriveFaults(OptionDraws& draw, RunOptions& o) {
   }
 }
 
-void DeriveClients(OptionDraws& draw, RunOptions& o) {
-  o.clients = draw.Between("clients", 1, 5);
-  o.think_max_ms = draw.Pick("think_max_ms", std::array<std::uint64_t, 4>{15, 50, 120, 400});
-  o.client_timeout_ms = draw.Between("client_timeout_ms", 100, 2000);
-  o.keys = draw.Between("keys", 1, 12);
-  o.named_ppm = draw.Take("named_ppm", SometimesWide(600'000, 50'000, 1'000'000));
-  o.repeats_max = draw.Between("repeats_max", 1, 5);
-  o.weight_put = draw.Between("weight_put", 0, 6);
-  o.weight_cas = draw.Between("weight_cas", 0, 6);
-  o.weight_txn = draw.Between("weight_txn", 0, 6);
-  o.weight_get = draw.Between("weight_get", 0, 6);
-  o.weight_list = draw.Between("weight_list", 0, 6);
-  o.weight_counter = draw.Between("weight_counter", 0, 6);
-  o.weight_put += 1;  // there is always something to write
-  o.weight_delete = draw.Between("weight_delete", 0, 3);
-  o.weight_ttl = draw.Between("weight_ttl", 0, 3);
-  o.weight_kv_txn = draw.Between("weight_kv_txn", 0, 3);
-  o.weight_sequential = draw.Between("weight_sequential", 0, 2);
-  o.weight_delete_prefix = draw.Between("weight_delete_prefix", 0, 1);
-  o.weight_export = draw.Maybe("weight_export", 300'000, 1, 3);
-  o.odd_keys = draw.Maybe("odd_keys", 150'000, 1, 1);
-  o.value_bytes_max = draw.Take("value_bytes_max", SometimesWide(100'000, 20, 7000));
-  o.quiet_tail_ms = draw.Maybe("quiet_tail_ms", 200'000, 500, 3000);
-}
-
 void DeriveApi(OptionDraws& draw, RunOptions& o) {
-  o.api = draw.Maybe("api", 200'000, 1, 1);
-  // Backups and odd calls use the client port in every run.
-  o.api_window_bytes = draw.Take("api_window_bytes", SometimesWide(500'000, 100, 10'000));
-  o.api_impatient_ppm = draw.Take("api_impatient_ppm", SometimesWide(500'000, 20'000, 300'000));
   if (o.api == 0) return;
   o.api_memory_bytes = draw.Take("api_memory_bytes", SometimesWide(250'000, 3000, 30'000));
   o.api_tool_ppm = o.peer_streams != 0 ? draw.Maybe("api_tool_ppm", 700'000, 100'000, 500'000) : 0;
@@ -204,13 +137,7 @@ void DeriveApi(OptionDraws& draw, RunOptions& o) {
   o.api_room_bytes = draw.Pick("api_room_bytes", std::array<std::uint64_t, 3>{50, 1000, 65536});
 }
 
-void DeriveWatchers(OptionDraws& draw, RunOptions& o) {
-  o.watchers = draw.Between("watchers", 0, 6);
-  o.watch_pause_max_ms = draw.Pick("watch_pause_max_ms", std::array<std::uint64_t, 3>{5, 100, 1000});
-  o.watch_life_max_ms = draw.Pick("watch_life_max_ms", std::array<std::uint64_t, 4>{0, 50, 500, 5000});
-  o.watch_slow_ppm = draw.Take("watch_slow_ppm", SometimesWide(500'000, 50'000, 1'000'000));
-  o.watch_buffer_bytes = draw.Pick("watch_buffer_bytes", std::array<std::uint64_t, 3>{400, 4000, 8 << 20});
-  o.watch_memory_bytes = draw.Pick("watch_memory_bytes", std::array<std::uint64_t, 4>{800, 6000, 8 << 20, 8 << 20});
+void DeriveNarrowWatches(OptionDraws& draw, RunOptions& o) {
   if (o.api == 0 || !draw.Chance("narrow_watches", 250'000)) return;
   // A first state leaves slowly, the node has no memory for what changes meanwhile, and the client waits to the end.
   o.api_buffer_bytes = 100;
@@ -233,9 +160,6 @@ void DeriveNarrowStreams(OptionDraws& draw, RunOptions& o) {
 
 // The limits of work shrink with the state, so that a few keys make a bulk entry and a hundred a long turn.
 void DeriveWork(OptionDraws& draw, RunOptions& o) {
-  o.row_cost_us = draw.Pick("row_cost_us", std::array<std::uint64_t, 3>{1, 5, 20});
-  o.extremes = draw.Maybe("extremes", 200'000, 1, 1);
-  if (draw.Chance("keep_log_bytes", 100'000)) o.keep_log_bytes = draw.Between("keep_log_bytes", 0, 5000);
   if (!draw.Chance("small_work", 200'000)) return;
   o.loop_rows = draw.Between("loop_rows", 0, 12);
   o.batch_rows = draw.Between("batch_rows", 1, 24);
@@ -243,27 +167,13 @@ void DeriveWork(OptionDraws& draw, RunOptions& o) {
   if (o.mass_keys != 0) o.weight_delete_prefix = 1;  // which also enables DeleteFirst
 }
 
-// The faults of the bucket switch the archive on, too.
 void DeriveArchive(OptionDraws& draw, RunOptions& o) {
-  o.archive = draw.Maybe("archive", 80'000, 1, 1);
-  o.archive_keys = draw.Pick("archive_keys", std::array<std::uint64_t, 6>{0, 0, 0, 1, 1, 2});
-  o.archive_upload_ms = draw.Pick("archive_upload_ms", std::array<std::uint64_t, 3>{200, 400, 1000});
   o.archive_survey_ms = o.archive_upload_ms * draw.Between("archive_survey_ms", 2, 8);
-  o.archive_full_ms = draw.Between("archive_full_ms", 700, 5000);
   o.archive_retention_ms = o.archive_full_ms + draw.Between("archive_retention_ms", 0, 5000);
   // A full backup takes longer than its interval.
   if (draw.Chance("archive_full_ms.short", 20'000)) {
     o.archive_full_ms = 10;
     o.archive_retention_ms = draw.Between("archive_retention_ms.short", 10, 50);
-  }
-  if (draw.Chance("archive_merge_objects", 800'000))
-    o.archive_merge_objects = draw.Between("archive_merge_objects", 1, 5);
-  o.archive_versioned = draw.Between("archive_versioned", 0, 1);
-  if (draw.Chance("archive_full_entries", 200'000))
-    o.archive_full_entries = draw.Between("archive_full_entries", 20, 200);
-  if (draw.Chance("archive_keep_bytes", 250'000)) o.archive_keep_bytes = draw.Between("archive_keep_bytes", 1, 20'000);
-  if (draw.Chance("archive_object_bytes", 400'000)) {
-    o.archive_object_bytes = draw.Between("archive_object_bytes", 200, 4000);
   }
 }
 
@@ -290,9 +200,6 @@ void DeriveLimits(OptionDraws& draw, RunOptions& o) {
 }
 
 void DeriveAccess(OptionDraws& draw, RunOptions& o) {
-  o.debug_log = draw.Maybe("debug_log", 200'000, 1, 1);
-  o.admin_apart = draw.Maybe("admin_apart", 200'000, 1, 1);
-  o.logins = draw.Maybe("logins", 250'000, 1, 3);
   if (o.logins == 0) return;
   o.knobs.at("access.password_rounds") = 1;  // production's cost a tenth of a second for each start
   o.admin_login = draw.Between("admin_login", 0, 2);
@@ -354,7 +261,7 @@ void Prepare(OptionDraws& draw, RunOptions& o) {
   }
 }
 
-// Slow clients load the same range, in chunks of a few rows.
+// Slow clients load the same range, or its first half, in chunks of a few rows.
 void PerhapsWatchAlike(OptionDraws& draw, RunOptions& o) {
   if (o.api != 0 || o.watchers < 2) return;
   o.same_watches = draw.Maybe("same_watches", 100'000, 1, 1);
@@ -381,19 +288,14 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   OptionDraws draw(seed);
   RunOptions options;
   options.seed = seed;
+  DeriveFromTable(draw, options);
   DeriveCluster(draw, options);
-  options.fault_ms = draw.Between("fault_ms", 1000, 8000);
-  options.healing = draw.Between("healing", 0, static_cast<std::uint64_t>(Healing::kCount) - 1);
-  options.drill_orders = draw.Between("drill_orders", 0, 3);
-  options.inspection = draw.Maybe("inspection", 300'000, 1, 1);
-  DeriveNetwork(draw, options);
+  DeriveLatencies(draw, options);
   DerivePeers(draw, options);
-  DeriveDiskAndClock(draw, options);
   DeriveTheme(draw, options);
   DeriveFaults(draw, options);
-  DeriveClients(draw, options);
   DeriveApi(draw, options);
-  DeriveWatchers(draw, options);
+  DeriveNarrowWatches(draw, options);
   DeriveNarrowStreams(draw, options);
   DeriveWork(draw, options);
   DeriveArchive(draw, options);
@@ -405,7 +307,6 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   Calm(draw, options);
   PerhapsMostlyDrill(draw, options);
   SwitchOffOtherCarrier(options);
-  options.disaster = draw.Maybe("disaster", 60'000, 1, 3);
   Prepare(draw, options);
   // Without an archive, the cluster cannot tell a rollback from a power cut.
   if (options.archive != 0 && options.restore == 0) options.rollback = draw.Maybe("rollback", 150'000, 1, 1);

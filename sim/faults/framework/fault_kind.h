@@ -114,8 +114,8 @@ struct FaultKind {
   [[nodiscard]] bool BelongsTo(Theme theme) const;
 };
 
-// All of sim/faults, by name: every file there defines one FaultKind, `k_<name of the file>`, and the build makes the
-// list.
+// All faults, by name. Every file of sim/faults defines one, `k_<name of the file>`, and the build makes the list. The
+// others are in triggered_faults.h.
 [[nodiscard]] std::span<const FaultKind* const> AllFaults();
 
 }  // namespace metasrv::sim
