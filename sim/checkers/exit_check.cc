@@ -19,6 +19,8 @@ void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict)
   }
   if (exit.reason == ExitReason::kStateFailed && !facts.has_disk_error) verdict.Broken(kStopsHaveCause, detail);
   if (exit.reason == ExitReason::kDiscard && facts.has_client_data) verdict.Broken(kDiscardLosesNothing, detail);
+  if (exit.restarts() && exit.reason != ExitReason::kReopen && facts.votes_beside_two)
+    verdict.Broken(kQuorumStays, detail);
   const auto holds_vote = [&](const Membership& membership) { return HoldsVote(facts.directory, membership); };
   const bool is_voter = !facts.memberships.empty() && std::ranges::all_of(facts.memberships, holds_vote);
   // A leader cannot tell a delayed message of the old process from a live one.

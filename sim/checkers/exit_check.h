@@ -25,13 +25,20 @@ inline constexpr Property kDiscardLosesNothing = {
     "a discarded cluster has no data", "A node empties its own directory only if no write has changed a record.",
     "docs/decisions/0035"};
 
+inline constexpr Property kQuorumStays = {
+    "a working quorum stays",
+    "A node gives up no intact log that holds a vote, except in a pair. A cluster with an untouched majority needs no "
+    "restore.",
+    "docs/decisions/0045"};
+
 // What is true of a process when it exits.
 struct ExitFacts {
   Directory directory;
   std::vector<Membership> memberships;  // of the main history
   bool has_disk_error = false;
-  bool has_no_space = false;     // a call has failed with ENOSPC or EDQUOT
-  bool has_client_data = false;  // a write has changed a record in the history of the directory
+  bool has_no_space = false;      // a call has failed with ENOSPC or EDQUOT
+  bool has_client_data = false;   // a write has changed a record in the history of the directory
+  bool votes_beside_two = false;  // or more voters, by its own log
 };
 
 // The exit says that the cluster has no place for the directory.

@@ -21,6 +21,7 @@ constexpr io::DrawKind kKeepDiverged("healing.keep_diverged");
 constexpr io::DrawKind kCutOff("healing.cut_off");
 constexpr io::DrawKind kReset("healing.reset");
 constexpr Duration kAskAgain = Duration::Millis(400);
+constexpr Duration kLinkSettles = Duration::Millis(1500);
 
 // A window that leaks shuts sooner or later.
 bool LeaksWindow(const RaftCore& leader, NodeId peer) {
@@ -44,7 +45,7 @@ Liveness::Liveness(io::World& world, const RunOptions& options, Cluster& cluster
 
 std::vector<NodeId> Liveness::Core() const {
   std::vector<NodeId> machines;
-  for (const NodeId node : core_) machines.push_back(operator_.MemberOf(node));
+  for (const NodeId node : core_) machines.push_back(roster_.MemberOf(node));
   // The operator has asked to remove every node. The cluster keeps its last voter, which must lead and serve.
   if (const auto leader = cluster_.Leader(); leader && core_.empty()) machines.push_back(*leader);
   return machines;
@@ -90,16 +91,16 @@ std::set<NodeId> Liveness::Diverged() const {
 void Liveness::ChooseCore() {
   const bool keep_diverged = world_.draws().ChanceAt(kKeepDiverged, 0, 0, 500'000);
   const std::set<NodeId> diverged = keep_diverged ? Diverged() : std::set<NodeId>();
-  std::vector<NodeId> order = operator_.Members();
+  std::vector<NodeId> order = roster_.Members();
   std::ranges::sort(order, {}, [&](NodeId id) {
-    return std::tuple(!operator_.Leaving(id), cluster_.EverJoined(id), diverged.contains(id),
+    return std::tuple(!roster_.Leaving(id), cluster_.EverJoined(id), diverged.contains(id),
                       world_.draws().RawAt(kCore, io::ActorOf(id), 0), id);
   });
-  const Situation situation = operator_.situation();
+  const Situation situation = roster_.situation();
   for (const NodeId id : order) {
     if (options_.healing_mode() != Healing::kAll && MustRecoverOn(situation, Without(Alive(), id))) {
       silenced_ = With(silenced_, id);
-    } else if (!operator_.Leaving(id)) {
+    } else if (!roster_.Leaving(id)) {
       core_ = With(core_, cluster_.NodeOf(id));
     }
   }
@@ -113,6 +114,7 @@ void Liveness::Heal() {
   ChooseCore();
   SilenceOthers();
   StartSurvivors();
+  if (silenced_.empty()) operator_.OnAllRepaired();
   constexpr std::array kProbeOf = {Probe::k_healed_all, Probe::k_healed_core_dead, Probe::k_healed_core_deaf,
                                    Probe::k_healed_core_mute};
   probes_.Hit(kProbeOf[options_.healing % kProbeOf.size()]);
@@ -157,7 +159,7 @@ Duration Liveness::Patience() const {
   constexpr Duration kJoiningMax = Duration::Seconds(50);
   Duration patience = Duration::Millis(static_cast<std::int64_t>(options_.heal_ms));
   const std::vector<NodeId> core = Core();
-  const Situation situation = operator_.situation();
+  const Situation situation = roster_.situation();
   const auto is_settled = [&](NodeId id) {
     const auto lists = [&](const Membership& membership) {
       return cluster_.LearnsOnly(id) ? membership.Contains(cluster_.NodeOf(id))
@@ -234,7 +236,7 @@ std::string Liveness::MissingService(NodeId id) const {
 
 bool Liveness::IsSurplus(NodeId node) const {
   const bool is_declared = options_.declares_size != 0 && node.value() >= cluster_.declared_size();
-  return is_declared && Contains(silenced_, operator_.MemberOf(node)) && !cluster_.WasCopied(node);
+  return is_declared && Contains(silenced_, roster_.MemberOf(node)) && !cluster_.WasCopied(node);
 }
 
 std::string Liveness::MissingMembership(NodeId leader) const {
@@ -244,7 +246,7 @@ std::string Liveness::MissingMembership(NodeId leader) const {
   for (const NodeId node : members.nodes) {
     if (!Contains(cluster_.nodes(), node)) return Name(node) + ", which does not exist, is still a member";
     // A copy with `join` may undo a removal.
-    if (operator_.Left(node) && !cluster_.WasCopied(node)) return Name(node) + " is still a member";
+    if (roster_.Left(node) && !cluster_.WasCopied(node)) return Name(node) + " is still a member";
     if (IsSurplus(node) && members.IsVoter(node)) return Name(node) + " is beyond the declared size, and still a voter";
   }
   return "";
@@ -332,11 +334,16 @@ void Liveness::PerhapsDisturbFollower() {
   if (voters.empty() || std::ranges::any_of(cluster_.Find(*leader)->raft().membership().Voters(), is_leaving)) return;
   const NodeId other = voters.front();
   if (world_.draws().ChanceAt(kReset, 0, 0, 400'000)) {
+    // A link takes the end of a connection in its first second for a failed attempt, and backs off.
+    const auto is_new = [this](NodeId id) {
+      return cluster_.machine(id).clock().Now() < cluster_.StartOf(id) + kLinkSettles;
+    };
+    if (options_.peer_streams != 0 && (is_new(other) || is_new(*leader))) return;
     probes_.Hit(Probe::k_reset_by_leader);
     return cluster_.network().ResetConnection(other, *leader);
   }
   voters.front() = *leader;
-  if (!MustRecoverOn(operator_.situation(), voters)) return;
+  if (!MustRecoverOn(roster_.situation(), voters)) return;
   probes_.Hit(Probe::k_cut_from_leader);
   cut_ = {*leader, other};
   cluster_.network().CutBothWays(*leader, other);

@@ -85,6 +85,7 @@ class Liveness {
   const RunOptions& options_;
   Cluster& cluster_;
   Operator& operator_;
+  Roster& roster_ = operator_.roster();
   Judges& judges_;
   Workload& workload_;
   Verdict& verdict_;

@@ -110,6 +110,15 @@ std::optional<NodeId> Cluster::Leader() const {
   return leader;
 }
 
+std::vector<Advice> Cluster::AdviceOf(NodeId id) const {
+  const Process& process = At(id).process;
+  std::vector<Advice> advice = {{NodeOf(id), process.node->status().remedy}};
+  for (server::Finding& finding : process.server->findings()) {
+    advice.push_back({NodeId(finding.node.value_or(NodeOf(id).value())), std::move(finding.remedy)});
+  }
+  return advice;
+}
+
 LogIndex Cluster::ReadableEnd(NodeId id) const { return EndOf(At(id).storage->state().last_applied()); }
 
 void Cluster::Write(NodeId id, pb::Command command, std::function<void(const node::Outcome&)> done) {

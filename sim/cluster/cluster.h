@@ -30,6 +30,14 @@ namespace metasrv::sim {
 class Judges;
 class NodeObserver;
 
+// The remedy of a wait, an exit or a finding.
+struct Advice {
+  NodeId node;  // that it is about
+  Remedy remedy;
+
+  friend bool operator==(const Advice&, const Advice&) = default;
+};
+
 // Configures processes and reacts to their exits.
 class Supervisor {
  public:
@@ -37,9 +45,7 @@ class Supervisor {
   // `machine` is about to be powered on. Returns the configuration of its process.
   virtual node::NodeOptions Configure(NodeId machine) = 0;
   // The process on `machine` has exited by itself.
-  virtual void OnExit(NodeId machine, ExitReason reason) = 0;
-  // The log on `machine` is corrupt, and its process has refused to start.
-  virtual void OnCorruptLog(NodeId machine) = 0;
+  virtual void OnExit(NodeId machine, const node::Exit& exit) = 0;
 };
 
 // The machines of one run. Each has an address, a data directory, and at most one process with production's Server. The
@@ -149,6 +155,8 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] bool Stopping(NodeId id) const { return At(id).process.is_stopping; }
   // The errors with which its processes have exited.
   [[nodiscard]] const std::vector<std::string>& ErrorsOf(NodeId id) const { return At(id).errors; }
+  // What its wait and its findings tell the operator. Requires: Running(id).
+  [[nodiscard]] std::vector<Advice> AdviceOf(NodeId id) const;
   // Some process has completed a start with this directory.
   [[nodiscard]] bool EverJoined(NodeId id) const { return At(id).volume.has_served; }
   // Null when it does not run.
@@ -164,6 +172,8 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] Situation SituationOf(const Branch& branch) const;
   // A directory of the node `node` has been copied.
   [[nodiscard]] bool WasCopied(NodeId node) const;
+  // The directory was put back, or its node has been copied. So it may not be the node's latest state.
+  [[nodiscard]] bool HasOtherDirectory(NodeId id) const { return At(id).volume.was_put_back || WasCopied(NodeOf(id)); }
   // A fault has corrupted data of any machine.
   [[nodiscard]] bool WasCorrupted() const;
   // The machine of the running leader with the highest term, in the main history.
@@ -235,6 +245,7 @@ class Cluster : private io::NetworkObserver {
   struct Volume {
     Directory directory;  // without its health
     bool has_served = false;
+    bool was_put_back = false;                        // and has not completed a start since
     std::optional<metasrv::Incarnation> inherited{};  // by a copy
     LogIndex forgotten_end{};                         // of its log before it was rolled back
     std::optional<LogIndex> frozen_end{};             // of the committed entries when it stopped following

@@ -132,6 +132,7 @@ void Cluster::ReturnOldDisk(NodeId id) {
   machine.storage->Load(old.image, true);
   machine.volume = std::move(old.volume);
   machine.volume.has_served = false;
+  machine.volume.was_put_back = true;
   if (old.address != EndpointOf(id)) machine.volume.directory.is_moved = true;
   ObserverOf(id).OnDiskReplaced(id);
   histories_.Assign(id, histories_.main());

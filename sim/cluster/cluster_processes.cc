@@ -178,7 +178,7 @@ void Cluster::OnStarted(Machine& machine) {
     probes_.Hit(machine.old_disk ? Probe::k_voter_refilled : Probe::k_node_joined);
   }
   machine.process.is_ready = volume.has_served = true;
-  volume.directory.is_moved = volume.directory.is_copy = false;
+  volume.directory.is_moved = volume.directory.is_copy = volume.was_put_back = false;
   volume.directory.partner.reset();
   volume.frozen_end.reset();
 }
@@ -202,13 +202,17 @@ void Cluster::CheckExitOf(const Machine& machine) {
   const bool is_old_import = machine.volume.directory.is_imported && histories_.InMain(machine.id);
   const LogIndex own_begin = branch.is_import ? branch.own_begin : LogIndex();
   const auto has_own_write = [own_begin](const auto& key) { return key.second.back().end > own_begin; };
+  const Raft& raft = machine.process.node->raft();
+  const Membership& own = raft.membership();
   CheckExit(
       *machine.process.failure,
       {.directory = DirectoryOf(machine.id),
        .memberships = histories_.main().judges.Memberships(),
        .has_disk_error = disk.has_failed(),
        .has_no_space = disk.has_run_out_of_space(),
-       .has_client_data = !is_old_import && std::ranges::any_of(branch.judges.history().versions(), has_own_write)},
+       .has_client_data = !is_old_import && std::ranges::any_of(branch.judges.history().versions(), has_own_write),
+       .votes_beside_two =
+           !own.IsJoint() && own.Voters().size() > 2 && RecordOf(own, NodeOf(machine.id)) == raft.incarnation()},
       verdict_);
 }
 
@@ -236,15 +240,12 @@ void Cluster::EndProcess(Machine& machine) {
     probes_.Hit(Probe::k_graceful_stop);
     return after_stop();
   }
-  if (!has_run) {
-    probes_.Hit(Probe::k_damaged_log_refused);
-    return supervisor_->OnCorruptLog(id);
-  }
-  if (failure->reason == ExitReason::kArchiveHasData) {
+  if (!has_run) probes_.Hit(Probe::k_damaged_log_refused);
+  if (failure->remedy.action == Remedy::Action::kRestoreOrRelocate) {
     probes_.Hit(Probe::k_restore_demanded);
     if_empty_ = server::IfEmpty::kRestore;  // the operator's answer
   }
-  failure->restarts() ? Start(id) : supervisor_->OnExit(id, failure->reason);
+  failure->restarts() ? Start(id) : supervisor_->OnExit(id, *failure);
 }
 
 // --- Going down

@@ -1,5 +1,6 @@
 #include "sim/disaster/disaster.h"
 
+#include <algorithm>
 #include <string>
 
 #include "sim/checkers/invariants/node_view.h"
@@ -12,6 +13,7 @@ constexpr io::DrawKind kSnapshot("disaster.snapshot");
 constexpr io::DrawKind kFate("disaster.fate");
 constexpr io::DrawKind kDown("disaster.down");
 constexpr std::size_t kSnapshotsMax = 4;
+constexpr std::uint64_t kFollowedShare = 4;  // one write in so many has a key of its own
 
 Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); }
 
@@ -24,6 +26,7 @@ void Disaster::Start() {
 
 // Each write has a value of its own, so that no two histories are equal.
 void Disaster::Ask(std::uint64_t number) {
+  if (is_over_) return;
   Prng prng(world_.draws().RawAt(kClient, 0, number));
   world_.After(Millis(prng.Between(1, 30)), [this, number] { Ask(number + 1); });
   const NodeId machine = cluster_.ids()[prng.Below(cluster_.ids().size())];
@@ -31,12 +34,18 @@ void Disaster::Ask(std::uint64_t number) {
   // The checker sees every view.
   if (prng.Below(2) == 0 || !cluster_.Ready(machine)) return cluster_.Read(machine, [](const node::ReadResult&) {});
   pb::Command command;
-  command.mutable_upsert_kv()->set_key("k/" + std::to_string(prng.Below(options_.keys)));
+  const bool is_followed = prng.Below(kFollowedShare) == 0;
+  command.mutable_upsert_kv()->set_key(is_followed ? WriteCopies::KeyOf(number)
+                                                   : "k/" + std::to_string(prng.Below(options_.keys)));
   command.mutable_upsert_kv()->mutable_value()->set_update(std::to_string(number));
-  cluster_.Write(machine, std::move(command), [](const node::Outcome&) {});
+  cluster_.Write(machine, std::move(command), [this, is_followed, number](const node::Outcome& outcome) {
+    if (is_followed && outcome.ok()) copies_.OnAcknowledged(number);
+  });
 }
 
 void Disaster::TakeSnapshot(NodeId machine) {
+  if (is_over_) return;
+  if (machine == cluster_.ids().front()) copies_.Audit();
   world_.After(Millis(world_.draws().Between(kSnapshot, io::ActorOf(machine), 100, 1500)),
                [this, machine] { TakeSnapshot(machine); });
   std::vector<Storage::Volume>& kept = snapshots_[machine];
@@ -46,14 +55,21 @@ void Disaster::TakeSnapshot(NodeId machine) {
 
 void Disaster::Strike() {
   probes_.Hit(Probe::k_disaster);
+  copies_.Audit();
+  bool has_rollback = false;
+  const auto has_joined = [this](NodeId id) { return cluster_.EverJoined(id); };
+  if (touched_.empty() && !std::ranges::all_of(cluster_.ids(), has_joined)) touched_ = cluster_.ids();
   for (const NodeId machine : cluster_.ids()) {
-    const std::uint64_t fate = world_.draws().Between(kFate, io::ActorOf(machine), 0, 11);
+    const std::uint64_t fate =
+        world_.draws().Between(kFate, io::ActorOf(machine), 0, options_.disaster_rollbacks != 0 ? 11 : 4);
     if (fate < 2) continue;
     if (fate == 2 && cluster_.Running(machine)) {
       world_.Note("a file of " + Name(machine) + " is corrupt");
       cluster_.storage(machine).CorruptLog();
     }
     cluster_.Crash(machine);
+    if (fate != 4) touched_ = With(touched_, machine);
+    has_rollback |= fate > 4;
     if (fate == 3) {
       world_.Note("the volume of " + Name(machine) + " is lost");
       cluster_.WipeDisk(machine);
@@ -62,32 +78,12 @@ void Disaster::Strike() {
       const std::vector<Storage::Volume>& kept = snapshots_.at(machine);
       cluster_.PutBack(machine, kept[world_.draws().Between(kFate, io::ActorOf(machine), 0, kept.size() - 1)]);
     }
-    StartLater(machine);
+    world_.After(Millis(world_.draws().Between(kDown, io::ActorOf(machine), 100, 2000)),
+                 [this, machine] { cluster_.Start(machine); });
   }
+  copies_.OnStrike(has_rollback);
 }
 
-node::NodeOptions Disaster::Configure(NodeId machine) {
-  node::NodeOptions options = options_.ToNodeOptions(machine);
-  options.raft_advertise = cluster_.EndpointOf(machine);
-  options.grpc_advertise = ToString(ApiEndpointOf(machine));
-  options.learner = cluster_.LearnsOnly(machine);
-  const bool is_first = machine == cluster_.ids().front();
-  options.bootstrap_if_empty = options_.bootstrap_if_empty != 0 && options_.nodes > 1 && !options.learner;
-  options.single = is_first && !options.bootstrap_if_empty;
-  for (const NodeId other : Without(cluster_.ids(), machine)) {
-    if (!options.single) options.join.push_back(cluster_.EndpointOf(other));
-  }
-  return options;
-}
-
-void Disaster::OnExit(NodeId machine, ExitReason reason) {
-  probes_.Hit(Probe::k_divergence_detected, reason == ExitReason::kContradicted ? 1 : 0);
-  StartLater(machine);
-}
-
-void Disaster::StartLater(NodeId machine) {
-  world_.After(Millis(world_.draws().Between(kDown, io::ActorOf(machine), 100, 2000)),
-               [this, machine] { cluster_.Start(machine); });
-}
+bool Disaster::HasSparedMajority() const { return 2 * touched_.size() < options_.nodes - options_.learners; }
 
 }  // namespace metasrv::sim

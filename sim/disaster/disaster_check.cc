@@ -13,7 +13,8 @@ namespace metasrv::sim {
 void DisasterCheck::Reset(NodeId node, const std::optional<LogChains::State>& state) {
   const LogImage& log = cluster_.storage(node).IssuedLog();
   const Entry* last = state ? log.Find(state->first.index) : nullptr;
-  const bool continues = !state || log.purged == state->first || (last != nullptr && last->id == state->first);
+  const bool continues =
+      !state || (last != nullptr ? last->id == state->first : log.Find(state->first.index.Next()) != nullptr);
   std::vector<Entry> behind;
   for (const Entry& entry : log.entries) {
     if (continues && (!state || entry.id.index > state->first.index)) behind.push_back(entry);
@@ -21,9 +22,15 @@ void DisasterCheck::Reset(NodeId node, const std::optional<LogChains::State>& st
   chains_.Reset(node, state, behind);
 }
 
+void DisasterCheck::OnImported(const DiskImage& image) {
+  const sm::MapReader state(image.state);
+  if (const auto last = sm::ReadLastApplied(state)) chains_.BeginWith({*last, SumOfRows(state)});
+}
+
 void DisasterCheck::OnOpened(NodeId node, std::uint32_t /*incarnation*/, const io::LogContents& /*log*/,
                              const std::optional<StateSeen>& state) {
   served_ends_.erase(node);
+  if (state) chains_.OnFound({state->last, state->row_sum});
   Reset(node, state ? std::optional(LogChains::State(state->last, state->row_sum)) : std::nullopt);
 }
 
@@ -31,6 +38,7 @@ void DisasterCheck::OnOpenedOutline(NodeId node, std::uint32_t /*incarnation*/, 
                                     const std::optional<StateSeen>& /*outline*/, const sm::Reader& lost) {
   served_ends_.erase(node);
   const auto last = sm::ReadLastApplied(lost);
+  if (last) chains_.OnFound({*last, SumOfRows(lost)});
   Reset(node, last ? std::optional(LogChains::State(*last, SumOfRows(lost))) : std::nullopt);
 }
 

@@ -18,6 +18,9 @@ class DisasterCheck final : public NodeObserver {
   // All nodes have reached each other for long enough to notice any divergence.
   void ExpectOneHistory() { expects_one_history_ = true; }
 
+  // A restore has made `image`, whose state no log gives.
+  void OnImported(const DiskImage& image);
+
   void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
                 const std::optional<StateSeen>& state) override;
   void OnOpenedOutline(NodeId node, std::uint32_t incarnation, const io::LogContents& log,

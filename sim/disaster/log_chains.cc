@@ -31,6 +31,15 @@ void LogChains::Reset(NodeId machine, const std::optional<State>& state, std::sp
   for (const Entry& entry : behind) OnAppended(machine, entry);
 }
 
+void LogChains::BeginWith(const State& state) {
+  Hash hash = 0;
+  for (std::uint64_t index = 0; index <= state.first.index.value(); ++index) {
+    const Hash next = MixHash(hash, state.second);
+    previous_[next] = std::exchange(hash, next);
+  }
+  states_[state] = hash;
+}
+
 void LogChains::OnAppended(NodeId machine, const Entry& entry) {
   std::vector<Hash>& chain = chains_[machine];
   if (chain.size() < entry.id.index.value()) {
@@ -39,6 +48,11 @@ void LogChains::OnAppended(NodeId machine, const Entry& entry) {
   chain.resize(entry.id.index.value());
   const Hash previous = chain.empty() ? 0 : chain.back();
   previous_[chain.emplace_back(HashOf(entry, previous))] = previous;
+  newest_with_id_[entry.id] = chain.back();
+}
+
+void LogChains::OnFound(const State& state) {
+  if (newest_with_id_.contains(state.first)) states_.try_emplace(state, newest_with_id_.at(state.first));
 }
 
 void LogChains::OnApplied(NodeId machine, const State& state) {

@@ -32,6 +32,10 @@ class LogChains {
 
   // The machine starts from, or has installed, `state`. `behind`: the entries of its log that follow.
   void Reset(NodeId machine, const std::optional<State>& state, std::span<const Entry> behind);
+  // A history begins with `state`, and shares no entry with any other.
+  void BeginWith(const State& state);
+  // A crash may come between a durable bulk write and its announcement. Then the id must tell the history.
+  void OnFound(const State& state);
   // The entry replaces all from its index on.
   void OnAppended(NodeId machine, const Entry& entry);
   void OnApplied(NodeId machine, const State& state);
@@ -46,6 +50,7 @@ class LogChains {
   std::map<NodeId, std::vector<Hash>> chains_;
   std::map<Hash, Hash> previous_;  // 0 before the first entry
   std::map<State, Hash> states_;
+  std::map<LogId, Hash> newest_with_id_;
 };
 
 }  // namespace metasrv::sim

@@ -12,6 +12,7 @@ namespace {
 
 constexpr io::DrawKind kIsJudged("drill.automation");
 constexpr io::DrawKind kTrigger("drill.automation.trigger");
+constexpr io::DrawKind kIsSizeStale("drill.automation.stale_size");
 constexpr io::DrawKind kImpairment("drill.automation.impairment");
 constexpr std::uint32_t kJudgedPpm = 250'000;
 // Longer than a transfer or an election takes, and than a node takes to notice an impairment.
@@ -37,7 +38,7 @@ void Impair(Cluster& cluster, NodeId id, Impairment impairment) {
 void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_patience) {
   survivors_ = std::move(survivors);
   join_patience_ = join_patience;
-  const auto is_settled = [this](NodeId id) { return cluster_.Ready(id) && !operator_.Leaving(id); };
+  const auto is_settled = [this](NodeId id) { return cluster_.Ready(id) && !roster_.Leaving(id); };
   if (!IsWhole() || !std::ranges::all_of(survivors_, is_settled) || !world_.draws().Chance(kIsJudged, 0, kJudgedPpm))
     return;
   const NodeSet voters = VotersBeside(survivors_.front(), NodeId());
@@ -47,6 +48,8 @@ void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_patienc
   if (!RollingRestart([](NodeId) {}) ||
       !await_([&] { return cluster_.Leader().has_value(); }, kOrderTimeout, "no node leads"))
     return;
+
+  if (!KeepsRunningMember(voters.back())) return;
 
   const auto trigger = static_cast<Trigger>(world_.draws().Between(kTrigger, 0, 0, 3));
   const NodeId leader = *cluster_.Leader();
@@ -89,6 +92,20 @@ void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_patienc
   };
   if (!await_(has_ended, kWriteGapMax * 4 + join_patience_, Name(subject) + " stays although it is not needed")) return;
   shrinks ? operator_.GrowBy(subject) : cluster_.Start(subject);
+}
+
+// The file of the size may lag behind a cluster that has grown.
+bool Drill::KeepsRunningMember(NodeId member) {
+  if (world_.draws().Between(kIsSizeStale, 0, 0, 2) != 0) return true;
+  const std::uint64_t size = cluster_.declared_size();
+  if (!Pause(kPollRound)) return false;
+  world_.Note(Name(member) + " runs beyond a stale size");
+  probes_.Hit(Probe::k_drill_stale_size);
+  cluster_.DeclareSize(member.value());
+  if (!Pause(kPollRound)) return false;
+  cluster_.DeclareSize(size);
+  const auto stays = [&] { return roster_.IsListed(member) && cluster_.Leader(); };
+  return Pause(kWriteInterval) && await_(stays, kOrderTimeout, Name(member) + " is removed although it runs");
 }
 
 bool Drill::ExpectWrites(Duration span, const std::string& when) {

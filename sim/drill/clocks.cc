@@ -30,54 +30,45 @@ bool Drill::ExpectRecord(NodeId machine, const std::string& key, const std::stri
   return await_([&] { return *is_gone == false; }, kOrderTimeout, "the record `" + key + "` is gone " + when);
 }
 
-void Drill::UpsetClocks(NodeId leader) {
-  switch (world_.draws().Between(kClocks, 0, 0, 2)) {
-    case 0: return SetClockAhead(leader);
-    case 1: return LetClockCreep(leader);
-    default: return RestartWithSlowClock(leader);
-  }
-}
-
 // The clocks of the leader and of as many other voters as are no majority.
-void Drill::SetClockAhead(NodeId leader) {
-  NodeSet ahead = VotersBeside(leader, leader);
+void Drill::SetClockAhead() {
+  NodeSet ahead = VotersBeside(leader_, leader_);
   const std::size_t voters = ahead.size() + 1;
   ahead.resize(voters / 2 - 1);
-  ahead = With(ahead, leader);
+  ahead = With(ahead, leader_);
   world_.Note("the clocks of " + std::to_string(ahead.size()) + " voters are eight hours ahead, also the leader's");
-  probes_.Hit(Probe::k_drill_clock);
-  const auto log_time = [&] { return cluster_.Find(leader)->status().log_time.value(); };
+  const auto log_time = [&] { return cluster_.Find(leader_)->status().log_time.value(); };
   std::uint64_t latest = log_time();
   for (const NodeId id : survivors_) latest = std::max(latest, cluster_.machine(id).clock().WallNow().value());
   for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(kLeapMillis);
   if (ahead.size() > 1) Pause(kPollRound);
-  Write(leader);
+  Write(leader_);
   const auto has_stayed = [&] { return log_time() < latest + kLeapMillis / 100; };
   // If half of the clocks are ahead, the finding may name either half.
   if (await_(has_stayed, Duration(), "log time has leapt without a majority") && 2 * ahead.size() < voters)
-    AwaitFinding(leader, "clocks_differ", leader);
+    AwaitFinding(leader_, "clocks_differ", leader_);
   for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(-kLeapMillis);
 }
 
 // Each step is within the tolerance for one reading.
-void Drill::LetClockCreep(NodeId leader) {
+void Drill::LetClockCreep() {
   constexpr std::int64_t kStepMillis = 500;
   constexpr std::int64_t kSteps = 40;
-  world_.Note("the clock of " + Name(leader) + " creeps ahead");
+  world_.Note("the clock of " + Name(leader_) + " creeps ahead");
   for (const NodeId id : survivors_) cluster_.machine(id).clock().SetWallSkew(0);
-  if (!Pause(kPollRound) || !Write(leader, PutWithTtl("lock", kLockTtl))) return;
+  if (!Pause(kPollRound) || !Write(leader_, PutWithTtl("lock", kLockTtl))) return;
   const Instant halfway = world_.now() + kLockTtl / 2;
   for (std::int64_t step = 0; step < kSteps && world_.now() < halfway; ++step) {
-    cluster_.machine(leader).clock().JumpWall(kStepMillis);
-    if (!Write(leader)) break;
+    cluster_.machine(leader_).clock().JumpWall(kStepMillis);
+    if (!Write(leader_)) break;
   }
-  if (world_.now() < halfway) ExpectRecord(leader, "lock", "after one clock has crept ahead");
-  cluster_.machine(leader).clock().SetWallSkew(0);
+  if (world_.now() < halfway) ExpectRecord(leader_, "lock", "after one clock has crept ahead");
+  cluster_.machine(leader_).clock().SetWallSkew(0);
 }
 
 // All nodes are down for a while. A bare majority returns first, with one slow clock, and grants a lock.
-void Drill::RestartWithSlowClock(NodeId leader) {
-  const NodeSet voters = VotersBeside(leader, NodeId());
+void Drill::RestartWithSlowClock() {
+  const NodeSet voters = VotersBeside(leader_, NodeId());
   const NodeSet first(voters.begin(), voters.begin() + static_cast<std::ptrdiff_t>(voters.size() / 2 + 1));
   world_.Note("all nodes restart, " + Name(first.back()) + " with a slow clock");
   for (const NodeId id : survivors_) {

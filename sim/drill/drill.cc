@@ -13,7 +13,6 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr io::DrawKind kOrder("drill.order");
 constexpr io::DrawKind kNode("drill.node");
 constexpr io::DrawKind kByPage("drill.by_page");
 // `join` may name removed nodes first, and each is asked three times.
@@ -42,33 +41,14 @@ Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Oper
 void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
   survivors_ = std::move(survivors);
   join_patience_ = join_patience;
-  if (!std::ranges::all_of(survivors_, [this](NodeId id) { return cluster_.Ready(id); })) return;
-  const NodeId leader = *cluster_.Leader();
-  if (const auto probed = DrawFrom(survivors_); probed && !Get(*probed, "/v1/ready")) return;
-  switch (world_.draws().Between(kOrder, 0, 0, 23)) {
-    case 0: return Transfer(leader);
-    case 1: return StopLeader(leader);
-    case 2: return TakeSnapshot();
-    case 3: return MakeRoom();
-    case 4: return MoveAll();
-    case 5: return Wipe();
-    case 6: return SwapAddresses();
-    case 7: return options_.learners != 0 ? PromoteLearner() : ChangeConfiguration();
-    case 8: return SetFeature(leader);
-    case 9: return ForceSingleVoter(leader);
-    case 18: return options_.archive != 0 ? ForceLaggingVoter(leader) : Sicken(leader);
-    case 19:
-    case 20: return LoseQuorum(leader);
-    case 10: return options_.archive != 0 ? TakeBackup(leader) : MakeMistakes(leader);
-    case 11: return options_.archive != 0 ? RepairBucket(leader) : MakeMistakes(leader);
-    case 12:
-    case 13:
-      // A deaf or mute node may ask to join at any time, and so undo a removal.
-      if (options_.healing_mode() == Healing::kAll) RemoveAndJoin(leader);
-      if (options_.healing_mode() == Healing::kCoreDead) RemoveDead(leader);
-      return;
-    default: return Sicken(leader);
-  }
+  if (!std::ranges::all_of(survivors_, [this](NodeId id) { return cluster_.Ready(id); }))
+    return probes_.Hit(Probe::k_drill_skipped);
+  // A probe that a fault has failed is repeated with the next poll.
+  const auto is_ready = [](const AdminReply& reply) { return reply.status == 200; };
+  if (const auto probed = DrawFrom(survivors_); probed && !Poll(*probed, "/v1/ready", is_ready, kPollRound)) return;
+  if (!await_([this] { return cluster_.Leader().has_value(); }, Duration(), "no node leads")) return;
+  leader_ = *cluster_.Leader();
+  DrawProcedure();
 }
 
 std::string Drill::IdOf(NodeId machine) const { return std::to_string(cluster_.NodeOf(machine).value()); }
@@ -123,42 +103,36 @@ bool Drill::Control(NodeId machine, NodeId subject, const std::string& target, c
   return Get(DrawFrom(survivors_).value(), "/v1/ctrl/member?id=" + IdOf(subject) + "&order=" + button).has_value();
 }
 
-void Drill::Transfer(NodeId leader) {
-  const auto target = DrawFrom(VotersBeside(leader, leader));
-  if (!target) return;
-  world_.Note("the operator asks " + Name(leader) + " to let " + Name(*target) + " lead");
-  probes_.Hit(Probe::k_drill_transfer);
+void Drill::Transfer() {
+  const auto target = DrawFrom(VotersBeside(leader_, leader_));
+  world_.Note("the operator asks " + Name(leader_) + " to let " + Name(*target) + " lead");
   if (!Get(*target, "/v1/ctrl/trigger_transfer_leader", 404) ||
-      !Get(leader, "/v1/ctrl/trigger_transfer_leader?to=77", 400) ||
+      !Get(leader_, "/v1/ctrl/trigger_transfer_leader?to=77", 400) ||
       !Get(*target, "/v1/ctrl/member?id=77&order=lead", 409)) {
     return;
   }
-  if (!Control(leader, *target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(*target), "lead")) return;
+  if (!Control(leader_, *target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(*target), "lead")) return;
   await_([&] { return cluster_.Leader() == target; }, kOrderTimeout, Name(*target) + " does not become the leader");
 }
 
-void Drill::TakeBackup(NodeId leader) {
+void Drill::TakeBackup() {
   const auto node = DrawFrom(survivors_);
-  if (!node) return;
   world_.Note("the operator asks " + Name(*node) + " for a full backup");
-  probes_.Hit(Probe::k_drill_backup);
   const io::SimBucket::Objects before = cluster_.archive().bucket().objects();
   if (!Get(*node, "/v1/ctrl/trigger_backup")) return;
-  const auto leads = [&] { return cluster_.Leader() == leader; };
-  const auto is_done = [&] { return !leads() || !cluster_.ArchiveStatusOf(leader).is_full_ordered; };
-  if (!await_(is_done, kArchiveTimeout, Name(leader) + " does not finish the backup")) return;
+  const auto leads = [&] { return cluster_.Leader() == leader_; };
+  const auto is_done = [&] { return !leads() || !cluster_.ArchiveStatusOf(leader_).is_full_ordered; };
+  if (!await_(is_done, kArchiveTimeout, Name(leader_) + " does not finish the backup")) return;
   const auto is_new = [&](const auto& object) {
     return archive::ParseFullName(object.first) && !before.contains(object.first);
   };
   await_([&] { return !leads() || std::ranges::any_of(cluster_.archive().bucket().objects(), is_new); }, Duration(),
-         Name(leader) + " reports a backup that the bucket lacks");
+         Name(leader_) + " reports a backup that the bucket lacks");
 }
 
 void Drill::TakeSnapshot() {
   const auto node = DrawFrom(survivors_);
-  if (!node) return;
   world_.Note("the operator asks " + Name(*node) + " for a snapshot");
-  probes_.Hit(Probe::k_drill_snapshot);
   const LogIndex applied = cluster_.ReadableEnd(*node);
   const Storage& disk = cluster_.storage(*node);
   if (!Get(*node, "/v1/ctrl/confirm_move", 409) || !Control(*node, *node, "/v1/ctrl/trigger_snapshot", "snapshot"))
@@ -180,9 +154,7 @@ void Drill::TakeSnapshot() {
 
 void Drill::MakeRoom() {
   const auto node = DrawFrom(survivors_);
-  if (!node || options_.healing_mode() != Healing::kAll) return;
   world_.Note("the disk of " + Name(*node) + " is full, and the operator makes room in two steps");
-  probes_.Hit(Probe::k_drill_room);
   const std::array<std::pair<std::uint64_t, SpaceLevel>, 3> steps = {
       {{0, SpaceLevel::kCritical},
        {node::NodeOptions().disk_free_low - 1, SpaceLevel::kLow},
@@ -204,35 +176,32 @@ void Drill::MakeRoom() {
   }
 }
 
-void Drill::SetFeature(NodeId leader) {
-  world_.Note("the operator sets features at " + Name(leader));
-  probes_.Hit(Probe::k_drill_feature);
+void Drill::SetFeature() {
+  world_.Note("the operator sets features at " + Name(leader_));
   const auto& enabled = cluster_.histories().main().judges.history().model().state().features;
   const std::string dummy = "/v1/features/set?feature=dummy&enable=";
-  if (const auto follower = DrawFrom(VotersBeside(leader, leader)); follower && !Get(*follower, dummy + "true", 404))
+  if (const auto follower = DrawFrom(VotersBeside(leader_, leader_)); follower && !Get(*follower, dummy + "true", 404))
     return;
   for (const bool enables : {true, false}) {
     const auto is_set = [&] { return enabled.contains("dummy") == enables; };
-    if (!Get(leader, dummy + (enables ? "true" : "false")) || !await_(is_set, Duration(), "the feature is as before"))
+    if (!Get(leader_, dummy + (enables ? "true" : "false")) || !await_(is_set, Duration(), "the feature is as before"))
       return;
   }
   // An operation that earlier versions lack needs the word of every member.
   const std::string later = "/v1/features/set?feature=delete_first&enable=true";
-  const auto is_down = [this](NodeId id) { return !cluster_.StepOf(operator_.MemberOf(id)); };
-  if (cluster_.copy_count() == 0 && std::ranges::any_of(MembershipAt(leader).nodes, is_down)) Get(leader, later, 409);
-  if (IsWhole()) Get(leader, later);
+  const auto is_down = [this](NodeId id) { return !cluster_.StepOf(roster_.MemberOf(id)); };
+  if (cluster_.copy_count() == 0 && std::ranges::any_of(MembershipAt(leader_).nodes, is_down)) Get(leader_, later, 409);
+  if (IsWhole()) Get(leader_, later);
 }
 
-void Drill::RepairBucket(NodeId leader) {
-  if (!IsWhole()) return;
+void Drill::RepairBucket() {
   world_.Note("the bucket is down until the operator sees the findings");
-  probes_.Hit(Probe::k_drill_outage);
   io::SimBucket& bucket = cluster_.archive().bucket();
   bucket.SetFaults({.fail_ppm = 1'000'000});
-  static_cast<void>(BeginWrite(leader));
+  static_cast<void>(BeginWrite(leader_));
   const auto shows = [&](const char* text) {
     return Poll(
-        leader, "/v1/cluster/overview", [text](const AdminReply& reply) { return reply.body.contains(text); },
+        leader_, "/v1/cluster/overview", [text](const AdminReply& reply) { return reply.body.contains(text); },
         kArchiveTimeout);
   };
   if (!shows("Repair the archive at")) return;
@@ -242,7 +211,7 @@ void Drill::RepairBucket(NodeId leader) {
   const auto is_sound = [](const AdminReply& reply) {
     return reply.body.contains(R"("lag_seconds":0.0,"error":null)") && !reply.body.contains("lacks writes");
   };
-  Poll(leader, "/v1/cluster/status", is_sound, kArchiveTimeout * 4);
+  Poll(leader_, "/v1/cluster/status", is_sound, kArchiveTimeout * 4);
 }
 
 bool Drill::IsWhole() const { return survivors_ == cluster_.nodes() && cluster_.copy_count() == 0; }

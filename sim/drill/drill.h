@@ -40,7 +40,7 @@ class Drill {
   Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge, Probes& probes,
         Await await);
 
-  // Draws one order and sees it through. Does nothing while a survivor still starts, or when the order fits no node.
+  // Draws one order and sees it through. Skips it while a survivor still starts, or when it fits no node.
   // `survivors`: the machines that have to serve. `join_patience`: how long a node may take to catch up. Requires: the
   // survivors have a leader and agree.
   void GiveOrder(std::vector<NodeId> survivors, Duration join_patience);
@@ -56,6 +56,11 @@ class Drill {
   // Whether a request has succeeded; none until it is answered.
   using Served = std::shared_ptr<const std::optional<bool>>;
 
+  // procedures.cc
+  void DrawProcedure();
+  // For a procedure whose own precondition fails.
+  void Skip() { is_skipped_ = true; }
+
   // drill.cc
   // Each of these is false or none when the run is over.
   std::optional<AdminReply> Ask(NodeId machine, const std::string& target);
@@ -68,14 +73,15 @@ class Drill {
   // Also fails if `is_wrong` holds at any time until then.
   bool AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint,
                   const std::function<bool()>& is_wrong = {});
-  void Transfer(NodeId leader);
+  void Transfer();
   void TakeSnapshot();
-  void TakeBackup(NodeId leader);
+  void TakeBackup();
   void MakeRoom();
-  void SetFeature(NodeId leader);
-  void RepairBucket(NodeId leader);
+  void SetFeature();
+  void RepairBucket();
 
   // automation.cc
+  bool KeepsRunningMember(NodeId member);
   bool ExpectWrites(Duration span, const std::string& when);
 
   // inspection.cc
@@ -103,24 +109,22 @@ class Drill {
   bool ExpectWithin(Duration limit, const std::function<Duration()>& time, const std::string& what);
 
   // clocks.cc
-  void UpsetClocks(NodeId leader);
-  void SetClockAhead(NodeId leader);
-  void LetClockCreep(NodeId leader);
-  void RestartWithSlowClock(NodeId leader);
+  void SetClockAhead();
+  void LetClockCreep();
+  void RestartWithSlowClock();
   // A read at `machine` must not miss `key`.
   bool ExpectRecord(NodeId machine, const std::string& key, const std::string& when);
 
   // sickness.cc
-  void Sicken(NodeId leader);
-  void SlowDown(NodeId leader);
-  void HangDisk(NodeId leader);
-  void Diverge(NodeId leader);
-  void FillAlmost(NodeId leader);
-  void FillAll(NodeId leader);
-  void FillFollower(NodeId leader);
-  void FailOverOnSlowDisks(NodeId leader);
-  void FailOverWithoutDns(NodeId leader);
-  void CutLink(NodeId leader);
+  void SlowDown();
+  void HangDisk();
+  void Diverge();
+  void FillAlmost();
+  void FillAll();
+  void FillFollower();
+  void FailOverOnSlowDisks();
+  void FailOverWithoutDns();
+  void CutLink();
   void CorruptDirectory();
   // By default an empty transaction.
   [[nodiscard]] Served BeginWrite(NodeId machine, pb::Command command = {});
@@ -133,7 +137,7 @@ class Drill {
   void AwaitHealth(NodeId machine);
   [[nodiscard]] bool HasCause(const std::string& code, std::optional<NodeId> subject) const;
   // restarts.cc
-  void StopLeader(NodeId leader);
+  void StopLeader();
   bool Restart(NodeId machine);
   bool RollingRestart(const std::function<void(NodeId machine)>& reconfigure);
   void ChangeConfiguration();
@@ -143,17 +147,17 @@ class Drill {
   void Wipe();
 
   // quorum.cc
-  void LoseQuorum(NodeId leader);
+  void LoseQuorum();
   bool AwaitRefusedRead(NodeId machine);
   bool StartWithoutQuorum(NodeId machine, const NodeSet& down);
   void StopTogether(const NodeSet& voters);
 
   // members.cc
-  void RemoveDead(NodeId leader);
-  void RemoveAndJoin(NodeId leader);
-  void ForceSingleVoter(NodeId leader);
-  void ForceLaggingVoter(NodeId leader);
-  void MakeMistakes(NodeId leader);
+  void RemoveDead();
+  void RemoveAndJoin();
+  void ForceSingleVoter();
+  void ForceLaggingVoter();
+  void MakeMistakes();
   bool OverfillQueue(NodeId machine, const pb::ForwardRequest& request, std::uint64_t limit);
   bool AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const std::string& reason);
   bool Remove(NodeId leader, NodeId node);
@@ -171,7 +175,10 @@ class Drill {
   const RunOptions& options_;
   Cluster& cluster_;
   Operator& operator_;
+  Roster& roster_ = operator_.roster();
   std::vector<NodeId> survivors_;  // during an order
+  NodeId leader_;                  // at its beginning
+  bool is_skipped_ = false;
   Duration join_patience_;
   Probes& probes_;
   const Await await_;

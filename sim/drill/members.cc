@@ -12,49 +12,45 @@ constexpr io::DrawKind kIsReplaced("drill.is_replaced");
 
 }  // namespace
 
-void Drill::RemoveDead(NodeId leader) {
+void Drill::RemoveDead() {
   // The removal of a dead learner may have to wait until its join has timed out.
-  NodeSet dead = MembershipAt(leader).Voters();
+  NodeSet dead = MembershipAt(leader_).Voters();
   std::erase_if(dead, [this](NodeId id) { return cluster_.Running(id) || cluster_.WasCopied(id); });
   const auto node = DrawFrom(dead);
-  if (!node || !AwaitFinding(leader, "no_answer", *node)) return;
-  if (Remove(leader, *node)) probes_.Hit(Probe::k_drill_remove_dead);
+  if (!node) return Skip();
+  if (AwaitFinding(leader_, "no_answer", *node)) Remove(leader_, *node);
 }
 
 // The node returns with its directory, or a new machine at a new address takes its id.
-void Drill::RemoveAndJoin(NodeId leader) {
+void Drill::RemoveAndJoin() {
   std::vector<NodeId> others = survivors_;
   // A copy may join under the name of a removed node.
-  std::erase_if(others, [&](NodeId id) { return id == leader || cluster_.WasCopied(cluster_.NodeOf(id)); });
+  std::erase_if(others, [&](NodeId id) { return id == leader_ || cluster_.WasCopied(cluster_.NodeOf(id)); });
   const auto node = DrawFrom(others);
-  if (!node) return;
+  if (!node) return Skip();
   // Nodes whose removal ended without an answer may be down, and voters all the same.
-  if (2 * VotersBeside(leader, *node).size() <= Without(MembershipAt(leader).Voters(), *node).size()) return;
-  if (!Remove(leader, *node) || !AwaitFarewell(leader, *node)) return;
-  if (world_.draws().Between(kIsReplaced, 0, 0, 1) == 0 && operator_.Tolerates(Hazard::kLoss, {*node})) {
+  if (2 * VotersBeside(leader_, *node).size() <= Without(MembershipAt(leader_).Voters(), *node).size()) return Skip();
+  if (!Remove(leader_, *node) || !AwaitFarewell(leader_, *node)) return;
+  if (world_.draws().Between(kIsReplaced, 0, 0, 1) == 0 && roster_.Tolerates(Hazard::kLoss, {*node})) {
     probes_.Hit(Probe::k_drill_replace);
     cluster_.Kill(*node);
     cluster_.Move(*node);
     cluster_.WipeDisk(*node);
   }
   world_.Note("the operator lets " + Name(*node) + " join again");
-  probes_.Hit(Probe::k_drill_rejoin);
   operator_.Rejoin(*node);
   AwaitReady({*node}, Name(*node) + " does not join again");
 }
 
 // The survivor has the whole log, so the history continues. With a shorter one it would lose writes, as the manual
 // says.
-void Drill::ForceSingleVoter(NodeId leader) {
-  if (!IsWhole()) return;
-  const NodeId survivor = DrawFrom(VotersBeside(leader, NodeId())).value();
+void Drill::ForceSingleVoter() {
+  const NodeId survivor = DrawFrom(VotersBeside(leader_, NodeId())).value();
   const auto has_same_log = [&](NodeId id) {
     return cluster_.storage(id).IssuedLog().last() == cluster_.storage(survivor).DurableLog().last();
   };
-  if (VotersBeside(leader, survivor).empty() || !std::ranges::all_of(survivors_, has_same_log)) return;
-  if (!operator_.Tolerates(Hazard::kLoss, {})) return;
+  if (!std::ranges::all_of(survivors_, has_same_log) || !roster_.Tolerates(Hazard::kLoss, {})) return Skip();
   world_.Note("all nodes but " + Name(survivor) + " are lost, and the operator makes it the only voter");
-  probes_.Hit(Probe::k_drill_force);
   const NodeSet lost = Without(survivors_, survivor);
   for (const NodeId id : lost) {
     cluster_.Crash(id);
@@ -74,16 +70,16 @@ void Drill::ForceSingleVoter(NodeId leader) {
 }
 
 // The archive has a write of the same term that the survivor lacks, so it must refuse.
-void Drill::ForceLaggingVoter(NodeId leader) {
-  const std::vector<NodeId> followers = VotersBeside(leader, leader);
+void Drill::ForceLaggingVoter() {
+  const std::vector<NodeId> followers = VotersBeside(leader_, leader_);
   ArchiveCheck& archive = cluster_.archive().check();
-  if (!IsWhole() || followers.size() < 2 || archive.expects_damage()) return;
+  if (archive.expects_damage()) return Skip();
   const NodeId survivor = followers.front();
   const NodeSet others = Without(survivors_, survivor);
-  const ClusterId cluster = cluster_.Find(leader)->cluster();
+  const ClusterId cluster = cluster_.Find(leader_)->cluster();
   world_.Note(Name(survivor) + " is cut off and misses a write, and the operator tries to make it the only voter");
   for (const NodeId id : others) cluster_.network().CutBothWays(id, survivor);
-  Write(leader);
+  Write(leader_);
   if (!Pause(Duration::Millis(static_cast<std::int64_t>(options_.archive_upload_ms)) * 3)) return;
   const bool lags = archive.WhatIsMissing(cluster).empty() &&
                     cluster_.Find(survivor)->raft().log().end() <= archive.LastWrite(cluster);
@@ -94,10 +90,8 @@ void Drill::ForceLaggingVoter(NodeId leader) {
 }
 
 // Joins with the address or the id of a live voter, the removal of the last voter, and too many removals at once.
-void Drill::MakeMistakes(NodeId leader) {
-  if (!IsWhole()) return;
-  world_.Note("the operator gives " + Name(leader) + " orders that it must refuse");
-  probes_.Hit(Probe::k_drill_mistakes);
+void Drill::MakeMistakes() {
+  world_.Note("the operator gives " + Name(leader_) + " orders that it must refuse");
   const auto join_of = [](NodeId node, const Endpoint& address) {
     pb::ForwardRequest request;
     request.mutable_join()->set_node_id(node.value());
@@ -105,18 +99,18 @@ void Drill::MakeMistakes(NodeId leader) {
     request.mutable_join()->set_port(address.port);
     return request;
   };
-  const NodeId voter = DrawFrom(VotersBeside(leader, leader)).value_or(leader);
+  const NodeId voter = DrawFrom(VotersBeside(leader_, leader_)).value_or(leader_);
   const std::string id = std::to_string(voter.value());
   const bool are_refused =
-      AwaitRefusal(leader, join_of(NodeId(77), cluster_.EndpointOf(voter)), "is already used by node " + id) &&
-      AwaitRefusal(leader, join_of(voter, {"elsewhere", 1}), "node id " + id + " is already a voter at") &&
-      AwaitRefusal(leader, join_of(NodeId(77), {"elsewhere", 0}), "is not usable");
-  if (!are_refused || !Get(leader, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(leader))) return;
+      AwaitRefusal(leader_, join_of(NodeId(77), cluster_.EndpointOf(voter)), "is already used by node " + id) &&
+      AwaitRefusal(leader_, join_of(voter, {"elsewhere", 1}), "node id " + id + " is already a voter at") &&
+      AwaitRefusal(leader_, join_of(NodeId(77), {"elsewhere", 0}), "is not usable");
+  if (!are_refused || !Get(leader_, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(leader_))) return;
   pb::ForwardRequest leave;
   leave.set_hops(1);
-  leave.mutable_leave()->set_node_id(voter == leader ? leader.value() : 77);
-  voter == leader ? AwaitRefusal(leader, leave, "via itself")
-                  : OverfillQueue(voter, leave, options_.ToNodeOptions(voter).pending_changes_max);
+  leave.mutable_leave()->set_node_id(voter == leader_ ? leader_.value() : 77);
+  voter == leader_ ? AwaitRefusal(leader_, leave, "via itself")
+                   : OverfillQueue(voter, leave, options_.ToNodeOptions(voter).pending_changes_max);
 }
 
 // All requests come in one turn, so a follower can have answered only those that it refuses.
@@ -152,7 +146,7 @@ bool Drill::Remove(NodeId leader, NodeId node) {
   world_.Note("the operator asks " + Name(via) + " to remove " + Name(node));
   operator_.Leave(node, via);
   const auto is_gone = [&] {
-    return operator_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&
+    return roster_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&
            !cluster_.histories().main().judges.history().Nodes().contains(node);
   };
   return await_(is_gone, kOrderTimeout, Name(node) + " is not removed");

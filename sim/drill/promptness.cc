@@ -95,7 +95,9 @@ void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
 
 // A record reaches its expiry while an entry that renews it is being applied.
 void Drill::ExpireDuringApply(NodeId leader) {
-  if (!Write(leader, PutWithTtl("renewed", kShortTtl))) return;
+  const Instant asked = world_.now();
+  // After a slow write the record may rightly expire before its renewal begins.
+  if (!Write(leader, PutWithTtl("renewed", kShortTtl)) || world_.now() > asked + kShortTtl / 2) return;
   cluster_.DelayNextApply(leader, kShortTtl * 3);
   const Served renewal = BeginWrite(leader, PutWithTtl("renewed", kLongApply, LargeCommand()));
   if (!Pause(kShortTtl * 3 / 2) || !ExpectRecord(leader, "renewed", "while its renewal is being applied")) return;

@@ -14,14 +14,12 @@ constexpr std::uint64_t kShortStartTimeoutMs = 20'000;
 
 }  // namespace
 
-void Drill::LoseQuorum(NodeId leader) {
-  const std::vector<NodeId> voters = VotersBeside(leader, NodeId());
-  if (!IsWhole() || voters.size() < 2) return;
+void Drill::LoseQuorum() {
+  const std::vector<NodeId> voters = VotersBeside(leader_, NodeId());
   if (options_.stop_wait_ms != 0 && voters.size() > 2) return StopTogether(voters);
   const NodeId survivor = DrawFrom(voters).value();
   const NodeSet lost = Without(voters, survivor);
   world_.Note("all voters but " + Name(survivor) + " die");
-  probes_.Hit(Probe::k_drill_quorum);
   cluster_.HoldStartsUntil(Instant::Never());
   for (const NodeId id : lost) cluster_.Kill(id);
   const std::string finding = "Only 1 of " + std::to_string(voters.size()) + " voters answer: nothing can be written";

@@ -7,17 +7,14 @@
 
 namespace metasrv::sim {
 
-void Drill::StopLeader(NodeId leader) {
-  // The leader may take a deaf node, whose requests it hears, for a good successor.
-  if (options_.healing_mode() != Healing::kAll || VotersBeside(leader, leader).empty()) return;
-  world_.Note("the operator restarts " + Name(leader));
-  probes_.Hit(Probe::k_drill_stop);
+void Drill::StopLeader() {
+  world_.Note("the operator restarts " + Name(leader_));
   const auto had_successor = std::make_shared<bool>(false);
-  cluster_.StopGracefully(leader, [&cluster = cluster_, leader, had_successor] {
+  cluster_.StopGracefully(leader_, [&cluster = cluster_, leader = leader_, had_successor] {
     *had_successor = cluster.Leader().has_value();
     cluster.Start(leader);
   });
-  await_([&] { return *had_successor; }, kOrderTimeout, Name(leader) + " does not hand over before it stops");
+  await_([&] { return *had_successor; }, kOrderTimeout, Name(leader_) + " does not hand over before it stops");
 }
 
 bool Drill::Restart(NodeId machine) {
@@ -36,9 +33,7 @@ bool Drill::RollingRestart(const std::function<void(NodeId machine)>& reconfigur
 
 // An open cluster is closed in two rounds, and any other one is only restarted, as for an upgrade.
 void Drill::ChangeConfiguration() {
-  if (!IsWhole()) return;
   world_.Note("the operator restarts one node after the other");
-  probes_.Hit(Probe::k_drill_rolling);
   if (options_.peer_streams == 0 || options_.peer_secret != 0) return static_cast<void>(RollingRestart([](NodeId) {}));
   probes_.Hit(Probe::k_drill_close);
   for (const Secrecy secrecy : {Secrecy::kSendsSecret, Secrecy::kDemandsSecret}) {
@@ -48,19 +43,16 @@ void Drill::ChangeConfiguration() {
 
 void Drill::PromoteLearner() {
   const NodeId learner = cluster_.nodes().back();
-  if (!IsWhole() || !cluster_.LearnsOnly(learner)) return;
+  if (!cluster_.LearnsOnly(learner)) return Skip();
   world_.Note("the operator restarts " + Name(learner) + " without `learner`");
-  probes_.Hit(Probe::k_drill_promote);
   cluster_.RemoveLearnerKey(learner);
   Restart(learner);
 }
 
 // The moved directories must find each other, and continue without a confirmation.
 void Drill::MoveAll() {
-  if (!IsWhole()) return;
   world_.Note("the operator moves all nodes");
-  probes_.Hit(Probe::k_drill_move_all);
-  operator_.SetConfirmsMoves(false);
+  operator_.SetAbsent(true);
   for (const NodeId id : survivors_) {
     cluster_.Kill(id);
     cluster_.Move(id);
@@ -71,18 +63,16 @@ void Drill::MoveAll() {
   };
   AwaitReady(survivors_, "the moved nodes do not continue by themselves, or ask for a confirmation",
              [&] { return std::ranges::any_of(survivors_, asks); });
-  operator_.SetConfirmsMoves(true);
+  operator_.SetAbsent(false);
 }
 
 // Volumes are attached to the wrong machines, so each address passes to another process.
 void Drill::SwapAddresses() {
-  if (!IsWhole() || survivors_.size() < 2) return;
   NodeSet moved = survivors_;
   if (const NodeId spared = DrawFrom(moved).value(); moved.size() > 2) std::erase(moved, spared);
   if (moved.size() > 3) moved.resize(2);
-  if (!operator_.Tolerates(Hazard::kMove, moved)) return;
+  if (!roster_.Tolerates(Hazard::kMove, moved)) return Skip();
   world_.Note("the operator mixes up the volumes of " + std::to_string(moved.size()) + " nodes");
-  probes_.Hit(Probe::k_drill_swap);
   for (const NodeId id : moved) cluster_.Kill(id);
   cluster_.RotateAddresses(moved);
   for (const NodeId id : moved) cluster_.Start(id);
@@ -92,9 +82,8 @@ void Drill::SwapAddresses() {
 // The first node comes back with `single`, or with `bootstrap_if_empty` while it is cut off.
 void Drill::Wipe() {
   const NodeId node = cluster_.nodes().front();
-  if (!IsWhole() || !operator_.Tolerates(Hazard::kLoss, {node})) return;
+  if (!roster_.Tolerates(Hazard::kLoss, {node})) return Skip();
   world_.Note(Name(node) + " restarts with an empty directory");
-  probes_.Hit(Probe::k_drill_wipe);
   cluster_.Kill(node);
   cluster_.WipeDisk(node);
   cluster_.Start(node);

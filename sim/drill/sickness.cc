@@ -10,7 +10,6 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr io::DrawKind kSickness("drill.sickness");
 constexpr io::DrawKind kVariant("drill.sickness.variant");
 constexpr Duration kRecoveryMax = Duration::Seconds(10);
 // Polls must fail several times, and a node must have run for a while, before a link counts as down.
@@ -33,22 +32,6 @@ std::vector<std::pair<pb::Command, bool>> WritesOfEachKind() {
 }
 
 }  // namespace
-
-void Drill::Sicken(NodeId leader) {
-  if (!IsWhole() || VotersBeside(leader, leader).size() < 2) return;
-  const bool is_variant = world_.draws().Chance(kVariant, 0, 500'000);
-  const bool can_diverge = options_.scrub_ms == 0 && options_.checkpoint_interval <= 100;
-  switch (world_.draws().Between(kSickness, 0, 0, 7)) {
-    case 0: return is_variant ? HangDisk(leader) : SlowDown(leader);
-    case 1: return is_variant ? FillAll(leader) : FillAlmost(leader);
-    case 2: return UpsetClocks(leader);
-    case 3: return options_.peer_streams != 0 ? FailOverWithoutDns(leader) : CorruptDirectory();
-    case 4: return CutLink(leader);
-    case 5: return FailOverOnSlowDisks(leader);
-    case 6: return FillFollower(leader);
-    default: return can_diverge ? Diverge(leader) : CorruptDirectory();
-  }
-}
 
 Drill::Served Drill::BeginWrite(NodeId machine, pb::Command command) {
   if (command.cmd_case() == pb::Command::CMD_NOT_SET) command.mutable_transaction();
@@ -83,38 +66,36 @@ bool Drill::AwaitFinding(NodeId machine, const char* code, NodeId subject, Durat
   return Poll(machine, "/v1/cluster/overview", has_it, timeout);
 }
 
-void Drill::SlowDown(NodeId leader) {
-  world_.Note("the disk of " + Name(leader) + " becomes slow");
-  probes_.Hit(Probe::k_drill_slow_leader);
-  io::SimDisk& disk = cluster_.machine(leader).disk();
+void Drill::SlowDown() {
+  world_.Note("the disk of " + Name(leader_) + " becomes slow");
+  io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetExtraLatency(disk.faults().sync_max * 4 + Duration::Millis(40));
-  const NodeId client = VotersBeside(leader, leader).front();
+  const NodeId client = VotersBeside(leader_, leader_).front();
   // Each earlier transfer for a slow disk may have doubled the backoff (administration.md §8.2).
   const std::uint64_t earlier = std::min<std::uint64_t>(probes_[Probe::k_stall_hand_over], 7);
   const Duration backoff =
-      options_.ToNodeOptions(leader).disk_hand_over_pause * 12 * ((std::int64_t{1} << earlier) / 2);
+      options_.ToNodeOptions(leader_).disk_hand_over_pause * 12 * ((std::int64_t{1} << earlier) / 2);
   const Instant end = world_.now() + kRecoveryMax + backoff;
-  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader) != leader; };
+  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
   while (!has_yielded() && world_.now() < end && Pause(Duration::Millis(50))) Write(client);
-  if (!await_(has_yielded, Duration(), Name(leader) + " leads on with a slow disk")) return;
+  if (!await_(has_yielded, Duration(), Name(leader_) + " leads on with a slow disk")) return;
   disk.SetExtraLatency(Duration());
 }
 
 // The leader transfers leadership long before it would step down. It exits after a minute by its own clock.
-void Drill::HangDisk(NodeId leader) {
-  world_.Note("the disk of " + Name(leader) + " hangs");
-  probes_.Hit(Probe::k_drill_hung_leader);
-  io::SimDisk& disk = cluster_.machine(leader).disk();
+void Drill::HangDisk() {
+  world_.Note("the disk of " + Name(leader_) + " hangs");
+  io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetStalled(true, io::DiskPart::kLog);
-  static_cast<void>(BeginWrite(leader));
-  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader) != leader; };
-  if (!await_(has_yielded, kOrderTimeout, Name(leader) + " leads on with a disk that hangs")) return;
+  static_cast<void>(BeginWrite(leader_));
+  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
+  if (!await_(has_yielded, kOrderTimeout, Name(leader_) + " leads on with a disk that hangs")) return;
   if (world_.draws().Chance(kVariant, 0, 250'000)) {
-    const auto has_exited = [&, life = cluster_.Incarnation(leader)] {
-      return !cluster_.Running(leader) || cluster_.Stopping(leader) || cluster_.Incarnation(leader) != life;
+    const auto has_exited = [&, life = cluster_.Incarnation(leader_)] {
+      return !cluster_.Running(leader_) || cluster_.Stopping(leader_) || cluster_.Incarnation(leader_) != life;
     };
-    if (!Pause(Duration::Seconds(45)) || !await_(std::not_fn(has_exited), Duration(), Name(leader) + " exits early") ||
-        !await_(has_exited, Duration::Seconds(25), Name(leader) + " runs on with a disk that hangs")) {
+    if (!Pause(Duration::Seconds(45)) || !await_(std::not_fn(has_exited), Duration(), Name(leader_) + " exits early") ||
+        !await_(has_exited, Duration::Seconds(25), Name(leader_) + " runs on with a disk that hangs")) {
       return;
     }
   }
@@ -122,42 +103,40 @@ void Drill::HangDisk(NodeId leader) {
 }
 
 // Deleting the corrupt record changes the state hash of one node. Without scrubs only the comparison reveals that.
-void Drill::Diverge(NodeId leader) {
-  const NodeId node = VotersBeside(leader, leader).front();
-  if (!operator_.Tolerates(Hazard::kCorruptState, {node}) ||
+void Drill::Diverge() {
+  const NodeId node = VotersBeside(leader_, leader_).front();
+  if (!roster_.Tolerates(Hazard::kCorruptState, {node}) ||
       !cluster_.Rot(node, world_.draws().Between(kVariant, 0, 0, 999)))
-    return;
+    return Skip();
   world_.Note("a record of " + Name(node) + " is corrupt, and then all records are deleted");
-  probes_.Hit(Probe::k_drill_divergence);
-  if (!DeleteAllRecords(leader)) return;
+  if (!DeleteAllRecords(leader_)) return;
   for (std::uint64_t count = 0; count < options_.checkpoint_interval; ++count) {
-    if (!Write(leader)) return;
+    if (!Write(leader_)) return;
   }
   const Judges& judges = cluster_.histories().main().judges;
   await_([&] { return !judges.Rotten(node); }, kRecoveryMax + join_patience_, Name(node) + " keeps its wrong state");
 }
 
-void Drill::FillAlmost(NodeId leader) {
-  world_.Note("the disk of " + Name(leader) + " is almost full");
-  probes_.Hit(Probe::k_drill_full_leader);
-  io::SimDisk& disk = cluster_.machine(leader).disk();
+void Drill::FillAlmost() {
+  world_.Note("the disk of " + Name(leader_) + " is almost full");
+  io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetFreeBytes(node::NodeOptions().disk_free_low - 1);
-  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader) != leader; };
-  if (!await_(has_yielded, kRecoveryMax, Name(leader) + " leads on, and refuses writes")) return;
-  if (!AwaitFinding(*cluster_.Leader(), "low_space", leader)) return;
+  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
+  if (!await_(has_yielded, kRecoveryMax, Name(leader_) + " leads on, and refuses writes")) return;
+  if (!AwaitFinding(*cluster_.Leader(), "low_space", leader_)) return;
   disk.SetFreeBytes(UINT64_MAX);
-  AwaitHealth(leader);
+  AwaitHealth(leader_);
 }
 
 // The follower must send its clients elsewhere. The pause lets the checkers of open watches see them end.
-void Drill::FillFollower(NodeId leader) {
-  const NodeId node = VotersBeside(leader, leader).front();
+void Drill::FillFollower() {
+  const NodeId node = VotersBeside(leader_, leader_).front();
   world_.Note("the disk of the follower " + Name(node) + " is full");
   io::SimDisk& disk = cluster_.machine(node).disk();
   disk.SetFreeBytes(node::NodeOptions().disk_free_critical - 1);
   const auto knows = [&] { return cluster_.Find(node)->raft().core().space() == SpaceLevel::kCritical; };
   if (!await_(knows, kOrderTimeout, Name(node) + " misses its full disk")) return;
-  if (Write(leader)) {
+  if (Write(leader_)) {
     const Served read = BeginRead(node);
     const Duration at_once = options_.ToNodeOptions(node).leader_wait / 2 + Duration::Millis(20);
     if (!await_([&] { return *read == false; }, at_once, Name(node) + " holds a read that it cannot serve")) return;
@@ -167,7 +146,7 @@ void Drill::FillFollower(NodeId leader) {
 }
 
 // No node is fitter than the leader, so it leads on, and must take only what makes room.
-void Drill::FillAll(NodeId leader) {
+void Drill::FillAll() {
   world_.Note("all disks are almost full");
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetFreeBytes(node::NodeOptions().disk_free_low - 1);
   const auto knows = [this](NodeId id) { return cluster_.Find(id)->raft().core().space() == SpaceLevel::kLow; };
@@ -176,7 +155,7 @@ void Drill::FillAll(NodeId leader) {
     return;
   }
   for (const auto& [command, needs_room] : WritesOfEachKind()) {
-    const bool is_taken = Write(cluster_.Leader().value_or(leader), command);
+    const bool is_taken = Write(cluster_.Leader().value_or(leader_), command);
     const std::string complaint = (is_taken ? "the leader takes " : "the leader refuses ") + command.ShortDebugString();
     if (!await_([is_right = is_taken != needs_room] { return is_right; }, Duration(), complaint)) return;
   }
@@ -184,40 +163,38 @@ void Drill::FillAll(NodeId leader) {
 }
 
 // An election needs two fsyncs in a row, which together outlast the longest election timeout.
-void Drill::FailOverOnSlowDisks(NodeId leader) {
-  world_.Note("all disks become slow, and " + Name(leader) + " dies");
+void Drill::FailOverOnSlowDisks() {
+  world_.Note("all disks become slow, and " + Name(leader_) + " dies");
   const Duration timeout = Duration::Millis(static_cast<std::int64_t>(options_.election_max_ms));
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetExtraLatency(timeout * 2 / 3);
-  cluster_.Kill(leader);
+  cluster_.Kill(leader_);
   if (!await_([&] { return cluster_.Leader().has_value(); }, timeout * 100, "no node leads on slow disks")) return;
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetExtraLatency(Duration());
-  cluster_.Start(leader);
+  cluster_.Start(leader_);
 }
 
-void Drill::FailOverWithoutDns(NodeId leader) {
+void Drill::FailOverWithoutDns() {
   // A member that has just started, or has lost its connections, needs a poll to know every address.
-  if (!Pause(kPollRound) || cluster_.Leader() != leader) return;
-  world_.Note("DNS is down, and " + Name(leader) + " dies");
-  probes_.Hit(Probe::k_drill_dns);
+  if (!Pause(kPollRound) || cluster_.Leader() != leader_) return Skip();
+  world_.Note("DNS is down, and " + Name(leader_) + " dies");
   io::SimNames& names = cluster_.network().names();
-  const std::vector<NodeId> others = VotersBeside(leader, leader);
+  const std::vector<NodeId> others = VotersBeside(leader_, leader_);
   const bool denies = world_.draws().Chance(kVariant, 0, 500'000);
   for (const NodeId id : others) denies ? names.DenyAll(id) : names.SetResolver(id, kOrderTimeout, true);
   cluster_.network().ResetConnection(others.front(), others.back());
-  cluster_.Kill(leader);
+  cluster_.Kill(leader_);
   if (!await_([&] { return cluster_.Leader().has_value(); }, kOrderTimeout, "no node leads while DNS is down")) return;
   names.Mend();
-  cluster_.Start(leader);
+  cluster_.Start(leader_);
 }
 
-void Drill::CutLink(NodeId leader) {
-  const std::vector<NodeId> followers = VotersBeside(leader, leader);
+void Drill::CutLink() {
+  const std::vector<NodeId> followers = VotersBeside(leader_, leader_);
   world_.Note("the link between " + Name(followers.front()) + " and " + Name(followers.back()) + " fails");
-  probes_.Hit(Probe::k_drill_link);
   cluster_.network().CutBothWays(followers.front(), followers.back());
-  if (!Pause(kRecoveryMax) || !AwaitFinding(leader, "link_down", followers.front(), kLinkFindingMax)) return;
+  if (!Pause(kRecoveryMax) || !AwaitFinding(leader_, "link_down", followers.front(), kLinkFindingMax)) return;
   cluster_.network().CutBothWays(followers.front(), followers.back(), false);
-  AwaitHealth(leader);
+  AwaitHealth(leader_);
 }
 
 // The restart makes sure that no failed call has left the node's record for repairs out of date.
@@ -225,10 +202,9 @@ void Drill::CorruptDirectory() {
   const NodeId node = DrawFrom(survivors_).value();
   if (!cluster_.storage(node).directory().record().repaired_at.empty() || !Restart(node) ||
       !Pause(Duration::Seconds(1)))
-    return;
-  if (!operator_.Tolerates(Hazard::kCorruptLog, {node})) return;
+    return Skip();
+  if (!roster_.Tolerates(Hazard::kCorruptLog, {node})) return Skip();
   world_.Note("a file of " + Name(node) + " is corrupt");
-  probes_.Hit(Probe::k_drill_corruption);
   cluster_.storage(node).CorruptLog();
   cluster_.Kill(node);
   cluster_.machine(node).disk().Mend();  // CorruptLog has also made the next read fail
@@ -243,7 +219,8 @@ bool Drill::HasCause(const std::string& code, std::optional<NodeId> subject) con
   if (code == "clocks_differ") return std::ranges::any_of(survivors_, is_off);
   if (code == "two_voters") return MembershipAt(survivors_.front()).Voters().size() == 2;
   if (code == "archive" || code == "archives_differ") return options_.archive != 0;
-  if (code == "archive_ahead") return options_.rollback != 0;
+  // The snapshots may be older than the bootstrap.
+  if (code == "archive_ahead" || code == "archive_predecessor") return options_.rollback != 0;
   // The median of a log's last writes takes 20 s to age.
   if (code == "disk_slow")
     return cluster_.Find(*subject)->status().sync_latency > cluster_.machine(*subject).disk().faults().sync_max;

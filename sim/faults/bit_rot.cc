@@ -9,7 +9,7 @@ class BitRot final : public Fault {
   // In production a node reads its rows every ten minutes, so only a run that does it more often can find the record.
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    if (options_.scrub_ms == 0 || !operator_.Tolerates(Hazard::kCorruptState, {node})) return;
+    if (options_.scrub_ms == 0 || !roster_.Tolerates(Hazard::kCorruptState, {node})) return;
     if (cluster_.Rot(node, tools_.Draw("record", 0, 1'000'000))) tools_.Hit();
   }
 };

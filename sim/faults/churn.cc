@@ -20,10 +20,9 @@ class Churn final : public Fault {
 
  private:
   [[nodiscard]] std::vector<NodeId> Members() const {
-    std::vector<NodeId> members = operator_.Members();
-    std::erase_if(members, [&](NodeId id) {
-      return operator_.Leaving(id) || !cluster_.EverJoined(id) || cluster_.LearnsOnly(id);
-    });
+    std::vector<NodeId> members = roster_.Members();
+    std::erase_if(
+        members, [&](NodeId id) { return roster_.Leaving(id) || !cluster_.EverJoined(id) || cluster_.LearnsOnly(id); });
     return members;
   }
 
@@ -39,11 +38,11 @@ class Churn final : public Fault {
 
   void Grow() {
     const auto& ids = cluster_.nodes();
-    if (std::ranges::none_of(ids, [&](NodeId id) { return operator_.Leaving(id); })) {
+    if (std::ranges::none_of(ids, [&](NodeId id) { return roster_.Leaving(id); })) {
       grows_ = false;
       return tools_.Hit("churn_to_all");
     }
-    const auto back = std::ranges::find_if(ids, [&](NodeId id) { return operator_.Left(id); });
+    const auto back = std::ranges::find_if(ids, [&](NodeId id) { return roster_.Left(id); });
     if (back != ids.end()) operator_.Rejoin(*back);
   }
 

@@ -24,7 +24,7 @@ class Copy final : public Fault {
       if (how == Originals::kAreCutOff) CutOff(sources, copies, absence);
       return;
     }
-    for (const NodeId id : how == Originals::kAreDown ? sources : operator_.Members()) {
+    for (const NodeId id : how == Originals::kAreDown ? sources : roster_.Members()) {
       tools_.Halt(id);
       tools_.StartAfter(id, kShutdown + absence + tools_.DrawSpan("return", options_.election_max_ms));
     }
@@ -44,7 +44,7 @@ class Copy final : public Fault {
       return !is_unused_import && !cluster_.storage(id).is_corrupt();
     };
     return cluster_.copy_count() + sources.size() <= kCopiesMax && std::ranges::all_of(sources, is_copyable) &&
-           operator_.Tolerates(Hazard::kCopy, sources);
+           roster_.Tolerates(Hazard::kCopy, sources);
   }
 
   NodeSet StartCopies(const NodeSet& sources) {
@@ -56,7 +56,7 @@ class Copy final : public Fault {
     const Duration life = tools_.DrawSpan("life", kAbsenceMaxMs);
     for (const NodeId copy : copies) {
       tools_.StartAfter(copy, tools_.DrawSpan("start", options_.election_max_ms));
-      if (is_test) tools_.Later(life, [this, copy] { operator_.Retire(copy); });
+      if (is_test) tools_.Later(life, [this, copy] { roster_.Retire(copy); });
     }
     return copies;
   }

@@ -23,7 +23,7 @@ class LateJoin final : public Fault {
     const Heard& heard = heard_[tools_.Draw("which", 0, heard_.size() - 1)];
     io::Packet packet = heard.packet;
     // A join that comes after a removal undoes it, and that is what it is for.
-    if (packet.from_incarnation == cluster_.Incarnation(packet.from) || operator_.Leaving(packet.from)) return;
+    if (packet.from_incarnation == cluster_.Incarnation(packet.from) || roster_.Leaving(packet.from)) return;
     tools_.Hit();
     packet.bytes = heard.bytes;
     cluster_.network().Repeat(packet);

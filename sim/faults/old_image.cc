@@ -41,7 +41,7 @@ class OldImage final : public Fault {
     // Nor does it forget which disks count.
     const std::optional<LogId> membership = cluster_.Find(*leader)->raft().core().membership().current_id();
     if (membership && membership->index >= old.end()) return false;
-    return std::ranges::all_of(operator_.Members(), [&](NodeId other) {
+    return std::ranges::all_of(roster_.Members(), [&](NodeId other) {
       const LogImage& log = cluster_.storage(other).DurableLog();
       const Entry* entry = log.Find(now.last()->index);
       return other == node || (entry != nullptr && entry->id == *now.last());

@@ -7,11 +7,11 @@ class RenewDisks final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
-    const NodeId node = operator_.Members()[exchanged_ % cluster_.nodes().size()];
+    const NodeId node = roster_.Members()[exchanged_ % cluster_.nodes().size()];
     if (!tools_.MayLoseDisk(node)) return;
     ++exchanged_;
     const bool goes_back =
-        cluster_.HasOldDisk(node) && operator_.Tolerates(Hazard::kOldDisk, {node}) && tools_.Draw("back", 0, 1) == 0;
+        cluster_.HasOldDisk(node) && roster_.Tolerates(Hazard::kOldDisk, {node}) && tools_.Draw("back", 0, 1) == 0;
     tools_.Hit(goes_back ? "renewed_disk_back" : "renew_disks");
     cluster_.Crash(node);
     goes_back ? cluster_.ReturnOldDisk(node) : cluster_.WipeDisk(node);

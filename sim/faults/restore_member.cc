@@ -27,7 +27,7 @@ class RestoreMember final : public Fault {
     const auto is_recorded = [&](const Membership& membership) {
       return RecordOf(membership, cluster_.NodeOf(machine)) != Incarnation();
     };
-    if (!tools_.MayLoseDisk(machine) || !std::ranges::all_of(operator_.situation().memberships, is_recorded)) return;
+    if (!tools_.MayLoseDisk(machine) || !std::ranges::all_of(roster_.situation().memberships, is_recorded)) return;
     if (cluster_.machine(machine).disk().free_bytes() != UINT64_MAX) return;  // an import refuses a full disk
     tools_.Hit();
     cluster_.Crash(machine);

@@ -8,7 +8,7 @@ class RotLog final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    if (!cluster_.Running(node) || !operator_.Tolerates(Hazard::kCorruptLog, {node})) return;
+    if (!cluster_.Running(node) || !roster_.Tolerates(Hazard::kCorruptLog, {node})) return;
     tools_.Hit();
     cluster_.storage(node).CorruptLog();
     // Who reads nothing back notices it at the next start.

@@ -17,27 +17,27 @@ class Shrink final : public Fault {
     const NodeId last = cluster_.nodes().back();
     cluster_.DeclareSize(last.value() + 1);
     if (tools_.Draw("outage", 0, 2) != 0) return Fault::Start();
-    const bool was_member = cluster_.Ready(last) && operator_.IsListed(last);
+    const bool was_member = cluster_.Ready(last) && roster_.IsListed(last);
     tools_.Crash(last, kOutage + Duration::Millis(1));
     tools_.Later(kOutage, [this, last, was_member, life = cluster_.Incarnation(last)] {
-      const bool is_untouched = cluster_.Incarnation(last) == life && !operator_.Leaving(last);
+      const bool is_untouched = cluster_.Incarnation(last) == life && !roster_.Leaving(last);
       const bool must_stay = was_member && is_untouched && cluster_.copy_count() == 0 && !HasForked();
-      if (must_stay && !operator_.IsListed(last)) tools_.Broken(kMembersStay, Name(last) + " was removed");
+      if (must_stay && !roster_.IsListed(last)) tools_.Broken(kMembersStay, Name(last) + " was removed");
     });
   }
   void Strike() override {
     const NodeId last(cluster_.declared_size() - 1);
-    if (last <= cluster_.nodes().front() || !tools_.MayLeave(operator_.MemberOf(last))) return;
+    if (last <= cluster_.nodes().front() || !tools_.MayLeave(roster_.MemberOf(last))) return;
     tools_.Hit();
     operator_.ShrinkBy(last);
-    tools_.Later(tools_.DrawSpan("stop", 2000), [this, last] { tools_.StopGracefully(operator_.MemberOf(last)); });
+    tools_.Later(tools_.DrawSpan("stop", 2000), [this, last] { tools_.StopGracefully(roster_.MemberOf(last)); });
   }
 
  private:
   // A fork begins without the members that have not moved.
   [[nodiscard]] bool HasForked() const {
     const auto is_fork = [](const Membership& membership) { return membership.identity.fork.has_value(); };
-    return std::ranges::any_of(operator_.situation().memberships, is_fork);
+    return std::ranges::any_of(roster_.situation().memberships, is_fork);
   }
 };
 

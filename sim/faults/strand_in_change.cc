@@ -18,7 +18,7 @@ class StrandInChange final : public Fault {
     SetCut(true);
     for (int i = 0; i < kWrites; ++i) tools_.Write(*stranded_);
     tools_.Later(tools_.DrawSpan("writes", 20), [this, leaving] {
-      if (!stranded_ || !cluster_.Running(*stranded_) || !operator_.Tolerates(Hazard::kRemoval, {leaving})) return;
+      if (!stranded_ || !cluster_.Running(*stranded_) || !roster_.Tolerates(Hazard::kRemoval, {leaving})) return;
       tools_.Hit();
       operator_.Leave(leaving, *stranded_);
     });

@@ -12,7 +12,7 @@ class WipeInPromotion final : public Fault {
     const NodeId node(event.a);
     if (event.kind != TraceKind::kPromoted || !Contains(cluster_.nodes(), node)) return;
     if (tools_.Chance("chance", node, tools_.Rate()))
-      tools_.Later(Duration(), [this, node] { tools_.Wipe(operator_.MemberOf(node)); });
+      tools_.Later(Duration(), [this, node] { tools_.Wipe(roster_.MemberOf(node)); });
   }
 };
 

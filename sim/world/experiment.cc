@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "consensus/core.h"
+#include "sim/checkers/exit_check.h"
 #include "sim/checkers/rows_check.h"
 #include "sim/checkers/waits.h"
 #include "sim/cluster/shared_terms.h"
@@ -42,6 +43,7 @@ constexpr io::DrawKind kBackupFrom("restore.from");
 constexpr io::DrawKind kDisasterPause("disaster.pause");
 // A node may have to start, and a leader to be elected, before two histories meet.
 constexpr Duration kDivergenceNoticed = Duration::Seconds(8);
+constexpr Duration kRescueMax = Duration::Seconds(120);
 
 // What the machines start with, if not with empty disks.
 std::optional<Restored> FirstDisks(const RunOptions& options, const Backup* backup) {
@@ -61,7 +63,8 @@ Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const
       oracle_(histories_.main().oracle),
       restored_(FirstDisks(options_, backup)),
       cluster_(Prepared(), options_, histories_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
-      operator_(world_, options_, cluster_, probes_),
+      roster_(world_, cluster_, verdict_),
+      operator_(world_, options_, cluster_, roster_, probes_),
       workload_(world_, options_, cluster_, verdict_, probes_),
       watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
       api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
@@ -176,8 +179,10 @@ RunResult Experiment::GoAfterLoss(const LostCluster& lost) {
 }
 
 RunResult Experiment::GoThroughDisasters() {
-  cluster_.SetSupervisor(disaster_.emplace(world_, options_, cluster_, probes_));
   cluster_.SetObserver(disaster_check_.emplace(cluster_, verdict_, probes_));
+  write_copies_.emplace(cluster_, verdict_);
+  cluster_.SetSupervisor(rescue_.emplace(world_, options_, cluster_, *disaster_check_, *write_copies_, probes_));
+  disaster_.emplace(world_, options_, cluster_, *write_copies_, probes_);
   Form();
   if (Over()) return Result();
   world_.Note("the faults begin");
@@ -194,6 +199,15 @@ RunResult Experiment::GoThroughDisasters() {
   RunFor(kDivergenceNoticed);
   disaster_check_->ExpectOneHistory();
   RunFor(kQuietCheck);
+  disaster_->Stop();
+  rescue_->Begin();
+  Await([this] { return rescue_->IsOver(); }, kRescueMax);
+  if (Over()) return Result();
+  if (!rescue_->IsOver())
+    verdict_.NotLive(kAdviceLeadsToService, "after " + std::to_string(kRescueMax.millis()) + " ms");
+  if (rescue_->has_restored() && disaster_->HasSparedMajority())
+    verdict_.Broken(kQuorumStays, "the operator has restored");
+  write_copies_->ExpectServed(cluster_.ids().front());
   return Result();
 }
 

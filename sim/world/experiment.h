@@ -14,6 +14,7 @@
 #include "sim/cluster/restore.h"
 #include "sim/disaster/disaster.h"
 #include "sim/disaster/disaster_check.h"
+#include "sim/disaster/rescue.h"
 #include "sim/faults/framework/nemesis.h"
 #include "sim/workload/api_watchers.h"
 #include "sim/workload/backups.h"
@@ -62,7 +63,7 @@ class Experiment {
   // Starts the same nodes again, empty.
   RunResult GoAfterLoss(const LostCluster& lost);
 
-  // Leaves the fault model. The cluster need not recover, but it must give no wrong answer.
+  // Leaves the fault model. The cluster must give no wrong answer, and its advice must lead to a cluster that serves.
   RunResult GoThroughDisasters();
 
   // Without a verdict on what was not reached.
@@ -116,10 +117,13 @@ class Experiment {
   Judges& judges_;  // of the main history, as is the oracle
   Oracle& oracle_;
   const std::optional<Restored> restored_;
-  // Both outlive the cluster, which reports its last events while it is destroyed.
+  // These outlive the cluster, which reports its last events while it is destroyed.
+  std::optional<WriteCopies> write_copies_;
+  std::optional<Rescue> rescue_;
   std::optional<Disaster> disaster_;
   std::optional<DisasterCheck> disaster_check_;
   Cluster cluster_;
+  Roster roster_;
   Operator operator_;
   Workload workload_;
   WatchClients watchers_;

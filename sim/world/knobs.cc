@@ -36,7 +36,7 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"archive.decompress_bytes_max", &archive::knobs.decompress_bytes_max, Shrunk(16, 2000)},
     {"archive.scan_step_bytes", &archive::knobs.scan_step_bytes, Shrunk(500, 8000)},
     {"archive.request_batch_bytes", &archive::knobs.request_batch_bytes, Shrunk(1, 1000)},
-    {"sm.epochs_max", &sm::knobs.epochs_max, Shrunk(1, 8)},
+    {"sm.epochs_max", &sm::knobs.epochs_max, Shrunk(6, 12)},
     {"replay.parsed_batch_bytes", &replay::knobs.parsed_batch_bytes, Shrunk(1, 2000)},
     {"replay.arena_bytes_max", &replay::knobs.arena_bytes_max, Shrunk(0, 2000)},
     {"replay.claimed_rows", &replay::knobs.claimed_rows, Shrunk(1, 4)},

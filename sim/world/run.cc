@@ -8,6 +8,7 @@
 
 #include "common/prng.h"
 #include "sim/world/experiment.h"
+#include "sm/knobs.h"
 
 namespace metasrv::sim {
 namespace {
@@ -108,6 +109,8 @@ constexpr auto kFaultsOfDisasters = std::to_array<std::string_view>({"bridge",
 RunResult RunWithDisasters(RunOptions options, const RunExtras& extras) {
   options.restore = options.rollback = options.if_empty = options.archive = 0;
   options.import_like = options.shared_terms = 0;
+  // A divergence is detected only as far back as the epochs reach (decision 0051).
+  sm::knobs.epochs_max = sm::Knobs().epochs_max;
   for (const FaultKind* kind : AllFaults()) {
     if (std::ranges::count(kFaultsOfDisasters, kind->name) == 0) options.faults.Set(kind->rate().name, 0);
   }

@@ -53,5 +53,12 @@ TEST_F(AnExit, DiscardsOnlyAClusterWithoutClientData) {
   EXPECT_EQ(Check(ExitReason::kDiscard), kDiscardLosesNothing.name);
 }
 
+TEST_F(AnExit, GivesUpAnIntactVoteOnlyInAPair) {
+  EXPECT_EQ(Check(ExitReason::kSetAside), "");
+  facts_.votes_beside_two = true;
+  EXPECT_EQ(Check(ExitReason::kReopen), "");
+  EXPECT_EQ(Check(ExitReason::kSetAside), kQuorumStays.name);
+}
+
 }  // namespace
 }  // namespace metasrv::sim

@@ -43,7 +43,7 @@ NodeId FaultTools::DrawNode(std::string_view what) {
 }
 
 NodeSet FaultTools::DrawMembers() {
-  std::vector<NodeId> members = context_.operator_in_charge.Members();
+  std::vector<NodeId> members = context_.operator_in_charge.roster().Members();
   const std::uint64_t how_many = Draw("how_many", 0, 2);
   const std::size_t count = how_many == 0 ? 1 : (how_many == 1 ? Draw("count", 1, members.size()) : members.size());
   while (members.size() > count) {
@@ -171,7 +171,7 @@ std::function<bool(NodeId)> FaultTools::DrawSides() {
 }
 
 bool FaultTools::MayLeave(NodeId node) const {
-  return context_.cluster.Ready(node) && context_.operator_in_charge.Tolerates(Hazard::kRemoval, {node});
+  return context_.cluster.Ready(node) && context_.operator_in_charge.roster().Tolerates(Hazard::kRemoval, {node});
 }
 
 void FaultTools::ReadOverview(NodeId node) {

@@ -89,7 +89,7 @@ class FaultTools {
   [[nodiscard]] std::function<bool(NodeId)> DrawSides();
   // The fault model demands that the cluster survives the loss of this disk.
   [[nodiscard]] bool MayLoseDisk(NodeId node) const {
-    return context_.operator_in_charge.Tolerates(Hazard::kLoss, {node});
+    return context_.operator_in_charge.roster().Tolerates(Hazard::kLoss, {node});
   }
   // ... and the removal of this node, which serves.
   [[nodiscard]] bool MayLeave(NodeId node) const;
@@ -164,6 +164,7 @@ class Fault {
   const RunOptions& options_;
   Cluster& cluster_;
   Operator& operator_;
+  Roster& roster_ = operator_.roster();
   FaultTools tools_;
 };
 

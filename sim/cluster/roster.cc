@@ -1,0 +1,123 @@
+#include "sim/cluster/roster.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "consensus/core.h"
+#include "node/peers/addresses.h"
+#include "sim/checkers/histories.h"
+
+namespace metasrv::sim {
+namespace {
+
+// The other voter of a pair is in every quorum, so a replacement in its log stands before it is committed.
+bool IsReplacedInPair(Cluster& cluster, const Directory& directory, const std::vector<Membership>& memberships) {
+  return std::ranges::any_of(cluster.ids(), [&](NodeId other) {
+    if (cluster.NodeOf(other) == directory.node || !cluster.Running(other)) return false;
+    const Membership& own = cluster.Find(other)->raft().membership();
+    const auto is_own = [&](const Membership& possible) {
+      return possible == own && possible.identity == own.identity;
+    };
+    const auto has_other = [&](const NodeSet& voters) { return Contains(voters, cluster.NodeOf(other)); };
+    return own.Voters().size() == 2 && own.IsVoter(directory.node) && std::ranges::all_of(own.configs, has_other) &&
+           std::ranges::any_of(memberships, is_own) && HoldsVote(cluster.DirectoryOf(other), own) &&
+           !HoldsVote(directory, own);
+  });
+}
+
+// The voters whose removal a leader is confirming. It counts the answers of directories that are lost afterwards.
+NodeSet RemovalsInConfirmation(const Raft& raft) {
+  NodeSet nodes;
+  const auto* leader = std::get_if<Leader>(&raft.core().role());
+  if (leader == nullptr) return nodes;
+  for (const Change& change : leader->changes.changes()) {
+    if (change.round != 0) nodes = With(nodes, change.request.node);
+  }
+  return nodes;
+}
+
+}  // namespace
+
+Roster::Roster(io::World& world, Cluster& cluster, Verdict& verdict)
+    : world_(world), cluster_(cluster), verdict_(verdict) {
+  for (const NodeId node : cluster.nodes()) members_[node] = {node};
+}
+
+Judges& Roster::judges() const { return cluster_.histories().main().judges; }
+
+std::vector<NodeId> Roster::Members() const {
+  std::vector<NodeId> machines;
+  for (const Member& member : members_ | std::views::values) machines.push_back(member.machine);
+  return machines;
+}
+
+Situation Roster::situation() const {
+  Situation situation = cluster_.SituationOf(cluster_.histories().main());
+  for (const auto& [node, member] : members_) {
+    if (member.removal != Removal::kNone) situation.leaving.push_back(node);
+  }
+  for (const NodeId machine : Members()) {
+    if (!cluster_.Running(machine) || !IsOurs(machine)) continue;
+    situation.leaving = Union(situation.leaving, RemovalsInConfirmation(cluster_.Find(machine)->raft()));
+  }
+  return situation;
+}
+
+bool Roster::Tolerates(Hazard hazard, const NodeSet& machines) const {
+  const auto is_ours = [this](NodeId machine) { return IsMember(machine) && IsOurs(machine); };
+  return std::ranges::all_of(machines, is_ours) && sim::Tolerates(situation(), hazard, machines);
+}
+
+bool Roster::IsListed(NodeId node) const {
+  return std::ranges::all_of(judges().Memberships(), [&](const Membership& members) { return members.Contains(node); });
+}
+
+bool Roster::IsOurs(NodeId machine) const { return cluster_.histories().InMain(machine); }
+
+bool Roster::IsInProduction(NodeId machine) const {
+  if (!cluster_.Running(machine) || !IsOurs(machine)) return false;
+  const ClusterId bound = cluster_.Find(machine)->cluster();
+  return std::ranges::any_of(judges().Memberships(),
+                             [&](const Membership& one) { return one.identity.cluster == bound; });
+}
+
+bool Roster::MayHoldVote(NodeId machine) const {
+  const Directory directory = cluster_.DirectoryOf(machine);
+  if (directory.health == Health::kEmpty) return false;
+  const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
+  const std::vector<Membership> memberships = judges().Memberships();
+  return IsOurs(machine) && std::ranges::any_of(memberships, holds) &&
+         !IsReplacedInPair(cluster_, directory, memberships);
+}
+
+// A node's member is the machine that holds its vote; without one, the machine at its recorded address.
+void Roster::FollowExchanges() {
+  if (cluster_.copy_count() == 0) return;
+  const std::vector<Membership> memberships = judges().Memberships();
+  if (memberships.empty()) return;
+  const auto table = judges().history().Nodes();
+  const auto holds_vote = [&](NodeId machine) {
+    return IsOurs(machine) && HoldsVote(cluster_.DirectoryOf(machine), memberships.front());
+  };
+  for (const NodeId machine : cluster_.ids()) {
+    const NodeId node = cluster_.NodeOf(machine);
+    if (IsMember(machine) || holds_vote(MemberOf(node))) continue;
+    const bool is_recorded = table.contains(node) && node::EndpointOf(table.at(node)) == cluster_.EndpointOf(machine);
+    if (!holds_vote(machine) && !is_recorded) continue;
+    world_.Note(Name(machine) + " takes the place of " + Name(MemberOf(node)));
+    members_.at(node).machine = machine;
+  }
+}
+
+void Roster::Retire(NodeId machine) {
+  FollowExchanges();
+  if (Contains(cluster_.ids(), machine) && !IsMember(machine) && !MayHoldVote(machine)) cluster_.Delete(machine);
+}
+
+void Roster::CheckEmptying(NodeId machine) {
+  const bool is_needed = MayHoldVote(machine) && cluster_.DirectoryOf(machine).health == Health::kSound;
+  if (is_needed && !Tolerates(Hazard::kLoss, {machine}))
+    verdict_.Broken(kAdviceIsSafe, Name(machine) + " holds a vote");
+}
+
+}  // namespace metasrv::sim
