@@ -20,7 +20,10 @@ class OvertakeLeader final : public Fault {
     for (const NodeId other : Without(cluster_.ids(), *leader)) cluster_.network().CutOneWay(other, *leader);
     tools_.Write(*leader);
     const std::uint64_t strike = ++strikes_;
-    tools_.Later(kReplication, [this] { SetCut(true); });
+    tools_.Later(kReplication, [this, leader] {
+      SetCut(true);
+      if (cluster_.Running(*leader)) tools_.Write(*leader);
+    });
     tools_.Later(tools_.LongCut() * 2, [this, strike] {
       if (strike == strikes_) Release();
     });
@@ -32,6 +35,12 @@ class OvertakeLeader final : public Fault {
     });
   }
   void OnDiskStep(NodeId node, DiskStep step) override {
+    if (step == DiskStep::kInstallBegun) {
+      tools_.Later(Duration(), [this, node] {
+        if (cluster_.Running(node) && cluster_.Find(node)->status().proposals_pending > 0)
+          tools_.Hit("install_with_writes_waiting");
+      });
+    }
     if (!deposed_ || step != DiskStep::kPurge || node == deposed_ || !tools_.Leads(node)) return;
     const RaftCore& core = cluster_.Find(node)->raft().core();
     if (core.log().purged().value_or(LogId()).term != core.hard_state().term) return;
@@ -59,9 +68,10 @@ extern const FaultKind k_overtake_leader = {
     .name = "overtake_leader",
     .group = FaultGroup::kOverTime,
     .line =
-        "a leader is cut off once the followers have its last write, until its successor has purged the entries of its "
-        "term",
-    .options = {EveryMs("overtake_leader_every_ms", 30'000, 300, 1500)},
+        "a leader is cut off with a write that the followers have and one that they lack, until its successor has "
+        "purged the entries of its term",
+    .options = {EveryMs("overtake_leader_every_ms", 60'000, 300, 1500)},
+    .more_probes = {"install_with_writes_waiting"},
     .prepare = [](OptionDraws& /*draw*/, RunOptions& o) { o.keep_logs = 0; },
     .make = Make<OvertakeLeader>,
 };

@@ -7,6 +7,7 @@ namespace metasrv::sim {
 namespace {
 
 constexpr std::uint64_t kStopPpm = 100'000;
+constexpr std::uint64_t kDownMaxMs = 2500;
 
 class RepeatInstall final : public Fault {
  public:
@@ -19,12 +20,22 @@ class RepeatInstall final : public Fault {
   void OnDiskStep(NodeId node, DiskStep step) override {
     if (node != victim_ || step != DiskStep::kStaged || Count(TraceKind::kSnapshotReceiveResumed) > 0) return;
     if (!tools_.Chance("stop", node, kStopPpm)) return;
-    tools_.Later(Duration(),
-                 [this] { cluster_.StopGracefully(victim_, [this] { tools_.StartAfter(victim_, Duration()); }); });
+    // The sender offers a newer snapshot once it has given the first one up.
+    const std::uint64_t down_ms =
+        tools_.Draw("is_long", 0, 1) * 2 * (options_.snapshot_stall_ms + options_.snapshot_pin_ms);
+    const Duration down = Duration::Millis(static_cast<std::int64_t>(std::min(down_ms, kDownMaxMs)));
+    tools_.Later(Duration(), [this, down] {
+      cluster_.StopGracefully(victim_, [this, down] {
+        has_staged_ = true;
+        tools_.StartAfter(victim_, down);
+      });
+    });
   }
   void OnTrace(NodeId node, const TraceEvent& event) override {
     if (node != victim_ || event.kind != TraceKind::kSnapshotInstalled) return;
     if (Count(TraceKind::kSnapshotReceiveResumed) > 0) tools_.Hit("install_after_resumed");
+    if (std::exchange(has_staged_, false) && Count(TraceKind::kSnapshotReceiveResumed) == 0)
+      tools_.Hit("install_over_staged");
     tools_.Later(Duration(), [this] { tools_.LeaveBehind(victim_); });
   }
 
@@ -36,6 +47,7 @@ class RepeatInstall final : public Fault {
   }
 
   const NodeId victim_ = cluster_.nodes().back();
+  bool has_staged_ = false;  // it has stopped in a transfer, and installed nothing since
 };
 
 }  // namespace
@@ -43,9 +55,11 @@ class RepeatInstall final : public Fault {
 extern const FaultKind k_repeat_install = {
     .name = "repeat_install",
     .group = FaultGroup::kOverTime,
-    .line = "a follower restarts while it receives a snapshot, and needs the next one as soon as it has installed it",
-    .options = {EveryMs("repeat_install_every_ms", 25'000, 200, 800)},
-    .more_probes = {"install_after_resumed"},
+    .line =
+        "a follower restarts while it receives a snapshot, gets the same one or a newer one, and needs the next one as "
+        "soon as it has installed it",
+    .options = {EveryMs("repeat_install_every_ms", 40'000, 200, 800)},
+    .more_probes = {"install_after_resumed", "install_over_staged"},
     .prepare =
         [](OptionDraws& /*draw*/, RunOptions& o) {
           o.keep_logs = 0;

@@ -264,7 +264,7 @@ void WatchClients::Open(std::size_t index) {
   plan.slow = prng.Chance(static_cast<std::uint32_t>(options_.watch_slow_ppm));
   if (options_.same_watches != 0) {
     plan.node = cluster_.ids().front();
-    plan.spec.range = {"k/", "k0"};
+    plan.spec.range = {"k/", prng.Chance(300'000) ? "k/" + std::to_string(options_.keys / 2) : "k0"};
     plan.flush = true;
   }
   const std::uint64_t life = options_.watch_life_max_ms == 0 ? 0 : prng.Between(1, options_.watch_life_max_ms);
