@@ -6,10 +6,13 @@ archives that exist as they are.
 """
 
 import glob
+import json
 import os
+import shutil
 import socket
 import tarfile
 import unittest
+from pathlib import Path
 
 from harness import DATA, ClusterTest, Node, keys_of, metactl, read, wait_for
 from isolation import enter_own_network
@@ -27,6 +30,22 @@ def is_free(port):
         return True
 
 
+def interrupt_repair(raft_dir, steps):
+    """Leaves a directory as release 4 did after so many steps of its repair."""
+    meta, new, old = (Path(raft_dir, name) for name in ("df_meta", "df_meta.importing", "df_meta.replaced"))
+
+    def prepare():
+        for folder in ("log", "state", "snapshot"):
+            (new / "V004" / folder).mkdir(parents=True)
+        (new / "VERSION").write_bytes((meta / "VERSION").read_bytes())
+        (new / "REPAIR").write_text(json.dumps(json.loads((meta / "REPAIR").read_text()) | {"damaged": [1]}))
+
+    (meta / "V004" / "state" / "CURRENT").write_text("corrupt")
+    (meta / "DAMAGED").write_text("a block has a wrong checksum")
+    for step in [prepare, lambda: meta.rename(old), lambda: new.rename(meta), lambda: old.rename(f"{meta}.damaged.1")][:steps]:
+        step()
+
+
 class Released(ClusterTest):
     def unpack(self, name):
         """Pairs of a node and the backup that its own version exported from the directory."""
@@ -35,6 +54,15 @@ class Released(ClusterTest):
         self.nodes = [Node.of_file(path) for path in sorted(glob.glob(self.path(f"{name}/*.toml")))]
         self.assertEqual([1, 2, 3], [node.id for node in self.nodes])
         return [(node, read(self.path(f"{name}/{node.id}.jsonl"))) for node in self.nodes]
+
+    def start_all(self):
+        for node in self.nodes:
+            for port in (node.admin, node.grpc, node.raft):
+                wait_for(f"port {port}, which belongs to the stored cluster, to be free", lambda port=port: is_free(port))
+            node.start()
+        for node in self.nodes:
+            node.wait_started()
+        self.wait_for_leader(self.nodes)
 
     def test_every_directory_opens_with_every_tool_and_holds_what_its_own_version_exported(self):
         for name in RELEASED:
@@ -57,13 +85,7 @@ class Released(ClusterTest):
                 records = max((keys_of(backup) for _, backup in self.unpack(name)), key=len)
                 self.assertGreaterEqual(len(records), 300)
                 members = {str(node.id): node.raft for node in self.nodes}
-                for node in self.nodes:
-                    for port in (node.admin, node.grpc, node.raft):
-                        wait_for(f"port {port}, which belongs to the stored cluster, to be free", lambda port=port: is_free(port))
-                    node.start()
-                for node in self.nodes:
-                    node.wait_started()
-                self.wait_for_leader(self.nodes)
+                self.start_all()
                 for node in self.nodes:
                     self.assertEqual(members, {member["name"]: member["endpoint"]["port"] for member in node.members()})
                     self.assertEqual(list(members), [member["name"] for member in node.cluster_status()["voters"]])
@@ -74,6 +96,20 @@ class Released(ClusterTest):
                     node.put(f"new/{node.id}", "x")
                 for node in self.nodes:
                     self.assertEqual([b"x"] * 3, [node.get(f"new/{member}") for member in members])
+                for node in self.nodes:
+                    self.assertEqual(0, node.stop())
+
+    def test_a_repair_that_release_4_left_after_any_step_is_finished(self):
+        for steps in range(5):
+            with self.subTest(steps=steps):
+                shutil.rmtree(self.path("ad931ec"), ignore_errors=True)
+                records = max((keys_of(backup) for _, backup in self.unpack("ad931ec")), key=len)
+                victim = self.nodes[2]
+                interrupt_repair(victim.raft_dir, steps)
+                self.start_all()
+                self.assertEqual(records, keys_of(victim.export()))
+                wait_for("the vote", lambda victim=victim: len(victim.cluster_status()["voters"]) == 3)
+                wait_for("the removal of the corrupt data", lambda victim=victim: os.listdir(victim.raft_dir) == ["df_meta"])
                 for node in self.nodes:
                     self.assertEqual(0, node.stop())
 
