@@ -77,8 +77,11 @@ bool Roster::IsOurs(NodeId machine) const { return cluster_.histories().InMain(m
 bool Roster::IsInProduction(NodeId machine) const {
   if (!cluster_.Running(machine) || !IsOurs(machine)) return false;
   const ClusterId bound = cluster_.Find(machine)->cluster();
-  return std::ranges::any_of(judges().Memberships(),
-                             [&](const Membership& one) { return one.identity.cluster == bound; });
+  const std::vector<Membership> memberships = judges().Memberships();
+  const auto has_id = [&](const Membership& one) { return one.identity.cluster == bound; };
+  // A fork succeeds its parent before it is committed, because the directories that have chosen it never return.
+  const auto succeeds = [&](const Membership& one) { return one.identity.fork && one.identity.fork->parent == bound; };
+  return std::ranges::any_of(memberships, has_id) && std::ranges::none_of(memberships, succeeds);
 }
 
 bool Roster::MayHoldVote(NodeId machine) const {
