@@ -192,7 +192,9 @@ void Cluster::OnFailure(Machine& machine, const node::Exit& exit) {
   machine.errors.push_back(exit.text);
   machine.process.is_stopping = true;
   if (Running(machine.id)) return CheckExitOf(machine);
-  if (!machine.storage->is_corrupt()) verdict_.Broken(kRestartable, Name(machine.id) + ": " + exit.text);
+  const bool has_diverged = exit.remedy.action == Remedy::Action::kExportDirectory;
+  if (!machine.storage->is_corrupt() && !has_diverged)
+    verdict_.Broken(kRestartable, Name(machine.id) + ": " + exit.text);
 }
 
 void Cluster::CheckExitOf(const Machine& machine) {

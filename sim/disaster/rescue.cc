@@ -31,7 +31,7 @@ bool OnlyJoins(const Remedy& remedy) { return remedy.action == kEmptyAndJoin || 
 
 bool IsForLostQuorum(const Remedy& remedy) {
   return std::ranges::count(std::array{kStartVoters, kStartSilentVoters, kStartOrNameMembers, kSalvage,
-                                       kStartVotersOrSalvage, kSalvageSetAside},
+                                       kStartVotersOrSalvage, kSalvageSetAside, kExportDirectory},
                             remedy.action) > 0;
 }
 

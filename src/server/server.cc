@@ -350,7 +350,14 @@ void Server::Impl::StopNode() {
   if (archive_) archive_->Stop();
   node_->Stop();
   peers_->Stop();
-  Next()();
+  if (exit_.reason != ExitReason::kContradicted) return Next()();
+  io::Offload(
+      platform_.lane(Lane::kStartup),
+      [&directory = stores_->directory, verdict = exit_.text] { return directory.NoteDivergence(verdict); },
+      [this, next = Next()](const io::Result<void>& noted) {
+        if (!noted) platform_.log().Warn("the divergence is not stored; do not restart: " + noted.error().detail);
+        next();
+      });
 }
 
 void Server::Impl::ReplaceDirectory() {

@@ -15,6 +15,12 @@
 #include "stores/saved_data.h"
 
 namespace metasrv::stores {
+namespace {
+
+constexpr std::string_view kDivergedName = "DIVERGED";
+constexpr std::size_t kVerdictBytesMax = 4096;
+
+}  // namespace
 
 Opened<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend, NodeStoresOptions options,
                                                      io::EventLoop& loop) {
@@ -24,6 +30,7 @@ Opened<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend, Nod
   RETURN_IF_ERROR(stores->OpenDirectory(options));
   const io::DataPaths& paths = stores->directory_->paths();
   for (const std::string& path : {paths.meta, paths.log, paths.snapshot}) RETURN_IF_ERROR(stores->files_.Pin(path));
+  RETURN_IF_ERROR(stores->RefuseDiverged());
   RETURN_IF_ERROR(stores->OpenOrRepair(options, loop));
   io::KeepReserve(stores->files_, paths.meta);
   stores->marker_ = backend.workers.Start("snapshot-mark");
@@ -45,6 +52,20 @@ io::Result<void> NodeStores::OpenDirectory(const NodeStoresOptions& options) {
         "; move the directory away, then let the node join its cluster again or restore a backup";
   }
   return converted;
+}
+
+io::Result<void> NodeStores::NoteDivergence(const std::string& verdict) {
+  return io::ReplaceFile(files_, io::JoinPath(directory_->paths().meta, kDivergedName), verdict);
+}
+
+Opened<void> NodeStores::RefuseDiverged() {
+  const std::string path = io::JoinPath(directory_->paths().meta, kDivergedName);
+  ASSIGN_OR_RETURN(const bool is_diverged, io::Exists(files_, path));
+  if (!is_diverged) return {};
+  ASSIGN_OR_RETURN(const std::string verdict, io::ReadFile(files_, path, kVerdictBytesMax));
+  return std::unexpected(
+      OpenError({io::ErrorKind::kIncompatible, verdict + ", and does not start while " + path + " exists"},
+                {Remedy::Action::kExportDirectory}));
 }
 
 // A note of corruption counts for one start. So a repair that has not ended leaves the next start to try the files

@@ -63,6 +63,10 @@ class NodeStores {
   // As stores::NoteDamage, in the directory that this node has locked. Thread-safe.
   [[nodiscard]] Remedy NoteDamage(const std::string& damage) { return stores::NoteDamage(files_, raft_dir_, damage); }
 
+  // Makes every later Open fail with `verdict`: the directory has another history than its cluster's leader, and might
+  // form a quorum without that leader (docs/decisions/0051). Blocks. Errors: kIo, kNoSpace.
+  [[nodiscard]] io::Result<void> NoteDivergence(const std::string& verdict);
+
   [[nodiscard]] const std::string& raft_dir() const { return raft_dir_; }
   // Begins new content beside the running node's, in the place of any earlier one. These two block, and are called off
   // the loop, one at a time. Errors: those of NewContent::Begin.
@@ -80,6 +84,7 @@ class NodeStores {
 
  private:
   [[nodiscard]] io::Result<void> OpenDirectory(const NodeStoresOptions& options);
+  [[nodiscard]] Opened<void> RefuseDiverged();
   [[nodiscard]] Opened<void> OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop);
   [[nodiscard]] io::Result<void> OpenStores(const io::DataPaths& paths, const NodeStoresOptions& options,
                                             io::EventLoop& loop);

@@ -1,6 +1,7 @@
 """No clone, move or lost volume costs an acknowledged write. The files keep `single` and `join` as operators first wrote them."""
 
 import json
+import pathlib
 import secrets
 import shutil
 import unittest
@@ -28,6 +29,31 @@ class Lifecycle(Start):
 
     def new_ports(self, nodes: list[Node]) -> dict[int, int]:
         return {old: new for node in nodes for old, new in node.new_ports().items()}
+
+
+class VolumeSnapshot(Lifecycle):
+    def test_a_node_that_is_rolled_back_to_when_it_was_the_only_voter_stays_down_once_it_has_met_the_leader(self) -> None:
+        first = self.node(1, single=True).start().wait_ready()
+        self.assertEqual(0, first.stop())
+        shutil.copytree(first.raft_dir, self.path("snapshot"))
+        first.start().wait_ready()
+        others = [self.node(node_id, join=[f"127.0.0.1:{first.raft}"]).start().wait_ready() for node_id in (2, 3)]
+        self.settle([first, *others])
+        expected = self.write(first, 3, "cluster")
+        self.stop_all([first, *others])
+        shutil.rmtree(first.raft_dir)
+        shutil.copytree(self.path("snapshot"), first.raft_dir)
+        first.start().wait_ready().put("alone", "x")
+        self.start_all(others)
+        self.assertEqual(1, first.wait_exit())
+        self.expect_served(others, expected)
+        self.stop_all(others)
+
+        self.assertEqual(1, first.start().wait_exit())
+        self.assertRegex(first.error(), "lacks the committed entry .*df_meta/DIVERGED exists.*export --raft-dir")
+        self.assertIn('"alone"', metactl("export", "--raft-dir", first.raft_dir).stdout)
+        pathlib.Path(first.raft_dir, "df_meta", "DIVERGED").unlink()
+        self.assertEqual("x", first.start().wait_ready().get("alone"))
 
 
 class ColdClone(Lifecycle):
