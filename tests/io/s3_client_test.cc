@@ -203,6 +203,12 @@ TEST_F(S3Client, AListingGoesOnAfterShortPagesAndSkipsFolderMarkers) {
   EXPECT_EQ(Seen(2).get_param_value("continuation-token"), "2");
 }
 
+TEST_F(S3Client, AListingThatEndsWithTheFolderObjectOfItsPrefixGoesOnBehindIt) {
+  Serve({Listing("p/", ""), Listing("p/a", "")});
+  EXPECT_EQ(store_->List("", "", 1).value().at(0).name, "a");
+  EXPECT_EQ(Seen(1).get_param_value("start-after"), "p/");
+}
+
 TEST_F(S3Client, AListingThatIsOutOfOrderOrDoesNotAdvanceFails) {
   Serve({Listing("p/b", "1"), Listing("p/a", ""), Listing("", "same")});
   EXPECT_TRUE(FailsWith(store_->List("", "", 9), ErrorKind::kIo, "out of order"));

@@ -107,7 +107,7 @@ class S3Store final : public ObjectStore {
                     .root = "ListBucketResult"};
     std::string last_key = after.empty() || after < prefix ? "" : KeyOf(after);
     if (!last_key.empty()) request.query["start-after"] = last_key;
-    for (std::string token; listed.size() < count; request.query["continuation-token"] = token) {
+    for (std::string token; listed.size() < count;) {
       request.query["max-keys"] = std::to_string(std::min(count - listed.size(), kKeysPerPageMax));
       const auto answer = client_.Send(request);
       if (!answer) return std::unexpected(answer.error().error);
@@ -123,7 +123,14 @@ class S3Store final : public ObjectStore {
         if (listed.size() < count && CheckObjectName(object.name)) listed.push_back(std::move(object));
       }
       token = page->next_token;
-      if (token.empty()) break;
+      if (!token.empty()) {
+        request.query["continuation-token"] = token;
+      } else if (!page->objects.empty() && last_key == KeyOf(prefix) && listed.empty()) {
+        // Asked for one key, MinIO returns the folder object that equals the prefix, and calls the listing complete.
+        request.query["start-after"] = last_key;
+      } else {
+        break;
+      }
     }
     return listed;
   }
