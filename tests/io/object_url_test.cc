@@ -4,6 +4,7 @@
 #include "io/files.h"
 #include "io/objects/open.h"
 #include "io/objects/url.h"
+#include "io/s3/credentials/profile_files.h"
 #include "io/s3/signature.h"
 #include "io/s3/text.h"
 #include "io/s3/upload.h"
@@ -57,6 +58,26 @@ TEST(ObjectUrl, TheAddressFollowsBucketRegionAndEndpoint) {
   EXPECT_EQ(Resolved("s3://b?endpoint=HTTP%3A%2F%2Fhost:9000/"), "http://host:9000/b/");
   EXPECT_EQ(Resolved("s3://b?endpoint=https://[::1]"), "https://[::1]/b/");
   EXPECT_EQ(Resolved("s3://b?endpoint=https://host&addressing=virtual"), "https://b.host/");
+  EXPECT_EQ(Resolved("s3://b?endpoint=https://s3-fips.us-east-1.amazonaws.com"),
+            "https://b.s3-fips.us-east-1.amazonaws.com/");
+  EXPECT_EQ(Resolved("s3://b?endpoint=https://s3-1.r.elb.amazonaws.com"), "https://s3-1.r.elb.amazonaws.com/b/");
+}
+
+TEST(ObjectUrl, AProfileGivesWhatTheUrlAndTheVariablesLack) {
+  SimFileSystem files(1);
+  ASSERT_TRUE(ReplaceFile(files, "/config",
+                          "[default]\nregion = r\nendpoint_url = http://general\n[profile p]\nservices = own\n"
+                          "endpoint_url = http://general\n[services own]\ns3 =\n  endpoint_url = http://specific\n"));
+  const auto resolved = [&](std::string_view url, Variables variables = {}) {
+    variables["AWS_CONFIG_FILE"] = "/config";
+    const Environment environment = EnvironmentOf(variables);
+    const Profile profile = ProfileFiles::Read(files, LocationOf(url), environment).value().Settings();
+    const Location location = WithDefaults(LocationOf(url), environment, profile).value();
+    return location.endpoint + " " + location.region + " " + StsAddressOf(location, environment).value().host;
+  };
+  EXPECT_EQ(resolved("s3://b"), "http://general r general");
+  EXPECT_EQ(resolved("s3://b?profile=p"), "http://specific us-east-1 general");
+  EXPECT_EQ(resolved("s3://b?region=u", {{"AWS_ENDPOINT_URL", "http://variable"}}), "http://variable u variable");
 }
 
 TEST(ObjectUrl, TheUrlComesBeforeTheSpecificVariableAndThatBeforeTheGeneralOne) {

@@ -4,6 +4,7 @@
 
 #include <cerrno>
 #include <cstdlib>
+#include <functional>
 #include <mutex>
 #include <thread>
 
@@ -37,11 +38,12 @@ class S3Credentials : public testing::Test {
   S3Credentials() {
     setenv("no_proxy", "*", 1);
     const auto handler = [this](const httplib::Request& request, httplib::Response& response) {
+      if (on_request_) on_request_(request);
       const std::scoped_lock lock(mutex_);
       requests_.push_back(request);
       response.status = status_;
       response.body = status_ == 200 ? AnswerTo(request)
-                                     : "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>";
+                                     : "<ErrorResponse><Error><Code>" + code_ + "</Code></Error></ErrorResponse>";
     };
     server_.Get(".*", handler).Put(".*", handler).Post(".*", handler);
     mock_ = "http://127.0.0.1:" + std::to_string(server_.bind_to_any_port("127.0.0.1"));
@@ -77,13 +79,15 @@ class S3Credentials : public testing::Test {
     const std::scoped_lock lock(mutex_);
     return requests_;
   }
-  void AnswerWith(int status) {
+  void AnswerWith(int status, std::string code = "AccessDenied") {
     const std::scoped_lock lock(mutex_);
     status_ = status;
+    code_ = std::move(code);
   }
 
   SimFileSystem files_{1};
   std::string mock_;
+  std::function<void(const httplib::Request&)> on_request_;  // on the server's thread, before the answer
 
  private:
   static std::string AnswerTo(const httplib::Request& request) {
@@ -104,6 +108,7 @@ class S3Credentials : public testing::Test {
   std::mutex mutex_;
   std::vector<httplib::Request> requests_;
   int status_ = 200;
+  std::string code_;
 };
 
 TEST_F(S3Credentials, AreReadAsEditorsAndTheAwsToolsWriteThem) {
@@ -194,6 +199,29 @@ TEST_F(S3Credentials, AreRenewedBeforeTheyExpireAndOutlastAnOutageOfTheIssuer) {
   EXPECT_EQ(requests_after(4), 3U);
   EXPECT_EQ(requests_after(4), 3U);
   EXPECT_EQ(chain->Load(WallMillis(kExpiryMillis)).error().code, EAGAIN);
+}
+
+TEST_F(S3Credentials, ThatAreValidServeOtherCallersDuringARenewal) {
+  const auto chain = ChainOf(WebIdentity());
+  const WallMillis late(kExpiryMillis - kMinute);
+  int requests = 0;
+  on_request_ = [&](const httplib::Request&) {
+    if (++requests == 1) return;
+    EXPECT_EQ(TextOf(chain->Load(late)), "arn:web/s/t");
+  };
+  ASSERT_TRUE(chain->Load(WallMillis(kExpiryMillis - 60 * kMinute)));
+  ASSERT_TRUE(chain->Load(late));
+  EXPECT_EQ(Seen().size(), 2U);
+}
+
+TEST_F(S3Credentials, ThrottlingByItsCodeMayPass) {
+  AnswerWith(400, "Throttling");
+  EXPECT_EQ(ChainOf(WebIdentity())->Load().error().code, EAGAIN);
+}
+
+TEST_F(S3Credentials, AnInstanceThatDemandsATokenAndGivesNoneNamesTheHopLimit) {
+  on_request_ = [this](const httplib::Request& request) { AnswerWith(request.method == "PUT" ? 503 : 401); };
+  EXPECT_THAT(WithConfig("", {{"AWS_EC2_METADATA_DISABLED", "false"}}), HasSubstr("hop limit"));
 }
 
 TEST_F(S3Credentials, ASourceThatFailsNamesTheCauseAndIsNotSkipped) {

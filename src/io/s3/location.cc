@@ -52,6 +52,12 @@ std::string DomainOf(const std::string& region) {
   return region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com";
 }
 
+// Load balancers and instances have names in that domain too.
+bool IsAmazonS3(const std::string& host, const std::string& domain) {
+  const bool names_s3 = host.starts_with("s3.") || host.starts_with("s3-") || host.contains(".s3.");
+  return host.ends_with(domain) && names_s3 && !host.contains(".elb.");
+}
+
 std::expected<void, std::string> CheckEncryption(const Location& location) {
   const bool is_kms = location.sse == "aws:kms" || location.sse == "aws:kms:dsse";
   if (!is_kms && !location.sse.empty() && location.sse != "AES256")
@@ -88,7 +94,8 @@ std::expected<void, std::string> CheckLocation(const Location& location) {
   return CheckEncryption(location);
 }
 
-std::expected<Location, std::string> WithDefaults(Location location, const Environment& environment) {
+std::expected<Location, std::string> WithDefaults(Location location, const Environment& environment,
+                                                  const Profile& profile) {
   using Default = std::pair<std::string*, const char*>;
   for (const auto& [field, variable] :
        {Default{&location.endpoint, "AWS_ENDPOINT_URL_S3"}, Default{&location.endpoint, "AWS_ENDPOINT_URL"},
@@ -98,6 +105,15 @@ std::expected<Location, std::string> WithDefaults(Location location, const Envir
     *field = TrimSpace(environment(variable));
     if (auto valid = CheckLocation(location); !valid) return std::unexpected(variable + (": " + valid.error()));
   }
+  for (const auto& [field, key] :
+       {Default{&location.endpoint, "s3.endpoint_url"}, Default{&location.endpoint, "endpoint_url"},
+        Default{&location.sts_endpoint, "sts.endpoint_url"}, Default{&location.sts_endpoint, "endpoint_url"},
+        Default{&location.region, "region"}, Default{&location.ca_file, "ca_bundle"}}) {
+    if (!field->empty() || !profile.contains(key)) continue;
+    *field = profile.at(key);
+    if (auto valid = CheckLocation(location); !valid)
+      return std::unexpected(key + (" of the AWS profile: " + valid.error()));
+  }
   if (location.region.empty()) location.region = "us-east-1";
   return location;
 }
@@ -106,7 +122,7 @@ Address AddressOf(const Location& location, const std::string& region) {
   const std::string domain = DomainOf(region);
   Address address = ParseEndpoint(location.endpoint).value_or(Address{"https", "s3." + region + domain, ""});
   // A wildcard certificate covers one label, so a name with dots goes into the path.
-  const bool prefers_host = address.host.ends_with(domain) && ConsistsOf(location.bucket, kLabelCharacters);
+  const bool prefers_host = IsAmazonS3(address.host, domain) && ConsistsOf(location.bucket, kLabelCharacters);
   if (location.addressing.empty() ? prefers_host : location.addressing == "virtual") {
     address.host.insert(0, location.bucket + ".");
   } else {
@@ -115,14 +131,16 @@ Address AddressOf(const Location& location, const std::string& region) {
   return address;
 }
 
-std::expected<Address, std::string> StsAddressOf(const std::string& region, const Environment& environment) {
+std::expected<Address, std::string> StsAddressOf(const Location& location, const Environment& environment) {
   for (const char* variable : {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"}) {
     const std::string endpoint(TrimSpace(environment(variable)));
     if (endpoint.empty()) continue;
     auto address = ParseEndpoint(endpoint);
     return address ? address : std::unexpected(variable + (": " + address.error()));
   }
-  return Address{"https", "sts." + region + DomainOf(region), ""};
+  if (location.sts_endpoint.empty()) return Address{"https", "sts." + location.region + DomainOf(location.region), ""};
+  auto address = ParseEndpoint(location.sts_endpoint);
+  return address ? address : std::unexpected("endpoint_url of the AWS profile: " + address.error());
 }
 
 // The static programs also run on systems that keep their CA certificates in another place than Debian.

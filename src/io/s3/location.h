@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "io/file_system.h"
+#include "io/s3/credentials/profiles.h"
 
 namespace metasrv::io::s3 {
 
@@ -21,6 +22,7 @@ struct Location {
   std::string ca_file;
   std::string sse;
   std::string sse_kms_key_id;
+  std::string sts_endpoint;  // only a profile sets it
 };
 
 // The value of an environment variable; empty if it is not set.
@@ -28,8 +30,10 @@ using Environment = std::function<std::string(const char* name)>;
 
 // Errors: the cause and the remedy.
 [[nodiscard]] std::expected<void, std::string> CheckLocation(const Location& location);
-// Takes endpoint, region and CA file from the environment where the URL has none. Errors: they name the variable.
-[[nodiscard]] std::expected<Location, std::string> WithDefaults(Location location, const Environment& environment);
+// Takes endpoints, region and CA file from the environment where the URL has none, and otherwise from `profile`.
+// Errors: they name the variable or the key.
+[[nodiscard]] std::expected<Location, std::string> WithDefaults(Location location, const Environment& environment,
+                                                                const Profile& profile = {});
 [[nodiscard]] bool IsRegionName(std::string_view text);
 
 // Where the requests for a bucket go.
@@ -41,7 +45,7 @@ struct Address {
 // Requires: CheckLocation has passed.
 [[nodiscard]] Address AddressOf(const Location& location, const std::string& region);
 // Of the Security Token Service. Errors: they name the variable.
-[[nodiscard]] std::expected<Address, std::string> StsAddressOf(const std::string& region,
+[[nodiscard]] std::expected<Address, std::string> StsAddressOf(const Location& location,
                                                                const Environment& environment);
 // `ca_file`, or if that is empty the system's CA certificates.
 [[nodiscard]] std::string CaFileOrSystem(FileSystem& files, const std::string& ca_file);

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <atomic>
+#include <mutex>
 #include <utility>
 
 #include "common/parse.h"
 #include "common/result.h"
+#include "io/s3/credentials/profile_files.h"
 #include "io/s3/text.h"
 #include "io/s3/upload.h"
 #include "io/s3/xml.h"
@@ -35,15 +37,17 @@ bool IsWholeRange(const HttpResponse& response, std::uint64_t offset, std::uint6
 
 class S3Store final : public ObjectStore {
  public:
-  S3Store(FileSystem& files, Location location, ObjectAccess access, const Environment& environment,
-          const Timeouts& timeouts)
-      : client_(files, std::move(location), environment, timeouts, /*retries=*/access == ObjectAccess::kWrite),
-        access_(access) {}
+  S3Store(FileSystem& files, Location location, ObjectAccess access, Environment environment, const Timeouts& timeouts)
+      : files_(files),
+        location_(std::move(location)),
+        access_(access),
+        environment_(std::move(environment)),
+        timeouts_(timeouts) {}
 
   Result<void> Put(const std::string& name, std::string_view bytes) override {
     RETURN_IF_ERROR(CheckWrite(name));
-    if (bytes.size() <= PartBytes(0)) return PutObject(client_, KeyOf(name), bytes);
-    MultipartUpload upload(client_, KeyOf(name));
+    if (bytes.size() <= PartBytes(0)) return PutObject(*client_, KeyOf(name), bytes);
+    MultipartUpload upload(*client_, KeyOf(name));
     auto written = upload.Append(bytes);
     if (written) written = upload.Complete();
     if (!written) {
@@ -54,7 +58,7 @@ class S3Store final : public ObjectStore {
 
   Result<std::unique_ptr<ObjectUpload>> BeginUpload(const std::string& name) override {
     RETURN_IF_ERROR(CheckWrite(name));
-    return std::make_unique<MultipartUpload>(client_, KeyOf(name));
+    return std::make_unique<MultipartUpload>(*client_, KeyOf(name));
   }
 
   // Lists the uploads of the whole bucket: MinIO takes a prefix for the name of one object.
@@ -66,13 +70,13 @@ class S3Store final : public ObjectStore {
                     .expect = Expect::kDocument,
                     .root = "ListMultipartUploadsResult"};
     for (UploadName marker;;) {
-      const auto answer = client_.Send(request);
+      const auto answer = client_->Send(request);
       if (!answer) return std::unexpected(answer.error().error);
       const auto page = ParseUploadPage(answer->body);
-      if (!page || page->next == marker) return client_.ErrorOf(request, kInvalidListing);
+      if (!page || page->next == marker) return client_->ErrorOf(request, kInvalidListing);
       for (const UploadName& upload : page->uploads) {
         if (!upload.key.starts_with(KeyOf(prefix))) continue;
-        RETURN_IF_ERROR(AbortUpload(client_, upload));
+        RETURN_IF_ERROR(AbortUpload(*client_, upload));
       }
       if (!page->next) return {};
       marker = *page->next;
@@ -82,6 +86,7 @@ class S3Store final : public ObjectStore {
   }
 
   Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) override {
+    RETURN_IF_ERROR(Connect());
     RETURN_IF_ERROR(CheckObjectName(name));
     offset = std::min(offset, kOffsetMax);
     std::uint64_t asked = std::clamp<std::uint64_t>(bytes, 1, kOffsetMax);  // no range is empty
@@ -98,6 +103,7 @@ class S3Store final : public ObjectStore {
 
   Result<std::vector<ObjectInfo>> List(const std::string& prefix, const std::string& after,
                                        std::size_t count) override {
+    RETURN_IF_ERROR(Connect());
     std::vector<ObjectInfo> listed;
     if (after > prefix && !after.starts_with(prefix)) return listed;
     Request request{.action = "ListObjectsV2",
@@ -109,16 +115,16 @@ class S3Store final : public ObjectStore {
     if (!last_key.empty()) request.query["start-after"] = last_key;
     for (std::string token; listed.size() < count;) {
       request.query["max-keys"] = std::to_string(std::min(count - listed.size(), kKeysPerPageMax));
-      const auto answer = client_.Send(request);
+      const auto answer = client_->Send(request);
       if (!answer) return std::unexpected(answer.error().error);
       auto page = ParseObjectPage(answer->body);
-      if (!page || (!token.empty() && page->next_token == token)) return client_.ErrorOf(request, kInvalidListing);
+      if (!page || (!token.empty() && page->next_token == token)) return client_->ErrorOf(request, kInvalidListing);
       for (ObjectInfo& object : page->objects) {
         if (object.name <= last_key || !object.name.starts_with(KeyOf(prefix))) {
-          return client_.ErrorOf(request, kInvalidListing);
+          return client_->ErrorOf(request, kInvalidListing);
         }
         last_key = object.name;
-        object.name.erase(0, client_.prefix().size());
+        object.name.erase(0, client_->prefix().size());
         // Consoles create an empty object "a/" for a folder.
         if (listed.size() < count && CheckObjectName(object.name)) listed.push_back(std::move(object));
       }
@@ -137,7 +143,7 @@ class S3Store final : public ObjectStore {
 
   Result<void> Delete(const std::string& name) override {
     RETURN_IF_ERROR(CheckWrite(name));
-    const auto answer = client_.Send({.action = "DeleteObject", .method = "DELETE", .key = KeyOf(name)});
+    const auto answer = client_->Send({.action = "DeleteObject", .method = "DELETE", .key = KeyOf(name)});
     if (!answer && answer.error().code != "NoSuchKey") return std::unexpected(answer.error().error);
     if (answer && answer->Header("x-amz-delete-marker") == "true") leaves_markers_ = true;
     return {};
@@ -145,9 +151,27 @@ class S3Store final : public ObjectStore {
 
   [[nodiscard]] bool leaves_markers() const override { return leaves_markers_; }
 
-  void Cancel() override { client_.Cancel(); }
+  void Cancel() override {
+    const std::scoped_lock lock(mutex_);
+    is_cancelled_ = true;
+    if (client_) client_->Cancel();
+  }
 
  private:
+  // The first call reads the profile, because a file on a dead mount must not hold up a start.
+  Result<void> Connect() {
+    if (const std::scoped_lock lock(mutex_); client_) return {};
+    ASSIGN_OR_RETURN(const auto profiles, ProfileFiles::Read(files_, location_, environment_));
+    auto complete = WithDefaults(location_, environment_, profiles.Settings());
+    if (!complete) return std::unexpected(Error{ErrorKind::kIo, complete.error()});
+    const std::scoped_lock lock(mutex_);
+    if (!client_)
+      client_ = std::make_unique<Client>(files_, *std::move(complete), environment_, timeouts_,
+                                         access_ == ObjectAccess::kWrite);
+    if (is_cancelled_) client_->Cancel();
+    return {};
+  }
+
   Result<HttpResponse> GetRange(const std::string& name, std::uint64_t offset, std::uint64_t bytes) {
     const Request request{
         .action = "GetObject",
@@ -156,27 +180,34 @@ class S3Store final : public ObjectStore {
         .headers = {{"range", "bytes=" + std::to_string(offset) + "-" + std::to_string(offset + bytes - 1)}},
         .expect = Expect::kObject,
         .object_bytes = bytes};
-    auto answer = client_.Send(request);
+    auto answer = client_->Send(request);
     if (!answer && answer.error().status == 416) return HttpResponse();
     if (!answer) return std::unexpected(answer.error().error);
     if (IsWholeRange(*answer, offset, bytes)) return *std::move(answer);
-    return client_.ErrorOf(request, "the answer is not the requested range; check that no proxy drops Range headers");
+    return client_->ErrorOf(request, "the answer is not the requested range; check that no proxy drops Range headers");
   }
 
-  [[nodiscard]] std::string KeyOf(const std::string& name) const { return client_.prefix() + name; }
+  [[nodiscard]] std::string KeyOf(const std::string& name) const { return client_->prefix() + name; }
 
-  [[nodiscard]] Result<void> CheckWritable() const {
+  [[nodiscard]] Result<void> CheckWritable() {
+    RETURN_IF_ERROR(Connect());
     if (access_ == ObjectAccess::kWrite) return {};
-    return client_.ErrorOf({.action = "write to"}, "it is open for reading only");
+    return client_->ErrorOf({.action = "write to"}, "it is open for reading only");
   }
 
-  [[nodiscard]] Result<void> CheckWrite(const std::string& name) const {
+  [[nodiscard]] Result<void> CheckWrite(const std::string& name) {
     RETURN_IF_ERROR(CheckWritable());
     return CheckObjectName(name);
   }
 
-  Client client_;
+  FileSystem& files_;
+  const Location location_;
   const ObjectAccess access_;
+  const Environment environment_;
+  const Timeouts timeouts_;
+  std::mutex mutex_;
+  bool is_cancelled_ = false;
+  std::unique_ptr<Client> client_;  // constant once it is set
   std::atomic<bool> leaves_markers_ = false;
 };
 
@@ -185,8 +216,8 @@ class S3Store final : public ObjectStore {
 std::expected<std::unique_ptr<ObjectStore>, std::string> OpenStore(FileSystem& files, const Location& location,
                                                                    ObjectAccess access, const Environment& environment,
                                                                    const Timeouts& timeouts) {
-  ASSIGN_OR_RETURN(auto complete, WithDefaults(location, environment));
-  return std::make_unique<S3Store>(files, std::move(complete), access, environment, timeouts);
+  RETURN_IF_ERROR(WithDefaults(location, environment));
+  return std::make_unique<S3Store>(files, location, access, environment, timeouts);
 }
 
 }  // namespace metasrv::io::s3

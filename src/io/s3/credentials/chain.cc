@@ -1,18 +1,14 @@
 #include "io/s3/credentials/chain.h"
 
 #include <algorithm>
-#include <cerrno>
+#include <chrono>
 
 #include "common/result.h"
-#include "common/text_encoding.h"
-#include "io/s3/credentials/profiles.h"
-#include "io/secret_file.h"
+#include "io/s3/credentials/profile_files.h"
 
 namespace metasrv::io::s3 {
 namespace {
 
-constexpr const char* kRemedy =
-    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, add credentials_file=/PATH to the URL, or attach a role";
 constexpr std::uint64_t kRenewBeforeMillis = 5 * std::uint64_t{60'000};
 constexpr std::uint64_t kRenewPauseMillis = 10'000;
 constexpr int kRoleDepthMax = 8;
@@ -47,11 +43,9 @@ class Search {
     const bool is_in_url = !url.credentials_file.empty() || !url.profile.empty();
     if (!is_in_url && !(context_.Variable("AWS_ACCESS_KEY_ID") + context_.Variable("AWS_SECRET_ACCESS_KEY")).empty())
       return FromVariables();
-    RETURN_IF_ERROR(ReadFiles());
-    const std::string named = url.profile.empty() ? context_.Variable("AWS_PROFILE") : url.profile;
-    const std::string name = named.empty() ? "default" : named;
-    const std::optional<Profile> profile = ProfileOf(name);
-    if (is_in_url || (profile ? NamesCredentials(*profile) : !named.empty())) return FromProfile(name, 0);
+    ASSIGN_OR_RETURN(files_, ProfileFiles::Read(context_.files, url, context_.environment));
+    const std::optional<Profile> profile = files_.Find(files_.chosen());
+    if (is_in_url || (profile ? NamesCredentials(*profile) : files_.is_named())) return FromProfile(files_.chosen(), 0);
     if (const std::string file = context_.Variable("AWS_WEB_IDENTITY_TOKEN_FILE"); !file.empty()) {
       const Role role{context_.Variable("AWS_ROLE_ARN"), context_.Variable("AWS_ROLE_SESSION_NAME")};
       if (role.arn.empty()) return NoCredentials("AWS_WEB_IDENTITY_TOKEN_FILE is set without AWS_ROLE_ARN: set it");
@@ -60,60 +54,18 @@ class Search {
     if (HasContainerEndpoint(context_)) return FromContainer();
     auto found = FromInstance();
     if (found) return found;
-    return NoCredentials("no credentials (" + unread_ + found.error().detail + "): " + kRemedy);
+    return NoCredentials("no credentials (" + files_.unread() + found.error().detail + "): " + kCredentialsRemedy);
   }
 
  private:
-  Result<void> ReadFiles() {
-    const std::string& own = context_.location.credentials_file;
-    keys_path_ = PathOf(own.empty() ? context_.Variable("AWS_SHARED_CREDENTIALS_FILE") : own, "~/.aws/credentials");
-    RETURN_IF_ERROR(Read(keys_path_, keys_));
-    if (own.empty()) return Read(PathOf(context_.Variable("AWS_CONFIG_FILE"), "~/.aws/config"), config_);
-    return {};
-  }
-
-  [[nodiscard]] std::string PathOf(const std::string& given, const char* otherwise) const {
-    std::string path = given.empty() ? otherwise : given;
-    const std::string home = context_.Variable("HOME");
-    if (path.starts_with("~/") && !home.empty()) path.replace(0, 1, home);
-    return path;
-  }
-
-  // A service may have no home, or no right to enter it.
-  Result<void> Read(const std::string& path, Profiles& profiles) {
-    const auto bytes = ReadSecretFile(context_.files, path);
-    if (!bytes) {
-      const int code = bytes.error().code;
-      const bool is_absent = code == ENOENT || code == ENOTDIR || (code == EACCES && path.contains("/.aws/"));
-      if (!is_absent || !context_.location.credentials_file.empty())
-        return NoCredentials("no credentials (" + bytes.error().detail + "): " + kRemedy);
-      if (path == keys_path_) unread_ = bytes.error().detail + "; ";
-      return {};
-    }
-    const auto text = DecodeText(*bytes);
-    if (!text) return NoCredentials(path + ": " + text.error());
-    profiles = ParseProfiles(*text);
-    return {};
-  }
-
-  [[nodiscard]] std::optional<Profile> ProfileOf(const std::string& name) const {
-    std::optional<Profile> merged;
-    for (const Profile* part : {FindProfile(keys_, name), FindProfile(config_, name)}) {
-      if (part == nullptr) continue;
-      if (!merged) merged.emplace();
-      merged->insert(part->begin(), part->end());
-    }
-    return merged;
-  }
-
   Result<FoundCredentials> FromProfile(const std::string& name, int depth) {
-    const std::optional<Profile> profile = ProfileOf(name);
+    const std::optional<Profile> profile = files_.Find(name);
     if (!profile) {
       return NoCredentials(
-          unread_ + keys_path_ + " has no profile [" + name +
+          files_.unread() + files_.keys_path() + " has no profile [" + name +
           "]: add it, with aws_access_key_id and aws_secret_access_key, or add profile=NAME to the URL");
     }
-    const std::string source = "the profile [" + name + "] of " + keys_path_;
+    const std::string source = "the profile [" + name + "] of " + files_.keys_path();
     // The source of a role uses its own keys, even if it names a role too.
     const bool has_keys = profile->contains("aws_access_key_id");
     if (profile->contains("role_arn") && (depth == 0 || !has_keys)) return FromRole(*profile, source, depth);
@@ -165,18 +117,25 @@ class Search {
   Result<FoundCredentials> FromInstance() { return From("the instance's role", AskInstanceMetadata(context_)); }
 
   const IssuerContext& context_;
-  std::string keys_path_;
-  std::string unread_;  // why the credentials file does not count, and "; "
-  Profiles keys_;
-  Profiles config_;
+  ProfileFiles files_;
 };
 
 }  // namespace
 
 Result<FoundCredentials> CredentialChain::Load(WallMillis now) {
-  const std::scoped_lock lock(mutex_);
-  if (temporary_ && now < renew_at_) return *temporary_;
+  std::unique_lock lock(mutex_);
+  const auto is_valid = [&] { return temporary_ && now < temporary_->keys.expires_at; };
+  renewed_.wait(lock, [&] { return !is_renewing_ || is_valid(); });
+  if (temporary_ && (is_renewing_ || now < renew_at_)) return *temporary_;
+  is_renewing_ = true;
+  lock.unlock();
+  const auto began = std::chrono::steady_clock::now();
   auto found = Search(context_).Run();
+  const auto took = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
+  now = WallMillis(now.value() + static_cast<std::uint64_t>(took.count()));
+  lock.lock();
+  is_renewing_ = false;
+  renewed_.notify_all();
   if (found) temporary_ = found->keys.expires_at ? std::optional(*found) : std::nullopt;
   if (!temporary_) return found;
   const std::uint64_t expiry = temporary_->keys.expires_at.value().value();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <condition_variable>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -15,7 +16,8 @@ struct FoundCredentials {
 };
 
 // The AWS credential chain (archive-storage.md §3). Keys in variables and files are read at every call, so that a
-// rotation takes effect at once. Temporary credentials are renewed before they expire. Thread-safe.
+// rotation takes effect at once. Temporary credentials are renewed before they expire, by one caller, while the others
+// use the old ones. Thread-safe.
 class CredentialChain {
  public:
   explicit CredentialChain(IssuerContext context) : context_(std::move(context)) {}
@@ -28,6 +30,8 @@ class CredentialChain {
  private:
   const IssuerContext context_;
   std::mutex mutex_;
+  std::condition_variable renewed_;
+  bool is_renewing_ = false;
   std::optional<FoundCredentials> temporary_;
   WallMillis renew_at_;
 };

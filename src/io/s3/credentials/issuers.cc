@@ -36,9 +36,11 @@ Result<std::string> Ask(const IssuerContext& context, const std::string& issuer,
   if (!response) return NoCredentials(issuer + ": " + response.error().cause, response.error().may_pass());
   if (response->status == 200) return std::move(response->body);
   const auto said = ParseError(response->body);
+  // STS gives these with status 400.
+  const bool is_transient = said && (said->code.starts_with("Throttling") || said->code == "IDPCommunicationError");
   return NoCredentials(issuer + ": HTTP " + std::to_string(response->status) +
                            (said ? " " + (said->code + ": " + said->message).substr(0, kQuotedBytesMax) : ""),
-                       response->status >= 500 || response->status == 429);
+                       response->status >= 500 || response->status == 429 || is_transient);
 }
 
 Result<std::string> ReadToken(const IssuerContext& context, const std::string& path) {

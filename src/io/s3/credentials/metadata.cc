@@ -89,8 +89,13 @@ Result<Credentials> AskInstanceMetadata(const IssuerContext& context) {
   Headers headers;
   if (token) headers["x-aws-ec2-metadata-token"] = TrimSpace(SplitAt(*token, '\n').first);
   const std::string roles = "/latest/meta-data/iam/security-credentials/";
-  ASSIGN_OR_RETURN(const std::string names, ask("GET", roles, headers));
-  const std::string role = PercentEncode(TrimSpace(SplitAt(names, '\n').first), "+=,@");
+  auto names = ask("GET", roles, headers);
+  if (!names && !token && names.error().detail.contains("HTTP 401")) {
+    names.error().detail += ". It requires an IMDSv2 token, and that request failed (" + token.error().detail +
+                            "). For a container, raise the instance's metadata hop limit to 2";
+  }
+  RETURN_IF_ERROR(names);
+  const std::string role = PercentEncode(TrimSpace(SplitAt(*names, '\n').first), "+=,@");
   ASSIGN_OR_RETURN(const std::string answer, ask("GET", roles + role, headers));
   return ParseJsonCredentials(answer, issuer);
 }

@@ -28,6 +28,7 @@ void SetKey(Profile& profile, const std::string& key, std::string_view value) {
 Profiles ParseProfiles(std::string_view text) {
   Profiles profiles;
   std::string section;
+  std::string parent;                                  // of the nested lines
   std::size_t nested_beyond = std::string_view::npos;  // lines that are indented further belong to a key such as `s3 =`
   while (!text.empty()) {
     const std::string_view untrimmed = TakeUntil(text, text.contains('\n') ? '\n' : '\r');
@@ -37,14 +38,19 @@ Profiles ParseProfiles(std::string_view text) {
       section = TrimSpace(SplitAt(line.substr(1), ']').first);
       profiles.try_emplace(section);
       nested_beyond = std::string_view::npos;
-    } else if (const std::size_t indent = untrimmed.find_first_not_of(" \t"); indent <= nested_beyond) {
-      if (line.starts_with("export ")) line.remove_prefix(line.find(' '));
-      const auto [left, right] = SplitAt(line, line.find(':') < line.find('=') ? ':' : '=');
-      const std::string key = Lowercase(TrimSpace(left));
+      continue;
+    }
+    if (line.starts_with("export ")) line.remove_prefix(line.find(' '));
+    const auto [left, right] = SplitAt(line, line.find(':') < line.find('=') ? ':' : '=');
+    std::string key = Lowercase(TrimSpace(left));
+    if (const std::size_t indent = untrimmed.find_first_not_of(" \t"); indent > nested_beyond) {
+      key.insert(0, parent + ".");
+    } else {
       const bool opens_nesting = line.ends_with('=') && right.empty() && !key.starts_with("aws_");
       nested_beyond = opens_nesting ? indent : std::string_view::npos;
-      SetKey(profiles[section], key, TrimSpace(right));
+      parent = key;
     }
+    SetKey(profiles[section], key, TrimSpace(right));
   }
   return profiles;
 }

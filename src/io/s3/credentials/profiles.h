@@ -10,7 +10,7 @@ using Profile = std::map<std::string, std::string>;  // keys in lower case; no v
 using Profiles = std::map<std::string, Profile>;
 
 // The INI dialect of the AWS tools. Keys above the first section, as from `aws configure export-credentials`, form the
-// section "".
+// section "". A key that is nested below `s3 =` becomes "s3.KEY".
 [[nodiscard]] Profiles ParseProfiles(std::string_view text);
 
 // The section [NAME] or [profile NAME]; null if there is none.

@@ -11,7 +11,7 @@ namespace {
 
 // `source`: signs the request; null: the request has a token instead.
 Result<Credentials> CallSts(const IssuerContext& context, const Role& role, Query form, const Credentials* source) {
-  const auto address = StsAddressOf(context.location.region, context.environment);
+  const auto address = StsAddressOf(context.location, context.environment);
   if (!address) return NoCredentials(address.error());
   form.insert({{"Version", "2011-06-15"},
                {"RoleArn", role.arn},
