@@ -85,6 +85,27 @@ TEST(DatabendRules, ACounterComesBackWithItsObjectButNeverCountsBackwards) {
   }
 }
 
+TEST(DatabendRules, ASequenceThatCountsInItsOwnRecordIsRevertedOnlyAfterAReplacement) {
+  const auto sequence = [](const char* created, char current) {
+    return Record(Versioned(Bytes(1, created) + "\x30" + current));
+  };
+  const meta::SeqV old = sequence("monday", 5);
+  const meta::SeqV advanced = sequence("monday", 9);
+  const meta::SeqV replaced = sequence("friday", 1);
+  EXPECT_FALSE(IsRevertible("__fd_sequence/t/s", &old, &advanced));
+  EXPECT_TRUE(IsRevertible("__fd_sequence/t/s", &old, &replaced));
+}
+
+TEST(DatabendRules, ARecordNeedsItsContainerAndWhatItNames) {
+  using Keys = std::vector<std::string>;
+  const meta::SeqV user =
+      Record(Versioned(Bytes(4, Versioned(Bytes(2, Bytes(1, "a-b")))) + Bytes(6, Bytes(3, "office"))));
+  EXPECT_EQ(NeededKeys("__fd_users/t/u", &user), (Keys{"__fd_roles/t/a%2db", "__fd_network_policies/t/office"}));
+  EXPECT_EQ(NeededKeys("__fd_table/7/sales", &user), Keys{"__fd_database_by_id/7"});
+  EXPECT_EQ(NeededKeys("__fd_autoincrement_storage/t/9/0", &user), Keys{"__fd_table_by_id/9"});
+  EXPECT_EQ(NeededKeys("__fd_sequence_storage/t", &user), Keys());
+}
+
 TEST(DatabendRules, OnlySomeChangesOfATableDeleteItsFiles) {
   const auto warning = [](const std::string& more) {
     const meta::SeqV before = Record(Table("", Option("snapshot_location", "old")));

@@ -342,6 +342,53 @@ TEST_F(Undoing, LeavesIdGeneratorsAndWarnsOfAVacuum) {
   EXPECT_THAT(plan.warnings.at("__fd_table_by_id/7"), HasSubstr("vacuum of this table began at entry 6"));
 }
 
+TEST_F(Undoing, ADatabaseNamesTheTablesThatOthersHaveCreatedInIt) {
+  Write("q", "__fd_database_by_id/7", "meta");
+  Write("q", "__fd_table/7/own", "8");
+  Write("job", "__fd_table/7/sales", "9");
+  Write("job", "__fd_table/70/other", "10");
+  const UndoPlan plan = Plan("", {.query = "q"}).value();
+  ASSERT_EQ(plan.dependents.size(), 1U);
+  EXPECT_EQ(plan.dependents[0].key, "__fd_table/7/sales");
+  EXPECT_EQ(plan.dependents[0].entry.index, LogIndex(6));
+  EXPECT_TRUE(Plan("4..6").value().dependents.empty());
+}
+
+TEST_F(Undoing, ADatabaseThatWasWrittenAfterTheEndOfTheHistoryIsAConflict) {
+  Write("q", "__fd_database_by_id/7", "meta");
+  const KeyUndo undo = Plan("4").value().keys.at("__fd_database_by_id/7");
+  meta::SeqV live = *undo.written;
+  EXPECT_EQ(undo.StatusIn(&live, WallMillis()), KeyUndo::Status::kPending);
+  live.set_seq(live.seq() + 1);
+  EXPECT_EQ(undo.StatusIn(&live, WallMillis()), KeyUndo::Status::kConflict);
+}
+
+TEST_F(Undoing, ACounterThatWasResetGetsTheLastValueThatItHasIssued) {
+  const std::string key = "__fd_sequence_storage/t/s";
+  Write("setup", key, "5");
+  for (const char* value : {"9", "1"}) Write("q", key, value);
+  EXPECT_EQ(Plan("", {.query = "q"}).value().keys.at(key).old->data(), "9");
+}
+
+TEST_F(Undoing, WarnsThatItTakesBackARepetitionOfTheWrite) {
+  for (const char* query : {"q", "other"}) Write(query, "a", "same");
+  EXPECT_THAT(Plan("4").value().warnings.at("a"), HasSubstr("entry 5 has written this key"));
+}
+
+TEST_F(Undoing, ADropWarnsOnceTheWatermarkOfItsTenantHasPassedIt) {
+  const std::string version = "\xa0\x06\x18\xa8\x06\x18";
+  Write("setup", "__fd_database_id_to_name/7", "\x0a\x01t" + version);
+  Write("setup", "__fd_database_by_id/7", version);
+  Write("q", "__fd_database_by_id/7", std::string("\xba\x01\x04") + "2026" + version);
+  const auto warnings_after = [&](const std::string& tenant, const std::string& year) {
+    Write("vacuum", "__fd_vacuum_watermark_ts/" + tenant, "\x0a\x04" + year + version);
+    return Plan("6").value().warnings.size();
+  };
+  EXPECT_EQ(warnings_after("t", "2025"), 0U);
+  EXPECT_EQ(warnings_after("other", "2027"), 0U);
+  EXPECT_EQ(warnings_after("t", "2027"), 1U);
+}
+
 TEST_F(Undoing, ThatDoesNotFitIntoMemoryIsRefused) {
   Write("q", "a", std::string(5000, 'x'));
   EXPECT_THAT(Plan("4", {}, {WallMillis(), 4000}).error(), HasSubstr("Undo it in parts"));

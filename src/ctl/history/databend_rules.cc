@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <array>
 
+#include "common/parse.h"
+#include "ctl/tenant/keys.h"
+#include "ctl/values/grants.h"
 #include "ctl/values/stored_value.h"
 
 namespace metasrv::ctl {
@@ -25,12 +28,93 @@ constexpr auto kNeverReverted = std::to_array<std::string_view>({
 // These come back with their dropped object, but never count backwards.
 constexpr auto kCounters = std::to_array<std::string_view>({"__fd_sequence_storage/", "__fd_autoincrement_storage/"});
 
+// The keys of one kind belong to the object whose key is `owner` and `count` of their segments from `first` on.
+struct Containment {
+  std::string_view kind;
+  std::string_view owner;
+  std::size_t first;
+  std::size_t count;
+};
+constexpr auto kContainments = std::to_array<Containment>({
+    {"__fd_table", "__fd_database_by_id", 1, 1},
+    {"__fd_table_id_list", "__fd_database_by_id", 1, 1},
+    {"__fd_dictionaries", "__fd_database_by_id", 2, 1},
+    {"__fd_dictionaries_by_database", "__fd_database_by_id", 1, 1},
+    {"__fd_table_copied_files", "__fd_table_by_id", 1, 1},
+    {"__fd_table_tag", "__fd_table_by_id", 1, 1},
+    {"__fd_autoincrement_storage", "__fd_table_by_id", 2, 1},
+    {"__fd_sequence_storage", "__fd_sequence", 1, 2},
+    {"__fd_stage_files", "__fd_stages", 1, 2},
+    {"__fd_mask_policy_apply_table_id", "__fd_datamask_by_id", 2, 1},
+    {"__fd_row_access_policy_apply_table_id", "__fd_row_access_policy_by_id", 1, 2},
+});
+constexpr auto kGrantedByName = std::to_array<std::pair<std::string_view, std::string_view>>(
+    {{"UDF", "__fd_udfs"}, {"Stage", "__fd_stages"}, {"Connection", "__fd_connection"}, {"Sequence", "__fd_sequence"}});
+constexpr auto kUserOptions = std::to_array<std::pair<int, std::string_view>>(
+    {{2, "__fd_roles"}, {3, "__fd_network_policies"}, {4, "__fd_password_policies"}});
+
+constexpr std::string_view kDatabaseKeys = "__fd_database_by_id/";
+constexpr std::string_view kSequenceKeys = "__fd_sequence/";
+constexpr std::string_view kWatermarkKeys = "__fd_vacuum_watermark_ts/";
 constexpr std::string_view kTableKeys = "__fd_table_by_id/";
 constexpr std::string_view kLeastVisibleTimeKeys = "__fd_table_lvt/";
 constexpr int kStageTypeField = 2;
 constexpr std::uint64_t kExternalStage = 1;
 constexpr int kTableOptionsField = 5;
 constexpr int kTableDropTimeField = 24;
+constexpr int kDatabaseDropTimeField = 23;
+constexpr int kSequenceCreateTimeField = 1;
+constexpr int kSequenceCurrentField = 6;
+constexpr int kUserOptionsField = 6;
+constexpr int kIndexTableField = 1;
+constexpr int kOwnerRoleField = 1;
+
+// Without fields if the record is absent or unreadable.
+WireFields FieldsOf(const meta::SeqV* record) {
+  return record == nullptr ? WireFields() : ReadStoredValue(record->data()).value_or(WireFields());
+}
+
+WireFields FieldsAt(const sm::Reader& state, const std::string& key) {
+  const auto record = sm::GetRecord(state, key, WallMillis());
+  return FieldsOf(record ? &*record : nullptr);
+}
+
+// As text, which sorts by time. Empty: the record is of no dropped table or database.
+std::string DropTimeOf(std::string_view key, const meta::SeqV* record) {
+  if (key.starts_with(kTableKeys)) return FieldsOf(record).Text(kTableDropTimeField);
+  return key.starts_with(kDatabaseKeys) ? FieldsOf(record).Text(kDatabaseDropTimeField) : "";
+}
+
+// Of a table or a database, as it stands in keys; empty: not known.
+std::string TenantOf(std::string_view key, const sm::Reader& state) {
+  std::string id(key.substr(key.find('/') + 1));
+  if (key.starts_with(kTableKeys)) id = std::to_string(FieldsAt(state, "__fd_table_id_to_name/" + id).Number(1));
+  return EscapeSegment(FieldsAt(state, "__fd_database_id_to_name/" + id).Text(1));
+}
+
+// The objects that a user, a role or an ownership names.
+std::vector<std::string> NamedKeys(std::string_view kind, std::string_view tenant, const meta::SeqV& record) {
+  std::vector<std::string> keys;
+  const auto add = [&](std::string_view owner, const std::string& name) {
+    if (!name.empty()) keys.push_back(std::string(owner).append("/").append(tenant) + "/" + EscapeSegment(name));
+  };
+  if (kind == "__fd_object_owners") add("__fd_roles", FieldsOf(&record).Text(kOwnerRoleField));
+  const bool is_user = kind == "__fd_users";
+  if (!is_user && kind != "__fd_roles") return keys;
+  const Grants grants = ReadGrants(record.data(), is_user ? kGrantsOfUser : kGrantsOfRole).value_or(Grants());
+  for (const std::string& role : grants.roles) add("__fd_roles", role);
+  for (const Grant& grant : grants.entries) {
+    if (grant.object == "DatabaseById") keys.push_back(std::string(kDatabaseKeys) + std::to_string(grant.ids.back()));
+    if (grant.object == "TableById") keys.push_back(std::string(kTableKeys) + std::to_string(grant.ids.back()));
+    for (const auto& [object, owner] : kGrantedByName) {
+      if (grant.object == object) add(owner, grant.names.front());
+    }
+  }
+  if (!is_user) return keys;
+  const WireFields options = WireFields::Parse(FieldsOf(&record).Text(kUserOptionsField)).value_or(WireFields());
+  for (const auto& [field, owner] : kUserOptions) add(owner, options.Text(field));
+  return keys;
+}
 
 std::optional<std::string> OptionOf(const WireFields& table, std::string_view name) {
   for (const std::string& bytes : table.Texts(kTableOptionsField)) {
@@ -58,10 +142,44 @@ std::string DeletedTableFilesText(const WireFields& before, const meta::SeqV* af
 bool IsRevertible(std::string_view key, const meta::SeqV* before, const meta::SeqV* after) {
   const auto begins_key = [key](std::string_view prefix) { return key.starts_with(prefix); };
   if (std::ranges::any_of(kNeverReverted, begins_key)) return false;
-  if (std::ranges::any_of(kCounters, begins_key)) return before == nullptr || after == nullptr;
+  if (IsAdvance(key, before, after)) return false;
   // A self-managed warehouse is a lease of its nodes.
   const auto has_ttl = [](const meta::SeqV* record) { return record != nullptr && record->meta().has_expire_at(); };
   return !begins_key("__fd_warehouses/") || (!has_ttl(before) && !has_ttl(after));
+}
+
+// A sequence counts in its own record, or since storage version 1 in a separate one.
+bool IsAdvance(std::string_view key, const meta::SeqV* before, const meta::SeqV* after) {
+  if (before == nullptr || after == nullptr) return false;
+  if (key.starts_with(kSequenceKeys)) {
+    const WireFields old = FieldsOf(before);
+    const WireFields next = FieldsOf(after);
+    return old.Text(kSequenceCreateTimeField) == next.Text(kSequenceCreateTimeField) &&
+           old.Number(kSequenceCurrentField) != next.Number(kSequenceCurrentField);
+  }
+  const auto begins_key = [key](std::string_view prefix) { return key.starts_with(prefix); };
+  return std::ranges::any_of(kCounters, begins_key) &&
+         ParseNumber(before->data()).value_or(0) <= ParseNumber(after->data()).value_or(UINT64_MAX);
+}
+
+bool IsFence(std::string_view key) { return key.starts_with(kDatabaseKeys); }
+
+bool BeginsObject(std::string_view key, const meta::SeqV* before, const meta::SeqV* after) {
+  if (before == nullptr || after == nullptr) return after != nullptr;
+  return !DropTimeOf(key, before).empty() && DropTimeOf(key, after).empty();
+}
+
+std::vector<std::string> NeededKeys(std::string_view key, const meta::SeqV* record) {
+  const std::vector<std::string_view> segments = SegmentsOf(key);
+  if (record == nullptr || segments.size() < 2) return {};
+  if (segments.front() == "__fd_index_by_id")
+    return {std::string(kTableKeys) + std::to_string(FieldsOf(record).Number(kIndexTableField))};
+  const auto containment = std::ranges::find(kContainments, segments.front(), &Containment::kind);
+  if (containment == kContainments.end()) return NamedKeys(segments[0], segments[1], *record);
+  if (segments.size() < containment->first + containment->count) return {};
+  std::string owner(containment->owner);
+  for (std::size_t i = 0; i < containment->count; ++i) owner.append("/").append(segments[containment->first + i]);
+  return {owner};
 }
 
 std::string DeletedFilesText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after) {
@@ -77,6 +195,21 @@ std::string DeletedFilesText(std::string_view key, const meta::SeqV* before, con
 std::optional<std::string> VacuumedTable(std::string_view key) {
   if (!key.starts_with(kLeastVisibleTimeKeys)) return std::nullopt;
   return std::string(kTableKeys).append(key.substr(kLeastVisibleTimeKeys.size()));
+}
+
+// VACUUM DROP TABLE raises the watermark before it deletes files, and removes a table's records only afterwards.
+std::string WatermarkText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after,
+                          const sm::Reader& state) {
+  const std::string dropped_at = DropTimeOf(key, after);
+  if (dropped_at.empty() || before == nullptr || !DropTimeOf(key, before).empty()) return "";
+  const std::string tenant = TenantOf(key, state);
+  sm::PrefixScan watermarks(state, std::string(kWatermarkKeys), WallMillis());
+  while (const auto watermark = watermarks.Next()) {
+    const std::string time = FieldsOf(&watermark->value()).Text(1);
+    if (time < dropped_at || (!tenant.empty() && watermark->key().substr(kWatermarkKeys.size()) != tenant)) continue;
+    return "a vacuum has begun on all that was dropped until " + time + ", and may have deleted its files";
+  }
+  return "";
 }
 
 }  // namespace metasrv::ctl

@@ -3,8 +3,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "meta.pb.h"
+#include "sm/read.h"
 
 // What `undo` knows about Databend's keys (history.md). A null record is an absent one.
 namespace metasrv::ctl {
@@ -13,10 +15,25 @@ namespace metasrv::ctl {
 // would lose or regain a lock without knowing it.
 [[nodiscard]] bool IsRevertible(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
 
+// The change only counts a sequence or an auto-increment column on. Such a change is not revertible.
+[[nodiscard]] bool IsAdvance(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
+
+// Databend writes this record again, unchanged, with each change of what the object contains.
+[[nodiscard]] bool IsFence(std::string_view key);
+
+// The change creates or undrops the object of `key`, so reverting it orphans whatever needs that object.
+[[nodiscard]] bool BeginsObject(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
+// The keys of the objects that `record` belongs to or names.
+[[nodiscard]] std::vector<std::string> NeededKeys(std::string_view key, const meta::SeqV* record);
+
 // The files that Databend deletes together with this change, as a sentence; empty: none.
 [[nodiscard]] std::string DeletedFilesText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
 
 // If a write of `key` means that a vacuum has run over a table, the key of that table.
 [[nodiscard]] std::optional<std::string> VacuumedTable(std::string_view key);
+// If the change drops a table or a database, and its tenant's vacuum watermark in `state` has passed that moment, a
+// sentence that says so; otherwise empty.
+[[nodiscard]] std::string WatermarkText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after,
+                                        const sm::Reader& state);
 
 }  // namespace metasrv::ctl

@@ -65,6 +65,7 @@ class Undoer {
     RETURN_IF_ERROR(CheckCluster(status));
     RETURN_IF_ERROR(ReadLiveKeys());
     if (!conflicts_.empty()) return std::unexpected(ConflictText());
+    if (!plan_.dependents.empty()) return std::unexpected(DependentsText());
     if (pending_.empty()) return Summarize("Nothing to do: all keys have their old values.");
     PrintPlan();
     if (!command_.in_steps && CountWithin(pending_, kWholeUndo) < pending_.size()) {
@@ -162,6 +163,14 @@ class Undoer {
     for (const EntryStamp& entry : plan_.later_entries) text += "\n  " + entry.Text();
     return text + "\nUndo those too, with FROM..TO. Or read the old values with `get --at " +
            std::to_string(first() - 1) + "`, and write what is still wanted.";
+  }
+
+  [[nodiscard]] std::string DependentsText() const {
+    std::string text = selection_.name + " cannot be undone, because that would orphan " +
+                       KeyCount(plan_.dependents.size()) + " written since. Nothing was changed.";
+    for (const auto& [key, needs, entry] : plan_.dependents | std::views::take(kConflictsNamedMax))
+      text += "\n  " + Printable(key) + " needs " + Printable(needs) + ": " + entry.Text();
+    return text + "\nUndo those entries first, or too, with FROM..TO.";
   }
 
   [[nodiscard]] std::uint64_t first() const { return plan_.entries.front().index.value(); }

@@ -49,10 +49,12 @@ class Planner {
                              (plan_.kept_writes > 0 ? "locks, leases and id generators" : "records that have expired") +
                              "; `history` lists the changes");
     }
-    for (const auto& [key, undo] : plan_.keys) {
-      std::string warning = DeletedFilesText(key, undo.old.get(), undo.written.get());
-      if (!warning.empty()) plan_.warnings[key] = std::move(warning);
+    for (auto& [key, undo] : plan_.keys) {
+      AddWarning(key, undo, state);
+      if (IsFence(key) && BeginsObject(key, undo.old.get(), undo.written.get()))
+        undo.fence_seq = sm::GetRecord(state, key, WallMillis()).value_or(meta::SeqV()).seq();
     }
+    TakeDependents();
     if (siblings_) plan_.siblings = siblings_->Text(plan_.entries.front());
     TakeSamples(state);
     plan_.nodes = sm::ReadNodes(state);
@@ -69,6 +71,11 @@ class Planner {
       const DecodedRecord old = Visible(change.before, limits_.now) == nullptr ? nullptr : change.before;
       const auto [place, is_new] = plan_.keys.try_emplace(change.key, old);
       KeyUndo& undo = place->second;
+      // A counter that is dropped or reset comes back with the last value that it has issued.
+      if (IsAdvance(change.key, undo.old.get(), undo.written.get()) &&
+          !IsAdvance(change.key, change.before.get(), change.after.get())) {
+        undo.old = old;
+      }
       const auto size = [](const DecodedRecord& record) { return record == nullptr ? 0 : record->data().size(); };
       bytes_ += (is_new ? kBytesPerKey + change.key.size() + size(old) : 0) + size(change.after) - size(undo.written);
       undo.is_interleaved |=
@@ -83,18 +90,57 @@ class Planner {
     bool has_changed_a_key = false;
     std::optional<std::string> first_key;
     VisitChanges(applied, {}, [&](const KeyChange& change) {
-      if (IsExpiry(change, entry.time) || IsSameValue(change.before.get(), change.after.get())) return;
-      NoteVacuum(change.key, applied.id.index);
-      if (!IsRevertible(change.key, change.before.get(), change.after.get())) return;
-      if (!first_key) first_key = change.key;
+      if (IsExpiry(change, entry.time)) return;
       const auto found = plan_.keys.find(change.key);
-      if (found == plan_.keys.end()) return;
+      const bool is_planned =
+          found != plan_.keys.end() && IsRevertible(change.key, found->second.old.get(), found->second.written.get());
+      if (is_planned && !found->second.repeated) found->second.repeated = applied.id.index;
+      if (IsSameValue(change.before.get(), change.after.get())) return;
+      NoteVacuum(change.key, applied.id.index);
+      NoteNeeds(change, entry);
+      if (!first_key && IsRevertible(change.key, change.before.get(), change.after.get())) first_key = change.key;
+      if (!is_planned) return;
       has_changed_a_key = true;
       if (!found->second.later) found->second.later = applied.id.index;
     });
     if (siblings_ && first_key) siblings_->Add(entry, *first_key);
     if (has_changed_a_key && ++plan_.later_count <= kEntriesNamedMax)
       plan_.later_entries.push_back(EntryStamp::Of(entry));
+  }
+
+  void NoteNeeds(const KeyChange& change, const archive::TimedEntry& entry) {
+    if (plan_.keys.empty()) return;
+    const std::vector<std::string> before = NeededKeys(change.key, change.before.get());
+    const std::vector<std::string> after = NeededKeys(change.key, change.after.get());
+    for (const std::string& needed : before) {
+      if (std::ranges::count(after, needed) == 0) needs_.erase({change.key, needed});
+    }
+    for (const std::string& needed : after) {
+      if (std::ranges::count(before, needed) > 0 || !plan_.keys.contains(needed)) continue;
+      const KeyUndo& undo = plan_.keys.at(needed);
+      if (!BeginsObject(needed, undo.old.get(), undo.written.get())) continue;
+      if (needs_.try_emplace({change.key, needed}, EntryStamp::Of(entry)).second) bytes_ += kBytesPerKey;
+    }
+  }
+
+  // A record that the undo itself takes back needs only what its old value needs.
+  void TakeDependents() {
+    for (const auto& [need, entry] : needs_) {
+      const auto& [key, needed] = need;
+      const auto own = plan_.keys.find(key);
+      if (own == plan_.keys.end() || std::ranges::count(NeededKeys(key, own->second.old.get()), needed) > 0)
+        plan_.dependents.push_back({key, needed, entry});
+    }
+    std::ranges::stable_sort(plan_.dependents, {}, [](const UndoPlan::Dependent& one) { return one.entry.index; });
+  }
+
+  void AddWarning(const std::string& key, const KeyUndo& undo, const sm::Reader& state) {
+    std::string warning = DeletedFilesText(key, undo.old.get(), undo.written.get());
+    if (warning.empty()) warning = WatermarkText(key, undo.old.get(), undo.written.get(), state);
+    if (!warning.empty()) plan_.warnings[key] = std::move(warning);
+    if (!undo.repeated || undo.IsRewrite() || IsFence(key)) return;
+    plan_.warnings.try_emplace(key, "entry " + std::to_string(undo.repeated->value()) +
+                                        " has written this key since, and the undo takes that back too");
   }
 
   void NoteVacuum(const std::string& key, LogIndex index) {
@@ -137,7 +183,8 @@ class Planner {
   const UndoPlan::Limits limits_;
   UndoPlan plan_;
   std::optional<Siblings> siblings_;
-  std::optional<LogIndex> oldest_;  // that was replayed
+  std::map<std::pair<std::string, std::string>, EntryStamp> needs_;  // by a key and the key that it needs
+  std::optional<LogIndex> oldest_;                                   // that was replayed
   std::uint64_t bytes_ = 0;
 };
 
@@ -147,6 +194,7 @@ bool KeyUndo::IsRewrite() const { return IsSameValue(old.get(), written.get()); 
 
 KeyUndo::Status KeyUndo::StatusIn(const meta::SeqV* live, WallMillis now) const {
   if (IsSameValue(live, Visible(old, now))) return Status::kReverted;
+  if (fence_seq && live != nullptr && live->seq() != *fence_seq) return Status::kConflict;
   return IsSameValue(live, Visible(written, now)) && !is_interleaved ? Status::kPending : Status::kConflict;
 }
 

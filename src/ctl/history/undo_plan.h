@@ -24,8 +24,11 @@ struct KeyUndo {
 
   DecodedRecord old;
   DecodedRecord written;
-  std::optional<LogIndex> later = {};  // the first other entry that changed the value
-  bool is_interleaved = false;         // a selected entry has built on that change
+  std::optional<LogIndex> later = {};     // the first other entry that changed the value
+  std::optional<LogIndex> repeated = {};  // the first other entry that wrote the key, also with the same value
+  // The key's seq at the end of the timeline, if a later seq means that the object has got more content.
+  std::optional<std::uint64_t> fence_seq = {};
+  bool is_interleaved = false;  // a selected entry has built on that change
 
   // The entries have written the old value again.
   [[nodiscard]] bool IsRewrite() const;
@@ -54,6 +57,13 @@ struct UndoPlan {
   std::string siblings = {};                         // as Siblings::Text
   std::vector<EntryStamp> later_entries = {};        // the first few that changed one of the keys
   std::uint64_t later_count = 0;
+  // Records that other entries have written since, and that need an object which the undo would remove.
+  struct Dependent {
+    std::string key;
+    std::string needs;
+    EntryStamp entry;
+  };
+  std::vector<Dependent> dependents = {};  // oldest first
   // Some records at the end of the timeline, by which the cluster can be recognized.
   std::map<std::string, meta::SeqV> samples = {};
   std::map<NodeId, meta::Node> nodes = {};
