@@ -19,6 +19,7 @@ struct FileInfo {
   FileKind kind = FileKind::kAbsent;
   std::uint64_t size = 0;
   bool is_mount_point = false;
+  std::uint64_t modified_ms = 0;  // since 1970, by the file system's clock; 0: not known
 };
 
 enum class Links : std::uint8_t { kFollow, kDoNotFollow };

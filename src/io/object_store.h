@@ -16,7 +16,7 @@ namespace metasrv::io {
 struct ObjectInfo {
   std::string name;
   std::uint64_t size = 0;
-  std::optional<WallMillis> modified;  // by the clock of the store, if it has one of its own
+  std::optional<WallMillis> modified;  // by the clock of the store; a copy may have the time of the copying
 };
 
 enum class ObjectAccess : std::uint8_t { kRead, kWrite };

@@ -10,6 +10,11 @@ CLI::Option* AddIgnoreStateHash(CLI::App* app, SourceOptions& source) {
                        "Accept a replay that misses the last recorded hash");
 }
 
+CLI::Option* AddIgnoreStoreClock(CLI::App* app, SourceOptions& source) {
+  return app->add_flag("--ignore-store-clock", source.ignore_store_clock,
+                       "Trust the times of the entries, although the archive's storage contradicts them");
+}
+
 CLI::Option* AddPath(CLI::App* app, const char* name, SourceOptions& source, SourceOptions::Kind kind,
                      const char* help) {
   const auto take = [&source, kind](const std::string& path) {
@@ -23,18 +28,23 @@ CLI::Option* AddPath(CLI::App* app, const char* name, SourceOptions& source, Sou
 
 std::string NotEmpty(const std::string& text) { return text.empty() ? "the value is empty" : ""; }
 
-std::vector<CLI::Option*> AddReplayOptions(CLI::App* app, SourceOptions& source, const std::string& temp_dir) {
+std::vector<CLI::Option*> AddKeyOptions(CLI::App* app, SourceOptions& source) {
   return {
-      app->add_option("--history", source.history, "Read only this history, as `backup status` names it")
-          ->check(NotEmpty),
       app->add_option("--key-file", source.key_files,
                       "Key of an encrypted archive, as in backup.key_file; repeat it for older keys")
           ->allow_extra_args(false)
           ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
           ->check(NotEmpty),
-      app->add_flag("--allow-unencrypted", source.allows_unencrypted, "With a key, also read histories in plain text"),
-      app->add_option("--temp-dir", source.temp_dir, "Directory for the temporary state; by default " + temp_dir)
-          ->check(NotEmpty)};
+      app->add_flag("--allow-unencrypted", source.allows_unencrypted, "With a key, also read histories in plain text")};
+}
+
+std::vector<CLI::Option*> AddReplayOptions(CLI::App* app, SourceOptions& source, const std::string& temp_dir) {
+  auto* history = app->add_option("--history", source.history, "Read only this history, as `backup status` names it");
+  std::vector<CLI::Option*> options = AddKeyOptions(app, source);
+  auto* temp =
+      app->add_option("--temp-dir", source.temp_dir, "Directory for the temporary state; by default " + temp_dir);
+  options.insert(options.end(), {history->check(NotEmpty), temp->check(NotEmpty)});
+  return options;
 }
 
 CLI::Option* AddSourcePoint(CLI::App* app, SourceOptions& source, const std::string& temp_dir) {
@@ -51,6 +61,7 @@ CLI::Option* AddSourcePoint(CLI::App* app, SourceOptions& source, const std::str
       ->excludes(time);
   for (CLI::Option* option : AddReplayOptions(app, source, temp_dir)) option->needs(from);
   AddIgnoreStateHash(app, source)->needs(from);
+  AddIgnoreStoreClock(app, source)->needs(from);
   return from;
 }
 
@@ -64,7 +75,7 @@ std::vector<CLI::Option*> AddTimeline(CLI::App* app, TimelineSource& source) {
   directory->excludes(archive, db);
   std::vector<CLI::Option*> options = AddReplayOptions(app, source.from, "$TMPDIR or /var/tmp");
   options.insert(options.end(),
-                 {archive, db, directory, AddIgnoreStateHash(app, source.from),
+                 {archive, db, directory, AddIgnoreStateHash(app, source.from), AddIgnoreStoreClock(app, source.from),
                   app->add_flag("--show-secrets", source.show_secrets, "Also print the stored bytes of each value")});
   return options;
 }

@@ -16,7 +16,9 @@ inline constexpr const char* kArchiveUrl =
 // An unset shell variable must not select another source.
 [[nodiscard]] std::string NotEmpty(const std::string& text);
 
-// --history, --key-file, --allow-unencrypted and --temp-dir. `temp_dir`: its default, for the help.
+// --key-file and --allow-unencrypted.
+std::vector<CLI::Option*> AddKeyOptions(CLI::App* app, SourceOptions& source);
+// Those, with --history and --temp-dir. `temp_dir`: its default, for the help.
 std::vector<CLI::Option*> AddReplayOptions(CLI::App* app, SourceOptions& source, const std::string& temp_dir);
 // Those, with --from and its point. Returns --from.
 CLI::Option* AddSourcePoint(CLI::App* app, SourceOptions& source, const std::string& temp_dir);

@@ -43,7 +43,7 @@ class ArchiveTimeline final : public Timeline {
     point_ = point;
     point_.target.history = tag_;
     point_.target.cluster = source().cluster;
-    RETURN_IF_ERROR(CheckClock(archive_->catalog(), point_));
+    if (!source().ignore_store_clock) RETURN_IF_ERROR(CheckClock(archive_->catalog(), point_));
     const auto ends_before = [&](const archive::Interval* interval) { return interval->to.time < point.target.time; };
     const bool is_after_end = !point.flag.empty() && point.target.time && std::ranges::all_of(Intervals(), ends_before);
     if (is_after_end) point_.target.time.reset();
@@ -54,7 +54,8 @@ class ArchiveTimeline final : public Timeline {
         point.flag.empty() || tag_ ? *interval_ : JoinAcrossKeys(archive_->bucket(), archive_->catalog(), *interval_);
     if (!span) return std::unexpected("cannot list the archive: " + span.error().detail);
     span_ = *std::move(span);
-    return (point.flag.empty() ? RestoreLines() : InquiryLines(point, is_after_end)) + ClockWarning(history(), point);
+    return (point.flag.empty() ? RestoreLines() : InquiryLines(point, is_after_end)) +
+           (source().ignore_store_clock ? "" : ClockWarning(history(), point));
   }
 
   TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) override {

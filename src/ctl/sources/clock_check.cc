@@ -18,14 +18,17 @@ const archive::Upload& StartOf(const archive::Upload& upload, const archive::His
   return upload.is_merged && &upload != history.uploads.data() ? *std::prev(&upload) : upload;
 }
 
-// The entry at which the uploads had arrived at `time`, as a remedy.
-std::string IndexRemedy(const archive::History& history, WallMillis time) {
-  const auto later = std::ranges::find_if(history.uploads, [time](const auto& one) { return one.stored_at > time; });
-  const std::string reached = later == history.uploads.begin()
-                                  ? ""
-                                  : "; by the store's clock, the archive ended at entry " +
-                                        std::to_string(std::prev(later)->last.index.value()) + " then";
-  return "Name a log index instead, which `history` lists" + reached;
+// Between which entries `time` lies, whichever clock is right.
+std::string BoundsText(const archive::History& history, WallMillis time) {
+  const auto& uploads = history.uploads;
+  const auto may_be_later = [time](const auto& one) { return one.last.time > time || one.stored_at > time; };
+  const auto is_later = [time](const auto& one) { return one.last.time > time && one.stored_at > time; };
+  const auto low = std::ranges::find_if(uploads, may_be_later);
+  const auto high = std::ranges::find_if(uploads, is_later);
+  const LogIndex first = history.intervals.empty() ? LogIndex() : history.intervals.front().from().index;
+  return "lies between entries " +
+         std::to_string((low == uploads.begin() ? first : std::prev(low)->last.index).value()) + " and " +
+         std::to_string((high == uploads.end() ? uploads.back() : *high).last.index.value());
 }
 
 }  // namespace
@@ -35,15 +38,20 @@ CommandResult CheckClock(const archive::Catalog& catalog, const Point& point) {
   const WallMillis time = *point.target.time;
   for (const archive::History& history : catalog.histories) {
     if (point.target.history && *point.target.history != history.id.tag) continue;
+    // The times of a copy are later than those of the uploads, so they clear no entry.
+    const bool may_be_copy = std::ranges::count(history.uploads, Dating::kPlausible, DatingOf) == 0;
     const auto is_misdated = [&](const archive::Upload& upload) {
       return DatingOf(upload) == Dating::kAhead && time < upload.last.time &&
-             StartOf(upload, history).stored_at.value() <= time.value() + archive::kUploadDelayMillis;
+             (may_be_copy || StartOf(upload, history).stored_at.value() <= time.value() + archive::kUploadDelayMillis);
     };
     const auto misdated = std::ranges::find_if(history.uploads, is_misdated);
     if (misdated == history.uploads.end()) continue;
-    return std::unexpected(point.Text() + " cannot be found in history " + ShortName(history.id) +
-                           ", because the cluster's clock was ahead: " + PointText(misdated->last) + " was stored at " +
-                           TimeText(misdated->stored_at) + ". " + IndexRemedy(history, time));
+    return std::unexpected(point.Text() + " is in doubt in history " + ShortName(history.id) + ": " +
+                           PointText(misdated->last) + " was stored at " + TimeText(misdated->stored_at) +
+                           ", so the cluster's clock was ahead or the store's was behind. The time " +
+                           BoundsText(history, time) +
+                           ". If the store's clock was wrong, add --ignore-store-clock. Otherwise name a log index, "
+                           "which `history` lists");
   }
   return {};
 }
@@ -58,7 +66,8 @@ std::string ClockWarning(const archive::History& history, const Point& point) {
   // All objects of a copied archive are late.
   if (late == history.uploads.end() || std::ranges::all_of(history.uploads, is_late)) return {};
   return "WARN: " + PointText(late->last) + " was stored only at " + TimeText(late->stored_at) +
-         ". If the cluster's clock was behind, the result has writes from after the time that you gave\n";
+         ". If the cluster's clock was behind, the result has writes from after the time that you gave, which " +
+         BoundsText(history, time) + "\n";
 }
 
 }  // namespace metasrv::ctl

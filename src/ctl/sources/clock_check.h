@@ -7,7 +7,7 @@
 #include "ctl/sources/point.h"
 
 // A point in time means the wall clock, and entries carry the log time. The store's times of the uploads show where
-// the two differ.
+// the two differ, but not which of the clocks was wrong.
 namespace metasrv::ctl {
 
 // Errors: entries that were written around `point` or before it carry later times.

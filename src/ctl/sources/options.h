@@ -22,6 +22,7 @@ struct SourceOptions {
   bool allows_unencrypted = false;
   std::optional<std::string> temp_dir = {};
   bool ignore_state_hash = false;
+  bool ignore_store_clock = false;
   std::optional<ClusterId> cluster = {};  // a running one, whose past is meant
   bool skips_blank_lines = false;         // of a file
 };

@@ -7,6 +7,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <climits>
@@ -147,11 +148,14 @@ class PosixFiles final : public FileSystem {
   Result<FileInfo> Stat(const std::string& path, Links links) override {
     struct statx found {};
     const int flags = links == Links::kFollow ? 0 : AT_SYMLINK_NOFOLLOW;
-    if (Uninterrupted([&] { return statx(AT_FDCWD, path.c_str(), flags, STATX_TYPE | STATX_SIZE, &found); }) != 0) {
+    constexpr unsigned kFields = STATX_TYPE | STATX_SIZE | STATX_MTIME;
+    if (Uninterrupted([&] { return statx(AT_FDCWD, path.c_str(), flags, kFields, &found); }) != 0) {
       if (errno == ENOENT) return FileInfo();
       return FailedCall(errno, "stat", path);
     }
-    return FileInfo{KindOfMode(found.stx_mode), found.stx_size, (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0};
+    const std::int64_t modified_ms = found.stx_mtime.tv_sec * 1000 + found.stx_mtime.tv_nsec / 1'000'000;
+    return FileInfo{KindOfMode(found.stx_mode), found.stx_size, (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0,
+                    static_cast<std::uint64_t>(std::max<std::int64_t>(modified_ms, 0))};
   }
 
   Result<std::vector<std::string>> List(const std::string& path) override {

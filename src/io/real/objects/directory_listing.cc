@@ -54,7 +54,8 @@ class FolderWalk {
         heap.push_back(name + "/");
         std::ranges::push_heap(heap, std::greater());
       } else if (info.kind == FileKind::kFile && Matches(name)) {
-        found.push_back({std::move(name), info.size, std::nullopt});
+        const auto modified = info.modified_ms == 0 ? std::nullopt : std::optional(WallMillis(info.modified_ms));
+        found.push_back({std::move(name), info.size, modified});
       }
     }
     return {};
