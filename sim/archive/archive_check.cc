@@ -36,6 +36,7 @@ ArchiveCheck::ArchiveCheck(io::World& world, const RunOptions& options, io::SimB
       damage_(bucket, Prng(world.draws().RawAt(kBucketDamage, 0, 0))) {
   Prng random(world.draws().RawAt(kArchiveMirror, 0, 0));
   if (random.Below(4) == 0) mirror_.emplace(world, options, random.Next(), verdict);
+  if (options.disaster != 0) ExpectDamage();
   bucket.SetObserver({[this](const std::string& name, std::string_view bytes) { OnPut(name, bytes); },
                       [this](const std::string& name) { OnDelete(name); }});
 }
@@ -58,6 +59,16 @@ void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
     return;
   }
   world_.Note("the bucket gets " + name);
+  // A disaster has no oracle for the content, so only its deletions are checked.
+  if (options_.disaster == 0) CheckUpload(name);
+  if (spoils_ && !bytes.empty() && spoils_()) damage_.Spoil(name);
+  NoteEnd(name);
+  const auto history = archive::ParseHistory(name);
+  if (history && abandoned_.contains(*history) && ArchivedEnd(*history) > abandoned_.at(*history))
+    abandoned_.erase(*history);
+}
+
+void ArchiveCheck::CheckUpload(const std::string& name) {
   if (const auto origin = archive::ParseOriginName(name)) return CheckOrigin(*origin);
   const auto history = archive::ParseHistory(name);
   if (!history || histories_.Find(history->cluster) == nullptr) {
@@ -68,10 +79,6 @@ void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
   CheckReason(*history);
   if (const auto log = archive::ParseLogName(name)) CheckLogObject(*log);
   if (const auto full = archive::ParseFullName(name)) CheckFullBackup(*full);
-  if (spoils_ && !bytes.empty() && spoils_()) damage_.Spoil(name);
-  NoteEnd(name);
-  CheckSoundEnd(history->cluster, "");
-  if (abandoned_.contains(*history) && ArchivedEnd(*history) > abandoned_.at(*history)) abandoned_.erase(*history);
 }
 
 void ArchiveCheck::NoteEnd(const std::string& name) {
@@ -177,18 +184,6 @@ void ArchiveCheck::CheckRekey(const archive::LogObject& first) {
     verdict_.Broken(kNoNeedlessGap, "entries are missing before " + NameOf(first));
 }
 
-// Requires: the bucket has just changed, by the deletion of `deleted` or by an upload.
-void ArchiveCheck::CheckSoundEnd(ClusterId cluster, const std::string& deleted) {
-  if (!expects_damage_ || damage_.has_struck() || is_rolled_back_) return;
-  LogIndex end;
-  for (const archive::HistoryId& history : std::views::keys(full_ends_)) {
-    if (history.cluster == cluster) end = std::max(end, damage_.RestorableEnd(history).value_or(LogIndex()));
-  }
-  const LogIndex before = std::exchange(sound_ends_[cluster], end);
-  if (end < before)
-    verdict_.Broken(kSoundCopyStays, "entry " + std::to_string(before.value()) + " is lost with " + deleted);
-}
-
 void ArchiveCheck::CheckReason(const archive::HistoryId& history) {
   if (history.reason == archive::Reason::kRekey) probes_.Hit(Probe::k_archive_rekey);
   if (history.reason == archive::Reason::kGap) probes_.Hit(Probe::k_archive_gap);
@@ -207,7 +202,30 @@ void ArchiveCheck::OnDelete(const std::string& name) {
   if (deleted_.empty()) world_.After(Duration(), [this] { CheckDeletions(); });
   deleted_.push_back(name);
   if (mirror_) mirror_->Delete(name);
-  if (const auto history = archive::ParseHistory(name)) CheckSoundEnd(history->cluster, name);
+  was_measurably_full_ |= bucket_.free_bytes().has_value();
+  // No protocol can prove what holds when a late request arrives.
+  const auto history = expects_damage_ && !bucket_.is_effect_delayed() ? archive::ParseHistory(name) : std::nullopt;
+  if (history) CheckSoundCopies(*history, name);
+}
+
+void ArchiveCheck::CheckSoundCopies(const archive::HistoryId& history, const std::string& deleted) {
+  using Range = BucketDamage::Range;
+  probes_.Hit(Probe::k_archive_deleted_beside_damage);
+  const std::vector<Range> after = damage_.Restorable(history);
+  const auto has_lost = [&](LogIndex index) {
+    return std::ranges::none_of(after,
+                                [index](const Range& range) { return range.from <= index && index <= range.to; });
+  };
+  const auto goes_on = [&](const auto& later) {
+    return later.first.cluster == history.cluster && later.first > history && damage_.RestorableEnd(later.first);
+  };
+  const WallMillis cutoff = bucket_.free_bytes() ? WallMillis(UINT64_MAX) : RetentionCutoff();
+  for (const Range& range : damage_.Restorable(history, deleted)) {
+    const auto is_promised = [&](const archive::Mark& mark) { return mark.time > cutoff && has_lost(mark.index); };
+    const bool was_last = damage_.RestorableEnd(history) < range.to && std::ranges::none_of(full_ends_, goes_on);
+    if (was_last || std::ranges::any_of(range.log_ends, is_promised))
+      return verdict_.Broken(kSoundCopyStays, "entries up to " + std::to_string(range.to.value()) + " need " + deleted);
+  }
 }
 
 // By the true time, which no node knows.
@@ -216,13 +234,14 @@ WallMillis ArchiveCheck::RetentionCutoff() const {
   return WallMillis(io::SimClock::kWallEpochMillis + since_start - options_.archive_retention_ms);
 }
 
-std::optional<std::string> ArchiveCheck::FindExpiredFull(ClusterId cluster, WallMillis leader_time) {
+std::optional<std::string> ArchiveCheck::FindExpiredFull(const archive::HistoryId& current, WallMillis leader_time) {
   const WallMillis cutoff =
       std::min(RetentionCutoff(), WallMillis(leader_time.value() - options_.archive_retention_ms));
   const archive::Catalog catalog = archive::ReadCatalog(*store_).value();
   for (const archive::Interval* interval : IntervalsOf(catalog)) {
     const std::vector<archive::FullBackup>& fulls = interval->fulls;
-    if (interval->history().cluster != cluster || fulls.size() < 2) continue;
+    const archive::HistoryId& history = interval->history();
+    if (history.cluster != current.cluster || history.key_id != current.key_id || fulls.size() < 2) continue;
     if (fulls[1].at.time < cutoff) return NameOf(fulls[0]);
   }
   return std::nullopt;
@@ -233,7 +252,7 @@ void ArchiveCheck::CheckDeletions() {
   const archive::Catalog before = archive::ReadCatalog(*names_store_).value();
   for (const std::string& name : std::exchange(deleted_, {})) CHECK(names_store_->Delete(name).has_value());
   const archive::Catalog after = archive::ReadCatalog(*names_store_).value();
-  const WallMillis cutoff = may_be_full_ ? WallMillis(UINT64_MAX) : RetentionCutoff();
+  const WallMillis cutoff = was_measurably_full_ ? WallMillis(UINT64_MAX) : RetentionCutoff();
   const auto intervals = IntervalsOf(before);
   for (auto at = intervals.begin(); at != intervals.end(); ++at) {
     const archive::Interval& was = **at;
@@ -280,7 +299,8 @@ std::string ArchiveCheck::WhatIsMissing(ClusterId cluster) {
 }
 
 std::string ArchiveCheck::WhatIsUntold(const archive::ArchiveStatus& status) {
-  if (status.left_behind || !status.history || status.history->reason != archive::Reason::kDiverged) return "";
+  if (status.shortfalls.left_behind || !status.history || status.history->reason != archive::Reason::kDiverged)
+    return "";
   const archive::Catalog catalog = archive::ReadCatalog(*store_).value();
   const auto intervals = IntervalsOf(catalog);
   const auto own = std::ranges::find(intervals, *status.history, &archive::Interval::history);

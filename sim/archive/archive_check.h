@@ -44,7 +44,8 @@ inline constexpr Property kLostWritesAreReported = {
     "a cluster reports the archived writes that it lacks",
     "After a return to older volumes, the leader names the history that has the later writes.", "docs/decisions/0047"};
 inline constexpr Property kSoundCopyStays = {
-    "the last sound copy stays", "No object is deleted on the strength of one that was corrupt from its upload on.",
+    "the last sound copy stays",
+    "No deletion loses a point that sound objects restored, unless it has expired or a directory is full.",
     "docs/decisions/0048"};
 inline constexpr Property kNoNeedlessGap = {
     "the archive has no needless gap", "A history ends only when a limit, a full disk or a snapshot has cost entries.",
@@ -77,8 +78,6 @@ class ArchiveCheck {
   void ExpectDamage();
   // `spoils` tells of each new object whether the store corrupts it. Empty: none.
   void SetSpoiler(std::function<bool()> spoils) { spoils_ = std::move(spoils); }
-  // From now on the bucket may be full, and retention keeps only the end.
-  void ExpectFullBucket() { may_be_full_ = true; }
   [[nodiscard]] bool expects_damage() const { return expects_damage_; }
   [[nodiscard]] BucketDamage& damage() { return damage_; }
   // Within this time the writer of `history` has read each of its objects, if the bucket works.
@@ -91,9 +90,9 @@ class ArchiveCheck {
   [[nodiscard]] std::string WhatIsMissing(ClusterId cluster);
   // What the leader with `status` fails to say about writes that a rollback has left behind; empty: nothing.
   [[nodiscard]] std::string WhatIsUntold(const archive::ArchiveStatus& status);
-  // The name of the oldest full backup of `cluster`, if no restore within the retention period needs it, neither by the
-  // true time nor by `leader_time`.
-  [[nodiscard]] std::optional<std::string> FindExpiredFull(ClusterId cluster, WallMillis leader_time);
+  // The name of the oldest full backup with the cluster and the key of `current`, if no restore within the retention
+  // period needs it, neither by the true time nor by `leader_time`.
+  [[nodiscard]] std::optional<std::string> FindExpiredFull(const archive::HistoryId& current, WallMillis leader_time);
   // The index of the last command of `cluster`; 0 if there is none.
   [[nodiscard]] LogIndex LastWrite(ClusterId cluster) const;
   // The number of entries that `history` has reached in the bucket.
@@ -101,6 +100,7 @@ class ArchiveCheck {
 
  private:
   void OnPut(const std::string& name, std::string_view bytes);
+  void CheckUpload(const std::string& name);
   void NoteEnd(const std::string& name);
   void NoteAbandonedEntries(const archive::LogObject& log);
   void CheckOrigin(const archive::Origin& origin);
@@ -110,8 +110,8 @@ class ArchiveCheck {
   void CheckRekey(const archive::LogObject& first);
   void CheckReason(const archive::HistoryId& history);
   void CheckFullBackup(const archive::FullBackup& full);
-  void CheckSoundEnd(ClusterId cluster, const std::string& deleted);
   void OnDelete(const std::string& name);
+  void CheckSoundCopies(const archive::HistoryId& history, const std::string& deleted);
   [[nodiscard]] WallMillis RetentionCutoff() const;
   void CheckDeletions();
   void RestoreAsListed(const archive::Catalog& present);
@@ -137,9 +137,8 @@ class ArchiveCheck {
   std::map<archive::HistoryId, LogIndex> full_ends_;
   BucketDamage damage_;
   std::function<bool()> spoils_;
-  std::map<ClusterId, LogIndex> sound_ends_;  // the furthest entries that sound objects have restored
   bool expects_damage_ = false;
-  bool may_be_full_ = false;
+  bool was_measurably_full_ = false;  // at a deletion, so retention may have kept only the end
   bool is_rolled_back_ = false;
   // Histories that the rollback has left with entries of which the checkers know nothing, with their ends. A leader
   // that continues one vouches for it.

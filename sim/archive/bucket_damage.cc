@@ -35,7 +35,6 @@ std::string BucketDamage::Strike(const std::optional<archive::HistoryId>& histor
       names.push_back(name);
   }
   if (names.empty()) return "";
-  has_struck_ = true;
   const std::string& name = names[random_.Below(names.size())];
   std::string& bytes = objects.at(name).bytes;
   const std::uint64_t kind = random_.Below(4);
@@ -61,27 +60,52 @@ void BucketDamage::Unhide() {
   bucket_.Load(std::move(objects));
 }
 
+std::string BucketDamage::HideHalf() {
+  io::SimBucket::Objects objects = bucket_.objects();
+  if (objects.empty()) return "";
+  const bool lacks_large = random_.Below(2) == 0;
+  const std::string first =
+      std::next(objects.begin(), static_cast<std::ptrdiff_t>(random_.Below(objects.size())))->first;
+  for (const std::string& name : std::views::keys(bucket_.objects())) {
+    if (lacks_large ? archive::ParseFullName(name).has_value() : name >= first) hidden_.insert(objects.extract(name));
+  }
+  bucket_.Load(std::move(objects));
+  return lacks_large ? "the full backups are hidden" : "all objects from " + first + " on are hidden";
+}
+
 io::SimBucket::Objects BucketDamage::SoundObjects() const {
   io::SimBucket::Objects objects = bucket_.objects();
   for (const std::string& name : corrupt_) objects.erase(name);
   return objects;
 }
 
-std::optional<LogIndex> BucketDamage::RestorableEnd(const archive::HistoryId& history) const {
-  const io::SimBucket::Objects objects = SoundObjects();
-  std::optional<LogIndex> end;
+std::vector<BucketDamage::Range> BucketDamage::Restorable(const archive::HistoryId& history,
+                                                          const std::string& deleted) const {
+  std::set<std::string> names = {deleted};
+  for (const std::string& name : std::views::keys(bucket_.objects())) {
+    if (name.starts_with(PrefixOf(history))) names.insert(name);
+  }
+  for (const std::string& name : corrupt_) names.erase(name);
+  std::vector<Range> ranges;
   std::vector<archive::LogObject> logs;
-  for (const std::string& name : std::views::keys(objects)) {
+  for (const std::string& name : names) {
     const auto full = archive::ParseFullName(name);
-    if (full && full->history == history && objects.contains(RequestsNameOf(*full)))
-      end = std::max(end.value_or(LogIndex()), full->at.index);
-    if (const auto log = archive::ParseLogName(name); log && log->history == history) logs.push_back(*log);
+    if (full && names.contains(RequestsNameOf(*full))) ranges.push_back({full->at.index, full->at.index});
+    if (const auto log = archive::ParseLogName(name)) logs.push_back(*log);
   }
-  std::ranges::sort(logs, {}, &archive::LogObject::first);
-  for (const archive::LogObject& log : logs) {
-    if (end && log.first <= end->Next()) end = std::max(*end, log.last.index);
+  std::ranges::stable_sort(logs, {}, &archive::LogObject::first);
+  for (Range& range : ranges) {
+    for (const archive::LogObject& log : logs) {
+      if (log.first <= range.to.Next() && log.last.index > range.to)
+        range.to = range.log_ends.emplace_back(log.last).index;
+    }
   }
-  return end;
+  return ranges;
+}
+
+std::optional<LogIndex> BucketDamage::RestorableEnd(const archive::HistoryId& history) const {
+  const std::vector<Range> ranges = Restorable(history);
+  return ranges.empty() ? std::nullopt : std::optional(std::ranges::max(ranges, {}, &Range::to).to);
 }
 
 }  // namespace metasrv::sim

@@ -3,6 +3,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "archive/names.h"
 #include "common/prng.h"
@@ -21,13 +22,21 @@ class BucketDamage {
   std::string Strike(const std::optional<archive::HistoryId>& history = std::nullopt);
   // Corrupts an object that the store has just acknowledged, so that no reader has ever found it sound.
   void Spoil(const std::string& name);
-  // Whether an object may have been sound when it was checked, and lost afterwards.
-  [[nodiscard]] bool has_struck() const { return has_struck_; }
+  // Hides what an unfinished copy lacks: the large objects, or all from some name on. Returns as Strike does.
+  std::string HideHalf();
   // The hidden objects return, as when a share is mounted again.
   void Unhide();
   void OnPut(const std::string& name) { corrupt_.erase(name); }
 
   [[nodiscard]] io::SimBucket::Objects SoundObjects() const;
+  // The entries from `from` to `to`.
+  struct Range {
+    LogIndex from;
+    LogIndex to;
+    std::vector<archive::Mark> log_ends{};  // within it
+  };
+  // What sound objects of `history` can restore, from each full backup. `deleted` counts as present.
+  [[nodiscard]] std::vector<Range> Restorable(const archive::HistoryId& history, const std::string& deleted = "") const;
   // The last entry of `history` that sound objects can restore.
   [[nodiscard]] std::optional<LogIndex> RestorableEnd(const archive::HistoryId& history) const;
 
@@ -36,7 +45,6 @@ class BucketDamage {
   Prng random_;
   std::set<std::string> corrupt_;
   io::SimBucket::Objects hidden_;
-  bool has_struck_ = false;
 };
 
 }  // namespace metasrv::sim

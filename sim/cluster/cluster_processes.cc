@@ -243,7 +243,7 @@ void Cluster::EndProcess(Machine& machine) {
     return after_stop();
   }
   if (!has_run) probes_.Hit(Probe::k_damaged_log_refused);
-  if (failure->remedy.action == Remedy::Action::kRestoreOrRelocate) {
+  if (failure->reason == ExitReason::kArchiveHasData) {
     probes_.Hit(Probe::k_restore_demanded);
     if_empty_ = server::IfEmpty::kRestore;  // the operator's answer
   }

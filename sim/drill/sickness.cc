@@ -220,7 +220,9 @@ bool Drill::HasCause(const std::string& code, std::optional<NodeId> subject) con
   if (code == "two_voters") return MembershipAt(survivors_.front()).Voters().size() == 2;
   if (code == "archive" || code == "archives_differ") return options_.archive != 0;
   // The snapshots may be older than the bootstrap.
-  if (code == "archive_ahead" || code == "archive_predecessor") return options_.rollback != 0;
+  if (code == "archive_predecessor") return options_.rollback != 0;
+  // Copies and trial restores share the archive.
+  if (code == "archive_ahead") return options_.rollback != 0 || cluster_.histories().all().size() > 1;
   // The median of a log's last writes takes 20 s to age.
   if (code == "disk_slow")
     return cluster_.Find(*subject)->status().sync_latency > cluster_.machine(*subject).disk().faults().sync_max;

@@ -16,7 +16,7 @@ class DamageInBucket final : public Fault {
     Fault::Start();
   }
   void Strike() override {
-    const std::string what = damage().Strike();
+    const std::string what = tools_.Draw("half_copied", 0, 5) == 0 ? damage().HideHalf() : damage().Strike();
     if (what.empty()) return;
     tools_.Hit();
     world_.Note("in the bucket, " + what);
@@ -39,7 +39,7 @@ void Prepare(OptionDraws& draw, RunOptions& options) {
 extern const FaultKind k_bucket_damage = {
     .name = "bucket_damage",
     .group = FaultGroup::kOverTime,
-    .line = "an object of the archive is deleted, corrupted, or hidden for a while",
+    .line = "an object of the archive is deleted, corrupted or hidden, or a copy lacks half of them for a while",
     .options = {EveryMs("bucket_damage_every_ms", 60'000, 300, 3000)},
     .prepare = Prepare,
     .make = Make<DamageInBucket>,

@@ -40,6 +40,7 @@ constexpr io::DrawKind kLateUpload("restore.late_upload");
 constexpr io::DrawKind kLostTerm("restore.lost_term");
 constexpr std::uint32_t kLostTermPpm = 600'000;
 constexpr io::DrawKind kBackupFrom("restore.from");
+constexpr Duration kCopyTime = Duration::Seconds(2);  // longer than a bootstrap
 constexpr io::DrawKind kDisasterPause("disaster.pause");
 // A node may have to start, and a leader to be elected, before two histories meet.
 constexpr Duration kDivergenceNoticed = Duration::Seconds(8);
@@ -146,12 +147,21 @@ LostCluster Experiment::GoUntilLoss() {
   return lost;
 }
 
-// The lost leader's last upload may arrive while a node prepares the restore.
+// The lost leader's last upload may arrive while a node prepares the restore, or a copy may still lack its large
+// objects.
 void Experiment::LoadArchiveOf(const LostCluster& lost) {
   const auto load = [this](const io::SimBucket::Objects& objects) {
     cluster_.archive().bucket().Load(objects);
     cluster_.archive().check().OnRollback();
   };
+  if (lost.records && world_.draws().Between(kLateUpload, 0, 0, 3) == 0) {
+    probes_.Hit(Probe::k_archive_half_copied);
+    io::SimBucket::Objects half = lost.bucket;
+    std::erase_if(half, [](const auto& object) { return archive::ParseFullName(object.first).has_value(); });
+    load(half);
+    world_.After(kCopyTime, [load, objects = lost.bucket] { load(objects); });
+    return;
+  }
   if (!lost.earlier_bucket || world_.draws().Between(kLateUpload, 0, 0, 3) == 0) return load(lost.bucket);
   load(*lost.earlier_bucket);
   world_.After(Millis(2 * options_.archive_upload_ms), [load, objects = lost.bucket] { load(objects); });

@@ -57,8 +57,10 @@ void Experiment::CheckArchive() {
 void Experiment::AwaitExpiry() {
   std::optional<std::string> awaited;
   AwaitArchive(kRetentionDeletes, [&](NodeId leader) {
-    const auto expired = cluster_.archive().check().FindExpiredFull(cluster_.Find(leader)->cluster(),
-                                                                    cluster_.machine(leader).clock().WallNow());
+    const auto history = cluster_.ArchiveStatusOf(leader).history;
+    if (!history) return std::string("the leader has no history");
+    const auto expired =
+        cluster_.archive().check().FindExpiredFull(*history, cluster_.machine(leader).clock().WallNow());
     if (!awaited) awaited = expired;
     return expired && expired == awaited ? *expired + " stays" : "";
   });

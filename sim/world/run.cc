@@ -86,6 +86,10 @@ RunResult RunWithLoss(const RunOptions& options, const RunExtras& extras) {
 
 // Other faults ask the fault model, or need the checkers of a single history.
 constexpr auto kFaultsOfDisasters = std::to_array<std::string_view>({"bridge",
+                                                                     "bucket_damage",
+                                                                     "bucket_errors",
+                                                                     "bucket_full",
+                                                                     "bucket_spoil",
                                                                      "clock_jump",
                                                                      "crash",
                                                                      "crash_after_append",
@@ -107,7 +111,7 @@ constexpr auto kFaultsOfDisasters = std::to_array<std::string_view>({"bridge",
                                                                      "wall_skew"});
 
 RunResult RunWithDisasters(RunOptions options, const RunExtras& extras) {
-  options.restore = options.rollback = options.if_empty = options.archive = 0;
+  options.restore = options.rollback = options.if_empty = 0;
   options.import_like = options.shared_terms = 0;
   // A divergence is detected only as far back as the epochs reach (decision 0051).
   sm::knobs.epochs_max = sm::Knobs().epochs_max;

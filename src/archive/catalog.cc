@@ -31,15 +31,17 @@ std::vector<Interval> IntervalsOf(const std::vector<FullBackup>& fulls, const Li
   return intervals;
 }
 
-io::Result<History> ReadHistory(io::ObjectStore& store, const HistoryId& id, const OnObject& on_foreign,
-                                const std::function<void()>& on_log) {
+io::Result<History> ReadHistory(io::ObjectStore& store, const HistoryId& id, bool needs_only_end,
+                                const OnObject& on_foreign, const std::function<void()>& on_log) {
   ASSIGN_OR_RETURN(const auto full_folder, ListFullFolder(store, id));
   const std::vector<FullBackup> fulls = CompleteFullBackups(full_folder);
-  const LogIndex from = fulls.empty() ? LogIndex() : fulls.front().at.index;
-  ASSIGN_OR_RETURN(const ListedLogs logs, ListLogs(store, id, from, {}, on_foreign, on_log));
+  const auto first = needs_only_end && !fulls.empty() ? std::prev(fulls.end()) : fulls.begin();
+  ASSIGN_OR_RETURN(const ListedLogs logs,
+                   ListLogs(store, id, fulls.empty() ? LogIndex() : first->at.index, {}, on_foreign, on_log));
   History history;
   history.id = id;
-  history.intervals = IntervalsOf(fulls, logs);
+  history.intervals = IntervalsOf({first, fulls.end()}, logs);
+  if (first != fulls.begin()) history.intervals.front().fulls = fulls;
   const auto count = [&history](const Mark& mark, std::uint64_t bytes) {
     ++history.objects;
     history.bytes += bytes;
@@ -48,6 +50,7 @@ io::Result<History> ReadHistory(io::ObjectStore& store, const HistoryId& id, con
   for (const io::ObjectInfo& object : full_folder) {
     const auto full = FullOf(object);
     full ? count(full->at, object.size) : on_foreign(object);
+    if (full) history.full_end = full->at;
   }
   for (const auto& [log, bytes, stored_at] : logs) {
     count(log.last, bytes);
@@ -92,11 +95,17 @@ void Interval::Extend(const ListedLogs& listed) {
 
 void Interval::Add(const FullBackup& full) { Advance(to, fulls.emplace_back(full).at); }
 
-io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const std::function<void(std::uint64_t)>& on_progress) {
+bool Catalog::HoldsData() const {
+  const auto holds_data = [](const History& history) { return history.seq_max > 0 || history.intervals.empty(); };
+  return has_bare_cluster || std::ranges::any_of(histories, holds_data);
+}
+
+io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const SurveyOptions& options) {
   Catalog catalog;
   std::uint64_t count = 0;
   const auto advance = [&] {
-    if (on_progress) on_progress(++count);
+    ++count;
+    if (options.on_progress) options.on_progress(count);
   };
   const OnObject on_other = [&](const io::ObjectInfo& object) {
     const auto origin = ParseOriginName(object.name);
@@ -106,11 +115,15 @@ io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const std::function<void
   };
   ASSIGN_OR_RETURN(const auto clusters, ListClusters(store, on_other));
   for (const ClusterId cluster : clusters) {
+    const std::uint64_t count_before = count;
+    const bool needs_only_end = options.needs_only_end && options.needs_only_end(cluster);
     ASSIGN_OR_RETURN(const auto ids, ListHistories(store, cluster, std::nullopt, on_other));
     for (const HistoryId& id : ids) {
-      ASSIGN_OR_RETURN(History history, ReadHistory(store, id, on_other, advance));
+      ASSIGN_OR_RETURN(History history, ReadHistory(store, id, needs_only_end, on_other, advance));
       if (history.objects > 0) catalog.histories.push_back(std::move(history));
     }
+    const bool has_history = !catalog.histories.empty() && catalog.histories.back().id.cluster == cluster;
+    catalog.has_bare_cluster |= !has_history && count > count_before;
   }
   return catalog;
 }
@@ -134,6 +147,18 @@ std::optional<Mark> UnreachableEnd(const History& history) {
   return history.log_end->index > history.intervals.back().to.index ? history.log_end : std::nullopt;
 }
 
+// A late upload proves nothing, since it may have been delayed.
+bool HasClockSkew(const History& history, WallMillis now) {
+  if (history.uploads.empty()) return false;
+  const Upload& last = history.uploads.back();
+  return DatingOf(last.last.time, last.stored_at) == Dating::kAhead || DatingOf(last.stored_at, now) == Dating::kAhead;
+}
+
+Mark NewestPoint(const History& history) {
+  if (!history.intervals.empty()) return UnreachableEnd(history).value_or(history.intervals.back().to);
+  return history.log_end ? *history.log_end : history.full_end.value();
+}
+
 std::vector<const Interval*> FindIntervals(const Catalog& catalog, const Target& target) {
   std::vector<const Interval*> holding;
   for (const History& history : catalog.histories) {
@@ -144,6 +169,7 @@ std::vector<const Interval*> FindIntervals(const Catalog& catalog, const Target&
   if (const Interval* own = target.cluster ? InPastOf(catalog, *target.cluster, holding, target) : nullptr)
     return {own};
   const bool is_end = !target.time && !target.index;
+  if (is_end) holding = WithoutDrills(catalog, holding);
   std::vector<const Interval*> meant;
   for (const Interval* interval : holding) {
     const auto replaces = [&](const Interval* other) {
@@ -186,5 +212,7 @@ std::optional<std::uint64_t> SeqAfterRestore(std::uint64_t seq_max) {
   const std::uint64_t strides = seq_max / kSeqStride + 2;
   return strides < UINT64_MAX / kSeqStride ? std::optional(strides * kSeqStride) : std::nullopt;
 }
+
+bool IsSeqOfRestore(std::uint64_t seq) { return seq % kSeqStride == 0; }
 
 }  // namespace metasrv::archive

@@ -38,9 +38,10 @@ struct History {
   HistoryId id;
   // Ascending. None: its first full backup is not complete. More than one: log objects are missing.
   std::vector<Interval> intervals;
-  std::optional<Mark> log_end;  // of its newest log object, also if no interval reaches that
-  std::vector<Upload> uploads;  // ascending; empty if the store tells no times
-  std::uint64_t objects = 0;    // from the first full backup on
+  std::optional<Mark> log_end;   // of its newest log object, also if no interval reaches that
+  std::optional<Mark> full_end;  // of the newest object of a full backup, also of an incomplete one
+  std::vector<Upload> uploads;   // ascending; empty if the store tells no times
+  std::uint64_t objects = 0;     // from the first full backup on
   std::uint64_t bytes = 0;
   std::uint64_t seq_max = 0;  // that any of its objects records
 };
@@ -50,11 +51,21 @@ struct Catalog {
   std::vector<History> histories;       // by cluster, and oldest first
   std::map<ClusterId, Origin> origins;  // release b26aab3 stores none
   std::uint64_t foreign_objects = 0;    // that the listing has met, and whose names this version does not know
+  bool has_bare_cluster = false;        // a cluster's folder has objects, but no history
+
+  // False only if the archive is proven to hold no write. What is incomplete counts as data.
+  [[nodiscard]] bool HoldsData() const;
 };
 
-// `on_progress` is told the number of objects so far. Needs no key.
-[[nodiscard]] io::Result<Catalog> ReadCatalog(io::ObjectStore& store,
-                                              const std::function<void(std::uint64_t)>& on_progress = {});
+struct SurveyOptions {
+  std::function<void(std::uint64_t)> on_progress = {};  // is told the number of objects so far
+  // For the histories of these clusters, lists only the log after the newest full backup. Each then has at most one
+  // interval, which may hide gaps before that backup.
+  std::function<bool(ClusterId)> needs_only_end = {};
+};
+
+// The survey of a whole archive, for the nodes and the tools. After an error its content is unknown. Needs no key.
+[[nodiscard]] io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const SurveyOptions& options = {});
 
 // `interval`, continued in both directions across the changes of the key that have cost no entry, as far as `bucket`
 // has the keys.
@@ -71,6 +82,12 @@ struct Target {
 
 // The newest log object of `history` if no interval reaches it, because an earlier object is missing.
 [[nodiscard]] std::optional<Mark> UnreachableEnd(const History& history);
+
+// Whether the store's time of the last upload is well before that of its entries, or well after `now`.
+[[nodiscard]] bool HasClockSkew(const History& history, WallMillis now);
+
+// The newest point of `history`, also if it cannot be restored.
+[[nodiscard]] Mark NewestPoint(const History& history);
 
 // The intervals that may be meant by `target`. More than one: histories that disagree hold it, and the operator must
 // choose. The result points into `catalog`.
@@ -95,5 +112,7 @@ struct Plan {
 [[nodiscard]] std::optional<std::uint64_t> SeqAfterRestore(const Catalog& catalog);
 // The same for a source that has used no seq above `seq_max`.
 [[nodiscard]] std::optional<std::uint64_t> SeqAfterRestore(std::uint64_t seq_max);
+// Whether that function may have given `seq`.
+[[nodiscard]] bool IsSeqOfRestore(std::uint64_t seq);
 
 }  // namespace metasrv::archive

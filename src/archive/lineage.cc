@@ -42,6 +42,19 @@ bool BeganAtEndOf(const Catalog& catalog, const Origin& origin, const Interval& 
   return origin.seq >= earlier.to.seq && std::ranges::any_of(line, has_all);
 }
 
+// The catalog as if no object were missing: each history has one interval, up to its newest point.
+Catalog AsIfComplete(const Catalog& catalog) {
+  Catalog complete{{}, catalog.origins};
+  for (const History& history : catalog.histories) {
+    const Mark end = NewestPoint(history);
+    const Mark from = history.intervals.empty() ? end : history.intervals.front().from();
+    History& outline = complete.histories.emplace_back();
+    outline.id = history.id;
+    outline.intervals.push_back({{FullBackup{history.id, from}}, {}, end});
+  }
+  return complete;
+}
+
 }  // namespace
 
 Origin OriginOf(const Catalog& catalog, ClusterId cluster) {
@@ -95,6 +108,27 @@ bool Supersedes(const Catalog& catalog, const Interval& later, const Interval& e
   return BeganAtEndOf(catalog, origin, earlier) || IsPastTrial(origin.time, later.to.time);
 }
 
+// The origin's seq includes writes from before the first upload. A restore from an archive begins at a known seq.
+bool IsUnwritten(const Catalog& catalog, ClusterId cluster, const Mark& end) {
+  const auto found = catalog.origins.find(cluster);
+  if (found == catalog.origins.end()) return false;
+  const Origin& origin = found->second;
+  return origin.parent && end.seq <= origin.seq && (origin.parent->history == 0 || IsSeqOfRestore(origin.seq));
+}
+
+std::vector<const Interval*> WithoutDrills(const Catalog& catalog, const std::vector<const Interval*>& ends) {
+  std::vector<const Interval*> others;
+  for (const Interval* end : ends) {
+    const ClusterId cluster = end->history().cluster;
+    const auto has_outlived = [&](const Interval* other) {
+      const ClusterId parent = catalog.origins.at(cluster).parent.value().cluster;
+      return other->history().cluster == parent && other->to.time > end->to.time;
+    };
+    if (!IsUnwritten(catalog, cluster, end->to) || std::ranges::none_of(ends, has_outlived)) others.push_back(end);
+  }
+  return others;
+}
+
 const Interval* InPastOf(const Catalog& catalog, ClusterId cluster, std::span<const Interval* const> intervals,
                          const Target& target) {
   for (const Origin::Parent& line : AncestryFrom(catalog, {cluster, 0, LogIndex(UINT64_MAX)})) {
@@ -105,22 +139,59 @@ const Interval* InPastOf(const Catalog& catalog, ClusterId cluster, std::span<co
   return nullptr;
 }
 
-std::optional<LeftBehind> FindLeftBehind(const Catalog& catalog, const HistoryId& current) {
+std::vector<const Interval*> EndsWithData(const Catalog& catalog) {
+  std::vector<const Interval*> ends = FindIntervals(catalog, {});
+  std::erase_if(ends, [](const Interval* end) { return end->to.seq == 0; });
+  return ends;
+}
+
+std::optional<LeftBehind> FindLeftBehind(const Catalog& listed, const HistoryId& current) {
+  const Catalog catalog = AsIfComplete(listed);
   const auto own = std::ranges::find(catalog.histories, current, &History::id);
-  if (own == catalog.histories.end() || own->intervals.empty()) return std::nullopt;
+  if (own == catalog.histories.end()) return std::nullopt;
   const Origin origin = OriginOf(catalog, current.cluster);
   const Interval& present = own->intervals.back();
   std::optional<LeftBehind> newest;
-  for (const Interval* other : FindIntervals(catalog, {})) {
+  for (const Interval* other : EndsWithData(catalog)) {
     const bool is_own = other->history().cluster == current.cluster;
-    const bool began_empty = !is_own && !origin.parent;
-    const bool has_ended = is_own ? other->history() < current : other->to.time < origin.time;
-    const bool is_chosen = !is_own && origin.parent && origin.parent->history != 0;
-    const bool is_settled = !began_empty && IsPastTrial(is_own ? present.from().time : origin.time, present.to.time);
-    if (!has_ended || is_chosen || is_settled || other->to.seq == 0) continue;
-    if (!newest || newest->end.time < other->to.time) newest = {other->history(), other->to, began_empty};
+    const bool is_earlier = is_own ? other->history() < current : other->to.time < origin.time;
+    const bool began_empty = is_earlier && !is_own && !origin.parent;
+    bool is_missed = false;
+    if (is_earlier) {
+      const bool is_chosen = !is_own && origin.parent && origin.parent->history != 0;
+      const bool is_settled = IsPastTrial(is_own ? present.from().time : origin.time, present.to.time);
+      is_missed = began_empty || (!is_chosen && !is_settled);
+    } else {
+      const bool is_inherited = origin.parent && BeganAtEndOf(catalog, origin, *other);
+      is_missed = !is_own && !is_inherited && !IsUnwritten(catalog, other->history().cluster, other->to);
+    }
+    if (is_missed && (!newest || newest->end.time < other->to.time))
+      newest = {other->history(), other->to, began_empty};
   }
   return newest;
+}
+
+std::vector<LeftBehind> FindUnrestorable(const Catalog& catalog, const Interval& chosen) {
+  const Catalog complete = AsIfComplete(catalog);
+  std::vector<LeftBehind> found;
+  for (const Interval* end : EndsWithData(complete)) {
+    const History& history = *std::ranges::find(catalog.histories, end->history(), &History::id);
+    if (!history.intervals.empty() && !UnreachableEnd(history)) continue;
+    const bool is_included =
+        history.id.cluster == chosen.history().cluster
+            ? end->to.index <= chosen.to.index && end->to.seq <= chosen.to.seq
+            : IsUnwritten(catalog, history.id.cluster, end->to) &&
+                  catalog.origins.at(history.id.cluster).parent->cluster == chosen.history().cluster;
+    if (!is_included) found.push_back({history.id, end->to});
+  }
+  return found;
+}
+
+std::expected<const Interval*, Obstacle> FindOnlyEnd(const Catalog& catalog) {
+  const std::vector<const Interval*> ends = EndsWithData(catalog);
+  if (ends.size() > 1) return std::unexpected(Obstacle::kAmbiguous);
+  if (ends.empty() || !FindUnrestorable(catalog, *ends.front()).empty()) return std::unexpected(Obstacle::kIncomplete);
+  return ends.front();
 }
 
 }  // namespace metasrv::archive

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "archive/catalog.h"
 
@@ -23,19 +25,36 @@ inline constexpr Duration kTrialPeriod = Duration::Seconds(24 * 3600);
 // Whether `later` has taken the place of `earlier`, so that a restore to the end does not mean `earlier`.
 [[nodiscard]] bool Supersedes(const Catalog& catalog, const Interval& later, const Interval& earlier);
 
+// Whether `cluster` began with the data of another one, and has used no seq of its own up to `end`.
+[[nodiscard]] bool IsUnwritten(const Catalog& catalog, ClusterId cluster, const Mark& end);
+
+// `ends` without those of restore drills: unwritten clusters whose parent has outlived them.
+[[nodiscard]] std::vector<const Interval*> WithoutDrills(const Catalog& catalog,
+                                                         const std::vector<const Interval*>& ends);
+
 // The one of `intervals`, which hold `target`, through which `cluster` has arrived at its present state; or null.
 [[nodiscard]] const Interval* InPastOf(const Catalog& catalog, ClusterId cluster,
                                        std::span<const Interval* const> intervals, const Target& target);
 
-// Archived writes that a cluster lacks.
+// What a restore to the end may mean, without the intervals that hold no write.
+[[nodiscard]] std::vector<const Interval*> EndsWithData(const Catalog& catalog);
+
+// Archived writes that a cluster or a restore lacks.
 struct LeftBehind {
   HistoryId history;
   Mark end;
   bool began_empty = false;  // that cluster has none of them
 };
 
-// The newest such history that had ended when `current` began. None if the operator has chosen the point in this
-// archive, and after the trial period.
+// The newest such history for the cluster that writes `current`, restorable or not. A history that had ended when
+// `current` began does not count if the operator has chosen the point in this archive, or after the trial period.
 [[nodiscard]] std::optional<LeftBehind> FindLeftBehind(const Catalog& catalog, const HistoryId& current);
+
+// The histories whose newest writes a restore of the end of `chosen` would pass over, because objects are missing.
+[[nodiscard]] std::vector<LeftBehind> FindUnrestorable(const Catalog& catalog, const Interval& chosen);
+
+enum class Obstacle : std::uint8_t { kIncomplete, kAmbiguous };
+// The interval that a node may restore without an operator. Requires: the archive holds data.
+[[nodiscard]] std::expected<const Interval*, Obstacle> FindOnlyEnd(const Catalog& catalog);
 
 }  // namespace metasrv::archive

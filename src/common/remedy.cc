@@ -23,8 +23,13 @@ std::string ToolCall(const char* arguments, const Site::Port& port) {
 
 std::string ConfirmCall(const Site& site) { return ToolCall("confirm-move --admin-api-address", site.admin); }
 
-std::string ArchiveCall(const char* command, const Site& site, const char* flags = "") {
+std::string ArchiveCall(const char* command, const Site& site, const std::string& flags = "") {
   return InBackticks(std::string("databend-metactl backup ") + command + " " + ShellWord(site.archive_url) + flags);
+}
+
+std::string PruneCall(const Site& site, const std::string& flags) {
+  const std::string& key = site.archive_key_file;
+  return ArchiveCall("prune", site, flags + (key.empty() ? "" : " --key-file " + ShellWord(key)));
 }
 
 std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
@@ -186,19 +191,31 @@ std::string AdviseOnArchive(const Remedy& remedy, const Site& site) {
       return ArchiveCall("status", site) +
              " shows the restorable intervals. To outlast a longer outage of the storage, raise `backup.log_keep`.";
     case kEnlargeArchive:
-      return "Add space, or shorten `backup.retention`. " + ArchiveCall("prune", site, " --keep 1d") +
+      return "Add space, or shorten `backup.retention`. " + PruneCall(site, " --keep 1d") +
              " shows what a shorter one would free.";
     case kAlignArchives:
       return "Give every member the same [backup] table and key. Only the leader uploads, so a leader change would "
              "interrupt the archive.";
     case kChooseHistory: return ArchiveCall("status", site) + " shows them; restore one with `--history`";
+    case kCompleteArchive:
+      return "If it is being copied, let the copy finish. " + ArchiveCall("status", site) +
+             " shows what can be restored. To begin an empty cluster, give it another `backup.url`";
+    case kFindLostObjects:
+      return ArchiveCall("status", site) +
+             " shows what is left. Put the objects back, and check that no lifecycle rule or script deletes them.";
+    case kSeparateArchives: return "Give one of the two clusters another `backup.url`.";
+    case kPrepareSelfRestore:
+      return ArchiveCall("status", site) +
+             " shows the histories. Put missing objects back, and prune the history of a cluster that is gone for "
+             "good.";
+    case kSynchroniseStoreClock: return "Synchronise the clocks of the nodes and of the storage, for example with NTP.";
     case kRestoreOrRelocate:
       return ArchiveCall("status", site) + " shows it. Restore it with " + InBackticks(remedy.subject) +
              ", or give the new cluster another `backup.url`";
     case kRestoreOrPrune:
       return "To get that data, stop all nodes and move their df_meta away. Run " + InBackticks(remedy.subject) +
              " on the machine of node " + std::to_string(remedy.node.value()) +
-             ", start it, and let the others join. To give the data up, run " + ArchiveCall("prune", site) +
+             ", start it, and let the others join. To give the data up, run " + PruneCall(site, "") +
              " with that `--history`.";
     default: return "";
   }

@@ -94,6 +94,11 @@ struct Remedy {
     kEnlargeArchive,
     kAlignArchives,
     kChooseHistory,
+    kCompleteArchive,
+    kFindLostObjects,
+    kSeparateArchives,
+    kPrepareSelfRestore,
+    kSynchroniseStoreClock,
     kRestoreOrRelocate,  // subject: the command of RestoreCommandFor
     kRestoreOrPrune,     // node; subject: the same, for that node
   };

@@ -67,6 +67,9 @@ class ObjectStore {
   // Whether a deletion has left a delete marker, as in a bucket with versioning. Listings then pay for what is deleted.
   [[nodiscard]] virtual bool leaves_markers() const { return false; }
 
+  // None: the store cannot tell. A bucket never can, because it may check its quota against an old measurement.
+  [[nodiscard]] virtual std::optional<std::uint64_t> FreeBytes() { return std::nullopt; }
+
   // For shutdown: calls that wait for the network fail promptly, now and from now on. Never blocks.
   virtual void Cancel() = 0;
 

@@ -28,6 +28,14 @@ class Lineage : public ::testing::Test, protected TestArchive {
     NameLog(second_, 23, 40, end_ms, seq + 5);
   }
 
+  // Cluster 2 is a restore of entry 20 that has used `seqs` seqs of its own.
+  FullBackup Drill(std::uint64_t seqs) const {
+    const std::uint64_t seq = SeqAfterRestore(30).value();
+    Put(NameOf(Origin{second_.cluster, WallMillis(400), seq, At(20)}));
+    NameLog(second_, 23, 25, 410, seq + seqs);
+    return NameFull(second_, 22, 400, seq);
+  }
+
   [[nodiscard]] Origin::Parent At(std::uint64_t index) const { return {history.cluster, history.tag, LogIndex(index)}; }
 
   // The clusters that `target` may mean.
@@ -94,6 +102,51 @@ TEST_F(Lineage, ARestoreOfAnOlderFileLeavesTheLaterWritesBehind) {
   const LeftBehind left = FindLeftBehind(List(), second_).value();
   EXPECT_FALSE(left.began_empty);
   EXPECT_EQ(left.end.index, LogIndex(30));
+}
+
+TEST_F(Lineage, ADrillWithoutWritesCountsOnlyUntilProductionHasOutlivedIt) {
+  Drill(0);
+  EXPECT_EQ(FindOnlyEnd(List()).error(), Obstacle::kAmbiguous);
+  EXPECT_FALSE(FindLeftBehind(List(), history));
+  NameLog(history, 31, 35, 450);
+  EXPECT_EQ(Meant(), "1");
+  EXPECT_TRUE(FindOnlyEnd(List()));
+}
+
+TEST_F(Lineage, OldDisksLackTheWritesOfTheirSuccessor) {
+  Drill(1);
+  NameLog(history, 31, 35, 450);
+  const LeftBehind left = FindLeftBehind(List(), history).value();
+  EXPECT_EQ(left.history, second_);
+  EXPECT_FALSE(left.began_empty);
+  EXPECT_EQ(FindOnlyEnd(List()).error(), Obstacle::kAmbiguous);
+}
+
+TEST_F(Lineage, NewerWritesWithoutAFullBackupAreNeverPassedOver) {
+  ASSERT_TRUE(store->Delete(NameOf(Drill(1))));
+  const Catalog catalog = List();
+  EXPECT_EQ(FindOnlyEnd(catalog).error(), Obstacle::kIncomplete);
+  EXPECT_EQ(FindUnrestorable(catalog, catalog.histories.front().intervals.front()).at(0).history, second_);
+  EXPECT_EQ(FindLeftBehind(catalog, history).value().history, second_);
+}
+
+TEST_F(Lineage, AMissingLogObjectKeepsANodeFromRestoringTheEnd) {
+  NameLog(history, 33, 35, 450);
+  EXPECT_EQ(FindOnlyEnd(List()).error(), Obstacle::kIncomplete);
+}
+
+TEST(ArchiveContent, IsEmptyOnlyWithoutClustersOrWithCompleteHistoriesThatHaveNoWrite) {
+  const TestArchive archive;
+  archive.Put("notes");
+  EXPECT_FALSE(archive.List().HoldsData());
+  archive.Put(NameOf(Origin{archive.history.cluster, WallMillis(100), 0, std::nullopt}));
+  EXPECT_TRUE(archive.List().HoldsData());
+  archive.NameLog(archive.history, 3, 4, 110, 0);
+  EXPECT_TRUE(archive.List().HoldsData());
+  archive.NameFull(archive.history, 2, 100, 0);
+  EXPECT_FALSE(archive.List().HoldsData());
+  archive.NameLog(archive.history, 5, 5, 120, 1);
+  EXPECT_TRUE(archive.List().HoldsData());
 }
 
 }  // namespace

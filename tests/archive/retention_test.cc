@@ -5,6 +5,7 @@
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -48,10 +49,12 @@ class InterruptedStore final : public io::ObjectStore {
     --deletions_left;
     return store_.Delete(name);
   }
+  std::optional<std::uint64_t> FreeBytes() override { return free_bytes ? free_bytes() : std::nullopt; }
   void Cancel() override { store_.Cancel(); }
 
   std::map<std::string, WallMillis> modified;
   std::size_t deletions_left = SIZE_MAX;
+  std::function<std::optional<std::uint64_t>()> free_bytes;
 
  private:
   io::ObjectStore& store_;
@@ -161,28 +164,56 @@ TEST_F(Retention, SurvivesASecondLeapOfTheClock) {
   EXPECT_EQ(OldestIndex(), 50U);
 }
 
-TEST_F(Retention, OnAFullStorageGivesUpAllButTheLastFullBackupOldestFirst) {
+TEST_F(Retention, InAFullDirectoryGivesUpAllButTheLastFullBackupOldestFirst) {
   NameSchedule(history, 10, 20);
   history = HistoryNumber(2, Reason::kGap);
   NameSchedule(history, 50, 60);
+  interrupted.free_bytes = [this] { return 100 - Names().size(); };
   for (const std::uint64_t oldest : {20, 50, 60}) {
-    ASSERT_TRUE(ExpireOldest(*store, history, FindSound).value());
+    ASSERT_TRUE(ExpireOldest(interrupted, history, {}, FindSound).value().value().has_freed_space);
     EXPECT_EQ(OldestIndex(), oldest);
   }
-  EXPECT_FALSE(ExpireOldest(*store, history, FindSound).value());
+  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, FindSound).value());
   EXPECT_EQ(List().histories.at(0).intervals.at(0).to.index, LogIndex(70));
 }
 
-TEST_F(Retention, DeletesNothingWhileTheNewestFullBackupIsCorrupt) {
+TEST_F(Retention, DeletesNothingEarlyInABucketOrWhereSpaceIsLeft) {
   NameSchedule(history, 10, 90);
-  const auto before = Names();
-  const auto check = [](const FullBackup& full) -> io::Result<void> {
-    if (full.at.index != LogIndex(90)) return {};
+  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, FindSound).value());
+  interrupted.free_bytes = [] { return std::uint64_t{1} << 30U; };
+  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, FindSound).value());
+  EXPECT_EQ(OldestIndex(), 10U);
+}
+
+TEST_F(Retention, ReportsAnEarlyDeletionThatFreedNoSpace) {
+  NameSchedule(history, 10, 90);
+  interrupted.free_bytes = [] { return 0; };
+  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, FindSound).value().value().has_freed_space);
+}
+
+TEST_F(Retention, KeepsTheBackupBeforeACorruptOne) {
+  NameSchedule(history, 10, 90);
+  const auto read_back = [](const FullBackup& full) -> io::Result<void> {
+    if (full.at.index != LogIndex(60)) return {};
     return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "corrupt"});
   };
   const ArchiverOptions options{Duration::Millis(kRetentionMs), Duration::Millis(kFullIntervalMs)};
-  EXPECT_FALSE(ExpireSome(*store, history, WallMillis(900), options, check));
-  EXPECT_FALSE(ExpireOldest(*store, history, check));
+  EXPECT_FALSE(ExpireSome(*store, history, WallMillis(900), options, read_back).value());
+  EXPECT_EQ(OldestIndex(), 50U);
+}
+
+TEST_F(Retention, DeletesNoHistoryWhileNoLaterBackupIsSound) {
+  NameSchedule(history, 10, 10);
+  history = HistoryNumber(2, Reason::kGap);
+  NameSchedule(history, 60, 90);
+  const auto before = Names();
+  const auto read_back = [](const FullBackup&) -> io::Result<void> {
+    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "corrupt"});
+  };
+  const ArchiverOptions options{Duration::Millis(kRetentionMs), Duration::Millis(kFullIntervalMs)};
+  interrupted.free_bytes = [] { return 0; };
+  EXPECT_FALSE(ExpireSome(interrupted, history, WallMillis(900), options, read_back));
+  EXPECT_FALSE(ExpireOldest(interrupted, history, options, read_back));
   EXPECT_EQ(Names(), before);
 }
 

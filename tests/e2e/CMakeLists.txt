@@ -18,6 +18,7 @@ metasrv_python_stories(e2e_archive archive_test.py STORIES InDirectory RolledBac
 metasrv_python_stories(e2e_damage damage_test.py STORIES Follower Leader WithOneOtherNodeDown OnAllNodes Single GROUP end-to-end)
 
 metasrv_python_stories(e2e_archive archive_test.py STORIES InS3 InSeaweed GROUP s3)
+metasrv_python_tests(GROUP s3 NAMES minio)
 metasrv_python_test(e2e_object_store object_store_test.py GROUP s3 ARGUMENTS $<TARGET_FILE:io_test> NEEDS io_test)
 
 metasrv_python_tests(GROUP packages NEEDS databend-metabench NAMES deb guides image packaging)

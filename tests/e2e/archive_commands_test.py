@@ -228,6 +228,19 @@ class ArchiveTest(ClusterTest):
         self.assertFalse(os.path.exists(former))
         self.expect_restored("abcde")
 
+    def test_prune_keeps_the_backup_before_a_corrupt_one(self):
+        self.truncate(fulls_in(self.root)[-1])
+        self.assertIn("replaces no older backup", metactl("backup", "prune", self.url, "--keep", "10ms", "--apply").stderr)
+        self.expect_restored("abcde")
+
+    def test_a_time_is_refused_with_its_bounds_while_the_clock_of_the_store_contradicts_it(self):
+        for path in glob.glob(f"{self.root}/**/*.zst", recursive=True):
+            os.utime(path, (os.path.getmtime(path) - 3600,) * 2)
+        moment = ("--to-time", f"@{self.after['b']['time_ms'] / 1000:.3f}")
+        self.expect_error(self.restore(*moment), f"in doubt.*between entries \\d+ and {self.index('e')}.*--ignore-store-clock")
+        self.assertIn("puts --to-time in doubt", metactl("backup", "verify", self.url).stderr)
+        self.expect_restored("ab", *moment, "--ignore-store-clock")
+
     def test_a_corrupt_full_backup_gives_way_to_an_older_one(self):
         older, newer = fulls_in(self.root)
         self.truncate(newer)

@@ -59,6 +59,27 @@ class Upkeep(ClusterTest):
         os.truncate(self.objects("*.jsonl.zst")[0], 5)
         wait_for("a sound full backup", lambda: self.archived_keys() == ["a"])
 
+    def test_an_old_full_backup_that_vanishes_is_a_finding_until_it_returns(self):
+        node = self.start()
+        self.restorable_write(node, "a")
+        oldest, = self.objects("*.jsonl.zst")
+        archives.result_of("backup", "now", "--admin-api-address", node.admin_address)
+        os.rename(oldest, self.path("aside"))
+        wait_for("the finding", lambda: "have vanished" in node.ctl("status").stderr)
+        os.rename(self.path("aside"), oldest)
+        wait_for("its end", lambda: "have vanished" not in node.ctl("status").stderr)
+
+    def test_prune_needs_the_key_to_read_the_backup_that_it_keeps(self):
+        key = self.key_file("key")
+        node = self.start(key_file=key)
+        self.restorable_write(node, "a")
+        archives.result_of("backup", "now", "--admin-api-address", node.admin_address)
+        self.assertEqual(0, node.stop())
+        prune = ("backup", "prune", self.url, "--keep", "10ms", "--apply")
+        self.assertRegex(metactl(*prune).stderr, "Error: .*is encrypted.*--key-file.*Nothing was deleted")
+        archives.result_of(*prune, "--key-file", key)
+        self.assertEqual(1, len(self.objects("*.jsonl.zst.enc")))
+
     def test_backup_now_asks_any_node_and_returns_when_the_backup_is_restorable(self):
         first = self.start(upload_interval="1s")
         follower = self.start(2, join=[f"localhost:{first.raft}"], upload_interval="1s")

@@ -1,5 +1,6 @@
 """Restores beside other data: a running original, newer archived writes, and members that are complete."""
 
+import glob
 import json
 import os
 import re
@@ -10,7 +11,7 @@ import unittest
 
 import archives
 import large_state
-from harness import BIN, ClusterTest, keys_of, metactl, wait_for, write
+from harness import BIN, ClusterTest, Writer, keys_of, metactl, wait_for, write
 
 
 class LineageTest(ClusterTest):
@@ -112,6 +113,51 @@ class EmptyCluster(LineageTest):
         self.assertRegex(metactl("backup", "status", self.url).stdout, rf"(?s)Lineage.*{point['history']}.*entry {point['index']}")
         node.start()
         wait_for("the refusal to choose", lambda: "several histories" in node.output())
+
+    def test_with_restore_it_waits_until_a_copy_of_the_archive_is_complete(self):
+        node = self.start_cluster(1, if_empty="restore")
+        self.lose(node)
+        full, = glob.glob(self.path("archive/*/*/full/*.jsonl.zst"))
+        os.rename(full, self.path("late"))
+        node.start()
+        wait_for("the wait for the copy", lambda: node.must_live() and "archive is incomplete" in node.output())
+        os.rename(self.path("late"), full)
+        self.assertEqual(b"v", node.wait_ready().get("early"))
+
+
+class SharedArchive(LineageTest):
+    def start_copy(self):
+        copy = self.node(2, single=True, template=archives.template(url=self.url, upload_interval="100ms"))
+        self.assertEqual(0, self.restore(copy, "--from", self.url).returncode)
+        copy.start().wait_ready()
+        wait_for("its history", lambda: len([one for one in archives.histories_of(self.url) if one["intervals"]]) == 2)
+        return copy
+
+    def test_a_drill_without_writes_does_not_keep_production_from_restoring_itself(self):
+        node = self.start_cluster(1, if_empty="restore")
+        self.lose(self.start_copy())
+        self.archive("late")
+        self.lose(node)
+        self.assertEqual(b"v", node.start().wait_ready().get("late"))
+
+    def test_a_copy_with_writes_has_findings_and_its_history_is_pruned_only_once_it_has_stopped(self):
+        node = self.start_cluster(1, if_empty="restore")
+        own = self.archive("late")["history"]
+        copy = self.start_copy()
+        other, = {one["history"] for one in archives.histories_of(self.url)} - {own}
+        node.put("later", "v")
+        prune = ("backup", "prune", self.url, "--history", other, "--apply")
+        writer = Writer(copy)
+        writer.start()
+        self.addCleanup(writer.stopping.set)
+        for text in ("another cluster writes", "`backup.if_empty` could not restore"):
+            wait_for(text, lambda text=text: text in node.ctl("status").stderr)
+        self.assertIn("still grows", metactl(*prune).stderr)
+        writer.stopping.set()
+        writer.join()
+        self.lose(copy)
+        archives.result_of(*prune)
+        wait_for("the end of the findings", lambda: node.ctl("status", "--check").returncode == 0)
 
 
 class NewerWrites(LineageTest):

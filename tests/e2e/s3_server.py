@@ -1,5 +1,6 @@
 """Real S3 servers on loopback, which check signatures: MinIO and SeaweedFS."""
 
+import hashlib
 import http.client
 import json
 import os
@@ -81,10 +82,14 @@ class S3Server:
         self._directory.cleanup()
 
     def make_bucket(self, bucket):
+        self.put(bucket)
+
+    def put(self, path, body=""):
         # curl starts much faster than awscli.
         subprocess.run(["curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--request", "PUT", "--aws-sigv4",
                         f"aws:amz:{self.region}:s3", "--user", f"{self.access_key}:{self.secret_key}", "--header",
-                        "x-amz-content-sha256: UNSIGNED-PAYLOAD", f"{self.endpoint}/{bucket}"], check=True, timeout=PATIENCE_SECONDS)
+                        f"x-amz-content-sha256: {hashlib.sha256(body.encode()).hexdigest()}", "--header", "content-type: application/json",
+                        "--data-binary", body, f"{self.endpoint}/{path}"], check=True, timeout=PATIENCE_SECONDS)
 
     def url(self, bucket, prefix=""):
         return f"s3://{bucket}/{prefix}?endpoint={self.endpoint}&region={self.region}"

@@ -104,6 +104,16 @@ TEST(DirectoryStore, AReaderNamesAMissingRootAndCreatesNothing) {
   EXPECT_EQ(files.List("/"), ObjectNames());
 }
 
+TEST(DirectoryStore, AMissingRootIsEmptyOnlyIfAWriterCanCreateIt) {
+  const test::TempDir dir;
+  const auto list = [&](const char* root) {
+    return OpenDirectoryStore(PosixFileSystem(), dir / root, ObjectAccess::kWrite, 1)->List("", "", 1);
+  };
+  EXPECT_TRUE(list("new/meta").value().empty());
+  std::filesystem::create_symlink(dir / "unmounted", dir / "link");
+  EXPECT_TRUE(FailsWith(list("link/meta"), ErrorKind::kIo, "its volume is mounted"));
+}
+
 TEST(DirectoryStore, OnlyTheOwnerCanReadAnObject) {
   const test::TempDir dir;
   ASSERT_TRUE(Succeeds(OpenDirectoryStore(PosixFileSystem(), dir.path(), ObjectAccess::kWrite, 1)->Put("a", "x")));

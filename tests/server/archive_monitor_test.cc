@@ -32,7 +32,7 @@ class ArchiveMonitorTest : public testing::Test {
   }
 
   archive::ArchiveStatus status_;
-  ArchiveMonitor monitor_{{.archive_url = "/archive"}, std::nullopt, {}};
+  ArchiveMonitor monitor_{{.archive_url = "/archive"}, std::nullopt, {}, true};
 };
 
 TEST_F(ArchiveMonitorTest, AnIdleClusterHasAnOldEntryAndNoWarning) {
@@ -76,6 +76,14 @@ TEST_F(ArchiveMonitorTest, ShowsAGapForAnHour) {
   EXPECT_THAT(WarningsAt(10), ElementsAre(HasSubstr("gap")));
   EXPECT_THAT(WarningsAt(3609), ElementsAre(HasSubstr("gap")));
   EXPECT_THAT(WarningsAt(3610), ElementsAre());
+}
+
+TEST_F(ArchiveMonitorTest, ShowsVanishedPointsForAnHourAndOtherShortfallsWhileTheyLast) {
+  status_.shortfalls.points_lost_at = Instant() + Duration::Seconds(1);
+  EXPECT_THAT(WarningsAt(3600), testing::ElementsAre(HasSubstr("vanished")));
+  status_.shortfalls.is_shared = status_.shortfalls.blocks_self_restore = status_.shortfalls.has_clock_skew = true;
+  EXPECT_THAT(WarningsAt(3601),
+              testing::ElementsAre(HasSubstr("another cluster"), HasSubstr("if_empty"), HasSubstr("clocks")));
 }
 
 }  // namespace

@@ -68,7 +68,7 @@ void Archiver::Step() {
   NoteNode(status);
   PollFullBackups(status);
   const auto history = term_ && cursor_ ? std::optional(cursor_->history) : std::nullopt;
-  lineage_.Poll(fulls_.newest() ? history : std::nullopt);
+  watch_.Poll(fulls_.newest() ? history : std::nullopt);
   merger_.Poll(history);
   auditor_.Poll();
   const Instant now = context_.env.clock.Now();
@@ -309,7 +309,7 @@ ArchiveStatus Archiver::status() const {
   status.restorable = auditor_.restorable();
   status.is_full_ordered = order_ != Order::kNone || orders_ != node.backup_orders;
   status.early_deletions = context_.early_deletions;
-  status.left_behind = lineage_.left_behind();
+  status.shortfalls = watch_.shortfalls();
   status.failures = context_.failures;
   status.gaps = gaps_;
   status.uploaded_bytes = context_.uploaded_bytes;

@@ -7,9 +7,9 @@
 #include <string>
 
 #include "archive/archiver/auditor.h"
+#include "archive/archiver/catalog_watch.h"
 #include "archive/archiver/context.h"
 #include "archive/archiver/full_backups.h"
-#include "archive/archiver/lineage_watch.h"
 #include "archive/archiver/log_shipper.h"
 #include "archive/archiver/merger.h"
 #include "archive/archiver/status.h"
@@ -70,7 +70,7 @@ class Archiver {
   ArchiverContext context_;
   LogShipper shipper_{context_};
   FullBackups fulls_{context_};
-  LineageWatch lineage_{context_};
+  CatalogWatch watch_{context_};
   Auditor auditor_{context_};
   Merger merger_{context_};
   Retries retries_;

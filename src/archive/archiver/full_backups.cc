@@ -4,27 +4,8 @@
 #include <utility>
 
 #include "archive/archiver/retention.h"
-#include "archive/knobs.h"
-#include "archive/object_reader.h"
 
 namespace metasrv::archive {
-namespace {
-
-// A leader cannot know whether its predecessor has read the backup back, and it may have become corrupt since.
-io::Result<void> CheckChecksums(const Bucket& bucket, const FullBackup& full) {
-  for (const std::string& name : {RequestsNameOf(full), NameOf(full)}) {
-    ObjectReader reader(bucket, full.history, name);
-    io::Result<bool> has_more = true;
-    while (has_more.value_or(false)) has_more = reader.Skip(knobs.scan_step_bytes);
-    if (has_more) continue;
-    const io::Error& error = has_more.error();
-    return std::unexpected(
-        io::Error{error.kind, "older backups stay until the newest one can be read: " + error.detail});
-  }
-  return {};
-}
-
-}  // namespace
 
 FullBackups::FullBackups(ArchiverContext& context)
     : context_(context),
@@ -47,7 +28,7 @@ void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& ne
 
 bool FullBackups::Poll(const node::NodeStatus& status, bool is_reading_back) {
   if (!history_ || running_ || is_deleting_) return false;
-  if (context_.lacks_space && expiry_retries_.may_try()) {
+  if (context_.lacks_space && may_make_room_ && expiry_retries_.may_try()) {
     MakeRoom();
     return false;
   }
@@ -118,6 +99,7 @@ void FullBackups::Abort(const Upload& upload) {
 void FullBackups::OnComplete(const FullBackup& full) {
   upload_retries_.Succeed();
   context_.lacks_space = false;
+  may_make_room_ = true;
   context_.Log(TraceKind::kInfo, "wrote the full backup " + NameOf(full));
   if (std::exchange(running_, std::nullopt) != history_) return;
   newest_ = full.at;
@@ -142,19 +124,22 @@ void FullBackups::Expire() {
 // One backup at a time: the next write shows whether that was enough.
 void FullBackups::MakeRoom() {
   is_deleting_ = true;
-  const auto expire = [history = *history_](const Bucket& bucket) {
-    return ExpireOldest(bucket.store, history, std::bind_front(CheckChecksums, bucket));
+  const auto expire = [history = *history_, options = context_.options](const Bucket& bucket) {
+    return ExpireOldest(bucket.store, history, options, std::bind_front(CheckChecksums, bucket));
   };
-  context_.Run(context_.env.full_thread, expire, [this](const io::Result<std::optional<FullBackup>>& deleted) {
+  context_.Run(context_.env.full_thread, expire, [this](const io::Result<std::optional<EarlyDeletion>>& deleted) {
     is_deleting_ = false;
     if (!deleted) expiry_retries_.Fail(deleted.error());
     must_expire_ |= !deleted;  // which clears the error
     context_.lacks_space = false;
     if (!deleted) return;
     expiry_retries_.Succeed();
-    if (const std::optional<FullBackup>& full = *deleted) {
-      context_.Log(TraceKind::kWarning, "the storage is full: deleted the oldest full backup, " + NameOf(*full) +
-                                            ", and its log. Add space, or shorten backup.retention");
+    if (const std::optional<EarlyDeletion>& early = *deleted) {
+      may_make_room_ = early->has_freed_space;
+      context_.Log(TraceKind::kWarning, "the storage is full: deleted the oldest full backup, " + NameOf(early->full) +
+                                            ", and its log. " +
+                                            (may_make_room_ ? "Add space, or shorten backup.retention"
+                                                            : "That freed no space, so the others stay. Add space"));
       ++context_.early_deletions;
     }
   });

@@ -56,6 +56,7 @@ class FullBackups {
   bool is_demanded_ = false;
   bool must_expire_ = false;
   bool is_deleting_ = false;
+  bool may_make_room_ = true;  // false from an early deletion that has freed nothing until the next full backup
 };
 
 }  // namespace metasrv::archive

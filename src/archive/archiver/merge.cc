@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "archive/deletion.h"
 #include "archive/log_reader.h"
 #include "common/result.h"
 
@@ -63,17 +64,6 @@ io::Result<std::optional<LogObject>> FindNewestMerged(io::ObjectStore& store, co
   return newest || hint == LogIndex() ? newest : FindNewestMerged(store, history, LogIndex());
 }
 
-// Whether it has deleted any. They stay if `merged` is lost.
-io::Result<bool> DeleteSources(const Bucket& bucket, const LogObject& merged, const std::vector<LogObject>& sources) {
-  if (sources.empty()) return false;
-  if (const auto read = ReadLog(bucket, merged); !read) {
-    if (IsLost(read.error())) return false;
-    return std::unexpected(read.error());
-  }
-  for (const LogObject& source : sources) RETURN_IF_ERROR(bucket.store.Delete(NameOf(source)));
-  return true;
-}
-
 // Empty if no object has the entry after `end`, or that object is lost.
 io::Result<Merged> ReadRun(const Bucket& bucket, const ListedLogs& recent, LogIndex end, std::size_t bytes_max) {
   const std::vector<LogObject> chain = ChainAfter(end, recent);
@@ -108,7 +98,9 @@ io::Result<MergeStep> MergeSome(const Bucket& bucket, const HistoryId& history, 
     return !has_enough();
   };
   RETURN_IF_ERROR(VisitLogs(bucket.store, history, Tier::kRecent, newest ? newest->first : LogIndex(), take));
-  ASSIGN_OR_RETURN(const bool has_deleted, newest ? DeleteSources(bucket, *newest, sources) : false);
+  ASSIGN_OR_RETURN(const Deletion deletion, newest ? PlanMerge(bucket, *newest, sources) : Deletion());
+  RETURN_IF_ERROR(Delete(bucket.store, deletion));
+  const bool has_deleted = !deletion.names.empty();
   if (has_deleted || !has_enough()) return MergeStep{end, 0, has_deleted};
   recent.pop_back();
   ASSIGN_OR_RETURN(Merged merged, ReadRun(bucket, recent, end, options.log_object_bytes));

@@ -4,7 +4,6 @@
 #include <span>
 #include <vector>
 
-#include "archive/expiry.h"
 #include "archive/log_listing.h"
 #include "common/result.h"
 
@@ -59,53 +58,60 @@ io::Result<WallMillis> EndTimeOf(io::ObjectStore& store, const FullFolder& folde
   return time;
 }
 
-// The oldest point of the history that must stay. None: the whole history has expired.
-io::Result<std::optional<Mark>> FirstKept(io::ObjectStore& store, const FullFolder& folder, bool has_ended,
-                                          WallMillis cutoff) {
-  if (has_ended && (folder.fulls.empty() || folder.fulls.back().at.time < cutoff)) {
+// A leader cannot read back the backups of an earlier key, so such a history stays whole until its end has expired.
+io::Result<Deletion> PlanRetention(io::ObjectStore& store, const FullFolder& folder, const FullFolder& current,
+                                   WallMillis cutoff, const ReadBack& read_back, std::size_t count_max) {
+  if (&folder != &current && (folder.fulls.empty() || folder.fulls.back().at.time < cutoff)) {
     ASSIGN_OR_RETURN(const auto end, EndTimeOf(store, folder));
-    if (end < cutoff) return std::nullopt;
+    if (end < cutoff) return PlanCut(store, {folder.history, std::nullopt, current.fulls}, read_back, count_max);
   }
-  const auto base = std::find_if(folder.fulls.rbegin(), folder.fulls.rend(),
-                                 [cutoff](const FullBackup& full) { return full.at.time <= cutoff; });
-  return base == folder.fulls.rend() ? Mark() : base->at;
+  if (folder.history.key_id != current.history.key_id) return Deletion();
+  return PlanExpiry(store, folder.fulls, cutoff, read_back, count_max);
 }
 
-io::Result<void> DeleteUpTo(io::ObjectStore& store, const HistoryId& history, const std::optional<Mark>& kept) {
-  ASSIGN_OR_RETURN(const Expired expired, ListExpired(store, history, kept, SIZE_MAX));
-  return Delete(store, expired);
+// Room for a log object, and for a full backup of twice the present size.
+std::uint64_t NeededBytes(const std::vector<FullFolder>& folders, const ArchiverOptions& options) {
+  std::uint64_t largest = 0;
+  for (const FullFolder& folder : folders) {
+    for (const io::ObjectInfo& object : folder.objects) largest = std::max(largest, object.size);
+  }
+  return options.log_object_bytes + 2 * largest;
 }
 
 }  // namespace
 
 io::Result<bool> ExpireSome(io::ObjectStore& store, const HistoryId& current, WallMillis now,
-                            const ArchiverOptions& options, const CheckFull& check) {
+                            const ArchiverOptions& options, const ReadBack& read_back) {
   ASSIGN_OR_RETURN(const auto folders, ListFolders(store, current));
   if (folders.empty() || folders.back().history != current || folders.back().fulls.empty()) return false;
   const WallMillis cutoff = CutoffOf(folders, now, options);
   for (const FullFolder& folder : folders) {
-    ASSIGN_OR_RETURN(const auto first_kept, FirstKept(store, folder, folder.history != current, cutoff));
-    if (first_kept == Mark()) continue;
-    ASSIGN_OR_RETURN(const Expired expired,
-                     ListExpired(store, folder.history, first_kept, options.delete_step_objects));
-    const auto is_full = [](const std::string& name) { return ParseFullName(name) || ParseRequestsName(name); };
-    if (std::ranges::any_of(expired.names, is_full)) RETURN_IF_ERROR(check(folders.back().fulls.back()));
-    RETURN_IF_ERROR(Delete(store, expired));
-    if (expired.has_more) return true;
+    ASSIGN_OR_RETURN(const Deletion deletion,
+                     PlanRetention(store, folder, folders.back(), cutoff, read_back, options.delete_step_objects));
+    RETURN_IF_ERROR(Delete(store, deletion));
+    if (deletion.has_more) return true;
   }
   return false;
 }
 
-io::Result<std::optional<FullBackup>> ExpireOldest(io::ObjectStore& store, const HistoryId& current,
-                                                   const CheckFull& check) {
+io::Result<std::optional<EarlyDeletion>> ExpireOldest(io::ObjectStore& store, const HistoryId& current,
+                                                      const ArchiverOptions& options, const ReadBack& read_back) {
+  if (!store.FreeBytes()) return std::nullopt;
   ASSIGN_OR_RETURN(const auto folders, ListFolders(store, current));
   std::vector<FullBackup> fulls;
   for (const FullFolder& folder : folders) fulls.insert(fulls.end(), folder.fulls.begin(), folder.fulls.end());
   if (fulls.size() < 2) return std::nullopt;
-  RETURN_IF_ERROR(check(fulls.back()));
   const bool goes_on = fulls[1].history == fulls[0].history;
-  RETURN_IF_ERROR(DeleteUpTo(store, fulls[0].history, goes_on ? std::optional(fulls[1].at) : std::nullopt));
-  return fulls[0];
+  const Cut cut{
+      fulls[0].history, goes_on ? std::optional(fulls[1].at) : std::nullopt, {fulls.begin() + 1, fulls.end()}};
+  ASSIGN_OR_RETURN(const Deletion deletion, PlanCut(store, cut, read_back));
+  const std::optional<std::uint64_t> before = store.FreeBytes();
+  if (!before || *before >= NeededBytes(folders, options) || deletion.names.empty()) return std::nullopt;
+  bool has_begun = false;
+  const io::Result<void> deleted = Delete(store, deletion, [&] { has_begun = true; });
+  if (!has_begun) return std::unexpected(deleted.error());
+  // Other files may take some of the space meanwhile.
+  return EarlyDeletion{fulls[0], deleted && store.FreeBytes() > *before + deletion.bytes / 2};
 }
 
 }  // namespace metasrv::archive

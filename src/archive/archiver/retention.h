@@ -1,14 +1,9 @@
 #pragma once
 
-#include <functional>
-
 #include "archive/archiver/options.h"
-#include "archive/bucket.h"
+#include "archive/deletion.h"
 
 namespace metasrv::archive {
-
-// Fails unless the backup is sound. Both functions ask it about the newest full backup before they delete an older one.
-using CheckFull = std::function<io::Result<void>(const FullBackup& full)>;
 
 // Deletes objects that no restore within the retention period needs: up to ArchiverOptions::delete_step_objects of
 // `current`, and of each earlier history of its cluster. An interruption breaks no chain. True: there may be more.
@@ -17,11 +12,17 @@ using CheckFull = std::function<io::Result<void>(const FullBackup& full)>;
 // Histories of other clusters are never touched: an empty cluster that starts by mistake must not expire the archive of
 // the lost one.
 [[nodiscard]] io::Result<bool> ExpireSome(io::ObjectStore& store, const HistoryId& current, WallMillis now,
-                                          const ArchiverOptions& options, const CheckFull& check);
+                                          const ArchiverOptions& options, const ReadBack& read_back);
+
+struct EarlyDeletion {
+  FullBackup full;
+  bool has_freed_space = false;  // not where a snapshot of the volume keeps the blocks
+};
 
 // For a storage that is full: deletes the oldest full backup of those histories, and the log up to the next one, even
-// within the retention period. Returns it; none if it is the last one, which stays. Blocks.
-[[nodiscard]] io::Result<std::optional<FullBackup>> ExpireOldest(io::ObjectStore& store, const HistoryId& current,
-                                                                 const CheckFull& check);
+// within the retention period. None: the storage does not report a lack of space, or that backup is the last. Blocks.
+[[nodiscard]] io::Result<std::optional<EarlyDeletion>> ExpireOldest(io::ObjectStore& store, const HistoryId& current,
+                                                                    const ArchiverOptions& options,
+                                                                    const ReadBack& read_back);
 
 }  // namespace metasrv::archive

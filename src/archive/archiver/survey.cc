@@ -26,16 +26,6 @@ io::Result<Head> HeadOf(io::ObjectStore& store, const HistoryId& history, const 
   return head;
 }
 
-History OutlineOf(const Head& head) {
-  History history;
-  history.id = head.history;
-  if (!head.first_full || !head.last_full) return history;
-  Mark end = head.log_end && head.log_end->index >= head.last_full->index ? *head.log_end : *head.last_full;
-  end.time = std::max(head.last_full->time, head.log_end.value_or(Mark()).time);
-  history.intervals.push_back({{FullBackup{head.history, *head.first_full}}, {}, end});
-  return history;
-}
-
 }  // namespace
 
 io::Result<std::optional<Head>> Survey(io::ObjectStore& store, ClusterId cluster, const std::optional<Head>& known) {
@@ -56,22 +46,6 @@ io::Result<std::optional<Head>> FindFurthest(io::ObjectStore& store, ClusterId c
     if (head.tail() && (!furthest || head.tail()->index >= furthest->tail()->index)) furthest = head;
   }
   return furthest;
-}
-
-io::Result<Catalog> SurveyAll(io::ObjectStore& store) {
-  Catalog catalog;
-  ASSIGN_OR_RETURN(const auto clusters, ListClusters(store));
-  for (const ClusterId cluster : clusters) {
-    const auto on_other = [&](const io::ObjectInfo& object) {
-      if (const auto origin = ParseOriginName(object.name)) catalog.origins.emplace(cluster, *origin);
-    };
-    ASSIGN_OR_RETURN(const auto histories, ListHistories(store, cluster, std::nullopt, on_other));
-    for (const HistoryId& history : histories) {
-      ASSIGN_OR_RETURN(const auto head, HeadOf(store, history, {}));
-      catalog.histories.push_back(OutlineOf(head));
-    }
-  }
-  return catalog;
 }
 
 io::Result<std::optional<HistoryId>> FindEncrypted(io::ObjectStore& store) {

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "archive/bucket.h"
-#include "archive/catalog.h"
+#include "archive/log_listing.h"
 
 namespace metasrv::archive {
 
@@ -24,10 +24,6 @@ struct Head {
 
 // The history of `cluster` whose tail is furthest; of equals the newest. None when no history has a tail. Blocks.
 [[nodiscard]] io::Result<std::optional<Head>> FindFurthest(io::ObjectStore& store, ClusterId cluster);
-
-// The origins and the ends of all histories, in a few calls for each. A history has one interval, without its log
-// objects, or none. Blocks.
-[[nodiscard]] io::Result<Catalog> SurveyAll(io::ObjectStore& store);
 
 // An encrypted history that is the newest one of its cluster, if the archive has one. Blocks.
 [[nodiscard]] io::Result<std::optional<HistoryId>> FindEncrypted(io::ObjectStore& store);

@@ -1,11 +1,14 @@
 #include <algorithm>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "archive/expiry.h"
+#include "archive/deletion.h"
+#include "archive/lineage.h"
 #include "common/result.h"
+#include "common/terminal_text.h"
 #include "common/units.h"
 #include "ctl/archive/commands.h"
 #include "ctl/sources/open_archive.h"
@@ -16,72 +19,147 @@
 namespace metasrv::ctl {
 namespace {
 
+// A history that was written this lately may have a running cluster, which shows by an upload within the pause.
+constexpr std::uint64_t kRecentMillis = 600'000;
+constexpr Duration kUploadPause = Duration::Seconds(5);
+
 struct Cut {
   const archive::History* history;
-  std::optional<archive::Mark> kept;  // none: the whole history goes
-  archive::Expired objects{};
+  archive::Deletion objects;
 };
 using Cuts = std::vector<Cut>;
+using Intervals = std::vector<const archive::Interval*>;
 
-// The newest point of the history; none if it has only a part of a full backup.
-std::optional<archive::Mark> EndOf(const archive::History& history) {
-  if (history.intervals.empty() || UnreachableEnd(history)) return history.log_end;
-  return history.intervals.back().to;
+std::vector<archive::FullBackup> FullsOf(const Intervals& intervals) {
+  std::vector<archive::FullBackup> fulls;
+  for (const archive::Interval* one : intervals) fulls.insert(fulls.end(), one->fulls.begin(), one->fulls.end());
+  return fulls;
 }
 
-std::expected<Cuts, std::string> CutHistory(const archive::Catalog& catalog, std::uint32_t tag) {
-  const auto stays = [tag](const archive::History& one) { return one.id.tag != tag && !one.intervals.empty(); };
-  Cuts cuts;
-  for (const archive::History& history : catalog.histories) {
-    if (history.id.tag != tag) continue;
-    if (!history.intervals.empty() && std::ranges::none_of(catalog.histories, stays))
-      return std::unexpected("no other history can be restored, so this one stays. Use --keep to shorten it");
-    cuts.push_back({&history, std::nullopt});
+// Chooses what goes. archive/deletion.h proves that it may.
+class Pruner {
+ public:
+  explicit Pruner(const OpenArchive& opened) : archive_(opened), catalog_(opened.catalog()) {}
+
+  std::expected<Cuts, std::string> CutHistory(std::uint32_t tag) && {
+    Intervals others = IntervalsOf(catalog_, std::nullopt);
+    std::erase_if(others, [tag](const archive::Interval* one) { return one->history().tag == tag; });
+    for (const archive::History& history : catalog_.histories) {
+      if (history.id.tag != tag) continue;
+      if (!history.intervals.empty() && others.empty())
+        return std::unexpected("no other history can be restored, so this one stays. Use --keep to shorten it");
+      RETURN_IF_ERROR(Remove(history, others));
+    }
+    return std::move(cuts_);
   }
-  return cuts;
-}
 
-// A history that a restore without a target may mean keeps its last full backup, however old it is.
-Cuts CutBefore(const archive::Catalog& catalog, WallMillis cutoff, std::ostream& err) {
-  const std::vector<const archive::Interval*> ends = FindIntervals(catalog, {});
-  Cuts cuts;
-  for (const archive::History& history : catalog.histories) {
-    const auto end = EndOf(history);
-    const bool has_ended = end && end->time != WallMillis() && end->time < cutoff;
-    if (has_ended && std::ranges::count(ends, history.id, &archive::Interval::history) == 0) {
-      cuts.push_back({&history, std::nullopt});
-      continue;
+  // A history keeps its last full backup, however old that is, until a cluster with writes has taken its place.
+  std::expected<Cuts, std::string> CutBefore(WallMillis cutoff) && {
+    const Intervals ends = FindIntervals(catalog_, {});
+    for (const archive::History& history : catalog_.histories) {
+      const archive::Mark end = NewestPoint(history);
+      const bool has_ended = end.time != WallMillis() && end.time < cutoff;
+      if (has_ended && IsReplaced(history, ends)) {
+        RETURN_IF_ERROR(Remove(history, SuccessorsOf(history, ends)));
+        continue;
+      }
+      const auto is_later = [&](const archive::Interval* other) { return other->to.time > end.time; };
+      if (has_ended && ends.size() > 1) {
+        archive_.terminal().err << "NOTE: history " << ShortName(history.id)
+                                << " keeps its end, which has writes that no other history has"
+                                << (std::ranges::any_of(ends, is_later)
+                                        ? "; once its cluster is gone for good, --history deletes it"
+                                        : "")
+                                << std::endl;
+      }
+      const auto fulls = FullsOf(IntervalsOf(catalog_, history.id.tag));
+      RETURN_IF_ERROR(Add(history, PlanExpiry(store(), fulls, cutoff, read_back())));
     }
-    if (has_ended && ends.size() > 1) {
-      err << "NOTE: history " << ShortName(history.id) << " keeps its end, which has writes that no other history has; "
-          << "--history deletes it" << std::endl;
-    }
-    std::optional<archive::Mark> base;
-    for (const archive::Interval& interval : history.intervals) {
-      for (const archive::FullBackup& full : interval.fulls) base = full.at.time <= cutoff ? full.at : base;
-    }
-    if (base) cuts.push_back({&history, base});
+    return std::move(cuts_);
   }
-  return cuts;
-}
+
+ private:
+  [[nodiscard]] io::ObjectStore& store() const { return archive_.bucket().store; }
+
+  [[nodiscard]] bool IsReplaced(const archive::History& history, const Intervals& ends) const {
+    const auto needs_it = [&](const archive::Interval* end) {
+      const archive::History& own = *std::ranges::find(catalog_.histories, end->history(), &archive::History::id);
+      const bool is_drill = IsUnwritten(catalog_, own.id.cluster, end->to) && ParentOf(catalog_, own) == &history;
+      return &own == &history || is_drill ||
+             std::ranges::count(FindUnrestorable(catalog_, *end), history.id, &archive::LeftBehind::history) > 0;
+    };
+    return !ends.empty() && std::ranges::none_of(ends, needs_it);
+  }
+
+  // All of `ends` if the successor is not known.
+  [[nodiscard]] Intervals SuccessorsOf(const archive::History& history, const Intervals& ends) const {
+    Intervals successors = ends;
+    std::erase_if(successors, [&](const archive::Interval* end) {
+      return history.intervals.empty() || !Supersedes(catalog_, *end, history.intervals.back());
+    });
+    return successors.empty() ? ends : successors;
+  }
+
+  CommandResult Remove(const archive::History& history, const Intervals& others) {
+    const archive::Mark end = NewestPoint(history);
+    if (end.time.value() + kRecentMillis > archive_.terminal().clock.WallNow().value()) {
+      archive_.backends().sleep(kUploadPause);
+      const auto later = FindLogEnd(store(), history.id, end.index.Next());
+      if (!later) return std::unexpected("cannot list the archive: " + later.error().detail);
+      if (*later) {
+        return std::unexpected("history " + ShortName(history.id) +
+                               " still grows, so its cluster runs. Stop that cluster, or give it another backup.url");
+      }
+    }
+    return Add(history, PlanCut(store(), {history.id, std::nullopt, FullsOf(others)}, read_back()));
+  }
+
+  CommandResult Add(const archive::History& history, io::Result<archive::Deletion> planned) {
+    if (!planned) {
+      const bool lacks_key = planned.error().kind == io::ErrorKind::kIncompatible;
+      return std::unexpected("cannot prune history " + ShortName(history.id) + ": " + planned.error().detail +
+                             (lacks_key ? " (--key-file)" : "") + ". Nothing was deleted");
+    }
+    if (!planned->names.empty()) cuts_.push_back({&history, *std::move(planned)});
+    return {};
+  }
+
+  archive::ReadBack read_back() {
+    return [this](const archive::FullBackup& full) {
+      const auto [known, is_new] = read_.try_emplace(NameOf(full));
+      if (!is_new) return known->second;
+      std::ostream& err = archive_.terminal().err;
+      err << "    Reading the full backup at " << PointText(full.at) << std::endl;
+      known->second = CheckChecksums(archive_.bucket(), full);
+      if (!known->second && archive::IsLost(known->second.error()))
+        PrintOneLine(err, "WARN: " + known->second.error().detail + "; it replaces no older backup");
+      return known->second;
+    };
+  }
+
+  const OpenArchive& archive_;
+  const archive::Catalog& catalog_;
+  std::map<std::string, io::Result<void>> read_;  // by name
+  Cuts cuts_;
+};
 
 std::expected<Cuts, std::string> Plan(const BackupPruneCommand& command, const OpenArchive& opened) {
   ASSIGN_OR_RETURN(const auto tag, HistoryOf(command.from, opened.catalog()));
-  if (tag) return CutHistory(opened.catalog(), *tag);
+  if (tag) return Pruner(opened).CutHistory(*tag);
   const auto keep = ParseDuration(command.keep.value());
   if (!keep) return std::unexpected("--keep: " + keep.error());
   const std::uint64_t now = opened.terminal().clock.WallNow().value();
-  const WallMillis cutoff(now - std::min(now, static_cast<std::uint64_t>(keep->millis())));
-  return CutBefore(opened.catalog(), cutoff, opened.terminal().err);
+  return Pruner(opened).CutBefore(WallMillis(now - std::min(now, static_cast<std::uint64_t>(keep->millis()))));
 }
 
 void Print(const Cuts& cuts, WallMillis now, std::ostream& out) {
-  for (const auto& [history, kept, objects] : cuts) {
-    const auto end = EndOf(*history);
+  for (const auto& [history, objects] : cuts) {
+    const std::optional<archive::Mark>& kept = objects.kept;
+    const archive::Mark end = NewestPoint(*history);
     out << "History " << ShortName(history->id) << " of cluster " << ClusterText(history->id.cluster) << ": delete "
         << (kept ? "what precedes " + PointText(*kept) : "all");
-    if (!kept && end && end->time != WallMillis())
-      out << ", up to " << PointText(*end) << ", " << AgeText(now.value() - std::min(now, end->time).value()) << " ago";
+    if (!kept && end.time != WallMillis())
+      out << ", up to " << PointText(end) << ", " << AgeText(now.value() - std::min(now, end.time).value()) << " ago";
     out << ": " << SizeText(objects.bytes) << " in " << objects.names.size() << " objects\n";
   }
 }
@@ -89,7 +167,8 @@ void Print(const Cuts& cuts, WallMillis now, std::ostream& out) {
 nlohmann::ordered_json JsonOf(const Cuts& cuts, bool is_applied) {
   using Value = nlohmann::ordered_json;
   Value histories = Value::array();
-  for (const auto& [history, kept, objects] : cuts) {
+  for (const auto& [history, objects] : cuts) {
+    const std::optional<archive::Mark>& kept = objects.kept;
     histories.push_back({{"history", ShortName(history->id)},
                          {"keeps_from", kept ? PointJson(kept->index, kept->time) : Value(nullptr)},
                          {"objects", objects.names.size()},
@@ -106,7 +185,8 @@ io::Result<void> Apply(const Cuts& cuts, const OpenArchive& opened) {
   }
   for (const auto& [cluster, origin] : opened.catalog().origins) {
     const auto is_own = [&origin](const archive::History& history) { return history.id.cluster == origin.cluster; };
-    const auto deleted = std::ranges::count_if(cuts, [&](const Cut& cut) { return !cut.kept && is_own(*cut.history); });
+    const auto deleted =
+        std::ranges::count_if(cuts, [&](const Cut& cut) { return !cut.objects.kept && is_own(*cut.history); });
     if (deleted > 0 && deleted == std::ranges::count_if(opened.catalog().histories, is_own))
       RETURN_IF_ERROR(opened.bucket().store.Delete(NameOf(origin)));
   }
@@ -118,13 +198,7 @@ io::Result<void> Apply(const Cuts& cuts, const OpenArchive& opened) {
 CommandResult Execute(const BackupPruneCommand& command, const Backends& backends, const Terminal& terminal) {
   const auto access = command.apply ? io::ObjectAccess::kWrite : io::ObjectAccess::kRead;
   ASSIGN_OR_RETURN(const auto opened, OpenArchive::Open(command.from, backends, terminal, access));
-  ASSIGN_OR_RETURN(Cuts cuts, Plan(command, *opened));
-  for (Cut& cut : cuts) {
-    auto objects = ListExpired(opened->bucket().store, cut.history->id, cut.kept, SIZE_MAX);
-    if (!objects) return std::unexpected("cannot list the archive: " + objects.error().detail);
-    cut.objects = *std::move(objects);
-  }
-  std::erase_if(cuts, [](const Cut& cut) { return cut.objects.names.empty(); });
+  ASSIGN_OR_RETURN(const Cuts cuts, Plan(command, *opened));
   if (!command.json) Print(cuts, terminal.clock.WallNow(), terminal.out);
   terminal.out.flush();
   if (const auto applied = command.apply ? Apply(cuts, *opened) : io::Result<void>(); !applied)

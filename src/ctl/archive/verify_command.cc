@@ -61,6 +61,9 @@ class ArchiveVerifier {
       AddFinding({fits.error() + "; repeat --key-file for each key, or verify a single history with --history"});
       return {};
     }
+    if (HasClockSkew(history, archive_.terminal().clock.WallNow())) {
+      err_ << "WARN: the clocks of the store and of " << name << " differ, which puts --to-time in doubt" << std::endl;
+    }
     const auto missing = [&](const archive::Mark& after, const archive::Mark& before) {
       AddFinding({name + " lacks log objects between " + PointText(after) + " and " + PointText(before), history.id,
                   after.index});

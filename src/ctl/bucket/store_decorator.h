@@ -31,6 +31,7 @@ class StoreDecorator : public io::ObjectStore {
   }
   io::Result<void> Delete(const std::string& name) override { return inner_.Delete(name); }
   [[nodiscard]] bool leaves_markers() const override { return inner_.leaves_markers(); }
+  std::optional<std::uint64_t> FreeBytes() override { return inner_.FreeBytes(); }
   void Cancel() override { inner_.Cancel(); }
   void Prefetch(std::vector<std::string> names) override { inner_.Prefetch(std::move(names)); }
 

@@ -222,6 +222,7 @@ class Parser {
     auto* what = prune->app->add_option_group("what")->require_option(1);
     what->add_option("--keep", prune->command.keep, "Keep what a restore within this period needs, as in 7d");
     what->add_option("--history", prune->command.from.history, "Delete this history, as `backup status` names it");
+    AddKeyOptions(prune->app, prune->command.from);
     prune->app->add_flag("--apply", prune->command.apply, "Carry the plan out; without it, only print it");
     AddOutput(prune);
   }

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "archive/lineage.h"
 #include "common/result.h"
 #include "ctl/sources/clock_check.h"
 #include "ctl/sources/replaying.h"
@@ -113,10 +114,9 @@ class ArchiveTimeline final : public Timeline {
   [[nodiscard]] std::string RestoreLines() const {
     std::string lines = "    From: " + source().url + ", history " + name() + "\n    Up to: " + point_.Text() + "\n";
     if (!point_.is_end() || tag_) return lines;
-    for (const archive::History& other : archive_->catalog().histories) {
-      if (!other.intervals.empty() || !other.log_end || other.log_end->time <= interval_->to.time) continue;
-      lines += "WARN: history " + ShortName(other.id) + " goes on to " + PointText(*other.log_end) +
-               ", but has no complete full backup and cannot be restored\n";
+    for (const archive::LeftBehind& other : FindUnrestorable(archive_->catalog(), *interval_)) {
+      lines += "WARN: history " + ShortName(other.history) + " goes on to " + PointText(other.end) +
+               ", but has no complete full backup or lacks log objects, so this restore omits its writes\n";
     }
     return lines;
   }

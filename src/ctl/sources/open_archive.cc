@@ -43,10 +43,16 @@ OpenArchive::OpenArchive(std::unique_ptr<io::ObjectStore> store, archive::Bucket
 
 std::expected<void, std::string> OpenArchive::List(const std::string& url) {
   Progress progress(terminal_, "Listing: ", "objects");
-  auto catalog = archive::ReadCatalog(*store_, [&](std::uint64_t) { progress.Advance([] { return std::nullopt; }); });
+  const auto advance = [&](std::uint64_t) { progress.Advance([] { return std::nullopt; }); };
+  auto catalog = archive::ReadCatalog(*store_, {.on_progress = advance});
   if (!catalog) return std::unexpected("cannot list the archive: " + catalog.error().detail);
   catalog_ = *std::move(catalog);
   if (!catalog_.histories.empty()) return {};
+  if (catalog_.HoldsData()) {
+    return std::unexpected("the archive at " + url +
+                           " is incomplete: it has the folder of a cluster, but no history that this version can read. "
+                           "If it is being copied or its cluster has just started, wait");
+  }
   const std::uint64_t foreign = catalog_.foreign_objects;
   return std::unexpected(
       "there is no archive at " + url + ": " +

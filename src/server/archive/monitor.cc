@@ -21,8 +21,10 @@ Duration AgeOf(WallMillis time, WallMillis now) {
 }  // namespace
 
 ArchiveMonitor::ArchiveMonitor(const Site& site, std::optional<std::uint32_t> key_id,
-                               const archive::ArchiverOptions& options)
-    : site_(site), configured_{site.archive_url, key_id ? archive::KeyIdText(*key_id) : "", options} {}
+                               const archive::ArchiverOptions& options, bool restores_itself)
+    : site_(site),
+      configured_{site.archive_url, key_id ? archive::KeyIdText(*key_id) : "", options},
+      restores_itself_(restores_itself) {}
 
 ArchiveReport ArchiveMonitor::Observe(const archive::ArchiveStatus& status, Instant now, WallMillis wall_now) {
   without_full_since_ = status.full_time ? std::nullopt : std::optional(without_full_since_.value_or(now));
@@ -64,6 +66,19 @@ std::vector<access::Warning> ArchiveMonitor::Warnings(const ArchiveReport& repor
   if (now < deletion_shown_until_) {
     warn("the archive's storage was full within the last hour, so its oldest backups were deleted early",
          kEnlargeArchive);
+  }
+  const archive::Shortfalls& shortfalls = report.status.shortfalls;
+  if (shortfalls.points_lost_at && now < *shortfalls.points_lost_at + kLossShownFor) {
+    warn("points within the retention period have vanished from the archive", kFindLostObjects);
+  }
+  if (shortfalls.is_shared) warn("another cluster writes to this archive", kSeparateArchives);
+  if (shortfalls.blocks_self_restore && restores_itself_) {
+    warn("`backup.if_empty` could not restore this archive, which is incomplete or has several histories with writes",
+         kPrepareSelfRestore);
+  }
+  if (shortfalls.has_clock_skew) {
+    warn("the clocks of the cluster and of the archive's storage differ, which puts a restore to a time in doubt",
+         kSynchroniseStoreClock);
   }
   return warnings;
 }

@@ -28,7 +28,9 @@ struct ArchiveReport {
 // Turns the archiver's status into reports. It times the conditions that are normal for a while.
 class ArchiveMonitor {
  public:
-  ArchiveMonitor(const Site& site, std::optional<std::uint32_t> key_id, const archive::ArchiverOptions& options);
+  // `restores_itself`: `backup.if_empty` is `restore`.
+  ArchiveMonitor(const Site& site, std::optional<std::uint32_t> key_id, const archive::ArchiverOptions& options,
+                 bool restores_itself);
 
   // Call it at least once per survey_interval.
   ArchiveReport Observe(const archive::ArchiveStatus& status, Instant now, WallMillis wall_now);
@@ -38,6 +40,7 @@ class ArchiveMonitor {
 
   const Site site_;
   const ArchiveReport configured_;
+  const bool restores_itself_;
   std::optional<Instant> without_full_since_;
   std::uint64_t gaps_ = 0;
   Instant gap_shown_until_;

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "archive/archiver/survey.h"
+#include "archive/lineage.h"
 #include "archive/object_reader.h"
 #include "common/result.h"
 #include "node/peers/addresses.h"
@@ -74,6 +74,15 @@ OrText<std::vector<Endpoint>> RestoreAside(const PredecessorSearch::Environment&
   return VotersIn(*(*state)->Snapshot());
 }
 
+Remedy RemedyForRefusal(const archive::Catalog& catalog, const node::NodeOptions& node) {
+  const std::vector<const archive::Interval*> ends = EndsWithData(catalog);
+  const auto newest = std::ranges::max_element(ends, {}, [](const archive::Interval* end) { return end->to.time; });
+  if (newest == ends.end() || !FindUnrestorable(catalog, **newest).empty()) return {Remedy::Action::kCompleteArchive};
+  const archive::HistoryId& history = (*newest)->history();
+  return {Remedy::Action::kRestoreOrRelocate, RestoreCommandFor(ShortName(history), history.key_id.has_value(),
+                                                                node.raft.id, node.raft_advertise, node.site)};
+}
+
 }  // namespace
 
 PredecessorSearch::PredecessorSearch(Environment environment, Report report)
@@ -103,31 +112,29 @@ void PredecessorSearch::ReportAndRepeat(Read read) {
 }
 
 void PredecessorSearch::Survey() {
-  Run([](const Environment& env) { return WithText(archive::SurveyAll(env.bucket.store)); },
+  const archive::SurveyOptions ends{.needs_only_end = [](ClusterId) { return true; }};
+  Run([ends](const Environment& env) { return WithText(archive::ReadCatalog(env.bucket.store, ends)); },
       [this](const archive::Catalog& catalog) { OnSurveyed(catalog); });
 }
 
 void PredecessorSearch::OnSurveyed(const archive::Catalog& catalog) {
-  const ArchiveOptions& options = env_.options.archive.value();
-  std::vector<const archive::Interval*> ends = FindIntervals(catalog, {});
-  std::erase_if(ends, [](const archive::Interval* end) { return end->to.seq == 0; });
-  if (ends.empty()) return report_({.result = Read::Result::kNoData});
-  const archive::Interval& newest =
-      *std::ranges::max(ends, {}, [](const archive::Interval* end) { return end->to.time; });
-  const End end{newest.history(), newest.to};
-  if (options.if_empty == IfEmpty::kRefuse) {
-    const node::NodeOptions& node = env_.options.node;
-    const std::string command = RestoreCommandFor(ShortName(end.history), end.history.key_id.has_value(), node.raft.id,
-                                                  node.raft_advertise, node.site);
+  if (!catalog.HoldsData()) return report_({.result = Read::Result::kNoData});
+  if (env_.options.archive.value().if_empty == IfEmpty::kRefuse) {
     return report_(
         {.result = Read::Result::kRefused,
          .detail = "the archive holds the data of an earlier cluster, so `backup.if_empty` forbids a new one",
-         .remedy = {Remedy::Action::kRestoreOrRelocate, command}});
+         .remedy = RemedyForRefusal(catalog, env_.options.node)});
   }
-  if (ends.size() > 1) {
+  const auto only = FindOnlyEnd(catalog);
+  if (!only && only.error() == archive::Obstacle::kAmbiguous) {
     return ReportAndRepeat({.detail = "the archive has several histories that could be meant",
                             .remedy = {Remedy::Action::kChooseHistory}});
   }
+  if (!only) {
+    return ReportAndRepeat({.detail = "the archive is incomplete, and its newest writes cannot be restored",
+                            .remedy = {Remedy::Action::kCompleteArchive}});
+  }
+  const End end{(*only)->history(), (*only)->to};
   const bool is_first = !seen_;
   quiet_surveys_ = std::exchange(seen_, end) == end ? quiet_surveys_ + 1 : 0;
   if (!is_first && quiet_surveys_ == 0) return ReportAndRepeat({.detail = "another process still writes the archive"});

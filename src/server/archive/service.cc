@@ -12,7 +12,8 @@ ArchiveService::ArchiveService(const ServerOptions& options, Platform& platform,
       full_lane_(node.Pace(platform.lane(Lane::kArchiveFull))),
       archiver_(options.archive->archiver, {node, clock_, platform.loop(), trace, bucket, log_lane_, *full_lane_,
                                             platform.lane(Lane::kArchiveCheck), platform.RandomSeed()}),
-      monitor_(options.node.site, bucket.key_id(), options.archive->archiver),
+      monitor_(options.node.site, bucket.key_id(), options.archive->archiver,
+               options.archive->if_empty == IfEmpty::kRestore),
       timer_(platform.loop()) {}
 
 void ArchiveService::Start() {

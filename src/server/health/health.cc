@@ -170,7 +170,9 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .archive_url = archive ? archive->url : "",
                       .archive_key_id = archive ? archive->key_id : "",
                       .archive_warnings = archive ? archive->warnings : std::vector<access::Warning>()};
-  if (const auto left = archive ? archive->status.left_behind : std::nullopt) {
+  // The remedy for writes that are left behind would delete the history of a cluster that runs.
+  const archive::Shortfalls shortfalls = archive ? archive->status.shortfalls : archive::Shortfalls();
+  if (const auto left = shortfalls.is_shared ? std::nullopt : shortfalls.left_behind) {
     const std::string history = ShortName(left->history);
     report.left_behind = "history " + history + ", up to entry " + std::to_string(left->end.index.value()) +
                          " (folder " + PrefixOf(left->history) + ")";

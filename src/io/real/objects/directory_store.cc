@@ -77,6 +77,11 @@ class DirectoryStore final : public ObjectStore {
     return *is_folder ? Result<void>() : Remove(name);
   }
 
+  std::optional<std::uint64_t> FreeBytes() override {
+    const auto free = files_.FreeBytes(root_);
+    return free ? std::optional(*free) : std::nullopt;
+  }
+
   void Cancel() override { is_cancelled_ = true; }
 
   [[nodiscard]] Result<void> CheckWritable() const {
@@ -115,10 +120,22 @@ class DirectoryStore final : public ObjectStore {
   Result<void> CheckRoot() {
     ASSIGN_OR_RETURN(const auto info, files_.Stat(root_, Links::kFollow));
     const bool is_absent = info.kind == FileKind::kAbsent;
-    if (info.kind == FileKind::kDirectory || (is_absent && access_ == ObjectAccess::kWrite)) return {};
+    ASSIGN_OR_RETURN(const bool is_new, is_absent&& access_ == ObjectAccess::kWrite ? MayCreateRoot() : false);
+    if (info.kind == FileKind::kDirectory || is_new) return {};
     const char* cause = is_absent ? " does not exist: check the path, and that its volume is mounted"
                                   : " is not a directory: give the directory of the archive";
     return std::unexpected(Error{ErrorKind::kIo, root_ + cause});
+  }
+
+  // A root that cannot be created is more likely a volume that is not mounted than an empty archive.
+  Result<bool> MayCreateRoot() {
+    std::string path = root_;
+    for (FileInfo info; ParentOf(path) != path; path = ParentOf(path)) {
+      ASSIGN_OR_RETURN(info, files_.Stat(path, Links::kDoNotFollow));
+      if (info.kind != FileKind::kAbsent) break;
+    }
+    ASSIGN_OR_RETURN(const bool is_folder, IsOfKind(path, FileKind::kDirectory, Links::kFollow));
+    return is_folder ? files_.MayCreateIn(path) : false;
   }
 
   // All folders up to the root: another process may have created one, and died before its fsync.

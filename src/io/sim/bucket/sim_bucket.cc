@@ -1,5 +1,7 @@
 #include "io/sim/bucket/sim_bucket.h"
 
+#include <algorithm>
+
 #include "common/check.h"
 #include "io/sim/bucket/sim_bucket_connection.h"
 #include "io/sim/sim_clock.h"
@@ -34,11 +36,23 @@ std::uint64_t SimBucket::used_bytes() const {
   std::uint64_t bytes = 0;
   for (const auto& [name, object] : objects_) bytes += object.bytes.size();
   for (const auto& [id, upload] : uploads_) bytes += upload.bytes.size();
+  for (const auto& [until, size] : unreleased_) bytes += world_->now() < until ? size : 0;
   return bytes;
 }
 
+void SimBucket::SetSpace(const BucketSpace& space) {
+  CHECK(world_ != nullptr || space.release_delay == Duration());
+  space_ = space;
+  unreleased_.clear();
+}
+
+std::optional<std::uint64_t> SimBucket::free_bytes() const {
+  if (!space_.is_measurable) return std::nullopt;
+  return space_.capacity - std::min(space_.capacity, used_bytes());
+}
+
 Result<void> SimBucket::CheckRoom(const std::string& name, std::size_t bytes) const {
-  if (capacity_ == UINT64_MAX || used_bytes() + bytes <= capacity_) return {};
+  if (space_.capacity == UINT64_MAX || used_bytes() + bytes <= space_.capacity) return {};
   return std::unexpected(Error{ErrorKind::kNoSpace, "write " + name + ": the bucket is full"});
 }
 
@@ -53,14 +67,20 @@ void SimBucket::Store(const std::string& name, std::string bytes) {
 }
 
 void SimBucket::Erase(const std::string& name) {
-  if (objects_.erase(name) > 0 && observer_.on_delete) observer_.on_delete(name);
+  const auto erased = objects_.extract(name);
+  if (!erased) return;
+  if (space_.release_delay > Duration())
+    unreleased_.emplace_back(world_->now() + space_.release_delay, erased.mapped().bytes.size());
+  if (observer_.on_delete) observer_.on_delete(name);
 }
 
 void SimBucket::Delay(Duration delay, std::function<void()> effect) {
   const std::uint64_t id = ++last_id_;
   delayed_[id] = world_->After(delay, [this, id, effect = std::move(effect)] {
     delayed_.erase(id);
+    is_effect_delayed_ = true;
     effect();
+    is_effect_delayed_ = false;
   });
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "io/object_store.h"
 #include "io/sim/disk/sim_file_system.h"
@@ -26,6 +27,13 @@ struct BucketFaults {
   std::uint32_t late_ppm = 0;         // fails, and takes effect up to `delay_max` afterwards
   std::uint32_t repeat_ppm = 0;       // takes effect once more, up to `delay_max` afterwards, even if it has succeeded
   Duration delay_max = Duration::Seconds(10);
+};
+
+// A write that would make the objects and the unfinished uploads larger than `capacity` fails with kNoSpace.
+struct BucketSpace {
+  std::uint64_t capacity = UINT64_MAX;
+  bool is_measurable = false;  // as a directory's
+  Duration release_delay{};    // deleted objects still count so long, as under a snapshot or a lazy quota
 };
 
 // The content of a bucket that all nodes share. A call reads or changes it in the event of the job that makes the call,
@@ -66,8 +74,7 @@ class SimBucket {
   [[nodiscard]] const BucketFaults& faults() const { return faults_; }
   // Takes back the faults of the bucket and of all nodes.
   void Mend();
-  // A write that would make the objects and the unfinished uploads larger than this fails with kNoSpace.
-  void SetCapacity(std::uint64_t bytes) { capacity_ = bytes; }
+  void SetSpace(const BucketSpace& space);
   void SetVersioned(bool is_versioned) { is_versioned_ = is_versioned; }
   void SetObserver(Observer observer) { observer_ = std::move(observer); }
 
@@ -76,9 +83,12 @@ class SimBucket {
 
   [[nodiscard]] const Objects& objects() const { return objects_; }
   [[nodiscard]] std::uint64_t used_bytes() const;
+  [[nodiscard]] std::optional<std::uint64_t> free_bytes() const;
   [[nodiscard]] std::size_t unfinished_upload_count() const { return uploads_.size(); }
   // Late and repeated effects that have not happened yet.
   [[nodiscard]] std::size_t delayed_count() const { return delayed_.size(); }
+  // One of them is happening.
+  [[nodiscard]] bool is_effect_delayed() const { return is_effect_delayed_; }
 
  private:
   friend class SimBucketConnection;
@@ -98,7 +108,9 @@ class SimBucket {
   BucketFaults faults_;
   std::map<NodeId, std::optional<BucketFaults>> node_faults_;
   std::map<NodeId, std::uint64_t> call_counts_;
-  std::uint64_t capacity_ = UINT64_MAX;
+  BucketSpace space_;
+  std::vector<std::pair<Instant, std::uint64_t>> unreleased_;  // until when, and how many bytes
+  bool is_effect_delayed_ = false;
   bool is_versioned_ = false;
   Observer observer_;
   Objects objects_;

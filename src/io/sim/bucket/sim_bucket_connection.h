@@ -29,6 +29,7 @@ class SimBucketConnection final : public ObjectStore {
                                                      std::size_t count) override;
   [[nodiscard]] Result<void> Delete(const std::string& name) override;
   [[nodiscard]] bool leaves_markers() const override { return bucket_.is_versioned_; }
+  [[nodiscard]] std::optional<std::uint64_t> FreeBytes() override { return bucket_.free_bytes(); }
   void Cancel() override { is_closed_ = true; }
 
  private:
