@@ -167,10 +167,31 @@ void Experiment::LoadArchiveOf(const LostCluster& lost) {
   world_.After(Millis(2 * options_.archive_upload_ms), [load, objects = lost.bucket] { load(objects); });
 }
 
+// The cluster may have been lost before the first full backup of a history. The nodes then wait, and the operator
+// prunes it.
+void Experiment::PruneIncomplete(const LostCluster& lost) {
+  io::SimBucket left;
+  left.Load(lost.bucket);
+  const archive::Catalog catalog = archive::ReadCatalog(*left.Connect()).value();
+  const auto is_incomplete = [&](const auto& object) {
+    const auto history = archive::ParseHistory(object.first);
+    const auto restores = [&](const archive::History& one) {
+      return !one.intervals.empty() && (!history || one.id == history);
+    };
+    return lost.bucket.contains(object.first) && std::ranges::none_of(catalog.histories, restores);
+  };
+  io::SimBucket::Objects objects = cluster_.archive().bucket().objects();
+  if (std::erase_if(objects, is_incomplete) == 0) return;
+  world_.Note("the operator prunes the incomplete history");
+  cluster_.archive().bucket().Load(std::move(objects));
+  cluster_.archive().check().OnRollback();
+}
+
 RunResult Experiment::GoAfterLoss(const LostCluster& lost) {
   oracle_.StartAfter(lost.operations);
   RunFor(lost.end - world_.now());
   LoadArchiveOf(lost);
+  world_.After(kCopyTime + Millis(2 * options_.archive_upload_ms), [this, &lost] { PruneIncomplete(lost); });
   if (lost.records) cluster_.ExpectRestore(*lost.records);
   for (const NodeId id : cluster_.ids()) {
     // With `single` and nothing to restore, a term rightly forbids the bootstrap.

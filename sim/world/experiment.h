@@ -100,6 +100,7 @@ class Experiment {
   // Each order must succeed, and leave a cluster that serves.
   void Obey();
   void LoadArchiveOf(const LostCluster& lost);
+  void PruneIncomplete(const LostCluster& lost);
   // With a healthy bucket the archive reaches the end of the history, and any point of it can be restored.
   void CheckArchive();
   // Until the leader rightly calls the last write restorable.

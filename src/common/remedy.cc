@@ -198,8 +198,9 @@ std::string AdviseOnArchive(const Remedy& remedy, const Site& site) {
              "interrupt the archive.";
     case kChooseHistory: return ArchiveCall("status", site) + " shows them; restore one with `--history`";
     case kCompleteArchive:
-      return "If it is being copied, let the copy finish. " + ArchiveCall("status", site) +
-             " shows what can be restored. To begin an empty cluster, give it another `backup.url`";
+      return "If it is being copied, let the copy finish. Otherwise " + ArchiveCall("status", site) +
+             " shows the incomplete history, and " + PruneCall(site, "") +
+             " with that `--history` gives its writes up. Or give a new cluster another `backup.url`";
     case kFindLostObjects:
       return ArchiveCall("status", site) +
              " shows what is left. Put the objects back, and check that no lifecycle rule or script deletes them.";
