@@ -162,7 +162,10 @@ bool Startup::Admit(const Decoded& message) {
   using Verdict = IdentityGuard::Verdict;
   if (const Verdict verdict = guard_.Check(message, lifecycle_.kinship(driver_.raft()));
       verdict != Verdict::kAdmitted || lifecycle_.IsDeaf()) {
-    if (verdict != Verdict::kAdmitted) context_.env.transport.RejectSender();
+    // An unbound node that has dialled this very address needs the connection to ask for its place.
+    const bool may_join = verdict == Verdict::kForeign && message.cluster == ClusterId() &&
+                          !message.IsForOtherAddress(context_.options.raft_advertise);
+    if (verdict != Verdict::kAdmitted && !may_join) context_.env.transport.RejectSender();
     if (verdict != Verdict::kMisrouted && !message.forked) Post(lifecycle::Contacted{message.sender});
     return false;
   }
