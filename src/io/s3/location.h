@@ -2,11 +2,11 @@
 
 #include <expected>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 
 #include "io/file_system.h"
-#include "io/s3/credentials/profiles.h"
 
 namespace metasrv::io::s3 {
 
@@ -24,6 +24,9 @@ struct Location {
   std::string sse_kms_key_id;
   std::string sts_endpoint;  // only a profile sets it
 };
+
+// A section of the files of the AWS tools. Keys are in lower case, and no value is empty.
+using Profile = std::map<std::string, std::string>;
 
 // The value of an environment variable; empty if it is not set.
 using Environment = std::function<std::string(const char* name)>;

@@ -4,9 +4,10 @@
 #include <string>
 #include <string_view>
 
+#include "io/s3/location.h"
+
 namespace metasrv::io::s3 {
 
-using Profile = std::map<std::string, std::string>;  // keys in lower case; no value is empty
 using Profiles = std::map<std::string, Profile>;
 
 // The INI dialect of the AWS tools. Keys above the first section, as from `aws configure export-credentials`, form the
