@@ -47,13 +47,13 @@ class VolumeSnapshot(Lifecycle):
         self.start_all(others)
         self.assertEqual(1, first.wait_exit())
         self.expect_served(others, expected)
-        self.stop_all(others)
+        self.assertEqual([0, 0], [node.stop() for node in others])
 
         self.assertEqual(1, first.start().wait_exit())
         self.assertRegex(first.error(), "lacks the committed entry .*df_meta/DIVERGED exists.*export --raft-dir")
         self.assertIn('"alone"', metactl("export", "--raft-dir", first.raft_dir).stdout)
         pathlib.Path(first.raft_dir, "df_meta", "DIVERGED").unlink()
-        self.assertEqual("x", first.start().wait_ready().get("alone"))
+        self.assertEqual(b"x", first.start().wait_ready().get("alone"))
 
 
 class ColdClone(Lifecycle):
