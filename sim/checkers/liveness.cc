@@ -174,10 +174,11 @@ Duration Liveness::Patience() const {
   // The leader removes each such member after it has missed three polls.
   patience = patience + Duration::Seconds(12) *
                             std::ranges::count_if(cluster_.nodes(), std::bind_front(&Liveness::IsSurplus, this));
-  // With small batches, each entry that a node has yet to apply takes a flush.
+  // With small batches, each committed entry that a node has yet to apply takes a flush.
   for (const NodeId id : core) {
-    const LogIndex applied = cluster_.Running(id) ? cluster_.ReadableEnd(id) : judges_.committed_end();
-    const std::uint64_t backlog = std::max(judges_.committed_end(), applied).value() - applied.value();
+    if (!cluster_.Running(id)) continue;
+    const LogIndex applied = cluster_.ReadableEnd(id);
+    const std::uint64_t backlog = std::max(cluster_.Find(id)->raft().commit_end(), applied).value() - applied.value();
     patience = patience + Duration::Micros(static_cast<std::int64_t>(backlog * options_.flush_max_us));
   }
   // Everybody but the leader may need the whole state, one after the other, and each of them twice.
