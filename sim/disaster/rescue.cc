@@ -28,6 +28,7 @@ bool SavesAndJoins(const Remedy& remedy) {
              remedy.action) > 0;
 }
 bool OnlyJoins(const Remedy& remedy) { return remedy.action == kEmptyAndJoin || remedy.action == kReplaceDiskAndJoin; }
+bool IsForStray(const Remedy& remedy) { return remedy.action == kBackUpAndJoin; }
 
 bool IsForLostQuorum(const Remedy& remedy) {
   return std::ranges::count(std::array{kStartVoters, kStartSilentVoters, kStartOrNameMembers, kSalvage,
@@ -125,11 +126,22 @@ void Rescue::Visit() {
 }
 
 void Rescue::JoinCluster(NodeId leader, const Remedies& remedies) {
-  for (const auto& [machine, advice] : remedies) {
+  // Two clusters may each report the other as the stray one; the operator then keeps the leader's. If only the
+  // leader's side is reported, that advice holds.
+  const auto serves = [&](NodeId machine) {
     const node::Node* node = cluster_.Find(machine);
-    if (node != nullptr && node->raft().leader() == leader && node->cluster() == cluster_.Find(leader)->cluster() &&
-        cluster_.Ready(machine))
-      continue;
+    return node != nullptr && node->raft().leader() == leader && node->cluster() == cluster_.Find(leader)->cluster() &&
+           cluster_.Ready(machine);
+  };
+  const bool reports_others = std::ranges::any_of(remedies, [&](const auto& about) {
+    return !serves(about.first) && std::ranges::any_of(about.second, IsForStray);
+  });
+  NodeSet kept;
+  for (const auto& [machine, advice] : remedies) {
+    if (serves(machine) && (reports_others || std::ranges::none_of(advice, IsForStray))) kept = With(kept, machine);
+  }
+  for (const auto& [machine, advice] : remedies) {
+    if (Contains(kept, machine)) continue;
     if (std::ranges::any_of(advice, SavesAndJoins)) {
       copies_.OnSaved(machine);
       Empty(machine);
