@@ -262,7 +262,9 @@ void PeerLink::BackOff(const std::string& reason) {
   if (retry_ == 0) {
     retry_ = loop_.RunAt(clock_.Now() + back_off_, [this] {
       retry_ = 0;
-      if (!queue_.empty()) Connect();
+      // Calls alone would try one way each, and leave the link without a connection until the last one.
+      const bool has_untried_way = connection_ == nullptr && way_ != 0;
+      if (!queue_.empty() || has_untried_way) Connect();
     });
   }
   if (clock_.Now() >= restarts_until_) back_off_ = std::min(back_off_ * 3 / 2, options_.reconnect_max);

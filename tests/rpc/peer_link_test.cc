@@ -117,6 +117,21 @@ TEST_F(PeerLinkTest, ANewConnectionFollowsOneThatHasHadAllItsCalls) {
   EXPECT_EQ(node->Stats().peers.at(kPort).failures, 0U);
 }
 
+TEST_F(PeerLinkTest, OneCallTriesEveryWayOnce) {
+  Way closed(streams_, here_.actor);
+  closed.is_open = here_.way.is_open = false;
+  rpc::PeerTransport node({}, {&closed, &here_.way}, here_.loop, here_.clock);
+  static_cast<void>(Ask(node, "x"));
+  world_.RunFor(Duration::Seconds(60));
+  EXPECT_EQ(closed.dialled, 1);
+  EXPECT_EQ(here_.way.dialled, 1);
+
+  here_.way.is_open = true;
+  static_cast<void>(Ask(node, "x"));
+  world_.RunFor(Duration::Seconds(60));
+  EXPECT_TRUE(node.Stats().peers.at(kPort).connected);
+}
+
 TEST_F(PeerLinkTest, CallsThatBeganOnTheOldConnectionEndThere) {
   const auto node = MakeNode({.calls_max = 3});
   const auto slow = Ask(*node, "slow");
