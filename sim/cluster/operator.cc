@@ -177,7 +177,7 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
       if (!cluster_.IsNeighbour(*other)) roster_.Retire(*other);
       return;
     case kBackUpAndJoin:
-      if (cluster_.Running(subject) && !roster_.IsOurs(subject)) Empty(subject);
+      if (cluster_.Running(subject) && !roster_.IsOurs(subject)) EmptyClusterOf(subject);
       return;
     case kEmptyAndJoin:
     case kSalvage:
@@ -232,6 +232,14 @@ void Operator::Confirm(NodeId machine, Probe probe) {
   probes_.Hit(probe);
   if (repaired_at_) repaired_at_ = world_.now();  // this may end the waits of the others
   cluster_.admin().Get(machine, "/v1/ctrl/confirm_move");
+}
+
+void Operator::EmptyClusterOf(NodeId machine) {
+  const ClusterId stray = cluster_.Find(machine)->cluster();
+  for (const NodeId other : roster_.Members()) {
+    const bool has_joined = stray != ClusterId() && cluster_.Running(other) && cluster_.Find(other)->cluster() == stray;
+    if (other == machine || has_joined) Empty(other);
+  }
 }
 
 void Operator::Empty(NodeId machine, const std::string& address) {

@@ -72,6 +72,7 @@ class Operator final : public Supervisor {
   void Restart(NodeId machine);
   void Confirm(NodeId machine, Probe probe);
   // Empties the directory and starts the node again, at `address` if that is not empty.
+  void EmptyClusterOf(NodeId machine);
   void Empty(NodeId machine, const std::string& address = {});
 
   // operator_removals.cc

@@ -88,7 +88,8 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
       return "If the directory was replaced or is an old copy, stop the node, empty its raft_dir and start it with "
              "--join";
     case kBackUpAndJoin:
-      return std::string("Stop it and back up what only it has. Then remove its df_meta, ") + kNameInJoin + ".";
+      return std::string("Stop it and back up what only it has. Then remove its df_meta, ") + kNameInJoin +
+             ". Do the same with every node that has joined it.";
     case kReturnToAddress:
       return "If that directory is lost, move df_meta away and start this node at its former address " + remedy.subject;
     case kStartOwnOrEmpty:

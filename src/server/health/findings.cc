@@ -21,14 +21,15 @@ std::string MemberName(const HealthReport& member) { return "Node " + std::to_st
 bool IsWellKnown(const HealthReport& member) { return member.contact == Condition::Contact::kReported; }
 bool IsSilent(const HealthReport& member) { return member.contact == Condition::Contact::kSilent; }
 
-// The cluster that most members are in; between equals, the one with more voters. 0: no member tells.
+// The cluster that most members are in; between equals, the one with more voters among them. 0: no member tells.
 ClusterId ClusterOf(const std::vector<HealthReport>& members) {
-  std::map<ClusterId, std::pair<std::size_t, std::size_t>> sizes;
+  std::map<ClusterId, std::pair<std::size_t, std::ptrdiff_t>> sizes;
   for (const HealthReport& member : members) {
     if (member.cluster == ClusterId()) continue;
     auto& [count, voters] = sizes[member.cluster];
     ++count;
-    voters = std::max(voters, member.voters.size());
+    const auto is_voter = [&](const HealthReport& other) { return member.voters.contains(other.id); };
+    voters = std::max(voters, std::ranges::count_if(members, is_voter));
   }
   const auto largest = std::ranges::max_element(sizes, {}, [](const auto& size) { return size.second; });
   return largest == sizes.end() ? ClusterId() : largest->first;
