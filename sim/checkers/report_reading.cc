@@ -122,6 +122,10 @@ Json ReadOverview(const std::string& text) {
       const std::string words = finding.at("text");
       const bool is_of_the_past = std::ranges::count(kOfThePast, finding.at("code").get<std::string>()) > 0;
       if (finding.at("node") != member.at("id") || is_of_the_past) continue;
+      if (finding.at("code") == "foreign_join") {
+        overview["foreign_join"] = words;
+        continue;
+      }
       said.push_back(words.contains(" does not answer: ") ? "does not answer" : words);
     }
   }
