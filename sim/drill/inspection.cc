@@ -77,6 +77,8 @@ void Drill::InspectLogFiles(NodeId machine, Verdict& verdict) {
 
 // A transaction whose condition fails shows in all tables, unless they are sampled or full.
 void Drill::InspectTop(NodeId machine, Verdict& verdict) {
+  const NodeId asked = options_.peer_streams != 0 && IsWhole() ? *DrawFrom(survivors_) : machine;
+  if (asked != machine) AwaitHealth(asked);  // it must reach `machine`
   meta::TxnRequest txn;
   txn.add_condition()->set_key("seen/condition");
   txn.mutable_condition(0)->set_seq(1);
@@ -84,7 +86,6 @@ void Drill::InspectTop(NodeId machine, Verdict& verdict) {
   if (options_.admin_apart != 0 ||
       Call(machine, {.method = "Transaction", .messages = {txn.SerializeAsString()}}).empty())
     return;
-  const NodeId asked = options_.peer_streams != 0 && IsWhole() ? *DrawFrom(survivors_) : machine;
   const auto answer = Get(asked, "/v1/cluster/top/keys");
   if (!answer) return;
   const nlohmann::json top = ReadTop(*answer);
@@ -100,7 +101,7 @@ void Drill::InspectTop(NodeId machine, Verdict& verdict) {
              !client.contains(':');
     };
     if (top.at("sampled") == true || rows.size() == kTopRowsMax || std::ranges::any_of(rows, is_the_call)) continue;
-    verdict.Broken(kReportsAreTrue, std::string(name) + " is missing in " + table + ": " + rows.dump());
+    verdict.Broken(kReportsAreTrue, std::string(name) + " is missing in " + table + " of " + *answer);
   }
 }
 
