@@ -107,9 +107,9 @@ io::Result<std::optional<EarlyDeletion>> ExpireOldest(io::ObjectStore& store, co
   ASSIGN_OR_RETURN(const Deletion deletion, PlanCut(store, cut, read_back));
   const std::optional<std::uint64_t> before = store.FreeBytes();
   if (!before || *before >= NeededBytes(folders, options) || deletion.names.empty()) return std::nullopt;
-  bool has_begun = false;
-  const io::Result<void> deleted = Delete(store, deletion, [&] { has_begun = true; });
-  if (!has_begun) return std::unexpected(deleted.error());
+  const io::Result<void> deleted = Delete(store, deletion);
+  // A deletion that reports an error may have taken effect.
+  if (!deleted && store.Get(deletion.names.front(), 0, 1)) return std::unexpected(deleted.error());
   // Other files may take some of the space meanwhile.
   return EarlyDeletion{fulls[0], deleted && store.FreeBytes() > *before + deletion.bytes / 2};
 }
