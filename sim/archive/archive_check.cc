@@ -203,8 +203,9 @@ void ArchiveCheck::OnDelete(const std::string& name) {
   deleted_.push_back(name);
   if (mirror_) mirror_->Delete(name);
   was_measurably_full_ |= bucket_.free_bytes().has_value();
+  deleter_ = bucket_.caller();
   // No protocol can prove what holds when a late request arrives.
-  const auto history = expects_damage_ && !bucket_.is_effect_delayed() ? archive::ParseHistory(name) : std::nullopt;
+  const auto history = expects_damage_ && deleter_ ? archive::ParseHistory(name) : std::nullopt;
   if (history) CheckSoundCopies(*history, name);
 }
 
@@ -219,13 +220,20 @@ void ArchiveCheck::CheckSoundCopies(const archive::HistoryId& history, const std
   const auto goes_on = [&](const auto& later) {
     return later.first.cluster == history.cluster && later.first > history && damage_.RestorableEnd(later.first);
   };
-  const WallMillis cutoff = bucket_.free_bytes() ? WallMillis(UINT64_MAX) : RetentionCutoff();
+  const WallMillis cutoff = RetentionCutoff();
   for (const Range& range : damage_.Restorable(history, deleted)) {
     const auto is_promised = [&](const archive::Mark& mark) { return mark.time > cutoff && has_lost(mark.index); };
     const bool was_last = damage_.RestorableEnd(history) < range.to && std::ranges::none_of(full_ends_, goes_on);
-    if (was_last || std::ranges::any_of(range.log_ends, is_promised))
+    const bool is_early = std::ranges::any_of(range.log_ends, is_promised);
+    if (was_last || (is_early && !bucket_.free_bytes()))
       return verdict_.Broken(kSoundCopyStays, "entries up to " + std::to_string(range.to.value()) + " need " + deleted);
+    if (is_early) NoteEarlyDeletion();
   }
+}
+
+void ArchiveCheck::NoteEarlyDeletion() {
+  probes_.Hit(Probe::k_archive_deleted_early);
+  if (deleter_) early_deleters_[NodeId(deleter_->node)] = *deleter_;
 }
 
 // By the true time, which no node knows.
@@ -252,16 +260,22 @@ void ArchiveCheck::CheckDeletions() {
   const archive::Catalog before = archive::ReadCatalog(*names_store_).value();
   for (const std::string& name : std::exchange(deleted_, {})) CHECK(names_store_->Delete(name).has_value());
   const archive::Catalog after = archive::ReadCatalog(*names_store_).value();
-  const WallMillis cutoff = was_measurably_full_ ? WallMillis(UINT64_MAX) : RetentionCutoff();
+  const WallMillis cutoff = RetentionCutoff();
   const auto intervals = IntervalsOf(before);
   for (auto at = intervals.begin(); at != intervals.end(); ++at) {
     const archive::Interval& was = **at;
     const bool is_newest = at + 1 == intervals.end() || at[1]->history().cluster != was.history().cluster;
-    const auto keeps = [&](const archive::Interval* is) {
-      return is->history() == was.history() && is->to.index >= was.to.index &&
-             is->from().time <= std::max(was.from().time, cutoff);
+    const auto is_kept_since = [&](WallMillis time) {
+      const auto keeps = [&](const archive::Interval* is) {
+        return is->history() == was.history() && is->to.index >= was.to.index &&
+               is->from().time <= std::max(was.from().time, time);
+      };
+      return (!is_newest && was.to.time < time) || std::ranges::any_of(IntervalsOf(after), keeps);
     };
-    if ((is_newest || was.to.time >= cutoff) && std::ranges::none_of(IntervalsOf(after), keeps)) {
+    if (is_kept_since(cutoff)) continue;
+    if (was_measurably_full_ && is_kept_since(WallMillis(UINT64_MAX))) {
+      NoteEarlyDeletion();
+    } else {
       verdict_.Broken(kRetentionKeeps, Describe(was) + ", with the cutoff at " + std::to_string(cutoff.value()));
     }
   }

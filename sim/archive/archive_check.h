@@ -47,6 +47,9 @@ inline constexpr Property kSoundCopyStays = {
     "the last sound copy stays",
     "No deletion loses a point that sound objects restored, unless it has expired or a directory is full.",
     "docs/decisions/0048"};
+inline constexpr Property kEarlyDeletionIsReported = {
+    "an early deletion is reported", "A process that has deleted a point within the retention period shows a finding.",
+    "docs/decisions/0048"};
 inline constexpr Property kNoNeedlessGap = {
     "the archive has no needless gap", "A history ends only when a limit, a full disk or a snapshot has cost entries.",
     "docs/decisions/0043"};
@@ -95,6 +98,8 @@ class ArchiveCheck {
   [[nodiscard]] std::optional<std::string> FindExpiredFull(const archive::HistoryId& current, WallMillis leader_time);
   // The index of the last command of `cluster`; 0 if there is none.
   [[nodiscard]] LogIndex LastWrite(ClusterId cluster) const;
+  // The last process of each machine that has deleted a point within the retention period.
+  [[nodiscard]] const std::map<NodeId, io::Actor>& early_deleters() const { return early_deleters_; }
   // The number of entries that `history` has reached in the bucket.
   [[nodiscard]] LogIndex ArchivedEnd(const archive::HistoryId& history) const;
 
@@ -112,6 +117,7 @@ class ArchiveCheck {
   void CheckFullBackup(const archive::FullBackup& full);
   void OnDelete(const std::string& name);
   void CheckSoundCopies(const archive::HistoryId& history, const std::string& deleted);
+  void NoteEarlyDeletion();
   [[nodiscard]] WallMillis RetentionCutoff() const;
   void CheckDeletions();
   void RestoreAsListed(const archive::Catalog& present);
@@ -150,6 +156,8 @@ class ArchiveCheck {
   io::SimBucket names_;
   const std::unique_ptr<io::ObjectStore> names_store_ = names_.Connect();
   std::vector<std::string> deleted_;
+  std::optional<io::Actor> deleter_;  // of the last object
+  std::map<NodeId, io::Actor> early_deleters_;
   std::optional<archive::Interval> listed_;  // by a restore that has yet to read it
   io::SimBucket::Objects listed_names_;
 };

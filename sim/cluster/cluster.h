@@ -200,9 +200,8 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] ApiLedger& api_ledger() { return api_ledger_; }
   [[nodiscard]] ArchiveSite& archive() { return archive_; }
   // Requires: it runs, with an archive.
-  [[nodiscard]] archive::ArchiveStatus ArchiveStatusOf(NodeId id) {
-    return At(id).process.server->archive().value().status;
-  }
+  [[nodiscard]] server::ArchiveReport ArchiveReportOf(NodeId id) { return At(id).process.server->archive().value(); }
+  [[nodiscard]] archive::ArchiveStatus ArchiveStatusOf(NodeId id) { return ArchiveReportOf(id).status; }
 
   // --- Requests, as if they came in over the node's client port. Answered only while that incarnation lives. ---
   void Write(NodeId id, pb::Command command, std::function<void(const node::Outcome&)> done);

@@ -231,6 +231,7 @@ RunResult Experiment::GoThroughDisasters() {
   disaster_check_->ExpectOneHistory();
   RunFor(kQuietCheck);
   disaster_->Stop();
+  if (options_.archive != 0) AwaitEarlyDeletionFindings();
   rescue_->Begin();
   Await([this] { return rescue_->IsOver(); }, kRescueMax);
   if (Over()) return Result();

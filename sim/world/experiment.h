@@ -105,6 +105,7 @@ class Experiment {
   void CheckArchive();
   // Until the leader rightly calls the last write restorable.
   void AwaitRestorable();
+  void AwaitEarlyDeletionFindings();
   void AwaitExpiry();
   // Until there is a leader about which `complaint` is empty.
   void AwaitArchive(const Property& property, const std::function<std::string(NodeId leader)>& complaint);

@@ -38,6 +38,7 @@ void Experiment::AwaitRestorable() {
 void Experiment::CheckArchive() {
   if (Over() || options_.archive == 0) return;
   ArchiveCheck& check = cluster_.archive().check();
+  AwaitEarlyDeletionFindings();
   AwaitRestorable();
   if (Over()) return;
   if (check.expects_damage()) {
@@ -52,6 +53,20 @@ void Experiment::CheckArchive() {
   AwaitArchive(kLostWritesAreReported,
                [&](NodeId leader) { return check.WhatIsUntold(cluster_.ArchiveStatusOf(leader)); });
   AwaitExpiry();
+}
+
+void Experiment::AwaitEarlyDeletionFindings() {
+  const auto is_silent = [this](const std::pair<const NodeId, io::Actor>& deleter) {
+    const auto tells = [](const auto& warning) { return warning.text.contains("deleted early"); };
+    return world_.Alive(deleter.second) && cluster_.Running(deleter.first) &&
+           std::ranges::none_of(cluster_.ArchiveReportOf(deleter.first).warnings, tells);
+  };
+  const auto& deleters = cluster_.archive().check().early_deleters();
+  for (const Instant give_up = world_.now() + kArchivePatience; !Over(); RunFor(UploadInterval(options_))) {
+    const auto silent = std::ranges::find_if(deleters, is_silent);
+    if (silent == deleters.end()) return;
+    if (world_.now() >= give_up) return verdict_.Broken(kEarlyDeletionIsReported, Name(silent->first));
+  }
 }
 
 void Experiment::AwaitExpiry() {

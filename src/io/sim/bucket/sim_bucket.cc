@@ -78,9 +78,7 @@ void SimBucket::Delay(Duration delay, std::function<void()> effect) {
   const std::uint64_t id = ++last_id_;
   delayed_[id] = world_->After(delay, [this, id, effect = std::move(effect)] {
     delayed_.erase(id);
-    is_effect_delayed_ = true;
     effect();
-    is_effect_delayed_ = false;
   });
 }
 

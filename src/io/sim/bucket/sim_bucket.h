@@ -87,8 +87,8 @@ class SimBucket {
   [[nodiscard]] std::size_t unfinished_upload_count() const { return uploads_.size(); }
   // Late and repeated effects that have not happened yet.
   [[nodiscard]] std::size_t delayed_count() const { return delayed_.size(); }
-  // One of them is happening.
-  [[nodiscard]] bool is_effect_delayed() const { return is_effect_delayed_; }
+  // The process whose call takes effect now. nullopt for a late or repeated effect, and for the harness.
+  [[nodiscard]] std::optional<Actor> caller() const { return caller_; }
 
  private:
   friend class SimBucketConnection;
@@ -110,7 +110,7 @@ class SimBucket {
   std::map<NodeId, std::uint64_t> call_counts_;
   BucketSpace space_;
   std::vector<std::pair<Instant, std::uint64_t>> unreleased_;  // until when, and how many bytes
-  bool is_effect_delayed_ = false;
+  std::optional<Actor> caller_;
   bool is_versioned_ = false;
   Observer observer_;
   Objects objects_;

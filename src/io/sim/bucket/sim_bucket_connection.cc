@@ -153,7 +153,9 @@ std::string_view SimBucketConnection::CallWithFaults(const Process& process, con
     if (effect) bucket_.Delay(up_to(kBucketLateTime, faults.delay_max), effect);
     return "timeout";
   }
+  bucket_.caller_ = Actor{static_cast<std::uint32_t>(process.node.value()), process.incarnation};
   if (effect) effect();
+  bucket_.caller_.reset();
   return is_closed_ || happens(kBucketLoseAnswer, faults.lose_answer_ppm) ? "the connection was reset" : "";
 }
 
