@@ -124,6 +124,7 @@ server::ServerOptions ToServerOptions(const server::Config& config, const server
           .archive = ToArchiveOptions(config.backup, memory),
           .stop_wait = config.raft.stop_wait ? ParseDuration(*config.raft.stop_wait).value() : Duration(),
           .has_declared_size = !config.raft.cluster_size_file.empty(),
+          .cluster_name = config.raft.cluster_name,
           .access = server::DescribeAccess(config),
           .config_dump = ShowConfig(config),
           .orders_refused = server::WhyNoOrdersForOthers(config),

@@ -48,6 +48,7 @@ struct ServerOptions {
   bool has_declared_size = false;              // see Platform::ReadClusterSize
 
   // What operators are shown:
+  std::string cluster_name = {};
   access::Report access = {};
   std::string config_dump = {};
   std::string orders_refused = {};  // why the page takes no requests for other members; empty: it does

@@ -263,7 +263,9 @@ std::vector<std::string> Layout(const std::vector<std::string>& keys, std::optio
   sm::WriteBatch batch;
   for (const std::string& key : keys) batch.Put(sm::RecordRow(key), "");
   EXPECT_TRUE(store.Write(std::move(batch)));
-  KeysLayout layout(store.NewSnapshot(), depth);
+  meta::KeysLayoutRequest request;
+  if (depth) request.set_depth(*depth);
+  KeysLayout layout(store.NewSnapshot(), request);
   std::vector<std::string> items;
   while (auto item = layout.Next()) items.push_back(item->prefix() + " " + std::to_string(item->count()));
   return items;

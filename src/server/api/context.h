@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string>
 
 #include "io/aside.h"
 #include "io/clock.h"
@@ -30,6 +31,8 @@ struct ApiContext {
   io::Aside& replies;
   std::size_t batch_bytes = std::size_t{64} << 10U;           // of a long answer, made at once
   std::uint64_t reply_bytes_max = sm::knobs.reply_bytes_max;  // as in the node's options
+  std::string cluster_name = {};
+  std::string admin_address = {};
   std::function<access::Report()> access = [] { return access::Report(); };
   // For the answers of Node::AskMembers.
   std::function<meta::Diagnosis(const std::vector<node::MemberReport>& answers)> diagnose = {};

@@ -6,8 +6,10 @@
 
 namespace metasrv::server {
 
-KeysLayout::KeysLayout(std::shared_ptr<const sm::Reader> state, std::optional<std::uint32_t> depth_max)
-    : state_(std::move(state)), depth_max_(depth_max.value_or(UINT32_MAX)) {}
+KeysLayout::KeysLayout(std::shared_ptr<const sm::Reader> state, const meta::KeysLayoutRequest& request)
+    : state_(std::move(state)),
+      depth_max_(request.has_depth() ? request.depth() : UINT32_MAX),
+      counts_bytes_(request.bytes()) {}
 
 std::optional<meta::KeysCount> KeysLayout::Next() {
   if (!std::exchange(has_begun_, true)) {
@@ -20,13 +22,14 @@ std::optional<meta::KeysCount> KeysLayout::Next() {
     rows_->Next();
   }
   meta::KeysCount item;
+  const Total before = open_.empty() ? Total() : open_.back().before;
+  item.set_count(total_.keys - before.keys);
+  if (counts_bytes_) item.set_bytes(total_.bytes - before.bytes);
   if (open_.empty()) {
-    item.set_count(total_);
     rows_.reset();
     return item;
   }
   item.set_prefix(path_.substr(0, open_.back().slash));
-  item.set_count(total_ - open_.back().keys_before);
   open_.pop_back();
   return item;
 }
@@ -42,7 +45,8 @@ void KeysLayout::CountKey(std::string_view key) {
     open_.push_back({slash, total_});
   }
   if (open_.size() > depth) path_ = key;
-  ++total_;
+  ++total_.keys;
+  if (counts_bytes_) total_.bytes += key.size() + rows_->value().size();
 }
 
 }  // namespace metasrv::server

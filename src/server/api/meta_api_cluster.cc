@@ -55,6 +55,8 @@ void MetaApi::GetClusterStatus(const CallRef& call, std::string_view bytes) {
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   meta::ClusterStatus status = MakeClusterStatus(context_.node.status());
   status.set_cluster_id(context_.node.cluster().value());
+  status.set_cluster_name(context_.cluster_name);
+  status.set_admin_address(context_.admin_address);
   const access::Report report = context_.access();
   for (const std::string& port : report.ports) status.add_access(port);
   for (const access::Warning& warning : report.warnings)

@@ -67,8 +67,8 @@ void SendExport(const ApiContext& context, const CallRef& call, const CallMeter&
       ->Begin();
 }
 
-BatchMaker::Make MakeLayout(std::shared_ptr<const sm::Reader> state, std::optional<std::uint32_t> depth) {
-  return [layout = std::make_unique<KeysLayout>(std::move(state), depth)](Batch& batch) {
+BatchMaker::Make MakeLayout(std::shared_ptr<const sm::Reader> state, const meta::KeysLayoutRequest& request) {
+  return [layout = std::make_unique<KeysLayout>(std::move(state), request)](Batch& batch) {
     const auto next = layout->Next();
     if (next) batch.Add(*next);
     return next.has_value();
@@ -105,9 +105,9 @@ void MetaApi::SnapshotKeysLayout(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallName::kOther, bytes.size());
   meta::KeysLayoutRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
-  const auto depth = request.has_depth() ? std::optional(request.depth()) : std::nullopt;
   BatchMaker::Make make = [](Batch&) { return false; };
-  if (context_.node.status().snapshot) make = MakeLayout(UntilCancelled(context_.node.LocalState(), *call), depth);
+  if (request.live() || context_.node.status().snapshot)
+    make = MakeLayout(UntilCancelled(context_.node.LocalState(), *call), request);
   std::make_shared<ItemStream>(context_, call, reply.meter(), ItemKind::kNone, context_.lists, context_.batch_bytes,
                                std::move(make))
       ->Begin();

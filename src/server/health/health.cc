@@ -185,6 +185,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
 
 void Health::AddForPage(const node::NodeStatus& status, const HealthReport& report, Json& json) {
   json.update({{"leader", IdOrNull(status.raft.leader)},
+               {"admin_address", options_.site.admin.address},
                {"lag", LagJson(status)},
                {"keys", status.snapshot_rows.records},
                {"watchers", status.watches.open},

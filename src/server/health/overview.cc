@@ -11,7 +11,8 @@ std::string OverviewJson(const Overview& overview, const ServerOptions& options)
                {"orders_refused", options.orders_refused},
                {"members", Json::array()},
                {"findings", Json::array()},
-               {"cluster", cluster == ClusterId() ? "" : std::to_string(cluster.value())}};
+               {"cluster", cluster == ClusterId() ? "" : std::to_string(cluster.value())},
+               {"cluster_name", options.cluster_name}};
   for (const node::MemberReport& member : members) {
     json["members"].push_back({{"id", member.id.value()},
                                {"address", member.address},

@@ -37,6 +37,8 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
                .replies = platform.lane(Lane::kApply),
                .batch_bytes = options.batch_bytes,
                .reply_bytes_max = options.node.reply_bytes_max,
+               .cluster_name = EscapeControls(options.cluster_name, LineFeeds::kEscaped),
+               .admin_address = EscapeControls(options.node.site.admin.address, LineFeeds::kEscaped),
                .access = [&health] { return health.Warnings(); },
                .diagnose =
                    [&health, &options](const auto& answers) {
