@@ -22,7 +22,7 @@ constexpr Duration kArchiveTimeout = Duration::Seconds(30);
 
 void CheckAudit(const std::string& target, AuditCheck& audit) {
   constexpr std::array kAudited = {"/v1/ctrl/trigger_backup", "/v1/ctrl/trigger_transfer_leader", "/v1/ctrl/member",
-                                   "/v1/ctrl/force_single_voter", "/v1/features/set"};
+                                   "/v1/ctrl/remove_member",  "/v1/ctrl/force_single_voter",      "/v1/features/set"};
   if (std::ranges::none_of(kAudited, [&target](const char* route) { return target.starts_with(route); })) return;
   audit.ExpectAllowed(target.substr(0, target.find('?')));
 }

@@ -18,7 +18,8 @@ void Drill::RemoveDead() {
   std::erase_if(dead, [this](NodeId id) { return cluster_.Running(id) || cluster_.WasCopied(id); });
   const auto node = DrawFrom(dead);
   if (!node) return Skip();
-  if (AwaitFinding(leader_, "no_answer", *node)) Remove(leader_, *node);
+  if (!AwaitFinding(leader_, "no_answer", *node) || !Remove(leader_, *node)) return;
+  Get(leader_, "/v1/ctrl/remove_member?id=" + std::to_string(node->value()));  // a repeated removal succeeds
 }
 
 // The node returns with its directory, or a new machine at a new address takes its id.
@@ -106,6 +107,8 @@ void Drill::MakeMistakes() {
       AwaitRefusal(leader_, join_of(voter, {"elsewhere", 1}), "node id " + id + " is already a voter at") &&
       AwaitRefusal(leader_, join_of(NodeId(77), {"elsewhere", 0}), "is not usable");
   if (!are_refused || !Get(leader_, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(leader_))) return;
+  if (!Get(voter, "/v1/ctrl/remove_member", 400) || !Get(voter, "/v1/ctrl/remove_member?id=" + IdOf(leader_), 409))
+    return;
   pb::ForwardRequest leave;
   leave.set_hops(1);
   leave.mutable_leave()->set_node_id(voter == leader_ ? leader_.value() : 77);

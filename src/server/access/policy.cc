@@ -57,6 +57,7 @@ constexpr std::array kRules{
     Audited(Admin("/v1/ctrl/trigger_backup", Action::kOrder)),
     Audited(Admin("/v1/ctrl/trigger_transfer_leader", Action::kOrder)),
     Audited(Admin("/v1/ctrl/member", Action::kOrder)),
+    Audited(Admin("/v1/ctrl/remove_member", Action::kOrder)),
     Audited(Admin("/v1/ctrl/force_single_voter", Action::kOrder)),
     Audited(Admin("/v1/ctrl/confirm_move", Action::kOrder)),
     Audited(Admin("/v1/features/set", Action::kOrder)),

@@ -143,6 +143,24 @@ void ControlMember(const AdminCall& call) {
   });
 }
 
+// Answers when the removal is committed. An open admin port must not bypass the protection of the raft port.
+void RemoveMember(const AdminCall& call) {
+  const ServerOptions& options = call.server.options;
+  const access::Rule& by_raft_port = *access::FindRule(access::Port::kRaft, "/meta.RaftService/Forward");
+  const bool is_open_anyway = Decide(options.gate.setup, by_raft_port, {}) == access::Verdict::kAllowed &&
+                              !options.gate.setup.demands_node_certificates;
+  if (!options.orders_refused.empty() && !is_open_anyway) return call.answer({403, options.orders_refused});
+  const auto id = call.Number("id");
+  if (!id) return call.answer({400, "the query needs id=<node id>"});
+  pb::ForwardRequest request;
+  request.mutable_leave()->set_node_id(*id);
+  request.set_hops(1);
+  call.server.node.Forward(std::move(request), [answer = call.answer, id](const pb::ForwardReply& reply) {
+    if (reply.error() == pb::FORWARD_OK) return answer(JsonReply(Json{{"removed", *id}}.dump()));
+    answer({reply.error() == pb::FORWARD_REFUSED ? 409 : 503, reply.detail()});
+  });
+}
+
 // The last resort (docs/OPERATIONS.md): the node's own id is the confirmation.
 void ForceSingleVoter(const AdminCall& call) {
   const std::string id = std::to_string(call.server.node.id().value());

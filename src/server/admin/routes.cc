@@ -113,6 +113,7 @@ const Routes& AdminRoutes() {
       {"/v1/ctrl/trigger_snapshot", TriggerSnapshot},
       {"/v1/ctrl/trigger_backup", TriggerBackup},
       {"/v1/ctrl/trigger_transfer_leader", TransferLeader},
+      {"/v1/ctrl/remove_member", RemoveMember},
       {"/v1/ctrl/force_single_voter", ForceSingleVoter},
       {"/v1/ctrl/confirm_move", ConfirmMove},
       {"/v1/features/list", ListFeatures},

@@ -23,6 +23,7 @@ void TriggerSnapshot(const AdminCall& call);
 void TriggerBackup(const AdminCall& call);
 void TransferLeader(const AdminCall& call);
 void ControlMember(const AdminCall& call);
+void RemoveMember(const AdminCall& call);
 void ForceSingleVoter(const AdminCall& call);
 void ConfirmMove(const AdminCall& call);
 void ListFeatures(const AdminCall& call);
