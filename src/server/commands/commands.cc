@@ -57,6 +57,9 @@ std::expected<void, std::string> RunCommand(const Config& config) {
               << "data-version: " << kDataVersionLong << "\n";
   } else if (config.cmd == "show-config") {
     std::cout << "config:\n" << ShowConfig(config) << "\n";
+    for (const std::string& warning : config.warnings) PrintOneLine(std::cerr, "Warning: " + warning);
+    for (const std::string& key : SettingsWithoutEffect(config))
+      PrintOneLine(std::cerr, "Note: " + NameOf(config, key) + " is accepted for upstream's sake, and has no effect");
     PrintValueWarnings(config);
     // Programs ask for the defaults, too: an empty directory needs neither `single` nor `join` here.
     if (auto valid = CheckStart(config, true); !valid) return valid;

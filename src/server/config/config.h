@@ -190,6 +190,9 @@ struct Config {
 // "`raft_api_port` (environment variable KVSRV_API_PORT)", for messages about the value of a Setting::key.
 [[nodiscard]] std::string NameOf(const Config& config, std::string_view key);
 
+// The keys of the settings that were given, but that only upstream uses.
+[[nodiscard]] std::vector<std::string> SettingsWithoutEffect(Config config);
+
 // Reads TOML text into `config`; unknown keys become warnings. Errors: the parser's or the type checker's message.
 [[nodiscard]] std::expected<void, std::string> ApplyToml(std::string_view text, Config& config);
 

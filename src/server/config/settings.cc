@@ -306,6 +306,15 @@ std::vector<Setting> SettingsOf(Credential& credential) {
        "File with the password"}};
 }
 
+std::vector<std::string> SettingsWithoutEffect(Config config) {
+  std::vector<std::string> keys;
+  for (const Setting& setting : SettingsOf(config)) {
+    if (std::string_view(setting.help) == kNoEffect && config.sources.contains(setting.key))
+      keys.push_back(setting.key);
+  }
+  return keys;
+}
+
 std::uint64_t RaftMessageBytes(const RaftConfig& raft) {
   return raft.raft_grpc_max_message_size.value_or(net::ServerOptions().message_bytes_max);
 }

@@ -12,6 +12,7 @@
 #include "common/text_encoding.h"
 #include "common/utf8.h"
 #include "server/config/settings.h"
+#include "usage/similar.h"
 
 namespace metasrv::server {
 namespace {
@@ -97,22 +98,22 @@ std::optional<std::string> PlaceOf(std::string_view name) {
   return std::nullopt;
 }
 
-// The longest common subsequence relative to both lengths. Unlike an edit distance, it does not favour short names.
-double Similarity(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  for (const char c : a) {
-    const std::vector<std::size_t> above = row;
-    for (std::size_t i = 0; i < b.size(); ++i) row[i + 1] = c == b[i] ? above[i] + 1 : std::max(row[i], above[i + 1]);
+// The last parts of the keys that begin with `prefix`.
+std::vector<std::string> NamesBelow(std::string_view prefix) {
+  Config config;
+  std::vector<std::string> names;
+  for (const Setting& setting : SettingsOf(config)) {
+    if (!setting.is_argument() && setting.key.starts_with(prefix)) names.emplace_back(LastPart(setting.key));
   }
-  return static_cast<double>(row.back()) / static_cast<double>(a.size() + b.size());
+  return names;
 }
 
-std::string NearestBackupKey(std::string_view name) {
-  Config config;
-  const auto similarity = [name](const Setting& setting) {
-    return setting.key.starts_with("backup.") ? Similarity(name, LastPart(setting.key)) : -1;
-  };
-  return std::string(LastPart(std::ranges::max(SettingsOf(config), {}, similarity).key));
+// For an ignored key: where it belongs, or what it may stand for. Empty: neither is known.
+std::string HintFor(std::string_view name) {
+  const auto meant = usage::LikelyMeant(name, NamesBelow(""));
+  if (!meant) return "";
+  return (meant == name ? ": it belongs " : ": did you mean `" + *meant + "`, ") + PlaceOf(*meant).value() +
+         (meant == name ? "" : "?");
 }
 
 // For the dotted path of an ignored key of security or backup: where it belongs, or the nearest key. Otherwise none.
@@ -123,7 +124,8 @@ std::optional<std::string> RemedyOfSecurityKey(const std::string& path) {
                               "token",    "credential", "strict", "read_only", "backup", "key_file"};
   if (std::ranges::none_of(kWords, [&lower](const char* word) { return lower.contains(word); })) return std::nullopt;
   const std::string name(LastPart(lower));
-  if (lower.starts_with("backup.")) return "The nearest key of [backup] is `" + NearestBackupKey(name) + "`.";
+  if (lower.starts_with("backup."))
+    return "The nearest key of [backup] is `" + usage::Nearest(name, NamesBelow("backup.")) + "`.";
   if (const auto place = PlaceOf(name)) return "It protects nothing there: `" + name + "` belongs " + *place + ".";
   return "It protects nothing: this version has no such key. SECURITY.md lists the keys and their tables.";
 }
@@ -152,7 +154,7 @@ void CollectUnknown(const toml::table& table, const std::string& prefix, const s
     if (!quoted && std::ranges::find(kTables, path) != kTables.end()) {
       CollectUnknown(*node.as_table(), path + ".", known, config);
     } else if ((quoted || !known.contains(path)) && !CollectSecurityKeys(path, node, config)) {
-      config.warnings.push_back("configuration key `" + path + "` is not used and was ignored");
+      config.warnings.push_back("configuration key `" + path + "` is not used and was ignored" + HintFor(key.str()));
     }
   }
 }
