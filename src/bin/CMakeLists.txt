@@ -1,7 +1,7 @@
 add_executable(databend-meta databend-meta.cc)
 target_link_libraries(databend-meta PRIVATE metasrv_warnings metasrv_malloc metasrv_process metasrv_server_commands)
 add_executable(databend-metactl databend-metactl.cc)
-target_link_libraries(databend-metactl PRIVATE metasrv_warnings metasrv_malloc metasrv_real_archive)
+target_link_libraries(databend-metactl PRIVATE metasrv_warnings metasrv_malloc metasrv_real_archive metasrv_server_config)
 add_executable(databend-metabench databend-metabench.cc)
 target_link_libraries(databend-metabench PRIVATE metasrv_warnings metasrv_malloc metasrv_bench)
 add_library(metasrv_static_names OBJECT static_names.cc)

@@ -13,6 +13,7 @@
 #include "ctl/cli/run.h"
 #include "io/posix/standard_files.h"
 #include "process/real_archive.h"
+#include "server/config/site.h"
 
 // Read by jemalloc. RLIMIT_AS counts the address space that it would retain, or reserve for further arenas.
 extern "C" {
@@ -22,9 +23,21 @@ const char* malloc_conf = "narenas:2,retain:false";
 
 namespace {
 
-std::optional<std::string> Variable(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? std::nullopt : std::optional<std::string>(value);
+// The variables of the operator's shell are not those of the service.
+std::expected<metasrv::client::Context, std::string> ReadNodeContext(const std::string& path) {
+  const auto config = metasrv::server::LoadConfig({.flags = {}, .config_file = path, .help = {}},
+                                                  [](const char* /*variable*/) { return std::nullopt; });
+  if (!config) return std::unexpected(config.error());
+  return ContextOf(*config);
+}
+
+metasrv::ctl::Environment ProcessEnvironment() {
+  metasrv::ctl::Environment environment{.read_node = ReadNodeContext};
+  for (char** next = environ; *next != nullptr; ++next) {
+    const std::string entry = *next;
+    environment.variables.emplace(entry.substr(0, entry.find('=')), entry.substr(entry.find('=') + 1));
+  }
+  return environment;
 }
 
 }  // namespace
@@ -36,13 +49,20 @@ int main(int argc, char** argv) {
   std::ostream* const unescaped_err = metasrv::client::EscapeTerminalOutput();
   const metasrv::ctl::Backends backends = metasrv::RealBackends();
   const metasrv::stores::Backend& system = backends.scratch;
-  metasrv::ctl::Terminal terminal{system.files,  system.workers,
-                                  system.clock,  metasrv::client::ReadSystemMemory(),
-                                  std::cin,      std::cout,
-                                  std::cerr,     unescaped_err != nullptr,
-                                  unescaped_err, isatty(STDOUT_FILENO) == 1,
-                                  Variable("TZ")};
-  if (const std::string temp_dir = Variable("TMPDIR").value_or(""); !temp_dir.empty()) terminal.temp_dir = temp_dir;
-  return metasrv::ctl::Run(std::vector<std::string>(argv + 1, argv + argc), Variable("METASRV_GRPC_API_ADDRESS"),
-                           backends, terminal);
+  const metasrv::ctl::Environment environment = ProcessEnvironment();
+  const char* const time_zone = std::getenv("TZ");  // an empty one means UTC
+  metasrv::ctl::Terminal terminal{system.files,
+                                  system.workers,
+                                  system.clock,
+                                  metasrv::client::ReadSystemMemory(),
+                                  std::cin,
+                                  std::cout,
+                                  std::cerr,
+                                  unescaped_err != nullptr,
+                                  unescaped_err,
+                                  isatty(STDOUT_FILENO) == 1,
+                                  time_zone == nullptr ? std::nullopt : std::optional<std::string>(time_zone)};
+  terminal.temp_dir = environment.Find("TMPDIR").value_or(terminal.temp_dir);
+  terminal.in_is_terminal = isatty(STDIN_FILENO) == 1;
+  return metasrv::ctl::Run(std::vector<std::string>(argv + 1, argv + argc), environment, backends, terminal);
 }

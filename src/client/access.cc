@@ -12,26 +12,24 @@
 namespace metasrv::client {
 namespace {
 
-// What AccessFlags::Apply was given. Like the environment, it holds for the whole process.
-struct Overrides {
-  AccessFlags flags;
-  std::optional<std::string> password;
-};
-
-Overrides& ProcessOverrides() {
-  static Overrides overrides;
-  return overrides;
+// Like the environment, it holds for the whole process.
+std::optional<Access>& AppliedAccess() {
+  static std::optional<Access> access;
+  return access;
 }
 
 }  // namespace
 
-std::expected<void, std::string> AccessFlags::Apply() const {
+std::expected<void, std::string> AccessFlags::Apply(const Access& context) const {
   if (tls_ca.has_value() != tls_domain.has_value()) {
     return std::unexpected("--grpc-tls-ca-cert and --grpc-tls-domain-name must be set together");
   }
   // An empty name would turn TLS off.
   if (tls_ca == "") return std::unexpected("--grpc-tls-ca-cert must not be empty: name a PEM file");
-  Overrides overrides{*this, std::nullopt};
+  Access access = context.WithVariables();
+  access.user = user.value_or(access.user);
+  access.tls_ca = tls_ca.value_or(access.tls_ca);
+  access.tls_domain = tls_domain.value_or(access.tls_domain);
   if (password_file) {
     auto password = ReadSecretFile(*password_file);
     if (!password) {
@@ -41,14 +39,16 @@ std::expected<void, std::string> AccessFlags::Apply() const {
     if (password->empty()) {
       return std::unexpected("gRPC authentication password must not be empty: write it into " + *password_file);
     }
-    overrides.password = *std::move(password);
+    access.password = *std::move(password);
   }
-  ProcessOverrides() = std::move(overrides);
+  AppliedAccess() = std::move(access);
   return {};
 }
 
-Access Access::OfProcess() {
-  Access access;
+Access Access::OfProcess() { return AppliedAccess().value_or(Access().WithVariables()); }
+
+Access Access::WithVariables() const {
+  Access access = *this;
   const auto take = [](const char* name, std::string* field) {
     if (const char* value = std::getenv(name); value != nullptr) *field = value;
   };
@@ -58,11 +58,6 @@ Access Access::OfProcess() {
   take("METACTL_TLS_DOMAIN", &access.tls_domain);
   take("METACTL_TLS_CERT", &access.tls_cert);
   take("METACTL_TLS_KEY", &access.tls_key);
-  const auto& [flags, password] = ProcessOverrides();
-  access.user = flags.user.value_or(access.user);
-  access.password = password.value_or(access.password);
-  access.tls_ca = flags.tls_ca.value_or(access.tls_ca);
-  access.tls_domain = flags.tls_domain.value_or(access.tls_domain);
   return access;
 }
 

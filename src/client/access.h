@@ -15,7 +15,9 @@ struct Access {
   std::string tls_cert = {};    // PEM files to show to the server
   std::string tls_key = {};
 
-  // From the environment and the AccessFlags.
+  // This, with what the variables override.
+  [[nodiscard]] Access WithVariables() const;
+  // What AccessFlags::Apply has made; before that, from the variables.
   [[nodiscard]] static Access OfProcess();
   // The value of an `authorization` header.
   [[nodiscard]] std::string BasicAuthorization() const;

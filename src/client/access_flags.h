@@ -4,6 +4,8 @@
 #include <optional>
 #include <string>
 
+#include "client/access.h"
+
 namespace metasrv::client {
 
 // The flags with which a tool logs in and trusts a node. They win over the environment (access.h).
@@ -22,8 +24,9 @@ struct AccessFlags {
     app.add_option("--grpc-tls-domain-name", tls_domain, "Name in the node's certificate [env: METACTL_TLS_DOMAIN]");
   }
 
-  // Makes them part of Access::OfProcess. Requires: no other thread uses that. Errors: for the operator.
-  [[nodiscard]] std::expected<void, std::string> Apply() const;
+  // Makes Access::OfProcess of them, the variables and `context`, in this order of precedence. Requires: no other
+  // thread uses that. Errors: for the operator.
+  [[nodiscard]] std::expected<void, std::string> Apply(const Access& context = {}) const;
 };
 
 }  // namespace metasrv::client

@@ -66,6 +66,10 @@ Result<meta::ClusterStatus> MetaClient::Status() {
   return Ask<meta::ClusterStatus>({"/meta.MetaService/GetClusterStatus", "", {{"x-databend-meta-diagnose", "1"}}});
 }
 
+Result<meta::ClusterStatus> MetaClient::OwnStatus() {
+  return Ask<meta::ClusterStatus>({"/meta.MetaService/GetClusterStatus", ""});
+}
+
 Result<std::vector<std::string>> MetaClient::MemberList() {
   ASSIGN_OR_RETURN(const auto reply, Ask<meta::MemberListReply>({"/meta.MetaService/MemberList", ""}));
   return std::vector<std::string>(reply.data().begin(), reply.data().end());
@@ -104,15 +108,15 @@ Done MetaClient::Read(const backup::ReadRequest& request, OnReply<meta::StreamIt
   return Stream(ReadCall(request), std::move(on_item));
 }
 
-Done MetaClient::List(const std::string& prefix, OnReply<meta::StreamItem> on_item) {
+Done MetaClient::List(const std::string& prefix, OnReply<meta::StreamItem> on_item,
+                      std::optional<std::uint64_t> limit) {
   meta::KvListRequest request;
+  if (limit) request.set_limit(*limit);
   request.set_prefix(prefix);
   return Stream(CallWithoutDeadline("/meta.MetaService/KvList", request), std::move(on_item));
 }
 
-Done MetaClient::KeysLayout(std::optional<std::uint32_t> depth, OnReply<meta::KeysCount> on_item) {
-  meta::KeysLayoutRequest request;
-  if (depth) request.set_depth(*depth);
+Done MetaClient::KeysLayout(const meta::KeysLayoutRequest& request, OnReply<meta::KeysCount> on_item) {
   return Stream(CallWithoutDeadline("/meta.MetaService/SnapshotKeysLayout", request), std::move(on_item));
 }
 

@@ -34,7 +34,9 @@ class MetaClient : public Session {
   [[nodiscard]] static Result<std::unique_ptr<MetaClient>> Connect(const std::string& address,
                                                                    std::optional<Duration> timeout);
 
+  // With the cluster's findings, for which the node waits for every member.
   [[nodiscard]] Result<meta::ClusterStatus> Status();
+  [[nodiscard]] Result<meta::ClusterStatus> OwnStatus();
   [[nodiscard]] Result<std::vector<std::string>> MemberList();
   [[nodiscard]] Result<std::optional<meta::SeqV>> Get(const std::string& key);
   [[nodiscard]] Result<meta::TxnPutResponse> Upsert(const std::string& key, const std::string& value);
@@ -44,8 +46,9 @@ class MetaClient : public Session {
   [[nodiscard]] Result<meta::TxnReply> Transact(const meta::TxnRequest& request, const std::string& query_id = {});
 
   [[nodiscard]] Done Read(const backup::ReadRequest& request, OnReply<meta::StreamItem> on_item);
-  [[nodiscard]] Done List(const std::string& prefix, OnReply<meta::StreamItem> on_item);
-  [[nodiscard]] Done KeysLayout(std::optional<std::uint32_t> depth, OnReply<meta::KeysCount> on_item);
+  [[nodiscard]] Done List(const std::string& prefix, OnReply<meta::StreamItem> on_item,
+                          std::optional<std::uint64_t> limit = std::nullopt);
+  [[nodiscard]] Done KeysLayout(const meta::KeysLayoutRequest& request, OnReply<meta::KeysCount> on_item);
   // `on_coverage` comes before the first line, with a value of backup/json/coverage.h; empty from a server that sends
   // none. Requires: the client is open.
   [[nodiscard]] Done Export(std::optional<std::uint64_t> chunk_size,

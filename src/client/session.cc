@@ -18,7 +18,18 @@ const char* AddressRemedy(const Failure& failure) {
     return " (is that the port of `raft_api_port`? Clients use `grpc_api_address`)";
   if (text.contains("Connection refused"))
     return " (does databend-meta run there, and is this its `grpc_api_address`?)";
+  if (text.contains("DNS resolution failed")) return " (check the host name in the address)";
+  if (text.contains("Ssl handshake failed") || text.contains("is not in peer certificate"))
+    return " (does the port have TLS, and do the CA and the name fit its certificate?)";
+  if (text.contains("Socket closed") || text.contains("Connection reset") || text.contains("Broken pipe"))
+    return " (does the port need TLS, or a client certificate? Name a context with -c, or the CA in METACTL_TLS_CA)";
   return "";
+}
+
+const char* QuorumRemedy(const Failure& failure) {
+  if (failure.status.code != net::Code::kDeadlineExceeded) return "";
+  return " (the node accepts the login, but does not answer: has it a quorum? `databend-metactl member list` shows "
+         "that)";
 }
 
 Call HandshakeCall(const Access& access) {
@@ -42,7 +53,7 @@ std::string ErrorText(const Failure& failure) {
   const auto code = static_cast<std::size_t>(failure.status.code);
   const std::string name = code < kNames.size() ? kNames[code] : std::to_string(code);
   return "gRPC error: status: " + name + ", message: " + MessageOf(failure.status) +
-         (failure.is_login ? AddressRemedy(failure) : "");
+         (failure.is_login ? AddressRemedy(failure) : QuorumRemedy(failure));
 }
 
 std::string MessageOf(const net::Status& status) {
@@ -109,7 +120,7 @@ void Session::Handshake(CallQueue& queue) {
   }
   const auto reply = std::make_shared<std::optional<meta::HandshakeResponse>>();
   connection_->Start(
-      queue, HandshakeCall(options_.access), options_.timeout,
+      queue, HandshakeCall(options_.access), options_.login_timeout ? options_.login_timeout : options_.timeout,
       [reply](std::string_view bytes) {
         if (!reply->emplace().ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) reply->reset();
         return true;

@@ -32,6 +32,7 @@ struct SessionOptions {
   std::function<std::string(const Failure&)> describe = &ErrorText;  // each program has released its own wording
   bool logs_in = true;                                               // false: the port has no handshake
   bool shares_connection = true;
+  std::optional<Duration> login_timeout = {};  // instead of `timeout`
 };
 
 // Calls to one node. The first call connects and logs in. Only a call whose token the node rejects is retried, once,

@@ -15,13 +15,19 @@ constexpr const char* kHowToSeparate =
 
 std::string InBackticks(const std::string& command) { return "`" + command + "`"; }
 
-// `arguments` end with the flag that takes the address.
-std::string ToolCall(const char* arguments, const Site::Port& port) {
-  return InBackticks(port.variables + "databend-metactl " + arguments + " " + ShellWord(port.address) + port.flags) +
+std::string ToolCall(const std::string& command, const Site& site, const Site::Port& port, const char* address_flag) {
+  if (!site.context_file.empty())
+    return InBackticks("databend-metactl -c " + ShellWord(site.context_file) + " " + command);
+  return InBackticks(port.variables + "databend-metactl " + command + " " + address_flag + " " +
+                     ShellWord(port.address) + port.flags) +
          (port.needs_password ? " with that user's password in METACTL_PASSWORD" : "");
 }
 
-std::string ConfirmCall(const Site& site) { return ToolCall("confirm-move --admin-api-address", site.admin); }
+std::string AdminToolCall(const std::string& command, const Site& site) {
+  return ToolCall(command, site, site.admin, "--admin-api-address");
+}
+
+std::string ConfirmCall(const Site& site) { return AdminToolCall("confirm-move", site); }
 
 std::string ArchiveCall(const char* command, const Site& site, const std::string& flags = "") {
   return InBackticks(std::string("databend-metactl backup ") + command + " " + ShellWord(site.archive_url) + flags);
@@ -40,9 +46,7 @@ std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
     case kStartMember: return "Start it, or check the network and its log.";
     case kStartOrRemoveMember:
       return "Start it, or check the network and its log. If it is gone for good, remove it with " +
-             InBackticks("databend-meta" + site.server_flags + " --leave-id " + std::to_string(remedy.node.value()) +
-                         " --leave-via " + ShellWord(remedy.subject)) +
-             ".";
+             AdminToolCall("member remove " + std::to_string(remedy.node.value()), site) + ".";
     case kStartVoters: return std::string("Start the others. If a majority is lost for good, ") + kSeeLostQuorum + ".";
     case kStartSilentVoters:
       return std::string(
@@ -145,7 +149,7 @@ std::string AdviseOnData(const Remedy& remedy, const Site& site) {
     case kCompareStates: return "Compare /v1/cluster/state_hash of all nodes, and keep a backup of each.";
     case kExportRunning:
       return "Before any node stops, save the data with " +
-             ToolCall("export --db rescued.jsonl --grpc-api-address", site.client) +
+             ToolCall("export --db rescued.jsonl", site, site.client, "--grpc-api-address") +
              ". Find what has changed the directory. If a majority is intact, stop the node, remove its df_meta and "
              "start it with `join`; otherwise restore the cluster from that file.";
     case kExportDirectory:

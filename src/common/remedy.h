@@ -21,7 +21,7 @@ struct Site {
   std::string directory = "raft_dir";
   Port admin = {"127.0.0.1:28002"};
   Port client = {"127.0.0.1:9191"};
-  std::string server_flags = {};  // with which databend-meta calls a raft port as this node does
+  std::string context_file = {};  // the configuration file, if it alone tells the tool how to reach the ports
   std::string archive_url = {};
   std::string archive_key_file = {};
 };
@@ -34,7 +34,7 @@ struct Remedy {
     kWait,
     // Members
     kStartMember,
-    kStartOrRemoveMember,  // node; subject: the leader's raft address
+    kStartOrRemoveMember,  // node
     kStartVoters,
     kStartSilentVoters,
     kStartOrNameMembers,

@@ -89,7 +89,7 @@ LAYERS = {
     "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", r"src/client/",
              r"src/usage/", r"src/ctl/", r"src/io/(http/|posix/thread_workers\.h)", NET_STATUS, ARCHIVE, STORES,
              r"src/stores/", r"src/replay/", MESSAGES],
-            {"protobuf", "absl", "cli11", "lua", "simdjson", "nlohmann", "zlib"}),
+            {"protobuf", "absl", "cli11", "lua", "simdjson", "nlohmann", "openssl", "toml", "zlib"}),
     "bench": ([r"src/common/", r"src/backup/", r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES],
               {"protobuf", "absl", "cli11", "nlohmann"}),

@@ -1,5 +1,6 @@
 #include "ctl/cli/command_line.h"
 
+#include <absl/strings/str_split.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -11,14 +12,15 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 template <class T>
-T Parsed(std::vector<std::string> arguments, std::optional<std::string> environment = std::nullopt) {
-  const auto command = ParseCommandLine(std::move(arguments), environment);
+T Parsed(std::vector<std::string> arguments, const std::optional<std::string>& environment = std::nullopt,
+         const client::Context& context = {}) {
+  const auto command = ParseCommandLine(std::move(arguments), environment, context);
   if (!command) {
     ADD_FAILURE() << command.error().text;
     return {};
   }
-  EXPECT_TRUE(std::holds_alternative<T>(*command));
-  return std::get<T>(*command);
+  EXPECT_TRUE(std::holds_alternative<T>(command->command));
+  return std::get<T>(command->command);
 }
 
 Message Refused(std::vector<std::string> arguments) {
@@ -229,6 +231,52 @@ TEST(CommandLine, TheCommandsOfBackupAreNotThoseOfTheSameName) {
   EXPECT_EQ(2, Refused({"backup"}).exit_code);
   EXPECT_THAT(Refused({"backup", "status"}).text, StartsWith("error: URL is required"));
   EXPECT_THAT(Refused({"help", "backup", "verify"}).text, HasSubstr("--temp-dir"));
+}
+
+TEST(CommandLine, EveryCommandIsInTheHelpWithAnExampleThatParses) {
+  const std::string overview = Refused({"--help"}).text;
+  int count = 0;
+  for (const std::string line : std::vector<std::string>(absl::StrSplit(Refused({"--help-as", "man"}).text, '\n'))) {
+    if (!line.starts_with(".SS ")) continue;
+    std::string name = line.substr(4);
+    std::erase(name, '\\');
+    std::vector<std::string> words = absl::StrSplit(name, ' ');
+    EXPECT_THAT(overview, HasSubstr("\n  " + words.front() + " "));
+    words.emplace_back("--help");
+    const std::vector<std::string> parts = absl::StrSplit(Refused(words).text, "\n  databend-metactl ");
+    ASSERT_GT(parts.size(), 1U) << name;
+    const auto example =
+        ParseCommandLine(absl::StrSplit(parts[1], absl::ByAnyChar(" \n"), absl::SkipEmpty()), std::nullopt);
+    EXPECT_TRUE(example.has_value() && example->warnings.empty()) << parts[1];
+    ++count;
+  }
+  EXPECT_GT(count, 40);
+}
+
+TEST(CommandLine, AMisspeltCommandOrOptionGetsASuggestion) {
+  EXPECT_THAT(Refused({"stauts"}).text, HasSubstr("Did you mean 'status'?"));
+  EXPECT_THAT(Refused({"put", "k", "v"}).text, HasSubstr("Did you mean 'kv put'?"));
+  EXPECT_THAT(Refused({"member", "lsit"}).text, HasSubstr("Did you mean 'list'?"));
+  EXPECT_THAT(Refused({"kv", "list", "--limt=3"}).text, HasSubstr("Did you mean '--limit'?"));
+  EXPECT_THAT(Refused({"xyzzy"}).text, HasSubstr("Usage:"));
+}
+
+TEST(CommandLine, AContextSuppliesWhatNoFlagNames) {
+  const client::Context context{
+      .endpoints = "a:1,b:1", .access = {.tls_ca = "ca"}, .archive = "/a", .key_files = {"k"}};
+  EXPECT_EQ("a:1,b:1", Parsed<StatusCommand>({"status"}, {}, context).grpc_address);
+  EXPECT_EQ("c:1", Parsed<StatusCommand>({"status", "--endpoints", "c:1"}, {}, context).grpc_address);
+  EXPECT_EQ("", Parsed<MetricsCommand>({"metrics"}, {}, context).admin_address);
+  EXPECT_EQ("https://c:2,http://d:2",
+            Parsed<MetricsCommand>({"metrics", "--endpoints", "c:2,http://d:2"}, {}, context).admin_address);
+  EXPECT_THAT(Parsed<BackupVerifyCommand>({"backup", "verify"}, {}, context).from.key_files, ElementsAre("k"));
+  EXPECT_THAT(Parsed<BackupVerifyCommand>({"backup", "verify", "/other"}, {}, context).from.key_files, ElementsAre());
+  EXPECT_EQ("/a", Parsed<ExportCommand>({"export", "--from", "--to-index", "7"}, {}, context).from.url);
+  EXPECT_EQ("", Parsed<ExportCommand>({"export"}, {}, context).from.url);
+  EXPECT_EQ("", Parsed<HistoryCommand>({"history", "k", "--db", "f"}, {}, context).source.cluster_address);
+  EXPECT_FALSE(ParseCommandLine({"confirm-move"}, {}, context).has_value());
+  EXPECT_EQ("f", ContextFileIn({"backup", "status", "-c", "f"}));
+  EXPECT_EQ(std::nullopt, ContextFileIn({"kv", "put", "k", "--", "-c"}));
 }
 
 TEST(CommandLine, APointOfAnArchiveIsNeverIgnoredOrAmbiguous) {

@@ -96,7 +96,7 @@ class Past {
     arguments.insert(arguments.end(), {source_.url == "/backup" ? "--db" : "--archive", source_.url, "--temp-dir", "/",
                                        "--output", "json", "--show-secrets"});
     std::stringstream out;
-    if (ctl::Run(std::move(arguments), std::nullopt, tool_.backends, TerminalTo(out)) != 0) return std::nullopt;
+    if (ctl::Run(std::move(arguments), {}, tool_.backends, TerminalTo(out)) != 0) return std::nullopt;
     Lines lines;
     for (std::string line; std::getline(out, line);) lines.push_back(nlohmann::json::parse(line));
     return lines;

@@ -26,11 +26,11 @@ class Advice(Secure):
         node.env |= {"METACTL_USERNAME": "operator", "METACTL_PASSWORD": "a-long-secret"}
         return node.start().wait_ready()
 
-    def follow(self, advice):
+    def follow(self, advice, flags=""):
         """Runs the first command, in another directory and without the operator's variables."""
         self.assertNotIn("a-long-secret", advice)
         os.makedirs(self.path("shell"), exist_ok=True)
-        command = re.search(r"`([^`]*databend-meta[^`]*)`", advice)[1]
+        command = re.search(r"`([^`]*databend-meta[^`]*)`", advice)[1] + " " + flags
         retried(lambda: subprocess.run(command, shell=True, cwd=self.path("shell"), env={**os.environ, "PATH": BIN}, capture_output=True, text=True))
 
     def await_finding(self, node, code, text=""):
@@ -41,7 +41,8 @@ class Advice(Secure):
         _, third = self.start(2, first), self.start(3, first)
         with third.frozen():
             wait_for("the log", lambda: "Finding no_answer began: Node 3" in first.logged())
-            self.follow(wait_for("the command", lambda: [one for one in findings(first, "no_answer") if "-id 3" in one["remedy"]])[0]["remedy"])
+            finding, = wait_for("the command", lambda: [one for one in findings(first, "no_answer") if "remove 3" in one["remedy"]])
+            self.follow(finding["remedy"], "--yes")
         self.await_finding(third, "removed")
         self.assertEqual(4, third.ctl("status", "--check").returncode)
         wait_for("the log", lambda: "Finding no_answer ended" in first.logged())

@@ -2,13 +2,15 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <functional>
+#include <array>
 #include <map>
-#include <memory>
 #include <utility>
 
-#include "common/utf8.h"
+#include "common/result.h"
 #include "common/version.h"
+#include "ctl/cli/command_table.h"
+#include "ctl/cli/everyday_flags.h"
+#include "ctl/cli/help.h"
 #include "ctl/cli/source_flags.h"
 #include "usage/decimal.h"
 #include "usage/help_as.h"
@@ -16,17 +18,12 @@
 namespace metasrv::ctl {
 namespace {
 
-constexpr const char* kGrpcDefault = "127.0.0.1:9191";
 constexpr const char* kAdminDefault = "127.0.0.1:28002";
+constexpr const char* kWithoutCommand = "Without a command, for scripts of old versions";
 constexpr const char* kInputFile = "File to read, also .zst and .gz; standard input when empty";
 const std::string kPointHelp = ": a log index, or a time such as '2026-12-24 13:05' or '10m ago'";
 constexpr const char* kSeqBumpDefault = "1000000000000";
 constexpr const char* kSnapshotAdminDefault = "127.0.0.1:28101";  // differs upstream, too (metactl.md §2)
-
-// What ends up in a field that holds text only. Values and names of files may be any bytes.
-std::string TextOnly(const std::string& text) {
-  return IsUtf8(text) ? "" : "this is not UTF-8; is the terminal set to another encoding?";
-}
 
 std::string IndexOrRange(std::string& text) { return text.contains("..") ? "" : usage::Decimal()(text); }
 
@@ -35,7 +32,6 @@ std::string VersionLine() { return "databend-metactl v" + BuildName() + "-simd("
 // Options before the subcommand; on their own they are the flag-only form (§3).
 struct GlobalOptions {
   std::string log_level;
-  std::optional<std::string> grpc_address;
   bool do_export = false;
   bool do_import = false;
   std::optional<std::string> raft_dir;
@@ -48,20 +44,24 @@ struct GlobalOptions {
 // Declares the options on a CLI11 app, fills the commands while parsing and picks the one that was named.
 class Parser {
  public:
-  Parser() : app_("Controls a Databend meta service: status, reads, writes, backup and restore", "databend-metactl") {
+  explicit Parser(const client::Context& context)
+      : app_("Controls a Databend meta service: members, keys, backup and restore", "databend-metactl"),
+        context_(context) {
     app_.set_version_flag("-V,--version", VersionLine());
     app_.require_subcommand(0, 1);
     DeclareGlobalOptions();
+    DeclareEverydayCommands(table_);
     DeclareClientCommands();
     DeclareBackupCommands();
     DeclareArchiveCommands();
     DeclareHistoryCommands();
     DeclareAdminCommands();
     DeclareTools();
+    AddGroupsAndExamples(app_);
   }
 
-  std::expected<Command, Message> Parse(std::vector<std::string> arguments,
-                                        const std::optional<std::string>& env_address) {
+  std::expected<Invocation, Message> Parse(std::vector<std::string> arguments,
+                                           const std::optional<std::string>& env_address) {
     std::reverse(arguments.begin(), arguments.end());  // CLI11 takes them from the back
     try {
       app_.parse(std::move(arguments));
@@ -72,72 +72,101 @@ class Parser {
     } catch (const CLI::CallForVersion& version) {
       return std::unexpected(Message{0, std::string(version.what()) + "\n"});
     } catch (const CLI::ParseError& error) {
-      const auto unknown = app_.remaining();
-      const bool is_command = !unknown.empty() && !unknown.front().starts_with('-') && app_.get_subcommands().empty();
-      return std::unexpected(
-          UsageError(is_command ? "unrecognized subcommand '" + unknown.front() + "'" : error.what()));
+      return std::unexpected(Refusal(error));
     }
     if (help_as_.is_asked()) return std::unexpected(Message{0, help_as_.Text()});
-    for (const auto& [subcommand, make] : makers_) {
-      if (subcommand->parsed()) return make();
-    }
-    return FlagOnlyForm(env_address);
+    if (auto command = table_.Chosen()) return Invocation{*std::move(command), table_.access(), Unused(env_address)};
+    ASSIGN_OR_RETURN(auto command, FlagOnlyForm(env_address));
+    return Invocation{std::move(command), table_.access(), Unused(std::nullopt)};
   }
 
-  [[nodiscard]] const client::AccessFlags& access() const { return access_; }
+  [[nodiscard]] std::optional<std::string> ContextFile() const { return table_.ContextFile(); }
 
  private:
+  [[nodiscard]] Message Refusal(const CLI::ParseError& error) const {
+    const CLI::App& command = NamedCommand(app_);
+    const std::vector<std::string> unknown = command.remaining();
+    if (unknown.empty()) return UsageError(error.what());
+    const std::string& word = unknown.front();
+    const bool is_command = !word.starts_with('-') && command.get_require_subcommand_max() > 0;
+    const std::string why = is_command ? "unrecognized subcommand '" + word + "'" : error.what();
+    const auto meant = LikelyMeant(command, word);
+    return meant ? Message{2, "error: " + why + "\n\nDid you mean '" + *meant + "'?\n"} : UsageError(why);
+  }
+
+  // Released scripts may give these, so they are no errors.
+  [[nodiscard]] std::vector<std::string> Unused(const std::optional<std::string>& env_address) const {
+    std::vector<std::string> warnings;
+    const CLI::App& command = NamedCommand(app_);
+    if (app_.count("--log-level") > 0) warnings.emplace_back("--log-level has no effect: the tool writes no log");
+    if (&command == &app_) return warnings;
+    for (const CLI::Option* option : app_.get_options()) {
+      const std::string name = option->get_name();
+      const bool is_address =
+          option->check_lname("endpoints") && command.get_option_no_throw("--grpc-api-address") == nullptr;
+      if (option->count() > 0 && name != "--log-level" && (option->get_group() == kWithoutCommand || is_address))
+        warnings.push_back(name + " has no effect before `" + command.get_name() + "`; see that command's --help");
+    }
+    if (env_address && table_.has_used_default_address()) {
+      warnings.emplace_back("METASRV_GRPC_API_ADDRESS has no effect on commands: use METACTL_ENDPOINTS or --endpoints");
+    }
+    return warnings;
+  }
+
   void DeclareGlobalOptions() {
-    access_.DeclareOn(app_);
-    app_.add_option("--log-level", global_.log_level, "Accepted and ignored: the tool writes no log");
-    app_.add_option("--grpc-api-address,--endpoints", global_.grpc_address,
-                    "gRPC address of a node [env: METASRV_GRPC_API_ADDRESS]");
-    app_.add_flag("--export", global_.do_export, "Write a backup, as `export` does");
-    app_.add_flag("--import", global_.do_import, "Restore a backup, as `import` does");
-    app_.add_option("--raft-dir", global_.raft_dir, "Data directory of a stopped node");
-    app_.add_option("--export-chunk-size", global_.chunk_size, "Lines per message of an export")
-        ->transform(usage::Decimal());
-    app_.add_option("--db", global_.db, "Backup file; standard input or output when empty");
-    AddPeers(app_.add_option("--initial-cluster", global_.initial_cluster));
-    app_.add_option("--id", global_.id, "Node id")->transform(usage::Decimal());
+    const std::array options = {
+        app_.add_flag("--export", global_.do_export,
+                      "Write a backup, as `export` does [env: METASRV_GRPC_API_ADDRESS]"),
+        app_.add_flag("--import", global_.do_import, "Restore a backup, as `import` does"),
+        app_.add_option("--raft-dir", global_.raft_dir, "Data directory of a stopped node"),
+        app_.add_option("--export-chunk-size", global_.chunk_size, "Lines per message of an export")
+            ->transform(usage::Decimal()),
+        app_.add_option("--db", global_.db, "Backup file; standard input or output when empty"),
+        app_.add_option("--initial-cluster", global_.initial_cluster),
+        app_.add_option("--id", global_.id, "Node id")->transform(usage::Decimal()),
+        app_.add_option("--log-level", global_.log_level, "Accepted and ignored: the tool writes no log")};
+    for (CLI::Option* option : options) option->group(kWithoutCommand);
+    AddPeers(app_.get_option("--initial-cluster"));
   }
 
   void DeclareClientCommands() {
-    auto* status = Subcommand("status", "Print the cluster as one node sees it", StatusCommand{});
-    AddGrpcAddress(status);
+    auto* status = table_.Add("status", "Print the cluster as one node sees it", StatusCommand{});
+    table_.AddGrpcAddress(status);
     status->app->add_flag("--check", status->command.check,
                           "Exit with 3 on a warning, and with 4 on an urgent finding");
-    auto* get = Subcommand("get", "Print one key as JSON", GetCommand{});
-    AddGrpcAddress(get);
+    auto* get = table_.Add("get", "Print one key as JSON", GetCommand{});
+    table_.AddGrpcAddress(get);
     get->app->add_option("--key", get->command.key, "Key to read")->required()->check(TextOnly);
     get->app->add_flag("--decode", get->command.decode, "Print what Databend has stored there as text");
     auto* at = get->app->add_option("--at", get->command.at, "Read the past" + kPointHelp);
     for (CLI::Option* option : AddTimeline(get->app, get->command.source)) option->needs(at);
-    auto* upsert = Subcommand("upsert", "Write one key", UpsertCommand{});
-    AddGrpcAddress(upsert);
+    auto* upsert = table_.Add("upsert", "Write one key", UpsertCommand{});
+    table_.AddGrpcAddress(upsert);
     upsert->app->add_option("--key", upsert->command.key, "Key to write")->required()->check(TextOnly);
     upsert->app->add_option("--value", upsert->command.value, "Value, as text")->required();
-    auto* list = Subcommand("list", "Print the keys that begin with a prefix", ListCommand{});
-    AddGrpcAddress(list);
+    auto* list = table_.Add("list", "Print the keys that begin with a prefix", ListCommand{});
+    table_.AddGrpcAddress(list);
     list->app->add_option("--prefix", list->command.prefix, "Beginning of the keys")->required()->check(TextOnly);
     list->app->add_flag("--decode", list->command.decode, "Also print what Databend stores as text");
-    auto* remove = Subcommand("delete", "Delete one key", DeleteCommand{});
-    AddGrpcAddress(remove);
+    auto* remove = table_.Add("delete", "Delete one key", DeleteCommand{});
+    table_.AddGrpcAddress(remove);
     remove->app->add_option("--key", remove->command.key, "Key to delete")->required()->check(TextOnly);
-    auto* watch = Subcommand("watch", "Print the changes below a prefix as they happen", WatchCommand{});
-    AddGrpcAddress(watch);
+    auto* watch = table_.Add("watch", "Print the changes below a prefix as they happen", WatchCommand{});
+    table_.AddGrpcAddress(watch);
     watch->app->add_option("--prefix", watch->command.prefix, "Directory to watch")->required()->check(TextOnly);
     watch->app->add_flag("--decode", watch->command.decode, "Also print what Databend stores as text");
-    AddGrpcAddress(Subcommand("member-list", "Print the gRPC addresses of all nodes", MemberListCommand{}));
-    auto* layout = Subcommand("keys-layout", "Count the keys of each directory", KeysLayoutCommand{});
-    AddGrpcAddress(layout);
+    table_.AddGrpcAddress(table_.Add("member-list", "Print the gRPC addresses of all nodes", MemberListCommand{}));
+    auto* layout = table_.Add("keys-layout", "Count the keys of each directory", KeysLayoutCommand{});
+    table_.AddGrpcAddress(layout);
     layout->app->add_option("--depth", layout->command.depth, "Deepest level to print")->transform(usage::Decimal());
+    layout->app->add_flag("--live", layout->command.live, "Count the current state, also before the first snapshot");
+    layout->app->add_flag("--bytes", layout->command.bytes, "Also print the bytes of the keys and their records");
   }
 
   void DeclareBackupCommands() {
-    auto* backup = Subcommand("export", "Write a backup of a running node, a directory, or a point of an archive",
+    auto* backup = table_.Add("export", "Write a backup of a running node, a directory, or a point of an archive",
                               ExportCommand{});
-    AddGrpcAddress(backup);
+    table_.AddGrpcAddress(backup);
     backup->app->add_option("--raft-dir", backup->command.raft_dir, "Data directory of a stopped node");
     backup->app->add_option("--chunk-size", backup->command.chunk_size, "Lines per message from a running node")
         ->transform(usage::Decimal());
@@ -154,27 +183,28 @@ class Parser {
         ->excludes(strict);
     backup->app->add_flag("--salvage", backup->command.salvage, "Export what is readable of a corrupt directory")
         ->needs("--raft-dir");
-    auto* from = AddSourcePoint(backup->app, backup->command.from, "the directory of --db, $TMPDIR or /var/tmp");
+    auto* from = AddSourcePoint(backup->app, backup->command.from, context_.archive,
+                                "the directory of --db, $TMPDIR or /var/tmp");
     from->excludes("--grpc-api-address", "--raft-dir", "--chunk-size", "--id", "--require-confirmed", "--allow-stale");
     backup->app->get_option("--output")->needs(from);
-    auto* import = Subcommand("import", "Replace a data directory by a backup", ImportCommand{});
+    auto* import = table_.Add("import", "Replace a data directory by a backup", ImportCommand{});
     import->app->add_option("--raft-dir", import->command.raft_dir, "Data directory to replace")->required();
     import->app->add_option("--db", import->command.db, kInputFile);
     AddPeers(import->app->add_option("--initial-cluster", import->command.initial_cluster));
     import->app->add_option("--id", import->command.id, "This node's id in the new cluster")
         ->transform(usage::Decimal());
     DeclareRestore();
-    auto* verify = Subcommand("verify", "Check a backup without importing it", VerifyCommand{});
+    auto* verify = table_.Add("verify", "Check a backup without importing it", VerifyCommand{});
     verify->app->add_option("--db", verify->command.db, kInputFile);
     verify->app->add_option("--state-hash", verify->command.state_hash,
                             "State hash that the backup must have, as a node shows it at /v1/cluster/state_hash");
-    AddSourcePoint(verify->app, verify->command.from, "$TMPDIR or /var/tmp")->excludes("--db");
-    AddOutput(verify);
+    AddSourcePoint(verify->app, verify->command.from, context_.archive, "$TMPDIR or /var/tmp")->excludes("--db");
+    CommandTable::AddOutput(verify);
     DeclareFilter();
   }
 
   void DeclareRestore() {
-    auto* restore = Subcommand("restore", "Make a new cluster of a backup or an archive: its members' data directories",
+    auto* restore = table_.Add("restore", "Make a new cluster of a backup or an archive: its members' data directories",
                                RestoreCommand{});
     restore->app->add_option("--db", restore->command.db, kInputFile);
     AddPeers(restore->app->add_option("--initial-cluster", restore->command.initial_cluster)->required());
@@ -195,40 +225,44 @@ class Parser {
         ->expected(0, 1)
         ->default_str(kSeqBumpDefault)
         ->transform(usage::Decimal());
-    AddSourcePoint(restore->app, restore->command.from, "the directory of the first member")
+    AddSourcePoint(restore->app, restore->command.from, context_.archive, "the directory of the first member")
         ->excludes("--db", "--allow-incomplete");
-    AddOutput(restore);
+    CommandTable::AddOutput(restore);
   }
 
   void DeclareArchiveCommands() {
-    CLI::App* group =
-        app_.add_subcommand("backup", "Inspect and maintain the archive that a cluster writes")->require_subcommand(1);
+    CLI::App* group = table_.AddGroup("backup", "Inspect and maintain the archive that a cluster writes");
     auto* status =
-        Subcommand("status", "Print what can be restored; needs no cluster and no key", BackupStatusCommand{}, group);
-    status->app->add_option("URL", status->command.url, kArchiveUrl)->required();
-    AddOutput(status);
+        table_.Add("status", "Print what can be restored; needs no cluster and no key", BackupStatusCommand{}, group);
+    AddArchiveUrl(status->app, status->command.url);
+    CommandTable::AddOutput(status);
     auto* verify =
-        Subcommand("verify", "Replay the archive and compare its state hashes", BackupVerifyCommand{}, group);
-    verify->app->add_option("URL", verify->command.from.url, kArchiveUrl)->required();
+        table_.Add("verify", "Replay the archive and compare its state hashes", BackupVerifyCommand{}, group);
+    AddArchiveUrl(verify->app, verify->command.from.url);
     AddReplayOptions(verify->app, verify->command.from, "$TMPDIR or /var/tmp");
     verify->app->add_option("--max-age", verify->command.max_age,
                             "Fail if the newest restorable point is older, as in 10m");
-    AddOutput(verify);
-    auto* now = Subcommand("now", "Take a full backup, and wait until it is restorable", BackupNowCommand{}, group);
+    CommandTable::AddOutput(verify);
+    auto* now = table_.Add("now", "Take a full backup, and wait until it is restorable", BackupNowCommand{}, group);
     now->app->add_option("--timeout", now->command.timeout, "Give up waiting after this time")->capture_default_str();
-    AddAdminAddress(now, kAdminDefault);
-    auto* prune = Subcommand("prune", "Delete old backups, also of former clusters", BackupPruneCommand{}, group);
-    prune->app->add_option("URL", prune->command.from.url, kArchiveUrl)->required();
+    table_.AddAdminAddress(now, kAdminDefault);
+    auto* prune = table_.Add("prune", "Delete old backups, also of former clusters", BackupPruneCommand{}, group);
+    AddArchiveUrl(prune->app, prune->command.from.url);
     auto* what = prune->app->add_option_group("what")->require_option(1);
     what->add_option("--keep", prune->command.keep, "Keep what a restore within this period needs, as in 7d");
     what->add_option("--history", prune->command.from.history, "Delete this history, as `backup status` names it");
     AddKeyOptions(prune->app, prune->command.from);
     prune->app->add_flag("--apply", prune->command.apply, "Carry the plan out; without it, only print it");
-    AddOutput(prune);
+    CommandTable::AddOutput(prune);
+  }
+
+  void AddArchiveUrl(CLI::App* app, std::string& url) const {
+    url = context_.archive;
+    app->add_option("URL", url, kArchiveUrl)->required(url.empty())->capture_default_str();
   }
 
   void DeclareHistoryCommands() {
-    auto* history = Subcommand("history", "Print each change of a key or a prefix, with its origin", HistoryCommand{});
+    auto* history = table_.Add("history", "Print each change of a key or a prefix, with its origin", HistoryCommand{});
     auto* keys = history->app->add_option_group("keys")->require_option(1);
     keys->add_option("KEY,--key", history->command.key, "Key to follow")->check(TextOnly);
     keys->add_option("--prefix", history->command.prefix, "Follow all keys that begin with this")->check(TextOnly);
@@ -236,7 +270,7 @@ class Parser {
     history->app->add_option("--until", history->command.until, "Last entry" + kPointHelp);
     AddTimeline(history->app, history->command.source);
     AddClusterAddress(history);
-    auto* diff = Subcommand("diff", "Print the keys that differ between two points of the past", DiffCommand{});
+    auto* diff = table_.Add("diff", "Print the keys that differ between two points of the past", DiffCommand{});
     diff->app->add_option("--from", diff->command.from, "The old state" + kPointHelp)->required();
     diff->app->add_option("--to", diff->command.to, "The new state, likewise; by default the end");
     diff->app->add_option("--prefix", diff->command.prefix, "Only keys that begin with this")->check(TextOnly);
@@ -249,11 +283,11 @@ class Parser {
   static void AddClusterAddress(T* subcommand) {
     subcommand->app->add_option("--grpc-api-address,--endpoints", subcommand->command.source.cluster_address,
                                 "gRPC address of a node; of several histories, its cluster's is read");
-    AddOutput(subcommand);
+    CommandTable::AddOutput(subcommand);
   }
 
   void DeclareUndo() {
-    auto* undo = Subcommand("undo", "Revert a statement or log entries in the live cluster", UndoCommand{});
+    auto* undo = table_.Add("undo", "Revert a statement or log entries in the live cluster", UndoCommand{});
     UndoFilter& filter = undo->command.filter;
     auto* what = undo->app->add_option_group("entries")->require_option(1, 2);
     what->add_option("INDEX", undo->command.entries,
@@ -269,16 +303,17 @@ class Parser {
     undo->app->add_flag("--in-steps", undo->command.in_steps, "Use several transactions; can be resumed, not atomic");
     undo->app->add_flag("--any-cluster", undo->command.any_cluster, "Do not check that the history is this cluster's");
     AddTimeline(undo->app, undo->command.source);
-    AddGrpcAddress(undo);
+    table_.AddGrpcAddress(undo);
   }
 
   void DeclareFilter() {
-    auto* filter = Subcommand("filter-tenant", "Cut one tenant out of a backup", FilterTenantCommand{});
+    auto* filter = table_.Add("filter-tenant", "Cut one tenant out of a backup", FilterTenantCommand{});
     const auto is_given = [](const std::string& text) { return text.empty() ? std::string("name a tenant") : ""; };
     filter->app->add_option("--tenant", filter->command.tenant, "Tenant to keep")->required()->check(is_given);
     filter->app->add_option("--input", filter->command.input, kInputFile);
     filter->app->add_option("--output", filter->command.output, "File to write; standard output when empty");
-    auto* from = AddSourcePoint(filter->app, filter->command.from, "the directory of --output, $TMPDIR or /var/tmp");
+    auto* from = AddSourcePoint(filter->app, filter->command.from, context_.archive,
+                                "the directory of --output, $TMPDIR or /var/tmp");
     filter->app->get_option("--temp-dir")->remove_needs(from->excludes("--input"));
     filter->app->add_flag("--dry-run", filter->command.dry_run, "Judge only, and name every problem");
     AddChoice<Unmarked>(filter->app, "--unmarked", filter->command.unmarked,
@@ -298,14 +333,16 @@ class Parser {
   }
 
   void DeclareAdminCommands() {
-    auto* transfer = Subcommand("transfer-leader", "Hand leadership over; ask the leader", TransferLeaderCommand{});
-    AddAdminAddress(transfer, kAdminDefault);
+    auto* transfer = table_.Add("transfer-leader", "Transfer leadership; without a context, ask the leader",
+                                TransferLeaderCommand{});
+    table_.AddAdminAddress(transfer, kAdminDefault);
     transfer->app->add_option("--to", transfer->command.to, "Id of the next leader")->transform(usage::Decimal());
-    AddAdminAddress(Subcommand("trigger-snapshot", "Take a snapshot now", TriggerSnapshotCommand{}),
-                    kSnapshotAdminDefault);
+    table_.AddAdminAddress(table_.Add("trigger-snapshot", "Take a snapshot now", TriggerSnapshotCommand{}),
+                           kSnapshotAdminDefault);
     DeclareConfirmMove();
-    auto* feature = Subcommand("set-feature", "Switch a feature on or off; ask the leader", SetFeatureCommand{});
-    AddAdminAddress(feature, kAdminDefault);
+    auto* feature =
+        table_.Add("set-feature", "Switch a feature on or off; without a context, ask the leader", SetFeatureCommand{});
+    table_.AddAdminAddress(feature, kAdminDefault);
     feature->app->add_option("--feature", feature->command.feature, "Name of the feature")->required()->check(TextOnly);
     feature->app
         ->add_option_function<std::string>(
@@ -313,39 +350,43 @@ class Parser {
             "true or false")
         ->required()
         ->check(CLI::IsMember({"true", "false"}));
-    AddAdminAddress(Subcommand("list-features", "Print the features and which are on", ListFeaturesCommand{}),
-                    kAdminDefault);
-    AddAdminAddress(Subcommand("metrics", "Print the metrics of a node", MetricsCommand{}), kAdminDefault);
+    table_.AddAdminAddress(table_.Add("list-features", "Print the features and which are on", ListFeaturesCommand{}),
+                           kAdminDefault);
+    table_.AddAdminAddress(table_.Add("metrics", "Print the metrics of a node", MetricsCommand{}), kAdminDefault);
     auto* top =
-        Subcommand("top", "Show the cluster's busiest calls, keys and clients of the last minute", TopCommand{});
-    AddAdminAddress(top, kAdminDefault);
+        table_.Add("top", "Show the cluster's busiest calls, keys and clients of the last minute", TopCommand{});
+    table_.AddAdminAddress(top, kAdminDefault);
     top->app->add_flag("--once", top->command.once, "Print one report, also in a terminal");
   }
 
   void DeclareConfirmMove() {
-    auto* confirm = Subcommand("confirm-move", "State that the old process that a node waits for is gone for good",
-                               ConfirmMoveCommand{kAdminDefault});
+    auto* confirm = table_.Add("confirm-move", "State that the old process that a node waits for is gone for good",
+                               ConfirmMoveCommand{context_.endpoints.empty() ? kAdminDefault : context_.admin_address});
     const auto is_one = [](const std::string& text) { return text.contains(',') ? std::string("name one node") : ""; };
     confirm->app
         ->add_option("--admin-api-address,--endpoints", confirm->command.admin_address,
                      "HTTP address of the node that waits; begins with https:// when the port has TLS")
-        ->check(is_one);
-    AddOutput(confirm);
+        ->check(is_one)
+        ->required(confirm->command.admin_address.empty())
+        ->capture_default_str();
+    CommandTable::AddOutput(confirm);
   }
 
   void DeclareTools() {
-    auto* bench = Subcommand("bench-client-num-conn", "Open many connections and keep them", BenchConnectionsCommand{});
-    AddGrpcAddress(bench);
-    bench->app->add_option("--num", bench->command.count, "How many connections")->transform(usage::Decimal());
-    auto* lua = Subcommand("lua", "Run Lua scripts; standard input when none is named", LuaCommand{});
+    auto* bench = table_.Add("bench-client-num-conn", "Open many connections and keep them", BenchConnectionsCommand{});
+    table_.AddGrpcAddress(bench);
+    bench->app->add_option("--num", bench->command.count, "How many connections")
+        ->transform(usage::Decimal())
+        ->capture_default_str();
+    auto* lua = table_.Add("lua", "Run Lua scripts; standard input when none is named", LuaCommand{});
     auto* file = AddRepeatable(lua->app->add_option("--file"), "Script file to run; repeatable");
     AddRepeatable(lua->app->add_option("--script"), "Lua code to run; repeatable, in order with --file");
     lua->app->callback([lua, file] { lua->command.sources = SourcesInOrder(*lua->app, file); });
-    auto* dump = Subcommand("dump-raft-log-wal", "Print the Raft log of a stopped node", DumpLogCommand{});
+    auto* dump = table_.Add("dump-raft-log-wal", "Print the Raft log of a stopped node", DumpLogCommand{});
     dump->app->add_option("--raft-dir", dump->command.raft_dir, "Data directory of a stopped node")->required();
     dump->app->add_flag("-V,--decode-values", dump->command.decode_values, "Also print the values that are written");
     dump->app->add_flag("-R,--raw", dump->command.raw, "Also print the bytes of the values that are written");
-    AddOutput(dump);
+    CommandTable::AddOutput(dump);
   }
 
   // What the options of `lua` named, in the order of the command line.
@@ -360,70 +401,6 @@ class Parser {
     return sources;
   }
 
-  template <class T>
-  struct Declared {
-    CLI::App* app;
-    T command;
-  };
-
-  // The returned object lives as long as the parser.
-  template <class T>
-  Declared<T>* Subcommand(const std::string& name, const std::string& description, T defaults,
-                          CLI::App* group = nullptr) {
-    CLI::App& parent = group != nullptr ? *group : app_;
-    auto declared = std::make_shared<Declared<T>>(parent.add_subcommand(name, description), std::move(defaults));
-    constexpr bool kCallsNodes = std::is_same_v<T, LuaCommand> || requires { &T::grpc_address; }
-    || requires { &T::admin_address; }
-    || requires { &T::source; };
-    if (kCallsNodes) access_.DeclareOn(*declared->app);
-    makers_.emplace_back(declared->app, [this, declared]() -> Command {
-      FillAddress(declared->command);
-      return declared->command;
-    });
-    return declared.get();
-  }
-
-  // A global address serves every subcommand that was given none (metactl.md §3).
-  template <class T>
-  void FillAddress(T& command) const {
-    if constexpr (requires { command.source; }) {
-      std::string& named = command.source.cluster_address;
-      if constexpr (requires { command.grpc_address; }) named = command.grpc_address;
-      if (named.empty()) named = global_.grpc_address.value_or("");
-    }
-    if constexpr (requires { command.grpc_address; }) {
-      if (command.grpc_address.empty()) command.grpc_address = global_.grpc_address.value_or(kGrpcDefault);
-    }
-  }
-
-  template <class T>
-  static void AddGrpcAddress(Declared<T>* subcommand) {
-    subcommand->app->add_option("--grpc-api-address,--endpoints", subcommand->command.grpc_address,
-                                "gRPC address of a node; of several with commas, the first that answers serves");
-    AddOutput(subcommand);
-  }
-
-  // For commands that print a result.
-  template <class T>
-  static void AddOutput(Declared<T>* subcommand) {
-    if constexpr (requires { subcommand->command.json; }) {
-      subcommand->app
-          ->template add_option_function<std::string>(
-              "--output", [subcommand](const std::string& format) { subcommand->command.json = format == "json"; },
-              "How the result is written")
-          ->check(CLI::IsMember({"text", "json"}));
-    }
-  }
-
-  template <class T>
-  static void AddAdminAddress(Declared<T>* subcommand, const char* otherwise) {
-    subcommand->command.admin_address = otherwise;
-    subcommand->app->add_option("--admin-api-address,--endpoints", subcommand->command.admin_address,
-                                "HTTP address of a node; begins with https:// when the port has TLS; of several with "
-                                "commas, the first that answers serves");
-    AddOutput(subcommand);
-  }
-
   static CLI::Option* AddRepeatable(CLI::Option* option, const char* description) {
     option->description(description);
     return option->expected(1)->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
@@ -435,8 +412,8 @@ class Parser {
 
   std::expected<Command, Message> FlagOnlyForm(const std::optional<std::string>& env_address) {
     if (global_.do_export) {
-      const std::string fallback = env_address.value_or(kGrpcDefault);
-      return ExportCommand{global_.grpc_address.value_or(fallback), global_.raft_dir, global_.chunk_size, global_.db,
+      const std::string fallback = env_address.value_or(context_.endpoints.empty() ? kGrpcDefault : context_.endpoints);
+      return ExportCommand{table_.global_address().value_or(fallback), global_.raft_dir, global_.chunk_size, global_.db,
                            global_.id};
     }
     if (!global_.do_import) return std::unexpected(Message{0, app_.help()});
@@ -447,10 +424,10 @@ class Parser {
   Message UsageError(const std::string& why) const { return {2, "error: " + why + "\n\n" + app_.help()}; }
 
   CLI::App app_;
+  const client::Context& context_;
   const usage::HelpAs help_as_{app_};
+  CommandTable table_{app_, context_};
   GlobalOptions global_;
-  client::AccessFlags access_;
-  std::vector<std::pair<CLI::App*, std::function<Command()>>> makers_;
 };
 
 // "--name=" as two arguments, so that an empty value stays one; "help [x]" as "[x] --help".
@@ -469,13 +446,17 @@ std::vector<std::string> Normalize(std::vector<std::string> arguments) {
 
 }  // namespace
 
-std::expected<Command, Message> ParseCommandLine(std::vector<std::string> arguments,
-                                                 const std::optional<std::string>& address_from_environment,
-                                                 client::AccessFlags* access) {
-  Parser parser;
-  auto command = parser.Parse(Normalize(std::move(arguments)), address_from_environment);
-  if (access != nullptr) *access = parser.access();
-  return command;
+std::optional<std::string> ContextFileIn(std::vector<std::string> arguments) {
+  const client::Context none;
+  Parser parser(none);
+  static_cast<void>(parser.Parse(Normalize(std::move(arguments)), std::nullopt));
+  return parser.ContextFile();
+}
+
+std::expected<Invocation, Message> ParseCommandLine(std::vector<std::string> arguments,
+                                                    const std::optional<std::string>& address_from_environment,
+                                                    const client::Context& context) {
+  return Parser(context).Parse(Normalize(std::move(arguments)), address_from_environment);
 }
 
 }  // namespace metasrv::ctl

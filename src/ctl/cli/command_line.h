@@ -8,15 +8,20 @@
 #include <vector>
 
 #include "client/access_flags.h"
+#include "client/context.h"
 #include "ctl/archive/commands.h"
 #include "ctl/backup/commands.h"
 #include "ctl/history/commands.h"
+#include "ctl/init/command.h"
+#include "ctl/kv/commands.h"
+#include "ctl/members/commands.h"
 #include "ctl/tenant/command.h"
 
 namespace metasrv::ctl {
 
 // One struct per subcommand (metactl.md §2). An address is "host:port"; of several, separated by commas, the first that
-// answers serves. `json`: results are written as result_json.h says.
+// answers serves. An empty admin address is found through the context. `json`: results are written as result_json.h
+// says.
 
 struct StatusCommand {
   std::string grpc_address;
@@ -62,6 +67,8 @@ struct KeysLayoutCommand {
   std::string grpc_address;
   std::optional<std::uint32_t> depth;
   bool json = false;
+  bool live = false;
+  bool bytes = false;
 };
 struct TransferLeaderCommand {
   std::string admin_address;
@@ -124,7 +131,9 @@ using Command =
                  FilterTenantCommand, TransferLeaderCommand, TriggerSnapshotCommand, ConfirmMoveCommand,
                  SetFeatureCommand, ListFeaturesCommand, MetricsCommand, BenchConnectionsCommand, LuaCommand,
                  DumpLogCommand, BackupStatusCommand, BackupVerifyCommand, BackupPruneCommand, BackupNowCommand,
-                 HistoryCommand, DiffCommand, UndoCommand>;
+                 HistoryCommand, DiffCommand, UndoCommand, InitCommand, KvGetCommand, KvPutCommand, KvListCommand,
+                 KvDeleteCommand, KvWatchCommand, ListMembersCommand, RemoveMemberCommand, ForceQuorumCommand,
+                 WaitReadyCommand>;
 
 // The command line asked for a text instead of an action: help, version or a usage error.
 struct Message {
@@ -132,10 +141,19 @@ struct Message {
   std::string text;
 };
 
-// Reads the arguments after the program's name, both forms: subcommands (§4) and the flag-only form of old (§3), for
-// which alone METASRV_GRPC_API_ADDRESS (`address_from_environment`) counts. `access`, if any, gets those flags.
-[[nodiscard]] std::expected<Command, Message> ParseCommandLine(
+struct Invocation {
+  Command command;
+  client::AccessFlags access = {};
+  std::vector<std::string> warnings = {};  // about what was given, and has no effect
+};
+
+// The value of --context in the arguments after the program's name, also if they are wrong otherwise.
+[[nodiscard]] std::optional<std::string> ContextFileIn(std::vector<std::string> arguments);
+
+// Reads those arguments in both forms: subcommands (§4) and the flag-only form of old (§3), for which alone
+// METASRV_GRPC_API_ADDRESS (`address_from_environment`) counts. `context` supplies defaults.
+[[nodiscard]] std::expected<Invocation, Message> ParseCommandLine(
     std::vector<std::string> arguments, const std::optional<std::string>& address_from_environment,
-    client::AccessFlags* access = nullptr);
+    const client::Context& context = {});
 
 }  // namespace metasrv::ctl

@@ -13,6 +13,7 @@
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/cli/commands.h"
+#include "ctl/cluster/overview.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -45,8 +46,30 @@ CommandResult ChooseServer(T& command) {
   return {};
 }
 
+template <class T, class... Others>
+constexpr bool kIsOneOf = (std::is_same_v<T, Others> || ...);
+
+// With a context, an admin command finds its port, and a command that changes something names the cluster.
+template <class T>
+CommandResult LocateInContext(T& command, const client::Context& context, const Terminal& terminal) {
+  if constexpr (kIsOneOf<T, UpsertCommand, DeleteCommand, UndoCommand>) {
+    ASSIGN_OR_RETURN(const Connected node, Connect(command.grpc_address));
+    command.grpc_address = node.address;
+    return NameCluster(node, terminal);
+  } else if constexpr (requires { command.admin_address; }) {
+    ASSIGN_OR_RETURN(const Overview overview, ReadOverview({context.endpoints, command.admin_address}));
+    command.admin_address = overview.admin_address;
+    if constexpr (kIsOneOf<T, TransferLeaderCommand, SetFeatureCommand>) {
+      ASSIGN_OR_RETURN(command.admin_address, AdminAddressOfLeader(overview));
+    }
+    if (!kIsOneOf<T, TopCommand, MetricsCommand, ListFeaturesCommand>) NameCluster(overview, terminal);
+  }
+  return {};
+}
+
 // Sets `exit_status` for a command that has one besides success and failure.
-CommandResult Dispatch(Command command, const Backends& backends, const Terminal& terminal, int& exit_status) {
+CommandResult Dispatch(Command command, const client::Context& context, const Backends& backends,
+                       const Terminal& terminal, int& exit_status) {
   return std::visit(
       [&](auto& one) -> CommandResult {
         using T = std::decay_t<decltype(one)>;
@@ -62,7 +85,9 @@ CommandResult Dispatch(Command command, const Backends& backends, const Terminal
             return Execute(GetAtCommand{one.source, one.key, *one.at, one.json}, backends, terminal);
           }
         }
-        if (auto chosen = ChooseServer(one); !chosen) return chosen;
+        if (!context.endpoints.empty()) RETURN_IF_ERROR(LocateInContext(one, context, terminal));
+        if (!kIsOneOf<T, KvGetCommand, KvPutCommand, KvListCommand, KvDeleteCommand, KvWatchCommand>)
+          RETURN_IF_ERROR(ChooseServer(one));
         if constexpr (std::is_same_v<T, ExportCommand>) {
           return ExportFromServer(one, terminal);
         } else if constexpr (std::is_same_v<T, StatusCommand>) {
@@ -81,6 +106,19 @@ CommandResult Dispatch(Command command, const Backends& backends, const Terminal
       command);
 }
 
+CommandResult Perform(const Invocation& invocation, const client::Context& context, const Backends& backends,
+                      const Terminal& terminal, int& exit_status) {
+  // Backups and data directories hold secrets. The files of a Lua script are its own matter.
+  if (!std::holds_alternative<LuaCommand>(invocation.command)) umask(S_IRWXG | S_IRWXO);
+  const auto calls_admin_port = [](const auto& one) {
+    if constexpr (requires { one.via; }) return !one.via.admin.empty();
+    return requires { one.admin_address; };
+  };
+  const bool is_admin = std::visit(calls_admin_port, invocation.command);
+  RETURN_IF_ERROR(invocation.access.Apply(is_admin ? context.admin_access.value_or(context.access) : context.access));
+  return Dispatch(invocation.command, context, backends, terminal, exit_status);
+}
+
 // Who reads or writes a message says what is wrong with it, in words for the operator.
 void LogFromProtobuf(google::protobuf::LogLevel level, const char* /*file*/, int /*line*/, const std::string& message) {
   if (level == google::protobuf::LOGLEVEL_FATAL) std::cerr << message << std::endl;
@@ -88,24 +126,26 @@ void LogFromProtobuf(google::protobuf::LogLevel level, const char* /*file*/, int
 
 }  // namespace
 
-int Run(std::vector<std::string> arguments, const std::optional<std::string>& address_from_environment,
-        const Backends& backends, const Terminal& terminal) {
+int Run(std::vector<std::string> arguments, const Environment& environment, const Backends& backends,
+        const Terminal& terminal) {
   google::protobuf::SetLogHandler(LogFromProtobuf);
-  client::AccessFlags access;
-  const auto command = ParseCommandLine(std::move(arguments), address_from_environment, &access);
-  if (!command && command.error().exit_code != 0) {
-    terminal.err << command.error().text << std::flush;
-    return command.error().exit_code;
-  }
+  const auto context = LoadContext(ContextFileIn(arguments), environment, terminal.files);
+  const auto invocation = ParseCommandLine(std::move(arguments), environment.Find("METASRV_GRPC_API_ADDRESS"),
+                                           context.value_or(client::Context()));
   CommandResult result;
   int exit_status = 0;
-  if (command) {
-    // Backups and data directories hold secrets. The files of a Lua script are its own matter.
-    if (!std::holds_alternative<LuaCommand>(*command)) umask(S_IRWXG | S_IRWXO);
-    result = access.Apply();
-    if (result) result = Dispatch(*command, backends, terminal, exit_status);
+  if (!invocation && invocation.error().exit_code == 0) {
+    terminal.out << invocation.error().text;
+  } else if (!context) {
+    result = std::unexpected(context.error());
+  } else if (!invocation) {
+    terminal.err << invocation.error().text << std::flush;
+    return invocation.error().exit_code;
   } else {
-    terminal.out << command.error().text;
+    for (const auto& warnings : {invocation->warnings, UnknownVariables(environment)}) {
+      for (const std::string& warning : warnings) PrintOneLine(terminal.err, "Warning: " + warning);
+    }
+    result = Perform(*invocation, *context, backends, terminal, exit_status);
   }
   terminal.out.flush();
   if (!result) {

@@ -1,10 +1,10 @@
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "ctl/cli/command_line.h"
+#include "ctl/cli/context_file.h"
 #include "ctl/sources/backends.h"
 #include "ctl/terminal/terminal.h"
 
@@ -12,7 +12,7 @@ namespace metasrv::ctl {
 
 // The whole tool: reads the arguments after the program's name, does what they say and returns the exit code: 0, 1 for
 // an error at run time, 2 for wrong usage (§1.2).
-[[nodiscard]] int Run(std::vector<std::string> arguments, const std::optional<std::string>& address_from_environment,
-                      const Backends& backends, const Terminal& terminal);
+[[nodiscard]] int Run(std::vector<std::string> arguments, const Environment& environment, const Backends& backends,
+                      const Terminal& terminal);
 
 }  // namespace metasrv::ctl

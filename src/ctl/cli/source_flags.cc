@@ -1,5 +1,6 @@
 #include "ctl/cli/source_flags.h"
 
+#include "common/utf8.h"
 #include "usage/decimal.h"
 
 namespace metasrv::ctl {
@@ -28,6 +29,10 @@ CLI::Option* AddPath(CLI::App* app, const char* name, SourceOptions& source, Sou
 
 std::string NotEmpty(const std::string& text) { return text.empty() ? "the value is empty" : ""; }
 
+std::string TextOnly(const std::string& text) {
+  return IsUtf8(text) ? "" : "this is not UTF-8; is the terminal set to another encoding?";
+}
+
 std::vector<CLI::Option*> AddKeyOptions(CLI::App* app, SourceOptions& source) {
   return {
       app->add_option("--key-file", source.key_files,
@@ -47,11 +52,16 @@ std::vector<CLI::Option*> AddReplayOptions(CLI::App* app, SourceOptions& source,
   return options;
 }
 
-CLI::Option* AddSourcePoint(CLI::App* app, SourceOptions& source, const std::string& temp_dir) {
+CLI::Option* AddSourcePoint(CLI::App* app, SourceOptions& source, const std::string& archive,
+                            const std::string& temp_dir) {
   auto* from =
       app->add_option("--from", source.url,
                       "Source to replay: an archive's URL as in backup.url, a backup file, or a data directory")
           ->check(NotEmpty);
+  if (!archive.empty()) {
+    from->description(from->get_description() + "; without a value, the context's archive");
+    from->expected(0, 1)->default_str(archive);
+  }
   auto* time = app->add_option("--to-time", source.to_time,
                                "Replay up to this time: RFC 3339, '2026-12-24 13:05' (local time), or '10m ago'");
   time->check(NotEmpty)->needs(from);

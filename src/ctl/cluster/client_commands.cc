@@ -4,6 +4,7 @@
 
 #include "client/address.h"
 #include "client/meta_client.h"
+#include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/cli/commands.h"
 #include "ctl/cluster/print.h"
@@ -168,11 +169,23 @@ CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal
   if (auto alive = client::ProbeServer(command.grpc_address, terminal.err); !alive) return alive;
   auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
   if (!client) return std::unexpected(client.error());
-  return (*client)->KeysLayout(command.depth, [&](const meta::KeysCount& item) -> CommandResult {
-    terminal.out << (command.json ? KeysCountJson(item)
-                                  : OnOneLine(terminal.out, item.prefix()) + " " + std::to_string(item.count()) + "\n");
+  meta::KeysLayoutRequest request;
+  if (command.depth) request.set_depth(*command.depth);
+  request.set_live(command.live);
+  request.set_bytes(command.bytes);
+  bool has_counts = false;
+  RETURN_IF_ERROR((*client)->KeysLayout(request, [&](const meta::KeysCount& item) -> CommandResult {
+    has_counts = true;
+    if (command.bytes && !item.has_bytes()) return std::unexpected("--bytes needs a later release of the server");
+    const std::string figures =
+        " " + std::to_string(item.count()) + (command.bytes ? " " + std::to_string(item.bytes()) : "");
+    terminal.out << (command.json ? KeysCountJson(item) : OnOneLine(terminal.out, item.prefix()) + figures + "\n");
     return {};
-  });
+  }));
+  if (has_counts) return {};
+  if (command.live) return std::unexpected("--live needs a later release of the server; run `trigger-snapshot` first");
+  terminal.err << "WARN: the node has no snapshot yet, so it has counted nothing: add --live" << std::endl;
+  return {};
 }
 
 CommandResult Execute(const BenchConnectionsCommand& command, const Terminal& terminal) {

@@ -143,7 +143,9 @@ std::string WatchJson(const meta::WatchResponse& event, const std::optional<std:
 std::string ListJson(const std::vector<std::string>& texts) { return JsonLine(texts); }
 
 std::string KeysCountJson(const meta::KeysCount& item) {
-  return JsonLine({{"prefix", item.prefix()}, {"count", item.count()}});
+  Json json = {{"prefix", item.prefix()}, {"count", item.count()}};
+  if (item.has_bytes()) json["bytes"] = item.bytes();
+  return JsonLine(json);
 }
 
 std::string MetricsJson(const std::string& text) {

@@ -31,6 +31,7 @@ struct Terminal {
   std::optional<std::string> time_zone = {};  // $TZ
   // For a command whose result is on no disk: $TMPDIR, or /var/tmp, because /tmp is often in memory.
   std::string temp_dir = "/var/tmp";
+  bool in_is_terminal = false;
 
   // Where to show progress; null when nobody watches.
   [[nodiscard]] std::ostream* watched() const { return err_is_terminal ? unescaped_err : nullptr; }

@@ -26,8 +26,11 @@ std::string Describe(const std::string& error_json) {
   const Json::json_pointer read_error("/DataError/ReadError");
   if (error.is_object() && error.contains(read_error)) {
     const Json& read = error[read_error];
-    return "fail to " + read.value("action", "") + ": " + read.value("msg", "") +
-           ", source: " + read.value("/source/msg"_json_pointer, "");
+    const std::string text = "fail to " + read.value("action", "") + ": " + read.value("msg", "") +
+                             ", source: " + read.value("/source/msg"_json_pointer, "");
+    const char* const remedy =
+        " (that node is the leader: `databend-metactl member remove` transfers leadership first)";
+    return text + (text.contains("leave-via-self") ? remedy : "");
   }
   return error_json;
 }

@@ -1,20 +1,25 @@
 #include "server/config/site.h"
 
+#include <algorithm>
 #include <filesystem>
+#include <iterator>
 
 #include "server/config/access.h"
 #include "server/config/raft_tls.h"
+#include "server/config/settings.h"
 #include "server/config/start_check.h"
 
 namespace metasrv::server {
 namespace {
 
 // The operator's shell has another working directory than the service.
-std::string PathWord(const std::string& path) {
+std::string Absolute(const std::string& path) {
   std::error_code error;
   const std::filesystem::path absolute = std::filesystem::absolute(path, error);
-  return ShellWord(error ? path : absolute.string());
+  return error ? path : absolute.string();
 }
+
+std::string PathWord(const std::string& path) { return ShellWord(Absolute(path)); }
 
 // A login that may write, and preferably one whose password is in a file.
 void AddLogin(const Config& config, Site::Port& port) {
@@ -31,34 +36,83 @@ void AddLogin(const Config& config, Site::Port& port) {
 }
 
 // The configuration need not name the issuer of a port's certificate, so the tool trusts that certificate itself.
-void AddTls(const Config& config, const TlsFiles& tls, const std::string& host, Site::Port& port) {
-  port.flags += " --grpc-tls-ca-cert " + PathWord(tls.cert) + " --grpc-tls-domain-name " +
-                ShellWord(NameInCertificate(tls.cert).value_or(std::string(WithoutBrackets(host))));
-  if (tls.ca.empty()) return;
+client::Access TlsAccessOf(const Config& config, const TlsFiles& tls, const std::string& host) {
+  if (!tls.enabled()) return {};
+  client::Access access{.tls_ca = tls.cert,
+                        .tls_domain = NameInCertificate(tls.cert).value_or(std::string(WithoutBrackets(host)))};
   for (TlsFiles own : {tls, RaftTlsFiles(config.raft)}) {
     own.ca = tls.ca;
-    if (!own.enabled() || !CheckPeerTlsFiles(own, PeerRole::kCaller)) continue;
-    port.variables = "METACTL_TLS_CERT=" + PathWord(own.cert) + " METACTL_TLS_KEY=" + PathWord(own.key) + " ";
+    if (tls.ca.empty() || !own.enabled() || !CheckPeerTlsFiles(own, PeerRole::kCaller)) continue;
+    access.tls_cert = own.cert;
+    access.tls_key = own.key;
   }
+  return access;
+}
+
+Endpoint AddressOf(const Config& config, const std::string& listen) {
+  Endpoint address = SplitHostPort(listen).value_or(Endpoint());
+  if (address.host == "0.0.0.0" || address.host == "[::]") address.host = config.raft.raft_advertise_host;
+  return address;
 }
 
 Site::Port PortOf(const Config& config, const std::string& listen, const TlsFiles& tls, bool needs_login) {
-  Endpoint address = SplitHostPort(listen).value_or(Endpoint());
-  if (address.host == "0.0.0.0" || address.host == "[::]") address.host = config.raft.raft_advertise_host;
+  const Endpoint address = AddressOf(config, listen);
+  const client::Access access = TlsAccessOf(config, tls, address.host);
   Site::Port port{ToString(address)};
-  if (tls.enabled()) AddTls(config, tls, address.host, port);
+  if (tls.enabled()) {
+    port.flags =
+        " --grpc-tls-ca-cert " + PathWord(access.tls_ca) + " --grpc-tls-domain-name " + ShellWord(access.tls_domain);
+  }
+  if (!access.tls_cert.empty()) {
+    port.variables =
+        "METACTL_TLS_CERT=" + PathWord(access.tls_cert) + " METACTL_TLS_KEY=" + PathWord(access.tls_key) + " ";
+  }
   if (needs_login) AddLogin(config, port);
   return port;
 }
 
-// TLS may have come from flags or variables, which the operator's shell does not have.
-std::string ServerFlagsOf(const Config& config) {
+client::Access AccessOf(const Config& config, const std::string& listen, const TlsFiles& tls) {
+  const std::string host = AddressOf(config, listen).host;
+  client::Access access = TlsAccessOf(config, tls, host);
+  // With the nodes' CA, the tool also reaches the other members.
   const RaftConfig& raft = config.raft;
-  std::string flags = config.config_file.empty() ? "" : " -c " + PathWord(config.config_file);
-  if (!RaftTlsFiles(raft).enabled()) return flags;
-  flags += " --raft-tls-cert " + PathWord(raft.raft_tls_cert) + " --raft-tls-key " + PathWord(raft.raft_tls_key) +
-           " --raft-tls-ca " + PathWord(raft.raft_tls_ca);
-  return raft.raft_tls_domain.empty() ? flags : flags + " --raft-tls-domain " + ShellWord(raft.raft_tls_domain);
+  if (tls.enabled() && tls.cert == raft.raft_tls_cert && !raft.raft_tls_ca.empty()) {
+    access.tls_ca = raft.raft_tls_ca;
+    if (!raft.raft_tls_domain.empty() || host == raft.raft_advertise_host) access.tls_domain = raft.raft_tls_domain;
+  }
+  const std::vector<access::Login> logins = LoginsOf(config);
+  if (logins.empty()) return access;
+  const auto writer = std::ranges::find(logins, false, &access::Login::is_read_only);
+  const access::Login& login = writer == logins.end() ? logins.front() : *writer;
+  access.user = login.user;
+  access.password = login.password;
+  return access;
+}
+
+template <class Field>
+std::string TextIn(const Field& field) {
+  if constexpr (std::same_as<Field, std::string>) return field;
+  if constexpr (std::same_as<Field, std::optional<std::string>>) return field.value_or("");
+  return {};
+}
+
+// The operator's shell has neither the flags, nor the variables, nor the working directory of the service.
+bool IsDescribedByFile(const Config& config) {
+  Config copy = config;
+  std::vector<Setting> settings = SettingsOf(copy);
+  for (Credential& credential : copy.grpc_auth.credentials)
+    std::ranges::move(SettingsOf(credential), std::back_inserter(settings));
+  const auto is_out_of_reach = [&config](const Setting& setting) {
+    const std::string& key = setting.key;
+    const auto source = config.sources.find(key);
+    const bool is_overridden = source != config.sources.end() && !source->second.starts_with("file");
+    if (is_overridden) return key.contains("api_address") || key.contains("raft_advertise") || key.contains("tls");
+    const std::string path = std::visit([](const auto* field) { return TextIn(*field); }, setting.field);
+    const bool is_path =
+        key.ends_with("_file") || key.ends_with("_cert") || key.ends_with("_key") || key.ends_with("_ca");
+    return is_path && !path.empty() && !path.starts_with('/');
+  };
+  return !config.config_file.empty() && std::ranges::none_of(settings, is_out_of_reach);
 }
 
 }  // namespace
@@ -69,11 +123,22 @@ Site SiteOf(const Config& config) {
             .admin = PortOf(config, config.admin_api_address, AdminTlsFiles(config),
                             setup.admin_login != access::AdminLogin::kNone),
             .client = PortOf(config, config.grpc_api_address, ClientTlsFiles(config), setup.has_logins),
-            .server_flags = ServerFlagsOf(config),
+            .context_file = IsDescribedByFile(config) ? Absolute(config.config_file) : "",
             .archive_url = config.backup.url,
             .archive_key_file = config.backup.key_file.value_or("")};
   if (AdminTlsFiles(config).enabled()) site.admin.address.insert(0, "https://");
   return site;
+}
+
+client::Context ContextOf(const Config& config) {
+  const Site site = SiteOf(config);
+  client::Context context{.endpoints = site.client.address,
+                          .admin_address = (AdminTlsFiles(config).enabled() ? "" : "http://") + site.admin.address,
+                          .access = AccessOf(config, config.grpc_api_address, ClientTlsFiles(config)),
+                          .admin_access = AccessOf(config, config.admin_api_address, AdminTlsFiles(config)),
+                          .archive = site.archive_url};
+  if (!site.archive_key_file.empty()) context.key_files = {site.archive_key_file};
+  return context;
 }
 
 }  // namespace metasrv::server

@@ -83,8 +83,7 @@ class Judge {
     if (IsSilent(member)) {
       const bool can_remove = !has_outage && informed_ != nullptr;
       Add(codes::kNoAnswer, located + " does not answer: " + member.silence + ".",
-          can_remove ? Remedy{Action::kStartOrRemoveMember, informed_->address, NodeId(member.id)}
-                     : Remedy{Action::kStartMember},
+          can_remove ? Remedy{Action::kStartOrRemoveMember, {}, NodeId(member.id)} : Remedy{Action::kStartMember},
           member.id);
     } else if (!IsWellKnown(member)) {
       Add(codes::kVersionsDiffer, MemberName(member) + " runs an earlier version, which does not tell how it is.",

@@ -1,0 +1,142 @@
+#include "ctl/cli/context_file.h"
+
+#include <absl/strings/str_join.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "client/read_file.h"
+#include "common/result.h"
+#include "common/text_encoding.h"
+#include "io/files.h"
+#include "io/secret_file.h"
+#include "usage/similar.h"
+
+namespace metasrv::ctl {
+namespace {
+
+using Texts = std::vector<std::string>;
+
+std::string DidYouMean(const std::string& name, const Texts& names) {
+  const auto meant = usage::LikelyMeant(name, names);
+  return meant ? "; did you mean " + *meant + "?" : "";
+}
+
+// A string counts as a list of one.
+std::expected<Texts, std::string> TextsOf(const std::string& key, const toml::node& node, bool is_list) {
+  Texts texts;
+  const auto add = [&texts](const toml::node& item) {
+    if (item.is_string() && !item.as_string()->get().empty()) texts.push_back(item.as_string()->get());
+  };
+  const toml::array* const list = is_list ? node.as_array() : nullptr;
+  list != nullptr ? void(std::ranges::for_each(*list, add)) : add(node);
+  if (!texts.empty() && texts.size() == (list != nullptr ? list->size() : 1)) return texts;
+  return std::unexpected("`" + key + "` must be " + (is_list ? "a list of strings" : "a string") + ", and not empty");
+}
+
+std::expected<std::string, std::string> PasswordIn(io::FileSystem& files, const std::string& path) {
+  const auto bytes = io::ReadSecretFile(files, path);
+  if (!bytes) return std::unexpected("cannot read `password_file`: " + bytes.error().detail);
+  std::string password = io::ParsePassword(*bytes).value;
+  if (password.empty()) return std::unexpected("`password_file` " + path + " is empty");
+  return password;
+}
+
+// Relative paths begin at `directory`, so that the files can move together.
+std::expected<client::Context, std::string> ContextIn(const toml::table& table, const std::string& directory,
+                                                      io::FileSystem& files) {
+  static const Texts kKeys = {"endpoints", "user",    "password_file", "tls_ca",   "tls_domain",
+                              "tls_cert",  "tls_key", "archive",       "key_files"};
+  std::map<std::string, Texts> values;
+  for (const auto& [name, node] : table) {
+    const std::string key(name.str());
+    if (std::ranges::count(kKeys, key) == 0)
+      return std::unexpected("unknown key `" + key + "`" + DidYouMean(key, kKeys));
+    ASSIGN_OR_RETURN(values[key], TextsOf(key, node, key == "endpoints" || key == "key_files"));
+  }
+  const auto text = [&values](const char* key) { return absl::StrJoin(values[key], ","); };
+  const auto path = [&directory](const std::string& name) {
+    return name.empty() || name.starts_with('/') ? name : io::JoinPath(directory, name);
+  };
+  client::Context context{.endpoints = text("endpoints"),
+                          .access = {.tls_ca = path(text("tls_ca")),
+                                     .tls_domain = text("tls_domain"),
+                                     .tls_cert = path(text("tls_cert")),
+                                     .tls_key = path(text("tls_key"))},
+                          .archive = text("archive")};
+  if (table.contains("user")) context.access.user = text("user");
+  if (table.contains("password_file")) {
+    ASSIGN_OR_RETURN(context.access.password, PasswordIn(files, path(text("password_file"))));
+  }
+  for (const std::string& file : values["key_files"]) context.key_files.push_back(path(file));
+  return context;
+}
+
+std::expected<client::Context, std::string> ReadContext(const std::string& path, const Environment& environment,
+                                                        io::FileSystem& files) {
+  constexpr std::size_t kBytesMax = std::size_t{64} << 10U;  // toml++ recurses for each part of a dotted key
+  const auto bytes = client::ReadFile(files, path);
+  if (!bytes) return std::unexpected(bytes.error().message());
+  ASSIGN_OR_RETURN(const auto text, DecodeText(*bytes));
+  if (text.contains("raft_config") || text.contains("_api_address")) return environment.read_node(path);
+  if (text.size() > kBytesMax || std::ranges::count(text, '.') > 1000)
+    return std::unexpected("this is neither a context nor a node's configuration");
+  try {
+    return ContextIn(toml::parse(text), io::ParentOf(path), files);
+  } catch (const toml::parse_error& error) {
+    return std::unexpected("line " + std::to_string(error.source().begin.line) + ": " +
+                           std::string(error.description()));
+  }
+}
+
+std::optional<std::string> DefaultContextFile(const Environment& environment, io::FileSystem& files) {
+  if (auto named = environment.Find("METACTL_CONTEXT")) return named;
+  const auto home = environment.Find("HOME");
+  const std::string directory = environment.Find("XDG_CONFIG_HOME").value_or(home ? *home + "/.config" : "");
+  const std::string path = directory + "/databend-metactl/context.toml";
+  // A service's user may have a home that it cannot search.
+  return !directory.empty() && io::Exists(files, path).value_or(false) ? std::optional(path) : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::string> Environment::Find(const std::string& name) const {
+  const auto found = variables.find(name);
+  return found == variables.end() || found->second.empty() ? std::nullopt : std::optional(found->second);
+}
+
+std::expected<client::Context, std::string> LoadContext(const std::optional<std::string>& file,
+                                                        const Environment& environment, io::FileSystem& files) {
+  client::Context context;
+  if (const auto path = file ? file : DefaultContextFile(environment, files)) {
+    auto read = ReadContext(*path, environment, files);
+    if (!read) return std::unexpected("the context " + *path + ": " + read.error());
+    context = *std::move(read);
+  }
+  if (const auto endpoints = environment.Find("METACTL_ENDPOINTS")) {
+    context.endpoints = *endpoints;
+    context.admin_address.clear();
+    context.admin_access.reset();
+  }
+  context.archive = environment.Find("METACTL_ARCHIVE").value_or(context.archive);
+  if (const auto key_file = environment.Find("METACTL_KEY_FILE")) context.key_files = {*key_file};
+  return context;
+}
+
+std::vector<std::string> UnknownVariables(const Environment& environment) {
+  static const Texts kNames = {"CONTEXT",  "ENDPOINTS", "ARCHIVE",    "KEY_FILE", "USERNAME",
+                               "PASSWORD", "TLS_CA",    "TLS_DOMAIN", "TLS_CERT", "TLS_KEY"};
+  constexpr std::string_view kPrefix = "METACTL_";
+  Texts warnings;
+  for (const auto& [variable, value] : environment.variables) {
+    if (!variable.starts_with(kPrefix)) continue;
+    const std::string name = variable.substr(kPrefix.size());
+    if (std::ranges::count(kNames, name) == 0)
+      warnings.push_back("the variable " + variable + " is unknown; the nearest is METACTL_" +
+                         usage::Nearest(name, kNames));
+  }
+  return warnings;
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,89 @@
+#include "ctl/cli/everyday_flags.h"
+
+#include "ctl/cli/source_flags.h"
+#include "usage/decimal.h"
+
+namespace metasrv::ctl {
+namespace {
+
+void AddYes(CLI::App* app, bool& yes) { app->add_flag("-y,--yes", yes, "Carry the plan out without asking"); }
+
+void DeclareInit(CommandTable& table) {
+  auto* init =
+      table.Add("init", "Write the certificates, secrets and configurations of a secured cluster", InitCommand{});
+  InitCommand& command = init->command;
+  CLI::App& app = *init->app;
+  auto* hosts = app.add_option("HOST", command.hosts, "Name or IP address of each node; a later run adds hosts");
+  app.add_option("--dir", command.directory, "Directory for all files")->capture_default_str()->check(NotEmpty);
+  auto* name = app.add_option("--name", command.name, "Name of the cluster [default: databend]");
+  auto* url = app.add_option("--backup-url", command.backup_url, kArchiveUrl)->check(NotEmpty)->check(TextOnly);
+  app.add_flag("--renew", command.renew, "Replace the certificates of all hosts")->excludes(hosts, name, url);
+}
+
+void DeclareMembers(CommandTable& table) {
+  CLI::App* group = table.AddGroup("member", "List and remove members, or force a quorum");
+  table.AddVia(table.Add("list", "Print each member's role, health, lag and version", ListMembersCommand{}, group));
+  auto* remove = table.Add("remove", "Remove a member, running or not", RemoveMemberCommand{}, group);
+  remove->app->add_option("ID", remove->command.id, "Id of the member")->required()->transform(usage::Decimal());
+  AddYes(remove->app, remove->command.yes);
+  table.AddVia(remove);
+  auto* force = table.Add("force-quorum", "Make one survivor the only voter, after a majority is lost for good",
+                          ForceQuorumCommand{}, group);
+  force->app->add_option("ID", force->command.id, "Id of the survivor")->required()->transform(usage::Decimal());
+  force->app->add_flag("--discard-archived", force->command.discard_archived,
+                       "Give up the archived writes that the survivor lacks");
+  AddYes(force->app, force->command.yes);
+  table.AddVia(force);
+  auto* wait = table.Add("wait-ready", "Wait until every endpoint and every member is ready", WaitReadyCommand{});
+  wait->app->add_option("--timeout", wait->command.timeout, "Give up after this time")->capture_default_str();
+  table.AddVia(wait);
+}
+
+void AddIfSeq(CLI::App* app, std::optional<std::uint64_t>& seq) {
+  app->add_option("--if-seq", seq, "Only if the key has this sequence number; 0: only if it is absent")
+      ->transform(usage::Decimal());
+}
+
+void DeclareKeys(CommandTable& table) {
+  CLI::App* group = table.AddGroup("kv", "Get, put, list, delete and watch keys");
+  auto* get = table.Add("get", "Print the value of a key; Databend's records are decoded", KvGetCommand{}, group);
+  get->app->add_option("KEY", get->command.key, "Key to read")->required()->check(TextOnly);
+  auto* raw = get->app->add_flag("--raw", get->command.raw, "Write the stored bytes, and nothing else");
+  table.AddGrpcAddress(get);
+  raw->excludes("--output");
+  auto* put = table.Add("put", "Write a key", KvPutCommand{}, group);
+  put->app->add_option("KEY", put->command.key, "Key to write")->required()->check(TextOnly);
+  put->app->add_option("VALUE", put->command.value, "Its value; without one, standard input");
+  put->app->add_option("--ttl", put->command.ttl, "Let the key expire after this time, as in 30s");
+  AddIfSeq(put->app, put->command.if_seq);
+  table.AddGrpcAddress(put);
+  auto* list = table.Add("list", "Print the keys that begin with a prefix, and their values", KvListCommand{}, group);
+  list->app->add_option("PREFIX", list->command.prefix, "Beginning of the keys; without one, all keys")
+      ->check(TextOnly);
+  list->app->add_option("--limit", list->command.limit, "Print at most so many")->transform(usage::Decimal());
+  auto* keys_only = list->app->add_flag("--keys-only", list->command.keys_only, "Print no values");
+  table.AddGrpcAddress(list);
+  keys_only->excludes("--output");
+  auto* remove = table.Add("delete", "Delete a key, or all keys with a prefix", KvDeleteCommand{}, group);
+  remove->app->add_option("KEY", remove->command.key, "Key to delete")->required()->check(TextOnly);
+  AddIfSeq(remove->app, remove->command.if_seq);
+  remove->app->add_flag("--prefix", remove->command.is_prefix, "Delete all keys that begin with KEY")
+      ->excludes("--if-seq");
+  AddYes(remove->app, remove->command.yes);
+  table.AddGrpcAddress(remove);
+  auto* watch = table.Add("watch", "Print the changes of the keys that begin with a prefix", KvWatchCommand{}, group);
+  watch->app->add_option("PREFIX", watch->command.prefix, "Beginning of the keys; without one, all keys")
+      ->check(TextOnly);
+  watch->app->add_flag("--initial", watch->command.initial, "First print the keys that exist");
+  table.AddGrpcAddress(watch);
+}
+
+}  // namespace
+
+void DeclareEverydayCommands(CommandTable& table) {
+  DeclareInit(table);
+  DeclareMembers(table);
+  DeclareKeys(table);
+}
+
+}  // namespace metasrv::ctl

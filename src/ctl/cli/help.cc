@@ -1,0 +1,135 @@
+#include "ctl/cli/help.h"
+
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "usage/description.h"
+#include "usage/similar.h"
+
+namespace metasrv::ctl {
+namespace {
+
+struct CommandHelp {
+  const char* group;    // empty below the top level
+  std::string example;  // begins with the words of the command
+};
+
+constexpr const char* kCluster = "Cluster";
+constexpr const char* kKeys = "Keys";
+constexpr const char* kBackups = "Backup and restore";
+constexpr const char* kPast = "Past changes";
+constexpr const char* kTools = "Diagnosis and tools";
+constexpr const char* kScripts = "For scripts, with upstream's output";
+
+const std::vector<CommandHelp>& CommandHelps() {
+  static const std::vector<CommandHelp> kHelps = {
+      {kCluster, "init meta-1 meta-2 meta-3 --backup-url s3://bucket/meta"},
+      {kCluster, "member list"},
+      {"", "member remove 3"},
+      {"", "member force-quorum 1"},
+      {kCluster, "wait-ready --timeout 10m"},
+      {kCluster, "status --check"},
+      {kCluster, "transfer-leader --to 2"},
+      {kCluster, "confirm-move --admin-api-address meta-9:28002"},
+      {kCluster, "set-feature --feature delete_first --enable true"},
+      {kCluster, "list-features"},
+      {kKeys, "kv get __fd_database/default/sales"},
+      {"", "kv put locks/nightly host-7 --ttl 30s --if-seq 0"},
+      {"", "kv list __fd_users/ --limit 10"},
+      {"", "kv delete tmp/ --prefix"},
+      {"", "kv watch __fd_table"},
+      {kKeys, "keys-layout --depth 1 --bytes --live"},
+      {kBackups, "backup status s3://bucket/meta"},
+      {"", "backup verify s3://bucket/meta --key-file backup.key --max-age 12h"},
+      {"", "backup now"},
+      {"", "backup prune s3://bucket/meta --keep 7d"},
+      {kBackups, "export --db backup.jsonl.zst --require-confirmed"},
+      {kBackups,
+       "restore --db backup.jsonl.zst --bump-seq --raft-dir 1=/var/lib/databend/raft --initial-cluster 1=meta-1:28004"},
+      {kBackups, "verify --db backup.jsonl.zst"},
+      {kBackups, "filter-tenant --tenant acme --input backup.jsonl.zst --output acme.jsonl"},
+      {kPast, "history --prefix __fd_roles/ --since 2027-01-02T13:05:00Z"},
+      {kPast, "diff --from 48212 --prefix __fd_roles/"},
+      {kPast, "undo 48213 --apply"},
+      {kTools, "top --once"},
+      {kTools, "metrics"},
+      {kTools, "trigger-snapshot --admin-api-address meta-1:28002"},
+      {kTools, "dump-raft-log-wal --raft-dir /var/lib/databend/raft"},
+      {kTools, "lua --file script.lua"},
+      {kTools, "bench-client-num-conn --num 100"},
+      {kScripts, "get --key app/a"},
+      {kScripts, "upsert --key app/a --value 1"},
+      {kScripts, "list --prefix app/"},
+      {kScripts, "delete --key app/a"},
+      {kScripts, "watch --prefix app"},
+      {kScripts, "member-list"},
+      {kScripts, "import --raft-dir /var/lib/databend/raft --db backup.jsonl"},
+  };
+  return kHelps;
+}
+
+// `words`: of `command`, each followed by a space.
+void AddHelp(CLI::App& command, const std::string& words) {
+  for (CLI::App* below : command.get_subcommands([](CLI::App* app) { return !app->get_name().empty(); })) {
+    const std::string path = words + below->get_name() + " ";
+    std::string examples;
+    for (const CommandHelp& help : CommandHelps()) {
+      if ((help.example + " ").starts_with(path)) examples += "\n  databend-metactl " + help.example;
+    }
+    below->footer("Example:" + examples);
+    AddHelp(*below, path);
+  }
+}
+
+// Lists the commands as the table has them.
+class GroupFormatter final : public CLI::Formatter {
+ public:
+  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
+    if (app->get_parent() != nullptr) return CLI::Formatter::make_subcommands(app, mode);
+    std::string text;
+    std::string_view last_group;
+    for (const auto& [group, example] : CommandHelps()) {
+      if (*group == '\0') continue;
+      if (std::exchange(last_group, group) != group) text += std::string("\n") + group + ":\n";
+      text += make_subcommand(app->get_subcommand(example.substr(0, example.find(' '))));
+    }
+    return text;
+  }
+};
+
+}  // namespace
+
+void AddGroupsAndExamples(CLI::App& program) {
+  AddHelp(program, "");
+  program.formatter(std::make_shared<GroupFormatter>());
+  program.footer("`databend-metactl COMMAND --help` shows a command's options and an example.");
+}
+
+const CLI::App& NamedCommand(const CLI::App& program) {
+  const std::vector<CLI::App*> named = program.get_subcommands();
+  return named.empty() || named.front()->get_name().empty() ? program : NamedCommand(*named.front());
+}
+
+std::optional<std::string> LikelyMeant(const CLI::App& command, const std::string& word) {
+  const usage::Command described = usage::Describe(command);
+  std::vector<std::string> names;
+  if (word.starts_with("--")) {
+    for (const usage::Option& option : described.options) {
+      for (const std::string& name : option.names) {
+        if (name.starts_with("--")) names.push_back(name.substr(2));
+      }
+    }
+    const auto meant = usage::LikelyMeant(word.substr(2, word.find('=') - 2), names);
+    return meant ? std::optional("--" + *meant) : std::nullopt;
+  }
+  for (const usage::Command& below : described.commands) names.push_back(below.name);
+  for (const usage::Command& below : usage::AllCommands(described)) {
+    if (below.name.ends_with(" " + word)) return below.name;
+  }
+  return usage::LikelyMeant(word, names);
+}
+
+}  // namespace metasrv::ctl

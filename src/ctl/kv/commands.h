@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "ctl/terminal/terminal.h"
+
+// `kv`: keys for people (metactl.md §4.22).
+namespace metasrv::ctl {
+
+struct KvGetCommand {
+  std::string grpc_address;
+  std::string key;
+  bool raw = false;
+  bool json = false;
+};
+struct KvPutCommand {
+  std::string grpc_address;
+  std::string key;
+  std::optional<std::string> value;  // none: standard input
+  std::optional<std::string> ttl;    // a duration
+  std::optional<std::uint64_t> if_seq;
+  bool json = false;
+};
+struct KvListCommand {
+  std::string grpc_address;
+  std::string prefix;
+  std::optional<std::uint64_t> limit;
+  bool keys_only = false;
+  bool json = false;
+};
+struct KvDeleteCommand {
+  std::string grpc_address;
+  std::string key;
+  bool is_prefix = false;
+  std::optional<std::uint64_t> if_seq;
+  bool yes = false;
+  bool json = false;
+};
+struct KvWatchCommand {
+  std::string grpc_address;
+  std::string prefix;
+  bool initial = false;
+  bool json = false;
+};
+
+[[nodiscard]] CommandResult Execute(const KvGetCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const KvPutCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const KvListCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const KvDeleteCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const KvWatchCommand& command, const Terminal& terminal);
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "ctl/cluster/overview.h"
+#include "ctl/sources/backends.h"
+
+// `member` and `wait-ready` (metactl.md §4.23).
+namespace metasrv::ctl {
+
+struct ListMembersCommand {
+  Via via;
+  bool json = false;
+};
+struct RemoveMemberCommand {
+  Via via;
+  std::uint64_t id = 0;
+  bool yes = false;
+};
+struct ForceQuorumCommand {
+  Via via;
+  std::uint64_t id = 0;
+  bool discard_archived = false;
+  bool yes = false;
+};
+struct WaitReadyCommand {
+  Via via;
+  std::string timeout = "5m";
+};
+
+[[nodiscard]] CommandResult Execute(const ListMembersCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const RemoveMemberCommand& command, const Backends& backends,
+                                    const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const ForceQuorumCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const WaitReadyCommand& command, const Backends& backends,
+                                    const Terminal& terminal);
+
+}  // namespace metasrv::ctl
