@@ -37,3 +37,4 @@ endforeach()
 # For scripts/package.
 install(TARGETS ${programs} RUNTIME DESTINATION . COMPONENT archive EXCLUDE_FROM_ALL)
 install(FILES etc/databend-meta.toml DESTINATION . COMPONENT archive EXCLUDE_FROM_ALL)
+install(DIRECTORY systemd DESTINATION . COMPONENT archive EXCLUDE_FROM_ALL)

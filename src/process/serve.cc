@@ -17,6 +17,7 @@
 #include "process/large_pages.h"
 #include "process/posix_platform.h"
 #include "process/server_options.h"
+#include "process/service_manager.h"
 #include "server/api/version.h"
 #include "server/logging/log.h"
 #include "server/server.h"
@@ -149,7 +150,17 @@ class ServerRun {
 
   void OnStepOnLoop(Step step) {
     if (step == Step::kStartNode) WarnOfOtherId(server_->node()->id());
+    if (step == Step::kRegister || (step == Step::kBootstrap && BootstrapNeedsPeers())) {
+      process_.output.Add([] {
+        if (const auto sent = NotifyReady(); !sent) server::LogWarn(sent.error());
+      });
+    }
     process_.main_tasks.Post([this, step] { OnStep(step); });
+  }
+
+  // `systemctl start` must not wait for other machines, which may be started only after it has returned.
+  [[nodiscard]] bool BootstrapNeedsPeers() {
+    return server_->node()->MayBootstrap() && (!JoinOthers(config_).empty() || config_.backup.if_empty == "restore");
   }
 
   void OnStep(Step step) {

@@ -51,7 +51,7 @@ class Installed(unittest.TestCase):
         owned = read(os.path.join(self.root, "usr/lib/tmpfiles.d/databend-meta.conf"))
         config = self.config("etc/databend/databend-meta.toml")
         for directory in (config["service"]["raft_config"]["raft_dir"], config["log"]["file"]["dir"]):
-            self.assertIn(f"d {directory} 0750 databend databend\n", owned)
+            self.assertIn(f"d {directory} :0750 :databend :databend\n", owned)
 
     def test_the_default_configuration_is_one_node_on_the_usual_ports(self):
         config = self.config("etc/databend/databend-meta.toml")
@@ -97,6 +97,9 @@ class Archive(unittest.TestCase):
             self.assertNotIn("(NEEDED)", headers, f"{program} asks for a shared library")
             version = subprocess.run([program, "--version"], capture_output=True, text=True, timeout=60)
             self.assertEqual((0, ""), (version.returncode, version.stderr))
+
+    def test_the_archive_brings_the_unit(self):
+        self.assertIn("Type=notify", read(os.path.join(self.directory, "systemd/databend-meta.service")))
 
     def test_the_archive_brings_the_license_of_every_library_that_is_in_it(self):
         self.assertLessEqual({"libc6-dev", "libstdc++-12-dev", "libgrpc-dev", "librocksdb-dev", "libssl-dev", "libspdlog-dev",
