@@ -47,7 +47,7 @@ class DebTest(ClusterTest):
         content, later = self.path("content"), package.replace(VERSION, VERSION + "+next")
         subprocess.run(["dpkg-deb", "--raw-extract", package, content], check=True)
         control = os.path.join(content, "DEBIAN", "control")
-        write(control, read(control).replace(f"Version: {VERSION}", f"Version: {VERSION}+next"))
+        write(control, read(control).replace(f"Version: 1:{VERSION}", f"Version: 1:{VERSION}+next"))
         subprocess.run(["dpkg-deb", "-Znone", "--root-owner-group", "--build", content, later], check=True, stdout=subprocess.DEVNULL)
         return later
 
@@ -121,8 +121,8 @@ class DebTest(ClusterTest):
         self.assertEqual(["/var/log/databend"], output.split())
 
     def check_content(self):
-        """Pages and completions are there, and the configuration is marked as such."""
-        self.assertEqual("/etc/databend/databend-meta.toml\n/etc/default/databend-meta\n", read(self.path("content/DEBIAN/conffiles")))
+        """Pages and completions are there, and dpkg will not ask about the node's configuration."""
+        self.assertEqual("/etc/default/databend-meta\n", read(self.path("content/DEBIAN/conffiles")))
         for program in ("databend-meta", "databend-metactl", "databend-metabench"):
             for file in (f"man/man1/{program}.1.gz", f"bash-completion/completions/{program}", f"zsh/vendor-completions/_{program}",
                          f"fish/vendor_completions.d/{program}.fish"):
