@@ -32,6 +32,12 @@ class Scaling(Release):
             self.expect_members(1)
             self.scale(3)  # pods 1 and 2 find the volumes that they left with
         self.assertIs(first, self.pod(0), "scaling restarts no pod")
+        self.upgrade({"logLevel": "Info"})
+        refused = self.plane.run("helm", "rollback", RELEASE, "1", "--namespace", helm.NAMESPACE)
+        self.assertIn("rollback-guard", refused.stderr)
+        self.expect_members(3)
+        self.succeed("helm", "rollback", RELEASE)  # ends the state pending-rollback
+        self.begin_upgrade({"logLevel": "Info"})
 
 
 class Faults(Release):
