@@ -41,10 +41,10 @@ class Top(ClusterTest):
             connection.wait_for_ends(len(calls))
 
     def shell(self, block, node):
-        names = {"meta-1:28002": node.admin_address, "meta-1:9191": node.grpc_address, "/var/log/databend": self.path(f"_logs{node.id}")}
+        names = {"meta-1:9191": node.grpc_address, "/var/log/databend": self.path(f"_logs{node.id}")}
         local = re.sub("|".join(map(re.escape, names)), lambda found: names[found[0]], block)
         done = subprocess.run(["bash", "-ec", local], capture_output=True, text=True, timeout=PATIENCE_SECONDS,
-                              env={**os.environ, "PATH": BIN + os.pathsep + os.environ["PATH"]})
+                              env={**os.environ, "PATH": BIN + os.pathsep + os.environ["PATH"], "METACTL_ENDPOINTS": node.grpc_address})
         self.assertEqual(0, done.returncode, block + done.stderr)
         return done.stdout
 
