@@ -73,8 +73,8 @@ class Init(WithContext):
         self.assertNotIn("open", self.attempt("status").stderr)
         self.assertRegex(retried(lambda: self.attempt("kv", "put", "role", "analyst")).stderr, r"\ACluster prod \(id \d+\) at localhost:")
         self.tool("backup", "now")
+        retried(lambda: self.attempt("backup", "verify"))  # the log may reach the archive after the full backup
         self.assertIn("role", self.tool("history", "role"))
-        self.tool("backup", "verify")
         self.assertIn('"role"', self.tool("export", "--from"))
 
         query = tomllib.loads(read(self.folder / "query.toml"))["meta"]

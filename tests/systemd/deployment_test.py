@@ -10,7 +10,7 @@ import unittest
 from pathlib import Path
 
 import isolation
-from harness import metactl, wait_for
+from harness import metactl, retried, wait_for
 from machine import PREPARED, Machine, install_ssh
 
 PACKAGE = Path(__file__).resolve().parents[2] / "scripts/package"
@@ -78,7 +78,7 @@ class Deployment(unittest.TestCase):
         self.assertEqual("Ready: 3 members\n", self.tool("wait-ready"))
         self.tool("kv", "put", "kept", "value")
         self.tool("backup", "now")
-        self.tool("backup", "verify")
+        retried(lambda: metactl("backup", "verify"))  # the log may reach the archive after the full backup
         self.assertEqual("value", third.run("databend-metactl -c /etc/databend/databend-meta.toml kv get kept"))
         self.assertIn("pass", third.run("curl -fsS --cacert /etc/databend/security/ca.crt https://meta-1:28002/v1/ready"))
 
