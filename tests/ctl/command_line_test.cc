@@ -236,7 +236,7 @@ TEST(CommandLine, TheCommandsOfBackupAreNotThoseOfTheSameName) {
 TEST(CommandLine, EveryCommandIsInTheHelpWithAnExampleThatParses) {
   const std::string overview = Refused({"--help"}).text;
   int count = 0;
-  for (const std::string line : std::vector<std::string>(absl::StrSplit(Refused({"--help-as", "man"}).text, '\n'))) {
+  for (const std::string& line : std::vector<std::string>(absl::StrSplit(Refused({"--help-as", "man"}).text, '\n'))) {
     if (!line.starts_with(".SS ")) continue;
     std::string name = line.substr(4);
     std::erase(name, '\\');
