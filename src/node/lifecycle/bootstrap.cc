@@ -1,6 +1,7 @@
 // An empty node with `single` or `bootstrap_if_empty`: the first node of a new cluster, or a member that has lost its
 // volume.
 #include <algorithm>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -12,6 +13,20 @@ namespace {
 
 bool IsEmpty(const Profile& profile) {
   return profile.standing == Standing::kOutside && !profile.last && !profile.keeps_data;
+}
+
+// The first address that has not answered as an empty node of its own. A wrong name may lead to the asker itself, or
+// to the node of another address, and their answers say nothing about the node that is meant.
+std::optional<Endpoint> FindUnproven(const Survey& survey, const Endpoint& own,
+                                     const std::vector<Endpoint>& addresses) {
+  std::map<Endpoint, Endpoint> asked_at = {{own, own}};  // by the address that the process tells
+  for (const Endpoint& address : addresses) {
+    if (address == own) continue;
+    const Survey::Peer* peer = survey.Find(address);
+    if (peer == nullptr || !peer->answer || !IsEmpty(peer->answer->profile)) return address;
+    if (asked_at.emplace(peer->answer->profile.address, address).first->second != address) return address;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -56,7 +71,13 @@ void Lifecycle::Handle(const Bootstrapped&, const View& view) {
 bool Lifecycle::AwaitsPeers(const Listening& listening, const Raft& raft) {
   const std::optional<Endpoint> silent = FindPeerWithData(raft);
   if (!silent && GoesFirst(raft)) return false;
-  if (silent && survey_.WasTried(*silent)) wait_ = {Wait::Reason::kSilentPeer, *silent, survey_.Find(*silent)->error};
+  if (silent && survey_.WasTried(*silent)) {
+    const Survey::Peer& peer = *survey_.Find(*silent);
+    wait_ = {Wait::Reason::kSilentPeer, *silent,
+             peer.answer ? "the address leads to the node at " + ToString(peer.answer->profile.address) +
+                               "; correct DNS or `join`"
+                         : peer.error};
+  }
   if (now_ >= deadline_ && !listening.archive) Fail({ExitReason::kJoinFailed, {}, JoinErrors({}), wait_});
   return true;
 }
@@ -81,15 +102,11 @@ bool Lifecycle::AwaitsArchive(Listening& listening, const Raft& raft) {
 }
 
 // Among `voters` and `join`. Silence proves nothing: the peer may be cut off, and still write to the archive.
-std::optional<Endpoint> Lifecycle::FindPeerWithData(const Raft& raft, std::vector<Endpoint> voters) const {
-  const bool is_for_restore = !voters.empty();
-  voters.insert(voters.end(), setup_.join.begin(), setup_.join.end());
-  for (const Endpoint& address : voters) {
-    if (address == setup_.address) continue;
-    const Survey::Peer* peer = survey_.Find(address);
-    if (peer == nullptr || !peer->answer || !IsEmpty(peer->answer->profile)) return address;
+std::optional<Endpoint> Lifecycle::FindPeerWithData(const Raft& raft, const std::vector<Endpoint>& voters) const {
+  for (const auto* addresses : {&voters, &setup_.join}) {
+    if (auto unproven = FindUnproven(survey_, setup_.address, *addresses)) return unproven;
   }
-  if (!is_for_restore) return std::nullopt;
+  if (voters.empty()) return std::nullopt;
   // The archive lags, so it may lack voters that were added since.
   for (const Sighting& sighting : Sightings(raft)) {
     if (sighting.profile().last || sighting.profile().keeps_data) return sighting.address;

@@ -87,7 +87,8 @@ class Lifecycle {
   [[nodiscard]] bool AwaitsPeers(const Listening& listening, const Raft& raft);
   [[nodiscard]] bool GoesFirst(const Raft& raft) const;
   [[nodiscard]] bool AwaitsArchive(Listening& listening, const Raft& raft);
-  [[nodiscard]] std::optional<Endpoint> FindPeerWithData(const Raft& raft, std::vector<Endpoint> voters = {}) const;
+  [[nodiscard]] std::optional<Endpoint> FindPeerWithData(const Raft& raft,
+                                                         const std::vector<Endpoint>& voters = {}) const;
   void YieldToOlderCluster(const View& view);
 
   // repair.cc
