@@ -166,7 +166,9 @@ void Judges::OnState(NodeId id, LogId last, std::uint64_t row_sum, bool installe
   Watched& node = At(id);
   Hear(node);
   node.applied_end = last.index.Next();
-  applied_end_ = std::max(applied_end_, node.applied_end);
+  // A copy replays its log ahead of a slow leader, but shows that to no client before it has a leader itself.
+  const bool may_serve = node.machine == node.id || (node.raft != nullptr && node.raft->status().leader);
+  if (may_serve) applied_end_ = std::max(applied_end_, node.applied_end);
   if (installed) node.disk.InstallState(last);
   if (installed) node.rotten = false;
   node.membership_written |= installed;
