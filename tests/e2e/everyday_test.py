@@ -104,6 +104,15 @@ class Init(WithContext):
         self.assertEqual(0, self.init("--renew").returncode)
         self.assertEqual({"node.crt"}, {path.name for path, content in before.items() if path.read_bytes() != content})
 
+    def test_the_configuration_of_a_single_host_is_valid(self):
+        for number, host in enumerate(("meta-1", "10.0.0.1", "fd00::1")):
+            self.folder = Path(self.directory, str(number))
+            self.init(host)
+            place = self.folder / "nodes" / host
+            write(place / "node.toml", re.sub(r"/etc/databend|/var/l\w+/databend", str(place), read(place / "databend-meta.toml")))
+            shown = databend_meta("-c", place / "node.toml", "--cmd", "show-config")
+            self.assertEqual((0, ""), (shown.returncode, shown.stderr))
+
     def test_bad_input_is_named_and_writes_nothing(self):
         for arguments, words in (((), "name the hosts"), (("a:9191",), "is no host"), (("../a",), "is no host"), (("a", "a"), "twice"),
                                  (("a", "--name", "x/y"), "--name"), (("a", "--backup-url", "bucket"), "s3://"), (("--renew",), "--dir")):

@@ -39,8 +39,7 @@ raft_dir                   = "/var/lib/databend/raft/$1"
 raft_listen_host           = "$3"
 raft_advertise_host        = "$2"
 raft_api_port              = 28004
-join                       = $4
-bootstrap_if_empty         = $5
+$4
 raft_tls_cert              = "/etc/databend/security/node.crt"
 raft_tls_key               = "/etc/databend/security/node.key"
 raft_tls_ca                = "/etc/databend/security/ca.crt"
@@ -65,9 +64,9 @@ password_file = "/etc/databend/security/monitor.secret"
 read_only     = true
 
 [backup]
-$6url      = $7
-$6key_file = "/etc/databend/security/backup.key"
-$6if_empty = "refuse"
+$5url      = $6
+$5key_file = "/etc/databend/security/backup.key"
+$5if_empty = "refuse"
 )";
 
 constexpr const char* kQueryConfig = R"(# For the configuration of each query node, which also needs a copy of ca.crt.
@@ -110,10 +109,13 @@ std::string DeploySteps(const auto& hosts, const std::string& directory) {
 std::string NodeConfigText(const ClusterPlan& plan, std::uint64_t id, bool may_bootstrap) {
   const std::string& host = plan.hosts.at(id);
   const bool has_archive = !plan.backup_url.empty();
+  const std::string formation =
+      plan.hosts.size() == 1 ? "single                     = true"
+                             : absl::Substitute("join                       = $0\nbootstrap_if_empty         = $1",
+                                                AddressList(plan.hosts | std::views::values, kRaftPort), may_bootstrap);
   return absl::Substitute(kNodeConfig, id, plan.name, host.contains(':') ? "[" + host + "]" : host,
-                          host.contains(':') ? "[::]" : "0.0.0.0",
-                          AddressList(plan.hosts | std::views::values, kRaftPort), may_bootstrap,
-                          has_archive ? "" : "# ", TomlString(has_archive ? plan.backup_url : "s3://BUCKET/PREFIX"));
+                          host.contains(':') ? "[::]" : "0.0.0.0", formation, has_archive ? "" : "# ",
+                          TomlString(has_archive ? plan.backup_url : "s3://BUCKET/PREFIX"));
 }
 
 std::string ContextText(const ClusterPlan& plan) {
