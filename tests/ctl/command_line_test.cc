@@ -258,7 +258,7 @@ TEST(CommandLine, AMisspeltCommandOrOptionGetsASuggestion) {
   EXPECT_THAT(Refused({"put", "k", "v"}).text, HasSubstr("Did you mean 'kv put'?"));
   EXPECT_THAT(Refused({"member", "lsit"}).text, HasSubstr("Did you mean 'list'?"));
   EXPECT_THAT(Refused({"kv", "list", "--limt=3"}).text, HasSubstr("Did you mean '--limit'?"));
-  EXPECT_THAT(Refused({"xyzzy"}).text, HasSubstr("Usage:"));
+  EXPECT_THAT(Refused({"xyzzy"}).text, testing::Not(HasSubstr("Did you mean")));
 }
 
 TEST(CommandLine, AContextSuppliesWhatNoFlagNames) {

@@ -90,8 +90,9 @@ class Parser {
     const std::string& word = unknown.front();
     const bool is_command = !word.starts_with('-') && command.get_require_subcommand_max() > 0;
     const std::string why = is_command ? "unrecognized subcommand '" + word + "'" : error.what();
-    const auto meant = LikelyMeant(command, word);
-    return meant ? Message{2, "error: " + why + "\n\nDid you mean '" + *meant + "'?\n"} : UsageError(why);
+    Message message = UsageError(why);
+    if (const auto meant = LikelyMeant(command, word)) message.text += "\nDid you mean '" + *meant + "'?\n";
+    return message;
   }
 
   // Released scripts may give these, so they are no errors.
