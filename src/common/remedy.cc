@@ -16,7 +16,7 @@ constexpr const char* kHowToSeparate =
 std::string InBackticks(const std::string& command) { return "`" + command + "`"; }
 
 std::string ToolCall(const std::string& command, const Site& site, const Site::Port& port, const char* address_flag) {
-  if (!site.context_file.empty())
+  if (!port.flags.empty() && !site.context_file.empty())
     return InBackticks("databend-metactl -c " + ShellWord(site.context_file) + " " + command);
   return InBackticks(port.variables + "databend-metactl " + command + " " + address_flag + " " +
                      ShellWord(port.address) + port.flags) +

@@ -21,7 +21,7 @@ struct Site {
   std::string directory = "raft_dir";
   Port admin = {"127.0.0.1:28002"};
   Port client = {"127.0.0.1:9191"};
-  std::string context_file = {};  // the configuration file, if it alone tells the tool how to reach the ports
+  std::string context_file = {};  // the configuration file, if it can stand for the flags of the ports
   std::string archive_url = {};
   std::string archive_key_file = {};
 };
