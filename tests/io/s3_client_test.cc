@@ -278,12 +278,16 @@ TEST_F(S3Client, ARefusalOfThePathStyleNamesTheParameter) {
 }
 
 TEST_F(S3Client, CancelEndsACallThatWaitsForTheAnswer) {
-  Serve({[this](const httplib::Request& request, httplib::Response& response) {
+  const auto cancelled = std::make_shared<std::promise<void>>();
+  const std::future<void> has_returned = cancelled->get_future();
+  Serve({[this, cancelled](const httplib::Request& request, httplib::Response& response) {
     const Step hang = Hang();
     store_->Cancel();
+    cancelled->set_value();
     hang(request, response);
   }});
   EXPECT_TRUE(FailsWith(store_->Put("a", "x"), ErrorKind::kIo, "cancelled"));
+  has_returned.wait();  // the store must outlive Cancel
 }
 
 TEST_F(S3Client, AReaderSendsNoWrite) {
