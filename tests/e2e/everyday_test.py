@@ -205,6 +205,10 @@ class Keys(WithContext):
         self.tool("kv", "list", "--endpoints", self.nodes[0].grpc_address, METACTL_ENDPOINTS=closed)
         self.tool("-c", self.nodes[0].config, "trigger-snapshot", METACTL_CONTEXT=self.path("absent"))
 
+    def test_a_comment_does_not_turn_a_context_into_a_configuration(self):
+        write(self.context, "# The grpc_api_address of each node, not its raft_config\n" + read(self.context))
+        self.assertEqual({1: "leader"}, self.roles())
+
     def test_nothing_is_ignored_silently(self):
         warnings = self.attempt("--db", "f", "kv", "list", METACTL_ENDPOINT="a:1", METASRV_GRPC_API_ADDRESS="a:1").stderr
         for words in ("--db has no effect", "the nearest is METACTL_ENDPOINTS", "METASRV_GRPC_API_ADDRESS has no effect"):

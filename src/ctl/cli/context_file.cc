@@ -4,6 +4,7 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "client/read_file.h"
@@ -73,17 +74,23 @@ std::expected<client::Context, std::string> ContextIn(const toml::table& table, 
   return context;
 }
 
+bool IsNodeConfiguration(const toml::table& table) {
+  return table.contains("raft_config") || table.contains("grpc_api_address") || table.contains("admin_api_address");
+}
+
 std::expected<client::Context, std::string> ReadContext(const std::string& path, const Environment& environment,
                                                         io::FileSystem& files) {
-  constexpr std::size_t kBytesMax = std::size_t{64} << 10U;  // toml++ recurses for each part of a dotted key
+  constexpr std::ptrdiff_t kDotsMax = 1000;  // toml++ recurses for each part of a dotted key
   const auto bytes = client::ReadFile(files, path);
   if (!bytes) return std::unexpected(bytes.error().message());
   ASSIGN_OR_RETURN(const auto text, DecodeText(*bytes));
-  if (text.contains("raft_config") || text.contains("_api_address")) return environment.read_node(path);
-  if (text.size() > kBytesMax || std::ranges::count(text, '.') > 1000)
-    return std::unexpected("this is neither a context nor a node's configuration");
+  for (const auto line : std::views::split(text, '\n')) {
+    if (std::ranges::count(line, '.') > kDotsMax)
+      return std::unexpected("this is neither a context nor a node's configuration");
+  }
   try {
-    return ContextIn(toml::parse(text), io::ParentOf(path), files);
+    const toml::table table = toml::parse(text);
+    return IsNodeConfiguration(table) ? environment.read_node(path) : ContextIn(table, io::ParentOf(path), files);
   } catch (const toml::parse_error& error) {
     return std::unexpected("line " + std::to_string(error.source().begin.line) + ": " +
                            std::string(error.description()));
