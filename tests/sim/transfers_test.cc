@@ -21,5 +21,19 @@ TEST(Transfers, ASnapshotStartsAgainOnlyAfterAnotherOneWasOffered) {
   EXPECT_EQ(restart_by(1), kTransfersResume.name);
 }
 
+TEST(Transfers, AnOfferInTheClusterThatAForkHasLeftCounts) {
+  Verdict verdict;
+  Transfers parent(verdict);
+  Transfers fork(verdict);
+  fork.StartAsFork(parent);
+  pb::SnapshotOffer offer;
+  parent.OnOffer(NodeId(1), NodeId(3), offer);
+  offer.set_afresh(true);
+  fork.OnOffer(NodeId(2), NodeId(3), offer);
+  EXPECT_EQ(Broken(verdict), "");
+  fork.OnOffer(NodeId(2), NodeId(4), offer);
+  EXPECT_EQ(Broken(verdict), kTransfersResume.name);
+}
+
 }  // namespace
 }  // namespace metasrv::sim

@@ -20,10 +20,15 @@ class Transfers {
  public:
   explicit Transfers(Verdict& verdict) : verdict_(verdict) {}
 
+  // The directories of a fork may hold chunks from the cluster that they have left. `parent` outlives this.
+  void StartAsFork(const Transfers& parent) { parent_ = &parent; }
   void OnOffer(NodeId sender, NodeId receiver, const pb::SnapshotOffer& offer);
 
  private:
+  [[nodiscard]] bool WasOfferedBeforeFork(NodeId receiver) const;
+
   Verdict& verdict_;
+  const Transfers* parent_ = nullptr;
   std::map<NodeId, std::set<std::pair<NodeId, std::string>>> offered_;  // by receiver: senders and their snapshots
 };
 
