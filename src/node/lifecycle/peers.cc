@@ -153,8 +153,9 @@ std::optional<Wait> Lifecycle::FindObstacle(const Raft& raft) const {
     const bool counts =
         Counts(answer.recorded, directory_.id) || (HasNewId() && Counts(answer.recorded, directory_.record.former));
     const bool is_elsewhere = answer.voter_address != setup_.address;
-    const bool is_superseded =
-        answer.can_refill == true && (IsUnrecordedImport(raft) || (is_elsewhere && answer.profile.last >= last));
+    // An import records no directory, so it is no evidence of another one.
+    const bool is_replaced = is_elsewhere && answer.recorded != Incarnation() && answer.profile.last >= last;
+    const bool is_superseded = answer.can_refill == true && (IsUnrecordedImport(raft) || is_replaced);
     if (answer.voter_address && !counts && (last ? is_superseded : is_elsewhere))
       return {kNotCounted, *answer.voter_address};
     return {!last && answer.profile.keeps_data ? kCorruptPeer : kNone, peer.address};
