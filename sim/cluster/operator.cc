@@ -179,6 +179,9 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
     case kBackUpAndJoin:
       if (cluster_.Running(subject) && !roster_.IsOurs(subject)) EmptyClusterOf(subject);
       return;
+    case kExportDirectory:
+      if (!roster_.IsOurs(machine) || cluster_.DirectoryOf(machine).is_imported) Empty(machine);
+      return;
     case kEmptyAndJoin:
     case kSalvage:
     case kReplaceDiskAndJoin: return Empty(machine);
