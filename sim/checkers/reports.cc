@@ -158,7 +158,8 @@ class Reporter {
     Values values = {{"/self", raft_.id.value()}, {"/versions", {}}};
     if (options_.logins == 0) values["/has_open_port"] = true;
     if (cluster_.copy_count() > 0) return values;
-    if (std::ranges::none_of(cluster_.ids(), [this](NodeId id) { return IsForeign(id); })) values["/foreign_join"] = {};
+    if (std::ranges::none_of(cluster_.ids(), [this](NodeId id) { return MayBeForeign(id); }))
+      values["/foreign_join"] = {};
     for (const NodeId id : raft_.membership.nodes) {
       const std::string said = "/said/" + Text(id.value());
       if (Contains(cluster_.ids(), id) && !cluster_.StepOf(id)) values[said] = Json::array({"does not answer"});
@@ -266,9 +267,10 @@ class Reporter {
   }
 
   // Such as a removed node that still runs while its cluster forks.
-  [[nodiscard]] bool IsForeign(NodeId id) const {
+  // A finding about a node of another cluster lasts until that node answers for this one.
+  [[nodiscard]] bool MayBeForeign(NodeId id) const {
     const ClusterId bound = cluster_.Running(id) ? cluster_.Find(id)->cluster() : ClusterId();
-    return bound != ClusterId() && bound != cluster_.Find(machine_)->cluster();
+    return bound == ClusterId() ? cluster_.histories().Epoch(id) > 0 : bound != cluster_.Find(machine_)->cluster();
   }
 
   [[nodiscard]] bool Serves(NodeId id) const { return std::ranges::count(survivors_, id) > 0 && cluster_.Ready(id); }
