@@ -26,6 +26,12 @@ bool Bootstraps(const Entry& entry, const Directory& directory) {
   return entry.id.index == LogIndex(0) && is_own;
 }
 
+bool CanReplaceLeader(const node::Decoded& message) {
+  const auto* raft = std::get_if<Message>(&message.body);
+  const auto* vote = std::get_if<VoteRequest>(raft);
+  return raft != nullptr ? vote == nullptr || !vote->pre_vote : std::holds_alternative<pb::SnapshotOffer>(message.body);
+}
+
 }  // namespace
 
 Judges& Cluster::JudgesOf(NodeId id) {
@@ -104,7 +110,8 @@ void Cluster::OnArrive(const io::Packet& packet) {
     Branch* sender = histories_.Find(message->cluster);
     // A node that installs a snapshot has chosen its history, although its disk does not show it yet.
     const bool is_unbound = Find(packet.to)->cluster() == ClusterId() && !Find(packet.to)->status().installing;
-    if (is_unbound && message->to == NodeOf(packet.to) && !message->IsForOtherAddress(EndpointOf(packet.to)))
+    const bool is_addressee = message->to == NodeOf(packet.to) && !message->IsForOtherAddress(EndpointOf(packet.to));
+    if (is_unbound && is_addressee && (!Find(packet.to)->leader() || CanReplaceLeader(*message)))
       histories_.Assign(packet.to, sender != nullptr ? *sender : histories_.main());
   }
   ObserverOf(packet.to).OnArrive(packet);
