@@ -177,10 +177,10 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
       if (!cluster_.IsNeighbour(*other)) roster_.Retire(*other);
       return;
     case kBackUpAndJoin:
-      if (cluster_.Running(subject) && !roster_.IsOurs(subject)) EmptyClusterOf(subject);
+      if (cluster_.Running(subject) && IsDispensable(subject)) EmptyClusterOf(subject);
       return;
     case kExportDirectory:
-      if (!roster_.IsOurs(machine) || cluster_.DirectoryOf(machine).is_imported) Empty(machine);
+      if (IsDispensable(machine)) Empty(machine);
       return;
     case kEmptyAndJoin:
     case kSalvage:
@@ -196,6 +196,12 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
       return;
     default: return;
   }
+}
+
+// Of two histories, the operator gives up that of a stray cluster, or of an old export.
+bool Operator::IsDispensable(NodeId machine) const {
+  const bool is_unbound = !cluster_.Running(machine) || cluster_.Find(machine)->cluster() == ClusterId();
+  return !roster_.IsOurs(machine) || (is_unbound && cluster_.DirectoryOf(machine).is_imported);
 }
 
 std::optional<NodeId> Operator::MachineAt(const std::string& address) const {

@@ -66,6 +66,7 @@ class Operator final : public Supervisor {
   void Look();
   void Visit(NodeId machine);
   void Follow(NodeId machine, const Advice& advice);
+  [[nodiscard]] bool IsDispensable(NodeId machine) const;
   [[nodiscard]] std::optional<NodeId> MachineAt(const std::string& address) const;
   // Whether that has changed its configuration.
   bool UpdateJoin(NodeId machine);

@@ -21,13 +21,14 @@ std::string MemberName(const HealthReport& member) { return "Node " + std::to_st
 bool IsWellKnown(const HealthReport& member) { return member.contact == Condition::Contact::kReported; }
 bool IsSilent(const HealthReport& member) { return member.contact == Condition::Contact::kSilent; }
 
-// The cluster that most members are in; between equals, the one with more voters among them. 0: no member tells.
+// The cluster in which most members vote; between equals, the one that lists more of them as voters. A learner does not
+// count, because an empty one joins any cluster. 0: no member tells.
 ClusterId ClusterOf(const std::vector<HealthReport>& members) {
   std::map<ClusterId, std::pair<std::size_t, std::ptrdiff_t>> sizes;
   for (const HealthReport& member : members) {
     if (member.cluster == ClusterId()) continue;
     auto& [count, voters] = sizes[member.cluster];
-    ++count;
+    if (member.voters.contains(member.id)) ++count;
     const auto is_voter = [&](const HealthReport& other) { return member.voters.contains(other.id); };
     voters = std::max(voters, std::ranges::count_if(members, is_voter));
   }
@@ -35,8 +36,10 @@ ClusterId ClusterOf(const std::vector<HealthReport>& members) {
   return largest == sizes.end() ? ClusterId() : largest->first;
 }
 
+// An import that has elected itself as the only voter needs no cluster id.
 bool IsStray(const HealthReport& member, ClusterId cluster) {
-  return member.cluster != ClusterId() && member.cluster != cluster;
+  const bool leads_alone = member.leads() && member.voters.size() == 1;
+  return member.cluster != cluster && (member.cluster != ClusterId() || leads_alone);
 }
 
 // The member that knows the newest membership of `cluster`, or null: the leader if there is one.
