@@ -47,6 +47,7 @@ void Drill::SetClockAhead() {
   // If half of the clocks are ahead, the finding may name either half.
   if (await_(has_stayed, Duration(), "log time has leapt without a majority") && 2 * ahead.size() < voters)
     AwaitFinding(leader_, "clocks_differ", leader_);
+  if (options_.archive != 0) TakeBackup();
   for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(-kLeapMillis);
 }
 

@@ -128,6 +128,12 @@ void Drill::TakeBackup() {
   };
   await_([&] { return !leads() || std::ranges::any_of(cluster_.archive().bucket().objects(), is_new); }, Duration(),
          Name(leader_) + " reports a backup that the bucket lacks");
+  const auto is_ahead = [&](const auto& object) {
+    return is_new(object) &&
+           archive::ParseFullName(object.first)->at.time > cluster_.Find(leader_)->status().next_log_time;
+  };
+  await_([&] { return !leads() || std::ranges::none_of(cluster_.archive().bucket().objects(), is_ahead); }, Duration(),
+         Name(leader_) + " dates a backup ahead of the log time");
 }
 
 void Drill::TakeSnapshot() {
