@@ -257,7 +257,9 @@ Answer Lifecycle::AnswerTo(const Question& question, const View& view) const {
   answer.claims = is_listed && asker.node != setup_.node && !IsOfParent(raft, {asker.node, asker.address});
   answer.recorded = raft.membership().identity.Recorded(asker.node);
   answer.has_no_vote = !raft.membership().IsVoter(asker.node);
-  if (!answer.has_no_vote && view.addresses.contains(asker.node)) answer.voter_address = view.addresses.at(asker.node);
+  // The leader judges a join by the recorded address, not by the one at which it has heard the node.
+  const auto& addresses = view.recorded.contains(asker.node) ? view.recorded : view.addresses;
+  if (!answer.has_no_vote && addresses.contains(asker.node)) answer.voter_address = addresses.at(asker.node);
   const auto is_asker = [&](const FormerAddress& former) { return former.node == asker.node; };
   answer.left_behind = std::ranges::any_of(FormerAddresses(raft), is_asker) && !raft.membership().IsVoter(asker.node);
   if (Continues(raft.log(), asker.committed)) answer.holds_end = EndOf(asker.committed);
