@@ -37,12 +37,13 @@ Machine& BootstrapInAPartition(NodeWorld& world) {
   return machine;
 }
 
-// Node 3 with an imported backup of the voters 1 to 3, whose last entry is `applied`. Its `join` names node 1.
-Machine& StartImportedThird(NodeWorld& world, const LogId& applied) {
+// Node 3 with an imported backup of `voters`, whose last entry is `applied`. Its `join` names node 1.
+Machine& StartImportedThird(NodeWorld& world, const LogId& applied,
+                            const NodeSet& voters = {NodeId(1), NodeId(2), NodeId(3)}) {
   Machine& machine = world.Add(3);
   machine.options.join = {world[1].endpoint};
   pb::StoredMembership membership;
-  *membership.mutable_membership() = ToProto(UniformMembership({NodeId(1), NodeId(2), NodeId(3)}));
+  *membership.mutable_membership() = ToProto(UniformMembership(voters));
   sm::WriteBatch rows;
   rows.Put(std::string(sm::kLastAppliedRow), ToProto(applied).SerializeAsString());
   rows.Put(std::string(sm::kLastMembershipRow), membership.SerializeAsString());
@@ -209,6 +210,19 @@ TEST(RestoredMember, StopsAsSoonAsItDecidesToRefill) {
   ASSERT_TRUE(world.RunUntil([&] { return restored.exit.has_value(); }));
   EXPECT_EQ(restored.exit->reason, ExitReason::kDiscard);
   EXPECT_TRUE(restored.node->stopped());
+}
+
+TEST(RestoredMember, ThatWasNoVoterYetRefillsAlsoIfItMeetsItsClusterLate) {
+  NodeWorld world;
+  world.GrowTo(3);
+  const LogId exported = *world.node(3).status().last_applied;
+  world.Crash(3);
+  world.network.cut_off = {world[3].endpoint};
+  const Machine& restored = StartImportedThird(world, exported, {NodeId(1), NodeId(2)});
+  world.loop.RunFor(Duration::Seconds(5));
+  world.network.cut_off.clear();
+  ASSERT_TRUE(world.RunUntil([&] { return restored.exit.has_value(); }));
+  EXPECT_EQ(restored.exit->reason, ExitReason::kDiscard);
 }
 
 TEST(Bootstrap, TakesInANodeThatWasRestoredFromItsOwnBackup) {

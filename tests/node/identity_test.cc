@@ -233,6 +233,20 @@ TEST(Stranger, OfAnotherClusterChangesNothingAndIsReportedOnce) {
   EXPECT_EQ(warnings, 1);
 }
 
+// A removed learner without an entry joins again over that connection.
+TEST(Stranger, WithoutAClusterIdKeepsItsConnection) {
+  NodeWorld world;
+  world.GrowTo(2);
+  pb::PeerMessage message = MessageTo(1, 1);
+  message.set_from(9);
+  for (const int cluster : {0, 99}) {
+    message.set_cluster_id(cluster);
+    world[2].transport->Send(world[1].endpoint, message.SerializeAsString());
+    world.loop.RunFor(Duration::Millis(100));
+    EXPECT_EQ(world[1].transport->rejections, cluster == 0 ? 0 : 1);
+  }
+}
+
 TEST(Stranger, WhoMeansAnotherNodeIsNotAnswered) {
   NodeWorld world;
   world.GrowTo(2);

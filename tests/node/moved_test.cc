@@ -338,6 +338,35 @@ TEST(UnmovedMember, FollowsAMovedMajorityOnlyAtTheOperatorsWord) {
   }
 }
 
+TEST(UnmovedMember, KeepsAskingForTheConfirmationWhenOneQuestionFails) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  StopAndCopy(world, 2);
+  world.Crash(3);
+  StartAll(world, {11, 12});
+  world[3].options.join = {world[11].endpoint};
+  world.Start(3);
+  ASSERT_TRUE(AwaitsConfirmation(world, 3));
+  world.network.refuses_calls = {world[11].endpoint, world[12].endpoint};
+  world.loop.RunFor(Duration::Seconds(1));
+  EXPECT_TRUE(Confirm(world, 3));
+}
+
+TEST(UnmovedLearner, ThatServesWithoutAnEntryFollowsTheMovedVoter) {
+  NodeWorld world;
+  GrowWithData(world, 1);
+  Machine& learner = world.Add(2);
+  learner.options.learner = true;
+  learner.options.join = {world[1].endpoint, CopyOf(world, 1).endpoint};
+  learner.log.has_room = false;
+  StartAll(world, {2});
+  ASSERT_FALSE(world.node(2).raft().log().last());
+  StopAndCopy(world, 1);
+  StartAll(world, {11});
+  world[2].log.has_room = true;
+  EXPECT_TRUE(world.RunUntil([&] { return world.node(2).cluster() == world.node(11).cluster(); }));
+}
+
 TEST(ColdClone, AndProductionEachKeepTheirOwnWrites) {
   NodeWorld world;
   GrowWithData(world, 3);

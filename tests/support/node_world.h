@@ -113,10 +113,13 @@ class FakeTransport final : public io::Transport {
   void Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) override;
   void SetDisconnectHandler(DisconnectHandler on_disconnect) override { on_disconnect_ = std::move(on_disconnect); }
   void Reconnect(const Endpoint& to) override;
+  void RejectSender() override { ++rejections; }
   // The connection to `peer` is closed from the other side.
   void Disconnect(const Endpoint& peer) const {
     if (on_disconnect_) on_disconnect_(peer);
   }
+
+  int rejections = 0;
 
  private:
   friend class FakeNetwork;
