@@ -43,6 +43,7 @@ const char* ToString(TraceKind kind) {
     case TraceKind::kDivergenceDisputed: return "divergence-disputed";
     case TraceKind::kStateScrubbed: return "state-scrubbed";
     case TraceKind::kSnapshotDamaged: return "snapshot-damaged";
+    case TraceKind::kSlowCommit: return "slow-commit";
     case TraceKind::kLogPurged: return "log-purged";
     case TraceKind::kApplied: return "applied";
     case TraceKind::kTransferStarted: return "transfer-started";

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/commit_delay.h"
 #include "common/ids.h"
 #include "common/time.h"
 #include "consensus/raft.h"
@@ -29,6 +30,7 @@ struct Outcome {
   std::optional<LogId> entry;          // the write's entry, when it was proposed and applied here
   std::optional<NodeId> forwarded_to;  // the node whose answer this is, when that is another one
   bool stopped = false;                // FORWARD_NO_LEADER because this node is stopping
+  std::optional<CommitDelay> delay;    // of a slow commit on this node
 
   [[nodiscard]] bool ok() const { return reply.error() == pb::FORWARD_OK; }
   // Nothing was started, because nobody was found that leads: trying again has no risk.

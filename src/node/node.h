@@ -41,6 +41,8 @@ struct Environment {
   std::function<void(Place place)> on_place = {};
   // Called before an empty node bootstraps a cluster; `report` may be called many times. Empty: it does not ask.
   std::function<void(std::function<void(lifecycle::ArchiveRead)> report)> read_archive = {};
+  // The background file work that ran within the last `span`, if any. May be empty.
+  std::function<std::optional<CommitDelay>(Duration span)> file_work = {};
 };
 
 // What applied entries changed, in log order, after the change became readable; for watches and checks.

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "io/posix/epoll_loop.h"
+#include "io/posix/file_work.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/thread_aside.h"
 #include "node/lifecycle/exit_reason.h"
@@ -44,6 +45,7 @@ class PosixPlatform final : public server::Platform {
   [[nodiscard]] std::vector<server::access::CertificateEnd> Certificates() override { return network_.Certificates(); }
   [[nodiscard]] server::ProcessUsage MeasureProcess() override { return ReadProcessUsage(); }
   [[nodiscard]] DurationTotals MeasureLoop() override { return loop_.turns().Totals(); }
+  [[nodiscard]] std::optional<CommitDelay> RecentFileWork(Duration span) override { return io::FileWork::Within(span); }
   [[nodiscard]] Result<std::unique_ptr<server::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
   [[nodiscard]] Result<std::uint64_t> ReadClusterSize() override;
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "archive/bucket.h"
+#include "common/commit_delay.h"
 #include "common/tally.h"
 #include "common/trace.h"
 #include "io/aside.h"
@@ -132,6 +133,8 @@ class Platform {
   [[nodiscard]] virtual std::vector<access::CertificateEnd> Certificates() { return {}; }
   // How long the turns of the loop took.
   [[nodiscard]] virtual DurationTotals MeasureLoop() { return {}; }
+  // As node::Environment::file_work.
+  [[nodiscard]] virtual std::optional<CommitDelay> RecentFileWork(Duration /*span*/) { return std::nullopt; }
   // Blocking: called in Lane::kAdmin.
   [[nodiscard]] virtual ProcessUsage MeasureProcess() { return {}; }
   // Blocking: called in Lane::kAdmin.

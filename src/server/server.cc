@@ -263,7 +263,8 @@ node::Environment Server::Impl::NodeEnvironment() {
                                     [this](node::Place place) {
                                       stores_->directory.NotePlace(node_->id(), place.cluster, std::move(place.voters),
                                                                    place.is_committed, stores_->offline);
-                                    }};
+                                    },
+                                .file_work = [this](Duration span) { return platform_.RecentFileWork(span); }};
   if (!options_.archive || options_.archive->if_empty == IfEmpty::kStart) return environment;
   environment.read_archive = [this](PredecessorSearch::Report report) {
     replacement_lane_ = Lane::kArchiveFull;

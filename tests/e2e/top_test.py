@@ -72,12 +72,14 @@ class Top(ClusterTest):
         self.assertRegex(shown, r"\nCLIENT .*\nroot@127.0.0.200 ")
         self.assertRegex(shown, r"\nPREFIX .*\n__fd_table/ ")
         self.assertRegex(shown, r"\nFAILED CONDITION .*\ncontended +3 +root@127.0.0.201 100%\n\n")
-        self.assertRegex(shown, rf"\nSLOWEST .*\n *[\d.]+s .* transaction.* slow/key +root@127.0.0.1:\d+ +{QUERY_ID}\n")
+        self.assertRegex(shown, rf"\nSLOWEST .*\n *[\d.]+s .* transaction.* \(cause: peer\) +slow/key +root@127.0.0.1:\d+ +{QUERY_ID}\n")
         calls = json.loads(top(follower, "--output", "json"))["calls"]
         self.assertEqual([("mget", 10_400)], [(call["name"], call["count"]) for call in calls[:1]])
         wait_for("the slow call in the log", lambda: QUERY_ID in leader.logged())
         self.assertRegex(self.shell(search, leader).replace('\\"', '"'),
-                         rf'Elapsed: total: \d+ms; write; .*key="slow/key" user="root" address=127.0.0.1:\d+ query_id="{QUERY_ID}"')
+                         rf'Elapsed: total: \d+ms; write; .*key="slow/key" user="root" address=127.0.0.1:\d+ '
+                         rf'query_id="{QUERY_ID}" cause=peer')
+        self.assertRegex(leader.http("/v1/metrics")[1], r'metasrv_raft_slow_commits_total\{cause="peer"\} [1-9]')
 
     def test_key_names_need_the_login_that_the_client_port_needs(self):
         node = self.node(1, single=True)

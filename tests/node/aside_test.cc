@@ -67,6 +67,16 @@ TEST_F(AppliedAside, LaterWritesWaitForALargeWriteAndTheLeadersReadsAndLoopDoNot
   EXPECT_EQ(answers, (std::vector<std::string>{"read nothing", "large applied", "small applied"}));
 }
 
+TEST_F(AppliedAside, ASmallWriteBehindALargeOneIsAttributedToTheApplyThread) {
+  Write("large", std::string(2000, 'x'));
+  std::optional<CommitDelay> delay;
+  world.node(1).Write(PutCommand("small", "s"), [&](const Outcome& result) { delay = result.delay; });
+  world.loop.RunFor(kSlowCommit);
+  aside.DoNext();
+  world.loop.RunReady();
+  EXPECT_EQ(delay, CommitDelay::kApply);
+}
+
 TEST_F(AppliedAside, NoRecordExpiresWhileAnEntryThatMayRenewItIsUnapplied) {
   for (const auto& [key, ttl_ms] : {std::pair("lapsed", 100U), std::pair("renewed", 200U)}) {
     pb::Command command;

@@ -201,20 +201,21 @@ Machine& NodeWorld::Add(std::uint64_t id) {
 
 void NodeWorld::StartBare(std::uint64_t id) {
   Machine& machine = *machines_.at(id);
-  const node::Environment environment{loop,
-                                      loop,
-                                      *machine.transport,
-                                      machine.log,
-                                      *machine.store,
-                                      machine.trace,
-                                      *machine.aside,
-                                      *machine.background,
-                                      machine.on_loop,
-                                      MixHash(machine.seed, machine.start_count++),
-                                      [&machine](const node::Exit& exit) {
-                                        machine.fatal.push_back(WithAdvice(exit.text, exit.remedy, {}));
-                                        machine.exit = exit;
-                                      }};
+  node::Environment environment{loop,
+                                loop,
+                                *machine.transport,
+                                machine.log,
+                                *machine.store,
+                                machine.trace,
+                                *machine.aside,
+                                *machine.background,
+                                machine.on_loop,
+                                MixHash(machine.seed, machine.start_count++),
+                                [&machine](const node::Exit& exit) {
+                                  machine.fatal.push_back(WithAdvice(exit.text, exit.remedy, {}));
+                                  machine.exit = exit;
+                                }};
+  environment.file_work = [&machine](Duration) { return machine.file_work; };
   machine.exit.reset();
   auto created = node::Node::Create(machine.options, environment);
   CHECK(created.has_value());

@@ -184,6 +184,7 @@ struct Machine {
   std::optional<std::expected<void, std::string>> started;  // its result
   std::vector<std::string> fatal;
   std::optional<node::Exit> exit;  // of the present life
+  std::optional<CommitDelay> file_work;
 };
 
 class NodeWorld {

@@ -68,12 +68,18 @@ std::vector<Column> LoadColumns(const char* title, const Column& last) {
           last};
 }
 
+std::string CallWithResult(const Json& call) {
+  const std::string cause = call.value("cause", "");
+  return Field(call, "call") + (call.at("ok").get<bool>() ? "" : " (failed)") +
+         (cause.empty() ? "" : " (cause: " + PrintableName(cause) + ")");
+}
+
 std::vector<Column> SlowestColumns(bool has_keys) {
   std::vector<Column> columns = {
       {"SLOWEST", [](const Json& call) { return Latency(call.at("duration_ms").get<double>()); }, true},
       {"UTC", TimeOfDay},
       {"NODE", [](const Json& call) { return Count(call, "node"); }, true},
-      {"CALL", [](const Json& call) { return Field(call, "call") + (call.at("ok").get<bool>() ? "" : " (failed)"); }}};
+      {"CALL", CallWithResult}};
   if (has_keys) columns.push_back({"KEY", [](const Json& call) { return Field(call, "key"); }});
   columns.push_back({"CLIENT", Caller});
   columns.push_back({"QUERY ID", [](const Json& call) { return Field(call, "query_id"); }});

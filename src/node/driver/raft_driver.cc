@@ -127,7 +127,13 @@ void RaftDriver::WorkOff(auto first) {
     listener_.OnQuiet();
   }
   running_ = false;
+  if (leads()) commit_waits_.Enter(CurrentWait(), context_.Now());
   if (!stopped_) ArmTimer();
+}
+
+CommitDelay RaftDriver::CurrentWait() const {
+  if (applier_.is_busy()) return CommitDelay::kApply;
+  return raft_.durable_end() <= applied_end() ? CommitDelay::kLogWrite : CommitDelay::kPeer;
 }
 
 void RaftDriver::Feed(Input input) {
@@ -214,7 +220,10 @@ void RaftDriver::RunOutput(Output out) {
   if (!stopped_) SendOrHold(std::move(out.messages));
   // An append brings a follower new entries and the commit of earlier ones. The leader waits only for the new ones.
   if (!stopped_ && out.persist && !out.committed.empty()) context_.env.log_store.BeginNow();
-  if (!stopped_ && !out.committed.empty()) applier_.Apply(std::move(out.committed));
+  if (!stopped_ && !out.committed.empty()) {
+    if (leads()) commit_waits_.Enter(CommitDelay::kApply, context_.Now());
+    applier_.Apply(std::move(out.committed));
+  }
   ReportBusy();
   if (stopped_) return;
   for (const ReadReady& read : out.reads) listener_.OnReadReady(read);

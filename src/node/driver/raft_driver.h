@@ -14,6 +14,7 @@
 #include "node/context.h"
 #include "node/driver/applier.h"
 #include "node/driver/clock_guard.h"
+#include "node/driver/commit_waits.h"
 #include "node/driver/log_clock.h"
 #include "node/driver/recovery.h"
 
@@ -135,6 +136,7 @@ class RaftDriver : private Applier::Owner {
   // Number of applied entries; the first entry has index 0.
   [[nodiscard]] LogIndex applied_end() const { return applier_.applied_end(); }
   [[nodiscard]] const LogClock& log_clock() const { return log_clock_; }
+  [[nodiscard]] const CommitWaits& commit_waits() const { return commit_waits_; }
   // The log time of an entry that is proposed now.
   [[nodiscard]] WallMillis IssueTime() { return log_clock_.Issue(raft_.membership()); }
   // The time of a read that begins now (decision 0006). A follower needs it only under a leader of an older version.
@@ -149,6 +151,7 @@ class RaftDriver : private Applier::Owner {
   // Runs `first`, and then all inputs that wait. What is fed meanwhile waits too.
   void WorkOff(auto first);
   void ReportBusy();
+  [[nodiscard]] CommitDelay CurrentWait() const;
   [[nodiscard]] std::optional<WallMillis> FirstUnappliedTime() const;
   void StampRead(Input& input);
   void RunStep(Input input);
@@ -177,6 +180,7 @@ class RaftDriver : private Applier::Owner {
   DriverListener& listener_;
   ClockGuard clock_guard_;
   LogClock log_clock_;
+  CommitWaits commit_waits_;
   WallMillis read_time_;  // that this node has last given as the leader
   Timer tick_;
   RaftView view_;

@@ -19,9 +19,7 @@ Proposals::Proposals(Context& context, RaftDriver& driver)
       driver_(driver),
       unplaced_(context),
       waiting_(
-          context,
-          [](Waiter waiter) { waiter.done(Failed(pb::FORWARD_UNKNOWN, "no quorum confirmed the write in time")); },
-          kExpiryStep) {}
+          context, [this](Waiter waiter) { Expire(std::move(waiter)); }, kExpiryStep) {}
 
 void Proposals::Propose(std::vector<LocalWrite> writes) {
   struct TooLarge {
@@ -32,6 +30,7 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
   std::vector<pb::Command> large;
   metasrv::Propose batch;
   batch.proposals.reserve(writes.size());
+  const Instant now = context_.Now();
   for (LocalWrite& write : writes) {
     const bool exempt = !sm::MayGrow(write.command);
     std::string payload = Serialize(write.command);
@@ -41,7 +40,7 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
       continue;
     }
     const RequestId id = driver_.NextRequestId();
-    unplaced_.Add(id, {context_.Now(), write.deadline, std::move(write.done)}, Instant::Never());
+    unplaced_.Add(id, {now, driver_.commit_waits().Read(now), write.deadline, std::move(write.done)}, Instant::Never());
     batch.proposals.push_back({id, std::move(payload), exempt});
   }
   if (!batch.proposals.empty()) driver_.Feed(std::move(batch));
@@ -80,12 +79,30 @@ Outcome Proposals::OutcomeOf(sm::Applied& applied) const {
   return outcome;
 }
 
+std::optional<CommitDelay> Proposals::ReportIfSlow(const Waiter& waiter) const {
+  const Instant now = context_.Now();
+  const Duration took = now - waiter.since;
+  if (took < kSlowCommit) return std::nullopt;
+  CommitDelay delay = driver_.commit_waits().LongestSince(waiter.waits, now);
+  if (delay == CommitDelay::kLogWrite && context_.env.file_work) delay = context_.env.file_work(took).value_or(delay);
+  context_.Emit({TraceKind::kSlowCommit, std::to_underlying(delay), static_cast<std::uint64_t>(took.micros()), {}});
+  return delay;
+}
+
+void Proposals::Expire(Waiter waiter) const {
+  Outcome outcome = Failed(pb::FORWARD_UNKNOWN, "no quorum confirmed the write in time");
+  outcome.delay = ReportIfSlow(waiter);
+  waiter.done(std::move(outcome));
+}
+
 void Proposals::OnApplied(sm::Applied& applied) {
   const Place place{applied.id.index, applied.id.term};
   while (auto waiter = waiting_.TakeUpTo(LastAt(applied.id.index))) {
     if (waiter->first == place) {
       context_.Measure(Stage::kCommit, waiter->second.since);
-      waiter->second.done(OutcomeOf(applied));
+      Outcome outcome = OutcomeOf(applied);
+      outcome.delay = ReportIfSlow(waiter->second);
+      waiter->second.done(std::move(outcome));
     } else {
       waiter->second.done(Failed(pb::FORWARD_NO_LEADER, "another leader's entry took the place of this one"));
     }

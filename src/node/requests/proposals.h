@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -40,6 +41,7 @@ class Proposals {
  private:
   struct Waiter {
     Instant since;
+    CommitWaits::Reading waits;  // at that time
     Instant deadline;
     OutcomeDone done;
   };
@@ -48,6 +50,9 @@ class Proposals {
 
   [[nodiscard]] std::string Serialize(pb::Command& command);
   [[nodiscard]] Outcome OutcomeOf(sm::Applied& applied) const;
+  // Traces the cause, and returns it.
+  [[nodiscard]] std::optional<CommitDelay> ReportIfSlow(const Waiter& waiter) const;
+  void Expire(Waiter waiter) const;
 
   Context& context_;
   RaftDriver& driver_;

@@ -147,6 +147,7 @@ class LogTraceSink final : public TraceSink {
       case TraceKind::kCommitted:
       case TraceKind::kApplied:
       case TraceKind::kWriteHeld:
+      case TraceKind::kSlowCommit:
       case TraceKind::kLeaseRead:
       case TraceKind::kLeaseMissed:
       case TraceKind::kVoteGranted: return LogLevel::kTrace;

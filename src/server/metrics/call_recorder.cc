@@ -34,6 +34,8 @@ void CallRecorder::WriteBegan(CallId id, const pb::Command& command) {
 
 void CallRecorder::WriteEnded(CallId id, const node::Outcome& result) {
   if (result.ok()) tracker_.Applied(id, result.reply.applied());
+  // The leader's reply does not carry its cause.
+  if (const auto delay = result.forwarded_to ? CommitDelay::kPeer : result.delay) tracker_.Delayed(id, *delay);
   log_.WriteResult(result);
 }
 

@@ -42,6 +42,7 @@ std::string Describe(const top::SlowCall& call) {
   std::ostringstream out;
   out << "call=" << call.name << " key=" << std::quoted(call.key) << " user=" << std::quoted(call.login)
       << " address=" << call.address << " query_id=" << std::quoted(call.query_id);
+  if (!call.cause.empty()) out << " cause=" << call.cause;
   return out.str();
 }
 

@@ -11,6 +11,8 @@
 #include <string>
 #include <utility>
 
+#include "common/commit_delay.h"
+
 namespace metasrv::server {
 namespace {
 
@@ -96,6 +98,8 @@ struct TraceMetrics::Impl {
 
   prometheus::Registry registry;
   prometheus::Family<Counter>& events = Counters("metasrv_raft_events", "Events of the consensus engine by kind");
+  prometheus::Family<Counter>& slow_commits =
+      Counters("metasrv_raft_slow_commits", "Writes whose commit took 10 ms or more, by what they mostly waited for");
   prometheus::Family<Histogram>& stages = Histograms("metasrv_raft_stage_seconds", "Duration of a request's stages");
   prometheus::Family<Histogram>& appends =
       Histograms("metasrv_raft_network_append_sent_seconds", "Duration of append calls");
@@ -121,6 +125,7 @@ struct TraceMetrics::Impl {
   std::map<Stage, Histogram*> by_stage;
   std::map<std::uint64_t, Histogram*> append_by_peer;
   std::map<TraceKind, Counter*> by_kind;
+  std::vector<Counter*> by_delay;
 };
 
 void TraceMetrics::Impl::Follow(const TraceEvent& event, Instant now) {
@@ -131,6 +136,7 @@ void TraceMetrics::Impl::Follow(const TraceEvent& event, Instant now) {
       applying.Set(1);  // they come from the leader, one at a time
       return received.Started(event.a, now);
     case TraceKind::kSnapshotReceiveEnded: applying.Set(0); return received.Ended(event.a, event.b == 1, now);
+    case TraceKind::kSlowCommit: return by_delay.at(event.a)->Increment();
     case TraceKind::kStopped:
       if (event.a == 1) write_failures.Add({{"func", "write"}}).Increment();
       return;
@@ -139,7 +145,10 @@ void TraceMetrics::Impl::Follow(const TraceEvent& event, Instant now) {
 }
 
 TraceMetrics::TraceMetrics(TraceSink& next, const io::Clock& clock)
-    : next_(next), clock_(clock), impl_(std::make_unique<Impl>()) {}
+    : next_(next), clock_(clock), impl_(std::make_unique<Impl>()) {
+  for (const char* cause : kCommitDelayNames) impl_->by_delay.push_back(&impl_->slow_commits.Add({{"cause", cause}}));
+}
+
 TraceMetrics::~TraceMetrics() = default;
 
 void TraceMetrics::Emit(NodeId node, const TraceEvent& event) {

@@ -72,7 +72,8 @@ Json SlowestJson(const Summaries& summaries, KeyNames names) {
                      {"ok", call->ok},
                      {"login", call->login},
                      {"address", call->address},
-                     {"query_id", call->query_id}});
+                     {"query_id", call->query_id},
+                     {"cause", call->cause}});
     if (names == KeyNames::kShown) calls.back()["key"] = call->key;
   }
   return calls;

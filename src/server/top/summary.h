@@ -30,6 +30,7 @@ struct SlowCall {
   bool ok = false;
   Duration took = {};
   WallMillis ended = {};
+  std::string cause = {};  // of a slow write, as in kCommitDelayNames
 };
 
 // The last minute of one node.

@@ -43,6 +43,7 @@ CallId Tracker::Start(CallName name, const Caller& caller, std::size_t request_b
   call.name = name;
   call.received_bytes = request_bytes;
   call.sent_bytes = 0;
+  call.delay.reset();
   call.login = caller.login;
   call.address = caller.address;
   call.query_id = caller.query_id;
@@ -62,6 +63,10 @@ void Tracker::Write(CallId id, const pb::Command& command) {
 
 void Tracker::Applied(CallId id, const pb::AppliedState& reply) {
   if (IsOpen(id) && open_[id.slot].weight != 0) open_[id.slot].keys.SetApplied(reply);
+}
+
+void Tracker::Delayed(CallId id, CommitDelay delay) {
+  if (IsOpen(id)) open_[id.slot].delay = delay;
 }
 
 // The total counts bytes at once, so that it shows a stream that has not ended.
@@ -99,7 +104,8 @@ SlowCall Tracker::Describe(const CallOutcome& outcome) const {
           .address = call.address,
           .query_id = call.query_id,
           .ok = outcome.ok,
-          .took = outcome.took};
+          .took = outcome.took,
+          .cause = call.delay && outcome.took >= kSlowCommit ? ToString(*call.delay) : ""};
 }
 
 void Tracker::AddSample(const OpenCall& call, const CallOutcome& outcome) {

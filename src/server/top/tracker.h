@@ -4,11 +4,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "common/commit_delay.h"
 #include "server/api/observer.h"
 #include "server/top/call_keys.h"
 #include "server/top/sampler.h"
@@ -43,6 +45,7 @@ class Tracker {
   void Read(CallId id, CallName name, std::span<const std::string> keys);
   void Write(CallId id, const pb::Command& command);
   void Applied(CallId id, const pb::AppliedState& reply);
+  void Delayed(CallId id, CommitDelay delay);
   void Sent(CallId id, std::size_t bytes);
   void End(const CallOutcome& outcome);
 
@@ -60,6 +63,7 @@ class Tracker {
     std::string address;
     std::string query_id;
     CallKeys keys;
+    std::optional<CommitDelay> delay;
   };
 
   [[nodiscard]] bool IsOpen(CallId id) const {

@@ -34,14 +34,10 @@ WireJson Encode(const std::string& name, const Row& row) {
 }
 
 WireJson Encode(const SlowCall& call) {
-  return {{"name", call.name},
-          {"key", call.key},
-          {"login", call.login},
-          {"address", call.address},
-          {"query_id", call.query_id},
-          {"ok", call.ok},
-          {"took_us", call.took.micros()},
-          {"ended_ms", call.ended.value()}};
+  return {
+      {"name", call.name},         {"key", call.key}, {"login", call.login},           {"address", call.address},
+      {"query_id", call.query_id}, {"ok", call.ok},   {"took_us", call.took.micros()}, {"ended_ms", call.ended.value()},
+      {"cause", call.cause}};
 }
 
 // The decoders throw if a field is missing or has another type.
@@ -68,7 +64,8 @@ SlowCall DecodeSlowCall(const WireJson& json) {
           .query_id = json.at("query_id").get<std::string>(),
           .ok = json.at("ok").get<bool>(),
           .took = Duration::Micros(json.at("took_us").get<std::int64_t>()),
-          .ended = WallMillis(json.at("ended_ms").get<std::uint64_t>())};
+          .ended = WallMillis(json.at("ended_ms").get<std::uint64_t>()),
+          .cause = json.value("cause", "")};  // release 4 sends none
 }
 
 Summary DecodeSummary(const WireJson& json) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "io/posix/file_work.h"
 #include "io/real/rocks/compaction_guard.h"
 #include "io/real/rocks/rocks_status.h"
 
@@ -182,6 +183,7 @@ rocksdb::Status Compactor::Compact(Compaction step) {
   how.compression = database_.options.compression;
   how.output_file_size_limit = step.file_bytes;
   const auto lock = database_.compaction_lock.Acquire();
+  const FileWork work(CommitDelay::kCompaction);
   rocksdb::Status status =
       RunGuardedCompaction([&] { return database_.db->CompactFiles(how, step.files, step.output_level); });
   database_.spare_cursor.Drop();

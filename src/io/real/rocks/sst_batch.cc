@@ -27,6 +27,7 @@ void SstBatch::Add(Generation generation, std::string_view key, std::optional<st
   // A file has rows of one generation: one that spanned others would be compacted with them.
   if (file_ && (generation != generation_ || key <= file_->last_key())) FinishFile();
   if (!status_.ok()) return;
+  if (!work_) work_.emplace(CommitDelay::kFlush);
   if (!file_) paths_.push_back(file_.emplace(options_, directory_, generation).path());
   file_->Add(key, value);
   generation_ = generation;
@@ -71,6 +72,7 @@ void SstBatch::Discard() {
   for (const std::string& path : std::exchange(paths_, {})) {
     env_->GetFileSystem()->DeleteFile(path, {}, nullptr).PermitUncheckedError();
   }
+  work_.reset();
 }
 
 }  // namespace metasrv::io

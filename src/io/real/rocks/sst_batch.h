@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "io/posix/file_work.h"
 #include "io/real/rocks/database.h"
 #include "io/real/rocks/external_file.h"
 #include "io/real/rocks/rocks_status.h"
@@ -46,6 +47,7 @@ class SstBatch final : public SortedFiles {
   rocksdb::Status status_;
   std::vector<std::string> paths_;  // not ingested yet
 
+  std::optional<FileWork> work_;  // from the first row until the ingestion
   std::optional<ExternalFile> file_;
   Generation generation_ = 0;  // of `file_`
   std::uint64_t bytes_ = 0;    // of the rows in `file_`
