@@ -34,6 +34,7 @@ struct OpenMode {
   // opens for writing only.
   bool sequential = false;
   unsigned permissions = 0644;  // of a new file, before the umask
+  bool preallocates = false;    // the writes only prepare the file, and give way to those with `sync_writes`
 };
 
 enum class LockKind : std::uint8_t {

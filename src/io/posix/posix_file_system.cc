@@ -12,7 +12,12 @@
 #include <cerrno>
 #include <climits>
 #include <cstdio>
+#include <optional>
 #include <utility>
+
+#include "io/posix/disk_pacer.h"
+#include "io/posix/file_work.h"
+#include "io/posix/paced_deletion.h"
 
 namespace metasrv::io {
 namespace {
@@ -43,8 +48,10 @@ FileKind KindOfMode(unsigned mode) {
 
 class PosixFile final : public File {
  public:
-  PosixFile(std::string path, int descriptor, bool sequential)
-      : path_(std::move(path)), descriptor_(descriptor), sequential_(sequential) {}
+  PosixFile(std::string path, int descriptor, OpenMode mode)
+      : path_(std::move(path)), descriptor_(descriptor), mode_(mode) {
+    if (mode.preallocates) work_.emplace(CommitDelay::kAllocation);
+  }
   // An error of close concerns unsynced bytes only, for which nothing was promised.
   ~PosixFile() override { close(descriptor_); }
   PosixFile(const PosixFile&) = delete;
@@ -52,20 +59,22 @@ class PosixFile final : public File {
 
   Result<std::size_t> ReadSome(std::uint64_t at, std::span<char> to) const override {
     const auto count = Uninterrupted([&] {
-      return sequential_ ? read(descriptor_, to.data(), to.size())
-                         : pread(descriptor_, to.data(), to.size(), static_cast<off_t>(at));
+      return mode_.sequential ? read(descriptor_, to.data(), to.size())
+                              : pread(descriptor_, to.data(), to.size(), static_cast<off_t>(at));
     });
     if (count < 0) return FailedCall(errno, "read", path_);
     return static_cast<std::size_t>(count);
   }
 
   Result<std::size_t> WriteSome(std::uint64_t at, std::string_view bytes) override {
+    if (mode_.preallocates) bytes = bytes.substr(0, DiskPacer::Get().AwaitTurn());
     const auto count = Uninterrupted([&] {
-      return sequential_ ? write(descriptor_, bytes.data(), bytes.size())
-                         : pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(at));
+      return mode_.sequential ? write(descriptor_, bytes.data(), bytes.size())
+                              : pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(at));
     });
     if (count < 0) return FailedCall(errno, "write", path_);
     if (count == 0 && !bytes.empty()) return FailedCall(EIO, "write", path_);
+    if (mode_.sync_writes) DiskPacer::Get().OnLogWritten(bytes.size());
     return static_cast<std::size_t>(count);
   }
 
@@ -131,7 +140,8 @@ class PosixFile final : public File {
  private:
   const std::string path_;
   const int descriptor_;
-  const bool sequential_;
+  const OpenMode mode_;
+  std::optional<FileWork> work_;
 };
 
 class PosixFiles final : public FileSystem {
@@ -142,7 +152,7 @@ class PosixFiles final : public FileSystem {
                       (mode.exclusive ? O_EXCL : 0) | (mode.truncate ? O_TRUNC : 0) | (mode.sync_writes ? O_DSYNC : 0);
     const int descriptor = Uninterrupted([&] { return open(path.c_str(), flags, mode.permissions); });
     if (descriptor < 0) return FailedCall(errno, mode.create ? "create" : "open", path);
-    return std::make_unique<PosixFile>(path, descriptor, mode.sequential);
+    return std::make_unique<PosixFile>(path, descriptor, mode);
   }
 
   Result<FileInfo> Stat(const std::string& path, Links links) override {
@@ -203,6 +213,7 @@ class PosixFiles final : public FileSystem {
   }
 
   Result<void> Remove(const std::string& path) override {
+    const PacedDeletion deletion(path);
     return ResultOfCall(std::remove(path.c_str()), "remove", path);
   }
 };

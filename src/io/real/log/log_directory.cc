@@ -98,7 +98,8 @@ Result<std::shared_ptr<const StoredFile>> LogDirectory::OpenFile(const std::stri
 
 // A failed allocation falls back to writing, which reports the error if it persists.
 Result<void> LogDirectory::MakeZeros(const std::string& path, std::uint64_t bytes, Blocks blocks) const {
-  ASSIGN_OR_RETURN(const auto file, files_.Open(path, {.write = true, .create = true, .truncate = true}));
+  constexpr OpenMode kMode{.write = true, .create = true, .truncate = true, .preallocates = true};
+  ASSIGN_OR_RETURN(const auto file, files_.Open(path, kMode));
   if (blocks == Blocks::kWritten || !file->Allocate(bytes)) RETURN_IF_ERROR(WriteZeros(*file, bytes));
   return file->Sync();
 }

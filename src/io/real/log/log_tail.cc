@@ -80,8 +80,12 @@ void LogTail::Follow(const std::vector<LogChange>& changes, std::optional<std::u
   CHECK(log_.Apply(std::exchange(file_, nullptr), head_, changes));
   TakeSpare();
   for (SharedSegment& file : log_.TakeWaste(options_.segment_bytes, free_bytes)) {
-    // The worker also closes the file, which can block. The next start finds a file that stays.
-    file_worker_->Add([this, file = std::move(file)] { static_cast<void>(directory_.Remove(file->name)); });
+    // The worker closes the file, which can block. It does that first, because only the removal of a closed file is
+    // paced. The next start finds a file that stays.
+    file_worker_->Add([this, file = std::move(file)]() mutable {
+      const std::string name = std::exchange(file, nullptr)->name;
+      static_cast<void>(directory_.Remove(name));
+    });
   }
   const bool is_half_full = log_.next_sector * kSectorBytes > options_.segment_bytes / 2;
   if (log_.free.empty() && !awaits_spare_ && is_half_full) MakeSpare();

@@ -1,6 +1,7 @@
 #include "io/real/rocks/directory_guard.h"
 
 #include "common/result.h"
+#include "io/posix/paced_deletion.h"
 #include "io/posix/posix_file_system.h"
 #include "io/real/directory/pinned_files.h"
 
@@ -34,7 +35,10 @@ class DirectoryGuard final : public rocksdb::FileSystemWrapper {
     return Guarded(path, [&] { return target()->ReopenWritableFile(path, options, file, debug); });
   }
   IOStatus DeleteFile(const std::string& path, const IOOptions& options, IODebugContext* debug) override {
-    return Guarded(path, [&] { return target()->DeleteFile(path, options, debug); });
+    return Guarded(path, [&] {
+      const PacedDeletion deletion(path);
+      return target()->DeleteFile(path, options, debug);
+    });
   }
   IOStatus RenameFile(const std::string& from, const std::string& to, const IOOptions& options,
                       IODebugContext* debug) override {
