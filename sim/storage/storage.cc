@@ -1,5 +1,6 @@
 // The stores of a machine's processes, and the check of what each process leaves.
 #include "sim/storage/storage.h"
+#include "io/files.h"
 
 #include <utility>
 

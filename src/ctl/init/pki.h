@@ -3,7 +3,7 @@
 #include <expected>
 #include <string>
 
-#include "common/ids.h"
+#include "common/time.h"
 
 // Keys, certificates and secrets, as the content of their files. Errors: for the operator.
 namespace metasrv::ctl::pki {

@@ -79,7 +79,7 @@ class StateDigest {
   template <class... T>
   void Add(const std::variant<T...>& value) {
     Add(value.index());
-    std::visit([this](const auto& held) { Add(held); }, value);
+    std::visit([this](const auto& held) { this->Add(held); }, value);
   }
   void Add(const std::string& text);
   void Add(PersistSeq seq);

@@ -8,6 +8,7 @@
 
 #include "common/escape.h"
 #include "common/result.h"
+#include "consensus/types.h"
 #include "io/files.h"
 #include "io/posix/posix_file_system.h"
 #include "io/real/rocks/frozen_env.h"
