@@ -179,9 +179,7 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
     case kBackUpAndJoin:
       if (cluster_.Running(subject) && IsDispensable(subject)) EmptyClusterOf(subject);
       return;
-    case kExportDirectory:
-      if (IsDispensable(machine)) Empty(machine);
-      return;
+    case kExportDirectory: return IsDispensable(machine) ? Empty(machine) : void();
     case kEmptyAndJoin:
     case kSalvage:
     case kReplaceDiskAndJoin: return Empty(machine);
