@@ -17,6 +17,7 @@ RELEASE = os.path.join(ROOT, "build", "release")
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(ROOT, "tests", "e2e"))
 os.environ.setdefault("METASRV_BIN", os.path.join(RELEASE, "src", "bin"))
+import disk  # noqa: E402
 import etcd_package  # noqa: E402
 import harness  # noqa: E402
 
@@ -209,6 +210,11 @@ def running(kind, keep=False, nodes=3, etcd_flags=(), build=RELEASE, archive=Fal
         side.stop()
         if not keep:
             shutil.rmtree(directory, ignore_errors=True)
+
+
+def save(name: str, figures: object) -> None:
+    """Writes build/bench/NAME.json."""
+    (disk.FOLDER / f"{name}.json").write_text(json.dumps(figures, indent=1), encoding="utf-8")
 
 
 def cpu_seconds(*pids: int) -> float:
