@@ -283,6 +283,27 @@ TEST(MovedMajority, MovesAgainAndTakesInAnEmptyNode) {
   EXPECT_EQ(world.Get(2, "k"), "v");
 }
 
+TEST(MovedPair, StaysOneClusterWhenTheFounderOfItsForkMovesBeforeTheOtherVoterHearsOfIt) {
+  NodeWorld world;
+  GrowWithData(world, 2);
+  const ClusterId parent = world.node(1).cluster();
+  StopAndCopy(world, 2);
+  for (const std::uint64_t id : {11, 12}) world.Start(id);
+  ASSERT_TRUE(world.RunUntil([&] { return world.node(11).raft().membership().identity.fork.has_value(); }));
+  ASSERT_EQ(world.node(12).cluster(), parent);
+  world.Crash(12);
+  world.loop.RunFor(Duration::Seconds(1));
+  world.Crash(11);
+  world[12].options.join = {CopyOf(world, 11).endpoint};
+  for (const std::uint64_t id : {21, 12}) world.Start(id);
+  world.loop.RunFor(Duration::Seconds(20));
+  ASSERT_EQ(world.node(12).cluster(), world.node(21).cluster());
+  EXPECT_FALSE(Confirm(world, 12));
+  ASSERT_TRUE(Confirm(world, 21));
+  ASSERT_TRUE(Started(world, 12));
+  EXPECT_EQ(world.Get(12, "k"), "v");
+}
+
 TEST(MovedMajority, WhoseBestDirectoryCannotLeadAsksTheOperator) {
   NodeWorld world;
   GrowWithData(world, 3);

@@ -22,7 +22,7 @@ struct Sighting {
   bool claims = false;         // its cluster has this node at this address
   bool is_configured = false;  // `join` names the address
   bool is_ours = false;
-  bool is_fork = false;           // a member of a fork of this directory's cluster
+  bool is_fork = false;           // it has the log of a fork of this directory's cluster
   bool endangers_import = false;  // its cluster would replace this import, and may not be the import's own
 
   [[nodiscard]] const Profile& profile() const { return answer.profile; }

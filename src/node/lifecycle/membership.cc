@@ -170,7 +170,8 @@ bool Lifecycle::ChooseFork(const Raft& raft) {
   bool prefers_join = !HasTriedJoin();
   for (const Sighting& sighting : Sightings(raft)) {
     const Profile& peer = sighting.profile();
-    if (peer.standing == Standing::kMember && peer.cluster == cluster(raft)) return false;
+    if (peer.standing != Standing::kMember) continue;
+    if (peer.cluster == cluster(raft)) return false;
     prefers_join |= sighting.is_configured && peer.has_leader;
     if (peer.fork && sighting.is_configured) configured = sighting.address;
     if (peer.fork && sighting.claims) claiming = sighting.address;

@@ -218,10 +218,12 @@ Profile Lifecycle::ProfileOf(const View& view) const {
                   .committed = raft.log().IdBefore(raft.commit_end()),
                   .may_bootstrap = setup_.mode == StartMode::kIfAllAreEmpty,
                   .keeps_data = setup_.repair.keeps_data};
+  const std::optional<Fork>& fork = raft.membership().identity.fork;
+  if (fork && profile.standing != Standing::kOutside && profile.cluster == raft.cluster())
+    profile.fork = Fork{fork->parent, fork->entry};
   if (profile.standing == Standing::kMember) {
     profile.leads = raft.leads();
     profile.has_leader = HasLeader(raft);
-    if (const auto& fork = raft.membership().identity.fork) profile.fork = Fork{fork->parent, fork->entry};
   } else if (profile.standing == Standing::kMoved) {
     profile.former = directory_.record.former;
     profile.pledge = directory_.record.pledge;
@@ -250,19 +252,21 @@ Answer Lifecycle::AnswerTo(const Question& question, const View& view) const {
   const Raft& raft = view.raft;
   Answer answer{.profile = ProfileOf(view), .peers = PeersFor(asker, view)};
   answer.can_refill = answer.profile.standing == Standing::kMember && CanRefill(asker.node, raft);
+  // A moved directory of a fork answers too: it may be the only one that can tell a voter what became of its pledge.
+  if (answer.profile.standing != Standing::kMember && !answer.profile.fork) return answer;
+  answer.recorded = raft.membership().identity.Recorded(asker.node);
+  if (Continues(raft.log(), asker.committed)) answer.holds_end = EndOf(asker.committed);
   if (answer.profile.standing != Standing::kMember) return answer;
   // The node table keeps a node until its removal is applied.
   const bool is_recorded = Has(view.recorded, asker.node, asker.address) && view.addresses.contains(asker.node);
   const bool is_listed = is_recorded || Has(view.addresses, asker.node, asker.address);
   answer.claims = is_listed && asker.node != setup_.node && !IsOfParent(raft, {asker.node, asker.address});
-  answer.recorded = raft.membership().identity.Recorded(asker.node);
   answer.has_no_vote = !raft.membership().IsVoter(asker.node);
   // The leader judges a join by the recorded address, not by the one at which it has heard the node.
   const auto& addresses = view.recorded.contains(asker.node) ? view.recorded : view.addresses;
   if (!answer.has_no_vote && addresses.contains(asker.node)) answer.voter_address = addresses.at(asker.node);
   const auto is_asker = [&](const FormerAddress& former) { return former.node == asker.node; };
   answer.left_behind = std::ranges::any_of(FormerAddresses(raft), is_asker) && !raft.membership().IsVoter(asker.node);
-  if (Continues(raft.log(), asker.committed)) answer.holds_end = EndOf(asker.committed);
   answer.has_purged_end = asker.committed && asker.committed->index.Next() < raft.log().begin();
   return answer;
 }
