@@ -124,7 +124,9 @@ void PeerTransport::SendShared(const Endpoint& to, std::string head, std::shared
 }
 
 void PeerTransport::Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) {
-  LinkTo(to).Call(std::move(request), timeout, std::move(done));
+  if (!is_stopped_) return LinkTo(to).Call(std::move(request), timeout, std::move(done));
+  loop_.Post(
+      lifetime_.Guard([done = std::move(done)]() mutable { done(io::CallEnd::kNotReached, "this node stops"); }));
 }
 
 void PeerTransport::Reconnect(const Endpoint& to) {
@@ -145,6 +147,7 @@ TransportStats PeerTransport::Stats() const {
 }
 
 void PeerTransport::Stop() {
+  is_stopped_ = true;
   on_message_ = nullptr;
   for (const auto& [number, receiver] : std::exchange(receivers_, {})) receiver->End();
   links_.clear();

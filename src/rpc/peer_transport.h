@@ -12,6 +12,7 @@
 #include "common/time.h"
 #include "io/clock.h"
 #include "io/event_loop.h"
+#include "io/lifetime.h"
 #include "io/stream.h"
 #include "io/transport.h"
 #include "net/methods.h"
@@ -83,7 +84,8 @@ class PeerTransport final : public io::Transport {
 
   [[nodiscard]] TransportStats Stats() const;
 
-  // Ends all streams, also those of peers, so that nobody waits for more. Requires: nothing is sent any more.
+  // Ends all streams, also those of peers, so that no peer waits for more. Later calls fail. Requires: no message is
+  // sent any more.
   void Stop();
 
  private:
@@ -111,6 +113,8 @@ class PeerTransport final : public io::Transport {
   std::map<Endpoint, std::unique_ptr<PeerLink>> links_;
   std::uint64_t received_messages_ = 0;
   std::uint64_t received_bytes_ = 0;
+  bool is_stopped_ = false;
+  io::Lifetime lifetime_;
 };
 
 }  // namespace metasrv::rpc

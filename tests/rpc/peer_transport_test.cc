@@ -109,6 +109,14 @@ TEST_F(PeerTransportTest, ANodeThatStopsEndsTheStreamsOfItsPeers) {
   EXPECT_TRUE(a.transport.Stats().peers.at(b.endpoint()).connected) << "the port is still there, for calls to end";
 }
 
+TEST_F(PeerTransportTest, ANodeThatHasStoppedDialsNoPeerForACall) {
+  Peer a(loop_, {});
+  Peer b(loop_, {});
+  a.transport.Stop();
+  EXPECT_FALSE(Ask(a, b));
+  EXPECT_TRUE(a.transport.Stats().peers.empty());
+}
+
 TEST_F(PeerTransportTest, APeerThatClosesOrResetsItsSocketIsReportedAsDisconnected) {
   for (const PeerSecurity& security : {PeerSecurity(), MutualTls()}) {
     for (const std::size_t unread_bytes : {0U, 1U << 20U}) {
