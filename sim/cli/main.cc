@@ -45,7 +45,7 @@ constexpr std::string_view kUsage = R"(usage: metasim [flags]
   --until-event N     stop after N events
   --record FILE       write the decisions of the run as a schedule
   --schedule FILE     fix these decisions instead of drawing them; what --shrink wrote runs without --seed
-  --regressions FILE  run every line of the file; with --mutants: each must fail with its plant, which is not searched for
+  --regressions FILE  run every line of the file; with --mutants: each must fail with its plant
   --renew             with --regressions: replace each seed that no longer fails with its plant (mutants build only)
   --mutant NAME,...   switch planted bugs on (mutants build only)
   --mutants           find every planted bug, or only the one of --mutant; --seeds limits the search (10000)
@@ -248,13 +248,11 @@ int RunSweep(const Flags& flags) {
   return WorstOf(result.failures);
 }
 
-// Skips the plants of `regressions`.
-int FindMutants(const Flags& flags, const std::vector<Regression>& regressions = {}) {
+int FindMutants(const Flags& flags) {
   if (KnownMutants().empty()) return Complain(kNoMutants);
   int missed = 0;
   for (const Mutant& mutant : KnownMutants()) {
     if (!flags.plan.mutant.empty() && flags.plan.mutant != mutant.name) continue;
-    if (std::ranges::count(regressions, mutant.name, &Regression::plant) > 0) continue;
     SweepPlan plan = flags.plan;
     plan.mutant = mutant.name;
     plan.count = flags.sweep ? flags.plan.count : kMutantSeedsMax;
@@ -283,8 +281,7 @@ int RunRegressionFile(const Flags& flags) {
   if (KnownMutants().empty()) return Complain(kNoMutants);
   constexpr int kUnproven = static_cast<int>(FailureClass::kCorrectness);
   if (flags.renew) return RenewRegressions(flags.regressions, *regressions, flags.plan.jobs) ? 0 : kUnproven;
-  const bool are_proven = ProveRegressions(*regressions);
-  return std::max(FindMutants(flags, *regressions), are_proven ? 0 : kUnproven);
+  return ProveRegressions(*regressions) ? 0 : kUnproven;
 }
 
 int Work(const Flags& flags) {

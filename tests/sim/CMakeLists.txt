@@ -11,8 +11,9 @@ metasrv_add_test(sim_plant_script GROUP quick COMMAND ${PYTHON3} plant_test.py)
 metasrv_add_test(sim_coverage_scripts GROUP gate COMMAND ${PYTHON3} coverage_test.py)
 # Only the preset `mutants` applies the plants, so one that no longer applies fails no other build.
 if(METASRV_MUTANTS)
-  cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-  metasrv_add_test(sim_mutants GROUP planted-bugs COMMAND metasim --mutants --seeds 2000 --jobs ${cores} --regressions "${regressions}"
+  metasrv_add_test(sim_regression_plants GROUP planted-bugs COMMAND metasim --mutants --regressions "${regressions}")
+  metasrv_add_test(sim_mutants GROUP planted-bugs NEEDS metasim
+                   COMMAND ${PYTHON3} "${PROJECT_SOURCE_DIR}/sim/mutants/hunt.py" $<TARGET_FILE:metasim> "${regressions}" 2000
                    PROPERTIES TIMEOUT 7200)
   metasrv_add_test(sim_renewal GROUP planted-bugs COMMAND ${PYTHON3} renewal_test.py $<TARGET_FILE:metasim> NEEDS metasim)
 else()

@@ -33,7 +33,7 @@ class Renewal(unittest.TestCase):
 
     def test_a_shifted_seed_is_reported_and_then_replaced_by_one_that_fails_with_its_plant(self):
         self.file.write_text(text_with(next(itertools.filterfalse(fails_with_plant, itertools.count(1)))))
-        proof = metasim("--regressions", self.file, "--mutants", "--mutant", PLANT)
+        proof = metasim("--regressions", self.file, "--mutants")
         self.assertEqual(1, proof.returncode)
         self.assertIn("scripts/renew-seeds", proof.stdout)
 
