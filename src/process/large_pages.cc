@@ -31,7 +31,8 @@ namespace {
 constexpr std::size_t kLargeBlock = std::size_t{8} << 20U;
 // jemalloc gives large blocks back at once unless it is told to keep them as long as others.
 constexpr ssize_t kKeepMillis = 10'000;
-// A budget up to this size has no room for memory that is kept after it was freed.
+// A budget up to this size has no room for memory that is kept after it was freed. A larger one keeps it, because
+// touching new memory takes ten times as long as a copy.
 constexpr std::uint64_t kSmallBudget = std::uint64_t{1} << 30U;
 
 struct Taken {

@@ -7,8 +7,8 @@ namespace metasrv {
 
 // Decides which memory the allocator takes from the system in large pages: all of it while a node starts, since that
 // takes new memory all the time; later only large blocks, so that the copies of a large value cost no thousands of
-// small pages each. Small blocks are quicker without (bottlenecks.md). Where the system has no large pages, or the
-// program another allocator, nothing changes.
+// small pages each. Huge pages for small blocks would cost a tenth of the put rate or more. Where the system has no
+// large pages, or the program another allocator, nothing changes.
 
 // Requires: called once, before there are other threads.
 void BeginLargePages();

@@ -45,6 +45,7 @@ void SetNice(int nice) {
   static_cast<void>(setpriority(PRIO_PROCESS, 0, std::max(getpriority(PRIO_PROCESS, 0), nice)));
 }
 
+// No thread gets SCHED_IDLE: a starved compaction could hold a lock that the event loop needs.
 void SetPriority(ThreadPriority priority) {
   switch (priority) {
     case ThreadPriority::kUrgent: return RequestShortTimeSlice();

@@ -39,7 +39,8 @@ bool CacheWarmer::LoadNext(const CompactionInput& input, Generation generation) 
     }
   }
   loaded_ = std::move(loaded);
-  // A cache that is much smaller than the state is left to the rows that clients read.
+  // A cache that is much smaller than the state is left to the rows that clients read. Loading a small state would
+  // multiply the node's memory for little CPU time.
   if (next == nullptr || state_bytes < state_bytes_min_ || state_bytes > cache_bytes_ + cache_bytes_ / 4) return false;
   if (loaded_bytes + next->raw_bytes > cache_bytes_ - cache_bytes_ / 8) return false;
   loaded_.insert(next->name);
