@@ -74,7 +74,7 @@ std::expected<void, std::string> Utf16Decoder::AddUnit(std::uint32_t unit, std::
 }
 
 std::unexpected<std::string> Utf16Decoder::HalfAPair() const {
-  return Wrong("half of a UTF-16 pair stands alone: the text was damaged or cut; save it again as UTF-8");
+  return Wrong("half of a UTF-16 pair stands alone: the text is corrupt or truncated; save it again as UTF-8");
 }
 
 std::unexpected<std::string> Utf16Decoder::Wrong(const std::string& what) const {

@@ -136,7 +136,7 @@ TEST_F(WalTail, ABadByteInTheLastRecordIsDamageAndNotAnUnfinishedWrite) {
     SCOPED_TRACE("byte " + std::to_string(at));
     std::string wal = Wal();
     wal[at] = static_cast<char>(wal[at] ^ 64);
-    EXPECT_EQ(Left(wal), "damaged at byte " + std::to_string(ends_[1]) + ", where nothing is missing");
+    EXPECT_EQ(Left(wal), "corrupt at byte " + std::to_string(ends_[1]) + ", where nothing is missing");
   }
 }
 

@@ -234,7 +234,7 @@ TEST_F(Snapshots, ASnapshotWhoseRowsAreNotWhatWasAnnouncedIsNotInstalled) {
     piece.mutable_done()->set_rows_hash(rows_differ ? 1 : HashRow(0, "kx", "", /*short_hash=*/false));
     piece.set_crc(ChecksumOf(piece));
     stranger.Send(id, piece);
-    EXPECT_TRUE(fresh.trace.Has("snapshot from node 8 is damaged"));
+    EXPECT_TRUE(fresh.trace.Has("snapshot from node 8 is corrupt"));
     EXPECT_TRUE(stranger.acks.back().refused());
     EXPECT_EQ(world.node(id).status().last_applied, std::nullopt);
     EXPECT_EQ(fresh.state.Staged(), std::nullopt);

@@ -159,7 +159,7 @@ TEST_F(TransferPipeline, ChunksThatWereVerifiedForAnAbandonedAttemptAreNotStaged
   ASSERT_TRUE(world.RunUntil([&] { return world.node(1).status().transfers.resumed > 0; }));
   receiving.Release();
   ExpectFilled();
-  EXPECT_FALSE(world[2].trace.Has("is damaged"));
+  EXPECT_FALSE(world[2].trace.Has("is corrupt"));
 }
 
 TEST_F(TransferPipeline, TheReceiverKeepsItsPiecesWhileTheSendersBackgroundThreadIsBusy) {

@@ -153,7 +153,7 @@ TEST(Exposure, WarnsOfEveryPortThatGivesKeysToTheNetworkWithoutCredentials) {
 TEST(Exposure, StatesLoopbackPortsWithoutAWarningUnlessTheyDefeatALogin) {
   constexpr Reach kLocal{.is_loopback = true};
   const Report open = Describe({}, {kLocal, kLocal, kLocal});
-  EXPECT_EQ(open.ports[2], "admin port: any caller on this machine can give orders");
+  EXPECT_EQ(open.ports[2], "admin port: any caller on this machine can send control requests");
   EXPECT_TRUE(open.warnings.empty());
   const Report with_login = Describe({.has_logins = true, .checks_passwords = true}, {kLocal, kLocal, kLocal});
   EXPECT_EQ(with_login.ports[0], "client port: logins can read keys, read-write logins can write keys");

@@ -65,14 +65,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The disk of node {{ $labels.node }} is almost full. When that holds for a majority, only deletions are accepted.'
-          action: 'Add space now, or delete keys. The node serves again by itself when there is room.'
+          action: 'Add space now, or delete keys. The node serves again by itself when it has free space.'
       - alert: MetaDiskSlow
         expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code=~"disk_slow|disk_stalled"}) > 0'
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'The log''s disk of node {{ $labels.node }} is slow or completes no writes.'
-          action: 'Look for what else uses it. A node whose disk hangs for a minute ends by itself: repair or replace the disk, then start it.'
+          action: 'Look for what else uses it. A node whose disk hangs for a minute exits: repair or replace the disk, then start it.'
       - alert: MetaWritesSlow
         expr: 'histogram_quantile(0.99, sum by (job, namespace, instance, le) (rate(metasrv_meta_network_rpc_delay_write_ms_bucket{job="databend-meta"}[5m]))) > 500'
         for: 5m
@@ -99,7 +99,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'Node {{ $labels.node }} found its own state to be wrong and could not replace it for five minutes.'
+          summary: 'Node {{ $labels.node }} found its own state to be corrupt and could not replace it for five minutes.'
           action: 'It needs a leader to fetch the state from. If it comes back, check the memory and the disk of the machine.'
       - alert: MetaStateDisputed
         expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="states_differ"}) > 0'

@@ -71,7 +71,7 @@ class PointRestoreSource final : public RestoreSource {
     }
     const std::optional<std::uint64_t>& seq = provenance_.next_seq;
     if (!seq || *seq < replayed_.seq) {
-      return std::unexpected("the seqs in the archive leave no room above them: choose one with --bump-seq");
+      return std::unexpected("the seqs in the archive leave no free range above them: choose one with --bump-seq");
     }
     bump_ = *seq - replayed_.seq;
     return {};

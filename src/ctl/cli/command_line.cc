@@ -172,7 +172,7 @@ class Parser {
     backup->app->add_option("--chunk-size", backup->command.chunk_size, "Lines per message from a running node")
         ->transform(usage::Decimal());
     backup->app->add_option("--db", backup->command.db,
-                            "File to write, packed when named .zst or .gz; standard output when empty");
+                            "File to write, compressed when named .zst or .gz; standard output when empty");
     backup->app->add_option("--id", backup->command.id, "Node id for a directory that has none")
         ->transform(usage::Decimal());
     auto* strict = backup->app->add_flag("--require-confirmed", backup->command.require_confirmed,
@@ -316,7 +316,7 @@ class Parser {
     auto* from = AddSourcePoint(filter->app, filter->command.from, context_.archive,
                                 "the directory of --output, $TMPDIR or /var/tmp");
     filter->app->get_option("--temp-dir")->remove_needs(from->excludes("--input"));
-    filter->app->add_flag("--dry-run", filter->command.dry_run, "Judge only, and name every problem");
+    filter->app->add_flag("--dry-run", filter->command.dry_run, "Only check, and name every problem");
     AddChoice<Unmarked>(filter->app, "--unmarked", filter->command.unmarked,
                         {{"fail", Unmarked::kFail}, {"drop", Unmarked::kDrop}, {"keep", Unmarked::kKeep}},
                         "What becomes of records that no tenant claims");

@@ -47,7 +47,8 @@ class BackupWatch {
     if (!leader) return Wait("the cluster has no leader");
     if (!leader->archive.is_object()) return std::unexpected("the leader has no archive: set `backup.url`");
     const Json is_ordered = FieldOf(leader->archive, "is_full_backup_ordered");
-    if (!is_ordered.is_boolean()) return std::unexpected("the leader runs a release without this command: upgrade it");
+    if (!is_ordered.is_boolean())
+      return std::unexpected("the leader runs an older version without this command: upgrade it");
     if (leader->term != ordered_in_) {
       RETURN_IF_ERROR(client::AdminClient().Get(address_, "/v1/ctrl/trigger_backup"));
       ordered_in_ = leader->term;
@@ -70,7 +71,7 @@ class BackupWatch {
   const std::string& address_;
   std::ostream& err_;
   Json ordered_in_;
-  std::string state_ = "the leader has the order";
+  std::string state_ = "the leader has accepted the request";
 };
 
 }  // namespace

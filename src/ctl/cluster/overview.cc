@@ -32,7 +32,8 @@ Member MemberIn(const nlohmann::json& json, const nlohmann::json& report) {
   member.term = report.value("term", std::uint64_t{0});
   member.entries = report.value("entries", std::uint64_t{0});
   member.applied = report.value("applied", std::uint64_t{0});
-  const nlohmann::json checks = report.value("failed_checks", nlohmann::json{{"version", "its release does not tell"}});
+  const nlohmann::json checks =
+      report.value("failed_checks", nlohmann::json{{"version", "its version does not report readiness"}});
   if (!checks.empty()) member.why_not_ready = checks.front();
   return member;
 }

@@ -113,7 +113,7 @@ class UnpackingSource final : public ByteSource {
   }
 
   std::string Damaged(const std::string& why) const {
-    return "the " + std::string(ToString(packing_)) + " data is damaged (" + why +
+    return "the " + std::string(ToString(packing_)) + " data is corrupt (" + why +
            "): copy the file again, or use another backup";
   }
   std::string CutShort() const {

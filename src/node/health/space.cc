@@ -65,7 +65,7 @@ void Space::Announce() const {
                            "; only deletions are accepted; delete keys or add space");
     case SpaceLevel::kCritical:
       return context_.Warn("disk of raft_dir full: " + Free() +
-                           "; this node does not lead and stores no entries until there is room; add space");
+                           "; this node does not lead and stores no entries until it has free space; add space");
   }
 }
 

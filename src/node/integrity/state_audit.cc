@@ -111,7 +111,7 @@ void StateAudit::Dispute(LogIndex index) {
   KeepNewest(disputed_, knobs.audit_notes_max);
   context_.Emit({TraceKind::kDivergenceDisputed, index.value(), 0, {}});
   context_.Warn("the voters' states differ after entry " + std::to_string(index.value()) +
-                " and no majority agrees: nobody can tell which is right. Export every node's data and compare");
+                " and no majority agrees: the nodes cannot tell which is right. Export every node's data and compare");
 }
 
 void StateAudit::Forget() { own_.clear(); }

@@ -51,7 +51,7 @@ Outcome Refusal(lifecycle::JoinRefusal refusal, const lifecycle::JoinRequest& jo
 std::string WarningOfOwnAddress(const Endpoint& own) {
   const bool is_local = own.host == "localhost" || own.host == "::1" || own.host.starts_with("127.");
   if (!is_local) return "";
-  return ". From other machines nobody reaches the leader at " + own.host +
+  return ". Other machines cannot reach the leader at " + own.host +
          ": if the new node is on another one, set `raft_advertise_host` of the leader to a name that leads there, and "
          "start the leader again";
 }

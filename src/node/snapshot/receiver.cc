@@ -177,7 +177,7 @@ bool SnapshotReceiver::IsWhole(const pb::SnapshotDone& done, const std::optional
 void SnapshotReceiver::Complete(const pb::SnapshotDone& done) {
   auto meta = FromStored(done.has_last() ? std::optional(FromProto(done.last())) : std::nullopt, done.membership());
   if (!IsWhole(done, meta)) {
-    context_.Warn("snapshot from node " + std::to_string(transfer_->from.value()) + " is damaged");
+    context_.Warn("snapshot from node " + std::to_string(transfer_->from.value()) + " is corrupt");
     context_.Emit({TraceKind::kSnapshotDamaged, transfer_->from.value(), transfer_->place.next(), {}});
     transfer_->damaged = true;
     return Discard(Stage::kUseless);

@@ -80,7 +80,7 @@ Explanation ExplainSilence(const Situation& situation) {
   const auto answers = [&](NodeId id) { return id == situation.options.raft.id || Contains(situation.answering, id); };
   if (HasQuorum(membership, answers)) {
     return {
-        "A majority of the voters answers, but no leader speaks to this node. Either they elect no leader, and their "
+        "A majority of the voters answers, but this node hears from no leader. Either they elect no leader, and their "
         "logs say why; or they have a leader, and this node does not: it was removed from the cluster",
         {Remedy::Action::kRejoin}};
   }

@@ -14,7 +14,7 @@ struct Ability {
 
 constexpr std::array kAbilities{Ability{Action::kRead, "read", "read keys"},
                                 Ability{Action::kWrite, "write", "write keys"},
-                                Ability{Action::kOrder, "order", "give orders"}};
+                                Ability{Action::kOrder, "order", "send control requests"}};
 constexpr std::array kPortNames{"client", "raft", "admin"};
 
 bool Grants(const Rule& rule, Action action) {

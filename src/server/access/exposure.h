@@ -31,7 +31,7 @@ struct Exposure {
 };
 
 struct Report {
-  std::vector<std::string> ports;  // for each one: the callers that can read keys, write keys and give orders
+  std::vector<std::string> ports;  // for each one: the callers that can read keys, write keys and send control requests
   std::vector<Exposure> exposures;
   // Of ports that are open to the network, or that give away keys although a login is configured.
   std::vector<Warning> warnings;

@@ -40,9 +40,11 @@ net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::st
 net::HttpReply ReplyOf(Verdict verdict, const std::string& user, const std::string& why_no_login) {
   if (verdict == Verdict::kReadOnly) return {403, ReadOnlyText(user)};
   if (verdict == Verdict::kNeedsClientPort) return {403, kNeedsClientPortText};
-  if (verdict == Verdict::kHead) return {.status = 405, .body = "HEAD gives no order", .header = "Allow: GET"};
+  if (verdict == Verdict::kHead) return {.status = 405, .body = "a control request needs GET", .header = "Allow: GET"};
   if (verdict == Verdict::kCrossSite) {
-    return {403, "a browser may have sent this order for another site: use this node's page, curl or databend-metactl"};
+    return {403,
+            "a browser may have sent this control request for another site: use this node's page, curl or "
+            "databend-metactl"};
   }
   const char* const missing = "this needs a login (`admin_api_login`): use curl -u, or databend-metactl --user";
   return {.status = 401,

@@ -89,7 +89,7 @@ void TriggerSnapshot(const AdminCall& call) {
   call.answer(JsonReply("null"));
 }
 
-// Answers when the leader has the order. Its `is_full_backup_ordered` shows when the backup is done.
+// Answers when the leader has accepted the request. Its `is_full_backup_ordered` shows when the backup is done.
 void TriggerBackup(const AdminCall& call) {
   if (call.server.archive == nullptr) return call.answer({409, "this node has no archive: set `backup.url`"});
   const std::optional<NodeId> leader = call.server.node.leader();
@@ -98,7 +98,7 @@ void TriggerBackup(const AdminCall& call) {
   order.set_take_full_backup(true);
   call.server.node.Order(*leader, order, [answer = call.answer, leader](const Accepted& accepted) {
     if (accepted) return answer(JsonReply(Json{{"leader", leader->value()}}.dump()));
-    answer({409, "node " + std::to_string(leader->value()) + " has not taken the order: " + accepted.error()});
+    answer({409, "node " + std::to_string(leader->value()) + " has not accepted the request: " + accepted.error()});
   });
 }
 
@@ -134,7 +134,7 @@ void ControlMember(const AdminCall& call) {
   pb::OrderRequest order;
   what == "lead" ? order.set_hand_over_to(*id) : order.set_take_snapshot(true);
   const std::optional<NodeId> at = what == "lead" ? call.server.node.leader() : NodeId(*id);
-  if (!at) return call.answer({409, "no node leads that could hand over"});
+  if (!at) return call.answer({409, "there is no leader that could transfer leadership"});
   const std::string line = "Received order for node " + std::to_string(*id) + " through the page: " + *what;
   call.server.node.Order(*at, order, [call, line](const Accepted& accepted) {
     if (!accepted) return call.answer({409, accepted.error()});

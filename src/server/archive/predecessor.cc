@@ -62,7 +62,7 @@ OrText<std::vector<Endpoint>> RestoreAside(const PredecessorSearch::Environment&
   const replay::Replayed& replayed = (*state)->replayed();
   if (!replayed.has_last_hash_matched) return std::unexpected("the replay does not arrive at the recorded state hash");
   const std::optional<std::uint64_t> seq = SeqAfterRestore(catalog);
-  if (seq < replayed.seq) return std::unexpected("the seqs in the archive leave no room above them");
+  if (seq < replayed.seq) return std::unexpected("the seqs in the archive leave no free range above them");
   const node::NodeOptions& own = env.options.node;
   backup::NewCluster cluster{own.raft.id, {{own.raft.id, own.raft_advertise}}};
   cluster.parent.set_cluster_id(id.cluster.value());

@@ -49,7 +49,7 @@ Rows ProcessRows(Config& c) {
           {"admin_tls_client_ca", &c.admin_tls_client_ca, "", kPlain, Flag("ADMIN_TLS_CLIENT_CA"),
            IfSet("admin.tls.client_ca"), "PEM CAs; clients must present a certificate from them", kLine},
           {"admin_api_login", &c.admin_api_login, "", kPlain, kFileOnly, IfSet("admin.login"),
-           "Admin requests that need a login: none, orders or all; unset: follows the logins"}};
+           "Admin requests that need a login: none, orders (control requests) or all; unset: follows the logins"}};
 }
 
 Rows ClientPortRows(Config& c) {

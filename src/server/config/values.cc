@@ -130,7 +130,8 @@ void WarnOfUnreachable(Config& config, const char* host_key, const char* port_ke
         ", under which other machines reach only themselves: advertise this machine's own address");
   }
   if (advertised.port != 0) return;
-  config.warnings.push_back(NameOf(config, port_key) + " has port 0, at which nobody can reach this node: name a port");
+  config.warnings.push_back(NameOf(config, port_key) +
+                            " has port 0, at which peers and clients cannot reach this node: name a port");
 }
 
 std::string ShortName(std::string_view key) {

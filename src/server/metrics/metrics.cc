@@ -65,7 +65,7 @@ void AppendServerFamilies(const node::NodeStatus& status, std::vector<MetricFami
         static_cast<std::uint64_t>(status.disk));
   // Ours; of the hash as many bits as a sample can hold exactly.
   gauge("state_hash", "Low 48 bits of the state hash", status.state_hash & ((1ULL << 48U) - 1));
-  gauge("state_quarantined", "1 while the state is known to be wrong", status.quarantined ? 1 : 0);
+  gauge("state_quarantined", "1 while the state is known to be corrupt", status.quarantined ? 1 : 0);
   gauge("state_disputes", "Checkpoints at which the voters' states differed without a majority", status.state_disputes);
   gauge("watch_waiting_bytes", "Bytes of changes that watch streams have still to send", status.watches.waiting_bytes);
   const std::uint64_t ended = status.watches.ended_too_slow + status.watches.ended_no_memory;
@@ -246,10 +246,11 @@ void Metrics::Count(AccessCounter counter, const std::string& label) {
 }
 
 void Metrics::SetExposures(const std::vector<access::Exposure>& exposures) {
-  auto& family = prometheus::BuildGauge()
-                     .Name("metasrv_server_access_open")
-                     .Help("1 when a caller without credentials can read, write or give orders through the port")
-                     .Register(registry_);
+  auto& family =
+      prometheus::BuildGauge()
+          .Name("metasrv_server_access_open")
+          .Help("1 when a caller without credentials can read, write or send control requests through the port")
+          .Register(registry_);
   for (const access::Exposure& exposure : exposures) {
     family.Add({{"port", exposure.port}, {"action", exposure.ability}}).Set(exposure.is_open ? 1 : 0);
   }

@@ -75,8 +75,8 @@ class TailScan {
 
   // What a power cut can not have left, if anything.
   [[nodiscard]] std::optional<std::string> Damage() const {
-    if (later_) return "damaged at byte " + Text(*broken_) + ", and a record begins at byte " + Text(*later_);
-    if (broken_ && !torn_) return "damaged at byte " + Text(*broken_) + ", where nothing is missing";
+    if (later_) return "corrupt at byte " + Text(*broken_) + ", and a record begins at byte " + Text(*later_);
+    if (broken_ && !torn_) return "corrupt at byte " + Text(*broken_) + ", where nothing is missing";
     return std::nullopt;
   }
 

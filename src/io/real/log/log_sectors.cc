@@ -46,7 +46,7 @@ std::expected<Sector, Error> SegmentReader::At(std::uint64_t place) {
   Sector sector;
   std::memcpy(&sector, &window_[at - window_at_], kSectorBytes);
   if (std::memcmp(&sector, &kEmpty, kSectorBytes) == 0 || sector.sum == SumOf(sector, place)) return sector;
-  return std::unexpected(segment_->Corrupt(place, "is damaged"));
+  return std::unexpected(segment_->Corrupt(place, "is corrupt"));
 }
 
 std::expected<std::optional<LogRecord>, Error> SegmentReader::Record(std::uint64_t place, std::uint64_t write,
