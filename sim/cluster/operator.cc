@@ -11,8 +11,8 @@ namespace {
 constexpr Duration kLookInterval = Duration::Millis(250);
 constexpr Duration kRestartPause = Duration::Millis(200);
 constexpr Duration kVisitIntervalMax = Duration::Millis(2500);
-constexpr Duration kPatience = Duration::Seconds(8);  // with a node that finds no other one
-constexpr std::uint32_t kRetirePpm = 200'000;         // of the exits of machines that are no members
+constexpr Duration kSearchTimeout = Duration::Seconds(8);  // with a node that finds no other one
+constexpr std::uint32_t kRetirePpm = 200'000;              // of the exits of machines that are no members
 constexpr io::DrawKind kVisit("operator.visit");
 constexpr io::DrawKind kRetire("operator.retire");
 
@@ -132,7 +132,7 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
   // Only the operator knows which of two clusters is the real one.
   const bool other_is_real = other && roster_.IsInProduction(*other) && !roster_.IsInProduction(subject);
   const bool is_all_up = repaired_at_ && world_.now() >= std::max(*repaired_at_, Of(machine).started_at) +
-                                                             WithinStart(options_, kPatience);
+                                                             WithinStart(options_, kSearchTimeout);
   switch (advice.remedy.action) {
     case kStartFormerVoter:
       for (const NodeId voter : roster_.Members()) {
@@ -196,7 +196,7 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
   }
 }
 
-// Of two histories, the operator gives up that of a stray cluster, or of an old export.
+// Of two histories, the operator gives up that of a foreign cluster, or of an old export.
 bool Operator::IsDispensable(NodeId machine) const {
   const bool is_unbound = !cluster_.Running(machine) || cluster_.Find(machine)->cluster() == ClusterId();
   return !roster_.IsOurs(machine) || (is_unbound && cluster_.DirectoryOf(machine).is_imported);
@@ -219,9 +219,10 @@ bool Operator::UpdateJoin(NodeId machine) {
   const bool is_well = cluster_.Ready(machine) && roster_.IsOurs(machine);
   const bool must_bootstrap = member.has_single && member.join.empty() && !has_formed_;
   if (is_well || must_bootstrap || (StaysOutside(machine) && cluster_.Leader())) return false;
-  if (!cluster_.Running(machine) || world_.now() < member.started_at + WithinStart(options_, kPatience)) return false;
-  const bool is_stray = cluster_.Ready(machine) && !member.names_all;
-  if (!is_stray && std::ranges::none_of(roster_.Members(), is_unnamed)) return false;
+  if (!cluster_.Running(machine) || world_.now() < member.started_at + WithinStart(options_, kSearchTimeout))
+    return false;
+  const bool is_foreign = cluster_.Ready(machine) && !member.names_all;
+  if (!is_foreign && std::ranges::none_of(roster_.Members(), is_unnamed)) return false;
   world_.Note("the operator gives " + Name(machine) + " the new addresses");
   NameAllInJoin(machine);
   // The cluster may need a node that is to leave, so the operator gives its removal up.
@@ -242,9 +243,10 @@ void Operator::Confirm(NodeId machine, Probe probe) {
 }
 
 void Operator::EmptyClusterOf(NodeId machine) {
-  const ClusterId stray = cluster_.Find(machine)->cluster();
+  const ClusterId foreign = cluster_.Find(machine)->cluster();
   for (const NodeId other : roster_.Members()) {
-    const bool has_joined = stray != ClusterId() && cluster_.Running(other) && cluster_.Find(other)->cluster() == stray;
+    const bool has_joined =
+        foreign != ClusterId() && cluster_.Running(other) && cluster_.Find(other)->cluster() == foreign;
     if (other == machine || has_joined) Empty(other);
   }
 }

@@ -28,7 +28,7 @@ bool SavesAndJoins(const Remedy& remedy) {
              remedy.action) > 0;
 }
 bool OnlyJoins(const Remedy& remedy) { return remedy.action == kEmptyAndJoin || remedy.action == kReplaceDiskAndJoin; }
-bool IsForStray(const Remedy& remedy) { return remedy.action == kBackUpAndJoin; }
+bool IsForForeign(const Remedy& remedy) { return remedy.action == kBackUpAndJoin; }
 
 bool IsForLostQuorum(const Remedy& remedy) {
   return std::ranges::count(std::array{kStartVoters, kStartSilentVoters, kStartOrNameMembers, kSalvage,
@@ -126,7 +126,7 @@ void Rescue::Visit() {
 }
 
 void Rescue::JoinCluster(NodeId leader, const Remedies& remedies) {
-  // Two clusters may each report the other as the stray one; the operator then keeps the leader's. If only the
+  // Two clusters may each report the other as the foreign one; the operator then keeps the leader's. If only the
   // leader's side is reported, that advice holds.
   const auto serves = [&](NodeId machine) {
     const node::Node* node = cluster_.Find(machine);
@@ -134,11 +134,11 @@ void Rescue::JoinCluster(NodeId leader, const Remedies& remedies) {
            cluster_.Ready(machine);
   };
   const bool reports_others = std::ranges::any_of(remedies, [&](const auto& about) {
-    return !serves(about.first) && std::ranges::any_of(about.second, IsForStray);
+    return !serves(about.first) && std::ranges::any_of(about.second, IsForForeign);
   });
   NodeSet kept;
   for (const auto& [machine, advice] : remedies) {
-    if (serves(machine) && (reports_others || std::ranges::none_of(advice, IsForStray))) kept = With(kept, machine);
+    if (serves(machine) && (reports_others || std::ranges::none_of(advice, IsForForeign))) kept = With(kept, machine);
   }
   for (const auto& [machine, advice] : remedies) {
     if (Contains(kept, machine)) continue;

@@ -1,4 +1,4 @@
-// Judges what the nodes do by themselves by its outcome alone: a cluster that accepts writes beside impaired members
+// Checks the automation of the nodes by its outcome alone: a cluster that accepts writes beside impaired members
 // must go on accepting them.
 #include <algorithm>
 #include <array>
@@ -35,9 +35,9 @@ void Impair(Cluster& cluster, NodeId id, Impairment impairment) {
 
 }  // namespace
 
-void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_patience) {
+void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_timeout) {
   survivors_ = std::move(survivors);
-  join_patience_ = join_patience;
+  join_timeout_ = join_timeout;
   const auto is_settled = [this](NodeId id) { return cluster_.Ready(id) && !roster_.Leaving(id); };
   if (!IsWhole() || !std::ranges::all_of(survivors_, is_settled) || !world_.draws().Chance(kIsJudged, 0, kJudgedPpm))
     return;
@@ -46,7 +46,7 @@ void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_patienc
   probes_.Hit(Probe::k_drill_automation);
   cluster_.Orchestrate();
   if (!RollingRestart([](NodeId) {}) ||
-      !await_([&] { return cluster_.Leader().has_value(); }, kOrderTimeout, "no node leads"))
+      !await_([&] { return cluster_.Leader().has_value(); }, kStepTimeout, "no node leads"))
     return;
 
   if (!KeepsRunningMember(voters.back())) return;
@@ -90,7 +90,7 @@ void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_patienc
     return !cluster_.Stopping(subject) &&
            !(shrinks && cluster_.histories().main().judges.history().Nodes().contains(subject));
   };
-  if (!await_(has_ended, kWriteGapMax * 4 + join_patience_, Name(subject) + " stays although it is not needed")) return;
+  if (!await_(has_ended, kWriteGapMax * 4 + join_timeout_, Name(subject) + " stays although it is not needed")) return;
   shrinks ? operator_.GrowBy(subject) : cluster_.Start(subject);
 }
 
@@ -105,7 +105,7 @@ bool Drill::KeepsRunningMember(NodeId member) {
   if (!Pause(kPollRound)) return false;
   cluster_.DeclareSize(size);
   const auto stays = [&] { return roster_.IsListed(member) && cluster_.Leader(); };
-  return Pause(kWriteInterval) && await_(stays, kOrderTimeout, Name(member) + " is removed although it runs");
+  return Pause(kWriteInterval) && await_(stays, kStepTimeout, Name(member) + " is removed although it runs");
 }
 
 bool Drill::ExpectWrites(Duration span, const std::string& when) {

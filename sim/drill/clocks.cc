@@ -27,7 +27,7 @@ bool Drill::ExpectRecord(NodeId machine, const std::string& key, const std::stri
   cluster_.Read(machine, [is_gone, key](const node::ReadResult& view) {
     *is_gone = view.status == node::ReadStatus::kReady && !sm::GetRecord(*view.state, key, view.now);
   });
-  return await_([&] { return *is_gone == false; }, kOrderTimeout, "the record `" + key + "` is gone " + when);
+  return await_([&] { return *is_gone == false; }, kStepTimeout, "the record `" + key + "` is gone " + when);
 }
 
 // The clocks of the leader and of as many other voters as are no majority.

@@ -38,9 +38,9 @@ Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Oper
       probes_(probes),
       await_(std::move(await)) {}
 
-void Drill::GiveOrder(std::vector<NodeId> survivors, Duration join_patience) {
+void Drill::RunProcedure(std::vector<NodeId> survivors, Duration join_timeout) {
   survivors_ = std::move(survivors);
-  join_patience_ = join_patience;
+  join_timeout_ = join_timeout;
   if (!std::ranges::all_of(survivors_, [this](NodeId id) { return cluster_.Ready(id); }))
     return probes_.Hit(Probe::k_drill_skipped);
   // A probe that a fault has failed is repeated with the next poll.
@@ -58,7 +58,7 @@ std::optional<AdminReply> Drill::Ask(NodeId machine, const std::string& target) 
   const std::uint32_t life = cluster_.Incarnation(machine);
   cluster_.admin().Get(machine, target, [reply](const AdminReply& answer) { *reply = answer; });
   const bool is_answered =
-      await_([&] { return reply->status != 0; }, kOrderTimeout, Name(machine) + " does not answer " + target);
+      await_([&] { return reply->status != 0; }, kStepTimeout, Name(machine) + " does not answer " + target);
   if (!is_answered) return std::nullopt;
   const bool is_same_process = cluster_.Running(machine) && cluster_.Incarnation(machine) == life;
   if (reply->status == 200 && is_same_process) CheckAudit(target, cluster_.AuditOf(machine));
@@ -95,7 +95,7 @@ bool Drill::AwaitReady(const std::vector<NodeId>& machines, const std::string& c
     was_wrong |= is_wrong && is_wrong();
     return !was_wrong && std::ranges::all_of(machines, is_ready);
   };
-  return await_(is_done, kSearchMax + join_patience_, complaint);
+  return await_(is_done, kSearchMax + join_timeout_, complaint);
 }
 
 bool Drill::Control(NodeId machine, NodeId subject, const std::string& target, const std::string& button) {
@@ -112,7 +112,7 @@ void Drill::Transfer() {
     return;
   }
   if (!Control(leader_, *target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(*target), "lead")) return;
-  await_([&] { return cluster_.Leader() == target; }, kOrderTimeout, Name(*target) + " does not become the leader");
+  await_([&] { return cluster_.Leader() == target; }, kStepTimeout, Name(*target) + " does not become the leader");
 }
 
 void Drill::TakeBackup() {
@@ -144,7 +144,7 @@ void Drill::TakeSnapshot() {
   if (!Get(*node, "/v1/ctrl/confirm_move", 409) || !Control(*node, *node, "/v1/ctrl/trigger_snapshot", "snapshot"))
     return;
   const auto is_durable = [&] { return EndOf(sm::ReadLastApplied(disk.DurableState())) >= applied; };
-  if (!await_(is_durable, kOrderTimeout, Name(*node) + " does not make its state durable")) return;
+  if (!await_(is_durable, kStepTimeout, Name(*node) + " does not make its state durable")) return;
   if (options_.keep_for_peers_bytes != 0) return;
   // The last archived entry stays, and a follower learns of it only from its next listing.
   const LogIndex held =
@@ -154,7 +154,7 @@ void Drill::TakeSnapshot() {
     return entries.empty() || entries.front().id.index >= held ||
            entries.front().id.index.value() + options_.keep_logs >= applied.value();
   };
-  await_(is_purged, options_.archive != 0 ? kArchiveTimeout : kOrderTimeout,
+  await_(is_purged, options_.archive != 0 ? kArchiveTimeout : kStepTimeout,
          Name(*node) + " does not purge its log behind the snapshot");
 }
 
@@ -175,7 +175,7 @@ void Drill::MakeRoom() {
     const auto knows = [&] {
       return cluster_.Running(*node) && cluster_.Find(*node)->raft().core().space() == step.second;
     };
-    if (!await_(knows, kOrderTimeout, Name(*node) + " does not act on the room that its disk has")) return;
+    if (!await_(knows, kStepTimeout, Name(*node) + " does not act on the room that its disk has")) return;
     const auto has_tried = [&] { return transfers() >= transfers_min; };
     if (!await_(has_tried, Duration(), Name(*node) + " steps down without a leadership transfer")) return;
     if (step.second == SpaceLevel::kLow && !AwaitFinding(*node, "low_space", *node)) return;

@@ -18,39 +18,39 @@ namespace metasrv::sim {
 
 struct ApiCall;
 
-inline constexpr Property kOrdersSucceed = {
+inline constexpr Property kProceduresSucceed = {
     "a healed cluster obeys its operator",
     "Once a cluster has recovered, each procedure of the manual succeeds at the first try.", "docs/OPERATIONS.md"};
 
-inline constexpr Duration kOrderTimeout = Duration::Seconds(5);
+inline constexpr Duration kStepTimeout = Duration::Seconds(5);
 inline constexpr Duration kPollRound = Duration::Seconds(3);
 
 // Adds a put to the transaction `command`.
 [[nodiscard]] pb::Command PutWithTtl(const std::string& key, Duration ttl, pb::Command command = {});
 
-// An operator who gives orders to a healed cluster, and waits for their effect.
+// Runs the procedures of the manual on a healed cluster, and waits for their effect.
 class Drill {
  public:
-  // Runs the world until `is_done` holds. When `patience` ends first, fails the run with `complaint`. False: the run is
+  // Runs the world until `is_done` holds. When `timeout` ends first, fails the run with `complaint`. False: the run is
   // over.
   using Await =
-      std::function<bool(const std::function<bool()>& is_done, Duration patience, const std::string& complaint)>;
+      std::function<bool(const std::function<bool()>& is_done, Duration timeout, const std::string& complaint)>;
 
   // Everything borrowed outlives it.
   Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge, Probes& probes,
         Await await);
 
-  // Draws one order and sees it through. Skips it while a survivor still starts, or when it fits no node.
-  // `survivors`: the machines that have to serve. `join_patience`: how long a node may take to catch up. Requires: the
+  // Draws one procedure and completes it. Skips it while a survivor still starts, or when it fits no node.
+  // `survivors`: the machines that have to serve. `join_timeout`: how long a node may take to catch up. Requires: the
   // survivors have a leader and agree.
-  void GiveOrder(std::vector<NodeId> survivors, Duration join_patience);
+  void RunProcedure(std::vector<NodeId> survivors, Duration join_timeout);
 
-  // Compares all that one survivor reports with what the simulator knows. Requires the same as GiveOrder.
+  // Compares all that one survivor reports with what the simulator knows. Requires the same as RunProcedure.
   void Inspect(std::vector<NodeId> survivors, Verdict& verdict);
 
   // In a share of the runs: impairs a minority, and causes a stop, a removal by size or a leadership transfer. Requires
-  // the same as GiveOrder; no order follows.
-  void JudgeAutomation(std::vector<NodeId> survivors, Duration join_patience);
+  // the same as RunProcedure; no procedure follows.
+  void JudgeAutomation(std::vector<NodeId> survivors, Duration join_timeout);
 
  private:
   // Whether a request has succeeded; none until it is answered.
@@ -115,7 +115,7 @@ class Drill {
   // A read at `machine` must not miss `key`.
   bool ExpectRecord(NodeId machine, const std::string& key, const std::string& when);
 
-  // sickness.cc
+  // degradation.cc
   void SlowDown();
   void HangDisk();
   void Diverge();
@@ -132,7 +132,7 @@ class Drill {
   bool Write(NodeId machine, pb::Command command = {});
   bool DeleteAllRecords(NodeId machine);
   bool Pause(Duration span);
-  bool AwaitFinding(NodeId machine, const char* code, NodeId subject, Duration timeout = kOrderTimeout);
+  bool AwaitFinding(NodeId machine, const char* code, NodeId subject, Duration timeout = kStepTimeout);
   // Until every finding that is left has a cause in the run.
   void AwaitHealth(NodeId machine);
   [[nodiscard]] bool HasCause(const std::string& code, std::optional<NodeId> subject) const;
@@ -176,10 +176,10 @@ class Drill {
   Cluster& cluster_;
   Operator& operator_;
   Roster& roster_ = operator_.roster();
-  std::vector<NodeId> survivors_;  // during an order
+  std::vector<NodeId> survivors_;  // during a procedure
   NodeId leader_;                  // at its beginning
   bool is_skipped_ = false;
-  Duration join_patience_;
+  Duration join_timeout_;
   Probes& probes_;
   const Await await_;
 };

@@ -71,7 +71,7 @@ void Drill::InspectLogFiles(NodeId machine, Verdict& verdict) {
     if (found >= reported && found <= reported + 2 + options_.knobs.at("io.free_files_max")) return std::string();
     return Name(machine) + " has " + std::to_string(found) + " log files, and reports " + std::to_string(reported);
   };
-  if (mismatch().empty() || !Pause(kOrderTimeout)) return;
+  if (mismatch().empty() || !Pause(kStepTimeout)) return;
   if (const std::string lasting = mismatch(); !lasting.empty()) verdict.Broken(kReportsAreTrue, lasting);
 }
 
@@ -110,7 +110,7 @@ std::pair<net::CallEnd, std::vector<std::string>> Drill::CallUntilEnd(NodeId mac
   ApiClients client(world_, cluster_.streams(), options_);
   const auto answer = std::make_shared<std::optional<Answer>>();
   client.Ask(machine, call, [answer](const auto& end, const auto& messages) { answer->emplace(end, messages); });
-  await_([&] { return answer->has_value(); }, kOrderTimeout, Name(machine) + " does not answer " + call.method);
+  await_([&] { return answer->has_value(); }, kStepTimeout, Name(machine) + " does not answer " + call.method);
   return answer->value_or(Answer());
 }
 

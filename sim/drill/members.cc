@@ -61,10 +61,10 @@ void Drill::ForceSingleVoter() {
   cluster_.HoldStartsUntil(Instant::Never());
   const std::string target = "/v1/ctrl/force_single_voter?id=" + IdOf(survivor);
   const auto is_forced = [](const AdminReply& reply) { return reply.status == 200; };
-  if (!Get(survivor, target, 409) || !Poll(survivor, target, is_forced, kOrderTimeout * 2)) return;
+  if (!Get(survivor, target, 409) || !Poll(survivor, target, is_forced, kStepTimeout * 2)) return;
   const History& history = cluster_.histories().main().judges.history();
   const auto is_alone = [&] { return history.Nodes().size() == 1 && cluster_.Leader() == survivor; };
-  if (!await_(is_alone, kOrderTimeout, Name(survivor) + " does not give the others up")) return;
+  if (!await_(is_alone, kStepTimeout, Name(survivor) + " does not give the others up")) return;
   cluster_.HoldStartsUntil(Instant());
   for (const NodeId id : lost) cluster_.Start(id);
   AwaitReady(lost, "the wiped nodes do not join " + Name(survivor));
@@ -86,7 +86,7 @@ void Drill::ForceLaggingVoter() {
                     cluster_.Find(survivor)->raft().log().end() <= archive.LastWrite(cluster);
   const std::string target = "/v1/ctrl/force_single_voter?id=" + IdOf(survivor);
   const auto is_decided = [](const AdminReply& reply) { return reply.status == 200 || reply.body.contains("archive"); };
-  if (lags && (!Poll(survivor, target, is_decided, kOrderTimeout * 2) || !Get(survivor, target, 409))) return;
+  if (lags && (!Poll(survivor, target, is_decided, kStepTimeout * 2) || !Get(survivor, target, 409))) return;
   for (const NodeId id : others) cluster_.network().CutBothWays(id, survivor, false);
 }
 
@@ -126,7 +126,7 @@ bool Drill::OverfillQueue(NodeId machine, const pb::ForwardRequest& request, std
     }
     *refused = *answered;
   });
-  return await_([&] { return *answered > limit; }, kOrderTimeout, Name(machine) + " does not answer all requests") &&
+  return await_([&] { return *answered > limit; }, kStepTimeout, Name(machine) + " does not answer all requests") &&
          await_([&] { return *refused == 1; }, Duration(),
                 Name(machine) + " refuses " + std::to_string(refused->value()) + " of " + std::to_string(limit + 1));
 }
@@ -136,7 +136,7 @@ bool Drill::AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const
   cluster_.machine(leader).loop().Post([&cluster = cluster_, leader, request, reply] {
     cluster.Find(leader)->Forward(request, [reply](const pb::ForwardReply& answer) { *reply = answer; });
   });
-  if (!await_([&] { return reply->has_value(); }, kOrderTimeout, "no answer to " + request.ShortDebugString()))
+  if (!await_([&] { return reply->has_value(); }, kStepTimeout, "no answer to " + request.ShortDebugString()))
     return false;
   const auto is_refused = [&] {
     return (*reply)->error() == pb::FORWARD_REFUSED && (*reply)->detail().contains(reason);
@@ -152,7 +152,7 @@ bool Drill::Remove(NodeId leader, NodeId node) {
     return roster_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&
            !cluster_.histories().main().judges.history().Nodes().contains(node);
   };
-  return await_(is_gone, kOrderTimeout, Name(node) + " is not removed");
+  return await_(is_gone, kStepTimeout, Name(node) + " is not removed");
 }
 
 bool Drill::AwaitFarewell(NodeId leader, NodeId node) {
@@ -162,7 +162,7 @@ bool Drill::AwaitFarewell(NodeId leader, NodeId node) {
     if (cluster_.Find(node)->raft().log().end() < cluster_.Find(leader)->raft().log().begin()) return true;
     return !MembershipAt(node).Contains(node) && cluster_.Find(node)->status().watches.open == 0;
   };
-  return await_(is_over, kOrderTimeout, Name(node) + " does not learn of its removal and end its watches");
+  return await_(is_over, kStepTimeout, Name(node) + " does not learn of its removal and end its watches");
 }
 
 }  // namespace metasrv::sim

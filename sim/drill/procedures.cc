@@ -7,7 +7,7 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr io::DrawKind kOrder("drill.order");
+constexpr io::DrawKind kProcedure("drill.order");
 
 // What a procedure needs of the cluster.
 struct Needs {
@@ -60,7 +60,7 @@ void Drill::DrawProcedure() {
       {k_drill_mistakes, 6, InAnyRun, kWhole, &Drill::MakeMistakes},
       {k_drill_rejoin, 8, HealsAll, kNothing, &Drill::RemoveAndJoin},
       {k_drill_remove_dead, 8, LeavesDead, kNothing, &Drill::RemoveDead},
-      // One member falls sick, or all do.
+      // One member degrades, or all do.
       {k_drill_slow_leader, 2, InAnyRun, kWholeTrio, &Drill::SlowDown},
       {k_drill_hung_leader, 2, InAnyRun, kWholeTrio, &Drill::HangDisk},
       {k_drill_full_leader, 2, InAnyRun, kWholeTrio, &Drill::FillAlmost},
@@ -79,7 +79,7 @@ void Drill::DrawProcedure() {
   for (const Procedure& procedure : kProcedures) {
     if (procedure.fits(options_)) lots.insert(lots.end(), procedure.weight, &procedure);
   }
-  const Procedure& drawn = *lots[world_.draws().Between(kOrder, 0, 0, lots.size() - 1)];
+  const Procedure& drawn = *lots[world_.draws().Between(kProcedure, 0, 0, lots.size() - 1)];
   is_skipped_ = (drawn.needs.is_whole && !IsWhole()) || VotersBeside(leader_, leader_).size() < drawn.needs.followers;
   if (!is_skipped_) (this->*drawn.perform)();
   probes_.Hit(is_skipped_ ? k_drill_skipped : drawn.name);

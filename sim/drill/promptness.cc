@@ -61,7 +61,7 @@ Duration Drill::TimeOf(const Served& request) {
 Duration Drill::TimeUntil(const std::function<bool()>& is_done) {
   const Instant began = world_.now();
   bool is_running = true;
-  while (is_running && !is_done() && world_.now() < began + kOrderTimeout) is_running = Pause(kPollStep);
+  while (is_running && !is_done() && world_.now() < began + kStepTimeout) is_running = Pause(kPollStep);
   return world_.now() - began;
 }
 

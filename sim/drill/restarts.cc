@@ -14,14 +14,14 @@ void Drill::StopLeader() {
     *had_successor = cluster.Leader().has_value();
     cluster.Start(leader);
   });
-  await_([&] { return *had_successor; }, kOrderTimeout, Name(leader_) + " does not hand over before it stops");
+  await_([&] { return *had_successor; }, kStepTimeout, Name(leader_) + " does not hand over before it stops");
 }
 
 bool Drill::Restart(NodeId machine) {
   cluster_.StopGracefully(machine, [&cluster = cluster_, machine] { cluster.Start(machine); });
   const auto is_ready = [](const AdminReply& reply) { return reply.status == 200; };
   return AwaitReady({machine}, Name(machine) + " does not restart") &&
-         Poll(machine, "/v1/ready", is_ready, kOrderTimeout);
+         Poll(machine, "/v1/ready", is_ready, kStepTimeout);
 }
 
 bool Drill::RollingRestart(const std::function<void(NodeId machine)>& reconfigure) {
@@ -91,7 +91,7 @@ void Drill::Wipe() {
     // Silent peers must not count as empty.
     const NodeSet others = Without(survivors_, node);
     for (const NodeId id : others) cluster_.network().CutBothWays(node, id);
-    if (!Pause(kOrderTimeout * 2)) return;
+    if (!Pause(kStepTimeout * 2)) return;
     for (const NodeId id : others) cluster_.network().CutBothWays(node, id, false);
   }
   AwaitReady({node}, Name(node) + " does not join its cluster");

@@ -33,7 +33,7 @@ void Drill::AwaitTokenExpiry(NodeId machine) {
     client.Ask(
         machine, {.method = "MemberList", .messages = {""}},
         [code](const net::CallEnd& end, const std::vector<std::string>& /*messages*/) { *code = end.status.code; });
-    await_([&] { return code->has_value(); }, kOrderTimeout, Name(machine) + " does not answer MemberList");
+    await_([&] { return code->has_value(); }, kStepTimeout, Name(machine) + " does not answer MemberList");
     return *code;
   };
   // The node's clock may run a tenth too slow.

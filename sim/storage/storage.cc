@@ -8,7 +8,7 @@
 #include "sim/checkers/invariants/node_view.h"
 #include "sim/storage/log_damage.h"
 #include "sm/read.h"
-#include "stores/damage.h"
+#include "stores/corruption.h"
 #include "stores/outline.h"
 
 namespace metasrv::sim {
@@ -108,25 +108,26 @@ io::Result<void> Storage::OpenStores() {
 bool Storage::HasNote() {
   io::SimFileSystem copy(0);
   copy.Load(disk_.files());
-  return !IsSealed() && stores::ReadDamage(copy, io::JoinPath(kRaftDir, io::kMetaDirName)).value_or(std::nullopt);
+  return !IsSealed() && stores::ReadCorruption(copy, io::JoinPath(kRaftDir, io::kMetaDirName)).value_or(std::nullopt);
 }
 
 void Storage::CheckRepair() {
-  const io::Damage damage = stores_->repair().damage;
-  if (is_noted_ && damage == io::Damage::kNone && !stores_->record().voters.empty())
+  const io::Corruption corruption = stores_->repair().corruption;
+  if (is_noted_ && corruption == io::Corruption::kNone && !stores_->record().voters.empty())
     return Broken(kNoteIsHeeded, "it is");
-  context_.probes.Hit(Probe::k_noted_corruption_heeded, is_noted_ && damage != io::Damage::kNone ? 1 : 0);
-  if (damage != io::Damage::kNone && !is_corrupt_ && !lost_state_) return Broken(kRepairIsSmallest, "nothing is");
-  if (damage == io::Damage::kState || damage == io::Damage::kSuspectState) {
+  context_.probes.Hit(Probe::k_noted_corruption_heeded, is_noted_ && corruption != io::Corruption::kNone ? 1 : 0);
+  if (corruption != io::Corruption::kNone && !is_corrupt_ && !lost_state_)
+    return Broken(kRepairIsSmallest, "nothing is");
+  if (corruption == io::Corruption::kState || corruption == io::Corruption::kSuspectState) {
     context_.probes.Hit(Probe::k_corrupt_state_outlined);
     is_corrupt_ = false;
     return;
   }
-  if (damage == io::Damage::kLog && !is_corrupt_) return Broken(kRepairIsSmallest, "its log is intact");
+  if (corruption == io::Corruption::kLog && !is_corrupt_) return Broken(kRepairIsSmallest, "its log is intact");
   if (is_corrupt_) {
-    if (damage == io::Damage::kNone) CheckSetAside();
+    if (corruption == io::Corruption::kNone) CheckSetAside();
     listener_.on_set_aside();
-    is_corrupt_ = damage == io::Damage::kLog;
+    is_corrupt_ = corruption == io::Corruption::kLog;
     ledger_.Reset(found_.log);
     promised_state_.reset();
     Found({found_.log, {}});
@@ -260,7 +261,7 @@ void Storage::Found(DiskImage image) {
 
 const sm::Reader& Storage::IssuedState() const { return stores_ ? stores_->state() : DurableState(); }
 
-// While the process runs, its files are not damaged yet.
+// While the process runs, its files are not corrupt yet.
 Storage::Volume Storage::TakeVolume() const {
   return {disk_.files().TakeImage(), ledger_, is_corrupt_ && !awaits_damage_, lost_state_};
 }
@@ -305,7 +306,7 @@ void Storage::Damage() {
   }
   is_corrupt_ = where > 1;
   if (where == 0 || random_.Below(4) == 0)
-    static_cast<void>(stores::NoteDamage(damaged, kRaftDir, "as a running node has found"));
+    static_cast<void>(stores::NoteCorruption(damaged, kRaftDir, "as a running node has found"));
   disk_.files().Load(damaged);
 }
 

@@ -16,7 +16,7 @@ namespace {
 
 constexpr Property kForms = {"a cluster forms", "Without faults every node joins within a bounded time.",
                              "administration.md §2.2"};
-constexpr Duration kFeedPatience = Duration::Seconds(300);
+constexpr Duration kFeedTimeout = Duration::Seconds(300);
 constexpr Property kFeedsDrain = {"watch feeds drain", "A watcher that reads gets all changes of a large entry.",
                                   "decision 0041"};
 constexpr Property kBounded = {"bounded work", "A run does not take more events than a storm would.",
@@ -94,7 +94,7 @@ RunResult Experiment::Go(const io::SimBucket::Objects* later_bucket) {
   EndWorkload();
   Recover();
   BeQuiet();
-  Obey();
+  RunDrill();
   CheckArchive();
   CountRestored();
   CheckRowsAgree(judges_.history().rows(), "at the end", verdict_);
@@ -336,17 +336,17 @@ void Experiment::RunFor(Duration span) {
   RunUntil(world_.now() + span, [] { return false; });
 }
 
-void Experiment::Await(const std::function<bool()>& is_done, Duration patience) {
+void Experiment::Await(const std::function<bool()>& is_done, Duration timeout) {
   Instant looked_at = world_.now();
-  RunUntil(looked_at + patience, [&] {
+  RunUntil(looked_at + timeout, [&] {
     if (world_.now() - looked_at < Duration::Millis(10)) return false;
     looked_at = world_.now();
     return is_done();
   });
 }
 
-void Experiment::AwaitRecovery(Duration patience) {
-  Await([this] { return liveness_.Done(); }, patience);
+void Experiment::AwaitRecovery(Duration timeout) {
+  Await([this] { return liveness_.Done(); }, timeout);
 }
 
 void Experiment::AwaitWatchFeeds() {
@@ -355,7 +355,7 @@ void Experiment::AwaitWatchFeeds() {
       return cluster_.Running(id) && !world_.Paused(id) && cluster_.Find(id)->IsFeedingWatchers();
     });
   };
-  if (!are_drained()) RunUntil(world_.now() + kFeedPatience, are_drained);
+  if (!are_drained()) RunUntil(world_.now() + kFeedTimeout, are_drained);
   if (!Over() && !are_drained()) verdict_.NotLive(kFeedsDrain, "a node still feeds its watchers");
 }
 
@@ -436,8 +436,8 @@ void Experiment::Recover() {
 void Experiment::BeQuiet() {
   watchers_.Stop();
   api_watchers_.Stop();
-  const Duration patience = Millis(2 * (options_.write_timeout_ms + options_.leader_wait_ms) + 2000);
-  if (workload_.pending_count() > 0) RunFor(patience);
+  const Duration timeout = Millis(2 * (options_.write_timeout_ms + options_.leader_wait_ms) + 2000);
+  if (workload_.pending_count() > 0) RunFor(timeout);
   // What the last faults have set going ends by itself. A message of theirs may come seconds late.
   const Duration late = cluster_.network().LastArrival() - world_.now();
   RunFor(std::max(Millis(2 * options_.election_max_ms), late));
@@ -454,21 +454,21 @@ void Experiment::BeQuiet() {
     verdict_.NotLive(kQuiet, std::to_string(quiet) + " messages in a quiet second; at most " +
                                  std::to_string(liveness_.QuietMessagesMax()) + " are expected");
   }
-  workload_.JudgeOverdue(patience);
+  workload_.JudgeOverdue(timeout);
   watchers_.JudgeAtRest();
   api_watchers_.JudgeAtRest();
 }
 
-void Experiment::Obey() {
+void Experiment::RunDrill() {
   Drill drill(world_, options_, cluster_, operator_, probes_,
-              [this](const std::function<bool()>& is_done, Duration patience, const std::string& complaint) {
-                Await(is_done, patience);
-                if (!Over() && !is_done()) verdict_.NotLive(kOrdersSucceed, complaint);
+              [this](const std::function<bool()>& is_done, Duration timeout, const std::string& complaint) {
+                Await(is_done, timeout);
+                if (!Over() && !is_done()) verdict_.NotLive(kProceduresSucceed, complaint);
                 return !Over();
               });
   if (options_.drill_orders > 0 || options_.inspection != 0) DemandService();
   for (std::uint64_t order = 0; order < options_.drill_orders && !Over(); ++order) {
-    drill.GiveOrder(liveness_.Core(), liveness_.Patience());
+    drill.RunProcedure(liveness_.Core(), liveness_.Patience());
     DemandService();
   }
   if (options_.inspection != 0 && !Over()) drill.Inspect(liveness_.Core(), verdict_);

@@ -83,8 +83,8 @@ class Experiment {
   void RunUntil(Instant end, Enough enough);
   void RunFor(Duration span);
   // Looks every 10 ms.
-  void Await(const std::function<bool()>& is_done, Duration patience);
-  void AwaitRecovery(Duration patience);
+  void Await(const std::function<bool()>& is_done, Duration timeout);
+  void AwaitRecovery(Duration timeout);
   void AwaitWatchFeeds();
   void DemandService();
   [[nodiscard]] bool AllReady() const;
@@ -98,7 +98,7 @@ class Experiment {
   // No client asks anything. The cluster must settle, and every old request must have been answered.
   void BeQuiet();
   // Each order must succeed, and leave a cluster that serves.
-  void Obey();
+  void RunDrill();
   void LoadArchiveOf(const LostCluster& lost);
   void PruneIncomplete(const LostCluster& lost);
   // With a healthy bucket the archive reaches the end of the history, and any point of it can be restored.

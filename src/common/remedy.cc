@@ -7,7 +7,7 @@ namespace {
 
 constexpr const char* kSeeLostQuorum = "see \"When the quorum is lost\" in the operations manual";
 constexpr const char* kNameInJoin = "name a member in its `join`, instead of `single`, and start it again";
-constexpr const char* kIfThatHasStrayed =
+constexpr const char* kIfThatIsForeign =
     "If that node belongs to this cluster instead, back it up, remove its df_meta and start it with `join`";
 constexpr const char* kHowToSeparate =
     "To make a cluster of its own of the copy, export it with `databend-metactl export --raft-dir` and prepare new "
@@ -98,18 +98,18 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
       return "If that directory is lost, move df_meta away and start this node at its former address " + remedy.subject;
     case kStartOwnOrEmpty:
       return std::string("Start the other members of its own cluster, or empty raft_dir to join that one. ") +
-             kIfThatHasStrayed;
+             kIfThatIsForeign;
     case kBackUpOrCorrectJoin:
       return std::string(
                  "If it belongs to that cluster, stop it, back up what only it has, remove its df_meta and start it "
                  "again. "
                  "Otherwise correct its `join`. ") +
-             kIfThatHasStrayed + ".";
+             kIfThatIsForeign + ".";
     case kRestoreLikeOthers:
       return std::string(
                  "If the others were restored from a backup, restore this node from the same one; or back up "
                  "what only it has, remove its df_meta, ") +
-             kNameInJoin + ". " + kIfThatHasStrayed;
+             kNameInJoin + ". " + kIfThatIsForeign;
     case kStopOriginal:
       return "Stop the other one first if node " + std::to_string(remedy.node.value()) + " is to move here. " +
              kHowToSeparate;

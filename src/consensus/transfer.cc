@@ -116,7 +116,8 @@ std::optional<TransferResult> RaftCore::RefuseTransfer(std::optional<NodeId> to)
   return std::nullopt;
 }
 
-// During a joint change only who will be a voter after it: a voter that is being removed could not finish the change.
+// During a joint change only a node that is a voter after it: a voter that is being removed could not finish the
+// change.
 bool RaftCore::MayTakeOver(NodeId id) const {
   const Membership& now = membership_.current();
   return !now.configs.empty() && Contains(now.configs.back(), id);

@@ -19,7 +19,7 @@ struct DirectoryRecord {
 };
 
 // What a start could not use of a data directory. The corrupt files are still in place (docs/decisions/0045).
-enum class Damage : std::uint8_t {
+enum class Corruption : std::uint8_t {
   kNone,
   kSuspectState,  // the last process met corruption, so the node runs as with kState; the state may still open
   kState,         // the node runs on its log, and on a quarantined outline of its state
@@ -28,7 +28,7 @@ enum class Damage : std::uint8_t {
 
 // How far the repair or the replacement of a data directory has come.
 struct Repair {
-  Damage damage{};
+  Corruption corruption{};
   bool rejoins = false;            // the stores take the place of a member's
   bool keeps_data = false;         // that member's corrupt data is still on the disk
   ClusterId cluster{};             // of that member; 0: unknown

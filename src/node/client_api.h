@@ -140,14 +140,14 @@ struct NodeStatus {
   std::uint64_t free_bytes = 0;          // on that disk; 0: not known
   bool write_hangs = false;              // for an election timeout
   SpaceLevel space{};
-  std::string shortage;              // what this node does not do for want of room, with the remedy
-  ClusterId cluster;                 // 0: not known
-  std::optional<std::string> rival;  // leads another cluster that has this node as a member
-  lifecycle::Wait wait;              // why this node is not a member
-  std::string waiting;               // the same for the operator, with the advice
-  Remedy remedy;                     // that advice
-  std::optional<NodeId> sending_to;  // gets the whole state from this node
-  bool installing = false;           // takes over a whole state
+  std::string shortage;                       // what this node does not do for want of room, with the remedy
+  ClusterId cluster;                          // 0: not known
+  std::optional<std::string> foreign_leader;  // leads another cluster that has this node as a member
+  lifecycle::Wait wait;                       // why this node is not a member
+  std::string waiting;                        // the same for the operator, with the advice
+  Remedy remedy;                              // that advice
+  std::optional<NodeId> sending_to;           // gets the whole state from this node
+  bool installing = false;                    // takes over a whole state
   bool stopped = false;
 };
 

@@ -22,7 +22,7 @@
 #include "server/config/backup.h"
 #include "server/config/directory_help.h"
 #include "server/logging/log.h"
-#include "stores/damage.h"
+#include "stores/corruption.h"
 
 namespace metasrv {
 namespace {
@@ -149,17 +149,17 @@ stores::Backend PosixPlatform::Backend(const std::function<void(Phase)>& on_phas
   return backend;
 }
 
-std::string PosixPlatform::NoteDamage(const std::string& damage) const {
+std::string PosixPlatform::NoteCorruption(const std::string& corruption) const {
   const std::string& directory = config_.raft.raft_dir;
-  const Remedy remedy =
-      stores_ ? stores_->NoteDamage(damage) : stores::NoteDamage(io::PosixFileSystem(), directory, damage);
-  return WithAdvice(damage, remedy, {.directory = directory});
+  const Remedy remedy = stores_ ? stores_->NoteCorruption(corruption)
+                                : stores::NoteCorruption(io::PosixFileSystem(), directory, corruption);
+  return WithAdvice(corruption, remedy, {.directory = directory});
 }
 
 // The reader cannot return an error. The followers see their connections close, and elect a leader at once.
 void PosixPlatform::ExitAfterBadRead(const io::Error& error) const {
   SetExitDeadline(kFailure);
-  const std::string text = error.kind == io::ErrorKind::kCorrupt ? NoteDamage(error.detail) : error.detail;
+  const std::string text = error.kind == io::ErrorKind::kCorrupt ? NoteCorruption(error.detail) : error.detail;
   server::LogError(text);
   server::AwaitLog();
   io::DieOfFailedRead({error.kind, text});

@@ -23,8 +23,8 @@ class PosixPlatform final : public server::Platform {
   // Everything borrowed outlives this.
   PosixPlatform(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets);
 
-  // As stores::NoteDamage, for this node. Returns `damage` with the remedy.
-  [[nodiscard]] std::string NoteDamage(const std::string& damage) const;
+  // As stores::NoteCorruption, for this node. Returns `corruption` with the remedy.
+  [[nodiscard]] std::string NoteCorruption(const std::string& corruption) const;
 
   // --- After the loop has stopped
   // Ends the background threads. False: one hangs, and the process must exit without destroying the server or this.

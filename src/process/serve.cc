@@ -193,7 +193,7 @@ class ServerRun {
     }
     SetExitDeadline(kFailure);
     static_cast<void>(process_.output.WaitIdle(kOutputTimeout));  // the error is the last line
-    Fail(exit.error == io::ErrorKind::kCorrupt ? platform_.NoteDamage(exit.text)
+    Fail(exit.error == io::ErrorKind::kCorrupt ? platform_.NoteCorruption(exit.text)
                                                : WithAdvice(exit.text, exit.remedy, site_));
   }
 

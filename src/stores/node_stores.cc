@@ -82,7 +82,7 @@ Opened<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::Even
     RETURN_IF_ERROR(WriteRepairRecord(files_, paths.meta, record_));
   }
   RETURN_IF_ERROR(is_fetched ? AdoptFetchedState(files_, paths) : io::RemoveTree(files_, paths.fetched));
-  ASSIGN_OR_RETURN(const auto noted, ReadDamage(files_, paths.meta));
+  ASSIGN_OR_RETURN(const auto noted, ReadCorruption(files_, paths.meta));
   const auto is_corrupt = [](const io::Result<void>& opened) {
     return !opened && opened.error().kind == io::ErrorKind::kCorrupt;
   };
@@ -91,17 +91,17 @@ Opened<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::Even
   io::Result<void> opened =
       is_suspect ? std::unexpected(io::Error{io::ErrorKind::kCorrupt, *noted}) : OpenStores(paths, options, loop);
   if (is_corrupt(opened)) {
-    damage_text_ = opened.error().detail;
+    corruption_text_ = opened.error().detail;
     if (const auto remedy = RefuseRepair(record_, backend_.clock.WallNow()))
       return std::unexpected(OpenError(opened.error(), *remedy));
-    damage_ = is_suspect ? io::Damage::kSuspectState : io::Damage::kState;
+    corruption_ = is_suspect ? io::Corruption::kSuspectState : io::Corruption::kState;
     opened = OpenWithOutline(options, loop);
   }
-  if (is_corrupt(opened)) damage_ = io::Damage::kLog;
+  if (is_corrupt(opened)) corruption_ = io::Corruption::kLog;
   RETURN_IF_ERROR(is_corrupt(opened) ? OpenEmpty(options, loop) : Opened<void>(opened));
-  if (damage_ != io::Damage::kNone) {
-    messages_.warn("the data directory is corrupt: " + damage_text_ +
-                   (damage_ == io::Damage::kLog
+  if (corruption_ != io::Corruption::kNone) {
+    messages_.warn("the data directory is corrupt: " + corruption_text_ +
+                   (corruption_ == io::Corruption::kLog
                         ? ". The node refills it once a quorum of the other voters answers"
                         : ". The node keeps its log and its vote, and fetches the leader's state") +
                    ". Check the disk");
@@ -132,9 +132,9 @@ io::Result<void> NodeStores::OpenWithOutline(const NodeStoresOptions& options, i
   ASSIGN_OR_RETURN(const auto outline, ReadOutline(files_, paths.meta));
   ASSIGN_OR_RETURN(const auto folder, files_.Stat(paths.state, io::Links::kDoNotFollow));
   if (!outline || !log.incarnation || folder.kind == io::FileKind::kLink || folder.is_mount_point) {
-    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, damage_text_});
+    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, corruption_text_});
   }
-  ASSIGN_OR_RETURN(const auto outlined, CreateOutlinedState(backend_, paths, *outline, log.purged, damage_text_));
+  ASSIGN_OR_RETURN(const auto outlined, CreateOutlinedState(backend_, paths, *outline, log.purged, corruption_text_));
   ASSIGN_OR_RETURN(state_, backend_.OpenState(outlined, {}, loop));
   return {};
 }
@@ -142,7 +142,7 @@ io::Result<void> NodeStores::OpenWithOutline(const NodeStoresOptions& options, i
 Opened<void> NodeStores::OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop) {
   auto empty = directory_->BeginImport();
   if (!empty && empty.error().kind == io::ErrorKind::kIncompatible) {
-    const std::string cause = damage_text_ + "; a link or a mount point in " + directory_->paths().meta +
+    const std::string cause = corruption_text_ + "; a link or a mount point in " + directory_->paths().meta +
                               " keeps the node from setting the data aside";
     return std::unexpected(OpenError({io::ErrorKind::kCorrupt, cause}, {Remedy::Action::kMoveContentsAndJoin}));
   }
@@ -151,21 +151,21 @@ Opened<void> NodeStores::OpenEmpty(const NodeStoresOptions& options, io::EventLo
 }
 
 io::Repair NodeStores::repair() const {
-  const bool lacks_log = damage_ == io::Damage::kLog;
+  const bool lacks_log = corruption_ == io::Corruption::kLog;
   const bool rejoins = lacks_log || record_.is_refilling();
-  if (!rejoins && damage_ == io::Damage::kNone) return {};
-  return {damage_, rejoins, lacks_log || !record_.damaged.empty(), record_.cluster, record_.voters};
+  if (!rejoins && corruption_ == io::Corruption::kNone) return {};
+  return {corruption_, rejoins, lacks_log || !record_.damaged.empty(), record_.cluster, record_.voters};
 }
 
 std::optional<Remedy> NodeStores::RemedyWithoutVoters() const {
-  if (damage_ != io::Damage::kNone) return Remedy{Remedy::Action::kStartVotersOrSalvage};
+  if (corruption_ != io::Corruption::kNone) return Remedy{Remedy::Action::kStartVotersOrSalvage};
   if (record_.damaged.empty()) return std::nullopt;
   return Remedy{Remedy::Action::kSalvageSetAside, directory_->swap().damaged(record_.damaged.front())};
 }
 
 void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place,
                            const Backend& offline) {
-  if (damage_ != io::Damage::kNone) return;
+  if (corruption_ != io::Corruption::kNone) return;
   // A node that refills passes through earlier memberships.
   if (record_.is_refilling() && !has_place) return;
   const RepairRecord former = std::exchange(record_, {node, cluster, std::move(voters), {}, record_.repaired_at});
@@ -195,7 +195,7 @@ io::Result<void> NodeStores::RemoveIfCovered(std::uint64_t number, const sm::Epo
 }
 
 void NodeStores::MarkSnapshot(std::string id) {
-  if (damage_ != io::Damage::kNone) return;
+  if (corruption_ != io::Corruption::kNone) return;
   marker_->Add([this, id = std::move(id)] {
     if (const auto marked = io::MarkSnapshot(directory_->files(), directory_->paths().snapshot, id); !marked) {
       messages_.warn("the snapshot " + id + " is complete, but has no name: " + marked.error().detail);
@@ -232,7 +232,7 @@ io::Result<void> NodeStores::SetAside(const Endpoint& member) {
   ASSIGN_OR_RETURN(const auto number, directory_->swap().NumberForDamaged());
   record.damaged.push_back(number);
   record.CountRepair(backend_.clock.WallNow());
-  RETURN_IF_ERROR(io::ReplaceFile(files_, io::JoinPath(directory_->paths().meta, io::kDamagedName), damage_text_));
+  RETURN_IF_ERROR(io::ReplaceFile(files_, io::JoinPath(directory_->paths().meta, io::kDamagedName), corruption_text_));
   RETURN_IF_ERROR(SealEmpty(std::move(record), member));
   messages_.warn("the node keeps its corrupt data in " + directory_->swap().damaged(number) + " until it votes again");
   return {};

@@ -12,7 +12,7 @@
 #include "io/real/data_dir.h"
 #include "io/real/directory/pinned_files.h"
 #include "stores/backend.h"
-#include "stores/damage.h"
+#include "stores/corruption.h"
 #include "stores/new_content.h"
 #include "stores/repair_record.h"
 #include "stores/takeover.h"
@@ -60,8 +60,10 @@ class NodeStores {
   // contains it. A failure is only a warning.
   void NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place, const Backend& offline);
 
-  // As stores::NoteDamage, in the directory that this node has locked. Thread-safe.
-  [[nodiscard]] Remedy NoteDamage(const std::string& damage) { return stores::NoteDamage(files_, raft_dir_, damage); }
+  // As stores::NoteCorruption, in the directory that this node has locked. Thread-safe.
+  [[nodiscard]] Remedy NoteCorruption(const std::string& corruption) {
+    return stores::NoteCorruption(files_, raft_dir_, corruption);
+  }
 
   // Makes every later Open fail with `verdict`: the directory has another history than its cluster's leader, and might
   // form a quorum without that leader (docs/decisions/0051). Blocks. Errors: kIo, kNoSpace.
@@ -77,7 +79,7 @@ class NodeStores {
   // stopped. Errors: kIo, kNoSpace, kIncompatible.
   // By the replacement. Requires: it is complete.
   [[nodiscard]] io::Result<void> SealReplacement();
-  // By an empty one, whose node asks `member` for its place.
+  // By an empty one, whose node joins through `member`.
   [[nodiscard]] io::Result<void> Discard(NodeId node, const Endpoint& member);
   // The same, and the corrupt data is kept.
   [[nodiscard]] io::Result<void> SetAside(const Endpoint& member);
@@ -98,8 +100,8 @@ class NodeStores {
   const Backend backend_;
   std::string raft_dir_;
   RepairRecord record_;
-  io::Damage damage_ = io::Damage::kNone;
-  std::string damage_text_;
+  io::Corruption corruption_ = io::Corruption::kNone;
+  std::string corruption_text_;
   Messages messages_;
   std::unique_ptr<io::DataDir> directory_;
   std::unique_ptr<io::DataImport> empty_;  // holds the stores while the log is corrupt

@@ -252,7 +252,7 @@ TEST(StartWithOldData, WaitsAndSaysWhyWhenTheOthersAreAnotherClusterByNow) {
   };
   EXPECT_TRUE(world.RunUntil(says_why, Duration::Seconds(10)));
   EXPECT_FALSE(world[3].started);
-  EXPECT_EQ(world.node(1).status().rival, std::nullopt) << "node 3 leads nobody";
+  EXPECT_EQ(world.node(1).status().foreign_leader, std::nullopt) << "node 3 leads nobody";
 }
 
 TEST(StartWithoutAQuorum, NamesTheVotersThatDoNotAnswerAndTheRemedies) {

@@ -131,8 +131,8 @@ std::vector<Fault> FaultsOfTheCluster() {
          m[0].voters = {1, 2}, m[1].voters = m[2].voters = {2}, m[1].cluster = m[2].cluster = ClusterId(7);
        },
        "no_quorum other_cluster:2 other_cluster:3", "Node 3 at meta-3:28004 runs as another cluster"},
-      {[](auto& m) { m.resize(1), m[0].voters = {1}, m[0].rival = "node 2 at meta-2:28004"; }, "other_cluster:1",
-       "another cluster than node 2 at meta-2:28004"},
+      {[](auto& m) { m.resize(1), m[0].voters = {1}, m[0].foreign_leader = "node 2 at meta-2:28004"; },
+       "other_cluster:1", "another cluster than node 2 at meta-2:28004"},
       {[](auto& m) { m[1].log_time_ms += 3'600'000; }, "log_time_ahead", "3600 s ahead of every wall clock"},
       {[](auto& m) {
          m[1].access_warnings.push_back({"a port is open", "Close it."});

@@ -7,7 +7,7 @@ namespace {
 
 // In survey intervals. While something is wrong, the watch looks every interval, so that its finding ends promptly.
 constexpr std::int64_t kCalmPause = 4;
-constexpr std::int64_t kRivalSilenceMax = 20;
+constexpr std::int64_t kForeignSilenceMax = 20;
 // Keeps slow listings to a small share of the thread's time.
 constexpr std::int64_t kPausePerListingTime = 20;
 
@@ -50,12 +50,12 @@ void CatalogWatch::CompareLineage(const Catalog& catalog, const HistoryId& histo
   const std::optional<LeftBehind> known = std::exchange(shortfalls_.left_behind, left);
   const Instant now = context_.env.clock.Now();
   if (!left || !known || known->history != left->history) {
-    rival_wrote_at_.reset();
+    foreign_write_at_.reset();
   } else if (left->end.index > known->end.index) {
-    rival_wrote_at_ = now;
+    foreign_write_at_ = now;
   }
   shortfalls_.is_shared =
-      rival_wrote_at_ && now < *rival_wrote_at_ + context_.options.survey_interval * kRivalSilenceMax;
+      foreign_write_at_ && now < *foreign_write_at_ + context_.options.survey_interval * kForeignSilenceMax;
   if (!left || known) return;
   context_.Log(TraceKind::kWarning, "this cluster lacks writes of history " + ShortName(left->history) +
                                         ", which goes on to entry " + std::to_string(left->end.index.value()) +

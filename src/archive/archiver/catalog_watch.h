@@ -36,7 +36,7 @@ class CatalogWatch {
   Shortfalls shortfalls_;
   std::map<HistoryId, Span> promised_;  // what has been restorable, within the retention period
   std::map<Loss, Instant> losses_;      // with the time of their discovery
-  std::optional<Instant> rival_wrote_at_;
+  std::optional<Instant> foreign_write_at_;
   Instant due_at_ = Instant::Never();
   bool is_busy_ = false;
 };

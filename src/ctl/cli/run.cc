@@ -119,7 +119,7 @@ CommandResult Perform(const Invocation& invocation, const client::Context& conte
   return Dispatch(invocation.command, context, backends, terminal, exit_status);
 }
 
-// Who reads or writes a message says what is wrong with it, in words for the operator.
+// The code that reads or writes a message reports its errors, in words for the operator.
 void LogFromProtobuf(google::protobuf::LogLevel level, const char* /*file*/, int /*line*/, const std::string& message) {
   if (level == google::protobuf::LOGLEVEL_FATAL) std::cerr << message << std::endl;
 }

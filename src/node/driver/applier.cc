@@ -202,7 +202,7 @@ void Applier::Finish() {
   ApplyWaiting();
 }
 
-// Entries that the draft had no room for wait again.
+// Entries that did not fit into the draft wait again.
 void Applier::Adopt(Batch& batch) {
   if (auto scratch = batch.draft->TakeScratch()) context_.Discard(std::move(scratch));
   const bool is_large = batch.has_large_entry || batch.draft->needs_commit();

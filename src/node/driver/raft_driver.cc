@@ -258,7 +258,7 @@ void RaftDriver::NoteCommitted(const LogId& last) {
   if (!std::exchange(awaits_quiet_, true)) quiet_.Set(context_.Now() + kQuiet, [this] { WriteCommittedWhenQuiet(); });
 }
 
-// What a node does not know to be committed it does not show after a restart until somebody leads.
+// After a restart, a node shows entries beyond its stored commit index only once there is a leader.
 void RaftDriver::WriteCommittedWhenQuiet() {
   awaits_quiet_ = stored_.committed != written_committed_;
   if (!awaits_quiet_) return;
@@ -289,7 +289,7 @@ void RaftDriver::Store(Persist persist) {
     if (!batch.reset_to) batch.reset_to = start;
   }
   batch.append = std::move(persist.append);
-  // Acknowledgements of others may come first, and then this disk holds nobody up.
+  // Acknowledgements of others may come first, and then this disk delays no commit.
   NoteStored(batch);
   issued_ = persist.seq;
   Write(std::move(batch), persist.seq);
@@ -400,7 +400,7 @@ void RaftDriver::FillStatus(NodeStatus& status) const {
   status.stopped = stopped_;
 }
 
-// Only a node whose name and disk are written down speaks: nobody may count on a disk that a crash makes unknown.
+// A node sends nothing before its id and directory id are durable: peers must not rely on an id that a crash erases.
 void RaftDriver::OnFirstWrite() {
   CHECK_GT(first_writes_, 0U);
   if (--first_writes_ > 0) return;
@@ -426,7 +426,7 @@ void RaftDriver::ReleaseHeld() {
   }
 }
 
-// The others may commit what is not durable here yet, and so not applied: who asked would not see it on this node.
+// The others may commit what is not durable here yet, and so not applied: the caller would not see it on this node.
 void RaftDriver::NoteChangeDone(MembershipDone done) {
   const LogIndex commit_end = raft_.commit_end();
   const bool must_wait = done.result == MembershipResult::kDone && applied_end() < commit_end;

@@ -20,7 +20,7 @@ struct Directory {
 struct Stored {
   NodeId node;
   std::optional<Incarnation> id;              // none: new, or imported and never started
-  std::optional<io::DirectoryRecord> record;  // none: as above, or a release gave it its id
+  std::optional<io::DirectoryRecord> record;  // none: as above, or an older version gave it its id
   bool is_empty = false;                      // no term, no entry and no state: it has promised nothing
   const Membership& membership;               // the newest one in its log
   std::optional<Endpoint> address;            // at which its log has its node

@@ -66,8 +66,8 @@ void Lifecycle::Advance(Imported& imported, const View& view) {
   if (now_ >= deadline_ || std::ranges::all_of(voters, was_asked)) Enter(Idle{});
 }
 
-// A leader counts another directory for this node. A survey must tell whether it is a survivor; a release tells
-// nothing.
+// A leader counts another directory for this node. A survey must tell whether it is a survivor. An older
+// version does not report its role.
 void Lifecycle::AwaitRefuser(const Raft& raft) {
   const auto tells = [](const Sighting& peer) {
     return peer.profile().has_leader || peer.profile().standing == Standing::kUnknown;

@@ -9,7 +9,7 @@
 
 namespace metasrv::lifecycle {
 
-// A node asks the leader for a place in the cluster.
+// A node asks the leader to become a member.
 struct JoinRequest {
   NodeId node;
   Endpoint address;

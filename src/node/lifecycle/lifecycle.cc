@@ -33,7 +33,7 @@ Lifecycle::Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant
   CHECK_NE(setup_.life, 0U);
   if (MayBeFirst(raft)) state_ = Listening{now + setup_.bootstrap_delay};
   if (IsUnrecordedImport(raft)) state_ = Idle{.must_compare = true};
-  if (setup_.repair.damage == io::Damage::kLog) state_ = Damaged{};
+  if (setup_.repair.corruption == io::Corruption::kLog) state_ = Corrupt{};
 }
 
 Output Lifecycle::Step(Instant now, Input input) {
@@ -73,7 +73,7 @@ void Lifecycle::Handle(const DirectoryStored&, const View&) {
   is_storing_ = false;
 }
 
-// A node that still asks for its place is expected not to count.
+// A node that is still joining is expected not to count.
 void Lifecycle::Handle(const Displaced& displaced, const View&) {
   const bool had_place = std::holds_alternative<Registering>(state_) || std::holds_alternative<Serving>(state_);
   if (had_place) Fail({ExitReason::kCopy, displaced.address});
@@ -150,7 +150,7 @@ bool Lifecycle::IsMember(const Raft& raft) const {
 
 bool Lifecycle::IsDeaf() const {
   const bool has_no_cluster = std::holds_alternative<Listening>(state_) ||
-                              std::holds_alternative<Bootstrapping>(state_) || std::holds_alternative<Damaged>(state_);
+                              std::holds_alternative<Bootstrapping>(state_) || std::holds_alternative<Corrupt>(state_);
   if (is_storing_ || has_no_cluster || std::holds_alternative<Failed>(state_)) return true;
   if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->listens;
   return IsComparing() || (std::holds_alternative<Idle>(state_) && HasNewId());

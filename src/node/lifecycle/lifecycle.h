@@ -93,7 +93,7 @@ class Lifecycle {
 
   // repair.cc
   void Handle(const StateInstalled&, const View& view);
-  void Advance(Damaged&, const View& view);
+  void Advance(Corrupt&, const View& view);
   void WatchStateRepair(const View& view);
   [[nodiscard]] bool LacksState() const;
   [[nodiscard]] std::optional<Sighting> FindDonor(const Raft& raft) const;
@@ -124,7 +124,7 @@ class Lifecycle {
   void Handle(const RegistrationEnded& ended, const View& view);
   void Advance(Joining& joining, const View& view);
   void Advance(Registering& registering, const View& view);
-  [[nodiscard]] std::optional<Endpoint> FindRival(const View& view) const;
+  [[nodiscard]] std::optional<Endpoint> FindForeignLeader(const View& view) const;
   void Advance(Serving& serving, const View& view);
   [[nodiscard]] bool NeedsJoin(const Raft& raft) const;
   [[nodiscard]] bool HasTriedJoin() const;

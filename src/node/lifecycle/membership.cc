@@ -16,7 +16,7 @@ constexpr Duration kLongestPause = Duration::Seconds(5);
 
 }  // namespace
 
-// --- asking for a place
+// --- the join request
 
 bool Lifecycle::NeedsJoin(const Raft& raft) const {
   return !IsMember(raft) || raft.disk_refused() || (wants_vote_ && !raft.membership().IsVoter(setup_.node));
@@ -203,9 +203,9 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
   if (IsLeftBehind(view)) return;
   const bool is_refused = raft.disk_refused() && IsMember(raft);
   if (IsUnrecordedImport(raft) && (is_refused || FindSurvivor(raft))) return Enter(Imported{now_});
-  const std::optional<Endpoint> rival = FindRival(view);
+  const std::optional<Endpoint> foreign_leader = FindForeignLeader(view);
   if (now_ >= deadline_) {
-    if (rival) return Fail({ExitReason::kForeignCluster, *rival});
+    if (foreign_leader) return Fail({ExitReason::kForeignCluster, *foreign_leader});
     if (registering.error && raft.leader()) return Fail({ExitReason::kTimeout, {}, {*registering.error}});
     return Fail({ExitReason::kTimeout, {}, {}, HasLeader(raft) ? Wait() : FindObstacle(raft).value_or(Wait())});
   }
@@ -216,7 +216,7 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
     if (IsLonely())
       wait_ = FindObstacle(raft).value_or(
           Wait{is_unreached && JoinTargets(view).empty() ? Wait::Reason::kNoLeader : Wait::Reason::kNone});
-    if (rival) wait_ = {Wait::Reason::kRival, *rival};
+    if (foreign_leader) wait_ = {Wait::Reason::kForeignLeader, *foreign_leader};
     // The cluster may have removed this node while it was down, or it has just chosen a fork.
     if (IsLonely() || cluster(raft) != raft.cluster()) AskToJoin(view);
     return;
@@ -233,9 +233,9 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
   out_.registration = calls_.registration = registering.must_write ? Registration::kWrite : Registration::kRead;
 }
 
-// The rival may have stopped since its last message, so a survey must find it too.
-std::optional<Endpoint> Lifecycle::FindRival(const View& view) const {
-  if (!view.has_rival || !IsLonely()) return std::nullopt;
+// That leader may have stopped since its last message, so a survey must find it too.
+std::optional<Endpoint> Lifecycle::FindForeignLeader(const View& view) const {
+  if (!view.hears_foreign_leader || !IsLonely()) return std::nullopt;
   for (const Sighting& peer : Sightings(view.raft)) {
     if (peer.claims && !peer.is_ours) return peer.address;
   }
@@ -251,7 +251,9 @@ void Lifecycle::Handle(const RegistrationEnded& ended, const View& view) {
   auto& registering = std::get<Registering>(state_);
   const bool is_read = call == Registration::kRead;
   // The next leader may have replaced the entry that admitted this node.
-  if ((is_read != ended.error.has_value()) && HasLeader(raft) && !IsMember(raft)) return Enter(Joining{});
+  const bool read_succeeded = is_read && !ended.error;
+  const bool write_failed = !is_read && ended.error;
+  if ((read_succeeded || write_failed) && HasLeader(raft) && !IsMember(raft)) return Enter(Joining{});
   if (is_read && (ended.error || !view.is_registered)) {
     out_.registration = calls_.registration = Registration::kWrite;
   } else if (ended.error) {

@@ -69,7 +69,7 @@ void Lifecycle::Advance(Moved& moved, const View& view) {
   // The grace period is for an original that is just restarting, and needs its address and the other members for that.
   const bool has_waited =
       now_ >= moved.since + setup_.grace || OwnsFormerAddress() || view.raft.membership().nodes.size() == 1;
-  // A release does not tell whether it has a leader, so it is asked in any case.
+  // An older version does not tell whether it has a leader, so it is asked in any case.
   if (has_waited && !JoinTargets(view).empty()) {
     moved.listens = true;
     AskToJoin(view);
@@ -224,7 +224,7 @@ bool Lifecycle::RedeemPledge(const Raft& raft) {
   return false;
 }
 
-// The fork that has a place for this directory, if any: kLeftBehind when the directory can take it.
+// The fork that expects this node, if any: kLeftBehind when the directory can join it.
 std::optional<Wait> Lifecycle::FindFork(const Raft& raft) const {
   std::optional<Wait> found;
   for (const Sighting& fork : Sightings(raft, true)) {

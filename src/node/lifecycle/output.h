@@ -32,7 +32,7 @@ struct Wait {
     kUnprovenImport,    // it is an import, and the cluster of `peer` may not be its own
     kNotCounted,        // its cluster has it as a voter at `peer`, with another directory
     kOtherCluster,      // it has no leader, and the process at `peer` is a member of another cluster
-    kRival,             // as above, and that cluster has it as a member too
+    kForeignLeader,     // as above, and that cluster has it as a member too
     kCorrupt,           // its data is corrupt, and no quorum is there to repair it
     kCorruptPeer,       // it is empty, and the data of the node at `peer` is corrupt
     // A confirmation ends these.

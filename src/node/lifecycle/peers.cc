@@ -87,7 +87,7 @@ void Lifecycle::Handle(Surveyed surveyed, const View& view) {
   const Profile& profile = answer.profile;
   const bool is_self = profile.life == setup_.life;
   // A name that is not the process's own may be stale, or stand for several processes of which another one is useful.
-  const bool can_help = std::holds_alternative<Damaged>(state_) ? answer.can_refill.value_or(true) : profile.has_leader;
+  const bool can_help = std::holds_alternative<Corrupt>(state_) ? answer.can_refill.value_or(true) : profile.has_leader;
   const bool is_useful =
       peer.expected ? peer.expected == profile.node && profile.standing != Standing::kOutside : can_help;
   const bool is_by_alias = profile.standing != Standing::kUnknown && profile.address != surveyed.address;
@@ -262,7 +262,7 @@ Answer Lifecycle::AnswerTo(const Question& question, const View& view) const {
   const bool is_listed = is_recorded || Has(view.addresses, asker.node, asker.address);
   answer.claims = is_listed && asker.node != setup_.node && !IsOfParent(raft, {asker.node, asker.address});
   answer.has_no_vote = !raft.membership().IsVoter(asker.node);
-  // The leader judges a join by the recorded address, not by the one at which it has heard the node.
+  // The leader validates a join by the recorded address, not by the one at which it has heard the node.
   const auto& addresses = view.recorded.contains(asker.node) ? view.recorded : view.addresses;
   if (!answer.has_no_vote && addresses.contains(asker.node)) answer.voter_address = addresses.at(asker.node);
   const auto is_asker = [&](const FormerAddress& former) { return former.node == asker.node; };

@@ -12,7 +12,7 @@ namespace metasrv::lifecycle {
 
 // A process's place in its cluster. The numbers are part of the peer protocol.
 enum class Standing : std::uint8_t {
-  kUnknown = 0,  // it runs a release, which tells only node, directory, life and cluster; bacb2e8 tells nothing
+  kUnknown = 0,  // it runs an older version, which tells only node, directory, life and cluster; bacb2e8 tells nothing
   kOutside = 1,  // its log does not list it, or records another directory for it
   kMember = 2,
   kMoved = 3,  // its log lists it at another address
@@ -57,7 +57,8 @@ struct Answer {
   std::vector<Endpoint> peers{};        // further addresses that are worth a survey
   bool has_no_vote = false;             // the asker's node is no voter of its cluster
   bool has_purged_end = false;  // `holds_end` is assumed: this log cannot compare the asker's last committed entry
-  // Its cluster has every committed entry without the asker's directory, and can count a new one. None: a release.
+  // Its cluster has every committed entry without the asker's directory, and can count a new one. None: an older
+  // version.
   std::optional<bool> can_refill{};
   std::optional<Endpoint> voter_address{};  // at which its cluster has the asker's node as a voter
 };

@@ -8,7 +8,8 @@
 namespace metasrv::lifecycle {
 
 bool Lifecycle::LacksState() const {
-  return setup_.repair.damage == io::Damage::kState || setup_.repair.damage == io::Damage::kSuspectState;
+  return setup_.repair.corruption == io::Corruption::kState ||
+         setup_.repair.corruption == io::Corruption::kSuspectState;
 }
 
 // The other voter of a pair is in every quorum, and records a new directory without a leader (decision 0013).
@@ -36,7 +37,7 @@ std::optional<Sighting> Lifecycle::FindDonor(const Raft& raft) const {
 
 // A leader counts the answers of its last two heartbeats. After the grace period all of them are newer than this
 // process.
-void Lifecycle::Advance(Damaged&, const View& view) {
+void Lifecycle::Advance(Corrupt&, const View& view) {
   wait_ = {Wait::Reason::kJoin};
   if (!has_begun_ || !IsLonely()) return;
   if (const auto donor = FindDonor(view.raft)) return Fail({ExitReason::kSetAside, donor->address});
@@ -58,7 +59,7 @@ void Lifecycle::WatchStateRepair(const View& view) {
     return Fail({ExitReason::kSetAside, donor->address});
   }
   if (!IsLonely()) return;
-  if (setup_.repair.damage == io::Damage::kSuspectState) return Fail({ExitReason::kReopen});
+  if (setup_.repair.corruption == io::Corruption::kSuspectState) return Fail({ExitReason::kReopen});
   if (!wait_.needs_operator()) wait_ = {Wait::Reason::kCorrupt};
 }
 

@@ -22,7 +22,7 @@ struct Listening {
 struct Bootstrapping {};
 
 // The log is corrupt. The node waits until the other voters can do without it.
-struct Damaged {};
+struct Corrupt {};
 
 // Waits for Begin.
 struct Idle {
@@ -70,7 +70,7 @@ struct Serving {
 
 struct Failed {};
 
-using State = std::variant<Listening, Bootstrapping, Damaged, Idle, Imported, Moved, Forking, Joining, Registering,
+using State = std::variant<Listening, Bootstrapping, Corrupt, Idle, Imported, Moved, Forking, Joining, Registering,
                            Serving, Failed>;
 
 }  // namespace metasrv::lifecycle

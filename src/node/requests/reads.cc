@@ -9,7 +9,7 @@
 namespace metasrv::node {
 namespace {
 
-// Pause before a question that nobody could answer is repeated.
+// Pause before a request for a read index is repeated, if no leader has answered it.
 constexpr Duration kAskAgain = Duration::Millis(50);
 
 // The time of the last entry from `begin` to `end` that has one, or 0. None if that entry is not in memory.

@@ -7,7 +7,7 @@ namespace metasrv::node {
 namespace {
 
 // A leader speaks several times a second.
-constexpr Duration kRivalLasts = Duration::Seconds(10);
+constexpr Duration kForeignLeaderTimeout = Duration::Seconds(10);
 
 bool IsFromLeader(const Decoded& message) {
   const auto* raft = std::get_if<Message>(&message.body);
@@ -30,7 +30,7 @@ std::string DescribeRefusedDisk(NodeId node) {
 }
 
 IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecycle::Kinship& kinship) {
-  // Two nodes may have been given one address by mistake: nobody answers for somebody else.
+  // Two nodes may have been given one address by mistake: a node never answers in another's name.
   if (message.to != context_.id()) {
     WarnOnce(message.from, "a message for node " + std::to_string(message.to.value()) +
                                " arrived here and was dropped: two nodes seem to have the raft address " +
@@ -61,8 +61,8 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
   const std::optional<Fork>& fork = driver_.raft().membership().identity.fork;
   const bool is_parent = fork ? fork->parent == message.cluster : kinship.is_forked();
   if (IsFromLeader(message) && !message.forked && !is_parent) {
-    rival_ = "node " + std::to_string(message.from.value()) + " at " + ToString(message.sender);
-    rival_until_ = context_.Now() + kRivalLasts;
+    foreign_leader_ = "node " + std::to_string(message.from.value()) + " at " + ToString(message.sender);
+    foreign_leader_until_ = context_.Now() + kForeignLeaderTimeout;
   }
   WarnOnce(message.from, "messages of node " + std::to_string(message.from.value()) + " at " +
                              ToString(message.sender) +
@@ -70,8 +70,8 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
   return Verdict::kForeign;
 }
 
-std::optional<std::string> IdentityGuard::Rival() const {
-  return context_.Now() < rival_until_ ? std::optional(rival_) : std::nullopt;
+std::optional<std::string> IdentityGuard::ForeignLeader() const {
+  return context_.Now() < foreign_leader_until_ ? std::optional(foreign_leader_) : std::nullopt;
 }
 
 std::optional<pb::Displaced> IdentityGuard::WhyDisplaced(const Decoded& message,

@@ -35,7 +35,7 @@ class IdentityGuard {
   [[nodiscard]] bool IsDisplaced(const pb::Displaced& displaced) const;
 
   // The leader of another cluster that has lately treated this node as a member.
-  [[nodiscard]] std::optional<std::string> Rival() const;
+  [[nodiscard]] std::optional<std::string> ForeignLeader() const;
 
   // Tells the operator of disks that do not count.
   void OnTrace(const TraceEvent& event);
@@ -46,8 +46,8 @@ class IdentityGuard {
   const Context& context_;
   const RaftDriver& driver_;
   std::set<std::pair<NodeId, std::string>> warned_;
-  std::string rival_;
-  Instant rival_until_;
+  std::string foreign_leader_;
+  Instant foreign_leader_until_;
 };
 
 // For the operator: what to do about a disk that the cluster does not count on. `node` is the one that has it.

@@ -64,8 +64,9 @@ Explanation ExplainCopy(const NodeOptions& options, const Endpoint& there) {
           {Remedy::Action::kStopOriginal, ToString(there), options.raft.id}};
 }
 
-Explanation ExplainRival(const NodeOptions& options, const std::string& rival, const Endpoint& address) {
-  return {NameOf(options) + " belongs to another cluster than " + rival + ", which has it as a member",
+Explanation ExplainForeignLeader(const NodeOptions& options, const std::string& foreign_leader,
+                                 const Endpoint& address) {
+  return {NameOf(options) + " belongs to another cluster than " + foreign_leader + ", which has it as a member",
           {Remedy::Action::kRestoreLikeOthers, ToString(address)}};
 }
 
@@ -128,7 +129,7 @@ Explanation Explain(const Failure& failure, const Situation& situation) {
     case ExitReason::kCopy: return ExplainCopy(options, failure.peer);
     case ExitReason::kDirectoryRefused: return {DescribeRefusedDisk(options.raft.id), {Remedy::Action::kEmptyAndJoin}};
     case ExitReason::kRemoved: return ExplainRemoval(options);
-    case ExitReason::kForeignCluster: return ExplainRival(options, situation.rival, failure.peer);
+    case ExitReason::kForeignCluster: return ExplainForeignLeader(options, situation.foreign_leader, failure.peer);
     case ExitReason::kJoinFailed: return ExplainFailedJoin(failure, options);
     case ExitReason::kArchiveHasData:
       return {NameOf(options) + " is empty, and " + failure.errors.back(), failure.wait.remedy};
@@ -185,7 +186,7 @@ Explanation Explain(const Wait& wait, const NodeOptions& options) {
     case Wait::Reason::kOtherCluster:
       return {name + " has no leader, and the node at " + peer + " belongs to another cluster",
               {kBackUpOrCorrectJoin, peer}};
-    case Wait::Reason::kRival: return ExplainRival(options, "the node at " + peer, wait.peer);
+    case Wait::Reason::kForeignLeader: return ExplainForeignLeader(options, "the node at " + peer, wait.peer);
     case Wait::Reason::kCorruptPeer:
       return {"the node at " + peer + " has corrupt data of a cluster, and its log names the remedy",
               {kStartOrNameMembers}};

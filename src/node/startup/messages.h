@@ -17,8 +17,8 @@ struct Situation {
   const NodeOptions& options;
   const lifecycle::View& view;
   std::optional<LogId> last_applied;
-  std::string rival;  // the leader of another cluster that has this node as a member
-  NodeSet answering;  // members that have sent a message within the last seconds
+  std::string foreign_leader;  // the leader of another cluster that has this node as a member
+  NodeSet answering;           // members that have sent a message within the last seconds
 };
 
 struct Lines {

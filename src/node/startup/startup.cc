@@ -153,7 +153,7 @@ void Startup::FillStatus(NodeStatus& status) const {
   status.waiting = wait.Text(context_.options);
   status.remedy = wait.remedy;
   status.wait = lifecycle_.wait();
-  status.rival = guard_.Rival();
+  status.foreign_leader = guard_.ForeignLeader();
 }
 
 // --- admission
@@ -162,7 +162,7 @@ bool Startup::Admit(const Decoded& message) {
   using Verdict = IdentityGuard::Verdict;
   if (const Verdict verdict = guard_.Check(message, lifecycle_.kinship(driver_.raft()));
       verdict != Verdict::kAdmitted || lifecycle_.IsDeaf()) {
-    // An unbound node that has dialled this very address needs the connection to ask for its place.
+    // An unbound node that has dialled this very address needs the connection for its join request.
     const bool may_join = verdict == Verdict::kForeign && message.cluster == ClusterId() &&
                           !message.IsForOtherAddress(context_.options.raft_advertise);
     if (verdict != Verdict::kAdmitted && !may_join) context_.env.transport.RejectSender();
@@ -187,7 +187,7 @@ void Startup::OnInstalled() {
 }
 
 void Startup::OnTrace(const TraceEvent& event) {
-  // A directory that asks for its place is expected not to count.
+  // A directory that is joining is expected not to count.
   const bool is_expected = lifecycle_.wait().reason != lifecycle::Wait::Reason::kNone;
   if (event.kind != TraceKind::kDiskRefused || !is_expected) guard_.OnTrace(event);
 }
@@ -202,7 +202,7 @@ lifecycle::View Startup::Look() const {
                        .heard = peers_.HeardWithin(context_.options.raft.election_timeout_min),
                        .upstream = peers_.UpstreamMembers(),
                        .has_client_data = driver_.machine().last_seq() != Seq(),
-                       .has_rival = guard_.Rival().has_value()};
+                       .hears_foreign_leader = guard_.ForeignLeader().has_value()};
   NodeSet nodes = raft.membership().nodes;
   if (const std::optional<NodeId> leader = raft.leader()) nodes = With(std::move(nodes), *leader);
   for (const auto& [id, record] : table) {
@@ -222,7 +222,7 @@ lifecycle::View Startup::Look() const {
 }
 
 Situation Startup::SituationOf(const lifecycle::View& view) const {
-  return {context_.options, view, driver_.machine().last_applied(), guard_.Rival().value_or(""),
+  return {context_.options, view, driver_.machine().last_applied(), guard_.ForeignLeader().value_or(""),
           peers_.HeardWithin(kLongSilence)};
 }
 

@@ -11,7 +11,7 @@ namespace {
 using lifecycle::Profile;
 using lifecycle::Standing;
 
-// A moved directory's former id, for a leader of a release: matches whichever id is recorded.
+// A moved directory's former id, for a leader of an older version: matches whichever id is recorded.
 constexpr std::uint64_t kAnyFormerId = UINT64_MAX;
 
 pb::ProcessIdentity Encode(const Profile& profile) {

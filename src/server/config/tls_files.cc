@@ -85,7 +85,7 @@ std::expected<Key, std::string> ReadKey(const Named& file) {
                          file.Remedy(asked ? "store it without one, or correct" : "convert it, or correct"));
 }
 
-// Verifies the first of `chain` as somebody who trusts `authorities` would.
+// Verifies the first of `chain` as a peer that trusts `authorities` would.
 Checked Verify(const TlsFiles& files, const std::vector<Certificate>& chain,
                const std::vector<Certificate>& authorities, int purpose, const char* as_what) {
   const Store store(X509_STORE_new());

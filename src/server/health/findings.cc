@@ -37,7 +37,7 @@ ClusterId ClusterOf(const std::vector<HealthReport>& members) {
 }
 
 // An import that has elected itself as the only voter needs no cluster id.
-bool IsStray(const HealthReport& member, ClusterId cluster) {
+bool IsForeign(const HealthReport& member, ClusterId cluster) {
   const bool leads_alone = member.leads() && member.voters.size() == 1;
   return member.cluster != cluster && (member.cluster != ClusterId() || leads_alone);
 }
@@ -46,7 +46,7 @@ bool IsStray(const HealthReport& member, ClusterId cluster) {
 const HealthReport* BestInformed(const std::vector<HealthReport>& members, ClusterId cluster) {
   const HealthReport* best = nullptr;
   for (const HealthReport& member : members) {
-    if (!IsWellKnown(member) || IsStray(member, cluster)) continue;
+    if (!IsWellKnown(member) || IsForeign(member, cluster)) continue;
     const bool is_better = best == nullptr || member.leads() || (!best->leads() && member.term > best->term);
     if (is_better) best = &member;
   }
@@ -91,14 +91,14 @@ class Judge {
     } else if (!IsWellKnown(member)) {
       Add(codes::kVersionsDiffer, MemberName(member) + " runs an earlier version, which does not tell how it is.",
           {Action::kFinishUpgrade}, member.id);
-    } else if (IsStray(member, cluster_) && member.enrolment != Enrolment::kMember) {
+    } else if (IsForeign(member, cluster_) && member.enrolment != Enrolment::kMember) {
       findings_.push_back(DiagnoseMember(member).front());
-    } else if (IsStray(member, cluster_)) {
+    } else if (IsForeign(member, cluster_)) {
       Add(codes::kOtherCluster,
           located + " runs as another cluster: it does not have this one's data, and has no vote here.",
           {Action::kBackUpAndJoin}, member.id);
     }
-    return IsWellKnown(member) && !IsStray(member, cluster_);
+    return IsWellKnown(member) && !IsForeign(member, cluster_);
   }
 
   // Whether the cluster has a quorum and a leader.
@@ -109,7 +109,7 @@ class Judge {
     std::size_t working = 0;
     for (const HealthReport& member : members_) {
       const Abilities abilities = member.abilities();
-      if (!informed_->voters.contains(member.id) || IsStray(member, cluster_)) continue;
+      if (!informed_->voters.contains(member.id) || IsForeign(member, cluster_)) continue;
       if (!IsSilent(member) && !abilities.Has(Limitation::kNotMember)) ++present;
       if (abilities.MayAcknowledge()) ++working;
     }
@@ -131,8 +131,9 @@ class Judge {
 
   void JudgeMember(const HealthReport& member, bool has_outage) {
     const std::string name = MemberName(member);
-    if (member.rival && !HasStrays()) {
-      Add(codes::kOtherCluster, name + " runs as another cluster than " + *member.rival + ", which has it as a member.",
+    if (member.foreign_leader && !HasForeignMembers()) {
+      Add(codes::kOtherCluster,
+          name + " runs as another cluster than " + *member.foreign_leader + ", which has it as a member.",
           {Action::kBackUpAndJoin}, member.id);
     }
     for (Finding& finding : DiagnoseMember(member)) {
@@ -177,9 +178,9 @@ class Judge {
     }
   }
 
-  // The list itself shows who is in another cluster.
-  [[nodiscard]] bool HasStrays() const {
-    return std::ranges::any_of(members_, [&](const HealthReport& member) { return IsStray(member, cluster_); });
+  // The list itself shows which member is in another cluster.
+  [[nodiscard]] bool HasForeignMembers() const {
+    return std::ranges::any_of(members_, [&](const HealthReport& member) { return IsForeign(member, cluster_); });
   }
 
   // Members with the same warning share one finding.

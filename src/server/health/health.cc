@@ -140,7 +140,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .term = status.raft.hard_state.term.value(),
                       .voters = Ids(status.raft.membership.Voters()),
                       .cluster = status.cluster,
-                      .rival = status.rival,
+                      .foreign_leader = status.foreign_leader,
                       .foreign_join = join_probe_.foreign(),
                       .enrolment = EnrolmentOf(status.wait.reason),
                       .waiting = status.waiting,

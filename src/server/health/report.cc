@@ -21,7 +21,7 @@ void ForEachField(auto& report, const auto& visit) {
   visit("term", report.term);
   visit("voters", report.voters);
   visit("cluster", report.cluster);
-  visit("rival", report.rival);
+  visit("rival", report.foreign_leader);
   visit("waiting", report.waiting);
   visit("enrolment", report.enrolment);
   visit("foreign_join", report.foreign_join);

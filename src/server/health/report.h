@@ -49,8 +49,8 @@ struct HealthReport {
   std::uint64_t term = 0;
   std::set<std::uint64_t> voters = {};
   ClusterId cluster = {};
-  std::optional<std::string> rival = {};         // leads another cluster that has this node as a member
-  std::optional<std::string> foreign_join = {};  // an address in its `join` that leads to another cluster
+  std::optional<std::string> foreign_leader = {};  // leads another cluster that has this node as a member
+  std::optional<std::string> foreign_join = {};    // an address in its `join` that leads to another cluster
   Enrolment enrolment = {};
   std::string waiting = {};  // why it is not a member, with the advice
   bool starting = false;

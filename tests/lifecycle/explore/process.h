@@ -17,7 +17,7 @@ struct Volume {
   std::vector<Entry> log;
   LogIndex commit_end;
   std::uint64_t write_count = 0;
-  io::Repair repair{};  // with Damage::kLog the other fields are those of the empty stores
+  io::Repair repair{};  // with Corruption::kLog the other fields are those of the empty stores
 };
 
 // Raft and Lifecycle, driven as node/ drives them, with a node table for a state machine. A value.

@@ -90,7 +90,7 @@ void World::Replace(Machine& machine, Volume volume) {
 }
 
 Volume World::Corrupted(const Machine& machine) const {
-  io::Repair repair{.damage = io::Damage::kLog, .rejoins = true, .keeps_data = true};
+  io::Repair repair{.corruption = io::Corruption::kLog, .rejoins = true, .keeps_data = true};
   for (const Machine& other : machines_) {
     if (other.volume && other.node != machine.node) repair.voters.push_back(other.address);
   }
@@ -218,7 +218,7 @@ bool World::ReapExits() {
     Stop(machine);
     if (failure.reason == ExitReason::kDiscard || failure.reason == ExitReason::kSetAside) {
       io::Repair repair = machine.volume->repair;
-      repair.damage = io::Damage::kNone;
+      repair.corruption = io::Corruption::kNone;
       repair.rejoins = true;
       repair.voters.push_back(failure.peer);
       Replace(machine, {.repair = std::move(repair)});
@@ -254,7 +254,7 @@ Digest World::digest() const {
     digest.Add(machine.process ? machine.process->lifecycle().state().index() + 1 : 0);
     digest.Add(machine.process && machine.process->raft().leads());
     digest.Add(machine.process ? machine.process->lifecycle().wait().needs_operator() : false);
-    if (machine.volume) digest.Add(machine.volume->repair.damage);
+    if (machine.volume) digest.Add(machine.volume->repair.corruption);
     if (machine.volume) digest.Add(machine.volume->repair.rejoins);
     if (!machine.volume || !machine.volume->directory) continue;
     const auto& [home, former, pledge, follows, bootstrapped] = machine.volume->directory->record;

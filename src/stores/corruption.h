@@ -24,10 +24,10 @@ using Opened = std::expected<Value, OpenError>;
 
 // For a process that has met corruption and is about to exit: tells the next start not to trust the state, if other
 // voters can help. Thread-safe.
-[[nodiscard]] Remedy NoteDamage(io::FileSystem& files, const std::string& raft_dir, const std::string& damage);
+[[nodiscard]] Remedy NoteCorruption(io::FileSystem& files, const std::string& raft_dir, const std::string& corruption);
 
-// What NoteDamage has left in a df_meta. Errors: kIo.
-[[nodiscard]] io::Result<std::optional<std::string>> ReadDamage(io::FileSystem& files, const std::string& meta);
+// What NoteCorruption has left in a df_meta. Errors: kIo.
+[[nodiscard]] io::Result<std::optional<std::string>> ReadCorruption(io::FileSystem& files, const std::string& meta);
 
 // The remedy for corruption that the node must not repair itself.
 [[nodiscard]] std::optional<Remedy> RefuseRepair(const RepairRecord& record, WallMillis now);

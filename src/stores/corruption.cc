@@ -1,4 +1,4 @@
-#include "stores/damage.h"
+#include "stores/corruption.h"
 
 #include <mutex>
 
@@ -12,26 +12,26 @@ namespace {
 
 // In 24 hours. A disk that corrupts more data must be replaced.
 constexpr std::size_t kRepairsMax = 3;
-constexpr std::size_t kDamageBytesMax = 4096;
+constexpr std::size_t kNoteBytesMax = 4096;
 
 }  // namespace
 
-Remedy NoteDamage(io::FileSystem& files, const std::string& raft_dir, const std::string& damage) {
+Remedy NoteCorruption(io::FileSystem& files, const std::string& raft_dir, const std::string& corruption) {
   using enum Remedy::Action;
   static std::mutex mutex;
   const std::lock_guard lock(mutex);
   const std::string meta = io::JoinPath(raft_dir, io::kMetaDirName);
   const RepairRecord record = ReadRepairRecord(files, meta).value_or(RepairRecord());
   if (record.node && record.voters.empty()) return {kSalvage};
-  if (!io::ReplaceFile(files, io::JoinPath(meta, io::kDamagedName), damage)) return {kMoveAwayAndJoin, meta};
+  if (!io::ReplaceFile(files, io::JoinPath(meta, io::kDamagedName), corruption)) return {kMoveAwayAndJoin, meta};
   return {record.node ? kRestartToRefill : kRestartWithJoin};
 }
 
-io::Result<std::optional<std::string>> ReadDamage(io::FileSystem& files, const std::string& meta) {
-  auto damage = io::ReadFile(files, io::JoinPath(meta, io::kDamagedName), kDamageBytesMax);
-  if (damage) return *std::move(damage);
-  if (damage.error().kind == io::ErrorKind::kNotFound) return std::nullopt;
-  return std::unexpected(damage.error());
+io::Result<std::optional<std::string>> ReadCorruption(io::FileSystem& files, const std::string& meta) {
+  auto corruption = io::ReadFile(files, io::JoinPath(meta, io::kDamagedName), kNoteBytesMax);
+  if (corruption) return *std::move(corruption);
+  if (corruption.error().kind == io::ErrorKind::kNotFound) return std::nullopt;
+  return std::unexpected(corruption.error());
 }
 
 std::optional<Remedy> RefuseRepair(const RepairRecord& record, WallMillis now) {

@@ -1,4 +1,4 @@
-// One member of a healed cluster falls sick. The cluster must cope without the operator, and its findings name the
+// One member of a healed cluster degrades. The cluster must cope without the operator, and its findings name the
 // member.
 #include <algorithm>
 #include <memory>
@@ -17,7 +17,7 @@ constexpr Duration kLinkFindingMax = Duration::Seconds(20);
 
 nlohmann::json FindingsIn(const AdminReply& reply) { return nlohmann::json::parse(reply.body).at("findings"); }
 
-// With each, whether it needs room.
+// With each, whether it needs free space.
 std::vector<std::pair<pb::Command, bool>> WritesOfEachKind() {
   std::vector<std::pair<pb::Command, bool>> writes;
   const auto command = [&](bool needs_room) { return &writes.emplace_back(pb::Command(), needs_room).first; };
@@ -89,7 +89,7 @@ void Drill::HangDisk() {
   disk.SetStalled(true, io::DiskPart::kLog);
   static_cast<void>(BeginWrite(leader_));
   const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
-  if (!await_(has_yielded, kOrderTimeout, Name(leader_) + " leads on with a disk that hangs")) return;
+  if (!await_(has_yielded, kStepTimeout, Name(leader_) + " leads on with a disk that hangs")) return;
   if (world_.draws().Chance(kVariant, 0, 250'000)) {
     const auto has_exited = [&, life = cluster_.Incarnation(leader_)] {
       return !cluster_.Running(leader_) || cluster_.Stopping(leader_) || cluster_.Incarnation(leader_) != life;
@@ -114,7 +114,7 @@ void Drill::Diverge() {
     if (!Write(leader_)) return;
   }
   const Judges& judges = cluster_.histories().main().judges;
-  await_([&] { return !judges.Rotten(node); }, kRecoveryMax + join_patience_, Name(node) + " keeps its wrong state");
+  await_([&] { return !judges.Rotten(node); }, kRecoveryMax + join_timeout_, Name(node) + " keeps its wrong state");
 }
 
 void Drill::FillAlmost() {
@@ -135,7 +135,7 @@ void Drill::FillFollower() {
   io::SimDisk& disk = cluster_.machine(node).disk();
   disk.SetFreeBytes(node::NodeOptions().disk_free_critical - 1);
   const auto knows = [&] { return cluster_.Find(node)->raft().core().space() == SpaceLevel::kCritical; };
-  if (!await_(knows, kOrderTimeout, Name(node) + " misses its full disk")) return;
+  if (!await_(knows, kStepTimeout, Name(node) + " misses its full disk")) return;
   if (Write(leader_)) {
     const Served read = BeginRead(node);
     const Duration at_once = options_.ToNodeOptions(node).leader_wait / 2 + Duration::Millis(20);
@@ -145,12 +145,12 @@ void Drill::FillFollower() {
   disk.SetFreeBytes(UINT64_MAX);
 }
 
-// No node is fitter than the leader, so it leads on, and must take only what makes room.
+// No node is fitter than the leader, so it leads on, and must accept only writes that free space.
 void Drill::FillAll() {
   world_.Note("all disks are almost full");
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetFreeBytes(node::NodeOptions().disk_free_low - 1);
   const auto knows = [this](NodeId id) { return cluster_.Find(id)->raft().core().space() == SpaceLevel::kLow; };
-  if (!await_([&] { return std::ranges::all_of(survivors_, knows); }, kOrderTimeout, "a node misses its low space") ||
+  if (!await_([&] { return std::ranges::all_of(survivors_, knows); }, kStepTimeout, "a node misses its low space") ||
       !Pause(kPollRound)) {
     return;
   }
@@ -180,10 +180,10 @@ void Drill::FailOverWithoutDns() {
   io::SimNames& names = cluster_.network().names();
   const std::vector<NodeId> others = VotersBeside(leader_, leader_);
   const bool denies = world_.draws().Chance(kVariant, 0, 500'000);
-  for (const NodeId id : others) denies ? names.DenyAll(id) : names.SetResolver(id, kOrderTimeout, true);
+  for (const NodeId id : others) denies ? names.DenyAll(id) : names.SetResolver(id, kStepTimeout, true);
   cluster_.network().ResetConnection(others.front(), others.back());
   cluster_.Kill(leader_);
-  if (!await_([&] { return cluster_.Leader().has_value(); }, kOrderTimeout, "no node leads while DNS is down")) return;
+  if (!await_([&] { return cluster_.Leader().has_value(); }, kStepTimeout, "no node leads while DNS is down")) return;
   names.Mend();
   cluster_.Start(leader_);
 }
