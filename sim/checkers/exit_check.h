@@ -8,12 +8,13 @@
 
 namespace metasrv::sim {
 
-inline constexpr Property kFullDiskEndsNobody = {
-    "a full disk ends no node", "A node gives its log no entry for which there is no room.", "docs/STORAGE.md, K12"};
+inline constexpr Property kFullDiskEndsNobody = {"a full disk ends no node",
+                                                 "A node gives its log no entry for which there is no room.",
+                                                 "docs/internals/storage.md, K12"};
 
 inline constexpr Property kStopsHaveCause = {
     "a healthy log ends no node", "A node blames its log or its state only when the disk has reported an error.",
-    "docs/STORAGE.md, K7"};
+    "docs/internals/storage.md, K7"};
 
 inline constexpr Property kVoterIsNotRejected = {
     "a voter is not told to go",

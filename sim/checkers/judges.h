@@ -61,7 +61,8 @@ inline constexpr Property kSnapshotsArriveWhole = {
 
 inline constexpr Property kErrorsStop = {
     "a disk error stops the node",
-    "A node does nothing more once it has heard that a read or a write of its log has failed.", "docs/STORAGE.md, K6"};
+    "A node does nothing more once it has heard that a read or a write of its log has failed.",
+    "docs/internals/storage.md, K6"};
 
 // All judges of a cluster, and what they share. Hears of every write, message, applied entry and trace event at the
 // moment it happens, and looks at the nodes it heard of after each event of the world. A `NodeId node` below names a

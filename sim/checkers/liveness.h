@@ -19,10 +19,10 @@ inline constexpr Property kConverges = {"the survivors recover",
                                         "When the faults end, a connected majority elects a leader, serves writes and "
                                         "reads at each of its nodes and agrees, within a "
                                         "bounded time, whatever the others are. So does a clone that has a quorum.",
-                                        "docs/SIMULATION.md, One run"};
+                                        "docs/internals/simulation.md, One run"};
 
 inline constexpr Property kQuiet = {"no storm", "A healthy cluster without clients sends a bounded number of messages.",
-                                    "docs/SIMULATION.md, One run"};
+                                    "docs/internals/simulation.md, One run"};
 
 inline constexpr Property kSettled = {"a healthy cluster keeps its leader",
                                       "Once the survivors have recovered and nobody asks anything, neither their "

@@ -25,7 +25,8 @@ inline constexpr Property kAppliedOnce = {"applied at most once", "No client wri
                                           "kv-semantics.md §12"};
 inline constexpr Property kReplyIsHistory = {
     "answers are the history's",
-    "The answer of an acknowledged write is what its entry answers at its place in the log.", "docs/SIMULATION.md"};
+    "The answer of an acknowledged write is what its entry answers at its place in the log.",
+    "docs/internals/simulation.md"};
 inline constexpr Property kFailedIsAbsent = {
     "definite failures have no effect", "A write that was answered \"definitely not applied\" is never in the log.",
     "docs/ARCHITECTURE.md, walk 1"};
@@ -33,7 +34,7 @@ inline constexpr Property kRealTimeOrder = {"strict serializability",
                                             "An operation that finished before another began comes before it in the "
                                             "log; a read sees everything finished before it "
                                             "began.",
-                                            "Herlihy and Wing 1990; docs/SIMULATION.md"};
+                                            "Herlihy and Wing 1990; docs/internals/simulation.md"};
 inline constexpr Property kReadFresh = {"reads are confirmed",
                                         "A read covers every entry that any node had applied when the read began.",
                                         "Ongaro's thesis, §6.4"};

@@ -15,7 +15,7 @@ namespace metasrv::sim {
 inline constexpr Property kRowsAgree = {
     "counters count what is stored",
     "The stored hash, counts, expiry index and queue of request ids agree with the rows that they stand for.",
-    "docs/STORAGE.md"};
+    "docs/internals/storage.md"};
 inline constexpr Property kRowsHoldModel = {
     "the rows hold the model's state",
     "The rows hold the records, seq, nodes, features and request ids of the reference model.", "kv-semantics.md"};

@@ -1,4 +1,5 @@
-// metasim: runs production nodes in a simulated world, hurts them and judges what they do. See docs/SIMULATION.md.
+// metasim: runs production nodes in a simulated world, hurts them and judges what they do. See
+// docs/internals/simulation.md.
 
 #include <algorithm>
 #include <charconv>

@@ -19,10 +19,10 @@
 namespace metasrv::sim {
 
 inline constexpr Property kRestartable = {
-    "every disk opens", "A node can be started from whatever a crash left on its disk.", "docs/STORAGE.md"};
+    "every disk opens", "A node can be started from whatever a crash left on its disk.", "docs/internals/storage.md"};
 inline constexpr Property kDamageStops = {
     "a damaged log is not used", "Damage to one file is harmless, or the node keeps its data aside or does not start.",
-    "docs/STORAGE.md, K7"};
+    "docs/internals/storage.md, K7"};
 inline constexpr Property kRepairIsSmallest = {"a repair takes the smallest step",
                                                "A node repairs only what is corrupt, and keeps a log that is intact.",
                                                "docs/decisions/0045"};
@@ -32,20 +32,20 @@ inline constexpr Property kNoteIsHeeded = {
 inline constexpr Property kLogKeepsAcknowledged = {
     "a log keeps what it acknowledged",
     "After a crash the files of a log hold every acknowledged batch, and a prefix of the later ones.",
-    "docs/STORAGE.md, K3"};
+    "docs/internals/storage.md, K3"};
 inline constexpr Property kStateKeepsFlushed = {"a state keeps what it flushed",
                                                 "A flush or an install completes only when a crash cannot undo it.",
-                                                "docs/STORAGE.md, K2 and K9"};
+                                                "docs/internals/storage.md, K2 and K9"};
 inline constexpr Property kImportIsAtomic = {
     "an import is atomic",
     "An import, a takeover or a discard leaves the old content or the new one, and the new one once it has succeeded.",
-    "docs/STORAGE.md, K13"};
+    "docs/internals/storage.md, K13"};
 inline constexpr Property kErrorIsNamed = {"a failed call is reported as such",
                                            "A failed file system call is never reported as corruption or as absence.",
-                                           "docs/STORAGE.md, K7"};
+                                           "docs/internals/storage.md, K7"};
 inline constexpr Property kLoopAvoidsFiles = {"the loop makes no file system call",
                                               "Only threads beside a node's loop call the file system.",
-                                              "docs/STORAGE.md, Threads"};
+                                              "docs/internals/storage.md, Threads"};
 
 // What just happened on a disk, for faults that follow the protocol's durable steps.
 enum class DiskStep : std::uint8_t {

@@ -18,7 +18,7 @@ inline constexpr Property kToolImportIsAtomic = {
     "import and restore are atomic",
     "Each directory has its old content or that of the backup, durably once the command has succeeded. A truncated "
     "file is refused, and so is a restore over data without --overwrite.",
-    "docs/STORAGE.md, K13"};
+    "docs/internals/storage.md, K13"};
 
 // Saves a sound backup to a file, and imports or restores that, with databend-metactl's commands under faults. Or
 // takes it over from the files of databend-meta.

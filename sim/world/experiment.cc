@@ -20,7 +20,7 @@ constexpr Duration kFeedTimeout = Duration::Seconds(300);
 constexpr Property kFeedsDrain = {"watch feeds drain", "A watcher that reads gets all changes of a large entry.",
                                   "decision 0041"};
 constexpr Property kBounded = {"bounded work", "A run does not take more events than a storm would.",
-                               "docs/SIMULATION.md, One run"};
+                               "docs/internals/simulation.md, One run"};
 
 constexpr Duration kFormingMax = Duration::Seconds(40);
 constexpr Duration kQuietCheck = Duration::Seconds(1);

@@ -19,7 +19,7 @@ namespace metasrv::sim {
 // More than the log of any run.
 inline constexpr std::uint64_t kAmpleLogBytes = std::uint64_t{1} << 30U;
 
-// How the cluster must live on when the faults end (docs/SIMULATION.md, One run).
+// How the cluster must live on when the faults end (docs/internals/simulation.md, One run).
 enum class Healing : std::uint64_t {
   kAll,       // everybody returns, the network is whole
   kCoreDead,  // a random majority lives on, the others stay dead

@@ -1,4 +1,4 @@
-// A disk that runs full (docs/STORAGE.md, Full disks). A node without room keeps its promises by making no
+// A disk that runs full (docs/internals/storage.md, Full disks). A node without room keeps its promises by making no
 // new ones: it hands leadership on, does not campaign and acknowledges no entry that it would have to store.
 #include "common/check.h"
 #include "consensus/core.h"

@@ -7,10 +7,10 @@
 
 namespace metasrv::io {
 
-// What a caller can act on. Everything but kNotFound is fail-stop for a running node (docs/STORAGE.md).
+// What a caller can act on. Everything but kNotFound is fail-stop for a running node (docs/internals/storage.md).
 enum class ErrorKind : std::uint8_t {
   kNotFound,     // there is no such thing
-  kCorrupt,      // the data is there and wrong; never answered as a shorter log (docs/STORAGE.md, K7)
+  kCorrupt,      // the data is there and wrong; never answered as a shorter log (docs/internals/storage.md, K7)
   kIo,           // a read, write or sync failed
   kNoSpace,      // the disk is full; the store is as before the call (K12)
   kPoisoned,     // an earlier write or sync failed: nothing is acknowledged any more (K6)

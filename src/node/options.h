@@ -92,7 +92,8 @@ struct NodeOptions {
   WatchLimits watch;
 
   // Free space of the data directory's disk: below `low` nothing is accepted that makes the state grow; below
-  // `critical` this node neither leads nor stores entries (docs/STORAGE.md, Full disks). Requires: critical <= low.
+  // `critical` this node neither leads nor stores entries (docs/internals/storage.md, Full disks). Requires: critical
+  // <= low.
   std::uint64_t disk_free_low = 512ULL * 1024 * 1024;
   std::uint64_t disk_free_critical = 256ULL * 1024 * 1024;
   Duration disk_check_interval = Duration::Millis(500);

@@ -27,8 +27,9 @@ class Installer {
   // Without Commit: rows behind the last mark are forgotten, the others stay staged.
   virtual ~Installer() = default;
   // No key twice; any order, but ascending keys are much cheaper. A `mark` that is not empty stages everything so far:
-  // a crash leaves the rows and the mark of one Add, at least those that a completed Flush covers (docs/STORAGE.md,
-  // K16). `written` runs when the rows have left memory; the caller limits how many wait for that.
+  // a crash leaves the rows and the mark of one Add, at least those that a completed Flush covers
+  // (docs/internals/storage.md, K16). `written` runs when the rows have left memory; the caller limits how many wait
+  // for that.
   virtual void Add(RowBatch rows, std::string mark, Done written) = 0;
   // The same for a few rows, without backpressure.
   void Add(std::vector<Row> rows, std::string mark = {}) {

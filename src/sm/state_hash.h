@@ -9,9 +9,9 @@
 
 namespace metasrv::sm {
 
-// The state hash: the sum, modulo 2^64, of RowHash over the rows that clients can see (docs/STORAGE.md, "The state
-// hash"). The order of the rows does not matter, and a change of one row moves the sum by a difference, so that the
-// state machine carries it along in time proportional to what an entry changes. Not cryptographic.
+// The state hash: the sum, modulo 2^64, of RowHash over the rows that clients can see (docs/internals/storage.md, "The
+// state hash"). The order of the rows does not matter, and a change of one row moves the sum by a difference, so that
+// the state machine carries it along in time proportional to what an entry changes. Not cryptographic.
 //
 // Covered: every record, every row of the expiry index, and the last sequence number unless it is 0. Not covered: what
 // a restored cluster does not share with the one it was taken from (node table, membership, last applied entry, newest

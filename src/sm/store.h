@@ -91,7 +91,7 @@ class BulkWrite {
 
 // The storage of the state machine: an ordered map with snapshots and atomic batches, owned by `sm` and implemented by
 // io::StateStore, also in the simulator. After a crash it holds the effect of a prefix of the batches, at least those
-// covered by the last completed Flush (docs/STORAGE.md K3, K4, K10). Used from the node's event loop.
+// covered by the last completed Flush (docs/internals/storage.md K3, K4, K10). Used from the node's event loop.
 class Store : public Reader {
  public:
   // Applies the batch. Visible at once, durable at the latest with the next Flush.

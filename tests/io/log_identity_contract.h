@@ -2,7 +2,7 @@
 
 #include "tests/io/log_store_contract.h"
 
-// The part of the contract of io::LogStore that is about whose log it is (docs/STORAGE.md, K14).
+// The part of the contract of io::LogStore that is about whose log it is (docs/internals/storage.md, K14).
 namespace metasrv::test {
 
 TEST_P(LogStoreContract, K14AStoreKeepsItsIdentityAndANewOneHasNone) {

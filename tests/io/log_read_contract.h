@@ -6,7 +6,7 @@
 
 #include "tests/io/log_store_contract.h"
 
-// The part of the contract of io::LogStore that is about reading entries back (docs/STORAGE.md, K17).
+// The part of the contract of io::LogStore that is about reading entries back (docs/internals/storage.md, K17).
 namespace metasrv::test {
 
 TEST_P(LogStoreContract, K17AReadAnswersWithoutGapAsManyEntriesAsFit) {

@@ -11,7 +11,7 @@
 
 #include "tests/io/log_world.h"
 
-// The contract of io::LogStore (docs/STORAGE.md, K1..K15 but K14; that in log_identity_contract.h, K17 in
+// The contract of io::LogStore (docs/internals/storage.md, K1..K15 but K14; that in log_identity_contract.h, K17 in
 // log_read_contract.h) as tests. An implementation
 // includes this file once, describes its world and instantiates the suite:
 //

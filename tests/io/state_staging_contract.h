@@ -8,7 +8,8 @@
 
 #include "tests/io/state_store_contract.h"
 
-// The part of the contract of sm::Store that is about going on with an unfinished install (docs/STORAGE.md, K16).
+// The part of the contract of sm::Store that is about going on with an unfinished install (docs/internals/storage.md,
+// K16).
 namespace metasrv::test {
 
 inline std::shared_ptr<std::optional<bool>> StartFlushOf(sm::Installer& installer) {

@@ -12,8 +12,8 @@
 #include "common/prng.h"
 #include "tests/io/state_world.h"
 
-// The contract of sm::Store (docs/STORAGE.md) as tests. An implementation describes its world and instantiates the
-// suite:
+// The contract of sm::Store (docs/internals/storage.md) as tests. An implementation describes its world and
+// instantiates the suite:
 //
 //   INSTANTIATE_TEST_SUITE_P(Simulated, StateStoreContract, testing::Values(&MakeSimStateWorld));
 namespace metasrv::test {

@@ -1,4 +1,4 @@
-"""The procedures of docs/reference/kubernetes.md."""
+"""The procedures of docs/deploy/kubernetes.md."""
 
 import http.server
 import json

@@ -11,7 +11,7 @@ namespace metasrv::sim {
 
 inline constexpr Property kWindowsAreKept = {
     "a leader keeps its window", "A follower is sent at most `inflight_max` appends that it has not acknowledged.",
-    "docs/CONSENSUS.md"};
+    "docs/internals/consensus.md"};
 
 // The unacknowledged appends of one leader in one term.
 class AppendWindows {

@@ -28,7 +28,7 @@ inline constexpr Property kPurgeFollowsState = {"a purge follows the durable sta
 
 inline constexpr Property kFullDiskTakesNoState = {
     "a full disk takes no snapshot", "A node that knows its disk to be full stores no piece of a snapshot.",
-    "docs/STORAGE.md, Full disks"};
+    "docs/internals/storage.md, Full disks"};
 
 // Compares what a node believes with what its disk holds. `log` and `state` include the writes that are under way.
 class DiskTruth {

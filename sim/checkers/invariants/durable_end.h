@@ -8,7 +8,7 @@ namespace metasrv::sim {
 
 inline constexpr Property kDurableIsSynced = {"durable means synced",
                                               "An entry that a node takes for durable is one that its disk has synced.",
-                                              "docs/STORAGE.md, K2"};
+                                              "docs/internals/storage.md, K2"};
 
 // The node takes the entries before `durable_end` for durable, and its disk has synced `synced`.
 void JudgeDurableEnd(const NodeView& view, LogIndex durable_end, const LogImage& synced, Verdict& verdict);

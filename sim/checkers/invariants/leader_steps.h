@@ -13,7 +13,7 @@ inline constexpr Property kCommitsBeforeChange = {
 
 inline constexpr Property kCommitsBeforeLearners = {
     "a leader commits before it fills a learner",
-    "A learner gets entries only once its leader has committed one of its own term.", "docs/CONSENSUS.md"};
+    "A learner gets entries only once its leader has committed one of its own term.", "docs/internals/consensus.md"};
 
 inline constexpr Property kSuccessorHasLog = {
     "a successor has the whole log",

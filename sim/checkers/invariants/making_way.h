@@ -13,7 +13,7 @@ namespace metasrv::sim {
 inline constexpr Property kLeadersMakeWay = {
     "a leader that can not serve makes way",
     "A leader steps down soon when no majority answers it, or when its disk is full.",
-    "Ongaro's thesis, §6.2; docs/STORAGE.md, Full disks"};
+    "Ongaro's thesis, §6.2; docs/internals/storage.md, Full disks"};
 
 // Looks at each leader once per heartbeat. Only looks count, not the time between them: a paused leader can not step
 // down. All moments are by the leader's own clock.

@@ -14,7 +14,7 @@
 
 namespace metasrv::lifecycle {
 
-// How a process becomes and stays a member: bootstrap, join, move, fork and registration (docs/CONSENSUS.md,
+// How a process becomes and stays a member: bootstrap, join, move, fork and registration (docs/internals/consensus.md,
 // "Lifecycle"). Pure and copyable, like Raft. Each step records its event, and then compares what the node wants with
 // what its log and its peers say. So a lost reply, a replaced entry and a restart are all the same case.
 class Lifecycle {

@@ -9,7 +9,7 @@
 #include "common/time.h"
 #include "node/lifecycle/input.h"
 
-// The states of a Lifecycle; docs/CONSENSUS.md has their diagram.
+// The states of a Lifecycle; docs/internals/consensus.md has their diagram.
 namespace metasrv::lifecycle {
 
 // An empty node that may bootstrap waits for a cluster to claim it.

@@ -7,9 +7,9 @@
 
 namespace metasrv::io {
 
-// Replaces df_meta by a folder that was built beside it, with two renames (docs/STORAGE.md, "The data directory").
-// Where df_meta is a symbolic link, all of that happens at its target, and the link stays. Errors, of all: kIo,
-// kNoSpace.
+// Replaces df_meta by a folder that was built beside it, with two renames (docs/internals/storage.md, "The data
+// directory"). Where df_meta is a symbolic link, all of that happens at its target, and the link stays. Errors, of all:
+// kIo, kNoSpace.
 class DataSwap {
  public:
   [[nodiscard]] static Result<DataSwap> Of(FileSystem& files, const std::string& meta);

@@ -28,7 +28,7 @@ struct RecordHead {
   std::uint64_t needed_from = 0;  // the oldest write that is still needed
 };
 
-// What one write of the log holds (docs/STORAGE.md, "The log's files").
+// What one write of the log holds (docs/internals/storage.md, "The log's files").
 struct LogRecord {
   RecordHead head;
   std::vector<LogChange> changes;  // at least one

@@ -15,8 +15,9 @@
 
 namespace metasrv::io {
 
-// How records lie in a file (docs/STORAGE.md, "The log's files"). A sector is the unit that a disk writes whole or not
-// at all. So it is of this write, of an earlier one, empty, or damaged; a disk that lost power leaves the first three.
+// How records lie in a file (docs/internals/storage.md, "The log's files"). A sector is the unit that a disk writes
+// whole or not at all. So it is of this write, of an earlier one, empty, or damaged; a disk that lost power leaves the
+// first three.
 inline constexpr std::size_t kSectorRoom = 496;
 struct Sector {
   std::array<char, kSectorRoom> content;

@@ -28,9 +28,9 @@ struct SegmentLogOptions {
 };
 
 // Opens or creates the Raft log in files of a fixed size, which are written from begin to end and then used again
-// (docs/STORAGE.md). One write is in flight; everything issued meanwhile becomes the next one, so that a lone client
-// never waits for company, and a hundred share a sync. The destructor, on the loop or after it stopped, writes what was
-// issued; completions that have not run by then never do. Errors: kLocked, kCorrupt, kIo, kNoSpace.
+// (docs/internals/storage.md). One write is in flight; everything issued meanwhile becomes the next one, so that a lone
+// client never waits for company, and a hundred share a sync. The destructor, on the loop or after it stopped, writes
+// what was issued; completions that have not run by then never do. Errors: kLocked, kCorrupt, kIo, kNoSpace.
 [[nodiscard]] Result<std::unique_ptr<LogStore>> OpenSegmentLog(const SegmentLogOptions& options, const StorageEnv& env);
 // The same for a directory that is open already.
 [[nodiscard]] Result<std::unique_ptr<LogStore>> OpenSegmentLog(const SegmentLogOptions& options, const StorageEnv& env,

@@ -8,7 +8,7 @@
 
 #include "io/real/rocks/sst_file.h"
 
-// Picks the next compaction (docs/STORAGE.md, "Compaction"). Pure functions of the files and the free space.
+// Picks the next compaction (docs/internals/storage.md, "Compaction"). Pure functions of the files and the free space.
 //
 // Level 0 has the flushed files. Levels 1 to 5 have sorted runs, the newest on top, and the bottom level has the rest.
 // Runs are cut where the bottom files begin, so the key space falls into shards that are compacted one at a time.

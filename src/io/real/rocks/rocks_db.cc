@@ -15,8 +15,8 @@
 namespace metasrv::io {
 namespace {
 
-// A store that failed stays failed (docs/STORAGE.md, K6). RocksDB would try again by itself when the disk was full, on
-// a thread of its own, beside the node that is stopping.
+// A store that failed stays failed (docs/internals/storage.md, K6). RocksDB would try again by itself when the disk was
+// full, on a thread of its own, beside the node that is stopping.
 class FailStop final : public rocksdb::EventListener {
  public:
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status, bool* auto_recovery) override {

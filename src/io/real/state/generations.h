@@ -27,9 +27,9 @@ struct StoredGenerations {
 // Reads which generations are in use and, unless `read_only`, deletes the rows of all others.
 [[nodiscard]] Result<StoredGenerations> RecoverGenerations(StateEngine& engine, bool read_only);
 
-// Builds new generations of the state, switches to them and deletes old ones (docs/STORAGE.md, "Replacing the state").
-// Owns every row of the engine outside the current generation. Used on the loop; the disk work runs on a thread of
-// its own, so that a transfer does not delay the flushes of the present state.
+// Builds new generations of the state, switches to them and deletes old ones (docs/internals/storage.md, "Replacing the
+// state"). Owns every row of the engine outside the current generation. Used on the loop; the disk work runs on a
+// thread of its own, so that a transfer does not delay the flushes of the present state.
 class Generations {
  public:
   // `host` and `engine` outlive this, and this outlives the jobs that it gives to `host`.

@@ -26,9 +26,9 @@ struct StateOptions {
   std::function<void()> on_durable;
 };
 
-// The state machine's storage (docs/STORAGE.md): the newest rows in memory, the others in a StateEngine. No write-ahead
-// log: rows become durable in the order of the writes, so the disk always holds the effect of a prefix of the batches,
-// and the Raft log replays the rest.
+// The state machine's storage (docs/internals/storage.md): the newest rows in memory, the others in a StateEngine. No
+// write-ahead log: rows become durable in the order of the writes, so the disk always holds the effect of a prefix of
+// the batches, and the Raft log replays the rest.
 //
 // Rows carry the number of the generation they belong to; an installed snapshot is a new generation, and replacing the
 // state is one batch that makes it the current one.
