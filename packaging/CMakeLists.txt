@@ -9,9 +9,8 @@ install(FILES etc/databend-meta.toml DESTINATION /etc/databend COMPONENT system)
 install(FILES etc/default DESTINATION /etc/default RENAME databend-meta COMPONENT system)
 install(DIRECTORY examples/ DESTINATION share/doc/databend-meta/examples COMPONENT system)
 install(FILES helm/files/rules.yml helm/files/grafana.json DESTINATION share/doc/databend-meta/monitoring COMPONENT system)
-install(FILES "${PROJECT_SOURCE_DIR}/docs/OPERATIONS.md" "${PROJECT_SOURCE_DIR}/docs/SECURITY.md"
-        DESTINATION share/doc/databend-meta COMPONENT system)
-install(DIRECTORY "${PROJECT_SOURCE_DIR}/docs/reference" DESTINATION share/doc/databend-meta COMPONENT system)
+install(CODE "execute_process(COMMAND \"${PYTHON3}\" \"${CMAKE_CURRENT_SOURCE_DIR}/install_docs.py\"
+                \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share/doc/databend-meta\" COMMAND_ERROR_IS_FATAL ANY)" COMPONENT system)
 if(METASRV_OPTIMIZED_ROCKSDB)
   set(license /usr/share/doc/librocksdb-dev/copyright)
   install(FILES ${license} DESTINATION share/doc/databend-meta/licenses RENAME librocksdb-dev COMPONENT system)

@@ -1,4 +1,4 @@
-// etcd's equivalents of the calls, each in the form that is cheapest for etcd (benchmark-workload.md).
+// etcd's equivalents of the calls, each in the form that is cheapest for etcd (bench/README.md).
 #include <map>
 #include <utility>
 

@@ -64,7 +64,7 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   const bool is_member = roster_.IsMember(machine);
   Member& member = Of(machine);
   has_formed_ |= cluster_.DirectoryOf(machine).is_imported;
-  // After a move, no member may claim an empty `single` node (docs/OPERATIONS.md, "Moved and copied directories").
+  // After a move, no member may claim an empty `single` node (docs/operate/move-node.md).
   const bool has_moved = std::ranges::any_of(roster_.Members(), [this](NodeId one) {
     return cluster_.EndpointOf(one) != FirstEndpointOf(cluster_.NodeOf(one));
   });

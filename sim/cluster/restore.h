@@ -19,7 +19,7 @@ inline constexpr Property kBackupIsHistory = {
     "export-format.md §10.2"};
 inline constexpr Property kBackupIsSound = {"backups do not contradict themselves",
                                             "`verify` finds nothing wrong with a backup that a node gives.",
-                                            "docs/OPERATIONS.md, backups"};
+                                            "docs/recover/restore.md"};
 inline constexpr Property kBackupIsFixedPoint = {
     "backups survive", "Importing a backup and exporting it again gives the same bytes.", "export-format.md §9"};
 

@@ -65,7 +65,7 @@ void DisasterCheck::OnView(NodeId node, const node::ReadResult& view) {
   if (!expects_one_history_) return;
   served_ends_[node] = view.applied_end;
   for (const auto& [other, end] : served_ends_) {
-    // An empty node with `single` begins a cluster of its own (docs/OPERATIONS.md, "A lost volume").
+    // An empty node with `single` begins a cluster of its own (docs/recover/lost-node.md).
     if (!cluster_.Running(other) || cluster_.Find(other)->cluster() != cluster_.Find(node)->cluster()) continue;
     probes_.Hit(Probe::k_disaster_survived, other != node ? 1 : 0);
     chains_.ExpectPrefix(kOneHistoryIsServed, node, std::min(view.applied_end, end), other);

@@ -34,7 +34,7 @@ class Rescue final : public Supervisor {
   // The leader with the most voters.
   [[nodiscard]] std::optional<NodeId> Leader() const;
   void JoinCluster(NodeId leader, const Remedies& remedies);
-  // docs/OPERATIONS.md, "When the quorum is lost".
+  // docs/recover/lost-quorum.md.
   void RestoreQuorum(const Remedies& remedies);
   // False if nothing in `directory` can be restored.
   bool RestoreFrom(NodeId machine, const std::string& directory, bool salvages);

@@ -10,7 +10,7 @@
 
 namespace metasrv::bench {
 
-// What a load generator was asked for; defaults are those of metactl.md §6.
+// What a load generator was asked for; defaults are those of metabench.md.
 struct CommandLine {
   std::uint64_t prefix = 0;
   std::uint64_t client = 10;

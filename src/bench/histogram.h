@@ -21,7 +21,7 @@ class Histogram {
   // nothing was recorded. Requires: 0 < share <= 1.
   [[nodiscard]] std::uint64_t Quantile(double share) const;
 
-  // " b10[1024us,2048us)=12 ...": counts by powers of two of a microsecond, empty ones left out (metactl.md §6).
+  // " b10[1024us,2048us)=12 ...": counts by powers of two of a microsecond, empty ones left out (metabench.md).
   [[nodiscard]] std::string Buckets() const;
 
  private:

@@ -4,7 +4,7 @@
 
 namespace metasrv::bench {
 
-// Databend's meta service (grpc-api.md), with the operations of metactl.md §6.
+// Databend's meta service (grpc-api.md), with the operations of metabench.md.
 [[nodiscard]] Protocol MetaProtocol();
 
 }  // namespace metasrv::bench

@@ -20,7 +20,7 @@ struct SemaphoreOptions {
 
 // Acquires and releases a distributed semaphore once: takes a place in the queue "<name>/queue/" (a key with a TTL,
 // renewed while it is waited for and held), watches the queue until the own key is among the first `capacity`, and
-// deletes it in the end (metactl.md §6). `owner` is told apart from other owners. Errors: which call failed, and why.
+// deletes it in the end (metabench.md). `owner` is told apart from other owners. Errors: which call failed, and why.
 [[nodiscard]] std::expected<void, std::string> UseSemaphore(const SemaphoreOptions& options, const std::string& owner,
                                                             const CallTarget& target);
 

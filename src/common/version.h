@@ -5,7 +5,7 @@
 
 namespace metasrv {
 
-// Two versions, as upstream has them (administration.md §7.4): the product's, for people and the admin API, and the
+// Two versions, as upstream has them (administration.md §7): the product's, for people and the admin API, and the
 // protocol's, which clients and servers compare.
 extern const char* const kProductVersion;  // ends with the release number
 inline constexpr const char* kProtocolVersion = "260304.0.0";

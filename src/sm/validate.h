@@ -7,7 +7,7 @@
 
 namespace metasrv::sm {
 
-// How deep predicates may nest: as deep as protobuf reads them with its limit of 100 levels (grpc-api.md §2.6), of
+// How deep predicates may nest: as deep as protobuf reads them with its limit of 100 levels (grpc-api.md §2), of
 // which the branch around the predicate and the condition in it take one each.
 inline constexpr int kPredicateDepthMax = 98;
 

@@ -40,7 +40,7 @@ TEST_P(SingleLine, ReadsAsSpecified) {
 #define KV(value) R"(["state_machine/0",{"GenericKV":{"key":"k","value":)" value R"(}}])"
 
 constexpr LineCase kSingleLineTable[] = {
-    // export-format.md §13.7, in its order.
+    // export-format.md §13.2, in its order.
     {R"(["raft_log",{"NodeId":null}])", R"(["raft_log",{"NodeId":null}])"},
     {ENTRY(R"({"Blank":null})"), ENTRY(R"("Blank")")},
     {R"(["raft_log",{"LogEntry":{"log_id":{"term":1,"index":3},"payload":"Blank"}}])",

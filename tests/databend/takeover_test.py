@@ -1,4 +1,4 @@
-"""Our node starts on the directory that upstream's server has just written (OPERATIONS.md, "Migrate from upstream")."""
+"""Our node starts on the directory that upstream's server has just written (docs/deploy/migrate.md)."""
 
 from client import Client
 from fixture import UPSTREAM, UPSTREAM_RAFT_DIR, UPSTREAM_RAFT_PORT, DatabendTest, main_in_own_network, numbers

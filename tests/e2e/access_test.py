@@ -13,7 +13,7 @@ import unittest
 import urllib.parse
 
 import http2
-from harness import BIN, PATIENCE_SECONDS, TEMPLATE, Node, databend_meta, free_port, metactl, read, wait_for, write
+from harness import BIN, PATIENCE_SECONDS, TEMPLATE, databend_meta, free_port, metactl, read, wait_for, write
 from http2 import field
 from tls_test import RAFT_PORT, Secure
 
@@ -298,23 +298,6 @@ class Texts(Access):
         for top in node.raft_dir, self.path("imported"):
             paths += [top] + [os.path.join(folder, name) for folder, _, names in os.walk(top) for name in names]
         self.assertEqual([], [path for path in paths if os.stat(path).st_mode & 0o077])
-
-
-class Recipe(Access):
-    def test_the_closed_cluster_of_the_manual_works_as_written(self):
-        manual = read(os.path.join(ROOT, "docs", "SECURITY.md")).replace("/etc/databend", self.directory)
-        prepare, use = re.findall(r"```sh\n(.*?)```", manual, re.S)
-        top, raft, logins = re.search(r"```toml\n(.*?)\[raft_config\]\n(.*?)(\[grpc_auth\].*?)```", manual, re.S).groups()
-        subprocess.run(["sh", "-ec", prepare], check=True, capture_output=True)
-        first = self.start(top, raft, logins)
-        nodes: list[Node] = [first] + [self.start(top, raft, logins, node_id, first) for node_id in (2, 3)]
-        use = use.replace("meta-1:9191", nodes[2].grpc_address).replace("meta-1:28002", first.admin_address)
-        result = subprocess.run(["sh", "-ec", use], capture_output=True, text=True, check=False,
-                                env={**os.environ, "PATH": BIN + os.pathsep + os.environ["PATH"]})
-        self.assertEqual(0, result.returncode, result.stderr)
-        self.assertIn("Access: raft port: nodes can read keys", result.stderr)
-        self.assertNotRegex(result.stderr, "WARN|any ")
-        self.assertEqual(0, databend_meta("-c", first.config, "--leave-id", "3", "--leave-via", f"localhost:{first.raft}").returncode)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Each kind of file, damaged in each way, on a follower, a leader and a single node (docs/internals/storage.md, "Damaged files")."""
+"""Each kind of file, damaged in each way, on a follower, a leader and a single node (docs/internals/storage.md, "Corrupt files")."""
 
 import hashlib
 import json

@@ -1,4 +1,4 @@
-"""administration.md §9, groups A, B and D, row by row: the commands of the operators' guides with the ports replaced."""
+"""tests/e2e/README.md, groups A, B and D, row by row: the commands of the operators' guides with the ports replaced."""
 
 import glob
 import json

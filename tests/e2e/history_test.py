@@ -3,13 +3,11 @@
 import json
 import os
 import re
-import subprocess
 import unittest
 
 import archives
 import large_state
-from archive_guide_test import blocks_of
-from harness import BIN, PATIENCE_SECONDS, ClusterTest, Writer, keys_of, metactl, wait_for
+from harness import ClusterTest, Writer, keys_of, metactl, wait_for
 from http2 import Connection, field, log_in
 
 BACKUP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "data", "databend-export-v004.jsonl")
@@ -192,24 +190,6 @@ class Reading(HistoryTest):
         self.expect_refusal(self.past("get", "--key", ROLE, "--at", "1h ago"), "before the oldest full backup.*Choose --at")
         self.expect_refusal(self.past("diff", "--from", self.url), "give the URL with --archive")
         self.expect_refusal(self.undo(10**6), "after the last archived entry")
-
-
-class Manual(HistoryTest):
-    def test_undo_a_mistake_works_as_written(self):
-        self.start_from_backup(1)
-        role = self.nodes[0].get(ROLE)
-        self.transact(delete(ROLE), query_id="drop-role")
-        find, _, undo = blocks_of("Undo a mistake")
-        index = self.rows("history", ROLE)[-1]["index"]
-        names = {"file:///mnt/backups/meta": self.url, "meta-1:9191": self.nodes[0].grpc_address, "default": "test_tenant",
-                 "--key-file /etc/databend/backup.key": f"--temp-dir {self.directory}", "7c0e5e0a-5b0f-4c5e-9a53-0d6f3c1e8b42": "drop-role",
-                 "48212": str(index - 1)}
-        script = re.sub("|".join(map(re.escape, names)), lambda found: names[found[0]], find + undo)
-        done = subprocess.run(["bash", "-ec", script], capture_output=True, text=True, timeout=PATIENCE_SECONDS,
-                              env={**os.environ, "PATH": BIN + os.pathsep + os.environ["PATH"]})
-        self.assertEqual(0, done.returncode, done.stderr)
-        self.assertRegex(done.stdout, rf"delete +{ROLE}\n    by:  root at ")
-        self.assertEqual(role, self.nodes[0].get(ROLE))
 
 
 if __name__ == "__main__":

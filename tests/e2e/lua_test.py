@@ -1,4 +1,4 @@
-"""databend-metactl lua against a real server (metactl.md §5)."""
+"""databend-metactl lua against a real server (lua.md)."""
 
 import os
 import subprocess

@@ -1,4 +1,4 @@
-"""What operators get wrong, and what they are told: what it was, and what to do. This is row C18 of administration.md §9.3."""
+"""What operators get wrong, and what they are told: what it was, and what to do. This is row C18 of tests/e2e/README.md."""
 
 import os
 import shutil

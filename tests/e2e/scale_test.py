@@ -1,4 +1,4 @@
-"""administration.md §9.3, row by row: an operator scales a cluster up, moves the leader, and scales it down again."""
+"""tests/e2e/README.md, row by row: an operator scales a cluster up, moves the leader, and scales it down again."""
 
 import glob
 import json

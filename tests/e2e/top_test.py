@@ -1,4 +1,4 @@
-"""`top`, `list` and `delete`, and the commands of "Find out what is slow" in docs/OPERATIONS.md as written."""
+"""`top`, `list` and `delete`."""
 
 import json
 import os
@@ -11,8 +11,7 @@ import unittest
 
 import http2
 from access_test import STRICT
-from archive_guide_test import blocks_of
-from harness import BIN, PATIENCE_SECONDS, TEMPLATE, ClusterTest, metactl, read, wait_for, write
+from harness import BIN, TEMPLATE, ClusterTest, metactl, read, wait_for, write
 from http2 import field
 
 HOT = "__fd_table_by_id/42"
@@ -40,15 +39,7 @@ class Top(ClusterTest):
                 connection.ask(*call, token)
             connection.wait_for_ends(len(calls))
 
-    def shell(self, block, node):
-        names = {"meta-1:9191": node.grpc_address, "/var/log/databend": self.path(f"_logs{node.id}")}
-        local = re.sub("|".join(map(re.escape, names)), lambda found: names[found[0]], block)
-        done = subprocess.run(["bash", "-ec", local], capture_output=True, text=True, timeout=PATIENCE_SECONDS,
-                              env={**os.environ, "PATH": BIN + os.pathsep + os.environ["PATH"], "METACTL_ENDPOINTS": node.grpc_address})
-        self.assertEqual(0, done.returncode, block + done.stderr)
-        return done.stdout
-
-    def test_the_guide_finds_a_hot_key_among_ten_thousand_and_the_query_of_a_slow_call(self):
+    def test_top_finds_a_hot_key_among_ten_thousand_and_the_query_of_a_slow_call(self):
         leader = self.node(1, single=True).start().wait_started()
         follower = self.node(2, join=[f"localhost:{leader.raft}"]).start().wait_started()
         wait_for("two voters", lambda: len(leader.cluster_status().get("voters", [])) == 2)
@@ -65,8 +56,7 @@ class Top(ClusterTest):
                     self.assertIn("WARN: without node 2: ", top(leader))
             slow.wait_for_ends(1)
 
-        show, search = blocks_of("Find out what is slow")
-        shown = self.shell(show, leader)
+        shown = top(leader)
         self.assertRegex(shown, r"^Last \d+ s of nodes 1, 2")
         self.assertRegex(shown, rf"\nKEY .*\n{HOT} .* root@127.0.0.200 100%\n")
         self.assertRegex(shown, r"\nCLIENT .*\nroot@127.0.0.200 ")
@@ -76,7 +66,7 @@ class Top(ClusterTest):
         calls = json.loads(top(follower, "--output", "json"))["calls"]
         self.assertEqual([("mget", 10_400)], [(call["name"], call["count"]) for call in calls[:1]])
         wait_for("the slow call in the log", lambda: QUERY_ID in leader.logged())
-        self.assertRegex(self.shell(search, leader).replace('\\"', '"'),
+        self.assertRegex(leader.logged().replace('\\"', '"'),
                          rf'Elapsed: total: \d+ms; write; .*key="slow/key" user="root" address=127.0.0.1:\d+ '
                          rf'query_id="{QUERY_ID}" cause=peer')
         self.assertRegex(leader.http("/v1/metrics")[1], r'metasrv_raft_slow_commits_total\{cause="peer"\} [1-9]')

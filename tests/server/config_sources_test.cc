@@ -1,4 +1,4 @@
-// Precedence of the sources and the published configuration files (config-and-cli.md §1.1, §2.5, §4.2).
+// Precedence of the sources and the published configuration files (config-and-cli.md §1.1, §2.5, §4).
 #include <gtest/gtest.h>
 
 #include <filesystem>

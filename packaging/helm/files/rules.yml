@@ -1,4 +1,5 @@
 # Alerts for a cluster whose nodes Prometheus scrapes as job `databend-meta`, at /v1/metrics of their admin ports.
+# The runbooks are those that the package installs; replace the prefix of their URLs if you publish the manual.
 groups:
   - name: databend-meta
     rules:
@@ -9,13 +10,15 @@ groups:
         annotations:
           summary: 'Node {{ $labels.instance }} does not answer.'
           action: 'Start it, or look at its log and the network. With a majority of the nodes gone nothing can be written.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metanodedown'
       - alert: MetaNoLeader
         expr: 'max by (job, namespace) (metasrv_server_is_leader{job="databend-meta"}) == 0'
         for: 15s
         labels: {severity: critical}
         annotations:
           summary: 'No node leads: nothing can be written.'
-          action: 'Start the nodes that are down until a majority runs. If a majority is lost for good, restore a backup (docs/OPERATIONS.md, "When the quorum is lost").'
+          action: 'Start the nodes that are down until a majority runs. If a majority is lost for good, restore a backup.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metanoleader'
       - alert: MetaNoMetrics
         expr: 'absent(metasrv_server_is_leader{job="databend-meta"})'
         for: 1m
@@ -23,6 +26,7 @@ groups:
         annotations:
           summary: 'No node reports metrics: the whole cluster is down, or Prometheus does not reach it.'
           action: 'Run `databend-metactl status`. If the cluster serves, check the targets of Prometheus: no other alert can fire meanwhile.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metanometrics'
       - alert: MetaMemberMissing
         # A pod without an address is no target, so `up` is absent. The other members miss it.
         expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="no_answer"}) > 0'
@@ -31,6 +35,7 @@ groups:
         annotations:
           summary: 'Node {{ $labels.node }} does not answer the other members.'
           action: 'Start it. On Kubernetes, check that its pod has a machine and a volume.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metamembermissing'
       - alert: MetaNodeNotServing
         expr: 'metasrv_server_node_is_health{job="databend-meta"} == 0 and metasrv_server_current_leader_id{job="databend-meta"} == 0'
         for: 1m
@@ -38,6 +43,7 @@ groups:
         annotations:
           summary: 'Node {{ $labels.instance }} runs, but knows no leader.'
           action: 'Look at `databend-metactl status` of this node: the others may be down, or out of its reach.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metanodenotserving'
       - alert: MetaLeaderChangesOften
         expr: 'increase(metasrv_server_leader_changes_total{job="databend-meta"}[15m]) > 3'
         for: 0m
@@ -45,6 +51,7 @@ groups:
         annotations:
           summary: 'The leader changed more than three times in a quarter of an hour.'
           action: 'Look for slow disks and lost packets between the nodes; raise `heartbeat_interval` if the network is slow by nature.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metaleaderchangesoften'
       - alert: MetaMemberFarBehind
         expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="far_behind"}) > 0'
         for: 2m
@@ -52,6 +59,7 @@ groups:
         annotations:
           summary: 'Node {{ $labels.node }} is far behind the leader.'
           action: 'It catches up by itself. If the number grows, its disk or its network is too slow for the load.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metamemberfarbehind'
       - alert: MetaDiskSpaceLow
         expr: 'metasrv_server_disk_free_bytes{job="databend-meta"} > 0 < 1073741824'
         for: 1m
@@ -59,6 +67,7 @@ groups:
         annotations:
           summary: '{{ $value | humanize1024 }}B are free on the disk of {{ $labels.instance }}.'
           action: 'Add space or remove other files. Below 512 MiB the node takes only deletions, below 256 MiB it stores nothing.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metadiskspacelow'
       - alert: MetaDiskFull
         expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="low_space"}) > 0'
         for: 0m
@@ -66,6 +75,7 @@ groups:
         annotations:
           summary: 'The disk of node {{ $labels.node }} is almost full. When that holds for a majority, only deletions are accepted.'
           action: 'Add space now, or delete keys. The node serves again by itself when it has free space.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metadiskfull'
       - alert: MetaDiskSlow
         expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code=~"disk_slow|disk_stalled"}) > 0'
         for: 1m
@@ -73,6 +83,7 @@ groups:
         annotations:
           summary: 'The log''s disk of node {{ $labels.node }} is slow or completes no writes.'
           action: 'Look for what else uses it. A node whose disk hangs for a minute exits: repair or replace the disk, then start it.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metadiskslow'
       - alert: MetaWritesSlow
         expr: 'histogram_quantile(0.99, sum by (job, namespace, instance, le) (rate(metasrv_meta_network_rpc_delay_write_ms_bucket{job="databend-meta"}[5m]))) > 500'
         for: 5m
@@ -80,6 +91,7 @@ groups:
         annotations:
           summary: 'One of a hundred writes through {{ $labels.instance }} takes more than half a second.'
           action: 'Compare the stages in the dashboard: a slow disk, a slow network, or more load than the machines can take.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metawritesslow'
       - alert: MetaCallsFail
         expr: 'rate(metasrv_meta_network_req_failed_total{job="databend-meta"}[5m]) > 0.05 * (rate(metasrv_meta_network_req_failed_total{job="databend-meta"}[5m]) + rate(metasrv_meta_network_req_success_total{job="databend-meta"}[5m]))'
         for: 5m
@@ -87,6 +99,7 @@ groups:
         annotations:
           summary: 'More than one call of twenty to {{ $labels.instance }} fails.'
           action: 'The answers say why: look at the clients'' logs. Wrong logins, requests above a limit, and writes without a leader are the usual reasons.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metacallsfail'
       - alert: MetaWatchesTooSlow
         expr: 'increase(metasrv_server_watches_ended_too_slow_total{job="databend-meta"}[15m]) > 0'
         for: 0m
@@ -94,6 +107,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} ended watches whose clients did not keep up.'
           action: 'Look for clients that hang or are overloaded; they read and watch again by themselves.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metawatchestooslow'
       - alert: MetaStateWrong
         expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="quarantined"}) > 0'
         for: 5m
@@ -101,6 +115,7 @@ groups:
         annotations:
           summary: 'Node {{ $labels.node }} found its own state to be corrupt and could not replace it for five minutes.'
           action: 'It needs a leader to fetch the state from. If it comes back, check the memory and the disk of the machine.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metastatewrong'
       - alert: MetaStateDisputed
         expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="states_differ"}) > 0'
         for: 0m
@@ -108,6 +123,7 @@ groups:
         annotations:
           summary: 'The voters'' states differed, and no majority agreed.'
           action: 'Take a backup of every node, and compare `/v1/cluster/state_hash` of all.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metastatedisputed'
       - alert: MetaVersionsDiffer
         expr: 'max by (job, namespace) (metasrv_server_findings{job="databend-meta", code="versions_differ"}) > 0'
         for: 1d
@@ -115,6 +131,7 @@ groups:
         annotations:
           summary: 'The nodes have run different versions for a day.'
           action: 'Finish the upgrade, one node after the other.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metaversionsdiffer'
       - alert: MetaCertificateExpires
         expr: 'metasrv_server_certificate_expiry_timestamp_seconds{job="databend-meta"} - time() <= 30 * 86400 > 7 * 86400'
         for: 15m
@@ -122,6 +139,7 @@ groups:
         annotations:
           summary: 'The certificate {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
           action: 'Renew it. The node loads a replaced file without a restart.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metacertificateexpires'
       - alert: MetaCertificateExpiresSoon
         expr: 'metasrv_server_certificate_expiry_timestamp_seconds{job="databend-meta"} - time() <= 7 * 86400'
         for: 0m
@@ -129,6 +147,7 @@ groups:
         annotations:
           summary: 'The certificate {{ $labels.file }} of {{ $labels.instance }} expires within a week, or has expired.'
           action: 'Renew it now. After its expiry no new connection succeeds.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metacertificateexpiressoon'
       # Every other finding (docs/reference/findings.md). The excluded codes have an alert of their own in this file.
       - alert: MetaFindingUrgent
         expr: 'max by (job, namespace, code, node) (metasrv_server_findings{job="databend-meta", severity="urgent", code!~"no_leader|low_space|disk_stalled|states_differ|certificate_expires_soon"}) > 0'
@@ -137,6 +156,7 @@ groups:
         annotations:
           summary: 'The cluster has the urgent finding {{ $labels.code }}{{ with $labels.node }} about node {{ . }}{{ end }}.'
           action: '`databend-metactl status` prints the details and the remedy.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metafindingurgent'
       - alert: MetaFindingWarning
         expr: 'max by (job, namespace, code, node) (metasrv_server_findings{job="databend-meta", severity="warning", code!~"no_answer|far_behind|disk_slow|quarantined|archive|certificate_expires"}) > 0'
         for: 5m
@@ -144,6 +164,7 @@ groups:
         annotations:
           summary: 'The cluster has the finding {{ $labels.code }}{{ with $labels.node }} about node {{ . }}{{ end }}.'
           action: '`databend-metactl status` prints the details and the remedy.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metafindingwarning'
       # A node without the table [backup] exports no metrics of the archive, so these alerts stay silent.
       - alert: MetaArchiveBehind
         expr: 'metasrv_archive_lag_seconds{job="databend-meta"} > 30 * metasrv_archive_upload_interval_seconds{job="databend-meta"}'
@@ -152,6 +173,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has writes that the archive has lacked for {{ $value | humanizeDuration }}.'
           action: 'Check the leader''s log and the storage. If only followers alert, they do not see the storage that the leader writes to.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metaarchivebehind'
       - alert: MetaArchiveFails
         expr: 'increase(metasrv_archive_failures_total{job="databend-meta"}[5m]) > 0'
         for: 10m
@@ -159,6 +181,7 @@ groups:
         annotations:
           summary: 'Requests of {{ $labels.instance }} to the archive keep failing.'
           action: '`databend-metactl status` of this node shows the error. Repair the storage or the credentials; the node retries.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metaarchivefails'
       - alert: MetaArchiveWithoutFullBackup
         expr: 'max by (job, namespace) (metasrv_archive_has_full_backup{job="databend-meta"}) == 0'
         for: 30m
@@ -166,6 +189,7 @@ groups:
         annotations:
           summary: 'No node finds a full backup of the current history, so the current state cannot be restored.'
           action: 'Check the leader''s log. Until the archive works, take backups with `databend-metactl export`.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metaarchivewithoutfullbackup'
       - alert: MetaArchiveFullBackupOld
         expr: 'min by (job, namespace) (metasrv_archive_full_backup_age_seconds{job="databend-meta"}) > 2 * max by (job, namespace) (metasrv_archive_full_interval_seconds{job="databend-meta"})'
         for: 5m
@@ -173,6 +197,7 @@ groups:
         annotations:
           summary: 'The last full backup is {{ $value | humanizeDuration }} old.'
           action: 'Check the leader''s log. Without new full backups a restore takes longer and the archive grows.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metaarchivefullbackupold'
       - alert: MetaArchiveGap
         expr: 'increase(metasrv_archive_gaps_total{job="databend-meta"}[1h]) > 0'
         for: 0m
@@ -180,6 +205,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has purged entries that the archive lacks: an interval cannot be restored.'
           action: '`databend-metactl backup status` shows the restorable intervals. To outlast a longer outage of the storage, raise `backup.log_keep`.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metaarchivegap'
       - alert: MetaArchiveFull
         expr: 'increase(metasrv_archive_early_deletions_total{job="databend-meta"}[1h]) > 0'
         for: 0m
@@ -187,3 +213,4 @@ groups:
         annotations:
           summary: 'The storage of the archive was full, so {{ $labels.instance }} deleted backups within the retention period.'
           action: 'Add space, shorten `backup.retention`, or run `databend-metactl backup prune`.'
+          runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metaarchivefull'

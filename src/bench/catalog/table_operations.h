@@ -5,7 +5,7 @@
 #include "bench/catalog/kv_client.h"
 #include "common/prng.h"
 
-// The operations of databend-metabench on tables (metactl.md §6). Table n of worker w is "t-<n>" in the database
+// The operations of databend-metabench on tables (metabench.md). Table n of worker w is "t-<n>" in the database
 // "db-<prefix>-<w>-<n / db_size>" of the tenant "bench-<prefix>". Workers count from 1, operations from 0.
 namespace metasrv::bench {
 

@@ -80,7 +80,8 @@ Text Sign(const Subject& subject, X509* issuer, EVP_PKEY* issuer_key, WallMillis
       X509_sign(made, issuer_key, EVP_sha256()) > 0;
   if (!is_signed) return Failure("make the certificate of " + subject.name);
   if (ASN1_TIME_compare(X509_get0_notAfter(made), X509_get0_notAfter(issuer)) > 0)
-    return std::unexpected("ca.crt expires within a year: replace the CA, as SECURITY.md describes");
+    return std::unexpected(
+        "ca.crt expires within a year: replace the CA, as \"Renew certificates\" in the manual describes");
   return PemOf([made](BIO* sink) { return PEM_write_bio_X509(sink, made); });
 }
 

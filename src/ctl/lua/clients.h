@@ -29,7 +29,7 @@ struct LuaCalls {
   io::ThreadWorker admin_worker{{.name = "lua-admin", .threads_max = 64}};  // each request blocks a thread
 };
 
-// The client objects of scripts (metactl.md §5.3, §5.4). Define... makes the type known, New... is the constructor that
+// The client objects of scripts (lua.md §3, §4). Define... makes the type known, New... is the constructor that
 // takes an address. No call blocks the other tasks.
 
 void DefineGrpcClient(lua_State* state);

@@ -11,7 +11,7 @@
 
 namespace metasrv::ctl {
 
-// One interpreter for all scripts of a run, with the table `metactl` (metactl.md §5): the standard libraries without
+// One interpreter for all scripts of a run, with the table `metactl` (lua.md): the standard libraries without
 // `debug`, and no modules written in C, which would have to be made for the same interpreter.
 class LuaEnvironment {
  public:

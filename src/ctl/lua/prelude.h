@@ -2,7 +2,7 @@
 
 namespace metasrv::ctl {
 
-// The part of the table `metactl` that is best said in Lua (metactl.md §5.2, §5.7). A chunk that takes the table.
+// The part of the table `metactl` that is best said in Lua (lua.md §2, §7). A chunk that takes the table.
 inline constexpr char kLuaPrelude[] = R"lua(
 local metactl = ...
 

@@ -17,7 +17,7 @@
 
 namespace metasrv::ctl {
 
-// Tasks of one Lua state, cooperatively on one thread (metactl.md §5.1): a task runs until it waits. Used on that
+// Tasks of one Lua state, cooperatively on one thread (lua.md §1): a task runs until it waits. Used on that
 // thread only, except for what Await hands out.
 class LuaScheduler {
  public:

@@ -1,4 +1,4 @@
-// metactl.to_string (metactl.md §5.6).
+// metactl.to_string (lua.md §6).
 #include <algorithm>
 #include <string>
 #include <variant>

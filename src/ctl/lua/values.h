@@ -11,7 +11,7 @@
 
 namespace metasrv::ctl {
 
-// Values of the scripting interface (metactl.md §5.2, §5.3). Each Push leaves one value on the stack.
+// Values of the scripting interface (lua.md §2, §3). Each Push leaves one value on the stack.
 
 void PushString(lua_State* state, std::string_view bytes);
 void PushNull(lua_State* state);                           // metactl.NULL
@@ -30,7 +30,7 @@ int PushFailure(lua_State* state, const std::string& error);
 // A text argument; raises when it is no string or not UTF-8.
 [[nodiscard]] std::string CheckText(lua_State* state, int argument);
 
-// metactl.to_string (§5.6) of the first argument.
+// metactl.to_string (§6) of the first argument.
 int ToOneLine(lua_State* state);
 
 // "integer" and "number" apart, everything else as Lua calls it.

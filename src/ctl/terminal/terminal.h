@@ -16,7 +16,7 @@ namespace metasrv::ctl {
 // An error is the text after "Error: ".
 using CommandResult = std::expected<void, std::string>;
 
-// What the tool may touch. Results go to `out`, everything said to people to `err` (metactl.md §0).
+// What the tool may touch. Results go to `out`, everything said to people to `err` (json-output.md).
 struct Terminal {
   io::FileSystem& files;
   io::Workers& workers;

@@ -69,7 +69,7 @@ struct StoredFacts {
   std::optional<HardState> hard_state;
   std::optional<LogId> committed;
   std::optional<LogId> purged;
-  // Where the log starts, not written yet: it goes with the first entries (export-format.md §10.5, §13.5).
+  // Where the log starts, not written yet: it goes with the first entries (export-format.md §10.5, §13.1).
   std::optional<LogId> reset_later;
 };
 

@@ -65,7 +65,7 @@ struct RecoveredDisk {
 // Brings log and state together. Two writes of one node can be cut apart by a crash: an installed snapshot and the
 // reset of the log behind it, where the state wins; or an entry and the term it was written in, where the term is that
 // of the entry, without a vote. Entries that are missing from the front of the log without having been purged (an
-// import, export-format.md §13.5) are fine when the state contains them.
+// import, export-format.md §13.1) are fine when the state contains them.
 // Errors: kCorrupt when entries that the state needs are in neither.
 //
 // `contents` comes without entries; they are in `log`.

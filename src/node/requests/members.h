@@ -37,7 +37,7 @@ class Members {
   void OnMembershipDone(const MembershipDone& done);
   void Stop();
 
-  // Makes this node the only voter and forgets all others (docs/OPERATIONS.md, "When the quorum is lost"). `done` gets
+  // Makes this node the only voter and forgets all others (docs/recover/lost-quorum.md). `done` gets
   // the reason why not, or nothing.
   void ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done);
 

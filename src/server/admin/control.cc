@@ -161,7 +161,7 @@ void RemoveMember(const AdminCall& call) {
   });
 }
 
-// The last resort (docs/OPERATIONS.md): the node's own id is the confirmation.
+// The last resort (lost-quorum.md): the node's own id is the confirmation.
 void ForceSingleVoter(const AdminCall& call) {
   const std::string id = std::to_string(call.server.node.id().value());
   if (call.Text("id") != id) {

@@ -11,7 +11,7 @@ namespace metasrv::server {
 
 // What the program does instead of serving.
 
-// The three lines of `--version` (config-and-cli.md §3.3).
+// The three lines of `--version` (config-and-cli.md §3).
 [[nodiscard]] std::string VersionLines();
 
 // Runs `--cmd` (§6.6, §6.7) with its output on stdout and stderr. Errors: why a node could not start with the

@@ -201,7 +201,7 @@ using EnvironmentReader = std::function<std::optional<std::string>(const char* n
 // The process environment.
 [[nodiscard]] std::optional<std::string> ReadProcessEnvironment(const char* name);
 
-// Applies the variables of config-and-cli.md §4.2. Errors: names the variable whose value cannot be read.
+// Applies the variables of config-and-cli.md §4. Errors: names the variable whose value cannot be read.
 [[nodiscard]] std::expected<void, std::string> ApplyEnvironment(const EnvironmentReader& environment, Config& config);
 
 // A flag that was given, with its values (several for lists, one otherwise).

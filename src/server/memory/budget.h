@@ -8,7 +8,7 @@
 
 namespace metasrv::server {
 
-// The memory of a node, in bytes, and the limits that follow from it (docs/OPERATIONS.md, Memory).
+// The memory of a node, in bytes, and the limits that follow from it (config-and-cli.md §2.8).
 struct MemoryPlan {
   std::uint64_t budget = 0;
   std::string source = {};  // of the budget, for the operator
