@@ -351,6 +351,24 @@ TEST_F(SingleNode, WritesThatArriveWhileTheDiskIsBusyGoToItTogether) {
   EXPECT_EQ(world.Get(1, "d"), "v");
 }
 
+TEST_F(SingleNode, ConcurrentClientsThatWriteAgainShareOneBatchAndWaitAMillisecondAtMost) {
+  Start();
+  const auto batches_of = [&](int writes) {
+    const std::size_t before = world[1].log.written.size();
+    for (int i = 0; i < writes; ++i) world.node(1).Write(PutCommand("k", "v"), [](const Outcome&) {});
+    world.loop.RunReady();
+    return world[1].log.written.size() - before;
+  };
+  ASSERT_EQ(batches_of(4), 1U);
+  EXPECT_EQ(batches_of(3), 0U);
+  EXPECT_EQ(batches_of(1), 1U);
+  EXPECT_EQ(batches_of(1), 0U);
+  const std::size_t before = world[1].log.written.size();
+  world.loop.RunFor(Duration::Millis(1));
+  EXPECT_EQ(world[1].log.written.size(), before + 1);
+  EXPECT_EQ(batches_of(1), 1U) << "a lone client does not wait";
+}
+
 TEST_F(SingleNode, AWriteThatAHangingDiskNeverGotToIsRefusedForSure) {
   Start();
   std::vector<pb::ForwardError> answers(2);

@@ -17,6 +17,8 @@ constexpr Duration kRetryPause = Duration::Millis(50);
 constexpr Duration kReconnectPause = Duration::Seconds(1);
 // Longest time between two batches, unless the disk takes longer.
 constexpr Duration kGatherMax = Duration::Millis(1);
+// A batch of this size shows concurrent clients, which write again as soon as they are answered.
+constexpr std::size_t kConcurrentMin = 4;
 
 Outcome Unanswered(NodeId asked) {
   return Failed(pb::FORWARD_UNKNOWN, "node " + std::to_string(asked.value()) + " did not answer");
@@ -133,6 +135,7 @@ void Forwarder::RunHere(JobPtr job) {
   }
   queued_bytes_ += job->bytes;
   queued_.push_back(std::move(job));
+  writers_ = std::max(writers_, pending_writes_);
   ProposeSoon();
 }
 
@@ -155,12 +158,15 @@ void Forwarder::ProposeSoon() {
 
 // Group commit (decision 0019): writes that arrive while a batch is in flight form the next one. They wait while the
 // disk is busy, because nothing could become durable sooner, and briefly while the last batch is uncommitted, so that
-// batches to distant peers still overlap. A leader whose disk hangs transfers leadership, and the writes follow it.
+// batches to distant peers still overlap. After a batch of concurrent clients they also wait briefly for those clients'
+// next writes, which would otherwise cost a second batch. A leader whose disk hangs transfers leadership, and the
+// writes follow it.
 bool Forwarder::ShouldGather() const {
   if (!driver_.leads()) return false;
   // More than consensus would take on must not pile up here: it refuses the rest at once.
   if (!driver_.HasRoomFor(queued_bytes_)) return false;
-  return driver_.storing() || (driver_.committing() && context_.Now() < proposed_at_ + kGatherMax);
+  const bool expects_more = driver_.committing() || (last_batch_ >= kConcurrentMin && queued_.size() < writers_);
+  return driver_.storing() || (expects_more && context_.Now() < proposed_at_ + kGatherMax);
 }
 
 void Forwarder::ProposeOrGather() {
@@ -178,6 +184,8 @@ void Forwarder::ProposeQueued() {
   proposed_at_ = context_.Now();
   gather_timer_.Cancel();
   queued_bytes_ = 0;
+  last_batch_ = queued_.size();
+  writers_ = pending_writes_;
   auto jobs = std::exchange(queued_, {});
   if (!driver_.leads() || driver_.view().successor) {
     for (JobPtr& job : jobs) Attempt(std::move(job));
