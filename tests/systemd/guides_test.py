@@ -187,7 +187,7 @@ class Guides(MachineTest):
         self.put("later")
         wait_for("the write in the archive", lambda: "later" in metactl("history", "later").stdout)
         printed = self.follow("recover/restore.md", 0, 1, 3, 4, instead=("2026-12-24 13:05", moment))
-        self.assertEqual(re.findall(r"StateHash: (\w+)", printed) * 3, re.findall(r'"state_hash":"(\w+)"', printed))
+        self.assertEqual(re.findall(r"\nStateHash: (\w+)", printed) * 3, re.findall(r'"state_hash":"(\w+)"', printed))
         self.expect_keys("kept", "older")
 
     def restore_a_survivor(self):
@@ -232,8 +232,7 @@ class Guides(MachineTest):
                 for key, value in tomllib.loads(block).items():
                     configs[number][key] = configs[number].get(key, {}) | value if isinstance(value, dict) else value
                 (machine.root / CONFIG[1:]).write_text(toml_of(configs[number]))
-                machine.run("systemctl restart databend-meta")
-                self.tool(*client, "wait-ready")
+                machine.run(f"systemctl restart databend-meta && databend-metactl -c {CONFIG} wait-ready --timeout 1m")
                 self.tool(*client, "kv", "put", "round", str(turn))
             client = ("-c", "meta-cluster/context.toml")
         self.assertNotIn("WARN", metactl(*client, "status", "--check").stderr)
