@@ -118,13 +118,15 @@ void Drill::Transfer() {
 void Drill::TakeBackup() {
   const auto node = DrawFrom(survivors_);
   world_.Note("the operator asks " + Name(*node) + " for a full backup");
+  const ClusterId own = cluster_.Find(leader_)->cluster();  // a clone may share the bucket
   const io::SimBucket::Objects before = cluster_.archive().bucket().objects();
   if (!Get(*node, "/v1/ctrl/trigger_backup")) return;
   const auto leads = [&] { return cluster_.Leader() == leader_; };
   const auto is_done = [&] { return !leads() || !cluster_.ArchiveStatusOf(leader_).is_full_ordered; };
   if (!await_(is_done, kArchiveTimeout, Name(leader_) + " does not finish the backup")) return;
   const auto is_new = [&](const auto& object) {
-    return archive::ParseFullName(object.first) && !before.contains(object.first);
+    const auto full = archive::ParseFullName(object.first);
+    return full && full->history.cluster == own && !before.contains(object.first);
   };
   await_([&] { return !leads() || std::ranges::any_of(cluster_.archive().bucket().objects(), is_new); }, Duration(),
          Name(leader_) + " reports a backup that the bucket lacks");
