@@ -167,8 +167,8 @@ void Experiment::LoadArchiveOf(const LostCluster& lost) {
   world_.After(Millis(2 * options_.archive_upload_ms), [load, objects = lost.bucket] { load(objects); });
 }
 
-// The cluster may have been lost before the first full backup of a history. The nodes then wait, and the operator
-// prunes it.
+// The cluster may have been lost before the first full backup of a history, or during the backup of its first writes.
+// The nodes then wait, and the operator prunes it.
 void Experiment::PruneIncomplete(const LostCluster& lost) {
   io::SimBucket left;
   left.Load(lost.bucket);
@@ -176,7 +176,8 @@ void Experiment::PruneIncomplete(const LostCluster& lost) {
   const auto is_incomplete = [&](const auto& object) {
     const auto history = archive::ParseHistory(object.first);
     const auto restores = [&](const archive::History& one) {
-      return !one.intervals.empty() && (!history || one.id == history);
+      const bool is_complete = !one.intervals.empty() && (one.intervals.back().to.seq > 0 || one.seq_max == 0);
+      return is_complete && (!history || one.id == history);
     };
     return lost.bucket.contains(object.first) && std::ranges::none_of(catalog.histories, restores);
   };

@@ -61,7 +61,8 @@ io::Result<Deletion> PlanCut(io::ObjectStore& store, const Cut& cut, const ReadB
   const std::optional<Mark>& kept = cut.kept;
   ASSIGN_OR_RETURN(const auto full_folder, ListFullFolder(store, history));
   const std::vector<FullBackup> fulls = CompleteFullBackups(full_folder);
-  if (!fulls.empty() && IsBefore(fulls.front(), kept)) RETURN_IF_ERROR(FindSound(cut.proofs, read_back));
+  if (cut.restores_writes && !fulls.empty() && IsBefore(fulls.front(), kept))
+    RETURN_IF_ERROR(FindSound(cut.proofs, read_back));
   Deletion deletion;
   deletion.kept = kept;
   const auto add = [&](std::string name, std::uint64_t bytes) {

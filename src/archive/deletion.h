@@ -32,6 +32,7 @@ struct Cut {
   HistoryId history;
   std::optional<Mark> kept;        // none: the whole history goes
   std::vector<FullBackup> proofs;  // one of them must be sound if a complete backup goes; the last is read first
+  bool restores_writes = true;     // false: the backups are of an empty store, and need no proof
 };
 
 // Up to `count_max` objects that no restore from `cut.kept` on needs. Errors: also that no proof is sound.

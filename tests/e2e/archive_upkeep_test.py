@@ -3,10 +3,11 @@
 import glob
 import json
 import os
+import shutil
 import unittest
 
 import archives
-from harness import ClusterTest, keys_of, metactl, wait_for, write
+from harness import PATIENCE_SECONDS, ClusterTest, keys_of, metactl, wait_for, write
 
 
 class Upkeep(ClusterTest):
@@ -68,6 +69,19 @@ class Upkeep(ClusterTest):
         wait_for("the finding", lambda: "have vanished" in node.ctl("status").stderr)
         os.rename(self.path("aside"), oldest)
         wait_for("its end", lambda: "have vanished" not in node.ctl("status").stderr)
+
+    def test_an_unfinished_backup_of_the_first_writes_stops_an_empty_node_until_it_is_pruned(self):
+        node = self.start(if_empty="refuse")
+        archives.result_of("backup", "now", "--admin-api-address", node.admin_address)
+        history = node.cluster_status()["archive"]["history"]
+        self.assertEqual(0, node.stop())
+        folder, name = os.path.split(self.objects("*.requests.zst")[-1])
+        _, time, term, _, *rest = name.split("-")
+        write(os.path.join(folder, "-".join([f"{99:020}", time, term, "3", *rest])), "")
+        shutil.rmtree(node.raft_dir)
+        self.assertEqual(1, node.start().process.wait(PATIENCE_SECONDS))
+        archives.result_of("backup", "prune", self.url, "--history", history, "--apply")
+        node.start().wait_ready()
 
     def test_prune_needs_the_key_to_read_the_backup_that_it_keeps(self):
         key = self.key_file("key")

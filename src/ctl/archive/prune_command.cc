@@ -37,6 +37,10 @@ std::vector<archive::FullBackup> FullsOf(const Intervals& intervals) {
 }
 
 // Chooses what goes. archive/deletion.h proves that it may.
+bool RestoresWrites(const archive::History& history) {
+  return !history.intervals.empty() && history.intervals.back().to.seq > 0;
+}
+
 class Pruner {
  public:
   explicit Pruner(const OpenArchive& opened) : archive_(opened), catalog_(opened.catalog()) {}
@@ -46,7 +50,7 @@ class Pruner {
     std::erase_if(others, [tag](const archive::Interval* one) { return one->history().tag == tag; });
     for (const archive::History& history : catalog_.histories) {
       if (history.id.tag != tag) continue;
-      if (!history.intervals.empty() && others.empty())
+      if (RestoresWrites(history) && others.empty())
         return std::unexpected("no other history can be restored, so this one stays. Use --keep to shorten it");
       RETURN_IF_ERROR(Remove(history, others));
     }
@@ -111,7 +115,8 @@ class Pruner {
                                " still grows, so its cluster runs. Stop that cluster, or give it another backup.url");
       }
     }
-    return Add(history, PlanCut(store(), {history.id, std::nullopt, FullsOf(others)}, read_back()));
+    return Add(history,
+               PlanCut(store(), {history.id, std::nullopt, FullsOf(others), RestoresWrites(history)}, read_back()));
   }
 
   CommandResult Add(const archive::History& history, io::Result<archive::Deletion> planned) {
