@@ -363,7 +363,7 @@ void Experiment::AwaitWatchFeeds() {
 void Experiment::DemandService() {
   if (Over()) return;
   liveness_.AskForService([this] { api_watchers_.OpenAnew(); });
-  AwaitRecovery(liveness_.Patience());
+  AwaitRecovery(nemesis_.JobBacklog() + liveness_.Patience());
   if (!Over()) liveness_.ReportMissing();
 }
 

@@ -80,7 +80,15 @@ Duration Nemesis::OnJob(NodeId node, server::Lane lane) {
   Duration delay;
   if (!active_) return delay;
   for (const Running& running : faults_) delay = delay + running.fault->OnJob(node, lane);
+  Instant& until = delayed_until_[{node, lane}];
+  until = std::max(until, world_.now()) + delay;
   return delay;
+}
+
+Duration Nemesis::JobBacklog() const {
+  Duration backlog;
+  for (const auto& [thread, until] : delayed_until_) backlog = std::max(backlog, until - world_.now());
+  return backlog;
 }
 
 void Nemesis::OnPacket(const io::Packet& packet, std::string& bytes) {
