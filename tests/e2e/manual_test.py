@@ -76,9 +76,9 @@ class Links(unittest.TestCase):
         self.assertEqual([], list(broken_links(directory.rglob("*.md"))))
 
     def test_a_missing_file_or_heading_is_reported(self):
-        page = Path(self.enterContext(tempfile.TemporaryDirectory()), "page.md")
-        page.write_text("# A `title`\n[a](#a-title) [b](page.md#other) [c](gone.md)\n")
-        self.assertEqual([f"{page}: page.md#other", f"{page}: gone.md#"], list(broken_links([page])))
+        page = Path(self.enterContext(tempfile.TemporaryDirectory()), "page")
+        page.write_text("# A `title`\n[a](#a-title) [b](page#other) [c](gone)\n")
+        self.assertEqual([f"{page}: page#other", f"{page}: gone#"], list(broken_links([page])))
 
     def test_the_index_lists_every_page(self):
         listed = {(DOCS / path).resolve() for path in re.findall(r"\]\((.*?)\)", (DOCS / "OPERATIONS.md").read_text())}
