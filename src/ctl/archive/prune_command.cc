@@ -36,11 +36,11 @@ std::vector<archive::FullBackup> FullsOf(const Intervals& intervals) {
   return fulls;
 }
 
-// Chooses what goes. archive/deletion.h proves that it may.
 bool RestoresWrites(const archive::History& history) {
   return !history.intervals.empty() && history.intervals.back().to.seq > 0;
 }
 
+// Chooses what goes. archive/deletion.h proves that it may.
 class Pruner {
  public:
   explicit Pruner(const OpenArchive& opened) : archive_(opened), catalog_(opened.catalog()) {}
