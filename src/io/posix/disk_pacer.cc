@@ -1,13 +1,10 @@
 #include "io/posix/disk_pacer.h"
 
-#include <algorithm>
-
 namespace metasrv::io {
 namespace {
 
 constexpr auto kBusyAfterWrite = std::chrono::milliseconds(100);
 constexpr auto kTurnWaitMax = std::chrono::milliseconds(4);
-constexpr std::size_t kStepBytesMin = std::size_t{128} << 10U;
 constexpr std::size_t kStepBytesPerLogByte = 8;
 
 }  // namespace
@@ -41,7 +38,7 @@ std::size_t DiskPacer::AwaitTurn() {
   std::unique_lock lock(mutex_);
   if (!IsBusy()) return SIZE_MAX;
   written_.wait_for(lock, kTurnWaitMax, [this, seen = writes_] { return writes_ != seen; });
-  return std::max(kStepBytesMin, kStepBytesPerLogByte * last_bytes_);
+  return kStepBytesPerLogByte * last_bytes_;
 }
 
 }  // namespace metasrv::io
