@@ -32,6 +32,8 @@ rocksdb::Options DbOptions(const RocksStateOptions& options, const StateDatabase
   // Limits writeback in flight: an fsync of the Raft log on the same disk waits behind all of it.
   db.bytes_per_sync = std::uint64_t{1} << 20U;
   db.strict_bytes_per_sync = true;
+  // RocksDB would preallocate more than a table needs and free the rest at its close, in one unpaced discard.
+  db.allow_fallocate = false;
   // The Compactor picks all compactions.
   db.disable_auto_compactions = true;
   db.compaction_readahead_size = std::size_t{128} << 10U;
