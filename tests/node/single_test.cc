@@ -351,7 +351,7 @@ TEST_F(SingleNode, WritesThatArriveWhileTheDiskIsBusyGoToItTogether) {
   EXPECT_EQ(world.Get(1, "d"), "v");
 }
 
-TEST_F(SingleNode, ConcurrentClientsThatWriteAgainShareOneBatchAndWaitAMillisecondAtMost) {
+TEST_F(SingleNode, ConcurrentClientsThatWriteAgainShareOneBatchAndWaitTwoMillisecondsAtMost) {
   Start();
   const auto batches_of = [&](int writes) {
     const std::size_t before = world[1].log.written.size();
@@ -364,6 +364,8 @@ TEST_F(SingleNode, ConcurrentClientsThatWriteAgainShareOneBatchAndWaitAMilliseco
   EXPECT_EQ(batches_of(1), 1U);
   EXPECT_EQ(batches_of(1), 0U);
   const std::size_t before = world[1].log.written.size();
+  world.loop.RunFor(Duration::Millis(1));
+  EXPECT_EQ(world[1].log.written.size(), before);
   world.loop.RunFor(Duration::Millis(1));
   EXPECT_EQ(world[1].log.written.size(), before + 1);
   EXPECT_EQ(batches_of(1), 1U) << "a lone client does not wait";

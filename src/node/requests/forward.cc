@@ -19,6 +19,8 @@ constexpr Duration kReconnectPause = Duration::Seconds(1);
 constexpr Duration kGatherMax = Duration::Millis(1);
 // A batch of this size shows concurrent clients, which write again as soon as they are answered.
 constexpr std::size_t kConcurrentMin = 4;
+// Replaces kGatherMax after such a batch, because it must outlast that batch's commit.
+constexpr Duration kConcurrentGatherMax = Duration::Millis(2);
 
 Outcome Unanswered(NodeId asked) {
   return Failed(pb::FORWARD_UNKNOWN, "node " + std::to_string(asked.value()) + " did not answer");
@@ -166,13 +168,13 @@ bool Forwarder::ShouldGather() const {
   // More than consensus would take on must not pile up here: it refuses the rest at once.
   if (!driver_.HasRoomFor(queued_bytes_)) return false;
   const bool expects_more = driver_.committing() || (last_batch_ >= kConcurrentMin && queued_.size() < writers_);
-  return driver_.storing() || (expects_more && context_.Now() < proposed_at_ + kGatherMax);
+  return driver_.storing() || (expects_more && context_.Now() < gather_until_);
 }
 
 void Forwarder::ProposeOrGather() {
   if (queued_.empty()) return;
   if (!ShouldGather()) return ProposeQueued();
-  if (!driver_.storing()) gather_timer_.SetAtLatest(proposed_at_ + kGatherMax, [this] { ProposeOrGather(); });
+  if (!driver_.storing()) gather_timer_.SetAtLatest(gather_until_, [this] { ProposeOrGather(); });
 }
 
 void Forwarder::OnQuiet() {
@@ -181,10 +183,10 @@ void Forwarder::OnQuiet() {
 }
 
 void Forwarder::ProposeQueued() {
-  proposed_at_ = context_.Now();
   gather_timer_.Cancel();
   queued_bytes_ = 0;
   last_batch_ = queued_.size();
+  gather_until_ = context_.Now() + (last_batch_ >= kConcurrentMin ? kConcurrentGatherMax : kGatherMax);
   writers_ = pending_writes_;
   auto jobs = std::exchange(queued_, {});
   if (!driver_.leads() || driver_.view().successor) {

@@ -83,9 +83,9 @@ class Forwarder {
   std::vector<JobPtr> queued_;  // to be proposed here, together
   std::size_t queued_bytes_ = 0;
   bool propose_posted_ = false;
-  Instant proposed_at_;
-  std::size_t last_batch_ = 0;  // the writes that were proposed then
-  std::size_t writers_ = 0;     // the most writes that were pending at once since then
+  Instant gather_until_;
+  std::size_t last_batch_ = 0;  // the number of writes in the last batch
+  std::size_t writers_ = 0;     // the most writes that were pending at once since that batch
   Timer gather_timer_;
   Timer unanswered_timer_;                  // since the last change of leadership
   Waiting<std::uint64_t, JobPtr> waiting_;  // for a leader, the next attempt or another node's answer, as they came
