@@ -1,6 +1,7 @@
 // Elections after a follower's connection to its leader was closed.
 #include <gtest/gtest.h>
 
+#include "node/wire.h"
 #include "tests/support/node_world.h"
 
 namespace metasrv::node {
@@ -70,6 +71,25 @@ TEST(LiveLeader, IsNotDeposedByOneFollowerWithABrokenLink) {
     world.loop.RunFor(Duration::Millis(130));
   }
   EXPECT_TRUE(world.node(1).raft().leads());
+  EXPECT_EQ(world.node(2).raft().term(), term);
+}
+
+TEST(LiveLeader, IsNotDeposedWhenACopyOfItsDirectoryExits) {
+  NodeWorld world;
+  world.GrowTo(3);
+  const Raft& leader = world.node(1).raft();
+  const Term term = leader.term();
+  const Endpoint there{"copy", 1};
+  test::FakeTransport copy(world.network, there);
+  MessageEncoder encoder({NodeId(1), there, leader.incarnation(), leader.cluster()});
+  const VoteRequest pre_vote{.term = Term(term.value() + 1), .pre_vote = true};
+  world.loop.RunFor(Duration::Millis(50));
+  for (const std::uint64_t id : {2U, 3U}) {
+    copy.Send(world[id].endpoint, encoder.Encode(NodeId(id), pre_vote));
+  }
+  world.loop.RunFor(Duration::Millis(2));
+  for (const std::uint64_t id : {2U, 3U}) world[id].transport->Disconnect(there);
+  world.loop.RunFor(Duration::Seconds(1));
   EXPECT_EQ(world.node(2).raft().term(), term);
 }
 

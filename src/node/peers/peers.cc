@@ -91,6 +91,9 @@ void Peers::OnReceived(const Decoded& message, std::size_t bytes) {
   const auto* raft = std::get_if<Message>(&message.body);
   if (raft == nullptr) return;
   replication_times_.OnReceive(message.from, *raft);
+  if (std::holds_alternative<AppendRequest>(*raft) && TermOf(*raft) >= driver_.raft().term()) {
+    led_from_[message.from] = message.sender;
+  }
   if (message.log_time.newest != WallMillis()) driver_.NoteLogTime(*raft, message.log_time);
 }
 
@@ -98,7 +101,7 @@ void Peers::OnDisconnect(const Endpoint& peer) {
   // Surveys begin at once: the process may be back with an empty directory before the next heartbeat.
   std::erase_if(last_heard_, [&](const auto& heard) { return addresses_.Find(heard.first) == peer; });
   const std::optional<NodeId> leader = driver_.view().leader;
-  if (!leader || addresses_.Find(*leader) != peer) return;
+  if (!leader || led_from_[*leader] != peer) return;
   // The leader's last messages may still wait on its own connection, and would pass for a sign of life after the hint.
   disconnect_.Set(context_.Now() + context_.options.raft.heartbeat_interval / 100,
                   [this, node = *leader] { driver_.Feed(Disconnected{node}); });

@@ -55,6 +55,8 @@ class Peers {
   ReplicationTimes replication_times_{context_};
   std::map<NodeId, std::uint64_t> received_bytes_;
   std::map<NodeId, Instant> last_heard_;
+  // The source of each node's last append. A leader's entry in `addresses_` may be that of a copy of its directory.
+  std::map<NodeId, Endpoint> led_from_;
   Timer disconnect_{context_.env.loop};
   bool muted_ = false;
 };
