@@ -327,7 +327,9 @@ void Experiment::RunUntil(Instant end, Enough enough) {
     histories_.AfterEvent();
     if (extras_.picture) states_.Look(world_, cluster_);
     if (enough()) return;
-    if (world_.event_count() > kEventsMax) verdict_.NotLive(kBounded, "more than " + std::to_string(kEventsMax));
+    if (world_.event_count() > kEventsMax + world_.split_count()) {
+      verdict_.NotLive(kBounded, "more than " + std::to_string(kEventsMax));
+    }
     if (extras_.until_event != 0 && world_.event_count() >= extras_.until_event) stopped_ = true;
   }
   if (!Over()) world_.RunUntil(end);

@@ -72,6 +72,13 @@ class RoutedStreams : public testing::Test {
   std::optional<RoutedEnd> client_;
 };
 
+TEST_F(RoutedStreams, EveryPieceOfAWriteButTheFirstCountsAsASplit) {
+  Connect();
+  client_->Say("four");
+  Wait(10);
+  EXPECT_EQ(world_.split_count(), 3U);
+}
+
 TEST_F(RoutedStreams, LossDelaysBytesAndKeepsTheirOrder) {
   Connect();
   network_.SetFaults({.loss_ppm = 500'000, .reorder_ppm = 500'000});

@@ -102,6 +102,7 @@ void SimPipe::Send(Side side, const std::string& bytes) {
   for (std::size_t at = 0; at < bytes.size();) {
     const std::uint64_t size = world_.draws().BetweenAt(kPiece, ActorOf(side), end.draws, 1, faults_.piece_bytes_max);
     std::string piece = bytes.substr(at, size);
+    if (at > 0) world_.CountSplit();
     at += piece.size();
     end.on_way += piece.size();
     world_.Mix(Hash64(piece));

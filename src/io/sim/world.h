@@ -112,6 +112,9 @@ class World {
   // Rolling hash over every event so far: time, kind, actor, payload, and everything given to Mix.
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
   [[nodiscard]] std::uint64_t event_count() const { return event_count_; }
+  // How often the network has split a write. Each split adds an event that no node or client has caused.
+  [[nodiscard]] std::uint64_t split_count() const { return split_count_; }
+  void CountSplit() { ++split_count_; }
   // The digest after each kCheckpointEvents events, to find the first difference of two runs.
   static constexpr std::uint64_t kCheckpointEvents = 4096;
   [[nodiscard]] const std::vector<std::uint64_t>& checkpoints() const { return checkpoints_; }
@@ -179,6 +182,7 @@ class World {
   std::uint64_t sequence_ = 0;
   std::uint64_t digest_;
   std::uint64_t event_count_ = 0;
+  std::uint64_t split_count_ = 0;
   std::size_t cancelled_ = 0;  // items in the heap whose event is gone
   std::vector<Item> heap_;
   std::vector<Slot> slots_;
