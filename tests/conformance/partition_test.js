@@ -169,6 +169,8 @@ describe('a member that was cut off under a watch', () => {
     const known = Number((await statusOf(at.clients[FOLLOWER])).last_log_index);
     await waitFor('the log behind the follower to be purged everywhere else', async () => {
       await write(20);
+      // The watch would end for lack of a leader before the periodic flushes allow that purge.
+      await Promise.all([0, OTHER].map((index) => adminGet(at.nodes[index], '/v1/ctrl/trigger_snapshot')));
       const purged = await Promise.all([0, OTHER].map(async (index) => (await statusOf(at.clients[index])).purged));
       return purged.every((id) => Number(/\.(\d+)$/.exec(id ?? '.0')[1]) > known);
     });
