@@ -185,6 +185,9 @@ bool PeerLink::IsRefusedForLong() const {
 
 bool PeerLink::IsStreamStable() const { return stream_since_ <= clock_.Now() - kStable; }
 
+// A refused dial, or the end of a working connection, is no evidence against the way.
+bool PeerLink::HasWayFailed() const { return connection_ == nullptr && end_ == io::StreamEnd::kNotReached; }
+
 bool PeerLink::IsUnused() const {
   return connection_ == nullptr && ending_.empty() && retry_ == 0 && clock_.Now() - dialled_at_ >= kUnusedAfter;
 }
@@ -252,7 +255,7 @@ void PeerLink::OnStreamLost(const std::string& reason) {
     restarts_until_ = clock_.Now() + kRestart;
     told_unreachable_ = false;
     has_worked_ = true;
-  } else if (connection_ == nullptr) {
+  } else if (HasWayFailed()) {
     way_ = (way_ + 1) % ways_.size();
   }
   BackOff(reason);
@@ -263,7 +266,7 @@ void PeerLink::BackOff(const std::string& reason) {
     retry_ = loop_.RunAt(clock_.Now() + back_off_, [this] {
       retry_ = 0;
       // Calls alone would try one way each, and leave the link without a connection until the last one.
-      const bool has_untried_way = connection_ == nullptr && way_ != 0;
+      const bool has_untried_way = HasWayFailed() && way_ != 0;
       if (!queue_.empty() || has_untried_way) Connect();
     });
   }

@@ -59,6 +59,7 @@ class PeerLink {
   // The peer has refused the stream for so long that the name may lead elsewhere by now.
   [[nodiscard]] bool IsRefusedForLong() const;
   [[nodiscard]] bool IsStreamStable() const;
+  [[nodiscard]] bool HasWayFailed() const;
   // Calls that began on the connection end there. Everything else needs another one.
   void Retire();
   std::shared_ptr<net::ClientCall> Open(std::string_view path, std::shared_ptr<net::AnswerHandler> handler);

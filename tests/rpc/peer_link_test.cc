@@ -27,10 +27,12 @@ class Way final : public io::Dialer {
   Way(io::SimStreams& streams, io::Actor owner) : streams_(streams), owner_(owner) {}
   std::unique_ptr<io::Stream> Dial(const Endpoint& to) override {
     ++dialled;
+    if (is_wrong) return streams_.DialInVain(to, owner_);
     return streams_.Dial(is_open ? to : Endpoint{.host = "nobody", .port = 1}, owner_);
   }
 
   bool is_open = true;
+  bool is_wrong = false;  // as TLS is to a plain port
   int dialled = 0;
 
  private:
@@ -119,17 +121,32 @@ TEST_F(PeerLinkTest, ANewConnectionFollowsOneThatHasHadAllItsCalls) {
 
 TEST_F(PeerLinkTest, OneCallTriesEveryWayOnce) {
   Way closed(streams_, here_.actor);
-  closed.is_open = here_.way.is_open = false;
+  closed.is_wrong = here_.way.is_wrong = true;
   rpc::PeerTransport node({}, {&closed, &here_.way}, here_.loop, here_.clock);
   static_cast<void>(Ask(node, "x"));
   world_.RunFor(Duration::Seconds(60));
   EXPECT_EQ(closed.dialled, 1);
   EXPECT_EQ(here_.way.dialled, 1);
 
-  here_.way.is_open = true;
+  here_.way.is_wrong = false;
   static_cast<void>(Ask(node, "x"));
   world_.RunFor(Duration::Seconds(60));
   EXPECT_TRUE(node.Stats().peers.at(kPort).connected);
+}
+
+TEST_F(PeerLinkTest, TheWayThatWorkedIsUsedAgainAfterThePeerHasRestarted) {
+  Way closed(streams_, here_.actor);
+  closed.is_wrong = true;
+  rpc::PeerTransport node({}, {&closed, &here_.way}, here_.loop, here_.clock);
+  static_cast<void>(Ask(node, "x"));
+  world_.RunFor(Duration::Millis(200));
+  port_.reset();
+  world_.RunFor(Duration::Seconds(5));
+  OpenPort();
+
+  const auto answered = Ask(node, "x");
+  world_.RunFor(Duration::Seconds(1));
+  EXPECT_EQ(answered->how, io::CallEnd::kAnswered) << answered->text;
 }
 
 TEST_F(PeerLinkTest, CallsThatBeganOnTheOldConnectionEndThere) {
