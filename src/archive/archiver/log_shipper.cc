@@ -50,6 +50,8 @@ void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& h
   if (!context_.env.node.status().last_applied) return done(std::nullopt);
   if (!head) return BeginCluster(cluster, done);
   if (head->history.key_id && !MayFollowEncrypted()) return done(WouldBeUnencrypted(head->history));
+  // A leader that began a history for a new key may have stored nothing in it, not even the entries since the old one.
+  if (!head->tail() && head->history.reason == Reason::kRekey) return AttachBehindGap(*head, done);
   if (!head->tail()) return done(NewHistory(cluster, head, head->history.reason));
   Compare(*head, [this, cluster, head, done](std::optional<Reason> reason) {
     if (reason == Reason::kGap) return AttachBehindGap(*head, done);
@@ -119,6 +121,7 @@ void LogShipper::AttachBehindGap(const Head& head, const Attached& done) {
   const auto on_found = [this, cluster, head, done](const io::Result<std::optional<Head>>& found) {
     if (!found) return done(std::nullopt);
     const Head furthest = found->value_or(head);
+    if (!furthest.tail()) return done(NewHistory(cluster, head, head.history.reason));
     Compare(furthest, [this, cluster, head, furthest, done](std::optional<Reason> reason) {
       if (reason) return done(NewHistory(cluster, head, Reason::kGap));
       const auto key_id = context_.env.bucket.key_id();
