@@ -360,6 +360,8 @@ TEST_F(SingleNode, ConcurrentClientsThatWriteAgainShareOneBatchAndWaitTwoMillise
     return world[1].log.written.size() - before;
   };
   ASSERT_EQ(batches_of(4), 1U);
+  EXPECT_EQ(batches_of(1), 1U) << "one large batch follows any stall";
+  ASSERT_EQ(batches_of(4), 1U);
   EXPECT_EQ(batches_of(3), 0U);
   EXPECT_EQ(batches_of(1), 1U);
   EXPECT_EQ(batches_of(1), 0U);

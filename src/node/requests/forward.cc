@@ -17,9 +17,10 @@ constexpr Duration kRetryPause = Duration::Millis(50);
 constexpr Duration kReconnectPause = Duration::Seconds(1);
 // Longest time between two batches, unless the disk takes longer.
 constexpr Duration kGatherMax = Duration::Millis(1);
-// A batch of this size shows concurrent clients, which write again as soon as they are answered.
-constexpr std::size_t kConcurrentMin = 4;
-// Replaces kGatherMax after such a batch, because it must outlast that batch's commit.
+// Two batches of this size among the last three show concurrent clients, which write again as soon as they are
+// answered. A single one follows any stall, and a wait would prolong that stall.
+constexpr std::size_t kLargeBatch = 4;
+// Replaces kGatherMax for concurrent clients, because it must outlast the commit of their batch.
 constexpr Duration kConcurrentGatherMax = Duration::Millis(2);
 
 Outcome Unanswered(NodeId asked) {
@@ -167,7 +168,7 @@ bool Forwarder::ShouldGather() const {
   if (!driver_.leads()) return false;
   // More than consensus would take on must not pile up here: it refuses the rest at once.
   if (!driver_.HasRoomFor(queued_bytes_)) return false;
-  const bool expects_more = driver_.committing() || (last_batch_ >= kConcurrentMin && queued_.size() < writers_);
+  const bool expects_more = driver_.committing() || (has_concurrent_clients() && queued_.size() < writers_);
   return driver_.storing() || (expects_more && context_.Now() < gather_until_);
 }
 
@@ -185,8 +186,9 @@ void Forwarder::OnQuiet() {
 void Forwarder::ProposeQueued() {
   gather_timer_.Cancel();
   queued_bytes_ = 0;
-  last_batch_ = queued_.size();
-  gather_until_ = context_.Now() + (last_batch_ >= kConcurrentMin ? kConcurrentGatherMax : kGatherMax);
+  was_large_ <<= 1U;
+  was_large_[0] = queued_.size() >= kLargeBatch;
+  gather_until_ = context_.Now() + (has_concurrent_clients() ? kConcurrentGatherMax : kGatherMax);
   writers_ = pending_writes_;
   auto jobs = std::exchange(queued_, {});
   if (!driver_.leads() || driver_.view().successor) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bitset>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -62,6 +63,7 @@ class Forwarder {
   void RunHere(JobPtr job);
   // Why the node that registers with this leader can not, if it can not.
   [[nodiscard]] std::optional<Outcome> RefuseStranger(const Job& job) const;
+  [[nodiscard]] bool has_concurrent_clients() const { return was_large_[0] && was_large_.count() > 1; }
   [[nodiscard]] bool ShouldGather() const;
   void ProposeSoon();
   void ProposeOrGather();
@@ -84,8 +86,8 @@ class Forwarder {
   std::size_t queued_bytes_ = 0;
   bool propose_posted_ = false;
   Instant gather_until_;
-  std::size_t last_batch_ = 0;  // the number of writes in the last batch
-  std::size_t writers_ = 0;     // the most writes that were pending at once since that batch
+  std::bitset<3> was_large_;  // of the last batches, the newest first
+  std::size_t writers_ = 0;   // the most writes that were pending at once since the last batch
   Timer gather_timer_;
   Timer unanswered_timer_;                  // since the last change of leadership
   Waiting<std::uint64_t, JobPtr> waiting_;  // for a leader, the next attempt or another node's answer, as they came
