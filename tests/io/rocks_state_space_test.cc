@@ -43,12 +43,15 @@ class StateSpace : public testing::Test {
     store_ = io::OpenRocksState(options, loop_).value();
   }
 
-  // Values that do not compress.
+  // It does not compress.
+  std::string RandomValue(std::size_t bytes) {
+    std::string value;
+    while (value.size() < bytes) value.push_back(static_cast<char>(prng_.Next()));
+    return value;
+  }
   void Put(const std::string& prefix, std::uint64_t count, std::size_t bytes, std::uint64_t stride = 1) {
     for (std::uint64_t i = 0; i < count; i += stride) {
-      std::string value;
-      while (value.size() < bytes) value.push_back(static_cast<char>(prng_.Next()));
-      ASSERT_TRUE(store_->Write(Putting(Numbered(prefix, i), std::move(value))));
+      ASSERT_TRUE(store_->Write(Putting(Numbered(prefix, i), RandomValue(bytes))));
       if (store_->IsBacklogged()) Flush();
     }
   }
@@ -113,6 +116,31 @@ TEST_F(StateSpace, ReturnsAfterOverwrites) {
   for (int round = 0; round < 4; ++round) Put("k", 2000, 1000);
   Flush();
   EXPECT_TRUE(ShrinksTo(2500 * kKiB)) << BytesOfFiles();
+}
+
+TEST_F(StateSpace, OfAFewOverwritesReturnsOnlyWhenTheWritesPause) {
+  const auto engine =
+      io::OpenRocksEngine({.directory = dir_ / "engine", .table_bytes = 4 * kMiB, .reclaim_interval = kOften}).value();
+  std::unique_ptr<const io::FrozenRows> snapshot;
+  const auto write = [&](std::uint64_t count) {
+    const auto files = engine->NewFiles(io::FileUse::kChanges);
+    for (std::uint64_t i = 0; i < count; ++i) files->Add(1, Numbered("k", i), RandomValue(1000));
+    files->Ingest();
+    snapshot = engine->Freeze(1);
+  };
+  write(1000);
+  std::vector<std::uint64_t> rows_by_round;
+  std::promise<void> done;
+  const auto before_round = [&](bool, bool) {
+    if (rows_by_round.size() == 4) return;
+    rows_by_round.push_back(engine->FileStats().rows);
+    if (rows_by_round.size() <= 2) write(200);
+    if (rows_by_round.size() == 4) done.set_value();
+  };
+  const auto compaction = engine->StartCompaction(
+      1, {.before_round = before_round, .on_failure = [](const io::Error& error) { FAIL() << error.detail; }});
+  done.get_future().wait();
+  EXPECT_EQ(rows_by_round, (std::vector<std::uint64_t>{1000, 1200, 1400, 1000}));
 }
 
 TEST_F(StateSpace, ReturnsWhenAFewLargeRowsAmongManySmallOnesAreDeletedOrShrink) {

@@ -15,8 +15,9 @@ namespace {
 
 // Flushes wait when level 0 has the files for this many runs.
 constexpr std::size_t kLevel0RunsMax = 4;
-// This many flushes between two rounds are about one row table.
-constexpr std::size_t kBusyFlushes = 4;
+// Writes count as busy from this share of a row table per round on. Reclaiming their garbage eagerly would rewrite each
+// byte eight times.
+constexpr std::size_t kBusyTableShare = 32;
 
 std::size_t Level0Files(rocksdb::DB& db) {
   std::string count;
@@ -38,6 +39,7 @@ Compactor::Compactor(StateDatabase& database, Generation generation, Options opt
       options_(std::move(options)),
       generation_(generation),
       warmer_(*database.db, database.block_cache->bytes_max(), options_.table_bytes),
+      counted_sequence_(database.db->GetLatestSequenceNumber()),
       next_round_(Clock::now() + options_.reclaim_interval) {
   worker_.Add([this] { Run(); });
 }
@@ -53,7 +55,6 @@ Compactor::~Compactor() {
 
 void Compactor::OnFlushed() {
   const std::lock_guard lock(mutex_);
-  ++flushes_;
   has_new_files_ = true;
   changed_.notify_all();
 }
@@ -92,13 +93,9 @@ void Compactor::Run() {
     }
     if (!is_round_due) has_new_files_ = false;
     is_working_ = true;
-    const bool is_busy = flushes_ >= kBusyFlushes;
-    if (is_round_due) {
-      flushes_ = 0;
-      next_round_ = Clock::now() + options_.reclaim_interval;
-    }
+    if (is_round_due) next_round_ = Clock::now() + options_.reclaim_interval;
     lock.unlock();
-    status = is_round_due ? Reclaim(is_busy) : RunSteps({.is_busy = true}, {});
+    status = is_round_due ? Reclaim() : RunSteps({.is_busy = true}, {});
     lock.lock();
     is_working_ = false;
     changed_.notify_all();
@@ -113,8 +110,8 @@ bool Compactor::Pause(Clock::duration duration) {
   return !changed_.wait_for(lock, duration, [this] { return stopping_; });
 }
 
-rocksdb::Status Compactor::Reclaim(bool is_busy) {
-  CompactionInput input{.is_busy = is_busy, .hints = database_.hints.Take()};
+rocksdb::Status Compactor::Reclaim() {
+  CompactionInput input{.hints = database_.hints.Take()};
   const std::uint64_t sequence = database_.db->GetLatestSequenceNumber();
   options_.hooks.before_round(!input.hints.empty(), std::exchange(round_sequence_, sequence) != sequence);
   database_.spare_cursor.Drop();
@@ -124,6 +121,7 @@ rocksdb::Status Compactor::Reclaim(bool is_busy) {
   rocksdb::Status status = database_.db->Flush(rocksdb::FlushOptions());
   if (status.ok()) status = Observe(input, {});
   if (!status.ok()) return status;
+  input.is_busy = kBusyTableShare * std::exchange(new_bytes_, 0) >= options_.table_bytes;
   const std::string seen = Fingerprint(input);
   if (std::exchange(last_round_, seen) == seen && input.hints.empty()) return {};
   const auto survey = SurveyGarbage(*database_.db);
@@ -158,6 +156,11 @@ rocksdb::Status Compactor::Observe(CompactionInput& input, const GarbageSurvey& 
   auto files = ListFiles(db, survey);
   if (!files) return files.error();
   input.files = *std::move(files);
+  const std::uint64_t counted = counted_sequence_;
+  for (const SstFile& file : input.files) {
+    if (file.smallest_sequence > counted) new_bytes_ += file.bytes;
+    counted_sequence_ = std::max(counted_sequence_, file.largest_sequence);
+  }
   level0_files_per_run_ = Level0FilesPerRun(input);
   std::uint64_t metadata_bytes = 0;
   for (const SstFile& file : input.files) metadata_bytes += file.metadata_bytes;

@@ -49,7 +49,7 @@ class Compactor final : public BackgroundCompaction {
   using Clock = std::chrono::steady_clock;
 
   void Run();
-  [[nodiscard]] rocksdb::Status Reclaim(bool is_busy);
+  [[nodiscard]] rocksdb::Status Reclaim();
   // Runs steps until none is left, and warms the cache between them. With a survey, also steps that reclaim space.
   [[nodiscard]] rocksdb::Status RunSteps(CompactionInput input, const GarbageSurvey& survey);
   [[nodiscard]] rocksdb::Status Observe(CompactionInput& input, const GarbageSurvey& survey);
@@ -64,11 +64,12 @@ class Compactor final : public BackgroundCompaction {
   CacheWarmer warmer_;
   std::string last_round_;            // what the last round saw; an unchanged database needs no survey
   std::uint64_t round_sequence_ = 0;  // RocksDB's sequence number at that round
+  std::uint64_t new_bytes_ = 0;       // of the files that were added since that round ...
+  std::uint64_t counted_sequence_;    // ... up to this sequence number
 
   std::mutex mutex_;
   std::condition_variable changed_;
   Clock::time_point next_round_;
-  std::size_t flushes_ = 0;  // since the last round
   std::size_t steps_ = 0;
   bool has_new_files_ = true;
   bool is_working_ = false;
