@@ -225,6 +225,27 @@ TEST(RestoredMember, ThatWasNoVoterYetRefillsAlsoIfItMeetsItsClusterLate) {
   EXPECT_EQ(restored.exit->reason, ExitReason::kDiscard);
 }
 
+TEST(RestoredMember, RefillsFromTheOtherVoterOfAPairBesideARemovedNodeThatStillRuns) {
+  NodeWorld world;
+  world.GrowTo(3);
+  const LogId exported = *world.node(3).status().last_applied;
+  world.Crash(1);
+  world.loop.RunFor(Duration::Seconds(5));
+  pb::ForwardRequest leave;
+  leave.set_hops(1);
+  leave.mutable_leave()->set_node_id(1);
+  ASSERT_EQ(world.Ask(2, leave).error(), pb::FORWARD_OK);
+  world.Crash(3);
+  world.loop.RunFor(Duration::Seconds(5));
+  world.network.cut_off = {world[2].endpoint};
+  world.Start(1);
+  const Machine& restored = StartImportedThird(world, exported);
+  world.loop.RunFor(Duration::Seconds(5));
+  world.network.cut_off.clear();
+  ASSERT_TRUE(world.RunUntil([&] { return restored.exit.has_value(); }));
+  EXPECT_EQ(restored.exit->reason, ExitReason::kDiscard);
+}
+
 TEST(Bootstrap, TakesInANodeThatWasRestoredFromItsOwnBackup) {
   NodeWorld world;
   world.GrowTo(1);

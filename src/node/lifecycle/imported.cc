@@ -5,6 +5,11 @@
 #include "node/lifecycle/lifecycle.h"
 
 namespace metasrv::lifecycle {
+namespace {
+
+bool OffersRefill(const Sighting& peer) { return peer.profile().has_leader || peer.answer.can_refill.value_or(false); }
+
+}  // namespace
 
 bool Lifecycle::IsComparing() const {
   const auto* idle = std::get_if<Idle>(&state_);
@@ -17,7 +22,8 @@ bool Lifecycle::IsUnrecordedImport(const Raft& raft) const {
          membership.identity.Recorded(setup_.node) == Incarnation();
 }
 
-// A member of the cluster that the export came from, with all that the import has. One with a leader is preferred.
+// A member of the cluster that the export came from, with all that the import has. One that can refill this node is
+// preferred, because another one may be a removed node that has not learned of its removal.
 std::optional<Sighting> Lifecycle::FindSurvivor(const Raft& raft) const {
   // A learner has no recorded directory, so only a log that has never joined a cluster shows an import.
   const bool was_voter = raft.membership().IsVoter(setup_.node) && raft.membership().identity.cluster == ClusterId();
@@ -28,7 +34,7 @@ std::optional<Sighting> Lifecycle::FindSurvivor(const Raft& raft) const {
     // An export has no cluster id, and does not show that its cluster is a fork.
     const bool is_ours = peer.is_ours || (peer.profile().fork && cluster(raft) == ClusterId());
     if (!peer.claims || !does_not_count || !has_all || !is_ours) continue;
-    if (!survivor || peer.profile().has_leader) survivor.emplace(peer);
+    if (!survivor || OffersRefill(peer)) survivor.emplace(peer);
   }
   return survivor;
 }
@@ -41,8 +47,7 @@ void Lifecycle::Advance(Imported& imported, const View& view) {
   const bool is_in_pair = voters.size() == 2 && Contains(voters, setup_.node);
   if (const std::optional<Sighting> survivor = FindSurvivor(raft)) {
     // Any directory at this address may elect the other voter of a pair (decision 0013).
-    const bool can_refill = is_in_pair || survivor->answer.can_refill.value_or(false);
-    if (survivor->profile().has_leader || can_refill) return Fail({ExitReason::kDiscard, survivor->address});
+    if (is_in_pair || OffersRefill(*survivor)) return Fail({ExitReason::kDiscard, survivor->address});
     imported.survivor = survivor->address;
   } else if (const Survey::Peer* peer = imported.survivor ? survey_.Find(*imported.survivor) : nullptr;
              peer != nullptr && peer->answer) {
