@@ -29,7 +29,8 @@ rocksdb::Options DbOptions(const RocksStateOptions& options, const StateDatabase
   db.statistics->set_stats_level(rocksdb::StatsLevel::kExceptHistogramOrTimers);
   // The reader that releases a replaced file last may be the event loop.
   db.avoid_unnecessary_blocking_io = true;
-  // Limits writeback in flight: an fsync of the Raft log on the same disk waits behind all of it.
+  // Limits writeback in flight: an fsync of the Raft log on the same disk waits behind all of it. Smaller
+  // steps spread that delay over more commits, and do not lower their p99.
   db.bytes_per_sync = std::uint64_t{1} << 20U;
   db.strict_bytes_per_sync = true;
   // RocksDB would preallocate more than a table needs and free the rest at its close, in one unpaced discard.
