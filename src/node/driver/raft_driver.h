@@ -119,7 +119,6 @@ class RaftDriver : private Applier::Owner {
   [[nodiscard]] const Raft& raft() const { return raft_; }
   [[nodiscard]] Applier& applier() { return applier_; }
   [[nodiscard]] sm::Machine& machine() { return applier_.machine(); }
-  [[nodiscard]] const sm::Machine& machine() const { return applier_.machine(); }
   // A snapshot is replacing the state.
   [[nodiscard]] bool installing() const { return installing_; }
   // A write that consensus asked for is on its way to the disk.
