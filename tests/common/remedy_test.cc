@@ -19,5 +19,12 @@ TEST(Remedy, ACommandQuotesItsPathsForTheShell) {
   EXPECT_TRUE(advice.contains(R"(--raft-dir '/it'\''s here' --salvage)")) << advice;
 }
 
+TEST(Remedy, ACommandNamesTheConfigurationFileInsteadOfTheFlagsOfASecuredPort) {
+  const std::string advice =
+      Advise({Remedy::Action::kConfirmMove},
+             {.admin = {.address = "host:1", .flags = " --user root"}, .context_file = "n.toml"});
+  EXPECT_TRUE(advice.ends_with("`databend-metactl -c n.toml confirm-move`")) << advice;
+}
+
 }  // namespace
 }  // namespace metasrv

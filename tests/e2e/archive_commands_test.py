@@ -131,6 +131,13 @@ class ArchiveTest(ClusterTest):
                 self.assertNotIn("secret", done.stderr)
         self.assertEqual(["archive", "empty"], sorted(os.listdir(self.directory)))
 
+    def test_an_archive_whose_copy_has_only_begun_is_incomplete_and_not_empty(self):
+        history, = glob.glob(f"{self.root}/*/*/full")
+        shutil.rmtree(os.path.dirname(history))
+        os.makedirs(history)
+        write(f"{history}/.partial", "")
+        self.expect_error(self.restore(), "is incomplete")
+
     def test_a_restore_reaches_the_end_an_index_or_a_time_and_says_what_it_understood(self):
         done = self.expect_restored("abcde")
         self.assertIn(f"LastSeq: 2000000000000\nHistory: {self.history}\nReached: {self.after['e']['time']} (entry {self.index('e')})\n"
@@ -240,6 +247,12 @@ class ArchiveTest(ClusterTest):
         self.expect_error(self.restore(*moment), f"in doubt.*between entries \\d+ and {self.index('e')}.*--ignore-store-clock")
         self.assertIn("puts --to-time in doubt", metactl("backup", "verify", self.url).stderr)
         self.expect_restored("ab", *moment, "--ignore-store-clock")
+
+    def test_a_restore_to_a_time_warns_of_writes_that_were_stored_much_later(self):
+        late = self.log_object("b")
+        os.utime(late, (os.path.getmtime(late) + 3600,) * 2)
+        done = self.expect_restored("ab", "--to-time", f"@{self.after['b']['time_ms'] / 1000:.3f}")
+        self.assertIn("was stored only at", done.stderr)
 
     def test_a_corrupt_full_backup_gives_way_to_an_older_one(self):
         older, newer = fulls_in(self.root)

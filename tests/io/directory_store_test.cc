@@ -158,5 +158,14 @@ TEST(DirectoryStore, PagingReadsALargeFolderAFewTimesAndEndsWithTheNewestObject)
   EXPECT_LT(reads, 10);
 }
 
+TEST(DirectoryStore, ReportsTheFreeSpaceOfItsVolumeOnceItExists) {
+  SimFileSystem files(1);
+  const auto store = WriterOn(files);
+  EXPECT_EQ(store->FreeBytes(), std::nullopt);
+  ASSERT_TRUE(Succeeds(store->Put("a", "content")));
+  files.SetFreeBytes(12'345);
+  EXPECT_EQ(store->FreeBytes(), 12'345U);
+}
+
 }  // namespace
 }  // namespace metasrv::io

@@ -30,6 +30,9 @@ TEST_P(ClusterOf, CountsAVoterThatMovedAndAsksTheOperatorOnlyInAPair) {
     world.loop.RunFor(Duration::Seconds(400));
     EXPECT_FALSE(world[moved].started);
     EXPECT_TRUE(world.node(moved).status().waiting.contains("databend-metactl confirm-move"));
+    std::string refusal;
+    world.node(moved).ForceSingleVoter([&refusal](const auto& forced) { refusal = forced ? "" : forced.error(); });
+    EXPECT_TRUE(refusal.contains("is not a voter yet")) << refusal;
     ASSERT_TRUE(Confirm(world, moved));
     EXPECT_TRUE(world[moved].trace.Has("AUDIT: confirm-move"));
   }

@@ -67,5 +67,22 @@ TEST_F(NameCacheTest, AnAddressThatHasWorkedIsKeptUntilAnotherOneWorks) {
   EXPECT_EQ(dial(), "new");
 }
 
+TEST_F(NameCacheTest, ManyOtherNamesEvictANameOnlyIfNoneOfItsAddressesHasWorked) {
+  const auto dial_without_dns = [this] {
+    for (int other = 0; other < 300; ++other) {
+      names_.Resolve({"other-" + std::to_string(other), 1}, [](const Lookup&) {});
+      Resolve(std::vector<HostAddress>{{"other", ""}});
+    }
+    Dial();
+    Resolve(std::unexpected(LookupError{true, "denied"}));
+    return dialled_;
+  };
+  EXPECT_EQ(dial_without_dns(), "denied");
+  Dial();
+  Resolve(std::vector<HostAddress>{{"first", ""}});
+  names_.Confirm({"name", 1}, "first");
+  EXPECT_EQ(dial_without_dns(), "first");
+}
+
 }  // namespace
 }  // namespace metasrv::io
