@@ -48,6 +48,16 @@ function leaderAmong(at, indexes = [0, 1, 2]) {
 // Writes until it is acknowledged: more than once when a leader goes meanwhile.
 const mustPut = (client, name, value) => waitFor('a write', async () => (await client.put(name, value)).code === status.OK);
 
+// Waits until `node` has once more failed to connect to a peer.
+async function moreFailures(node) {
+  const failures = async () => {
+    const samples = (await adminGet(node, '/v1/metrics')).matchAll(/fail_connect_to_peer\{[^}]*\} (\d+)/g);
+    return [...samples].reduce((sum, [, count]) => sum + Number(count), 0);
+  };
+  const known = await failures();
+  await waitFor('another attempt to connect', async () => (await failures()) > known);
+}
+
 describe('leadership lost while a write is in flight', () => {
   // A write has to reach the isolated leader before it steps down, after two heartbeat intervals.
   const at = threeNodes('heartbeat_interval = 300');
@@ -100,19 +110,10 @@ describe('leadership lost while a write is in flight', () => {
 
 describe('a leader that can not be reached', () => {
   const at = threeNodes('');
-  // How often the follower could not connect to one of the others.
-  const failures = async () => {
-    const samples = (await adminGet(at.nodes[1], '/v1/metrics')).matchAll(/fail_connect_to_peer\{[^}]*\} (\d+)/g);
-    return [...samples].reduce((sum, [, count]) => sum + Number(count), 0);
-  };
-  const moreFailures = async () => {
-    const known = await failures();
-    await waitFor('another attempt to connect', async () => (await failures()) > known);
-  };
   // The leader's messages still reach the follower, which therefore goes on believing in it.
   const breakTheWayToTheLeader = () => {
     at.links.breakThose((from) => from === at.nodes[1]);
-    return moreFailures();
+    return moreFailures(at.nodes[1]);
   };
 
   test('3.2 a forwarded write is tried again until the leader is there', async () => {
@@ -120,7 +121,7 @@ describe('a leader that can not be reached', () => {
     const seq = async () => Number((await statusOf(at.clients[0])).last_seq ?? 0);
     const before = await seq();
     const writes = [at.clients[1].put('retried', 'v'), at.clients[1].kvApi({key: 'retried', seq: 'Any', value: {Update: [119]}})];
-    await moreFailures();
+    await moreFailures(at.nodes[1]);
     at.links.mend();
     const [{code, details, headerHint}, {code: second}] = await Promise.all(writes);
     assert.deepEqual([code, second], [status.OK, status.OK], details);
@@ -140,7 +141,8 @@ describe('a leader that can not be reached', () => {
 });
 
 describe('a member that was cut off under a watch', () => {
-  const at = threeNodes('snapshot_logs_since_last = 20\nmax_applied_log_to_keep = 50');
+  // The watch must outlast the isolation, and ends after ten election timeouts.
+  const at = threeNodes('heartbeat_interval = 1000\nsnapshot_logs_since_last = 20\nmax_applied_log_to_keep = 50');
   let watch;
   const [FOLLOWER, OTHER] = [2, 1];
   let last = -1;
@@ -174,6 +176,8 @@ describe('a member that was cut off under a watch', () => {
       const purged = await Promise.all([0, OTHER].map(async (index) => (await statusOf(at.clients[index])).purged));
       return purged.every((id) => Number(/\.(\d+)$/.exec(id ?? '.0')[1]) > known);
     });
+    // The failed attempt drops the appends that the link has queued, from which the follower could still catch up.
+    await moreFailures((await leaderAmong(at, [0, OTHER])).node);
     at.links.mend();
     const {code, details} = await watch.done;
     assert.equal(code, status.UNAVAILABLE);
