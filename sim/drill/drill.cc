@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "archive/knobs.h"
 #include "consensus/core.h"
 #include "sim/checkers/histories.h"
 #include "sm/mem_store.h"
@@ -19,6 +20,8 @@ constexpr io::DrawKind kByPage("drill.by_page");
 constexpr Duration kSearchMax = Duration::Seconds(30);
 constexpr Duration kPollInterval = Duration::Millis(200);
 constexpr Duration kArchiveTimeout = Duration::Seconds(30);
+constexpr Duration kReadBackStepTimeout = Duration::Millis(20);
+constexpr std::size_t kJsonBytesPerByte = 4;
 
 void CheckAudit(const std::string& target, AuditCheck& audit) {
   constexpr std::array kAudited = {"/v1/ctrl/trigger_backup", "/v1/ctrl/trigger_transfer_leader", "/v1/ctrl/member",
@@ -123,7 +126,10 @@ void Drill::TakeBackup() {
   if (!Get(*node, "/v1/ctrl/trigger_backup")) return;
   const auto leads = [&] { return cluster_.Leader() == leader_; };
   const auto is_done = [&] { return !leads() || !cluster_.ArchiveStatusOf(leader_).is_full_ordered; };
-  if (!await_(is_done, kArchiveTimeout, Name(leader_) + " does not finish the backup")) return;
+  // The leader reads the backup back in steps, and a large value takes thousands of shrunken ones.
+  const std::size_t steps = kJsonBytesPerByte * options_.api_value_bytes / archive::knobs.scan_step_bytes;
+  const Duration timeout = kArchiveTimeout + kReadBackStepTimeout * static_cast<std::int64_t>(steps);
+  if (!await_(is_done, timeout, Name(leader_) + " does not finish the backup")) return;
   const auto is_new = [&](const auto& object) {
     const auto full = archive::ParseFullName(object.first);
     return full && full->history.cluster == own && !before.contains(object.first);
