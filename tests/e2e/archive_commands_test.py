@@ -96,6 +96,21 @@ class ArchiveTest(ClusterTest):
         result = json.loads(done.stdout)
         return done.returncode, [one["to"]["index"] for one in result["restorable"]], result["findings"]
 
+    def verify_during(self, change):
+        """The exit status and the output of a `backup verify` whose archive changes after its first listing."""
+        os.mkfifo(self.path("stderr"))
+        reader = os.open(self.path("stderr"), os.O_RDWR | os.O_NONBLOCK)
+        self.addCleanup(os.close, reader)
+        os.write(reader, b" " * fcntl.fcntl(reader, fcntl.F_GETPIPE_SZ))  # the tool's first line, after its listing, must wait
+        with open(self.path("stderr"), "w") as stderr:
+            tool = subprocess.Popen([os.path.join(BIN, "databend-metactl"), "backup", "verify", self.url], stdout=subprocess.PIPE, stderr=stderr)
+        self.addCleanup(tool.kill)
+        wait_for("the listing", lambda: "pipe" in read(f"/proc/{tool.pid}/wchan"))
+        change()
+        os.read(reader, 1 << 20)
+        output = tool.communicate()[0].decode()
+        return tool.returncode, output
+
     def truncate(self, path):
         os.truncate(path, os.path.getsize(path) - 3)
 
@@ -205,18 +220,21 @@ class ArchiveTest(ClusterTest):
         self.assertIn("0000abcd has no complete full backup", finding)
 
     def test_verify_takes_no_offence_at_retention_that_runs_meanwhile(self):
-        os.mkfifo(self.path("stderr"))
-        reader = os.open(self.path("stderr"), os.O_RDWR | os.O_NONBLOCK)
-        self.addCleanup(os.close, reader)
-        os.write(reader, b" " * fcntl.fcntl(reader, fcntl.F_GETPIPE_SZ))  # the tool's first line, after its listing, must wait
-        with open(self.path("stderr"), "w") as stderr:
-            tool = subprocess.Popen([os.path.join(BIN, "databend-metactl"), "backup", "verify", self.url], stdout=subprocess.PIPE, stderr=stderr)
-        self.addCleanup(tool.kill)
-        wait_for("the listing", lambda: "pipe" in read(f"/proc/{tool.pid}/wchan"))
-        archives.result_of("backup", "prune", self.url, "--keep", "10ms", "--apply")
-        os.read(reader, 1 << 20)
-        self.assertIn(b"FullBackups: 1\n", tool.communicate()[0])
-        self.assertEqual(0, tool.returncode)
+        status, output = self.verify_during(lambda: archives.result_of("backup", "prune", self.url, "--keep", "10ms", "--apply"))
+        self.assertIn("FullBackups: 1\n", output)
+        self.assertEqual(0, status)
+
+    def test_verify_waits_for_the_log_that_a_full_backup_has_overtaken_and_fails_if_it_never_arrives(self):
+        for path in glob.glob(f"{self.root}/*/*/log/**/*.zst", recursive=True):
+            if int(os.path.basename(path).partition("-")[0]) > self.after["a"]["index"]:
+                os.remove(path)
+        status, _, (finding,) = self.verify()
+        self.assertEqual(1, status)
+        self.assertIn("lacks log objects", finding)
+
+        status, output = self.verify_during(lambda: shutil.copytree(self.original, self.root, dirs_exist_ok=True))
+        self.assertIn(f"(entry {self.index('e')})\n", output)
+        self.assertEqual(0, status)
 
     def test_prune_prints_a_plan_first_and_keeps_the_last_restorable_state(self):
         self.assertEqual("Nothing to delete.\n", metactl("backup", "prune", self.url, "--keep", "1d").stdout)

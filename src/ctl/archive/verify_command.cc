@@ -43,6 +43,20 @@ bool HasExpired(const Finding& finding, const archive::Catalog& catalog) {
   });
 }
 
+// A full backup can arrive before the log objects that lead to it. They are missing only if they do not follow.
+CommandResult AwaitLogs(OpenArchive& opened, const std::string& url) {
+  bool has_waited = false;
+  for (const archive::History& history : opened.catalog().histories) {
+    if (history.intervals.size() < 2) continue;
+    const LogIndex full = history.intervals.back().from().index;
+    if (history.log_end && history.log_end->index >= full) continue;
+    opened.terminal().err << "    Waiting for the log of history " << ShortName(history.id) << std::endl;
+    RETURN_IF_ERROR(opened.AwaitEntry(history.id, full));
+    has_waited = true;
+  }
+  return has_waited ? opened.List(url) : CommandResult();
+}
+
 // Reads every object that a restore may need. Errors: only those of the temporary state; all else is a finding.
 class ArchiveVerifier {
  public:
@@ -217,6 +231,7 @@ CommandResult Execute(const BackupVerifyCommand& command, const Backends& backen
   const std::string temp_dir = source.temp_dir.value_or(terminal.temp_dir);
   terminal.err << "\nVerify:\n    From: " << source.url << "\n";
   SayTempDir(temp_dir, terminal);
+  RETURN_IF_ERROR(AwaitLogs(*opened, source.url));
   ArchiveVerifier verifier(*opened, temp_dir);
   for (const archive::History& history : opened->catalog().histories) {
     if (tag && *tag != history.id.tag) continue;

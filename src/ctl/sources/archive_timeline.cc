@@ -15,10 +15,6 @@ namespace metasrv::ctl {
 
 namespace {
 
-// More than two uploads at the default interval.
-constexpr int kAwaitListings = 25;
-constexpr Duration kAwaitPause = Duration::Millis(200);
-
 class ArchiveTimeline final : public Timeline {
  public:
   ArchiveTimeline(const Context& context, std::optional<std::uint32_t> tag, std::unique_ptr<OpenArchive> opened)
@@ -28,14 +24,7 @@ class ArchiveTimeline final : public Timeline {
     const auto ends = FindIntervals(archive_->catalog(), {.history = tag_, .cluster = source().cluster});
     if (ends.empty() || ends.back()->history().cluster != source().cluster || ends.back()->to.index >= index)
       return true;
-    const archive::HistoryId history = ends.back()->history();
-    bool has_it = false;
-    for (int listing = 0; listing < kAwaitListings && !has_it; ++listing) {
-      context().backends.sleep(kAwaitPause);
-      const auto next = FindLogEnd(archive_->bucket().store, history, index);
-      if (!next) return std::unexpected("cannot list the archive: " + next.error().detail);
-      has_it = next->has_value();
-    }
+    ASSIGN_OR_RETURN(const bool has_it, archive_->AwaitEntry(ends.back()->history(), index));
     RETURN_IF_ERROR(archive_->List(source().url));
     return has_it;
   }

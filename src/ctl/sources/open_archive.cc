@@ -11,6 +11,10 @@
 namespace metasrv::ctl {
 namespace {
 
+// More than two uploads at the default interval.
+constexpr int kAwaitListings = 25;
+constexpr Duration kAwaitPause = Duration::Millis(200);
+
 std::expected<archive::Key, std::string> ReadKey(io::FileSystem& files, const std::string& path) {
   const auto content = io::ReadSecretFile(files, path);
   if (!content) return std::unexpected("cannot read --key-file '" + path + "': " + std::strerror(content.error().code));
@@ -58,6 +62,16 @@ std::expected<void, std::string> OpenArchive::List(const std::string& url) {
       "there is no archive at " + url + ": " +
       (foreign == 0 ? "it is empty" : "none of its objects (" + std::to_string(foreign) + ") belongs to one") +
       ". Give the URL exactly as backup.url has it in the configuration of the nodes");
+}
+
+std::expected<bool, std::string> OpenArchive::AwaitEntry(const archive::HistoryId& history, LogIndex index) const {
+  for (int listing = 0; listing < kAwaitListings; ++listing) {
+    backends_.sleep(kAwaitPause);
+    const auto end = archive::FindLogEnd(*store_, history, index);
+    if (!end) return std::unexpected("cannot list the archive: " + end.error().detail);
+    if (end->has_value()) return true;
+  }
+  return false;
 }
 
 std::expected<void, std::string> OpenArchive::CheckKey(const archive::HistoryId& history) const {

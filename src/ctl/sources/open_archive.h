@@ -33,6 +33,8 @@ class OpenArchive {
   [[nodiscard]] std::expected<void, std::string> CheckKey(const archive::HistoryId& history) const;
   // Lists the archive again. Pointers into catalog() become invalid.
   [[nodiscard]] CommandResult List(const std::string& url);
+  // Waits a few seconds until the log of `history` reaches `index`. False: it does not. Does not update catalog().
+  [[nodiscard]] std::expected<bool, std::string> AwaitEntry(const archive::HistoryId& history, LogIndex index) const;
 
  private:
   OpenArchive(std::unique_ptr<io::ObjectStore> store, archive::Bucket bucket, const Backends& backends,
