@@ -121,7 +121,6 @@ void Drill::Transfer() {
 void Drill::TakeBackup() {
   const auto node = DrawFrom(survivors_);
   world_.Note("the operator asks " + Name(*node) + " for a full backup");
-  const ClusterId own = cluster_.Find(leader_)->cluster();  // a clone may share the bucket
   const io::SimBucket::Objects before = cluster_.archive().bucket().objects();
   if (!Get(*node, "/v1/ctrl/trigger_backup")) return;
   const auto leads = [&] { return cluster_.Leader() == leader_; };
@@ -130,9 +129,10 @@ void Drill::TakeBackup() {
   const std::size_t steps = kJsonBytesPerByte * options_.api_value_bytes / archive::knobs.scan_step_bytes;
   const Duration timeout = kArchiveTimeout + kReadBackStepTimeout * static_cast<std::int64_t>(steps);
   if (!await_(is_done, timeout, Name(leader_) + " does not finish the backup")) return;
+  // A clone may share the bucket. An imported cluster may have got its id only after the order.
   const auto is_new = [&](const auto& object) {
     const auto full = archive::ParseFullName(object.first);
-    return full && full->history.cluster == own && !before.contains(object.first);
+    return full && full->history.cluster == cluster_.Find(leader_)->cluster() && !before.contains(object.first);
   };
   await_([&] { return !leads() || std::ranges::any_of(cluster_.archive().bucket().objects(), is_new); }, Duration(),
          Name(leader_) + " reports a backup that the bucket lacks");
