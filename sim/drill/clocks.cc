@@ -44,8 +44,13 @@ void Drill::SetClockAhead() {
   if (ahead.size() > 1) Pause(kPollRound);
   Write(leader_);
   const auto has_stayed = [&] { return log_time() < latest + kLeapMillis / 100; };
-  // If half of the clocks are ahead, the finding may name either half.
-  if (await_(has_stayed, Duration(), "log time has leapt without a majority") && 2 * ahead.size() < voters)
+  // The finding names the clocks that differ from the median, and the faults may have left others ahead.
+  const auto is_behind = [&](NodeId id) {
+    return cluster_.machine(id).clock().WallNow().value() + kLeapMillis / 100 <
+           cluster_.machine(leader_).clock().WallNow().value();
+  };
+  const bool is_outlier = 2 * std::ranges::count_if(survivors_, is_behind) > std::ssize(survivors_);
+  if (await_(has_stayed, Duration(), "log time has leapt without a majority") && is_outlier)
     AwaitFinding(leader_, "clocks_differ", leader_);
   if (options_.archive != 0) TakeBackup();
   for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(-kLeapMillis);
