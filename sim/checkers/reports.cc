@@ -270,7 +270,9 @@ class Reporter {
   // A finding about a node of another cluster lasts until that node answers for this one.
   [[nodiscard]] bool MayBeForeign(NodeId id) const {
     const ClusterId bound = cluster_.Running(id) ? cluster_.Find(id)->cluster() : ClusterId();
-    return bound == ClusterId() ? cluster_.histories().Epoch(id) > 0 : bound != cluster_.Find(machine_)->cluster();
+    if (bound != ClusterId()) return bound != cluster_.Find(machine_)->cluster();
+    // An emptied or stopped node may last have answered for the parent of this fork.
+    return cluster_.histories().Epoch(id) > 0 || raft_.membership.identity.fork.has_value();
   }
 
   [[nodiscard]] bool Serves(NodeId id) const { return std::ranges::count(survivors_, id) > 0 && cluster_.Ready(id); }
