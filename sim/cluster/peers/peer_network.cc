@@ -24,12 +24,13 @@ PeerNetwork::PeerNetwork(io::World& world, io::SimNetwork& network, const RunOpt
 }
 
 bool PeerNetwork::HasSilentConnection(const std::vector<NodeId>& machines) const {
-  for (const NodeId from : machines) {
-    for (const NodeId to : machines) {
-      if (std::ranges::any_of(streams_.Between(from, to), &io::SimPipe::is_silent)) return true;
-    }
-  }
-  return false;
+  // By the dialled name, because DNS may have led the connection to any machine.
+  const auto is_silent = [&](const auto& pipe) {
+    const auto is_meant = [&](NodeId id) { return ToString(network_.EndpointOf(id)) == pipe->dialled(); };
+    return pipe->is_silent() && std::ranges::any_of(machines, is_meant);
+  };
+  return std::ranges::any_of(machines,
+                             [&](NodeId from) { return std::ranges::any_of(streams_.From(from), is_silent); });
 }
 
 }  // namespace metasrv::sim
