@@ -258,10 +258,16 @@ void Archiver::OnUploaded(const LogObject& log) {
   merger_.OnUploaded();
 }
 
-// The last archived entry stays too: it proves to this node, once it leads, that the history is its own.
+// The last command up to the archive's end stays too: its time proves to this node, once it leads, that the history is
+// its own. A cursor has passed that proof.
 void Archiver::HoldLog() {
   const auto tail = cursor_ ? cursor_->last : head_ ? head_->tail() : std::nullopt;
-  context_.env.node.HoldLog(tail.value_or(Mark()).index);
+  const std::uint64_t search = ++hold_searches_;
+  if (cursor_ || !tail) return context_.env.node.HoldLog(tail.value_or(Mark()).index);
+  const LogIndex applied = context_.env.node.status().last_applied.value_or(LogId()).index;
+  shipper_.FindCommand(std::min(tail->index, applied), [this, search](LogIndex command, WallMillis) {
+    if (search == hold_searches_) context_.env.node.HoldLog(command);
+  });
 }
 
 WallMillis Archiver::ArchivedTime() const {

@@ -89,6 +89,7 @@ class Archiver {
   Instant upload_at_;
   std::optional<Instant> behind_since_;
   std::uint64_t gaps_ = 0;
+  std::uint64_t hold_searches_ = 0;  // only the newest search moves the hold on the log
   std::shared_ptr<Recheck> recheck_;
   Instant repair_at_;         // a storage that loses all it gets must not be rewritten without a pause ...
   LogIndex repaired_end_;     // ... but a hole after this entry is progress

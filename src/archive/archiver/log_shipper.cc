@@ -98,18 +98,20 @@ void LogShipper::Matches(const Mark& mark, bool is_exact, const std::function<vo
   const auto on_read = [this, mark, is_exact, done](const std::vector<Entry>& own) {
     const std::optional<LogId> id = own.empty() ? context_.env.node.status().raft.purged : own.front().id;
     if (id && id->index == mark.index && id->term != mark.term) return done(false);
-    FindTime(mark.index, kTimelessEntriesMax, [mark, is_exact, done](WallMillis time) {
+    FindCommand(mark.index, [mark, is_exact, done](LogIndex, WallMillis time) {
       done(time == WallMillis() || mark.time == WallMillis() || (is_exact ? time == mark.time : time <= mark.time));
     });
   };
   context_.env.node.ReadApplied(mark.index, 1, 1, context_.lifetime.Guard(on_read));
 }
 
-void LogShipper::FindTime(LogIndex index, int count, const std::function<void(WallMillis)>& done) {
+void LogShipper::FindCommand(LogIndex index, const Found& done) { FindCommand(index, kTimelessEntriesMax, done); }
+
+void LogShipper::FindCommand(LogIndex index, int count, const Found& done) {
   const auto on_read = [this, index, count, done](const std::vector<Entry>& own) {
     const WallMillis time = own.empty() ? WallMillis() : TimeOf(own.front());
     const bool is_last = own.empty() || time != WallMillis() || count == 1 || index == LogIndex();
-    is_last ? done(time) : FindTime(index.Prev(), count - 1, done);
+    is_last ? done(index, time) : FindCommand(index.Prev(), count - 1, done);
   };
   context_.env.node.ReadApplied(index, 1, 1, context_.lifetime.Guard(on_read));
 }

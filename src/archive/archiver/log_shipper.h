@@ -39,6 +39,11 @@ class LogShipper {
   // because only a command has a time to identify it; but entries up to `needed` are never left out.
   void Ship(const Cursor& from, LogIndex needed, std::function<void(io::Result<Shipped>)> done);
 
+  using Found = std::function<void(LogIndex, WallMillis)>;
+  // Tells the index and the time of this node's last applied command up to `index`. If the search ends without one, as
+  // at a purged entry, it tells that index and the time 0.
+  void FindCommand(LogIndex index, const Found& done);
+
  private:
   void AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done);
   [[nodiscard]] bool MayFollowEncrypted() const;
@@ -46,8 +51,7 @@ class LogShipper {
   void BeginCluster(ClusterId cluster, const Attached& done);
   // Tells why this node cannot continue `head`; none: it can. Requires: `head` has a tail.
   void Compare(const Head& head, std::function<void(std::optional<Reason>)> done);
-  // Tells the newest time of this node's entries up to `index`, looking back at most `count` of them; 0: not known.
-  void FindTime(LogIndex index, int count, const std::function<void(WallMillis)>& done);
+  void FindCommand(LogIndex index, int count, const Found& done);
   // Whether this node's log leads to `mark`, as far as it can tell. `is_exact`: the time is that of a command.
   void Matches(const Mark& mark, bool is_exact, const std::function<void(bool)>& done);
   void AttachBehindGap(const Head& head, const Attached& done);
