@@ -2,4 +2,4 @@
 add_library(archive_test_recording STATIC recording.cc)
 metasrv_test_code(archive_test_recording -O0 metasrv_archiver metasrv_replay metasrv_io_sim sm_test_commands GTest::gtest)
 
-metasrv_unit_tests(DEPS archive_test_recording rapidcheck_gtest)
+metasrv_unit_tests(DEPS archive_test_recording node_test_world rapidcheck_gtest)

@@ -1,0 +1,78 @@
+// The archiver on a node of a small cluster. Random faults belong in the simulator.
+#include "archive/archiver/archiver.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <tuple>
+
+#include "tests/archive/recording.h"
+#include "tests/support/node_world.h"
+
+namespace metasrv::archive {
+namespace {
+
+// The archive ends where the cluster's log has a blank entry. Node 1 follows, purges its log, and then leads.
+class ArchiveEndsAtBlankEntry : public testing::Test {
+ protected:
+  void SetUp() override {
+    for (std::uint64_t id = 1; id <= 2; ++id) {
+      test::Machine& machine = world_.Add(id);
+      machine.options.snapshot_logs_since_last = 1;
+      machine.options.max_applied_log_to_keep = 0;
+      machine.options.keep_for_archive_bytes = 1U << 20U;
+      machine.options.single = id == 1;
+      if (id != 1) machine.options.join = {world_[1].endpoint};
+      world_.Start(id);
+      ASSERT_TRUE(world_.RunUntil([&] { return machine.started.has_value(); }));
+    }
+    ASSERT_TRUE(world_.Put(1, "k", "last").ok());
+    command_time_ = world_.node(1).status().log_time;
+    TransferLeadership(1, 2);
+    blank_ = world_.node(1).status().last_applied.value();
+    ASSERT_EQ(world_[1].log.contents.entries.back().kind, EntryKind::kBlank);
+  }
+
+  void TransferLeadership(std::uint64_t from, std::uint64_t to) {
+    world_.loop.RunFor(Duration::Seconds(1));
+    std::ignore = world_.node(from).TransferLeadership(NodeId(to));
+    world_.loop.RunFor(Duration::Seconds(1));
+    ASSERT_EQ(world_.AwaitLeader(), to);
+  }
+
+  // The history that node 1 writes to, if the archive's last command has this time.
+  HistoryId HistoryAfter(WallMillis archived_time) {
+    node::Node& node = world_.node(1);
+    archive_.history.cluster = node.status().cluster;
+    archive_.Put(NameOf(LogObject{archive_.history, LogIndex(1), {blank_.index, blank_.term, archived_time, 1}}));
+    io::Aside& thread = world_[1].on_loop;
+    Archiver archiver({}, {node, world_.loop, world_.loop, world_[1].trace, archive_.bucket, thread, thread, thread});
+    archiver.Start();
+    for (int i = 0; i < 5; ++i) {
+      EXPECT_TRUE(world_.Put(2, "k", "later").ok());
+      world_.loop.RunFor(Duration::Seconds(1));
+    }
+    EXPECT_TRUE(node.status().raft.purged.has_value());
+    TransferLeadership(2, 1);
+    EXPECT_TRUE(world_.RunUntil([&] { return archiver.status().is_writer; }));
+    return archiver.status().history.value();
+  }
+
+  TestArchive archive_;
+  test::NodeWorld world_;
+  WallMillis command_time_;
+  LogId blank_;
+};
+
+TEST_F(ArchiveEndsAtBlankEntry, LeaderContinuesTheHistoryThatHasItsLastCommand) {
+  const HistoryId written = HistoryAfter(command_time_);
+  EXPECT_EQ(written, archive_.history);
+}
+
+// A rollback of all volumes repeats indexes and terms.
+TEST_F(ArchiveEndsAtBlankEntry, LeaderBeginsANewHistoryIfTheLastCommandHasAnotherTime) {
+  EXPECT_EQ(HistoryAfter(WallMillis(command_time_.value() + 1)).reason, Reason::kDiverged);
+}
+
+}  // namespace
+}  // namespace metasrv::archive
