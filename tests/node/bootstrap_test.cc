@@ -38,8 +38,7 @@ Machine& BootstrapInAPartition(NodeWorld& world) {
 }
 
 // Node 3 with an imported backup of `voters`, whose last entry is `applied`. Its `join` names node 1.
-Machine& StartImportedThird(NodeWorld& world, const LogId& applied,
-                            const NodeSet& voters = {NodeId(1), NodeId(2), NodeId(3)}) {
+Machine& AddImportedThird(NodeWorld& world, const LogId& applied, const NodeSet& voters) {
   Machine& machine = world.Add(3);
   machine.options.join = {world[1].endpoint};
   pb::StoredMembership membership;
@@ -49,6 +48,12 @@ Machine& StartImportedThird(NodeWorld& world, const LogId& applied,
   rows.Put(std::string(sm::kLastMembershipRow), membership.SerializeAsString());
   EXPECT_TRUE(machine.state.Write(std::move(rows)));
   machine.log.contents.node_id = NodeId(3);
+  return machine;
+}
+
+Machine& StartImportedThird(NodeWorld& world, const LogId& applied,
+                            const NodeSet& voters = {NodeId(1), NodeId(2), NodeId(3)}) {
+  Machine& machine = AddImportedThird(world, applied, voters);
   world.Start(3);
   return machine;
 }
@@ -244,6 +249,32 @@ TEST(RestoredMember, RefillsFromTheOtherVoterOfAPairBesideARemovedNodeThatStillR
   world.network.cut_off.clear();
   ASSERT_TRUE(world.RunUntil([&] { return restored.exit.has_value(); }));
   EXPECT_EQ(restored.exit->reason, ExitReason::kDiscard);
+}
+
+// The export has an entry that the other voter lost in a crash, so the node does not refill by itself.
+TEST(RestoredMember, OfAPairNamesTheRemedyAlsoIfTheOtherVoterHasMoved) {
+  constexpr std::uint64_t kMoved = 1 + test::kElsewhere;
+  NodeWorld world;
+  world.GrowTo(1);
+  world.Add(3).options.join = {world[1].endpoint};
+  test::StartAll(world, {3});
+  world.loop.RunFor(Duration::Seconds(1));
+  const LogId exported = *world.node(3).status().last_applied;
+  world.Crash(1);
+  world.Crash(3);
+  Machine& restored = AddImportedThird(world, exported, {NodeId(1), NodeId(3)});
+  sm::WriteBatch nodes;
+  nodes.Put(sm::NodeRow(NodeId(1)), world[1].state.Get(sm::NodeRow(NodeId(1))).value());
+  ASSERT_TRUE(restored.state.Write(std::move(nodes)));
+  restored.log.contents.purged = exported;
+  restored.log.contents.entries = {Entry::Blank({exported.term, exported.leader, exported.index.Next()})};
+  restored.options.join = {CopyOf(world, 1).endpoint};
+  world.Start(3);
+  world.Start(kMoved);
+  ASSERT_TRUE(test::AwaitsConfirmation(world, kMoved));
+  ASSERT_TRUE(test::Confirm(world, kMoved));
+  const auto waiting = [&] { return world.node(3).status().waiting; };
+  EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("empty its raft_dir"); })) << waiting();
 }
 
 TEST(Bootstrap, TakesInANodeThatWasRestoredFromItsOwnBackup) {

@@ -68,7 +68,9 @@ void Lifecycle::Advance(Imported& imported, const View& view) {
     const Survey::Peer* const peer = survey_.Find(address->second);
     return peer != nullptr && (is_in_pair ? peer->answer.has_value() : peer->was_tried);
   };
-  if (now_ >= deadline_ || std::ranges::all_of(voters, was_asked)) Enter(Idle{});
+  if (now_ >= deadline_ || std::ranges::all_of(voters, was_asked)) return Enter(Idle{});
+  // A voter that has moved never answers at its recorded address.
+  if (IsLonely()) wait_ = FindObstacle(raft).value_or(Wait());
 }
 
 // A leader counts another directory for this node. A survey must tell whether it is a survivor. An older
