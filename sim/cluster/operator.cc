@@ -173,7 +173,7 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
       if (other_is_real)
         return advice.remedy.action == kConfirmFork ? Confirm(machine, Probe::k_fork_confirmed) : Empty(subject);
       if (!other || UpdateJoin(subject) || roster_.IsOurs(*other)) return;
-      if (roster_.IsMember(*other)) return Empty(*other);
+      if (roster_.IsMember(*other)) return EmptyClusterOf(*other);
       if (!cluster_.IsNeighbour(*other)) roster_.Retire(*other);
       return;
     case kBackUpAndJoin:
@@ -243,7 +243,7 @@ void Operator::Confirm(NodeId machine, Probe probe) {
 }
 
 void Operator::EmptyClusterOf(NodeId machine) {
-  const ClusterId foreign = cluster_.Find(machine)->cluster();
+  const ClusterId foreign = cluster_.Running(machine) ? cluster_.Find(machine)->cluster() : ClusterId();
   for (const NodeId other : roster_.Members()) {
     const bool has_joined =
         foreign != ClusterId() && cluster_.Running(other) && cluster_.Find(other)->cluster() == foreign;

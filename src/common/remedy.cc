@@ -8,7 +8,8 @@ namespace {
 constexpr const char* kSeeLostQuorum = "see \"When the quorum is lost\" in the operations manual";
 constexpr const char* kNameInJoin = "name a member in its `join`, instead of `single`, and start it again";
 constexpr const char* kIfThatIsForeign =
-    "If that node belongs to this cluster instead, back it up, remove its df_meta and start it with `join`";
+    "If that node belongs to this cluster instead, stop and back up every node of that cluster, remove their df_meta "
+    "and start them with `join`";
 constexpr const char* kHowToSeparate =
     "To make a cluster of its own of the copy, export it with `databend-metactl export --raft-dir` and prepare new "
     "directories with `databend-metactl restore --initial-cluster`";
