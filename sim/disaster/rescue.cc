@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <functional>
+#include <ranges>
 #include <sstream>
 #include <utility>
 
@@ -133,12 +134,13 @@ void Rescue::JoinCluster(NodeId leader, const Remedies& remedies) {
     return node != nullptr && node->raft().leader() == leader && node->cluster() == cluster_.Find(leader)->cluster() &&
            cluster_.Ready(machine);
   };
-  const bool reports_others = std::ranges::any_of(remedies, [&](const auto& about) {
-    return !serves(about.first) && std::ranges::any_of(about.second, IsForForeign);
-  });
+  const auto is_reported = [](const auto& about) { return std::ranges::any_of(about.second, IsForForeign); };
+  const bool reports_others =
+      std::ranges::any_of(remedies, [&](const auto& about) { return !serves(about.first) && is_reported(about); });
+  if (!reports_others && std::ranges::any_of(remedies, is_reported)) return EmptyClusterOf(leader);
   NodeSet kept;
-  for (const auto& [machine, advice] : remedies) {
-    if (serves(machine) && (reports_others || std::ranges::none_of(advice, IsForForeign))) kept = With(kept, machine);
+  for (const NodeId machine : std::views::keys(remedies)) {
+    if (serves(machine)) kept = With(kept, machine);
   }
   for (const auto& [machine, advice] : remedies) {
     if (Contains(kept, machine)) continue;
@@ -204,6 +206,16 @@ bool Rescue::RestoreFrom(NodeId machine, const std::string& directory, bool salv
   check_.OnImported(*image);
   storage.Import(*image);
   return true;
+}
+
+// The advice for a foreign node extends to every node that has joined it.
+void Rescue::EmptyClusterOf(NodeId leader) {
+  const ClusterId foreign = cluster_.Find(leader)->cluster();
+  for (const NodeId machine : cluster_.ids()) {
+    if (!cluster_.Running(machine) || cluster_.Find(machine)->cluster() != foreign) continue;
+    copies_.OnSaved(machine);
+    Empty(machine);
+  }
 }
 
 void Rescue::Empty(NodeId machine) {

@@ -38,6 +38,7 @@ class Rescue final : public Supervisor {
   void RestoreQuorum(const Remedies& remedies);
   // False if nothing in `directory` can be restored.
   bool RestoreFrom(NodeId machine, const std::string& directory, bool salvages);
+  void EmptyClusterOf(NodeId leader);
   void Empty(NodeId machine);
 
   io::World& world_;
