@@ -114,8 +114,15 @@ void Drill::Transfer() {
       !Get(*target, "/v1/ctrl/member?id=77&order=lead", 409)) {
     return;
   }
+  const Term term = cluster_.Find(*target)->raft().term();
   if (!Control(leader_, *target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(*target), "lead")) return;
-  await_([&] { return cluster_.Leader() == target; }, kStepTimeout, Name(*target) + " does not become the leader");
+  // A node detects a wrong address by losing a message to it. If that is a vote, any voter may win the next election.
+  const auto has_ended = [&] {
+    const auto leader = cluster_.Leader();
+    return leader == target || (leader && cluster_.network().names().has_further_addresses() &&
+                                cluster_.Find(*leader)->raft().term().value() > term.value() + 1);
+  };
+  await_(has_ended, kStepTimeout, Name(*target) + " does not become the leader");
 }
 
 void Drill::TakeBackup() {
