@@ -3,12 +3,6 @@
 #include "sim/checkers/invariants/node_view.h"
 
 namespace metasrv::sim {
-namespace {
-
-// The next transfer starts in a task of its own, which a heartbeat may precede.
-constexpr int kIdleLooksMax = 1;
-
-}  // namespace
 
 void Refills::Look(const RaftCore& leader, Instant now, Verdict& verdict) {
   const auto& tracker = std::get<Leader>(leader.role()).tracker;
@@ -21,8 +15,9 @@ void Refills::Look(const RaftCore& leader, Instant now, Verdict& verdict) {
     const bool answers = now - progress.last_heard() <= leader.options().heartbeat_interval;
     if (answers && !tracker.IsGone(id)) answered_at_[id] = now;
   }
-  idle_looks_ = waiting && !is_sending ? idle_looks_ + 1 : 0;
-  if (idle_looks_ <= kIdleLooksMax) return;
+  idle_since_ = waiting && !is_sending ? std::optional(idle_since_.value_or(now)) : std::nullopt;
+  // The next transfer starts in a task of its own, which a heartbeat may precede.
+  if (now < idle_since_.value_or(now) + leader.options().heartbeat_interval) return;
   verdict.Broken(kSnapshotQueueMoves, Name(leader.options().id) + " sends none, and " + Name(*waiting) + " waits");
 }
 
@@ -30,7 +25,7 @@ void Refills::OnTrace(const RaftCore& leader, const TraceEvent& event, Instant n
   const NodeId peer(event.a);
   if (event.kind == TraceKind::kSnapshotSendStarted) {
     receiver_ = peer;
-    idle_looks_ = 0;
+    idle_since_.reset();
   } else if (event.kind == TraceKind::kSnapshotSendEnded) {
     receiver_.reset();
     answered_at_.erase(peer);

@@ -20,13 +20,13 @@ inline constexpr Property kSnapshotIsProgress = {
 // The members that one leader fills with snapshots in one term. Times are by the leader's clock.
 class Refills {
  public:
-  // Once per heartbeat.
+  // At least once per heartbeat interval.
   void Look(const RaftCore& leader, Instant now, Verdict& verdict);
   void OnTrace(const RaftCore& leader, const TraceEvent& event, Instant now, Verdict& verdict);
 
  private:
   std::optional<NodeId> receiver_;
-  int idle_looks_ = 0;
+  std::optional<Instant> idle_since_;
   std::map<NodeId, Instant> answered_at_;  // the members whose snapshot is not delivered yet
 };
 
