@@ -221,8 +221,11 @@ bool Drill::HasCause(const std::string& code, std::optional<NodeId> subject) con
   if (code == "archive" || code == "archives_differ") return options_.archive != 0;
   // The snapshots may be older than the bootstrap.
   if (code == "archive_predecessor") return options_.rollback != 0;
-  // Copies and trial restores share the archive.
-  if (code == "archive_ahead") return options_.rollback != 0 || cluster_.histories().all().size() > 1;
+  // Copies and trial restores share the archive. A history that is missing from it may have diverged.
+  if (code == "archive_ahead") {
+    return options_.rollback != 0 || cluster_.histories().all().size() > 1 ||
+           (options_.archive != 0 && cluster_.archive().check().expects_damage());
+  }
   // The median of a log's last writes takes 20 s to age.
   if (code == "disk_slow")
     return cluster_.Find(*subject)->status().sync_latency > cluster_.machine(*subject).disk().faults().sync_max;
