@@ -34,10 +34,12 @@ void DisasterCheck::OnOpened(NodeId node, std::uint32_t /*incarnation*/, const i
   Reset(node, state ? std::optional(LogChains::State(state->last, state->row_sum)) : std::nullopt);
 }
 
-void DisasterCheck::OnOpenedOutline(NodeId node, std::uint32_t /*incarnation*/, const io::LogContents& /*log*/,
+void DisasterCheck::OnOpenedOutline(NodeId node, std::uint32_t /*incarnation*/, const io::LogContents& log,
                                     const std::optional<StateSeen>& /*outline*/, const sm::Reader& lost) {
   served_ends_.erase(node);
-  const auto last = sm::ReadLastApplied(lost);
+  auto last = sm::ReadLastApplied(lost);
+  // The node has purged its log up to a fetched state, and crashed before that replaced the lost one.
+  if (EndOf(log.purged) > EndOf(last)) last = log.purged;
   if (last) chains_.OnFound({*last, SumOfRows(lost)});
   Reset(node, last ? std::optional(LogChains::State(*last, SumOfRows(lost))) : std::nullopt);
 }
