@@ -25,6 +25,7 @@ class LateJoin final : public Fault {
     // A join that comes after a removal undoes it, and that is what it is for.
     if (packet.from_incarnation == cluster_.Incarnation(packet.from) || roster_.Leaving(packet.from)) return;
     tools_.Hit();
+    roster_.OnLateJoin(cluster_.NodeOf(packet.from));
     packet.bytes = heard.bytes;
     cluster_.network().Repeat(packet);
   }
