@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 #include <utility>
 
 #include "io/files.h"
@@ -134,7 +135,11 @@ void Drill::InspectDiagnosis(NodeId machine, Verdict& verdict) {
            shown.at("node") == (sent.has_node() ? nlohmann::json(sent.node()) : nlohmann::json()) &&
            WithoutDigits(shown.at("text")) == WithoutDigits(sent.text()) && shown.at("remedy") == sent.remedy();
   };
-  if (std::ranges::equal(before, status.diagnosis().findings(), is_same)) return;
+  // The latency of each poll decides about a clock at the finding's threshold.
+  auto of_page = before | std::views::filter([](const auto& finding) { return finding.at("code") != "clocks_differ"; });
+  auto of_call = status.diagnosis().findings() |
+                 std::views::filter([](const auto& finding) { return finding.code() != "clocks_differ"; });
+  if (std::ranges::equal(of_page, of_call, is_same)) return;
   verdict.Broken(kReportsAreTrue, before.dump() + " is sent as " + status.diagnosis().ShortDebugString());
 }
 
