@@ -74,5 +74,28 @@ TEST_F(ArchiveEndsAtBlankEntry, LeaderBeginsANewHistoryIfTheLastCommandHasAnothe
   EXPECT_EQ(HistoryAfter(WallMillis(command_time_.value() + 1)).reason, Reason::kDiverged);
 }
 
+TEST(Auditor, ReadsTheObjectThatTakesThePlaceOfACorruptOneAtOnce) {
+  const TestArchive archive;
+  Recording log;
+  log.WriteFull(archive, log.last());
+  const Mark full = log.MarkAt(log.last());
+  for (std::uint64_t time = 1; time <= 20; ++time) {
+    log.Add(PutAt(time, "k", "v"));
+    LogObject object = log.WriteLog(archive, log.last(), log.last());
+    for (int copy = 0; time == 1 && copy < 2; ++copy, ++object.tag) archive.Put(NameOf(object), "corrupt");
+  }
+  test::NodeWorld world;
+  world.GrowTo(1);
+  io::Aside& thread = world[1].on_loop;
+  ArchiverContext context{
+      {}, {world.node(1), world.loop, world.loop, world[1].trace, archive.bucket, thread, thread, thread}};
+  Auditor auditor(context);
+  auditor.Follow({archive.history, log.MarkAt(log.last()), true}, full);
+  auditor.Poll();
+  world.loop.RunReady();
+  EXPECT_EQ(auditor.restorable().value().index, full.index);
+  EXPECT_TRUE(auditor.TakeFault());
+}
+
 }  // namespace
 }  // namespace metasrv::archive

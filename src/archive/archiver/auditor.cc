@@ -207,8 +207,12 @@ void Auditor::Reread() {
   const Interval& chain = audit.chain.value();
   const auto next =
       std::ranges::upper_bound(chain.logs, audit.reread_end, {}, [](const LogObject& log) { return log.last.index; });
-  if (!audit.scan && next != chain.logs.end())
-    return ReadLogObject(*next, [this, end = next->last.index](bool) { audit_.value().reread_end = end; });
+  if (!audit.scan && next != chain.logs.end()) {
+    // Another object may take the place of a lost one in the next listing.
+    return ReadLogObject(*next, [this, end = next->last.index](bool is_sound) {
+      if (is_sound) audit_.value().reread_end = end;
+    });
+  }
   if (!audit.scan) audit.scan = std::make_shared<FullScan>(context_, chain.fulls.front(), false);
   Scan();
 }
