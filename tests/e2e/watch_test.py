@@ -32,7 +32,16 @@ class Watch:
         self.out = tempfile.TemporaryFile()
         self.err = tempfile.TemporaryFile()
         arguments = [os.path.join(BIN, "databend-metactl"), "watch", "--grpc-api-address", node.grpc_address, "--prefix", prefix]
-        self.process = subprocess.Popen(arguments, stdout=self.out, stderr=self.err, stdin=subprocess.DEVNULL)
+
+        def has_logged_in():
+            """The tool gives its login 2 s, which a stall of the machine outlasts."""
+            self.err.seek(0)
+            self.err.truncate()
+            self.process = subprocess.Popen(arguments, stdout=self.out, stderr=self.err, stdin=subprocess.DEVNULL)
+            wait_for("the start of a watch", lambda: self.lines() or self.process.poll() is not None)
+            return "DeadlineExceeded" not in self.errors()
+
+        wait_for("the login of a watch", has_logged_in)
 
     def lines(self):
         return content(self.out).splitlines()
@@ -41,7 +50,9 @@ class Watch:
         return content(self.err)
 
     def wait_for_lines(self, count):
-        return wait_for(f"{count} lines of a watch", lambda: len(self.lines()) >= count and self.lines())
+        wait_for(f"{count} lines of a watch", lambda: self.process.poll() is not None or len(self.lines()) >= count)
+        assert len(self.lines()) >= count, f"the watch has ended after {self.lines()}: {self.errors()}"
+        return self.lines()
 
     def wait_for_end(self):
         return self.process.wait(timeout=PATIENCE_SECONDS)
