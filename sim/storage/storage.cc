@@ -183,12 +183,18 @@ void Storage::Observe() {
 
 void Storage::OnEngineSynced(io::SimEngineImages::Number number) {
   const io::SimEngineImage& image = context_.shape.images.At(number);
+  const std::optional<LogId> before = sm::ReadLastApplied(DurableState());
   durable_state_.emplace(image.CurrentRows());
   const io::Generation generation = image.CurrentGeneration();
   const bool is_install = std::exchange(durable_generation_, generation).value_or(generation) != generation;
   if (state_ == nullptr || !machine_.running()) return;
   context_.world.Note(io::MarkKind::kFlushed, machine_.node(), {}, image.CurrentRows().size(), is_install ? 1 : 0);
-  if (is_install) listener_.on_step(DiskStep::kInstalled);
+  if (is_install) return listener_.on_step(DiskStep::kInstalled);
+  const std::optional<LogId> applied = sm::ReadLastApplied(DurableState());
+  if (applied != before && EndOf(applied) > ledger_.acknowledged().end()) {
+    Broken(kStateFollowsLog,
+           "its state holds " + Summary(applied) + ", and its log " + Summary(ledger_.acknowledged()));
+  }
 }
 
 void Storage::OnStatePromised(const std::optional<LogId>& last) {

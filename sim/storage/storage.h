@@ -36,6 +36,9 @@ inline constexpr Property kLogKeepsAcknowledged = {
 inline constexpr Property kStateKeepsFlushed = {"a state keeps what it flushed",
                                                 "A flush or an install completes only when a crash cannot undo it.",
                                                 "docs/internals/storage.md, K2 and K9"};
+inline constexpr Property kStateFollowsLog = {
+    "a durable state follows the log", "A flush makes no entry durable in the state before it is durable in the log.",
+    "docs/decisions/0052"};
 inline constexpr Property kImportIsAtomic = {
     "an import is atomic",
     "An import, a takeover or a discard leaves the old content or the new one, and the new one once it has succeeded.",

@@ -6,13 +6,15 @@ namespace metasrv::stores {
 
 io::Result<std::unique_ptr<io::LogStore>> Backend::OpenLog(const io::DataPaths& paths, io::LogUse use,
                                                            io::EventLoop& loop, const io::RecoveryOptions& recovery,
-                                                           std::function<void()> on_single_append) const {
+                                                           std::function<void()> on_single_append,
+                                                           io::LogBarrier* barrier) const {
   return open_log({.directory = paths.log,
                    .state_directory = paths.state,
                    .use = use,
                    .segment_bytes = segment_bytes,
                    .on_single_append = std::move(on_single_append),
-                   .recovery = recovery},
+                   .recovery = recovery,
+                   .barrier = barrier},
                   {files, workers, clock, loop, random()});
 }
 

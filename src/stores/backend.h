@@ -24,7 +24,8 @@ struct Backend {
   [[nodiscard]] io::Result<std::unique_ptr<io::LogStore>> OpenLog(const io::DataPaths& paths, io::LogUse use,
                                                                   io::EventLoop& loop,
                                                                   const io::RecoveryOptions& recovery = {},
-                                                                  std::function<void()> on_single_append = {}) const;
+                                                                  std::function<void()> on_single_append = {},
+                                                                  io::LogBarrier* barrier = nullptr) const;
   // Sets `table_bytes` of `options`. Errors: kCorrupt, kIo, kNoSpace, kIncompatible.
   [[nodiscard]] io::Result<std::unique_ptr<io::StateStore>> OpenState(const io::DataPaths& paths,
                                                                       io::StateOptions options,

@@ -37,6 +37,13 @@ Opened<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend, Nod
   return stores;
 }
 
+// The log closes first, because the last flush of the state waits for the log's last writes. Jobs of the marker use
+// both.
+NodeStores::~NodeStores() {
+  if (marker_) marker_->WaitForJobs(0);
+  log_.reset();
+}
+
 io::Result<void> NodeStores::OpenDirectory(const NodeStoresOptions& options) {
   ASSIGN_OR_RETURN(directory_, io::DataDir::Open(backend_.files, options.raft_dir, io::DataDir::Missing::kCreate));
   RETURN_IF_ERROR(files_.Pin(options.raft_dir));
@@ -109,25 +116,34 @@ Opened<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::Even
   return noted ? files_.Remove(io::JoinPath(paths.meta, io::kDamagedName)) : io::Result<void>();
 }
 
+io::Result<void> NodeStores::OpenLog(const io::DataPaths& paths, const io::RecoveryOptions& recovery,
+                                     const NodeStoresOptions& options, io::EventLoop& loop) {
+  log_.reset();
+  // An earlier attempt to open the log may have ended with a failed write.
+  log_barrier_ = {};
+  ASSIGN_OR_RETURN(
+      log_, backend_.OpenLog(paths, io::LogUse::kWrite, loop, recovery, options.on_single_append, &log_barrier_));
+  return {};
+}
+
 // The state is read before it is opened for writing, which would delete the tables that a truncated MANIFEST lacks.
 io::Result<void> NodeStores::OpenStores(const io::DataPaths& paths, const NodeStoresOptions& options,
                                         io::EventLoop& loop) {
-  log_.reset();
   ASSIGN_OR_RETURN(const auto applied, SavedData::LastApplied(backend_, paths));
-  ASSIGN_OR_RETURN(log_, backend_.OpenLog(paths, io::LogUse::kWrite, loop, {applied}, options.on_single_append));
+  RETURN_IF_ERROR(OpenLog(paths, {applied}, options, loop));
   ASSIGN_OR_RETURN(const auto log, log_->Visit(nullptr));
   if (std::string lost = backup::WhatIsLost(log.purged, applied); !lost.empty()) {
     return std::unexpected(io::Error{io::ErrorKind::kCorrupt, std::move(lost)});
   }
-  ASSIGN_OR_RETURN(state_, backend_.OpenState(paths, {.on_durable = options.on_durable}, loop));
+  const io::StateOptions state{.on_durable = options.on_durable, .log_barrier = &log_barrier_};
+  ASSIGN_OR_RETURN(state_, backend_.OpenState(paths, state, loop));
   return {};
 }
 
 // Errors: kCorrupt if the log cannot go on either, or no rename can replace the state.
 io::Result<void> NodeStores::OpenWithOutline(const NodeStoresOptions& options, io::EventLoop& loop) {
   const io::DataPaths& paths = directory_->paths();
-  log_.reset();
-  ASSIGN_OR_RETURN(log_, backend_.OpenLog(paths, io::LogUse::kWrite, loop, {}, options.on_single_append));
+  RETURN_IF_ERROR(OpenLog(paths, {}, options, loop));
   ASSIGN_OR_RETURN(const auto log, log_->Visit(nullptr));
   ASSIGN_OR_RETURN(const auto outline, ReadOutline(files_, paths.meta));
   ASSIGN_OR_RETURN(const auto folder, files_.Stat(paths.state, io::Links::kDoNotFollow));
@@ -135,7 +151,7 @@ io::Result<void> NodeStores::OpenWithOutline(const NodeStoresOptions& options, i
     return std::unexpected(io::Error{io::ErrorKind::kCorrupt, corruption_text_});
   }
   ASSIGN_OR_RETURN(const auto outlined, CreateOutlinedState(backend_, paths, *outline, log.purged, corruption_text_));
-  ASSIGN_OR_RETURN(state_, backend_.OpenState(outlined, {}, loop));
+  ASSIGN_OR_RETURN(state_, backend_.OpenState(outlined, {.log_barrier = &log_barrier_}, loop));
   return {};
 }
 
@@ -172,7 +188,7 @@ void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint>
   // Two clusters may use the same entry ids.
   const bool is_own = former.cluster == ClusterId() || former.cluster == cluster;
   const sm::Epochs epochs = is_own && !former.damaged.empty() ? sm::Epochs::Load(*state_) : sm::Epochs();
-  marker_->Add([this, next = record_, former, epochs, offline, outline = OutlineOf(*state_)] {
+  auto write = [this, next = record_, former, epochs, offline, outline = OutlineOf(*state_)] {
     const std::string& meta = directory_->paths().meta;
     io::Result<void> done = WriteOutline(files_, meta, outline);
     for (const std::uint64_t number : former.damaged) {
@@ -180,7 +196,8 @@ void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint>
     }
     if (done && next != former) done = WriteRepairRecord(files_, meta, next);
     if (!done) messages_.warn("the record for repairs is out of date until the next start: " + done.error().detail);
-  });
+  };
+  log_barrier_.AfterIssued([this, write = std::move(write)]() mutable { marker_->Add(std::move(write)); });
 }
 
 io::Result<void> NodeStores::RemoveIfCovered(std::uint64_t number, const sm::Epochs& epochs, const Backend& offline) {

@@ -34,6 +34,9 @@ struct NodeStoresOptions {
 class NodeStores {
  public:
   explicit NodeStores(const Backend& backend) : files_(backend.files), backend_(backend.On(files_)) {}
+  ~NodeStores();
+  NodeStores(const NodeStores&) = delete;
+  NodeStores& operator=(const NodeStores&) = delete;
 
   // Locks or creates the directory, makes what it finds durable, takes over the files of databend-meta, and recovers
   // both stores. In the place of corrupt ones it opens others beside them, if other voters can help: see repair().
@@ -88,6 +91,8 @@ class NodeStores {
   [[nodiscard]] io::Result<void> OpenDirectory(const NodeStoresOptions& options);
   [[nodiscard]] Opened<void> RefuseDiverged();
   [[nodiscard]] Opened<void> OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop);
+  [[nodiscard]] io::Result<void> OpenLog(const io::DataPaths& paths, const io::RecoveryOptions& recovery,
+                                         const NodeStoresOptions& options, io::EventLoop& loop);
   [[nodiscard]] io::Result<void> OpenStores(const io::DataPaths& paths, const NodeStoresOptions& options,
                                             io::EventLoop& loop);
   [[nodiscard]] io::Result<void> OpenWithOutline(const NodeStoresOptions& options, io::EventLoop& loop);
@@ -105,6 +110,7 @@ class NodeStores {
   Messages messages_;
   std::unique_ptr<io::DataDir> directory_;
   std::unique_ptr<io::DataImport> empty_;  // holds the stores while the log is corrupt
+  io::LogBarrier log_barrier_;
   std::unique_ptr<io::LogStore> log_;
   std::unique_ptr<io::StateStore> state_;
   std::unique_ptr<io::Worker> marker_;

@@ -88,6 +88,7 @@ class SegmentLog final : public LogStore {
     if (const auto purge = tail_.log().due_purge; purge && options_.use == LogUse::kWrite) {
       const LogBatch batch = PurgeOf(*purge);
       CHECK(issued_.Apply(batch));
+      if (options_.barrier != nullptr) options_.barrier->OnIssued();
       group_.push_back({batch, issued_.extent});
       Follow(WriteGroup());
     }
@@ -95,6 +96,7 @@ class SegmentLog final : public LogStore {
   }
 
   void Write(LogBatch batch, Done done) override {
+    if (options_.barrier != nullptr) options_.barrier->OnIssued();
     Judge(batch);
     if (!refusal_) {
       CHECK(issued_.Apply(batch));
@@ -231,6 +233,7 @@ class SegmentLog final : public LogStore {
 
   void Follow(const Outcome& outcome) {
     if (outcome) tail_.Follow(group_, FreeBytes());
+    if (outcome && options_.barrier != nullptr) options_.barrier->OnDurable(group_.size());
     if (!outcome) failure_ = outcome.error();
     group_.clear();
   }

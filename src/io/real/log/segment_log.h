@@ -8,6 +8,7 @@
 
 #include "io/log_store.h"
 #include "io/real/disk_space.h"
+#include "io/real/log/log_barrier.h"
 #include "io/real/log/log_directory.h"
 #include "io/real/log/log_recovery.h"
 #include "io/storage_env.h"
@@ -25,6 +26,8 @@ struct SegmentLogOptions {
   RecoveryOptions recovery{};              // `on_loss` requires kRead
   // Called on the reading thread when a cursor's read fails, before the process exits with status 1; may be empty.
   std::function<void(const Error&)> on_bad_read{};
+  // The log reports its writes here, also those of its destructor. May be null; outlives the log.
+  LogBarrier* barrier = nullptr;
 };
 
 // Opens or creates the Raft log in files of a fixed size, which are written from begin to end and then used again

@@ -1,46 +1,54 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <mutex>
 #include <utility>
 
-#include "common/check.h"
 #include "io/worker.h"
 
 namespace metasrv::io {
 
-// The jobs of the store's flush worker, in the order of issue (K15). A job that depends on another worker reserves its
-// place, and later jobs stay here until that worker supplies it. So no job waits for another one. Thread-safe.
+// The jobs of the store's flush worker, in the order of issue (K15). A job that depends on the log or on another worker
+// is held here until its release, and so are all later jobs. So no job waits for another one. Thread-safe.
 class FlushQueue {
  public:
+  using Ticket = std::uint64_t;
+
+  // Jobs that are still held at destruction never run.
   explicit FlushQueue(std::unique_ptr<Worker> worker) : worker_(std::move(worker)) {}
 
-  void Add(Task job) {
+  void Add(Task job) { Release(Hold(std::move(job))); }
+
+  [[nodiscard]] Ticket Hold(Task job) {
     const std::lock_guard lock(mutex_);
-    held_.empty() ? worker_->Add(std::move(job)) : held_.push_back(std::move(job));
+    held_.push_back({std::move(job)});
+    return first_ticket_ + held_.size() - 1;
   }
 
-  void Reserve() {
+  void Release(Ticket ticket) {
     const std::lock_guard lock(mutex_);
-    held_.emplace_back();
+    held_.at(ticket - first_ticket_).is_released = true;
+    for (; !held_.empty() && held_.front().is_released; ++first_ticket_) {
+      worker_->Add(std::move(held_.front().job));
+      held_.pop_front();
+    }
   }
 
-  // Supplies the job of the oldest reservation.
-  void Supply(Task job) {
-    const std::lock_guard lock(mutex_);
-    CHECK(!held_.empty());
-    held_.front() = std::move(job);
-    for (; !held_.empty() && held_.front(); held_.pop_front()) worker_->Add(std::move(held_.front()));
-  }
-
-  // As in Worker. Jobs behind a reservation do not count.
+  // As in Worker. Held jobs do not count.
   void WaitForJobs(std::size_t jobs_max) { worker_->WaitForJobs(jobs_max); }
 
  private:
+  struct HeldJob {
+    Task job;
+    bool is_released = false;
+  };
+
   std::mutex mutex_;
-  std::deque<Task> held_;  // begins with a reservation, which is an empty task
+  std::deque<HeldJob> held_;
+  Ticket first_ticket_ = 0;  // of the front of `held_`
   const std::unique_ptr<Worker> worker_;
 };
 

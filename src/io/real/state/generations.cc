@@ -137,11 +137,9 @@ void Generations::SwitchTo(Generation generation, Done done) {
     files_->Add(kNoGeneration, kStagedRow, std::nullopt);
     files_->Ingest();
   });
-  host_.flushes().Reserve();
-  worker_->Add([this, generation, done = std::move(done)]() mutable {
-    host_.flushes().Supply(
-        [this, generation, done = std::move(done)]() mutable { ReportSwitch(generation, std::move(done)); });
-  });
+  const FlushQueue::Ticket report = host_.flushes().Hold(
+      [this, generation, done = std::move(done)]() mutable { ReportSwitch(generation, std::move(done)); });
+  worker_->Add([this, report] { host_.flushes().Release(report); });
 }
 
 void Generations::ReportSwitch(Generation generation, Done done) {

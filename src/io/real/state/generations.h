@@ -40,7 +40,7 @@ class Generations {
   [[nodiscard]] std::optional<std::string> Staged() const;
   [[nodiscard]] std::unique_ptr<sm::Installer> ResumeInstaller();
 
-  // For shutdown: blocks until every place that this has reserved among the host's flushes has its job.
+  // For shutdown: blocks until this has released every job that it holds among the host's flushes.
   void WaitForJobs() { worker_->WaitForJobs(0); }
 
  private:

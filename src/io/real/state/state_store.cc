@@ -75,7 +75,7 @@ class StateStore::Impl final : public InstallHost {
   void CommitBulk(std::shared_ptr<SortedFiles> parts, Generation generation, Done done) {
     if (!IsWritable() || generation != rows_.generation()) return Flush(std::move(done));
     QueueFlush(rows_.BeginBulk());
-    flushes_.Add([this, parts = std::move(parts), generation, done = std::move(done)]() mutable {
+    QueueBehindLog([this, parts = std::move(parts), generation, done = std::move(done)]() mutable {
       IngestBulk(*parts, generation, std::move(done));
     });
   }
@@ -151,7 +151,12 @@ class StateStore::Impl final : public InstallHost {
   }
 
   void QueueFlush(NewChanges changes) {
-    flushes_.Add([this, changes = std::move(changes)] { MakeFile(changes); });
+    QueueBehindLog([this, changes = std::move(changes)] { MakeFile(changes); });
+  }
+
+  void QueueBehindLog(Task job) {
+    if (options_.log_barrier == nullptr) return flushes_.Add(std::move(job));
+    options_.log_barrier->AfterIssued([this, ticket = flushes_.Hold(std::move(job))] { flushes_.Release(ticket); });
   }
 
   void MakeFile(const NewChanges& changes) {

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "io/error.h"
+#include "io/real/log/log_barrier.h"
 #include "io/real/state/engine.h"
 #include "io/storage_env.h"
 #include "sm/store.h"
@@ -24,6 +25,9 @@ struct StateOptions {
   bool writes_may_block = false;
   // Called on the loop when more has become durable, behind the completion of the flush or the install; may be empty.
   std::function<void()> on_durable;
+  // Rows reach the disk only after the log writes that preceded them. Null for tools, whose log is not replayed. The
+  // barrier outlives the store, and the log closes before the store does.
+  LogBarrier* log_barrier = nullptr;
 };
 
 // The state machine's storage (docs/internals/storage.md): the newest rows in memory, the others in a StateEngine. No
@@ -38,8 +42,8 @@ class StateStore final : public sm::Store {
   [[nodiscard]] static Result<std::unique_ptr<StateStore>> Open(const StateOptions& options,
                                                                 std::shared_ptr<StateEngine> engine,
                                                                 const StorageEnv& env);
-  // Flushes what was written, unless the store is poisoned. Completions that have not run by then never do. Requires:
-  // snapshots, iterators and installers are gone; called on the loop, or after it stopped.
+  // Flushes what was written, unless the store is poisoned or the log has failed. Completions that have not run by then
+  // never do. Requires: snapshots, iterators and installers are gone; called on the loop, or after it stopped.
   ~StateStore() override;
   StateStore(const StateStore&) = delete;
   StateStore& operator=(const StateStore&) = delete;
