@@ -55,7 +55,12 @@ void Judges::OnLeave(const io::Packet& packet) {
       probes_.Hit(Probe::k_vote_checked);
       recorded_disks_.OnVote(message_);
       break;
-    case pb::PeerMessage::kAppendResponse: probes_.Hit(Probe::k_ack_checked); break;
+    case pb::PeerMessage::kAppendResponse:
+      probes_.Hit(Probe::k_ack_checked);
+      if (const auto& answer = message_.append_response(); LeaderLog(packet.to, Term(answer.term())) != nullptr) {
+        At(packet.to).windows.OnReceipt(sender.id, LogIndex(answer.received_end()));
+      }
+      break;
     case pb::PeerMessage::kSnapshotOffer: {
       pb::SnapshotOffer offer = message_.snapshot_offer();
       // A corrupt sender may have to begin again, since two of its snapshots of one entry can differ.

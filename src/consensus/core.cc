@@ -12,6 +12,8 @@ namespace {
 
 // Marks a message that must wait for whatever this step writes; replaced by the real number in Finish().
 constexpr PersistSeq kThisStep{UINT64_MAX};
+// The memory of a pending write beside its entries: its batch, its completion, and the answer that waits for it.
+constexpr std::size_t kPendingWriteBytes = 1024;
 
 }  // namespace
 
@@ -177,7 +179,7 @@ void RaftCore::Handle(const StateApplied& state) {
 
 void RaftCore::Handle(const Compact& compact) {
   // A leader change or an installed snapshot may have overtaken the request.
-  const LogIndex begin = std::min(compact.begin, commit_.emitted_end());
+  const LogIndex begin = std::min({compact.begin, commit_.emitted_end(), durability_.durable_end()});
   if (begin <= log_.begin()) return;
   const LogId last = *log_.IdAt(begin.Prev());
   log_.PurgeTo(last);
@@ -280,7 +282,6 @@ Output RaftCore::Finish() {
     ReplicateAll();
     StepDownWhenRemoved();
   }
-  StampMessages();
   if (std::exchange(step_.has_write, false)) {
     Persist write = std::exchange(step_.write, Persist());
     const std::optional<LogIndex> cut = write.reset_to ? write.reset_to->index.Next() : write.truncate_from;
@@ -294,14 +295,22 @@ Output RaftCore::Finish() {
   }
   EmitCommitted();
   log_.Evict(durability_.durable_end(), options_.log_cache);
+  StampMessages();
   CheckState(*this);
   return std::exchange(step_.out, Output{});
 }
 
-// Hands out what is committed and also durable here, so that the state never runs ahead of its own log.
+// Durable entries are evicted at the end of each step, so only the others can exceed the cache.
+bool RaftCore::IsLogBacklogged() const {
+  const LogCacheLimits& limits = options_.log_cache;
+  return !log_.IsWithin(limits) || durability_.pending_count() * kPendingWriteBytes > limits.bytes_max;
+}
+
+// A committed entry is durable on a quorum, so this node applies it whether or not its own disk has it (thesis
+// §10.2.1).
 void RaftCore::EmitCommitted() {
   if (!commit_.CanEmitNow()) return;
-  const LogIndex end = std::min(commit_.end(), durability_.durable_end());
+  const LogIndex end = commit_.end();
   if (commit_.emitted_end() < end && commit_.emitted_end() < log_.cached_begin()) return LoadToApply(end);
   for (LogIndex i = commit_.emitted_end(); i < end; i = i.Next()) step_.out.committed.push_back(log_.At(i));
   commit_.Emitted(end);

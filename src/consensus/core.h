@@ -43,6 +43,8 @@ class RaftCore {
   [[nodiscard]] bool quarantined() const { return commit_.is_quarantined(); }
   [[nodiscard]] bool installing() const { return commit_.is_installing(); }
   [[nodiscard]] LogIndex durable_end() const { return durability_.durable_end(); }
+  // As in Raft.
+  [[nodiscard]] bool IsLogBacklogged() const;
   [[nodiscard]] const MembershipHistory& membership() const { return membership_; }
   [[nodiscard]] DiskLevel disk() const { return disk_.health(); }
   // Requires: this node leads.
@@ -120,6 +122,7 @@ class RaftCore {
   void OnMessage(NodeId from, AppendRequest& request);
   void OnMessage(NodeId from, const AppendResponse& response);
   void FollowLeader(NodeId leader);
+  void AnswerAppend(NodeId leader, const AppendRequest& request, AppendResponse response);
   [[nodiscard]] std::optional<AppendResponse> RefuseAppend(const AppendRequest& request) const;
   [[nodiscard]] std::optional<LogId> FindContradicted(const AppendRequest& request) const;
   void StoreEntries(AppendRequest& request);

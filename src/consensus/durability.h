@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <deque>
 #include <optional>
 
@@ -24,6 +25,7 @@ class Durability {
 
   [[nodiscard]] LogIndex durable_end() const { return durable_end_; }
   [[nodiscard]] PersistSeq issued() const { return issued_; }
+  [[nodiscard]] std::size_t pending_count() const { return in_flight_.size(); }
   [[nodiscard]] PersistSeq next() const { return PersistSeq(issued_.value() + 1); }
   [[nodiscard]] bool IsDurable(PersistSeq seq) const { return seq <= durable_; }
   // Of the newest one that was issued.

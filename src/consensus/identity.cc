@@ -79,6 +79,7 @@ void RaftCore::StampMessages() {
       append->without_lease = !options_.lease;
     } else if (auto* response = std::get_if<AppendResponse>(&outgoing.message)) {
       response->fitness = fitness();
+      if (IsLogBacklogged()) response->received_end = LogIndex(0);
     }
   }
 }

@@ -29,8 +29,6 @@ void CheckState(const RaftCore& core) {
   // Only what exists can be committed, and only what is committed can be applied (thesis §3.5).
   CHECK_LE(core.commit_end(), core.log().end());
   CHECK_LE(core.emitted_end(), core.commit_end());
-  // The state never runs ahead of the node's own disk.
-  CHECK_LE(core.emitted_end(), core.durable_end());
   CHECK_LE(core.durable_end(), core.log().end());
   // Nothing is purged that the state does not contain.
   CHECK_LE(core.log().purged() ? core.log().begin() : LogIndex(0), core.emitted_end());

@@ -77,9 +77,8 @@ void RaftCore::UseToApply(EntriesLoaded loaded) {
   commit_.EndLoad();
   if (!commit_.CanEmitNow()) return;
   std::vector<Entry> entries = StillInLog(std::move(loaded.entries), commit_.emitted_end());
-  const LogIndex end = std::min(commit_.end(), durability_.durable_end());
   for (Entry& entry : entries) {
-    if (entry.id.index >= end) break;
+    if (entry.id.index >= commit_.end()) break;
     commit_.Emitted(entry.id.index.Next());
     step_.out.committed.push_back(std::move(entry));
   }

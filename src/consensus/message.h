@@ -63,6 +63,9 @@ struct AppendResponse {
   std::uint64_t round = 0;
   Fitness fitness{};      // the follower's
   bool no_space = false;  // the entries behind `end` were not taken: the disk is full
+  // Flow control only: the follower holds so many of the leader's entries in memory, and has capacity for more. It
+  // promises nothing about them. 0: `end` says all.
+  LogIndex received_end{};
 
   friend bool operator==(const AppendResponse&, const AppendResponse&) = default;
 };

@@ -100,7 +100,7 @@ struct LoadEntries {
 //
 //   persist ----> durable ----> messages with after <= seq may leave      (never earlier)
 //      \                  \---> Persisted{seq} goes back in               (counts towards the commit rule)
-//       \--- meanwhile: messages with after == 0, committed entries       (already durable here and on a quorum)
+//       \--- meanwhile: messages with after == 0, committed entries       (durable on a quorum, perhaps not here)
 //
 // `install_snapshot` is done before anything later; until SnapshotInstalled goes in, no further entries are committed.
 struct Output {

@@ -24,6 +24,7 @@ struct Printer {
   }
   std::string operator()(const AppendResponse& m) const {
     std::string text = "AppendResponse term=" + Text(m.term) + (m.success ? " end=" : " refused hint=") + Text(m.end);
+    if (m.received_end > LogIndex(0)) text += " received=" + Text(m.received_end);
     if (m.hint_term) text += " hint_term=" + Text(*m.hint_term);
     if (m.fitness.disk != DiskLevel::kOk) text += m.fitness.disk == DiskLevel::kSlow ? " disk=slow" : " disk=stalled";
     return text + " round=" + Text(m.round) + (m.no_space ? " no-space" : "");

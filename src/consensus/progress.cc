@@ -69,15 +69,18 @@ bool Progress::LostTail(const AppendResponse& response) const {
 void Progress::Acked(LogIndex end, std::uint64_t round) {
   if (end > match_end_) match_round_ = round;
   match_end_ = std::max(match_end_, end);
-  next_ = std::max(next_, match_end_);
+  Received(end);
+  CHECK(in_flight_.empty() || in_flight_.front().end >= match_end_);
+}
+
+void Progress::Received(LogIndex end) {
+  if (mode_ == Mode::kProbe && end >= next_) mode_ = Mode::kReplicate;
+  next_ = std::max(next_, end);
   while (!in_flight_.empty() && in_flight_.front().end <= end) {
     CHECK_GE(in_flight_bytes_, in_flight_.front().bytes);
     in_flight_bytes_ -= in_flight_.front().bytes;
     in_flight_.pop_front();
   }
-  if (mode_ == Mode::kSnapshot) return;
-  if (mode_ == Mode::kProbe && end >= next_) mode_ = Mode::kReplicate;
-  CHECK(in_flight_.empty() || in_flight_.front().end >= match_end_);
 }
 
 void Progress::Refused(LogIndex retry_from) {

@@ -57,7 +57,9 @@ class Progress {
   void Sent(LogIndex end, std::size_t bytes);  // entries up to `end` were just sent
   void ToldCommit(LogIndex end) { commit_told_ = end; }
   void Acked(LogIndex end, std::uint64_t round);  // `round`: the last one that was sent before the answer came
-  void Refused(LogIndex retry_from);              // Requires: mode() != kSnapshot
+  // The member holds the entries before `end`, perhaps only in memory. That opens the window, and counts for no quorum.
+  void Received(LogIndex end);
+  void Refused(LogIndex retry_from);  // Requires: mode() != kSnapshot
   void AllowProbe();
   // It takes no entries: one probe per heartbeat until it does. Nothing when a state transfer runs.
   void WaitForSpace();

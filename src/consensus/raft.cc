@@ -66,6 +66,7 @@ const Log& Raft::log() const { return core_->log(); }
 LogIndex Raft::commit_end() const { return core_->commit_end(); }
 LogIndex Raft::published_end() const { return leads() ? core_->PublishedEnd() : commit_end(); }
 LogIndex Raft::durable_end() const { return core_->durable_end(); }
+bool Raft::IsLogBacklogged() const { return core_->IsLogBacklogged(); }
 LogIndex Raft::emitted_end() const { return core_->emitted_end(); }
 const Membership& Raft::membership() const { return core_->membership().current(); }
 std::optional<LogId> Raft::membership_id() const { return core_->membership().current_id(); }

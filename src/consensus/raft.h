@@ -98,6 +98,9 @@ class Raft {
   // The committed entries that a client may have seen (decision 0049).
   [[nodiscard]] LogIndex published_end() const;
   [[nodiscard]] LogIndex durable_end() const;
+  // The writes that wait for the disk fill the log cache. A follower then lets its leader's window close, and a leader
+  // must be given no proposals.
+  [[nodiscard]] bool IsLogBacklogged() const;
   [[nodiscard]] LogIndex emitted_end() const;  // entries that were handed out to be applied
   // The newest membership in the log, committed or not.
   [[nodiscard]] const Membership& membership() const;

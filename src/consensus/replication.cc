@@ -40,22 +40,42 @@ void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
     SendDurable(from, response);  // alive, but the log is about to be replaced
     return;
   }
-  if (auto refusal = RefuseAppend(request)) {
-    SendDurable(from, *refusal);
-    return;
-  }
+  if (auto refusal = RefuseAppend(request)) return AnswerAppend(from, request, *refusal);
   if (disk_.space() == SpaceLevel::kCritical) response.no_space = DropUnknown(request);
   response.end = LogIndex(EndOf(request.prev).value() + request.entries.size());
   StoreEntries(request);
   // Entries beyond response.end are not known to be the leader's.
   SetCommitEnd(std::min(request.commit_end, response.end));
-  if (request.entries.empty() && HardStateIsDurable()) {
-    // A sign of life does not wait for the disk; it proves what is durable already.
-    response.end = std::min(response.end, durability_.durable_end());
-    SendNow(from, response);
-  } else {
-    SendDurable(from, response);
+  AnswerAppend(from, request, response);
+}
+
+// An acknowledgement waits for the disk, but the leader's flow control must not: a follower that gets no more entries
+// can serve no read and no watch. So two answers leave at once, and report what this node holds in memory:
+//
+// - The answer to a heartbeat. It acknowledges the entries that are durable already.
+// - While the disk is slow, a receipt for any append. It acknowledges no entry and confirms no round, so it may leave
+//   even before the term is durable, as it must on a leader that has handed over because its disk hangs.
+void RaftCore::AnswerAppend(NodeId leader, const AppendRequest& request, AppendResponse response) {
+  const bool is_heartbeat = response.success && request.entries.empty();
+  if (is_heartbeat && HardStateIsDurable()) {
+    if (response.end > durability_.durable_end()) {
+      response.received_end = response.end;
+      response.end = durability_.durable_end();
+    }
+    return SendNow(leader, response);
   }
+  if (disk_.health() != DiskLevel::kOk) {
+    AppendResponse receipt = response;
+    receipt.round = 0;
+    if (response.success) {
+      receipt.received_end = response.end;
+      receipt.end = LogIndex(0);
+    }
+    SendNow(leader, receipt);
+    // Every read causes a heartbeat, so held answers would pile up. The next heartbeat repeats the question.
+    if (is_heartbeat) return;
+  }
+  SendDurable(leader, response);
 }
 
 // Every leader has all committed entries, unless a majority has lost them or an operator has given them up. Of purged
@@ -138,7 +158,9 @@ void RaftCore::OnMessage(NodeId from, const AppendResponse& response) {
   progress->SetFitness(response.fitness);
   if (response.success) {
     CHECK_LE(response.end, log_.end());
+    CHECK_LE(response.received_end, log_.end());
     progress->Acked(response.end, leader->round);
+    progress->Received(response.received_end);
     if (response.no_space) progress->WaitForSpace();
     AdvanceCommit();
     AdvanceChanges();
@@ -239,8 +261,8 @@ void RaftCore::Replicate(NodeId to, Progress& progress) {
   while (progress.next() < log_.end() && MaySend(progress)) {
     if (!SendMissing(to, progress)) return;
   }
-  // A follower that waits for nothing else learns of a commit at once.
-  if (progress.next() == log_.end() && progress.commit_told() < PublishedEnd()) SendCommitPoint(to, progress);
+  // A follower that gets no further append learns of a commit at once. If its window is full, the answer reopens it.
+  if (progress.commit_told() < std::min(PublishedEnd(), progress.next())) SendCommitPoint(to, progress);
 }
 
 // Keeps `to` from campaigning, carries the commit point and the confirmation round, and shows up a lost append.

@@ -177,7 +177,7 @@ void RaftCore::Handle(const DiskHealth& health) {
   const bool led = std::holds_alternative<Leader>(role_);
   Trace(TraceKind::kDiskHealth, static_cast<std::uint64_t>(health.level), led ? 1 : 0);
   if (health.level != DiskLevel::kStalled) return;
-  // What it accepts could never be answered; and a candidate's own vote would never count.
+  // A leader would stop accepting writes once its log cache is full, and a candidate's own vote would never count.
   if (!std::holds_alternative<Follower>(role_)) BecomeFollower(hard_state_.term, std::nullopt);
 }
 

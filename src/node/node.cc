@@ -160,10 +160,7 @@ class Node::Impl final : public DriverListener {
   void OnQuiet() override;
   void OnFatal(const Exit& exit) override;
 
-  [[nodiscard]] bool CanCatchUp() {
-    return !health.space().critical() && health.disk().level() != DiskLevel::kStalled &&
-           !snapshots.receiver().IsRefilling();
-  }
+  [[nodiscard]] bool CanCatchUp() { return !health.space().critical() && !snapshots.receiver().IsRefilling(); }
   void ListenToPeers();
   void OnMessage(std::string_view bytes);
   void Deliver(Decoded message);

@@ -196,9 +196,6 @@ TEST(BadDisk, ALeaderWhoseWriteHangsHandsOverToAHealthyFollower) {
   EXPECT_FALSE(world.RunUntil(handed_over, kTimeout * 3 / 4)) << "one slow write is no lasting difference";
   EXPECT_TRUE(world.RunUntil(handed_over, kTimeout * 3 / 4));
   EXPECT_TRUE(world.Put(3, "k", "v").ok());
-  EXPECT_EQ(hung, std::nullopt);
-  world[1].log.Release();
-  EXPECT_TRUE(world.RunUntil([&] { return hung.has_value(); }));
   EXPECT_EQ(hung, pb::FORWARD_OK);
   EXPECT_TRUE(world.Put(1, "k", "v").ok());
 }

@@ -29,10 +29,10 @@ class SlowCommit : public ::testing::Test {
 
 TEST_F(SlowCommit, IsAttributedToWhatItHasMostlyWaitedFor) {
   const Duration stall = kSlowCommit * 3;
-  EXPECT_EQ(DelayWith({1}, stall), CommitDelay::kLogWrite);
+  EXPECT_EQ(DelayWith({1, 2}, stall), CommitDelay::kLogWrite);
   EXPECT_EQ(DelayWith({2, 3}, stall), CommitDelay::kPeer);
   world_[1].file_work = CommitDelay::kDeletion;
-  EXPECT_EQ(DelayWith({1}, stall), CommitDelay::kDeletion);
+  EXPECT_EQ(DelayWith({1, 2}, stall), CommitDelay::kDeletion);
   EXPECT_EQ(DelayWith({2, 3}, stall), CommitDelay::kPeer);
 }
 

@@ -303,19 +303,16 @@ TEST_F(WatchTest, AFollowerWithAFullDiskEndsItsWatchesOnlyWhenItMissesAWrite) {
   EXPECT_LT(world_.loop.Now() - asked, Duration::Millis(500));
 }
 
-TEST_F(WatchTest, AWatchOutlivesAShortStallOfTheDiskButNotALongOne) {
+TEST_F(WatchTest, AWatchGetsItsChangesWhileTheDiskOfItsNodeStalls) {
   Start(3);
   const auto watch = Watch(Key("a"), 3);
-  for (const std::int64_t seconds : {8, 30}) {
-    EXPECT_FALSE(watch->queue.end());
-    world_[3].log.hold = true;
+  world_[3].log.hold = true;
+  for (std::size_t writes = 1; writes <= 30; ++writes) {
     world_.Put(1, "a", "1");
-    world_.loop.RunFor(Duration::Seconds(seconds));
-    world_[3].log.hold = false;
-    world_[3].log.Release();
-    world_.loop.RunFor(Duration::Seconds(5));
+    world_.loop.RunFor(Duration::Seconds(1));
+    ASSERT_EQ(watch->seen.size(), writes);
   }
-  EXPECT_EQ(watch->queue.end(), WatchEnd::kBehind);
+  EXPECT_FALSE(watch->queue.end());
 }
 
 TEST_F(WatchTest, OneThatCannotKeepUpIsEndedAndNobodyElseNotices) {

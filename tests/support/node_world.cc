@@ -83,8 +83,10 @@ void FakeLogStore::Write(io::LogBatch batch, Done done) {
     std::erase_if(entries, [&](const Entry& entry) { return entry.id.index <= batch.purge_to->index; });
     contents.purged = batch.purge_to;
   }
-  if (latency > Duration()) {
-    loop_.RunAt(loop_.Now() + latency, [done = std::move(done)]() mutable { done({}); });
+  // Writes complete in order, also after the latency has fallen.
+  if (latency > Duration() || last_due_ > loop_.Now()) {
+    last_due_ = std::max(last_due_, loop_.Now() + latency);
+    loop_.RunAt(last_due_, [done = std::move(done)]() mutable { done({}); });
     return;
   }
   if (hold) {

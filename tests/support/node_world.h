@@ -97,6 +97,7 @@ class FakeLogStore final : public io::LogStore {
  private:
   ManualLoop& loop_;
   std::vector<Done> held_;
+  Instant last_due_;  // of the writes with a latency
 };
 
 class FakeNetwork;

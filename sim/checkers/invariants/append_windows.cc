@@ -1,5 +1,7 @@
 #include "sim/checkers/invariants/append_windows.h"
 
+#include <algorithm>
+
 #include "sim/checkers/invariants/node_view.h"
 
 namespace metasrv::sim {
@@ -11,10 +13,12 @@ void AppendWindows::OnSent(const RaftCore& leader, NodeId peer, LogIndex begin, 
   // A probe, or the repetition of earlier entries, begins a new window.
   if (progress->mode() != Progress::Mode::kReplicate || (!ends.empty() && ends.back() != begin)) ends.clear();
   ends.push_back(end);
-  std::erase_if(ends, [&](LogIndex sent) { return sent <= progress->match_end(); });
+  std::erase_if(ends, [&](LogIndex sent) { return sent <= std::max(progress->match_end(), received_[peer]); });
   if (ends.size() <= leader.options().inflight_max) return;
   verdict.Broken(kWindowsAreKept, Name(leader.options().id) + " has " + std::to_string(ends.size()) +
                                       " appends in flight to " + Name(peer));
 }
+
+void AppendWindows::OnReceipt(NodeId peer, LogIndex end) { received_[peer] = std::max(received_[peer], end); }
 
 }  // namespace metasrv::sim

@@ -111,6 +111,10 @@ bool RaftDriver::HasRoomFor(std::size_t bytes) const { return raft_.HasRoomFor(b
 
 bool RaftDriver::committing() const { return raft_.commit_end() < raft_.log().end(); }
 
+bool RaftDriver::IsStoringNextCommit() const {
+  return raft_.commit_end() <= raft_.durable_end() && raft_.durable_end() < raft_.log().end();
+}
+
 void RaftDriver::WorkOff(auto first) {
   CHECK(!running_);
   running_ = true;
@@ -262,7 +266,7 @@ void RaftDriver::NoteCommitted(const LogId& last) {
 void RaftDriver::WriteCommittedWhenQuiet() {
   awaits_quiet_ = stored_.committed != written_committed_;
   if (!awaits_quiet_) return;
-  const bool is_quiet = std::exchange(seen_committed_, stored_.committed) == stored_.committed && !storing();
+  const bool is_quiet = std::exchange(seen_committed_, stored_.committed) == stored_.committed && durable_ == issued_;
   if (!is_quiet) return quiet_.Set(context_.Now() + kQuiet, [this] { WriteCommittedWhenQuiet(); });
   awaits_quiet_ = false;
   io::LogBatch batch;
@@ -289,7 +293,6 @@ void RaftDriver::Store(Persist persist) {
     if (!batch.reset_to) batch.reset_to = start;
   }
   batch.append = std::move(persist.append);
-  // Acknowledgements of others may come first, and then this disk delays no commit.
   NoteStored(batch);
   issued_ = persist.seq;
   Write(std::move(batch), persist.seq);
@@ -426,7 +429,7 @@ void RaftDriver::ReleaseHeld() {
   }
 }
 
-// The others may commit what is not durable here yet, and so not applied: the caller would not see it on this node.
+// The caller must see its change on this node, so the answer waits for an applier that is busy.
 void RaftDriver::NoteChangeDone(MembershipDone done) {
   const LogIndex commit_end = raft_.commit_end();
   const bool must_wait = done.result == MembershipResult::kDone && applied_end() < commit_end;

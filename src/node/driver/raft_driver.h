@@ -121,8 +121,8 @@ class RaftDriver : private Applier::Owner {
   [[nodiscard]] sm::Machine& machine() { return applier_.machine(); }
   // A snapshot is replacing the state.
   [[nodiscard]] bool installing() const { return installing_; }
-  // A write that consensus asked for is on its way to the disk.
-  [[nodiscard]] bool storing() const { return durable_ < issued_; }
+  // This node's disk is writing the entries that commit next. False once a quorum has overtaken that disk.
+  [[nodiscard]] bool IsStoringNextCommit() const;
   // The log has entries that are not committed.
   [[nodiscard]] bool committing() const;
   // Consensus would take on proposals of so many bytes more. Requires: leads().

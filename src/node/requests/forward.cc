@@ -159,23 +159,25 @@ void Forwarder::ProposeSoon() {
   }));
 }
 
-// Group commit (decision 0019): writes that arrive while a batch is in flight form the next one. They wait while the
-// disk is busy, because nothing could become durable sooner, and briefly while the last batch is uncommitted, so that
-// batches to distant peers still overlap. After a batch of concurrent clients they also wait briefly for those clients'
-// next writes, which would otherwise cost a second batch. A leader whose disk hangs transfers leadership, and the
-// writes follow it.
+// Group commit (decision 0019): writes that arrive while a batch is in flight form the next one. They wait until
+// that batch is durable here or committed without this disk, and briefly while it is uncommitted, so that batches to
+// distant peers still overlap. After a batch of concurrent clients they also wait briefly for those clients' next
+// writes, which would otherwise cost a second batch.
 bool Forwarder::ShouldGather() const {
   if (!driver_.leads()) return false;
+  if (driver_.raft().IsLogBacklogged()) return true;
   // More than consensus would take on must not pile up here: it refuses the rest at once.
   if (!driver_.HasRoomFor(queued_bytes_)) return false;
   const bool expects_more = driver_.committing() || (has_concurrent_clients() && queued_.size() < writers_);
-  return driver_.storing() || (expects_more && context_.Now() < gather_until_);
+  return driver_.IsStoringNextCommit() || (expects_more && context_.Now() < gather_until_);
 }
 
 void Forwarder::ProposeOrGather() {
   if (queued_.empty()) return;
   if (!ShouldGather()) return ProposeQueued();
-  if (!driver_.storing()) gather_timer_.SetAtLatest(gather_until_, [this] { ProposeOrGather(); });
+  // A wait for the disk ends in OnQuiet.
+  if (driver_.IsStoringNextCommit() || driver_.raft().IsLogBacklogged()) return;
+  gather_timer_.SetAtLatest(gather_until_, [this] { ProposeOrGather(); });
 }
 
 void Forwarder::OnQuiet() {

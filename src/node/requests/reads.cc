@@ -88,16 +88,20 @@ void Reads::Keep(Batch batch) {
 void Reads::GoOn(Batch batch) {
   const Instant now = context_.Now();
   if (!batch.end) return now >= batch.give_up ? End(std::move(batch), ReadStatus::kNoLeader) : Ask(std::move(batch));
-  const bool is_stuck = StoredEnd() < *batch.end && StoredEnd() == batch.stored_end &&
-                        (!can_catch_up_() || now >= batch.stored_at + context_.options.leader_wait);
+  const bool is_stuck = AvailableEnd() < *batch.end && AvailableEnd() == batch.available_end &&
+                        (!can_catch_up_() || now >= batch.advanced_at + context_.options.leader_wait);
   if (!is_stuck && now < batch.give_up) return AwaitEntries(std::move(batch));
   End(std::move(batch), driver_.raft().LeaderIsFresh() ? ReadStatus::kBehind : ReadStatus::kNoLeader);
 }
 
-LogIndex Reads::StoredEnd() const { return std::min(driver_.raft().commit_end(), driver_.raft().durable_end()); }
+// Applying needs the disk for a bulk entry and behind a backlog of rows, so committed entries on a disk that hangs
+// count only once they are applied.
+LogIndex Reads::AvailableEnd() const {
+  return std::max(applier_.applied_end(), std::min(driver_.raft().commit_end(), driver_.raft().durable_end()));
+}
 
 void Reads::AwaitEntries(Batch batch) {
-  if (std::exchange(batch.stored_end, StoredEnd()) != StoredEnd()) batch.stored_at = context_.Now();
+  if (std::exchange(batch.available_end, AvailableEnd()) != AvailableEnd()) batch.advanced_at = context_.Now();
   batch.go_on_at = context_.Now() + context_.options.leader_wait / 8;
   Keep(std::move(batch));
 }
@@ -118,7 +122,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
   if (applier_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
   // A leader answered; from here on it is a matter of catching up.
   batch->give_up = context_.Now() + context_.options.write_timeout;
-  batch->stored_at = context_.Now();
+  batch->advanced_at = context_.Now();
   if (!batch->early_readers.empty()) early_batches_.emplace(*ready.end, *number);
   AwaitEntries(*std::move(batch));
 }
@@ -173,7 +177,7 @@ ReadResult Reads::EarlyView(LogIndex end, WallMillis time) {
   batch.number = ++last_batch_;
   batch.full_view = view.full_view = std::make_shared<FullView>();
   batch.end = end;
-  batch.stored_at = context_.Now();
+  batch.advanced_at = context_.Now();
   batch.give_up = context_.Now() + context_.options.write_timeout;
   last_full_view_ = {end, view.full_view};
   applier_.EndBatchAt(end);

@@ -65,8 +65,8 @@ class Reads {
     Instant give_up;
     std::optional<LogIndex> end;  // answered: the index to wait for
     WallMillis time;              // ... and the time that decides what has expired
-    LogIndex stored_end;          // StoredEnd() ...
-    Instant stored_at;            // ... and when that last grew
+    LogIndex available_end;       // AvailableEnd() ...
+    Instant advanced_at;          // ... and when that last grew
 
     [[nodiscard]] bool empty() const { return readers.empty() && early_readers.empty() && !full_view; }
   };
@@ -77,8 +77,8 @@ class Reads {
   void Ask(Batch batch);
   void Keep(Batch batch);
   void GoOn(Batch batch);
-  // The committed entries that are durable here.
-  [[nodiscard]] LogIndex StoredEnd() const;
+  // The entries that this node has applied, or will apply without further input.
+  [[nodiscard]] LogIndex AvailableEnd() const;
   void AwaitEntries(Batch batch);
   void ServeEarly();
   [[nodiscard]] ReadResult EarlyView(LogIndex end, WallMillis time);

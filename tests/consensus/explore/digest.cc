@@ -93,8 +93,8 @@ void StateDigest::Add(const AppendRequest& m) {
 }
 
 void StateDigest::Add(const AppendResponse& m) {
-  const auto& [term, success, end, hint_term, refused, round, fitness, no_space] = m;
-  Each(term, success, end, hint_term, refused, round, fitness, no_space);
+  const auto& [term, success, end, hint_term, refused, round, fitness, no_space, received_end] = m;
+  Each(term, success, end, hint_term, refused, round, fitness, no_space, received_end);
 }
 
 void StateDigest::Add(const ReadIndexRequest& m) {
