@@ -109,6 +109,7 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.pending_bytes_max = pending_bytes_max;
   result.leader_wait = Duration::Millis(static_cast<std::int64_t>(leader_wait_ms));
   result.write_timeout = Duration::Millis(static_cast<std::int64_t>(write_timeout_ms));
+  result.catch_up_timeout = result.write_timeout;
   result.watch.buffer_bytes = watch_buffer_bytes;
   result.watch.memory_bytes = watch_memory_bytes;
   result.snapshot_logs_since_last = snapshot_logs;

@@ -46,8 +46,11 @@ struct NodeOptions {
 
   // A write or read that finds no leader waits this long for one.
   Duration leader_wait = Duration::Seconds(2);
-  // An accepted write is answered "unknown" after this long.
-  Duration write_timeout = Duration::Seconds(20);
+  // An accepted write is answered "unknown" after this long. Databend's client resends such a write, so this is the
+  // longest timeout that Databend ships with.
+  Duration write_timeout = Duration::Seconds(60);
+  // A confirmed read waits at most this long for its entries.
+  Duration catch_up_timeout = Duration::Seconds(20);
 
   // A write to the log that hangs for this long makes a leader step down, and no node campaigns while it lasts.
   Duration disk_step_down_after = Duration::Seconds(10);

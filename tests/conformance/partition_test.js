@@ -71,25 +71,20 @@ describe('leadership lost while a write is in flight', () => {
     at.links.mend();
     const {code, details, headers, trailerHint} = await writing;
     assert.deepEqual([code, headers], [status.UNAVAILABLE, undefined]);
-    if (details === 'not leader') assert.ok(at.nodes.some(({address}) => address === trailerHint));
-    // Unless the two seconds after which a client is told anyway were over first.
-    else assert.match(details, UNKNOWN);
+    assert.equal(details, 'not leader');
+    assert.ok(at.nodes.some(({address}) => address === trailerHint));
     assert.deepEqual([await valueOf(next.client, 'lost'), await valueOf(next.client, 'won')], [undefined, 'v']);
   });
-  test('3.3 KvTransaction, Transaction and KvApi are UNAVAILABLE soon when nobody can say what became of them', async () => {
+  test('3.3 KvTransaction, Transaction and KvApi wait until their deadline while their outcome is unknown', async () => {
     const {node, client} = await leaderAmong(at);
     at.links.isolate(node);
-    const writes = [client.call('KvTransaction', {branches: [{operations: [key('cut off')]}]}), client.put('cut off', 'v'),
-      client.kvApi({key: 'cut off', seq: 'Any', value: {Update: [118]}})];
-    const answers = await Promise.all(writes);
-    for (const {code, headers} of answers) assert.deepEqual([code, headers], [status.UNAVAILABLE, undefined]);
-    // The last it heard may have been that another one leads, whose first entry is in the place of one of these.
-    const untold = answers.filter(({details}) => details !== 'not leader');
-    assert.ok(untold.length >= 2);
-    for (const {details, trailerHint} of untold) {
-      assert.match(details, UNKNOWN);
-      assert.equal(trailerHint, undefined);
-    }
+    const limit = {deadlineMs: 5000};
+    const answers = await Promise.all([client.call('KvTransaction', {branches: [{operations: [key('cut off')]}]}, limit),
+      client.call('Transaction', {if_then: [key('cut off')]}, limit),
+      client.kvApi({key: 'cut off', seq: 'Any', value: {Update: [118]}}, limit)]);
+    // The node's last news may have been another leader's entry in the place of one of these.
+    assert.ok(answers.filter(({code}) => code === status.DEADLINE_EXCEEDED).length >= 2);
+    for (const {details} of answers) assert.doesNotMatch(details, UNKNOWN);
     at.links.mend();
   });
   test('3.3 a leader that was cut off answers no read before it has heard of the others again', async () => {

@@ -112,12 +112,8 @@ TEST(Cluster, AJoinIsAnsweredWhenTheNodeThatWasAskedShowsTheNewMember) {
     EXPECT_EQ(reply.error(), pb::FORWARD_OK) << reply.detail();
     is_shown = world.node(1).status().applied_membership.IsLearner(NodeId(9));
   });
-  ASSERT_TRUE(world.RunUntil([&] { return world[1].log.hold; }));
-  world.loop.RunFor(Duration::Millis(100));
-  EXPECT_FALSE(is_shown.has_value());
-  world[1].log.hold = false;
-  world[1].log.Release();
-  ASSERT_TRUE(world.RunUntil([&] { return is_shown.has_value(); }));
+  ASSERT_TRUE(world.RunUntil([&] { return is_shown.has_value(); }, Duration::Millis(100)));
+  EXPECT_TRUE(world[1].log.hold);
   EXPECT_TRUE(*is_shown);
 }
 
@@ -305,7 +301,7 @@ TEST(Cluster, APassedOnWriteWhoseAnswerGetsLostIsUnknownAndNotRepeated) {
   EXPECT_EQ(world.node(1).status().last_seq, 1);
 }
 
-TEST(Cluster, APassedOnWriteIsUnknownSoonAfterItsLeaderFroze) {
+TEST(Cluster, APassedOnWriteWhoseLeaderFrozeIsUnknownAtItsDeadline) {
   NodeWorld world;
   world.GrowTo(3);
   world.network.cut_off = {world[1].endpoint};
@@ -313,7 +309,7 @@ TEST(Cluster, APassedOnWriteIsUnknownSoonAfterItsLeaderFroze) {
   const Outcome result = world.Put(2, "k", "v");
   EXPECT_EQ(result.reply.error(), pb::FORWARD_UNKNOWN);
   EXPECT_EQ(result.reply.detail(), "node 1 did not answer");
-  EXPECT_LE(world.loop.Now() - start, Duration::Seconds(5));
+  EXPECT_GE(world.loop.Now() - start, world[2].options.write_timeout);
   EXPECT_TRUE(world.Put(2, "k", "next").ok());
 }
 
@@ -383,31 +379,40 @@ TEST(Cluster, ALeaderThatIsStoppedAnswersItsWritesUnknown) {
   EXPECT_EQ(answers, std::vector(5, pb::FORWARD_UNKNOWN));
 }
 
-TEST(Cluster, ADeposedLeadersWriteIsUnknownWhileItIsAloneAndLostOnceAnotherEntryTookItsPlace) {
+// The cluster stays idle, so the next leader's log never reaches the indexes of the later writes.
+TEST(Cluster, ADeposedLeaderReportsItsWritesAsLostOnceItHearsTheNextLeader) {
   NodeWorld world;
   world.GrowTo(3);
   std::vector<pb::ForwardError> answers;
-  const auto note = [&](const Outcome& result) { answers.push_back(result.reply.error()); };
   world.network.cut_off = {world[1].endpoint};
-  world.node(1).Write(PutCommand("k", "lost"), note);
-  world.loop.RunFor(Duration::Seconds(4));
-  EXPECT_EQ(answers, std::vector{pb::FORWARD_UNKNOWN});
-  EXPECT_NE(world.node(1).leader(), NodeId(1));
-  // A short separation: the answer comes from the next leader's log.
-  world.network.cut_off.clear();
-  ASSERT_TRUE(world.RunUntil([&] { return world.node(1).leader().has_value(); }));
-  const std::uint64_t leader = world.node(1).leader()->value();
-  ASSERT_NE(leader, 1);
-  answers.clear();
-  world.network.cut_off = {world[leader].endpoint};
-  world.loop.RunFor(Duration::Millis(800));
-  world.node(leader).Write(PutCommand("k", "replaced"), note);
-  ASSERT_TRUE(world.RunUntil([&] { return world.node(1).leader() && world.node(1).leader()->value() != leader; }));
+  for (int i = 0; i < 5; ++i) {
+    world.node(1).Write(PutCommand("k", "lost"), [&](const Outcome& end) { answers.push_back(end.reply.error()); });
+  }
+  world.loop.RunFor(Duration::Seconds(30));
   EXPECT_TRUE(answers.empty());
   world.network.cut_off.clear();
-  ASSERT_TRUE(world.RunUntil([&] { return !answers.empty(); }));
-  EXPECT_EQ(answers, std::vector{pb::FORWARD_NO_LEADER});
+  world.loop.RunFor(Duration::Seconds(2));
+  EXPECT_EQ(answers, std::vector(5, pb::FORWARD_NO_LEADER));
   EXPECT_EQ(world.Get(1, "k"), "");
+}
+
+TEST(Cluster, ADeposedLeaderReportsTheResultOfAWriteThatTheNextLeaderCommits) {
+  NodeWorld world;
+  world.GrowTo(3);
+  // The followers store the entry, but their acknowledgements are lost.
+  world[2].log.on_write = [&](const io::LogBatch& batch) {
+    if (!batch.append.empty() && batch.append.back().kind == EntryKind::kNormal) {
+      world.loop.Post([&] { world.network.cut_off = {world[1].endpoint}; });
+    }
+  };
+  std::optional<Outcome> result;
+  world.node(1).Write(PutCommand("k", "v"), [&](Outcome answer) { result = std::move(answer); });
+  world.loop.RunFor(Duration::Seconds(30));
+  EXPECT_FALSE(result.has_value());
+  world.network.cut_off.clear();
+  ASSERT_TRUE(world.RunUntil([&] { return result.has_value(); }, Duration::Seconds(2)));
+  EXPECT_TRUE(result->ok());
+  EXPECT_EQ(world.node(1).status().last_seq, 1);
 }
 
 TEST(Cluster, WritesAndReadsWaitForANewLeader) {
@@ -451,7 +456,7 @@ TEST(Cluster, EveryRequestIsAnsweredExactlyOnceThroughCrashesAndPartitions) {
     world.loop.RunFor(Duration::Millis(700 * (1 + round % 4)));
     world.network.cut_off.clear();
   }
-  world.loop.RunFor(Duration::Seconds(30));
+  world.loop.RunFor(world[1].options.write_timeout);
   EXPECT_EQ(answers.size(), static_cast<std::size_t>(issued));
   for (const auto& [request, count] : answers) EXPECT_EQ(count, 1) << request;
   const std::uint64_t leader = world.AwaitLeader();

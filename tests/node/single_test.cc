@@ -165,6 +165,7 @@ TEST_F(SingleNode, LogTimeDoesNotRunBackwards) {
 }
 
 TEST_F(SingleNode, AWriteWhoseDiskIsSlowIsUnknownAfterTheTimeoutAndStillTakesEffect) {
+  world[1].options.write_timeout = world[1].options.disk_exit_after / 2;
   Start();
   world[1].log.hold = true;
   const Outcome result = world.Put(1, "k", "v");

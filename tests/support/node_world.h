@@ -219,7 +219,7 @@ class NodeWorld {
   pb::ForwardReply Ask(std::uint64_t via, pb::ForwardRequest request);
 
   // Runs until `done` holds, at most `limit` of virtual time. Whether it holds.
-  bool RunUntil(const std::function<bool()>& done, Duration limit = Duration::Seconds(60));
+  bool RunUntil(const std::function<bool()>& done, Duration limit = Duration::Seconds(70));
 
   ManualLoop loop;
   FakeNetwork network;

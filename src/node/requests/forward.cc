@@ -15,6 +15,7 @@ namespace {
 constexpr Duration kRetryPause = Duration::Millis(50);
 // ... and one whose leader could not be connected to (grpc-api.md §3.2). Less when another one is known before.
 constexpr Duration kReconnectPause = Duration::Seconds(1);
+constexpr Duration kReconnectTimeout = Duration::Seconds(20);
 // Longest time between two batches, unless the disk takes longer.
 constexpr Duration kGatherMax = Duration::Millis(1);
 // Two batches of this size among the last three show concurrent clients, which write again as soon as they are
@@ -22,10 +23,6 @@ constexpr Duration kGatherMax = Duration::Millis(1);
 constexpr std::size_t kLargeBatch = 4;
 // Replaces kGatherMax for concurrent clients, because it must outlast the commit of their batch.
 constexpr Duration kConcurrentGatherMax = Duration::Millis(2);
-
-Outcome Unanswered(NodeId asked) {
-  return Failed(pb::FORWARD_UNKNOWN, "node " + std::to_string(asked.value()) + " did not answer");
-}
 
 }  // namespace
 
@@ -38,7 +35,6 @@ Forwarder::Forwarder(Context& context, RaftDriver& driver, Proposals& proposals,
       addresses_(addresses),
       space_(space),
       gather_timer_(context.env.loop),
-      unanswered_timer_(context.env.loop),
       waiting_(context, [this](JobPtr job) { Retry(std::move(job)); }) {}
 
 void Forwarder::Write(pb::Command command, Reach reach, OutcomeDone done) {
@@ -63,6 +59,7 @@ void Forwarder::Route(pb::ForwardRequest request, Reach reach, OutcomeDone done)
   job->reach = reach;
   job->give_up = now + context_.options.leader_wait;
   job->deadline = now + context_.options.write_timeout;
+  job->reconnect_until = std::min(job->deadline, now + kReconnectTimeout);
   job->done = std::move(done);
   Attempt(std::move(job));
 }
@@ -235,7 +232,8 @@ void Forwarder::OnReply(std::uint64_t call, io::CallEnd end, const std::string& 
   if (end == io::CallEnd::kNotReached || end == io::CallEnd::kNobody) return OnNotReached(std::move(job), asked, text);
   Outcome outcome;
   if (end != io::CallEnd::kAnswered || !outcome.reply.ParseFromString(text)) {
-    return Finish(std::move(job), Unanswered(asked));
+    return Finish(std::move(job),
+                  Failed(pb::FORWARD_UNKNOWN, "node " + std::to_string(asked.value()) + " did not answer"));
   }
   outcome.forwarded_to = asked;
   const Instant now = context_.Now();
@@ -254,9 +252,9 @@ void Forwarder::OnNotReached(JobPtr job, NodeId asked, const std::string& reason
                            "node " + std::to_string(asked.value()) + " leads and can not be reached source: " + reason);
   const Instant now = context_.Now();
   const Instant retry_at = now + kReconnectPause;
-  if (retry_at >= job->deadline) return Finish(std::move(job), std::move(refusal));
+  if (retry_at >= job->reconnect_until) return Finish(std::move(job), std::move(refusal));
   const bool knows_better = driver_.view().leader != asked;
-  job->give_up = std::min(job->deadline, retry_at + context_.options.leader_wait);
+  job->give_up = std::min(job->reconnect_until, retry_at + context_.options.leader_wait);
   Park(std::move(job), std::move(refusal), knows_better ? now : retry_at);
 }
 
@@ -281,23 +279,12 @@ void Forwarder::Finish(JobPtr job, Outcome outcome) {
 }
 
 void Forwarder::OnView(const RaftView& view) {
-  unanswered_timer_.Set(context_.Now() + context_.options.leader_wait, [this] { EndUnanswered(); });
   if (!view.leader || view.successor) return;
   waiting_.Hasten(context_.Now(), [](std::uint64_t, const JobPtr& job) { return !job->asked; });
 }
 
-// A leader that has lost its place settles its writes within leader_wait (Proposals::OnView), unless it hangs.
-void Forwarder::EndUnanswered() {
-  const auto is_deposed = [&](const JobPtr& job, Instant) { return job->asked && job->asked != driver_.view().leader; };
-  for (JobPtr& job : waiting_.TakeIf(is_deposed)) {
-    Outcome outcome = Unanswered(*job->asked);
-    Finish(std::move(job), std::move(outcome));
-  }
-}
-
 void Forwarder::Stop() {
   gather_timer_.Cancel();
-  unanswered_timer_.Cancel();
   for (JobPtr& job : std::exchange(queued_, {})) Finish(std::move(job), Stopped());
   for (JobPtr& job : waiting_.Drain()) {
     const bool may_run = job->asked.has_value();

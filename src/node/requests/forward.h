@@ -20,8 +20,8 @@ namespace metasrv::node {
 
 // Brings requests to whoever leads: this node, or another one that is asked over the transport. A request without a
 // leader waits for one up to leader_wait; definite refusals are tried again within that time, and a leader that can not
-// be connected to until the request's deadline; a request that was sent and not answered is never repeated, because it
-// may have taken effect (decision 0030), and ends soon after who was asked no longer leads.
+// be connected to for 20 s. A request that was sent is never repeated, because it may have taken effect. It waits for
+// its answer until its deadline, also after a change of the leader (decision 0030).
 class Forwarder {
  public:
   Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, Members& members, const Addresses& addresses,
@@ -51,6 +51,7 @@ class Forwarder {
     std::size_t bytes = 0;  // of the write
     Reach reach{};
     Instant give_up;              // for finding a leader
+    Instant reconnect_until;      // for a leader that can not be connected to
     Instant deadline;             // for the whole request
     std::optional<NodeId> asked;  // while it waits for this node's answer
     Outcome refusal;              // while it waits for a leader or the next attempt: why
@@ -71,7 +72,6 @@ class Forwarder {
   void PassOn(JobPtr job, NodeId leader);
   void OnReply(std::uint64_t call, io::CallEnd end, const std::string& text);
   void OnNotReached(JobPtr job, NodeId asked, const std::string& reason);
-  void EndUnanswered();
   void Park(JobPtr job, Outcome refusal, Instant retry_at);
   void Retry(JobPtr job);
   void Finish(JobPtr job, Outcome outcome);
@@ -89,7 +89,6 @@ class Forwarder {
   std::bitset<3> was_large_;  // of the last batches, the newest first
   std::size_t writers_ = 0;   // the most writes that were pending at once since the last batch
   Timer gather_timer_;
-  Timer unanswered_timer_;                  // since the last change of leadership
   Waiting<std::uint64_t, JobPtr> waiting_;  // for a leader, the next attempt or another node's answer, as they came
   std::uint64_t last_waiting_ = 0;
   std::size_t pending_writes_ = 0;

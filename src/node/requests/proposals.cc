@@ -12,6 +12,8 @@ namespace {
 // Deadlines are looked at no more often than this, so that expiring many writes stays cheap.
 constexpr Duration kExpiryStep = Duration::Millis(50);
 
+Outcome Replaced() { return Failed(pb::FORWARD_NO_LEADER, "another leader's entry took the place of this one"); }
+
 }  // namespace
 
 Proposals::Proposals(Context& context, RaftDriver& driver)
@@ -64,6 +66,7 @@ void Proposals::OnProposed(const Proposed& proposed) {
     return waiter->done(Failed(pb::FORWARD_BUSY, "the leader waits for its quorum or its disk"));
   }
   if (!proposed.entry) return waiter->done(Failed(pb::FORWARD_NO_LEADER, "this node does not lead"));
+  waiter->term = proposed.entry->term;
   const Instant deadline = waiter->deadline;
   waiting_.Add({proposed.entry->index, proposed.entry->term}, *std::move(waiter), deadline);
 }
@@ -104,21 +107,25 @@ void Proposals::OnApplied(sm::Applied& applied) {
       outcome.delay = ReportIfSlow(waiter->second);
       waiter->second.done(std::move(outcome));
     } else {
-      waiter->second.done(Failed(pb::FORWARD_NO_LEADER, "another leader's entry took the place of this one"));
+      waiter->second.done(Replaced());
     }
   }
+  FailEarlierTerms(applied.id.term);
 }
 
 void Proposals::OnInstalled(const LogId& last) {
   while (auto waiter = waiting_.TakeUpTo(LastAt(last.index))) {
     waiter->second.done(Failed(pb::FORWARD_UNKNOWN, "a snapshot replaced the state"));
   }
+  FailEarlierTerms(last.term);
 }
 
-// The next leader settles these soon, if there is one; a client should not wait longer for it than for any leader.
-void Proposals::OnView(const RaftView& view) {
-  waiting_.Hasten(context_.Now() + context_.options.leader_wait,
-                  [&](const Place& place, const Waiter&) { return !view.leads || place.second != view.term; });
+// Terms never fall along the log, so no entry of an earlier term can commit behind one of `term`. An idle cluster may
+// never reach the indexes of those entries.
+void Proposals::FailEarlierTerms(Term term) {
+  if (std::exchange(applied_term_, term) == term) return;
+  const auto is_earlier = [term](const Waiter& waiter, Instant) { return waiter.term < term; };
+  for (Waiter& waiter : waiting_.TakeIf(is_earlier)) waiter.done(Replaced());
 }
 
 void Proposals::Stop() {

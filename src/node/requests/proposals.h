@@ -18,8 +18,9 @@ struct LocalWrite {
   OutcomeDone done;
 };
 
-// Writes that were proposed here and wait for their entry to be applied. An entry that another leader replaced is
-// definitely lost; one whose fate is not known when leadership, patience or the node ends is answered FORWARD_UNKNOWN.
+// Writes that were proposed here and wait for their entry to be applied. They go on waiting when the
+// leadership ends, because the next leader's log decides them (decision 0030). A write is answered FORWARD_UNKNOWN only
+// at its deadline, when a snapshot covers it, or when the node stops.
 class Proposals {
  public:
   Proposals(Context& context, RaftDriver& driver);
@@ -34,8 +35,6 @@ class Proposals {
   void OnApplied(sm::Applied& applied);
   // The state was replaced: the results of what it contains can no longer be told.
   void OnInstalled(const LogId& last);
-  // Leadership has changed: what is left from earlier terms gets a shorter time to be settled by the next leader.
-  void OnView(const RaftView& view);
   void Stop();
 
  private:
@@ -44,6 +43,7 @@ class Proposals {
     CommitWaits::Reading waits;  // at that time
     Instant deadline;
     OutcomeDone done;
+    Term term{};  // of its entry
   };
   using Place = std::pair<LogIndex, Term>;  // two terms may have proposed at one index
   static Place LastAt(LogIndex index) { return {index, Term(UINT64_MAX)}; }
@@ -53,11 +53,13 @@ class Proposals {
   // Traces the cause, and returns it.
   [[nodiscard]] std::optional<CommitDelay> ReportIfSlow(const Waiter& waiter) const;
   void Expire(Waiter waiter) const;
+  void FailEarlierTerms(Term term);
 
   Context& context_;
   RaftDriver& driver_;
   Waiting<RequestId, Waiter> unplaced_;  // handed to consensus, which has not named their entries yet
   Waiting<Place, Waiter> waiting_;
+  Term applied_term_;  // of the last entry that was applied or installed
 };
 
 }  // namespace metasrv::node

@@ -121,7 +121,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
   context_.Measure(Stage::kConfirmRead, batch->since);
   if (applier_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
   // A leader answered; from here on it is a matter of catching up.
-  batch->give_up = context_.Now() + context_.options.write_timeout;
+  batch->give_up = context_.Now() + context_.options.catch_up_timeout;
   batch->advanced_at = context_.Now();
   if (!batch->early_readers.empty()) early_batches_.emplace(*ready.end, *number);
   AwaitEntries(*std::move(batch));
@@ -178,7 +178,7 @@ ReadResult Reads::EarlyView(LogIndex end, WallMillis time) {
   batch.full_view = view.full_view = std::make_shared<FullView>();
   batch.end = end;
   batch.advanced_at = context_.Now();
-  batch.give_up = context_.Now() + context_.options.write_timeout;
+  batch.give_up = context_.Now() + context_.options.catch_up_timeout;
   last_full_view_ = {end, view.full_view};
   applier_.EndBatchAt(end);
   AwaitEntries(std::move(batch));

@@ -21,7 +21,6 @@ class Requests {
         reads_(context, driver, std::move(can_catch_up)) {}
 
   void OnView(const RaftView& view) {
-    proposals_.OnView(view);
     forwarder_.OnView(view);
     reads_.OnView(view);
   }

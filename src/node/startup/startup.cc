@@ -322,7 +322,7 @@ void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& reques
 
 void Startup::Register(lifecycle::Registration registration) {
   if (registration == lifecycle::Registration::kRead)
-    return AwaitCatchUp(context_.Now() + context_.options.write_timeout);
+    return AwaitCatchUp(context_.Now() + context_.options.catch_up_timeout);
   pb::ForwardRequest request;
   request.set_hops(1);
   request.set_registers(true);
