@@ -38,6 +38,11 @@ auto IfReady(const ApiContext& context, const Reply& reply, auto answer) {
   };
 }
 
+// Databend's client follows the hint of any answer, and its caches find the leader that way.
+void AddLeaderHint(const ApiContext& context, net::ServerCall& call) {
+  if (auto hint = LeaderHint(context.node)) call.AddHeader(kLeaderHintHeader, *std::move(hint));
+}
+
 struct DependsOn {
   const node::Lag& lag;
 
@@ -105,6 +110,7 @@ void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
     std::visit(ReportKeys{context_.observer, reply.id()}, *request);
     ReadThen(context_, reply, *std::move(request),
              [this, call](const CallMeter& meter, const auto& view, backup::ReadRequest read) {
+               AddLeaderHint(context_, *call);
                AnswerRead(context_, call, meter, view, std::move(read));
              });
   };

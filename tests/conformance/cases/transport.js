@@ -177,9 +177,11 @@ module.exports = (world) => {
     assert.deepEqual([code, headerHint, trailerHint], [status.OK, undefined, undefined]);
   });
   for (const [name, request] of [['KvReadV1', {data: '{"GetKV":{"key":"hint"}}'}], ['KvList', {}], ['KvGetMany', []]]) {
-    test(`1.4 ${name} is served where it arrives, so it carries no hint`, async () => {
+    const hints = name === 'KvReadV1';
+    test(`1.4 ${name} is served where it arrives, ${hints ? 'and a follower names the leader' : 'without a hint'}`, async () => {
       const {code, headerHint, trailerHint} = await world.client.call(name, request);
-      assert.deepEqual([code, headerHint, trailerHint], [status.OK, undefined, undefined]);
+      const expected = hints && !world.leads ? world.leader.address : undefined;
+      assert.deepEqual([code, headerHint, trailerHint], [status.OK, expected, undefined]);
     });
   }
   test('1.4 KvTransaction redirects with the hint in the trailers', async () => {
