@@ -21,6 +21,8 @@ class ManyWatches final : public Fault {
     counts_ = {};
     meta::WatchRequest request;
     request.set_key("none");
+    // Only a watch with an initial flush has begun for certain when it gets its headers.
+    request.set_initial_flush(true);
     for (std::size_t i = 0; i <= kApiWatchesMax; ++i) {
       client_->Open(node, {.method = "Watch", .messages = {request.SerializeAsString()}},
                     std::make_shared<Answer>(*this));

@@ -61,7 +61,12 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   void OnHead() override {
     if (dropped_ || owner_.cluster_.histories().Epoch(node_) != epoch_) return;
     const auto began = owner_.cluster_.api_ledger().watches.find(operation_);
-    CHECK(began != owner_.cluster_.api_ledger().watches.end());
+    if (began == owner_.cluster_.api_ledger().watches.end()) {
+      // The node could not begin the watch, and ends it behind these headers.
+      is_declined_ = true;
+      if (plan_.flush) owner_.verdict_.Broken(kWatchFlush, plan_.who + " gets headers, and no initial flush");
+      return;
+    }
     plan_.start = began->second;
     if (plan_.start < visible_end_) owner_.verdict_.Broken(kWatchBeginsCurrent, plan_.who);
     if (owner_.judges_.history().IsImported(plan_.start)) return;
@@ -71,6 +76,7 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   void OnMessage(std::string_view message) override {
     meta::WatchResponse response;
     CHECK(response.ParseFromArray(message.data(), static_cast<int>(message.size())));
+    CHECK(!is_declined_);
     if (dropped_ || !judge_ || !Trusted()) return;
     if (response.has_event() && !response.is_initialization()) owner_.probes_.Hit(Probe::k_api_watch_event);
     judge_->OnMessage(response, owner_.judges_.history().end());
@@ -101,6 +107,7 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   std::optional<WatchJudge> judge_;  // once it has begun
   LogIndex rest_end_;                // of what its node had applied when the rest began
   bool dropped_ = false;
+  bool is_declined_ = false;
 };
 
 ApiWatchers::ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges,

@@ -24,6 +24,8 @@ using Status = std::expected<void, StartError>;
 
 // How long running calls may take once their port closes.
 constexpr Duration kCallGrace = Duration::Seconds(1);
+// How long the client port stays open after the watches have ended.
+constexpr Duration kClientDrain = Duration::Seconds(1);
 // The ports that open together with the node.
 constexpr std::array kNodePorts = {PortName::kRaft, PortName::kRaftTls, PortName::kAdmin, PortName::kMetrics};
 
@@ -96,6 +98,7 @@ class Server::Impl {
   std::optional<SizeEnforcer> size_enforcer_;
   std::optional<StopGuard> stop_guard_;
   Ports ports_{platform_};
+  node::Timer drain_timer_{platform_.loop()};
 };
 
 Server::Impl::Impl(ServerOptions options, Platform& platform, Events events)
@@ -338,10 +341,15 @@ void Server::Impl::Register() {
 
 // --- The stop
 
-// The node still runs, so that the calls which wait for it can end.
+// Databend's client opens its next watch at the same node, and does not retry a refused connection. So the port stays
+// open until the hints in its answers have moved the clients. The node still runs afterwards, so that calls can end.
 void Server::Impl::CloseClientPort() {
-  if (node() != nullptr) node_->StopWatches();
-  ports_.Close({PortName::kClient}, kCallGrace, Next());
+  const auto close = [this] { ports_.Close({PortName::kClient}, kCallGrace, Next()); };
+  if (node() == nullptr) return close();
+  node_->StopWatches();
+  const bool can_move_clients = is_graceful_ && ports_.HasConnections(PortName::kClient) && HasPeers(node_->status());
+  if (!can_move_clients) return close();
+  drain_timer_.Set(platform_.clock().Now() + kClientDrain, close);
 }
 
 void Server::Impl::StopNode() {

@@ -53,6 +53,31 @@ describe('without a leader', () => {
   });
 });
 
+describe('a follower that stops while a client waits for a lock', () => {
+  let cluster;
+  before(async () => { cluster = await Cluster.start(3); });
+  after(() => cluster?.stop());
+
+  test('7.5 begins and ends the next watch, refuses one with a flush, and names the leader in every read', async () => {
+    const leader = await waitFor('a leader', () => findLeader(cluster));
+    const node = cluster.nodes.find((other) => other !== leader);
+    cluster.nodes = cluster.nodes.filter((other) => other !== node);
+    const client = await connect(node.address);
+    const first = client.begin('Watch', {key: 'lock'});
+    await first.headers();
+    const stopped = node.stop();
+    assert.match((await first.done).details, /^MetaNodeStopped/);
+    const [next, flushed, ...reads] = await Promise.all([client.call('Watch', {key: 'lock'}),
+      client.call('Watch', {key: 'lock', initial_flush: true}), client.read({GetKV: {key: 'lock'}}), client.call('KvList'),
+      client.call('KvGetMany', [])]);
+    assert.deepEqual([next.code, next.headerHint], [status.UNAVAILABLE, leader.address]);
+    assert.deepEqual([flushed.code, flushed.headers, flushed.trailerHint], [status.UNAVAILABLE, undefined, leader.address]);
+    for (const {code, headerHint} of reads) assert.deepEqual([code, headerHint], [status.OK, leader.address]);
+    client.close();
+    assert.equal((await stopped).code, 0);
+  });
+});
+
 describe('when the leader goes', () => {
   let cluster;
   before(async () => { cluster = await Cluster.start(3); });

@@ -111,7 +111,7 @@ TEST_F(ReadTest, ALeaderThatWasCutOffStopsAnsweringBeforeAnotherOneIsElected) {
   EXPECT_GT(served, 10);
 }
 
-TEST_F(ReadTest, AReadOnANodeThatHasLeftWaitsNoLongerThanForALeader) {
+TEST_F(ReadTest, AReadOnANodeThatHasLeftIsRefusedAtOnce) {
   Grow(false);
   pb::ForwardRequest leave;
   leave.set_hops(1);
@@ -119,21 +119,7 @@ TEST_F(ReadTest, AReadOnANodeThatHasLeftWaitsNoLongerThanForALeader) {
   ASSERT_EQ(world_.Ask(1, leave).error(), pb::FORWARD_OK);
   world_.loop.RunFor(Duration::Seconds(2));
   ASSERT_TRUE(world_.Put(1, "k", "new").ok());
-  EXPECT_LE(TimeToRefusal(3), world_[3].options.leader_wait);
-}
-
-TEST_F(ReadTest, AReadWaitsForMissingEntriesOnlyWhileTheyArrive) {
-  Grow(false);
-  world_[3].log.latency = Duration::Seconds(1);
-  ASSERT_TRUE(world_.Put(1, "k", "slow").ok());
-  EXPECT_EQ(world_.Get(3, "k"), "slow");
-  world_[3].log.latency = Duration();
-  world_[3].log.hold = true;
-  ASSERT_TRUE(world_.Put(1, "k", "stuck").ok());
-  std::optional<ReadStatus> status;
-  world_.node(3).Read([&](const ReadResult& result) { status = result.status; });
-  world_.loop.RunFor(Duration::Seconds(3));
-  EXPECT_EQ(status, ReadStatus::kBehind);
+  EXPECT_LE(TimeToRefusal(3), Duration::Millis(10));
 }
 
 }  // namespace

@@ -113,6 +113,9 @@ void Reads::OnReadReady(const ReadReady& ready) {
   if (!batch) return;  // its time has come: it is about to ask again, or to be given up
   if (batch->end) return Keep(*std::move(batch));
   if (!ready.end) {
+    // No leader serves a removed node, so waiting would only delay the client's move to a member.
+    const bool is_removed = driver_.view().leader && !driver_.raft().membership().Contains(context_.id());
+    if (is_removed) return End(*std::move(batch), ReadStatus::kNoLeader);
     batch->go_on_at = std::min(batch->go_on_at, context_.Now() + kAskAgain);
     return Keep(*std::move(batch));
   }

@@ -39,6 +39,7 @@ class Watchers {
   void Stop();
 
   [[nodiscard]] bool is_feeding() const { return !feeds_.empty(); }
+  [[nodiscard]] bool is_stopped() const { return stopped_; }
   [[nodiscard]] WatchFigures figures() const;
 
  private:

@@ -131,6 +131,7 @@ void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
   const auto limit = request.has_limit() ? std::optional(request.limit()) : std::nullopt;
   const auto on_view = [this, call, limit](const CallMeter& meter, const auto& view, backup::ReadRequest read) {
     context_.observer.ReadServed(*call, view);
+    if (context_.node.is_draining()) AddLeaderHint(context_, *call);
     std::string& prefix = std::get<backup::ListKv>(read).prefix;
     auto answer = [this, call, meter, list = ListItems(view, std::move(prefix), limit)]() mutable {
       AnswerWith(context_, call, meter, ItemKind::kList, std::move(list));
@@ -145,6 +146,7 @@ void MetaApi::KvGetMany(const CallRef& call) {
   const Reply reply(context_, call, CallName::kMGet, 0);
   context_.node.ReadEarly(IfReady(context_, reply, [this, call](const CallMeter& meter, const auto& view) {
     context_.observer.ReadServed(*call, view);
+    if (context_.node.is_draining()) AddLeaderHint(context_, *call);
     // The client sends no key before it has the head (rule R1).
     call->SendHead();
     call->SetHandler(std::make_shared<GetManyCall>(context_, call, meter, view));

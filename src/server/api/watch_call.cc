@@ -24,6 +24,17 @@ BatchMaker::Make MakeRecords(std::shared_ptr<const sm::Snapshot> state, const no
   };
 }
 
+// A statement that waits for a table lock fails if its watch gets no headers, but survives a watch that begins and
+// ends. So a passing obstacle ends the watch behind its headers. A watch with an initial flush is refused before them,
+// because Databend's caches empty themselves on the headers.
+void Refuse(const Reply& reply, node::WatchRefusal refusal, bool has_initial_flush, std::optional<std::string> hint) {
+  const bool is_configured = refusal == node::WatchRefusal::kOff || refusal == node::WatchRefusal::kTooMany;
+  if (has_initial_flush || is_configured) return reply.Fail(ErrorOfWatch(refusal), std::move(hint));
+  if (hint) reply.call().AddHeader(kLeaderHintHeader, *std::move(hint));
+  reply.call().SendHead();
+  reply.Fail(ErrorOfWatch(refusal));
+}
+
 }  // namespace
 
 WatchCall::WatchCall(const ApiContext& context, CallRef call, std::function<void()> on_over)
@@ -111,7 +122,9 @@ void MetaApi::Watch(const CallRef& call, std::string_view bytes) {
     if (started && !(has_room && call->listening())) context_.node.Unwatch(started->id);
     if (!call->listening()) return reply.Fail(ErrorOfCancelled());
     if (!has_room) return reply.Fail(ErrorOfTooManyOnConnection(limits_.watches_per_connection_max));
-    if (!started) return reply.Fail(ErrorOfWatch(started.error()), OtherNodeHint(context_.node, refused_watches_++));
+    if (!started) {
+      return Refuse(reply, started.error(), flushed.has_value(), OtherNodeHint(context_.node, refused_watches_++));
+    }
     ++watches_[call->peer()];
     context_.observer.WatchBegan(*call, started->applied_end);
     reply.meter().EndStream(true);

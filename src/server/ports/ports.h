@@ -25,6 +25,7 @@ class Ports {
   void Accept(PortName name, rpc::Port::MakeSession make_session);
   // Lets running calls end within `grace`, closes the connections that are left, and calls `done`.
   void Close(const std::vector<PortName>& names, Duration grace, const std::function<void()>& done);
+  [[nodiscard]] bool HasConnections(PortName name) { return At(name).port && At(name).port->connections() > 0; }
 
  private:
   struct Slot {
