@@ -408,7 +408,6 @@ void Node::Watch(WatchSpec spec, std::shared_ptr<Watcher> watcher, WatchDone don
 void Node::Unwatch(WatchId id) { impl_->watchers.Forget(id); }
 bool Node::IsFeedingWatchers() const { return impl_->watchers.is_feeding(); }
 void Node::StopWatches() { impl_->watchers.Stop(); }
-bool Node::is_draining() const { return impl_->watchers.is_stopped(); }
 
 void Node::AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done) const {
   impl_->operator_calls.AskMembers(detail, std::move(done));

@@ -95,8 +95,6 @@ class Node {
   [[nodiscard]] bool IsFeedingWatchers() const;
   // Ends all watches with kStopped and lets none begin: what a stop does first, so that streams end in good order.
   void StopWatches();
-  // StopWatches was called, so clients should move to another node.
-  [[nodiscard]] bool is_draining() const;
 
   // Serves Join, Leave and Write that came from another node or from the control tool; passes them on at most
   // `request.hops()` times (administration.md §2.2, §2.4).

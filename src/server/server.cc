@@ -24,8 +24,6 @@ using Status = std::expected<void, StartError>;
 
 // How long running calls may take once their port closes.
 constexpr Duration kCallGrace = Duration::Seconds(1);
-// How long the client port stays open after the watches have ended.
-constexpr Duration kClientDrain = Duration::Seconds(1);
 // The ports that open together with the node.
 constexpr std::array kNodePorts = {PortName::kRaft, PortName::kRaftTls, PortName::kAdmin, PortName::kMetrics};
 
@@ -341,15 +339,16 @@ void Server::Impl::Register() {
 
 // --- The stop
 
-// Databend's client opens its next watch at the same node, and does not retry a refused connection. So the port stays
-// open until the hints in its answers have moved the clients. The node still runs afterwards, so that calls can end.
+// A client opens its next watch as soon as its last one ends, so the port stays open until the clients have moved. The
+// node still runs afterwards, so that the calls which wait for it can end.
 void Server::Impl::CloseClientPort() {
   const auto close = [this] { ports_.Close({PortName::kClient}, kCallGrace, Next()); };
   if (node() == nullptr) return close();
   node_->StopWatches();
   const bool can_move_clients = is_graceful_ && ports_.HasConnections(PortName::kClient) && HasPeers(node_->status());
   if (!can_move_clients) return close();
-  drain_timer_.Set(platform_.clock().Now() + kClientDrain, close);
+  grpc_->BeginClientDrain();
+  drain_timer_.Set(platform_.clock().Now() + ClientDrain::kDuration, close);
 }
 
 void Server::Impl::StopNode() {

@@ -39,7 +39,6 @@ class Watchers {
   void Stop();
 
   [[nodiscard]] bool is_feeding() const { return !feeds_.empty(); }
-  [[nodiscard]] bool is_stopped() const { return stopped_; }
   [[nodiscard]] WatchFigures figures() const;
 
  private:

@@ -8,6 +8,7 @@
 
 #include "backup/json/request_json.h"
 #include "net/methods.h"
+#include "server/api/client_drain.h"
 #include "server/api/context.h"
 #include "server/api/input/decode.h"
 #include "server/api/limits.h"
@@ -32,6 +33,7 @@ class MetaApi {
 
   // This outlives `methods`.
   void AddTo(net::Methods& methods);
+  void BeginDrain() { drain_.Begin(context_.clock.Now()); }
 
  private:
   using Answer = void (MetaApi::*)(const CallRef& call, std::string_view bytes);
@@ -40,6 +42,8 @@ class MetaApi {
   void KvReadV1(const CallRef& call, std::string_view bytes);
   void KvList(const CallRef& call, std::string_view bytes);
   void KvGetMany(const CallRef& call);
+  // Returns whether it has failed `reply`, to move the client away from this stopping node.
+  [[nodiscard]] bool RefuseForDrain(const Reply& reply);
 
   // meta_api_writes.cc
   void KvApi(const CallRef& call, std::string_view bytes);
@@ -74,6 +78,7 @@ class MetaApi {
   const ClientLimits limits_;
   std::map<std::string, std::size_t> watches_;  // open ones, by the client's address
   std::size_t refused_watches_ = 0;
+  ClientDrain drain_;
   meta::RaftRequest read_request_;  // of a short KvReadV1; keeps its memory from call to call
 };
 

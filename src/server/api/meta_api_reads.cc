@@ -99,8 +99,15 @@ void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter&
   });
 }
 
+bool MetaApi::RefuseForDrain(const Reply& reply) {
+  if (!drain_.has_begun() || !drain_.ShouldRefuseRead(reply.call().peer(), context_.clock.Now())) return false;
+  reply.Fail(ErrorOfRead(node::ReadStatus::kStopped), LeaderHint(context_.node));
+  return true;
+}
+
 void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallName::kGet, bytes.size());
+  if (RefuseForDrain(reply)) return;
   const bool is_long = bytes.size() > api_knobs.uncounted_read_bytes;
   meta::RaftRequest long_request;
   if (auto allowed = Admit(*call, bytes, is_long ? long_request : read_request_); !allowed)
@@ -125,13 +132,14 @@ void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
 
 void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallName::kList, bytes.size());
+  if (RefuseForDrain(reply)) return;
   meta::KvListRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   context_.observer.KeysRead(reply.id(), CallName::kList, {&request.prefix(), 1});
   const auto limit = request.has_limit() ? std::optional(request.limit()) : std::nullopt;
   const auto on_view = [this, call, limit](const CallMeter& meter, const auto& view, backup::ReadRequest read) {
     context_.observer.ReadServed(*call, view);
-    if (context_.node.is_draining()) AddLeaderHint(context_, *call);
+    if (drain_.has_begun()) AddLeaderHint(context_, *call);
     std::string& prefix = std::get<backup::ListKv>(read).prefix;
     auto answer = [this, call, meter, list = ListItems(view, std::move(prefix), limit)]() mutable {
       AnswerWith(context_, call, meter, ItemKind::kList, std::move(list));
@@ -144,9 +152,10 @@ void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
 
 void MetaApi::KvGetMany(const CallRef& call) {
   const Reply reply(context_, call, CallName::kMGet, 0);
+  if (RefuseForDrain(reply)) return;
   context_.node.ReadEarly(IfReady(context_, reply, [this, call](const CallMeter& meter, const auto& view) {
     context_.observer.ReadServed(*call, view);
-    if (context_.node.is_draining()) AddLeaderHint(context_, *call);
+    if (drain_.has_begun()) AddLeaderHint(context_, *call);
     // The client sends no key before it has the head (rule R1).
     call->SendHead();
     call->SetHandler(std::make_shared<GetManyCall>(context_, call, meter, view));

@@ -25,6 +25,7 @@ class GrpcServices {
   [[nodiscard]] rpc::Port::MakeSession ClientSessions() { return client_.Sessions(); }
   [[nodiscard]] rpc::Port::MakeSession RaftSessions() { return raft_.Sessions(); }
   [[nodiscard]] top::Service& top() { return top_; }
+  void BeginClientDrain() { meta_api_.BeginDrain(); }
 
  private:
   // What the connections of one port share.
