@@ -1,4 +1,4 @@
-"""File systems in memory, in a private mount namespace, for tests that fill a disk."""
+"""File systems in a private mount namespace, for tests and benchmarks that fill or stall a disk."""
 
 import os
 import subprocess
@@ -35,4 +35,44 @@ class Volume:
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"remount,size={size}", "none", self.path], check=True)
 
     def unmount(self):
+        subprocess.run(["umount", "--lazy", self.path], check=True)
+
+
+class FreezableVolume:
+    """An ext4 file system on a loop device, because tmpfs cannot be frozen. The kernel releases the device when it is unmounted."""
+
+    MISSING = "freezing a file system needs root, a mount namespace, a loop device and mkfs.ext4"
+
+    def __init__(self, path: str) -> None:
+        os.makedirs(path)
+        self.path = path
+        with tempfile.NamedTemporaryFile(dir=os.path.dirname(path)) as image:
+            image.truncate(PLENTY)
+            # mkfs initializes everything now, so that the kernel does not write in the background during a measurement.
+            subprocess.run(["mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", image.name], check=True)
+            subprocess.run(["mount", "-o", "loop", image.name, path], check=True)
+
+    @classmethod
+    def is_possible(cls) -> bool:
+        """Call this after `isolate`."""
+        if ISOLATED not in os.environ:
+            return False
+        with tempfile.TemporaryDirectory() as directory:
+            try:
+                cls(os.path.join(directory, "volume")).unmount()
+            except (OSError, subprocess.CalledProcessError):
+                return False
+        return True
+
+    def stall(self, seconds: float) -> None:
+        """Blocks every write to the file system for that long, and returns after the thaw.
+
+        A shell in its own session freezes and thaws, so that the thaw also happens when the caller is killed or interrupted.
+        Without the thaw, not even SIGKILL could end a process that writes there."""
+        script = 'fsfreeze --freeze "$0" && { sleep "$1"; fsfreeze --unfreeze "$0"; }'
+        with subprocess.Popen(["sh", "-c", script, self.path, str(seconds)], start_new_session=True) as shell:
+            if shell.wait() != 0:
+                raise RuntimeError(f"cannot freeze or thaw {self.path}")
+
+    def unmount(self) -> None:
         subprocess.run(["umount", "--lazy", self.path], check=True)
