@@ -8,8 +8,8 @@ import release
 from release import Release, host
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "databend"))
-from failover_test import Worker  # noqa: E402
 from fixture import EngineProcess, engine  # noqa: E402
+from workload import Inserter  # noqa: E402
 
 
 class Statements(Release):
@@ -17,9 +17,7 @@ class Statements(Release):
         self.upgrade({})
         process = EngineProcess(ctx=multiprocessing.get_context("spawn"))
         process.start(engine.start, (os.path.join(self.directory, "engine"), [f"{host(ordinal)}:9191" for ordinal in range(3)]))
-        worker = Worker(self.enterContext(process).Session(), "numbers")
-        worker.session.execute("CREATE TABLE numbers (n INT)")
-        worker.set_goal(sys.maxsize)
+        worker = Inserter(self.enterContext(process).Session(), "numbers")
         worker.start()
         try:
             for count in (3, 5, 3):
@@ -28,7 +26,7 @@ class Statements(Release):
                 self.make_leader(count - 1)
                 self.assertGreater(len(worker.acknowledged), before)
         finally:
-            worker.set_goal(None)
+            worker.stopping.set()
             worker.join()
         self.assertEqual([], worker.errors)
         self.assertEqual(worker.acknowledged, worker.stored())
