@@ -1,5 +1,6 @@
 """Databend does not notice a leadership transfer, or that a node is added or removed."""
 
+import re
 import unittest
 
 from harness import STABLE_LEADER, TEMPLATE, metactl, wait_for
@@ -9,6 +10,15 @@ from workload import WorkloadTest
 class Membership(WorkloadTest):
     def wait_for_voters(self):
         wait_for("every node to be a voter", lambda: all(len(node.cluster_status().get("voters", [])) == len(self.nodes) for node in self.nodes))
+
+    def node_in_use(self):
+        """Returns the node at which a session waits for the table's lock."""
+
+        def has_watches(node):
+            return re.search(r"^metasrv_server_watchers [1-9]", node.http("/v1/metrics")[1], re.MULTILINE)
+
+        self.wait_for_progress()
+        return wait_for("a session that waits for the lock", lambda: next(filter(has_watches, self.nodes), None))
 
     def remove(self, node):
         """Follows docs/operate/remove-node.md: the node runs on for a while after its removal, and is then stopped."""
@@ -55,13 +65,12 @@ class Membership(WorkloadTest):
             for _ in range(2):
                 self.replace(self.wait_for_leader(self.nodes))
 
-    def test_no_statement_fails_or_takes_effect_twice_when_the_follower_in_use_is_replaced(self):
-        self.form_cluster()
-        followers = self.followers()
-        with self.unnoticed_by_databend(followers):
-            # After the first removal, the engine can only be on the second follower.
-            for node in followers:
-                self.replace(node)
+    def test_no_statement_fails_or_takes_effect_twice_when_the_node_in_use_is_replaced(self):
+        with self.unnoticed_by_databend(self.form_cluster()):
+            for _ in range(2):
+                # The transfer separates the node in use from the leader, unless hints move the engine.
+                self.make_leader(self.followers()[0])
+                self.replace(self.node_in_use())
 
 
 if __name__ == "__main__":

@@ -37,6 +37,7 @@ class Stall(WorkloadTest):
                 self.stall(self.wait_for_leader(self.nodes), seconds)
 
     def stall_each_follower(self, seconds):
+        # The engine lists only the followers, so it stays on one of them: it ignores a hint to a node that it does not list.
         followers = self.followers()
         with self.unnoticed_by_databend(followers):
             for node in followers:

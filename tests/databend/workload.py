@@ -130,6 +130,5 @@ class WorkloadTest(DatabendTest):
         wait_for(f"node {node.id} to lead", leads)
 
     def followers(self):
-        """An engine that lists only these nodes stays on a follower, because it ignores a hint to a node that it does not list."""
         leader = self.wait_for_leader(self.nodes)
         return [node for node in self.nodes if node is not leader]
