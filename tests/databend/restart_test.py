@@ -20,6 +20,14 @@ class Restart(WorkloadTest):
                 self.make_leader(node)
                 self.restart(node)
 
+    def test_no_statement_fails_or_takes_effect_twice_when_the_engine_does_not_list_the_leader(self):
+        """The engine then ignores every hint, as it does when a node that was just added leads."""
+        self.form_cluster()
+        followers = self.followers()
+        with self.unnoticed_by_databend(followers):
+            for node in followers * 2:
+                self.restart(node)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
