@@ -113,6 +113,14 @@ class Released(ClusterTest):
                 for node in self.nodes:
                     self.assertEqual(0, node.stop())
 
+    def test_the_outline_of_release_5_lets_a_node_with_a_corrupt_state_keep_its_log(self):
+        records = max((keys_of(backup) for _, backup in self.unpack("19caaa83")), key=len)
+        victim = self.nodes[2]
+        Path(victim.raft_dir, "df_meta", "V004", "state", "CURRENT").write_text("corrupt")
+        self.start_all()
+        self.assertIn("the node has fetched the leader's state", victim.output())
+        self.assertEqual(records, keys_of(victim.export()))
+
 
 if __name__ == "__main__":
     # The directories name the ports of their cluster, and three nodes that all moved at once would not find each other.
