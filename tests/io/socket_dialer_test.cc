@@ -2,17 +2,20 @@
 #include "io/posix/socket_dialer.h"
 
 #include <gtest/gtest.h>
+#include <nss.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <iostream>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 
 #include "common/check.h"
+#include "io/posix/bind_port.h"
 #include "tests/support/held_loop.h"
 #include "tests/support/tls_pems.h"
 
@@ -136,16 +139,27 @@ TEST_F(SocketDialerTest, AnAddressThatRefusesKeepsItsPlace) {
   EXPECT_EQ(Dial(dialer_), restarting.text());
 }
 
+// Replaces the machine's line `hosts` of nsswitch.conf, and prints what `fail` returns when no descriptor is free.
+[[noreturn]] void PrintErrorWithoutDescriptors(const char* nss_modules, std::string (*fail)()) {
+  const rlimit none{};
+  CHECK(__nss_configure_lookup("hosts", nss_modules) == 0 && setrlimit(RLIMIT_NOFILE, &none) == 0);
+  std::cerr << fail() << std::endl;
+  _exit(0);
+}
+
+// A module that is not installed overwrites errno, as libnss-mdns does.
 TEST(LookUp, ANameIsNotUnknownBecauseTheProcessLacksDescriptors) {
-  ASSERT_TRUE(io::LookUp("localhost", 1).has_value());
-  rlimit before{};
-  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
-  const rlimit none{0, before.rlim_max};
-  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
-  const auto found = io::LookUp("localhost", 1);
-  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
-  // Some resolvers know this name without a file.
-  EXPECT_TRUE(found || (!found.error().is_unknown && found.error().reason.contains("Too many open files")));
+  ::testing::FLAGS_gtest_death_test_style = "threadsafe";
+  const auto look_up = [] {
+    const io::LookupError error = io::LookUp("localhost", 1).error();
+    return error.is_unknown ? "unknown" : error.reason;
+  };
+  const auto bind = [] { return io::BindPort("localhost", 0).error(); };
+  for (const char* modules : {"files", "files dns", "files absent", "files absent dns"}) {
+    SCOPED_TRACE(modules);
+    EXPECT_EXIT(PrintErrorWithoutDescriptors(modules, look_up), ::testing::ExitedWithCode(0), "Too many open files");
+    EXPECT_EXIT(PrintErrorWithoutDescriptors(modules, bind), ::testing::ExitedWithCode(0), "limit of open files");
+  }
 }
 
 TEST_F(SocketDialerTest, AnUnansweredTlsHandshakeTimesOut) {

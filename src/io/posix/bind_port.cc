@@ -71,15 +71,16 @@ bool FailsWholePort(int error) {
 }  // namespace
 
 std::expected<std::vector<int>, std::string> BindPort(const std::string& host, std::uint16_t port) {
-  Addresses addresses;
-  if (const int error = Resolve(host, port, AI_PASSIVE, addresses); error != 0) {
-    return std::unexpected(std::string(gai_strerror(error)) +
+  const auto addresses = Resolve(host, port, AI_PASSIVE);
+  if (!addresses) {
+    if (addresses.error().local_error != 0) return std::unexpected(Explain(addresses.error().local_error));
+    return std::unexpected(std::string(gai_strerror(addresses.error().code)) +
                            ": this machine can not resolve the name; correct it, add it to DNS or /etc/hosts, or name "
                            "an IP address");
   }
   std::vector<int> bound;
   int failure = 0;
-  for (const sockaddr_storage& address : addresses) {
+  for (const sockaddr_storage& address : *addresses) {
     const auto one = Listen(address);
     if (one) bound.push_back(*one);
     if (!one && !FailsWholePort(failure)) failure = one.error();

@@ -1,8 +1,10 @@
 #include "io/posix/socket_address.h"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -13,23 +15,43 @@
 #include "common/ids.h"
 
 namespace metasrv::io {
+namespace {
 
-int Resolve(const std::string& host, std::uint16_t port, int flags, Addresses& addresses) {
+bool IsLocalError(int error) { return error == EMFILE || error == ENFILE || error == ENOMEM || error == EIO; }
+
+// Returns the errno that has kept a failed lookup from reading /etc/hosts or opening a socket, or 0. glibc may report
+// an unknown name in that case. Each later NSS module can overwrite errno, so this function also repeats the read.
+int LocalErrorOfLookup() {
+  if (IsLocalError(errno)) return errno;
+  const int file = open(_PATH_HOSTS, O_RDONLY | O_CLOEXEC);
+  char byte = 0;
+  const int error = file < 0 || read(file, &byte, 1) < 0 ? errno : 0;
+  if (file >= 0) close(file);
+  return IsLocalError(error) ? error : 0;
+}
+
+}  // namespace
+
+std::expected<Addresses, ResolveError> Resolve(const std::string& host, std::uint16_t port, int flags) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = flags;
   addrinfo* found = nullptr;
   const std::string name(WithoutBrackets(host));
-  const int error = getaddrinfo(name.c_str(), std::to_string(port).c_str(), &hints, &found);
-  if (error != 0) return error;
+  errno = 0;
+  if (const int code = getaddrinfo(name.c_str(), std::to_string(port).c_str(), &hints, &found); code != 0) {
+    // A numeric address needs no lookup, and its caller must not block on a file.
+    return std::unexpected(ResolveError{code, (flags & AI_NUMERICHOST) != 0 ? 0 : LocalErrorOfLookup()});
+  }
+  Addresses addresses;
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> list(found, &freeaddrinfo);
   for (const addrinfo* one = list.get(); one != nullptr; one = one->ai_next) {
     // A name may stand in /etc/hosts twice.
     const auto is_same = [one](const auto& known) { return std::memcmp(&known, one->ai_addr, one->ai_addrlen) == 0; };
     if (std::ranges::none_of(addresses, is_same)) std::memcpy(&addresses.emplace_back(), one->ai_addr, one->ai_addrlen);
   }
-  return 0;
+  return addresses;
 }
 
 std::string AddressText(const sockaddr_storage& address) {
@@ -54,24 +76,18 @@ socklen_t SizeOf(const sockaddr_storage& address) {
 }
 
 std::expected<Addresses, LookupError> LookUp(const std::string& host, std::uint16_t port) {
-  Addresses addresses;
-  errno = 0;
-  const int error = Resolve(host, port, 0, addresses);
-  if (error == 0) return addresses;
-  // glibc reports an unknown name also when it could not open /etc/hosts or a socket.
-  if (error == EAI_SYSTEM || errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == EIO) {
-    return std::unexpected(LookupError{false, "DNS resolution failed: " + std::string(std::strerror(errno))});
-  }
-  if (error == EAI_NONAME || error == EAI_NODATA) {
+  const auto addresses = Resolve(host, port, 0);
+  if (addresses) return *addresses;
+  const auto [code, local_error] = addresses.error();
+  if (local_error == 0 && (code == EAI_NONAME || code == EAI_NODATA)) {
     return std::unexpected(LookupError{true, "Domain name not found: " + host});
   }
-  return std::unexpected(LookupError{false, "DNS resolution failed: " + std::string(gai_strerror(error))});
+  const std::string reason = local_error != 0 ? std::strerror(local_error) : gai_strerror(code);
+  return std::unexpected(LookupError{false, "DNS resolution failed: " + reason});
 }
 
 Addresses ParseAddress(const std::string& host, std::uint16_t port) {
-  Addresses addresses;
-  Resolve(host, port, AI_NUMERICHOST, addresses);
-  return addresses;
+  return Resolve(host, port, AI_NUMERICHOST).value_or(Addresses());
 }
 
 }  // namespace metasrv::io

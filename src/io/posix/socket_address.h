@@ -16,8 +16,15 @@ namespace metasrv::io {
 
 using Addresses = std::vector<sockaddr_storage>;
 
-// Adds the distinct results of getaddrinfo with `flags` to `addresses`. Returns its error, 0 for none.
-int Resolve(const std::string& host, std::uint16_t port, int flags, Addresses& addresses);
+// `code` is the result of getaddrinfo. It says nothing about the name if `local_error` is set, which is the errno that
+// has kept this process from asking.
+struct ResolveError {
+  int code = 0;
+  int local_error = 0;
+};
+
+// Returns the distinct results of getaddrinfo with `flags`.
+[[nodiscard]] std::expected<Addresses, ResolveError> Resolve(const std::string& host, std::uint16_t port, int flags);
 // The addresses of a host, a name or an IP address with or without brackets, in the order to try them. Blocks while a
 // name is looked up.
 [[nodiscard]] std::expected<Addresses, LookupError> LookUp(const std::string& host, std::uint16_t port);
