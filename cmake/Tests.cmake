@@ -22,14 +22,18 @@ endfunction()
 
 # metasrv_add_test(<name> GROUP <group> COMMAND <words>... [NEEDS <targets>...] [PROPERTIES <name> <value>...])
 # One CTest test, which runs in the current source directory. Its labels are that directory's name and its group.
-# A command that is a target needs that target.
+# A command that is a target needs that target. A quick test runs in tests/support/hermetic, so that it passes for every user.
 function(metasrv_add_test name)
   cmake_parse_arguments(PARSE_ARGV 1 ARG "" "GROUP" "COMMAND;NEEDS;PROPERTIES")
-  add_test(NAME ${name} COMMAND ${ARG_COMMAND} WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
-  list(GET ARG_COMMAND 0 program)
+  list(POP_FRONT ARG_COMMAND program)
   if(TARGET ${program})
     list(APPEND ARG_NEEDS ${program})
+    set(program "$<TARGET_FILE:${program}>")
   endif()
+  if(ARG_GROUP STREQUAL "quick")
+    list(PREPEND program "${PROJECT_SOURCE_DIR}/tests/support/hermetic")
+  endif()
+  add_test(NAME ${name} COMMAND ${program} ${ARG_COMMAND} WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
   list(TRANSFORM ARG_NEEDS REPLACE ".+" "$<TARGET_FILE:\\0>")
   get_filename_component(directory "${CMAKE_CURRENT_SOURCE_DIR}" NAME)
   metasrv_group_label(group ${name} "${ARG_GROUP}")

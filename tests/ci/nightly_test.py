@@ -8,7 +8,8 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-ENVIRONMENT = {"PATH": os.environ["PATH"], "EMAIL": "test@example.com", "GIT_AUTHOR_NAME": "test", "GIT_COMMITTER_NAME": "test"}
+ENVIRONMENT = {"PATH": os.environ["PATH"], "EMAIL": "test@example.com", "GIT_AUTHOR_NAME": "test", "GIT_COMMITTER_NAME": "test",
+               "GIT_CONFIG_NOSYSTEM": "1"}
 
 
 class Nightly(unittest.TestCase):

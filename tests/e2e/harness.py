@@ -31,7 +31,8 @@ UNKNOWN_HOST = "x" * 64  # too long a label for DNS, so that no name server is a
 
 _handed_out = set()
 # Each test locks the bytes of its ports until it ends: those of a node that is down are not free for others.
-_ports = open(os.path.join(tempfile.gettempdir(), "metasrv-e2e-ports"), "w")
+# The file ignores TMPDIR, which differs between tests. Each user has one, because no user may open another's.
+_ports = open(f"/tmp/metasrv-e2e-ports-{os.getuid()}", "w")
 
 
 def free_port():
