@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <sstream>
 #include <string>
@@ -21,6 +22,7 @@ using Lines = std::vector<std::string>;
 // The values that the specification names.
 const std::map<std::string, std::string> kValues = {
     {"-", "[]"},
+    {"label", "[1]"},
     {"B1", "[10,1,101,160,6,182,1,168,6,24]"},
     {"B2",
      "[8,101,16,1,26,23,50,48,50,52,45,48,49,45,48,49,32,48,48,58,48,48,58,48,48,32,85,84,67,160,6,182,1,168,6,24]"},
@@ -50,16 +52,17 @@ std::string ValueOf(const std::string& name) {
   return bytes + "]";
 }
 
-// "key = value", "X key", or a line as it is.
+// "key = value", "key ~ value" for a record that expires, "X key", or a line as it is.
 std::string LineOf(const std::string& text) {
   if (text.starts_with('[')) return text;
   if (text.starts_with("X ")) {
     return R"(["state_machine/0",{"Expire":{"key":{"time_ms":1000,"seq":1},"value":{"seq":1,"key":")" + text.substr(2) +
            R"("}}}])";
   }
-  const std::size_t equals = text.find(" = ");
-  return R"(["state_machine/0",{"GenericKV":{"key":")" + text.substr(0, equals) +
-         R"(","value":{"seq":1,"meta":null,"data":)" + ValueOf(text.substr(equals + 3)) + "}}}]";
+  const std::size_t equals = std::min(text.find(" = "), text.find(" ~ "));
+  const std::string meta = text.contains(" ~ ") ? R"({"expire_at":1700000060000})" : "null";
+  return R"(["state_machine/0",{"GenericKV":{"key":")" + text.substr(0, equals) + R"(","value":{"seq":1,"meta":)" +
+         meta + R"(,"data":)" + ValueOf(text.substr(equals + 3)) + "}}}]";
 }
 
 struct Outcome {
@@ -202,6 +205,41 @@ TEST(TenantFilter, WhatNobodyClaimsCanBeKeptOrDropped) {
   EXPECT_EQ("1 2", Filter(lines, {.tenant = "ta", .unmarked = Unmarked::kKeep}).kept);
   EXPECT_EQ("2", Filter(lines, {.tenant = "ta", .unmarked = Unmarked::kDrop}).kept);
   EXPECT_EQ("1", Filter({"__fd_roles/ta/r1 = B4"}, {.tenant = "ta", .missing = Missing::kWarn}).kept);
+}
+
+TEST(TenantFilter, LeasesGeneratorsAndLabelsNeedNoFlagUnderAnyName) {
+  const std::pair<std::string, bool> records[] = {
+      {"__fd_segment_claim/ta/101/000 ~ -", true},
+      {"__fd_segment_claim/tb/202/001 ~ -", false},
+      {"__fd_segment_claim_seq = 2", true},
+      {"ta/history_log_transform/query_history/heartbeat ~ -", true},
+      {"tb/history_log_transform/query_history/heartbeat ~ -", false},
+      {"load-1 ~ label", true},
+      {"daily/1 ~ label", true},
+      {"__fd_never_seen/ta/1 ~ -", true},
+      {"__fd_never_seen/tb/1 ~ label", false},
+      {"__fd_never_seen ~ -", false},
+      {"app/leader ~ -", false},
+      {"__fd_never_seen_generator = 7", true},
+  };
+  for (const auto& [record, is_kept] : records) {
+    const Outcome outcome = Filter({record, "X " + record.substr(0, record.find(' '))}, {.tenant = "ta"});
+    EXPECT_EQ(outcome.error, "") << record;
+    EXPECT_EQ(outcome.kept, is_kept ? "1 2" : "") << record;
+  }
+}
+
+TEST(TenantFilter, APermanentRecordOfAnUnknownKindIsAnError) {
+  for (const char* record : {"load-1 = label", "__fd_never_seen/ta/1 = 7", "__fd_never_seen = -"}) {
+    EXPECT_THAT(Filter({record}, {.tenant = "ta"}).error, HasSubstr("did not mark all")) << record;
+  }
+}
+
+TEST(TenantFilter, TheFlagForUnclaimedRecordsAlsoDecidesThoseThatExpire) {
+  const Lines lines = {"load-1 ~ label", "app/leader ~ -", "__fd_segment_claim_seq = 2",
+                       "__fd_segment_claim/tb/1/2 ~ -"};
+  EXPECT_EQ("1 2 3", Filter(lines, {.tenant = "ta", .unmarked = Unmarked::kKeep}).kept);
+  EXPECT_EQ("3", Filter(lines, {.tenant = "ta", .unmarked = Unmarked::kDrop}).kept);
 }
 
 }  // namespace

@@ -22,6 +22,11 @@ std::string Because(std::string_view cause) {
   return cause.empty() ? "by its own key" : "because of " + std::string(cause);
 }
 
+std::string UnclaimedNote(Mark mark, std::uint64_t line, std::string_view key) {
+  return std::string("filter-tenant: ") + (mark == Mark::kKeep ? "keep " : "drop ") + At(line, key) +
+         ", which no tenant claims";
+}
+
 Mark MarkOf(Unmarked choice) {
   if (choice == Unmarked::kFail) return Mark::kNone;
   return choice == Unmarked::kKeep ? Mark::kKeep : Mark::kDrop;
@@ -63,7 +68,7 @@ std::expected<void, std::string> TenantFilter::AddState(std::uint64_t number, ba
   }
   if (auto* record = std::get_if<backup::KvLine>(&line.record)) {
     if (const auto known = records_.Find(record->key); !known) {
-      records_.Add(record->key, number, record->record.data());
+      records_.Add(record->key, number, record->record.data(), tenant_.DefaultMark(record->key, record->record));
     } else if (duplicate_.empty()) {
       duplicate_ = "duplicate key " + record->key + " in lines " + std::to_string(known->line) + " and " +
                    std::to_string(number);
@@ -90,6 +95,7 @@ void TenantFilter::Finish() {
   Spread();
   DropOrphans();
   Spread();
+  if (options_.unmarked == Unmarked::kFail) MarkByDefaults();
   CountLines();
   JudgeRest();
 }
@@ -151,6 +157,15 @@ void TenantFilter::DropOrphans() {
   });
 }
 
+void TenantFilter::MarkByDefaults() {
+  records_.ForEach([this](std::string_view key, TenantRecord record) {
+    if (record.mark != Mark::kNone || record.default_mark == Mark::kNone) return;
+    record.mark = record.default_mark;
+    records_.Update(key, record);
+    notes_.Append(UnclaimedNote(record.mark, record.line, key));
+  });
+}
+
 void TenantFilter::CountLines() {
   const Mark of_rest = MarkOf(options_.unmarked);
   const auto count = [&](std::uint64_t line, Mark mark, std::string_view kind, std::string_view key) {
@@ -166,9 +181,8 @@ void TenantFilter::CountLines() {
 void TenantFilter::JudgeRest() {
   if (unmarked_.size() == 0) return;
   if (options_.unmarked != Unmarked::kFail) {
-    const std::string what = options_.unmarked == Unmarked::kKeep ? "keep " : "drop ";
     return unmarked_.ForEach([&](std::uint64_t line, std::string_view key) {
-      notes_.Append("filter-tenant: " + what + At(line, key) + ", which no tenant claims");
+      notes_.Append(UnclaimedNote(MarkOf(options_.unmarked), line, key));
     });
   }
   std::string problem = "did not mark all state machine entries: ";

@@ -63,6 +63,7 @@ class TenantFilter {
   void Spread();
   void Follow(const std::string& key, const TenantRecord& record);
   void DropOrphans();
+  void MarkByDefaults();
   void CountLines();
   void JudgeRest();
   void CountLine(std::uint64_t line, Mark mark);

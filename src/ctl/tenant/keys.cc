@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "common/hex.h"
+#include "common/parse.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -37,6 +38,7 @@ constexpr auto kOfTenant = std::to_array<std::string_view>({
     "row_access_policy_apply_table_id",
     "row_access_policy_by_id",
     "row_access_policy_id_to_name",
+    "segment_claim",
     "sequence",
     "sequence_storage",
     "session",
@@ -79,6 +81,9 @@ std::optional<std::size_t> TenantPlace(const std::vector<std::string_view>& segm
   return std::nullopt;
 }
 
+// A key of Databend with a single segment names neither a tenant nor an object.
+bool IsGlobalKey(std::string_view key) { return key.starts_with(kPrefix) && !key.contains('/'); }
+
 }  // namespace
 
 std::vector<std::string_view> SegmentsOf(std::string_view key) {
@@ -93,6 +98,14 @@ std::vector<std::string_view> SegmentsOf(std::string_view key) {
 
 std::string EscapeSegment(std::string_view name) { return PercentEscape(name, "_", HexCase::kLower); }
 
+bool IsGeneratorKey(std::string_view key) {
+  return key.starts_with("__fd_id_gen/") || (IsGlobalKey(key) && key.ends_with("_seq"));
+}
+
+bool HasNoPrefix(std::string_view key) { return !key.starts_with(kPrefix) && !key.contains('/'); }
+
+bool HasLabelValue(const meta::SeqV& record) { return record.data() == "\x01"; }
+
 std::string_view TenantSegmentOf(std::string_view key) {
   const std::vector<std::string_view> segments = SegmentsOf(key);
   const auto place = TenantPlace(segments);
@@ -105,11 +118,19 @@ Mark Tenant::Classify(std::string_view key) const {
   const bool has_more = segments.size() > 1;
   if (first == "_txn_id" && has_more) return Mark::kDrop;
   if ((first == "__fd_queries_queue" || first == "__fd_workload_queries_queue") && has_more) return Mark::kDrop;
-  if (first == "__fd_explain_perf" || key == "__fd_table_lock_v2_seq") return Mark::kKeep;
-  if (first == "__fd_id_gen" && has_more) return Mark::kKeep;
+  if (first == "__fd_explain_perf" || IsGeneratorKey(key)) return Mark::kKeep;
   const auto place = TenantPlace(segments);
   if (!place || *place >= segments.size()) return Mark::kNone;
   return Is(segments[*place]) ? Mark::kKeep : Mark::kDrop;
+}
+
+Mark Tenant::DefaultMark(std::string_view key, const meta::SeqV& record) const {
+  // A global number stays, because a generator that began again would issue its ids twice.
+  if (!record.meta().has_expire_at()) return IsGlobalKey(key) && ParseNumber(record.data()) ? Mark::kKeep : Mark::kNone;
+  if (key.starts_with(kPrefix)) return !IsGlobalKey(key) && Is(SegmentsOf(key)[1]) ? Mark::kKeep : Mark::kDrop;
+  // A label applies to all tenants, and without it a repeated load would be stored twice. Any other record that expires
+  // counts as a lease of a client of the old cluster.
+  return HasNoPrefix(key) || HasLabelValue(record) ? Mark::kKeep : Mark::kDrop;
 }
 
 }  // namespace metasrv::ctl

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "meta.pb.h"
+
 namespace metasrv::ctl {
 
 // How Databend names its keys (metactl.md §4.15).
@@ -14,6 +16,12 @@ enum class Mark : std::uint8_t { kNone, kKeep, kDrop };
 [[nodiscard]] std::vector<std::string_view> SegmentsOf(std::string_view key);
 // As names stand in keys: all but letters, digits and "_" become "%" and two hexadecimal digits.
 [[nodiscard]] std::string EscapeSegment(std::string_view name);
+// Returns whether the name says that the record is an id generator, which all tenants share.
+[[nodiscard]] bool IsGeneratorKey(std::string_view key);
+// Returns whether the key neither begins with `__fd_` nor contains a slash.
+[[nodiscard]] bool HasNoPrefix(std::string_view key);
+// Returns whether the record has the value of a load's deduplication label. The client chooses the key of a label.
+[[nodiscard]] bool HasLabelValue(const meta::SeqV& record);
 
 class Tenant {
  public:
@@ -24,6 +32,8 @@ class Tenant {
   [[nodiscard]] bool Is(std::string_view segment) const { return segment == name_ || segment == escaped_; }
   // What the key alone says; kNone: other records have to tell.
   [[nodiscard]] Mark Classify(std::string_view key) const;
+  // Returns the mark that a record gets if no tenant claims it, or kNone if the operator has to decide.
+  [[nodiscard]] Mark DefaultMark(std::string_view key, const meta::SeqV& record) const;
 
  private:
   std::string name_;

@@ -28,12 +28,13 @@ bool IsBuiltIn(std::string_view id) {
   return number >= kBuiltIn;
 }
 
-// The line, the size of the cause, the mark, the cause and the value.
+// The line, the size of the cause, the mark, the default mark, the cause and the value.
 TenantRecord DecodeRecord(std::string_view row) {
   constexpr std::size_t kMarkAt = 16;
+  constexpr std::size_t kCauseAt = kMarkAt + 2;
   const std::size_t cause_size = BigEndianAt(row, 8);
-  return {BigEndianAt(row, 0), std::string(row.substr(kMarkAt + 1 + cause_size)), static_cast<Mark>(row[kMarkAt]),
-          std::string(row.substr(kMarkAt + 1, cause_size))};
+  return {BigEndianAt(row, 0), std::string(row.substr(kCauseAt + cause_size)), static_cast<Mark>(row[kMarkAt]),
+          static_cast<Mark>(row[kMarkAt + 1]), std::string(row.substr(kCauseAt, cause_size))};
 }
 
 }  // namespace
@@ -193,7 +194,7 @@ class TenantRecords::Collector {
   std::map<std::string, Need> found_;
 };
 
-void TenantRecords::Add(std::string_view key, std::uint64_t line, std::string_view value) {
+void TenantRecords::Add(std::string_view key, std::uint64_t line, std::string_view value, Mark default_mark) {
   const std::vector<std::string_view> segments = SegmentsOf(key);
   if (segments.front() == "__fd_index_by_id" && segments.size() == 2) {
     for (const std::uint64_t table : ReadTenantValue(key, value).ids) {
@@ -203,14 +204,15 @@ void TenantRecords::Add(std::string_view key, std::uint64_t line, std::string_vi
   if (segments.front() == "__fd_marked_deleted_index" && segments.size() == 3) {
     table_.Put(RowOf(Shelf::kDeletedIndexes, segments[2]).append("/").append(key), "");
   }
-  Update(key, {line, std::string(HasTenantValue(key) ? value : "")});
+  Update(key, {line, std::string(HasTenantValue(key) ? value : ""), Mark::kNone, default_mark});
 }
 
 void TenantRecords::Update(std::string_view key, const TenantRecord& record) {
   std::string row;
   AppendBigEndian(row, record.line);
   AppendBigEndian(row, record.cause.size());
-  row.append(1, static_cast<char>(record.mark)).append(record.cause).append(record.value);
+  row.append(1, static_cast<char>(record.mark)).append(1, static_cast<char>(record.default_mark));
+  row.append(record.cause).append(record.value);
   table_.Put(RowOf(Shelf::kRecords, key), std::move(row));
 }
 

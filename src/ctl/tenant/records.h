@@ -17,7 +17,8 @@ struct TenantRecord {
   std::uint64_t line = 0;
   std::string value = {};  // empty unless HasTenantValue
   Mark mark = Mark::kNone;
-  std::string cause = {};  // the key that led to the mark; empty: its own
+  Mark default_mark = Mark::kNone;  // Tenant::DefaultMark
+  std::string cause = {};           // the key that led to the mark; empty: its own
 };
 
 // The records of a backup, and which of them each names (metactl.md §4.15).
@@ -30,7 +31,7 @@ class TenantRecords {
   explicit TenantRecords(SpillTable& table) : table_(table) {}
 
   // Requires: the key is new.
-  void Add(std::string_view key, std::uint64_t line, std::string_view value);
+  void Add(std::string_view key, std::uint64_t line, std::string_view value, Mark default_mark);
   void Update(std::string_view key, const TenantRecord& record);
   [[nodiscard]] std::optional<TenantRecord> Find(std::string_view key) const;
   // In ascending order. `visit` may update the record that it gets.
