@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/parse.h"
 #include "ctl/history/commands.h"
 #include "io/files.h"
 #include "sim/tools/timeline_check.h"
@@ -71,14 +72,28 @@ struct NetEffect {
   LiveValues written;
 };
 
+// An undo keeps a lease, and a counter that has advanced. The clients write plain numbers only by incrementing.
+bool IsKept(const std::optional<meta::SeqV>& old, const std::optional<meta::SeqV>& written) {
+  const auto number = [](const auto& record) { return record ? ParseNumber(record->data()).value_or(0) : 0; };
+  const auto& record = old ? old : written;
+  return (record && record->meta().has_expire_at()) || number(old) < number(written);
+}
+
 NetEffect NetEffectOf(const History& history, LogIndex from, LogIndex to, std::uint64_t now_ms) {
-  NetEffect effect;
+  std::map<std::string, ModelChange> revertible;
   for (LogIndex index = from; index <= to; index = index.Next()) {
     for (const auto& [key, before, after] : history.At(index).changes) {
       if (before && !after && !ModelVisible(*before, history.At(index).log_time)) continue;
-      effect.old.emplace(key, ValueAt(before, now_ms));
-      effect.written[key] = ValueAt(after, now_ms);
+      const auto old = ValueAt(before, now_ms) ? before : std::nullopt;
+      ModelChange& net = revertible.try_emplace(key, ModelChange{key, old, {}}).first->second;
+      net.after = after;
+      if (IsKept(net.before, net.after)) revertible.erase(key);
     }
+  }
+  NetEffect effect;
+  for (const auto& [key, net] : revertible) {
+    effect.old[key] = ValueAt(net.before, now_ms);
+    effect.written[key] = ValueAt(net.after, now_ms);
   }
   return effect;
 }

@@ -18,8 +18,8 @@ inline constexpr Property kReplayIsHistory = {
     "metactl.md §4.20"};
 inline constexpr Property kUndoRevertsNetEffect = {
     "an undo reverts the net effect",
-    "`undo FROM..TO` gives each key that those entries changed its old value and touches no other, or changes nothing "
-    "if one has a third value.",
+    "`undo FROM..TO` gives each key that those entries changed its old value, except leases and counters that have "
+    "advanced, and touches no other. It changes nothing if one has a third value.",
     "history.md"};
 
 // Runs the commands over a cluster's past, and compares their results with its history.

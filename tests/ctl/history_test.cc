@@ -1,4 +1,5 @@
 #include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
@@ -14,6 +15,8 @@
 #include "ctl/history/undo_plan.h"
 #include "io/files.h"
 #include "sim/model/model.h"
+#include "sm/operation_traits.h"
+#include "sm/operations.h"
 #include "tests/archive/recording.h"
 #include "tests/ctl/tool_backends.h"
 #include "tests/sm/random_commands.h"
@@ -38,6 +41,7 @@ class Past {
     sim::Model model;
     std::vector<sim::ModelChange> changes = {};
     std::uint64_t time_ms = 0;
+    pb::Command command = {};
   };
 
   Past() {
@@ -46,7 +50,7 @@ class Past {
 
   void Add(const pb::Command& command) {
     recording_.Add(command);
-    Step step{steps_.back().model, {}, command.time_ms()};
+    Step step{steps_.back().model, {}, command.time_ms(), command};
     step.changes = step.model.Apply(command).changes;
     steps_.push_back(std::move(step));
   }
@@ -218,36 +222,69 @@ RC_GTEST_PROP(AnyPast, HistoryListsTheChangesOfTheModel, ()) {
   RC_ASSERT(DescribeRows(lines.value()) == expected);
 }
 
-std::map<std::string, std::pair<std::string, std::uint64_t>> ValuesAndExpiries(const sim::Model& model,
-                                                                               std::uint64_t now_ms) {
-  std::map<std::string, std::pair<std::string, std::uint64_t>> values;
+using Values = std::map<std::string, std::pair<std::string, std::uint64_t>>;
+
+Values ValuesAndExpiries(const sim::Model& model, std::uint64_t now_ms) {
+  Values values;
   for (const meta::StreamItem& item : model.List("", now_ms)) {
     values[item.key()] = {item.value().data(), sim::ModelExpiryMillis(item.value())};
   }
   return values;
 }
 
-RC_GTEST_PROP(AnyPast, UndoOfTheLastEntriesRestoresEveryValue, ()) {
+// Returns the cluster after an undo of the entries from `first` to the end.
+sim::Model UndoToTheEnd(Past& past, std::size_t first, std::uint64_t now_ms) {
+  sim::Model live = past.step(past.last()).model;
+  const auto plan = past.PlanUndo(std::to_string(first) + "..", {}, {WallMillis(now_ms)});
+  if (!plan) {
+    CHECK(plan.error().contains("has changed no key"));
+    return live;
+  }
+  pb::Command undo;
+  undo.set_time_ms(now_ms);
+  for (const auto& [key, one] : plan->keys) {
+    const auto record = live.Get(key, now_ms);
+    const KeyUndo::Status status = one.StatusIn(record ? &*record : nullptr, WallMillis(now_ms));
+    CHECK(status == (one.IsRewrite() ? KeyUndo::Status::kReverted : KeyUndo::Status::kPending));
+    one.AddTo(*undo.mutable_transaction(), key, record ? record->seq() : 0);
+  }
+  CHECK(live.Apply(undo).reply.transaction().success());
+  return live;
+}
+
+bool Increments(const pb::Command& command, const std::string& key) {
+  return sm::AnyOperation(command, [&](const meta::TxnOp& operation) {
+    return (operation.has_fetch_increase_u64() && operation.fetch_increase_u64().key() == key) ||
+           (operation.has_put_sequential() && operation.put_sequential().sequence_key() == key);
+  });
+}
+
+RC_GTEST_PROP(AnyPast, UndoOfTheLastEntriesRevivesNoLeaseLowersNoCounterAndRestoresEveryOtherValue, ()) {
   Past past;
   past.AddAnyCommands();
   past.WriteAnySource();
   const std::size_t first = Between(2, past.last());
   const std::uint64_t now_ms = past.step(past.last()).time_ms + Between(0, 70);
-  sim::Model live = past.step(past.last()).model;
-  if (const auto plan = past.PlanUndo(std::to_string(first) + "..", {}, {WallMillis(now_ms)})) {
-    pb::Command undo;
-    undo.set_time_ms(now_ms);
-    for (const auto& [key, one] : plan->keys) {
-      const auto record = live.Get(key, now_ms);
-      const KeyUndo::Status status = one.StatusIn(record ? &*record : nullptr, WallMillis(now_ms));
-      RC_ASSERT(status == (one.IsRewrite() ? KeyUndo::Status::kReverted : KeyUndo::Status::kPending));
-      one.AddTo(*undo.mutable_transaction(), key, record ? record->seq() : 0);
+  const sim::Model& before = past.step(past.last()).model;
+  const sim::Model after = UndoToTheEnd(past, first, now_ms);
+
+  const auto expires = [](const auto& record) { return record && record->meta().has_expire_at(); };
+  const auto number = [](const auto& record) { return record ? sm::ParseJsonU64(record->data()) : 0; };
+  Values expected = ValuesAndExpiries(past.step(first - 1).model, now_ms);
+  Values actual = ValuesAndExpiries(after, now_ms);
+  for (std::size_t index = first; index <= past.last(); ++index) {
+    for (const sim::ModelChange& change : past.step(index).changes) {
+      const auto live = before.Get(change.key, now_ms);
+      const auto undone = after.Get(change.key, now_ms);
+      const bool is_counter = Increments(past.step(index).command, change.key);
+      if (expires(undone)) RC_ASSERT(sim::SameRecord(live, undone));
+      if (is_counter && change.after) RC_ASSERT(number(undone) >= number(live));
+      if (!is_counter && !expires(change.before) && !expires(change.after)) continue;
+      expected.erase(change.key);
+      actual.erase(change.key);
     }
-    RC_ASSERT(live.Apply(undo).reply.transaction().success());
-  } else {
-    RC_ASSERT(plan.error().contains("has changed no key"));
   }
-  RC_ASSERT(ValuesAndExpiries(live, now_ms) == ValuesAndExpiries(past.step(first - 1).model, now_ms));
+  RC_ASSERT(actual == expected);
 }
 
 pb::Command DeleteAt(std::uint64_t time_ms, const std::string& key) {
@@ -392,6 +429,131 @@ TEST_F(Undoing, ADropWarnsOnceTheWatermarkOfItsTenantHasPassedIt) {
 TEST_F(Undoing, ThatDoesNotFitIntoMemoryIsRefused) {
   Write("q", "a", std::string(5000, 'x'));
   EXPECT_THAT(Plan("4", {}, {WallMillis(), 4000}).error(), HasSubstr("Undo it in parts"));
+}
+
+std::string PutOp(const std::string& key, const std::string& value, std::uint64_t ttl_ms = 0) {
+  return "if_then { put { key: '" + key + "' value: '" + value + "'" +
+         (ttl_ms == 0 ? "" : " ttl_ms: " + std::to_string(ttl_ms)) + " } }";
+}
+
+std::string DeleteOp(const std::string& key) { return "if_then { delete { key: '" + key + "' } }"; }
+
+std::string IncrementOp(const std::string& key, int delta) {
+  return "if_then { fetch_increase_u64 { key: '" + key + "' delta: " + std::to_string(delta) + " } }";
+}
+
+// Runs the transactions of `setup` and then those of `mistake`, which are in protobuf's text format, and undoes the
+// latter. Returns the changes of the undo, as "key=value" and "key absent".
+std::vector<std::string> ChangesOfUndo(const Arguments& setup, const Arguments& mistake) {
+  Past past;
+  std::uint64_t now_ms = testing::kT0;
+  for (const Arguments& transactions : {setup, mistake}) {
+    for (const std::string& text : transactions) {
+      pb::Command command;
+      command.set_time_ms(++now_ms);
+      CHECK(google::protobuf::TextFormat::ParseFromString(text, command.mutable_transaction()));
+      past.Add(command);
+    }
+  }
+  past.WriteWholeArchive();
+  const Values before = ValuesAndExpiries(past.step(past.last()).model, now_ms);
+  const Values after = ValuesAndExpiries(UndoToTheEnd(past, 2 + setup.size(), now_ms), now_ms);
+  std::vector<std::string> changes;
+  for (const auto& [key, value] : after) {
+    if (!before.contains(key) || before.at(key) != value) changes.push_back(key + "=" + value.first);
+  }
+  for (const auto& [key, value] : before) {
+    if (!after.contains(key)) changes.push_back(key + " absent");
+  }
+  return changes;
+}
+
+constexpr std::uint64_t kHourMs = 3'600'000;
+
+TEST(UndoOfLeases, RevertsNoAcquisitionRenewalOrReleaseUnderAnyName) {
+  for (const char* key : {"__fd_segment_claim/t/7/000", "t/history_log_transform/query_history/heartbeat",
+                          "__fd_warehouses/v1/t/w", "__fd_never_seen/t/1", "app/leader", "leader"}) {
+    const std::string lease = PutOp(key, "node", kHourMs);
+    EXPECT_EQ(ChangesOfUndo({}, {lease, PutOp("a", "1")}), Arguments{"a absent"}) << key;
+    EXPECT_EQ(ChangesOfUndo({lease}, {lease + PutOp("a", "1")}), Arguments{"a absent"}) << key;
+    EXPECT_EQ(ChangesOfUndo({lease}, {DeleteOp(key) + PutOp("__fd_table_by_id/7", "1")}),
+              Arguments{"__fd_table_by_id/7 absent"})
+        << key;
+  }
+}
+
+TEST(UndoOfLeases, RestoresAPermanentRecordThatWasGivenATimeToLive) {
+  EXPECT_EQ(ChangesOfUndo({PutOp("a", "old")}, {PutOp("a", "new", kHourMs)}), Arguments{"a=old"});
+}
+
+TEST(UndoOfALoad, ForgetsItsCopiedFilesAndItsLabelSoThatTheLoadCanBeRepeated) {
+  const std::string file = "__fd_table_copied_files/7/day/1.csv";
+  const std::string commit = PutOp("__fd_table_by_id/7", "new") + PutOp(file, "etag", kHourMs) +
+                             PutOp("daily/1", "\\001", kHourMs) + PutOp("load-1", "done", kHourMs) +
+                             PutOp("_txn_id/1", "\\001", kHourMs) + PutOp("__fd_never_seen/t/1", "node", kHourMs);
+  EXPECT_EQ(ChangesOfUndo({PutOp("__fd_table_by_id/7", "old")}, {commit}),
+            (Arguments{"__fd_table_by_id/7=old", file + " absent", "daily/1 absent", "load-1 absent"}));
+}
+
+TEST(UndoOfALoad, RestoresCopiedFilesAndLabelsThatWereDeleted) {
+  const std::string file = "__fd_table_copied_files/7/1.csv";
+  EXPECT_EQ(ChangesOfUndo({PutOp(file, "etag", kHourMs), PutOp("label", "\\001", kHourMs)},
+                          {DeleteOp(file), DeleteOp("label")}),
+            (Arguments{file + "=etag", "label=\x01"}));
+}
+
+TEST(UndoOfCounters, LeavesTheGeneratorOfASequentialPutUnderAnyName) {
+  for (const std::string key : {"__fd_segment_claim_seq", "never/seen"}) {
+    const std::string put = "if_then { put_sequential { prefix: 'q/' sequence_key: '" + key + "' value: 'v' } }";
+    EXPECT_EQ(ChangesOfUndo({}, {put}), Arguments{"q/" + sm::SequentialSuffix(0) + " absent"}) << key;
+    EXPECT_EQ(ChangesOfUndo({put}, {put}), Arguments{"q/" + sm::SequentialSuffix(1) + " absent"}) << key;
+  }
+}
+
+TEST(UndoOfCounters, NeverLowersANumberThatWasIncremented) {
+  for (const std::string key : {"never/seen", "__fd_sequence_storage/t/s"}) {
+    SCOPED_TRACE(key);
+    const Arguments five = {PutOp(key, "5")};
+    const std::string add = IncrementOp(key, 4);
+    EXPECT_EQ(ChangesOfUndo({}, {add, add}), Arguments{});
+    EXPECT_EQ(ChangesOfUndo(five, {add}), Arguments{});
+    EXPECT_EQ(ChangesOfUndo(five, {add, DeleteOp(key)}), Arguments{key + "=9"});
+    EXPECT_EQ(ChangesOfUndo(five, {add, PutOp(key, "1")}), Arguments{key + "=9"});
+    EXPECT_EQ(ChangesOfUndo(five, {DeleteOp(key), add}), Arguments{key + "=5"});
+    EXPECT_EQ(ChangesOfUndo(five, {DeleteOp(key), add, add}), Arguments{});
+    EXPECT_EQ(ChangesOfUndo(five, {IncrementOp(key, -4)}), Arguments{key + "=5"});
+  }
+}
+
+TEST(UndoOfCounters, RemovesANewCounterOnlyIfItBelongsToAnObject) {
+  const auto create_and_use = [](const char* key) { return ChangesOfUndo({}, {PutOp(key, "1"), IncrementOp(key, 1)}); };
+  EXPECT_EQ(create_and_use("__fd_sequence_storage/t/s"), Arguments{"__fd_sequence_storage/t/s absent"});
+  EXPECT_EQ(create_and_use("never/seen"), Arguments{});
+}
+
+TEST(UndoOfCounters, RevertsANumberThatWasOnlyPut) {
+  EXPECT_EQ(ChangesOfUndo({PutOp("__fd_table/1/t", "7")}, {PutOp("__fd_table/1/t", "8")}),
+            Arguments{"__fd_table/1/t=7"});
+}
+
+TEST_F(Undoing, LaterWritesToItsLeasesAndGeneratorsAreNoConflictAndNoPartOfTheStatement) {
+  const auto claim = [this] {
+    pb::Command command = DeleteAt(1000, "absent");
+    meta::PutSequential& put = *command.mutable_transaction()->add_if_then()->mutable_put_sequential();
+    put.set_prefix("claim/");
+    put.set_sequence_key("generator");
+    put.set_ttl_ms(kHourMs);
+    command.mutable_origin()->set_query_id("q");
+    past_.Add(command);
+  };
+  claim();
+  Write("q", "a", "mistake");
+  claim();
+  const UndoPlan plan = Plan("4..5").value();
+  EXPECT_EQ(plan.keys.size(), 1U);
+  EXPECT_EQ(plan.kept_writes, 2U);
+  EXPECT_EQ(plan.later_count, 0U);
+  EXPECT_EQ(Plan("5").value().siblings, "");
 }
 
 TEST(PurgedBackup, HasRequestsBeforeItsStateAndChangesAfterIt) {

@@ -1,11 +1,12 @@
 """`undo` takes back a statement, while the engine and its caches keep running."""
 
 import json
+import os
 import unittest
 
 import archives
 from fixture import DatabendTest, EngineError, rows
-from harness import STABLE_LEADER, metactl, wait_for
+from harness import STABLE_LEADER, metactl, wait_for, write
 
 SETUP = """
 CREATE DATABASE shop
@@ -72,6 +73,24 @@ class Undo(DatabendTest):
                 wait_for("the old result", lambda query=query, before=before: self.result(query) == before)
         self.session.execute("INSERT INTO shop.items VALUES (4, 40)")
         self.assertEqual(5, len(rows(self.session, ITEMS)))
+
+    def test_a_load_with_copied_files_or_a_label_can_be_repeated_after_its_undo(self):
+        os.mkdir(self.path("files"))
+        write(self.path("files/items.csv"), "8,80\n")
+        for load in (f"COPY INTO shop.items FROM 'fs://{self.path('files')}/' FILE_FORMAT = (TYPE = CSV)",
+                     "INSERT /*+ SET_VAR(deduplicate_label='daily/1') */ INTO shop.items VALUES (9, 90)"):
+            with self.subTest(load):
+                before = rows(self.session, ITEMS)
+                entries = self.entries_of(load)
+                self.session.execute(load)  # Databend skips this repetition.
+                loaded = rows(self.session, ITEMS)
+                self.assertEqual(len(before) + 1, len(loaded))
+                self.undo(entries, "--apply")
+                wait_for("the old rows", lambda before=before: self.result(ITEMS) == before)
+                self.session.execute(load)
+                self.assertEqual(loaded, rows(self.session, ITEMS))
+        cut = metactl("filter-tenant", "--tenant", "default", stdin=self.nodes[0].export())
+        self.assertIn('"key":"daily/1"', cut.stdout, cut.stderr)
 
     def test_the_plan_shows_columns_and_bodies_and_warns_of_deleted_files(self):
         self.assertIn("changed: schema.price: absent -> UInt64", self.undo(self.entries_of("ALTER TABLE shop.items DROP COLUMN price")).stdout)

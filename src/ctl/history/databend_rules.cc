@@ -2,15 +2,19 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 
 #include "common/parse.h"
 #include "ctl/tenant/keys.h"
 #include "ctl/values/grants.h"
 #include "ctl/values/stored_value.h"
+#include "sm/operation_traits.h"
+#include "sm/operations.h"
 
 namespace metasrv::ctl {
 namespace {
 
+// These keys are never reverted, with or without a time to live.
 constexpr auto kNeverReverted = std::to_array<std::string_view>({
     "__fd_id_gen/",
     "__fd_table_lock",
@@ -25,8 +29,9 @@ constexpr auto kNeverReverted = std::to_array<std::string_view>({
     "_txn_id/",
     "_result_cache/",
 });
-// These come back with their dropped object, but never count backwards.
-constexpr auto kCounters = std::to_array<std::string_view>({"__fd_sequence_storage/", "__fd_autoincrement_storage/"});
+// These counters come and go with their sequence or table, but never count backwards.
+constexpr auto kObjectCounters =
+    std::to_array<std::string_view>({"__fd_sequence_storage/", "__fd_autoincrement_storage/"});
 
 // The keys of one kind belong to the object whose key is `owner` and `count` of their segments from `first` on.
 struct Containment {
@@ -57,6 +62,7 @@ constexpr std::string_view kDatabaseKeys = "__fd_database_by_id/";
 constexpr std::string_view kSequenceKeys = "__fd_sequence/";
 constexpr std::string_view kWatermarkKeys = "__fd_vacuum_watermark_ts/";
 constexpr std::string_view kTableKeys = "__fd_table_by_id/";
+constexpr std::string_view kCopiedFileKeys = "__fd_table_copied_files/";
 constexpr std::string_view kLeastVisibleTimeKeys = "__fd_table_lvt/";
 constexpr int kStageTypeField = 2;
 constexpr std::uint64_t kExternalStage = 1;
@@ -137,29 +143,59 @@ std::string DeletedTableFilesText(const WireFields& before, const meta::SeqV* af
   return "";
 }
 
-}  // namespace
-
-bool IsRevertible(std::string_view key, const meta::SeqV* before, const meta::SeqV* after) {
-  const auto begins_key = [key](std::string_view prefix) { return key.starts_with(prefix); };
-  if (std::ranges::any_of(kNeverReverted, begins_key)) return false;
-  if (IsAdvance(key, before, after)) return false;
-  // A self-managed warehouse is a lease of its nodes.
-  const auto has_ttl = [](const meta::SeqV* record) { return record != nullptr && record->meta().has_expire_at(); };
-  return !begins_key("__fd_warehouses/") || (!has_ttl(before) && !has_ttl(after));
+bool StartsWithAny(std::string_view key, const auto& prefixes) {
+  return std::ranges::any_of(prefixes, [key](std::string_view prefix) { return key.starts_with(prefix); });
 }
 
-// A sequence counts in its own record, or since storage version 1 in a separate one.
-bool IsAdvance(std::string_view key, const meta::SeqV* before, const meta::SeqV* after) {
-  if (before == nullptr || after == nullptr) return false;
+// A record with a time to live is a lease, unless it is a copied file or the deduplication label of a load. Those two
+// are reverted with their table, because Databend would otherwise skip a repetition of the load.
+bool IsLease(std::string_view key, const meta::SeqV* before, const meta::SeqV* after, WriteTraits traits) {
+  const meta::SeqV* const record = before != nullptr ? before : after;
+  if (record == nullptr || !record->meta().has_expire_at()) return false;
+  const bool is_label = HasLabelValue(*record) || (before == nullptr && traits.is_table_commit && HasNoPrefix(key));
+  return !is_label && !key.starts_with(kCopiedFileKeys);
+}
+
+// Returns whether the change raises a counter. A sequence counts in its own record, or since storage version 1 in a
+// separate one.
+bool IsAdvance(std::string_view key, const meta::SeqV* before, const meta::SeqV* after, WriteTraits traits) {
+  if (after == nullptr) return false;
+  const std::uint64_t old_number = before == nullptr ? 0 : sm::ParseJsonU64(before->data());
+  if ((traits.is_counter || IsGeneratorKey(key)) && old_number < sm::ParseJsonU64(after->data())) return true;
+  if (before == nullptr) return false;
   if (key.starts_with(kSequenceKeys)) {
     const WireFields old = FieldsOf(before);
     const WireFields next = FieldsOf(after);
     return old.Text(kSequenceCreateTimeField) == next.Text(kSequenceCreateTimeField) &&
            old.Number(kSequenceCurrentField) != next.Number(kSequenceCurrentField);
   }
-  const auto begins_key = [key](std::string_view prefix) { return key.starts_with(prefix); };
-  return std::ranges::any_of(kCounters, begins_key) &&
+  return StartsWithAny(key, kObjectCounters) &&
          ParseNumber(before->data()).value_or(0) <= ParseNumber(after->data()).value_or(UINT64_MAX);
+}
+
+}  // namespace
+
+EntryOperations::EntryOperations(const pb::Command& command) {
+  std::ignore = sm::AnyOperation(command, [this](const meta::TxnOp& operation) {
+    const auto written = sm::WrittenBy(operation);
+    if (!written) return false;
+    if (written->counter != nullptr) incremented_.insert(*written->counter);
+    if (written->value == nullptr) incremented_.insert(*written->key);
+    is_table_commit_ |= written->key->starts_with(kTableKeys);
+    return false;
+  });
+}
+
+WriteTraits EntryOperations::TraitsOf(const KeyChange& change) const {
+  // An existing counter of a sequence or a table does not get the trait, because it would then outlive an undo of its
+  // object's creation. IsAdvance recognizes it by its prefix.
+  const bool is_known_by_name = change.before != nullptr && StartsWithAny(change.key, kObjectCounters);
+  return {.is_counter = !is_known_by_name && incremented_.contains(change.key), .is_table_commit = is_table_commit_};
+}
+
+bool IsRevertible(std::string_view key, const meta::SeqV* before, const meta::SeqV* after, WriteTraits traits) {
+  return !StartsWithAny(key, kNeverReverted) && !IsLease(key, before, after, traits) &&
+         !IsAdvance(key, before, after, traits);
 }
 
 bool IsFence(std::string_view key) { return key.starts_with(kDatabaseKeys); }

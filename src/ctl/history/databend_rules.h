@@ -1,22 +1,40 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "ctl/history/changes.h"
 #include "meta.pb.h"
 #include "sm/read.h"
 
 // What `undo` knows about Databend's keys (history.md). A null record is an absent one.
 namespace metasrv::ctl {
 
-// False for locks, leases, id generators and their like: with an old value, an id would be issued twice, or a client
-// would lose or regain a lock without knowing it.
-[[nodiscard]] bool IsRevertible(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
+// What the operations that wrote a key reveal about its record.
+struct WriteTraits {
+  bool is_counter = false;       // An operation has incremented the key.
+  bool is_table_commit = false;  // The same transaction writes a table's record.
+};
 
-// The change only counts a sequence or an auto-increment column on. Such a change is not revertible.
-[[nodiscard]] bool IsAdvance(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
+// The operations of one log entry, in all of its branches.
+class EntryOperations {
+ public:
+  explicit EntryOperations(const pb::Command& command);
+
+  [[nodiscard]] WriteTraits TraitsOf(const KeyChange& change) const;
+
+ private:
+  std::set<std::string> incremented_;
+  bool is_table_commit_ = false;
+};
+
+// Returns false for leases, id generators, counters that have advanced, and the like. With the old value, a client
+// would lose or regain a lock without knowing it, or an id would be issued twice.
+[[nodiscard]] bool IsRevertible(std::string_view key, const meta::SeqV* before, const meta::SeqV* after,
+                                WriteTraits traits = {});
 
 // Databend writes this record again, unchanged, with each change of what the object contains.
 [[nodiscard]] bool IsFence(std::string_view key);

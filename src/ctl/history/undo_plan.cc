@@ -43,7 +43,7 @@ class Planner {
 
   std::expected<UndoPlan, std::string> Finish(const sm::Reader& state) && {
     RETURN_IF_ERROR(CheckIsWhole());
-    std::erase_if(plan_.keys, [this](const auto& key) { return IsWithoutEffect(key.first, key.second); });
+    std::erase_if(plan_.keys, [this](const auto& key) { return IsWithoutEffect(key.second); });
     if (std::ranges::all_of(plan_.keys, [](const auto& key) { return key.second.IsRewrite(); })) {
       return std::unexpected(selection_.name + " has changed no key, or only " +
                              (plan_.kept_writes > 0 ? "locks, leases and id generators" : "records that have expired") +
@@ -63,42 +63,48 @@ class Planner {
 
  private:
   void TakeSelected(const archive::TimedEntry& entry, const sm::Applied& applied) {
+    const EntryOperations operations(CommandIn(entry.entry));
     bool has_written = false;
     VisitChanges(applied, {selection_.filter.prefix}, [&](const KeyChange& change) {
       if (IsExpiry(change, entry.time) || bytes_ > limits_.bytes_max) return;
       has_written = true;
       NoteVacuum(change.key, applied.id.index);
-      const DecodedRecord old = Visible(change.before, limits_.now) == nullptr ? nullptr : change.before;
-      const auto [place, is_new] = plan_.keys.try_emplace(change.key, old);
-      KeyUndo& undo = place->second;
-      // A counter that is dropped or reset comes back with the last value that it has issued.
-      if (IsAdvance(change.key, undo.old.get(), undo.written.get()) &&
-          !IsAdvance(change.key, change.before.get(), change.after.get())) {
-        undo.old = old;
-      }
-      const auto size = [](const DecodedRecord& record) { return record == nullptr ? 0 : record->data().size(); };
-      bytes_ += (is_new ? kBytesPerKey + change.key.size() + size(old) : 0) + size(change.after) - size(undo.written);
-      undo.is_interleaved |=
-          undo.later && !IsSameValue(Visible(undo.written, entry.time), Visible(change.before, entry.time));
-      undo.written = change.after;
+      TakeChange(change, operations.TraitsOf(change), entry.time);
     });
     if (has_written && ++plan_.entry_count <= kEntriesNamedMax) plan_.entries.push_back(EntryStamp::Of(entry));
+  }
+
+  void TakeChange(const KeyChange& change, WriteTraits traits, WallMillis time) {
+    const auto [place, is_new] = plan_.keys.try_emplace(change.key);
+    KeyUndo& undo = place->second;
+    const auto size = [](const DecodedRecord& record) { return record == nullptr ? 0 : record->data().size(); };
+    bytes_ -= size(undo.old) + size(undo.written);
+    // The undo goes back only to the last change that it must keep. So a counter that was dropped or reset comes back
+    // with the last value that it has issued.
+    if (!undo.is_revertible) undo.old = Visible(change.before, limits_.now) == nullptr ? nullptr : change.before;
+    undo.is_interleaved |= undo.later && !IsSameValue(Visible(undo.written, time), Visible(change.before, time));
+    undo.written = change.after;
+    undo.is_counter |= traits.is_counter;
+    traits.is_counter = undo.is_counter;
+    undo.is_revertible = IsRevertible(change.key, undo.old.get(), undo.written.get(), traits);
+    bytes_ += (is_new ? kBytesPerKey + change.key.size() : 0) + size(undo.old) + size(undo.written);
   }
 
   void TakeOther(const archive::TimedEntry& entry, const sm::Applied& applied) {
     if (plan_.keys.empty() && !siblings_) return;
     bool has_changed_a_key = false;
     std::optional<std::string> first_key;
+    const EntryOperations operations(siblings_ ? CommandIn(entry.entry) : pb::Command());
     VisitChanges(applied, {}, [&](const KeyChange& change) {
       if (IsExpiry(change, entry.time)) return;
       const auto found = plan_.keys.find(change.key);
-      const bool is_planned =
-          found != plan_.keys.end() && IsRevertible(change.key, found->second.old.get(), found->second.written.get());
+      const bool is_planned = found != plan_.keys.end() && found->second.is_revertible;
       if (is_planned && !found->second.repeated) found->second.repeated = applied.id.index;
       if (IsSameValue(change.before.get(), change.after.get())) return;
       NoteVacuum(change.key, applied.id.index);
       NoteNeeds(change, entry);
-      if (!first_key && IsRevertible(change.key, change.before.get(), change.after.get())) first_key = change.key;
+      if (!first_key && IsRevertible(change.key, change.before.get(), change.after.get(), operations.TraitsOf(change)))
+        first_key = change.key;
       if (!is_planned) return;
       has_changed_a_key = true;
       if (!found->second.later) found->second.later = applied.id.index;
@@ -161,10 +167,8 @@ class Planner {
                            " is part of the oldest full backup, so its old values are not known");
   }
 
-  bool IsWithoutEffect(const std::string& key, const KeyUndo& undo) {
-    if (IsRevertible(key, undo.old.get(), undo.written.get())) {
-      return undo.old == nullptr && Visible(undo.written, limits_.now) == nullptr;
-    }
+  bool IsWithoutEffect(const KeyUndo& undo) {
+    if (undo.is_revertible) return undo.old == nullptr && Visible(undo.written, limits_.now) == nullptr;
     ++plan_.kept_writes;
     return true;
   }

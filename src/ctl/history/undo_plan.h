@@ -29,6 +29,8 @@ struct KeyUndo {
   // The key's seq at the end of the timeline, if a later seq means that the object has got more content.
   std::optional<std::uint64_t> fence_seq = {};
   bool is_interleaved = false;  // a selected entry has built on that change
+  bool is_counter = false;      // A selected entry has incremented the key.
+  bool is_revertible = false;   // A finished plan has only revertible keys.
 
   // The entries have written the old value again.
   [[nodiscard]] bool IsRewrite() const;
