@@ -104,6 +104,10 @@ class Init(WithContext):
         self.assertEqual(0, self.init("--renew").returncode)
         self.assertEqual({"node.crt"}, {path.name for path, content in before.items() if path.read_bytes() != content})
 
+    def test_the_file_for_query_nodes_names_the_versions_without_tls_and_their_remedy(self):
+        self.init("a")
+        self.assertRegex(read(self.folder / "query.toml"), r"(?s)1\.2\.739 to 1\.2\.847 cannot use TLS.*rpc_tls.*api_tls_optional = true")
+
     def test_the_configuration_of_a_single_host_is_valid(self):
         for number, host in enumerate(("meta-1", "10.0.0.1", "fd00::1")):
             self.folder = Path(self.directory, str(number))

@@ -70,6 +70,9 @@ $5if_empty = "refuse"
 )";
 
 constexpr const char* kQueryConfig = R"(# For the configuration of each query node, which also needs a copy of ca.crt.
+# Query nodes 1.2.739 to 1.2.847 cannot use TLS: they panic with `no process-level CryptoProvider`. For those, omit the
+# two rpc_tls keys, and put `api_tls_optional = true` at the top of each meta node's configuration. They still log in,
+# but their password and data are not encrypted.
 [meta]
 endpoints                        = $0
 username                         = "query"
