@@ -217,7 +217,7 @@ void Liveness::AskNode(NodeId id) {
     workload_.WriteOnce(id, [this, life] { served_writes_.insert(life); });
   }
   if (cluster_.Running(id) && !served_reads_.contains(life)) {
-    workload_.ReadOnce(id, ReadPlan{.keys = {"k/0"}, .lists = {{}}}, [this, life] {
+    workload_.ReadOnce(id, ReadPlan{.keys = {}, .lists = {{}}}, [this, life] {
       if (cluster_.histories().Of(life.first).parent != nullptr) probes_.Hit(Probe::k_clone_served);
       served_reads_.insert(life);
     });

@@ -208,10 +208,6 @@ void Oracle::CheckList(Token token, const ReadSeen& seen, const ReadSeen::List& 
 
 void Oracle::OnReadFailed(Token token) { Finish(token, State::kReadFailed); }
 
-void Oracle::OnAbandoned(Token token) {
-  if (At(token).state == State::kPending) Finish(token, State::kUnknown);
-}
-
 void Oracle::OnOverdue(Token token) {
   verdict_.NotLive(kAnsweredOnce, OpName(token) + " was never answered though its node lived on");
 }

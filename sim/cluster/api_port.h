@@ -41,6 +41,11 @@ struct ApiLedger {
     LogIndex acknowledged_end;  // when the call arrived
     const Branch* branch = nullptr;
   };
+  // An operation number for a call that the oracle does not follow. It is unique in the cluster.
+  [[nodiscard]] std::uint64_t NewOperation() { return ++last_operation; }
+
+  std::uint64_t last_operation = std::uint64_t{1} << 32U;  // above the oracle's tokens
+  std::map<std::uint64_t, LogId> entries;                  // of the writes, as their nodes name them
   std::map<std::uint64_t, View> reads;
   std::map<std::uint64_t, ExportCall> export_calls;
   std::map<std::uint64_t, Export> exports;  // not of states that are known to be corrupt

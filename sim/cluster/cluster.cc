@@ -1,10 +1,8 @@
-// The machines of a cluster, and requests to their nodes.
+// The machines of a cluster.
 #include "sim/cluster/cluster.h"
 
 #include <utility>
 
-#include "common/check.h"
-#include "sim/checkers/error_check.h"
 #include "sim/checkers/histories.h"
 #include "sim/cluster/restore.h"
 
@@ -120,46 +118,5 @@ std::vector<Advice> Cluster::AdviceOf(NodeId id) const {
 }
 
 LogIndex Cluster::ReadableEnd(NodeId id) const { return EndOf(At(id).storage->state().last_applied()); }
-
-void Cluster::Write(NodeId id, pb::Command command, std::function<void(const node::Outcome&)> done) {
-  CHECK(Running(id));
-  const std::uint32_t incarnation = Incarnation(id);
-  machine(id).loop().Post([this, id, incarnation, command = std::move(command), done = std::move(done)]() mutable {
-    const Instant begun = machine(id).clock().Now();
-    Find(id)->Write(std::move(command), [this, id, incarnation, begun, done = std::move(done)](const auto& result) {
-      if (!Running(id) || Incarnation(id) != incarnation) return;
-      CheckPatience(id, result, machine(id).clock().Now() - begun, options_, verdict_);
-      const bool wrote_it = result.entry && !result.forwarded_to;
-      if (wrote_it) ObserverOf(id).OnWritten(id, begun, machine(id).clock().Now(), result.entry->index);
-      done(result);
-    });
-  });
-}
-
-void Cluster::Read(NodeId id, std::function<void(const node::ReadResult&)> done, ReadMethod method) {
-  CHECK(Running(id));
-  machine(id).loop().Post([this, id, method, incarnation = Incarnation(id), done = std::move(done)]() mutable {
-    Judges* const asked = &histories_.Of(id).judges;
-    const ReadTime::Floor floor = asked->read_time().floor();
-    std::invoke(method, *Find(id),
-                [this, id, incarnation, asked, floor, done = std::move(done)](const node::ReadResult& view) {
-                  if (!Running(id) || Incarnation(id) != incarnation) return;
-                  world_.OffLoop([&] {
-                    ObserverOf(id).OnView(id, view);
-                    if (view.status == node::ReadStatus::kReady && asked == &ObserverOf(id))
-                      asked->read_time().OnServed(id, view.now, floor);
-                    done(view);
-                  });
-                });
-  });
-}
-
-void Cluster::Export(NodeId id, std::function<void(node::ExportSource)> done) {
-  CHECK(Running(id));
-  machine(id).loop().Post([this, id, done = std::move(done)] {
-    node::ExportSource source = Find(id)->Export();
-    world_.OffLoop([&] { done(std::move(source)); });
-  });
-}
 
 }  // namespace metasrv::sim

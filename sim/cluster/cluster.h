@@ -80,9 +80,6 @@ class Cluster : private io::NetworkObserver {
   void Orchestrate() { is_orchestrated_ = true; }
   // Puts all starts off until then.
   void HoldStartsUntil(Instant end) { starts_held_until_ = end; }
-  // Told of every node that goes down, with the incarnation that ended.
-  using DownListener = std::function<void(NodeId id, std::uint32_t incarnation)>;
-  void SetDownListener(DownListener listener) { on_down_ = std::move(listener); }
   // Told of every trace event, inside the node's step.
   void SetTraceListener(io::SimTrace::Observer listener) { on_trace_ = std::move(listener); }
   using DiskListener = std::function<void(NodeId id, DiskStep step)>;
@@ -179,6 +176,8 @@ class Cluster : private io::NetworkObserver {
   // The machine of the running leader with the highest term, in the main history.
   [[nodiscard]] std::optional<NodeId> Leader() const;
   [[nodiscard]] Histories& histories() const { return histories_; }
+  // The checkers that see what the machine does.
+  NodeObserver& ObserverOf(NodeId id);
   [[nodiscard]] io::SimNetwork& network() { return network_; }
   // Connections with the nodes' raft ports, when RunOptions::peer_streams is set.
   [[nodiscard]] PeerNetwork& peers() { return peers_; }
@@ -202,12 +201,6 @@ class Cluster : private io::NetworkObserver {
   // Requires: it runs, with an archive.
   [[nodiscard]] server::ArchiveReport ArchiveReportOf(NodeId id) { return At(id).process.server->archive().value(); }
   [[nodiscard]] archive::ArchiveStatus ArchiveStatusOf(NodeId id) { return ArchiveReportOf(id).status; }
-
-  // --- Requests, as if they came in over the node's client port. Answered only while that incarnation lives. ---
-  void Write(NodeId id, pb::Command command, std::function<void(const node::Outcome&)> done);
-  using ReadMethod = decltype(&node::Node::Read);
-  void Read(NodeId id, std::function<void(const node::ReadResult&)> done, ReadMethod method = &node::Node::Read);
-  void Export(NodeId id, std::function<void(node::ExportSource)> done);
 
  private:
   // Names the machine in the story, not the node.
@@ -278,7 +271,6 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] const Machine& At(NodeId id) const { return machines_.at(id); }
   // The checkers of the history that the directory is bound to now.
   Judges& JudgesOf(NodeId id);
-  NodeObserver& ObserverOf(NodeId id);
 
   // cluster.cc
   Machine& AddMachine(NodeId id, NodeId node);
@@ -350,7 +342,6 @@ class Cluster : private io::NetworkObserver {
   bool has_repaired_ = false;
   NodeSet former_learners_;
   Instant starts_held_until_;
-  DownListener on_down_;
   io::SimTrace::Observer on_trace_;
   DiskListener on_disk_step_;
   StepListener on_step_;

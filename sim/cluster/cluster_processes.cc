@@ -63,20 +63,19 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
     const Duration delay = lane == server::Lane::kApply ? std::exchange(machine.process.apply_delay, {}) : Duration();
     return delay + (on_job_ ? on_job_(machine.id, lane) : Duration());
   };
-  process.platform = std::make_unique<SimPlatform>(
-      SimPlatform::Context{{world_, histories_, api_ledger_, verdict_, *process.audit, *process.stop_check},
-                           options_,
-                           *machine.hardware,
-                           *machine.storage,
-                           *process.trace,
-                           streams_,
-                           admin_.streams(),
-                           peers_,
-                           archive_,
-                           on_job,
-                           NodeOf(machine.id),
-                           declared_size_},
-      [&process]() -> const node::Node& { return *process.node; });
+  process.platform = std::make_unique<SimPlatform>(SimPlatform::Context{
+      {world_, options_, *this, histories_, api_ledger_, verdict_, probes_, *process.audit, *process.stop_check},
+      options_,
+      *machine.hardware,
+      *machine.storage,
+      *process.trace,
+      streams_,
+      admin_.streams(),
+      peers_,
+      archive_,
+      on_job,
+      NodeOf(machine.id),
+      declared_size_});
   // A server that is destroyed after a crash reports nothing.
   const auto while_alive = [this, &machine](auto handle) {
     return [this, &machine, handle](const auto& event) {
@@ -285,7 +284,6 @@ void Cluster::TakeDown(Machine& machine) {
   machine.down_since = world_.now();
   // The node answers its requests when it is destroyed. The clients must not get these answers.
   Process remains = std::exchange(machine.process, {});
-  if (on_down_) on_down_(machine.id, Incarnation(machine.id));
   remains.server.reset();
   remains.platform.reset();
   const LogImage old_log = remains.replaces ? machine.storage->IssuedLog() : LogImage();

@@ -32,14 +32,16 @@ void Disaster::Ask(std::uint64_t number) {
   const NodeId machine = cluster_.ids()[prng.Below(cluster_.ids().size())];
   if (!cluster_.Running(machine)) return;
   // The checker sees every view.
-  if (prng.Below(2) == 0 || !cluster_.Ready(machine)) return cluster_.Read(machine, [](const node::ReadResult&) {});
+  if (prng.Below(2) == 0 || !cluster_.Ready(machine))
+    return client_.Get(machine, "k/0", [](std::optional<bool> /*exists*/) {});
   pb::Command command;
   const bool is_followed = prng.Below(kFollowedShare) == 0;
   command.mutable_upsert_kv()->set_key(is_followed ? WriteCopies::KeyOf(number)
                                                    : "k/" + std::to_string(prng.Below(options_.keys)));
+  command.mutable_upsert_kv()->mutable_seq()->mutable_any();
   command.mutable_upsert_kv()->mutable_value()->set_update(std::to_string(number));
-  cluster_.Write(machine, std::move(command), [this, is_followed, number](const node::Outcome& outcome) {
-    if (is_followed && outcome.ok()) copies_.OnAcknowledged(number);
+  client_.Write(machine, command, [this, is_followed, number](bool is_acknowledged) {
+    if (is_followed && is_acknowledged) copies_.OnAcknowledged(number);
   });
 }
 

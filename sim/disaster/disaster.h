@@ -6,6 +6,7 @@
 
 #include "sim/cluster/cluster.h"
 #include "sim/disaster/write_copies.h"
+#include "sim/workload/simple_client.h"
 
 namespace metasrv::sim {
 
@@ -37,6 +38,7 @@ class Disaster {
   std::map<NodeId, std::vector<Storage::Volume>> snapshots_;  // the newest few
   NodeSet touched_;
   bool is_over_ = false;
+  SimpleClient client_{world_, options_, cluster_};
 };
 
 }  // namespace metasrv::sim

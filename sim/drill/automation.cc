@@ -112,12 +112,12 @@ bool Drill::ExpectWrites(Duration span, const std::string& when) {
   pb::Command command;
   command.mutable_transaction()->add_else_then()->mutable_put()->set_key("needs space, and is never written");
   const auto written_at = std::make_shared<Instant>(world_.now());
-  const auto on_outcome = [&world = world_, written_at](const node::Outcome& outcome) {
-    if (outcome.ok()) *written_at = world.now();
+  const auto on_outcome = [&world = world_, written_at](bool is_acknowledged) {
+    if (is_acknowledged) *written_at = world.now();
   };
   const auto is_recent = [&] { return world_.now() - *written_at <= kWriteGapMax; };
   for (const Instant end = world_.now() + span; world_.now() < end;) {
-    if (const auto leader = cluster_.Leader()) cluster_.Write(*leader, command, on_outcome);
+    if (const auto leader = cluster_.Leader()) client_.Write(*leader, command, on_outcome);
     if (!Pause(kWriteInterval) || !await_(is_recent, Duration(), "no write succeeds " + when)) return false;
   }
   return true;

@@ -3,7 +3,6 @@
 #include <memory>
 
 #include "sim/drill/drill.h"
-#include "sm/read.h"
 
 namespace metasrv::sim {
 namespace {
@@ -24,9 +23,7 @@ pb::Command PutWithTtl(const std::string& key, Duration ttl, pb::Command command
 
 bool Drill::ExpectRecord(NodeId machine, const std::string& key, const std::string& when) {
   const auto is_gone = std::make_shared<std::optional<bool>>();
-  cluster_.Read(machine, [is_gone, key](const node::ReadResult& view) {
-    *is_gone = view.status == node::ReadStatus::kReady && !sm::GetRecord(*view.state, key, view.now);
-  });
+  client_.Get(machine, key, [is_gone](std::optional<bool> exists) { *is_gone = exists == false; });
   return await_([&] { return *is_gone == false; }, kStepTimeout, "the record `" + key + "` is gone " + when);
 }
 

@@ -36,7 +36,7 @@ std::vector<std::pair<pb::Command, bool>> WritesOfEachKind() {
 Drill::Served Drill::BeginWrite(NodeId machine, pb::Command command) {
   if (command.cmd_case() == pb::Command::CMD_NOT_SET) command.mutable_transaction();
   const auto is_ok = std::make_shared<std::optional<bool>>();
-  cluster_.Write(machine, std::move(command), [is_ok](const node::Outcome& outcome) { *is_ok = outcome.ok(); });
+  client_.Write(machine, command, [is_ok](bool is_acknowledged) { *is_ok = is_acknowledged; });
   return is_ok;
 }
 

@@ -11,12 +11,11 @@
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/operator.h"
+#include "sim/workload/simple_client.h"
 #include "sim/world/options.h"
 #include "sim/world/probes.h"
 
 namespace metasrv::sim {
-
-struct ApiCall;
 
 inline constexpr Property kProceduresSucceed = {
     "a healed cluster obeys its operator",
@@ -182,6 +181,7 @@ class Drill {
   Duration join_timeout_;
   Probes& probes_;
   const Await await_;
+  SimpleClient client_{world_, options_, cluster_};
 };
 
 }  // namespace metasrv::sim

@@ -50,7 +50,7 @@ void Drill::TimeRequests(NodeId leader) {
 
 Drill::Served Drill::BeginRead(NodeId machine) {
   const auto is_ok = std::make_shared<std::optional<bool>>();
-  cluster_.Read(machine, [is_ok](const node::ReadResult& view) { *is_ok = view.status == node::ReadStatus::kReady; });
+  client_.Get(machine, "never written", [is_ok](std::optional<bool> exists) { *is_ok = exists.has_value(); });
   return is_ok;
 }
 
@@ -77,16 +77,14 @@ void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
   cluster_.DelayNextApply(machine, kLongApply);
   static_cast<void>(BeginWrite(leader, LargeCommand()));
   static_cast<void>(TimeUntil([&] { return cluster_.Find(machine)->raft().commit_end() > index; }));
-  const auto is_served_early = std::make_shared<bool>();
-  cluster_.Read(
-      machine, [is_served_early](const auto& view) { *is_served_early = view.status == node::ReadStatus::kReady; },
-      &node::Node::ReadEarly);
-  if (!await_([&] { return *is_served_early; }, kLongApply / 2,
+  const Served early = BeginRead(machine);
+  if (!await_([&] { return *early == true; }, kLongApply / 2,
               "a read at " + Name(machine) + " waits for a large entry"))
     return;
-  // On a follower a read of the whole state does wait, but for no later entry.
-  const Served full = BeginRead(machine);
-  const auto is_answered = [&] { return full->has_value(); };
+  // On a follower the read of the whole state that begins a watch does wait, but for no later entry.
+  const auto has_begun = std::make_shared<bool>();
+  client_.BeginWatch(machine, [has_begun] { *has_begun = true; });
+  const auto is_answered = [&] { return *has_begun; };
   if (machine == leader && !await_(is_answered, kMessagesMax * 2, "a read at the leader waits for an entry")) return;
   const auto is_applied = [&] { return cluster_.ReadableEnd(machine) > index; };
   if (!await_(is_applied, kLongApply * 2, Name(machine) + " does not apply a large entry")) return;

@@ -178,7 +178,6 @@ extern const FaultKind k_flood = {
     .more_probes = {"flood_cut_off"},
     .prepare =
         [](OptionDraws&, RunOptions& o) {
-          o.api = 1;
           o.api_piece_bytes = std::max<std::uint64_t>(o.api_piece_bytes, 1000);  // it is many bytes
         },
     .make = Make<Flood>,

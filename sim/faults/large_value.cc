@@ -16,7 +16,7 @@ class LargeValue final : public Fault {
   LargeValue(const FaultKind& kind, const FaultContext& context)
       : Fault(kind, context),
         workload_(context.workload),
-        backups_(world_, options_, cluster_, context.verdict, context.probes, BackupClient::User::kLargeValue) {}
+        backups_(world_, options_, cluster_, context.verdict, context.probes) {}
 
   // Once in a run, at the leader, and only if a snapshot with the value ends in reasonable time.
   void Strike() override {
@@ -52,7 +52,6 @@ class LargeValue final : public Fault {
 // The run has production's buffers, and few full backups, each of which would compress the value again.
 void PrepareForLargeValue(OptionDraws& /*draw*/, RunOptions& o) {
   const RunOptions usual;
-  o.api = 1;
   o.api_value_bytes = kLargeValueBytes;
   o.api_piece_bytes = o.peer_piece_bytes = usual.api_piece_bytes;
   o.api_buffer_bytes = o.peer_buffer_bytes = usual.api_buffer_bytes;

@@ -45,7 +45,7 @@ class OddCalls final : public Fault {
     ++open_;
     const OddCall& odd = calls_[tools_.Draw("which", 0, calls_.size() - 1)];
     ApiCall call = odd.call;
-    call.operation = ++last_operation_;
+    call.operation = last_operation_ = cluster_.api_ledger().NewOperation();
     // Its deadline passes first, and must not make the node forget the other one.
     if (odd.code == Code::kDeadlineExceeded) {
       clients_.Ask(node, {.method = "GetClientInfo", .messages = {""}, .headers = {{"grpc-timeout", "20m"}}},
@@ -101,7 +101,7 @@ class OddCalls final : public Fault {
   }
 
   const std::vector<OddCall> calls_;
-  std::uint64_t last_operation_ = std::uint64_t{1} << 48U;  // apart from those of other clients
+  std::uint64_t last_operation_ = 0;
   int open_ = 0;
   bool awaits_deadline_ = false;  // the open call
   ApiClients clients_;

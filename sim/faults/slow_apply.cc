@@ -1,4 +1,5 @@
 #include "sim/faults/framework/fault.h"
+#include "sim/workload/simple_client.h"
 
 namespace metasrv::sim {
 namespace {
@@ -23,10 +24,10 @@ class SlowApply final : public Fault {
 
  private:
   void Read(NodeId node) {
-    if (cluster_.Ready(node))
-      cluster_.Read(
-          node, [](const node::ReadResult& /*view*/) {}, &node::Node::ReadEarly);
+    if (cluster_.Ready(node)) client_.Get(node, "never written", [](std::optional<bool> /*exists*/) {});
   }
+
+  SimpleClient client_{world_, options_, cluster_};
 };
 
 // A node collects the keys of large entries before they are committed, so a new leader may replace them.

@@ -1,6 +1,7 @@
 #include "sim/workload/api_clients.h"
 
 #include "auth.pb.h"
+#include "io/lifetime.h"
 #include "meta.pb.h"
 #include "net/text.h"
 #include "sim/cluster/cluster.h"
@@ -12,6 +13,31 @@ constexpr const char* kService = "/meta.MetaService/";
 constexpr const char* kRaftService = "/meta.RaftService/";
 
 const net::CallEnd kNotLoggedIn{{net::Code::kUnavailable, "no connection, or no login"}, false};
+
+// A stream that waits before it sends.
+class ThrottledStream final : public io::Stream {
+ public:
+  ThrottledStream(io::World& world, std::unique_ptr<io::Stream> stream, std::function<Duration()> pause)
+      : world_(world), stream_(std::move(stream)), pause_(std::move(pause)) {}
+
+  void Start(io::StreamHandler& handler) override { stream_->Start(handler); }
+  void WantSend() override {
+    if (std::exchange(is_waiting_, true)) return;
+    world_.After(pause_(), lifetime_.Guard([this] {
+      is_waiting_ = false;
+      stream_->WantSend();
+    }));
+  }
+  void Finish() override { stream_->Finish(); }
+  [[nodiscard]] const std::string& peer() const override { return stream_->peer(); }
+
+ private:
+  io::World& world_;
+  const std::unique_ptr<io::Stream> stream_;
+  const std::function<Duration()> pause_;
+  bool is_waiting_ = false;
+  io::Lifetime lifetime_;
+};
 
 }  // namespace
 
@@ -107,6 +133,11 @@ ApiClients::~ApiClients() {
   channels_.clear();
 }
 
+void ApiClients::Throttle(std::uint64_t window_bytes, std::function<Duration()> pause) {
+  http2_ = WithWindow(net::Http2Options(), window_bytes);
+  pause_ = std::move(pause);
+}
+
 void ApiClients::Connect(NodeId node) {
   Channel& channel = channels_[node];
   const rpc::ClientConnection::Events events{[] {},
@@ -121,8 +152,14 @@ void ApiClients::Connect(NodeId node) {
                                              }};
   const Endpoint to = raft_ports_of_ != nullptr ? raft_ports_of_->EndpointOf(node) : ApiEndpointOf(node);
   if (raft_ports_of_ != nullptr) channel.token = kRaftSecret;
-  channel.connection = std::make_unique<rpc::ClientConnection>(ToString(to), streams_.Dial(to, io::Actor::Harness()),
-                                                               clock_, events, http2_);
+  std::unique_ptr<io::Stream> stream = streams_.Dial(to, io::Actor::Harness());
+  if (pause_) {
+    const auto pause = [this, node] {
+      return life_ == nullptr || channels_[node].token.empty() ? Duration() : pause_();
+    };
+    stream = std::make_unique<ThrottledStream>(world_, std::move(stream), pause);
+  }
+  channel.connection = std::make_unique<rpc::ClientConnection>(ToString(to), std::move(stream), clock_, events, http2_);
 }
 
 void ApiClients::LogIn(NodeId node) {

@@ -20,6 +20,7 @@
 
 namespace metasrv::sim {
 
+class ApiClients;
 class Cluster;
 
 // One call as a program makes it.
@@ -31,6 +32,13 @@ struct ApiCall {
   Duration pause = {};  // before each message; 0: all at once
   std::optional<Duration> cancel_after = {};
   std::optional<std::string> credential = {};  // instead of the right token or raft secret
+};
+
+// The connections and the node that a call goes to.
+struct ApiRoute {
+  ApiClients& clients;
+  NodeId node;
+  std::function<void(ApiCall& call)> prepare;  // adds what is particular to the client, such as its timeout
 };
 
 // With the run's probability the client cancels `call` soon, or gives it a short deadline.
@@ -55,6 +63,10 @@ class ApiClients {
   ApiClients(const ApiClients&) = delete;
   ApiClients& operator=(const ApiClients&) = delete;
 
+  // Makes these clients slow readers: their streams have a window of `window_bytes`, and after the login they wait for
+  // `pause()` before they send anything, such as a window update. Requires: no call was made yet.
+  void Throttle(std::uint64_t window_bytes, std::function<Duration()> pause);
+
   // `begun` gets the call as soon as it is made; not when the connection or the login fails before.
   using Begun = std::function<void(std::shared_ptr<net::ClientCall> call)>;
   void Open(NodeId node, ApiCall call, std::shared_ptr<net::AnswerHandler> answer, Begun begun = {});
@@ -64,6 +76,7 @@ class ApiClients {
   void Ask(NodeId node, ApiCall call, Answered done);
 
   [[nodiscard]] std::uint64_t login_count() const { return login_count_; }
+  [[nodiscard]] bool calls_raft_ports() const { return raft_ports_of_ != nullptr; }
 
  private:
   class Login;
@@ -88,7 +101,8 @@ class ApiClients {
   io::World& world_;
   const io::SimClock clock_;
   io::SimStreams& streams_;
-  const net::Http2Options http2_;
+  net::Http2Options http2_;
+  std::function<Duration()> pause_;  // empty unless the clients are throttled
   const char* const user_;
   const Cluster* raft_ports_of_ = nullptr;  // null: it calls client ports
   std::map<NodeId, Channel> channels_;

@@ -92,7 +92,7 @@ meta::KvTransactionRequest ToRequest(const pb::KvTxn& transaction) {
 
 }  // namespace
 
-std::optional<ApiCall> ToCall(std::uint64_t operation, const pb::Command& command) {
+ApiCall ToCall(std::uint64_t operation, const pb::Command& command) {
   ApiCall call{.operation = operation};
   if (!command.request_id().empty()) call.headers = {{"x-databend-meta-request-id", command.request_id()}};
   if (command.has_upsert_kv()) {
@@ -105,13 +105,13 @@ std::optional<ApiCall> ToCall(std::uint64_t operation, const pb::Command& comman
     call.messages = {ToRequest(command.kv_transaction()).SerializeAsString()};
     return call;
   }
-  if (!command.has_transaction()) return std::nullopt;
+  CHECK(command.has_transaction());
   call.method = "Transaction";
   call.messages = {command.transaction().SerializeAsString()};
   return call;
 }
 
-std::optional<ApiCall> ToToolCall(std::uint64_t operation, const pb::Command& command) {
+ApiCall ToToolCall(std::uint64_t operation, const pb::Command& command) {
   std::string json;
   backup::JsonWriter writer(&json);
   backup::WriteCommand(writer, command);
@@ -159,11 +159,6 @@ std::string ExpectedReplyText(const pb::Command& command, bool is_of_tool, const
   return R"({"AppliedState":{"KvTransactionReply":)" + ExpectedJson(state.kv_transaction()) + "}}";
 }
 
-ReadPlan FirstOf(const ReadPlan& plan) {
-  if (!plan.keys.empty()) return {.keys = plan.keys, .pause_max_ms = plan.pause_max_ms};
-  return {.lists = {plan.lists.front()}};
-}
-
 ApiCall ToCall(std::uint64_t operation, const ReadPlan& plan) {
   const auto read = [&](const backup::ReadRequest& request) {
     return ApiCall{.operation = operation, .method = "KvReadV1", .messages = {RaftRequest(ReadRequestJson(request))}};
@@ -178,6 +173,10 @@ ApiCall ToCall(std::uint64_t operation, const ReadPlan& plan) {
   }
   if (plan.pause_max_ms > 0 || operation % 2 == 0) return GetManyCall(operation, plan);
   return plan.keys.size() == 1 ? read(backup::GetKv{plan.keys.front()}) : read(backup::MGetKv{plan.keys});
+}
+
+ApiCall ToGetCall(const std::string& key) {
+  return {.method = "KvReadV1", .messages = {RaftRequest(ReadRequestJson(backup::ReadRequest(backup::GetKv{key})))}};
 }
 
 ReadSeen ToSeen(const ReadPlan& plan, const ApiLedger::View& view, const std::vector<std::string>& messages) {

@@ -16,10 +16,10 @@ namespace metasrv::sim {
 
 // What the simulator's operations are on the wire, and what the answers mean to its judges.
 
-// None: no call of the API is made for it alone.
-[[nodiscard]] std::optional<ApiCall> ToCall(std::uint64_t operation, const pb::Command& command);
+// Requires: the command is an upsert or a transaction.
+[[nodiscard]] ApiCall ToCall(std::uint64_t operation, const pb::Command& command);
 // The same as `Forward` of the raft port, which takes no request id.
-[[nodiscard]] std::optional<ApiCall> ToToolCall(std::uint64_t operation, const pb::Command& command);
+[[nodiscard]] ApiCall ToToolCall(std::uint64_t operation, const pb::Command& command);
 // A `KvReadV1` of the client port as `KvReadV1` or `Forward` of the raft port.
 [[nodiscard]] ApiCall ToToolCall(ApiCall read);
 
@@ -34,11 +34,11 @@ struct ApiWriteEnd {
 // ApiWriteEnd::json of a write whose entry answers `reply`.
 [[nodiscard]] std::string ExpectedReplyText(const pb::Command& command, bool is_of_tool, const pb::AppliedState& reply);
 
-// The part of a plan that one call can read: its keys, or else its first list. Requires: it has one.
-[[nodiscard]] ReadPlan FirstOf(const ReadPlan& plan);
-// Requires: FirstOf made the plan.
+// Requires: the plan has either keys or one list.
 [[nodiscard]] ApiCall ToCall(std::uint64_t operation, const ReadPlan& plan);
-// Requires: the same plan.
+// A `KvReadV1` of one key, without an operation number.
+[[nodiscard]] ApiCall ToGetCall(const std::string& key);
+// Requires: the plan of ToCall.
 [[nodiscard]] ReadSeen ToSeen(const ReadPlan& plan, const ApiLedger::View& view,
                               const std::vector<std::string>& messages);
 

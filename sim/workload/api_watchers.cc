@@ -1,23 +1,45 @@
 #include "sim/workload/api_watchers.h"
 
+#include <algorithm>
+#include <string>
 #include <utility>
 
 #include "common/check.h"
 #include "common/prng.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/invariants/watch_history.h"
-#include "sim/checkers/invariants/watch_progress.h"
 #include "sim/checkers/port_check.h"
-#include "sim/workload/watchers.h"
 
 namespace metasrv::sim {
 namespace {
 
 constexpr io::DrawKind kPause("api_watch.pause");
 constexpr io::DrawKind kPlan("api_watch.plan");
-// Apart from the operations of other clients.
-constexpr std::uint64_t kFirstOperation = std::uint64_t{1} << 40U;
-constexpr std::uint64_t kTurnsMax = 1'000'000;
+constexpr io::DrawKind kPace("watch.pace");
+constexpr Duration kSlowPauseMax = Duration::Millis(400);
+// A slow client's window holds about one change, and the longest value takes so many windows.
+constexpr std::uint64_t kSlowWindowsPerValue = 80;
+// Longer than a round trip and a job that makes the next messages.
+constexpr Duration kCatchUpGapMax = Duration::Millis(100);
+
+// Keys to watch: all, those of a prefix, between two keys, or one alone.
+node::KeyRange DrawWatchRange(Prng& prng, std::uint64_t keys) {
+  const auto key = [&] { return "k/" + std::to_string(prng.Below(keys)); };
+  switch (prng.Below(6)) {
+    case 0: return {"", "\x7f"};
+    case 1: return {"k/", "k0"};
+    case 2: {
+      std::string begin = key();
+      std::string end = key();
+      if (begin > end) std::swap(begin, end);
+      return {std::move(begin), end + "~"};
+    }
+    default: {
+      const std::string only = key();
+      return {only, only + '\0'};
+    }
+  }
+}
 
 }  // namespace
 
@@ -29,9 +51,9 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
         client_(client),
         node_(node),
         epoch_(owner.cluster_.histories().Epoch(node)),
-        operation_(operation),
-        visible_end_(owner.judges_.visible_end()) {
-    plan_.who = "watch " + std::to_string(operation - kFirstOperation) + " on n" + std::to_string(node.value());
+        operation_(operation) {
+    plan_.who = "watch " + std::to_string(owner.clients_[client].turns) + " of client " + std::to_string(client) +
+                " on n" + std::to_string(node.value());
     plan_.begin = request.key();
     plan_.end = request.key_end();
     plan_.filter = request.filter_type();
@@ -52,7 +74,7 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   }
   void JudgeDrained() {
     if (!judge_ || !Trusted() || !owner_.cluster_.Running(node_)) return;
-    owner_.probes_.Hit(Probe::k_api_watch_drained);
+    owner_.probes_.Hit(Probe::k_watch_drained);
     judge_->OnDrained(rest_end_);
   }
 
@@ -68,17 +90,15 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
       return;
     }
     plan_.start = began->second;
-    if (plan_.start < visible_end_) owner_.verdict_.Broken(kWatchBeginsCurrent, plan_.who);
     if (owner_.judges_.history().IsImported(plan_.start)) return;
     judge_.emplace(plan_, owner_.judges_.history(), owner_.verdict_);
-    owner_.probes_.Hit(Probe::k_api_watch_begun);
   }
   void OnMessage(std::string_view message) override {
     meta::WatchResponse response;
     CHECK(response.ParseFromArray(message.data(), static_cast<int>(message.size())));
     CHECK(!is_declined_);
     if (dropped_ || !judge_ || !Trusted()) return;
-    if (response.has_event() && !response.is_initialization()) owner_.probes_.Hit(Probe::k_api_watch_event);
+    if (response.has_event() && !response.is_initialization()) owner_.probes_.Hit(Probe::k_watch_event);
     judge_->OnMessage(response, owner_.judges_.history().end());
   }
   void OnEnd(const net::CallEnd& end) override {
@@ -86,7 +106,7 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
     if (owner_.forgotten_ == 0 && end.status.text.contains("streams_per_connection_max")) {
       owner_.verdict_.Broken(kPortsKeepBudgets, plan_.who + " is refused: " + end.status.text);
     }
-    if (end.was_told) owner_.probes_.Hit(Probe::k_api_watch_ended);
+    if (judge_ && !end.was_told) owner_.probes_.Hit(Probe::k_watch_cut_off);
     owner_.clients_[client_].watch.reset();
     owner_.Pause(client_);
   }
@@ -101,7 +121,6 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   const NodeId node_;
   const std::size_t epoch_;  // in which the node belongs to the main history
   const std::uint64_t operation_;
-  const LogIndex visible_end_;  // at the request
   WatchPlan plan_;
   std::shared_ptr<net::ClientCall> call_;
   std::optional<WatchJudge> judge_;  // once it has begun
@@ -118,8 +137,11 @@ ApiWatchers::ApiWatchers(io::World& world, const RunOptions& options, Cluster& c
       judges_(judges),
       verdict_(verdict),
       probes_(probes),
-      clients_(options.api == 0 ? 0 : options.watchers),
-      api_(world, cluster.streams(), options) {}
+      clients_(options.watchers),
+      api_(world, cluster.streams(), options),
+      slow_api_(world, cluster.streams(), options) {
+  slow_api_.Throttle(options.api_value_bytes / kSlowWindowsPerValue, [this] { return DrawSlowPause(); });
+}
 
 ApiWatchers::~ApiWatchers() {
   for (const Client& client : clients_) {
@@ -130,6 +152,17 @@ ApiWatchers::~ApiWatchers() {
 void ApiWatchers::Start() {
   for (std::size_t client = 0; client < clients_.size(); ++client) Pause(client);
 }
+
+Duration ApiWatchers::DrawSlowPause() {
+  const Duration pause =
+      stopped_
+          ? Duration()
+          : Duration::Millis(static_cast<std::int64_t>(world_.draws().Between(kPace, 0, 1, kSlowPauseMax.millis())));
+  slow_until_ = std::max(slow_until_, world_.now() + pause);
+  return pause;
+}
+
+bool ApiWatchers::IsCatchingUp() const { return world_.now() < slow_until_ + kCatchUpGapMax; }
 
 void ApiWatchers::Pause(std::size_t client) {
   const auto millis =
@@ -142,27 +175,35 @@ void ApiWatchers::Open(std::size_t index) {
   if (stopped_ || client.watch) return;
   Prng prng(world_.draws().RawAt(kPlan, index, client.turns));
   const std::uint64_t turn = ++client.turns;
-  const NodeId node = cluster_.ids()[prng.Below(cluster_.ids().size())];
+  const bool is_alike = options_.same_watches != 0;
+  const NodeId node = cluster_.ids()[is_alike ? 0 : prng.Below(cluster_.ids().size())];
   if (!cluster_.histories().InMain(node)) return Pause(index);
-  const node::KeyRange range = DrawWatchRange(prng, options_.keys);
+  node::KeyRange range = DrawWatchRange(prng, options_.keys);
+  if (is_alike) range = {"k/", prng.Chance(300'000) ? "k/" + std::to_string(options_.keys / 2) : "k0"};
   meta::WatchRequest request;
   request.set_key(range.begin);
   request.set_key_end(range.end);
   request.set_filter_type(static_cast<meta::WatchRequest::FilterType>(prng.Below(3)));
-  request.set_initial_flush(prng.Chance(500'000));
+  request.set_initial_flush(is_alike || prng.Chance(500'000));
+  const bool is_slow = prng.Chance(static_cast<std::uint32_t>(options_.watch_slow_ppm));
   const std::uint64_t life = options_.watch_life_max_ms == 0 ? 0 : prng.Between(1, options_.watch_life_max_ms);
-  const std::uint64_t operation = kFirstOperation + index * kTurnsMax + turn;
+  const std::uint64_t operation = cluster_.api_ledger().NewOperation();
   client.watch = std::make_shared<Watch>(*this, index, node, operation, request);
-  api_.Open(node, {.operation = operation, .method = "Watch", .messages = {request.SerializeAsString()}}, client.watch,
-            [watch = client.watch](std::shared_ptr<net::ClientCall> call) { watch->SetCall(std::move(call)); });
+  ApiClients& connections = is_slow ? slow_api_ : api_;
+  connections.Open(node, {.operation = operation, .method = "Watch", .messages = {request.SerializeAsString()}},
+                   client.watch,
+                   [watch = client.watch](std::shared_ptr<net::ClientCall> call) { watch->SetCall(std::move(call)); });
   if (life == 0) return;
-  world_.After(Duration::Millis(static_cast<std::int64_t>(life)), [this, index, turn] { GiveUp(index, turn); });
+  // A slow client may pause before it sends the request.
+  const Duration opening = is_slow ? kSlowPauseMax : Duration();
+  world_.After(opening + Duration::Millis(static_cast<std::int64_t>(life)),
+               [this, index, turn] { GiveUp(index, turn); });
 }
 
 void ApiWatchers::GiveUp(std::size_t index, std::uint64_t turn) {
   Client& client = clients_[index];
   if (stopped_ || client.turns != turn || !client.watch) return;
-  probes_.Hit(Probe::k_api_watch_cancelled);
+  probes_.Hit(Probe::k_watch_cancelled);
   std::exchange(client.watch, nullptr)->Drop();
   Pause(index);
 }

@@ -31,6 +31,8 @@ class ApiWatchers {
   void OpenAnew();
   // No watch is opened or given up from now on.
   void Stop() { stopped_ = true; }
+  // Slow clients are still reading what has accumulated for them.
+  [[nodiscard]] bool IsCatchingUp() const;
   // Nobody writes any more.
   void BeginRest();
   // Nothing is on its way of what was there when the rest began: whoever still watches has been told all of that.
@@ -46,6 +48,7 @@ class ApiWatchers {
   void Pause(std::size_t client);
   void Open(std::size_t client);
   void GiveUp(std::size_t client, std::uint64_t turn);
+  [[nodiscard]] Duration DrawSlowPause();
 
   io::World& world_;
   const RunOptions& options_;
@@ -56,7 +59,10 @@ class ApiWatchers {
   std::vector<Client> clients_;
   std::uint64_t forgotten_ = 0;  // watches that were given up during the login: they begin, and are never cancelled
   bool stopped_ = false;
-  ApiClients api_;  // last: whoever waits is told nothing when this goes
+  Instant slow_until_;  // when the slow clients send their last window update
+  // The clients come last, because no callback runs once they are gone.
+  ApiClients api_;
+  ApiClients slow_api_;
 };
 
 }  // namespace metasrv::sim

@@ -29,18 +29,18 @@ constexpr std::uint64_t kLargeSampleRate = 8;
 }  // namespace
 
 BackupClient::BackupClient(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict,
-                           Probes& probes, User user)
+                           Probes& probes, Checks checks)
     : world_(world),
       options_(options),
       cluster_(cluster),
       verdict_(verdict),
       probes_(probes),
-      last_operation_(std::uint64_t{std::to_underlying(user)} << 32U),
+      checks_(checks),
       api_(world, cluster.streams(), options) {}
 
 void BackupClient::Take(NodeId node, Done done) {
   constexpr std::array<std::uint64_t, 5> kChunkSizes = {0, 1, 3, 33, 1000};
-  const std::uint64_t operation = ++last_operation_;
+  const std::uint64_t operation = cluster_.api_ledger().NewOperation();
   Prng prng(world_.draws().RawAt(kBackupPlan, 0, operation));
   const bool is_v1 = prng.Below(2) == 0;
   meta::ExportRequest request;
@@ -72,6 +72,7 @@ std::vector<std::string> BackupClient::Check(const std::vector<std::string>& chu
   }
   probes_.Hit(Probe::k_backup_compared);
   began.expected.Check(lines, verdict_);
+  if (checks_ == Checks::kLines) return lines;
   History& history = began.branch->judges.history();
   if (!verdict_.failed()) JudgeBackup(lines, history, verdict_);
   if (verdict_.failed()) return lines;

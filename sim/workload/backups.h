@@ -14,12 +14,12 @@ namespace metasrv::sim {
 // An operator's tool that takes backups through `Export` and `ExportV1`. Every backup that arrives whole is checked.
 class BackupClient {
  public:
-  // Tools that run at the same time, each with operation numbers of its own.
-  enum class User : std::uint8_t { kRestore, kSchedule, kLargeValue };
+  // A frequent client only compares the lines with the node's log and the history, because the tools are slow.
+  enum class Checks : std::uint8_t { kLines, kLinesAndTools };
 
   // Everything borrowed outlives this.
   BackupClient(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes,
-               User user);
+               Checks checks = Checks::kLinesAndTools);
 
   // `lines` are none when the call has failed, or the node's state is known to be corrupt.
   using Done = std::function<void(std::optional<std::vector<std::string>> lines)>;
@@ -35,7 +35,7 @@ class BackupClient {
   Cluster& cluster_;
   Verdict& verdict_;
   Probes& probes_;
-  std::uint64_t last_operation_;
+  const Checks checks_;
   ApiClients api_;  // last: no callback runs once this is gone
 };
 

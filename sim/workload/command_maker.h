@@ -22,7 +22,7 @@ struct ReadPlan {
   };
   std::vector<std::string> keys;
   std::vector<List> lists;
-  std::uint64_t pause_max_ms = 0;  // between one record and the next; 0: all at once
+  std::uint64_t pause_max_ms = 0;  // that sending the keys may take; 0: all at once
 };
 
 // Clients use operations that have to be switched on first (sm/later_operations.h).

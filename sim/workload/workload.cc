@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/checkers/histories.h"
+#include "sim/workload/api_requests.h"
 #include "sim/workload/tokens.h"
 #include "sim/world/story.h"
 #include "sm/later_operations.h"
@@ -14,9 +15,7 @@ namespace {
 
 constexpr io::DrawKind kThink("client.think");
 constexpr io::DrawKind kOperation("client.operation");
-constexpr io::DrawKind kPause("client.pause");
 constexpr io::DrawActor kExtraClient = 1'000'000;
-constexpr std::uint64_t kExportPauseMaxMs = 40;
 constexpr std::uint64_t kLullThinkMaxMs = 6;
 
 }  // namespace
@@ -29,31 +28,29 @@ Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster
       verdict_(verdict),
       probes_(probes),
       maker_(options),
-      clients_(options.clients) {
-  if (options.api != 0) api_.emplace(world, cluster.streams(), options);
-  if (options.api != 0 && options.peer_streams != 0) tools_.emplace(world, options, cluster);
+      clients_(options.clients),
+      exports_(world, options, cluster, verdict, probes, BackupClient::Checks::kLines),
+      api_(world, cluster.streams(), options) {
+  if (options.peer_streams != 0) tools_.emplace(world, options, cluster);
 }
 
 void Workload::Start() {
   if (UsesLaterOperations(options_)) {
-    for (const std::string& feature : sm::LaterOperations()) SwitchOn(feature, 0);
+    for (const std::string& feature : sm::LaterOperations()) SwitchOn(feature);
   }
   for (std::size_t client = 0; client < clients_.size(); ++client) Think(client);
 }
 
-void Workload::SwitchOn(const std::string& feature, std::size_t attempt) {
+void Workload::SwitchOn(const std::string& feature) {
   constexpr Duration kPause = Duration::Millis(300);
   if (stopped_ || switched_on_.contains(feature)) return;
-  const NodeId node = cluster_.ids()[attempt % cluster_.ids().size()];
-  if (cluster_.Running(node)) {
-    pb::Command command;
-    command.mutable_set_feature()->set_feature(feature);
-    command.mutable_set_feature()->set_enable(true);
-    cluster_.Write(node, std::move(command), [this, node, feature](const node::Outcome& result) {
-      if (result.ok() && histories_.InMain(node)) switched_on_.insert(feature);
-    });
+  if (const auto leader = cluster_.Leader()) {
+    cluster_.admin().Get(*leader, "/v1/features/set?enable=true&feature=" + feature,
+                         [this, leader, feature](const AdminReply& reply) {
+                           if (reply.status == 200 && histories_.InMain(*leader)) switched_on_.insert(feature);
+                         });
   }
-  world_.After(kPause, [this, feature, attempt] { SwitchOn(feature, attempt + 1); });
+  world_.After(kPause, [this, feature] { SwitchOn(feature); });
 }
 
 void Workload::Think(std::size_t client) {
@@ -93,7 +90,9 @@ void Workload::Ask(std::size_t index) {
   } else {
     switch (maker_.DrawRequest(prng)) {
       case CommandMaker::Request::kRead: SendRead(*node, maker_.MakeRead(prng), done); break;
-      case CommandMaker::Request::kExport: Export(*node, prng.Below(kExportPauseMaxMs), done); break;
+      case CommandMaker::Request::kExport:
+        exports_.Take(*node, [done](const auto& lines) { done(lines.has_value()); });
+        break;
       case CommandMaker::Request::kWrite: Write(client, *node, prng, done); break;
     }
   }
@@ -119,14 +118,14 @@ Duration Workload::Patience(const Client& client, Prng& prng) const {
 }
 
 void Workload::Write(Client& client, NodeId node, Prng& prng, std::function<void(bool)> done) {
-  const Oracle::Token token = Begin(true, node);
+  const Oracle::Token token = Begin(true);
   pb::Command command = MakeWrite(prng, token, node);
   if (prng.Below(1'000'000) < options_.named_ppm) {
     command.set_request_id("write-" + std::to_string(token));
     histories_.Name(token, token);
     client.named = {command, token, token, node, options_.repeats_max};
   }
-  SendWrite(node, std::move(command), token, std::move(done));
+  SendWrite(node, command, token, std::move(done));
 }
 
 pb::Command Workload::MakeWrite(Prng& prng, Oracle::Token token, NodeId node) {
@@ -135,7 +134,7 @@ pb::Command Workload::MakeWrite(Prng& prng, Oracle::Token token, NodeId node) {
 
 void Workload::WriteAgain(Client& client, NodeId node, std::function<void(bool)> done) {
   Named& named = *client.named;
-  const Oracle::Token token = Begin(true, node);
+  const Oracle::Token token = Begin(true);
   histories_.Name(token, named.first);
   CommandMaker::Retoken(named.command, named.last, token);
   probes_.Hit(Probe::k_write_repeated);
@@ -146,68 +145,15 @@ void Workload::WriteAgain(Client& client, NodeId node, std::function<void(bool)>
   SendWrite(node, named.command, token, std::move(done));
 }
 
-Oracle::Token Workload::Begin(bool write, NodeId node) {
-  const Oracle::Token token = histories_.Begin(write);
-  pending_[token] = {node, cluster_.Incarnation(node), world_.now()};
-  return token;
-}
-
-Oracle& Workload::EndWithoutAnswer(Oracle::Token token) { return histories_.End(token, histories_.main()); }
-
-void Workload::SendWrite(NodeId node, pb::Command command, Oracle::Token token, std::function<void(bool)> done) {
-  if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, node, {}, token, QuestionStory(command));
-  histories_.OnSent(token, command);
-  if (WriteOverApi(node, command, token, done)) return;
-  const std::size_t epoch = histories_.Epoch(node);
-  cluster_.Write(node, std::move(command),
-                 [this, node, epoch, token, done = std::move(done)](const node::Outcome& result) {
-                   pending_.erase(token);
-                   Branch& branch = histories_.OfWrite(token, node, epoch);
-                   histories_.End(token, branch).OnWriteDone(token, result, branch.TrustsReply(token));
-                   if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(result));
-                   CountWrite(result);
-                   LearnFrom(result);
-                   done(result.ok());
-                 });
+void Workload::SendWrite(NodeId node, const pb::Command& command, Oracle::Token token, std::function<void(bool)> done) {
+  SendWrite(RouteTo(node, token, command.request_id().empty()), command, token,
+            [done = std::move(done)](const net::CallEnd& /*end*/, bool served) { done(served); });
 }
 
 void Workload::SendRead(NodeId node, const ReadPlan& plan, std::function<void(bool)> done) {
-  const Oracle::Token token = Begin(false, node);
-  if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, node, {}, token, QuestionStory(plan));
-  if (ReadOverApi(node, plan, token, done)) return;
-  const std::pair asked(histories_.Epoch(node), histories_.Of(node).judges.Moment());
-  cluster_.Read(node, [this, token, node, plan, asked, done = std::move(done)](const auto& result) {
-    Branch& branch = histories_.Of(node);
-    if (result.status == node::ReadStatus::kReady && branch.judges.MayTrustRead(node)) {
-      const bool has_led = result.leader == cluster_.NodeOf(node) && asked.first == histories_.Epoch(node);
-      if (options_.lease == 0 && has_led) branch.judges.OnReadServed(node, asked.second);
-      if (result.leader != cluster_.NodeOf(node)) probes_.Hit(Probe::k_follower_read);
-      readings_.insert_or_assign(token, Reading(plan, result));
-      return GoOn(branch, token, done);
-    }
-    pending_.erase(token);
-    if (result.status != node::ReadStatus::kReady) probes_.Hit(Probe::k_read_refused);
-    EndWithoutAnswer(token).OnReadFailed(token);
-    done(false);
-  });
-}
-
-// Serves what is left of a read, with pauses when the client takes its time.
-void Workload::GoOn(Branch& branch, Oracle::Token token, const std::function<void(bool)>& done) {
-  const auto found = readings_.find(token);
-  if (found == readings_.end()) return;  // its node went down
-  const std::uint64_t pause_max_ms = found->second.plan().pause_max_ms;
-  while (found->second.Step()) {
-    if (pause_max_ms == 0) continue;
-    const auto pause = world_.draws().BetweenAt(kPause, token, found->second.steps(), 0, pause_max_ms);
-    world_.After(Duration::Millis(static_cast<std::int64_t>(pause)),
-                 [this, &branch, token, done] { GoOn(branch, token, done); });
-    return;
-  }
-  pending_.erase(token);
-  const Reading reading = std::move(readings_.extract(token).mapped());
-  FinishRead(branch, token, reading.plan(), reading.seen());
-  done(true);
+  const Oracle::Token token = Begin(false);
+  SendRead(RouteTo(node, token, ToCall(token, plan).method == "KvReadV1"), plan, token,
+           [done = std::move(done)](const net::CallEnd& /*end*/, bool served) { done(served); });
 }
 
 void Workload::FinishRead(Branch& branch, Oracle::Token token, const ReadPlan& plan, const ReadSeen& seen) {
@@ -224,38 +170,14 @@ void Workload::FinishRead(Branch& branch, Oracle::Token token, const ReadPlan& p
   if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(seen));
 }
 
-// The copy is read a little later than it was taken.
-void Workload::Export(NodeId node, std::uint64_t pause_ms, std::function<void(bool)> done) {
-  cluster_.Export(node, [this, node, pause_ms, done = std::move(done)](node::ExportSource taken) {
-    done(true);
-    Judges& judges = histories_.Of(node).judges;
-    if (judges.Rotten(node)) return;
-    const std::uint32_t incarnation = cluster_.Incarnation(node);
-    auto source = std::make_shared<node::ExportSource>(std::move(taken));
-    world_.After(Duration::Millis(static_cast<std::int64_t>(pause_ms)), [this, &judges, node, incarnation, source] {
-      if (!cluster_.Running(node) || cluster_.Incarnation(node) != incarnation) return;
-      probes_.Hit(Probe::k_export_checked);
-      judges.OnExport(node, *source);
-    });
-  });
-}
-
 void Workload::CountWrite(const node::Outcome& result) {
-  const bool applied = result.ok();
-  if (applied) {
-    probes_.Hit(Probe::k_write_acked);
-  } else {
-    probes_.Hit(result.reply.error() == pb::FORWARD_UNKNOWN ? Probe::k_write_unknown : Probe::k_write_refused);
-  }
-  if (applied && result.forwarded_to) probes_.Hit(Probe::k_write_forwarded);
+  if (result.ok()) return probes_.Hit(Probe::k_write_acked);
+  probes_.Hit(result.reply.error() == pb::FORWARD_UNKNOWN ? Probe::k_write_unknown : Probe::k_write_refused);
 }
 
 void Workload::LearnFrom(const node::Outcome& result) {
   if (!result.ok()) return;
   const pb::AppliedState& reply = result.reply.applied();
-  if (reply.has_kv() && reply.kv().has_prev() && reply.kv().result().seq() == reply.kv().prev().seq()) {
-    probes_.Hit(Probe::k_upsert_refused);
-  }
   const bool branched = reply.has_kv_transaction() ? reply.kv_transaction().has_executed_branch()
                                                    : reply.transaction().execution_path().starts_with("operation");
   if (branched) probes_.Hit(Probe::k_branch_taken);
@@ -291,18 +213,21 @@ void Workload::LearnFrom(const meta::TxnOpResponse& response) {
 
 void Workload::WriteOnce(NodeId node, std::function<void()> done) {
   Prng prng(world_.draws().RawAt(kOperation, kExtraClient, extra_operations_++));
-  const Oracle::Token token = Begin(true, node);
-  SendWrite(node, MakeWrite(prng, token, node), token, [done = std::move(done)](bool served) {
+  const Oracle::Token token = Begin(true);
+  pb::Command command = MakeWrite(prng, token, node);
+  // A follower redirects a KvTransaction, and this write is for `node` itself.
+  while (command.has_kv_transaction()) command = MakeWrite(prng, token, node);
+  SendWrite(node, command, token, [done = std::move(done)](bool served) {
     if (served) done();
   });
 }
 
 void Workload::TransactOnce(NodeId node, const meta::TxnOp& operation, std::function<void()> done) {
-  const Oracle::Token token = Begin(true, node);
+  const Oracle::Token token = Begin(true);
   pb::Command command;
   SetToken(token, *command.mutable_transaction()->add_if_then());
   *command.mutable_transaction()->add_if_then() = operation;
-  SendWrite(node, std::move(command), token, [done = std::move(done)](bool served) {
+  SendWrite(node, command, token, [done = std::move(done)](bool served) {
     if (served) done();
   });
 }
@@ -313,18 +238,9 @@ void Workload::ReadOnce(NodeId node, const ReadPlan& plan, std::function<void()>
   });
 }
 
-void Workload::OnNodeDown(NodeId node, std::uint32_t incarnation) {
-  std::erase_if(pending_, [&](const auto& entry) {
-    const bool gone = entry.second.node == node && entry.second.incarnation == incarnation && !entry.second.over_api;
-    if (gone) EndWithoutAnswer(entry.first).OnAbandoned(entry.first);
-    if (gone && readings_.erase(entry.first) > 0) probes_.Hit(Probe::k_stream_broken);
-    return gone;
-  });
-}
-
 void Workload::JudgeOverdue(Duration limit) {
-  for (const auto& [token, pending] : pending_) {
-    if (world_.now() - pending.since > limit) histories_.main().oracle.OnOverdue(token);
+  for (const auto& [token, since] : pending_) {
+    if (world_.now() - since > limit) histories_.main().oracle.OnOverdue(token);
   }
 }
 

@@ -9,8 +9,8 @@
 #include "sim/checkers/oracle.h"
 #include "sim/cluster/cluster.h"
 #include "sim/workload/api_clients.h"
+#include "sim/workload/backups.h"
 #include "sim/workload/command_maker.h"
-#include "sim/workload/reading.h"
 #include "sim/world/options.h"
 #include "sim/world/probes.h"
 
@@ -38,7 +38,13 @@ class Workload {
   void TransactOnce(NodeId node, const meta::TxnOp& operation, std::function<void()> done);
   void ReadOnce(NodeId node, const ReadPlan& plan, std::function<void()> done);
 
-  void OnNodeDown(NodeId node, std::uint32_t incarnation);
+  // One call that the oracle checks. `served`: the call has succeeded, and its answer could be checked.
+  using Ended = std::function<void(const net::CallEnd& end, bool served)>;
+  // The token of a call that begins now.
+  Oracle::Token Begin(bool write);
+  void SendWrite(const ApiRoute& route, const pb::Command& command, Oracle::Token token, Ended done);
+  void SendRead(const ApiRoute& route, const ReadPlan& plan, Oracle::Token token, Ended done);
+
   // Reports requests that a living node has kept for longer than `limit`.
   void JudgeOverdue(Duration limit);
   [[nodiscard]] std::uint64_t pending_count() const { return pending_.size(); }
@@ -58,19 +64,13 @@ class Workload {
     bool waiting = false;
     std::optional<Named> named;  // what it is not done with
   };
-  struct Pending {
-    NodeId node;
-    std::uint32_t incarnation;
-    Instant since;
-    bool over_api = false;  // ends when its connection does
-  };
   struct Lull {
     std::optional<NodeId> node;
     Instant until;
   };
 
   // As an operator does, who tries until it is done.
-  void SwitchOn(const std::string& feature, std::size_t attempt);
+  void SwitchOn(const std::string& feature);
   void Think(std::size_t client);
   void Ask(std::size_t client);
   [[nodiscard]] bool InLull() const { return world_.now() < lull_.until; }
@@ -80,24 +80,16 @@ class Workload {
   void WriteAgain(Client& client, NodeId node, std::function<void(bool)> done);
   // How long the client waits for the answer to what it asks now.
   [[nodiscard]] Duration Patience(const Client& client, Prng& prng) const;
-  Oracle::Token Begin(bool write, NodeId node);
-  void SendWrite(NodeId node, pb::Command command, Oracle::Token token, std::function<void(bool)> done);
+  void SendWrite(NodeId node, const pb::Command& command, Oracle::Token token, std::function<void(bool)> done);
   [[nodiscard]] pb::Command MakeWrite(Prng& prng, Oracle::Token token, NodeId node);
   void SendRead(NodeId node, const ReadPlan& plan, std::function<void(bool)> done);
-  // As the two above, over a connection. False: there is no such call.
-  bool WriteOverApi(NodeId node, const pb::Command& command, Oracle::Token token, std::function<void(bool)> done);
-  bool ReadOverApi(NodeId node, const ReadPlan& plan, Oracle::Token token, std::function<void(bool)> done);
-  // Sends `call` to the raft port or the client port; the client may be impatient.
-  void Call(NodeId node, ApiCall call, bool as_tool, ApiClients::Answered done);
-  [[nodiscard]] bool GoesAsTool(Oracle::Token token);
+  // To the client port or, in a share of the calls that allow it, to the raft port. The client may be impatient.
+  [[nodiscard]] ApiRoute RouteTo(NodeId node, Oracle::Token token, bool may_use_raft_port);
+  void Call(const ApiRoute& route, ApiCall call, ApiClients::Answered done);
   void EndApiWrite(Branch& branch, Oracle::Token token, const pb::Command& command, const ApiWriteEnd& end);
   // False: the answer proves nothing. `is_text`: it is the JSON of `Forward`.
   bool FinishApiRead(Oracle::Token token, const ReadPlan& plan, bool is_text, const std::vector<std::string>& messages);
-  void GoOn(Branch& branch, Oracle::Token token, const std::function<void(bool)>& done);
   void FinishRead(Branch& branch, Oracle::Token token, const ReadPlan& plan, const ReadSeen& seen);
-  // For an end that says nothing about any history.
-  Oracle& EndWithoutAnswer(Oracle::Token token);
-  void Export(NodeId node, std::uint64_t pause_ms, std::function<void(bool)> done);
   void LearnFrom(const node::Outcome& result);
   void LearnFrom(const meta::TxnOpResponse& response);
   void CountWrite(const node::Outcome& result);
@@ -110,14 +102,15 @@ class Workload {
   Probes& probes_;
   CommandMaker maker_;
   std::vector<Client> clients_;
-  std::map<Oracle::Token, Pending> pending_;
-  std::map<Oracle::Token, Reading> readings_;  // of these, the ones that are being served
+  std::map<Oracle::Token, Instant> pending_;  // since when
   std::uint64_t extra_operations_ = 0;
   Lull lull_;
   std::set<std::string> switched_on_;  // features
   bool stopped_ = false;
+  // The clients come last, because no callback runs once they are gone.
+  BackupClient exports_;
   std::optional<ApiClients> tools_;  // of the raft ports
-  std::optional<ApiClients> api_;    // last: no callback runs once this is gone
+  ApiClients api_;
 };
 
 }  // namespace metasrv::sim

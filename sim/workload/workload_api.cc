@@ -25,42 +25,49 @@ bool HasEmptyResponse(const pb::AppliedState& reply) {
 
 }  // namespace
 
-bool Workload::GoesAsTool(Oracle::Token token) {
-  return tools_ && world_.draws().ChanceAt(kAsTool, 0, token, static_cast<std::uint32_t>(options_.api_tool_ppm));
-}
-
-void Workload::Call(NodeId node, ApiCall call, bool as_tool, ApiClients::Answered done) {
-  pending_[call.operation].over_api = true;
-  Prng prng(world_.draws().RawAt(kImpatience, 0, call.operation));
-  if (!stopped_) MakeImpatient(call, options_, prng);
+ApiRoute Workload::RouteTo(NodeId node, Oracle::Token token, bool may_use_raft_port) {
+  const bool as_tool = may_use_raft_port && tools_ &&
+                       world_.draws().ChanceAt(kAsTool, 0, token, static_cast<std::uint32_t>(options_.api_tool_ppm));
   probes_.Hit(Probe::k_api_tool_call, as_tool ? 1 : 0);
-  const std::string method = call.method;
-  (as_tool ? tools_ : api_)
-      ->Ask(node, std::move(call),
-            [this, method, as_tool, done = std::move(done)](const auto& end, const auto& messages) {
-              if (!as_tool && end.was_told && !end.status.ok()) CheckError(method, end.status, options_, verdict_);
-              if (end.status.code == net::Code::kCancelled) probes_.Hit(Probe::k_api_cancelled);
-              if (end.status.code == net::Code::kDeadlineExceeded) probes_.Hit(Probe::k_api_deadline_exceeded);
-              done(end, messages);
-            });
+  return {as_tool ? *tools_ : api_, node, [this](ApiCall& call) {
+            Prng prng(world_.draws().RawAt(kImpatience, 0, call.operation));
+            if (!stopped_) MakeImpatient(call, options_, prng);
+          }};
 }
 
-bool Workload::WriteOverApi(NodeId node, const pb::Command& command, Oracle::Token token,
-                            std::function<void(bool)> done) {
-  if (!api_) return false;
-  const bool as_tool = command.request_id().empty() && GoesAsTool(token);
-  auto call = as_tool ? ToToolCall(token, command) : ToCall(token, command);
-  if (!call) return false;
-  Call(node, *std::move(call), as_tool,
+Oracle::Token Workload::Begin(bool write) {
+  const Oracle::Token token = histories_.Begin(write);
+  pending_[token] = world_.now();
+  return token;
+}
+
+void Workload::Call(const ApiRoute& route, ApiCall call, ApiClients::Answered done) {
+  route.prepare(call);
+  auto on_end = [this, token = call.operation, method = call.method, as_tool = route.clients.calls_raft_ports(),
+                 done = std::move(done)](const net::CallEnd& end, const std::vector<std::string>& messages) {
+    pending_.erase(token);
+    if (!as_tool && end.was_told && !end.status.ok()) CheckError(method, end.status, options_, verdict_);
+    if (end.status.code == net::Code::kCancelled) probes_.Hit(Probe::k_api_cancelled);
+    if (end.status.code == net::Code::kDeadlineExceeded) probes_.Hit(Probe::k_api_deadline_exceeded);
+    done(end, messages);
+  };
+  route.clients.Ask(route.node, std::move(call), std::move(on_end));
+}
+
+void Workload::SendWrite(const ApiRoute& route, const pb::Command& command, Oracle::Token token, Ended done) {
+  const NodeId node = route.node;
+  if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, node, {}, token, QuestionStory(command));
+  histories_.OnSent(token, command);
+  const bool as_tool = route.clients.calls_raft_ports();
+  Call(route, as_tool ? ToToolCall(token, command) : ToCall(token, command),
        [this, node, epoch = histories_.Epoch(node), token, command, as_tool, done = std::move(done)](
            const auto& end, const auto& messages) {
-         pending_.erase(token);
-         const ApiWriteEnd ended = ToWriteEnd(command, as_tool, end, messages);
+         ApiWriteEnd ended = ToWriteEnd(command, as_tool, end, messages);
+         if (const auto entry = cluster_.api_ledger().entries.extract(token)) ended.result.entry = entry.mapped();
          probes_.Hit(Probe::k_api_not_reached, end.was_taken ? 0 : 1);
          EndApiWrite(histories_.OfWrite(token, node, epoch), token, command, ended);
-         done(ended.result.ok());
+         done(end, ended.result.ok());
        });
-  return true;
 }
 
 void Workload::EndApiWrite(Branch& branch, Oracle::Token token, const pb::Command& command, const ApiWriteEnd& end) {
@@ -72,37 +79,27 @@ void Workload::EndApiWrite(Branch& branch, Oracle::Token token, const pb::Comman
   if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(end.result));
   if (trusted && end.json) {
     oracle.OnReplyText(token, *end.json, [&](const pb::AppliedState& reply) {
+      if (reply.kv().has_prev() && reply.kv().result().seq() == reply.kv().prev().seq())
+        probes_.Hit(Probe::k_upsert_refused);
       return ExpectedReplyText(command, end.is_of_tool, reply);
     });
   }
-  probes_.Hit(Probe::k_api_write, end.result.ok() ? 1 : 0);
-  probes_.Hit(Probe::k_api_unknown, end.result.reply.error() == pb::FORWARD_UNKNOWN ? 1 : 0);
   CountWrite(end.result);
   LearnFrom(end.result);
 }
 
-bool Workload::ReadOverApi(NodeId node, const ReadPlan& plan, Oracle::Token token, std::function<void(bool)> done) {
-  if (!api_) return false;
-  const ReadPlan first = FirstOf(plan);
-  ApiCall call = ToCall(token, first);
-  const bool as_tool = call.method == "KvReadV1" && GoesAsTool(token);
-  if (as_tool) call = ToToolCall(std::move(call));
+void Workload::SendRead(const ApiRoute& route, const ReadPlan& plan, Oracle::Token token, Ended done) {
+  if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, route.node, {}, token, QuestionStory(plan));
+  ApiCall call = ToCall(token, plan);
+  if (route.clients.calls_raft_ports()) call = ToToolCall(std::move(call));
   const bool is_text = call.method == "Forward";
-  Branch& asked = histories_.Of(node);
-  Call(node, std::move(call), as_tool,
-       [this, node, token, first, is_text, &asked, floor = asked.judges.read_time().floor(), done = std::move(done)](
-           const auto& end, const auto& messages) {
-         pending_.erase(token);
-         const auto& served = cluster_.api_ledger().reads;
-         if (const auto view = served.find(token); view != served.end() && view->second.branch == &asked) {
-           asked.judges.read_time().OnServed(node, view->second.now, floor);
-         }
-         const bool is_whole = end.status.ok() && FinishApiRead(token, first, is_text, messages);
-         probes_.Hit(is_whole ? Probe::k_api_read : Probe::k_api_read_failed);
-         if (!is_whole) EndWithoutAnswer(token).OnReadFailed(token);
-         done(is_whole);
+  Call(route, std::move(call),
+       [this, token, plan, is_text, done = std::move(done)](const auto& end, const auto& messages) {
+         const bool is_whole = end.status.ok() && FinishApiRead(token, plan, is_text, messages);
+         if (!end.status.ok()) probes_.Hit(messages.empty() ? Probe::k_read_refused : Probe::k_stream_broken);
+         if (!is_whole) histories_.End(token, histories_.main()).OnReadFailed(token);
+         done(end, is_whole);
        });
-  return true;
 }
 
 bool Workload::FinishApiRead(Oracle::Token token, const ReadPlan& plan, bool is_text,

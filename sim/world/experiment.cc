@@ -67,15 +67,10 @@ Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const
       roster_(world_, cluster_, verdict_),
       operator_(world_, options_, cluster_, roster_, probes_),
       workload_(world_, options_, cluster_, verdict_, probes_),
-      watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
       api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
-      backups_(world_, options_, cluster_, verdict_, probes_, BackupClient::User::kRestore),
+      backups_(world_, options_, cluster_, verdict_, probes_),
       nemesis_(world_, options_, cluster_, operator_, workload_, verdict_, probes_),
       liveness_(world_, options_, cluster_, operator_, workload_, verdict_, probes_) {
-  cluster_.SetDownListener([this](NodeId node, std::uint32_t incarnation) {
-    workload_.OnNodeDown(node, incarnation);
-    watchers_.OnNodeDown(node, incarnation);
-  });
   cluster_.network().SetDescriber(PacketStory);
   oracle_.SetEndListener([this](Oracle::Token token, const char* outcome) {
     if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAnswered, {}, {}, token, outcome);
@@ -354,7 +349,7 @@ void Experiment::AwaitRecovery(Duration timeout) {
 
 void Experiment::AwaitWatchFeeds() {
   const auto are_drained = [this] {
-    return std::ranges::none_of(cluster_.ids(), [this](NodeId id) {
+    return !api_watchers_.IsCatchingUp() && std::ranges::none_of(cluster_.ids(), [this](NodeId id) {
       return cluster_.Running(id) && !world_.Paused(id) && cluster_.Find(id)->IsFeedingWatchers();
     });
   };
@@ -396,7 +391,6 @@ void Experiment::BeginFaults() {
   if (Over()) return;
   world_.Note("the faults begin");
   workload_.Start();
-  watchers_.Start();
   api_watchers_.Start();
   nemesis_.Start();
 }
@@ -437,7 +431,6 @@ void Experiment::Recover() {
 }
 
 void Experiment::BeQuiet() {
-  watchers_.Stop();
   api_watchers_.Stop();
   const Duration timeout = Millis(2 * (options_.write_timeout_ms + options_.leader_wait_ms) + 2000);
   if (workload_.pending_count() > 0) RunFor(timeout);
@@ -458,7 +451,6 @@ void Experiment::BeQuiet() {
                                  std::to_string(liveness_.QuietMessagesMax()) + " are expected");
   }
   workload_.JudgeOverdue(timeout);
-  watchers_.JudgeAtRest();
   api_watchers_.JudgeAtRest();
 }
 

@@ -18,7 +18,6 @@
 #include "sim/faults/framework/nemesis.h"
 #include "sim/workload/api_watchers.h"
 #include "sim/workload/backups.h"
-#include "sim/workload/watchers.h"
 #include "sim/workload/workload.h"
 #include "sim/world/run.h"
 
@@ -122,15 +121,14 @@ class Experiment {
   // These outlive the cluster, which reports its last events while it is destroyed.
   std::optional<WriteCopies> write_copies_;
   std::optional<Rescue> rescue_;
-  std::optional<Disaster> disaster_;
   std::optional<DisasterCheck> disaster_check_;
   Cluster cluster_;
   Roster roster_;
   Operator operator_;
   Workload workload_;
-  WatchClients watchers_;
   ApiWatchers api_watchers_;
   BackupClient backups_;
+  std::optional<Disaster> disaster_;
   Nemesis nemesis_;
   Liveness liveness_;
   Duration recovery_;

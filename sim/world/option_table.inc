@@ -152,7 +152,6 @@ OPTION(watches_max, 65536, kElsewhere)  // of a node
 OPTION(watch_buffer_bytes, 8 << 20, OneOf(400, 4000, 8 << 20))
 OPTION(watch_memory_bytes, 256 << 20, OneOf(800, 6000, 8 << 20, 8 << 20))
 OPTION(weight_export, 0, Sometimes(300'000, 1, 3))  // of 40 requests
-OPTION(api, 0, Sometimes(200'000, 1, 1))  // 1: clients speak gRPC over connections, and the nodes serve them as in production
 OPTION(api_piece_bytes, 65536, kElsewhere)  // that arrive at once, at most
 OPTION(api_buffer_bytes, 262'144, kElsewhere)  // of a connection, on the way in one direction
 OPTION(api_answers_bytes, 64 << 20, kElsewhere)  // that a client may leave unread before its next requests wait

@@ -17,6 +17,8 @@ constexpr std::array kFields = {
 #undef OPTION
 };
 constexpr std::string_view kOrder = "do";
+// Saved runs of earlier releases set this option. It chose between direct calls and the client port.
+constexpr std::string_view kRetiredOption = "api";
 
 }  // namespace
 
@@ -60,6 +62,7 @@ std::expected<void, std::string> Override(RunOptions& options, std::string_view 
   if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size()) {
     return std::unexpected("not a number: " + std::string(text));
   }
+  if (name == kRetiredOption) return {};
   for (const Field& field : kFields) {
     if (field.name != name) continue;
     options.*field.member = value;

@@ -121,8 +121,16 @@ void DeriveFaults(OptionDraws& draw, RunOptions& o) {
   }
 }
 
+// Only some runs strain the client port, because small buffers slow the clients down, and other faults need their load.
+bool StrainsApi(OptionDraws& draw) { return draw.Chance("api", 200'000); }
+
 void DeriveApi(OptionDraws& draw, RunOptions& o) {
-  if (o.api == 0) return;
+  o.api_room_bytes = draw.Pick("api_room_bytes", std::array<std::uint64_t, 3>{50, 1000, 65536});
+  if (!StrainsApi(draw)) {
+    // A slow watcher falls behind only after the port has buffered this much for it.
+    if (o.watch_slow_ppm != 0) o.api_room_bytes = 50;
+    return;
+  }
   o.api_memory_bytes = draw.Take("api_memory_bytes", SometimesWide(250'000, 3000, 30'000));
   o.api_tool_ppm = o.peer_streams != 0 ? draw.Maybe("api_tool_ppm", 700'000, 100'000, 500'000) : 0;
   if (o.api_tool_ppm != 0) {  // the raft port has its own code for lists and their expiry
@@ -134,11 +142,10 @@ void DeriveApi(OptionDraws& draw, RunOptions& o) {
   if (o.api_piece_bytes == 1 && draw.Chance("api_piece_bytes.more", 800'000)) o.api_piece_bytes = 12;
   o.api_buffer_bytes = draw.Pick("api_buffer_bytes", std::array<std::uint64_t, 3>{100, 5000, 262'144});
   o.api_answers_bytes = draw.Pick("api_answers_bytes", std::array<std::uint64_t, 3>{2000, 5000, 64 << 20});
-  o.api_room_bytes = draw.Pick("api_room_bytes", std::array<std::uint64_t, 3>{50, 1000, 65536});
 }
 
 void DeriveNarrowWatches(OptionDraws& draw, RunOptions& o) {
-  if (o.api == 0 || !draw.Chance("narrow_watches", 250'000)) return;
+  if (!StrainsApi(draw) || !draw.Chance("narrow_watches", 250'000)) return;
   // A first state leaves slowly, the node has no memory for what changes meanwhile, and the client waits to the end.
   o.api_buffer_bytes = 100;
   o.api_room_bytes = 50;
@@ -149,7 +156,7 @@ void DeriveNarrowWatches(OptionDraws& draw, RunOptions& o) {
 
 // Exports and lists leave item by item, and no watch shares the port's budget with them.
 void DeriveNarrowStreams(OptionDraws& draw, RunOptions& o) {
-  if (o.api == 0 || !draw.Chance("narrow_streams", 200'000)) return;
+  if (!StrainsApi(draw) || !draw.Chance("narrow_streams", 200'000)) return;
   o.api_buffer_bytes = 100;
   o.api_room_bytes = 50;
   o.api_window_bytes = 200;
@@ -164,7 +171,9 @@ void DeriveWork(OptionDraws& draw, RunOptions& o) {
   o.loop_rows = draw.Between("loop_rows", 0, 12);
   o.batch_rows = draw.Between("batch_rows", 1, 24);
   o.mass_keys = draw.Maybe("mass_keys", 300'000, 60, 120);
-  if (o.mass_keys != 0) o.weight_delete_prefix = 1;  // which also enables DeleteFirst
+  if (o.mass_keys == 0) return;
+  o.weight_delete_prefix = 1;  // which also enables DeleteFirst
+  o.api_room_bytes = 50;       // the reads of a turn may touch as many rows as fit into it
 }
 
 void DeriveArchive(OptionDraws& draw, RunOptions& o) {
@@ -263,10 +272,11 @@ void Prepare(OptionDraws& draw, RunOptions& o) {
 
 // Slow clients load the same range, or its first half, in chunks of a few rows.
 void PerhapsWatchAlike(OptionDraws& draw, RunOptions& o) {
-  if (o.api != 0 || o.watchers < 2) return;
+  if (StrainsApi(draw) || o.watchers < 2) return;
   o.same_watches = draw.Maybe("same_watches", 100'000, 1, 1);
   if (o.same_watches == 0) return;
   o.watch_slow_ppm = 700'000;
+  o.api_room_bytes = 50;
   o.watch_pause_max_ms = 100;
   o.watch_life_max_ms = 500;
   o.knobs.at("io.first_chunk_bytes") = 1;

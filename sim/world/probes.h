@@ -31,9 +31,8 @@ namespace metasrv::sim {
   X(stop_handed_over) X(stall_hand_over) X(stall_step_down) X(stall_exit) X(slow_node_waited) X(old_disk_refused) \
   X(corrupt_state_outlined) X(corrupt_data_set_aside) X(corrupt_data_replaced) X(corrupt_entries_purged) \
   X(damaged_log_refused) X(disk_lied) X(silent_disk_refused) X(voter_refilled) X(vote_refused_by_disk) \
-  X(watch_begun) X(watch_of_one_key) X(watch_on_follower) X(watch_on_learner) X(watch_behind) X(api_write) \
-  X(api_read) X(api_read_failed) X(api_unknown) X(api_not_reached) X(api_watch_begun) X(api_watch_event) \
-  X(api_watch_drained) X(api_watch_cancelled) X(api_watch_ended) X(watch_event) X(watch_flushed) \
+  X(watch_begun) X(watch_of_one_key) X(watch_on_follower) X(watch_on_learner) X(watch_behind) \
+  X(api_not_reached) X(watch_event) X(watch_flushed) \
   X(watch_flush_overtaken) X(watch_drained) X(watch_cancelled) X(watch_cut_off) X(watch_too_slow) \
   X(watch_no_memory) X(watch_state_replaced) X(watch_state_wrong) X(watch_stopped) X(watch_refused) \
   X(watch_out_of_touch) X(watch_untrusted) X(backup_taken) X(backup_of_leader) X(backup_with_uncommitted) X(restored_same_ids) \

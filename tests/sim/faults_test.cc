@@ -45,7 +45,7 @@ TEST_P(EveryFault, IsOnInSomeRunsAndOffInOthers) {
 // A fault reaches the options of the nodes only through `prepare`.
 TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
   const std::set<std::string> of_the_harness = {
-      "nodes",           "join_under_faults", "fault_ms",         "think_max_ms",     "api",
+      "nodes",           "join_under_faults", "fault_ms",         "think_max_ms",
       "api_piece_bytes", "api_buffer_bytes",  "peer_piece_bytes", "peer_buffer_bytes"};
   // As log_cache_max_items, snapshot_logs_since_last, max_applied_log_to_keep, snapshot_chunk_size,
   // clock_drift_bound_ppm, cluster_size_file, grpc_limits.value_bytes_max, and backup.url, key_file, full_interval and

@@ -13,7 +13,6 @@ RunOptions Flooded(std::uint64_t seed) {
     options.faults.SwitchOff(static_cast<FaultGroup>(group));
   }
   options.restore = options.disaster = options.power_cut = 0;
-  options.api = 1;
   options.api_piece_bytes = 65536;
   options.faults.Set("flood_every_ms", 200);
   return options;
@@ -28,7 +27,7 @@ TEST(Flood, IsCutOffWhileAllOthersAreServed) {
   }
   EXPECT_GT(probes["flood"], 60U);
   EXPECT_GT(probes["flood_cut_off"], 30U);
-  EXPECT_GT(probes[Probe::k_api_write], 500U);
+  EXPECT_GT(probes[Probe::k_write_acked], 500U);
 }
 
 }  // namespace

@@ -43,5 +43,18 @@ TEST_F(AWatchBeyondItsBuffer, DeliversNothingOnceItIsTooSlow) {
   EXPECT_EQ(Broken(verdict_), kWatchEndsHaveCause.name);
 }
 
+TEST(AWatchWithAnInitialFlush, MayKeepTheBacklogOfItsFlushButNoMore) {
+  Verdict verdict;
+  WatchBacklog backlog("the watch", 100, verdict);
+  backlog.OnFlushBegun();
+  backlog.OnPushed(500, Instant(), true);
+  backlog.OnPushed(500, Instant() + Duration::Seconds(2), true);
+  backlog.OnFlushEnded();
+  backlog.OnPushed(1, Instant() + Duration::Seconds(3), true);
+  EXPECT_EQ(Broken(verdict), "");
+  backlog.OnPushed(1, Instant() + Duration::Seconds(4), true);
+  EXPECT_EQ(Broken(verdict), kWatchEndsHaveCause.name);
+}
+
 }  // namespace
 }  // namespace metasrv::sim

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -20,8 +22,11 @@ inline constexpr Property kWatchEndsHaveCause = {
 class WatchBacklog {
  public:
   WatchBacklog(std::string who, std::size_t bytes_max, Verdict& verdict)
-      : who_(std::move(who)), bytes_max_(bytes_max), verdict_(verdict) {}
+      : who_(std::move(who)), buffer_bytes_(bytes_max), verdict_(verdict) {}
 
+  // The backlog has no limit during an initial flush. What has accumulated by its end may stay, but must not grow.
+  void OnFlushBegun() { bytes_max_ = SIZE_MAX; }
+  void OnFlushEnded() { bytes_max_ = std::max(buffer_bytes_, bytes_); }
   // `is_kept`: the queue has not called the watch too slow.
   void OnPushed(std::size_t bytes, Instant now, bool is_kept);
   // The client takes a message, so the node has not ended the watch.
@@ -29,8 +34,9 @@ class WatchBacklog {
 
  private:
   const std::string who_;
-  const std::size_t bytes_max_;
+  const std::size_t buffer_bytes_;
   Verdict& verdict_;
+  std::size_t bytes_max_ = buffer_bytes_;
   std::size_t bytes_ = 0;
   std::optional<Instant> exceeded_since_;
   bool is_too_slow_ = false;

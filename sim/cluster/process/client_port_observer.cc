@@ -4,10 +4,13 @@
 #include <charconv>
 #include <utility>
 
+#include "sim/checkers/error_check.h"
 #include "sim/checkers/expected_status.h"
 #include "sim/checkers/export_check.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/port_check.h"
+#include "sim/cluster/cluster.h"
+#include "sim/cluster/process/checked_watch.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
@@ -23,13 +26,13 @@ std::optional<std::uint64_t> OperationOf(const net::ServerCall& call) {
 
 }  // namespace
 
-ClientPortObserver::ClientPortObserver(const Context& context, NodeId machine, const server::GrpcPortOptions& options,
-                                       std::size_t connections_max, std::function<const node::Node&()> node)
+ClientPortObserver::ClientPortObserver(const Context& context, NodeId machine)
     : context_(context),
       machine_(machine),
-      options_(options),
-      connections_max_(connections_max),
-      node_(std::move(node)) {}
+      options_(ClientPortOf(context.options)),
+      connections_max_(ClientConnectionsMax(context.options)) {}
+
+const node::Node& ClientPortObserver::node() const { return *context_.cluster.Find(machine_); }
 
 server::CallObserver& ClientPortObserver::Observe(server::CallObserver& recorder) {
   recorder_ = &recorder;
@@ -64,35 +67,75 @@ server::CallId ClientPortObserver::CallStarted(const server::CallStart& start) {
   }
   ++tally_.started;
   tally_.received_bytes += start.request_bytes;
-  return recorder_->CallStarted(start);
+  const std::uint64_t operation = OperationOf(start.call).value_or(0);
+  if (operation != 0 && server::KindOf(start.name) != server::CallKind::kWrite) {
+    Judges& judges = context_.histories.Of(machine_).judges;
+    arrivals_[operation] = {context_.histories.Epoch(machine_), judges.Moment(), judges.read_time().floor()};
+  }
+  calls_.push_back({recorder_->CallStarted(start), operation, {}});
+  return {.name = start.name, .generation = static_cast<std::uint32_t>(calls_.size())};
+}
+
+server::CallId ClientPortObserver::RecordedId(server::CallId id) const {
+  return id.generation == 0 ? id : calls_.at(id.generation - 1).recorded_id;
 }
 
 void ClientPortObserver::CallEnded(const server::CallOutcome& outcome) {
   ++(outcome.ok ? tally_.succeeded : tally_.failed);
   ++tally_.ended[outcome.kind];
-  recorder_->CallEnded(outcome);
+  server::CallOutcome recorded = outcome;
+  recorded.id = RecordedId(outcome.id);
+  recorder_->CallEnded(recorded);
 }
 
 void ClientPortObserver::Sent(server::CallId id, std::size_t reply_bytes) {
   largest_sent_ = std::max(largest_sent_, reply_bytes);
   tally_.sent_bytes += reply_bytes;
-  recorder_->Sent(id, reply_bytes);
+  recorder_->Sent(RecordedId(id), reply_bytes);
+}
+
+void ClientPortObserver::WriteBegan(server::CallId id, const pb::Command& command) {
+  calls_.at(id.generation - 1).write_began = context_.cluster.machine(machine_).clock().Now();
+  recorder_->WriteBegan(RecordedId(id), command);
 }
 
 void ClientPortObserver::WriteEnded(server::CallId id, const node::Outcome& result) {
   if (result.ok() && result.entry) context_.stop_check.OnAcknowledged(result.entry->index);
-  recorder_->WriteEnded(id, result);
+  recorder_->WriteEnded(RecordedId(id), result);
+  // A node that is destroyed after a crash answers its writes, and no client gets those answers.
+  if (!context_.cluster.Running(machine_)) return;
+  const Call& call = calls_.at(id.generation - 1);
+  const Instant now = context_.cluster.machine(machine_).clock().Now();
+  CheckPatience(machine_, result, now - call.write_began, context_.options, context_.verdict);
+  if (result.ok() && result.forwarded_to) context_.probes.Hit(Probe::k_write_forwarded);
+  if (!result.entry) return;
+  context_.ledger.entries[call.operation] = *result.entry;
+  if (!result.forwarded_to)
+    context_.cluster.ObserverOf(machine_).OnWritten(machine_, call.write_began, now, result.entry->index);
 }
 
 void ClientPortObserver::ReadServed(const net::ServerCall& call, const node::ReadResult& view) {
-  const auto operation = OperationOf(call);
-  if (!operation) return;
+  context_.world.OffLoop([&] {
+    NodeObserver& observer = context_.cluster.ObserverOf(machine_);
+    observer.OnView(machine_, view);
+    // A disaster replaces the checkers of histories by its own.
+    if (&observer == &context_.histories.Of(machine_).judges) CheckRead(OperationOf(call).value_or(0), view);
+  });
+}
+
+void ClientPortObserver::CheckRead(std::uint64_t operation, const node::ReadResult& view) {
   Branch& branch = context_.histories.Of(machine_);
-  branch.judges.OnView(machine_, view);
+  const bool is_trusted = branch.judges.MayTrustRead(machine_);
   // The answer from an early view must be that of the state after its lag.
-  context_.ledger.reads[*operation] = {view.lag ? view.lag->last.index.Next() : view.applied_end, view.now,
-                                       view.lag ? view.lag->last : sm::ReadLastApplied(*view.state),
-                                       branch.judges.MayTrustRead(machine_), &branch};
+  context_.ledger.reads[operation] = {view.lag ? view.lag->last.index.Next() : view.applied_end, view.now,
+                                      view.lag ? view.lag->last : sm::ReadLastApplied(*view.state), is_trusted,
+                                      &branch};
+  const bool leads = view.leader == context_.cluster.NodeOf(machine_);
+  if (!leads) context_.probes.Hit(Probe::k_follower_read);
+  const auto arrival = arrivals_.extract(operation);
+  if (arrival.empty() || arrival.mapped().epoch != context_.histories.Epoch(machine_)) return;
+  branch.judges.read_time().OnServed(machine_, view.now, arrival.mapped().floor);
+  if (is_trusted && leads && context_.options.lease == 0) branch.judges.OnReadServed(machine_, arrival.mapped().moment);
 }
 
 void ClientPortObserver::ExportBegan(const net::ServerCall& call, bool is_confirmed) {
@@ -100,21 +143,25 @@ void ClientPortObserver::ExportBegan(const net::ServerCall& call, bool is_confir
   if (const auto operation = OperationOf(call)) context_.world.OffLoop([&] { NoteExport(*operation, is_confirmed); });
 }
 
-void ClientPortObserver::WatchBegan(const net::ServerCall& call, LogIndex start) {
-  if (const auto operation = OperationOf(call)) context_.ledger.watches[*operation] = start;
+std::unique_ptr<server::WatchObserver> ClientPortObserver::ObserveWatch(const net::ServerCall& call,
+                                                                        const node::WatchSpec& spec,
+                                                                        bool has_initial_flush) {
+  if (&context_.cluster.ObserverOf(machine_) != &context_.histories.main().judges) return nullptr;
+  WatchPlan plan{"a watch on " + Name(machine_), spec.range.begin, spec.range.end, spec.filter, has_initial_flush, {}};
+  return std::make_unique<CheckedWatch>(context_, machine_, OperationOf(call).value_or(0), std::move(plan));
 }
 
 void ClientPortObserver::NoteExport(std::uint64_t operation, bool is_confirmed) {
   const auto call = context_.ledger.export_calls.extract(operation);
-  const node::Node& node = node_();
   Branch& branch = context_.histories.Of(machine_);
   if (branch.judges.Rotten(machine_)) return;
-  branch.judges.OnExport(machine_, node.Export());
+  context_.probes.Hit(Probe::k_export_checked);
+  branch.judges.OnExport(machine_, node().Export());
   if (is_confirmed && !call.empty() && call.mapped().branch == &branch) {
-    CheckExportCovers(Name(machine_), node.Export(), call.mapped().acknowledged_end, context_.verdict);
+    CheckExportCovers(Name(machine_), node().Export(), call.mapped().acknowledged_end, context_.verdict);
   }
   if (context_.verdict.failed()) return;
-  context_.ledger.exports.emplace(operation, ApiLedger::Export{{node.Export(), branch.judges.history()}, &branch});
+  context_.ledger.exports.emplace(operation, ApiLedger::Export{{node().Export(), branch.judges.history()}, &branch});
 }
 
 void ClientPortObserver::Before(net::Methods& methods, const char* method, Note note) {
@@ -136,13 +183,13 @@ void ClientPortObserver::NoteExportCalls(net::Methods& methods) {
 
 void ClientPortObserver::NoteStatusCalls(net::Methods& methods) {
   Before(methods, "MemberList", [this](std::uint64_t operation, std::string_view /*request*/) {
-    context_.ledger.status_answers[operation] = ExpectedMemberList(*node_().LocalState());
+    context_.ledger.status_answers[operation] = ExpectedMemberList(*node().LocalState());
   });
   Before(methods, "SnapshotKeysLayout", [this](std::uint64_t operation, std::string_view bytes) {
     meta::KeysLayoutRequest request;
     std::vector<std::string>& messages = context_.ledger.status_answers[operation];
-    if (!node_().status().snapshot || !request.ParseFromString(std::string(bytes))) return;
-    messages = ExpectedKeysLayout(*node_().LocalState(), request);
+    if (!node().status().snapshot || !request.ParseFromString(std::string(bytes))) return;
+    messages = ExpectedKeysLayout(*node().LocalState(), request);
   });
 }
 

@@ -5,16 +5,21 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "io/sim/world.h"
 #include "server/options.h"
 #include "server/platform.h"
 #include "sim/checkers/audit_check.h"
+#include "sim/checkers/invariants/read_time.h"
 #include "sim/checkers/stop_check.h"
 #include "sim/cluster/api_port.h"
 #include "sim/cluster/process/checked_port.h"
+#include "sim/world/probes.h"
 
 namespace metasrv::sim {
+
+class Cluster;
 
 // Shows the calls of one server to the checkers, and passes them on to production's recorder.
 class ClientPortObserver final : public server::CallObserver {
@@ -22,16 +27,17 @@ class ClientPortObserver final : public server::CallObserver {
   // All of it outlives the observer.
   struct Context {
     io::World& world;
+    const RunOptions& options;
+    Cluster& cluster;
     Histories& histories;
     ApiLedger& ledger;
     Verdict& verdict;
+    Probes& probes;
     AuditCheck& audit;
     StopCheck& stop_check;
   };
 
-  // `node` returns the server's node once calls arrive.
-  ClientPortObserver(const Context& context, NodeId machine, const server::GrpcPortOptions& options,
-                     std::size_t connections_max, std::function<const node::Node&()> node);
+  ClientPortObserver(const Context& context, NodeId machine);
 
   // As the functions of server::Platform.
   [[nodiscard]] server::CallObserver& Observe(server::CallObserver& recorder);
@@ -52,7 +58,7 @@ class ClientPortObserver final : public server::CallObserver {
 
   server::CallId CallStarted(const server::CallStart& start) override;
   void KeysRead(server::CallId id, server::CallName name, std::span<const std::string> keys) override {
-    recorder_->KeysRead(id, name, keys);
+    recorder_->KeysRead(RecordedId(id), name, keys);
   }
   void CallEnded(const server::CallOutcome& outcome) override;
   void Sent(server::CallId id, std::size_t reply_bytes) override;
@@ -64,14 +70,32 @@ class ClientPortObserver final : public server::CallObserver {
     ++tally_.failed_reads;
     recorder_->ReadFailed();
   }
-  void WriteBegan(server::CallId id, const pb::Command& command) override { recorder_->WriteBegan(id, command); }
+  void WriteBegan(server::CallId id, const pb::Command& command) override;
   void WriteEnded(server::CallId id, const node::Outcome& result) override;
   void ReadServed(const net::ServerCall& call, const node::ReadResult& view) override;
   void ExportBegan(const net::ServerCall& call, bool is_confirmed) override;
-  void WatchBegan(const net::ServerCall& call, LogIndex start) override;
+  [[nodiscard]] std::unique_ptr<server::WatchObserver> ObserveWatch(const net::ServerCall& call,
+                                                                    const node::WatchSpec& spec,
+                                                                    bool has_initial_flush) override;
 
  private:
   using Note = std::function<void(std::uint64_t operation, std::string_view request)>;
+  // A call has the position in `calls_`, plus one, as the generation of its id.
+  struct Call {
+    server::CallId recorded_id;
+    std::uint64_t operation = 0;
+    Instant write_began;  // by the node's clock
+  };
+  // What the checkers knew when a call arrived.
+  struct Arrival {
+    std::size_t epoch = 0;
+    std::uint64_t moment = 0;
+    ReadTime::Floor floor;
+  };
+
+  [[nodiscard]] server::CallId RecordedId(server::CallId id) const;
+  void CheckRead(std::uint64_t operation, const node::ReadResult& view);
+  [[nodiscard]] const node::Node& node() const;
 
   // Runs `note` with the operation and the request of each call of `method`, right before the node serves it.
   void Before(net::Methods& methods, const char* method, Note note);
@@ -84,7 +108,8 @@ class ClientPortObserver final : public server::CallObserver {
   const NodeId machine_;
   const server::GrpcPortOptions options_;
   const std::size_t connections_max_;
-  const std::function<const node::Node&()> node_;
+  std::vector<Call> calls_;
+  std::map<std::uint64_t, Arrival> arrivals_;  // by operation
   server::CallObserver* recorder_ = nullptr;
   const CheckedPort* port_ = nullptr;
   std::size_t largest_sent_ = 0;

@@ -32,7 +32,10 @@ server::access::GateOptions GateOf(const RunOptions& options, Secrecy secrecy) {
 std::size_t ClientConnectionsMax(const RunOptions& options) {
   constexpr std::size_t kForClients = 6;
   const std::size_t copies = options.faults.all().at("copy_every_ms") != 0 ? kCopiesMax : 0;
-  return kForClients + (options.peer_streams != 0 ? options.nodes - 1 + copies : 0);
+  const auto one_if = [](std::uint64_t option) -> std::size_t { return option != 0 ? 1 : 0; };
+  const std::size_t optional_clients = one_if(options.watch_slow_ppm) + one_if(options.weight_export) +
+                                       one_if(options.faults.all().at("slow_apply_ppm"));
+  return kForClients + optional_clients + (options.peer_streams != 0 ? options.nodes - 1 + copies : 0);
 }
 
 server::GrpcPortOptions ClientPortOf(const RunOptions& options) {

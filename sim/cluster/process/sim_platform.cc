@@ -23,7 +23,7 @@ constexpr std::uint64_t kStartupWaitMicrosMax = 1000;
 WorkCosts CostsOf(const RunOptions& options) {
   constexpr std::uint64_t kRowsOfBatch = 8;
   constexpr std::uint64_t kReadsPerClient = 2;
-  const std::uint64_t read_rows = options.api == 0 ? 0 : options.api_room_bytes / 256 + 4;
+  const std::uint64_t read_rows = options.api_room_bytes / 256 + 4;
   return {
       Duration::Micros(static_cast<std::int64_t>(options.row_cost_us)),
       kRowsOfBatch * (options.loop_rows + 4) + 2 * options.batch_rows + kReadsPerClient * options.clients * read_rows};
@@ -62,12 +62,11 @@ void SimPlatform::StartupLane::Run(io::Task work, io::Task then) {
             });
 }
 
-SimPlatform::SimPlatform(const Context& context, std::function<const node::Node&()> node)
+SimPlatform::SimPlatform(const Context& context)
     : context_(context),
       log_(context.options.debug_log != 0, context.checkers.audit, context.checkers.verdict),
       startup_(world(), actor()),
-      client_port_(context.checkers, context.machine.node(), ClientPortOf(context.options),
-                   ClientConnectionsMax(context.options), std::move(node)) {
+      client_port_(context.checkers, context.machine.node()) {
   if (context.options.peer_streams != 0) connections_.emplace(context.peers, context.machine);
 }
 

@@ -37,8 +37,8 @@ class SimPlatform final : public server::Platform {
     const std::uint64_t& declared_size;
   };
 
-  // Requires: the machine was just powered on. `node` returns the server's node once calls arrive.
-  SimPlatform(const Context& context, std::function<const node::Node&()> node);
+  // Requires: the machine was just powered on.
+  explicit SimPlatform(const Context& context);
 
   // What the node sends with. Requires: it exists.
   [[nodiscard]] io::Transport& transport();

@@ -2,12 +2,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
 
 #include "common/time.h"
 #include "node/client_api.h"
+#include "node/watch.h"
 
 namespace metasrv::net {
 class ServerCall;
@@ -50,6 +52,22 @@ struct CallOutcome {
   CallId id = {};
 };
 
+// Lets the simulator check one watch on the node's side of the connection. Called on the node's loop.
+class WatchObserver {
+ public:
+  virtual ~WatchObserver() = default;
+  virtual void Refused(node::WatchRefusal refusal) = 0;
+  // The watch delivers the changes of the entries from `start` on.
+  virtual void Began(LogIndex start) = 0;
+  // The connection has taken the whole initial flush.
+  virtual void Flushed() = 0;
+  // The node delivers a change. `is_kept` is false if the watch is too slow.
+  virtual void Pushed(const node::WatchMessage& message, bool is_kept) = 0;
+  // The connection has taken the oldest change.
+  virtual void Sent(const node::WatchMessage& message) = 0;
+  virtual void Ended(node::WatchEnd reason) = 0;
+};
+
 // Hears what becomes of calls, for metrics, logs and judges. Called on the node's loop.
 class CallObserver {
  public:
@@ -68,8 +86,12 @@ class CallObserver {
   virtual void ReadServed(const net::ServerCall& /*call*/, const node::ReadResult& /*view*/) {}
   // `call` gets the node's log and state as they are now. `is_confirmed`: it is told that they lack no write.
   virtual void ExportBegan(const net::ServerCall& /*call*/, bool /*is_confirmed*/) {}
-  // `call` is told what changes from this entry on.
-  virtual void WatchBegan(const net::ServerCall& /*call*/, LogIndex /*start*/) {}
+  // `call` asks for a watch. The result may be null.
+  [[nodiscard]] virtual std::unique_ptr<WatchObserver> ObserveWatch(const net::ServerCall& /*call*/,
+                                                                    const node::WatchSpec& /*spec*/,
+                                                                    bool /*has_initial_flush*/) {
+    return nullptr;
+  }
 };
 
 }  // namespace metasrv::server

@@ -37,10 +37,12 @@ void Refuse(const Reply& reply, node::WatchRefusal refusal, bool has_initial_flu
 
 }  // namespace
 
-WatchCall::WatchCall(const ApiContext& context, CallRef call, std::function<void()> on_over)
-    : context_(context), call_(std::move(call)), on_over_(std::move(on_over)) {}
+WatchCall::WatchCall(const ApiContext& context, CallRef call, std::unique_ptr<WatchObserver> observer,
+                     std::function<void()> on_over)
+    : context_(context), call_(std::move(call)), observer_(std::move(observer)), on_over_(std::move(on_over)) {}
 
 void WatchCall::Begin(node::WatchStart start, const std::optional<node::KeyRange>& range) {
+  if (observer_) observer_->Began(start.applied_end);
   id_ = start.id;
   buffer_bytes_ = start.buffer_bytes;
   // What waits until the first state is told may be more than a buffer holds.
@@ -52,18 +54,25 @@ void WatchCall::Begin(node::WatchStart start, const std::optional<node::KeyRange
   SendMore();
 }
 
+void WatchCall::OnRefused(node::WatchRefusal refusal) {
+  if (observer_) observer_->Refused(refusal);
+}
+
 // Most watchers read as fast as changes come, and an entry may concern thousands of them: their queues stay unused.
 bool WatchCall::Push(const node::SharedWatchMessage& message) {
   if (queue_.empty() && !records_ && call_->has_room()) {
+    if (observer_) observer_->Pushed(*message, true);
     Send(message);
     return true;
   }
-  if (!queue_.Push(message, context_.clock.Now())) return false;
-  SendMore();
-  return true;
+  const bool is_kept = queue_.Push(message, context_.clock.Now());
+  if (observer_) observer_->Pushed(*message, is_kept);
+  if (is_kept) SendMore();
+  return is_kept;
 }
 
 void WatchCall::End(node::WatchEnd reason) {
+  if (observer_) observer_->Ended(reason);
   queue_.End(reason);
   call_->End(ErrorOfWatchEnd(reason));
 }
@@ -82,6 +91,7 @@ void WatchCall::SendMore() {
 }
 
 void WatchCall::Send(const node::SharedWatchMessage& message) {
+  if (observer_) observer_->Sent(*message);
   context_.observer.ItemsSent(ItemKind::kWatchChange, 1);
   context_.observer.Sent({CallName::kWatch}, message->bytes().size());
   call_->SendShared({message, &message->bytes()});
@@ -94,6 +104,7 @@ void WatchCall::TakeRecords(Batch batch, bool is_last) {
   call_->SendFramed(std::move(batch.bytes));
   if (is_last) {
     records_.reset();
+    if (observer_) observer_->Flushed();
     // What waits by now must not grow.
     queue_.SetLimit(std::max(buffer_bytes_, queue_.bytes()));
   }
@@ -102,6 +113,7 @@ void WatchCall::TakeRecords(Batch batch, bool is_last) {
 
 void WatchCall::OnOver(bool /*was_answered*/) {
   context_.node.Unwatch(id_);
+  observer_.reset();
   on_over_();
 }
 
@@ -112,11 +124,13 @@ void MetaApi::Watch(const CallRef& call, std::string_view bytes) {
   context_.observer.KeysRead(reply.id(), CallName::kWatch, {&request.key(), 1});
   const node::WatchSpec spec = node::ToWatchSpec(request);
   if (spec.range.empty()) return reply.Fail({net::Code::kInvalidArgument, "empty range"});
-  const auto watch = std::make_shared<WatchCall>(context_, call, [this, peer = call->peer()] {
+  auto observer = context_.observer.ObserveWatch(*call, spec, request.initial_flush());
+  const auto watch = std::make_shared<WatchCall>(context_, call, std::move(observer), [this, peer = call->peer()] {
     if (--watches_[peer] == 0) watches_.erase(peer);
   });
   const auto flushed = request.initial_flush() ? std::optional(spec.range) : std::nullopt;
   context_.node.Watch(spec, watch, [this, reply, call, watch, flushed](auto started) {
+    if (!started) watch->OnRefused(started.error());
     const auto open = watches_.find(call->peer());
     const bool has_room = (open == watches_.end() ? 0 : open->second) < limits_.watches_per_connection_max;
     if (started && !(has_room && call->listening())) context_.node.Unwatch(started->id);
@@ -126,7 +140,6 @@ void MetaApi::Watch(const CallRef& call, std::string_view bytes) {
       return Refuse(reply, started.error(), flushed.has_value(), OtherNodeHint(context_.node, refused_watches_++));
     }
     ++watches_[call->peer()];
-    context_.observer.WatchBegan(*call, started->applied_end);
     reply.meter().EndStream(true);
     watch->Begin(*std::move(started), flushed);
   });

@@ -14,12 +14,15 @@ namespace metasrv::server {
 // §7).
 class WatchCall final : public net::CallHandler, public node::Watcher, public std::enable_shared_from_this<WatchCall> {
  public:
-  // `on_over` runs when the client has gone or the watch has ended.
-  WatchCall(const ApiContext& context, CallRef call, std::function<void()> on_over);
+  // `on_over` runs when the client has gone or the watch has ended. `observer` may be null.
+  WatchCall(const ApiContext& context, CallRef call, std::unique_ptr<WatchObserver> observer,
+            std::function<void()> on_over);
 
   // The watch has begun; the client gets the records of `range` first, if there is one. Only now does the head leave:
   // whoever has it misses nothing (§1.3).
   void Begin(node::WatchStart start, const std::optional<node::KeyRange>& range);
+
+  void OnRefused(node::WatchRefusal refusal);
 
   // node::Watcher
   [[nodiscard]] bool Push(const node::SharedWatchMessage& message) override;
@@ -37,6 +40,7 @@ class WatchCall final : public net::CallHandler, public node::Watcher, public st
 
   const ApiContext& context_;
   const CallRef call_;
+  std::unique_ptr<WatchObserver> observer_;
   const std::function<void()> on_over_;
   node::WatchId id_;
   std::size_t buffer_bytes_ = 0;

@@ -1,0 +1,150 @@
+#include "sim/cluster/process/checked_watch.h"
+
+#include <string>
+#include <utility>
+
+#include "common/check.h"
+#include "consensus/core.h"
+#include "sim/checkers/histories.h"
+#include "sim/checkers/port_check.h"
+#include "sim/cluster/cluster.h"
+
+namespace metasrv::sim {
+namespace {
+
+WatchProgress::Timeouts TimeoutsOf(const RunOptions& options) {
+  const node::NodeOptions node = options.ToNodeOptions(NodeId(1));
+  return {node.raft.election_timeout_max, node.leader_wait, node.write_timeout};
+}
+
+void CountEnd(node::WatchEnd end, Probes& probes) {
+  switch (end) {
+    case node::WatchEnd::kTooSlow: return probes.Hit(Probe::k_watch_too_slow);
+    case node::WatchEnd::kNoMemory: return probes.Hit(Probe::k_watch_no_memory);
+    case node::WatchEnd::kStateReplaced: return probes.Hit(Probe::k_watch_state_replaced);
+    case node::WatchEnd::kStateWrong: return probes.Hit(Probe::k_watch_state_wrong);
+    case node::WatchEnd::kOutOfTouch: return probes.Hit(Probe::k_watch_out_of_touch);
+    case node::WatchEnd::kBehind: return probes.Hit(Probe::k_watch_behind);
+    case node::WatchEnd::kStopped: return probes.Hit(Probe::k_watch_stopped);
+    case node::WatchEnd::kCancelled: break;
+  }
+}
+
+}  // namespace
+
+CheckedWatch::CheckedWatch(const ClientPortObserver::Context& context, NodeId machine, std::uint64_t operation,
+                           WatchPlan plan)
+    : context_(context),
+      judges_(context.histories.main().judges),
+      machine_(machine),
+      epoch_(context.histories.Epoch(machine)),
+      operation_(operation),
+      plan_(std::move(plan)),
+      progress_(machine, judges_.visible_end(), TimeoutsOf(context.options), context.verdict),
+      backlog_(plan_.who, context.options.watch_buffer_bytes, context.verdict),
+      // The client checks the initial flush, which does not pass through here.
+      is_flushing_(std::exchange(plan_.flush, false)) {
+  if (is_flushing_) backlog_.OnFlushBegun();
+}
+
+void CheckedWatch::Refused(node::WatchRefusal refusal) {
+  if (!context_.cluster.Running(machine_) || HasLeft()) return;
+  context_.probes.Hit(Probe::k_watch_refused);
+  if (refusal == node::WatchRefusal::kStateWrong && !judges_.Rotten(machine_))
+    context_.verdict.Broken(kNoFalseQuarantine, Name(machine_) + " refuses a watch");
+  CheckLimit(refusal == node::WatchRefusal::kTooMany);
+}
+
+void CheckedWatch::Began(LogIndex start) {
+  context_.ledger.watches[operation_] = start;
+  if (HasLeft()) return;
+  Cluster& cluster = context_.cluster;
+  context_.probes.Hit(Probe::k_watch_begun);
+  if (plan_.end.ends_with('\0')) context_.probes.Hit(Probe::k_watch_of_one_key);
+  if (cluster.Leader() != machine_)
+    context_.probes.Hit(cluster.LearnsOnly(machine_) ? Probe::k_watch_on_learner : Probe::k_watch_on_follower);
+  CheckLimit(false);
+  static_cast<void>(judges_.MayTrustRead(machine_));  // a watch is served from the state as well
+  plan_.start = start;
+  if (!judges_.history().IsImported(start)) changes_.emplace(plan_, judges_.history(), context_.verdict);
+  progress_.OnBegun(start, Now());
+  Poll();
+}
+
+void CheckedWatch::Flushed() {
+  context_.probes.Hit(Probe::k_watch_flushed);
+  is_flushing_ = false;
+  backlog_.OnFlushEnded();
+}
+
+void CheckedWatch::Pushed(const node::WatchMessage& message, bool is_kept) {
+  if (is_flushing_) context_.probes.Hit(Probe::k_watch_flush_overtaken);
+  backlog_.OnPushed(message.cost(), Now(), is_kept);
+  if (!IsTrusted()) return;
+  meta::WatchResponse response;
+  CHECK(response.ParseFromString(message.bytes()));
+  changes_->OnMessage(response, context_.cluster.ReadableEnd(machine_));
+}
+
+void CheckedWatch::Sent(const node::WatchMessage& message) { backlog_.OnTaken(message.cost()); }
+
+void CheckedWatch::Ended(node::WatchEnd reason) {
+  polls_.End();
+  if (!context_.cluster.Running(machine_)) return;
+  CountEnd(reason, context_.probes);
+  if (reason == node::WatchEnd::kOutOfTouch)
+    progress_.OnEndedAsOutOfTouch(raft().membership().Contains(context_.cluster.NodeOf(machine_)), Now());
+  if (!HasCause(reason)) context_.verdict.Broken(kWatchEndsHaveCause, Name(machine_) + " gives a false reason");
+}
+
+void CheckedWatch::Poll() {
+  Cluster& cluster = context_.cluster;
+  if (!cluster.Running(machine_) || HasLeft()) return;
+  // A leader may come and go between two polls.
+  const std::uint64_t sent = cluster.SentWithLeader(machine_);
+  progress_.OnPoll({std::exchange(sent_with_leader_, sent) != sent || raft().LeaderIsFresh(),
+                    cluster.ReadableEnd(machine_), judges_.visible_end()});
+  const Duration election = Duration::Millis(static_cast<std::int64_t>(context_.options.election_max_ms));
+  cluster.machine(machine_).loop().RunAt(Now() + election / WatchProgress::kPollsPerElection, polls_.Guard([this] {
+    CheckDrained();
+    Poll();
+  }));
+}
+
+void CheckedWatch::CheckLimit(bool is_refused) const {
+  std::uint64_t open = 0;
+  context_.world.OffLoop([&] { open = context_.cluster.Find(machine_)->status().watches.open; });
+  if (is_refused ? open == context_.options.watches_max : open <= context_.options.watches_max) return;
+  context_.verdict.Broken(
+      kPortsKeepBudgets,
+      Name(machine_) + (is_refused ? " refuses a watch beside " : " has watches: ") + std::to_string(open));
+}
+
+void CheckedWatch::CheckDrained() {
+  if (!IsTrusted() || context_.cluster.Find(machine_)->IsFeedingWatchers()) return;
+  changes_->OnDrained(context_.cluster.ReadableEnd(machine_));
+}
+
+bool CheckedWatch::HasCause(node::WatchEnd reason) const {
+  if (reason == node::WatchEnd::kStateReplaced) return raft().core().installing();
+  if (reason == node::WatchEnd::kBehind)
+    return HasLeft() || context_.cluster.ReadableEnd(machine_) < judges_.committed_end();
+  return reason != node::WatchEnd::kStateWrong || context_.cluster.WasCorrupted();
+}
+
+bool CheckedWatch::IsTrusted() {
+  if (changes_ && (HasLeft() || judges_.Rotten(machine_))) {
+    changes_.reset();
+    context_.probes.Hit(Probe::k_watch_untrusted);
+  }
+  return changes_ && context_.cluster.Running(machine_) && !context_.verdict.failed();
+}
+
+bool CheckedWatch::HasLeft() const { return context_.histories.Epoch(machine_) != epoch_; }
+
+// Consensus has its own checkers, so this one relies on it.
+const Raft& CheckedWatch::raft() const { return context_.cluster.Find(machine_)->raft(); }
+
+Instant CheckedWatch::Now() const { return context_.cluster.machine(machine_).clock().Now(); }
+
+}  // namespace metasrv::sim
