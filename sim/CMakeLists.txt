@@ -1,4 +1,4 @@
-set(directories archive world disaster drill cluster cluster/peers cluster/process storage tools workload faults faults/framework checkers checkers/invariants model)
+set(directories archive world disaster drill cluster cluster/peers cluster/process storage tools workload workload/databend faults faults/framework checkers checkers/invariants model)
 list(TRANSFORM directories PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
 list(TRANSFORM directories APPEND "/*.cc" OUTPUT_VARIABLE patterns)
 file(GLOB sources CONFIGURE_DEPENDS ${patterns})

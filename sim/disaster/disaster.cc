@@ -4,6 +4,7 @@
 #include <string>
 
 #include "sim/checkers/invariants/node_view.h"
+#include "sim/workload/api_requests.h"
 
 namespace metasrv::sim {
 namespace {
@@ -14,6 +15,7 @@ constexpr io::DrawKind kFate("disaster.fate");
 constexpr io::DrawKind kDown("disaster.down");
 constexpr std::size_t kSnapshotsMax = 4;
 constexpr std::uint64_t kFollowedShare = 4;  // one write in so many has a key of its own
+constexpr std::uint64_t kResentShare = 4;    // one of the others in so many follows Databend's rules
 
 Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); }
 
@@ -22,6 +24,11 @@ Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::
 void Disaster::Start() {
   Ask(0);
   for (const NodeId machine : cluster_.ids()) TakeSnapshot(machine);
+}
+
+void Disaster::Stop() {
+  is_over_ = true;
+  databend_.Stop();
 }
 
 // Each write has a value of its own, so that no two histories are equal.
@@ -40,6 +47,8 @@ void Disaster::Ask(std::uint64_t number) {
                                                    : "k/" + std::to_string(prng.Below(options_.keys)));
   command.mutable_upsert_kv()->mutable_seq()->mutable_any();
   command.mutable_upsert_kv()->mutable_value()->set_update(std::to_string(number));
+  if (!is_followed && options_.databend_clients != 0 && prng.Below(kResentShare) == 0)
+    return databend_.Ask(ToCall(0, command), [](const auto& /*messages*/) {});
   client_.Write(machine, command, [this, is_followed, number](bool is_acknowledged) {
     if (is_followed && is_acknowledged) copies_.OnAcknowledged(number);
   });

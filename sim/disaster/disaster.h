@@ -6,6 +6,7 @@
 
 #include "sim/cluster/cluster.h"
 #include "sim/disaster/write_copies.h"
+#include "sim/workload/databend/client.h"
 #include "sim/workload/simple_client.h"
 
 namespace metasrv::sim {
@@ -20,7 +21,7 @@ class Disaster {
 
   // Starts the clients and the snapshots of the volumes.
   void Start();
-  void Stop() { is_over_ = true; }
+  void Stop();
   // Draws the fate of each machine.
   void Strike();
   // The cluster had formed before the first strike, and none has touched the directories of a majority.
@@ -39,6 +40,7 @@ class Disaster {
   NodeSet touched_;
   bool is_over_ = false;
   SimpleClient client_{world_, options_, cluster_};
+  DatabendClient databend_{{world_, options_, cluster_, probes_, nullptr}};
 };
 
 }  // namespace metasrv::sim

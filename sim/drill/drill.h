@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "net/client_session.h"
+#include "sim/checkers/ordinary_check.h"
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/operator.h"
@@ -51,6 +52,9 @@ class Drill {
   // the same as RunProcedure; no procedure follows.
   void JudgeAutomation(std::vector<NodeId> survivors, Duration join_timeout);
 
+  // Waits until all nodes are healthy voters, draws one ordinary event, and completes it.
+  void RunOrdinaryEvent(OrdinaryCheck& check);
+
  private:
   // Whether a request has succeeded; none until it is answered.
   using Served = std::shared_ptr<const std::optional<bool>>;
@@ -78,6 +82,13 @@ class Drill {
   void MakeRoom();
   void SetFeature();
   void RepairBucket();
+
+  // ordinary_events.cc
+  bool AwaitAllVoters();
+  bool PauseUpTo(Duration longest);
+  bool StopAndWait(NodeId machine);
+  void RemoveAndAdd(NodeId machine);
+  void StallDisk(NodeId machine, OrdinaryCheck& check);
 
   // automation.cc
   bool KeepsRunningMember(NodeId member);

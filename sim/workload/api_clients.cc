@@ -4,6 +4,7 @@
 #include "io/lifetime.h"
 #include "meta.pb.h"
 #include "net/text.h"
+#include "server/api/reply.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {
@@ -116,6 +117,35 @@ class ApiClients::TokenWatch final : public net::AnswerHandler {
   const std::shared_ptr<net::AnswerHandler> answer_;
 };
 
+// Reads the leader hint where Databend's client looks for it (grpc-api.md §1.3).
+class ApiClients::HintReader final : public net::AnswerHandler {
+ public:
+  HintReader(ApiClients& clients, const ApiCall& call, std::shared_ptr<net::AnswerHandler> answer)
+      : life_(clients.life_), on_headers_(call.on_headers), answer_(std::move(answer)) {}
+  void SetCall(const std::shared_ptr<net::ClientCall>& call) { call_ = call; }
+  void OnHead() override {
+    Report(false);
+    answer_->OnHead();
+  }
+  void OnMessage(std::string_view message) override { answer_->OnMessage(message); }
+  void OnEnd(const net::CallEnd& end) override {
+    if (end.was_told) Report(true);
+    answer_->OnEnd(end);
+  }
+
+ private:
+  void Report(bool is_trailers_only) {
+    const auto on_headers = std::exchange(on_headers_, nullptr);
+    if (on_headers && !life_.expired())
+      on_headers(call_.lock()->header(server::kLeaderHintHeader).value_or(""), is_trailers_only);
+  }
+
+  const std::weak_ptr<char> life_;
+  decltype(ApiCall::on_headers) on_headers_;
+  const std::shared_ptr<net::AnswerHandler> answer_;
+  std::weak_ptr<net::ClientCall> call_;
+};
+
 ApiClients::ApiClients(io::World& world, io::SimStreams& streams, const RunOptions& options, const char* user)
     : world_(world),
       clock_(world),
@@ -191,10 +221,14 @@ void ApiClients::Begin(NodeId node, const ApiCall& call, std::shared_ptr<net::An
   if (is_tool && !call.credential) headers.push_back({server::access::kAuthorizationHeader, login});
   const std::string path =
       call.method.starts_with('/') ? call.method : (is_tool ? kRaftService : kService) + call.method;
-  const auto made =
-      channel.connection->session().Open(path, headers, std::make_shared<TokenWatch>(*this, node, std::move(answer)));
+  const auto hints = std::make_shared<HintReader>(*this, call, std::move(answer));
+  const auto made = channel.connection->session().Open(path, headers, std::make_shared<TokenWatch>(*this, node, hints));
+  hints->SetCall(made);
   if (begun) begun(made);
-  if (call.cancel_after) world_.After(*call.cancel_after, [made] { made->Cancel(); });
+  if (call.cancel_after)
+    world_.After(*call.cancel_after, [open = std::weak_ptr(made)] {
+      if (const auto running = open.lock()) running->Cancel();
+    });
   if (call.pause > Duration{}) {
     return SendSlowly(made, std::make_shared<const std::vector<std::string>>(call.messages), 0, call.pause);
   }

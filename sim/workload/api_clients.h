@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -32,6 +33,8 @@ struct ApiCall {
   Duration pause = {};  // before each message; 0: all at once
   std::optional<Duration> cancel_after = {};
   std::optional<std::string> credential = {};  // instead of the right token or raft secret
+  // Gets the leader hint, or an empty one, of the response headers or of an error that comes without them.
+  std::function<void(std::string_view hint, bool is_trailers_only)> on_headers = {};
 };
 
 // The connections and the node that a call goes to.
@@ -82,6 +85,7 @@ class ApiClients {
   class Login;
   class Answer;
   class TokenWatch;
+  class HintReader;
   struct Channel {
     std::unique_ptr<rpc::ClientConnection> connection;
     std::unique_ptr<rpc::ClientConnection> ending;  // whose calls are being told

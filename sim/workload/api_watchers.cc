@@ -81,6 +81,7 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
  private:
   // Whoever has the head misses nothing from now on (grpc-api.md §1.3).
   void OnHead() override {
+    if (owner_.ordinary_ != nullptr) owner_.ordinary_->OnWaited(plan_.who, requested_at_, owner_.world_.now());
     if (dropped_ || owner_.cluster_.histories().Epoch(node_) != epoch_) return;
     const auto began = owner_.cluster_.api_ledger().watches.find(operation_);
     if (began == owner_.cluster_.api_ledger().watches.end()) {
@@ -98,8 +99,11 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
     CHECK(response.ParseFromArray(message.data(), static_cast<int>(message.size())));
     CHECK(!is_declined_);
     if (dropped_ || !judge_ || !Trusted()) return;
-    if (response.has_event() && !response.is_initialization()) owner_.probes_.Hit(Probe::k_watch_event);
     judge_->OnMessage(response, owner_.judges_.history().end());
+    if (!response.has_event() || response.is_initialization()) return;
+    owner_.probes_.Hit(Probe::k_watch_event);
+    if (owner_.ordinary_ != nullptr)
+      owner_.ordinary_->OnWatchEvent(plan_.who, judge_->last_entry(), owner_.world_.now());
   }
   void OnEnd(const net::CallEnd& end) override {
     if (dropped_) return;
@@ -121,6 +125,7 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   const NodeId node_;
   const std::size_t epoch_;  // in which the node belongs to the main history
   const std::uint64_t operation_;
+  const Instant requested_at_ = owner_.world_.now();
   WatchPlan plan_;
   std::shared_ptr<net::ClientCall> call_;
   std::optional<WatchJudge> judge_;  // once it has begun
@@ -130,13 +135,14 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
 };
 
 ApiWatchers::ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges,
-                         Verdict& verdict, Probes& probes)
+                         Verdict& verdict, Probes& probes, OrdinaryCheck* ordinary)
     : world_(world),
       options_(options),
       cluster_(cluster),
       judges_(judges),
       verdict_(verdict),
       probes_(probes),
+      ordinary_(ordinary),
       clients_(options.watchers),
       api_(world, cluster.streams(), options),
       slow_api_(world, cluster.streams(), options) {

@@ -6,6 +6,7 @@
 
 #include "io/sim/world.h"
 #include "sim/checkers/judges.h"
+#include "sim/checkers/ordinary_check.h"
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/cluster.h"
 #include "sim/workload/api_clients.h"
@@ -18,9 +19,9 @@ namespace metasrv::sim {
 // judge follows every message.
 class ApiWatchers {
  public:
-  // Everything borrowed outlives this.
+  // Everything borrowed outlives this. `ordinary` is null unless the run has only ordinary events.
   ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Verdict& verdict,
-              Probes& probes);
+              Probes& probes, OrdinaryCheck* ordinary);
   ~ApiWatchers();
   ApiWatchers(const ApiWatchers&) = delete;
   ApiWatchers& operator=(const ApiWatchers&) = delete;
@@ -56,6 +57,7 @@ class ApiWatchers {
   Judges& judges_;
   Verdict& verdict_;
   Probes& probes_;
+  OrdinaryCheck* const ordinary_;
   std::vector<Client> clients_;
   std::uint64_t forgotten_ = 0;  // watches that were given up during the login: they begin, and are never cancelled
   bool stopped_ = false;

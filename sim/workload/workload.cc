@@ -20,13 +20,15 @@ constexpr std::uint64_t kLullThinkMaxMs = 6;
 
 }  // namespace
 
-Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes)
+Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes,
+                   OrdinaryCheck* ordinary)
     : world_(world),
       options_(options),
       cluster_(cluster),
       histories_(cluster.histories()),
       verdict_(verdict),
       probes_(probes),
+      ordinary_(ordinary),
       maker_(options),
       clients_(options.clients),
       exports_(world, options, cluster, verdict, probes, BackupClient::Checks::kLines),

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/checkers/oracle.h"
+#include "sim/checkers/ordinary_check.h"
 #include "sim/cluster/cluster.h"
 #include "sim/workload/api_clients.h"
 #include "sim/workload/backups.h"
@@ -23,8 +24,9 @@ struct ApiWriteEnd;
 // What becomes of a request is still judged when it is answered later.
 class Workload {
  public:
-  // Everything borrowed outlives the workload.
-  Workload(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes);
+  // Everything borrowed outlives the workload. `ordinary` is null unless the run has only ordinary events.
+  Workload(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes,
+           OrdinaryCheck* ordinary);
 
   void Start();
   // No client asks anything more.
@@ -100,6 +102,7 @@ class Workload {
   Histories& histories_;
   Verdict& verdict_;
   Probes& probes_;
+  OrdinaryCheck* const ordinary_;
   CommandMaker maker_;
   std::vector<Client> clients_;
   std::map<Oracle::Token, Instant> pending_;  // since when

@@ -45,7 +45,8 @@ void Workload::Call(const ApiRoute& route, ApiCall call, ApiClients::Answered do
   route.prepare(call);
   auto on_end = [this, token = call.operation, method = call.method, as_tool = route.clients.calls_raft_ports(),
                  done = std::move(done)](const net::CallEnd& end, const std::vector<std::string>& messages) {
-    pending_.erase(token);
+    const Instant since = pending_.extract(token).mapped();
+    if (ordinary_ != nullptr) ordinary_->OnWaited("operation " + std::to_string(token), since, world_.now());
     if (!as_tool && end.was_told && !end.status.ok()) CheckError(method, end.status, options_, verdict_);
     if (end.status.code == net::Code::kCancelled) probes_.Hit(Probe::k_api_cancelled);
     if (end.status.code == net::Code::kDeadlineExceeded) probes_.Hit(Probe::k_api_deadline_exceeded);

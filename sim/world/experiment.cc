@@ -8,7 +8,6 @@
 #include "sim/checkers/rows_check.h"
 #include "sim/checkers/waits.h"
 #include "sim/cluster/shared_terms.h"
-#include "sim/drill/drill.h"
 #include "sim/world/story.h"
 
 namespace metasrv::sim {
@@ -45,6 +44,7 @@ constexpr io::DrawKind kDisasterPause("disaster.pause");
 // A node may have to start, and a leader to be elected, before two histories meet.
 constexpr Duration kDivergenceNoticed = Duration::Seconds(8);
 constexpr Duration kRescueMax = Duration::Seconds(120);
+constexpr Duration kOrdinaryReportInterval = Duration::Millis(50);
 
 // What the machines start with, if not with empty disks.
 std::optional<Restored> FirstDisks(const RunOptions& options, const Backup* backup) {
@@ -63,11 +63,13 @@ Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const
       judges_(histories_.main().judges),
       oracle_(histories_.main().oracle),
       restored_(FirstDisks(options_, backup)),
+      ordinary_check_(options.ordinary_events != 0 ? std::make_unique<OrdinaryCheck>(verdict_) : nullptr),
       cluster_(Prepared(), options_, histories_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
       roster_(world_, cluster_, verdict_),
       operator_(world_, options_, cluster_, roster_, probes_),
-      workload_(world_, options_, cluster_, verdict_, probes_),
-      api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_),
+      workload_(world_, options_, cluster_, verdict_, probes_, ordinary_check_.get()),
+      api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_, ordinary_check_.get()),
+      query_nodes_(MakeQueryNodes({world_, options_, cluster_, probes_, ordinary_check_.get()}, workload_)),
       backups_(world_, options_, cluster_, verdict_, probes_),
       nemesis_(world_, options_, cluster_, operator_, workload_, verdict_, probes_),
       liveness_(world_, options_, cluster_, operator_, workload_, verdict_, probes_) {
@@ -214,6 +216,7 @@ RunResult Experiment::GoThroughDisasters() {
   if (Over()) return Result();
   world_.Note("the faults begin");
   disaster_->Start();
+  for (const auto& node : query_nodes_) node->Start();
   nemesis_.Start();
   for (std::uint64_t strike = 0; strike < options_.disaster; ++strike) {
     RunFor(Millis(world_.draws().Between(kDisasterPause, 0, 300, 4000)));
@@ -227,6 +230,7 @@ RunResult Experiment::GoThroughDisasters() {
   disaster_check_->ExpectOneHistory();
   RunFor(kQuietCheck);
   disaster_->Stop();
+  for (const auto& node : query_nodes_) node->Stop();
   if (options_.archive != 0) AwaitEarlyDeletionFindings();
   rescue_->Begin();
   Await([this] { return rescue_->IsOver(); }, kRescueMax);
@@ -237,6 +241,27 @@ RunResult Experiment::GoThroughDisasters() {
     verdict_.Broken(kQuorumStays, "the operator has restored");
   write_copies_->ExpectServed(cluster_.ids().front());
   return Result();
+}
+
+RunResult Experiment::GoThroughOrdinaryEvents() {
+  Form();
+  BeginFaults();
+  ReportToOrdinaryCheck();
+  Drill drill = MakeDrill();
+  for (std::uint64_t event = 0; event < options_.ordinary_events && !Over(); ++event)
+    drill.RunOrdinaryEvent(*ordinary_check_);
+  const auto is_ready = [](const auto& node) { return node->IsReady(); };
+  Await([&] { return std::ranges::all_of(query_nodes_, is_ready); }, OrdinaryCheck::kCacheWaitMax * 2);
+  EndWorkload();
+  Recover();
+  BeQuiet();
+  return Result();
+}
+
+void Experiment::ReportToOrdinaryCheck() {
+  ordinary_check_->OnApplied(judges_.visible_end(), world_.now());
+  for (const auto& node : query_nodes_) node->Report(*ordinary_check_);
+  world_.After(kOrdinaryReportInterval, [this] { ReportToOrdinaryCheck(); });
 }
 
 RunResult Experiment::Result() {
@@ -392,6 +417,7 @@ void Experiment::BeginFaults() {
   world_.Note("the faults begin");
   workload_.Start();
   api_watchers_.Start();
+  for (const auto& node : query_nodes_) node->Start();
   nemesis_.Start();
 }
 
@@ -416,6 +442,7 @@ void Experiment::EndWorkload() {
   const std::uint64_t tail = std::min(options_.quiet_tail_ms, options_.fault_ms);
   RunFor(Millis(options_.fault_ms - tail));
   workload_.Stop();
+  for (const auto& node : query_nodes_) node->Stop();
   RunFor(Millis(tail));
 }
 
@@ -454,13 +481,21 @@ void Experiment::BeQuiet() {
   api_watchers_.JudgeAtRest();
 }
 
+Drill Experiment::MakeDrill() {
+  return {world_,
+          options_,
+          cluster_,
+          operator_,
+          probes_,
+          [this](const std::function<bool()>& is_done, Duration timeout, const std::string& complaint) {
+            Await(is_done, timeout);
+            if (!Over() && !is_done()) verdict_.NotLive(kProceduresSucceed, complaint);
+            return !Over();
+          }};
+}
+
 void Experiment::RunDrill() {
-  Drill drill(world_, options_, cluster_, operator_, probes_,
-              [this](const std::function<bool()>& is_done, Duration timeout, const std::string& complaint) {
-                Await(is_done, timeout);
-                if (!Over() && !is_done()) verdict_.NotLive(kProceduresSucceed, complaint);
-                return !Over();
-              });
+  Drill drill = MakeDrill();
   if (options_.drill_orders > 0 || options_.inspection != 0) DemandService();
   for (std::uint64_t order = 0; order < options_.drill_orders && !Over(); ++order) {
     drill.RunProcedure(liveness_.Core(), liveness_.Patience());

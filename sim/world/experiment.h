@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,9 +16,11 @@
 #include "sim/disaster/disaster.h"
 #include "sim/disaster/disaster_check.h"
 #include "sim/disaster/rescue.h"
+#include "sim/drill/drill.h"
 #include "sim/faults/framework/nemesis.h"
 #include "sim/workload/api_watchers.h"
 #include "sim/workload/backups.h"
+#include "sim/workload/databend/query_nodes.h"
 #include "sim/workload/workload.h"
 #include "sim/world/run.h"
 
@@ -65,6 +68,9 @@ class Experiment {
   // Leaves the fault model. The cluster must give no wrong answer, and its advice must lead to a cluster that serves.
   RunResult GoThroughDisasters();
 
+  // A healthy cluster goes through ordinary events, one at a time. Databend must notice none of them.
+  RunResult GoThroughOrdinaryEvents();
+
   // Without a verdict on what was not reached.
   RunResult Result();
 
@@ -98,6 +104,8 @@ class Experiment {
   void BeQuiet();
   // Each order must succeed, and leave a cluster that serves.
   void RunDrill();
+  [[nodiscard]] Drill MakeDrill();
+  void ReportToOrdinaryCheck();
   void LoadArchiveOf(const LostCluster& lost);
   void PruneIncomplete(const LostCluster& lost);
   // With a healthy bucket the archive reaches the end of the history, and any point of it can be restored.
@@ -122,11 +130,13 @@ class Experiment {
   std::optional<WriteCopies> write_copies_;
   std::optional<Rescue> rescue_;
   std::optional<DisasterCheck> disaster_check_;
+  const std::unique_ptr<OrdinaryCheck> ordinary_check_;  // null unless the run has only ordinary events
   Cluster cluster_;
   Roster roster_;
   Operator operator_;
   Workload workload_;
   ApiWatchers api_watchers_;
+  const std::vector<std::unique_ptr<QueryNode>> query_nodes_;
   BackupClient backups_;
   std::optional<Disaster> disaster_;
   Nemesis nemesis_;

@@ -19,6 +19,7 @@ OPTION(restore_nodes, 0, OneOf(0, 0, 0, 1, 2, 3, 5))  // of the restored cluster
 OPTION(rollback, 0, kElsewhere)  // 1: in place of that, all volumes return to snapshots of that moment
 OPTION(disaster, 0, Sometimes(60'000, 1, 3))  // so often any directories are lost, corrupted or rolled back, beyond the fault model
 OPTION(disaster_rollbacks, 1, OneOf(0, 1, 1))  // 0: those disasters roll nothing back
+OPTION(ordinary_events, 0, kElsewhere)  // above 0 the run has so many ordinary events on a healthy cluster, and no fault
 OPTION(if_empty, 0, kElsewhere)  // an IfEmpty; above 0 the run begins with the archive of a cluster that lost all volumes
 OPTION(lost_term, 0, kElsewhere)  // with `if_empty`: the term that the lost leader has left on some empty disks
 OPTION(bootstrap_if_empty, 0, kElsewhere)  // 1: the first node has this option instead of `single`
@@ -123,6 +124,7 @@ OPTION(trigger_delay_max_us, 4000, OneOf(10, 500, 4000, 20000))  // how long aft
 
 // Clients.
 OPTION(clients, 3, Between(1, 5))
+OPTION(databend_clients, 0, Sometimes(400'000, 1, 4))  // more clients, with Databend's rules: in turn statements, a lock waiter and a cache
 OPTION(think_max_ms, 60, OneOf(15, 50, 120, 400))
 OPTION(client_timeout_ms, 800, Between(100, 2000))
 OPTION(keys, 6, Between(1, 12))

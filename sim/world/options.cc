@@ -95,8 +95,6 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.raft.promote_rounds_max = static_cast<unsigned>(promote_rounds_max);
   result.raft.lease = lease != 0;
   result.raft.clock_drift_bound_ppm = static_cast<std::uint32_t>(lease_drift_ppm);
-  result.raft.promote_timeout = Duration::Seconds(2);
-  result.raft.farewell_timeout = Duration::Seconds(2);
   result.apply_aside_bytes = apply_aside_bytes;
   result.loop_work = {loop_rows, loop_bytes};
   result.batch_work = {batch_rows, batch_bytes};
@@ -112,7 +110,6 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.pending_bytes_max = pending_bytes_max;
   result.leader_wait = Duration::Millis(static_cast<std::int64_t>(leader_wait_ms));
   result.write_timeout = Duration::Millis(static_cast<std::int64_t>(write_timeout_ms));
-  result.catch_up_timeout = result.write_timeout;
   result.watch.buffer_bytes = watch_buffer_bytes;
   result.watch.memory_bytes = watch_memory_bytes;
   result.snapshot_logs_since_last = snapshot_logs;
@@ -127,9 +124,14 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.snapshot_rate_bytes = snapshot_rate_bytes;
   result.snapshot_stall = Duration::Millis(static_cast<std::int64_t>(snapshot_stall_ms));
   result.snapshot_pin_keep = Duration::Millis(static_cast<std::int64_t>(snapshot_pin_ms));
+  result.bootstrap_delay = node::kBootstrapDelay;
+  // What Databend notices depends on production's timeouts. Other runs are too short to reach them.
+  if (ordinary_events != 0) return result;
+  result.catch_up_timeout = result.write_timeout;
+  result.raft.promote_timeout = Duration::Seconds(2);
+  result.raft.farewell_timeout = Duration::Seconds(2);
   result.disk_hand_over_pause = result.raft.election_timeout_min * 4;
   result.disk_check_interval = result.raft.election_timeout_min / 2;
-  result.bootstrap_delay = node::kBootstrapDelay;
   return result;
 }
 

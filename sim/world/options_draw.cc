@@ -324,6 +324,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   if (options.nodes > 1) {
     options.bootstrap_if_empty = draw.Maybe("bootstrap_if_empty", options.if_empty != 0 ? 500'000 : 150'000, 1, 1);
   }
+  if (options.disaster == 0) options.ordinary_events = draw.Maybe("ordinary_events", 100'000, 2, 4);
   return options;
 }
 

@@ -121,11 +121,68 @@ RunResult RunWithDisasters(RunOptions options, const RunExtras& extras) {
   return Experiment(options, extras).GoThroughDisasters();
 }
 
+// The nodes have production's timeouts and limits. The seed still decides the latencies, the clients' requests, the
+// transport, leases, logins and the interval of snapshots.
+RunOptions ForOrdinaryEvents(const RunOptions& drawn) {
+  using O = RunOptions;
+  RunOptions options;
+  for (const auto kept : {&O::seed,
+                          &O::ordinary_events,
+                          &O::peer_streams,
+                          &O::lease,
+                          &O::logins,
+                          &O::stop_wait_ms,
+                          &O::snapshot_logs,
+                          &O::delay_min_us,
+                          &O::delay_max_us,
+                          &O::sync_min_us,
+                          &O::sync_max_us,
+                          &O::flush_max_us,
+                          &O::row_cost_us,
+                          &O::keys,
+                          &O::named_ppm,
+                          &O::weight_txn,
+                          &O::weight_kv_txn,
+                          &O::weight_counter,
+                          &O::weight_sequential,
+                          &O::weight_get,
+                          &O::weight_list,
+                          &O::watch_pause_max_ms}) {
+    options.*kept = drawn.*kept;
+  }
+  options.orders = drawn.orders;
+  options.knobs.at("access.password_rounds") = 1;
+  options.nodes = drawn.nodes > 3 ? 5 : 3;
+  options.fault_ms = 0;
+  options.clients = 2;
+  options.databend_clients = 7;
+  options.think_max_ms = std::max<std::uint64_t>(drawn.think_max_ms, 120);
+  options.watchers = 4;
+
+  const node::NodeOptions production;
+  const auto millis = [](Duration span) { return static_cast<std::uint64_t>(span.millis()); };
+  options.heartbeat_ms = millis(production.raft.heartbeat_interval);
+  options.election_min_ms = millis(production.raft.election_timeout_min);
+  options.election_max_ms = millis(production.raft.election_timeout_max);
+  options.leader_wait_ms = millis(production.leader_wait);
+  options.write_timeout_ms = millis(production.write_timeout);
+  options.snapshot_stall_ms = millis(production.snapshot_stall);
+  options.append_entries_max = production.raft.append_entries_max;
+  options.append_bytes_max = production.raft.append_bytes_max;
+  options.inflight_max = production.raft.inflight_max;
+  options.keep_logs = production.max_applied_log_to_keep;
+  options.keep_for_peers_bytes = production.keep_for_peers_bytes;
+  options.table_bytes = production.flush_bytes;
+  return options;
+}
+
 }  // namespace
 
-RunResult Run(const RunOptions& options, const RunExtras& extras) {
+RunResult Run(const RunOptions& drawn, const RunExtras& extras) {
+  const RunOptions options = drawn.ordinary_events != 0 ? ForOrdinaryEvents(drawn) : drawn;
   const google::protobuf::LogSilencer quiet;  // about the malformed requests
   const ScopedKnobs knobs(options.knobs);
+  if (options.ordinary_events != 0) return Experiment(options, extras).GoThroughOrdinaryEvents();
   if (options.disaster != 0) return RunWithDisasters(options, extras);
   if (options.restore != 0) return RunWithRestore(options, extras);
   if (options.if_empty != 0) return RunWithLoss(options, extras);

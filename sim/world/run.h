@@ -57,7 +57,7 @@ struct RunResult {
 // Runs one seed: form a cluster, hurt it, heal it; with RunOptions::restore, hurt it, take a backup of a node, give the
 // cluster up and go through all of it with one that is restored from the backup. A pure function of its arguments. A
 // failed CHECK aborts the process.
-[[nodiscard]] RunResult Run(const RunOptions& options, const RunExtras& extras = {});
+[[nodiscard]] RunResult Run(const RunOptions& drawn, const RunExtras& extras = {});
 
 // The story of the run under way, for the report of a failed CHECK; empty when there is none.
 [[nodiscard]] std::vector<std::string> StoryOfRunUnderWay(std::size_t lines_max);

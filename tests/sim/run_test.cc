@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "sim/checkers/ordinary_check.h"
 #include "sim/workload/command_maker.h"
 
 namespace metasrv::sim {
@@ -14,6 +15,7 @@ constexpr std::uint64_t kNow = 1'700'000'000'000;
 RunOptions Small(std::uint64_t seed) {
   RunOptions options = DeriveOptions(seed);
   options.fault_ms = 1500;
+  options.ordinary_events = 0;
   return options;
 }
 
@@ -119,12 +121,38 @@ TEST(Run, DrillsAHealedClusterInEveryOrder) {
   for (const std::string_view name : ProbeNames()) EXPECT_TRUE(!name.starts_with("drill_") || probes[name] > 0) << name;
 }
 
+TEST(Run, OfOrdinaryEventsHasEveryEventAndEveryPartOfDatabend) {
+  Probes probes;
+  for (const std::uint64_t seed : {1, 2}) {
+    RunOptions options = DeriveOptions(seed);
+    options.ordinary_events = 12;
+    const RunResult result = sim::Run(options);
+    ASSERT_FALSE(result.failure) << result.failure->detail;
+    probes.Add(result.probes.counts());
+  }
+  for (const std::string_view name : ProbeNames()) {
+    if (!name.starts_with("ordinary_") && !name.starts_with("databend_")) continue;
+    EXPECT_EQ(probes[name] > 0, name != "databend_failed") << name;
+  }
+  EXPECT_EQ(probes[Probe::k_node_crashed] + probes[Probe::k_process_kill], 0U);
+}
+
+TEST(Run, OfOrdinaryEventsFailsWhenTheQuorumCrashes) {
+  RunOptions options;
+  options.ordinary_events = 4;
+  options.orders = {ParseOrder("crash:1:1000000:60000").value(), ParseOrder("crash:2:1000000:60000").value()};
+  const RunResult result = sim::Run(options);
+  ASSERT_TRUE(result.failure);
+  EXPECT_STREQ(result.failure->property.name, kNoCallFails.name);
+}
+
 TEST(Options, AreDerivedBySeedAndOverriddenByName) {
   EXPECT_EQ(Describe(DeriveOptions(7)), Describe(DeriveOptions(7)));
   EXPECT_NE(Describe(DeriveOptions(7)), Describe(DeriveOptions(8)));
   RunOptions options = DeriveOptions(7);
   EXPECT_TRUE(Override(options, "nodes=5"));
   EXPECT_EQ(options.nodes, 5U);
+  EXPECT_TRUE(Override(options, "api=1"));
   EXPECT_FALSE(Override(options, "nodes"));
   EXPECT_FALSE(Override(options, "nodes=many"));
   EXPECT_FALSE(Override(options, "no_such_option=1"));

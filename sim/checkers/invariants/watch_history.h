@@ -61,6 +61,8 @@ class WatchJudge {
   void OnDrained(LogIndex applied_end);
 
   [[nodiscard]] bool flushing() const { return flushing_; }
+  // The entry of the change that OnMessage has just checked.
+  [[nodiscard]] LogIndex last_entry() const { return place_.index; }
 
  private:
   struct Place {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/platform.h"
 #include "sim/archive/archive_site.h"
 #include "sim/cluster/api_port.h"
 #include "sim/cluster/peers/peer_network.h"
@@ -28,14 +29,17 @@ server::access::GateOptions GateOf(const RunOptions& options, Secrecy secrecy) {
 
 }  // namespace
 
-// So few that they run out. The connections of the peers count too, and so do those of their copies.
+// So few that they run out, which is no ordinary event. The connections of the peers count too, and so do those of
+// their copies.
 std::size_t ClientConnectionsMax(const RunOptions& options) {
+  if (options.ordinary_events != 0) return server::BoundPort().connections_max;
   constexpr std::size_t kForClients = 6;
   const std::size_t copies = options.faults.all().at("copy_every_ms") != 0 ? kCopiesMax : 0;
   const auto one_if = [](std::uint64_t option) -> std::size_t { return option != 0 ? 1 : 0; };
   const std::size_t optional_clients = one_if(options.watch_slow_ppm) + one_if(options.weight_export) +
                                        one_if(options.faults.all().at("slow_apply_ppm"));
-  return kForClients + optional_clients + (options.peer_streams != 0 ? options.nodes - 1 + copies : 0);
+  return kForClients + optional_clients + options.databend_clients +
+         (options.peer_streams != 0 ? options.nodes - 1 + copies : 0);
 }
 
 server::GrpcPortOptions ClientPortOf(const RunOptions& options) {

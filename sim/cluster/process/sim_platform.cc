@@ -24,9 +24,9 @@ WorkCosts CostsOf(const RunOptions& options) {
   constexpr std::uint64_t kRowsOfBatch = 8;
   constexpr std::uint64_t kReadsPerClient = 2;
   const std::uint64_t read_rows = options.api_room_bytes / 256 + 4;
-  return {
-      Duration::Micros(static_cast<std::int64_t>(options.row_cost_us)),
-      kRowsOfBatch * (options.loop_rows + 4) + 2 * options.batch_rows + kReadsPerClient * options.clients * read_rows};
+  return {Duration::Micros(static_cast<std::int64_t>(options.row_cost_us)),
+          kRowsOfBatch * (options.loop_rows + 4) + 2 * options.batch_rows +
+              kReadsPerClient * (options.clients + options.databend_clients) * read_rows};
 }
 
 // Stands for TLS towards a port that speaks plain text.

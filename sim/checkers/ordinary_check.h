@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+
+#include "common/ids.h"
+#include "common/time.h"
+#include "net/status.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kNoCallFails = {
+    "Databend notices no ordinary event",
+    "No call of a client with Databend's rules fails during a graceful restart, a leadership transfer, a change of the "
+    "members or a stall of one disk.",
+    "sim/simulator.md, Ordinary events"};
+inline constexpr Property kResentOnce = {
+    "an ordinary event repeats no write",
+    "A write that Databend's client resends without a request id enters the log once.",
+    "sim/simulator.md, Ordinary events"};
+inline constexpr Property kCacheBecomesReady = {
+    "every cache becomes ready", "Databend's cache finds the leader and gets its initial flush within ten seconds.",
+    "sim/simulator.md, Ordinary events"};
+inline constexpr Property kStallDelaysNothing = {
+    "one stalled disk delays no client",
+    "No write, read or watch event waits for more than a second while the disk of one node stalls.",
+    "Ongaro's thesis, §10.2.1"};
+
+// Checks what clients notice in a run that has only ordinary events. All moments are the world's.
+class OrdinaryCheck {
+ public:
+  static constexpr Duration kStallDelayMax = Duration::Seconds(1);
+  static constexpr Duration kCacheWaitMax = Duration::Seconds(10);
+
+  explicit OrdinaryCheck(Verdict& verdict) : verdict_(verdict) {}
+
+  // Databend's client has given `call` up with `status`.
+  void OnCallFailed(const std::string& call, const net::Status& status);
+  // The log has `entries` entries of the tries of `write`.
+  void OnResent(const std::string& write, std::size_t entries);
+  void OnCacheNotReady(const std::string& cache, Instant since, Instant now);
+
+  void OnStall(NodeId node, Instant begin, Instant end) { stalls_[begin] = {node, end}; }
+  // A client has waited for `what` from `since` until `now`.
+  void OnWaited(const std::string& what, Instant since, Instant now);
+  // Some node has applied `end` entries by `now`.
+  void OnApplied(LogIndex end, Instant now) { applied_at_.emplace(end, now); }
+  // The client of `watch` receives a change of the entry `index`.
+  void OnWatchEvent(const std::string& watch, LogIndex index, Instant now);
+
+ private:
+  struct Stall {
+    NodeId node;
+    Instant end;
+  };
+
+  Verdict& verdict_;
+  std::map<Instant, Stall> stalls_;  // by their beginning
+  std::map<LogIndex, Instant> applied_at_;
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,98 @@
+// The events that Databend must not notice.
+#include <algorithm>
+
+#include "sim/checkers/invariants/node_view.h"
+#include "sim/drill/drill.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kOrdinaryEvent("ordinary.event");
+constexpr io::DrawKind kOrdinarySubject("ordinary.hits_leader");
+constexpr io::DrawKind kOrdinaryPause("ordinary.pause");
+constexpr io::DrawKind kOrdinaryStall("ordinary.stall");
+constexpr io::DrawKind kOrdinaryWipe("ordinary.wipe");
+constexpr Duration kOrdinaryPauseMax = Duration::Millis(1500);
+constexpr Duration kOrdinaryStepTimeout = Duration::Seconds(30);
+constexpr std::uint64_t kStallMinMs = 200;
+constexpr std::uint64_t kStallMaxMs = 10'000;
+
+enum class OrdinaryEvent : std::uint8_t { kRestart, kTransfer, kRemoval, kStall };
+
+}  // namespace
+
+void Drill::RunOrdinaryEvent(OrdinaryCheck& check) {
+  survivors_ = cluster_.nodes();
+  join_timeout_ = kOrdinaryStepTimeout;
+  if (!PauseUpTo(kOrdinaryPauseMax) || !AwaitAllVoters()) return;
+  leader_ = *cluster_.Leader();
+  const bool hits_leader = world_.draws().Chance(kOrdinarySubject, 0, 500'000);
+  const NodeId subject = hits_leader ? leader_ : DrawFrom(VotersBeside(leader_, leader_)).value();
+  switch (static_cast<OrdinaryEvent>(world_.draws().Between(kOrdinaryEvent, 0, 0, 3))) {
+    case OrdinaryEvent::kRestart:
+      probes_.Hit(Probe::k_ordinary_restart);
+      if (StopAndWait(subject)) cluster_.Start(subject);
+      break;
+    case OrdinaryEvent::kTransfer:
+      probes_.Hit(Probe::k_ordinary_transfer);
+      Transfer();
+      break;
+    case OrdinaryEvent::kRemoval: RemoveAndAdd(subject); break;
+    case OrdinaryEvent::kStall: StallDisk(subject, check); break;
+  }
+  AwaitAllVoters();
+}
+
+bool Drill::AwaitAllVoters() {
+  const auto is_voter = [this](NodeId id) {
+    return cluster_.Ready(id) && !cluster_.Stopping(id) && !roster_.Leaving(id) && !MembershipAt(id).IsJoint() &&
+           MembershipAt(id).Voters() == survivors_;
+  };
+  const auto is_whole = [&] { return cluster_.Leader() && std::ranges::all_of(survivors_, is_voter); };
+  const auto is_ready = [](const AdminReply& reply) { return reply.status == 200; };
+  return await_(is_whole, kOrdinaryStepTimeout, "the cluster does not become whole") &&
+         std::ranges::all_of(survivors_,
+                             [&](NodeId id) { return Poll(id, "/v1/ready", is_ready, kOrdinaryStepTimeout); }) &&
+         await_(is_whole, kOrdinaryStepTimeout, "the cluster does not stay whole");
+}
+
+bool Drill::PauseUpTo(Duration longest) {
+  return Pause(
+      Duration::Millis(static_cast<std::int64_t>(world_.draws().Between(kOrdinaryPause, 0, 10, longest.millis()))));
+}
+
+bool Drill::StopAndWait(NodeId machine) {
+  world_.Note("the operator stops " + Name(machine));
+  cluster_.StopGracefully(machine, [] {});
+  return await_([&] { return !cluster_.StepOf(machine); }, kOrdinaryStepTimeout, Name(machine) + " does not stop") &&
+         PauseUpTo(kOrdinaryPauseMax);
+}
+
+// The removed node runs on for a while, and then joins again with its directory or an empty one.
+void Drill::RemoveAndAdd(NodeId machine) {
+  probes_.Hit(Probe::k_ordinary_removal);
+  // A leader refuses its own removal, so the operator transfers leadership first (docs/operate/remove-node.md).
+  if (machine == leader_) {
+    Transfer();
+    if (!AwaitAllVoters()) return;
+    leader_ = *cluster_.Leader();
+  }
+  if (!Remove(leader_, machine) || !PauseUpTo(kOrdinaryPauseMax * 4) || !StopAndWait(machine)) return;
+  if (world_.draws().Chance(kOrdinaryWipe, 0, 500'000)) cluster_.WipeDisk(machine);
+  world_.Note("the operator adds " + Name(machine));
+  operator_.Rejoin(machine);
+}
+
+void Drill::StallDisk(NodeId machine, OrdinaryCheck& check) {
+  probes_.Hit(machine == leader_ ? Probe::k_ordinary_leader_stall : Probe::k_ordinary_follower_stall);
+  const Duration span =
+      Duration::Millis(static_cast<std::int64_t>(world_.draws().Between(kOrdinaryStall, 0, kStallMinMs, kStallMaxMs)));
+  world_.Note("the disk of " + Name(machine) + " stalls for " + std::to_string(span.millis()) + " ms");
+  io::SimDisk& disk = cluster_.machine(machine).disk();
+  check.OnStall(machine, world_.now(), world_.now() + span);
+  disk.SetStalled(true);
+  world_.After(span, [&disk] { disk.SetStalled(false); });
+  Pause(span);
+}
+
+}  // namespace metasrv::sim
