@@ -61,6 +61,11 @@ void CheckError(std::string_view method, const net::Status& error, const RunOpti
 
 void CheckPatience(NodeId node, const node::Outcome& outcome, Duration waited, const RunOptions& options,
                    Verdict& verdict) {
+  const bool has_timed_out = !outcome.forwarded_to && outcome.reply.detail().contains("no quorum confirmed the write");
+  if (has_timed_out && waited < Duration::Millis(static_cast<std::int64_t>(options.write_timeout_ms))) {
+    verdict.Broken(kUnknownOnlyAtDeadline, "node " + std::to_string(node.value()) + " gives a write up after " +
+                                               std::to_string(waited.millis()) + " ms");
+  }
   const auto patience = static_cast<std::int64_t>(std::min(options.leader_wait_ms, options.write_timeout_ms));
   const bool found_none =
       outcome.reply.error() == pb::FORWARD_TOO_MANY_HOPS || outcome.reply.detail().contains("no known leader");

@@ -15,10 +15,17 @@ inline constexpr Property kErrorsAreDocumented = {
     "run has lowered. Clients decide by the code whether to retry.",
     "grpc-api.md §1.5"};
 
+inline constexpr Property kUnknownOnlyAtDeadline = {
+    "an outcome is unknown only when waiting cannot tell",
+    "A node waits for the log to decide a write that it has proposed until that write's deadline, also after it has "
+    "lost its leadership.",
+    "docs/decisions/0030"};
+
 // A node has ended a valid call of the client port with `error`.
 void CheckError(std::string_view method, const net::Status& error, const RunOptions& options, Verdict& verdict);
 
-// A write at `node` has ended after `waited`, by the node's clock. It may find no leader only after `leader_wait`.
+// A write at `node` has ended after `waited`, by the node's clock. It may find no leader only after `leader_wait`, and
+// time out only after `write_timeout`.
 void CheckPatience(NodeId node, const node::Outcome& outcome, Duration waited, const RunOptions& options,
                    Verdict& verdict);
 

@@ -35,5 +35,18 @@ TEST_F(AnErrorOfAValidCall, NamesOnlyALimitThatTheRunHasLowered) {
   EXPECT_EQ(Check("KvList", net::Code::kUnavailable, busy), "");
 }
 
+TEST(AProposedWrite, HasAnUnknownOutcomeOnlyAtItsDeadline) {
+  RunOptions options;
+  options.write_timeout_ms = 3000;
+  node::Outcome outcome;
+  outcome.reply.set_error(pb::FORWARD_UNKNOWN);
+  outcome.reply.set_detail("no quorum confirmed the write in time");
+  Verdict verdict;
+  CheckPatience(NodeId(1), outcome, Duration::Millis(3000), options, verdict);
+  EXPECT_EQ(Broken(verdict), "");
+  CheckPatience(NodeId(1), outcome, Duration::Millis(2000), options, verdict);
+  EXPECT_EQ(Broken(verdict), kUnknownOnlyAtDeadline.name);
+}
+
 }  // namespace
 }  // namespace metasrv::sim
