@@ -41,8 +41,10 @@ void Drill::TimeRequests(NodeId leader) {
   if (ExpectWithin(write_max, time_write, "a write at " + Name(machine)) &&
       ExpectWithin(kMessagesMax, time_read, "a read at " + Name(machine)) &&
       ExpectWithin(write_max, time_replication, "applying a committed entry at " + Name(machine))) {
-    if (options_.log_cache_items < kEntriesCachedMin || options_.command_bytes_max < 2 * node::knobs.large_entry_bytes)
-      return;
+    const std::uint64_t port_bytes = options_.api_memory_bytes != 0 ? options_.api_memory_bytes : UINT64_MAX;
+    const bool takes_large_command =
+        std::min(options_.command_bytes_max, port_bytes) >= 2 * node::knobs.large_entry_bytes;
+    if (options_.log_cache_items < kEntriesCachedMin || !takes_large_command) return;
     ReadDuringApply(leader, machine);
     ExpireDuringApply(leader);
   }
