@@ -1,8 +1,10 @@
 // A healed cluster waits for its network and its disks, and never for a timer or for unrelated work.
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "node/knobs.h"
+#include "sim/checkers/histories.h"
 #include "sim/drill/drill.h"
 
 namespace metasrv::sim {
@@ -95,13 +97,20 @@ void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
 
 // A record reaches its expiry while an entry that renews it is being applied.
 void Drill::ExpireDuringApply(NodeId leader) {
-  const Instant asked = world_.now();
-  // After a slow write the record may rightly expire before its renewal begins.
-  if (!Write(leader, PutWithTtl("renewed", kShortTtl)) || world_.now() > asked + kShortTtl / 2) return;
+  if (!Write(leader, PutWithTtl("renewed", kShortTtl))) return;
+  const LogIndex index = cluster_.Find(leader)->raft().log().end();
   cluster_.DelayNextApply(leader, kShortTtl * 3);
   const Served renewal = BeginWrite(leader, PutWithTtl("renewed", kLongApply, LargeCommand()));
-  if (!Pause(kShortTtl * 3 / 2) || !ExpectRecord(leader, "renewed", "while its renewal is being applied")) return;
-  await_([&] { return renewal->has_value(); }, kLongApply, Name(leader) + " does not apply a large entry");
+  if (!Pause(kShortTtl * 3 / 2)) return;
+  const auto is_gone = std::make_shared<std::optional<bool>>();
+  client_.Get(leader, "renewed", [is_gone](std::optional<bool> exists) { *is_gone = exists == false; });
+  const auto are_answered = [&] { return renewal->has_value() && is_gone->has_value(); };
+  if (!await_(are_answered, kLongApply, Name(leader) + " does not apply a large entry") || !**renewal) return;
+  // The record rightly expires before its renewal if that is late, or if log time steps forward between the two.
+  const History& history = cluster_.histories().main().judges.history();
+  const std::uint64_t age_ms = history.At(index).log_time - history.At(index.Prev()).log_time;
+  await_([&] { return !**is_gone || std::cmp_greater_equal(age_ms, kShortTtl.millis()); }, Duration(),
+         "a record is gone while its renewal is being applied");
 }
 
 }  // namespace metasrv::sim
