@@ -145,7 +145,8 @@ std::shared_ptr<ClientCall> ClientSession::Open(std::string_view path, std::span
   fields.reserve(usual.size() + headers.size());
   fields.insert(fields.end(), usual.begin(), usual.end());
   fields.insert(fields.end(), headers.begin(), headers.end());
-  call->id_ = http2_.Ask(fields, *call);
+  // After a GOAWAY the request is never sent, and the connection may close before HTTP/2 reports that.
+  call->id_ = http2_.got_goodbye() ? 0 : http2_.Ask(fields, *call);
   auto& list = call->id_ == 0 ? refused_ : calls_;
   call->place_ = list.size();
   list.push_back(call);

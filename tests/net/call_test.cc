@@ -250,6 +250,15 @@ TEST_P(CallTest, AServerTakesNoCallWhileItsLastGoodbyeWaitsToBeSent) {
   EXPECT_EQ(kept_.size(), 1U);
 }
 
+TEST_P(CallTest, ACallAfterAGoawayIsNotTakenEvenIfTheConnectionClosesAtOnce) {
+  Settle();
+  connection_.server.SayGoodbye(false);
+  Settle();
+  const MadeCall late = connection_.Call("/t.T/Keep", "");
+  connection_.client.Disconnect({{Code::kUnavailable, "closed"}, true});
+  EXPECT_FALSE(late.answer->end.value().was_taken);
+}
+
 TEST_P(CallTest, WhoeverIsCutOffHearsWhetherTheServerMayHaveBegun) {
   const MadeCall made = connection_.Call("/t.T/Keep", "");
   Settle();
