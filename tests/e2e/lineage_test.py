@@ -135,8 +135,10 @@ class SharedArchive(LineageTest):
 
     def test_a_drill_without_writes_does_not_keep_production_from_restoring_itself(self):
         node = self.start_cluster(1, if_empty="restore")
+        own = archives.end_of(self.url)["history"]
         self.lose(self.start_copy())
-        self.archive("late")
+        # The copy's history has higher indexes, so its end can pass for the write.
+        wait_for("the write in the node's own history", lambda: self.archive("late")["history"] == own)
         self.lose(node)
         self.assertEqual(b"v", node.start().wait_ready().get("late"))
 
