@@ -13,8 +13,8 @@ namespace {
 
 class StateBehindLog : public testing::Test {
  protected:
-  StateBehindLog() { Open(); }
-  ~StateBehindLog() override { Close(); }
+  void SetUp() override { Open(); }
+  void TearDown() override { Close(); }
 
   void Open() {
     machine_.PowerOn();
