@@ -5,8 +5,8 @@ install(TARGETS ${programs} RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPON
 install(FILES systemd/databend-meta.service DESTINATION /lib/systemd/system COMPONENT system)
 install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME databend-meta.conf COMPONENT system)
 install(FILES systemd/tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME databend-meta.conf COMPONENT system)
-install(FILES etc/databend-meta.toml DESTINATION /etc/databend COMPONENT system)
-install(FILES etc/default DESTINATION /etc/default RENAME databend-meta COMPONENT system)
+install(FILES etc/databend-meta.toml DESTINATION share/databend-meta COMPONENT system)
+install(DIRECTORY DESTINATION /etc/databend COMPONENT system)
 install(DIRECTORY examples/ DESTINATION share/doc/databend-meta/examples COMPONENT system)
 install(FILES helm/files/rules.yml helm/files/grafana.json DESTINATION share/doc/databend-meta/monitoring COMPONENT system)
 install(CODE "execute_process(COMMAND \"${PYTHON3}\" \"${CMAKE_CURRENT_SOURCE_DIR}/install_docs.py\"

@@ -76,6 +76,9 @@ class DebTest(ClusterTest):
             stop() {{ kill %1; wait %1; }}
             install() {{ apt-get install -q -y /packages/$1 >/dev/null; }}
             install {os.path.basename(first)}
+            echo "after the installation: $(find /etc/databend /etc/systemd/system -name 'databend-meta*')"
+            cp /usr/share/databend-meta/databend-meta.toml /etc/databend
+            touch /etc/default/databend-meta
             start
             databend-metactl upsert --key kept --value before >/dev/null
             stop
@@ -90,6 +93,7 @@ class DebTest(ClusterTest):
             apt-get purge -q -y databend-meta >/dev/null
             echo "after the purge: $(ls -d /var/lib/databend /var/log/databend /etc/databend /etc/default/databend-meta 2>/dev/null | xargs)"
         """)
+        self.assertIn("after the installation: \n", output)
         self.assertIn("edited: 1\n", output)
         self.assertRegex(output, r'after the upgrade: \{"seq":1,.*"data":\[98,101,102,111,114,101\]\}\n')
         self.assertIn("after the removal: /etc/databend/databend-meta.toml /var/lib/databend/raft/df_meta\n", output)
@@ -122,7 +126,7 @@ class DebTest(ClusterTest):
 
     def check_content(self):
         """Pages and completions are there, and dpkg will not ask about the node's configuration."""
-        self.assertEqual("/etc/default/databend-meta\n", read(self.path("content/DEBIAN/conffiles")))
+        self.assertFalse(os.path.exists(self.path("content/DEBIAN/conffiles")))
         for program in ("databend-meta", "databend-metactl", "databend-metabench"):
             for file in (f"man/man1/{program}.1.gz", f"bash-completion/completions/{program}", f"zsh/vendor-completions/_{program}",
                          f"fish/vendor_completions.d/{program}.fish"):

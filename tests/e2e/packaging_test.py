@@ -12,6 +12,7 @@ from harness import databend_meta, make_archive, read
 
 BUILD = os.environ["METASRV_BUILD"]
 CMAKE = os.environ["METASRV_CMAKE"]
+EXAMPLE = "usr/share/databend-meta/databend-meta.toml"
 
 
 class Installed(unittest.TestCase):
@@ -32,29 +33,31 @@ class Installed(unittest.TestCase):
         return json.loads(result.stdout.removeprefix("config:\n"))
 
     def test_every_file_is_where_the_guides_expect_it(self):
-        for path in ("usr/bin/databend-meta", "usr/bin/databend-metactl", "etc/databend/databend-meta.toml",
-                     "etc/default/databend-meta", "lib/systemd/system/databend-meta.service",
+        for path in ("usr/bin/databend-meta", "usr/bin/databend-metactl", EXAMPLE, "lib/systemd/system/databend-meta.service",
                      "usr/lib/sysusers.d/databend-meta.conf", "usr/lib/tmpfiles.d/databend-meta.conf"):
             self.assertTrue(os.path.isfile(os.path.join(self.root, path)), path)
         self.assertTrue(os.access(os.path.join(self.root, "usr/bin/databend-meta"), os.X_OK))
+
+    def test_no_configuration_is_supplied_or_overwritten(self):
+        self.assertEqual([os.path.join(self.root, "etc/databend")], glob.glob(os.path.join(self.root, "etc/**/*"), recursive=True))
 
     def test_the_unit_runs_the_installed_server_as_the_guides_say(self):
         unit = configparser.ConfigParser(interpolation=None)
         unit.optionxform = str
         unit.read(os.path.join(self.root, "lib/systemd/system/databend-meta.service"))
         service = unit["Service"]
-        self.assertEqual("/usr/bin/databend-meta --config-file /etc/databend/databend-meta.toml", service["ExecStart"])
+        self.assertEqual("/usr/bin/databend-meta --config-file /etc/databend/databend-meta.toml", service["ExecStart"].splitlines()[-1])
         self.assertEqual(("databend", "on-failure", "-/etc/default/databend-meta"),
                          (service["User"], service["Restart"], service["EnvironmentFile"]))
         self.assertIn("kill -HUP", service["ExecReload"])
         self.assertEqual("CAP_NET_BIND_SERVICE", service["AmbientCapabilities"], "ports below 1024 can be configured")
         owned = read(os.path.join(self.root, "usr/lib/tmpfiles.d/databend-meta.conf"))
-        config = self.config("etc/databend/databend-meta.toml")
+        config = self.config(EXAMPLE)
         for directory in (config["service"]["raft_config"]["raft_dir"], config["log"]["file"]["dir"]):
             self.assertIn(f"d {directory} :0750 :databend :databend\n", owned)
 
     def test_the_default_configuration_is_one_node_on_the_usual_ports(self):
-        config = self.config("etc/databend/databend-meta.toml")
+        config = self.config(EXAMPLE)
         raft = config["service"]["raft_config"]
         self.assertEqual(("0.0.0.0:28002", 9191, "localhost", 28004, 0, True, []),
                          (config["admin"]["api_address"], config["service"]["grpc"]["listen_port"],
