@@ -14,7 +14,6 @@ install(CODE "execute_process(COMMAND \"${PYTHON3}\" \"${CMAKE_CURRENT_SOURCE_DI
 if(METASRV_OPTIMIZED_ROCKSDB)
   set(license /usr/share/doc/librocksdb-dev/copyright)
   install(FILES ${license} DESTINATION share/doc/databend-meta/licenses RENAME librocksdb-dev COMPONENT system)
-  install(FILES ${license} DESTINATION licenses RENAME librocksdb-dev COMPONENT archive EXCLUDE_FROM_ALL)
 endif()
 
 # What the programs say about themselves, for `man` and for shells.

@@ -127,6 +127,7 @@ class DebTest(ClusterTest):
     def check_content(self):
         """Pages and completions are there, and dpkg will not ask about the node's configuration."""
         self.assertFalse(os.path.exists(self.path("content/DEBIAN/conffiles")))
+        self.assertIn("\nopenssl ", read(self.path("content/usr/share/doc/databend-meta/libraries.txt")))
         for program in ("databend-meta", "databend-metactl", "databend-metabench"):
             for file in (f"man/man1/{program}.1.gz", f"bash-completion/completions/{program}", f"zsh/vendor-completions/_{program}",
                          f"fish/vendor_completions.d/{program}.fish"):

@@ -109,6 +109,13 @@ class Archive(unittest.TestCase):
                               "libsimdjson-dev", "prometheus-cpp-dev", "libcurl4-openssl-dev"},
                              set(os.listdir(os.path.join(self.directory, "licenses"))))
 
+    def test_the_archive_lists_the_version_of_every_library_that_is_in_it(self):
+        listed = dict(line.split() for line in read(os.path.join(self.directory, "libraries.txt")).splitlines()[1:])
+        self.assertLessEqual({"glibc", "grpc", "rocksdb", "curl", "spdlog", "nlohmann-json3", "cli11", "zlib"}, set(listed))
+        self.assertNotIn("googletest", listed)
+        with open(os.path.join(self.directory, "databend-meta"), "rb") as program:
+            self.assertTrue(f"OpenSSL {listed['openssl'].partition('-')[0]} ".encode() in program.read(), listed["openssl"])
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
