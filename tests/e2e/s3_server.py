@@ -25,12 +25,13 @@ class S3Server:
 
     HEALTH_PATH = "/minio/health/cluster"
 
-    def __init__(self, region="us-east-1"):
+    def __init__(self, region="us-east-1", host="127.0.0.1"):
         self.region = region
+        self.host = host
         self.access_key = "test" + secrets.token_hex(4)
         self.secret_key = secrets.token_hex(8) + "/+"
         self.port = free_port()
-        self.endpoint = f"http://127.0.0.1:{self.port}"
+        self.endpoint = f"http://{host}:{self.port}"
         self._console_port = free_port()
         self._directory = tempfile.TemporaryDirectory(prefix="metasrv-s3-")
         self.data = os.path.join(self._directory.name, "data")
@@ -60,7 +61,7 @@ class S3Server:
         variables = {"MINIO_ROOT_USER": self.access_key, "MINIO_ROOT_PASSWORD": self.secret_key, "MINIO_SITE_REGION": self.region,
                      "MINIO_DOMAIN": "localhost", "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", "MINIO_CALLHOME_ENABLE": "off",
                      "MINIO_PROMETHEUS_AUTH_TYPE": "public"}
-        return ["minio", "server", "--quiet", "--address", f"127.0.0.1:{self.port}", "--console-address",
+        return ["minio", "server", "--quiet", "--address", f"{self.host}:{self.port}", "--console-address",
                 f"127.0.0.1:{self._console_port}", self.data], variables
 
     def stop(self):
@@ -111,7 +112,7 @@ class S3Server:
         if self._process.poll() is not None:
             with open(os.path.join(self._directory.name, "log"), errors="replace") as log:
                 raise AssertionError(f"the S3 server has exited with status {self._process.returncode}: {log.read()}")
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=5)
+        connection = http.client.HTTPConnection(self.host, self.port, timeout=5)
         try:
             connection.request("GET", self.HEALTH_PATH)
             return connection.getresponse().status == 200

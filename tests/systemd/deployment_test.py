@@ -1,12 +1,16 @@
-"""The package's unit under systemd on Debian 12 and 13, with the steps that `init` prints."""
+"""The package under systemd on Debian 12 and 13: the steps that `init` prints, upgrades, and the installation over upstream."""
 
-import os
-import subprocess
 import unittest
 
 import isolation
+import upstream
 from harness import wait_for
-from machine import SHARED, MachineTest
+from machine import CONFIG, MachineTest
+
+EXAMPLE = "/usr/share/databend-meta/databend-meta.toml"
+PACKAGED_UNIT = "/lib/systemd/system/databend-meta.service"
+LOCAL_UNIT = "/etc/systemd/system/databend-meta.service"
+PREVIOUS = "previous/databend-meta_*.deb"
 
 # The volume appears when the test has made /run/attached.
 LATE_VOLUME = """
@@ -26,23 +30,30 @@ systemctl start var-lib-databend.mount
 """
 
 
+def show(machine, *properties):
+    return " ".join(machine.run(f"systemctl show -P {name} databend-meta") for name in properties)
+
+
+def state_of(machine):
+    return show(machine, "ActiveState", "UnitFileState")
+
+
 class Deployment(MachineTest):
     def follow(self, steps):
         copies = [line for line in steps.splitlines() if "| ssh " in line]
         self.assertTrue(copies, steps)
         for line in copies:
-            subprocess.run(["bash", "-o", "pipefail", "-c", line], check=True)
+            self.operator.run(line)
 
     def test_a_cluster_is_formed_rebooted_restarted_renewed_and_grown(self):
         first, second, third = self.machine(1), self.machine(2), self.machine(3, "trixie")
         second.run(LATE_VOLUME)
-        steps = self.tool("init", "meta-1", "meta-2", "meta-3", "--backup-url", f"file://{SHARED}/archive")
-        (SHARED / "archive").mkdir()
-        (SHARED / "archive").chmod(0o777)
+        steps = self.tool("init", "meta-1", "meta-2", "meta-3")
         for machine in (first, second, third):
-            machine.run(f"apt-get install -y {self.package} && databend-metactl kv put lone node")
+            self.install(machine)
+            machine.run("systemctl enable databend-meta")
         self.follow(steps)
-        os.environ["METACTL_CONTEXT"] = f"{self.directory}/meta-cluster/context.toml"
+        self.operator.environment["METACTL_CONTEXT"] = f"{self.operator.HOME}/meta-cluster/context.toml"
         self.assertEqual("Ready: 3 members\n", self.tool("wait-ready"))
         self.tool("kv", "put", "kept", "value")
         self.assertEqual("value", third.run("databend-metactl -c /etc/databend/databend-meta.toml kv get kept"))
@@ -51,7 +62,7 @@ class Deployment(MachineTest):
         self.reboot_with_a_late_volume(second)
         self.restart_and_reload(first)
         self.follow(self.tool("init", "--renew"))
-        self.machine(4).run(f"apt-get install -y {self.package}")
+        self.install(self.machine(4))
         self.follow(self.tool("init", "meta-4"))
         wait_for("four members", lambda: [member["health"] for member in self.members()] == ["ok"] * 4)
         self.assertEqual("kept\tvalue\n", self.tool("kv", "list"))
@@ -74,6 +85,103 @@ class Deployment(MachineTest):
         machine.run(f"cp -p /root/good.toml {config} && systemctl restart databend-meta && systemctl reload databend-meta")
         machine.run(f"databend-metactl -c {config} status")
         self.tool("wait-ready")
+
+
+class Installation(MachineTest):
+    def test_a_first_installation_starts_nothing_and_a_start_without_a_configuration_fails_once(self):
+        machine = self.machine(1, "trixie")
+        self.assertIn("the service is stopped", self.install(machine))
+        self.assertEqual(("inactive disabled", ""), (state_of(machine), machine.run("ls /etc/databend")))
+        self.assertNotEqual(0, machine.attempt("systemctl start databend-meta").returncode)
+        self.assertEqual("failed", show(machine, "SubState"))
+        self.assertIn(f"Error: cannot find {CONFIG}", machine.run("journalctl --sync && journalctl -t databend-meta"))
+
+        machine.write(f"{LOCAL_UNIT}.d/elsewhere.conf", f"[Service]\nExecStart=\nExecStart=/usr/bin/databend-meta -c {EXAMPLE}\n")
+        machine.run("systemctl daemon-reload && systemctl enable --now databend-meta && apt-get purge -y databend-meta")
+        self.assertEqual("inactive", show(machine, "ActiveState"))
+        self.assertEqual("", machine.run("find /etc/systemd/system -name databend-meta.service"))
+
+    def test_an_upgrade_restarts_only_a_running_node_and_keeps_its_enablement(self):
+        machine = self.machine(1)
+        for commands, state in (("enable start", "active enabled"), ("enable stop", "inactive enabled"),
+                                ("disable start", "active disabled"), ("disable stop", "inactive disabled")):
+            self.install(machine, PREVIOUS, "--allow-downgrades")
+            machine.run(f"for command in {commands}; do systemctl $command databend-meta; done")
+            for origin in ("the previous release", "this release"):
+                with self.subTest(state=state, origin=origin):
+                    self.install(machine, options="--reinstall")
+                    self.assertEqual(state, state_of(machine))
+                    if state.startswith("active"):
+                        machine.run("test /proc/$(systemctl show -P MainPID databend-meta)/exe -ef /usr/bin/databend-meta")
+
+    def test_a_downgrade_restarts_a_running_node_and_does_not_enable_it(self):
+        machine = self.machine(1)
+        self.install(machine)
+        machine.run(f"cp {EXAMPLE} {CONFIG} && systemctl start databend-meta && databend-metactl kv put kept value")
+        self.install(machine, PREVIOUS, "--allow-downgrades")
+        self.assertEqual("active disabled", state_of(machine))
+        machine.run("test /proc/$(systemctl show -P MainPID databend-meta)/exe -ef /usr/bin/databend-meta && databend-metactl wait-ready")
+        self.assertEqual("value", machine.run("databend-metactl kv get kept"))
+
+
+class OverUpstream(MachineTest):
+    def with_upstream(self, number, suite="bookworm", manually=False):
+        machine = self.machine(number, suite)
+        upstream.install(self.operator, machine, manually)
+        return machine
+
+    def expect_the_operators_files(self, machine):
+        self.assertEqual(upstream.config_of(machine.number - 1), machine.path(CONFIG).read_text())
+        self.assertEqual(upstream.ENVIRONMENT, machine.path("/etc/default/databend-meta").read_text())
+
+    def test_upstream_keeps_running_until_a_restart_converts_the_node(self):
+        machines = [self.with_upstream(1), self.with_upstream(2, manually=True), self.with_upstream(3, "trixie")]
+        for machine in machines:
+            process = show(machine, "MainPID")
+            for _ in range(2):
+                self.assertIn("the previous program keeps running", self.install(machine, options="--reinstall"))
+            self.assertEqual(f"{process} on-failure enabled", show(machine, "MainPID", "Restart", "UnitFileState"))
+            self.assertEqual("df_meta", machine.run(f"ls {upstream.RAFT_DIR}"))
+            self.assertEqual("", machine.run("find /etc -name '*.dpkg-backup' -o -name databend-meta.service -xtype l"))
+            self.expect_the_operators_files(machine)
+        self.assertEqual(upstream.UNIT, machines[1].path(f"{LOCAL_UNIT}.dpkg-old").read_text())
+
+        self.operator.run("ssh root@meta-3 systemctl restart databend-meta")
+        self.operator.run("for host in meta-1 meta-2; do ssh root@$host systemctl restart databend-meta & done; wait")
+        self.operator.environment["METACTL_ENDPOINTS"] = "meta-1:9191"
+        self.assertEqual("Ready: 3 members\n", self.tool("wait-ready"))
+        self.assertEqual(upstream.KEYS, dict(line.split("\t") for line in self.tool("kv", "list").splitlines()))
+        self.assertNotIn("keeps running", self.install(machines[0], options="--reinstall"))
+
+    def test_a_stopped_node_stays_unconverted_and_upstreams_package_installs_again(self):
+        machine = self.with_upstream(1)
+        machine.run("systemctl stop databend-meta")
+        self.install(machine)
+        self.assertEqual("inactive enabled", state_of(machine))
+        self.install(machine, upstream.PACKAGE, "--allow-downgrades")
+        self.assertEqual(upstream.config_of(0), machine.path(CONFIG).read_text())
+        machine.run("systemctl start databend-meta")
+        wait_for("upstream", lambda: upstream.is_running(machine))
+
+    def test_the_configuration_of_a_removed_upstream_survives_a_purge_of_removed_packages(self):
+        machine = self.with_upstream(1)
+        machine.run("systemctl stop databend-meta && apt-get remove -y databend-meta")
+        machine.write("/etc/default/databend-meta", upstream.ENVIRONMENT)
+        self.install(machine)
+        machine.run("apt-get purge -y '~c'")
+        self.expect_the_operators_files(machine)
+
+    def test_an_edited_unit_stays_in_effect(self):
+        edits = ((LOCAL_UNIT, "/etc/databend/databend-meta.toml", "/srv/meta.toml"), (LOCAL_UNIT, "User=databend\n", ""),
+                 (PACKAGED_UNIT, "User=databend", "User=daemon"))
+        for number, (path, old, new) in enumerate(edits, 1):
+            with self.subTest(path=path, old=old):
+                machine = self.with_upstream(number, manually=path == LOCAL_UNIT)
+                edited = upstream.UNIT.replace(old, new)
+                machine.write(path, edited)
+                self.assertIn(f"WARNING: {LOCAL_UNIT} has local changes", self.install(machine))
+                self.assertEqual(f"{LOCAL_UNIT} enabled", show(machine, "FragmentPath", "UnitFileState"))
+                self.assertEqual(edited, machine.path(LOCAL_UNIT).read_text())
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import json
 import os
 import pty
 import re
+import shlex
 import shutil
 import ssl
 import subprocess
@@ -15,14 +16,13 @@ import unittest
 from pathlib import Path
 
 import isolation
-from harness import BIN, PATIENCE_SECONDS, metactl, wait_for
+from harness import wait_for
 from http2 import field, message
-from machine import PREPARED, MachineTest
+from machine import CONFIG, MachineTest
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 GUIDES = [page for part in ("start", "deploy", "operate", "recover") for page in (DOCS / part).glob("*.md")]
-CONFIG = "/etc/databend/databend-meta.toml"
 RAFT_DIR = "/var/lib/databend/raft/databend"
 ROLE = "__fd_roles/default/analyst"
 
@@ -53,20 +53,22 @@ def grpc(method, request, *headers):
 class Guides(MachineTest):
     def setUp(self):
         super().setUp()
-        shutil.copy(self.package, ".")
-        os.mkdir("previous")
-        shutil.copy(PREPARED / "previous.deb", "previous/databend-meta_previous.deb")
-        os.environ.update(PATH=BIN + os.pathsep + os.environ["PATH"], no_proxy="*")
+        os.environ["no_proxy"] = "*"
+        self.operator.run("install -D -m 0600 s3-credentials .aws/credentials")
         self.unrun = {(str(page.relative_to(DOCS)), number) for page in GUIDES for number in range(len(blocks_of(page)))}
         self.machines = {number: self.machine(number) for number in (1, 2, 3)}
+
+    def machine(self, number, suite="bookworm"):
+        machine = super().machine(number, suite)
+        machine.write("/var/lib/databend/.aws/credentials", self.credentials)
+        return machine
 
     def attempt(self, script):
         """Runs it in a terminal, whose user answers every question with yes."""
         user, terminal = pty.openpty()
         os.write(user, b"yes\n")
         try:
-            return subprocess.run(["bash", "-e", "-o", "pipefail", "-c", script], stdin=terminal, capture_output=True, text=True,
-                                  timeout=5 * PATIENCE_SECONDS, check=False)
+            return self.operator.attempt(script, stdin=terminal)
         finally:
             os.close(user)
             os.close(terminal)
@@ -111,14 +113,14 @@ class Guides(MachineTest):
         self.assertEqual(set(), self.unrun)
 
     def deploy(self):
-        self.assertIn("Ready: 3 members", self.follow("deploy/cluster.md"))
-        os.environ["METACTL_CONTEXT"] = f"{self.directory}/meta-cluster/context.toml"
+        self.assertIn("Ready: 3 members", self.follow("deploy/cluster.md", instead=("file:///mnt/backups/meta", shlex.quote(self.archive_url))))
+        self.operator.environment["METACTL_CONTEXT"] = f"{self.operator.HOME}/meta-cluster/context.toml"
         self.put("kept")
         documented, written = (tomllib.loads(text)["meta"] | {"password": ""}
                                for text in (*blocks_of("deploy/databend.md", "toml"), Path("meta-cluster/query.toml").read_text()))
         self.assertEqual(written, documented)
         self.assertEqual(tomllib.loads(self.machines[1].run(f"cat {CONFIG}"))["backup"],
-                         tomllib.loads(*blocks_of("recover/backup.md", "toml"))["backup"])
+                         tomllib.loads(*blocks_of("recover/backup.md", "toml"))["backup"] | {"url": self.archive_url})
 
     def operate(self):
         self.assertIn("\nmetasrv_server_is_leader ", self.follow("operate/monitoring.md"))
@@ -185,7 +187,7 @@ class Guides(MachineTest):
     def restore_to_a_time(self):
         moment = str(datetime.datetime.now())
         self.put("later")
-        wait_for("the write in the archive", lambda: "later" in metactl("history", "later").stdout)
+        wait_for("the write in the archive", lambda: "later" in self.attempt_tool("history", "later").stdout)
         printed = self.follow("recover/restore.md", 0, 1, 3, 4, instead=("2026-12-24 13:05", moment))
         self.assertEqual(re.findall(r"\nStateHash: (\w+)", printed) * 3, re.findall(r'"state_hash":"(\w+)"', printed))
         self.expect_keys("kept", "older")
@@ -224,7 +226,8 @@ class Guides(MachineTest):
         for number, machine in self.machines.items():
             shutil.copytree(f"meta-cluster/nodes/meta-{number}/security", machine.root / "etc/databend/security")
             (machine.root / CONFIG[1:]).write_text(toml_of(configs[number]))
-            machine.run(f"apt-get install -y {self.package} && chown -R databend: /etc/databend/security")
+            self.install(machine)
+            machine.run("chown -R databend: /etc/databend/security && systemctl start databend-meta")
         client = ("--endpoints", "meta-1:9191,meta-2:9191,meta-3:9191")
         self.tool(*client, "wait-ready")
         for turn, block in enumerate(blocks_of("deploy/secure-running-cluster.md", "toml")):
@@ -235,8 +238,8 @@ class Guides(MachineTest):
                 machine.run(f"systemctl restart databend-meta && databend-metactl -c {CONFIG} wait-ready --timeout 1m")
                 self.tool(*client, "kv", "put", "round", str(turn))
             client = ("-c", "meta-cluster/context.toml")
-        self.assertNotIn("WARN", metactl(*client, "status", "--check").stderr)
-        self.assertNotEqual(0, metactl("--endpoints", "meta-1:9191", "kv", "get", "round").returncode)
+        self.assertNotIn("WARN", self.attempt_tool(*client, "status", "--check").stderr)
+        self.assertNotEqual(0, self.attempt_tool("--endpoints", "meta-1:9191", "kv", "get", "round").returncode)
 
 
 if __name__ == "__main__":

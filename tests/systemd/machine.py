@@ -3,20 +3,23 @@
 import contextlib
 import json
 import os
+import shlex
 import shutil
 import signal
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
-from unittest import mock
 
 import isolation
-from harness import PATIENCE_SECONDS, metactl, wait_for
+from harness import PATIENCE_SECONDS, wait_for
+from s3_server import S3Server
 
 ROOT = Path(__file__).resolve().parents[2]
 PREPARED = ROOT / "build/systemd"
-SHARED = Path("/mnt")  # the same directory on every machine, and in the test
+CONFIG = "/etc/databend/databend-meta.toml"
+# A program without credentials would ask the instance metadata.
+NO_METADATA = "AWS_EC2_METADATA_DISABLED=true"
 
 
 def cgroup_root() -> Path:
@@ -25,25 +28,41 @@ def cgroup_root() -> Path:
 
 
 class Machine:
-    def __init__(self, number: int, suite: str, directory: Path) -> None:
-        self.name, self.number = f"meta-{number}", number
+    """It shares no directory with another machine. Root logs in over SSH with the operator's key."""
+
+    def __init__(self, name: str, number: int, suite: str, directory: Path) -> None:
+        self.name, self.number = name, number
         self.place = directory / self.name
         self.root = self.place / "root"
         self.cgroup = cgroup_root() / f"{directory.name}-{self.name}"
         self.process: subprocess.Popen[bytes] | None = None
+        self.init_pid = ""
         self.is_destroyed = False
-        for name in ("root", "upper", "work"):
-            (self.place / name).mkdir(parents=True)
+        for part in ("root", "upper", "work"):
+            (self.place / part).mkdir(parents=True)
         options = f"lowerdir={PREPARED / suite},upperdir={self.place}/upper,workdir={self.place}/work"
         subprocess.run(["mount", "-t", "overlay", "overlay", "-o", options, self.root], check=True)
-        (self.root / "etc/hosts").write_bytes(Path("/etc/hosts").read_bytes())
+        self.write("/etc/hosts", (directory / "hosts").read_text())
+        self.write("/etc/hostname", f"{name}\n")
+        self.write("/etc/systemd/system.conf.d/test.conf", f"[Manager]\nDefaultEnvironment={NO_METADATA}\n")
+        self.write("/etc/ssh/sshd_config", f"HostKey /etc/ssh/host_key\nSetEnv {NO_METADATA}\nSubsystem sftp internal-sftp\n")
+        self.write("/root/.ssh/authorized_keys", (directory / "user_key.pub").read_text())
+        shutil.copy(directory / "host_key", self.path("/etc/ssh"))
         (self.place / "net").touch()
         subprocess.run(["unshare", f"--net={self.place}/net", "sh", "-c", isolation.connect(10 + number)], check=True)
+
+    def path(self, name: str) -> Path:
+        """Where the test finds a file of the machine. The machine mounts its own /run and /tmp."""
+        return self.root / name.lstrip("/")
+
+    def write(self, name: str, text: str) -> None:
+        self.path(name).parent.mkdir(parents=True, exist_ok=True)
+        self.path(name).write_text(text, encoding="utf-8")
 
     def boot(self) -> None:
         self.cgroup.mkdir(exist_ok=True)
         nspawn = ["systemd-nspawn", "--boot", "--register=no", "--keep-unit", "--link-journal=no", "--resolv-conf=off", "--console=read-only",
-                  f"--machine={self.name}", f"--directory={self.root}", f"--network-namespace-path={self.place}/net", f"--bind={SHARED}"]
+                  f"--machine={self.name}", f"--directory={self.root}", f"--network-namespace-path={self.place}/net"]
         with open(self.place / "console", "ab") as console:
             self.process = subprocess.Popen(["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', self.cgroup, *nspawn],
                                             stdin=subprocess.DEVNULL, stdout=console, stderr=console,
@@ -55,17 +74,21 @@ class Machine:
         for child in Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split():
             with contextlib.suppress(OSError):
                 if Path(f"/proc/{child}/comm").read_text() == "systemd\n":
-                    (self.place / "pid").write_text(child)
-                    return self.attempt("systemctl is-active basic.target").returncode == 0
+                    self.init_pid = child
+                    return self.attempt("systemctl is-active ssh").returncode == 0
         return False
 
-    def attempt(self, command: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(["ssh", f"root@{self.name}", command], capture_output=True, text=True, stdin=subprocess.DEVNULL,
-                              timeout=PATIENCE_SECONDS, check=False)
+    def login(self) -> list[str]:
+        """The words before a command, which set its user and environment."""
+        return ["env", "-i", "HOME=/root", "PATH=/usr/sbin:/usr/bin", NO_METADATA, "sh", "-e"]
 
-    def run(self, command: str) -> str:
-        done = self.attempt(command)
-        assert done.returncode == 0, f"{self.name}: {command}: {done.stdout}{done.stderr}"
+    def attempt(self, script: str, stdin: int = subprocess.DEVNULL) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(["nsenter", "--all", "--target", self.init_pid, *self.login(), "-c", script], capture_output=True, text=True,
+                              stdin=stdin, timeout=5 * PATIENCE_SECONDS, check=False)
+
+    def run(self, script: str) -> str:
+        done = self.attempt(script)
+        assert done.returncode == 0, f"{self.name}: {script}: {done.stdout}{done.stderr}"
         return done.stdout.strip()
 
     def power_off(self) -> None:
@@ -87,43 +110,82 @@ class Machine:
         shutil.rmtree(self.place)
 
 
-def install_ssh(directory: Path) -> None:
-    """Puts `ssh root@HOST COMMAND...` and `scp FROM TO` on the PATH, which enter the containers."""
-    scripts = {"ssh": f'pid=$(cat "{directory}/${{1#root@}}/pid")\nshift\n'
-                      'exec nsenter --all --target "$pid" env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive sh -ec "$*"\n',
-               "scp": 'case $1 in\n  root@*) ssh "${1%%:*}" cat "${1#*:}" >"$2/${1##*/}" ;;\n  *) ssh "${2%%:*}" "cat >${2#*:}" <"$1" ;;\nesac\n'}
-    (directory / "bin").mkdir()
-    for name, script in scripts.items():
-        (directory / "bin" / name).write_text("#!/bin/sh\n" + script)
-        (directory / "bin" / name).chmod(0o755)
-    os.environ["PATH"] = f"{directory / 'bin'}:{os.environ['PATH']}"
+class Operator(Machine):
+    """The operator's machine. Its scripts run in bash, in the home of a user without root, with the variables of `environment`."""
+
+    USER, UID, HOME = "ops", 1000, "/home/ops"
+
+    def __init__(self, directory: Path, package: Path) -> None:
+        super().__init__("workstation", 0, "bookworm", directory)
+        self.home = self.path(self.HOME)
+        self.environment = {"HOME": self.HOME, "USER": self.USER, "PATH": f"{self.HOME}/bin:/usr/bin"}
+        subprocess.run(["chroot", self.root, "useradd", "--create-home", "--uid", str(self.UID), self.USER], check=True)
+        self.write(f"{self.HOME}/.ssh/known_hosts", "meta-* " + (directory / "host_key.pub").read_text())
+        # The default key exchange takes most of the time of a connection.
+        self.write(f"{self.HOME}/.ssh/config", "BatchMode yes\nKexAlgorithms curve25519-sha256\n")
+        shutil.copy(directory / "user_key", self.home / ".ssh/id_ed25519")
+        shutil.copy(package, self.home)
+        (self.home / "previous").mkdir()
+        shutil.copy(PREPARED / "previous.deb", self.home / "previous/databend-meta_previous.deb")
+        subprocess.run(["sh", "-c", f'dpkg-deb --fsys-tarfile "$0" | tar -x --strip-components 2 ./usr/bin && chown -R {self.UID}:{self.UID} .',
+                        package], cwd=self.home, check=True)
+
+    def login(self) -> list[str]:
+        return ["setpriv", "--reuid", self.USER, "--regid", self.USER, "--init-groups", "env", "-i", "--chdir", self.HOME, NO_METADATA,
+                *map("=".join, self.environment.items()), "bash", "-e", "-o", "pipefail"]
 
 
 class MachineTest(unittest.TestCase):
-    """Runs in a new directory of the operator's machine, which reaches meta-1 to meta-4. Requires: isolation.enter()."""
+    """Starts the operator's machine and MinIO. The current directory is the operator's home. Requires: isolation.enter()."""
+
+    @classmethod
+    def setUpClass(cls):
+        # A container's file system is an overlay, which cannot be the upper layer of another.
+        cls.directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="metasrv-systemd-")))
+        cls.mount("-t", "tmpfs", "-o", "mode=755", "tmpfs", cls.directory)
+        # systemd-nspawn keeps files there under the machine's name, which parallel tests share.
+        os.makedirs("/run/systemd/nspawn", exist_ok=True)
+        cls.mount("-t", "tmpfs", "tmpfs", "/run/systemd/nspawn")
+        hosts = cls.directory / "hosts"
+        hosts.write_text("127.0.0.1 localhost\n" + "".join(f"10.9.0.{10 + number} meta-{number}\n" for number in range(1, 10)))
+        cls.mount("--bind", hosts, "/etc/hosts")
+        for key in ("host_key", "user_key"):
+            subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", cls.directory / key], check=True)
+        cls.package = Path(subprocess.run([ROOT / "scripts/package", "--no-build", "--deb", cls.directory], stdout=subprocess.PIPE, text=True,
+                                          check=True, env=os.environ | {"DPKG_DEB_COMPRESSOR_TYPE": "none"}).stdout.strip())
+
+    @classmethod
+    def mount(cls, *arguments):
+        subprocess.run(["mount", *arguments], check=True)
+        cls.addClassCleanup(subprocess.run, ["umount", "--lazy", arguments[-1]], check=True)
 
     def setUp(self):
-        self.enterContext(mock.patch.dict(os.environ))
-        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metasrv-systemd-", dir="/var/tmp")))
-        self.directory.chmod(0o755)
-        self.enterContext(contextlib.chdir(self.directory))
-        os.mkdir("shared")
-        Path("hosts").write_text("127.0.0.1 localhost\n" + "".join(f"10.9.0.{10 + number} meta-{number}\n" for number in range(1, 5)))
-        for source, place in (("shared", SHARED), ("hosts", "/etc/hosts")):
-            subprocess.run(["mount", "--bind", source, place], check=True)
-            self.addCleanup(subprocess.run, ["umount", "--lazy", place], check=True)
-        install_ssh(self.directory)
-        self.package = subprocess.run([ROOT / "scripts/package", "--no-build", "--deb", SHARED], stdout=subprocess.PIPE, text=True, check=True,
-                                      env=os.environ | {"DPKG_DEB_COMPRESSOR_LEVEL": "0"}).stdout.strip()
+        self.s3 = self.enterContext(S3Server(host=isolation.GATEWAY))
+        self.s3.make_bucket("backups")
+        self.archive_url = self.s3.url("backups", "meta")
+        self.credentials = f"[default]\naws_access_key_id = {self.s3.access_key}\naws_secret_access_key = {self.s3.secret_key}\n"
+        self.operator = self.boot(Operator(self.directory, self.package))
+        self.operator.run(f"umask 077 && printf %s {shlex.quote(self.credentials)} >s3-credentials")
+        self.enterContext(contextlib.chdir(self.operator.home))
 
-    def machine(self, number, suite="bookworm"):
-        machine = Machine(number, suite, self.directory)
+    def boot(self, machine):
         self.addCleanup(machine.destroy)
         machine.boot()
         return machine
 
+    def machine(self, number, suite="bookworm"):
+        return self.boot(Machine(f"meta-{number}", number, suite, self.directory))
+
+    def install(self, machine, package="databend-meta_*.deb", options=""):
+        """Installs a package of the operator's home as the guides do, without a terminal. Returns all output."""
+        return self.operator.run(f"scp {package} root@{machine.name}:/tmp/databend-meta.deb\n"
+                                 f"ssh root@{machine.name} apt-get install -y {options} /tmp/databend-meta.deb 2>&1")
+
+    def attempt_tool(self, *arguments):
+        return self.operator.attempt(shlex.join(["databend-metactl", *arguments]))
+
     def tool(self, *arguments):
-        done = metactl(*arguments)
+        done = self.attempt_tool(*arguments)
         self.assertEqual(0, done.returncode, done.stderr)
         return done.stdout
 
