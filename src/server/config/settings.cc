@@ -315,6 +315,20 @@ std::vector<std::string> SettingsWithoutEffect(Config config) {
   return keys;
 }
 
+std::vector<std::string> NamedFiles(Config config) {
+  std::vector<std::string> paths;
+  for (const Setting& setting : SettingsOf(config)) {
+    const std::string& key = setting.key;
+    if (!key.ends_with("_file") && !key.ends_with("_cert") && !key.ends_with("_key") && !key.ends_with("_ca")) continue;
+    if (const auto* path = std::get_if<std::string*>(&setting.field)) paths.push_back(**path);
+    if (const auto* path = std::get_if<std::optional<std::string>*>(&setting.field))
+      paths.push_back((*path)->value_or(""));
+  }
+  for (const Credential& login : config.grpc_auth.credentials) paths.push_back(login.password_file.value_or(""));
+  std::erase(paths, "");
+  return paths;
+}
+
 std::uint64_t RaftMessageBytes(const RaftConfig& raft) {
   return raft.raft_grpc_max_message_size.value_or(net::ServerOptions().message_bytes_max);
 }

@@ -77,4 +77,7 @@ struct Setting {
 // Those of one [[grpc_auth.credentials]]. Their JSON paths are relative to its item.
 [[nodiscard]] std::vector<Setting> SettingsOf(Credential& credential);
 
+// Returns the paths of the certificates, keys and secret files that the settings name.
+[[nodiscard]] std::vector<std::string> NamedFiles(Config config);
+
 }  // namespace metasrv::server

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <iterator>
 
 #include "server/config/access.h"
 #include "server/config/raft_tls.h"
@@ -89,30 +88,14 @@ client::Access AccessOf(const Config& config, const std::string& listen, const T
   return access;
 }
 
-template <class Field>
-std::string TextIn(const Field& field) {
-  if constexpr (std::same_as<Field, std::string>) return field;
-  if constexpr (std::same_as<Field, std::optional<std::string>>) return field.value_or("");
-  return {};
-}
-
 // The operator's shell has neither the flags, nor the variables, nor the working directory of the service.
 bool IsDescribedByFile(const Config& config) {
-  Config copy = config;
-  std::vector<Setting> settings = SettingsOf(copy);
-  for (Credential& credential : copy.grpc_auth.credentials)
-    std::ranges::move(SettingsOf(credential), std::back_inserter(settings));
-  const auto is_out_of_reach = [&config](const Setting& setting) {
-    const std::string& key = setting.key;
-    const auto source = config.sources.find(key);
-    const bool is_overridden = source != config.sources.end() && !source->second.starts_with("file");
-    if (is_overridden) return key.contains("api_address") || key.contains("raft_advertise") || key.contains("tls");
-    const std::string path = std::visit([](const auto* field) { return TextIn(*field); }, setting.field);
-    const bool is_path =
-        key.ends_with("_file") || key.ends_with("_cert") || key.ends_with("_key") || key.ends_with("_ca");
-    return is_path && !path.empty() && !path.starts_with('/');
-  };
-  return !config.config_file.empty() && std::ranges::none_of(settings, is_out_of_reach);
+  for (const auto& [key, source] : config.sources) {
+    const bool locates_port = key.contains("api_address") || key.contains("raft_advertise") || key.contains("tls");
+    if (locates_port && !source.starts_with("file")) return false;
+  }
+  const auto is_absolute = [](const std::string& path) { return path.starts_with('/'); };
+  return !config.config_file.empty() && std::ranges::all_of(NamedFiles(config), is_absolute);
 }
 
 }  // namespace
