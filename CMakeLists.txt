@@ -36,13 +36,14 @@ endif()
 
 if(METASRV_SANITIZE STREQUAL "address,undefined")
   # Optimization more than doubles the build time under ASan, and pays only in the code that the simulator's seeds run.
-  foreach(target client ctl ctl_offline grpc io_objects io_posix io_real io_s3 process real_archive server server_config upstream_writer usage)
+  foreach(target client ctl ctl_init ctl_offline grpc io_objects io_posix io_real io_s3 process real_archive server server_config
+                 upstream_writer usage)
     target_compile_options(metasrv_${target} PRIVATE -O0)
   endforeach()
   target_compile_options(metasim PRIVATE -O0)
 elseif(METASRV_UNITY AND NOT METASRV_SANITIZE)
   # Command lines, configuration and clients are much of the code, and no hot path.
-  foreach(target metasrv_client metasrv_ctl metasrv_ctl_offline metasrv_grpc metasrv_io_http metasrv_io_s3 metasrv_process
+  foreach(target metasrv_client metasrv_ctl metasrv_ctl_init metasrv_ctl_offline metasrv_grpc metasrv_io_http metasrv_io_s3 metasrv_process
                  metasrv_real_archive metasrv_server_commands metasrv_server_config metasrv_usage
                  databend-meta databend-metactl metasim)
     target_compile_options(${target} PRIVATE -O1)

@@ -54,8 +54,10 @@ metasrv_layer(NAME server_commands DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/comma
 metasrv_layer(NAME ctl_offline DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/backup"
               FOLDERS ../archive ../files ../history ../sources ../tenant ../terminal ../values
               DEPS metasrv_replay zstd::zstd ZLIB::ZLIB nlohmann_json::nlohmann_json absl::str_format absl::strings absl::time)
-metasrv_layer(NAME ctl DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/cli" FOLDERS ../bucket ../cluster ../dump ../init ../kv ../lua ../members ../top
-              DEPS metasrv_ctl_offline metasrv_io_posix metasrv_client metasrv_usage CLI11::CLI11 lua::lua OpenSSL::Crypto
+metasrv_layer(NAME ctl_init DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/init"
+              DEPS metasrv_server_config absl::strings OpenSSL::Crypto tomlplusplus::tomlplusplus)
+metasrv_layer(NAME ctl DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/cli" FOLDERS ../bucket ../cluster ../dump ../kv ../lua ../members ../top
+              DEPS metasrv_ctl_offline metasrv_ctl_init metasrv_io_posix metasrv_client metasrv_usage CLI11::CLI11 lua::lua
               tomlplusplus::tomlplusplus Threads::Threads)
 metasrv_layer(NAME bench FOLDERS catalog DEPS metasrv_backup metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix
               absl::str_format absl::time nlohmann_json::nlohmann_json CLI11::CLI11 Threads::Threads)

@@ -8,7 +8,7 @@ get_property(layers GLOBAL PROPERTY METASRV_LAYERS)
 # server_api and server are not among them: their JSON library asks for the locale.
 set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access archive archiver)
 # These reach files only through io/file_system.h.
-set(file_system_layers io io_store io_real io_s3 io_objects stores replay backup client ctl ctl_offline bench)
+set(file_system_layers io io_store io_real io_s3 io_objects stores replay backup client ctl ctl_init ctl_offline bench)
 
 function(arch_test name)
   metasrv_add_test(${name} GROUP quick COMMAND ${ARGN})

@@ -133,7 +133,7 @@ using Command =
                  DumpLogCommand, BackupStatusCommand, BackupVerifyCommand, BackupPruneCommand, BackupNowCommand,
                  HistoryCommand, DiffCommand, UndoCommand, InitCommand, KvGetCommand, KvPutCommand, KvListCommand,
                  KvDeleteCommand, KvWatchCommand, ListMembersCommand, RemoveMemberCommand, ForceQuorumCommand,
-                 WaitReadyCommand>;
+                 WaitReadyCommand, RaftDirCommand>;
 
 // The command line asked for a text instead of an action: help, version or a usage error.
 struct Message {

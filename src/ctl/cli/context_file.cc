@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "client/read_file.h"
+#include "common/hex.h"
+#include "common/parse.h"
 #include "common/result.h"
 #include "common/text_encoding.h"
 #include "io/files.h"
@@ -44,6 +46,18 @@ std::expected<std::string, std::string> PasswordIn(io::FileSystem& files, const 
   return password;
 }
 
+// Returns `url` with the relative paths of its parameters below `directory`.
+std::string WithFilesBelow(const std::string& directory, std::string url) {
+  for (const std::string parameter : {"?credentials_file=", "&credentials_file=", "?ca_file=", "&ca_file="}) {
+    const std::size_t found = url.find(parameter);
+    if (found == std::string::npos) continue;
+    const std::string path = Lowercase(url.substr(found + parameter.size()));
+    if (path.starts_with('/') || path.starts_with("%2f")) continue;
+    url.insert(found + parameter.size(), PercentEscape(directory + "/", "/-_.", HexCase::kUpper));
+  }
+  return url;
+}
+
 // Relative paths begin at `directory`, so that the files can move together.
 std::expected<client::Context, std::string> ContextIn(const toml::table& table, const std::string& directory,
                                                       io::FileSystem& files) {
@@ -65,7 +79,7 @@ std::expected<client::Context, std::string> ContextIn(const toml::table& table, 
                                      .tls_domain = text("tls_domain"),
                                      .tls_cert = path(text("tls_cert")),
                                      .tls_key = path(text("tls_key"))},
-                          .archive = text("archive")};
+                          .archive = WithFilesBelow(directory, text("archive"))};
   if (table.contains("user")) context.access.user = text("user");
   if (table.contains("password_file")) {
     ASSIGN_OR_RETURN(context.access.password, PasswordIn(files, path(text("password_file"))));

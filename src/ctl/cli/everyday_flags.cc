@@ -9,15 +9,32 @@ namespace {
 void AddYes(CLI::App* app, bool& yes) { app->add_flag("-y,--yes", yes, "Carry the plan out without asking"); }
 
 void DeclareInit(CommandTable& table) {
-  auto* init =
-      table.Add("init", "Write the certificates, secrets and configurations of a secured cluster", InitCommand{});
+  auto* init = table.Add("init", "Write the files of a secured cluster, or adopt a running one", InitCommand{});
   InitCommand& command = init->command;
   CLI::App& app = *init->app;
   auto* hosts = app.add_option("HOST", command.hosts, "Name or IP address of each node; a later run adds hosts");
   app.add_option("--dir", command.directory, "Directory for all files")->capture_default_str()->check(NotEmpty);
   auto* name = app.add_option("--name", command.name, "Name of the cluster [default: databend]");
   auto* url = app.add_option("--backup-url", command.backup_url, kArchiveUrl)->check(NotEmpty)->check(TextOnly);
-  app.add_flag("--renew", command.renew, "Replace the certificates of all hosts")->excludes(hosts, name, url);
+  app.add_option("--s3-credentials", command.s3_credentials,
+                 "AWS credentials file to give to the nodes and the context")
+      ->type_name("FILE")
+      ->needs(url);
+  auto* adopt = app.add_option("--adopt", command.adopt, "Configuration file of each member of a running cluster")
+                    ->type_name("FILE")
+                    ->excludes(hosts, name);
+  auto* remove = app.add_option("--remove", command.remove, "Take this host out of the directory")
+                     ->type_name("HOST")
+                     ->excludes(hosts, name, url, adopt);
+  auto* renew = app.add_flag("--renew", command.renew, "Replace the certificates of all hosts")
+                    ->excludes(hosts, name, url, adopt, remove);
+  app.add_flag("--new-ca", command.new_ca, "Make a new CA, and trust it beside the old one")
+      ->excludes(hosts, name, url, adopt, remove, renew);
+}
+
+void DeclareRaftDir(CommandTable& table) {
+  auto* show = table.Add("raft-dir", "Print the data directory that a node's configuration names", RaftDirCommand{});
+  show->app->add_option("FILE", show->command.config_file, "The node's configuration")->capture_default_str();
 }
 
 void DeclareMembers(CommandTable& table) {
@@ -82,6 +99,7 @@ void DeclareKeys(CommandTable& table) {
 
 void DeclareEverydayCommands(CommandTable& table) {
   DeclareInit(table);
+  DeclareRaftDir(table);
   DeclareMembers(table);
   DeclareKeys(table);
 }

@@ -27,6 +27,7 @@ constexpr const char* kScripts = "For scripts, with upstream's output";
 const std::vector<CommandHelp>& CommandHelps() {
   static const std::vector<CommandHelp> kHelps = {
       {kCluster, "init meta-1 meta-2 meta-3 --backup-url s3://bucket/meta"},
+      {"", "init --adopt members/*/databend-meta.toml"},
       {kCluster, "member list"},
       {"", "member remove 3"},
       {"", "member force-quorum 1"},
@@ -56,6 +57,7 @@ const std::vector<CommandHelp>& CommandHelps() {
       {kPast, "undo 48213 --apply"},
       {kTools, "top --once"},
       {kTools, "metrics"},
+      {kTools, "raft-dir"},
       {kTools, "trigger-snapshot --admin-api-address meta-1:28002"},
       {kTools, "dump-raft-log-wal --raft-dir /var/lib/databend/raft"},
       {kTools, "lua --file script.lua"},

@@ -1,23 +1,42 @@
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "ctl/backup/configured_member.h"
 #include "ctl/terminal/terminal.h"
 
-// `init`: the files of a secured cluster (metactl.md §4.21).
+// The commands that work on the configuration files of nodes (metactl.md §4.21 and §4.24).
 namespace metasrv::ctl {
 
+// The package's unit starts the node with this file.
+inline constexpr const char* kPackagedConfig = "/etc/databend/databend-meta.toml";
+
+// `hosts`, `adopt`, `remove`, `renew` and `new_ca` exclude each other.
 struct InitCommand {
   std::vector<std::string> hosts;
   std::string directory = "meta-cluster";
   std::optional<std::string> name = {};
   std::optional<std::string> backup_url = {};
+  std::optional<std::string> s3_credentials = {};  // a file on this machine
+  std::vector<std::string> adopt = {};             // the members' configuration files
+  std::optional<std::string> remove = {};          // a host
   bool renew = false;
+  bool new_ca = false;
+};
+
+struct RaftDirCommand {
+  std::string config_file = kPackagedConfig;
 };
 
 // Requires: the umask keeps new files private.
 [[nodiscard]] CommandResult Execute(const InitCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const RaftDirCommand& command, const Terminal& terminal);
+
+// Returns the members that these configuration files describe, for `restore --members`.
+[[nodiscard]] std::expected<std::vector<ConfiguredMember>, std::string> ReadConfiguredMembers(
+    const std::vector<std::string>& paths, io::FileSystem& files);
 
 }  // namespace metasrv::ctl

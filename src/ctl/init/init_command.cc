@@ -1,193 +1,225 @@
-#include <toml++/toml.h>
+#include <absl/strings/ascii.h>
 
 #include <algorithm>
-#include <array>
-#include <cctype>
-#include <functional>
-#include <ranges>
 #include <utility>
 
-#include "client/read_file.h"
+#include "common/parse.h"
 #include "common/result.h"
+#include "ctl/init/adoption.h"
+#include "ctl/init/client_files.h"
+#include "ctl/init/cluster_folder.h"
 #include "ctl/init/command.h"
-#include "ctl/init/pki.h"
+#include "ctl/init/credentials.h"
+#include "ctl/init/new_node.h"
 #include "ctl/init/texts.h"
-#include "ctl/values/value_text.h"
-#include "io/files.h"
+#include "io/objects/url.h"
 #include "io/secret_file.h"
+#include "server/config/rules.h"
 
 namespace metasrv::ctl {
 namespace {
 
-constexpr std::array kSecretFiles = {"raft.secret", "admin.secret", "query.secret", "monitor.secret", "backup.key"};
-constexpr const char* kContextFile = "context.toml";  // written last, so it marks a first run as complete
+// Each action returns what the command prints.
+using Report = std::expected<std::string, std::string>;
+using Members = std::vector<NodeConfig>;
 
-bool IsPlainName(const std::string& name, std::size_t bytes_max) {
-  const auto is_plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_' || c == '.';
-  };
-  return !name.empty() && name.size() <= bytes_max && name[0] != '.' && name[0] != '-' &&
-         std::ranges::all_of(name, is_plain);
+bool IsClusterName(const std::string& name) {
+  const auto is_plain = [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.'; };
+  return !name.empty() && name.size() <= 60 && name[0] != '.' && name[0] != '-' && std::ranges::all_of(name, is_plain);
 }
 
+// Host names ignore case, and an IPv6 address has several spellings.
+std::string ComparableHost(const std::string& host) { return Lowercase(server::NormalHost(host).value_or(host)); }
+
 CommandResult CheckArguments(const InitCommand& command) {
-  if (command.hosts.empty() && !command.renew)
-    return std::unexpected("name the hosts, as in: init meta-1 meta-2 meta-3");
   for (const std::string& host : command.hosts) {
-    if (!pki::IsIpAddress(host) && !IsPlainName(host, 253))
-      return std::unexpected(QuotedText(host) +
-                             " is no host: write a DNS name or an IP address, without port or comma");
-    if (std::ranges::count(command.hosts, host) > 1) return std::unexpected("the host " + host + " is named twice");
+    RETURN_IF_ERROR(CheckedHost(host));
+    if (std::ranges::count(command.hosts, ComparableHost(host), ComparableHost) > 1)
+      return std::unexpected("the host " + host + " is named twice");
   }
-  if (command.name && !IsPlainName(*command.name, 60))
+  if (command.name && !IsClusterName(*command.name))
     return std::unexpected("--name takes up to 60 letters, digits, dots, dashes and underscores");
-  const std::string url = command.backup_url.value_or("/");
-  if (!url.starts_with("s3://") && !url.starts_with("file:///") && !url.starts_with('/'))
-    return std::unexpected("--backup-url takes s3://BUCKET/PREFIX or file:///DIRECTORY");
   return {};
 }
 
-// The directory of --dir. Only Replace changes a file that exists.
-class ClusterFolder {
- public:
-  ClusterFolder(const Terminal& terminal, std::string root)
-      : files_(terminal.files), now_(terminal.clock.WallNow()), root_(std::move(root)) {}
+// Returns the archive as the nodes will name it, with the content of --s3-credentials.
+std::expected<AdoptionRequest, std::string> RequestOf(const InitCommand& command, io::FileSystem& files) {
+  AdoptionRequest request{command.adopt, command.backup_url.value_or("")};
+  if (!command.backup_url) return request;
+  if (auto line = server::LineText(request.backup_url); !line) return std::unexpected("--backup-url: " + line.error());
+  const auto location = io::ParseObjectUrl(request.backup_url);
+  if (!location) return std::unexpected("--backup-url: " + location.error());
+  if (!command.s3_credentials) return request;
+  const auto* const bucket = std::get_if<io::s3::Location>(&*location);
+  if (bucket == nullptr || !bucket->credentials_file.empty())
+    return std::unexpected("--s3-credentials needs a --backup-url that begins with s3:// and has no credentials_file");
+  const auto credentials = io::ReadSecretFile(files, *command.s3_credentials);
+  if (!credentials) return std::unexpected("--s3-credentials: " + credentials.error().detail);
+  request.s3_credentials = *credentials;
+  request.backup_url +=
+      (request.backup_url.contains('?') ? "&" : "?") + ("credentials_file=" + SecurityPath(kS3CredentialsFile));
+  return request;
+}
 
-  [[nodiscard]] std::expected<bool, std::string> Has(const std::string& name) const {
-    const auto exists = io::Exists(files_, PathOf(name));
-    if (!exists) return std::unexpected(exists.error().detail);
-    return *exists;
+Report Create(const InitCommand& command, const AdoptionRequest& request, const ClusterFolder& folder, WallMillis now) {
+  const std::string name = command.name.value_or("databend");
+  const Members members = FirstMembers(command.hosts, name, request.backup_url);
+  if (request.s3_credentials) RETURN_IF_ERROR(folder.Write(kS3CredentialsFile, *request.s3_credentials));
+  RETURN_IF_ERROR(CreateSharedCredentials(folder, name, now));
+  for (const NodeConfig& member : members) {
+    RETURN_IF_ERROR(ProvideCredentials(folder, member, now));
+    RETURN_IF_ERROR(folder.WriteMember(member));
   }
+  RETURN_IF_ERROR(UpdateEndpoints(folder, members));
+  return CreationText(members, folder.root());
+}
 
-  // The cluster as the files of its nodes describe it.
-  [[nodiscard]] std::expected<ClusterPlan, std::string> ReadPlan() const {
-    const auto hosts = io::ListIfPresent(files_, PathOf("nodes"));
-    if (!hosts) return std::unexpected(hosts.error().detail);
-    ClusterPlan plan;
-    for (const std::string& host : *hosts) {
-      const std::string name = "nodes/" + host + "/databend-meta.toml";
-      if (!Has(name).value_or(false)) continue;
-      ASSIGN_OR_RETURN(const std::string text, Read(name));
-      try {
-        const toml::table config = toml::parse(text);
-        plan.hosts[config.at_path("raft_config.id").value_or(std::uint64_t{0})] = host;
-        plan.name = config.at_path("raft_config.cluster_name").value_or(plan.name);
-        plan.backup_url = config.at_path("backup.url").value_or(plan.backup_url);
-      } catch (const toml::parse_error& error) {
-        return std::unexpected(PathOf(name) + ": " + std::string(error.description()));
-      }
+// A certificate and its key belong to one machine. All other files are the same on every member.
+bool IsIdentityFile(const std::string& path, const server::Config& config) {
+  const server::RaftConfig& raft = config.raft;
+  const std::array paths = {config.grpc_tls_server_cert,
+                            config.grpc_tls_server_key,
+                            config.admin_tls_server_cert,
+                            config.admin_tls_server_key,
+                            raft.raft_tls_cert,
+                            raft.raft_tls_key,
+                            raft.raft_tls_server_cert.value_or(""),
+                            raft.raft_tls_server_key.value_or("")};
+  return std::ranges::count(paths, path) > 0;
+}
+
+std::expected<std::vector<ConfiguredLogin>, std::string> LoginsWithPasswords(const NodeConfig& node,
+                                                                             const ClusterFolder& folder) {
+  std::vector<ConfiguredLogin> logins = LoginsIn(node);
+  for (ConfiguredLogin& login : logins) {
+    const auto file = BelowEtc(login.password_file.value_or(""));
+    if (!file) continue;
+    ASSIGN_OR_RETURN(const std::string bytes, folder.Read(ClusterFolder::NameIn(node, *file)));
+    login.password = io::ParsePassword(bytes).value;
+    login.password_file.reset();
+  }
+  std::ranges::sort(logins, {}, &ConfiguredLogin::user);
+  return logins;
+}
+
+// A new node must not bring back a login that only some members still have.
+CommandResult CheckLoginsAgree(const Members& members, const ClusterFolder& folder) {
+  ASSIGN_OR_RETURN(const auto first, LoginsWithPasswords(members.front(), folder));
+  for (const NodeConfig& member : members) {
+    ASSIGN_OR_RETURN(const auto logins, LoginsWithPasswords(member, folder));
+    if (logins == first) continue;
+    return std::unexpected(members.front().name + " and " + member.name + " have different logins in " + folder.root() +
+                           ": finish the change on the machines, and adopt the cluster again");
+  }
+  return {};
+}
+
+// Returns the files that `node` needs and `init` cannot supply.
+std::expected<std::set<std::string>, std::string> CopyFiles(const NodeConfig& model, const NodeConfig& node,
+                                                            const ClusterFolder& folder) {
+  std::set<std::string> missing;
+  for (const std::string& path : node.Files()) {
+    if (path == SecurityPath("node.crt") || path == SecurityPath("node.key")) continue;
+    const auto file = BelowEtc(path);
+    if (!file || IsIdentityFile(path, node.settings)) {
+      missing.insert(path);
+      continue;
     }
-    return plan;
+    ASSIGN_OR_RETURN(const std::string content, folder.Read(ClusterFolder::NameIn(model, *file)));
+    RETURN_IF_ERROR(folder.Write(ClusterFolder::NameIn(node, *file), content));
   }
+  return missing;
+}
 
-  [[nodiscard]] CommandResult WriteSharedFiles(const ClusterPlan& plan) const {
-    for (const char* name : kSecretFiles) RETURN_IF_ERROR(Create(name, pki::NewSecret));
-    RETURN_IF_ERROR(Create("ca.key", pki::NewKey));
-    ASSIGN_OR_RETURN(const std::string key, Read("ca.key"));
-    return Create("ca.crt", [&] { return pki::NewAuthority(plan.name, key, now_); });
-  }
+// The rounds name the members of their adoption, so they end with any change of the members.
+CommandResult FinishChangeOfMembers(const Members& members, const ClusterFolder& folder) {
+  RETURN_IF_ERROR(folder.RemoveTree(kRoundsFolder));
+  return UpdateEndpoints(folder, members);
+}
 
-  // The configuration comes last, so a host that has one is complete.
-  [[nodiscard]] CommandResult WriteNode(const ClusterPlan& plan, std::uint64_t id, bool may_bootstrap) const {
-    const std::string& host = plan.hosts.at(id);
-    const std::string security = SecurityOf(host);
-    for (const char* name : kSecretFiles) RETURN_IF_ERROR(Create(security + name, [&] { return Read(name); }));
-    RETURN_IF_ERROR(Create(security + "ca.crt", [&] { return Read("ca.crt"); }));
-    RETURN_IF_ERROR(Create(security + "node.key", pki::NewKey));
-    RETURN_IF_ERROR(Create(security + "node.crt", [&] { return Issue(host); }));
-    return Create("nodes/" + host + "/databend-meta.toml", [&] { return NodeConfigText(plan, id, may_bootstrap); });
-  }
+Members::const_iterator FindHost(const Members& members, const std::string& host) {
+  return std::ranges::find_if(members, [&host](const NodeConfig& member) {
+    return member.name == host || ComparableHost(member.raft_address().host) == ComparableHost(host);
+  });
+}
 
-  [[nodiscard]] CommandResult WriteClientFiles(const ClusterPlan& plan) const {
-    ASSIGN_OR_RETURN(const std::string password, Read("query.secret"));
-    RETURN_IF_ERROR(Create("query.toml", [&] { return QueryConfigText(plan, io::ParsePassword(password).value); }));
-    return Create(kContextFile, [&] { return ContextText(plan); });
-  }
-
-  // The key stays, so that a node never sees a certificate and a key that do not fit.
-  [[nodiscard]] CommandResult Renew(const std::string& host) const {
-    return Replace(SecurityOf(host) + "node.crt", Issue(host));
-  }
-
- private:
-  [[nodiscard]] static std::string SecurityOf(const std::string& host) { return "nodes/" + host + "/security/"; }
-  [[nodiscard]] std::string PathOf(const std::string& name) const { return io::JoinPath(root_, name); }
-
-  [[nodiscard]] pki::Text Read(const std::string& name) const {
-    auto text = client::ReadFile(files_, PathOf(name));
-    if (!text) return std::unexpected("cannot read " + PathOf(name) + ": " + text.error().message());
-    return *std::move(text);
-  }
-
-  [[nodiscard]] pki::Text Issue(const std::string& host) const {
-    pki::Authority authority;
-    ASSIGN_OR_RETURN(authority.certificate, Read("ca.crt"));
-    ASSIGN_OR_RETURN(authority.key, Read("ca.key"));
-    ASSIGN_OR_RETURN(const std::string key, Read(SecurityOf(host) + "node.key"));
-    return pki::IssueCertificate(authority, host, key, now_);
-  }
-
-  [[nodiscard]] CommandResult Create(const std::string& name, const std::function<pki::Text()>& make) const {
-    ASSIGN_OR_RETURN(const bool exists, Has(name));
-    return exists ? CommandResult() : Replace(name, make());
-  }
-
-  [[nodiscard]] CommandResult Replace(const std::string& name, const pki::Text& text) const {
-    if (!text) return std::unexpected(text.error());
-    auto written = io::CreateDirectories(files_, io::ParentOf(PathOf(name)));
-    if (written) written = io::ReplaceFile(files_, PathOf(name), *text);
-    return written ? CommandResult() : std::unexpected(written.error().detail);
-  }
-
-  io::FileSystem& files_;
-  const WallMillis now_;
-  const std::string root_;
-};
-
-// Returns the ids of the hosts that are new in `plan`.
-std::expected<std::vector<std::uint64_t>, std::string> Extend(ClusterPlan& plan, const InitCommand& command) {
-  if (plan.hosts.empty()) plan = {command.name.value_or("databend"), command.backup_url.value_or("")};
-  if (command.name.value_or(plan.name) != plan.name ||
-      command.backup_url.value_or(plan.backup_url) != plan.backup_url) {
-    return std::unexpected(command.directory + " holds the cluster " + plan.name +
+Report Extend(const InitCommand& command, const AdoptionRequest& request, Members members, const ClusterFolder& folder,
+              WallMillis now) {
+  const NodeConfig model = members.front();
+  const std::string& name = model.settings.raft.cluster_name;
+  if (command.name.value_or(name) != name || (command.backup_url && request.backup_url != model.settings.backup.url)) {
+    return std::unexpected(folder.root() + " holds the cluster " + name +
                            " with another --name or --backup-url: omit them, or choose another --dir");
   }
-  std::vector<std::uint64_t> added;
-  for (const std::string& host : command.hosts) {
-    if (std::ranges::count(plan.hosts | std::views::values, host) > 0) continue;
-    added.push_back(plan.hosts.empty() ? 1 : plan.hosts.rbegin()->first + 1);
-    plan.hosts[added.back()] = host;
+  std::vector<std::string> hosts = command.hosts;
+  std::erase_if(hosts, [&members](const std::string& host) { return FindHost(members, host) != members.end(); });
+  if (hosts.empty()) {
+    RETURN_IF_ERROR(UpdateEndpoints(folder, members));
+    return ExtensionText(members, {}, {}, folder.root());
   }
-  return added;
+  RETURN_IF_ERROR(CheckLoginsAgree(members, folder));
+  ASSIGN_OR_RETURN(const std::uint64_t first_id, folder.NextId());
+  const Members added = FurtherMembers(hosts, first_id, model, members);
+  std::set<std::string> files_to_supply;
+  for (const NodeConfig& node : added) {
+    ASSIGN_OR_RETURN(files_to_supply, CopyFiles(model, node, folder));
+    RETURN_IF_ERROR(ProvideCredentials(folder, node, now));
+    RETURN_IF_ERROR(folder.WriteMember(node));
+    members.push_back(node);
+  }
+  RETURN_IF_ERROR(FinishChangeOfMembers(members, folder));
+  return ExtensionText(members, added, files_to_supply, folder.root());
+}
+
+// The member's own folder goes last, so that an interrupted run can be repeated.
+Report Remove(const std::string& host, Members members, const ClusterFolder& folder) {
+  const auto found = FindHost(members, host);
+  if (found == members.end())
+    return std::unexpected(server::Shown(host) + " is no member: " + folder.PathOf("nodes") + " lists them");
+  if (members.size() == 1) return std::unexpected(host + " is the only member: delete " + folder.root() + " instead");
+  const NodeConfig removed = *found;
+  members.erase(found);
+  for (const NodeConfig& member : members)
+    RETURN_IF_ERROR(folder.WriteMember(WithoutPeer(member, removed.raft_address(), members)));
+  RETURN_IF_ERROR(FinishChangeOfMembers(members, folder));
+  RETURN_IF_ERROR(folder.RemoveMember(removed));
+  return RemovalText(members, removed, folder.root());
+}
+
+Report Run(const InitCommand& command, const Terminal& terminal) {
+  RETURN_IF_ERROR(CheckArguments(command));
+  ASSIGN_OR_RETURN(const AdoptionRequest request, RequestOf(command, terminal.files));
+  const ClusterFolder folder(terminal.files, command.directory);
+  if (!command.adopt.empty()) {
+    ASSIGN_OR_RETURN(const Adoption adoption, Adopt(request, folder, terminal));
+    return AdoptionText(adoption, folder.root());
+  }
+  if (command.hosts.empty() && !command.remove && !command.renew && !command.new_ca)
+    return std::unexpected(
+        "name the hosts, as in `init meta-1 meta-2 meta-3`, or a running cluster's files with --adopt");
+  const WallMillis now = terminal.clock.WallNow();
+  ASSIGN_OR_RETURN(const Members members, folder.ReadMembers());
+  ASSIGN_OR_RETURN(const bool has_context, folder.Has(kContextFile));
+  if (members.empty() && (has_context || command.hosts.empty()))
+    return std::unexpected(folder.root() + " holds no nodes of an earlier `init`: name another directory with --dir");
+  if (members.empty()) return Create(command, request, folder, now);
+  if (command.remove) return Remove(*command.remove, members, folder);
+  if (command.renew) {
+    RETURN_IF_ERROR(RenewCertificates(folder, members, now));
+    return RenewalText(members, folder.root());
+  }
+  if (command.new_ca) {
+    RETURN_IF_ERROR(ReplaceAuthority(folder, members, now));
+    return NewAuthorityText(members, folder.root());
+  }
+  return Extend(command, request, members, folder, now);
 }
 
 }  // namespace
 
 CommandResult Execute(const InitCommand& command, const Terminal& terminal) {
-  RETURN_IF_ERROR(CheckArguments(command));
-  const ClusterFolder folder(terminal, command.directory);
-  ASSIGN_OR_RETURN(const bool exists, folder.Has(kContextFile));
-  ASSIGN_OR_RETURN(ClusterPlan plan, folder.ReadPlan());
-  if (plan.hosts.empty() && (exists || command.renew))
-    return std::unexpected(command.directory +
-                           " holds no nodes of an earlier `init`: name another directory with --dir");
-  if (command.renew) {
-    for (const std::string& host : plan.hosts | std::views::values) RETURN_IF_ERROR(folder.Renew(host));
-    terminal.out << RenewalStepsText(plan, command.directory);
-    return {};
-  }
-  ASSIGN_OR_RETURN(const auto added, Extend(plan, command));
-  // A new secret or CA would not fit the nodes that exist.
-  if (added.size() == plan.hosts.size()) RETURN_IF_ERROR(folder.WriteSharedFiles(plan));
-  std::vector<std::string> hosts;
-  for (const std::uint64_t id : added) {
-    RETURN_IF_ERROR(folder.WriteNode(plan, id, /*may_bootstrap=*/!exists));
-    hosts.push_back(plan.hosts.at(id));
-  }
-  if (!exists) RETURN_IF_ERROR(folder.WriteClientFiles(plan));
-  terminal.out << (!exists         ? FirstStepsText(plan, command.directory)
-                   : hosts.empty() ? command.directory + " has the files of these hosts already. Nothing was changed.\n"
-                                   : AddingStepsText(hosts, command.directory));
+  ASSIGN_OR_RETURN(const std::string report, Run(command, terminal));
+  terminal.out << report;
   return {};
 }
 

@@ -109,21 +109,28 @@ Text NewAuthority(const std::string& name, const std::string& key, WallMillis no
   return Sign({name + " CA", own.get(), kAuthorityDays, extensions}, nullptr, own.get(), now);
 }
 
-Text IssueCertificate(const Authority& authority, const std::string& host, const std::string& key, WallMillis now) {
+Text IssueCertificate(const Authority& authority, const std::vector<std::string>& hosts, const std::string& key,
+                      WallMillis now) {
   const Certificate issuer(PEM_read_bio_X509(client::SourceOf(authority.certificate).get(), nullptr, nullptr, nullptr));
   const Key issuer_key = KeyIn(authority.key);
-  if (!issuer || !issuer_key || X509_check_private_key(issuer.get(), issuer_key.get()) != 1)
-    return Failure("use ca.crt with ca.key");
+  if (!issuer || !issuer_key) {
+    return std::unexpected(
+        std::string(issuer ? "ca.key holds no PEM key without a passphrase" : "ca.crt holds no PEM certificate") +
+        ": put back the file that `init` wrote");
+  }
+  if (X509_check_private_key(issuer.get(), issuer_key.get()) != 1)
+    return std::unexpected("ca.key is not the key of the first CA in ca.crt: put back the files that `init` wrote");
   const Key own = KeyIn(key);
-  if (!own) return Failure("read the node.key of " + host);
-  const std::string names =
-      (IsIpAddress(host) ? "IP:" : "DNS:") + host + ",DNS:" + kSharedName + ",DNS:localhost,IP:127.0.0.1";
+  if (!own) return Failure("read the node.key of " + hosts.front());
+  std::string names;
+  for (const std::string& host : hosts) names += (IsIpAddress(host) ? "IP:" : "DNS:") + host + ",";
+  names += std::string("DNS:") + kSharedName + ",DNS:localhost,IP:127.0.0.1";
   const Extensions extensions = {{NID_basic_constraints, "critical,CA:FALSE"},
                                  {NID_key_usage, "critical,digitalSignature"},
                                  {NID_ext_key_usage, "serverAuth,clientAuth"},
                                  {NID_authority_key_identifier, "keyid"},
                                  {NID_subject_alt_name, names}};
-  return Sign({host, own.get(), kNodeDays, extensions}, issuer.get(), issuer_key.get(), now);
+  return Sign({hosts.front(), own.get(), kNodeDays, extensions}, issuer.get(), issuer_key.get(), now);
 }
 
 bool IsIpAddress(const std::string& host) {

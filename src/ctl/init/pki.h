@@ -2,6 +2,7 @@
 
 #include <expected>
 #include <string>
+#include <vector>
 
 #include "common/time.h"
 
@@ -23,9 +24,9 @@ struct Authority {
   std::string certificate;
   std::string key;
 };
-// For server and client use, and valid for a year.
-[[nodiscard]] Text IssueCertificate(const Authority& authority, const std::string& host, const std::string& key,
-                                    WallMillis now);
+// The certificate is for server and client use, and valid for a year. The issuer is the first CA of `authority`.
+[[nodiscard]] Text IssueCertificate(const Authority& authority, const std::vector<std::string>& hosts,
+                                    const std::string& key, WallMillis now);
 
 [[nodiscard]] bool IsIpAddress(const std::string& host);
 

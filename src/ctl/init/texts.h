@@ -1,26 +1,24 @@
 #pragma once
 
-#include <cstdint>
-#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
-// The configuration files that `init` writes, and the steps that it prints.
+#include "ctl/init/adoption.h"
+#include "ctl/init/node_config.h"
+
+// What each kind of run of `init` prints: what it did, the resulting members, and the next steps. No step names a data
+// directory or an id, and none replaces the configuration on a machine.
 namespace metasrv::ctl {
 
-struct ClusterPlan {
-  std::string name = {};
-  std::string backup_url = {};                      // empty: no archive
-  std::map<std::uint64_t, std::string> hosts = {};  // by node id
-};
-
-// `may_bootstrap`: the node is one of the first ones.
-[[nodiscard]] std::string NodeConfigText(const ClusterPlan& plan, std::uint64_t id, bool may_bootstrap);
-[[nodiscard]] std::string ContextText(const ClusterPlan& plan);
-[[nodiscard]] std::string QueryConfigText(const ClusterPlan& plan, const std::string& password);
-
-[[nodiscard]] std::string FirstStepsText(const ClusterPlan& plan, const std::string& directory);
-[[nodiscard]] std::string AddingStepsText(const std::vector<std::string>& hosts, const std::string& directory);
-[[nodiscard]] std::string RenewalStepsText(const ClusterPlan& plan, const std::string& directory);
+[[nodiscard]] std::string CreationText(const std::vector<NodeConfig>& members, const std::string& directory);
+// `files_to_supply` are named by the new members' configurations, and are not in their folders.
+[[nodiscard]] std::string ExtensionText(const std::vector<NodeConfig>& members, const std::vector<NodeConfig>& added,
+                                        const std::set<std::string>& files_to_supply, const std::string& directory);
+[[nodiscard]] std::string AdoptionText(const Adoption& adoption, const std::string& directory);
+[[nodiscard]] std::string RemovalText(const std::vector<NodeConfig>& members, const NodeConfig& removed,
+                                      const std::string& directory);
+[[nodiscard]] std::string RenewalText(const std::vector<NodeConfig>& members, const std::string& directory);
+[[nodiscard]] std::string NewAuthorityText(const std::vector<NodeConfig>& members, const std::string& directory);
 
 }  // namespace metasrv::ctl

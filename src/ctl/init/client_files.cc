@@ -1,0 +1,176 @@
+#include "ctl/init/client_files.h"
+
+#include <absl/strings/str_replace.h>
+#include <absl/strings/substitute.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+
+#include "common/hex.h"
+#include "common/result.h"
+#include "common/text_encoding.h"
+#include "ctl/init/toml_editor.h"
+#include "io/secret_file.h"
+
+namespace metasrv::ctl {
+namespace {
+
+constexpr const char* kContextTemplate = R"(# How databend-metactl reaches the cluster $0.
+endpoints     = []
+tls_ca        = ""
+user          = ""
+password_file = ""
+key_files     = []
+)";
+
+constexpr const char* kQueryTemplate = R"(# For the configuration of each query node, which also needs a copy of ca.crt.
+# Query nodes 1.2.739 to 1.2.847 cannot use TLS: they panic with `no process-level CryptoProvider`. For those, omit the
+# two rpc_tls keys, and put `api_tls_optional = true` at the top of each meta node's configuration. They still log in,
+# but their password and data are not encrypted.
+[meta]
+endpoints                        = $0
+username                         = "query"
+password                         = ""
+rpc_tls_meta_server_root_ca_cert = "/etc/databend/meta-ca.crt"
+rpc_tls_meta_service_domain_name = "$1"
+)";
+
+// Returns the text of a file that the operator may have edited, or none if it is absent.
+std::expected<std::optional<std::string>, std::string> ReadToml(const ClusterFolder& folder, const char* name) {
+  ASSIGN_OR_RETURN(const bool exists, folder.Has(name));
+  if (!exists) return std::nullopt;
+  ASSIGN_OR_RETURN(const std::string bytes, folder.Read(name));
+  const std::string text = DecodeText(bytes).value_or(bytes);
+  const std::string remedy = "; correct the file, or delete it so that `init` writes it again";
+  try {
+    const toml::table table = toml::parse(text);
+    if (table.contains("meta") && !table["meta"].is_table())
+      return std::unexpected(folder.PathOf(name) + ": `meta` is no table" + remedy);
+    return text;
+  } catch (const toml::parse_error& error) {
+    return std::unexpected(folder.PathOf(name) + ": " + std::string(error.description()) + remedy);
+  }
+}
+
+// Returns the read-write login that all members have: `preferred` if it is one, or else the first.
+std::optional<ConfiguredLogin> CommonLogin(const std::vector<NodeConfig>& members, const std::string& preferred) {
+  std::vector<ConfiguredLogin> logins = LoginsIn(members.front());
+  std::erase_if(logins, [&members](const ConfiguredLogin& login) {
+    const auto lacks_it = [&login](const NodeConfig& node) { return std::ranges::count(LoginsIn(node), login) == 0; };
+    return !login.may_write || std::ranges::any_of(members, lacks_it);
+  });
+  if (logins.empty()) return std::nullopt;
+  const auto found = std::ranges::find(logins, preferred, &ConfiguredLogin::user);
+  return found != logins.end() ? *found : logins.front();
+}
+
+bool AllHaveClientTls(const std::vector<NodeConfig>& members) {
+  return std::ranges::none_of(members, [](const NodeConfig& n) { return n.settings.grpc_tls_server_cert.empty(); });
+}
+
+bool HasIssuedCertificate(const NodeConfig& node) {
+  return node.settings.grpc_tls_server_cert == SecurityPath("node.crt");
+}
+
+// Returns the keys that the context lists, and those at the top level.
+std::expected<std::vector<std::string>, std::string> KeyFiles(const ClusterFolder& folder, const toml::table& context) {
+  std::vector<std::string> names;
+  if (const auto name = context["key_files"].value<std::string>()) names.push_back(*name);
+  if (const toml::array* const listed = context["key_files"].as_array()) {
+    for (const toml::node& item : *listed) names.push_back(item.value_or(""));
+  }
+  for (int number = 1;; ++number) {
+    const std::string name = ArchiveKeyFile(number);
+    ASSIGN_OR_RETURN(const bool exists, folder.Has(name));
+    if (!exists) return names;
+    if (std::ranges::count(names, name) == 0) names.push_back(name);
+  }
+}
+
+}  // namespace
+
+std::string ConfiguredLogin::SharedFile() const {
+  const std::string path = password_file.value_or("");
+  const std::string name = path.substr(path.rfind('/') + 1);
+  if (path == SecurityPath(name) && name.ends_with(".secret")) return name;
+  return "login-" + PercentEscape(user, "-_.", HexCase::kUpper) + ".secret";
+}
+
+std::vector<ConfiguredLogin> LoginsIn(const NodeConfig& node) {
+  const server::Config& config = node.settings;
+  std::vector<ConfiguredLogin> logins;
+  if (config.grpc_api_user)
+    logins.push_back({*config.grpc_api_user, config.grpc_api_password, config.grpc_api_password_file});
+  for (const server::Credential& login : config.grpc_auth.credentials)
+    logins.push_back({login.username, login.password, login.password_file, !login.read_only});
+  return logins;
+}
+
+std::string ArchiveKeyFile(int number) {
+  return number == 1 ? "backup.key" : "backup-" + std::to_string(number) + ".key";
+}
+
+std::expected<ContextFile, std::string> ContextFor(const ClusterFolder& folder,
+                                                   const std::vector<NodeConfig>& members) {
+  const server::Config& first = members.front().settings;
+  ASSIGN_OR_RETURN(const auto existing, ReadToml(folder, kContextFile));
+  TomlEditor file(existing.value_or(absl::Substitute(kContextTemplate, TomlString(first.raft.cluster_name))));
+  const toml::table before = toml::parse(file.text());
+  std::vector<std::string> needs;
+  file.Set("endpoints", EndpointList(members));
+  if (AllHaveClientTls(members)) {
+    const std::string named = before["tls_ca"].value_or("");
+    const bool is_operators_choice = !named.empty() && named != "ca.crt";
+    needs.push_back(is_operators_choice ? named : HasIssuedCertificate(members.front()) ? "ca.crt" : kOwnCaFile);
+    file.Set("tls_ca", TomlString(needs.back()));
+  } else {
+    file.Erase("tls_ca");
+  }
+  if (const auto login = CommonLogin(members, before["user"].value_or(""))) {
+    needs.push_back(login->SharedFile());
+    file.Set("user", TomlString(login->user));
+    file.Set("password_file", TomlString(login->SharedFile()));
+  } else {
+    file.Erase("user");
+    file.Erase("password_file");
+  }
+  ASSIGN_OR_RETURN(const auto key_files, KeyFiles(folder, before));
+  file.Set("key_files", TomlList(key_files));
+  // The URL's files are at the top level too, and a context's relative paths begin there.
+  if (first.backup.is_on())
+    file.Set("archive", TomlString(absl::StrReplaceAll(first.backup.url, {{"=" + SecurityPath(""), "="}})));
+  return ContextFile{file.text(), needs};
+}
+
+CommandResult WriteQueryFile(const ClusterFolder& folder, const std::vector<NodeConfig>& members) {
+  TomlEditor file(absl::Substitute(kQueryTemplate, EndpointList(members), pki::kSharedName));
+  const auto login = CommonLogin(members, "query");
+  if (login && login->user == "query" && login->SharedFile() == "query.secret") {
+    ASSIGN_OR_RETURN(const std::string password, folder.Read("query.secret"));
+    file.Set("meta.password", TomlString(io::ParsePassword(password).value));
+  } else {
+    file.Erase("meta.username");
+    file.Erase("meta.password");
+  }
+  if (!HasIssuedCertificate(members.front())) {
+    file.Erase("meta.rpc_tls_meta_server_root_ca_cert");
+    file.Erase("meta.rpc_tls_meta_service_domain_name");
+  }
+  return folder.Write(kQueryFile, file.text());
+}
+
+CommandResult UpdateEndpoints(const ClusterFolder& folder, const std::vector<NodeConfig>& members) {
+  const auto update = [&](const char* name, const std::string& text, const char* key) {
+    TomlEditor file(text);
+    file.Set(key, EndpointList(members));
+    return folder.Write(name, file.text());
+  };
+  ASSIGN_OR_RETURN(const auto query, ReadToml(folder, kQueryFile));
+  RETURN_IF_ERROR(query ? update(kQueryFile, *query, "meta.endpoints") : WriteQueryFile(folder, members));
+  ASSIGN_OR_RETURN(const auto context, ReadToml(folder, kContextFile));
+  if (context) return update(kContextFile, *context, "endpoints");
+  ASSIGN_OR_RETURN(const ContextFile made, ContextFor(folder, members));
+  return folder.Write(kContextFile, made.text);
+}
+
+}  // namespace metasrv::ctl
