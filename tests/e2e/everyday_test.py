@@ -124,6 +124,27 @@ class Init(WithContext):
         self.assertFalse(self.folder.exists())
 
 
+class RestoreFromConfigurations(WithContext):
+    def test_the_proof_fails_until_the_node_serves_this_very_restore(self):
+        node = self.node(0, single=True).start().wait_ready()
+        self.name_nodes(node)
+        node.put("table", "good")
+        self.tool("export", "--db", self.path("backup.jsonl"))
+        for attempt in ("first", "second"):
+            node.put("table", "wrong")
+            root = self.path(attempt)
+            self.tool("restore", "--db", self.path("backup.jsonl"), "--raft-dir-root", root, "--members", node.config)
+            self.assertIn("do not serve the data in", self.refusal("wait-ready", "--restored", root))
+            node.stop()
+            data = Path(node.raft_dir, "df_meta")
+            data.rename(data.with_name(attempt))
+            Path(root, "localhost/df_meta").rename(data)
+            node.start()
+            self.assertIn("serves the restored state", self.tool("wait-ready", "--restored", root))
+            self.assertEqual("good\n", self.tool("kv", "get", "table"))
+        self.assertIn("a completed `restore --members`", self.refusal("wait-ready", "--restored", self.path("none")))
+
+
 class Members(WithContext):
     def test_the_leader_is_removed_through_itself_and_no_removal_loses_the_quorum(self):
         first, second, third = self.form_cluster()
@@ -131,6 +152,9 @@ class Members(WithContext):
         self.assertRegex(self.tool("member", "list"), r"\AID +ADDRESS +ROLE +HEALTH +LAG +VERSION\n 1 +localhost:\d+ +leader +ok ")
         self.assertIn("the members are 1, 2, 3", self.refusal("member", "remove", "7", "--yes"))
         self.assertIn("add --yes", self.refusal("member", "remove", "1"))
+        self.assertIn("add --yes", self.refusal("member", "remove", f"localhost:{third.raft}"))
+        self.assertIn("several members", self.refusal("member", "remove", "localhost", "--yes"))
+        self.assertIn("no member; name one of 1 at", self.refusal("member", "remove", "elsewhere", "--yes"))
         self.assertIn("member remove", databend_meta("--leave-id", "1", "--leave-via", f"localhost:{second.raft}").stderr)
         with third.frozen():
             self.assertIn("would lose its quorum", self.refusal("member", "remove", "2", "--yes"))

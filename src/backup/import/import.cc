@@ -38,6 +38,7 @@ std::string Describe(std::string_view row) {
 ClusterId NameOf(const NewCluster& cluster, const std::optional<LogId>& base, std::uint64_t state_hash,
                  std::uint64_t seq_bump) {
   std::string members = seq_bump == 0 ? "" : "+" + Text(seq_bump) + " ";
+  if (cluster.nonce != 0) members += "#" + Text(cluster.nonce) + " ";
   for (const auto& [id, endpoint] : cluster.members) members += Text(id.value()) + "=" + ToString(endpoint) + " ";
   return ClusterId(sm::RowHash(members, (base ? ToString(*base) : "") + " " + Text(state_hash)) | 1);
 }
@@ -309,6 +310,7 @@ Importer::Status Importer::Recluster(NewCluster new_cluster, std::uint64_t seq_b
   std::optional<LogId> base = report_.max_log_id;
   if (applied.has_value() && (!base.has_value() || *base < *applied)) base = applied;
   new_cluster.name = NameOf(new_cluster, base, state_hash_.value(), seq_bump);
+  report_.cluster = new_cluster.name;
 
   node_id_ = new_cluster.self;
   new_cluster.parent.set_index(base.value_or(LogId()).index.value());

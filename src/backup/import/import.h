@@ -69,7 +69,8 @@ struct ImportReport {
   std::optional<LogId> last_command;  // of the imported entries
   std::uint64_t state_hash = 0;       // sm/state_hash.h
   std::uint64_t last_seq = 0;
-  std::string lost;  // what neither the state nor the log has, so that no node starts on them; empty: nothing
+  ClusterId cluster;  // the new cluster, if the import makes one
+  std::string lost;   // what neither the state nor the log has, so that no node starts on them; empty: nothing
   bool may_be_incomplete = false;  // nothing of the log was purged or committed, so that it may begin anywhere (§11.4)
 
   // Whether the backup may take the place of data.

@@ -20,6 +20,7 @@ struct NewCluster {
   std::map<NodeId, Endpoint> members;  // raft addresses
   pb::ClusterParent parent{};          // an import sets its index
   bool applies_log = false;            // the entries that the state lacks are applied at once, and the log is dropped
+  std::uint64_t nonce = 0;             // part of the cluster's id; 0 if other machines must derive the same id
   ClusterId name{};                    // an import sets it
 
   [[nodiscard]] Membership MembershipOf() const;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/result.h"
+#include "ctl/backup/configured_member.h"
 #include "ctl/backup/restore_source.h"
 #include "ctl/sources/backends.h"
 #include "ctl/sources/options.h"
@@ -46,6 +47,9 @@ struct RestoreCommand {
   std::optional<std::uint64_t> bump_seq;
   SourceOptions from = {};
   bool json = false;
+  // These files replace `initial_cluster`. Their parser is the server's, so the caller reads them into `members`.
+  std::vector<std::string> member_files = {};
+  std::vector<ConfiguredMember> members = {};
 };
 
 struct VerifyCommand {
@@ -71,6 +75,9 @@ struct Restored {
 [[nodiscard]] OpenedRestoreSource OpenFileSource(const RestoreCommand& command, const Terminal& terminal);
 [[nodiscard]] OpenedRestoreSource OpenPointSource(const RestoreCommand& command, const std::string& temp_dir,
                                                   const Backends& backends, const Terminal& terminal);
+// `restore --members` records the new cluster's id in its --raft-dir-root, for `wait-ready --restored`.
+[[nodiscard]] CommandResult WriteRestoredCluster(io::FileSystem& files, const std::string& root, ClusterId cluster);
+[[nodiscard]] std::expected<ClusterId, std::string> ReadRestoredCluster(io::FileSystem& files, const std::string& root);
 // What was restored, and what the operator does next.
 void ReportRestore(const RestoreCommand& command, const Restored& restored, const Terminal& terminal);
 

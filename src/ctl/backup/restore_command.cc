@@ -21,9 +21,10 @@ namespace {
 using Status = std::expected<void, std::string>;
 
 // An import lets the last value for an id win, as scripts expect. Here a second one can only be a mistake.
-std::expected<std::map<NodeId, Endpoint>, std::string> MembersOf(const std::vector<std::string>& peers) {
+std::expected<std::map<NodeId, Endpoint>, std::string> MembersOf(const RestoreCommand& command) {
   std::map<NodeId, Endpoint> members;
-  for (const std::string& text : peers) {
+  for (const ConfiguredMember& member : command.members) members[member.id] = member.raft_address;
+  for (const std::string& text : command.initial_cluster) {
     const auto peer = backup::ParsePeer(text);
     if (!peer) return std::unexpected(WithMemberHelp(peer.error()));
     const auto& [id, endpoint] = *peer;
@@ -57,6 +58,8 @@ std::expected<Directories, std::string> DirectoriesOf(const RestoreCommand& comm
     for (const auto& [id, endpoint] : members) {
       directories[id] = *command.raft_dir_root + "/meta" + std::to_string(id.value());
     }
+    for (const ConfiguredMember& member : command.members)
+      directories[member.id] = *command.raft_dir_root + "/" + member.name;
     return directories;
   }
   std::set<std::string> taken;
@@ -164,10 +167,14 @@ std::expected<backup::ImportReport, std::string> Restore(RestoreSource& source, 
 }  // namespace
 
 CommandResult Execute(const RestoreCommand& command, const Backends& backends, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(auto peers, MembersOf(command.initial_cluster));
+  ASSIGN_OR_RETURN(auto peers, MembersOf(command));
   ASSIGN_OR_RETURN(const auto directories, DirectoriesOf(command, peers));
-  const backup::NewCluster cluster{
-      .self = directories.begin()->first, .members = std::move(peers), .applies_log = true};
+  // With --members one run prepares every directory, so the cluster's id can differ from that of any earlier restore.
+  const bool is_whole_cluster = !command.members.empty();
+  const backup::NewCluster cluster{.self = directories.begin()->first,
+                                   .members = std::move(peers),
+                                   .applies_log = true,
+                                   .nonce = is_whole_cluster ? terminal.clock.WallNow().value() : 0};
   ASSIGN_OR_RETURN(auto source, command.from.url.empty()
                                     ? OpenFileSource(command, terminal)
                                     : OpenPointSource(command, directories.begin()->second, backends, terminal));
@@ -179,6 +186,7 @@ CommandResult Execute(const RestoreCommand& command, const Backends& backends, c
   terminal.err << std::flush;
   ASSIGN_OR_RETURN(auto targets, OpenTargets(directories, command.overwrite, backends.open_directory));
   ASSIGN_OR_RETURN(const auto report, Restore(*source, cluster, targets, terminal));
+  if (is_whole_cluster) RETURN_IF_ERROR(WriteRestoredCluster(terminal.files, *command.raft_dir_root, report.cluster));
   ReportRestore(command, {report, cluster, directories, std::move(source)}, terminal);
   return {};
 }

@@ -4,15 +4,19 @@
 #include <vector>
 
 #include "backup/format/encode.h"
+#include "common/parse.h"
 #include "common/remedy.h"
+#include "common/text_encoding.h"
 #include "ctl/backup/commands.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/backup_texts.h"
+#include "io/files.h"
 
 namespace metasrv::ctl {
 namespace {
 
-// As a shell takes it as one word.
+constexpr const char* kClusterIdFile = "cluster-id";
+
 // The commands that restore the members which have no directory here.
 std::vector<std::string> CommandsElsewhere(const backup::NewCluster& cluster, const Directories& directories,
                                            const RestoreCommand& command, const RestoreSource& source) {
@@ -45,13 +49,23 @@ nlohmann::ordered_json RestoreJson(const backup::ImportReport& report, const Dir
   return result;
 }
 
-void SayNextSteps(const backup::ImportReport& report, const backup::NewCluster& cluster, const Directories& directories,
-                  const std::vector<std::string>& elsewhere, const RestoreSource& source, std::ostream& out) {
+void SayResult(const backup::ImportReport& report, const Directories& directories, const RestoreSource& source,
+               std::ostream& out) {
   for (const auto& [id, path] : directories) out << "Restored: id=" << id.value() << " raft-dir=" << path << "\n";
   out << "Records: " << report.record_count
       << "\nLastApplied: " << (report.last_applied ? ToString(*report.last_applied) : "None")
       << "\nStateHash: " << StateHashText(report.state_hash) << "\n";
   out << source.ResultText(report);
+}
+
+void SayStepsWithConfigurations(const std::string& root, std::ostream& out) {
+  out << "\nThe cluster is unchanged so far. Stop all nodes, give each its df_meta as \"Restore\" in the manual shows, "
+         "and start them. This then proves that they serve the restored state:\n"
+      << "  databend-metactl wait-ready --restored " << ShellWord(root) << "\n";
+}
+
+void SayStepsWithFlags(const backup::NewCluster& cluster, const Directories& directories,
+                       const std::vector<std::string>& elsewhere, std::ostream& out) {
   if (!elsewhere.empty()) {
     out << "\nRestore the other members from the same backup, where they are:\n";
     for (const std::string& line : elsewhere) out << "  " << line << "\n";
@@ -68,13 +82,33 @@ void SayNextSteps(const backup::ImportReport& report, const backup::NewCluster& 
 
 }  // namespace
 
+CommandResult WriteRestoredCluster(io::FileSystem& files, const std::string& root, ClusterId cluster) {
+  auto written = io::ReplaceFile(files, io::JoinPath(root, kClusterIdFile), std::to_string(cluster.value()) + "\n");
+  if (!written) return std::unexpected(written.error().detail);
+  return {};
+}
+
+std::expected<ClusterId, std::string> ReadRestoredCluster(io::FileSystem& files, const std::string& root) {
+  constexpr std::size_t kBytesMax = 64;
+  const std::string path = io::JoinPath(root, kClusterIdFile);
+  const auto text = io::ReadFile(files, path, kBytesMax);
+  if (const auto id = text ? ParseNumber(TrimSpace(*text)) : std::nullopt) return ClusterId(*id);
+  return std::unexpected((text ? path + " holds no cluster id" : text.error().detail) +
+                         "; name the --raft-dir-root of a completed `restore --members`");
+}
+
 void ReportRestore(const RestoreCommand& command, const Restored& restored, const Terminal& terminal) {
   const auto& [report, cluster, directories, source] = restored;
   const auto elsewhere = CommandsElsewhere(cluster, directories, command, *source);
   if (command.json) {
     terminal.out << JsonLine(RestoreJson(report, directories, elsewhere, *source));
   } else {
-    SayNextSteps(report, cluster, directories, elsewhere, *source, terminal.out);
+    SayResult(report, directories, *source, terminal.out);
+    if (command.members.empty()) {
+      SayStepsWithFlags(cluster, directories, elsewhere, terminal.out);
+    } else {
+      SayStepsWithConfigurations(*command.raft_dir_root, terminal.out);
+    }
   }
   if (const std::string note = source->Note(); !note.empty()) terminal.err << "NOTE: " << note << std::endl;
 }

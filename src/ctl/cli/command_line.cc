@@ -208,14 +208,17 @@ class Parser {
     auto* restore = table_.Add("restore", "Make a new cluster of a backup or an archive: its members' data directories",
                                RestoreCommand{});
     restore->app->add_option("--db", restore->command.db, kInputFile);
-    AddPeers(restore->app->add_option("--initial-cluster", restore->command.initial_cluster)->required());
+    auto* members = restore->app->add_option_group("members")->require_option(1);
+    AddPeers(members->add_option("--initial-cluster", restore->command.initial_cluster));
+    auto* files = members->add_option("--members", restore->command.member_files, "Configuration file of each member")
+                      ->type_name("FILE");
     auto* places = restore->app->add_option_group("directories");
     places
         ->add_option("--raft-dir", restore->command.raft_dirs, "Directory of one member, <id>=<directory>; repeatable")
         ->expected(1)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-    places->add_option("--raft-dir-root", restore->command.raft_dir_root,
-                       "Where every member gets a directory, meta<id>");
+    files->needs(places->add_option("--raft-dir-root", restore->command.raft_dir_root,
+                                    "Where every member gets a directory: meta<id>, or its host with --members"));
     places->require_option(1);
     restore->app->add_flag("--overwrite", restore->command.overwrite, "Replace the data that is in the directories");
     restore->app->add_flag("--allow-incomplete", restore->command.allow_incomplete,

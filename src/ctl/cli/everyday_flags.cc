@@ -41,18 +41,23 @@ void DeclareMembers(CommandTable& table) {
   CLI::App* group = table.AddGroup("member", "List and remove members, or force a quorum");
   table.AddVia(table.Add("list", "Print each member's role, health, lag and version", ListMembersCommand{}, group));
   auto* remove = table.Add("remove", "Remove a member, running or not", RemoveMemberCommand{}, group);
-  remove->app->add_option("ID", remove->command.id, "Id of the member")->required()->transform(usage::Decimal());
+  remove->app->add_option("MEMBER", remove->command.member, "Id or host of the member")->required();
   AddYes(remove->app, remove->command.yes);
   table.AddVia(remove);
   auto* force = table.Add("force-quorum", "Make one survivor the only voter, after a majority is lost for good",
                           ForceQuorumCommand{}, group);
-  force->app->add_option("ID", force->command.id, "Id of the survivor")->required()->transform(usage::Decimal());
+  force->app->add_option("MEMBER", force->command.member, "Id or host of the survivor")->required();
   force->app->add_flag("--discard-archived", force->command.discard_archived,
                        "Give up the archived writes that the survivor lacks");
   AddYes(force->app, force->command.yes);
   table.AddVia(force);
   auto* wait = table.Add("wait-ready", "Wait until every endpoint and every member is ready", WaitReadyCommand{});
   wait->app->add_option("--timeout", wait->command.timeout, "Give up after this time")->capture_default_str();
+  wait->app
+      ->add_option("--restored", wait->command.restored,
+                   "Fail unless the cluster is the one that `restore --members` prepared here")
+      ->type_name("DIRECTORY")
+      ->check(NotEmpty);
   table.AddVia(wait);
 }
 

@@ -77,6 +77,9 @@ CommandResult Dispatch(Command command, const client::Context& context, const Ba
           if (!one.from.url.empty()) return ExportFromPoint(one, backends, terminal);
           if (one.raft_dir) return ExportFromDirectory(one, backends.open_directory, terminal);
         }
+        if constexpr (std::is_same_v<T, RestoreCommand>) {
+          ASSIGN_OR_RETURN(one.members, ReadConfiguredMembers(one.member_files, terminal.files));
+        }
         if constexpr (std::is_same_v<T, HistoryCommand> || std::is_same_v<T, DiffCommand>)
           AskForCluster(one.source, terminal);
         if constexpr (std::is_same_v<T, GetCommand>) {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "ctl/cluster/overview.h"
@@ -15,18 +15,19 @@ struct ListMembersCommand {
 };
 struct RemoveMemberCommand {
   Via via;
-  std::uint64_t id = 0;
+  std::string member = {};  // an id or a host
   bool yes = false;
 };
 struct ForceQuorumCommand {
   Via via;
-  std::uint64_t id = 0;
+  std::string member = {};  // an id or a host
   bool discard_archived = false;
   bool yes = false;
 };
 struct WaitReadyCommand {
   Via via;
   std::string timeout = "5m";
+  std::optional<std::string> restored = {};  // the --raft-dir-root of `restore --members`
 };
 
 [[nodiscard]] CommandResult Execute(const ListMembersCommand& command, const Terminal& terminal);

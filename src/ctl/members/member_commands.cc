@@ -10,6 +10,7 @@
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "common/units.h"
+#include "ctl/backup/commands.h"
 #include "ctl/members/commands.h"
 #include "ctl/members/plans.h"
 #include "ctl/terminal/confirm.h"
@@ -89,21 +90,35 @@ std::expected<std::string, std::string> WhereToRemove(const Overview& overview, 
   return id == overview.self ? AdminAddressOf(*overview.Find(leader), overview) : overview.admin_address;
 }
 
-// Empty: every node of `via` is a member of a ready cluster. Sets `members` then.
-std::string WhatToWaitFor(const Via& via, std::size_t& members) {
+// Returns the overview of the ready cluster of which every node of `via` is a member. Errors: what to wait for.
+std::expected<Overview, std::string> ReadyCluster(const Via& via) {
   const std::vector<std::string> addresses =
       absl::StrSplit(via.admin.empty() ? via.grpc : via.admin, absl::ByAnyChar(", "), absl::SkipEmpty());
+  std::expected<Overview, std::string> overview = std::unexpected("there is no endpoint");
   std::set<std::string> clusters;
   for (const std::string& address : addresses) {
-    const auto overview = ReadOverview(via.admin.empty() ? Via{.grpc = address} : Via{.admin = address});
-    if (!overview) return address + ": " + overview.error();
-    if (const auto reason = WhyNotReady(*overview)) return *reason;
+    overview = ReadOverview(via.admin.empty() ? Via{.grpc = address} : Via{.admin = address});
+    if (!overview) return std::unexpected(address + ": " + overview.error());
+    if (const auto reason = WhyNotReady(*overview)) return std::unexpected(*reason);
     if (!overview->cluster_id.empty()) clusters.insert(overview->cluster_id);
-    members = overview->members.size();
   }
-  return addresses.empty()     ? "there is no endpoint"
-         : clusters.size() > 1 ? "the endpoints belong to different clusters"
-                               : "";
+  if (clusters.size() > 1) return std::unexpected("the endpoints belong to different clusters");
+  return overview;
+}
+
+std::expected<Overview, std::string> WaitForReadyCluster(const WaitReadyCommand& command, const Backends& backends,
+                                                         const Terminal& terminal) {
+  const auto timeout = ParseDuration(command.timeout);
+  if (!timeout) return std::unexpected("--timeout: " + timeout.error());
+  std::string last_reason;
+  for (const Instant end = terminal.clock.Now() + *timeout;; backends.sleep(kLookInterval)) {
+    auto cluster = ReadyCluster(command.via);
+    if (cluster) return cluster;
+    if (terminal.clock.Now() >= end)
+      return std::unexpected("not ready after " + command.timeout + ": " + cluster.error());
+    if (cluster.error() != last_reason) PrintOneLine(terminal.err, "waiting: " + cluster.error());
+    last_reason = cluster.error();
+  }
 }
 
 }  // namespace
@@ -120,17 +135,19 @@ CommandResult Execute(const ListMembersCommand& command, const Terminal& termina
 CommandResult Execute(const RemoveMemberCommand& command, const Backends& backends, const Terminal& terminal) {
   ASSIGN_OR_RETURN(const Overview overview, ReadOverview(command.via));
   NameCluster(overview, terminal);
-  ASSIGN_OR_RETURN(const RemovalPlan plan, PlanRemoval(overview, command.id));
+  ASSIGN_OR_RETURN(const std::uint64_t member, IdOfMember(overview, command.member));
+  ASSIGN_OR_RETURN(const RemovalPlan plan, PlanRemoval(overview, member));
   RETURN_IF_ERROR(Confirm(plan.text, command.yes, terminal));
   ASSIGN_OR_RETURN(const std::string address,
-                   WhereToRemove(overview, command.id, plan.next_leader.value_or(*overview.leader)));
+                   WhereToRemove(overview, member, plan.next_leader.value_or(*overview.leader)));
   if (plan.next_leader) RETURN_IF_ERROR(TransferLeadership(overview, *plan.next_leader, backends, terminal));
-  const std::string id = std::to_string(command.id);
+  const std::string id = std::to_string(member);
   const auto removed = client::AdminClient().Get(address, "/v1/ctrl/remove_member?id=" + id);
   if (!removed && removed.error().contains("404"))
     return std::unexpected("that node runs an earlier release: upgrade it, or use `databend-meta --leave-id`");
   RETURN_IF_ERROR(removed);
   terminal.out << "Removed node " << id << ". Stop it, and take it out of the endpoints of contexts and query nodes.\n";
+  terminal.err << "`databend-metactl init --remove HOST` updates your files, and says which secrets to rotate.\n";
   return {};
 }
 
@@ -138,10 +155,11 @@ CommandResult Execute(const ForceQuorumCommand& command, const Terminal& termina
   ASSIGN_OR_RETURN(const Overview overview, ReadOverview(command.via));
   NameCluster(overview, terminal);
   PrintMembers(overview, terminal.err);
-  ASSIGN_OR_RETURN(const std::string plan, PlanForcedQuorum(overview, command.id));
-  ASSIGN_OR_RETURN(const std::string address, AdminAddressOf(*overview.Find(command.id), overview));
+  ASSIGN_OR_RETURN(const std::uint64_t survivor, IdOfMember(overview, command.member));
+  ASSIGN_OR_RETURN(const std::string plan, PlanForcedQuorum(overview, survivor));
+  ASSIGN_OR_RETURN(const std::string address, AdminAddressOf(*overview.Find(survivor), overview));
   RETURN_IF_ERROR(Confirm(plan, command.yes, terminal));
-  const std::string id = std::to_string(command.id);
+  const std::string id = std::to_string(survivor);
   const auto forced = client::AdminClient().Get(
       address, "/v1/ctrl/force_single_voter?id=" + id + (command.discard_archived ? "&discard_archived=true" : ""));
   if (!forced)
@@ -151,18 +169,21 @@ CommandResult Execute(const ForceQuorumCommand& command, const Terminal& termina
   return {};
 }
 
+// The cluster id is part of the replicated state, so it proves where that state came from. The state hash cannot,
+// because it changes with the first write or expiry.
 CommandResult Execute(const WaitReadyCommand& command, const Backends& backends, const Terminal& terminal) {
-  const auto timeout = ParseDuration(command.timeout);
-  if (!timeout) return std::unexpected("--timeout: " + timeout.error());
-  std::size_t members = 0;
-  std::string told;
-  for (const Instant end = terminal.clock.Now() + *timeout;; backends.sleep(kLookInterval)) {
-    const std::string reason = WhatToWaitFor(command.via, members);
-    if (reason.empty()) break;
-    if (terminal.clock.Now() >= end) return std::unexpected("not ready after " + command.timeout + ": " + reason);
-    if (std::exchange(told, reason) != reason) PrintOneLine(terminal.err, "waiting: " + reason);
+  std::optional<ClusterId> restored;
+  if (command.restored) {
+    ASSIGN_OR_RETURN(restored, ReadRestoredCluster(terminal.files, *command.restored));
   }
-  terminal.out << "Ready: " << members << (members == 1 ? " member\n" : " members\n");
+  ASSIGN_OR_RETURN(const Overview cluster, WaitForReadyCluster(command, backends, terminal));
+  if (restored && cluster.cluster_id != std::to_string(restored->value())) {
+    return std::unexpected("the nodes do not serve the data in " + *command.restored + ": their cluster id is " +
+                           cluster.cluster_id + ", and the restored one is " + std::to_string(restored->value()) +
+                           ". Stop them, and put each df_meta into the `raft_dir` that the service uses");
+  }
+  terminal.out << "Ready: " << cluster.members.size() << (cluster.members.size() == 1 ? " member\n" : " members\n");
+  if (restored) terminal.out << "The cluster serves the restored state.\n";
   return {};
 }
 

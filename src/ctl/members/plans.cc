@@ -5,6 +5,8 @@
 #include <tuple>
 #include <vector>
 
+#include "common/ids.h"
+#include "common/parse.h"
 #include "common/result.h"
 
 namespace metasrv::ctl {
@@ -22,6 +24,20 @@ std::expected<const Member*, std::string> FindMember(const Overview& overview, s
 }
 
 }  // namespace
+
+std::expected<std::uint64_t, std::string> IdOfMember(const Overview& overview, const std::string& name) {
+  if (const auto id = ParseNumber(name)) return *id;
+  std::vector<std::uint64_t> matches;
+  std::vector<std::string> members;
+  for (const Member& member : overview.members) {
+    const Endpoint address = SplitHostPort(member.raft_address).value_or(Endpoint());
+    if (address == Endpoint{name, address.port} || address == SplitHostPort(name)) matches.push_back(member.id);
+    members.push_back(std::to_string(member.id) + " at " + member.raft_address);
+  }
+  if (matches.size() == 1) return matches.front();
+  return std::unexpected(name + " is the host of " + (matches.empty() ? "no member" : "several members") +
+                         "; name one of " + IdList(members));
+}
 
 std::expected<RemovalPlan, std::string> PlanRemoval(const Overview& overview, std::uint64_t id) {
   ASSIGN_OR_RETURN(const Member* const member, FindMember(overview, id));

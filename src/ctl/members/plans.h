@@ -10,6 +10,9 @@
 // What the `member` commands decide on an overview, without a call. Errors: the refusal, with its remedy.
 namespace metasrv::ctl {
 
+// Returns the id that `name` spells, or else that of the only member with this host or raft address.
+[[nodiscard]] std::expected<std::uint64_t, std::string> IdOfMember(const Overview& overview, const std::string& name);
+
 struct RemovalPlan {
   std::optional<std::uint64_t> next_leader;  // set if the member leads
   std::string text;
