@@ -51,7 +51,6 @@ class Deployment(MachineTest):
         steps = self.tool("init", "meta-1", "meta-2", "meta-3")
         for machine in (first, second, third):
             self.install(machine)
-            machine.run("systemctl enable databend-meta")
         self.follow(steps)
         self.operator.environment["METACTL_CONTEXT"] = f"{self.operator.HOME}/meta-cluster/context.toml"
         self.assertEqual("Ready: 3 members\n", self.tool("wait-ready"))
@@ -59,6 +58,8 @@ class Deployment(MachineTest):
         self.assertEqual("value", third.run("databend-metactl -c /etc/databend/databend-meta.toml kv get kept"))
         self.assertIn("pass", third.run("curl -fsS --cacert /etc/databend/security/ca.crt https://meta-1:28002/v1/ready"))
 
+        with self.assertRaisesRegex(AssertionError, "File exists"):
+            self.follow(steps)
         self.reboot_with_a_late_volume(second)
         self.restart_and_reload(first)
         self.follow(self.tool("init", "--renew"))

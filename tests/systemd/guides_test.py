@@ -1,12 +1,10 @@
-"""The guides of docs/, run from their code blocks on machines with systemd and the Debian package."""
+"""The guides of docs/, run from their code blocks by a user without root: on a cluster from `init`, and on a migrated one."""
 
 import base64
 import datetime
-import json
 import os
 import pty
 import re
-import shlex
 import shutil
 import ssl
 import subprocess
@@ -16,29 +14,21 @@ import unittest
 from pathlib import Path
 
 import isolation
+import upstream
 from harness import wait_for
 from http2 import field, message
 from machine import CONFIG, MachineTest
 
-ROOT = Path(__file__).resolve().parents[2]
-DOCS = ROOT / "docs"
-GUIDES = [page for part in ("start", "deploy", "operate", "recover") for page in (DOCS / part).glob("*.md")]
-RAFT_DIR = "/var/lib/databend/raft/databend"
+DOCS = Path(__file__).resolve().parents[2] / "docs"
+GUIDES = [str(page.relative_to(DOCS)) for part in ("start", "deploy", "operate", "recover") for page in (DOCS / part).glob("*.md")]
+HOSTS = ("meta-1", "meta-2", "meta-3")
 ROLE = "__fd_roles/default/analyst"
+EXAMPLE_ARCHIVE = "s3://bucket/meta"
 
 
 def blocks_of(page, language="sh"):
     found = re.findall(rf"^( *)```{language}\n(.*?)^\1```$", (DOCS / page).read_text(), re.MULTILINE | re.DOTALL)
     return [textwrap.dedent(block) for _, block in found]
-
-
-def toml_of(table):
-    def value(item):
-        if isinstance(item, dict):
-            return "{" + ", ".join(f"{key} = {value(one)}" for key, one in item.items()) + "}"
-        return "[" + ", ".join(map(value, item)) + "]" if isinstance(item, list) else json.dumps(item)
-
-    return "".join(f"{key} = {value(item)}\n" for key, item in table.items())
 
 
 def grpc(method, request, *headers):
@@ -51,17 +41,14 @@ def grpc(method, request, *headers):
 
 
 class Guides(MachineTest):
+    """The chapters that follow a cluster's arrival. `keys` is what the cluster must hold."""
+
     def setUp(self):
         super().setUp()
         os.environ["no_proxy"] = "*"
-        self.operator.run("install -D -m 0600 s3-credentials .aws/credentials")
-        self.unrun = {(str(page.relative_to(DOCS)), number) for page in GUIDES for number in range(len(blocks_of(page)))}
+        self.unrun = {(page, number) for page in GUIDES for number in range(len(blocks_of(page)))}
         self.machines = {number: self.machine(number) for number in (1, 2, 3)}
-
-    def machine(self, number, suite="bookworm"):
-        machine = super().machine(number, suite)
-        machine.write("/var/lib/databend/.aws/credentials", self.credentials)
-        return machine
+        self.keys = set()
 
     def attempt(self, script):
         """Runs it in a terminal, whose user answers every question with yes."""
@@ -78,7 +65,7 @@ class Guides(MachineTest):
         blocks = blocks_of(page)
         numbers = numbers or range(len(blocks))
         self.unrun -= {(page, number) for number in numbers}
-        return "".join(blocks[number] for number in numbers)
+        return "".join(blocks[number] for number in numbers).replace(EXAMPLE_ARCHIVE, self.archive_url)
 
     def follow(self, page, *numbers, instead=("", "")):
         script = self.script(page, *numbers).replace(*instead)
@@ -86,14 +73,21 @@ class Guides(MachineTest):
         self.assertEqual(0, done.returncode, f"{page}:\n{script}\n{done.stdout[-2000:]}{done.stderr}")
         return done.stdout
 
-    def expect_members(self, *ids):
-        self.assertEqual(list(ids), [member["id"] for member in self.members()])
+    def use_the_context(self):
+        self.operator.environment["METACTL_CONTEXT"] = f"{self.operator.HOME}/meta-cluster/context.toml"
 
-    def expect_keys(self, *keys):
-        self.assertEqual(list(keys), self.tool("kv", "list", "--keys-only").split())
+    def ids(self):
+        return [member["id"] for member in self.members()]
+
+    def leader(self):
+        return next((member["id"] for member in self.members() if member["role"] == "leader"), None)
+
+    def expect_keys(self):
+        self.assertEqual(sorted(self.keys), self.tool("kv", "list", "--keys-only").split())
 
     def put(self, key):
         self.tool("kv", "put", key, "value")
+        self.keys.add(key)
 
     def lose(self, *numbers):
         for number in numbers:
@@ -105,44 +99,80 @@ class Guides(MachineTest):
         for number in numbers:
             self.follow("recover/lost-node.md", 0, instead=("host=meta-2", f"host=meta-{number}"))
 
-    def test_a_secured_cluster_lives_through_every_guide(self):
-        for chapter in (self.deploy, self.operate, self.grow_and_shrink, self.downgrade_and_upgrade, self.undo, self.back_up, self.lose_a_node,
-                        self.force_a_quorum, self.restore_to_a_time, self.restore_a_survivor, self.restore_volume_snapshots, self.salvage):
+    def live_through_every_guide(self, arrival, guides_of_other_arrivals):
+        for chapter in (*arrival, self.operate, self.replace_the_ca, self.grow_and_shrink, self.downgrade_and_upgrade, self.undo, self.back_up,
+                        self.lose_a_node, self.force_a_quorum, self.restore_to_a_time, self.restore_a_survivor, self.restore_volume_snapshots,
+                        self.salvage):
             print(chapter.__name__, flush=True)
             chapter()
-        self.assertEqual(set(), self.unrun)
+        self.assertEqual(guides_of_other_arrivals, {page for page, _ in self.unrun})
 
-    def deploy(self):
-        self.assertIn("Ready: 3 members", self.follow("deploy/cluster.md", instead=("file:///mnt/backups/meta", shlex.quote(self.archive_url))))
-        self.operator.environment["METACTL_CONTEXT"] = f"{self.operator.HOME}/meta-cluster/context.toml"
+    def adopt_and_secure(self):
+        page = "deploy/secure-running-cluster.md"
+        before = [tomllib.loads(machine.path(CONFIG).read_text())["raft_config"] for machine in self.machines.values()]
+        self.follow("deploy/adopt.md")
+        self.use_the_context()
         self.put("kept")
+        self.machines[2].run(f"echo '# Edited after the adoption.' >>{CONFIG}")
+        self.assertIn("cmp:", self.attempt(self.script(page, 0, 1)).stderr)
+        self.follow("deploy/adopt.md")
+        self.follow(page, 0, 1)
+        self.follow(page, 0, 2)
+        counters = self.follow(page, 3)
+        self.assertIn("plaintext", counters)
+        self.put("secured")
+        self.assertEqual(counters, self.follow(page, 3))
+        self.follow(page, 0, 4)
+        self.assertNotIn("WARN", self.attempt_tool("status", "--check").stderr)
+        self.assertIn("# Edited after the adoption.", self.machines[2].path(CONFIG).read_text())
+        self.assertNotEqual(0, self.operator.attempt("METACTL_CONTEXT= databend-metactl --endpoints meta-1:9191 kv get kept").returncode)
+        for machine, old in zip(self.machines.values(), before):
+            config = tomllib.loads(machine.path(CONFIG).read_text())
+            old.pop("single", None)
+            self.assertEqual(old, {key: config["raft_config"][key] for key in old})
+            documented = tomllib.loads(*blocks_of("recover/backup.md", "toml"))["backup"]
+            self.assertEqual(documented | {"url": documented["url"].replace(f"{EXAMPLE_ARCHIVE}?", f"{self.archive_url}&")}, config["backup"])
         documented, written = (tomllib.loads(text)["meta"] | {"password": ""}
                                for text in (*blocks_of("deploy/databend.md", "toml"), Path("meta-cluster/query.toml").read_text()))
         self.assertEqual(written, documented)
-        self.assertEqual(tomllib.loads(self.machines[1].run(f"cat {CONFIG}"))["backup"],
-                         tomllib.loads(*blocks_of("recover/backup.md", "toml"))["backup"] | {"url": self.archive_url})
+        self.expect_keys()
 
     def operate(self):
         self.assertIn("\nmetasrv_server_is_leader ", self.follow("operate/monitoring.md"))
         self.assertIn("\napp/greeting\thello\n", self.follow("operate/keys.md"))
         self.assertIn("admin@", self.follow("operate/slow.md"))
-        self.follow("operate/configuration.md")
-        wait_for("node 2 to lead", lambda: self.members()[1]["role"] == "leader")
-        self.follow("operate/certificates.md")
-        for host in ("meta-1", "meta-2", "meta-3"):
+        self.follow("operate/configuration.md", 0)
+        leader = self.leader()
+        self.follow("operate/configuration.md", 1)
+        wait_for("another leader", lambda: self.leader() not in (None, leader))
+        self.follow("operate/certificates.md", 0)
+        for host in HOSTS:
             renewed = Path(f"meta-cluster/nodes/{host}/security/node.crt").read_text()
             wait_for(f"{host} to load its certificate", lambda: ssl.get_server_certificate((host, 28002)) == renewed)
-        self.expect_keys("kept")
+        self.expect_keys()
+
+    def replace_the_ca(self):
+        old = Path("meta-cluster/ca.crt").read_text()
+        for step in (2, 3, 4):
+            self.follow("operate/certificates.md", 1, step)
+        for machine in self.machines.values():
+            self.assertNotIn(old, machine.path("/etc/databend/security/ca.crt").read_text())
+        self.expect_keys()
 
     def grow_and_shrink(self):
+        before = self.ids()
+        trial = self.machine(5)
+        shutil.copy(self.package, trial.path("/root"))
+        self.assertIn("leader", trial.run("cd /root\n" + self.script("start/quick-start.md")))
+        trial.destroy()
         fourth = self.machine(4)
-        shutil.copy(self.package, fourth.root / "root")
-        self.assertIn("leader", fourth.run("cd /root\n" + self.script("start/quick-start.md")))
         self.follow("operate/add-node.md")
-        self.expect_members(1, 2, 3, 4)
-        self.tool("transfer-leader", "--to", "4")
+        added = str(max(before) + 1)
+        self.assertEqual([*before, int(added)], self.ids())
+        self.tool("transfer-leader", "--to", added)
         self.follow("operate/remove-node.md")
-        self.expect_members(1, 2, 3)
+        self.assertEqual(before, self.ids())
+        self.assertEqual("", fourth.run("find /etc/databend /srv /var/lib/databend -type f"))
         fourth.destroy()
 
     def downgrade_and_upgrade(self):
@@ -152,7 +182,7 @@ class Guides(MachineTest):
         self.put("older")
         self.follow("operate/upgrade.md")
         self.assertEqual({current}, {member["version"] for member in self.members()})
-        self.expect_keys("kept", "older")
+        self.expect_keys()
 
     def undo(self):
         self.put(ROLE)
@@ -161,85 +191,105 @@ class Guides(MachineTest):
         query = re.search(r"--query (\S+)", self.script("recover/undo.md"))[1]
         grpc("Transaction", field(2, field(3, field(1, ROLE.encode()))), f"auth-token-bin: {base64.b64encode(token).decode()}", f"queryid: {query}")
         wait_for("the deletion in the archive", lambda: query in self.follow("recover/undo.md", 0))
-        self.expect_keys("kept", "older")
+        self.assertNotIn(ROLE, self.tool("kv", "list"))
         self.follow("recover/undo.md", 1)
-        self.expect_keys(ROLE, "kept", "older")
-        self.tool("kv", "delete", ROLE)
+        self.expect_keys()
 
     def back_up(self):
         self.assertIn("Findings: 0\n", self.follow("recover/backup.md"))
-        self.assertIn("GenericKV: 2\n", self.follow("recover/export.md"))
+        self.assertIn(f"GenericKV: {len(self.keys)}\n", self.follow("recover/export.md"))
 
     def lose_a_node(self):
-        self.lose(2)
-        self.follow("recover/lost-node.md")
-        self.assertEqual("value", self.machines[2].run(f"databend-metactl -c {CONFIG} kv get kept"))
+        self.lose(1)
+        self.deploy_replacements(1)
+        self.follow("recover/lost-node.md", 1)
+        self.assertEqual("value", self.machines[1].run(f"databend-metactl -c {CONFIG} kv get kept"))
+        self.assertIn("File exists", self.attempt(self.script("recover/lost-node.md", 0)).stderr)
 
     def force_a_quorum(self):
+        before = self.ids()
         self.lose(2, 3)
         # The survivor refuses for some seconds after its leader's last message.
         wait_for("the forced quorum", lambda: self.attempt(self.script("recover/lost-quorum.md", 1)).returncode == 0)
         self.deploy_replacements(2, 3)
         self.follow("recover/lost-node.md", 1)
-        self.expect_members(1, 2, 3)
-        self.expect_keys("kept", "older")
+        self.assertEqual(before, self.ids())
+        self.expect_keys()
 
     def restore_to_a_time(self):
         moment = str(datetime.datetime.now())
-        self.put("later")
+        self.tool("kv", "put", "later", "value")
         wait_for("the write in the archive", lambda: "later" in self.attempt_tool("history", "later").stdout)
-        printed = self.follow("recover/restore.md", 0, 1, 3, 4, instead=("2026-12-24 13:05", moment))
-        self.assertEqual(re.findall(r"\nStateHash: (\w+)", printed) * 3, re.findall(r'"state_hash":"(\w+)"', printed))
-        self.expect_keys("kept", "older")
+        self.follow("recover/restore.md", 0, instead=("2026-12-24 13:05", moment))
+        self.assertIn("do not serve the data", self.attempt(self.script("recover/restore.md", 5)).stderr)
+        self.assertIn(*blocks_of("recover/restore.md", "text"), self.follow("recover/restore.md", 2, 3, 4, 5))
+        self.expect_keys()
 
     def restore_a_survivor(self):
         self.put("survives")
-        self.machines[1].run(f"databend-metactl -c {CONFIG} kv get survives && rm -r {RAFT_DIR}/df_meta.old")
+        self.machines[1].run(f"databend-metactl -c {CONFIG} kv get survives")
         self.lose(2, 3)
         self.follow("recover/lost-quorum.md", 0)
         self.deploy_replacements(2, 3)
-        self.follow("recover/restore.md", 0, 2, 3, 4)
-        self.expect_keys("kept", "older", "survives")
+        self.follow("recover/restore.md", 1, 2, 3, 4, 5)
+        self.expect_keys()
 
     def restore_volume_snapshots(self):
         for number in (3, 1, 2):
             self.put(f"before-snapshot-{number}")
             self.machines[number].run(f"databend-metactl -c {CONFIG} kv get before-snapshot-{number}\n"
                                       "kill -STOP $(systemctl show -P MainPID databend-meta)\n"
-                                      f"cp -a {RAFT_DIR} /snapshot\nkill -CONT $(systemctl show -P MainPID databend-meta)")
+                                      "cp -a $(databend-metactl raft-dir) /snapshot\nkill -CONT $(systemctl show -P MainPID databend-meta)")
             self.tool("wait-ready")
-        self.put("lost")
+        self.tool("kv", "put", "lost", "value")
         self.follow("recover/volume-snapshots.md", 0)
         for machine in self.machines.values():
-            machine.run(f"rm -r {RAFT_DIR} && mv /snapshot {RAFT_DIR}")
+            machine.run("directory=$(databend-metactl raft-dir) && rm -r $directory && mv /snapshot $directory")
         self.follow("recover/volume-snapshots.md", 1)
-        self.expect_keys("before-snapshot-1", "before-snapshot-2", "before-snapshot-3", "kept", "older", "survives")
+        self.expect_keys()
 
     def salvage(self):
-        self.machines[1].run(f"systemctl stop databend-meta && rm {RAFT_DIR}/df_meta/V004/state/CURRENT")
+        self.machines[1].run("systemctl stop databend-meta && rm $(databend-metactl raft-dir)/df_meta/V004/state/CURRENT")
         self.follow("recover/corrupt-data.md")
         self.assertIn('"survives"', Path("salvaged.jsonl").read_text())
 
-    def test_an_open_cluster_is_secured_in_three_rounds(self):
-        self.tool("init", "meta-1", "meta-2", "meta-3")
-        configs = {number: tomllib.loads((ROOT / f"packaging/examples/databend-meta-{number}.toml").read_text()) for number in self.machines}
-        for number, machine in self.machines.items():
-            shutil.copytree(f"meta-cluster/nodes/meta-{number}/security", machine.root / "etc/databend/security")
-            (machine.root / CONFIG[1:]).write_text(toml_of(configs[number]))
-            self.install(machine)
-            machine.run("chown -R databend: /etc/databend/security && systemctl start databend-meta")
-        client = ("--endpoints", "meta-1:9191,meta-2:9191,meta-3:9191")
-        self.tool(*client, "wait-ready")
-        for turn, block in enumerate(blocks_of("deploy/secure-running-cluster.md", "toml")):
-            for number, machine in self.machines.items():
-                for key, value in tomllib.loads(block).items():
-                    configs[number][key] = configs[number].get(key, {}) | value if isinstance(value, dict) else value
-                (machine.root / CONFIG[1:]).write_text(toml_of(configs[number]))
-                machine.run(f"systemctl restart databend-meta && databend-metactl -c {CONFIG} wait-ready --timeout 1m")
-                self.tool(*client, "kv", "put", "round", str(turn))
-            client = ("-c", "meta-cluster/context.toml")
-        self.assertNotIn("WARN", self.attempt_tool(*client, "status", "--check").stderr)
-        self.assertNotEqual(0, self.attempt_tool("--endpoints", "meta-1:9191", "kv", "get", "round").returncode)
+
+class NewCluster(Guides):
+    def test_it_lives_through_every_guide(self):
+        self.live_through_every_guide([self.deploy, self.adopt_and_secure], {"deploy/migrate.md", "deploy/back-to-upstream.md"})
+
+    def deploy(self):
+        self.assertIn("Ready: 3 members", self.follow("deploy/cluster.md"))
+        self.assertEqual("", self.machines[1].run("grep -hE ' (WARN|ERROR) ' /var/log/databend/*[0-9].log || true"))
+
+
+class MigratedCluster(Guides):
+    def test_it_lives_through_every_guide(self):
+        self.live_through_every_guide([self.give_up_after_one_follower, self.migrate, self.go_back_with_new_writes, self.migrate,
+                                       self.adopt_and_secure], {"deploy/cluster.md"})
+
+    def give_up_after_one_follower(self):
+        for machine in self.machines.values():
+            upstream.install(self.operator, machine)
+        self.keys = set(upstream.KEYS)
+        self.follow("deploy/migrate.md", 0, 1)
+        self.follow("deploy/migrate.md", 2, 3, instead=("in meta-1 meta-2 meta-3", "in meta-3"))
+        self.assertIn("upstream", self.attempt_tool("member", "force-quorum", "meta-3", "--yes", "--endpoints", "meta-3:9191").stderr)
+        self.follow("deploy/back-to-upstream.md", 0, 1, 3, instead=("meta-1 meta-2 meta-3", "meta-3"))
+        wait_for("upstream", lambda: upstream.is_running(self.machines[3]))
+
+    def migrate(self):
+        self.assertIn("Ready: 3 members", self.follow("deploy/migrate.md"))
+        self.operator.environment["METACTL_ENDPOINTS"] = "meta-1:9191"
+        self.assertEqual(list(upstream.HOSTS), self.ids())
+        self.expect_keys()
+        self.put(f"after-migration-{len(self.keys)}")
+        del self.operator.environment["METACTL_ENDPOINTS"]
+
+    def go_back_with_new_writes(self):
+        self.follow("deploy/back-to-upstream.md", 0, 2, 3)
+        for machine in self.machines.values():
+            upstream.finish_import(machine)
 
 
 if __name__ == "__main__":

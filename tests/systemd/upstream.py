@@ -37,8 +37,19 @@ CREATE_USER = """\
 getent passwd databend >/dev/null || useradd --system --user-group --home-dir /var/lib/databend databend
 install -d -o databend -g databend /var/lib/databend /var/log/databend
 """
+# The stand-in for upstream's tool keeps the node's data as a backup too. `finish_import` turns that into upstream's files.
+BACKUP = f"{RAFT_DIR}/df_meta/stand-in.jsonl"
+TOOL = f"""\
+#!/bin/sh -e
+case "$*" in
+  "export --grpc-api-address "*) cat {BACKUP} ;;
+  "status --grpc-api-address "*) echo "Leader: id=0" ;;
+  "import --raft-dir . --db "*) mkdir df_meta && install -D /dev/null df_meta/V004/log/LOCK && cp "$5" {BACKUP} ;;
+  *) exit 2 ;;
+esac
+"""
 PROGRAMS = {"/usr/bin/databend-meta": Path(__file__).with_name("upstream_stand_in.py").read_text(encoding="utf-8"),
-            "/usr/bin/databend-metactl": "#!/bin/sh\necho \"the stand-in for upstream's tool has no commands\" >&2\nexit 1\n"}
+            "/usr/bin/databend-metactl": TOOL}
 
 
 def config_of(node_id: int) -> str:
@@ -117,7 +128,13 @@ def install(operator: Operator, machine: Machine, manually: bool = False) -> Non
     node_id = next(member for member, host in HOSTS.items() if host == machine.name)
     machine.write(CONFIG, config_of(node_id))
     machine.write("/etc/default/databend-meta", ENVIRONMENT)
-    subprocess.run([UPSTREAM_FILES, "/dev/stdin", machine.path(RAFT_DIR)], input=backup_of(node_id), text=True, check=True)
+    machine.write(BACKUP, backup_of(node_id))
+    finish_import(machine)
+
+
+def finish_import(machine: Machine) -> None:
+    """Writes upstream's files for the backup that the stand-in has imported, and runs upstream on them."""
+    subprocess.run([UPSTREAM_FILES, machine.path(BACKUP), machine.path(RAFT_DIR)], check=True)
     machine.run(f"chown -R databend: {RAFT_DIR} && systemctl enable --now databend-meta")
     wait_for(f"upstream on {machine.name}", lambda: is_running(machine))
 
