@@ -85,8 +85,11 @@ void ClientCall::OnField(std::string_view name, std::string_view value) {
   }
 }
 
+// A server need not reset a stream that it has answered early (RFC 9113 §8.1). The client then ends the request,
+// because the stream closes, and the caller learns the status, only when both sides have ended.
 void ClientCall::OnFieldsEnd() {
-  if (!over_ && !status_) handler_->OnHead();
+  if (status_) return EndRequest();
+  if (!over_) handler_->OnHead();
 }
 
 void ClientCall::OnBody(std::string_view bytes) {
