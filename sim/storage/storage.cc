@@ -273,6 +273,7 @@ Storage::Volume Storage::TakeVolume() const {
 }
 
 void Storage::Load(const Volume& volume, bool is_synced) {
+  is_converted_ = false;
   CHECK(stores_ == nullptr);
   disk_.files().Load(volume.files, is_synced);
   unsynced_copy_ = is_synced ? nullptr : volume.files;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "io/sim/sim_machine.h"
 #include "sim/checkers/verdict.h"
@@ -106,6 +107,8 @@ class Storage {
   // The advice of the last start that has failed.
   [[nodiscard]] const Remedy& refusal() const { return refusal_; }
   [[nodiscard]] stores::NodeStores& directory() { return *stores_; }
+  // True once, for the first start after a takeover. Production converts within that start, the simulator before it.
+  [[nodiscard]] bool TakeIsConverted() { return std::exchange(is_converted_, false); }
   // Requires: the machine has ended its process, and the node is destroyed. True: the node has sealed a replacement of
   // a directory whose log is intact.
   bool Close();
@@ -181,6 +184,7 @@ class Storage {
   std::optional<io::Generation> durable_generation_;
   bool is_corrupt_ = false;  // the log is, or no start has shown yet that it is not
   bool awaits_damage_ = false;
+  bool is_converted_ = false;
   std::optional<sm::PersistentMap> lost_state_;
   bool follows_failed_call_ = false;        // the last process met an injected error
   io::SimFileSystem::Image unsynced_copy_;  // until a start has synced it

@@ -79,7 +79,8 @@ void Storage::Replace(const DiskImage& next, const Attempt& attempt) {
 }
 
 void Storage::Import(const DiskImage& image) {
-  if (random_.Chance(kHalfChance) && TakeOver(image)) return;
+  is_converted_ = random_.Chance(kHalfChance) && TakeOver(image);
+  if (is_converted_) return;
   context_.probes.Hit(Probe::k_imported);
   // Data that an interrupted import must not lose.
   DiskImage earlier;

@@ -42,6 +42,7 @@ RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now,
   SetCommitEnd(recovered.committed_end);
   ResetElectionTimer();
   if (MayOweLoyalty()) election_.BeLoyalAfterStartUntil(now + options_.election_timeout_min);
+  if (recovered.is_converted) BeginTakeover();
   // A single voter has nobody to wait for.
   if (MayCampaign() && IsOnlyVoter()) election_.CampaignAt(now);
 }
@@ -74,6 +75,7 @@ void RaftCore::Handle(const Campaign&) {
 
 void RaftCore::Handle(const Abstain& abstain) {
   election_.SetAbstains(abstain.abstains);
+  CampaignForTakeover();
   if (MayCampaign() && IsOnlyVoter()) election_.CampaignAt(step_.now);
 }
 
@@ -247,6 +249,7 @@ void RaftCore::BecomeFollower(Term term, std::optional<NodeId> leader) {
 void RaftCore::SetHardState(HardState state) {
   CHECK_GE(state.term, hard_state_.term);
   if (state.term > hard_state_.term) election_.OnNewTerm();
+  if (state.voted_for) election_.EndTakeover();
   hard_state_ = state;
   step_.Write().hard_state = state;
 }

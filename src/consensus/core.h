@@ -185,6 +185,9 @@ class RaftCore {
 
   // failover.cc
   void Handle(const Disconnected& disconnected);
+  void BeginTakeover();
+  void CampaignForTakeover();
+  void CampaignInTurn(const NodeSet& candidates);
   void RetryPreVoteSoon();
 
   // transfer.cc

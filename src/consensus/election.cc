@@ -74,6 +74,8 @@ void RaftCore::OnMessage(NodeId from, const VoteRequest& request) {
     }
     SendDurable(from,
                 VoteResponse{.term = granted ? request.term : hard_state_.term, .pre_vote = true, .granted = granted});
+    // The sender may have completed a converted majority, which only a node with a newer log can lead.
+    if (!IsUpToDate(request)) CampaignForTakeover();
     return;
   }
   CHECK_LE(request.term, hard_state_.term);
@@ -97,7 +99,8 @@ void RaftCore::OnMessage(NodeId from, const VoteRequest& request) {
 void RaftCore::OnMessage(NodeId from, const VoteResponse& response) {
   if (response.pre_vote) {
     auto* pre = std::get_if<PreCandidate>(&role_);
-    if (pre == nullptr) return;
+    // A refusal from a later term has made this node a follower. It can ask again in that term.
+    if (pre == nullptr) return CampaignForTakeover();
     if (response.granted && response.term.value() != hard_state_.term.value() + 1) return;  // asked in an earlier term
     pre->votes.Record(from, response.granted);
     if (pre->votes.Won(membership_.current())) StartElection(false);

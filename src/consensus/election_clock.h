@@ -23,6 +23,7 @@ class ElectionClock {
   void BeLoyalUntil(Instant until) {
     loyal_until_ = until;
     hurried_until_ = Instant();
+    EndTakeover();
   }
   void BeLoyalAfterStartUntil(Instant until) { loyal_until_ = started_until_ = leased_until_ = until; }
   // Whether a leader may serve reads on the strength of the present stickiness. Then no hint shortens it.
@@ -40,6 +41,11 @@ class ElectionClock {
   }
   [[nodiscard]] bool IsHurried(Instant now) const { return now < hurried_until_; }
 
+  // A takeover lasts from the conversion of upstream's files until the node votes or hears a leader.
+  void BeginTakeover() { is_taking_over_ = true; }
+  void EndTakeover() { is_taking_over_ = false; }
+  [[nodiscard]] bool is_taking_over() const { return is_taking_over_; }
+
   // An election takes several fsyncs, which may outlast the timeout on slow disks. So it gets longer with each term
   // that commits nothing. One split vote is no sign of that.
   static constexpr std::int64_t kBackoffMax = 8;
@@ -54,6 +60,7 @@ class ElectionClock {
  private:
   Instant campaign_at_;
   bool abstains_ = false;
+  bool is_taking_over_ = false;
   Instant loyal_until_;
   Instant started_until_;
   Instant led_until_;

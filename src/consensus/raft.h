@@ -28,6 +28,8 @@ struct Recovered {
   // The entries before it came with an import, so every voter has them. Their replay would not give the imported
   // state: a peer that lacks one gets a snapshot.
   LogIndex imported_end{};
+  // This process has converted the disk from upstream's files, so no leader has ever had an answer from it.
+  bool is_converted = false;
 };
 
 enum class RoleName : std::uint8_t { kLearner, kFollower, kCandidate, kLeader };

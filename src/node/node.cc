@@ -75,6 +75,7 @@ std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Env
   auto disk = Recover(*contents, std::move(log), std::move(*meta));
   if (!disk) return std::unexpected(std::move(disk.error()));
   findings.disk = std::move(*disk);
+  findings.disk.recovered.is_converted = options.is_converted;
   OpenDirectory(*contents, empty, options.raft_advertise, Prng(environment.random_seed).Fork("disk"), findings);
   findings.stored.reset_later = findings.disk.reset_later;
   if (findings.disk.repair) {

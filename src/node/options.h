@@ -38,7 +38,8 @@ struct NodeOptions {
   std::vector<Endpoint> join;                     // members to ask for admission, in order
   bool bootstrap_if_empty = false;                // as `single`, but only if all nodes of `join` are empty too
   io::Repair repair;
-  bool learner = false;  // join as a non-voting member
+  bool is_converted = false;  // as in Recovered
+  bool learner = false;       // join as a non-voting member
   Duration wait_leader_timeout = Duration::Seconds(180);
   // An empty node with `single` waits this long for a cluster that has it as a member, before it bootstraps its own.
   Duration bootstrap_delay;

@@ -188,7 +188,8 @@ std::expected<server::Stores, server::StartError> PosixPlatform::OpenStores(std:
   if (!holds_node) return Unusable(holds_node.error());
   if (!*holds_node) server::LogInfo("Initialize on-disk data at " + config_.raft.raft_dir);
   RETURN_IF_ERROR(ValidateRaft(config_, *holds_node));
-  return server::Stores{*stores_, stores_->log(), stores_->state(), [this] { store_loop_.Release(); }, RealBackend()};
+  return server::Stores{*stores_,      stores_->log(),         stores_->state(), [this] { store_loop_.Release(); },
+                        RealBackend(), stores_->is_converted()};
 }
 
 PosixPlatform::Result<archive::Bucket> PosixPlatform::OpenBucket() {

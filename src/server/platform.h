@@ -72,6 +72,8 @@ struct Stores {
   std::function<void()> attach;
   // For other stores in the same file system, which a blocking job fills.
   stores::Backend offline;
+  // This start has converted upstream's files.
+  bool is_converted = false;
 };
 
 // Why a step of the start has failed.

@@ -243,6 +243,7 @@ Status Server::Impl::OpenStores() {
 node::NodeOptions Server::Impl::NodeOptions() const {
   node::NodeOptions options = options_.node;
   options.repair = stores_->directory.repair();
+  options.is_converted = stores_->is_converted;
   if (options.repair.rejoins) options.raft.id = stores_->directory.record().node.value();
   return options;
 }

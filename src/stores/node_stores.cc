@@ -53,6 +53,7 @@ io::Result<void> NodeStores::OpenDirectory(const NodeStoresOptions& options) {
   if (directory_->is_upstream() && options.on_takeover) options.on_takeover(true);
   if (auto synced = directory_->SyncFound(); !synced || !directory_->is_upstream()) return synced;
   auto converted = ConvertUpstreamData(backend_, *directory_, options.id, messages_);
+  is_converted_ = converted.has_value();
   if (converted && options.on_takeover) options.on_takeover(false);
   if (!converted && converted.error().kind == io::ErrorKind::kCorrupt) {
     converted.error().detail +=

@@ -47,6 +47,9 @@ class NodeStores {
   [[nodiscard]] io::LogStore& log() { return *log_; }
   [[nodiscard]] io::StateStore& state() { return *state_; }
 
+  // Open has converted upstream's files.
+  [[nodiscard]] bool is_converted() const { return is_converted_; }
+
   // Names the durable state for scripts, off the loop. A failure is only a warning.
   void MarkSnapshot(std::string id);
 
@@ -104,6 +107,7 @@ class NodeStores {
   io::PinnedFiles files_;
   const Backend backend_;
   std::string raft_dir_;
+  bool is_converted_ = false;
   RepairRecord record_;
   io::Corruption corruption_ = io::Corruption::kNone;
   std::string corruption_text_;

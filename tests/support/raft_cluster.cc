@@ -94,7 +94,8 @@ void RaftCluster::Restart(NodeId id) {
                       .log = Log(disk.purged, disk.log),
                       .memberships = {},
                       .state = disk.state,
-                      .incarnation = disk.incarnation};
+                      .incarnation = disk.incarnation,
+                      .is_converted = std::exchange(disk.is_converted, false)};
   for (const Entry& entry : disk.log) {
     const bool applied = disk.state.last && entry.id.index <= disk.state.last->index;
     if (!applied && entry.kind == EntryKind::kMembership) recovered.memberships.push_back(entry);

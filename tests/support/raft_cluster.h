@@ -23,6 +23,7 @@ struct Disk {
   SnapshotMeta state;  // the "state machine" is the list of applied payloads
   std::vector<std::string> payloads;
   Incarnation incarnation{};  // 0, as long as a test does not care
+  bool is_converted = false;  // from upstream's files, by the next start
   std::deque<Persist> in_flight;
   bool manual = false;  // writes wait for Persist()
   std::vector<LoadEntries> loads;

@@ -88,8 +88,9 @@ std::expected<server::Stores, server::StartError> SimPlatform::OpenStores(std::v
     return std::unexpected(server::StartError("the data directory cannot be opened", storage.refusal()));
   state_.emplace(storage.state(), context_.machine.node(), CostsOf(context_.options), world(),
                  context_.checkers.verdict);
-  return server::Stores{storage.directory(), storage.log(), *state_, [] {},
-                        storage.ToolBackend(context_.machine.disk().files())};
+  return server::Stores{
+      storage.directory(),      storage.log(), *state_, [] {}, storage.ToolBackend(context_.machine.disk().files()),
+      storage.TakeIsConverted()};
 }
 
 SimPlatform::Result<server::Dialers> SimPlatform::MakeDialers() {
