@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "common/check.h"
 #include "io/files.h"
 #include "sim/storage/storage.h"
 
@@ -97,12 +98,17 @@ bool Storage::TakeOver(const DiskImage& image) {
   context_.probes.Hit(Probe::k_taken_over);
   io::SimFileSystem upstream(0);
   if (const auto written = WriteUpstreamDirectory(upstream, backup, random_); !written) return false;
+  // The operator has gone back to upstream once, and has left the folder of that attempt in place.
+  const io::DataPaths kept(io::JoinPath(kRaftDir, "df_meta.databend-meta"));
+  const bool is_second_attempt = random_.Chance(kHalfChance);
+  if (is_second_attempt) CHECK(io::CreateDirectories(upstream, io::JoinPath(kept.meta, "first")).has_value());
   disk_.files().Load(upstream);
   Replace(*converted, [this] { return StartAndStop(ToolBackend(disk_.files())); });
   upstream.Load(disk_.files());
-  const io::DataPaths kept(io::JoinPath(kRaftDir, "df_meta.databend-meta"));
   const auto survey = io::DataSurvey::Of(upstream, kept);
   if (!survey || !survey->IsUpstream()) Broken(kImportIsAtomic, "the files of databend-meta are gone");
+  if (is_second_attempt && !io::Exists(upstream, kept.meta + ".earlier.1/first").value_or(false))
+    Broken(kImportIsAtomic, "the files of an earlier conversion are gone");
   return true;
 }
 

@@ -51,7 +51,8 @@ io::Result<void> NodeStores::OpenDirectory(const NodeStoresOptions& options) {
     messages_.warn("disk of raft_dir full: the reserve was given up for this start; add space");
   }
   if (directory_->is_upstream() && options.on_takeover) options.on_takeover(true);
-  if (auto synced = directory_->SyncFound(); !synced || !directory_->is_upstream()) return synced;
+  RETURN_IF_ERROR(directory_->SyncFound());
+  if (!directory_->is_upstream()) return WarnOfNumberedUpstreamFiles(*directory_, messages_);
   auto converted = ConvertUpstreamData(backend_, *directory_, options.id, messages_);
   is_converted_ = converted.has_value();
   if (converted && options.on_takeover) options.on_takeover(false);

@@ -21,26 +21,36 @@ Status CheckSpace(io::FileSystem& files, const std::string& path, std::uint64_t 
   const std::uint64_t needed = bytes + io::kFreeBytesMin;
   if (io::FreeDiskBytes(files, path).value_or(needed) >= needed) return {};
   return std::unexpected(io::ExplainSpace(
-      files, {io::ErrorKind::kNoSpace, "the data of databend-meta in " + path + " was not converted"}, path, needed));
+      files, {io::ErrorKind::kNoSpace, "upstream's data in " + path + " was not converted"}, path, needed));
 }
 
 std::expected<backup::ImportReport, io::Error> Copy(backup::Exporter from, backup::ImportSink& to, std::uint64_t count,
                                                     const Messages& messages) {
   backup::Importer importer(to);
   const auto failed = [](const backup::ImportError& error) {
-    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "the data of databend-meta: " + ToString(error)});
+    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "upstream's data: " + ToString(error)});
   };
   std::uint64_t copied = 0;
   while (auto record = from.NextRecord()) {
     if (auto added = importer.Add(*std::move(record)); !added) return failed(added.error());
     if (++copied % knobs.records_per_report == 0) {
-      messages.info("Converting the data of databend-meta: " + std::to_string(copied) + " of " + std::to_string(count) +
+      messages.info("Converting upstream's data: " + std::to_string(copied) + " of " + std::to_string(count) +
                     " records");
     }
   }
   auto report = importer.Finish();
   if (!report) return failed(report.error());
   return *std::move(report);
+}
+
+// This comes first, so that a conversion that fails or is interrupted leaves no outdated folder for the way back.
+Status SetAsideEarlierConversions(const io::DataDir& directory, const Messages& messages) {
+  ASSIGN_OR_RETURN(const auto renamed, directory.swap().SetAsideUpstreamFiles());
+  for (const io::DataSwap::Renamed& folder : renamed) {
+    messages.warn(folder.from + " held upstream's files from an earlier conversion, and was renamed to " + folder.to +
+                  ". The way back does not use that folder; delete it when you no longer need its data");
+  }
+  return {};
 }
 
 }  // namespace
@@ -52,12 +62,13 @@ std::expected<backup::UpstreamData, io::Error> ReadUpstreamData(const io::DataDi
 }
 
 Status ConvertUpstreamData(const Backend& backend, io::DataDir& directory, NodeId id, const Messages& messages) {
+  RETURN_IF_ERROR(SetAsideEarlierConversions(directory, messages));
   std::optional<io::Error> read_failure;
   ASSIGN_OR_RETURN(auto data,
                    ReadUpstreamData(directory, [&read_failure](const io::Error& error) { read_failure = error; }));
-  if (!data.unfinished.empty()) messages.warn("databend-meta's log: " + data.unfinished);
+  if (!data.unfinished.empty()) messages.warn("upstream's log: " + data.unfinished);
   RETURN_IF_ERROR(CheckSpace(backend.files, directory.paths().log, data.bytes));
-  messages.info("Converting the data of databend-meta: " + std::to_string(data.count) + " records");
+  messages.info("Converting upstream's data: " + std::to_string(data.count) + " records");
   ASSIGN_OR_RETURN(auto content, NewContent::Begin(backend, directory));
   const io::LogContents& log = data.log;
   backup::Exporter from(
@@ -67,10 +78,23 @@ Status ConvertUpstreamData(const Backend& backend, io::DataDir& directory, NodeI
   if (!report) return std::unexpected(content->failure().value_or(report.error()));
   RETURN_IF_ERROR(content->Commit(io::SnapshotId(report->last_applied, backend.clock.WallNow())));
   messages.info(
-      "Converted the data of databend-meta. Its own files are in " + directory.upstream_files() +
+      "Converted upstream's data. Its own files are in " + directory.swap().upstream_files() +
       ", untouched. As long as nothing was written since, the way back is to stop this node, remove df_meta "
       "and give that folder its name; later it is an export and an import. Delete the folder when every member "
       "runs this program and you do not want to go back");
+  return {};
+}
+
+// The node renames nothing, because release 5 reused free names: the highest number need not be the latest conversion.
+Status WarnOfNumberedUpstreamFiles(const io::DataDir& directory, const Messages& messages) {
+  ASSIGN_OR_RETURN(const auto numbered, directory.swap().NumberedUpstreamFiles());
+  if (numbered.empty()) return {};
+  std::string list;
+  for (const std::string& path : numbered) list += (list.empty() ? "" : ", ") + path;
+  messages.warn("an earlier release has converted this directory more than once, so " +
+                directory.swap().upstream_files() + " may hold older data of upstream than " + list +
+                ". Before you go back to upstream, give that name to the folder with the newest files, and move the "
+                "others away");
   return {};
 }
 

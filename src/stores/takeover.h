@@ -22,10 +22,15 @@ struct Messages {
   std::function<void(const std::string& line)> warn;
 };
 
-// Makes this program's own files of what databend-meta has left; a crash at any moment leaves either, whole. Its files
-// stay, in directory.upstream_files(). `id` is for a node that never was given one. Requires: directory.is_upstream().
+// Makes this program's own files of what upstream has left; a crash at any moment leaves either, whole. Upstream's
+// files stay, in DataSwap::upstream_files(), and those of earlier conversions are set aside. `id` is for a node that
+// never was given one. Requires: directory.is_upstream().
 // Errors: kNoSpace; those of backup::ReadUpstream and of the stores.
 [[nodiscard]] std::expected<void, io::Error> ConvertUpstreamData(const Backend& backend, io::DataDir& directory,
                                                                  NodeId id, const Messages& messages);
+
+// Warns if an earlier release has left upstream's files in several folders. Errors: kIo.
+[[nodiscard]] std::expected<void, io::Error> WarnOfNumberedUpstreamFiles(const io::DataDir& directory,
+                                                                         const Messages& messages);
 
 }  // namespace metasrv::stores

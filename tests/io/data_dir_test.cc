@@ -191,18 +191,19 @@ TEST_F(DataDirTest, OldDataOfDatabendMetaIsRefusedWithAdvice) {
 
 TEST_F(DataDirTest, TheDataOfDatabendMetaIsConvertedAndPutAside) {
   const std::string chunk = "/V004/log/r-00_000_000_000_000_000_000.wal";
-  for (const std::string kept : {"/df_meta.databend-meta", "/df_meta.databend-meta.2"}) {
+  for (const std::string attempt : {"first", "second", "third"}) {
     fs::remove_all(raft_dir_ + "/df_meta");
     WriteFile(raft_dir_ + "/df_meta/VERSION", R"({"version":"V004"})");
-    WriteFile(raft_dir_ + "/df_meta" + chunk, "x");
+    WriteFile(raft_dir_ + "/df_meta" + chunk, attempt);
     const auto data = Open();
     ASSERT_TRUE(data.has_value()) << data.error().detail;
     EXPECT_TRUE((*data)->is_upstream());
     EXPECT_FALSE(fs::exists((*data)->paths().state)) << "nothing may be written beside it";
-    EXPECT_EQ((*data)->upstream_files(), raft_dir_ + kept);
     ASSERT_TRUE((*(*data)->BeginImport())->Commit().has_value());
-    EXPECT_EQ(ReadFile(raft_dir_ + kept + chunk), "x");
+    EXPECT_EQ(ReadFile(raft_dir_ + "/df_meta.databend-meta" + chunk), attempt);
   }
+  EXPECT_EQ(ReadFile(raft_dir_ + "/df_meta.databend-meta.earlier.1" + chunk), "first");
+  EXPECT_EQ(ReadFile(raft_dir_ + "/df_meta.databend-meta.earlier.2" + chunk), "second");
   const auto converted = Open();
   ASSERT_TRUE(converted.has_value());
   EXPECT_FALSE((*converted)->is_upstream());

@@ -180,6 +180,21 @@ TEST_P(EachFailingCall, OfATakeoverLosesNothingAndKeepsTheFilesOfDatabendMeta) {
               });
 }
 
+TEST_P(EachFailingCall, OfASecondTakeoverKeepsTheFilesOfEveryConversion) {
+  const std::string kept = "/data/raft/df_meta.databend-meta";
+  files_.Load(nullptr);
+  ASSERT_TRUE(WriteUpstreamDirectory(files_, BackupOf(60), random_));
+  ASSERT_TRUE(io::CreateDirectories(files_, kept + "/first"));
+  ASSERT_TRUE(io::CreateDirectories(files_, kept + ".2/second"));
+  const auto names = io::ListIfPresent(files_, "/data/raft/df_meta/V004/log").value();
+  ForEachCall([this] { return StartAndStop(backend_); },
+              [&](bool) {
+                EXPECT_EQ(io::ListIfPresent(files_, kept + "/V004/log"), names);
+                EXPECT_EQ(io::Exists(files_, kept + ".earlier.1/first"), true);
+                EXPECT_EQ(io::Exists(files_, kept + ".earlier.2/second"), true);
+              });
+}
+
 INSTANTIATE_TEST_SUITE_P(Failures, EachFailingCall, testing::Combine(testing::Values(EIO, ENOSPC, 0), testing::Bool()));
 
 }  // namespace

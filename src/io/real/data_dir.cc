@@ -86,12 +86,9 @@ Result<void> DataDir::LockUpstream() {
   auto file = files_.Open(path, {.write = true});
   if (!file && file.error().code == ENOENT) file = files_.Open(paths_.log, {});
   if (!file && file.error().code == EROFS) file = files_.Open(path, {});
-  auto lock = Locked(std::move(file), "databend-meta still runs on the directory '" + raft_dir_ + "'");
+  auto lock = Locked(std::move(file), "upstream's databend-meta still runs on the directory '" + raft_dir_ + "'");
   if (!lock) return std::unexpected(lock.error());
-  auto place = swap_.PlaceForUpstream();
-  if (!place) return std::unexpected(place.error());
   upstream_lock_ = *std::move(lock);
-  upstream_files_ = *std::move(place);
   return {};
 }
 

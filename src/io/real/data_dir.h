@@ -63,8 +63,6 @@ class DataDir {
 
   // databend-meta wrote it, and it was not converted yet: paths() has no stores, and must not be written to.
   [[nodiscard]] bool is_upstream() const { return upstream_lock_ != nullptr; }
-  // Where a Commit puts databend-meta's files.
-  [[nodiscard]] const std::string& upstream_files() const { return upstream_files_; }
 
   [[nodiscard]] const DataSwap& swap() const { return swap_; }
 
@@ -94,7 +92,6 @@ class DataDir {
   LogLock log_lock_;
   DataSurvey found_;
   std::unique_ptr<File> upstream_lock_;  // keeps databend-meta out
-  std::string upstream_files_;
 };
 
 }  // namespace metasrv::io

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/parse.h"
 #include "common/result.h"
 #include "io/files.h"
 
@@ -27,10 +28,34 @@ Result<DataSwap> DataSwap::Of(FileSystem& files, const std::string& meta) {
   return FailedCall(ELOOP, "open", meta);
 }
 
-Result<std::string> DataSwap::PlaceForUpstream() const {
-  const std::string first = current_ + ".databend-meta";
-  for (int count = 1;; ++count) {
-    std::string path = count == 1 ? first : first + "." + std::to_string(count);
+Result<std::vector<std::string>> DataSwap::NumberedUpstreamFiles() const {
+  const std::string first = upstream_files();
+  const std::string prefix = first.substr(first.rfind('/') + 1) + ".";
+  ASSIGN_OR_RETURN(const auto names, ListIfPresent(files_, ParentOf(current_)));
+  std::vector<std::string> paths;
+  for (const std::string& name : names) {
+    if (name.starts_with(prefix) && ParseNumber(name.substr(prefix.size())))
+      paths.push_back(JoinPath(ParentOf(current_), name));
+  }
+  return paths;
+}
+
+Result<std::vector<DataSwap::Renamed>> DataSwap::SetAsideUpstreamFiles() const {
+  ASSIGN_OR_RETURN(auto paths, NumberedUpstreamFiles());
+  ASSIGN_OR_RETURN(const auto first, files_.Stat(upstream_files(), Links::kDoNotFollow));
+  if (first.kind != FileKind::kAbsent) paths.insert(paths.begin(), upstream_files());
+  std::vector<Renamed> renamed;
+  for (const std::string& path : paths) {
+    ASSIGN_OR_RETURN(const auto place, PlaceForEarlierUpstreamFiles());
+    RETURN_IF_ERROR(RenameDurably(path, place));
+    renamed.push_back({path, place});
+  }
+  return renamed;
+}
+
+Result<std::string> DataSwap::PlaceForEarlierUpstreamFiles() const {
+  for (int number = 1;; ++number) {
+    std::string path = upstream_files() + ".earlier." + std::to_string(number);
     ASSIGN_OR_RETURN(const auto info, files_.Stat(path, Links::kDoNotFollow));
     if (info.kind == FileKind::kAbsent) return path;
   }
@@ -125,8 +150,9 @@ Result<void> DataSwap::Retire() const {
     return RenameDurably(old.meta, damaged(number));
   }
   if (survey.IsUpstream()) {
-    const auto place = PlaceForUpstream();
-    return place ? RenameDurably(old.meta, *place) : std::unexpected(place.error());
+    // A conversion frees the name before it begins, but an earlier release may have begun this one.
+    RETURN_IF_ERROR(SetAsideUpstreamFiles());
+    return RenameDurably(old.meta, upstream_files());
   }
   // A crash may leave a part of it, which could pass for the files of databend-meta.
   auto renamed = RenameDurably(old.meta, importing().meta);

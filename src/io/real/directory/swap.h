@@ -2,6 +2,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "io/real/directory/layout.h"
 
@@ -18,8 +19,17 @@ class DataSwap {
   [[nodiscard]] DataPaths importing() const { return DataPaths(current_ + ".importing"); }
   // Exists only while a finished import is swapped in.
   [[nodiscard]] DataPaths replaced() const { return DataPaths(current_ + ".replaced"); }
-  // An unused name for the files of databend-meta, after their conversion.
-  [[nodiscard]] Result<std::string> PlaceForUpstream() const;
+  // Upstream's files from just before the latest conversion.
+  [[nodiscard]] std::string upstream_files() const { return current_ + ".databend-meta"; }
+  // The folders upstream_files().N, in which releases up to 5 kept the files of a second or later conversion.
+  [[nodiscard]] Result<std::vector<std::string>> NumberedUpstreamFiles() const;
+
+  struct Renamed {
+    std::string from;
+    std::string to;
+  };
+  // Renames upstream_files() and NumberedUpstreamFiles() to upstream_files().earlier.N, which nothing ever removes.
+  [[nodiscard]] Result<std::vector<Renamed>> SetAsideUpstreamFiles() const;
 
   // Damaged data is kept in numbered folders, each of which the tools take as a `raft_dir`.
   [[nodiscard]] std::string damaged(std::uint64_t number) const;
@@ -42,6 +52,7 @@ class DataSwap {
  private:
   DataSwap(FileSystem& files, std::string current) : files_(files), current_(std::move(current)) {}
   [[nodiscard]] Result<void> RenameDurably(const std::string& from, const std::string& to) const;
+  [[nodiscard]] Result<std::string> PlaceForEarlierUpstreamFiles() const;
   [[nodiscard]] Result<void> CheckSwappable() const;
   [[nodiscard]] Result<void> SyncImport() const;
   [[nodiscard]] Result<void> FinishCommit() const;
