@@ -74,6 +74,9 @@ std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
     case kCheckLeaderLink: return "Check that it reaches the leader, and the leader a majority.";
     case kCheckLink: return "Check firewalls, routes and DNS in this direction. An election may need this link.";
     case kFinishUpgrade: return "Finish the upgrade, one node after the other.";
+    case kFinishMigration:
+      return "Convert the remaining nodes, all at once. On each, stop upstream and start this program with the same "
+             "configuration.";
     case kSynchroniseClocks: return "Synchronise the clocks of all machines. Expiry follows the majority's.";
     case kAwaitLogTime:
       return "A clock was ahead, or is behind now. A TTL still lasts as long as it says, but an absolute expiry comes "

@@ -49,6 +49,7 @@ struct Remedy {
     kCheckLeaderLink,
     kCheckLink,
     kFinishUpgrade,
+    kFinishMigration,
     // Identity
     kRejoin,
     kEmptyAndJoin,

@@ -103,6 +103,7 @@ struct MemberReport {
   NodeId id;
   std::string address;                             // of its raft port; empty: not known
   std::expected<std::string, std::string> report;  // Environment::report of that node; empty: its version has none
+  bool runs_upstream = false;                      // which is why there is no report
 };
 
 // This node's own view of itself and the cluster, for status calls, admin pages and metrics. A copy.

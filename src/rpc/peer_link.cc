@@ -23,7 +23,7 @@ constexpr Duration kRefusedMax = Duration::Seconds(5);
 // A link without a connection may be dropped this long after its last dial.
 constexpr Duration kUnusedAfter = Duration::Seconds(600);
 
-constexpr const char* kUpstream = "it still runs databend-meta; the two work together once it runs this program";
+constexpr const char* kUpstream = "it still runs databend-meta from upstream; convert that node too";
 
 void SendFrame(net::ClientCall& call, std::string bytes) {
   pb::PeerFrame frame;

@@ -88,6 +88,20 @@ class UpstreamTest(ClusterTest):
             self.make_directory(node, "\n".join(lines) + "\n")
         return nodes
 
+    def stand_in_for(self, node):
+        """A gRPC server that knows no peers of ours stands for upstream at the raft port of `node`."""
+        stand_in = self.node(10 + node.id, single=True)
+        stand_in.move({**stand_in.new_ports(), stand_in.grpc: node.raft})
+        return stand_in.start().wait_started()
+
+    def findings_of_member_list(self, node):
+        """The findings that `member list` prints once the node knows that it is half migrated."""
+        def findings():
+            listed = metactl("member", "list", "--endpoints", node.grpc_address)
+            return node.must_live() and listed.returncode == 0 and "half migrated" in listed.stderr and listed.stderr.splitlines()
+
+        return wait_for("the finding", findings)
+
     def test_the_tools_read_a_directory_in_place(self):
         for name, number in DIRECTORIES:
             with self.subTest(name=name, node=number):
@@ -120,10 +134,7 @@ class UpstreamTest(ClusterTest):
 
     def test_the_members_of_a_cluster_are_replaced_one_after_the_other(self):
         one, two, three = self.cluster_of([self.stored("three-nodes", number)[1] for number in (1, 2, 3)])
-        # A gRPC server that knows no peers of ours stands for the databend-meta that runs as node 2 meanwhile.
-        old = self.node(9, single=True)
-        old.move({**old.new_ports(), old.grpc: two.raft})
-        old.start().wait_started()
+        old = self.stand_in_for(two)
         one.start()
         wait_for("node 1 to say what it waits for", lambda: "node 2 still runs databend-meta" in one.http("/v1/health")[1])
         self.assertEqual(["2"], [member["name"] for member in one.cluster_status()["upstream_members"]])
@@ -143,6 +154,46 @@ class UpstreamTest(ClusterTest):
             records = records_of(node.export())
             del records["written"]
             self.assertEqual(expected, records)
+
+    def test_a_half_migrated_cluster_has_one_finding_and_refuses_to_force_a_quorum(self):
+        one, two, three = self.cluster_of([self.stored("three-nodes", number)[1] for number in (1, 2, 3)])
+        second, _ = self.stand_in_for(two), self.stand_in_for(three)
+        one.start()
+        both = f"nodes 2 at localhost:{two.raft}, 3 at localhost:{three.raft} still run upstream"
+        finding, = wait_for("both nodes", lambda: both in (found := self.findings_of_member_list(one))[0] and found)
+        self.assertIn("Upstream's majority may be serving", finding)
+        self.assertNotIn("nothing can be written", one.retried_ctl("status").stdout)
+        refused = metactl("member", "force-quorum", "1", "--yes", "--endpoints", one.grpc_address)
+        self.assertEqual(1, refused.returncode)
+        self.assertIn("upstream still runs on nodes 2, 3", refused.stderr)
+        self.assertNotIn("Plan:", refused.stderr + refused.stdout)
+        status, body = one.http("/v1/ctrl/force_single_voter?id=1")
+        self.assertEqual(409, status)
+        self.assertIn("node 2 still runs upstream", body)
+
+        second.stop()
+        two.start()
+        for node in (one, two):
+            node.wait_ready()
+        for node in (one, two):
+            finding, = wait_for("one finding", lambda node=node: len(found := self.findings_of_member_list(node)) == 1 and found)
+            self.assertIn(f"node 3 at localhost:{three.raft} still runs upstream. The converted nodes are a majority", finding)
+
+    def test_a_second_conversion_sets_the_files_of_the_first_aside_and_warns(self):
+        node = self.node(1, single=True)
+        kept = os.path.join(node.raft_dir, "df_meta.databend-meta")
+        first, second = (os.path.join(self.stored(name, 1)[0], "df_meta") for name in ("torn-end", "log-only"))
+        shutil.copytree(first, kept)
+        shutil.copytree(second, os.path.join(node.raft_dir, "df_meta"))
+        self.assertEqual(0, node.start().wait_started().stop())
+        self.assertEqual(tree(second), tree(kept))
+        self.assertEqual(tree(first), tree(kept + ".earlier.1"))
+        self.assertRegex(node.logged(), r"WARN.*from an earlier conversion, and was renamed to \S*df_meta\.databend-meta\.earlier\.1")
+        self.assertNotIn("more than once", node.logged())
+
+        os.rename(kept + ".earlier.1", kept + ".2")  # as release 5 named the files of a second conversion
+        self.assertEqual(0, node.start().wait_started().stop())
+        self.assertRegex(node.logged(), r"WARN.*converted this directory more than once.*df_meta\.databend-meta\.2")
 
     def test_leaders_that_shared_a_term_leave_one_history(self):
         def backup(node, vote, entries):

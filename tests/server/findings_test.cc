@@ -52,6 +52,20 @@ void Silence(HealthReport& member, const char* reason) {
   member.silence = reason;
 }
 
+void RunUpstream(HealthReport& member) {
+  member = {.id = member.id, .address = member.address, .runs_upstream = true};
+  Silence(member, "it still runs upstream");
+}
+
+// Node 3 is converted and waits, with a port that upstream's configuration leaves open.
+void ConvertOnlyTheLast(Members& members) {
+  RunUpstream(members[0]);
+  RunUpstream(members[1]);
+  members[2].starting = true;
+  members[2].read = ReadOutcome::kLeaderUnknown;
+  members[2].access_warnings.push_back({"a port is open", "Close it."});
+}
+
 void ExpireIn(HealthReport& member, std::uint64_t days) {
   member.certificates = {{"node.crt", "`raft_tls_cert`", kNowMs / 1000 + days * 24 * 3600, "a date"}};
 }
@@ -116,6 +130,12 @@ std::vector<Fault> FaultsOfTheCluster() {
          m.pop_back(), m[0].voters = m[1].voters = {1, 2};
        },
        "two_voters", "either stops all writes"},
+      {ConvertOnlyTheLast, "half_migrated", "nodes 1 at meta-1:28004, 2 at meta-2:28004 still run upstream"},
+      {[](auto& m) { RunUpstream(m[2]); }, "half_migrated", "node 3 at meta-3:28004 still runs upstream. The conv"},
+      {[](auto& m) { ConvertOnlyTheLast(m), m[2].space = SpaceLevel::kLow, m[2].shortage = "only deletions"; },
+       "half_migrated low_space:3", "short of disk space"},
+      {[](auto& m) { ConvertOnlyTheLast(m), m[0].runs_upstream = false; }, "half_migrated no_answer:1", "not answer"},
+      {[](auto& m) { RunUpstream(m[2]), m[0].role = RoleName::kCandidate; }, "half_migrated no_leader", "writes wait"},
       {[](auto& m) { m[1].unreachable = {3}; }, "link_down:2", "Node 2 cannot reach node 3 at meta-3:28004"},
       {[](auto& m) { Silence(m[2], "timeout"), m[0].unreachable = m[0].asked_by = {3}; },
        "last_quorum link_down:1 no_answer:3", "does not answer"},
@@ -230,6 +250,7 @@ TEST(Findings, AReportGivesTheSameFindingsAfterItsWayToAnotherMember) {
         node::MemberReport answer{NodeId(member.id), member.address,
                                   member.contact == Condition::Contact::kReported ? ToJson(member).dump() : ""};
         if (!member.silence.empty()) answer.report = std::unexpected(member.silence);
+        answer.runs_upstream = member.runs_upstream;
         received.push_back(ReportOf(answer, ParseAnswer(answer)));
       }
       EXPECT_EQ(Diagnose(received), Diagnose(members)) << fault.codes;

@@ -31,12 +31,15 @@ std::string Clause(std::string sentence) {
 
 // What the node says of itself, in every release; then the findings that do not repeat it.
 std::vector<std::string> FindingLines(const meta::ClusterStatus& status) {
+  // A converted node knows no leader while upstream's majority serves.
+  const bool is_half_migrated = std::ranges::any_of(
+      status.diagnosis().findings(), [](const auto& finding) { return finding.code() == "half_migrated"; });
   std::vector<std::string> own;
   if (status.has_waiting()) {
     own.push_back(status.waiting());
   } else if (status.voters().empty()) {
     own.emplace_back("this node belongs to no cluster yet: let it found one with `single`, or name a member in `join`");
-  } else if (!status.has_leader()) {
+  } else if (!status.has_leader() && !is_half_migrated) {
     own.emplace_back("this node knows no leader, so that nothing can be written");
   }
   own.insert(own.end(), status.access_warnings().begin(), status.access_warnings().end());

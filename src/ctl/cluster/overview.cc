@@ -25,6 +25,7 @@ std::string DescribeFailure(const client::Failure& failure) {
 
 Member MemberIn(const nlohmann::json& json, const nlohmann::json& report) {
   Member member{.id = json.at("id"), .raft_address = json.at("address"), .why_not_ready = json.at("silence")};
+  member.runs_upstream = json.value("upstream", false);
   if (!report.is_object()) return member;
   member.answers = true;
   member.admin_address = report.value("admin_address", "");

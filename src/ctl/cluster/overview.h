@@ -33,6 +33,7 @@ struct Member {
   std::uint64_t entries = 0;
   std::uint64_t applied = 0;
   std::string why_not_ready = {};  // empty: it is ready
+  bool runs_upstream = false;      // which is why it does not answer
 };
 
 struct ClusterFinding {

@@ -7,6 +7,7 @@
 
 #include "common/ids.h"
 #include "common/parse.h"
+#include "common/remedy.h"
 #include "common/result.h"
 
 namespace metasrv::ctl {
@@ -21,6 +22,19 @@ std::expected<const Member*, std::string> FindMember(const Overview& overview, s
   std::vector<std::uint64_t> ids;
   for (const Member& member : overview.members) ids.push_back(member.id);
   return std::unexpected(NodeName(id) + " is not a member; the members are " + IdList(ids));
+}
+
+// A converted node never hears upstream's leader, so the quorum only seems to be lost.
+std::expected<void, std::string> RefuseHalfMigrated(const Overview& overview) {
+  std::vector<std::uint64_t> ids;
+  for (const Member& member : overview.members) {
+    if (member.runs_upstream) ids.push_back(member.id);
+  }
+  if (ids.empty()) return {};
+  return std::unexpected(WithAdvice("the cluster is half migrated: upstream still runs on " +
+                                        std::string(ids.size() == 1 ? "node " : "nodes ") + IdList(ids) +
+                                        ", and may be serving clients",
+                                    {Remedy::Action::kFinishMigration}, {}));
 }
 
 }  // namespace
@@ -42,6 +56,7 @@ std::expected<std::uint64_t, std::string> IdOfMember(const Overview& overview, c
 std::expected<RemovalPlan, std::string> PlanRemoval(const Overview& overview, std::uint64_t id) {
   ASSIGN_OR_RETURN(const Member* const member, FindMember(overview, id));
   if (!overview.leader) {
+    RETURN_IF_ERROR(RefuseHalfMigrated(overview));
     return std::unexpected(
         "the cluster has no leader, and a removal needs a quorum. Start the voters that are down; if a "
         "majority is lost for good, see `databend-metactl member force-quorum --help`");
@@ -69,6 +84,7 @@ std::expected<std::string, std::string> PlanForcedQuorum(const Overview& overvie
   ASSIGN_OR_RETURN(const Member* const survivor, FindMember(overview, id));
   if (overview.leader)
     return std::unexpected("the cluster has a leader, so use `databend-metactl member remove` instead");
+  RETURN_IF_ERROR(RefuseHalfMigrated(overview));
   if (!survivor->answers) return std::unexpected(NodeName(id) + " does not answer: " + survivor->why_not_ready);
   std::vector<std::uint64_t> others;
   std::string later_logs;

@@ -9,6 +9,7 @@ namespace {
 
 // People wait for it, and a member that hangs is as good as one that is gone.
 constexpr Duration kCallTimeout = Duration::Seconds(1);
+constexpr const char* kRunsUpstream = "it still runs upstream";
 
 std::expected<void, std::string> ResultOf(const pb::ForwardReply& reply) {
   if (reply.error() == pb::FORWARD_OK) return {};
@@ -74,7 +75,7 @@ void OperatorCalls::Ask(NodeId member, const pb::ForwardRequest& request, std::f
 }
 
 void OperatorCalls::Call(const Endpoint& address, const pb::ForwardRequest& request, std::function<void(Reply)> done) {
-  if (context_.env.transport.IsUpstream(address)) return done(std::unexpected("it still runs databend-meta"));
+  if (context_.env.transport.IsUpstream(address)) return done(std::unexpected(kRunsUpstream));
   context_.env.transport.Call(
       address, request.SerializeAsString(), kCallTimeout,
       context_.lifetime.Guard([done = std::move(done)](io::CallEnd end, const std::string& bytes) {
@@ -122,9 +123,15 @@ void OperatorCalls::AskMembers(ReportDetail detail, std::function<void(std::vect
   asks.set_asker(context_.id().value());
   asks.set_asker_cluster(context_.cluster.value());
   for (std::size_t i = 0; i < round->reports.size(); ++i) {
-    Ask(round->reports[i].id, request, [round, i](const Reply& reply) {
-      round->reports[i].report =
-          reply ? std::expected<std::string, std::string>(reply->report()) : std::unexpected(reply.error());
+    Ask(round->reports[i].id, request, [this, round, i](const Reply& reply) {
+      MemberReport& member = round->reports[i];
+      const auto address = addresses_.Find(member.id);
+      member.runs_upstream = !reply && address && context_.env.transport.IsUpstream(*address);
+      if (reply) {
+        member.report = reply->report();
+      } else {
+        member.report = std::unexpected(member.runs_upstream ? kRunsUpstream : reply.error());
+      }
       if (--round->missing == 0) round->done(std::move(round->reports));
     });
   }

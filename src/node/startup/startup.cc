@@ -144,6 +144,13 @@ void Startup::ForceSingleVoter(std::function<void(std::expected<void, std::strin
     return done(std::unexpected("this node is not a voter yet: " +
                                 Explain(lifecycle_.wait(), context_.options).Text(context_.options)));
   }
+  // Upstream's nodes may be a majority that serves clients, and this node would never hear their leader.
+  if (const NodeSet upstream = peers_.UpstreamMembers(); !upstream.empty()) {
+    return done(
+        std::unexpected(WithAdvice("the cluster is half migrated: node " + std::to_string(upstream.front().value()) +
+                                       " still runs upstream, which may be serving clients",
+                                   {Remedy::Action::kFinishMigration}, context_.options.site)));
+  }
   requests_.members().ForceSingleVoter(std::move(done));
 }
 

@@ -30,6 +30,7 @@ namespace codes {
 inline constexpr FindingCode kNoQuorum{"no_quorum", Severity::kUrgent};
 inline constexpr FindingCode kNoLeader{"no_leader", Severity::kUrgent};
 inline constexpr FindingCode kLastQuorum{"last_quorum", Severity::kUrgent};
+inline constexpr FindingCode kHalfMigrated{"half_migrated", Severity::kUrgent};
 inline constexpr FindingCode kTwoVoters{"two_voters", Severity::kNotice};
 inline constexpr FindingCode kNoAnswer{"no_answer", Severity::kWarning};
 inline constexpr FindingCode kLinkDown{"link_down", Severity::kWarning};
@@ -65,6 +66,7 @@ inline constexpr FindingCode kVersionsDiffer{"versions_differ", Severity::kNotic
 inline constexpr std::array kAll = {kNoQuorum,
                                     kNoLeader,
                                     kLastQuorum,
+                                    kHalfMigrated,
                                     kTwoVoters,
                                     kNoAnswer,
                                     kLinkDown,

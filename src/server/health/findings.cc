@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "consensus/fitness.h"
+#include "server/health/migration.h"
 #include "server/knobs.h"
 
 namespace metasrv::server {
@@ -278,6 +279,8 @@ class Judge {
 
 }  // namespace
 
-std::vector<Finding> Diagnose(const std::vector<HealthReport>& members) { return Judge(members).Run(); }
+std::vector<Finding> Diagnose(const std::vector<HealthReport>& members) {
+  return FoldMigration(members, Judge(members).Run());
+}
 
 }  // namespace metasrv::server

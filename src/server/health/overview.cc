@@ -18,6 +18,7 @@ std::string OverviewJson(const Overview& overview, const ServerOptions& options)
                                {"address", member.address},
                                {"silence", member.report ? "" : member.report.error()},
                                {"report", ParseAnswer(member)}});
+    if (member.runs_upstream) json["members"].back()["upstream"] = true;
     if (!member.report)
       json["members"].back()["silent_ms"] = silences.contains(member.id) ? silences.at(member.id).millis() : 0;
   }

@@ -205,7 +205,7 @@ Json ToJson(const HealthReport& report) {
 }
 
 HealthReport ReportOf(const node::MemberReport& member, const Json& json) {
-  HealthReport report{.id = member.id.value(), .address = member.address};
+  HealthReport report{.id = member.id.value(), .address = member.address, .runs_upstream = member.runs_upstream};
   if (!json.is_object()) report.contact = member.report ? Condition::Contact::kUnreported : Condition::Contact::kSilent;
   if (!member.report) report.silence = member.report.error();
   ReadReleasedFields(json, report);

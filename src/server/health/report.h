@@ -40,6 +40,7 @@ struct HealthReport {
   std::string address = {};
   Condition::Contact contact = Condition::Contact::kReported;  // release 1 answers without a report
   std::string silence = {};                                    // why it does not answer
+  bool runs_upstream = false;                                  // it was not converted yet, and counts as silent
 
   std::string version = {};
   std::string revision = {};
