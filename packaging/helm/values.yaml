@@ -28,7 +28,8 @@ resources:
 auth:
   # Turns on logins and the raft secret. The Secret has the key `raft-secret`, and each user's password under the user's name.
   secretName: ""
-  # databend-metactl in the pods logs in as the first user, which must not be `readOnly`.
+  # databend-metactl in the pods logs in as the first user, which must be neither `readOnly` nor `statusOnly`.
+  # A user with `statusOnly` reads metrics and status, and no key.
   users:
     - {name: root, readOnly: false}
   # False still admits callers without credentials, and the user root, while you close a running cluster.

@@ -62,7 +62,8 @@ bool Allows(const NodeSetup& setup, const Rule& rule, const Proof& proof) {
 }
 
 bool GivesKeys(const Rule& rule) {
-  return rule.action != Action::kProbe && rule.action != Action::kStatus && rule.action != Action::kOrder;
+  return rule.action != Action::kProbe && rule.action != Action::kStatus && rule.action != Action::kProfile &&
+         rule.action != Action::kOrder;
 }
 
 TEST(Policy, HasExactlyOneRowForEveryCallAndRouteThatIsServed) {
@@ -92,10 +93,17 @@ TEST(Policy, AllowsEverythingToACallerThatHasProvedEverything) {
 
 TEST(Policy, LetsAReadOnlyLoginReadAndChangeNothingThatAStrangerCannot) {
   ForAll([](const NodeSetup& setup, const Rule& rule) {
-    const bool only_reads =
-        rule.action == Action::kRead || rule.action == Action::kKeyNames || rule.action == Action::kStatus;
+    const bool only_reads = rule.action == Action::kRead || rule.action == Action::kKeyNames ||
+                            rule.action == Action::kStatus || rule.action == Action::kProfile;
     const bool reaches_port = rule.port != Port::kRaft || !setup.demands_secret;
     EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadOnly}), (only_reads && reaches_port) || Allows(setup, rule, {}));
+  });
+}
+
+TEST(Policy, GivesAStatusOnlyLoginTheStatusAndNothingElseThatAStrangerLacks) {
+  ForAll([](const NodeSetup& setup, const Rule& rule) {
+    EXPECT_EQ(Allows(setup, rule, {.login = Role::kStatusOnly}),
+              rule.action == Action::kStatus || Allows(setup, rule, {}));
   });
 }
 
@@ -104,7 +112,7 @@ TEST(Policy, ShowsKeyNamesOnlyToCallersThatCouldReadKeysThroughTheClientPort) {
   const Rule& status = *FindRule(Port::kAdmin, "/v1/cluster/top");
   const Rule& read = *FindRule(Port::kClient, "/meta.MetaService/Watch");
   for (NodeSetup setup : AllSetups()) {
-    for (const Role role : {Role::kNone, Role::kReadOnly, Role::kReadWrite}) {
+    for (const Role role : {Role::kNone, Role::kStatusOnly, Role::kReadOnly, Role::kReadWrite}) {
       const Proof proof{.login = role};
       setup.admin_callers_reach_clients = true;
       EXPECT_EQ(Allows(setup, names, proof), Allows(setup, read, proof) && Allows(setup, status, proof));

@@ -40,8 +40,8 @@ raft_tls_optional = {{ $tlsOptional }}
 {{- if (.Values.auth).secretName }}
 {{- $users := include "meta.users" . | fromJsonArray }}
 {{- $strict := include "meta.isOn" .Values.auth.strict }}
-{{- if (first $users).readOnly }}
-{{- fail "the first of auth.users is readOnly, but databend-metactl in the pods logs in as that user; put a read-write user first" }}
+{{- if or (first $users).readOnly (first $users).statusOnly }}
+{{- fail "the first of auth.users is readOnly or statusOnly, but databend-metactl in the pods logs in as that user; put a read-write user first" }}
 {{- end }}
 raft_secret_file = "/etc/databend/auth/raft-secret"
 raft_accepted_secrets_file = "/etc/databend/auth/raft-secret"
@@ -56,7 +56,10 @@ strict = {{ $strict }}
 [[grpc_auth.credentials]]
 username = {{ quote .name }}
 password_file = "/etc/databend/auth/{{ .name }}"
-read_only = {{ .readOnly | default false }}
+read_only = {{ or .readOnly .statusOnly | default false }}
+{{- if .statusOnly }}
+status_only = true
+{{- end }}
 {{- end }}
 {{- if not (or $hasRoot (eq $strict "true")) }}
 

@@ -27,12 +27,15 @@ class TopSource {
     if (!wants_keys_) {
       ASSIGN_OR_RETURN(auto top, Get("/v1/cluster/top"));
       const Json access = top.value("key_access", Json());
-      wants_keys_ = access == "allowed" || (access == "login" && !client::Access::OfProcess().password.empty());
+      const bool has_login = !client::Access::OfProcess().password.empty() && !is_login_refused_;
+      wants_keys_ = access == "allowed" || (access == "login" && has_login);
       if (!wants_keys_) return top;
     }
     auto top = Get("/v1/cluster/top/keys");
     wants_keys_ = top.has_value();
-    return top;
+    // A port that shows the status to anyone learns only now that the login has `status_only`.
+    is_login_refused_ = !top && top.error().starts_with("status code: 403");
+    return is_login_refused_ ? Get("/v1/cluster/top") : top;
   }
 
  private:
@@ -49,6 +52,7 @@ class TopSource {
 
   const std::string address_;
   bool wants_keys_ = false;
+  bool is_login_refused_ = false;
 };
 
 // None: standard output is no terminal.

@@ -20,13 +20,17 @@ const char* SecretProblem(const net::ServerCall& call) {
   return call.head().Find(kSecretHeader) ? "unaccepted" : "missing";
 }
 
-std::string ReadOnlyText(const std::string& user) {
+bool IsAboutRole(Verdict verdict) { return verdict == Verdict::kStatusOnly || verdict == Verdict::kReadOnly; }
+
+std::string RoleText(Verdict verdict, const std::string& user) {
+  if (verdict == Verdict::kStatusOnly)
+    return "the login " + user + " can only read metrics and status: use one without `status_only`";
   return "the login " + user + " is read-only: use one without `read_only`";
 }
 
 // `why_no_login`: empty when the caller tried none.
 net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::string& user, std::string why_no_login) {
-  if (verdict == Verdict::kReadOnly) return {net::Code::kPermissionDenied, ReadOnlyText(user)};
+  if (IsAboutRole(verdict)) return {net::Code::kPermissionDenied, RoleText(verdict, user)};
   if (verdict == Verdict::kNeedsSecret) {
     why_no_login = std::string("raft secret is ") + SecretProblem(call) + ": from:" + call.peer();
   } else if (verdict == Verdict::kNeedsNodeCertificate) {
@@ -38,7 +42,7 @@ net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::st
 }
 
 net::HttpReply ReplyOf(Verdict verdict, const std::string& user, const std::string& why_no_login) {
-  if (verdict == Verdict::kReadOnly) return {403, ReadOnlyText(user)};
+  if (IsAboutRole(verdict)) return {403, RoleText(verdict, user)};
   if (verdict == Verdict::kNeedsClientPort) return {403, kNeedsClientPortText};
   if (verdict == Verdict::kHead) return {.status = 405, .body = "a control request needs GET", .header = "Allow: GET"};
   if (verdict == Verdict::kCrossSite) {
@@ -204,6 +208,7 @@ std::optional<net::HttpReply> Gate::Refusal(const Rule& rule, const net::HttpReq
   if (verdict == Verdict::kAllowed) {
     if (evidence.proof.login == Role::kNone) evidence.user.clear();  // only claimed
     if (rule.is_audited) observer_.Audit({evidence.user, request.peer}, TargetOf(request));
+    admitted_role_ = evidence.proof.login;
     return std::nullopt;
   }
   net::HttpReply reply = ReplyOf(verdict, evidence.user, evidence.why_no_login);

@@ -76,6 +76,8 @@ class Gate {
 
   // The login that the call whose method is running has proved; empty: none.
   [[nodiscard]] const std::string& admitted_user() const { return admitted_user_; }
+  // The role that the HTTP request whose handler is running has proved.
+  [[nodiscard]] Role admitted_role() const { return admitted_role_; }
   // For what only a handler can recognise, such as a change of the membership.
   void Audit(const net::ServerCall& call, std::string_view user, std::string_view what) {
     observer_.Audit({user, call.peer()}, what);
@@ -109,6 +111,7 @@ class Gate {
   std::vector<Digest> secrets_;
   std::array<KnownToken, 256> known_tokens_;  // a direct-mapped cache
   std::string admitted_user_;
+  Role admitted_role_ = Role::kNone;
   const io::Clock& clock_;
   GateObserver& observer_;
 };

@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <string>
 
+#include "server/access/policy.h"
+
 namespace metasrv::server::access {
 
 // A login as the operator has configured it.
@@ -18,6 +20,12 @@ struct Login {
   bool is_read_only = false;
   Source source = Source::kApiUser;
   std::string alternate_password = {};  // the other meaning of an ambiguous password file; empty: none
+  bool is_status_only = false;          // implies `is_read_only`
+
+  [[nodiscard]] Role role() const {
+    if (is_status_only) return Role::kStatusOnly;
+    return is_read_only ? Role::kReadOnly : Role::kReadWrite;
+  }
 };
 
 }  // namespace metasrv::server::access

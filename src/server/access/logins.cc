@@ -29,7 +29,7 @@ Logins::Logins(const std::vector<Login>& logins) {
   for (const Login& login : logins) {
     accounts_.push_back({login.user, Hex(Digest(login.user), kIdChars), Digest(login.password),
                          Digest(login.alternate_password.empty() ? login.password : login.alternate_password),
-                         login.is_read_only ? Role::kReadOnly : Role::kReadWrite, login.source,
+                         login.role(), login.source,
                          Signer::FromPassword(login.password, "databend-meta signing key of " + login.user)});
   }
 }

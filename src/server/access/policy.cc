@@ -52,7 +52,7 @@ constexpr std::array kRules{
     Admin("/v1/metrics", Action::kStatus),
     Admin("/metrics", Action::kStatus),
     Admin("/debug/home", Action::kStatus),
-    Admin("/debug/pprof/profile", Action::kStatus),
+    Admin("/debug/pprof/profile", Action::kProfile),
     Admin("/v1/ctrl/trigger_snapshot", Action::kOrder),
     Audited(Admin("/v1/ctrl/trigger_backup", Action::kOrder)),
     Audited(Admin("/v1/ctrl/trigger_transfer_leader", Action::kOrder)),
@@ -65,7 +65,9 @@ constexpr std::array kRules{
 
 Verdict ByLogin(Action action, Role role) {
   if (role == Role::kNone) return Verdict::kNeedsLogin;
-  const bool only_reads = action == Action::kStatus || action == Action::kKeyNames || action == Action::kRead;
+  if (action == Action::kStatus) return Verdict::kAllowed;
+  if (role == Role::kStatusOnly) return Verdict::kStatusOnly;
+  const bool only_reads = action == Action::kProfile || action == Action::kKeyNames || action == Action::kRead;
   return only_reads || role == Role::kReadWrite ? Verdict::kAllowed : Verdict::kReadOnly;
 }
 

@@ -13,6 +13,7 @@ enum class Port : std::uint8_t { kClient, kRaft, kAdmin };
 enum class Action : std::uint8_t {
   kProbe,      // nothing that needs protection
   kStatus,     // facts about the cluster, but no keys
+  kProfile,    // a CPU profile, which slows the node down
   kKeyNames,   // names of keys, but no values
   kRead,       // keys and values
   kWrite,      // changes of keys, whose replies have values too
@@ -44,7 +45,8 @@ struct Setup {
   bool admin_callers_reach_clients = false;
 };
 
-enum class Role : std::uint8_t { kNone, kReadOnly, kReadWrite };
+// Ordered: a later one may do more.
+enum class Role : std::uint8_t { kNone, kStatusOnly, kReadOnly, kReadWrite };
 
 // What a caller has proved, and how it asks.
 struct Proof {
@@ -61,6 +63,7 @@ enum class Verdict : std::uint8_t {
   kNeedsSecret,
   kNeedsNodeCertificate,
   kNeedsClientPort,  // the caller may be unable to connect to the client port
+  kStatusOnly,       // the login may only ask for the status
   kReadOnly,         // the login may not write or give orders
   kHead,             // HEAD of an order
   kCrossSite,        // an order that a browser may have sent on behalf of another site

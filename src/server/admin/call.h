@@ -40,6 +40,7 @@ struct AdminCall {
   net::HttpRequest request;
   net::HttpAnswer answer;
   bool accepts_open_metrics = false;
+  access::Role role = access::Role::kNone;
 };
 
 }  // namespace metasrv::server

@@ -60,8 +60,8 @@ void OverviewRoute(const AdminCall& call) {
 template <top::KeyNames Names>
 void TopRoute(const AdminCall& call) {
   call.server.top.AskMembers([call](std::vector<top::MemberSummary> members) {
-    call.AnswerInBackground([members = std::move(members), &options = call.server.options] {
-      return JsonReply(top::ClusterJson(members, Names, options.gate.setup));
+    call.AnswerInBackground([members = std::move(members), &options = call.server.options, role = call.role] {
+      return JsonReply(top::ClusterJson(members, Names, options.gate.setup, role));
     });
   });
 }

@@ -14,17 +14,17 @@ AdminService::AdminService(const Health& health, const io::Clock& clock) : clock
 
 void AdminService::Serve(const AdminContext& context, access::Gate& gate) {
   context_.emplace(context);
-  admin_.handler = gate.Guard(Dispatch(AdminRoutes()));
-  metrics_.handler = gate.Guard(Dispatch(MetricRoutes()));
+  admin_.handler = gate.Guard(Dispatch(AdminRoutes(), gate));
+  metrics_.handler = gate.Guard(Dispatch(MetricRoutes(), gate));
 }
 
-net::HttpHandler AdminService::Dispatch(const Routes& routes) const {
-  return [this, &routes](net::HttpRequest request, net::HttpAnswer answer) {
+net::HttpHandler AdminService::Dispatch(const Routes& routes, const access::Gate& gate) const {
+  return [this, &routes, &gate](net::HttpRequest request, net::HttpAnswer answer) {
     const auto route = routes.find(request.path);
     if (route == routes.end()) return answer({404, "not found"});
     const bool accepts_open_metrics = request.Header("accept").value_or("").contains("application/openmetrics-text");
     request.headers.clear();  // a call that waits must not keep what no port counts
-    route->second({*context_, std::move(request), std::move(answer), accepts_open_metrics});
+    route->second({*context_, std::move(request), std::move(answer), accepts_open_metrics, gate.admitted_role()});
   };
 }
 

@@ -28,7 +28,7 @@ class AdminService {
     net::Backlog backlog{std::size_t{8} << 20U};
   };
 
-  [[nodiscard]] net::HttpHandler Dispatch(const Routes& routes) const;
+  [[nodiscard]] net::HttpHandler Dispatch(const Routes& routes, const access::Gate& gate) const;
   [[nodiscard]] rpc::Port::MakeSession Sessions(Shared& port) const;
 
   const io::Clock& clock_;

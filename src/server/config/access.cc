@@ -68,8 +68,9 @@ std::vector<access::Login> LoginsOf(const Config& config) {
   }
   const Source source = config.grpc_auth.strict ? Source::kStrictTable : Source::kLenientTable;
   for (const Credential& credential : config.grpc_auth.credentials) {
-    logins.push_back({credential.username, credential.password.value_or(""), credential.read_only, source,
-                      alternate_in(credential.password_file)});
+    logins.push_back({credential.username, credential.password.value_or(""),
+                      credential.read_only || credential.status_only, source, alternate_in(credential.password_file),
+                      credential.status_only});
   }
   return logins;
 }

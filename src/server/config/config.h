@@ -96,6 +96,7 @@ struct Credential {
   std::optional<std::string> password;
   std::optional<std::string> password_file;
   bool read_only = false;
+  bool status_only = false;
 };
 
 struct GrpcAuthConfig {

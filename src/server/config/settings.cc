@@ -302,6 +302,8 @@ std::vector<Setting> SettingsOf(Credential& credential) {
       {"grpc_auth.credentials.password", &credential.password, "", kSecret, kFileOnly, Always("password"), "Not empty"},
       {"grpc_auth.credentials.read_only", &credential.read_only, "", kPlain, kFileOnly, IfSet("read_only"),
        "The login can only get, list, watch, export and ask for the status"},
+      {"grpc_auth.credentials.status_only", &credential.status_only, "", kPlain, kFileOnly, IfSet("status_only"),
+       "The login can only read metrics and status, and no key. It wins over `read_only`"},
       {"grpc_auth.credentials.password_file", &credential.password_file, "", kPlain, kFileOnly, IfSet("password_file"),
        "File with the password"}};
 }

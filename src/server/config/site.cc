@@ -25,7 +25,7 @@ void AddLogin(const Config& config, Site::Port& port) {
   std::optional<std::string> user = config.grpc_api_user;
   std::optional<std::string> file = config.grpc_api_password_file;
   for (const Credential& credential : config.grpc_auth.credentials) {
-    if (credential.read_only || file || (user && !credential.password_file)) continue;
+    if (credential.read_only || credential.status_only || file || (user && !credential.password_file)) continue;
     user = credential.username;
     file = credential.password_file;
   }
@@ -81,8 +81,8 @@ client::Access AccessOf(const Config& config, const std::string& listen, const T
   }
   const std::vector<access::Login> logins = LoginsOf(config);
   if (logins.empty()) return access;
-  const auto writer = std::ranges::find(logins, false, &access::Login::is_read_only);
-  const access::Login& login = writer == logins.end() ? logins.front() : *writer;
+  const access::Login& login = *std::ranges::max_element(logins, {}, &access::Login::role);
+  if (login.is_status_only) return access;
   access.user = login.user;
   access.password = login.password;
   return access;

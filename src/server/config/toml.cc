@@ -120,8 +120,8 @@ std::string HintFor(std::string_view name) {
 std::optional<std::string> RemedyOfSecurityKey(const std::string& path) {
   std::string lower = path;
   std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return c == '-' ? '_' : std::tolower(c); });
-  constexpr std::array kWords{"password", "auth",       "tls",    "secret",    "user",   "login",
-                              "token",    "credential", "strict", "read_only", "backup", "key_file"};
+  constexpr std::array kWords{"password",   "auth",   "tls",       "secret",      "user",   "login",   "token",
+                              "credential", "strict", "read_only", "status_only", "backup", "key_file"};
   if (std::ranges::none_of(kWords, [&lower](const char* word) { return lower.contains(word); })) return std::nullopt;
   const std::string name(LastPart(lower));
   if (lower.starts_with("backup."))

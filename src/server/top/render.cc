@@ -79,24 +79,25 @@ Json SlowestJson(const Summaries& summaries, KeyNames names) {
   return calls;
 }
 
-// What the route with key names would answer to a caller that has proved the least that this route needs.
-void AddKeyAccess(const access::Setup& setup, KeyNames names, Json& json) {
-  const bool has_login = names == KeyNames::kShown || setup.admin_login == access::AdminLogin::kAll;
-  const access::Verdict verdict = Decide(setup, {access::Port::kAdmin, "", access::Action::kKeyNames},
-                                         {.login = has_login ? access::Role::kReadOnly : access::Role::kNone});
+// What the route with key names would answer to a caller with `role`.
+void AddKeyAccess(const access::Setup& setup, access::Role role, Json& json) {
+  const access::Verdict verdict = Decide(setup, {access::Port::kAdmin, "", access::Action::kKeyNames}, {.login = role});
   if (verdict == access::Verdict::kAllowed) {
     json["key_access"] = "allowed";
   } else if (verdict == access::Verdict::kNeedsLogin) {
     json["key_access"] = "login";
   } else {
     json["key_access"] = "denied";
-    json["key_access_reason"] = access::kNeedsClientPortText;
+    json["key_access_reason"] = verdict == access::Verdict::kStatusOnly
+                                    ? "key names are hidden from a login with `status_only`"
+                                    : access::kNeedsClientPortText;
   }
 }
 
 }  // namespace
 
-std::string ClusterJson(const std::vector<MemberSummary>& members, KeyNames names, const access::Setup& setup) {
+std::string ClusterJson(const std::vector<MemberSummary>& members, KeyNames names, const access::Setup& setup,
+                        access::Role role) {
   Summaries summaries;
   Json missing = Json::array();
   Duration span = Duration::Seconds(1);  // a shorter one would inflate the rates
@@ -113,7 +114,7 @@ std::string ClusterJson(const std::vector<MemberSummary>& members, KeyNames name
   const double seconds = InMillis(span) / 1000;
   Json json = {{"seconds", Rounded(seconds)}, {"sampled", is_sampled}, {"nodes", Json::array()}, {"missing", missing}};
   for (const auto& [id, summary] : summaries) json["nodes"].push_back(id.value());
-  AddKeyAccess(setup, names, json);
+  AddKeyAccess(setup, role, json);
   json["calls"] = TableJson(SumOf(summaries, &Summary::calls), seconds);
   json["clients"] = TableJson(SumOf(summaries, &Summary::clients), seconds);
   if (names == KeyNames::kShown) {
