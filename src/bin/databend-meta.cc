@@ -48,7 +48,7 @@ std::string OnOneLine(const std::string& json) {
 void LogAccess(const server::Config& config) {
   const server::access::Report report = server::DescribeAccess(config);
   std::string line;
-  for (const std::string& port : report.ports) line += (line.empty() ? "Access: " : "; ") + port;
+  for (const std::string& part : report.lines) line += (line.empty() ? "Access: " : "; ") + part;
   report.warnings.empty() ? server::LogInfo(line) : server::LogWarn(line);
   for (const server::access::Warning& warning : report.warnings) server::LogWarn(ToString(warning));
   std::cerr << line + "\n";

@@ -51,6 +51,8 @@ class Stream {
   virtual void Finish() = 0;
   // "10.0.0.1:5" or "[::1]:5"; what was dialled, for one that does not stand yet.
   [[nodiscard]] virtual const std::string& peer() const = 0;
+  // Known once the first bytes have arrived.
+  [[nodiscard]] virtual bool has_tls() const { return false; }
   // The other side has shown a trusted certificate that is valid for server use, as that of every node is.
   [[nodiscard]] virtual bool has_node_certificate() const { return false; }
 };

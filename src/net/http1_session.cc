@@ -94,6 +94,7 @@ void Http1Session::Impl::Begin() {
   request_bytes = reader->bytes();
   reader.reset();
   request.peer = peer;
+  request.has_tls = owner.has_tls();
   request.connection = weak_from_this();
   is_head = request.method == "HEAD";
   is_answering = true;

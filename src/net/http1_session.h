@@ -23,6 +23,7 @@ struct HttpRequest {
   std::string peer = {};                                         // the client's address
   // Expires when the client has gone; its work should be cancelled then. Any thread may test it.
   std::weak_ptr<const void> connection = {};
+  bool has_tls = false;
 
   [[nodiscard]] std::optional<std::string_view> Header(std::string_view name) const {
     const auto found = headers.find(name);

@@ -99,6 +99,8 @@ void ServerCall::OnLast() {
   End({Code::kInternal, request_.waiting() == 0 ? "the request has no message" : "the message is cut short"});
 }
 
+bool ServerCall::has_tls() const { return session_ != nullptr && session_->owner_.has_tls(); }
+
 bool ServerCall::has_node_certificate() const { return session_ != nullptr && session_->owner_.has_node_certificate(); }
 
 void ServerCall::AnswerOnly() {

@@ -61,6 +61,7 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   // "10.0.0.1:5" or "[::1]:5", which also names its connection among those that are open.
   [[nodiscard]] const std::string& peer() const { return *peer_; }
   // As in SessionOwner.
+  [[nodiscard]] bool has_tls() const;
   [[nodiscard]] bool has_node_certificate() const;
   // Counts `bytes` for the decoded request until the call ends. False: large requests have used up the port's limit,
   // and the caller must refuse this one. Small requests always pass.

@@ -43,6 +43,7 @@ class SessionOwner {
   // session is over from now on, which suffices for an owner whose sends never block.
   virtual void Abort() { WantSend(); }
   // As in io::Stream.
+  [[nodiscard]] virtual bool has_tls() const { return false; }
   [[nodiscard]] virtual bool has_node_certificate() const { return false; }
 
  protected:

@@ -44,6 +44,7 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
 
   // net::SessionOwner
   void WantSend() override { stream_->WantSend(); }
+  [[nodiscard]] bool has_tls() const override { return stream_->has_tls(); }
   [[nodiscard]] bool has_node_certificate() const override { return stream_->has_node_certificate(); }
   void Abort() override {
     if (!std::exchange(is_aborted_, true)) CloseAfter(Duration());

@@ -161,12 +161,17 @@ TEST(Exposure, WarnsOfEveryPortThatGivesKeysToTheNetworkWithoutCredentials) {
 TEST(Exposure, StatesLoopbackPortsWithoutAWarningUnlessTheyDefeatALogin) {
   constexpr Reach kLocal{.is_loopback = true};
   const Report open = Describe({}, {kLocal, kLocal, kLocal});
-  EXPECT_EQ(open.ports[2], "admin port: any caller on this machine can send control requests");
+  EXPECT_EQ(open.lines[2], "admin port: any caller on this machine can send control requests");
   EXPECT_TRUE(open.warnings.empty());
   const Report with_login = Describe({.has_logins = true, .checks_passwords = true}, {kLocal, kLocal, kLocal});
-  EXPECT_EQ(with_login.ports[0], "client port: logins can read keys, read-write logins can write keys");
+  EXPECT_EQ(with_login.lines[0], "client port: logins can read keys, read-write logins can write keys");
   ASSERT_EQ(with_login.warnings.size(), 1U);
   EXPECT_TRUE(with_login.warnings[0].text.starts_with("the raft port is open"));
+}
+
+TEST(Exposure, StatesTheTlsOfEachPort) {
+  EXPECT_EQ(Describe({}, {Reach{.tls = Tls::kRequired}, Reach{.tls = Tls::kOptional}, Reach()}).lines.back(),
+            "TLS: client port demands it, raft port accepts plain text too, admin port has none");
 }
 
 TEST(Browsers, CountAsCrossSiteUnlessTheyProveTheOpposite) {

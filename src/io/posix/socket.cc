@@ -42,6 +42,7 @@ class SocketStream final : public Stream {
   void WantSend() override { socket_->WantSend(); }
   void Finish() override { socket_->Finish(); }
   [[nodiscard]] const std::string& peer() const override { return socket_->peer(); }
+  [[nodiscard]] bool has_tls() const override { return socket_->has_tls(); }
   [[nodiscard]] bool has_node_certificate() const override { return socket_->has_node_certificate(); }
 
  private:

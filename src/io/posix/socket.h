@@ -77,6 +77,7 @@ class Socket final : public FileHandler, public std::enable_shared_from_this<Soc
   void WantSend();
   void Finish();
   [[nodiscard]] const std::string& peer() const { return peer_; }
+  [[nodiscard]] bool has_tls() const { return speech_ && speech_->ready() && !speech_->is_plain(); }
   [[nodiscard]] bool has_node_certificate() const { return speech_ && speech_->has_node_certificate(); }
   // Nobody has the stream any more.
   void Drop();

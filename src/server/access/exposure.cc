@@ -15,7 +15,6 @@ struct Ability {
 constexpr std::array kAbilities{Ability{Action::kRead, "read", "read keys"},
                                 Ability{Action::kWrite, "write", "write keys"},
                                 Ability{Action::kOrder, "order", "send control requests"}};
-constexpr std::array kPortNames{"client", "raft", "admin"};
 
 bool Grants(const Rule& rule, Action action) {
   return rule.action == action || rule.action == Action::kForward || rule.action == Action::kReplicate;
@@ -63,8 +62,13 @@ const char* Remedy(const Setup& setup, Port port) {
                           : "Configure a login in [grpc_auth], or `grpc_tls_client_ca` (SECURITY.md).";
 }
 
+const char* TlsText(Tls tls) {
+  if (tls == Tls::kOff) return "has none";
+  return tls == Tls::kOptional ? "accepts plain text too" : "demands it";
+}
+
 void AddPort(const Setup& setup, Port port, const Reach& reach, Report& report) {
-  const char* const name = kPortNames.at(std::to_underlying(port));
+  const char* const name = ToString(port);
   std::string abilities;
   std::string open;
   for (const Ability& ability : kAbilities) {
@@ -75,7 +79,7 @@ void AddPort(const Setup& setup, Port port, const Reach& reach, Report& report) 
     report.exposures.push_back({name, ability.label, is_open});
     if (is_open) Append(open, ability.words, " and ");
   }
-  report.ports.push_back(std::string(name) + " port: " + abilities);
+  report.lines.push_back(std::string(name) + " port: " + abilities);
   const bool defeats_login = setup.has_logins && port != Port::kAdmin;
   if (open.empty() || (reach.is_loopback && !defeats_login)) return;
   report.warnings.push_back(
@@ -86,9 +90,13 @@ void AddPort(const Setup& setup, Port port, const Reach& reach, Report& report) 
 
 Report Describe(const Setup& setup, const std::array<Reach, 3>& reach) {
   Report report;
-  for (const Port port : {Port::kClient, Port::kRaft, Port::kAdmin}) {
-    AddPort(setup, port, reach.at(std::to_underlying(port)), report);
+  std::string encryption;
+  for (const Port port : kPorts) {
+    const Reach& one = reach.at(std::to_underlying(port));
+    AddPort(setup, port, one, report);
+    Append(encryption, std::string(ToString(port)) + " port " + TlsText(one.tls), ", ");
   }
+  report.lines.push_back("TLS: " + encryption);
   return report;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -9,10 +10,13 @@
 // States what the policy leaves open. It asks the policy itself, so that the report cannot differ from the behaviour.
 namespace metasrv::server::access {
 
+enum class Tls : std::uint8_t { kOff, kOptional, kRequired };
+
 // Which callers can connect to a port, before the policy is asked.
 struct Reach {
   bool is_loopback = false;
   bool needs_certificate = false;  // its TLS handshake refuses callers without one
+  Tls tls = Tls::kOff;
 };
 
 struct Warning {
@@ -31,7 +35,8 @@ struct Exposure {
 };
 
 struct Report {
-  std::vector<std::string> ports;  // for each one: the callers that can read keys, write keys and send control requests
+  // For each port, the callers that can read keys, write keys and send control requests. Then the TLS of all ports.
+  std::vector<std::string> lines;
   std::vector<Exposure> exposures;
   // Of ports that are open to the network, or that give away keys although a login is configured.
   std::vector<Warning> warnings;

@@ -169,6 +169,7 @@ void Gate::Guard(Port port, net::Methods& methods) {
 }
 
 bool Gate::Admit(const Rule& rule, net::ServerCall& call, std::size_t request_bytes) {
+  if (!call.has_tls()) observer_.PlainTextRequest(rule.port);
   const bool is_raft = rule.port == Port::kRaft;
   Evidence evidence = is_raft ? OfPeer(call) : OfToken(call);
   const Caller caller{evidence.user, call.peer()};
@@ -196,6 +197,13 @@ net::HttpHandler Gate::Guard(net::HttpHandler handler) {
     const Rule* const rule = FindRule(Port::kAdmin, request.path);
     if (rule == nullptr) return answer({404, "not found"});
     if (auto refusal = Refusal(*rule, request)) return answer(*std::move(refusal));
+    handler(std::move(request), std::move(answer));
+  };
+}
+
+net::HttpHandler Gate::CountPlainText(net::HttpHandler handler) {
+  return [this, handler = std::move(handler)](net::HttpRequest request, net::HttpAnswer answer) {
+    if (!request.has_tls) observer_.PlainTextRequest(Port::kAdmin);
     handler(std::move(request), std::move(answer));
   };
 }

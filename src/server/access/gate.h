@@ -43,6 +43,8 @@ class GateObserver {
   // A gRPC call ended at the gate.
   virtual void CallRefused(std::size_t /*request_bytes*/) {}
   virtual void Audit(const Caller& /*caller*/, std::string_view /*what*/) {}
+  // A request without TLS has arrived, whether or not it is admitted.
+  virtual void PlainTextRequest(Port /*port*/) {}
 };
 
 struct GateOptions {
@@ -69,6 +71,8 @@ class Gate {
   void Guard(Port port, net::Methods& methods);
   // The same for the admin port. A path without a rule is not found.
   [[nodiscard]] net::HttpHandler Guard(net::HttpHandler handler);
+  // Reports each request without TLS as one to the admin port, probes included, and passes it on to `handler`.
+  [[nodiscard]] net::HttpHandler CountPlainText(net::HttpHandler handler);
 
   // The token for a handshake from `address`.
   [[nodiscard]] std::expected<std::string, net::Status> LogIn(std::string_view user, std::string_view password,

@@ -100,6 +100,11 @@ Verdict OnAdminPort(const Setup& setup, const Rule& rule, const Proof& proof) {
 
 }  // namespace
 
+const char* ToString(Port port) {
+  if (port == Port::kClient) return "client";
+  return port == Port::kRaft ? "raft" : "admin";
+}
+
 std::span<const Rule> Rules() { return kRules; }
 
 const Rule* FindRule(Port port, std::string_view path) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -8,6 +9,10 @@
 namespace metasrv::server::access {
 
 enum class Port : std::uint8_t { kClient, kRaft, kAdmin };
+inline constexpr std::array kPorts{Port::kClient, Port::kRaft, Port::kAdmin};
+
+// "client", "raft" or "admin".
+[[nodiscard]] const char* ToString(Port port);
 
 // What a call or a route gives to its caller.
 enum class Action : std::uint8_t {

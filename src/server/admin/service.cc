@@ -14,7 +14,8 @@ AdminService::AdminService(const Health& health, const io::Clock& clock) : clock
 
 void AdminService::Serve(const AdminContext& context, access::Gate& gate) {
   context_.emplace(context);
-  admin_.handler = gate.Guard(Dispatch(AdminRoutes(), gate));
+  admin_.handler = gate.CountPlainText(gate.Guard(Dispatch(AdminRoutes(), gate)));
+  // The metrics port never has TLS, so demanding TLS locks out none of its clients.
   metrics_.handler = gate.Guard(Dispatch(MetricRoutes(), gate));
 }
 

@@ -58,7 +58,7 @@ void MetaApi::GetClusterStatus(const CallRef& call, std::string_view bytes) {
   status.set_cluster_name(context_.cluster_name);
   status.set_admin_address(context_.admin_address);
   const access::Report report = context_.access();
-  for (const std::string& port : report.ports) status.add_access(port);
+  for (const std::string& line : report.lines) status.add_access(line);
   for (const access::Warning& warning : report.warnings)
     status.add_access_warnings(EscapeControls(ToString(warning), LineFeeds::kEscaped));
   // A diagnosis waits for every member, which other callers should not have to.

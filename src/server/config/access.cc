@@ -13,15 +13,28 @@ bool IsLoopback(const std::string& host) {
   return (is_ipv4 && host.starts_with("127.")) || WithoutBrackets(host) == "::1" || host == "localhost";
 }
 
-access::Reach ReachOf(const std::string& address, const TlsFiles& tls) {
+access::Tls TlsOf(bool is_on, bool is_optional) {
+  if (!is_on) return access::Tls::kOff;
+  return is_optional ? access::Tls::kOptional : access::Tls::kRequired;
+}
+
+access::Reach ReachOf(const Config& config, const std::string& address, const TlsFiles& tls) {
   const auto listen = SplitHostPort(address);
-  return {listen && IsLoopback(listen->host), tls.enabled() && !tls.ca.empty()};
+  return {listen && IsLoopback(listen->host), tls.enabled() && !tls.ca.empty(),
+          TlsOf(tls.enabled(), config.api_tls_optional)};
+}
+
+// The second raft port of `raft_tls_port` leaves the first one open to plain text.
+access::Reach RaftReachOf(const RaftConfig& raft) {
+  const bool is_demanded = DemandsNodeCertificates(raft);
+  const bool has_tls = RaftTlsFiles(raft).enabled() || RaftTlsAdvertiseAddress(raft).has_value();
+  return {IsLoopback(raft.raft_listen_host), is_demanded, TlsOf(has_tls, !is_demanded)};
 }
 
 // By default orders need a login once passwords are checked, unless the port has a protection of its own.
 access::AdminLogin AdminLoginOf(const Config& config, bool checks_passwords) {
   if (config.admin_api_login == "all") return access::AdminLogin::kAll;
-  const access::Reach reach = ReachOf(config.admin_api_address, AdminTlsFiles(config));
+  const access::Reach reach = ReachOf(config, config.admin_api_address, AdminTlsFiles(config));
   const bool by_default = checks_passwords && !reach.is_loopback && !reach.needs_certificate;
   const bool for_orders = config.admin_api_login ? config.admin_api_login == "orders" : by_default;
   return for_orders ? access::AdminLogin::kOrders : access::AdminLogin::kNone;
@@ -87,10 +100,9 @@ access::GateOptions GateOptionsOf(const Config& config) {
 }
 
 access::Report DescribeAccess(const Config& config) {
-  const access::Reach raft{IsLoopback(config.raft.raft_listen_host), DemandsNodeCertificates(config.raft)};
-  access::Report report =
-      access::Describe(SetupOf(config), {ReachOf(config.grpc_api_address, ClientTlsFiles(config)), raft,
-                                         ReachOf(config.admin_api_address, AdminTlsFiles(config))});
+  access::Report report = access::Describe(
+      SetupOf(config), {ReachOf(config, config.grpc_api_address, ClientTlsFiles(config)), RaftReachOf(config.raft),
+                        ReachOf(config, config.admin_api_address, AdminTlsFiles(config))});
   for (access::Warning& warning : ConfigWarnings(config)) report.warnings.push_back(std::move(warning));
   return report;
 }
@@ -114,7 +126,7 @@ std::vector<access::Warning> ConfigWarnings(const Config& config) {
 }
 
 std::string WhyNoOrdersForOthers(const Config& config) {
-  const access::Reach reach = ReachOf(config.admin_api_address, AdminTlsFiles(config));
+  const access::Reach reach = ReachOf(config, config.admin_api_address, AdminTlsFiles(config));
   if (reach.is_loopback || reach.needs_certificate || SetupOf(config).admin_login != access::AdminLogin::kNone)
     return "";
   return "this port is open to the network: let `admin_api_address` be on 127.0.0.1, or ask for certificates with "

@@ -196,7 +196,7 @@ void Health::AddForPage(const node::NodeStatus& status, const HealthReport& repo
                {"operations", sm::LaterOperations()},
                {"step_seconds", kHistoryStep.millis() / 1000},
                {"history", HistoryJson(history_)},
-               {"access", configured_access_.ports},
+               {"access", configured_access_.lines},
                {"open", Json::object()}});
   for (const access::Exposure& exposure : configured_access_.exposures) {
     if (exposure.is_open) json["open"][exposure.port].push_back(exposure.ability);

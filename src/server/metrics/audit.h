@@ -37,6 +37,7 @@ class AuditTrail final : public access::GateObserver {
   void Refused(const access::Caller& caller, std::string_view what, std::string_view why) override;
   void CallRefused(std::size_t request_bytes) override;
   void Audit(const access::Caller& caller, std::string_view what) override;
+  void PlainTextRequest(access::Port port) override { metrics_.CountPlainText(port); }
 
  private:
   void WarnRarely(LineLimiter& limiter, const access::Caller& caller, const std::string& line);

@@ -225,6 +225,17 @@ void NameSenders(const std::map<NodeId, meta::Node>& nodes, std::vector<MetricFa
   }
 }
 
+MetricFamily PlainTextFamily(const std::array<Tally, access::kPorts.size()>& counts) {
+  MetricFamily family{
+      "metasrv_server_plaintext_requests", "Requests that arrived without TLS", MetricType::Counter, {}};
+  for (const access::Port port : access::kPorts) {
+    auto& metric = family.metric.emplace_back();
+    metric.label = {{"port", ToString(port)}};
+    metric.counter.value = static_cast<double>(counts.at(std::to_underlying(port)).value());
+  }
+  return family;
+}
+
 }  // namespace
 
 void Metrics::Count(AccessCounter counter, const std::string& label) {
@@ -277,6 +288,7 @@ std::string Metrics::Render(const NodeFigures& figures, const TraceMetrics& even
       HistogramFamily("metasrv_server_loop_turn_ms", "Duration of turns of the event loop", figures.loop));
   families.push_back(FindingsFamily(figures.findings));
   families.push_back(CertificatesFamily(figures.certificates));
+  families.push_back(PlainTextFamily(plain_text_));
   AppendProcessFamilies(figures.process, families);
   if (figures.archive) AppendArchiveFamilies(*figures.archive, families);
   std::ranges::move(events.Collect(), std::back_inserter(families));

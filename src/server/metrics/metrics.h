@@ -2,13 +2,16 @@
 
 #include <prometheus/registry.h>
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/ids.h"
+#include "common/tally.h"
 #include "io/real/state/engine.h"
 #include "node/client_api.h"
 #include "rpc/peer_transport.h"
@@ -45,6 +48,8 @@ class Metrics {
   [[nodiscard]] const CallCounts& calls() const { return calls_; }
   // `label`: the value of the counter's only label. A series exists from its first event on.
   void Count(AccessCounter counter, const std::string& label);
+  // Called on the node's loop only.
+  void CountPlainText(access::Port port) { plain_text_[std::to_underlying(port)].Add(1); }
   void SetExposures(const std::vector<access::Exposure>& exposures);
   void SetMemoryBudget(std::uint64_t bytes);
 
@@ -54,6 +59,7 @@ class Metrics {
 
  private:
   CallCounts calls_;
+  std::array<Tally, access::kPorts.size()> plain_text_;
   prometheus::Registry registry_;
 };
 
