@@ -85,7 +85,7 @@ class Server::Impl {
   // Destroyed from the bottom: connections end before the node, which then answers its requests to the parts above it.
   Telemetry telemetry_{options_, platform_};
   access::Gate gate_{GateOptions(), platform_.clock(), telemetry_.audit()};
-  Health health_{options_, platform_, telemetry_.metrics()};
+  Health health_{options_, platform_, telemetry_.metrics(), gate_};
   AdminService admin_{health_, platform_.clock()};
   std::optional<Stores> stores_;
   std::unique_ptr<Peers> peers_;

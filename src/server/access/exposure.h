@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/access/policy.h"
+#include "server/access/settings.h"
 
 // States what the policy leaves open. It asks the policy itself, so that the report cannot differ from the behaviour.
 namespace metasrv::server::access {
@@ -40,6 +41,7 @@ struct Report {
   std::vector<Exposure> exposures;
   // Of ports that are open to the network, or that give away keys although a login is configured.
   std::vector<Warning> warnings;
+  Settings settings = {};  // for the comparison between members
 };
 
 // `reach`: in the order of Port.

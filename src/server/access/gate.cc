@@ -87,6 +87,12 @@ std::expected<std::string, net::Status> Gate::LogIn(std::string_view user, std::
   return logins_.IssueToken(*identity, cluster != 0 ? cluster : options_.process_id, clock_.WallNow().value());
 }
 
+std::map<std::string, std::string> Gate::PasswordDigestsForPeers() const {
+  const Rule members_call{Port::kRaft, "", Action::kReplicate};
+  if (Decide(options_.setup, members_call, {.login = Role::kReadWrite}) == Verdict::kAllowed) return {};
+  return logins_.PasswordDigests();
+}
+
 // --- What a caller has proved
 
 std::expected<Identity, const char*> Gate::VerifyHeader(std::string_view header, std::uint64_t cluster) const {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -77,6 +78,9 @@ class Gate {
   // The token for a handshake from `address`.
   [[nodiscard]] std::expected<std::string, net::Status> LogIn(std::string_view user, std::string_view password,
                                                               std::string_view address);
+
+  // As in Logins. Empty unless only nodes can make the members' calls to the raft port, which return the digests.
+  [[nodiscard]] std::map<std::string, std::string> PasswordDigestsForPeers() const;
 
   // The login that the call whose method is running has proved; empty: none.
   [[nodiscard]] const std::string& admitted_user() const { return admitted_user_; }

@@ -81,4 +81,11 @@ std::expected<Identity, const char*> Logins::VerifyToken(std::string_view token,
   return Identity{account->user, account->role, is_verified, issued_ms};
 }
 
+std::map<std::string, std::string> Logins::PasswordDigests() const {
+  std::map<std::string, std::string> digests;
+  for (const Account& account : accounts_)
+    digests[account.user] = Hex(account.signer.Sign("password digest"), kIdChars);
+  return digests;
+}
+
 }  // namespace metasrv::server::access

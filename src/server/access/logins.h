@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,6 +39,9 @@ class Logins {
   [[nodiscard]] std::string IssueToken(const Identity& identity, std::uint64_t scope, std::uint64_t now_ms) const;
   // Errors: the text for the caller.
   [[nodiscard]] std::expected<Identity, const char*> VerifyToken(std::string_view token, std::uint64_t scope) const;
+
+  // By user. Nodes with the same login and password have the same digest. It cannot sign a token.
+  [[nodiscard]] std::map<std::string, std::string> PasswordDigests() const;
 
  private:
   struct Account {

@@ -100,9 +100,11 @@ access::GateOptions GateOptionsOf(const Config& config) {
 }
 
 access::Report DescribeAccess(const Config& config) {
-  access::Report report = access::Describe(
-      SetupOf(config), {ReachOf(config, config.grpc_api_address, ClientTlsFiles(config)), RaftReachOf(config.raft),
-                        ReachOf(config, config.admin_api_address, AdminTlsFiles(config))});
+  const access::Setup setup = SetupOf(config);
+  const std::array reach{ReachOf(config, config.grpc_api_address, ClientTlsFiles(config)), RaftReachOf(config.raft),
+                         ReachOf(config, config.admin_api_address, AdminTlsFiles(config))};
+  access::Report report = access::Describe(setup, reach);
+  report.settings = access::SettingsOf(setup, reach, LoginsOf(config));
   for (access::Warning& warning : ConfigWarnings(config)) report.warnings.push_back(std::move(warning));
   return report;
 }

@@ -54,6 +54,7 @@ inline constexpr FindingCode kFarBehind{"far_behind", Severity::kWarning};
 inline constexpr FindingCode kClocksDiffer{"clocks_differ", Severity::kWarning};
 inline constexpr FindingCode kLogTimeAhead{"log_time_ahead", Severity::kWarning};
 inline constexpr FindingCode kConfiguration{"configuration", Severity::kNotice};
+inline constexpr FindingCode kAccessDiffers{"access_differs", Severity::kWarning};
 inline constexpr FindingCode kCertificate{"certificate", Severity::kWarning};
 inline constexpr FindingCode kCertificateExpires{"certificate_expires", Severity::kWarning};
 inline constexpr FindingCode kCertificateExpiresSoon{"certificate_expires_soon", Severity::kUrgent};
@@ -86,6 +87,7 @@ inline constexpr std::array kAll = {kNoQuorum,
                                     kClocksDiffer,
                                     kLogTimeAhead,
                                     kConfiguration,
+                                    kAccessDiffers,
                                     kCertificate,
                                     kArchive,
                                     kArchivePredecessor,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "consensus/fitness.h"
+#include "server/health/access_findings.h"
 #include "server/health/migration.h"
 #include "server/knobs.h"
 
@@ -65,6 +66,7 @@ class Judge {
     }
     JudgeWarnings(&HealthReport::access_warnings, codes::kConfiguration, codes::kCertificate);
     JudgeWarnings(&HealthReport::archive_warnings, codes::kArchive, codes::kArchive);
+    if (auto differences = CompareAccess(members_)) findings_.push_back(*std::move(differences));
     JudgeLineage();
     JudgeArchiveSettings();
     JudgeVersions();

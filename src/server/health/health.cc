@@ -9,6 +9,7 @@
 
 #include "server/api/version.h"
 #include "server/archive/render.h"
+#include "server/health/access_findings.h"
 #include "sm/later_operations.h"
 
 namespace metasrv::server {
@@ -56,9 +57,10 @@ Json HistoryJson(const CallHistory& history) {
 
 }  // namespace
 
-Health::Health(const ServerOptions& options, Platform& platform, const Metrics& metrics)
+Health::Health(const ServerOptions& options, Platform& platform, const Metrics& metrics, const access::Gate& gate)
     : options_(options.node),
       configured_access_(options.access),
+      password_digests_(gate.PasswordDigestsForPeers()),
       platform_(platform),
       metrics_(metrics),
       timer_(platform.loop()),
@@ -166,6 +168,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .clock_ms = clock.WallNow().value(),
                       .log_time_ms = status.next_log_time.value(),
                       .access_warnings = Access().warnings,
+                      .access_settings = configured_access_.settings,
                       .certificates = platform_.Certificates(),
                       .archive_url = archive ? archive->url : "",
                       .archive_key_id = archive ? archive->key_id : "",
@@ -208,7 +211,9 @@ void Health::AddForPage(const node::NodeStatus& status, const HealthReport& repo
 
 std::string Health::Report(node::ReportDetail detail) {
   const node::NodeStatus status = node_->status();
-  const HealthReport report = OwnReport(status);
+  HealthReport report = OwnReport(status);
+  // The overview of every release shows full reports as they are, so only brief ones carry the digests.
+  if (detail == node::ReportDetail::kBrief) report.access_settings.password_digests = password_digests_;
   Json json = ToJson(report);
   if (detail == node::ReportDetail::kFull) AddForPage(status, report, json);
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
@@ -219,6 +224,7 @@ std::vector<Finding> Health::FindingsOf(std::vector<HealthReport> reports) const
     reports.push_back(OwnReport(node_->status()));
     if (reports.size() == 1) reports.front().voters.clear();  // no quorum can be counted
   }
+  AddPasswordDigests(poller_.reports(), reports);
   return Diagnose(reports);
 }
 

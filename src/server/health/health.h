@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -23,7 +24,7 @@ namespace metasrv::server {
 class Health {
  public:
   // Everything borrowed outlives this.
-  Health(const ServerOptions& options, Platform& platform, const Metrics& metrics);
+  Health(const ServerOptions& options, Platform& platform, const Metrics& metrics, const access::Gate& gate);
 
   [[nodiscard]] Phase phase() const { return phase_; }
   void SetPhase(Phase phase);
@@ -58,6 +59,7 @@ class Health {
 
   const node::NodeOptions& options_;
   const access::Report& configured_access_;
+  const std::map<std::string, std::string> password_digests_;
   Platform& platform_;
   const Metrics& metrics_;
   node::Node* node_ = nullptr;

@@ -47,6 +47,9 @@ void ForEachField(auto& report, const auto& visit) {
   visit("clock_ms", report.clock_ms);
   visit("log_time_ms", report.log_time_ms);
   visit("access_warnings", report.access_warnings);
+  visit("access_options", report.access_settings.options);
+  visit("logins", report.access_settings.roles);
+  visit("password_digests", report.access_settings.password_digests);
   visit("certificates", report.certificates);
 }
 
@@ -138,6 +141,10 @@ void ReadField(const Json& json, std::set<std::uint64_t>& ids) {
     if (id.is_number_unsigned()) ids.insert(id.get<std::uint64_t>());
   }
 }
+void ReadField(const Json& json, std::map<std::string, std::string>& texts) {
+  if (!json.is_object()) return;
+  for (const auto& [name, text] : json.items()) texts[name] = TextIn(text);
+}
 template <class Item>
 void ReadField(const Json& json, std::vector<Item>& items);
 
@@ -200,6 +207,7 @@ Json ToJson(const HealthReport& report) {
   if (report.enrolment == Enrolment::kMember) json.erase("waiting");
   if (report.stop == StopState::kNone) json.erase("stop");
   if (report.access_warnings.empty()) json.erase("access_warnings");
+  if (report.access_settings.password_digests.empty()) json.erase("password_digests");
   if (!report.archive_url.empty()) ForEachArchiveField(report, FieldWriter(json["archive"]));
   return json;
 }

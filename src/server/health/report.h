@@ -80,6 +80,7 @@ struct HealthReport {
   std::uint64_t log_time_ms = 0;
 
   std::vector<access::Warning> access_warnings = {};
+  access::Settings access_settings = {};
   std::vector<access::CertificateEnd> certificates = {};
   std::string archive_url = {};     // empty: the archive is off
   std::string archive_key_id = {};  // empty: it is not encrypted
