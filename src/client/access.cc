@@ -55,6 +55,8 @@ Access Access::WithVariables() const {
   take("METACTL_USERNAME", &access.user);
   take("METACTL_PASSWORD", &access.password);
   take("METACTL_TLS_CA", &access.tls_ca);
+  // An empty variable must not turn TLS off, because the password would then be sent in plain text.
+  if (access.tls_ca.empty()) access.tls_ca = tls_ca;
   take("METACTL_TLS_DOMAIN", &access.tls_domain);
   take("METACTL_TLS_CERT", &access.tls_cert);
   take("METACTL_TLS_KEY", &access.tls_key);

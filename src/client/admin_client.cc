@@ -61,10 +61,18 @@ std::expected<std::string, std::string> AdminClient::Get(const std::string& addr
       .stall_timeout = kAnswerTimeout,
       .timeout = kAnswerTimeout};
   auto response = http_.Send(request);
-  // Only a port that asks for the password gets it.
+  // Only a port that asks for the password gets it. A user who has named a CA expects TLS, unless the address says
+  // otherwise.
   if (response && response->status == 401 && !access_.password.empty()) {
+    const bool switches_to_tls = !access_.tls_ca.empty() && !address.starts_with(scheme);
+    if (switches_to_tls) request.url = "https://" + ToString(*target) + path;
     request.headers["authorization"] = access_.BasicAuthorization();
     response = http_.Send(request);
+    if (switches_to_tls && !response) {
+      return std::unexpected(address + " asks for the password, and TLS to it fails: " +
+                             (tls_problem.empty() ? ReasonOf(response.error(), true, access_) : tls_problem) +
+                             ". To send the password in plain text, write http://" + address);
+    }
   }
   if (!response) {
     return std::unexpected("error sending request for url (" + scheme + authority + path +

@@ -13,7 +13,8 @@ namespace metasrv::client {
 // Requests to the admin ports of nodes, with the login and TLS of the process. Thread-safe.
 class AdminClient {
  public:
-  // The body of a 2xx answer. An `address` that begins with "https://" gets TLS. The server may take any time to
+  // The body of a 2xx answer. An `address` that begins with "https://" gets TLS. With a CA, only an
+  // address that begins with "http://" gets the password in plain text. The server may take any time to
   // answer. Errors: "status code: <code> <reason>, msg: <body>" (metactl.md §1.3), or why there is no answer.
   [[nodiscard]] std::expected<std::string, std::string> Get(const std::string& address, const std::string& path,
                                                             Duration connect_timeout = kConnectTimeout);

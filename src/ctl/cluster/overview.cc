@@ -150,8 +150,10 @@ std::expected<std::string, std::string> AdminAddressOf(const Member& member, con
     return std::unexpected("node " + std::to_string(member.id) +
                            " does not tell its admin port: name it with --admin-api-address");
   }
-  RETURN_IF_ERROR(OverviewOf(member.id, overview.cluster_id, member.admin_address));
-  return member.admin_address;
+  // A member omits the scheme if its admin port has no TLS.
+  const std::string address = (member.admin_address.contains("://") ? "" : "http://") + member.admin_address;
+  RETURN_IF_ERROR(OverviewOf(member.id, overview.cluster_id, address));
+  return address;
 }
 
 std::expected<std::string, std::string> AdminAddressOfLeader(const Overview& overview) {
