@@ -9,6 +9,7 @@
 
 #include "client/openssl.h"
 #include "client/read_file.h"
+#include "io/posix/cipher_suites.h"
 
 namespace metasrv::client {
 namespace {
@@ -62,6 +63,7 @@ bool ConfigureTls(SSL_CTX* context, const Access& access, const std::string& hos
   };
   ERR_clear_error();
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+  io::KeepOnlyAeadSuites(context);
   if (access.tls_ca.empty()) {
     SSL_CTX_set_default_verify_paths(context);
   } else if (SSL_CTX_load_verify_file(context, access.tls_ca.c_str()) != 1) {

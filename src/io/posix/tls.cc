@@ -10,6 +10,8 @@
 #include <new>
 #include <utility>
 
+#include "io/posix/cipher_suites.h"
+
 namespace metasrv::io {
 namespace {
 
@@ -104,8 +106,10 @@ bool ExpectName(SSL* ssl, const std::string& name) {
 struct TlsCredentials::Impl {
   Impl(const SSL_METHOD* method, const std::string& name)
       : context(SSL_CTX_new(method)), protocol(static_cast<char>(name.size()) + name) {
+    if (context == nullptr) return;
+    KeepOnlyAeadSuites(context.get());
     // The system's configuration may demand more.
-    if (context == nullptr || SSL_CTX_get_min_proto_version(context.get()) >= TLS1_2_VERSION) return;
+    if (SSL_CTX_get_min_proto_version(context.get()) >= TLS1_2_VERSION) return;
     SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   }
 
