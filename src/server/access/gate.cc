@@ -2,9 +2,11 @@
 
 #include <strings.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
+#include "common/escape.h"
 #include "common/utf8.h"
 #include "net/text.h"
 #include "server/access/browser.h"
@@ -51,8 +53,11 @@ net::HttpReply ReplyOf(Verdict verdict, const std::string& user, const std::stri
             "databend-metactl"};
   }
   const char* const missing = "this needs a login (`admin_api_login`): use curl -u, or databend-metactl --user";
+  // The reason may quote the caller's user name, and curl prints the body on a terminal.
+  std::string reason = EscapeControls(why_no_login, LineFeeds::kEscaped);
+  std::ranges::replace(reason, '\t', ' ');
   return {.status = 401,
-          .body = why_no_login.empty() ? missing : why_no_login,
+          .body = reason.empty() ? missing : reason,
           .header = R"(WWW-Authenticate: Basic realm="databend-meta", charset="UTF-8")"};
 }
 
