@@ -1,6 +1,7 @@
 #include "client/address.h"
 
 #include <absl/strings/str_split.h>
+#include <arpa/inet.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -43,6 +44,13 @@ std::optional<Endpoint> ParseAddress(std::string_view address) {
   Endpoint endpoint{std::string(WithoutBrackets(address.substr(0, colon)))};
   const auto [end, error] = std::from_chars(address.begin() + colon + 1, address.end(), endpoint.port);
   return error == std::errc() && end == address.end() ? std::optional(endpoint) : std::nullopt;
+}
+
+std::string NormalHost(const std::string& host) {
+  in6_addr bytes{};
+  if (inet_pton(AF_INET6, std::string(WithoutBrackets(host)).c_str(), &bytes) != 1) return host;
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  return inet_ntop(AF_INET6, &bytes, text.data(), text.size());
 }
 
 std::expected<void, std::string> CheckGrpcAddress(const std::string& address) {

@@ -21,6 +21,8 @@ void PreferSystemResolver();
 
 // "host:port" or "[v6]:port"; the host comes without brackets.
 [[nodiscard]] std::optional<Endpoint> ParseAddress(std::string_view address);
+// An IPv6 address, with or without brackets, in its normal form and without them. Any other host is unchanged.
+[[nodiscard]] std::string NormalHost(const std::string& host);
 // Refuses an address for which gRPC would silently dial another port. gRPC's own target syntax passes.
 [[nodiscard]] std::expected<void, std::string> CheckGrpcAddress(const std::string& address);
 

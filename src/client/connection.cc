@@ -128,10 +128,13 @@ Result<Connection> Connection::Open(const std::string& address, const Access& ac
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingMillis);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   if (!is_shared) arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  if (!access.tls_domain.empty()) arguments.SetSslTargetNameOverride(access.tls_domain);
+  // gRPC compares the IP addresses of a certificate as text, in their normal form.
+  if (!access.tls_domain.empty()) arguments.SetSslTargetNameOverride(NormalHost(access.tls_domain));
+  const auto ipv6 = address.starts_with('[') ? ParseAddress(address) : std::nullopt;
+  const std::string target = ipv6 ? ToString(Endpoint{NormalHost(ipv6->host), ipv6->port}) : address;
   Connection connection;
   connection.stub_ =
-      std::make_shared<Stub>(Stub{grpc::GenericStub(grpc::CreateCustomChannel(address, credentials, arguments))});
+      std::make_shared<Stub>(Stub{grpc::GenericStub(grpc::CreateCustomChannel(target, credentials, arguments))});
   return connection;
 }
 
