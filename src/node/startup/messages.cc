@@ -28,7 +28,9 @@ Lines DescribeSkippedJoin(const Situation& situation) {
   const NodeOptions& options = situation.options;
   const std::string reason = options.join.empty() ? "--join is empty" : NameOf(options) + " already in cluster";
   Lines lines{.info = {"skip joining, because: " + reason, "Join result: Did not join: " + reason}};
-  if (!options.join.empty() && situation.view.raft.membership().nodes == NodeSet{options.raft.id}) {
+  // A node that has just bootstrapped the cluster is alone until the nodes of its `join` have joined it.
+  const bool is_alone = situation.view.raft.membership().nodes == NodeSet{options.raft.id};
+  if (!options.join.empty() && is_alone && !situation.began_empty) {
     lines.terminal = {
         "Warning: `join` is not heeded: `raft_dir` holds a cluster whose only member is this node. To join another "
         "one, stop the node and remove that directory"};

@@ -19,6 +19,7 @@ struct Situation {
   std::optional<LogId> last_applied;
   std::string foreign_leader;  // the leader of another cluster that has this node as a member
   NodeSet answering;           // members that have sent a message within the last seconds
+  bool began_empty = false;    // the process has started with an empty log
 };
 
 struct Lines {

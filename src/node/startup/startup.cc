@@ -9,6 +9,8 @@ namespace metasrv::node {
 namespace {
 
 constexpr Duration kJoinTimeout = Duration::Seconds(10);
+// The nodes of a new cluster are started one after another, so they wait for each other for a while.
+constexpr Duration kExpectedWait = Duration::Seconds(60);
 constexpr Duration kGraceMin = Duration::Seconds(2);
 constexpr Duration kLongSilence = Duration::Seconds(10);  // a voter without a leader campaigns several times as often
 
@@ -229,8 +231,12 @@ lifecycle::View Startup::Look() const {
 }
 
 Situation Startup::SituationOf(const lifecycle::View& view) const {
-  return {context_.options, view, driver_.machine().last_applied(), guard_.ForeignLeader().value_or(""),
-          peers_.HeardWithin(kLongSilence)};
+  return {context_.options,
+          view,
+          driver_.machine().last_applied(),
+          guard_.ForeignLeader().value_or(""),
+          peers_.HeardWithin(kLongSilence),
+          began_empty_};
 }
 
 // --- one step
@@ -318,6 +324,8 @@ void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& reques
       context_.Info("still joining" + via + ": " + std::to_string(received >> 20U) + " MiB of snapshot received, " +
                     std::to_string(driver_.raft().log().end().value()) + " log entries");
       ended.detail.clear();
+    } else if (IsNew() && ended.result != lifecycle::JoinEnded::Result::kRefused) {
+      context_.Info(ended.detail + " while joining" + via);
     } else {
       context_.Warn(ended.detail + " while joining" + via);
     }
@@ -365,13 +373,19 @@ void Startup::Print(const Lines& lines) const {
   }
 }
 
-// Only waits that may last, and each once.
+bool Startup::IsNew() const { return began_empty_ && context_.Now() < created_at_ + kExpectedWait; }
+
+// Reports only waits that may last, and each once. An expected wait is repeated as a warning if it lasts too long.
 void Startup::ReportWait() {
   const lifecycle::Wait& wait = lifecycle_.wait();
   const bool needs_operator = wait.needs_operator();
   if (!needs_operator && wait.detail.empty()) return;
   const std::string text = Explain(wait, context_.options).Text(context_.options);
-  if (std::exchange(reported_wait_, text) == text) return;
+  const bool warns = needs_operator || !IsNew();
+  if (reported_wait_ == text && has_warned_of_wait_ == warns) return;
+  reported_wait_ = text;
+  has_warned_of_wait_ = warns;
+  if (!warns) return context_.Info(text);
   Print(
       {.terminal = needs_operator ? std::vector{"Waiting: " + text} : std::vector<std::string>(), .warnings = {text}});
 }

@@ -74,6 +74,8 @@ class Startup {
   void AwaitCatchUp(Instant give_up);
   void EndRegistration(bool ok, const std::string& error);
   void Print(const Lines& lines) const;
+  // The node has started with an empty log, and only a short time ago.
+  [[nodiscard]] bool IsNew() const;
   void ReportWait();
   void End(const Exit& exit);
   void FailRun(Exit exit);
@@ -94,7 +96,10 @@ class Startup {
   bool abstains_ = false;
   bool has_new_place_ = false;     // which the environment has not been told
   bool is_bootstrapping_ = false;  // from its first entry until the node has registered
+  const Instant created_at_ = context_.Now();
+  const bool began_empty_ = !driver_.raft().log().last();
   std::string reported_wait_;
+  bool has_warned_of_wait_ = false;
   Exit exit_{ExitReason::kStopped, "this node is stopping"};  // what Run reports once the node has stopped
 };
 

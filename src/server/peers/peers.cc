@@ -7,9 +7,11 @@ namespace {
 
 constexpr Duration kTlsAddressPause = Duration::Millis(200);
 
-rpc::PeerTransportOptions WithLog(rpc::PeerTransportOptions options, Logger& log) {
-  options.on_unreachable = [&log](const Endpoint& peer, const std::string& reason) {
-    log.Warn("Raft NetworkConnection fail to connect: target=" + ToString(peer) + ": " + reason);
+// A node that knows no members yet is looking for its cluster, and its start warns if that takes too long.
+rpc::PeerTransportOptions WithLog(rpc::PeerTransportOptions options, Logger& log, PeerDialers::ReadTable read_table) {
+  options.on_unreachable = [&log, read_table = std::move(read_table)](const Endpoint& peer, const std::string& reason) {
+    const std::string line = "Raft NetworkConnection fail to connect: target=" + ToString(peer) + ": " + reason;
+    read_table().empty() ? log.Info(line) : log.Warn(line);
   };
   return options;
 }
@@ -19,8 +21,9 @@ rpc::PeerTransportOptions WithLog(rpc::PeerTransportOptions options, Logger& log
 Peers::Peers(rpc::PeerTransportOptions options, Platform& platform, const Dialers& dialers,
              PeerDialers::ReadTable read_table)
     : clock_(platform.clock()),
-      dialers_(dialers, std::move(read_table)),
-      transport_(WithLog(std::move(options), platform.log()), dialers_.ways(), platform.loop(), clock_),
+      dialers_(dialers, read_table),
+      transport_(WithLog(std::move(options), platform.log(), std::move(read_table)), dialers_.ways(), platform.loop(),
+                 clock_),
       observed_(platform.Observe(transport_)),
       timer_(platform.loop()) {}
 
