@@ -5,6 +5,7 @@
 
 #include "client/tls.h"
 #include "common/hex.h"
+#include "common/result.h"
 
 namespace metasrv::client {
 namespace {
@@ -40,8 +41,8 @@ std::string ReasonOf(const io::HttpFailure& failure, bool has_tls, const Access&
 
 }  // namespace
 
-std::expected<std::string, std::string> AdminClient::Get(const std::string& address, const std::string& path,
-                                                         Duration connect_timeout) {
+std::expected<io::HttpResponse, std::string> AdminClient::Fetch(const std::string& address, const std::string& path,
+                                                                Duration connect_timeout) {
   const bool has_tls = address.starts_with("https://");
   const std::string scheme = has_tls ? "https://" : "http://";
   const std::string authority = address.substr(address.starts_with(scheme) ? scheme.size() : 0);
@@ -78,9 +79,15 @@ std::expected<std::string, std::string> AdminClient::Get(const std::string& addr
     return std::unexpected("error sending request for url (" + scheme + authority + path +
                            "): " + (tls_problem.empty() ? ReasonOf(response.error(), has_tls, access_) : tls_problem));
   }
-  if (response->status / 100 == 2) return std::move(response->body);
-  return std::unexpected("status code: " + std::to_string(response->status) + " " + response->reason +
-                         ", msg: " + response->body);
+  return *std::move(response);
+}
+
+std::expected<std::string, std::string> AdminClient::Get(const std::string& address, const std::string& path,
+                                                         Duration connect_timeout) {
+  ASSIGN_OR_RETURN(auto response, Fetch(address, path, connect_timeout));
+  if (response.status / 100 == 2) return std::move(response.body);
+  return std::unexpected("status code: " + std::to_string(response.status) + " " + response.reason +
+                         ", msg: " + response.body);
 }
 
 std::string SetFeaturePath(std::string_view feature, bool enable) {

@@ -18,6 +18,9 @@ class AdminClient {
   // answer. Errors: "status code: <code> <reason>, msg: <body>" (metactl.md §1.3), or why there is no answer.
   [[nodiscard]] std::expected<std::string, std::string> Get(const std::string& address, const std::string& path,
                                                             Duration connect_timeout = kConnectTimeout);
+  // As Get, but an answer with any status is a result.
+  [[nodiscard]] std::expected<io::HttpResponse, std::string> Fetch(const std::string& address, const std::string& path,
+                                                                   Duration connect_timeout);
   // Fails the running requests and all later ones.
   void Cancel() { http_.Cancel(); }
 

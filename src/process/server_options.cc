@@ -16,6 +16,8 @@ namespace {
 // Larger pieces would hold up the heartbeats behind them.
 constexpr std::uint64_t kChunkBytesMax = 1024 * 1024;
 constexpr Duration kSnapshotPause = Duration::Seconds(10);
+// The process must end well before the deadline of SetExitDeadline.
+constexpr Duration kRefusalNotice = Duration::Seconds(5);
 // Besides one request of the largest size, the intake always has room for two HTTP/2 stream windows.
 constexpr std::size_t kIntakeSlackBytes = std::size_t{8} << 20U;
 // One connection may hold this fraction of the port's unread answers before its next requests wait.
@@ -123,6 +125,7 @@ server::ServerOptions ToServerOptions(const server::Config& config, const server
           .gate = server::GateOptionsOf(config),
           .archive = ToArchiveOptions(config.backup, memory),
           .stop_wait = config.raft.stop_wait ? ParseDuration(*config.raft.stop_wait).value() : Duration(),
+          .refusal_notice = kRefusalNotice,
           .has_declared_size = !config.raft.cluster_size_file.empty(),
           .cluster_name = config.raft.cluster_name,
           .access = server::DescribeAccess(config),

@@ -45,7 +45,9 @@ struct ServerOptions {
   access::GateOptions gate = {};               // without the scopes of tokens
   std::optional<ArchiveOptions> archive = {};  // none: it is off
   Duration stop_wait = {};                     // at most, for a quorum without this node; 0: a stop does not wait
-  bool has_declared_size = false;              // see Platform::ReadClusterSize
+  // How long the admin port reports that `backup.if_empty` has refused the start, before the server ends.
+  Duration refusal_notice = {};
+  bool has_declared_size = false;  // see Platform::ReadClusterSize
 
   // What operators are shown:
   std::string cluster_name = {};

@@ -65,6 +65,7 @@ class Server::Impl {
   void CloseClientPort();
   void StopNode();
   void ReplaceDirectory();
+  void CloseAdminPorts();
 
   [[nodiscard]] access::GateOptions GateOptions();
   [[nodiscard]] node::NodeOptions NodeOptions() const;
@@ -149,7 +150,7 @@ void Server::Impl::Run() {
     case Step::kStopNode: return has_node ? StopNode() : Next()();
     case Step::kReplaceDirectory: return ReplaceDirectory();
     case Step::kCloseRaftPorts: return ports_.Close({PortName::kRaft, PortName::kRaftTls}, kCallGrace, Next());
-    case Step::kCloseAdminPorts: return ports_.Close({PortName::kAdmin, PortName::kMetrics}, Duration(), Next());
+    case Step::kCloseAdminPorts: return CloseAdminPorts();
     case Step::kEnd: return;
   }
 }
@@ -200,6 +201,8 @@ void Server::Impl::Fail(node::Exit exit) {
   }
   health_.SetPhase(exit.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping);
   if (exit.reason == ExitReason::kRestore) predecessor_.reset();  // the replacement must not change any more
+  if (exit.reason == ExitReason::kArchiveHasData)
+    health_.SetRefusal(WithAdvice(exit.text, exit.remedy, options_.node.site));
   exit_ = std::move(exit);
   events_.on_failure(exit_);
   Enter(Step::kCloseClientPort);
@@ -381,6 +384,14 @@ void Server::Impl::ReplaceDirectory() {
       events_.on_failure({ExitReason::kStartFailed, "the data directory was not replaced: " + sealed.error().detail});
     next();
   });
+}
+
+// The archive refuses a start within moments, and no peer learns why. The admin port stays open for a while, so that
+// `wait-ready` can name the cause.
+void Server::Impl::CloseAdminPorts() {
+  const auto close = [this] { ports_.Close({PortName::kAdmin, PortName::kMetrics}, Duration(), Next()); };
+  if (exit_.reason != ExitReason::kArchiveHasData || options_.refusal_notice == Duration()) return close();
+  drain_timer_.Set(platform_.clock().Now() + options_.refusal_notice, close);
 }
 
 Server::Server(ServerOptions options, Platform& platform, Events events)

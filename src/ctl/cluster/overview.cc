@@ -15,6 +15,7 @@ namespace {
 constexpr Duration kLoginTimeout = Duration::Seconds(3);
 // Longer than a node holds a call for a leader, so that the node's own reason arrives.
 constexpr Duration kAnswerTimeout = Duration::Seconds(30);
+constexpr std::uint16_t kDefaultClientPort = 9191;
 constexpr std::uint16_t kDefaultAdminPort = 28002;
 
 // The released commands have no hint for a silent address.
@@ -90,13 +91,33 @@ std::expected<Overview, std::string> OverviewOf(std::uint64_t node, const std::s
 
 std::string IdText(std::uint64_t cluster_id) { return cluster_id == 0 ? "" : std::to_string(cluster_id); }
 
+// A node keeps its client port closed until its cluster exists, and only its admin port says why. That port is unknown
+// here, so it is tried only beside the default client port. `error`: of the connection to `grpc_address`.
+std::string ExplainClosedPort(const std::string& grpc_address, const std::string& error) {
+  const auto client_port = client::ParseAddress(grpc_address);
+  if (!client_port || client_port->port != kDefaultClientPort || !error.contains("Connection refused")) return error;
+  const std::string scheme = client::Access::OfProcess().tls_ca.empty() ? "http://" : "https://";
+  const std::string admin = scheme + ToString(Endpoint{client_port->host, kDefaultAdminPort});
+  const auto answer = client::AdminClient().Fetch(admin, "/v1/ready", kLoginTimeout);
+  if (!answer) {
+    return error + "; its admin port fails too: " + answer.error() +
+           ". If the node has exited, `journalctl -u databend-meta` on its host says why";
+  }
+  const auto json = nlohmann::ordered_json::parse(answer->body, nullptr, /*allow_exceptions=*/false);
+  if (!json.contains("failed") || json["failed"].empty()) return error;
+  const auto& checks = json["failed"];
+  const auto& cause = checks.contains("member") ? checks["member"] : checks.front();
+  return cause.is_string() ? "the node serves no clients yet: " + cause.get<std::string>() : error;
+}
+
 // The host that has led to the client port leads to the admin port too, also through a tunnel.
 std::expected<Overview, std::string> OverviewBehind(const std::string& grpc_address) {
-  ASSIGN_OR_RETURN(const Connected node, Connect(grpc_address));
-  ASSIGN_OR_RETURN(const meta::ClusterStatus status, node.client->OwnStatus());
+  const auto node = Connect(grpc_address);
+  if (!node) return std::unexpected(ExplainClosedPort(grpc_address, node.error()));
+  ASSIGN_OR_RETURN(const meta::ClusterStatus status, node->client->OwnStatus());
   const std::string& told = status.admin_address();  // release 4 tells none
   const bool has_tls = told.empty() ? !client::Access::OfProcess().tls_ca.empty() : told.starts_with("https://");
-  const Endpoint admin{client::ParseAddress(node.address).value_or(Endpoint()).host,
+  const Endpoint admin{client::ParseAddress(node->address).value_or(Endpoint()).host,
                        client::ParseAddress(told).value_or(Endpoint{"", kDefaultAdminPort}).port};
   return OverviewOf(status.id(), IdText(status.cluster_id()), (has_tls ? "https://" : "http://") + ToString(admin));
 }

@@ -97,10 +97,10 @@ void PredecessorSearch::Abandon() {
 }
 
 template <class Work, class Then>
-void PredecessorSearch::Run(Work work, Then then) {
-  const auto on_done = [this, then](const auto& value) {
+void PredecessorSearch::Run(const char* failure, Work work, Then then) {
+  const auto on_done = [this, failure, then](const auto& value) {
     if (value) return then(*value);
-    ReportAndRepeat({.detail = "the archive cannot be restored: " + value.error()});
+    ReportAndRepeat({.detail = failure + value.error()});
   };
   io::Offload(
       env_.platform.lane(Lane::kArchiveFull), [env = env_, work] { return work(env); }, lifetime_.Guard(on_done));
@@ -113,7 +113,9 @@ void PredecessorSearch::ReportAndRepeat(Read read) {
 
 void PredecessorSearch::Survey() {
   const archive::SurveyOptions ends{.needs_only_end = [](ClusterId) { return true; }};
-  Run([ends](const Environment& env) { return WithText(archive::ReadCatalog(env.bucket.store, ends)); },
+  Run(
+      "the archive cannot be listed: ",
+      [ends](const Environment& env) { return WithText(archive::ReadCatalog(env.bucket.store, ends)); },
       [this](const archive::Catalog& catalog) { OnSurveyed(catalog); });
 }
 
@@ -149,7 +151,9 @@ void PredecessorSearch::OnSurveyed(const archive::Catalog& catalog) {
 void PredecessorSearch::Restore(const End& end) {
   restored_.reset();
   report_({.detail = "it is reading history " + ShortName(end.history) + " of the archive"});
-  Run([history = end.history](const Environment& env) { return RestoreAside(env, history); },
+  Run(
+      "the archive cannot be restored: ",
+      [history = end.history](const Environment& env) { return RestoreAside(env, history); },
       [this, end](const std::vector<Endpoint>& voters) {
         restored_ = end;
         voters_ = voters;

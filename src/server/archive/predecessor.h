@@ -47,9 +47,9 @@ class PredecessorSearch {
   void OnSurveyed(const archive::Catalog& catalog);
   void Restore(const End& end);
   void ReportAndRepeat(lifecycle::ArchiveRead read);
-  // Runs `work` in the lane, and then `then` with its value. Reports its error.
+  // Runs `work` in the lane, and then `then` with its value. Reports its error after `failure`.
   template <class Work, class Then>
-  void Run(Work work, Then then);
+  void Run(const char* failure, Work work, Then then);
 
   const Environment env_;
   const Report report_;

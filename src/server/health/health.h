@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "node/context.h"
 #include "server/archive/service.h"
@@ -29,6 +30,8 @@ class Health {
   [[nodiscard]] Phase phase() const { return phase_; }
   void SetPhase(Phase phase);
   void SetStop(StopState stop) { stop_ = stop; }
+  // The start has failed. `text` says why the node is no member, with the advice.
+  void SetRefusal(std::string text) { refusal_ = std::move(text); }
   [[nodiscard]] const Poller& poller() const { return poller_; }
   // `archive`: null while it is off.
   void Attach(node::Node& node, stores::NodeStores& stores, ArchiveService* archive);
@@ -67,6 +70,7 @@ class Health {
   ArchiveService* archive_ = nullptr;
   Phase phase_ = Phase::kOpening;
   StopState stop_ = StopState::kNone;
+  std::optional<std::string> refusal_;
   node::Timer timer_;
   Instant counted_at_;
   CallHistory history_;
