@@ -43,7 +43,9 @@ class ProcessLogger final : public server::Logger {
   void Write(server::LogLevel level, std::string_view message, Where where) override {
     server::Log(level, message, where);
   }
-  void WriteAudit(std::string_view message, Where where) override { server::LogAudit(message, where); }
+  void WriteAudit(server::LogLevel level, std::string_view message, Where where) override {
+    server::LogAudit(level, message, where);
+  }
 };
 
 std::string WithRemedy(const io::Error& error) {

@@ -23,7 +23,7 @@ class FindingLogTest : public testing::Test, private Logger {
   void Write(LogLevel level, std::string_view message, Where /*where*/) override {
     lines_.append(level == LogLevel::kError ? "ERROR " : "").append(message);
   }
-  void WriteAudit(std::string_view message, Where /*where*/) override { ADD_FAILURE() << message; }
+  void WriteAudit(LogLevel /*level*/, std::string_view message, Where /*where*/) override { ADD_FAILURE() << message; }
 
   const Site site_{};
   FindingLog log_{*this, site_};

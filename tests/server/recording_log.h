@@ -24,7 +24,9 @@ class RecordingLog final : public Logger {
     const std::lock_guard lock(mutex_);
     lines_.emplace_back(message);
   }
-  void WriteAudit(std::string_view message, Where where) override { Write(LogLevel::kWarn, message, where); }
+  void WriteAudit(LogLevel /*level*/, std::string_view message, Where where) override {
+    Write(LogLevel::kWarn, message, where);
+  }
 
   const LogLevel level_;
   mutable std::mutex mutex_;

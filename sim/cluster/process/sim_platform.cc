@@ -47,7 +47,7 @@ void SimPlatform::CheckedLog::Write(server::LogLevel /*level*/, std::string_view
     verdict_.Broken(kLogKeepsSecrets, std::string(message));
 }
 
-void SimPlatform::CheckedLog::WriteAudit(std::string_view message, Where where) {
+void SimPlatform::CheckedLog::WriteAudit(server::LogLevel /*level*/, std::string_view message, Where where) {
   Write(server::LogLevel::kInfo, message, where);
   audit_.OnLine(message);
 }

@@ -86,7 +86,7 @@ class SimPlatform final : public server::Platform {
 
    private:
     void Write(server::LogLevel level, std::string_view message, Where where) override;
-    void WriteAudit(std::string_view message, Where where) override;
+    void WriteAudit(server::LogLevel level, std::string_view message, Where where) override;
 
     const bool takes_all_;
     AuditCheck& audit_;

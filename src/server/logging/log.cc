@@ -77,7 +77,8 @@ struct Loggers {
     const LogFilter levels(filter);
     own.emplace_back(kOwnSource, sink).set_level(ToSpdlog(levels.LevelOf(kOwnSource)));
     engine.emplace_back(kEngineSource, sink).set_level(ToSpdlog(levels.LevelOf(kEngineSource)));
-    audit.emplace_back(kOwnSource, audit_sink).set_level(own.back().level());
+    const LogLevel level = levels.LevelOf(kOwnSource);
+    audit.emplace_back(kOwnSource, audit_sink).set_level(ToSpdlog(level == LogLevel::kWarn ? LogLevel::kInfo : level));
     sinks.insert({sink, audit_sink});
     least = std::min(least, levels.LevelOf(kOwnSource));
   }
@@ -201,8 +202,8 @@ void Log(LogLevel level, std::string_view message, std::source_location where) {
   if (const auto current = CurrentLoggers()) LogTo(current->own, level, message, where);
 }
 
-void LogAudit(std::string_view message, std::source_location where) {
-  if (const auto current = CurrentLoggers()) LogTo(current->audit, LogLevel::kWarn, message, where);
+void LogAudit(LogLevel level, std::string_view message, std::source_location where) {
+  if (const auto current = CurrentLoggers()) LogTo(current->audit, level, message, where);
 }
 
 std::unique_ptr<TraceSink> MakeLogTraceSink() { return std::make_unique<LogTraceSink>(); }

@@ -42,8 +42,9 @@ inline void LogError(std::string_view message, std::source_location where = std:
   Log(LogLevel::kError, message, where);
 }
 
-// A warning for the audit trail. It names users and their addresses, so it goes to a private file of its own.
-void LogAudit(std::string_view message, std::source_location where = std::source_location::current());
+// A record of the audit trail. It names users and their addresses, so it goes to a private file of its own. An output
+// that takes warnings also takes such records at LogLevel::kInfo.
+void LogAudit(LogLevel level, std::string_view message, std::source_location where = std::source_location::current());
 
 // Writes what happens inside the node to the log, as its consensus engine's records.
 [[nodiscard]] std::unique_ptr<TraceSink> MakeLogTraceSink();

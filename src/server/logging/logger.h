@@ -20,11 +20,13 @@ class Logger {
   void Warn(std::string_view message, Where where = Where::current()) { Write(LogLevel::kWarn, message, where); }
   void Error(std::string_view message, Where where = Where::current()) { Write(LogLevel::kError, message, where); }
   // For the audit trail, which names users and their addresses.
-  void Audit(std::string_view message, Where where = Where::current()) { WriteAudit(message, where); }
+  void Audit(LogLevel level, std::string_view message, Where where = Where::current()) {
+    WriteAudit(level, message, where);
+  }
 
  private:
   virtual void Write(LogLevel level, std::string_view message, Where where) = 0;
-  virtual void WriteAudit(std::string_view message, Where where) = 0;
+  virtual void WriteAudit(LogLevel level, std::string_view message, Where where) = 0;
 };
 
 }  // namespace metasrv::server

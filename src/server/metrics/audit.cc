@@ -39,7 +39,7 @@ void AuditTrail::WarnRarely(LineLimiter& limiter, const access::Caller& caller, 
   if (!suppressed) return;
   const std::string text = *suppressed == 0 ? line : line + " suppressed=" + std::to_string(*suppressed);
   // A waived secret names no user, so it is not for the audit file.
-  &limiter == &waived_secrets_ ? log_.Warn(text) : log_.Audit(text);
+  &limiter == &waived_secrets_ ? log_.Warn(text) : log_.Audit(LogLevel::kWarn, text);
 }
 
 void AuditTrail::LoggedIn(const access::Caller& caller) {
@@ -74,7 +74,7 @@ void AuditTrail::CallRefused(std::size_t request_bytes) {
 }
 
 void AuditTrail::Audit(const access::Caller& caller, std::string_view what) {
-  log_.Audit("AUDIT: allowed " + Fields(caller) + " action=" + Quoted(what));
+  log_.Audit(LogLevel::kInfo, "AUDIT: allowed " + Fields(caller) + " action=" + Quoted(what));
 }
 
 }  // namespace metasrv::server
