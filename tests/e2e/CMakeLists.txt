@@ -6,11 +6,11 @@ set(helpers databend-metabench fault_shim upstream-files)
 metasrv_python_tests(GROUP quick NAMES cluster restore smoke)
 
 metasrv_python_tests(GROUP gate NEEDS ${helpers} NAMES
-  access archive_commands backup backup_guards bad_requests client_errors control expiry hand_over identity lua manual members probes
+  access archive_commands backup backup_guards bad_requests client_errors control expiry hand_over identity least_privilege lua manual members probes
   process released released_archives scale settings snapshot tenant tls upstream verify version watch)
 
 metasrv_python_tests(GROUP end-to-end NEEDS ${helpers} NAMES
-  advice alerts archive_upkeep archiver bench buffers bulk configuration everyday findings history
+  advice alerts archive_upkeep archiver bench buffers bulk configuration everyday findings first_start history
   intermediate_ca kill lifecycle lineage memory
   mistakes monitoring names operator_scripts outgoing page ports reclaim space starts state_errors system_errors terminal top unreadable usage)
 metasrv_python_tests(GROUP end-to-end NEEDS databend-metabench query-nodes NAMES databend_bench)

@@ -29,6 +29,7 @@ class Manifests(unittest.TestCase):
         for values, named in (({"replicaCount": 2}, "replicaCount"), ({"tls": {"secret": "a"}}, "secret"),
                               ({"backup": {"url": "file:///archive/meta"}}, "backup.claimName"),
                               ({"auth": {"secretName": "a", "users": [{"name": "b", "readOnly": True}]}}, "auth.users"),
+                              ({"auth": {"secretName": "a", "users": [{"name": "b", "statusOnly": True}]}}, "auth.users"),
                               ({"fullnameOverride": "a" * 53}, "fullnameOverride"), ({"image": {"tag": "a"}}, "image.repository")):
             with self.subTest(named), self.assertRaisesRegex(ValueError, named):
                 helm.run("template", helm.CHART, values=values)
