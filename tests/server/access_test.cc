@@ -113,6 +113,7 @@ TEST(Policy, ShowsKeyNamesOnlyToCallersThatCouldReadKeysThroughTheClientPort) {
   const Rule& read = *FindRule(Port::kClient, "/meta.MetaService/Watch");
   for (NodeSetup setup : AllSetups()) {
     for (const Role role : {Role::kNone, Role::kStatusOnly, Role::kReadOnly, Role::kReadWrite}) {
+      if (role == Role::kStatusOnly && !setup.has_logins) continue;  // no caller can have that role
       const Proof proof{.login = role};
       setup.admin_callers_reach_clients = true;
       EXPECT_EQ(Allows(setup, names, proof), Allows(setup, read, proof) && Allows(setup, status, proof));

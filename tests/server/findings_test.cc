@@ -82,6 +82,11 @@ std::vector<Fault> FaultsOfMembers() {
        "last_quorum not_member:3", "does not count as a member"},
       {[](auto& m) { m[1].space = SpaceLevel::kLow, m[1].shortage = "only deletions"; }, "low_space:2",
        "Node 2 is short of disk space."},
+      {[](auto& m) {
+         m[0].access_settings.options["TLS"] = "off";
+         m[1].access_settings.options["TLS"] = "required";
+       },
+       "access_differs", "TLS is off on node 1 and required on node 2."},
       {[](auto& m) { m[1].disk = DiskLevel::kSlow; }, "disk_slow:2", "Node 2's disk is slow"},
       {[](auto& m) { m[0].sync_ms = 400; }, "disk_slow:1", "an fsync takes 400 ms"},
       {[](auto& m) { m[1].disk = DiskLevel::kStalled; }, "last_quorum disk_stalled:2",
