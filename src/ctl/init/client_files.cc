@@ -102,7 +102,7 @@ std::vector<ConfiguredLogin> LoginsIn(const NodeConfig& node) {
   if (config.grpc_api_user)
     logins.push_back({*config.grpc_api_user, config.grpc_api_password, config.grpc_api_password_file});
   for (const server::Credential& login : config.grpc_auth.credentials)
-    logins.push_back({login.username, login.password, login.password_file, !login.read_only});
+    logins.push_back({login.username, login.password, login.password_file, !login.read_only && !login.status_only});
   return logins;
 }
 

@@ -70,7 +70,9 @@ void AcceptLogins(const server::Config& config, TomlEditor& file) {
     file.AppendTable(kLogins, LoginFields("query", "query.secret"));
     file.AppendTable(kLogins, LoginFields("root", "query.secret"));
   }
-  const auto is_monitor = [](const server::Credential& login) { return login.username == "monitor"; };
+  const auto is_monitor = [](const server::Credential& login) {
+    return login.status_only || login.username == "monitor";
+  };
   if (std::ranges::any_of(logins, is_monitor) || config.grpc_api_user == "monitor") return;
   TomlEditor::Fields monitor = LoginFields("monitor", "monitor.secret");
   monitor.insert(monitor.end(), {{"read_only", "true"}, {"status_only", "true"}});
