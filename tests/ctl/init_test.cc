@@ -146,7 +146,7 @@ TEST_F(Init, AdoptionKeepsEachFileAndMakesAContextForTheOpenCluster) {
   EXPECT_THAT(File("context.toml"),
               HasSubstr(R"(["m0.example.com:9292", "m1.example.com:9292", "m2.example.com:9292"])"));
   EXPECT_THAT(File("context.toml"), Not(HasSubstr("tls_ca")));
-  EXPECT_THAT(File("rounds/1/context.toml"), HasSubstr("user = \"admin\""));
+  EXPECT_THAT(File("rounds/1/context.toml"), HasSubstr("\"admin.secret\""));
   EXPECT_THAT(File("query.toml"), HasSubstr(File("nodes/m2/security/query.secret").substr(0, 64)));
 }
 
