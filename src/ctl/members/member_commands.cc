@@ -26,8 +26,9 @@ const char* RoleOf(const Member& member, const Overview& overview) {
   return overview.leader == member.id ? "leader" : overview.voters.contains(member.id) ? "follower" : "learner";
 }
 
-// "ok", or the codes of the member's findings.
+// "ok", "upstream", or the codes of the member's findings.
 std::string HealthOf(const Member& member, const Overview& overview) {
+  if (member.runs_upstream) return "upstream";
   std::vector<std::string> codes;
   for (const ClusterFinding& finding : overview.findings) {
     if (finding.node == member.id && std::ranges::count(codes, finding.code) == 0) codes.push_back(finding.code);
