@@ -102,7 +102,8 @@ class Init(WithContext):
         added = tomllib.loads(read(self.folder / "nodes/c/databend-meta.toml"))["raft_config"]
         self.assertEqual((3, False, ["a:28004", "b:28004", "c:28004"]), (added["id"], added["bootstrap_if_empty"], added["join"]))
         self.assertEqual(0, self.init("--renew").returncode)
-        self.assertEqual({"node.crt", "context.toml", "query.toml", "next-id"}, {path.name for path, content in before.items() if path.read_bytes() != content})
+        self.assertEqual({"node.crt", "context.toml", "query.toml", "next-id"},
+                         {path.name for path, content in before.items() if path.read_bytes() != content})
 
     def test_the_file_for_query_nodes_names_the_versions_without_tls_and_their_remedy(self):
         self.init("a")

@@ -45,7 +45,7 @@ def flags_of(program, *command):
 
 def unknown_words(text):
     """The commands and flags that `text` gives to one of the programs, and that it lacks."""
-    for program, arguments in re.findall(r"(?<![\w/.-])(databend-meta(?:ctl)?) (?:-c \S+ )?([^`|;&>\n]*)", text):
+    for program, arguments in re.findall(r"(?<![\w/.-])(databend-meta(?:ctl)?) (?:-c \S+ )?([^`|;&>)\n]*)", text):
         command = []
         for word in arguments.split():
             if word.startswith("-") or not commands_of(program, *command):
