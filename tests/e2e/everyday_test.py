@@ -94,6 +94,7 @@ class Init(WithContext):
 
     def test_a_later_run_adds_a_host_or_renews_and_changes_no_member_s_configuration(self):
         self.init("a", "b")
+        write(self.context, 'endpoints = ["tunnel:9191"]\n')
         before = self.files()
         self.assertIn("Nothing was changed", self.init("b", "a").stdout)
         self.assertIn("another --name", self.init("c", "--name", "other").stderr)

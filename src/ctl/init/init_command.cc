@@ -154,7 +154,9 @@ Report Extend(const InitCommand& command, const AdoptionRequest& request, Member
   std::vector<std::string> hosts = command.hosts;
   std::erase_if(hosts, [&members](const std::string& host) { return FindHost(members, host) != members.end(); });
   if (hosts.empty()) {
-    RETURN_IF_ERROR(UpdateEndpoints(folder, members));
+    // The context is written last, so only an interrupted run lacks it.
+    ASSIGN_OR_RETURN(const bool has_context, folder.Has(kContextFile));
+    if (!has_context) RETURN_IF_ERROR(UpdateEndpoints(folder, members));
     return ExtensionText(members, {}, {}, folder.root());
   }
   RETURN_IF_ERROR(CheckLoginsAgree(members, folder));
