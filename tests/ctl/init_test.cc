@@ -18,10 +18,10 @@
 namespace metasrv::ctl {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::Not;
-using testing::StartsWith;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Not;
+using ::testing::StartsWith;
 
 // Upstream's guides number the nodes from 0, and give `single` to the first.
 std::string UpstreamConfig(int id, const std::string& top = "", const std::string& tables = "") {
@@ -42,7 +42,7 @@ $3)",
                           id, id == 0 ? "single = true" : R"(join = ["m0:28103"])", top, tables);
 }
 
-class Init : public testing::Test {
+class Init : public ::testing::Test {
  protected:
   void Put(const std::string& path, const std::string& content) {
     ASSERT_TRUE(io::CreateDirectories(files_, io::ParentOf(path)));

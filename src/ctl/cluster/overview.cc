@@ -172,7 +172,7 @@ std::expected<std::string, std::string> AdminAddressOf(const Member& member, con
                            " does not tell its admin port: name it with --admin-api-address");
   }
   // A member omits the scheme if its admin port has no TLS.
-  const std::string address = (member.admin_address.contains("://") ? "" : "http://") + member.admin_address;
+  std::string address = (member.admin_address.contains("://") ? "" : "http://") + member.admin_address;
   RETURN_IF_ERROR(OverviewOf(member.id, overview.cluster_id, address));
   return address;
 }

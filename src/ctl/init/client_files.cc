@@ -40,7 +40,7 @@ std::expected<std::optional<std::string>, std::string> ReadToml(const ClusterFol
   ASSIGN_OR_RETURN(const bool exists, folder.Has(name));
   if (!exists) return std::nullopt;
   ASSIGN_OR_RETURN(const std::string bytes, folder.Read(name));
-  const std::string text = DecodeText(bytes).value_or(bytes);
+  std::string text = DecodeText(bytes).value_or(bytes);
   const std::string remedy = "; correct the file, or delete it so that `init` writes it again";
   try {
     const toml::table table = toml::parse(text);
@@ -91,7 +91,7 @@ std::expected<std::vector<std::string>, std::string> KeyFiles(const ClusterFolde
 
 std::string ConfiguredLogin::SharedFile() const {
   const std::string path = password_file.value_or("");
-  const std::string name = path.substr(path.rfind('/') + 1);
+  std::string name = path.substr(path.rfind('/') + 1);
   if (path == SecurityPath(name) && name.ends_with(".secret")) return name;
   return "login-" + PercentEscape(user, "-_.", HexCase::kUpper) + ".secret";
 }

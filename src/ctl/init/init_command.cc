@@ -137,7 +137,7 @@ CommandResult FinishChangeOfMembers(const Members& members, const ClusterFolder&
   return UpdateEndpoints(folder, members);
 }
 
-Members::const_iterator FindHost(const Members& members, const std::string& host) {
+Members::iterator FindHost(Members& members, const std::string& host) {
   return std::ranges::find_if(members, [&host](const NodeConfig& member) {
     return member.name == host || ComparableHost(member.raft_address().host) == ComparableHost(host);
   });
@@ -179,7 +179,7 @@ Report Remove(const std::string& host, Members members, const ClusterFolder& fol
   if (found == members.end())
     return std::unexpected(server::Shown(host) + " is no member: " + folder.PathOf("nodes") + " lists them");
   if (members.size() == 1) return std::unexpected(host + " is the only member: delete " + folder.root() + " instead");
-  const NodeConfig removed = *found;
+  const NodeConfig removed = std::move(*found);
   members.erase(found);
   for (const NodeConfig& member : members)
     RETURN_IF_ERROR(folder.WriteMember(WithoutPeer(member, removed.raft_address(), members)));
