@@ -39,6 +39,7 @@ pb::Command Normalized(const Entry& entry) {
   pb::Command command = ModelCommandOf(*entry.payload);
   command.clear_request_id();
   command.clear_origin();
+  command.clear_is_removal();
   if (command.has_transaction()) {
     meta::TxnRequest& txn = *command.mutable_transaction();
     Normalize(*txn.mutable_if_then());

@@ -252,9 +252,7 @@ std::string Liveness::MissingMembership(NodeId leader) const {
   if (!members.IsVoter(cluster_.NodeOf(leader))) return Name(leader) + " leads although it was removed";
   for (const NodeId node : members.nodes) {
     if (!Contains(cluster_.nodes(), node)) return Name(node) + ", which does not exist, is still a member";
-    // A copy with `join` may undo a removal.
-    if (roster_.Left(node) && !cluster_.WasCopied(node) && !roster_.HasLateJoin(node))
-      return Name(node) + " is still a member";
+    if (roster_.Left(node)) return Name(node) + " is still a member";
     if (IsSurplus(node) && members.IsVoter(node)) return Name(node) + " is beyond the declared size, and still a voter";
   }
   return "";

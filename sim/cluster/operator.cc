@@ -76,10 +76,14 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   const bool is_neighbour = cluster_.IsNeighbour(machine) && !is_member;
   options.single = is_neighbour ? groups_.at(machine).front() == machine : member.has_single;
   if (!options.single && (is_neighbour || !StaysOutside(machine))) options.join = JoinOf(machine);
-  if (options.single && !is_neighbour && !StaysOutside(machine) && options_.bootstrap_if_empty != 0) {
+  // With `bootstrap_if_empty` a removed node keeps its `join`, and stays out for as long as it keeps its data.
+  const bool has_data = cluster_.DirectoryOf(machine).health != Health::kEmpty;
+  if (options_.bootstrap_if_empty != 0 && !is_neighbour && (StaysOutside(machine) ? has_data : options.single)) {
     options.join = JoinOf(machine);
-    options.bootstrap_if_empty = !options.join.empty();
-    options.single = options.join.empty();
+    options.bootstrap_if_empty =
+        !options.join.empty() && !options.learner && roster_.removal(machine) != Removal::kRejoining;
+    if (options.learner && StaysOutside(machine)) options.join.clear();
+    options.single = options.single && options.join.empty();
   }
   if (is_member) {
     member.join = options.join;
@@ -186,9 +190,7 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
     case kReturnToAddress:
       if (!other) Empty(machine, advice.remedy.subject);
       return;
-    case kRejoin:
-      if (options_.bootstrap_if_empty == 0 || StaysOutside(subject)) Of(subject).has_single = false;
-      return;
+    case kRejoin: return OnReportedRemoved(subject);
     case kStopOriginal:
       if (other) roster_.Retire(*other);
       return;

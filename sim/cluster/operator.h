@@ -20,10 +20,10 @@ class Operator final : public Supervisor {
   [[nodiscard]] Roster& roster() const { return roster_; }
 
   // --- Removals, of the node that runs on `machine` ---
-  // Asks `via` to remove the node. From now on it may or may not be a member, and has no `join`. Requires:
-  // Running(via).
+  // Asks `via` to remove the node. From now on it may or may not be a member, and has no plain `join`.
+  // Requires: Running(via).
   void Leave(NodeId machine, NodeId via);
-  // Declares a size that excludes `node`. From now on it may or may not be a member, and has no `join`.
+  // Declares a size that excludes `node`. From now on it may or may not be a member, and has no plain `join`.
   void ShrinkBy(NodeId node);
   // Undoes ShrinkBy. Requires: the node was removed.
   void GrowBy(NodeId node);
@@ -78,7 +78,9 @@ class Operator final : public Supervisor {
 
   // operator_removals.cc
   void Ask(NodeId via, pb::ForwardRequest request, std::function<void(const pb::ForwardReply&)> done);
+  void BeginRemoval(NodeId machine);
   void OnRemovalRefused(NodeId machine);
+  void OnReportedRemoved(NodeId machine);
   void FinishRejoin(NodeId machine);
 
   io::World& world_;

@@ -27,10 +27,19 @@ void Operator::Ask(NodeId via, pb::ForwardRequest request, std::function<void(co
   });
 }
 
+// A start with a plain `join` is an order to return, so the operator takes it back from the node's copies that are
+// still starting.
+void Operator::BeginRemoval(NodeId machine) {
+  if (!roster_.Left(machine)) roster_.removal(machine) = Removal::kRequested;
+  for (const NodeId copy : NodeSet(cluster_.ids())) {
+    const bool is_copy = cluster_.NodeOf(copy) == cluster_.NodeOf(machine) && !roster_.IsMember(copy);
+    if (is_copy && cluster_.Running(copy) && !cluster_.Ready(copy)) Restart(copy);
+  }
+}
+
 void Operator::Leave(NodeId machine, NodeId via) {
   // An empty node may bootstrap, and answer for its own cluster.
   if (!roster_.IsOurs(via) || cluster_.DirectoryOf(via).health == Health::kEmpty) return;
-  if (!roster_.Left(machine)) roster_.removal(machine) = Removal::kRequested;
   Member& member = Of(machine);
   ++member.open_removals;
   const auto on_reply = [this, machine, &member, rejoin_count = member.rejoin_count](const pb::ForwardReply& reply) {
@@ -42,11 +51,12 @@ void Operator::Leave(NodeId machine, NodeId via) {
     if (member.rejoin_count == rejoin_count) roster_.removal(machine) = Removal::kDone;
   };
   Ask(via, RemovalOf(cluster_.NodeOf(machine)), on_reply);
+  BeginRemoval(machine);
 }
 
 // The leader removes the node whenever it stops, so this removal stays open.
 void Operator::ShrinkBy(NodeId node) {
-  if (!roster_.Left(node)) roster_.removal(node) = Removal::kRequested;
+  BeginRemoval(node);
   ++Of(node).open_removals;
   cluster_.DeclareSize(node.value());
 }
@@ -64,6 +74,12 @@ void Operator::OnRemovalRefused(NodeId machine) {
   // It may have started without `join`.
   if (cluster_.Running(machine) && !cluster_.Ready(machine))
     world_.After(Duration(), [this, machine] { Restart(machine); });
+}
+
+void Operator::OnReportedRemoved(NodeId machine) {
+  if (options_.bootstrap_if_empty == 0 || StaysOutside(machine)) Of(machine).has_single = false;
+  // A deposed leader can tell a returning node an outdated fencing token, and the next start asks again.
+  if (roster_.removal(machine) == Removal::kRejoining && cluster_.Running(machine)) Restart(machine);
 }
 
 void Operator::Rejoin(NodeId machine) {

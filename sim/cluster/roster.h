@@ -39,9 +39,6 @@ class Roster {
   // Its removal was requested, and it is not known to be back.
   [[nodiscard]] bool Leaving(NodeId machine) { return removal(machine) != Removal::kNone; }
   [[nodiscard]] bool Left(NodeId machine) { return removal(machine) == Removal::kDone; }
-  // A request of `node` to join is delayed in the network, and undoes a removal that overtakes it.
-  void OnLateJoin(NodeId node) { members_.at(node).has_late_join = true; }
-  [[nodiscard]] bool HasLateJoin(NodeId node) const { return members_.at(node).has_late_join; }
 
   // --- The fault model, for the main history ---
   [[nodiscard]] Situation situation() const;
@@ -56,7 +53,6 @@ class Roster {
   struct Member {
     NodeId machine;
     Removal removal = Removal::kNone;
-    bool has_late_join = false;
   };
 
   [[nodiscard]] Judges& judges() const;

@@ -22,10 +22,7 @@ class LateJoin final : public Fault {
     if (heard_.empty()) return;
     const Heard& heard = heard_[tools_.Draw("which", 0, heard_.size() - 1)];
     io::Packet packet = heard.packet;
-    // A join that comes after a removal undoes it, and that is what it is for.
-    if (packet.from_incarnation == cluster_.Incarnation(packet.from) || roster_.Leaving(packet.from)) return;
     tools_.Hit();
-    roster_.OnLateJoin(cluster_.NodeOf(packet.from));
     packet.bytes = heard.bytes;
     cluster_.network().Repeat(packet);
   }
@@ -43,9 +40,9 @@ class LateJoin final : public Fault {
 extern const FaultKind k_late_join = {
     .name = "late_join",
     .group = FaultGroup::kOnState,
-    .line = "a request to join arrives when its node has started again, perhaps with another disk",
+    .line = "a request to join arrives again, perhaps after a restart, a new disk or a removal",
     .options = {EveryMs("late_join_every_ms", 150'000, 200, 1500)},
-    .themes = {Theme::kDisks},
+    .themes = {Theme::kDisks, Theme::kMemberships},
     .needs = Carrier::kPackets,
     .sees_messages = true,
     .make = Make<LateJoin>,

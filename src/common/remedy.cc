@@ -91,7 +91,9 @@ std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
 std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
   using enum Remedy::Action;
   switch (remedy.action) {
-    case kRejoin: return std::string("To add a removed node again, ") + kNameInJoin;
+    case kRejoin:
+      return std::string("To add a removed node again, ") + kNameInJoin +
+             "; with `bootstrap_if_empty`, which `init` sets, first move its df_meta away";
     case kEmptyAndJoin:
       return "If the directory was replaced or is an old copy, stop the node, empty its raft_dir and start it with "
              "--join";

@@ -170,6 +170,7 @@ class RaftCore {
   [[nodiscard]] bool IsReachable(NodeId id) const;
   void AnswerChange(const ChangeMembership& change, MembershipResult result);
   void EndChange(std::size_t at, MembershipResult result);
+  void CancelAdditions(NodeId node);
   void ExpireChanges();
   void DropChanges();
   [[nodiscard]] bool IsRemoved() const;

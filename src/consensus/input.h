@@ -45,7 +45,8 @@ enum class MembershipGoal : std::uint8_t {
 };
 
 // Changes wait for one another in the order they come in; each ends in one MembershipDone. A change whose goal is
-// reached already, also by one before it, is done at once and writes nothing.
+// reached already, also by one before it, is done at once and writes nothing. kAbsent cancels the additions of its node
+// that still wait.
 struct ChangeMembership {
   RequestId id;
   NodeId node;

@@ -23,8 +23,21 @@ void RaftCore::Handle(const ChangeMembership& change) {
   } else if (!leader->changes.Add(change, step_.now + options_.change_wait_max, options_.changes_max)) {
     AnswerChange(change, MembershipResult::kInProgress);
   } else {
+    if (change.goal == MembershipGoal::kAbsent) CancelAdditions(change.node);
     if (leader->changes.size() > 1) Trace(TraceKind::kChangeQueued, change.node.value(), leader->changes.size() - 1);
     AdvanceChanges();
+  }
+}
+
+// A removal cancels the additions of its node that have not reached their promotion, because a learner can take hours
+// to catch up. A promotion that is in the log commits as fast as any entry, so the removal waits for it.
+void RaftCore::CancelAdditions(NodeId node) {
+  auto& changes = std::get<Leader>(role_).changes;
+  for (std::size_t at = changes.size(); at-- > 0;) {
+    const Change& change = changes.At(at);
+    const bool adds = change.request.goal == MembershipGoal::kVoter || change.request.goal == MembershipGoal::kLearner;
+    const bool is_waiting = change.stage == ChangeStage::kQueued || change.stage == ChangeStage::kCatchUp;
+    if (change.request.node == node && adds && is_waiting) EndChange(at, MembershipResult::kInProgress);
   }
 }
 

@@ -47,7 +47,7 @@ struct ReadReady {
 enum class MembershipResult : std::uint8_t {
   kDone,
   kNotLeader,       // nothing was started here
-  kInProgress,      // nothing was started: too many other changes wait, or its turn did not come in time
+  kInProgress,      // too many other changes wait, its turn did not come in time, or a removal has cancelled it
   kNotCaughtUp,     // the new node did not keep up; if this change had added it, it was removed again
   kLostLeadership,  // unknown outcome: the next leader may finish or drop the change
   kRefused,         // would remove the last voter; forcing: this node is no voter, or takes over a state

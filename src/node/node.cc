@@ -29,6 +29,7 @@ struct Findings {
   StoredFacts stored;
   std::vector<io::LogBatch> first_writes;
   lifecycle::Directory directory;
+  bool is_first_start = false;
   sm::Epochs epochs;
 };
 
@@ -42,6 +43,7 @@ void OpenDirectory(const io::LogContents& contents, bool is_empty, const Endpoin
       {findings.id, contents.incarnation, contents.record, is_empty, membership, findings.addresses.Find(findings.id)},
       here, random);
   findings.directory = directory;
+  findings.is_first_start = !contents.incarnation;
   recovered.incarnation = directory.id;
   if (!must_store) return;
   io::LogBatch& batch = findings.first_writes.emplace_back();
@@ -112,7 +114,8 @@ class Node::Impl final : public DriverListener {
         history(context, driver, peers, std::move(found.epochs),
                 [this](Decoded message) { Deliver(std::move(message)); }),
         snapshots(context, driver, peers, health.space(), integrity),
-        startup(context, driver, peers, requests, health.space(), snapshots.receiver(), std::move(found.directory)),
+        startup(context, driver, peers, requests, health.space(), snapshots.receiver(), std::move(found.directory),
+                found.is_first_start),
         operator_calls(context, driver, peers.addresses(), health.transfer(), snapshots) {}
 
   void Start();

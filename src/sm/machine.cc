@@ -77,6 +77,7 @@ std::shared_ptr<const pb::StoredMembership> MembershipOf(const LogEntry& entry, 
   *stored->mutable_membership() = *entry.membership;
   if (entry.identity != nullptr) *stored->mutable_identity() = *entry.identity;
   *stored->mutable_ancestors() = previous.ancestors();
+  *stored->mutable_removals() = previous.removals();
   if (previous.identity().has_fork() && previous.identity().cluster_id() != stored->identity().cluster_id()) {
     const pb::Fork& fork = previous.identity().fork();
     pb::ClusterParent& ancestor = *stored->add_ancestors();
@@ -84,6 +85,26 @@ std::shared_ptr<const pb::StoredMembership> MembershipOf(const LogEntry& entry, 
     ancestor.set_index(fork.entry().index() - 1);
   }
   return stored;
+}
+
+// Records a removal, and forgets it when the node has returned (docs/decisions/0053).
+void TrackRemovals(const pb::Command& command, LogIndex index, std::shared_ptr<const pb::StoredMembership>& stored) {
+  constexpr int kRemovalsMax = 256;
+  const bool removes = command.is_removal() && command.has_remove_node();
+  if (!removes && !command.has_add_node()) return;
+  const std::uint64_t node = removes ? command.remove_node().node_id() : command.add_node().node_id();
+  auto next = std::make_shared<pb::StoredMembership>(*stored);
+  auto& removals = *next->mutable_removals();
+  const auto earlier = std::ranges::find(removals, node, &pb::Removal::node_id);
+  if (earlier == removals.end() && !removes) return;
+  if (earlier != removals.end()) removals.erase(earlier);
+  if (removes) {
+    if (removals.size() == kRemovalsMax) removals.erase(removals.begin());
+    pb::Removal& removal = *removals.Add();
+    removal.set_node_id(node);
+    removal.set_index(index.value());
+  }
+  stored = std::move(next);
 }
 
 }  // namespace
@@ -109,6 +130,12 @@ void Machine::Reload() {
     facts_.row_counts = sum.counts();
   }
   facts_.known_requests.Load(store_);
+}
+
+LogIndex Machine::LastRemovalOf(NodeId node) const {
+  const auto& removals = last_membership().removals();
+  const auto found = std::ranges::find(removals, node.value(), &pb::Removal::node_id);
+  return LogIndex(found == removals.end() ? 0 : found->index());
 }
 
 bool Machine::MarkQuarantined(const std::string& reason) {
@@ -225,6 +252,7 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, g
   if (applied.unreadable) return applied;
   const pb::Command& command = entry.parsed != nullptr ? *entry.parsed : own;
   facts.log_time_ms = std::max<std::uint64_t>(facts.log_time_ms, command.time_ms());
+  TrackRemovals(command, entry.id.index, facts.last_membership);
   // The reply to a named write is kept, whether or not a client waits for it now.
   const bool is_kept = !command.request_id().empty();
   ReplyRoom room(entry.is_awaited || is_kept, entry.is_awaited ? entry.reply_bytes_max : knobs.reply_bytes_max);

@@ -68,6 +68,8 @@ class Machine {
 
   [[nodiscard]] std::optional<LogId> last_applied() const { return facts_.last_applied; }
   [[nodiscard]] const pb::StoredMembership& last_membership() const { return *facts_.last_membership; }
+  // Returns the index of the entry that last removed `node` from the cluster, or 0 if the state records none.
+  [[nodiscard]] LogIndex LastRemovalOf(NodeId node) const;
   [[nodiscard]] Seq last_seq() const { return Seq(facts_.last_seq); }
   // No applied entry carries a later time.
   [[nodiscard]] WallMillis log_time() const { return WallMillis(facts_.log_time_ms); }

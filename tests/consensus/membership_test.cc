@@ -123,7 +123,7 @@ TEST(Join, AQueuedChangeThatAFinishedOneMadeMootIsDoneAndWritesNothing) {
   EXPECT_EQ(cluster.raft(kOne).status().last->index, LogIndex(4));  // first, blank, learner, joint, final
 }
 
-TEST(Join, ChangesOfOneNodeFollowOneAnother) {
+TEST(Join, ARemovalCancelsTheWaitingAdditionOfItsNodeButNoLaterOne) {
   RaftCluster cluster = SingleLeader();
   cluster.CreateEmpty(kTwo);
   cluster.Step(kOne, Change(1, kTwo, MembershipGoal::kVoter));
@@ -131,7 +131,7 @@ TEST(Join, ChangesOfOneNodeFollowOneAnother) {
   cluster.Step(kOne, Change(3, kTwo, MembershipGoal::kLearner));
   Settle(cluster);
   EXPECT_EQ(cluster.TakeAnswers(),
-            (std::vector<std::string>{"1: change 1 done", "1: change 2 done", "1: change 3 done"}));
+            (std::vector<std::string>{"1: change 1 in progress", "1: change 2 done", "1: change 3 done"}));
   EXPECT_EQ(cluster.raft(kOne).status().membership, UniformMembership({kOne}, {kTwo}));
 }
 
@@ -168,7 +168,7 @@ TEST(Join, AChangeThatWaitsTooLongIsAnsweredAsNotStarted) {
   cluster.Advance(Duration::Micros(0));
   cluster.Stabilize();
   cluster.Step(kOne, Change(1, kTwo, MembershipGoal::kVoter));  // there is no node 2
-  cluster.Step(kOne, Change(2, kTwo, MembershipGoal::kAbsent));
+  cluster.Step(kOne, Change(2, kTwo, MembershipGoal::kLearner));
   cluster.Advance(Duration::Seconds(3));
   EXPECT_EQ(cluster.TakeAnswers(), (std::vector<std::string>{"1: change 2 in progress"}));
 }

@@ -202,7 +202,8 @@ TEST_F(Init, ANewNodeGetsTheMembersSettingsAndLoginsAndItsOwnAddresses) {
   EXPECT_EQ("127.0.0.1:28101", added.admin_api_address);
   EXPECT_EQ("/srv/meta", added.raft.raft_dir);
   EXPECT_THAT(added.raft.join, ElementsAre("m0:28103", "m1:28103", "m7:28103"));
-  EXPECT_FALSE(added.raft.single || added.raft.bootstrap_if_empty);
+  EXPECT_FALSE(added.raft.single);
+  EXPECT_TRUE(added.raft.bootstrap_if_empty);
 
   Put("/cluster/nodes/m1/ops.pw", "changed\n");
   EXPECT_THAT(Add({"m8"}), HasSubstr("m0 and m1 have different logins"));

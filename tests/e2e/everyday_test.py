@@ -101,7 +101,7 @@ class Init(WithContext):
         self.assertEqual(before, self.files())
         self.assertIn("root@c ", self.init("c").stdout)
         added = tomllib.loads(read(self.folder / "nodes/c/databend-meta.toml"))["raft_config"]
-        self.assertEqual((3, False, ["a:28004", "b:28004", "c:28004"]), (added["id"], added["bootstrap_if_empty"], added["join"]))
+        self.assertEqual((3, True, ["a:28004", "b:28004", "c:28004"]), (added["id"], added["bootstrap_if_empty"], added["join"]))
         self.assertEqual(0, self.init("--renew").returncode)
         self.assertEqual({"node.crt", "context.toml", "query.toml", "next-id"},
                          {path.name for path, content in before.items() if path.read_bytes() != content})

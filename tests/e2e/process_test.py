@@ -179,7 +179,7 @@ class Logs(ClusterTest):
             left = subprocess.run([os.path.join(BIN, "databend-meta"), "--leave-id", "9", "--leave-via", "127.0.0.1:1", f"127.0.0.1:{node.raft}", *flags],
                                   cwd=here, capture_output=True, text=True, timeout=60)
             self.assertEqual((0, ""), (left.returncode, left.stdout), left.stderr)
-            self.assertRegex(left.stderr, r"(?s)leave via 127\.0\.0\.1:1 failed: .*\nnode Some\(9\) has left cluster\n\Z")
+            self.assertRegex(left.stderr, r"(?s)leave via 127\.0\.0\.1:1 failed: .*\nnode 9 is not a member, .*\n\Z")
             self.assertEqual([], os.listdir(here))
 
     def test_a_node_whose_logs_hang_serves_and_ends_as_ever(self):

@@ -49,6 +49,8 @@ struct Join {
 struct Leave {
   NodeId node_id;
 };
+// The reply to a Leave has this header if the node was not a member, because its JSON has no room for that.
+inline constexpr const char* kWasNoMemberHeader = "x-databend-meta-was-no-member";
 
 // A request of RaftService.Forward (§5.4). `hops` 0: the receiver must handle it itself.
 struct ForwardRequest {

@@ -98,7 +98,7 @@ NodeConfig MovedTo(const std::string& host, std::uint64_t id, const NodeConfig& 
   }
   file.Erase("raft_config.single");
   file.Erase("raft_config.learner");
-  file.Set("raft_config.bootstrap_if_empty", "false");
+  file.Set("raft_config.bootstrap_if_empty", "true");
   return model.With(file.text());
 }
 

@@ -32,9 +32,11 @@ struct Setup {
   StartMode mode = StartMode::kJoin;
   bool learner = false;
   std::vector<Endpoint> join{};
-  Duration bootstrap_delay{};  // an empty `single` node waits this long for a cluster to claim it
-  Duration grace{};            // a moved node leaves the original this long to start
-  Duration timeout{};          // of a start that makes no progress
+  bool is_first_start = false;  // on this directory: no process has given it an id
+  bool has_plain_join = false;  // without `bootstrap_if_empty`, `join` also undoes a removal of a directory with data
+  Duration bootstrap_delay{};   // an empty `single` node waits this long for a cluster to claim it
+  Duration grace{};             // a moved node leaves the original this long to start
+  Duration timeout{};           // of a start that makes no progress
   io::Repair repair{};
   bool asks_archive = false;  // before a bootstrap
 };
@@ -88,6 +90,7 @@ struct JoinEnded {
   enum class Result : std::uint8_t { kJoined, kRetry, kRefused, kCopy, kRemoved };
   Result result{};
   std::string detail{};
+  std::optional<LogIndex> last_removal{};  // with kRetry, for a request that has asked for it
 };
 // The result of Output::registration.
 struct RegistrationEnded {

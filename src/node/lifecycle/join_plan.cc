@@ -54,15 +54,17 @@ bool ReplacesVoter(const JoinRequest& request, const Raft& raft) {
 
 std::expected<JoinPlan, JoinRefusal> PlanJoin(const JoinRequest& request, const Raft& raft, const JoinFacts& facts) {
   CHECK(raft.leads());
+  CHECK(!request.asks_last_removal);
   const RaftStatus status = raft.status();
   const ClusterId cluster = status.membership.identity.cluster;
   if (request.cluster != ClusterId() && cluster != ClusterId() && request.cluster != cluster) {
     return std::unexpected(JoinRefusal::kOtherCluster);
   }
   // A leave removes the node's record; an interrupted exchange does not.
-  if (request.must_be_listed && !status.membership.Contains(request.node)) {
+  if ((request.must_be_listed || request.last_removal) && !status.membership.Contains(request.node)) {
     if (!facts.table_is_current) return JoinPlan{.uses_address = false, .steps = {JoinStep::kSettle}};
-    if (!facts.recorded) return std::unexpected(JoinRefusal::kRemoved);
+    const bool is_fenced = request.must_be_listed || facts.last_removal > request.last_removal;
+    if (!facts.recorded && is_fenced) return std::unexpected(JoinRefusal::kRemoved);
   }
   const auto refusal = (request.has_moved ? RefuseMove : RefuseJoin)(request, status, raft, facts);
   if (refusal) return std::unexpected(*refusal);

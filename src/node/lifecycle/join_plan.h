@@ -18,7 +18,11 @@ struct JoinRequest {
   bool learner = false;
   bool has_moved = false;            // the directory was this node's at another address
   bool owns_former_address = false;  // ... which still leads to it
-  bool must_be_listed = false;       // the request must not undo a removal
+  bool must_be_listed = false;       // the request must not undo any removal
+  // A fencing token: the request may undo the node's removals up to this index, and no later one (decision 0053).
+  // Upstream's requests and those of releases 1 to 5 have none, and may undo any removal.
+  std::optional<LogIndex> last_removal{};
+  bool asks_last_removal = false;  // the leader only answers with that token
 };
 
 // What the leader knows about the requested node and address, besides its Raft state.
@@ -26,7 +30,8 @@ struct JoinFacts {
   std::optional<Endpoint> recorded;  // in the node table, or in an entry that is not applied yet
   std::optional<Endpoint> known;     // at which the node is reached now
   std::optional<NodeId> other_user;  // another node that is recorded or joining at the requested address
-  bool table_is_current = false;     // the node table is as new as the membership
+  LogIndex last_removal{};           // of the node, as the state records it; 0: none
+  bool table_is_current = false;     // the state is as new as the membership
 };
 
 enum class JoinRefusal : std::uint8_t {
@@ -52,7 +57,7 @@ struct JoinPlan {
   std::vector<JoinStep> steps;
 };
 
-// Decides a join. Requires: raft.leads().
+// Decides a join. Requires: raft.leads(), and !request.asks_last_removal.
 [[nodiscard]] std::expected<JoinPlan, JoinRefusal> PlanJoin(const JoinRequest& request, const Raft& raft,
                                                             const JoinFacts& facts);
 

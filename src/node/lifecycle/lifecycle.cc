@@ -17,12 +17,20 @@ bool WantsVote(const Setup& setup, const Directory& directory, const Membership&
   return !setup.learner && (asks || has_moved || !membership.IsLearner(setup.node));
 }
 
+// Only the operator undoes a removal: with a plain `join`, or by emptying the directory. Neither a repair nor an
+// import counts as that, and nor does a directory that has stayed empty because the leader never reached it.
+bool MayReturn(const Setup& setup, const Raft& raft) {
+  const bool is_new = setup.is_first_start && !raft.log().last() && setup.mode != StartMode::kRejoin;
+  return !setup.join.empty() && (setup.has_plain_join || is_new);
+}
+
 }  // namespace
 
 Lifecycle::Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant now, Prng random)
     : setup_(std::move(setup)),
       random_(random),
       wants_vote_(WantsVote(setup_, directory, raft.membership())),
+      may_return_(MayReturn(setup_, raft)),
       directory_(std::move(directory)),
       state_(Idle{}),
       now_(now),

@@ -152,6 +152,8 @@ class Lifecycle {
   Setup setup_;
   Prng random_;
   bool wants_vote_ = false;
+  bool may_return_ = false;               // this start may undo a removal that precedes it
+  std::optional<LogIndex> last_removal_;  // the fencing token of the join requests, once the leader has told it
   Directory directory_;
   bool is_storing_ = true;  // directory_ is not durable yet: the node neither acts on it nor tells it
   bool has_begun_ = false;

@@ -66,7 +66,10 @@ Endpoint Lifecycle::RecordedAddress(const View& view) const {
 JoinRequest Lifecycle::RequestFor(const View& view) const {
   const Raft& raft = view.raft;
   const bool is_recorded = raft.membership().identity.Recorded(setup_.node) == directory_.id && !raft.disk_refused();
-  const bool may_join_anew = !setup_.join.empty() && !std::holds_alternative<Serving>(state_);
+  const bool is_starting = !std::holds_alternative<Serving>(state_);
+  // A recorded voter loses its place only by a removal, which an earlier release may have made without a fence.
+  const bool may_join_anew = !setup_.join.empty() && is_starting && (may_return_ || !is_recorded);
+  const bool asks_last_removal = may_return_ && is_starting && !last_removal_;
   return {
       .node = setup_.node,
       .address = setup_.address,
@@ -76,7 +79,9 @@ JoinRequest Lifecycle::RequestFor(const View& view) const {
       .has_moved = directory_.record.former != Incarnation() && raft.membership().Contains(setup_.node) && !is_recorded,
       // A learner that has moved back is joining, not moved, although the leader may have promoted its former id.
       .owns_former_address = OwnsFormerAddress() || RecordedAddress(view) == setup_.address,
-      .must_be_listed = !may_join_anew && cluster(raft) == raft.cluster()};
+      .must_be_listed = !may_join_anew && cluster(raft) == raft.cluster(),
+      .last_removal = asks_last_removal ? std::nullopt : std::optional(last_removal_.value_or(LogIndex())),
+      .asks_last_removal = asks_last_removal};
 }
 
 void Lifecycle::AskToJoin(const View& view) {
@@ -93,12 +98,18 @@ void Lifecycle::Handle(const JoinEnded& ended, const View&) {
   using Result = JoinEnded::Result;
   CHECK(calls_.join.has_value());
   const Endpoint asked = *std::exchange(calls_.join, std::nullopt);
+  if (ended.last_removal) {
+    last_removal_ = ended.last_removal;
+    return;
+  }
   // Two copies of one directory must not take the leader's attention from each other for ever.
   const std::uint64_t pause = kJoinPauseMinMillis + MixHash(setup_.life, calls_.join_count) % kJoinPauseSpreadMillis;
   calls_.next_join_at = now_ + Duration::Millis(static_cast<std::int64_t>(pause));
   calls_.join_error = ended.detail;
   if (auto* serving = std::get_if<Serving>(&state_)) {
     serving->was_removed = ended.result == Result::kRemoved;
+  } else if (ended.result == Result::kRemoved && may_return_) {
+    Enter(Joining{.was_removed = true});
   } else if (ended.result == Result::kRemoved) {
     Fail({ExitReason::kRemoved});
   } else if (const auto* moved = std::get_if<Moved>(&state_); moved != nullptr && ended.result == Result::kCopy) {
@@ -140,6 +151,10 @@ std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining) const {
 
 void Lifecycle::Advance(Joining& joining, const View& view) {
   const Raft& raft = view.raft;
+  if (joining.was_removed) {
+    wait_ = {Wait::Reason::kRemoved};
+    return;
+  }
   if (HasMoved(view)) return Enter(Idle{});
   if (IsUnrecordedImport(raft) && FindSurvivor(raft)) return Enter(Imported{now_});
   if (!NeedsJoin(raft) && HasLeader(raft)) {

@@ -24,9 +24,9 @@ struct Wait {
     kGathering,   // it has moved, and so has a quorum, or it does not know yet
     kSilentPeer,  // it is empty, and does not know whether the node at `peer` is
     kArchive,     // it is empty, and the archive may hold its cluster
-    kRemoved,     // it runs on after the cluster has removed it
     // These may last until the operator acts.
     kFormerVoter,       // as kArchive; the voter at `peer` may still have data
+    kRemoved,           // it runs on after the cluster has removed it
     kDivergedFromFork,  // a fork runs at `peer`, and lacks entries of this directory
     kSurvivor,          // it is an import, and the member at `peer` has more data, but no leader
     kUnprovenImport,    // it is an import, and the cluster of `peer` may not be its own

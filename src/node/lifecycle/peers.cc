@@ -37,6 +37,7 @@ bool Continues(const Log& log, const std::optional<LogId>& committed) {
 
 // A member that has a leader and its role has nothing to find out.
 bool Lifecycle::IsCalm(const View& view) const {
+  if (const auto* joining = std::get_if<Joining>(&state_)) return joining->was_removed;
   const auto* serving = std::get_if<Serving>(&state_);
   return serving != nullptr && (serving->was_removed || (HasLeader(view.raft) && !NeedsJoin(view.raft)));
 }
@@ -216,7 +217,7 @@ Profile Lifecycle::ProfileOf(const View& view) const {
                   .term = raft.term(),
                   .last = raft.log().last(),
                   .committed = raft.log().IdBefore(raft.commit_end()),
-                  .may_bootstrap = setup_.mode == StartMode::kIfAllAreEmpty,
+                  .may_bootstrap = setup_.mode == StartMode::kIfAllAreEmpty || setup_.mode == StartMode::kSingle,
                   .keeps_data = setup_.repair.keeps_data};
   const std::optional<Fork>& fork = raft.membership().identity.fork;
   if (fork && profile.standing != Standing::kOutside && profile.cluster == raft.cluster())

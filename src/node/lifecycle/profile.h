@@ -33,7 +33,7 @@ struct Profile {
   std::optional<LogId> last{};
   std::optional<LogId> committed{};
   std::optional<Fork> fork{};  // of `cluster`, without the former addresses
-  bool may_bootstrap = false;  // with StartMode::kIfAllAreEmpty
+  bool may_bootstrap = false;  // with StartMode::kIfAllAreEmpty or kSingle
   bool keeps_data = false;     // beside its stores, because it is corrupt
   // kMoved only.
   Incarnation former{};

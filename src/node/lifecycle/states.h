@@ -54,6 +54,7 @@ struct Forking {};
 struct Joining {
   std::optional<Instant> hopeless_since{};     // no address has been worth another attempt since then
   std::map<Endpoint, std::string> refusals{};  // by the cluster
+  bool was_removed = false;                    // the process keeps running, because a restart would undo the removal
 };
 
 // Waits for a leader, then brings the node's record in the node table up to date.

@@ -13,7 +13,8 @@ namespace {
 bool IsSameChange(const pb::ForwardRequest& a, const pb::ForwardRequest& b) {
   if (a.has_join() && b.has_join()) {
     return a.join().node_id() == b.join().node_id() && a.join().learner() == b.join().learner() &&
-           a.join().incarnation() == b.join().incarnation() && a.registers() == b.registers();
+           a.join().incarnation() == b.join().incarnation() && a.registers() == b.registers() &&
+           a.join().last_removal() == b.join().last_removal();
   }
   return a.has_leave() && b.has_leave() && a.leave().node_id() == b.leave().node_id();
 }
@@ -67,6 +68,7 @@ Members::Members(Context& context, RaftDriver& driver, Addresses& addresses, For
 
 void Members::Serve(pb::ForwardRequest request, OutcomeDone done) {
   if (driver_.stopped()) return done(Stopped());
+  if (request.join().asks_last_removal()) return done(TellLastRemoval(NodeOf(request)));
   const auto last = std::find_if(requests_.rbegin(), requests_.rend(),
                                  [&](const RequestPtr& known) { return NodeOf(known->body) == NodeOf(request); });
   if (last != requests_.rend() && IsSameChange((*last)->body, request)) {
@@ -82,11 +84,23 @@ void Members::Serve(pb::ForwardRequest request, OutcomeDone done) {
   StartReady();
 }
 
+// A new leader may not have applied the last removal yet, so it answers for a non-member only when it has applied an
+// entry of its own term. For a member it answers at once, because a pair commits nothing until that member has joined.
+Outcome Members::TellLastRemoval(NodeId node) const {
+  Outcome outcome = Failed(pb::FORWARD_IN_PROGRESS, "the leader has not applied its log yet");
+  const bool is_current = driver_.machine().last_applied().value_or(LogId()).term == driver_.raft().term();
+  if (is_current || driver_.raft().membership().Contains(node))
+    outcome.reply.set_last_removal(driver_.machine().LastRemovalOf(node).value());
+  return outcome;
+}
+
 Members::RequestPtr Members::NextToStart() const {
   for (auto at = requests_.begin(); at != requests_.end(); ++at) {
-    const NodeId node = NodeOf((*at)->body);
-    const bool must_wait = std::any_of(requests_.begin(), at, [&](const auto& r) { return NodeOf(r->body) == node; });
-    if (!(*at)->started && (!must_wait || RepairsPair((*at)->body, driver_.raft()))) return *at;
+    const pb::ForwardRequest& body = (*at)->body;
+    const bool must_wait = std::any_of(requests_.begin(), at, [&body](const RequestPtr& earlier) {
+      return NodeOf(earlier->body) == NodeOf(body) && (body.has_join() || earlier->body.has_leave());
+    });
+    if (!(*at)->started && (!must_wait || RepairsPair(body, driver_.raft()))) return *at;
   }
   return nullptr;
 }
@@ -106,6 +120,7 @@ lifecycle::JoinFacts Members::FactsFor(const lifecycle::JoinRequest& join, bool 
   lifecycle::JoinFacts facts{.recorded = addresses_.Recorded(join.node, driver_.raft().log(), driver_.applied_end()),
                              .known = addresses_.Find(join.node),
                              .other_user = addresses_.OtherUserOf(join.address, join.node),
+                             .last_removal = driver_.machine().LastRemovalOf(join.node),
                              .table_is_current = table_is_current};
   for (const RequestPtr& other : requests_) {
     const bool joins = other->started && other->body.has_join() && NodeOf(other->body) != join.node;
@@ -128,6 +143,11 @@ void Members::StartJoin(const RequestPtr& request, bool table_is_current) {
     context_.Info("node " + std::to_string(join.node.value()) +
                   " asks with a new data directory: it counts again once it has caught up");
   }
+  if (plan->uses_address && !facts.recorded && facts.last_removal != LogIndex()) {
+    context_.Warn("node " + std::to_string(join.node.value()) + " was removed at entry " +
+                  std::to_string(facts.last_removal.value()) + ", and returns from " + ToString(join.address) +
+                  ": it was started with a plain `join`, or on a new directory");
+  }
   if (plan->uses_address) addresses_.Learn(join.node, join.address);
   request->steps.assign(plan->steps.begin(), plan->steps.end());
   NextJoinStep(request);
@@ -138,6 +158,11 @@ void Members::NextJoinStep(const RequestPtr& request) {
   const lifecycle::JoinStep step = request->steps.front();
   request->steps.pop_front();
   const lifecycle::JoinRequest join = DecodeJoin(request->body);
+  // The removal of a pair's voter cannot commit until kReplace has counted that voter's new directory.
+  if (IsLeaving(join.node) && step != lifecycle::JoinStep::kReplace) {
+    return Finish(request,
+                  Failed(pb::FORWARD_IN_PROGRESS, "node " + std::to_string(join.node.value()) + " is being removed"));
+  }
   if (step != lifecycle::JoinStep::kRecord) {
     return Change(ChangeFor(step, join), [this, request, step](const MembershipDone& ended) {
       if (!Succeeded(step, ended.result)) return OnJoinFailed(request, ended);
@@ -168,7 +193,7 @@ void Members::OnJoinFailed(const RequestPtr& request, const MembershipDone& ende
     outcome.reply.set_error(pb::FORWARD_IN_PROGRESS);
   }
   if (!leaves_record || Effective().Contains(node)) return Finish(request, outcome);
-  RemoveRecord(node, [this, request, outcome](const Outcome&) { Finish(request, outcome); });
+  RemoveRecord(node, /*is_removal=*/false, [this, request, outcome](const Outcome&) { Finish(request, outcome); });
 }
 
 // --- leaving
@@ -181,9 +206,10 @@ void Members::CompleteFork() {
   for (const FormerAddress& former : raft.membership().identity.fork->former) {
     if (raft.membership().Contains(former.node)) continue;
     if (addresses_.Recorded(former.node, raft.log(), driver_.applied_end()) != former.address) continue;
-    pb::ForwardRequest leave;
-    leave.mutable_leave()->set_node_id(former.node.value());
-    return Serve(std::move(leave), [](const Outcome&) {});
+    Request& leave = *requests_.emplace_back(std::make_shared<Request>());
+    leave.body.mutable_leave()->set_node_id(former.node.value());
+    leave.is_removal = false;
+    return StartReady();
   }
 }
 
@@ -192,6 +218,7 @@ void Members::StartLeave(const RequestPtr& request) {
   context_.Info("check can_leave: id: " + std::to_string(node.value()));
   if (!Effective().Contains(node)) {
     context_.Info("no need to leave: node " + std::to_string(node.value()) + " is not a member");
+    request->was_no_member = !addresses_.table().contains(node);
   }
   if (node == context_.id()) {
     return Finish(request,
@@ -206,11 +233,19 @@ void Members::OnLeft(const RequestPtr& request, const MembershipDone& ended) {
   if (ended.result != MembershipResult::kDone) {
     return Finish(request, ToOutcome(ended, "node " + std::to_string(node.value()) + " can not leave"));
   }
-  RemoveRecord(node, [this, request](const Outcome& removed) { Finish(request, removed); });
+  RemoveRecord(node, request->is_removal, [this, request](const Outcome& removed) { Finish(request, removed); });
 }
 
-void Members::RemoveRecord(NodeId node, OutcomeDone done) {
-  forwarder_.Write(RemoveNode(node), Forwarder::Reach::kHere, std::move(done));
+void Members::RemoveRecord(NodeId node, bool is_removal, OutcomeDone done) {
+  pb::Command command = RemoveNode(node);
+  command.set_is_removal(is_removal);
+  forwarder_.Write(std::move(command), Forwarder::Reach::kHere, std::move(done));
+}
+
+bool Members::IsLeaving(NodeId node) const {
+  return std::ranges::any_of(requests_, [node](const RequestPtr& request) {
+    return request->started && request->body.has_leave() && NodeOf(request->body) == node;
+  });
 }
 
 // --- the last resort
@@ -235,7 +270,7 @@ void Members::OnForced(const MembershipDone& ended, const std::function<void(std
   context_.Warn("AUDIT: an operator made node " + std::to_string(context_.id().value()) +
                 " the only voter; given up for good: " + Describe(others) +
                 ". They must be wiped before they join again");
-  for (NodeId other : others) RemoveRecord(other, [](const Outcome&) {});
+  for (NodeId other : others) RemoveRecord(other, /*is_removal=*/true, [](const Outcome&) {});
   done({});
 }
 
@@ -286,6 +321,7 @@ void Members::Finish(const RequestPtr& request, const Outcome& outcome) {
   Outcome answer;
   answer.reply.set_error(outcome.reply.error());
   answer.reply.set_detail(outcome.reply.detail());
+  answer.reply.set_was_no_member(request->was_no_member);
   answer.stopped = outcome.stopped;
   for (OutcomeDone& done : std::exchange(request->waiting, {})) done(answer);
   StartReady();

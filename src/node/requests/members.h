@@ -25,7 +25,8 @@ class Forwarder;
 
 // Join and leave, as the leader serves them (administration.md §2.2, §2.4): a record in the node table and a membership
 // change. Requests for different nodes run side by side, consensus puts their changes in order; those for one node
-// follow one another, and a repeated request joins the one that is there.
+// follow one another, and a repeated request joins the one that is there. Only a leave overtakes: it cancels the
+// pending joins of its node.
 class Members {
  public:
   Members(Context& context, RaftDriver& driver, Addresses& addresses, Forwarder& forwarder);
@@ -54,11 +55,14 @@ class Members {
     bool started = false;
     std::deque<lifecycle::JoinStep> steps;  // join: that are still to do
     bool added_record = false;              // join: the node table had none before
+    bool was_no_member = false;             // leave
+    bool is_removal = true;                 // leave: false for a node that a fork has left behind, which may follow it
   };
   using RequestPtr = std::shared_ptr<Request>;
 
+  [[nodiscard]] Outcome TellLastRemoval(NodeId node) const;
   void StartReady();
-  // The first request that has not started and has none for the same node before it.
+  // The first request that has not started and need not wait for an earlier one.
   [[nodiscard]] RequestPtr NextToStart() const;
   void StartJoin(const RequestPtr& request, bool table_is_current);
   [[nodiscard]] lifecycle::JoinFacts FactsFor(const lifecycle::JoinRequest& join, bool table_is_current) const;
@@ -67,7 +71,9 @@ class Members {
   void StartLeave(const RequestPtr& request);
   void OnForced(const MembershipDone& ended, const std::function<void(std::expected<void, std::string>)>& done);
   void OnLeft(const RequestPtr& request, const MembershipDone& ended);
-  void RemoveRecord(NodeId node, OutcomeDone done);
+  // With `is_removal`, the state fences off the node's earlier join requests.
+  void RemoveRecord(NodeId node, bool is_removal, OutcomeDone done);
+  [[nodiscard]] bool IsLeaving(NodeId node) const;
   void Finish(const RequestPtr& request, const Outcome& outcome);
   [[nodiscard]] Outcome ToOutcome(const MembershipDone& ended, const std::string& what) const;
   // "3 at host:port, 4", for people.

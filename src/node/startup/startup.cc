@@ -21,7 +21,7 @@ lifecycle::StartMode StartModeOf(const NodeOptions& options) {
   return options.bootstrap_if_empty ? kIfAllAreEmpty : kJoin;
 }
 
-lifecycle::Setup SetupOf(const Context& context) {
+lifecycle::Setup SetupOf(const Context& context, bool is_first_start) {
   const NodeOptions& options = context.options;
   std::vector<Endpoint> join = options.join;
   std::erase(join, options.raft_advertise);
@@ -32,6 +32,8 @@ lifecycle::Setup SetupOf(const Context& context) {
           .mode = StartModeOf(options),
           .learner = options.learner,
           .join = std::move(join),
+          .is_first_start = is_first_start,
+          .has_plain_join = !options.bootstrap_if_empty,
           .bootstrap_delay = options.bootstrap_delay,
           .grace = std::max(kGraceMin, options.raft.election_timeout_max * 2),
           .timeout = options.wait_leader_timeout,
@@ -44,14 +46,14 @@ Published PublishedBy(const NodeOptions& options) { return {options.grpc_adverti
 }  // namespace
 
 Startup::Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& requests, const Space& space,
-                 const SnapshotReceiver& receiver, lifecycle::Directory directory)
+                 const SnapshotReceiver& receiver, lifecycle::Directory directory, bool is_first_start)
     : context_(context),
       driver_(driver),
       peers_(peers),
       requests_(requests),
       space_(space),
       receiver_(receiver),
-      lifecycle_(SetupOf(context_), std::move(directory), driver.raft(), context_.Now(),
+      lifecycle_(SetupOf(context_, is_first_start), std::move(directory), driver.raft(), context_.Now(),
                  Prng(context_.env.random_seed).Fork("lifecycle")),
       tick_(context_.env.loop) {
   peers_.SetMuted(lifecycle_.IsDeaf());
@@ -314,9 +316,10 @@ void Startup::Survey(const Endpoint& address, const lifecycle::Question& questio
 
 void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& request) {
   const std::string via = " cluster via " + ToString(address);
-  context_.Info("try to join" + via + ", timeout: Some(10s)...");
+  if (!request.asks_last_removal) context_.Info("try to join" + via + ", timeout: Some(10s)...");
   const auto on_reply = [this, address, via](io::CallEnd end, const std::string& bytes) {
     lifecycle::JoinEnded ended = DecodeJoinReply(address, end, bytes);
+    if (ended.last_removal) return Post(std::move(ended));
     const std::uint64_t received = receiver_.received_bytes();
     if (ended.result == lifecycle::JoinEnded::Result::kJoined) {
       context_.Info("join" + via + " success");

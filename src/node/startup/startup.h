@@ -23,7 +23,7 @@ class Startup {
   using Done = std::function<void(std::expected<void, Exit>)>;
 
   Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& requests, const Space& space,
-          const SnapshotReceiver& receiver, lifecycle::Directory directory);
+          const SnapshotReceiver& receiver, lifecycle::Directory directory, bool is_first_start);
 
   // Tells Raft whether the lifecycle lets it campaign. Called before the first tick.
   void Abstain();

@@ -131,6 +131,8 @@ pb::ForwardRequest EncodeJoin(const lifecycle::JoinRequest& request, const Publi
   join.set_cluster_id(request.cluster.value());
   if (request.has_moved) join.set_former_incarnation(kAnyFormerId);
   join.set_owns_former_address(request.owns_former_address);
+  if (request.last_removal) join.set_last_removal(request.last_removal->value());
+  join.set_asks_last_removal(request.asks_last_removal);
   return out;
 }
 
@@ -145,13 +147,16 @@ lifecycle::JoinRequest DecodeJoin(const pb::ForwardRequest& request) {
           .learner = join.learner(),
           .has_moved = join.former_incarnation() != 0,
           .owns_former_address = join.owns_former_address(),
-          .must_be_listed = request.registers() || names_former_id};
+          .must_be_listed = request.registers() || names_former_id,
+          .last_removal = join.has_last_removal() ? std::optional(LogIndex(join.last_removal())) : std::nullopt,
+          .asks_last_removal = join.asks_last_removal()};
 }
 
 lifecycle::JoinEnded DecodeJoinReply(const Endpoint& address, io::CallEnd end, const std::string& bytes) {
   using Result = lifecycle::JoinEnded::Result;
   const auto reply = ReplyOf(address, end, bytes);
   if (!reply) return {Result::kRetry, reply.error()};
+  if (reply->has_last_removal()) return {.result = Result::kRetry, .last_removal = LogIndex(reply->last_removal())};
   switch (reply->error()) {
     case pb::FORWARD_OK: return {Result::kJoined};
     case pb::FORWARD_REFUSED: return {Result::kRefused, reply->detail()};

@@ -156,8 +156,11 @@ void RemoveMember(const AdminCall& call) {
   request.mutable_leave()->set_node_id(*id);
   request.set_hops(1);
   call.server.node.Forward(std::move(request), [answer = call.answer, id](const pb::ForwardReply& reply) {
-    if (reply.error() == pb::FORWARD_OK) return answer(JsonReply(Json{{"removed", *id}}.dump()));
-    answer({reply.error() == pb::FORWARD_REFUSED ? 409 : 503, reply.detail()});
+    if (reply.error() != pb::FORWARD_OK)
+      return answer({reply.error() == pb::FORWARD_REFUSED ? 409 : 503, reply.detail()});
+    Json result = {{"removed", *id}};
+    if (reply.was_no_member()) result["warning"] = "node " + std::to_string(*id) + " was not a member";
+    answer(JsonReply(result.dump()));
   });
 }
 

@@ -67,6 +67,7 @@ std::optional<std::string> ClusterChangeIn(std::string_view peer_frame) {
   if (request.has_leave()) return LeaveText(request.leave().node_id());
   if (!request.has_join()) return ChangeIn(request.write());
   const pb::JoinRequest& join = request.join();
+  if (join.asks_last_removal()) return std::nullopt;
   return JoinText(join.node_id(), {join.host(), static_cast<std::uint16_t>(join.port())});
 }
 

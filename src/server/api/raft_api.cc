@@ -227,6 +227,7 @@ void RaftApi::Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest re
   request.set_hops(hops);
   context_.node.Forward(std::move(request), [this, reply, action, render = std::move(render)](pb::ForwardReply done) {
     if (sm::IsLeftOut(done.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
+    if (done.was_no_member()) reply.call().AddHeader(backup::kWasNoMemberHeader, "1");
     if (done.error() == pb::FORWARD_OK)
       return reply.SucceedWithJson(std::move(done), limits_.request_bytes_max, render);
     reply.Succeed(ToRaftReply(std::unexpected(ForwardErrorJson(done, action))));

@@ -42,10 +42,15 @@ client::Access RaftAccessOf(const Config& config) {
   return {login.user, login.password, raft.raft_tls_ca, raft.raft_tls_domain, raft.raft_tls_cert, raft.raft_tls_key};
 }
 
-client::Done LeaveVia(const RaftConfig& config, const client::Access& access, const std::string& address) {
+// Returns whether the node was a member. A leader of release 5 or earlier does not tell, and that counts as yes.
+client::Result<bool> LeaveVia(const RaftConfig& config, const client::Access& access, const std::string& address) {
   meta::RaftRequest request;
   request.set_data(backup::LeaveRequestJson(1, NodeId(*config.leave_id)));
   client::Call call{"/meta.RaftService/Forward", request.SerializeAsString()};
+  bool was_member = true;
+  call.on_headers = [&was_member](const client::Headers& headers) {
+    was_member = !headers.contains(backup::kWasNoMemberHeader);
+  };
   if (config.raft_secret) call.headers["x-databend-meta-raft-secret"] = *config.raft_secret;
   if (!access.password.empty()) call.headers[access::kAuthorizationHeader] = access.BasicAuthorization();
   const auto describe = [&](const client::Failure& failure) {
@@ -55,7 +60,7 @@ client::Done LeaveVia(const RaftConfig& config, const client::Access& access, co
   client::Session session(address, {.access = access, .timeout = kTimeout, .describe = describe, .logs_in = false});
   ASSIGN_OR_RETURN(const auto reply, session.Ask<meta::RaftReply>(std::move(call)));
   if (reply.data().empty()) return std::unexpected(Describe(reply.error()));
-  return {};
+  return was_member;
 }
 
 }  // namespace
@@ -69,6 +74,10 @@ std::expected<void, std::string> Leave(const Config& whole) {
   std::string errors;
   for (const std::string& address : config.leave_via) {
     auto left = LeaveVia(config, access, address);
+    if (left && !*left) {
+      LogWarn("node " + id + " is not a member, so nothing was removed; `databend-metactl member list` shows the ids");
+      return {};
+    }
     if (left) {
       LogInfo("node Some(" + id + ") has left cluster");
       return {};

@@ -1,17 +1,22 @@
 #include "server/peers/peers.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "node/peers/addresses.h"
 
 namespace metasrv::server {
 namespace {
 
 constexpr Duration kTlsAddressPause = Duration::Millis(200);
 
-// A node that knows no members yet is looking for its cluster, and its start warns if that takes too long.
+// Only a recorded node deserves a warning. Any other address is that of a removed node that has called, or one at which
+// this node looks for its cluster; its start warns if that takes too long.
 rpc::PeerTransportOptions WithLog(rpc::PeerTransportOptions options, Logger& log, PeerDialers::ReadTable read_table) {
   options.on_unreachable = [&log, read_table = std::move(read_table)](const Endpoint& peer, const std::string& reason) {
     const std::string line = "Raft NetworkConnection fail to connect: target=" + ToString(peer) + ": " + reason;
-    read_table().empty() ? log.Info(line) : log.Warn(line);
+    const auto is_at_peer = [&peer](const auto& record) { return node::EndpointOf(record.second) == peer; };
+    std::ranges::any_of(read_table(), is_at_peer) ? log.Warn(line) : log.Info(line);
   };
   return options;
 }

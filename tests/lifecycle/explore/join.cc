@@ -22,6 +22,10 @@ Result ResultOf(JoinRefusal refusal) {
 void Process::OnJoinCall(JoinCall call, Io io) {
   const NodeId node = call.request.node;
   const std::optional<NodeId> leader = raft_.leader();
+  if (raft_.leads() && call.request.asks_last_removal) {
+    return Send(call.request.address, JoinReply{call.number, {.result = Result::kRetry, .last_removal = LogIndex()}},
+                io);
+  }
   if (raft_.leads() && (!joins_.contains(node) || raft_.IsIndispensable())) {
     joins_[node] = {.call = std::move(call)};
     return Plan(node, false, io);

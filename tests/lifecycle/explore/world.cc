@@ -57,6 +57,8 @@ void World::Start(Machine& machine) {
                                  : is_uniform                   ? kIfAllAreEmpty
                                  : machine.node == NodeId(1)    ? kSingle
                                                                 : kJoin,
+                         .is_first_start = !machine.volume->directory,
+                         .has_plain_join = !is_uniform,
                          .bootstrap_delay = kGrace,
                          .grace = kGrace,
                          .timeout = Duration::Seconds(100'000),
