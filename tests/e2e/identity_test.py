@@ -47,7 +47,7 @@ class Identity(ClusterTest):
         first.kill()
         third.start()
         # Node 2 joins through both others; as long as it asks it takes part in elections.
-        second.start("--join", f"localhost:{first.raft}", "--join", f"localhost:{third.raft}")
+        second.start("--join", f"localhost:{first.raft}", "--join", f"localhost:{third.raft}", "--log-file-level", "DEBUG")
         wait_for("node 2 to refuse its vote", lambda: "wiped-voter-refused" in self.written_logs(second))
         self.assertFalse(third.cluster_status().get("is_leader"))
         first.start().wait_started()

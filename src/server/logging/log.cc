@@ -133,6 +133,11 @@ class LogTraceSink final : public TraceSink {
     } else if (event.kind == TraceKind::kSnapshotSendStarted) {  // in the words that runbooks look for
       text += "start to transmit snapshot via v004: target=" + std::to_string(event.a) +
               ", last_index=" + std::to_string(event.b);
+    } else if (event.kind == TraceKind::kSnapshotSendEnded) {
+      text +=
+          (event.b == 1 ? "sent a snapshot to node " : "stopped sending a snapshot to node ") + std::to_string(event.a);
+    } else if (event.kind == TraceKind::kSnapshotInstalled) {
+      text += "installed a snapshot up to entry " + std::to_string(event.a);
     } else {
       text += ToString(event.kind);
       text += " " + std::to_string(event.a) + " " + std::to_string(event.b);
@@ -145,6 +150,10 @@ class LogTraceSink final : public TraceSink {
   static LogLevel LevelOf(TraceKind kind) {
     switch (kind) {
       case TraceKind::kWarning: return LogLevel::kWarn;
+      case TraceKind::kInfo:
+      case TraceKind::kSnapshotSendStarted:
+      case TraceKind::kSnapshotSendEnded:
+      case TraceKind::kSnapshotInstalled: return LogLevel::kInfo;
       case TraceKind::kCommitted:
       case TraceKind::kApplied:
       case TraceKind::kWriteHeld:
@@ -152,7 +161,7 @@ class LogTraceSink final : public TraceSink {
       case TraceKind::kLeaseRead:
       case TraceKind::kLeaseMissed:
       case TraceKind::kVoteGranted: return LogLevel::kTrace;
-      default: return LogLevel::kInfo;
+      default: return LogLevel::kDebug;
     }
   }
 };
