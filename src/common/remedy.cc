@@ -17,6 +17,8 @@ constexpr const char* kHowToSeparate =
 std::string InBackticks(const std::string& command) { return "`" + command + "`"; }
 
 std::string ToolCall(const std::string& command, const Site& site, const Site::Port& port, const char* address_flag) {
+  if (site.has_context)
+    return InBackticks("databend-metactl " + command + " " + address_flag + " " + ShellWord(port.address));
   if (!port.flags.empty() && !site.context_file.empty())
     return InBackticks("databend-metactl -c " + ShellWord(site.context_file) + " " + command);
   return InBackticks(port.variables + "databend-metactl " + command + " " + address_flag + " " +
@@ -28,15 +30,21 @@ std::string AdminToolCall(const std::string& command, const Site& site) {
   return ToolCall(command, site, site.admin, "--admin-api-address");
 }
 
+// Any node takes this command, so a context needs no address.
+std::string ClusterCall(const std::string& command, const Site& site) {
+  return site.has_context ? InBackticks("databend-metactl " + command) : AdminToolCall(command, site);
+}
+
 std::string ConfirmCall(const Site& site) { return AdminToolCall("confirm-move", site); }
 
 std::string ArchiveCall(const char* command, const Site& site, const std::string& flags = "") {
-  return InBackticks(std::string("databend-metactl backup ") + command + " " + ShellWord(site.archive_url) + flags);
+  const std::string url = site.has_context ? "" : " " + ShellWord(site.archive_url);
+  return InBackticks(std::string("databend-metactl backup ") + command + url + flags);
 }
 
 std::string PruneCall(const Site& site, const std::string& flags) {
   const std::string& key = site.archive_key_file;
-  return ArchiveCall("prune", site, flags + (key.empty() ? "" : " --key-file " + ShellWord(key)));
+  return ArchiveCall("prune", site, flags + (key.empty() || site.has_context ? "" : " --key-file " + ShellWord(key)));
 }
 
 std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
@@ -47,7 +55,7 @@ std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
     case kStartMember: return "Start it, or check the network and its log.";
     case kStartOrRemoveMember:
       return "Start it, or check the network and its log. If it is gone for good, remove it with " +
-             AdminToolCall("member remove " + std::to_string(remedy.node.value()), site) + ".";
+             ClusterCall("member remove " + std::to_string(remedy.node.value()), site) + ".";
     case kStartVoters: return std::string("Start the others. If a majority is lost for good, ") + kSeeLostQuorum + ".";
     case kStartSilentVoters:
       return std::string(

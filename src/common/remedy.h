@@ -24,6 +24,7 @@ struct Site {
   std::string context_file = {};  // the configuration file, if it can stand for the flags of the ports
   std::string archive_url = {};
   std::string archive_key_file = {};
+  bool has_context = false;  // the reader is elsewhere, and has a context with the cluster's addresses and credentials
 };
 
 struct Remedy {

@@ -117,8 +117,10 @@ struct NodeStatus {
   std::uint64_t flushed_rows = 0;   // changes of rows that flushes of this process made durable
   std::uint64_t backup_orders = 0;  // full backups that operators have ordered of this process
   std::uint64_t last_seq = 0;
-  WallMillis log_time;       // no applied entry has a later one
-  WallMillis next_log_time;  // of an entry that this node would propose now
+  std::uint64_t record_count = 0;
+  bool hears_leader = false;  // it leads, or has heard its leader within an election timeout
+  WallMillis log_time;        // no applied entry has a later one
+  WallMillis next_log_time;   // of an entry that this node would propose now
   Membership applied_membership;
   std::optional<LogId> applied_membership_id;
   std::map<NodeId, meta::Node> nodes;  // the replicated node table

@@ -42,9 +42,11 @@ class PageTest(ClusterTest):
         findings = browser.run("return document.getElementById('findings').textContent")
         self.assertIn("Only 2 of 3 voters answer", findings)
         self.assertIn("Node 1 at localhost:", findings)
+        command = "return document.querySelector('#findings code')?.textContent"
+        wait_for("a command that works with a context", lambda: browser.run(command) == "databend-metactl member remove 1")
         third.kill()
         wait_for("the silence", lambda: "Silent for" in browser.run("return document.body.innerText"))
-        self.assertRegex(browser.run("return document.title"), r"cluster \d+ at")
+        self.assertRegex(browser.run("return document.title"), r"cluster foo_cluster at")
         wait_for("the last node to be not ready", lambda: browser.run(facts)[0].startswith("Readyno: "))
 
     def test_an_order_is_asked_about_first_and_reaches_another_node(self):

@@ -388,6 +388,7 @@ void RaftDriver::FillStatus(NodeStatus& status) const {
   status.committed = stored_.committed;
   status.last_applied = applier_.machine().last_applied();
   status.last_seq = applier_.machine().last_seq().value();
+  status.record_count = applier_.machine().row_counts().records;
   status.log_time = applier_.machine().log_time();
   status.next_log_time = log_clock_.Peek(raft_.membership());
   status.state_hash = applier_.machine().state_hash();

@@ -22,13 +22,16 @@ std::string OverviewJson(const Overview& overview, const ServerOptions& options)
     if (!member.report)
       json["members"].back()["silent_ms"] = silences.contains(member.id) ? silences.at(member.id).millis() : 0;
   }
+  Site with_context = options.node.site;
+  with_context.has_context = true;
   for (const Finding& finding : findings) {
     json["findings"].push_back({{"code", finding.code.name},
                                 {"severity", ToString(finding.code.severity)},
                                 {"urgent", finding.code.severity == Severity::kUrgent},
                                 {"node", finding.node ? Json(*finding.node) : Json()},
                                 {"text", finding.text},
-                                {"remedy", Advise(finding.remedy, options.node.site)}});
+                                {"remedy", Advise(finding.remedy, options.node.site)},
+                                {"remedy_with_context", Advise(finding.remedy, with_context)}});
   }
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
